@@ -1,6 +1,9 @@
 // Commits the fault that its argument names, for the tests of the mock itself.
 #include <cuda_runtime_api.h>
 
+#include <cstdio>
+#include <fstream>
+#include <string>
 #include <string_view>
 
 // NOLINTBEGIN(bugprone-reserved-identifier): the names that nvcc's host code calls.
@@ -21,6 +24,18 @@ const void* register_kernel() {
   return &kernel;
 }
 
+/// Prints the host's RAM in GB: its size, and what is available afterwards.
+bool pin(std::size_t bytes) {
+  void* pinned = nullptr;
+  if (cudaHostAlloc(&pinned, bytes, 0) != cudaSuccess) return false;
+  std::ifstream file("/proc/meminfo");
+  std::string key, unit;
+  for (double kilobytes = 0; file >> key >> kilobytes >> unit;) {
+    std::printf("%s %.0f\n", key.c_str(), kilobytes * 1024 / 1e9);
+  }
+  return true;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -32,6 +47,7 @@ int main(int argc, char** argv) {
   const dim3 grid(1, fault == "grid" ? 65536 : 1);
   cudaLaunchKernel(register_kernel(), grid, dim3(32), nullptr, fault == "shared" ? 65536 : 0,
                    nullptr);
+  if (fault == "pin-40-gb" && !pin(40'000'000'000)) return 1;
   if (fault == "host-access") *static_cast<volatile char*>(device) = 1;
   return cudaGetLastError() == cudaSuccess ? 0 : 1;
 }

@@ -36,6 +36,16 @@ TEST_F(Mock, RejectsAKernelCompiledForANewerGpu) {
               ElementsAre(HasSubstr("not compiled for this GPU")));
 }
 
+TEST_F(Mock, SimulatesTheRamOfTheHost) {
+  const Outcome outcome = run_on("rtx3060", "mock_faulty_program pin-40-gb");
+  ASSERT_TRUE(succeeded(outcome));
+  EXPECT_THAT(outcome.output, HasSubstr("MemTotal: 64\n"));
+  EXPECT_THAT(outcome.output, HasSubstr("MemAvailable: 22\n"));
+  EXPECT_EQ(outcome.peak("pinned GB"), 40);
+  EXPECT_LT(outcome.peak("host RSS GB"), 1);
+  EXPECT_EQ(run_on("rtx3060", "mock_faulty_program pin-40-gb", "MOCK_CUDA_HOST_GB=32").status, 1);
+}
+
 TEST_F(Mock, RunsCommandsThatKnowNothingOfCuda) {
   const Outcome outcome = run_on("rtx3060", "bash -c 'ls in.mp4; exit 7'");
   EXPECT_EQ(outcome.status, 7) << outcome.output;

@@ -28,23 +28,31 @@ void* allocate(std::size_t bytes, int owner) {
   const int access = owner == kPinned ? PROT_READ | PROT_WRITE : PROT_NONE;
   void* address = mmap(nullptr, bytes, access, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (address == MAP_FAILED) return nullptr;
+  adopt(address, bytes, owner);
+  return address;
+}
+
+void adopt(void* address, std::size_t bytes, int owner) {
   const auto held = lock();
   auto& all = immortal<Allocations>();
   all.by_address[reinterpret_cast<std::uintptr_t>(address)] = {bytes, owner};
   all.bytes_by_owner[owner] += bytes;
   record_peak(owner == kPinned ? "pinned GB" : "reserved GB, cuda:" + std::to_string(owner),
               static_cast<double>(all.bytes_by_owner[owner]) / 1e9);
-  return address;
 }
 
-bool release(void* address) {
+std::size_t forget(void* address) {
   const auto held = lock();
   auto& all = immortal<Allocations>();
   const auto found = all.by_address.extract(reinterpret_cast<std::uintptr_t>(address));
-  if (found.empty()) return false;
+  if (found.empty()) return 0;
   all.bytes_by_owner[found.mapped().owner] -= found.mapped().bytes;
-  munmap(address, found.mapped().bytes);
-  return true;
+  return found.mapped().bytes;
+}
+
+bool release(void* address) {
+  const std::size_t bytes = forget(address);
+  return bytes > 0 && munmap(address, bytes) == 0;
 }
 
 int owner_of(const void* address, std::size_t bytes) {

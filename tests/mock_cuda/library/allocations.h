@@ -16,6 +16,12 @@ void* allocate(std::size_t bytes, int owner);
 /// False if `address` is not the start of an allocation.
 bool release(void* address);
 
+/// Counts memory that the program has allocated itself, until `forget`.
+void adopt(void* address, std::size_t bytes, int owner);
+
+/// Returns the size, or 0 if `address` is not the start of an allocation.
+std::size_t forget(void* address);
+
 /// The owner of the allocation that holds the whole range, or else `kPageable`.
 int owner_of(const void* address, std::size_t bytes = 1);
 

@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "allocations.h"
+#include "host.h"
 #include "runtime_status.h"
 #include "settings.h"
 #include "state.h"
@@ -42,7 +43,19 @@ cudaError_t cudaMalloc(void** address, std::size_t bytes) {
 }
 
 cudaError_t cudaHostAlloc(void** address, std::size_t bytes, unsigned /*flags*/) {
+  if (bytes > mock::available_host_bytes()) return mock::fail(cudaErrorMemoryAllocation);
   return allocate_for(kPinned, address, bytes);
+}
+
+cudaError_t cudaHostRegister(void* address, std::size_t bytes, unsigned /*flags*/) {
+  if (bytes > mock::available_host_bytes()) return mock::fail(cudaErrorMemoryAllocation);
+  mock::adopt(address, bytes, kPinned);
+  return cudaSuccess;
+}
+
+cudaError_t cudaHostUnregister(void* address) {
+  if (mock::forget(address) > 0) return cudaSuccess;
+  return mock::reject(cudaErrorHostMemoryNotRegistered, "unpinning memory that is not pinned");
 }
 
 cudaError_t cudaFree(void* address) {

@@ -21,6 +21,7 @@
 #include <string>
 #include <utility>
 
+#include "host.h"
 #include "report.h"
 #include "settings.h"
 #include "state.h"
@@ -118,6 +119,10 @@ void fill_offsets(void* host, std::size_t bytes) {
 void fill_download(void* host, std::size_t bytes) {
   static const double real = setting("MOCK_CUDA_REAL", 1);
   static const auto integer = static_cast<std::int64_t>(setting("MOCK_CUDA_INTEGER", 1));
+  // Large ones are weights, optimizer state and FlashVSR's caches, which steer nothing.
+  if (c10::isFloatingType(source.dtype) && bytes > std::size_t{1} << 24) {
+    return discard(host, bytes);
+  }
   const double start = thread_seconds();
   switch (source.dtype) {
     case c10::kFloat:
@@ -129,8 +134,8 @@ void fill_download(void* host, std::size_t bytes) {
     case c10::kHalf:
       fill<c10::Half>(host, bytes, static_cast<float>(real));
       break;
-    case c10::kBFloat16:  // large ones are weights and FlashVSR's caches, which steer nothing
-      if (bytes <= std::size_t{1} << 24) fill<c10::BFloat16>(host, bytes, static_cast<float>(real));
+    case c10::kBFloat16:
+      fill<c10::BFloat16>(host, bytes, static_cast<float>(real));
       break;
     case c10::kLong:
       fill<std::int64_t>(host, bytes, invented_int64(real, integer));
