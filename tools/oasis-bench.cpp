@@ -19,7 +19,7 @@
 #include "bench/media/film.h"
 #endif
 
-namespace oasis::tools {
+namespace oasis::cli {
 namespace {
 
 constexpr const char* kExamples = R"(Examples:
@@ -315,9 +315,9 @@ int run(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace oasis::tools
+}  // namespace oasis::cli
 
 int main(int argc, char** argv) {
-  return oasis::run_program([&] { return oasis::tools::run(argc, argv); },
+  return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
                             "choose fewer --frames or a smaller --width and --height");
 }

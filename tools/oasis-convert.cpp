@@ -25,7 +25,7 @@
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
 
-namespace oasis::tools {
+namespace oasis::cli {
 namespace {
 
 namespace fs = std::filesystem;
@@ -297,9 +297,9 @@ int run(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace oasis::tools
+}  // namespace oasis::cli
 
 int main(int argc, char** argv) {
-  return oasis::run_program([&] { return oasis::tools::run(argc, argv); },
+  return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
                             "free some memory, or convert on a machine with more");
 }

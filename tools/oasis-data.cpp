@@ -2,11 +2,11 @@
 #include "common_options.h"
 #include "core/interrupt.h"
 #include "core/program.h"
-#include "data_commands.h"
+#include "cli/train/data_commands.h"
 #include "oasis/core/device.h"
 #include "oasis/core/version.h"
 
-namespace oasis::tools {
+namespace oasis::cli {
 namespace {
 
 constexpr const char* kExamples = R"(Examples:
@@ -63,9 +63,9 @@ int run(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace oasis::tools
+}  // namespace oasis::cli
 
 int main(int argc, char** argv) {
-  return oasis::run_program([&] { return oasis::tools::run(argc, argv); },
+  return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
                             "choose a smaller data.width, data.height or data.frames");
 }

@@ -28,7 +28,7 @@
 #include "oasis/eval/evaluator.h"
 #include "oasis/eval/results_file.h"
 
-namespace oasis::tools {
+namespace oasis::cli {
 namespace {
 
 namespace fs = std::filesystem;
@@ -275,9 +275,9 @@ int run(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace oasis::tools
+}  // namespace oasis::cli
 
 int main(int argc, char** argv) {
-  return oasis::run_program([&] { return oasis::tools::run(argc, argv); },
+  return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
                             "omit the metrics that use neural networks, or lower --threads");
 }

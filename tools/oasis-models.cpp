@@ -18,7 +18,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/version.h"
 
-namespace oasis::tools {
+namespace oasis::cli {
 namespace {
 
 using catalogue::Catalogue;
@@ -173,9 +173,9 @@ int run_models(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace oasis::tools
+}  // namespace oasis::cli
 
 int main(int argc, char** argv) {
-  return oasis::run_program([&] { return oasis::tools::run_models(argc, argv); },
+  return oasis::run_program([&] { return oasis::cli::run_models(argc, argv); },
                             "free some memory, or download on a machine with more");
 }

@@ -15,7 +15,7 @@
 #include "help_format.h"
 #include "oasis/core/error.h"
 
-namespace oasis::tools {
+namespace oasis::cli {
 
 /// The options and subcommands that can be given after what was read so far.
 inline std::vector<std::string> known_words(const CLI::App& app) {
@@ -86,4 +86,4 @@ inline bool parse_command_line(CLI::App& app, const char* program, int argc, cha
   return true;
 }
 
-}  // namespace oasis::tools
+}  // namespace oasis::cli

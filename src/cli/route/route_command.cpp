@@ -16,7 +16,7 @@
 #include "oasis/core/version.h"
 #include "routing/media/report.h"
 
-namespace oasis::tools {
+namespace oasis::cli {
 namespace {
 
 constexpr const char* kAbout =
@@ -208,9 +208,9 @@ int run(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace oasis::tools
+}  // namespace oasis::cli
 
 int main(int argc, char** argv) {
-  return oasis::run_program([&] { return oasis::tools::run(argc, argv); },
+  return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
                             "choose a smaller --crop or fewer --frames");
 }

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace oasis::tools {
+namespace oasis::cli {
 
 /// The group of options that another program has now: they still work, and errors name them.
 inline constexpr const char* kMoved = "Moved";
@@ -88,4 +88,4 @@ inline void begin_group(CLI::App& app, const char* heading) {
   app.option_defaults()->group(heading);
 }
 
-}  // namespace oasis::tools
+}  // namespace oasis::cli

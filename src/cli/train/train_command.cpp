@@ -13,7 +13,7 @@
 #include "core/memory.h"
 #include "core/program.h"
 #include "core/progress.h"
-#include "data_commands.h"
+#include "cli/train/data_commands.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
@@ -24,7 +24,7 @@
 #include "train/run/output_lock.h"
 #include "train/distributed/rank_group.h"
 
-namespace oasis::tools {
+namespace oasis::cli {
 namespace {
 
 constexpr const char* kAbout = R"(Trains OASIS.
@@ -292,9 +292,9 @@ int run(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace oasis::tools
+}  // namespace oasis::cli
 
 int main(int argc, char** argv) {
-  return oasis::run_program([&] { return oasis::tools::run(argc, argv); },
+  return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
                             "choose a smaller batch.micro, data.frames, data.width or data.height");
 }

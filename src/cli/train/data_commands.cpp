@@ -1,4 +1,4 @@
-#include "data_commands.h"
+#include "cli/train/data_commands.h"
 
 #include <fmt/format.h>
 
@@ -14,7 +14,7 @@
 #include "teach/teacher.h"
 #include "train/media/training_samples.h"
 
-namespace oasis::tools {
+namespace oasis::cli {
 
 void add_pack_options(CLI::App& app, PackOptions& options) {
   auto* whole = app.add_flag(
@@ -87,4 +87,4 @@ int pack_data(const train::TrainConfig& config, const PackOptions& options) {
   return 0;
 }
 
-}  // namespace oasis::tools
+}  // namespace oasis::cli

@@ -13,7 +13,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
-namespace oasis::tools {
+namespace oasis::cli {
 
 /// A number above 0, with its default in the help.
 template <typename Number>
@@ -82,4 +82,4 @@ inline void write_json(const std::string& text, const std::string& file) {
   }
 }
 
-}  // namespace oasis::tools
+}  // namespace oasis::cli

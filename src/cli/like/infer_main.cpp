@@ -2,7 +2,7 @@
 #include "like_option.h"
 #include "teach/learn_film.h"
 
-namespace oasis::tools {
+namespace oasis::cli {
 
 void learn_like(const std::string& teacher, jobs::FileOptions& film, char** /*arguments*/) {
   film.make_model = [like = teach::LikeOptions{teacher}](const auto& options) {
@@ -10,4 +10,4 @@ void learn_like(const std::string& teacher, jobs::FileOptions& film, char** /*ar
   };
 }
 
-}  // namespace oasis::tools
+}  // namespace oasis::cli

@@ -6,7 +6,7 @@
 #include "train/media/whole_clips.h"
 #include "train/train_config.h"
 
-namespace oasis::tools {
+namespace oasis::cli {
 
 // What `oasis-data` does with the training set of a configuration, and `oasis-train` with older
 // options. All return the exit code.
@@ -29,4 +29,4 @@ int preview_data(const train::TrainConfig& config, int samples);
 
 int pack_data(const train::TrainConfig& config, const PackOptions& options);
 
-}  // namespace oasis::tools
+}  // namespace oasis::cli

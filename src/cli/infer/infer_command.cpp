@@ -31,7 +31,7 @@
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
 
-namespace oasis::tools {
+namespace oasis::cli {
 namespace {
 
 constexpr const char* kAbout = R"(Upscales videos and photos, 4x by default.
@@ -358,9 +358,9 @@ int run(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace oasis::tools
+}  // namespace oasis::cli
 
 int main(int argc, char** argv) {
-  return oasis::run_program([&] { return oasis::tools::run(argc, argv); },
+  return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
                             "choose a smaller --chunk or --tile");
 }
