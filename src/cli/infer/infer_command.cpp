@@ -1,4 +1,5 @@
-// Upscales one video by 4: options in, work in src/jobs/upscale_file.h, errors to exit codes.
+#include "cli/infer/infer_command.h"
+
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -22,7 +23,6 @@
 #include "jobs/size_request.h"
 #include "jobs/upscale_file.h"
 #include "jobs/verify_file.h"
-#include "like_option.h"
 #include "media/encode/codec_name.h"
 #include "media/frame_rate.h"
 #include "media/stream_address.h"
@@ -291,7 +291,7 @@ std::vector<std::string> options_to_repeat(const CLI::App& app) {
   return words;
 }
 
-int run(int argc, char** argv) {
+int run_infer(int argc, char** argv, const LearnLike& learn_like) {
   jobs::FileOptions options;
   bool doctor = false, preview = false, verify = false;
   std::string json, like;
@@ -338,7 +338,7 @@ int run(int argc, char** argv) {
                 "--model cannot be combined with --like or --within: leave it out, or remove those "
                 "options");
   }
-  if (learns) learn_like(like, options, argv);
+  if (learns) learn_like(like, options);
   install_interrupt_handlers();
   survive_failed_writes();
   leave_work_when_interrupted();
@@ -358,9 +358,10 @@ int run(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace oasis::cli
 
-int main(int argc, char** argv) {
-  return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
-                            "choose a smaller --chunk or --tile");
+int infer_command(int argc, char** argv, const LearnLike& learn_like) {
+  return run_program([&] { return run_infer(argc, argv, learn_like); },
+                     "choose a smaller --chunk or --tile");
 }
+
+}  // namespace oasis::cli

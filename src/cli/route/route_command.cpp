@@ -1,4 +1,3 @@
-// Scores the attention heads of a model and writes its head map.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -11,6 +10,7 @@
 #include "core/memory.h"
 #include "core/program.h"
 #include "degrade/read_options.h"
+#include "oasis/cli/route.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/version.h"
@@ -190,12 +190,17 @@ void interpret(const RawOptions& raw, routing::RouteOptions& options) {
   }
 }
 
-int run(int argc, char** argv) {
+int run_route(int argc, char** argv, const routing::AssignmentPolicy& policy) {
   routing::RouteOptions options;
+  options.policy = policy;
   RawOptions raw;
   CLI::App app(kAbout, "oasis-route");
   add_options(app, options, raw);
   if (!parse_command_line(app, "oasis-route", argc, argv)) return 0;
+  if (policy && app.count("--rho") + app.count("--budget") > 0) {
+    throw Error(ExitCode::usage,
+                "this program has its own assignment policy: omit --rho and --budget");
+  }
   options.attention_maps = app.count("--attention") > 0;
   interpret(raw, options);
   install_interrupt_handlers();
@@ -208,9 +213,10 @@ int run(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace oasis::cli
 
-int main(int argc, char** argv) {
-  return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
-                            "choose a smaller --crop or fewer --frames");
+int route_main(int argc, char** argv, const routing::AssignmentPolicy& policy) {
+  return run_program([&] { return run_route(argc, argv, policy); },
+                     "choose a smaller --crop or fewer --frames");
 }
+
+}  // namespace oasis::cli

@@ -1,28 +1,29 @@
-// Trains OASIS: `oasis-train --config stage1.yaml`.
 #include <fmt/format.h>
 
 #include <csignal>
+#include <fstream>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "cli/train/data_commands.h"
 #include "common_options.h"
 #include "core/files/home_path.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
 #include "core/program.h"
 #include "core/progress.h"
-#include "cli/train/data_commands.h"
+#include "oasis/cli/train.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
 #include "train/distributed/launch_ranks.h"
+#include "train/distributed/rank_group.h"
 #include "train/media/start_folder.h"
 #include "train/media/training_samples.h"
 #include "train/memory_plan.h"
 #include "train/run/output_lock.h"
-#include "train/distributed/rank_group.h"
 
 namespace oasis::cli {
 namespace {
@@ -254,7 +255,19 @@ int train_as_rank(const TrainOptions& options, const train::TrainConfig& config,
   return ranks.run([&] { return train_model(options, config, ranks, placement); });
 }
 
-int run(int argc, char** argv) {
+/// Starts the ranks with the arguments of this process. Those of `train_main` may be only a part
+/// of them, without the subcommand that leads a user's program there.
+int launch_this_program(int processes) {
+  std::ifstream file("/proc/self/cmdline");
+  std::vector<std::string> words;
+  for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
+  if (words.empty()) throw Error("/proc/self/cmdline cannot be read: is /proc mounted?");
+  std::vector<char*> arguments(words.size() + 1, nullptr);
+  for (std::size_t i = 0; i < words.size(); ++i) arguments[i] = words[i].data();
+  return train::launch_ranks(processes, arguments.data());
+}
+
+int run_train(int argc, char** argv) {
   const auto options = parse_options(argc, argv);
   if (!options) return 0;
   const bool makes_data =
@@ -270,7 +283,7 @@ int run(int argc, char** argv) {
                               placement.launcher));
     }
     survive_failed_writes();
-    return train::launch_ranks(options->processes, argv);
+    return launch_this_program(options->processes);
   }
   install_interrupt_handlers();
   install_save_handler();
@@ -292,9 +305,10 @@ int run(int argc, char** argv) {
 }
 
 }  // namespace
-}  // namespace oasis::cli
 
-int main(int argc, char** argv) {
-  return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
-                            "choose a smaller batch.micro, data.frames, data.width or data.height");
+int train_main(int argc, char** argv) {
+  return run_program([&] { return run_train(argc, argv); },
+                     "choose a smaller batch.micro, data.frames, data.width or data.height");
 }
+
+}  // namespace oasis::cli
