@@ -63,7 +63,7 @@ if(OASIS_WITH_MEDIA)
   oasis_library(jobs DEPS oasis_infer oasis_catalogue oasis_model oasis_media oasis_core PRIVATE_DEPS oasis_report
                 nlohmann_json::nlohmann_json)
   oasis_library(teach DEPS oasis_jobs oasis_train oasis_infer oasis_core)
-  oasis_library(eval DEPS oasis_infer oasis_catalogue oasis_model oasis_metrics oasis_losses oasis_flow oasis_media oasis_config
+  oasis_library(eval DEPS oasis_jobs oasis_infer oasis_catalogue oasis_model oasis_metrics oasis_losses oasis_flow oasis_media oasis_config
                 oasis_report oasis_core PRIVATE_DEPS nlohmann_json::nlohmann_json opencv_core opencv_imgproc)
 endif()
 set(bench_deps oasis_train oasis_model oasis_nn)

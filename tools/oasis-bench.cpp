@@ -7,10 +7,10 @@
 
 #include "bench/benchmarks.h"
 #include "common_options.h"
+#include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
 #include "core/program.h"
-#include "core/files/write_file.h"
 #include "model/family.h"
 #include "model/oasis/initialise_model.h"
 #include "oasis/core/device.h"

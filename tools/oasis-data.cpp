@@ -1,8 +1,8 @@
 // Prepares training data: `oasis-data check|preview|pack --config stage1.yaml`.
+#include "cli/train/data_commands.h"
 #include "common_options.h"
 #include "core/interrupt.h"
 #include "core/program.h"
-#include "cli/train/data_commands.h"
 #include "oasis/core/device.h"
 #include "oasis/core/version.h"
 

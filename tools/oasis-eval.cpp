@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "common_options.h"
+#include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
 #include "core/program.h"
-#include "core/files/write_file.h"
 #include "eval/bars.h"
 #include "eval/comparison.h"
 #include "eval/metric.h"

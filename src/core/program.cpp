@@ -2,12 +2,14 @@
 
 #include <c10/util/Exception.h>
 #include <fmt/format.h>
+#include <link.h>
 
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
 #include <new>
 #include <string>
+#include <string_view>
 #include <system_error>
 
 #include "oasis/core/error.h"
@@ -20,6 +22,20 @@ namespace {
 int fail(ExitCode code, const std::string& message) {
   log::error("{}", message.substr(0, message.find('\n')));
   return static_cast<int>(code);
+}
+
+/// `share/oasis` of the installation whose LibTorch this process has loaded, or an empty path. A
+/// user's program lies elsewhere, but links that copy.
+std::filesystem::path installed_data() {
+  std::filesystem::path folder;
+  const auto visit = [](dl_phdr_info* library, std::size_t /*size*/, void* result) {
+    if (!std::string_view(library->dlpi_name).ends_with("/lib/oasis/libc10.so")) return 0;
+    *static_cast<std::filesystem::path*>(result) =
+        std::filesystem::path(library->dlpi_name).parent_path() / "../../share/oasis";
+    return 1;
+  };
+  dl_iterate_phdr(visit, &folder);
+  return folder;
 }
 
 }  // namespace
@@ -55,8 +71,10 @@ std::filesystem::path shipped_path(const std::filesystem::path& name) {
   std::error_code error;
   const auto program = std::filesystem::read_symlink("/proc/self/exe", error);
   if (error) return {};
-  for (const char* place : {"../..", "../share/oasis"}) {
-    const auto path = (program.parent_path() / place / name).lexically_normal();
+  const auto folder = program.parent_path();
+  for (const auto& place : {folder / "../..", folder / "../share/oasis", installed_data()}) {
+    if (place.empty()) continue;
+    const auto path = (place / name).lexically_normal();
     if (std::filesystem::exists(path, error)) return path;
   }
   return {};

@@ -12,7 +12,8 @@ namespace oasis {
 int run_program(const std::function<int()>& body, const char* memory_hint);
 
 /// Where something lies that ships with the program, "models/catalogue.yaml": in the source tree
-/// or, below share/oasis, in an installation, found from where the program is. Empty if in neither.
+/// or, below share/oasis, in an installation, found from where the program or its LibTorch is.
+/// Empty if in neither.
 std::filesystem::path shipped_path(const std::filesystem::path& name);
 
 }  // namespace oasis

@@ -13,6 +13,7 @@
 #include "core/clock.h"
 #include "degrade/blur.h"
 #include "degrade/operator_names.h"
+#include "degrade/read_options.h"
 #include "media/encode/codec_roundtrip.h"
 #include "oasis/core/error.h"
 
@@ -182,23 +183,38 @@ class Run {
 
 }  // namespace
 
-Pipeline::Pipeline(DegradationOptions options) : options_(std::move(options)) {
-  check_target(options_);
-  check_encoders(options_);
+Pipeline::Pipeline(DegradationOptions options)
+    : options_(std::make_shared<DegradationOptions>(std::move(options))) {
+  check_target(*options_);
+  check_encoders(*options_);
   use_one_thread_per_clip();
 }
 
+Pipeline Pipeline::for_stage(int stage) { return Pipeline(stage_options(stage)); }
+
+Pipeline Pipeline::from_file(const std::filesystem::path& file) {
+  return Pipeline(load_options(file));
+}
+
+Plan Pipeline::plan(const SampleKey& sample, int frames) const {
+  return draw_plan(*options_, sample, frames);
+}
+
+DegradedClip Pipeline::run(const Frames& hq, const SampleKey& sample) const {
+  return run(hq, plan(sample, static_cast<int>(hq.size())));
+}
+
 DegradedClip Pipeline::run(const Frames& hq, const Plan& plan, std::vector<double>* seconds) const {
-  check_clip(hq, plan, options_.scale);
+  check_clip(hq, plan, options_->scale);
   DegradedClip clip;
   clip.hq = hq;
-  if (options_.usm.enabled) {
-    for (cv::Mat& frame : clip.hq) frame = sharpen(frame, options_.usm);
+  if (options_->usm.enabled) {
+    for (cv::Mat& frame : clip.hq) frame = sharpen(frame, options_->usm);
   }
   if (seconds != nullptr) seconds->assign(plan.operators.size(), 0.0);
-  const auto scale = static_cast<int>(options_.scale);
+  const auto scale = static_cast<int>(options_->scale);
   const cv::Size target(hq.front().cols / scale, hq.front().rows / scale);
-  for (const cv::Mat& frame : Run(options_, plan, target, seconds).degraded(clip.hq)) {
+  for (const cv::Mat& frame : Run(*options_, plan, target, seconds).degraded(clip.hq)) {
     if (frame.size() != target) {
       throw Error("degradation: the pipeline changes the size after 'resize_to_target'");
     }

@@ -144,15 +144,30 @@ at::Tensor crop_padding(const at::Tensor& padded, const FlowPadding& padding) {
   return padded.narrow(-2, padding.top, rows).narrow(-1, padding.left, cols);
 }
 
+struct Raft::Layers {
+  Layers(const RaftConfig& shape, const c10::TensorOptions& options)
+      : config(shape),
+        store(options.dtype(at::kFloat)),
+        features(store, "fnet", shape.feature, shape.bottleneck),
+        context(store, "cnet", shape.context, shape.bottleneck),
+        update(store, shape) {}
+
+  RaftConfig config;
+  nn::ParameterStore store;
+  RaftEncoder features;
+  RaftEncoder context;
+  RaftUpdate update;
+};
+
 Raft::Raft(const RaftConfig& config, const c10::TensorOptions& options)
-    : config_(config),
-      store_(options.dtype(at::kFloat)),
-      features_(store_, "fnet", config.feature, config.bottleneck),
-      context_(store_, "cnet", config.context, config.bottleneck),
-      update_(store_, config) {}
+    : layers_(std::make_shared<Layers>(config, options)) {}
+
+const RaftConfig& Raft::config() const { return layers_->config; }
+
+const nn::NamedTensors& Raft::parameters() const { return layers_->store.items(); }
 
 void Raft::load(const checkpoint::StateDict& weights, const std::string& what) {
-  checkpoint::load_strictly(store_.items(), raft_weights(weights, config_.bottleneck, what), what);
+  checkpoint::load_strictly(parameters(), raft_weights(weights, config().bottleneck, what), what);
 }
 
 std::unique_ptr<Raft> Raft::from_file(const std::string& path, const c10::TensorOptions& options) {
@@ -167,7 +182,7 @@ std::unique_ptr<Raft> Raft::from_file(const std::string& path, const c10::Tensor
 
 Raft::Features Raft::encode(const at::Tensor& frames) const {
   const at::NoGradGuard no_grad;
-  const std::int64_t least = config_.least_side();
+  const std::int64_t least = config().least_side();
   if (frames.size(2) < least || frames.size(3) < least || frames.size(2) % 8 != 0 ||
       frames.size(3) % 8 != 0) {
     throw Error(ExitCode::usage,
@@ -176,25 +191,25 @@ Raft::Features Raft::encode(const at::Tensor& frames) const {
                             least, frames.size(3), frames.size(2)));
   }
   const at::Tensor x = frames.to(at::kFloat).contiguous(at::MemoryFormat::ChannelsLast);
-  return {features_(x), context_(x)};
+  return {layers_->features(x), layers_->context(x)};
 }
 
 Raft::Flow Raft::flow(const Features& first, const Features& second) const {
   const at::NoGradGuard no_grad;
   const std::int64_t rows = first.map.size(2);
   const std::int64_t cols = first.map.size(3);
-  const Correlation correlation(first.map, second.map, config_.corr_levels, config_.corr_radius,
+  const Correlation correlation(first.map, second.map, config().corr_levels, config().corr_radius,
                                 run_.most_corr_bytes);
-  at::Tensor hidden = at::tanh(first.context.narrow(1, 0, config_.hidden));
+  at::Tensor hidden = at::tanh(first.context.narrow(1, 0, config().hidden));
   const at::Tensor context =
-      at::relu(first.context.narrow(1, config_.hidden, first.context.size(1) - config_.hidden));
+      at::relu(first.context.narrow(1, config().hidden, first.context.size(1) - config().hidden));
   const at::Tensor start = pixel_grid(rows, cols, first.map.options());
   at::Tensor flow = at::zeros({first.map.size(0), 2, rows, cols}, first.map.options());
   for (std::int64_t i = 0; i < run_.iterations; ++i) {
-    hidden = update_.advance(hidden, context, correlation.lookup(start + flow), flow);
-    flow = flow + update_.flow_step(hidden);
+    hidden = layers_->update.advance(hidden, context, correlation.lookup(start + flow), flow);
+    flow = flow + layers_->update.flow_step(hidden);
   }
-  const auto mask = update_.mask(hidden);
+  const auto mask = layers_->update.mask(hidden);
   const at::Tensor full =
       mask ? upsample_convex(flow, *mask)
            : 8 * at::upsample_bilinear2d(flow, {8 * rows, 8 * cols}, /*align_corners=*/true);
@@ -227,8 +242,8 @@ ClipFlows Raft::estimate(const at::Tensor& clip) {
           .view({clips.size(0), clips.size(1)});
   const at::Tensor earlier = numbers.narrow(1, 0, clips.size(1) - 1).flatten();
   const std::int64_t at_once = std::clamp<std::int64_t>(
-      run_.most_corr_bytes / volume_bytes(all.map.size(2), all.map.size(3), config_.corr_levels), 1,
-      run_.flows_at_once);
+      run_.most_corr_bytes / volume_bytes(all.map.size(2), all.map.size(3), config().corr_levels),
+      1, run_.flows_at_once);
   const auto from = at::cat({earlier, earlier + 1}).split(at_once);
   const auto to = at::cat({earlier + 1, earlier}).split(at_once);
   std::vector<at::Tensor> flows;

@@ -60,23 +60,25 @@ at::Tensor unit_channels(const at::Tensor& features) {
 
 }  // namespace
 
-Lpips::Lpips(LpipsNet net, const c10::TensorOptions& options)
-    : net_(net), trunk_(options), linear_(options.dtype(at::kFloat)) {
+Lpips::Lpips(LpipsNet net, const c10::TensorOptions& options) : net_(net) {
+  nn::ParameterStore trunk(options), linear(options.dtype(at::kFloat));
   std::int64_t channels = 3;
   for (const Layer& layer : trunk_layers(net)) {
     if (layer.out == 0) continue;
     const std::string name = fmt::format("features.{}.", layer.index);
-    trunk_.add(name + "weight", {layer.out, channels, layer.kernel, layer.kernel});
-    trunk_.add(name + "bias", {layer.out});
+    trunk.add(name + "weight", {layer.out, channels, layer.kernel, layer.kernel});
+    trunk.add(name + "bias", {layer.out});
     channels = layer.out;
     if (!layer.tap) continue;
-    linear_.add(fmt::format("lin{}.model.1.weight", linear_.items().size()), {1, layer.out, 1, 1});
+    linear.add(fmt::format("lin{}.model.1.weight", linear.items().size()), {1, layer.out, 1, 1});
   }
+  trunk_ = trunk.items();
+  linear_ = linear.items();
 }
 
 std::vector<at::Tensor> Lpips::taps(const at::Tensor& picture) const {
   at::Tensor x = (picture - per_channel(kShift, picture)) / per_channel(kScale, picture);
-  auto parameter = trunk_.items().begin();
+  auto parameter = trunk_.begin();
   x = x.to(parameter->second.scalar_type()).contiguous(at::MemoryFormat::ChannelsLast);
   std::vector<at::Tensor> result;
   for (const Layer& layer : trunk_layers(net_)) {
@@ -99,13 +101,13 @@ void Lpips::load(const checkpoint::StateDict& trunk, const checkpoint::StateDict
   for (const auto& [name, tensor] : trunk) {
     if (name.rfind("classifier.", 0) != 0) features.emplace(name, tensor);
   }
-  checkpoint::load_strictly(trunk_.items(), features, what + ", trunk");
-  checkpoint::load_strictly(linear_.items(), linear, what + ", linear layers");
+  checkpoint::load_strictly(trunk_, features, what + ", trunk");
+  checkpoint::load_strictly(linear_, linear, what + ", linear layers");
 }
 
 std::vector<std::pair<std::string, at::Tensor>> Lpips::parameters() const {
-  auto all = trunk_.items();
-  all.insert(all.end(), linear_.items().begin(), linear_.items().end());
+  auto all = trunk_;
+  all.insert(all.end(), linear_.begin(), linear_.end());
   return all;
 }
 
@@ -122,7 +124,7 @@ at::Tensor Lpips::forward(const at::Tensor& pred, const at::Tensor& reference) c
   at::Tensor distance;
   for (std::size_t tap = 0; tap < a.size(); ++tap) {
     const at::Tensor difference = unit_channels(a[tap]) - unit_channels(b[tap]);
-    const at::Tensor weight = linear_.items()[tap].second.to(difference.scalar_type());
+    const at::Tensor weight = linear_[tap].second.to(difference.scalar_type());
     const at::Tensor part = (difference * difference * weight).sum(1).mean({1, 2});
     distance = distance.defined() ? distance + part : part;
   }

@@ -9,16 +9,10 @@
 
 #include "nn/attention/routed_attention.h"
 #include "oasis/core/token_grid.h"
+#include "oasis/routing/head_scores.h"
 
 namespace oasis::routing {
 
-/// How the loss of restricting a head to fewer keys is measured. With p the attention of a query
-/// and m its mass on the keys that would be left; smaller means that less is lost.
-enum class Score {
-  forward_floor,  ///< KL(p || p restricted), with eps instead of 0 on the keys left out
-  reverse,        ///< KL(p restricted || p) = -ln m
-  leaked_mass,    ///< 1 - m
-};
 inline constexpr std::array kScores = {Score::forward_floor, Score::reverse, Score::leaked_mass};
 
 /// "forward_floor", "reverse" or "leaked_mass".
@@ -27,17 +21,6 @@ std::string to_string(Score score);
 /// One score out of `[layers, heads, scores, patterns]`: `[layers, heads, patterns]`. The patterns
 /// are those of `ScoreOptions`.
 at::Tensor select(const at::Tensor& scores, Score score);
-
-/// The candidates of the paper's Algorithm 1: "intra" and "window".
-std::vector<std::string> default_patterns();
-
-/// What the scores depend on beside queries and keys.
-struct ScoreOptions {
-  nn::AttentionWindow window;  ///< of the pattern "window" without parameters
-  /// Floor of `Score::forward_floor`; far below 1 / number of tokens, above 0 and below 1.
-  double eps = 1e-8;
-  std::vector<std::string> patterns = default_patterns();  ///< to score, without "global"
-};
 
 /// Throws `oasis::Error` (usage) for an even window, an eps outside (0, 1), or patterns that are
 /// unknown, repeated or missing.

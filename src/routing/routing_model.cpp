@@ -1,6 +1,7 @@
 #include "routing/routing_model.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <torch/torch.h>
 
 #include <memory>
@@ -8,12 +9,23 @@
 
 #include "model/oasis/model_description.h"
 #include "oasis/core/error.h"
+#include "routing/router.h"
 
 namespace oasis::routing {
 namespace {
 
 /// Tokens of a latent `[B, C, T, H, W]`.
 TokenGrid grid_of(const at::Tensor& z) { return {z.size(2), z.size(3) / 2, z.size(4) / 2}; }
+
+model::Network load_for_routing(const std::filesystem::path& folder,
+                                const RoutingModelOptions& options) {
+  check_score_options(options.scores);
+  starts_from_encoder(folder, options.on_base);  // fails before gigabytes are read
+  return model::Network::load(
+      folder, {options.device, options.precision},
+      options.on_base ? model::WeightsChoice::raw : model::WeightsChoice::averaged,
+      /*with_decoder=*/false);
+}
 
 }  // namespace
 
@@ -29,15 +41,9 @@ bool starts_from_encoder(const std::filesystem::path& folder, bool on_base) {
 }
 
 RoutingModel::RoutingModel(const std::filesystem::path& folder, const RoutingModelOptions& options)
-    : options_(options) {
+    : options_(options), network_(load_for_routing(folder, options)) {
   const torch::NoGradGuard no_grad;
-  check_score_options(options.scores);
-  const bool with_encoder = starts_from_encoder(folder, options.on_base);
-  network_ = model::Network::load(
-      folder, {options.device, options.precision},
-      options.on_base ? model::WeightsChoice::raw : model::WeightsChoice::averaged,
-      /*with_decoder=*/false);
-  if (with_encoder) {
+  if (starts_from_encoder(folder, options.on_base)) {
     network_.about.encodes_lq = true;
     network_.encoder = std::make_unique<model::WanVaeEncoder>(
         model::load_encoder(folder, network_.about, {options.device}));
@@ -71,6 +77,23 @@ at::Tensor RoutingModel::score(const at::Tensor& lq) const {
     throw Error("a head's score is not finite: check the weights, or try --precision fp32");
   }
   return scores;
+}
+
+AssignmentProblem RoutingModel::problem(const std::vector<at::Tensor>& clips,
+                                        Score divergence) const {
+  if (clips.empty()) throw Error(ExitCode::usage, "routing needs at least one clip");
+  std::vector<at::Tensor> scores;
+  std::vector<TokenGrid> grids;
+  for (const at::Tensor& lq : clips) {
+    if (lq.dim() != 5 || lq.size(0) != 1) {
+      throw Error(ExitCode::usage, fmt::format("routing takes clips [1, 3, 4n+1, h, w], not [{}]",
+                                               fmt::join(lq.sizes(), ", ")));
+    }
+    scores.push_back(routing::select(score(lq), divergence));
+    grids.push_back({lq.size(2) / 4 + 1, lq.size(3) / 4, lq.size(4) / 4});
+  }
+  return {options_.scores.patterns, at::stack(scores).mean(0),
+          pattern_costs(options_.scores, grids)};
 }
 
 at::Tensor RoutingModel::attention_maps(const at::Tensor& lq, std::int64_t side) const {

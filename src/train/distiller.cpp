@@ -48,7 +48,7 @@ std::pair<at::Tensor, LossParts> Distiller::loss(TrainableOasis& student, const 
   LossParts parts;
   const auto compare = [&](double weight, const at::Tensor& target, const std::string& prefix) {
     if (weight == 0) return;
-    const auto [value, each] = terms.forward(output, target, {}, shifts);
+    const auto [value, each] = terms.forward(output, target, {}, shifts, lq);
     total = total + weight * value;
     for (const auto& [name, part] : each) parts.emplace_back(prefix + name, part);
   };

@@ -14,6 +14,7 @@
 #include "core/program.h"
 #include "model/wan/dit_lora.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 #include "train/run/missing_files.h"
 
 namespace oasis::train {
@@ -89,10 +90,14 @@ fs::path published_weights(const ConfigNode& node, const std::string& key, const
   return fetched;
 }
 
-DataConfig read_data(const ConfigNode& node, Missing& missing) {
+DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing) {
   DataConfig data;
-  data.train =
-      existing(node, "train", "data.train: videos, a list of them, or packed samples", missing);
+  if (!has_samples) {
+    data.train =
+        existing(node, "train", "data.train: videos, a list of them, or packed samples", missing);
+  } else if (!node.text("train", "").empty()) {
+    log::warn("data.train is ignored: this program has its own samples");
+  }
   if (node.has("validation")) {
     data.validation = existing(node, "validation", "data.validation: held-out videos", missing);
   }
@@ -127,7 +132,7 @@ std::string read_degradation(const ConfigNode& node) {
       fmt::format("degradation: '{}' is not stage1, stage2, bicubic or an existing file", name));
 }
 
-LossConfig read_loss(const ConfigNode& node, bool has_latent, Missing& missing) {
+LossConfig read_loss(const ConfigNode& node, bool has_latent, bool has_more, Missing& missing) {
   LossConfig loss;
   if (has_latent) {
     read_or_off(node, "latent", loss.latent);
@@ -183,7 +188,8 @@ LossConfig read_loss(const ConfigNode& node, bool has_latent, Missing& missing) 
        {{"sum_pairs", losses::PairReduction::sum_pairs},
         {"mean_pairs", losses::PairReduction::mean_pairs}});
   node.reject_unknown();
-  if (loss.latent == 0 && loss.pixel == PixelLoss::off && loss.gradient == 0 && !loss.lpips) {
+  if (!has_more && loss.latent == 0 && loss.pixel == PixelLoss::off && loss.gradient == 0 &&
+      !loss.lpips) {
     node.fail("", "every term of the loss is off");
   }
   return loss;
@@ -220,7 +226,7 @@ AdamWOptions read_optimizer(const ConfigNode& node, std::int64_t steps) {
 }
 
 void read_train(const ConfigNode& node, TrainConfig& config) {
-  if (!config.network) {
+  if (config.trains_oasis()) {
     read(node, "parts", config.parts,
          {{"dit", TrainedParts::dit},
           {"decoder", TrainedParts::decoder},
@@ -390,13 +396,14 @@ std::string to_string(Recompute recompute) {
 }
 
 TrainConfig load_train_config(const fs::path& name, const std::vector<std::string>& overrides,
-                              ConfigUse use) {
+                              ConfigUse use, const Supplied& supplied) {
   const fs::path file = find_config(name);
   const ConfigNode root = ConfigNode::load(file, overrides);
   const auto section = [&](const char* key) {
     return root.has(key) ? root.child(key) : ConfigNode::parse("{}", file.string());
   };
   TrainConfig config;
+  config.supplied = supplied;
   Missing missing;
   config.output = path_from(root.text("output"));
   std::int64_t stage = 1, seed = 0;
@@ -404,22 +411,25 @@ TrainConfig load_train_config(const fs::path& name, const std::vector<std::strin
   read(root, "seed", seed, 0);
   config.stage = static_cast<int>(stage);
   config.seed = static_cast<std::uint64_t>(seed);
-  if (root.has("start") || !root.has("network")) config.start = path_from(root.text("start"));
-  if (root.has("network")) config.network = read_network(root.child("network"));
-  if (!config.network) read_heads(root, config, missing);
+  if (!supplied.model) {
+    if (root.has("start") || !root.has("network")) config.start = path_from(root.text("start"));
+    if (root.has("network")) config.network = read_network(root.child("network"));
+  }
+  if (config.trains_oasis()) read_heads(root, config, missing);
   config.precision = "bf16";
   read(root, "precision", config.precision, {{"fp32", "fp32"}, {"bf16", "bf16"}});
   read_train(section("train"), config);
   if (!config.start.empty() && !fs::exists(config.start)) missing.push_back(missing_start(config));
   read_batch(section("batch"), config);
-  config.data = read_data(root.child("data"), missing);
-  config.degradation = read_degradation(root);
-  config.loss = read_loss(root.child("loss"), !config.network, missing);
+  config.data =
+      read_data(supplied.samples ? section("data") : root.child("data"), supplied.samples, missing);
+  if (!supplied.samples || root.has("degradation")) config.degradation = read_degradation(root);
+  config.loss = read_loss(root.child("loss"), config.trains_oasis(), supplied.losses, missing);
   config.optimizer = read_optimizer(section("optimizer"), config.steps);
-  if (config.network) {
-    read_target(root, config);
-  } else {
+  if (config.trains_oasis()) {
     read_variants(root, config, missing);
+  } else if (!supplied.samples) {
+    read_target(root, config);
   }
   root.reject_unknown();
   if (config.needs_encoder() && fs::exists(config.start) &&

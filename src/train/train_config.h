@@ -107,6 +107,13 @@ struct DistilConfig {
   double share = 0.5;  ///< of the loss that compares with the teacher's frames; the rest with HQ
 };
 
+/// Which parts of a run the program supplies (`Extensions`), so that the file need not.
+struct Supplied {
+  bool model = false;
+  bool losses = false;
+  bool samples = false;
+};
+
 /// A training run, as its YAML file describes it (docs/configuration.md lists every key).
 struct TrainConfig {
   std::filesystem::path output;  ///< folder of checkpoints, log, pictures and the result
@@ -157,6 +164,10 @@ struct TrainConfig {
 
   std::string text;  ///< the file as read, with the overrides: kept in checkpoints
 
+  Supplied supplied;
+
+  bool trains_oasis() const { return !network && !supplied.model; }
+
   /// Whether the start folder must have the Wan encoder.
   bool needs_encoder() const { return encodes_lq || (loss.latent > 0 && !loss.projected_target); }
 };
@@ -173,6 +184,6 @@ enum class ConfigUse {
 /// all files that are missing, before anything is loaded.
 TrainConfig load_train_config(const std::filesystem::path& name,
                               const std::vector<std::string>& overrides = {},
-                              ConfigUse use = ConfigUse::training);
+                              ConfigUse use = ConfigUse::training, const Supplied& supplied = {});
 
 }  // namespace oasis::train

@@ -3,17 +3,20 @@
 #include <fmt/format.h>
 #include <torch/torch.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cmath>
 
 #include "core/clock.h"
 #include "core/files/exchange_folders.h"
+#include "core/files/output_claim.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/extensions.h"
+#include "train/memory_plan.h"
 #include "train/run/disk_room.h"
 #include "train/run/failure_of.h"
-#include "train/memory_plan.h"
 
 namespace oasis::train {
 namespace {
@@ -60,17 +63,21 @@ void copy_additions(const std::filesystem::path& from, const std::filesystem::pa
 
 }  // namespace
 
-Trainer::Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> source,
-                 c10::Device device, std::shared_ptr<Comm> comm, Validation validation)
+Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource> source,
+                    c10::Device device, std::shared_ptr<Comm> comm, Validation validation,
+                    const Extensions& extensions)
     : config_(std::move(config)),
       source_(std::move(source)),
       device_(device),
       comm_(std::move(comm)),
       validation_(std::move(validation)),
-      loss_(config_.loss, device, parse_precision(config_.precision, device)),
-      model_(make_trainable_model(config_, device)),
+      on_step_(extensions.on_step),
+      loss_(config_.loss, device, parse_precision(config_.precision, device),
+            make_custom_losses(extensions, config_, device)),
+      model_(extensions.model ? make_custom_model(extensions, config_, device)
+                              : make_trainable_model(config_, device)),
       oasis_(dynamic_cast<TrainableOasis*>(model_.get())),
-      learning_(joined(model_->trained(), loss_.trained())),
+      learning_(checked_parameters(joined(model_->trained(), loss_.trained()), device)),
       optimizer_(learning_, with_exemptions(config_.optimizer, learning_), comm_),
       gradients_(learning_, comm_),
       part_gradients_(learning_),
@@ -86,7 +93,7 @@ Trainer::Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> s
   state_.config = config_.text;
 }
 
-void Trainer::prepare_oasis() {
+void Trainer::Loop::prepare_oasis() {
   const auto& decoder = *oasis_->about().decoder;
   if (config_.condition_dropout > 0 && !decoder.sees_lq()) {
     throw Error(ExitCode::usage,
@@ -104,7 +111,7 @@ void Trainer::prepare_oasis() {
   log::debug("gradient checkpointing: {}", to_string(recompute));
 }
 
-void Trainer::start_loader() {
+void Trainer::Loop::start_loader() {
   const data::LoaderOptions options{config_.data.threads, config_.data.ahead, device_.is_cuda()};
   const auto global = static_cast<std::uint64_t>(config_.global_batch);
   const auto local = static_cast<std::uint64_t>(local_batch());
@@ -114,7 +121,7 @@ void Trainer::start_loader() {
       source_, [=](std::uint64_t n) { return first + n / local * global + n % local; }, options);
 }
 
-bool Trainer::resume() {
+bool Trainer::Loop::resume() {
   auto saved = checkpoints_.load_newest(*comm_);
   if (!saved) return false;
   optimizer_.restore(saved->shards, saved->step);
@@ -128,7 +135,7 @@ bool Trainer::resume() {
   return true;
 }
 
-bool Trainer::save() {
+bool Trainer::Loop::save() {
   // So young a run has nothing to lose.
   const std::int64_t hold = begun_ > 0 ? begun_ : config_.stop_after_skipped;
   state_.best_gain = health_.best_gain();
@@ -140,15 +147,15 @@ bool Trainer::save() {
   return saved;
 }
 
-bool Trainer::write_model(const std::filesystem::path& folder) {
+bool Trainer::Loop::write_model(const std::filesystem::path& folder) {
   // Gathering is a call of all ranks; rank 0 writes.
   const checkpoint::StateDict master = optimizer_.gather("master");
   const checkpoint::StateDict ema = optimizer_.gather("ema");
   std::string problem;
   if (leads()) {
-    const std::filesystem::path part = folder.string() + ".part";
     problem = failure_of([&] {
-      std::filesystem::remove_all(part);
+      const OutputClaim claim(folder);
+      const std::filesystem::path& part = claim.part();
       model_->save(part, master, ema,
                    fmt::format("trained by oasis-train: {} steps of stage {} from {}{}",
                                state_.step, config_.stage, model_->origin(),
@@ -156,16 +163,12 @@ bool Trainer::write_model(const std::filesystem::path& folder) {
       copy_additions(folder, part);
       replace_folder(part, folder);
     });
-    if (!problem.empty()) {
-      log::warn("{}: cannot be written ({})", folder.string(), problem);
-      std::error_code ignored;
-      std::filesystem::remove_all(part, ignored);
-    }
+    if (!problem.empty()) log::warn("{}: cannot be written ({})", folder.string(), problem);
   }
   return comm_->all_gather(problem.empty() ? 1 : 0).front() == 1;
 }
 
-void Trainer::validate() {
+void Trainer::Loop::validate() {
   if (!validation_) return;
   optimizer_.write_parameters("ema");  // what `oasis-infer` takes
   double score = 0;
@@ -182,7 +185,7 @@ void Trainer::validate() {
   if (write_model(config_.output / "best")) state_.best_score = score;
 }
 
-void Trainer::end_diverged() const {
+void Trainer::Loop::end_diverged() const {
   const std::int64_t good =
       comm_->all_gather(leads() ? checkpoints_.retreat(begun_, health_.last_finite()) : 0).front();
   const auto& optimizer = config_.optimizer;
@@ -200,7 +203,7 @@ void Trainer::end_diverged() const {
                                   : "set optimizer.clip (now off)"));
 }
 
-void Trainer::judge_health() {
+void Trainer::Loop::judge_health() {
   if (health_.diverged()) end_diverged();
   while (!unproved_.empty() && unproved_.front() <= health_.proved_until()) {
     if (leads()) checkpoints_.prove(unproved_.front());
@@ -215,7 +218,7 @@ void Trainer::judge_health() {
   warned_astray_ = health_.astray();
 }
 
-void Trainer::wait_for_finite_gradient() {
+void Trainer::Loop::wait_for_finite_gradient() {
   while (health_.skipping()) {
     DeviceValues unused;
     health_.add(state_.step, optimizer_.takes(mean_gradient(unused)), std::nullopt);
@@ -223,7 +226,7 @@ void Trainer::wait_for_finite_gradient() {
   }
 }
 
-void Trainer::warn_of_little_room() const {
+void Trainer::Loop::warn_of_little_room() const {
   std::int64_t checkpoint = 0;
   for (const auto& item : optimizer_.shard()) {
     checkpoint += static_cast<std::int64_t>(item.second.nbytes()) * comm_->world();
@@ -232,7 +235,16 @@ void Trainer::warn_of_little_room() const {
   if (!shortage.empty()) log::warn("{}", shortage);
 }
 
-TrainingResult Trainer::run() {
+bool Trainer::Loop::call_on_step(const LogRow& row) {
+  if (!on_step_) return false;
+  StepInfo info{state_.step, comm_->rank(), row, *model_};
+  const torch::NoGradGuard no_grad;
+  on_step_(info);
+  const std::vector<std::int64_t> stops = comm_->all_gather(info.stop ? 1 : 0);
+  return std::ranges::find(stops, 1) != stops.end();
+}
+
+TrainingResult Trainer::Loop::run() {
   if (leads()) {
     warn_of_slow_average(config_);
     warn_of_little_room();
@@ -244,8 +256,8 @@ TrainingResult Trainer::run() {
   }
   TrainingResult result;
   const auto begin = Clock::now();
-  bool due_to_save = false, saved = true;
-  while (state_.step < config_.steps && result.signal == 0) {
+  bool due_to_save = false, saved = true, last = false;
+  while (state_.step < config_.steps && !last && result.signal == 0) {
     const auto start = Clock::now();
     const LogRow row = train_step();
     const double seconds = seconds_since(start);
@@ -253,7 +265,7 @@ TrainingResult Trainer::run() {
     if (leads()) report(row, seconds);
     result.last_loss = row.at("loss");
     judge_health();
-    const bool last = state_.step == config_.steps;
+    last = call_on_step(row) || state_.step == config_.steps;
     if (last) wait_for_finite_gradient();
     const auto due = [&](std::int64_t every) { return state_.step % every == 0; };
     if (due(config_.validate_every) || last) validate();
@@ -291,7 +303,7 @@ TrainingResult Trainer::run() {
   return result;
 }
 
-DryRun Trainer::dry_run() {
+DryRun Trainer::Loop::dry_run() {
   start_loader();
   train_step();  // the first call is slower
   constexpr int measured = 3;

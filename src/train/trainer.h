@@ -11,11 +11,12 @@
 
 #include "core/progress.h"
 #include "data/sample_loader.h"
-#include "train/run/checkpoint_folder.h"
+#include "oasis/train/trainer.h"
 #include "train/distiller.h"
 #include "train/distributed/gradient_buckets.h"
-#include "train/run/run_health.h"
 #include "train/models/trainable_oasis.h"
+#include "train/run/checkpoint_folder.h"
+#include "train/run/run_health.h"
 #include "train/run/training_log.h"
 #include "train/training_loss.h"
 
@@ -33,14 +34,6 @@ struct ValidationResult {
 /// names the pictures.
 using Validation = std::function<ValidationResult(TrainableModel& model, std::int64_t step)>;
 
-/// Where a run ended.
-struct TrainingResult {
-  std::int64_t step = 0;
-  std::int64_t skipped = 0;  ///< steps without a finite gradient
-  int signal = 0;            ///< SIGINT or SIGTERM if one ended the run; the state was saved
-  double last_loss = 0;
-};
-
 /// What a run will need, from a few measured steps.
 struct DryRun {
   std::int64_t trained = 0;  ///< parameters
@@ -53,15 +46,12 @@ struct DryRun {
 /// The most memory so far, in bytes: of the device, or on the CPU of the process.
 std::int64_t peak_memory(c10::Device device);
 
-/// Trains a model (OASIS by oasis-method.md section 3): batches in a fixed order, gradients
-/// averaged over micro-batches and ranks, one AdamW step, checkpoints, log. With the same
-/// configuration, seed and thread count a run gives the same bits on the CPU, wherever it was
-/// interrupted.
-class Trainer {
+/// The training loop behind `Trainer`.
+class Trainer::Loop {
  public:
   /// Loads model and helpers. `validation` may be empty.
-  Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> source, c10::Device device,
-          std::shared_ptr<Comm> comm, Validation validation);
+  Loop(TrainConfig config, std::shared_ptr<const data::SampleSource> source, c10::Device device,
+       std::shared_ptr<Comm> comm, Validation validation, const Extensions& extensions);
 
   /// Goes on from the newest good checkpoint of the output folder
   /// (`CheckpointFolder::load_newest`); false if there is none. `oasis::Error` if it belongs to
@@ -97,6 +87,8 @@ class Trainer {
                                                 const std::vector<std::uint64_t>& samples);
   /// The means over the ranks; also whether any rank was asked to stop or to save.
   LogRow share_among_ranks(const DeviceValues& values);
+  /// Runs the per-step callback; whether it asked to stop on any rank.
+  bool call_on_step(const LogRow& row);
   /// Writes the log and the progress line.
   void report(const LogRow& row, double step_seconds);
 
@@ -116,6 +108,7 @@ class Trainer {
   c10::Device device_;
   std::shared_ptr<Comm> comm_;
   Validation validation_;
+  std::function<void(StepInfo&)> on_step_;
   TrainingLoss loss_;
   std::unique_ptr<TrainableModel> model_;
   TrainableOasis* oasis_;                 ///< the same, or null for another network

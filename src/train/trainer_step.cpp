@@ -1,5 +1,6 @@
 #include <c10/core/CachingDeviceAllocator.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <torch/torch.h>
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 #include "core/memory.h"
 #include "core/philox.h"
 #include "model/oasis/oasis_model.h"
+#include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/trainer.h"
 
@@ -69,6 +71,13 @@ at::Tensor draw_conditions(const TrainConfig& config, const std::vector<std::uin
   return keep;
 }
 
+/// For what a program's own model or losses draw, such as dropout.
+void seed_default_generator(const TrainConfig& config, std::uint64_t sample) {
+  constexpr std::uint32_t purpose = 0x75736572U;
+  const PhiloxCounter words = draw(config, sample, purpose);
+  at::manual_seed(std::uint64_t{words[1]} << 32 | words[0]);
+}
+
 /// AdamW clips the norm of the whole gradient. The discriminator's part, often many times the
 /// model's, is clipped alone before, lest it makes the model's steps small.
 void clip_alone(const at::Tensor& part, const std::optional<double>& most) {
@@ -83,8 +92,11 @@ std::int64_t peak_memory(c10::Device device) {
   return at::getDeviceAllocator(device.type())->getDeviceStats(index).allocated_bytes[0].peak;
 }
 
-std::pair<at::Tensor, LossParts> Trainer::forward_loss(const at::Tensor& lq, const at::Tensor& hq,
-                                                       const std::vector<std::uint64_t>& samples) {
+std::pair<at::Tensor, LossParts> Trainer::Loop::forward_loss(
+    const at::Tensor& lq, const at::Tensor& hq, const std::vector<std::uint64_t>& samples) {
+  if (config_.supplied.model || config_.supplied.losses)
+    seed_default_generator(config_, samples.front());
+  loss_.set_step(state_.step);
   const Shifts shifts = draw_shifts(config_, samples);
   if (distiller_) return distiller_->loss(*oasis_, loss_, lq, hq, shifts);
   at::Tensor latent;
@@ -94,12 +106,16 @@ std::pair<at::Tensor, LossParts> Trainer::forward_loss(const at::Tensor& lq, con
   at::Tensor condition = draw_conditions(config_, samples);
   if (condition.defined()) condition = condition.to(device_, /*non_blocking=*/true);
   const TrainableModel::Output output = model_->forward(lq, condition);
-  auto result = loss_.forward(output, hq, latent, shifts);
+  if (!output.video.defined() || output.video.sizes() != hq.sizes()) {
+    throw Error(fmt::format("the model's output is [{}], but its target is [{}]",
+                            fmt::join(output.video.sizes(), ", "), fmt::join(hq.sizes(), ", ")));
+  }
+  auto result = loss_.forward(output, hq, latent, shifts, lq);
   result.second.emplace_back(kGain, gain_over_bicubic(output.video, lq, hq));
   return result;
 }
 
-void Trainer::accumulate(DeviceValues& values, std::int64_t micro_batches) {
+void Trainer::Loop::accumulate(DeviceValues& values, std::int64_t micro_batches) {
   std::vector<at::Tensor> hq;
   std::vector<at::Tensor> lq;
   std::vector<std::uint64_t> numbers;
@@ -111,6 +127,7 @@ void Trainer::accumulate(DeviceValues& values, std::int64_t micro_batches) {
   }
   const auto [total, parts] =
       forward_loss(batch_on(device_, std::move(lq)), batch_on(device_, std::move(hq)), numbers);
+  if (!total.requires_grad()) throw Error("no term of the loss depends on a trained parameter");
   const double share = 1.0 / static_cast<double>(micro_batches);
   (total * share).backward();
   const auto add = [&](const std::string& name, const at::Tensor& value) {
@@ -121,7 +138,7 @@ void Trainer::accumulate(DeviceValues& values, std::int64_t micro_batches) {
   for (const auto& [name, value] : parts) add(name == kGain ? name : "loss/" + name, value);
 }
 
-at::Tensor Trainer::mean_gradient(DeviceValues& values) {
+at::Tensor Trainer::Loop::mean_gradient(DeviceValues& values) {
   const std::int64_t micro_batches = local_batch() / config_.micro_batch;
   for (std::int64_t i = 0; i < micro_batches; ++i) {
     gradients_.begin(i == 0, i + 1 == micro_batches);
@@ -130,7 +147,7 @@ at::Tensor Trainer::mean_gradient(DeviceValues& values) {
   return gradients_.finish();
 }
 
-LogRow Trainer::train_step() {
+LogRow Trainer::Loop::train_step() {
   DeviceValues values;
   const at::Tensor mean = mean_gradient(values);
   values.merge(part_gradients_.norms(mean));
@@ -156,7 +173,7 @@ LogRow Trainer::train_step() {
 }
 
 // One collective and one transfer for all that a step has to say.
-LogRow Trainer::share_among_ranks(const DeviceValues& values) {
+LogRow Trainer::Loop::share_among_ranks(const DeviceValues& values) {
   std::vector<at::Tensor> all;
   for (const auto& item : values) all.push_back(item.second.to(at::kDouble));
   const std::array<double, 3> asked = {static_cast<double>(pending_signal() == SIGTERM),
@@ -175,7 +192,7 @@ LogRow Trainer::share_among_ranks(const DeviceValues& values) {
   return row;
 }
 
-void Trainer::report(const LogRow& row, double step_seconds) {
+void Trainer::Loop::report(const LogRow& row, double step_seconds) {
   log_->add(state_.step, row);
   std::string parts;
   for (const auto& [name, value] : row) {

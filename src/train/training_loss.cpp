@@ -1,8 +1,11 @@
 #include "train/training_loss.h"
 
+#include <fmt/format.h>
 #include <torch/torch.h>
 
 #include <algorithm>
+#include <cctype>
+#include <optional>
 
 #include "checkpoint/weights_file.h"
 #include "flow/dis_flow.h"
@@ -10,6 +13,7 @@
 #include "losses/picture_loss.h"
 #include "losses/warp_loss.h"
 #include "nn/recompute.h"
+#include "oasis/core/error.h"
 
 namespace oasis::train {
 namespace {
@@ -25,23 +29,117 @@ std::unique_ptr<flow::FlowEstimator> make_flow(const LossConfig& config, c10::De
 // [B, 3, T, H, W] to frames [B*T, 3, H, W].
 at::Tensor as_frames(const at::Tensor& video) { return video.transpose(1, 2).flatten(0, 1); }
 
-}  // namespace
-
-TrainingLoss::TrainingLoss(const LossConfig& config, c10::Device device, c10::ScalarType precision)
-    : config_(config), flow_(make_flow(config, device)) {
-  if (config.adversarial > 0) discriminator_.emplace(config.discriminator, device);
-  if (!config.lpips) return;
-  lpips_ = std::make_unique<losses::Lpips>(*config.lpips,
-                                           at::TensorOptions().device(device).dtype(precision));
-  lpips_->load(checkpoint::load_weights(config.lpips_trunk),
-               checkpoint::load_weights(config.lpips_linear), "LPIPS");
+std::unique_ptr<losses::Lpips> make_lpips(const LossConfig& config,
+                                          const at::TensorOptions& options) {
+  if (!config.lpips) return nullptr;
+  auto lpips = std::make_unique<losses::Lpips>(*config.lpips, options);
+  lpips->load(checkpoint::load_weights(config.lpips_trunk),
+              checkpoint::load_weights(config.lpips_linear), "LPIPS");
+  return lpips;
 }
 
-TrainingLoss::TrainingLoss(const LossConfig& config, std::unique_ptr<flow::FlowEstimator> flow,
-                           std::unique_ptr<losses::Lpips> lpips)
-    : config_(config), flow_(std::move(flow)), lpips_(std::move(lpips)) {}
+/// With `sums`, the factor that turns the mean over a sample's elements into their sum; else 1.
+double sum_factor(bool sums, const at::Tensor& batch) {
+  const std::int64_t elements = batch.numel() / batch.size(0);
+  return sums ? static_cast<double>(elements) : 1.0;
+}
 
-at::Tensor TrainingLoss::shifted(const at::Tensor& video, const Shifts& shifts) const {
+/// A term without parameters.
+class FunctionTerm final : public LossTerm {
+ public:
+  using Function = std::function<std::vector<LossValue>(const LossInputs&)>;
+  explicit FunctionTerm(Function function) : function_(std::move(function)) {}
+  std::vector<LossValue> forward(const LossInputs& in) const override { return function_(in); }
+
+ private:
+  Function function_;
+};
+
+/// Eq. 8.
+LossValue latent_value(const LossConfig& config, const LossInputs& in) {
+  const auto wide = in.video.scalar_type();
+  return {"latent", losses::mean_squared_error(in.latent.to(wide), in.target_latent.to(wide)),
+          config.latent * sum_factor(config.sums, in.latent)};
+}
+
+/// The pixel term of eq. 9.
+LossValue pixel_value(const LossConfig& config, const LossInputs& in) {
+  if (config.pixel == PixelLoss::psnr) {
+    return {"pixel", losses::psnr_loss(in.video, in.hq, config.psnr_epsilon, config.psnr_luma),
+            config.pixel_weight};
+  }
+  return {"pixel",
+          config.pixel == PixelLoss::mse ? losses::mean_squared_error(in.video, in.hq)
+                                         : losses::charbonnier(in.video, in.hq),
+          config.pixel_weight * sum_factor(config.sums, in.video)};
+}
+
+/// Eq. 10; nothing for single frames.
+class WarpTerm final : public LossTerm {
+ public:
+  WarpTerm(LossConfig config, std::unique_ptr<flow::FlowEstimator> flow)
+      : config_(std::move(config)), flow_(std::move(flow)) {}
+
+  std::vector<LossValue> forward(const LossInputs& in) const override {
+    if (in.video.size(2) < 2) return {};
+    const auto flows = flow_->estimate(in.hq.transpose(1, 2));
+    return {{"warp",
+             losses::warp_loss(in.video, flows.forward, flows.backward, config_.warp_options),
+             config_.warp * sum_factor(config_.sums, in.video.select(2, 0))}};
+  }
+
+ private:
+  LossConfig config_;
+  std::unique_ptr<flow::FlowEstimator> flow_;
+};
+
+void check_loss_value(const LossValue& part, const LossParts& earlier) {
+  const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_'; };
+  const auto is_taken = [&part](const auto& other) { return other.first == part.name; };
+  if (part.name.empty() || !std::ranges::all_of(part.name, is_plain) || part.name == "gain_db" ||
+      std::ranges::any_of(earlier, is_taken)) {
+    throw Error(
+        ExitCode::usage,
+        fmt::format("loss term '{}': its name must be unique, and consist of letters, digits "
+                    "and underscores",
+                    part.name));
+  }
+  if (!part.value.defined() || part.value.dim() != 0) {
+    throw Error(ExitCode::usage,
+                fmt::format("loss term '{}' is not a scalar: reduce it with mean()", part.name));
+  }
+}
+
+}  // namespace
+
+/// LPIPS and the adversarial loss, which look at the same shifted frames. Either may be absent.
+class PerceptualTerms final : public LossTerm {
+ public:
+  PerceptualTerms(LossConfig config, std::unique_ptr<losses::Lpips> lpips,
+                  std::optional<Discriminator> discriminator)
+      : config_(std::move(config)),
+        lpips_(std::move(lpips)),
+        discriminator_(std::move(discriminator)) {}
+
+  void set_recompute(bool on) { recompute_ = on; }
+
+  std::vector<LossValue> forward(const LossInputs& in) const override;
+
+  nn::NamedTensors trained() const override {
+    return discriminator_ ? discriminator_->parameters() : nn::NamedTensors{};
+  }
+
+ private:
+  at::Tensor shifted(const at::Tensor& video, const Shifts& shifts) const;
+  at::Tensor lpips_term(const at::Tensor& video, const at::Tensor& hq) const;
+
+  LossConfig config_;
+  std::unique_ptr<losses::Lpips> lpips_;
+  std::optional<Discriminator> discriminator_;
+  bool recompute_ = false;
+};
+
+at::Tensor PerceptualTerms::shifted(const at::Tensor& video, const Shifts& shifts) const {
   if (shifts.empty()) return video;
   std::vector<at::Tensor> samples = video.unbind();
   for (std::size_t i = 0; i < samples.size(); ++i) {
@@ -53,7 +151,7 @@ at::Tensor TrainingLoss::shifted(const at::Tensor& video, const Shifts& shifts) 
   return at::stack(samples);
 }
 
-at::Tensor TrainingLoss::lpips_term(const at::Tensor& video, const at::Tensor& hq) const {
+at::Tensor PerceptualTerms::lpips_term(const at::Tensor& video, const at::Tensor& hq) const {
   const at::Tensor frames = as_frames(video);
   const at::Tensor reference = as_frames(hq);
   if (!recompute_) return lpips_->forward(frames, reference).mean();
@@ -71,53 +169,98 @@ at::Tensor TrainingLoss::lpips_term(const at::Tensor& video, const at::Tensor& h
   return sum / static_cast<double>(frames.size(0));
 }
 
+std::vector<LossValue> PerceptualTerms::forward(const LossInputs& in) const {
+  const at::Tensor seen = shifted(in.video, in.shifts), reference = shifted(in.hq, in.shifts);
+  std::vector<LossValue> values;
+  if (lpips_) values.push_back({"lpips", lpips_term(seen, reference), config_.lpips_weight});
+  if (!discriminator_) return values;
+  const Discriminator& discriminator = *discriminator_;
+  const auto mistaken = [&](const at::Tensor& frames, bool real, bool learns) {
+    const at::Tensor verdict = discriminator.judge(as_frames(frames), learns);
+    return at::softplus(real ? -verdict : verdict).mean();
+  };
+  values.push_back({"adversarial", mistaken(seen, true, false), config_.adversarial});
+  const at::Tensor own = mistaken(seen.detach(), false, true) + mistaken(reference, true, true);
+  values.push_back({.name = "discriminator", .value = own, .auxiliary = true});
+  return values;
+}
+
+std::shared_ptr<const LossTerm> make_loss_term(std::string name, double weight,
+                                               std::function<at::Tensor(const LossInputs&)> loss) {
+  return std::make_shared<FunctionTerm>(
+      [label = std::move(name), weight, function = std::move(loss)](const LossInputs& in) {
+        return std::vector<LossValue>{{label, function(in), weight}};
+      });
+}
+
+TrainingLoss::TrainingLoss(const LossConfig& config, c10::Device device, c10::ScalarType precision,
+                           const LossTerms& custom) {
+  auto flow = make_flow(config, device);
+  auto lpips = make_lpips(config, at::TensorOptions().device(device).dtype(precision));
+  std::optional<Discriminator> discriminator;
+  if (config.adversarial > 0) discriminator.emplace(config.discriminator, device);
+  if (lpips || discriminator) {
+    perceptual_ =
+        std::make_shared<PerceptualTerms>(config, std::move(lpips), std::move(discriminator));
+  }
+  add_builtin_terms(config, std::move(flow));
+  terms_.insert(terms_.end(), custom.begin(), custom.end());
+}
+
+TrainingLoss::TrainingLoss(const LossConfig& config, std::unique_ptr<flow::FlowEstimator> flow,
+                           std::unique_ptr<losses::Lpips> lpips) {
+  if (lpips)
+    perceptual_ = std::make_shared<PerceptualTerms>(config, std::move(lpips), std::nullopt);
+  add_builtin_terms(config, std::move(flow));
+}
+
+void TrainingLoss::add_builtin_terms(const LossConfig& config,
+                                     std::unique_ptr<flow::FlowEstimator> flow) {
+  const auto add = [&](LossValue (*value)(const LossConfig&, const LossInputs&)) {
+    terms_.push_back(std::make_shared<FunctionTerm>([config, value](const LossInputs& in) {
+      return std::vector<LossValue>{value(config, in)};
+    }));
+  };
+  if (config.latent > 0) add(latent_value);
+  if (config.pixel != PixelLoss::off) add(pixel_value);
+  if (config.gradient > 0) {
+    terms_.push_back(make_loss_term("gradient", config.gradient, [](const LossInputs& in) {
+      return losses::gradient_loss(in.video, in.hq);
+    }));
+  }
+  if (perceptual_) terms_.push_back(perceptual_);
+  if (flow) terms_.push_back(std::make_shared<WarpTerm>(config, std::move(flow)));
+}
+
+void TrainingLoss::set_recompute(bool on) {
+  if (perceptual_) perceptual_->set_recompute(on);
+}
+
+AdamW::Parameters TrainingLoss::trained() const {
+  AdamW::Parameters all;
+  for (const auto& term : terms_) {
+    const nn::NamedTensors own = term->trained();
+    all.insert(all.end(), own.begin(), own.end());
+  }
+  return all;
+}
+
 std::pair<at::Tensor, LossParts> TrainingLoss::forward(const TrainableModel::Output& output,
                                                        const at::Tensor& hq,
                                                        const at::Tensor& z_target,
-                                                       const Shifts& shifts) const {
+                                                       const Shifts& shifts,
+                                                       const at::Tensor& lq) const {
   const auto wide = output.video.scalar_type() == at::kDouble ? at::kDouble : at::kFloat;
-  const at::Tensor video = output.video.to(wide);
-  at::Tensor total = at::zeros({}, video.options());
+  const LossInputs inputs{output.video.to(wide), hq, lq, output.latent, z_target, shifts, step_};
+  at::Tensor total = at::zeros({}, inputs.video.options());
   LossParts parts;
-  const auto add = [&](const char* name, double weight, const at::Tensor& term) {
-    total = total + weight * term;
-    parts.emplace_back(name, term.detach());
-  };
-  /// What makes the mean over a sample's elements their sum, where that is asked for.
-  const auto elements = [this](const at::Tensor& batch) {
-    return config_.sums ? static_cast<double>(batch.numel() / batch.size(0)) : 1.0;
-  };
-  if (config_.latent > 0) {
-    add("latent", config_.latent * elements(output.latent),
-        losses::mean_squared_error(output.latent.to(wide), z_target.to(wide)));
-  }
-  if (config_.pixel == PixelLoss::mse) {
-    add("pixel", config_.pixel_weight * elements(video), losses::mean_squared_error(video, hq));
-  } else if (config_.pixel == PixelLoss::charbonnier) {
-    add("pixel", config_.pixel_weight * elements(video), losses::charbonnier(video, hq));
-  } else if (config_.pixel == PixelLoss::psnr) {
-    add("pixel", config_.pixel_weight,
-        losses::psnr_loss(video, hq, config_.psnr_epsilon, config_.psnr_luma));
-  }
-  if (config_.gradient > 0) add("gradient", config_.gradient, losses::gradient_loss(video, hq));
-  if (lpips_ || discriminator_) {
-    const at::Tensor seen = shifted(video, shifts), reference = shifted(hq, shifts);
-    if (lpips_) add("lpips", config_.lpips_weight, lpips_term(seen, reference));
-    if (discriminator_) {
-      const auto mistaken = [&](const at::Tensor& frames, bool real, bool learns) {
-        const at::Tensor verdict = discriminator_->judge(as_frames(frames), learns);
-        return at::softplus(real ? -verdict : verdict).mean();
-      };
-      add("adversarial", config_.adversarial, mistaken(seen, true, false));
-      const at::Tensor own = mistaken(seen.detach(), false, true) + mistaken(reference, true, true);
-      total = total + (own - own.detach());  // for its gradient: it says nothing of the model
-      parts.emplace_back("discriminator", own.detach());
+  for (const auto& term : terms_) {
+    for (const LossValue& part : term->forward(inputs)) {
+      check_loss_value(part, parts);
+      const at::Tensor weighted = part.weight * part.value;
+      total = total + (part.auxiliary ? weighted - weighted.detach() : weighted);
+      parts.emplace_back(part.name, part.value.detach());
     }
-  }
-  if (flow_ && video.size(2) > 1) {
-    const auto flows = flow_->estimate(hq.transpose(1, 2));
-    add("warp", config_.warp * elements(video.select(2, 0)),
-        losses::warp_loss(video, flows.forward, flows.backward, config_.warp_options));
   }
   return {total, parts};
 }

@@ -2,34 +2,34 @@
 
 #include <ATen/core/Tensor.h>
 
-#include <array>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "flow/flow_estimator.h"
 #include "losses/lpips.h"
+#include "oasis/train/loss_term.h"
 #include "train/models/discriminator.h"
-#include "train/train_config.h"
 #include "train/models/trainable_model.h"
+#include "train/train_config.h"
 
 namespace oasis::train {
 
 /// The value of each term, unweighted and detached, on the device: reading it waits for the device.
 using LossParts = std::vector<std::pair<std::string, at::Tensor>>;
 
-/// Pixels down and to the right, 0 to `LossConfig::shift`, for each sample; none: no shift.
-using Shifts = std::vector<std::array<std::int64_t, 2>>;
+class PerceptualTerms;
 
 /// L = L_latent + L_per + lambda L_warp (eq. 11) with the terms that a configuration switches on.
-/// Holds the helpers: flow and LPIPS, which are frozen, and the discriminator, which learns.
+/// Each is a `LossTerm` that holds its helpers: flow and LPIPS, which are frozen, and the
+/// discriminator, which learns.
 class TrainingLoss {
  public:
-  /// Loads the helpers' weights. `oasis::Error` names what is missing.
-  TrainingLoss(const LossConfig& config, c10::Device device, c10::ScalarType precision);
+  /// Loads the helpers' weights. `oasis::Error` names what is missing. `custom` terms follow.
+  TrainingLoss(const LossConfig& config, c10::Device device, c10::ScalarType precision,
+               const LossTerms& custom = {});
 
   /// With helpers that are ready; one that is not given is off.
   TrainingLoss(const LossConfig& config, std::unique_ptr<flow::FlowEstimator> flow,
@@ -37,28 +37,27 @@ class TrainingLoss {
 
   /// Whether the features that LPIPS needs for its backward pass are computed again there, a few
   /// frames at a time, instead of being kept. Off at first.
-  void set_recompute(bool on) { recompute_ = on; }
+  void set_recompute(bool on);
 
-  /// What learns with the model, by the same scalar and apart from it: the discriminator, if any.
-  AdamW::Parameters trained() const {
-    return discriminator_ ? discriminator_->parameters() : AdamW::Parameters{};
-  }
+  /// For `LossInputs::step`.
+  void set_step(std::int64_t step) { step_ = step; }
+
+  /// What learns with the model, by the same scalar and apart from it, such as the discriminator.
+  AdamW::Parameters trained() const;
 
   /// hq `[B, 3, T, H, W]`, z_target the latent of hq or undefined. The scalar to differentiate, and
   /// its parts. `shifts`: where LPIPS and the discriminator begin to look.
   std::pair<at::Tensor, LossParts> forward(const TrainableModel::Output& output,
                                            const at::Tensor& hq, const at::Tensor& z_target,
-                                           const Shifts& shifts = {}) const;
+                                           const Shifts& shifts = {},
+                                           const at::Tensor& lq = {}) const;
 
  private:
-  at::Tensor shifted(const at::Tensor& video, const Shifts& shifts) const;
-  at::Tensor lpips_term(const at::Tensor& video, const at::Tensor& hq) const;
+  void add_builtin_terms(const LossConfig& config, std::unique_ptr<flow::FlowEstimator> flow);
 
-  LossConfig config_;
-  std::unique_ptr<flow::FlowEstimator> flow_;
-  std::unique_ptr<losses::Lpips> lpips_;
-  std::optional<Discriminator> discriminator_;
-  bool recompute_ = false;
+  LossTerms terms_;
+  std::shared_ptr<PerceptualTerms> perceptual_;  ///< also in `terms_`; null without its helpers
+  std::int64_t step_ = 0;
 };
 
 }  // namespace oasis::train

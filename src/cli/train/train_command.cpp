@@ -20,6 +20,7 @@
 #include "oasis/core/version.h"
 #include "train/distributed/launch_ranks.h"
 #include "train/distributed/rank_group.h"
+#include "train/extensions.h"
 #include "train/media/start_folder.h"
 #include "train/media/training_samples.h"
 #include "train/memory_plan.h"
@@ -167,34 +168,9 @@ void print_fit(const train::TrainConfig& config, int samples, const train::Ridge
   row("all", fit.all);
 }
 
-void refuse_to_overwrite(const train::TrainConfig& config) {
-  if (train::CheckpointFolder(config.output).steps().empty()) return;
-  throw Error(ExitCode::usage, fmt::format("{} contains checkpoints of an earlier run: resume with "
-                                           "--resume auto, or choose another output",
-                                           config.output.string()));
-}
-
-/// Training replaces the models in its output folder: nothing else may go by their names.
-void refuse_foreign_folders(const train::TrainConfig& config) {
-  for (const char* name : {"model", "best"}) {
-    const auto folder = config.output / name;
-    std::error_code none;
-    const bool there = std::filesystem::exists(folder, none);
-    if (!there || std::filesystem::is_empty(folder) ||
-        std::filesystem::exists(folder / "model.yaml")) {
-      continue;
-    }
-    throw Error(
-        ExitCode::usage,
-        fmt::format(
-            "{} is not a model folder, and training would replace it: choose another output",
-            folder.string()));
-  }
-}
-
 /// Without a GPU, a run that nobody can have meant.
 void refuse_endless_run(const train::TrainConfig& config) {
-  if (!parse_device("").is_cpu()) return;
+  if (!config.trains_oasis() || !parse_device("").is_cpu()) return;
   const double days = train::least_cpu_days(config);
   if (days < 1) return;
   const std::string time = days < 2 ? "more than a day" : fmt::format("over {:.0f} days", days);
@@ -204,21 +180,25 @@ void refuse_endless_run(const train::TrainConfig& config) {
 }
 
 int train_model(const TrainOptions& options, const train::TrainConfig& config,
-                train::RankGroup& ranks, const train::Placement& placement) {
+                train::RankGroup& ranks, const train::Placement& placement,
+                const train::Extensions& extensions) {
   parse_device(options.device);  // a mistake here is told before videos are looked at
   train::refuse_output_among_data(config);
   const bool leads = placement.rank == 0;
   std::optional<train::OutputLock> lock;
   if (leads && !options.dry_run) lock.emplace(config.output);
-  if (leads && !options.dry_run) refuse_foreign_folders(config);
-  if (options.resume.empty() && !options.dry_run) refuse_to_overwrite(config);
+  if (leads && !options.dry_run) train::refuse_foreign_folders(config);
+  if (options.resume.empty() && !options.dry_run) {
+    train::refuse_to_overwrite(config.output, "resume with --resume auto");
+  }
   if (options.device.empty() && !options.dry_run) refuse_endless_run(config);
-  if (options.dry_run && leads && !options.json && !config.network) {
+  if (options.dry_run && leads && !options.json && config.trains_oasis()) {
     fmt::print("estimated VRAM per GPU:\n{}\n",
                train::describe_cards(model::read_model_description(config.start), config,
                                      placement.world));
   }
-  train::Trainer trainer = make_trainer(config, ranks, placement, options.device, options.dry_run);
+  train::Trainer trainer =
+      make_trainer(config, ranks, placement, options.device, options.dry_run, extensions);
   if (options.dry_run) {
     const train::DryRun cost = trainer.dry_run();
     if (leads) print_dry_run(config, cost, options.json);
@@ -236,23 +216,25 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   }
   if (result.signal == SIGTERM) return static_cast<int>(ExitCode::terminated);
   if (result.signal == SIGINT) return static_cast<int>(ExitCode::interrupted);
-  log::info("to make this model the default of oasis-infer and try it:");
-  log::info("  oasis-models default {}", as_typed(config.output / "model"));
-  log::info("  oasis-infer in.mp4 out.mp4");
+  if (!config.supplied.model) {
+    log::info("to make this model the default of oasis-infer and try it:");
+    log::info("  oasis-models default {}", as_typed(config.output / "model"));
+    log::info("  oasis-infer in.mp4 out.mp4");
+  }
   log::info("done: {} steps, {} skipped; the model is in {}", result.step, result.skipped,
             (config.output / "model").string());
   return 0;
 }
 
 int train_as_rank(const TrainOptions& options, const train::TrainConfig& config,
-                  const train::Placement& placement) {
+                  const train::Placement& placement, const train::Extensions& extensions) {
   if (placement.rank != 0) {
     log::set_level(log::Level::warn);
     Progress::silence(true);
   }
   survive_failed_writes();
   train::RankGroup ranks(placement, config.rank_timeout_seconds);
-  return ranks.run([&] { return train_model(options, config, ranks, placement); });
+  return ranks.run([&] { return train_model(options, config, ranks, placement, extensions); });
 }
 
 /// Starts the ranks with the arguments of this process. Those of `train_main` may be only a part
@@ -267,14 +249,19 @@ int launch_this_program(int processes) {
   return train::launch_ranks(processes, arguments.data());
 }
 
-int run_train(int argc, char** argv) {
+int run_train(int argc, char** argv, const train::Extensions& extensions) {
   const auto options = parse_options(argc, argv);
   if (!options) return 0;
   const bool makes_data =
       options->check_data || options->preview > 0 || !options->packing.folder.empty();
+  if (makes_data && extensions.samples) {
+    throw Error(ExitCode::usage,
+                "this program has its own samples: omit --check-data, --preview and --degrade-to");
+  }
   const train::TrainConfig config =
       train::load_train_config(options->config, options->overrides,
-                               makes_data ? train::ConfigUse::data : train::ConfigUse::training);
+                               makes_data ? train::ConfigUse::data : train::ConfigUse::training,
+                               train::supplied_by(extensions));
   const train::Placement placement = train::find_placement(train::process_environment);
   if (options->processes > 1 && !train::is_launched_rank()) {
     if (placement.world > 1) {
@@ -295,19 +282,19 @@ int run_train(int argc, char** argv) {
   if (options->preview > 0) return preview_data(config, options->preview);
   if (!options->packing.folder.empty()) return pack_data(config, options->packing);
   if (options->ridge > 0) {
-    if (config.network) throw Error(ExitCode::usage, "--ridge: the model has no projector");
-    const auto fit = train::fit_projector(config, train::make_source(config), options->ridge,
-                                          parse_device(options->device));
+    if (!config.trains_oasis()) throw Error(ExitCode::usage, "--ridge: the model has no projector");
+    const auto fit = train::fit_projector(config, train::source_of(config, extensions),
+                                          options->ridge, parse_device(options->device));
     print_fit(config, options->ridge, fit, options->json);
     return 0;
   }
-  return train_as_rank(*options, config, placement);
+  return train_as_rank(*options, config, placement, extensions);
 }
 
 }  // namespace
 
-int train_main(int argc, char** argv) {
-  return run_program([&] { return run_train(argc, argv); },
+int train_main(int argc, char** argv, const train::Extensions& extensions) {
+  return run_program([&] { return run_train(argc, argv, extensions); },
                      "choose a smaller batch.micro, data.frames, data.width or data.height");
 }
 

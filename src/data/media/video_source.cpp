@@ -117,23 +117,60 @@ std::pair<degrade::DegradedClip, std::string> degrade_block(const degrade::Pipel
   return {pipeline->run(frames, plan), degrade::describe(plan)};
 }
 
+ClipIndex index_for_crop(const std::filesystem::path& videos, const std::filesystem::path& cache,
+                         const CropOptions& crop) {
+  if (crop.frames < 1 || crop.extra_frames < 0 || crop.width < 4 || crop.height < 4 ||
+      crop.width % 4 != 0 || crop.height % 4 != 0) {
+    throw Error(ExitCode::usage,
+                fmt::format("a crop of {}x{} with {} + {} frames: sides must be positive multiples "
+                            "of 4, with at least one frame",
+                            crop.width, crop.height, crop.frames, crop.extra_frames));
+  }
+  IndexOptions options;
+  options.least_width = static_cast<int>(crop.width);
+  options.least_height = static_cast<int>(crop.height);
+  options.least_frames = std::max(options.least_frames, crop.frames);
+  ClipIndex index = index_clips(videos, options, cache);
+  for (const ClipProblem& problem : index.problems) {
+    log::warn("skipped: {}: {} ({})", problem.path.string(), to_string(problem.kind),
+              problem.detail);
+  }
+  return index;
+}
+
 }  // namespace
 
-VideoSource::VideoSource(ClipIndex index, const Options& options,
+VideoSource::VideoSource(const std::filesystem::path& videos,
+                         const std::filesystem::path& index_cache, const Options& options,
                          std::shared_ptr<const degrade::Pipeline> pipeline)
-    : index_(std::move(index)), options_(options), pipeline_(std::move(pipeline)) {
-  if (index_.clips.empty()) {
-    throw Error(ExitCode::usage, fmt::format("no clip can be used for training ({} files were "
-                                             "skipped; oasis-data check lists the reasons)",
-                                             index_.problems.size()));
+    : VideoSource(index_for_crop(videos, index_cache, options.crop), options, std::move(pipeline)) {
+  if (pipeline_ && pipeline_->options().scale != 4) {
+    throw Error(ExitCode::usage,
+                fmt::format("training samples need a degradation of scale 4, not {}",
+                            pipeline_->options().scale));
   }
 }
 
+VideoSource::VideoSource(ClipIndex index, const Options& options,
+                         std::shared_ptr<const degrade::Pipeline> pipeline)
+    : index_(std::make_shared<ClipIndex>(std::move(index))),
+      options_(options),
+      pipeline_(std::move(pipeline)),
+      videos_(std::make_shared<OpenVideos>()) {
+  if (index_->clips.empty()) {
+    throw Error(ExitCode::usage, fmt::format("no clip can be used for training ({} files were "
+                                             "skipped; oasis-data check lists the reasons)",
+                                             index_->problems.size()));
+  }
+}
+
+std::size_t VideoSource::epoch_size() const { return index_->clips.size(); }
+
 TrainingSample VideoSource::sample(std::uint64_t uid) const {
-  const std::size_t count = index_.clips.size();
+  const std::size_t count = index_->clips.size();
   for (std::size_t attempt = 0; attempt < count; ++attempt) {
     const std::uint64_t position = uid / count * count + (uid % count + attempt) % count;
-    const Clip& clip = index_.clips[clip_of_sample(position, count, options_.seed)];
+    const Clip& clip = index_->clips[clip_of_sample(position, count, options_.seed)];
     try {
       return cut_from(clip, uid);
     } catch (const Error& error) {
@@ -167,7 +204,7 @@ TrainingSample VideoSource::cut_from(const Clip& clip, std::uint64_t uid) const 
   } else {
     const auto [start, count] = draw_stretch(clip, wanted, crop.frames, random);
     first = start;
-    frames = read_reduced(videos_, clip, start, count, block, reduction);
+    frames = read_reduced(*videos_, clip, start, count, block, reduction);
     while (static_cast<std::int64_t>(frames.size()) < wanted) frames.push_back(frames.back());
   }
 

@@ -41,12 +41,24 @@ at::Tensor load_prompt(const std::filesystem::path& folder, const ModelDescripti
 
 }  // namespace
 
+Network::Network(std::unique_ptr<ModelDescription> description)
+    : about(*description), description_(std::move(description)) {}
+
+Network::Network(Network&& other) noexcept = default;
+Network::~Network() = default;
+
+Network Network::load(const std::filesystem::path& folder, const LoadOptions& options) {
+  Network network = load(folder, options, WeightsChoice::averaged);
+  const auto& map = network.about.head_map;
+  if (map) network.dit->set_head_patterns(map->layers, network.about.window);
+  return network;
+}
+
 Network Network::load(const ModelFolder& model, const LoadOptions& options, WeightsChoice choice,
                       bool with_decoder) {
   const at::NoGradGuard no_grad;
   const std::filesystem::path& folder = model.path;
-  Network network;
-  network.about = read_model_description(model);
+  Network network(std::make_unique<ModelDescription>(read_model_description(model)));
   const ModelDescription& about = network.about;
   check_files(folder, about);
   const auto wide = at::TensorOptions()
@@ -69,6 +81,30 @@ at::Tensor Network::project(const at::Tensor& lq) const {
   constexpr std::int64_t groups_at_once = 1;  // of four frames
   const at::NoGradGuard no_grad;
   return encoder->encode_streamed(bicubic_x4(lq), groups_at_once);
+}
+
+at::Tensor Network::restore(const at::Tensor& z_l) const {
+  return z_l - about.sigma * dit->forward(z_l, about.timestep, prompt);
+}
+
+at::Tensor Network::decode(const at::Tensor& z_h, const at::Tensor& lq) const {
+  return decoder->decode(z_h, lq.to(z_h.device()), {});
+}
+
+at::Tensor Network::forward(const at::Tensor& lq) const {
+  const at::Tensor frames = lq.to(prompt.options());
+  return decode(restore(project(frames)), frames);
+}
+
+nn::NamedTensors Network::parameters() const {
+  nn::NamedTensors all;
+  for (const auto& item : projector->named_parameters())
+    all.emplace_back("projector." + item.key(), item.value());
+  for (const auto& item : dit->named_parameters())
+    all.emplace_back("dit." + item.key(), item.value());
+  for (const auto& [name, tensor] : decoder->parameters())
+    all.emplace_back("decoder." + name, tensor);
+  return all;
 }
 
 WanVaeEncoder load_encoder(const std::filesystem::path& folder, const ModelDescription& about,

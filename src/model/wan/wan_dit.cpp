@@ -24,10 +24,16 @@ const WanDitConfig& valid(const WanDitConfig& config) {
 
 }  // namespace
 
+/// What `fold_conditioning` keeps.
+struct WanDit::Folded {
+  at::Tensor time_embedding;
+  std::vector<FoldedBlock> blocks;
+};
+
 WanDit::WanDit(const WanDitConfig& config, const at::TensorOptions& options)
     : config_(valid(config)),
       compute_dtype_(c10::typeMetaToScalarType(options.dtype())),
-      rope_(config.head_dim()) {
+      rope_(std::make_shared<nn::RopeCache>(config.head_dim())) {
   const auto d = config.dim;
   const auto group = [this](const char* name) {
     return register_module(name, std::make_shared<torch::nn::Module>());
@@ -96,7 +102,9 @@ at::ScalarType WanDit::stream_dtype() const {
 }
 
 WanDit::TimeRows WanDit::time_rows(double t) const {
-  const auto sinusoid = time_sinusoid(t, config_.freq_dim).to(patch_bias_.device(), stream_dtype());
+  const auto sinusoid = time_sinusoid(t, config_.freq_dim)
+                            .to(stream_dtype())
+                            .to(patch_bias_.device(), /*non_blocking=*/true);
   const auto embedding = time_embedding_->forward(sinusoid.unsqueeze(0));
   const auto projection = time_projection_->forward(at::silu(embedding));
   return {embedding.view({config_.dim}), projection.view({6, config_.dim})};
@@ -112,7 +120,7 @@ BlockInputs WanDit::block_inputs(const at::Tensor& latent, const at::Tensor& rot
   }
   const TokenGrid grid{latent.size(2), latent.size(3) / 2, latent.size(4) / 2};
   return {grid,
-          rotations.defined() ? rotations : rope_.get(grid, stream_dtype(), patch_bias_.device()),
+          rotations.defined() ? rotations : rope_->get(grid, stream_dtype(), patch_bias_.device()),
           window_, compute_dtype_};
 }
 
@@ -168,7 +176,7 @@ void WanDit::fold_conditioning(double t, const at::Tensor& context) {
   const auto rows = embed_context(*text_embedding_, context, config_, stream_dtype());
   Folded folded{time.embedding, {}};
   for (const auto& block : blocks_) folded.blocks.push_back(block->fold(time.projection, rows));
-  folded_ = std::move(folded);
+  folded_ = std::make_shared<const Folded>(std::move(folded));
 }
 
 at::Tensor WanDit::forward_folded(const at::Tensor& latent, const ChunkInputs& chunk) {

@@ -1,80 +1,10 @@
 #pragma once
 
-#include <cstdint>
-#include <memory>
-#include <vector>
-
 #include "checkpoint/state_dict.h"
 #include "nn/parameter_store.h"
+#include "oasis/model/wan_vae.h"
 
 namespace oasis::model {
-
-struct CausalStream;
-struct WanVaeHalf;
-
-/// Shape of a Wan2.1 3-D causal VAE (`vae.py`, `WanVAE_`). The defaults are the published network.
-struct WanVaeConfig {
-  std::int64_t dim = 96;                                     ///< width of the outermost level
-  std::int64_t z_dim = 16;                                   ///< latent channels
-  std::vector<std::int64_t> dim_mult{1, 2, 4, 4};            ///< width of each level / dim
-  std::int64_t num_res_blocks = 2;                           ///< per level of the encoder
-  std::vector<bool> temporal_downsample{false, true, true};  ///< encoder order; levels - 1 flags
-  std::vector<double> latents_mean;                          ///< z_dim values; empty: all 0
-  std::vector<double> latents_std;                           ///< z_dim values; empty: all 1
-
-  /// The published configuration with its latent statistics.
-  static WanVaeConfig wan21();
-};
-
-/// The decoder half: normalised latents to frames. Frozen, but differentiable with respect to the
-/// latent; nothing is clamped.
-class WanVaeDecoder {
- public:
-  /// Parameters are allocated, not initialised.
-  WanVaeDecoder(const WanVaeConfig& config, c10::TensorOptions options);
-
-  /// latent `[B, z_dim, n, h, w]` (normalised, as the DiT sees it) -> `[B, 3, 4n-3, 8h, 8w]` in the
-  /// dtype of the latent.
-  at::Tensor decode(const at::Tensor& latent) const;
-
-  /// Whether `decode` keeps only the input of each residual block and upsampling for the backward
-  /// pass and runs them again there. Off at first.
-  void set_recompute(bool on) { recompute_ = on; }
-
-  /// The same in parts of `latents_per_step` latent frames, so that memory does not grow with n but
-  /// for the result. Equal to `decode` up to the convolutions' order of summation.
-  at::Tensor decode_streamed(const at::Tensor& latent, std::int64_t latents_per_step) const;
-
-  /// The next latent frames of a video -> `[B, 3, 4n, 8h, 8w]`, at its start 4n-3 frames. `stream`
-  /// is what the layers remember of the frames before.
-  at::Tensor decode_next(const at::Tensor& latent, CausalStream& stream) const;
-
-  /// Official names ("conv2.*", "decoder.*").
-  const nn::NamedTensors& parameters() const;
-
- private:
-  std::shared_ptr<WanVaeHalf> half_;
-  bool recompute_ = false;
-};
-
-/// The encoder half: frames to normalised latent means.
-class WanVaeEncoder {
- public:
-  WanVaeEncoder(const WanVaeConfig& config, c10::TensorOptions options);
-
-  /// video `[B, 3, T, H, W]` in [-1, 1] -> `[B, z_dim, 1 + (T-1)/4, H/8, W/8]`, rounding down at
-  /// every level; the last (T-1) mod 4 frames have no influence.
-  at::Tensor encode(const at::Tensor& video) const;
-
-  /// The same in parts of 4 * `groups_per_step` frames.
-  at::Tensor encode_streamed(const at::Tensor& video, std::int64_t groups_per_step) const;
-
-  /// Official names ("encoder.*", "conv1.*").
-  const nn::NamedTensors& parameters() const;
-
- private:
-  std::shared_ptr<WanVaeHalf> half_;
-};
 
 /// True if the names are those of diffusers' `AutoencoderKLWan`.
 bool has_diffusers_vae_names(const checkpoint::StateDict& weights);

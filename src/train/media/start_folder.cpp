@@ -8,8 +8,8 @@
 
 #include "checkpoint/safetensors.h"
 #include "core/files/file_hash.h"
-#include "core/progress.h"
 #include "core/files/write_file.h"
+#include "core/progress.h"
 #include "data/packed_samples.h"
 #include "model/oasis/model_description.h"
 #include "model/oasis/network.h"
@@ -20,8 +20,10 @@
 #include "routing/media/pictures.h"
 #include "routing/media/report.h"
 #include "routing/routing_model.h"
+#include "train/extensions.h"
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
+#include "train/run/run_session.h"
 
 namespace oasis::train {
 
@@ -75,7 +77,7 @@ void prepare_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
 
 /// Photos and packed samples are no videos.
 bool has_videos(const TrainConfig& config) {
-  if (!data::packed_shards(config.data.train).empty()) return false;
+  if (config.supplied.samples || !data::packed_shards(config.data.train).empty()) return false;
   return !std::ranges::all_of(index_training_set(config).clips, &data::Clip::still);
 }
 
@@ -156,8 +158,13 @@ std::string prepare_head_map(const TrainConfig& config,
 
 }  // namespace
 
+std::shared_ptr<const data::SampleSource> source_of(const TrainConfig& config,
+                                                    const Extensions& extensions) {
+  return extensions.samples ? checked_source(extensions.samples) : make_source(config);
+}
+
 Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placement& placement,
-                     const std::string& device_name, bool dry_run) {
+                     const std::string& device_name, bool dry_run, const Extensions& extensions) {
   if (!config.teacher.empty() && data::packed_shards(config.data.train).empty()) {
     throw Error(ExitCode::usage,
                 "training with a teacher requires packed samples: run oasis-data pack FOLDER with "
@@ -165,7 +172,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   }
   // The index is made once, and before a device is touched.
   std::shared_ptr<const data::SampleSource> source;
-  ranks.rank_0_first([&] { source = make_source(config); });
+  ranks.rank_0_first([&] { source = source_of(config, extensions); });
   c10::Device device = parse_device(device_name);
   if (placement.world > 1 && device.is_cuda() && !device_name.starts_with("cuda:")) {
     device = parse_device(fmt::format("cuda:{}", placement.local_rank));
@@ -174,17 +181,35 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   Validation validation;
   if (!dry_run) {
     ranks.rank_0_first([&] {
-      if (config.network) return;
+      if (!config.trains_oasis()) return;
       prepare_projector(config, source, device);
       prepared.head_map = prepare_head_map(config, source, device);
     });
     validation = make_validation(config, device, placement.rank);
-  } else if (!config.network && !model::read_model_description(config.start).head_map &&
+  } else if (config.trains_oasis() && !model::read_model_description(config.start).head_map &&
              config.head_map == "start") {
     prepared.head_map = "all_global";  // the map that training will find costs less
   }
-  return {std::move(prepared), std::move(source), device, ranks.collectives(device),
-          std::move(validation)};
+  return {std::move(prepared),       std::move(source),     device,
+          ranks.collectives(device), std::move(validation), extensions};
+}
+
+Trainer::Trainer(const std::filesystem::path& config, const std::vector<std::string>& overrides,
+                 const std::string& device, const Extensions& extensions) {
+  const TrainConfig settings =
+      load_train_config(config, overrides, ConfigUse::training, supplied_by(extensions));
+  session_ = std::make_unique<RunSession>(settings);
+  session_->ranks.run([&] {
+    refuse_output_among_data(settings);
+    if (session_->placement.rank == 0) {
+      session_->lock.emplace(settings.output);
+      refuse_foreign_folders(settings);
+    }
+    loop_ = make_trainer(settings, session_->ranks, session_->placement, device, /*dry_run=*/false,
+                         extensions)
+                .loop_;
+    return 0;
+  });
 }
 
 }  // namespace oasis::train

@@ -25,10 +25,14 @@ namespace oasis::train {
 RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
                        std::int64_t samples, c10::Device device);
 
+/// The program's own samples, or else those of the configuration.
+std::shared_ptr<const data::SampleSource> source_of(const TrainConfig& config,
+                                                    const Extensions& extensions);
+
 /// The trainer of a configuration with all that a run needs: training set, projector, head map and
 /// validation. A call of all ranks; the first makes what is missing, in a dry run nobody. `device`:
 /// as for `parse_device`; of "cuda" each rank gets the GPU of its number.
 Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placement& placement,
-                     const std::string& device, bool dry_run);
+                     const std::string& device, bool dry_run, const Extensions& extensions = {});
 
 }  // namespace oasis::train

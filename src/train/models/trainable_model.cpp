@@ -1,10 +1,20 @@
 #include "train/models/trainable_model.h"
 
+#include "oasis/checkpoint/safetensors.h"
 #include "oasis/core/device.h"
 #include "train/models/trainable_compact.h"
 #include "train/models/trainable_oasis.h"
 
 namespace oasis::train {
+
+void TrainableModel::save(const std::filesystem::path& folder, const checkpoint::StateDict& master,
+                          const checkpoint::StateDict& ema, const std::string& provenance) const {
+  const checkpoint::SafetensorsMetadata metadata = {{"format", "pt"}, {"provenance", provenance}};
+  std::filesystem::create_directories(folder);
+  checkpoint::write_safetensors(folder / "weights.safetensors", master, metadata);
+  if (!ema.empty())
+    checkpoint::write_safetensors(folder / "weights_ema.safetensors", ema, metadata);
+}
 
 std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config,
                                                      c10::Device device) {

@@ -9,6 +9,7 @@
 
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/run/checkpoint_folder.h"
 
 namespace oasis::train {
 
@@ -46,6 +47,31 @@ void refuse_output_among_data(const TrainConfig& config) {
               fmt::format("output: {} is inside data.train, {}, so the run's own files would be "
                           "read as training samples: choose another output",
                           config.output.string(), config.data.train.string()));
+}
+
+void refuse_to_overwrite(const fs::path& output, const std::string& remedy) {
+  if (CheckpointFolder(output).steps().empty()) return;
+  throw Error(ExitCode::usage,
+              fmt::format("{} contains checkpoints of an earlier run: {}, or choose another output",
+                          output.string(), remedy));
+}
+
+void refuse_foreign_folders(const TrainConfig& config) {
+  // A custom model's folder has no model.yaml: it is known by the log of the run that wrote it.
+  if (config.supplied.model && fs::exists(config.output / "log.csv")) return;
+  for (const char* name : {"model", "best"}) {
+    const auto folder = config.output / name;
+    std::error_code none;
+    const bool there = fs::exists(folder, none);
+    if (!there || fs::is_empty(folder) || fs::exists(folder / "model.yaml")) {
+      continue;
+    }
+    throw Error(
+        ExitCode::usage,
+        fmt::format(
+            "{} is not a model folder, and training would replace it: choose another output",
+            folder.string()));
+  }
 }
 
 }  // namespace oasis::train

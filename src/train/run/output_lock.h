@@ -1,6 +1,7 @@
 #pragma once
 
 #include <filesystem>
+#include <string>
 
 #include "core/files/file_lock.h"
 #include "train/train_config.h"
@@ -22,5 +23,12 @@ class OutputLock {
 /// `oasis::Error` (usage) if the output folder lies in the folder `data.train`: the next start
 /// would take the run's own files for training samples.
 void refuse_output_among_data(const TrainConfig& config);
+
+/// `oasis::Error` (usage) if the folder has checkpoints; `remedy` says how to resume.
+void refuse_to_overwrite(const std::filesystem::path& output, const std::string& remedy);
+
+/// Training replaces `model` and `best` in its output folder: `oasis::Error` (usage) if something
+/// else has one of these names.
+void refuse_foreign_folders(const TrainConfig& config);
 
 }  // namespace oasis::train

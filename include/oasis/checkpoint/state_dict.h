@@ -1,0 +1,32 @@
+#pragma once
+
+#include <ATen/core/Tensor.h>
+
+#include <map>
+#include <string>
+
+#include "oasis/nn/named_tensors.h"
+
+namespace oasis::checkpoint {
+
+/// Tensors by name, as in a Python state dict.
+using StateDict = std::map<std::string, at::Tensor>;
+
+/// What happens to the memory pages through which the tensors of a mapped file were read.
+enum class SourcePages {
+  keep,
+  /// Released after each tensor, so that loading needs the memory of one copy. Only for state
+  /// dicts that were read from a file and not modified since.
+  release,
+};
+
+/// Copies `source` into the tensors of `targets`, converting dtype and device, without recording
+/// gradients. Throws `oasis::Error` (unreadable_input), beginning with `what`, unless both have
+/// exactly the same names and shapes.
+void load_strictly(const nn::NamedTensors& targets, const StateDict& source,
+                   const std::string& what, SourcePages pages = SourcePages::keep);
+
+/// The entries whose names begin with `prefix`, such as "dit.", with the prefix removed.
+StateDict below_prefix(const StateDict& source, const std::string& prefix);
+
+}  // namespace oasis::checkpoint

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+
+#include "oasis/data/sample_source.h"
+#include "oasis/degrade/pipeline.h"
+
+namespace oasis::data {
+
+struct Clip;
+struct ClipIndex;
+class OpenVideos;
+
+/// Samples cut from videos and photos and degraded on the fly. A sample's clip, place,
+/// orientation and degradation depend on (seed, stage, uid) alone.
+class VideoSource : public SampleSource {
+ public:
+  struct Options {
+    CropOptions crop;
+    std::uint64_t seed = 0;
+    int stage = 1;             ///< 1 or 2: sets the two stages' draws apart
+    bool still_motion = true;  ///< photos are seen by a camera that moves and zooms, not held still
+  };
+
+  /// Indexes `videos`: a folder of videos and photos, a text file with one path per line, or one
+  /// file. That decodes every frame once, so the result is cached in the JSON file `index_cache`.
+  /// Files that are damaged, HDR or smaller than the crop are skipped with a warning. Without a
+  /// pipeline, LQ is the antialiased bicubic quarter, rounded to 8 bits. Throws `oasis::Error` if
+  /// the crop is invalid, the pipeline's scale is not 4, or no file is usable.
+  VideoSource(const std::filesystem::path& videos, const std::filesystem::path& index_cache,
+              const Options& options, std::shared_ptr<const degrade::Pipeline> pipeline);
+
+  TrainingSample sample(std::uint64_t uid) const override;
+  std::size_t epoch_size() const override;
+
+  // Internal: for the library itself; may change.
+
+  /// Throws `oasis::Error` (usage) if the index is empty.
+  VideoSource(ClipIndex index, const Options& options,
+              std::shared_ptr<const degrade::Pipeline> pipeline);
+
+ private:
+  TrainingSample cut_from(const Clip& clip, std::uint64_t uid) const;
+
+  std::shared_ptr<const ClipIndex> index_;
+  Options options_;
+  std::shared_ptr<const degrade::Pipeline> pipeline_;
+  std::shared_ptr<OpenVideos> videos_;
+};
+
+}  // namespace oasis::data

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <ATen/core/Tensor.h>
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "oasis/nn/named_tensors.h"
+
+namespace oasis::train {
+
+/// For each sample, pixels down and to the right: 0 to `loss.shift`. Empty: no shift.
+using Shifts = std::vector<std::array<std::int64_t, 2>>;
+
+/// One micro-batch, on the training device.
+struct LossInputs {
+  at::Tensor video;          ///< the prediction `[B, 3, T, H, W]`, float32, not clamped
+  at::Tensor hq;             ///< its target, in [-1, 1]
+  at::Tensor lq;             ///< the model's input `[B, 3, T, H/4, W/4]`, in [-1, 1]
+  at::Tensor latent;         ///< the predicted latent; undefined if the model has none
+  at::Tensor target_latent;  ///< the latent of hq; undefined unless `loss.latent` is on
+  Shifts shifts = {};        ///< random crop offsets, as LPIPS and the discriminator use them
+  std::int64_t step = 0;     ///< optimizer steps before this one
+};
+
+/// One summand of the loss.
+struct LossValue {
+  /// Letters, digits and underscores; unique among all terms. The unweighted value is logged as
+  /// `loss/NAME`.
+  std::string name;
+  at::Tensor value;  ///< 0-dimensional: a mean over the micro-batch
+  double weight = 1;
+  /// Differentiated, but left out of the logged total: the loss of a helper network, such as a
+  /// discriminator.
+  bool auxiliary = false;
+};
+
+/// A part of the training loss. The built-in losses are such terms too.
+class LossTerm {
+ public:
+  virtual ~LossTerm() = default;
+
+  /// Must return the same names on every rank for a given step. To resume exactly, the values may
+  /// depend only on `inputs`, `trained()` and LibTorch's default random generator.
+  virtual std::vector<LossValue> forward(const LossInputs& inputs) const = 0;
+
+  /// Parameters that learn with the model, as `TrainableModel::trained`. They are averaged over
+  /// ranks and kept in checkpoints, but are no part of the finished model. The gradient of all
+  /// terms' parameters is clipped separately before that of the whole.
+  virtual nn::NamedTensors trained() const { return {}; }
+};
+
+using LossTerms = std::vector<std::shared_ptr<const LossTerm>>;
+
+/// A term without parameters: `weight * loss(inputs)`, logged as `loss/NAME`.
+std::shared_ptr<const LossTerm> make_loss_term(std::string name, double weight,
+                                               std::function<at::Tensor(const LossInputs&)> loss);
+
+}  // namespace oasis::train

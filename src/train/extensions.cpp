@@ -1,0 +1,110 @@
+#include "train/extensions.h"
+
+#include <ATen/Context.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "oasis/core/device.h"
+#include "oasis/core/error.h"
+
+namespace oasis::train {
+
+namespace {
+
+bool is_sample_clip(const at::Tensor& clip) {
+  return clip.defined() && clip.dim() == 4 && clip.size(0) == 3 && clip.numel() > 0 &&
+         clip.is_cpu() && clip.scalar_type() == at::kFloat;
+}
+
+std::string describe_sample_clip(const at::Tensor& clip) {
+  if (!clip.defined()) return "undefined";
+  return fmt::format("{} [{}]", clip.toString(), fmt::join(clip.sizes(), ", "));
+}
+
+class CheckedSource : public data::SampleSource {
+ public:
+  explicit CheckedSource(std::shared_ptr<const data::SampleSource> source)
+      : source_(std::move(source)) {}
+
+  data::TrainingSample sample(std::uint64_t uid) const override {
+    data::TrainingSample pair = source_->sample(uid);
+    pair.uid = uid;
+    const at::Tensor &hq = pair.hq, &lq = pair.lq;
+    if (is_sample_clip(hq) && is_sample_clip(lq) && hq.size(1) == lq.size(1) &&
+        hq.size(2) == 4 * lq.size(2) && hq.size(3) == 4 * lq.size(3)) {
+      return pair;
+    }
+    throw Error(
+        fmt::format("sample {}: expected float32 CPU tensors hq [3, T, H, W] and lq "
+                    "[3, T, H/4, W/4], but hq is {} and lq is {}",
+                    uid, describe_sample_clip(hq), describe_sample_clip(lq)));
+  }
+
+  std::size_t epoch_size() const override { return source_->epoch_size(); }
+
+ private:
+  std::shared_ptr<const data::SampleSource> source_;
+};
+
+}  // namespace
+
+Supplied supplied_by(const Extensions& extensions) {
+  return {extensions.model != nullptr, extensions.losses != nullptr, extensions.samples != nullptr};
+}
+
+std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions,
+                                                  const TrainConfig& config, c10::Device device) {
+  at::manual_seed(config.seed);
+  auto model = extensions.model(device, parse_precision(config.precision, device));
+  if (!model || model->trained().empty()) {
+    throw Error(ExitCode::usage,
+                "Extensions::model must return a model that lists its parameters in trained_");
+  }
+  return model;
+}
+
+LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& config,
+                             c10::Device device) {
+  if (!extensions.losses) return {};
+  at::manual_seed(config.seed + 1);  // not the model's numbers again
+  LossTerms terms = extensions.losses(device);
+  if (std::ranges::any_of(terms, [](const auto& term) { return !term; })) {
+    throw Error(ExitCode::usage, "Extensions::losses returned a null term");
+  }
+  return terms;
+}
+
+std::shared_ptr<const data::SampleSource> checked_source(
+    std::shared_ptr<const data::SampleSource> source) {
+  if (source->epoch_size() == 0) {
+    throw Error(ExitCode::usage, "Extensions::samples is empty: its epoch_size() is 0");
+  }
+  return std::make_shared<CheckedSource>(std::move(source));
+}
+
+nn::NamedTensors checked_parameters(nn::NamedTensors parameters, c10::Device device) {
+  std::set<std::string> names;
+  std::set<const void*> tensors;
+  for (const auto& [name, tensor] : parameters) {
+    if (!tensor.defined() || !tensor.is_leaf() || !tensor.requires_grad() ||
+        tensor.device().type() != device.type()) {
+      throw Error(ExitCode::usage,
+                  fmt::format("trained parameter '{}' must be a leaf tensor on {} that requires a "
+                              "gradient",
+                              name, device.str()));
+    }
+    if (!names.insert(name).second || !tensors.insert(tensor.unsafeGetTensorImpl()).second) {
+      throw Error(
+          ExitCode::usage,
+          fmt::format("trained parameter '{}' is listed twice, by name or as a tensor", name));
+    }
+  }
+  return parameters;
+}
+
+}  // namespace oasis::train

@@ -1,0 +1,40 @@
+// `Trainer` hands its calls to the loop, and failures to the other ranks.
+#include <utility>
+
+#include "train/run/run_session.h"
+#include "train/trainer.h"
+
+namespace oasis::train {
+
+Trainer::Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> source,
+                 c10::Device device, std::shared_ptr<Comm> comm, Validation validation,
+                 const Extensions& extensions)
+    : loop_(std::make_unique<Loop>(std::move(config), std::move(source), device, std::move(comm),
+                                   std::move(validation), extensions)) {}
+
+Trainer::Trainer(Trainer&& other) noexcept = default;
+Trainer::~Trainer() = default;
+
+bool Trainer::resume() {
+  if (!session_) return loop_->resume();
+  session_->may_overwrite = true;
+  return session_->ranks.run([this] { return loop_->resume() ? 1 : 0; }) == 1;
+}
+
+TrainingResult Trainer::run() {
+  if (!session_) return loop_->run();
+  TrainingResult result;
+  session_->ranks.run([&] {
+    if (!std::exchange(session_->may_overwrite, false)) {
+      refuse_to_overwrite(session_->output, "call Trainer::resume first");
+    }
+    result = loop_->run();
+    if (session_->placement.rank == 0) write_report_page(session_->output);
+    return 0;
+  });
+  return result;
+}
+
+DryRun Trainer::dry_run() { return loop_->dry_run(); }
+
+}  // namespace oasis::train
