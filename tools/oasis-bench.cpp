@@ -6,7 +6,7 @@
 #include <functional>
 
 #include "bench/benchmarks.h"
-#include "common_options.h"
+#include "cli/common_options.h"
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/memory.h"

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "common_options.h"
+#include "cli/common_options.h"
 #include "convert/clip.h"
 #include "convert/credit.h"
 #include "convert/export.h"

@@ -1,6 +1,6 @@
 // Prepares training data: `oasis-data check|preview|pack --config stage1.yaml`.
+#include "cli/common_options.h"
 #include "cli/train/data_commands.h"
-#include "common_options.h"
 #include "core/interrupt.h"
 #include "core/program.h"
 #include "oasis/core/device.h"

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "common_options.h"
+#include "cli/common_options.h"
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/memory.h"

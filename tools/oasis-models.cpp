@@ -10,7 +10,7 @@
 
 #include "catalogue/catalogue.h"
 #include "catalogue/install.h"
-#include "common_options.h"
+#include "cli/common_options.h"
 #include "convert/clip.h"
 #include "core/interrupt.h"
 #include "core/program.h"

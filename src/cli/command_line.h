@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "cli/help_format.h"
 #include "config/config_node.h"
-#include "help_format.h"
 #include "oasis/core/error.h"
 
 namespace oasis::cli {

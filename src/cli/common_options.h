@@ -8,7 +8,7 @@
 #include <string>
 
 #include "catalogue/install.h"
-#include "command_line.h"
+#include "cli/command_line.h"
 #include "core/progress.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"

@@ -54,7 +54,7 @@ class AlphaBands {
         .clamp_max_(source - 1);
   }
 
-  Size output_;
+  infer::Size output_;
   infer::PictureBands bands_;
   at::Tensor lowest_, highest_;  ///< of the source's opacity around each of its pixels
   std::int64_t row_ = 0;

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "common_options.h"
+#include "cli/common_options.h"
 #include "core/duration.h"
 #include "core/interrupt.h"
 #include "core/memory.h"

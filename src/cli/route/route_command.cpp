@@ -5,7 +5,7 @@
 #include <map>
 #include <sstream>
 
-#include "common_options.h"
+#include "cli/common_options.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
 #include "core/program.h"

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "cli/common_options.h"
 #include "cli/train/data_commands.h"
-#include "common_options.h"
 #include "core/files/home_path.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
