@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "oasis/infer/scene_model.h"
@@ -9,13 +10,17 @@
 namespace oasis::infer {
 
 /// Two models in turn: the first takes noise and blocking away, the second enlarges what is left.
-/// In between, frames are brought back to their size by the mean of 4x4 pixels.
+/// In between, frames are brought back to their size by averaging, so the scale is the second's.
 class CleanedScenes : public SceneModel {
  public:
-  /// `enlarging` sees single frames: it does not look at those that are done already.
-  CleanedScenes(std::unique_ptr<SceneModel> cleaning, std::unique_ptr<SceneModel> enlarging);
+  /// `context`: how many of the frames that are done already `enlarging` looks at; 0 for a model
+  /// that sees single frames.
+  CleanedScenes(std::unique_ptr<SceneModel> cleaning, std::unique_ptr<SceneModel> enlarging,
+                std::int64_t context = 0);
 
   c10::Device device() const override { return enlarging_->device(); }
+  std::int64_t scale() const override { return enlarging_->scale(); }
+  std::string color_fix() const override { return enlarging_->color_fix(); }
   void begin(const Scene& scene) override;
   std::vector<at::Tensor> push(const at::Tensor& frame) override;
   std::vector<at::Tensor> end() override;
@@ -26,7 +31,14 @@ class CleanedScenes : public SceneModel {
   std::vector<at::Tensor> enlarge(const std::vector<at::Tensor>& cleaned);
 
   std::unique_ptr<SceneModel> cleaning_, enlarging_;
+  std::int64_t context_;
   std::int64_t done_ = 0;  ///< frames of the scene that are still to be passed over
 };
+
+/// `--model A+B`, for any mix of per-frame and clip models. Both must live as long as the result.
+/// Throws what `make_scene_model` throws, and `oasis::Error` (usage) for a x1 model behind an
+/// upscaler, whose work would be averaged away.
+std::unique_ptr<SceneModel> make_chain(model::ClipModel& first, model::ClipModel& second,
+                                       const SceneSettings& settings);
 
 }  // namespace oasis::infer

@@ -14,6 +14,7 @@
 
 #include "core/interrupt.h"
 #include "infer/resources.h"
+#include "model/reflection_pad.h"
 #include "model/tiles.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -21,14 +22,15 @@
 namespace oasis::infer {
 namespace {
 
-using model::kScale;
-
 /// `[3, F, h, w]` -> `[1, 3, padded, H, W]` in [-1, 1], edges and last frame repeated.
-at::Tensor prepare(const at::Tensor& frames, std::int64_t padded, Size size) {
+at::Tensor prepare(const at::Tensor& frames, std::int64_t padded, Size size, bool reflects) {
   at::Tensor clip = frames.mul(2.0).sub_(1.0);
   const std::int64_t right = size.width - clip.size(3);
   const std::int64_t below = size.height - clip.size(2);
-  if (right > 0 || below > 0) clip = at::pad(clip, {0, right, 0, below}, "replicate");
+  if (right > 0 || below > 0) {
+    clip = reflects ? model::reflection_padded(clip, right, below)
+                    : at::pad(clip, {0, right, 0, below}, "replicate");
+  }
   const std::int64_t missing = padded - clip.size(1);
   if (missing > 0) {
     const at::Tensor last = clip.narrow(1, clip.size(1) - 1, 1);
@@ -55,6 +57,7 @@ ClipUpscaler::ClipUpscaler(model::ClipModel& model, const TileSettings& settings
 
 at::Tensor ClipUpscaler::upscale(const at::Tensor& frames, std::int64_t padded) {
   const model::ClipRules rules = model_.rules();
+  const std::int64_t scale = rules.scale;
   const Size frame{frames.size(3), frames.size(2)};
   Size tile = settings_.tile;
   if (rules.per_pixel_local) {
@@ -70,16 +73,17 @@ at::Tensor ClipUpscaler::upscale(const at::Tensor& frames, std::int64_t padded) 
     if (tells_plan_ && clips_ == 0 && plan.count() > 1) {
       constexpr double gigabyte = 1e9;
       log::info("plan: {} frame(s) at a time in {} tile(s) of {}x{}, about {:.1f} GB", padded,
-                plan.count(), kScale * used.width, kScale * used.height,
+                plan.count(), scale * used.width, scale * used.height,
                 static_cast<double>(clip_bytes(model_, frame, used, padded)) / gigabyte);
     }
     try {
-      const at::Tensor result = upscale_tiles(prepare(frames, padded, plan.padded), plan);
+      const at::Tensor result =
+          upscale_tiles(prepare(frames, padded, plan.padded, rules.reflects), plan);
       tiles_ = plan.count();
       ++clips_;
       return result.narrow(1, 0, frames.size(1))
-          .narrow(2, 0, kScale * frame.height)
-          .narrow(3, 0, kScale * frame.width)
+          .narrow(2, 0, scale * frame.height)
+          .narrow(3, 0, scale * frame.width)
           .add_(1.0)  // in place: nobody else holds the result, which may be large
           .mul_(0.5);
     } catch (const Error&) {
@@ -97,27 +101,28 @@ at::Tensor ClipUpscaler::upscale(const at::Tensor& frames, std::int64_t padded) 
     log::warn(
         "not enough memory for tiles of {}x{}: going on with --tile {}x{}, which would make "
         "the whole video alike",
-        kScale * used.width, kScale * used.height, kScale * smaller.width, kScale * smaller.height);
+        scale * used.width, scale * used.height, scale * smaller.width, scale * smaller.height);
     tile = largest_ = smaller;
   }
 }
 
 at::Tensor ClipUpscaler::upscale_tiles(const at::Tensor& clip, const TilePlan& plan) {
   if (plan.count() == 1) return model_.upscale(clip).squeeze(0);
+  const std::int64_t scale = model_.scale();
   if (plan != weighted_) {
-    weights_ = tile_weights(plan, device());
+    weights_ = tile_weights(plan, device(), scale);
     weighted_ = plan;
   }
   at::Tensor sum = at::zeros(
-      {3, clip.size(2), kScale * plan.padded.height, kScale * plan.padded.width}, clip.options());
+      {3, clip.size(2), scale * plan.padded.height, scale * plan.padded.width}, clip.options());
   auto weight = weights_.begin();
   for (const Span& rows : plan.rows) {
     for (const Span& cols : plan.cols) {
       throw_if_interrupted();
       const at::Tensor input =
           clip.narrow(3, rows.first, rows.count).narrow(4, cols.first, cols.count).contiguous();
-      sum.narrow(2, kScale * rows.first, kScale * rows.count)
-          .narrow(3, kScale * cols.first, kScale * cols.count)
+      sum.narrow(2, scale * rows.first, scale * rows.count)
+          .narrow(3, scale * cols.first, scale * cols.count)
           .addcmul_(model_.upscale(input).squeeze(0), *weight++);
     }
   }

@@ -2,22 +2,25 @@
 
 #include <ATen/Functions.h>
 #include <ATen/TensorOperators.h>
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
+#include <cstdint>
 
+#include "infer/hdr_look.h"
+#include "infer/source_colors.h"
 #include "model/bicubic_x4.h"
-#include "oasis/core/error.h"
-#include "oasis/model/clip_model.h"
 
 namespace oasis::infer {
-using model::kScale;
+namespace {
 
-at::Tensor enlarge_bicubic(const at::Tensor& frame) {
-  return model::bicubic_x4(frame.reshape({1, 3, 1, frame.size(1), frame.size(2)}))
-      .view({3, kScale * frame.size(1), kScale * frame.size(2)});
+/// frame `[3, h, w]` -> a new one of the size of `result`, a multiple of it.
+at::Tensor bicubic_like(const at::Tensor& frame, const at::Tensor& result) {
+  const at::Tensor clip = frame.reshape({1, 3, 1, frame.size(1), frame.size(2)});
+  return model::bicubic_upscale(clip, result.size(2) / frame.size(2)).view(result.sizes());
 }
+
+}  // namespace
 
 at::Tensor resize_frames(const at::Tensor& frames, Size size) {
   if (frames.size(3) == size.width && frames.size(2) == size.height) return frames;
@@ -25,11 +28,38 @@ at::Tensor resize_frames(const at::Tensor& frames, Size size) {
 }
 
 at::Tensor apply_strength(const at::Tensor& lq, const at::Tensor& result, double strength) {
-  if (strength == 0) return enlarge_bicubic(lq).clamp_(0, 1);
-  const at::Tensor coarse = at::avg_pool2d(result, {kScale, kScale}, {kScale, kScale});
+  if (strength == 0) return bicubic_like(lq, result).clamp_(0, 1);
+  const std::int64_t scale = result.size(2) / lq.size(2);
+  if (scale == 1) return at::lerp(lq, result, strength).clamp_(0, 1);
+  const at::Tensor coarse = at::avg_pool2d(result, {scale, scale}, {scale, scale});
   const double of_input = std::pow(std::max(0., 1 - strength), 4);
   const at::Tensor rest = (1 - strength) * coarse + of_input * (lq - coarse);
-  return enlarge_bicubic(rest).add_(result, strength).clamp_(0, 1);
+  return bicubic_like(rest, result).add_(result, strength).clamp_(0, 1);
+}
+
+OutputChain::OutputChain(const SceneModel& model, const UpscaleSettings& settings)
+    : settings_(settings),
+      color_fix_(model.color_fix().empty() ? nn::ColorFix::none
+                                           : nn::color_fix_from(model.color_fix())) {}
+
+at::Tensor OutputChain::apply(const at::Tensor& source, at::Tensor result, Size size,
+                              const at::Tensor& beyond) const {
+  if (beyond.defined()) result = from_ordinary(result.clamp(0, 1), settings_.color);
+  result = color_corrected(source, result);
+  if (settings_.strength != 1) {
+    result = apply_strength(source, result.clamp(0, 1), settings_.strength);
+  }
+  if (beyond.defined()) result = result.clamp(0, 1).add_(bicubic_like(beyond, result));
+  if (size != Size{}) result = resize_frames(result.unsqueeze(1), size).squeeze(1);
+  return beyond.defined() ? result : result.clamp(0, 1);
+}
+
+at::Tensor OutputChain::color_corrected(const at::Tensor& source, const at::Tensor& result) const {
+  if (color_fix_ != nn::ColorFix::none) {
+    const at::Tensor style = bicubic_like(source, result).clamp_(0, 1);
+    return nn::fix_colors(result.clamp(0, 1).unsqueeze(0), style.unsqueeze(0), color_fix_)[0];
+  }
+  return settings_.source_colors ? with_source_colors(source, result.clamp(0, 1)) : result;
 }
 
 }  // namespace oasis::infer

@@ -6,15 +6,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "infer/output_frame.h"
-#include "infer/source_colors.h"
-
 namespace oasis::infer {
 namespace {
 
-using model::kScale;
-
-constexpr std::int64_t kBandPixels = 1 << 21;  ///< of the source: 400 MB of the result
+constexpr std::int64_t kBandPixels = 1 << 21;  ///< of the source: 400 MB of a x4 result
 constexpr std::int64_t kLeastRows = 128;
 constexpr std::int64_t kOverlap = 16;
 
@@ -22,7 +17,11 @@ constexpr std::int64_t kOverlap = 16;
 
 PictureBands::PictureBands(SceneModel& model, const model::ClipRules& rules, at::Tensor picture,
                            const UpscaleSettings& settings)
-    : model_(model), picture_(std::move(picture)), settings_(settings) {
+    : model_(model),
+      picture_(std::move(picture)),
+      scale_(model.scale()),
+      output_(settings.output),
+      chain_(model, settings) {
   const std::int64_t height = picture_.size(1);
   const std::int64_t overlap = std::max(kOverlap, rules.tile_overlap);
   const std::int64_t most = std::max(kLeastRows, kBandPixels / picture_.size(2)) - overlap;
@@ -30,10 +29,13 @@ PictureBands::PictureBands(SceneModel& model, const model::ClipRules& rules, at:
   bands_ = plan_axis(height, (height + (count - 1) * overlap + count - 1) / count, overlap, 1);
   std::vector<Span> enlarged;
   enlarged.reserve(bands_.size());
-  for (const Span& band : bands_) {
-    enlarged.push_back({kScale * band.first, kScale * band.count});
+  // A per-frame network that unshuffles pixels must see them in the same phase in every band.
+  const std::int64_t step = rules.frames_alone ? rules.size_step : 1;
+  for (Span& band : bands_) {
+    band = {band.first / step * step, band.count + band.first % step};
+    enlarged.push_back({scale_ * band.first, scale_ * band.count});
   }
-  weights_ = blend_weights(enlarged, kScale * height);
+  weights_ = blend_weights(enlarged, scale_ * height);
   if (!rules.per_pixel_local) return;
   // Bands differ at their edges alone: each row is then one band's, to the bit.
   for (auto& weights : weights_) {
@@ -43,11 +45,11 @@ PictureBands::PictureBands(SceneModel& model, const model::ClipRules& rules, at:
 
 at::Tensor PictureBands::next() {
   const Size source{picture_.size(2), picture_.size(1)};
-  const bool whole = settings_.output == Size{kScale * source.width, kScale * source.height};
+  const bool whole = output_ == Size{scale_ * source.width, scale_ * source.height};
   return whole ? next_enlarged() : next_resized();
 }
 
-/// `[3, h, w]` -> `[3, 4h, 4w]`, of some rows.
+/// `[3, h, w]` -> `[3, H, W]`, of some rows.
 at::Tensor PictureBands::enlarge(const Span& rows) {
   const at::Tensor source =
       picture_.narrow(1, rows.first, rows.count).contiguous().to(model_.device());
@@ -55,13 +57,7 @@ at::Tensor PictureBands::enlarge(const Span& rows) {
   std::vector<at::Tensor> results = model_.push(source);
   for (at::Tensor& late : model_.end()) results.push_back(std::move(late));
   for (at::Tensor& late : model_.finish()) results.push_back(std::move(late));
-  at::Tensor result = std::move(results.front());
-  results.clear();
-  if (settings_.source_colors) result = with_source_colors(source, result.clamp(0, 1));
-  if (settings_.strength != 1) {
-    result = apply_strength(source, result.clamp(0, 1), settings_.strength);
-  }
-  return result.clamp(0, 1).cpu();
+  return chain_.apply(source, std::move(results.front())).cpu();
 }
 
 at::Tensor PictureBands::next_enlarged() {
@@ -72,25 +68,25 @@ at::Tensor PictureBands::next_enlarged() {
   if (shared_.defined()) result.narrow(1, 0, shared_.size(1)).add_(shared_);
   ++band_;
   const std::int64_t next = band_ < bands_.size() ? bands_[band_].first : rows.end();
-  const std::int64_t finished = kScale * (next - rows.first);
+  const std::int64_t finished = scale_ * (next - rows.first);
   shared_ = result.narrow(1, finished, result.size(1) - finished).clone();
   return result.narrow(1, 0, finished);
 }
 
 at::Tensor PictureBands::next_resized() {
   constexpr std::int64_t rows_at_once = 512;
-  const Size output = settings_.output;
   if (!resized_.defined()) {
-    at::Tensor narrowed = at::empty({3, 1, kScale * picture_.size(1), output.width}, at::kFloat);
+    at::Tensor narrowed = at::empty({3, 1, scale_ * picture_.size(1), output_.width}, at::kFloat);
     std::int64_t row = 0;
     for (at::Tensor rows = next_enlarged(); rows.defined(); rows = next_enlarged()) {
       const std::int64_t count = rows.size(1);
-      narrowed.narrow(2, row, count).copy_(resize_frames(rows.unsqueeze(1), {output.width, count}));
+      narrowed.narrow(2, row, count)
+          .copy_(resize_frames(rows.unsqueeze(1), {output_.width, count}));
       row += count;
     }
-    resized_ = resize_frames(narrowed, output).squeeze(1).clamp_(0, 1);
+    resized_ = resize_frames(narrowed, output_).squeeze(1).clamp_(0, 1);
   }
-  const std::int64_t count = std::min(rows_at_once, output.height - row_);
+  const std::int64_t count = std::min(rows_at_once, output_.height - row_);
   if (count == 0) return {};
   row_ += count;
   return resized_.narrow(1, row_ - count, count);

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "infer/output_frame.h"
 #include "oasis/infer/scene_model.h"
 #include "oasis/infer/upscaler.h"
 
@@ -13,10 +14,10 @@ namespace oasis::infer {
 
 /// A picture enlarged by a model, from the top down. The model sees bands of rows that overlap and
 /// are blended where they do, so that what is held at a time does not grow with the picture's
-/// height. Only where the result is not 4 times the source is it held as a whole.
+/// height. Only where the result has another size than the model's is it held as a whole.
 class PictureBands {
  public:
-  /// picture `[3, h, w]`, in [0, 1]. `rules` are those of the network in `model`. Both must live
+  /// picture `[3, h, w]`, in [0, 1]. `rules` are those of the network in `model`, which must live
   /// as long as this.
   PictureBands(SceneModel& model, const model::ClipRules& rules, at::Tensor picture,
                const UpscaleSettings& settings);
@@ -32,12 +33,14 @@ class PictureBands {
 
   SceneModel& model_;
   at::Tensor picture_;
-  const UpscaleSettings& settings_;
+  std::int64_t scale_;
+  Size output_;
+  OutputChain chain_;
   std::vector<Span> bands_;                   ///< of the picture
   std::vector<std::vector<double>> weights_;  ///< of each band's rows in the result
   std::size_t band_ = 0;
   at::Tensor shared_;   ///< rows that the next band adds to
-  at::Tensor resized_;  ///< the whole result, if it is not 4 times the source
+  at::Tensor resized_;  ///< the whole result, if it has another size than the model's
   std::int64_t row_ = 0;
 };
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <string>
 #include <system_error>
 
 #include "checkpoint/safetensors.h"
@@ -11,6 +12,7 @@
 #include "infer/changed_areas.h"
 #include "infer/clip_line.h"
 #include "infer/stabiliser.h"
+#include "nn/color_fix.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -32,6 +34,14 @@ void cross_fade(const at::Tensor& before, const at::Tensor& frames) {
   }
 }
 
+/// The colour correction that a model without its own leaves to `OutputChain`. Throws for an
+/// unknown name.
+std::string requested_color_fix(const SceneSettings& settings) {
+  const bool none =
+      settings.color_fix.empty() || nn::color_fix_from(settings.color_fix) == nn::ColorFix::none;
+  return none ? std::string() : settings.color_fix;
+}
+
 /// Upscales a scene in chunks, each of which starts `chunk - overlap` frames after the one before.
 /// The frames that two chunks share are cross-faded with `fade_in_weight`. The last chunk takes
 /// what is left, its last frame repeated up to a length that suits the model.
@@ -41,6 +51,8 @@ class ChunkedModel : public SceneModel {
       : length_(settings.chunk),
         overlap_(settings.overlap),
         frame_step_(model.rules().frame_step),
+        scale_(model.scale()),
+        color_fix_(requested_color_fix(settings)),
         line_(model, settings.tiles) {
     if (length_ < 1 || padded_length(length_, frame_step_) != length_) {
       throw Error(ExitCode::usage,
@@ -55,6 +67,8 @@ class ChunkedModel : public SceneModel {
   }
 
   c10::Device device() const override { return line_.device(); }
+  std::int64_t scale() const override { return scale_; }
+  std::string color_fix() const override { return color_fix_; }
 
   void begin(const Scene& scene) override {
     done_ = scene.done;
@@ -119,11 +133,13 @@ class ChunkedModel : public SceneModel {
   const std::int64_t length_;
   const std::int64_t overlap_;
   const std::int64_t frame_step_;
+  const std::int64_t scale_;
+  const std::string color_fix_;
   std::int64_t done_ = 0;           ///< leading frames of the scene that nobody needs
   std::int64_t first_ = 0;          ///< number in the scene of `frames_.front()`
   std::vector<at::Tensor> frames_;  ///< of the open chunk, `[3, h, w]` each
   bool has_tail_ = false;  ///< the chunk before was needed, and shares frames with this one
-  at::Tensor tail_;  ///< `[3, overlap, 4h, 4w]`: last results of the chunk that was finished last
+  at::Tensor tail_;  ///< `[3, overlap, H, W]`: last results of the chunk that was finished last
   ClipLine line_;    ///< the last member: it uses the others
 };
 
@@ -137,9 +153,14 @@ class FramewiseModel : public SceneModel {
         margin_(model.rules().tile_overlap / 2),  // tiles see as much beyond their seams
         parts_(settings.parts),
         part_frames_(settings.part_frames),
+        state_tag_(settings.state_tag),
+        scale_(model.scale()),
+        color_fix_(requested_color_fix(settings)),
         line_(model, settings.tiles, settings.ahead) {}
 
   c10::Device device() const override { return line_.device(); }
+  std::int64_t scale() const override { return scale_; }
+  std::string color_fix() const override { return color_fix_; }
 
   void begin(const Scene& scene) override {
     scene_ = scene;
@@ -204,11 +225,11 @@ class FramewiseModel : public SceneModel {
   void put(const Area& area, const Area& seen, const at::Tensor& result) {
     const Area within{{area.rows.first - seen.rows.first, area.rows.count},
                       {area.cols.first - seen.cols.first, area.cols.count}};
-    area.of(made_, model::kScale).copy_(within.of(result, model::kScale));
+    area.of(made_, scale_).copy_(within.of(result, scale_));
   }
 
   std::filesystem::path state_file(std::int64_t frame) const {
-    return parts_ / fmt::format("stabiliser-{}.safetensors", frame);
+    return parts_ / fmt::format("stabiliser-{}{}.safetensors", state_tag_, frame);
   }
 
   /// What an interrupted run kept for frame `next` of the video; nothing if it lacks the source.
@@ -246,10 +267,13 @@ class FramewiseModel : public SceneModel {
   const std::int64_t margin_;          ///< around an area that is made by itself, in source pixels
   const std::filesystem::path parts_;  ///< folder of the run's parts; empty: nothing is kept
   const std::int64_t part_frames_;
-  Stabiliser stabiliser_{model::kScale};
+  const std::string state_tag_;
+  const std::int64_t scale_;
+  const std::string color_fix_;
+  Stabiliser stabiliser_{scale_};
   ChangedAreas changed_;
   at::Tensor source_;    ///< the frame before
-  at::Tensor made_;      ///< `[3, 4h, 4w]`: what the model has made last of each area
+  at::Tensor made_;      ///< `[3, H, W]`: what the model has made last of each area
   bool is_lit_ = false;  ///< the last result is brighter or darker than `made_`
   at::Tensor result_;    ///< of the frame that was finished last
   Scene scene_;
@@ -262,11 +286,9 @@ class FramewiseModel : public SceneModel {
 std::unique_ptr<SceneModel> make_scene_model(model::ClipModel& model,
                                              const SceneSettings& settings) {
   if (auto scenes = model.scenes(settings)) return scenes;
-  if (settings.repeats != 1 || !(settings.color_fix.empty() || settings.color_fix == "none")) {
+  if (settings.repeats != 1) {
     throw Error(ExitCode::usage,
-                fmt::format("{} sees frames once and has no colour correction of its own: leave "
-                            "out --repeat-frames, and --color-fix unless it is none",
-                            model.description()));
+                fmt::format("{} sees frames once: leave out --repeat-frames", model.description()));
   }
   if (model.rules().frames_alone) return std::make_unique<FramewiseModel>(model, settings);
   return std::make_unique<ChunkedModel>(model, settings);

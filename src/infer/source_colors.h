@@ -4,11 +4,11 @@
 
 namespace oasis::infer {
 
-/// Gives larger areas of a x4 upscaler's result the source's brightness and colour back, which
+/// Gives larger areas of an upscaler's result the source's brightness and colour back, which
 /// published networks shift by a few code values. Detail is the result's: what changes reaches over
 /// some 15 pixels of the source.
 ///
-/// lq `[3, h, w]`, result `[3, 4h, 4w]`, both in [0, 1] -> `[3, 4h, 4w]`, not clamped.
+/// lq `[3, h, w]`, result `[3, H, W]`, both in [0, 1] -> `[3, H, W]`, not clamped.
 at::Tensor with_source_colors(const at::Tensor& lq, const at::Tensor& result);
 
 }  // namespace oasis::infer

@@ -21,7 +21,6 @@
 #include "infer/hdr_look.h"
 #include "infer/hdr_to_sdr.h"
 #include "infer/output_frame.h"
-#include "infer/source_colors.h"
 #include "model/stage_timer.h"
 #include "oasis/core/error.h"
 
@@ -215,26 +214,19 @@ class Pipeline {
     if (progress_) progress_(settings_.skip + report_.frames);
   }
 
-  /// The frame to write for the model's `result` `[3, 4h, 4w]` for the first pending frame.
-  FinishedFrame complete(at::Tensor result) {
+  /// The frame to write for the model's `result` `[3, H, W]` for the first pending frame.
+  FinishedFrame complete(const at::Tensor& result) {
     const SourceFrame source = std::move(pending_.front());
     pending_.pop_front();
-    if (source.beyond.defined()) result = from_ordinary(result.clamp(0, 1), settings_.color);
-    if (settings_.source_colors) result = with_source_colors(source.picture, result.clamp(0, 1));
-    if (settings_.strength != 1) {
-      result = apply_strength(source.picture, result.clamp(0, 1), settings_.strength);
-    }
-    if (source.beyond.defined()) result = result.clamp(0, 1).add_(enlarge_bicubic(source.beyond));
-    if (settings_.output != Size{}) {
-      result = resize_frames(result.unsqueeze(1), settings_.output).squeeze(1);
-    }
-    report_.output = {result.size(2), result.size(1)};
-    return {Download(source.beyond.defined() ? result : result.clamp(0, 1)), source.times};
+    const at::Tensor frame = chain_.apply(source.picture, result, settings_.output, source.beyond);
+    report_.output = {frame.size(2), frame.size(1)};
+    return {Download(frame), source.times};
   }
 
   SceneModel& model_;
   const UpscaleSettings& settings_;
   const bool is_hdr_ = settings_.color.is_hdr();
+  const OutputChain chain_{model_, settings_};
   const FrameProgress& progress_;
   BoundedQueue<SourceFrame> input_{kQueueFrames};
   BoundedQueue<FinishedFrame> output_{kQueueFrames};

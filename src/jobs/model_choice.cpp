@@ -250,10 +250,8 @@ std::shared_ptr<const Models> OpenModels::open(const std::string& name,
 
 std::unique_ptr<infer::SceneModel> on_scenes(const Models& models,
                                              const infer::SceneSettings& scene) {
-  auto enlarging = infer::make_scene_model(*models.back(), scene);
-  if (models.size() == 1) return enlarging;
-  return std::make_unique<infer::CleanedScenes>(infer::make_scene_model(*models.front(), scene),
-                                                std::move(enlarging));
+  if (models.size() == 1) return infer::make_scene_model(*models.front(), scene);
+  return infer::make_chain(*models.front(), *models.back(), scene);
 }
 
 infer::UpscaleSettings settle_frames(const FileOptions& options, const Models& models) {

@@ -1,6 +1,7 @@
 #include "jobs/separate_frames.h"
 
 #include <cstdint>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -12,6 +13,8 @@ class SeparateFrames final : public infer::SceneModel {
   explicit SeparateFrames(std::unique_ptr<infer::SceneModel> model) : model_(std::move(model)) {}
 
   c10::Device device() const override { return model_->device(); }
+  std::int64_t scale() const override { return model_->scale(); }
+  std::string color_fix() const override { return model_->color_fix(); }
 
   void begin(const model::Scene& scene) override {
     next_ = scene.first;

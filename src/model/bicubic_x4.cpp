@@ -10,41 +10,44 @@ namespace {
 constexpr std::int64_t reach = 2;  // pixels on each side that a result depends on
 constexpr std::int64_t taps = 2 * reach + 1;
 
-/// `[kScale * kScale, 1, taps, taps]`: what each of the pixels that come from one takes from those
+/// `[scale * scale, 1, taps, taps]`: what each of the pixels that come from one takes from those
 /// around it, by what torch's operator makes of single pixels.
-at::Tensor kernel(const at::Tensor& like) {
+at::Tensor kernel(const at::Tensor& like, std::int64_t scale) {
   const at::Tensor single = at::eye(taps * taps, at::kDouble).view({-1, 1, taps, taps});
-  const at::Tensor large = at::upsample_bicubic2d(single, {kScale * taps, kScale * taps},
+  const at::Tensor large = at::upsample_bicubic2d(single, {scale * taps, scale * taps},
                                                   /*align_corners=*/false);
-  const std::int64_t middle = kScale * reach;
-  return large.narrow(2, middle, kScale)
-      .narrow(3, middle, kScale)
-      .reshape({taps * taps, kScale * kScale})
+  const std::int64_t middle = scale * reach;
+  return large.narrow(2, middle, scale)
+      .narrow(3, middle, scale)
+      .reshape({taps * taps, scale * scale})
       .t()
-      .reshape({kScale * kScale, 1, taps, taps})
+      .reshape({scale * scale, 1, taps, taps})
       .to(like.options());
 }
 
 /// frames `[N, 3, h, w]` on the CPU: all that comes from one pixel by one convolution, three times
 /// as fast as torch's operator, which takes the pixels one by one.
-at::Tensor by_convolution(const at::Tensor& frames) {
+at::Tensor by_convolution(const at::Tensor& frames, std::int64_t scale) {
   const at::Tensor planes =
       at::replication_pad2d(frames.flatten(0, 1).unsqueeze(1), {reach, reach, reach, reach});
-  return at::pixel_shuffle(at::conv2d(planes, kernel(planes)), kScale)
+  return at::pixel_shuffle(at::conv2d(planes, kernel(planes, scale)), scale)
       .unflatten(0, {frames.size(0), frames.size(1)})
       .squeeze(2);
 }
 
 }  // namespace
 
-at::Tensor bicubic_x4(const at::Tensor& lq) {
+at::Tensor bicubic_upscale(const at::Tensor& lq, std::int64_t scale) {
+  if (scale == 1) return lq.clone();
   const at::Tensor frames = lq.transpose(1, 2).flatten(0, 1);
   const at::Tensor large =
       frames.device().is_cpu() && frames.scalar_type() == at::kFloat
-          ? by_convolution(frames)
-          : at::upsample_bicubic2d(frames, {kScale * lq.size(3), kScale * lq.size(4)},
+          ? by_convolution(frames, scale)
+          : at::upsample_bicubic2d(frames, {scale * lq.size(3), scale * lq.size(4)},
                                    /*align_corners=*/false);
   return large.unflatten(0, {lq.size(0), lq.size(2)}).transpose(1, 2);
 }
+
+at::Tensor bicubic_x4(const at::Tensor& lq) { return bicubic_upscale(lq, kScale); }
 
 }  // namespace oasis::model

@@ -76,6 +76,9 @@ const Family* family_without_files(const std::string& name) {
 std::unique_ptr<ClipModel> open_model(const ModelFolder& folder, const LoadOptions& options) {
   const Family& family = family_of(folder);
   for (const auto& [name, value] : options.options) check_option(family, name, value);
+  if (folder.card.scale != kScale && !family.any_scale) {
+    folder.yaml->fail("scale", fmt::format("{} models support only scale 4", family.name));
+  }
   auto model = family.open(folder, options);
   if (folder.yaml) folder.yaml->reject_unknown();
   if (options.others.empty()) return model;

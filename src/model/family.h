@@ -38,6 +38,10 @@ struct Family {
   /// Why a program that is given no model should take this one if it is installed: "a trained OASIS
   /// of full size"; empty, or null: it should not.
   std::string (*merit)(const ModelFolder& folder) = nullptr;
+  /// The card of a bare weight file, from its tensors; `oasis::Error` for a file that the family
+  /// cannot run. Null: its models are folders only.
+  ModelCard (*card_of_file)(const std::filesystem::path& file) = nullptr;
+  bool any_scale = false;  ///< false: its models are x4
 };
 
 /// All of them.

@@ -49,7 +49,6 @@ ConfigNode load_yaml(const std::filesystem::path& folder) {
   }
   ConfigNode node = ConfigNode::load(path);
   if (node.integer("format") != 1) node.fail("format", "this program reads format 1 only");
-  if (node.integer("scale", 4) != 4) node.fail("scale", "only scale 4 is supported");
   return node;
 }
 
@@ -62,11 +61,15 @@ ModelCard read_card(const ConfigNode& node) {
   card.licence = node.text("licence", "");
   card.provenance = node.text("provenance", "");
   card.precision = node.text("precision", card.precision);
+  card.scale = node.integer("scale", card.scale);
+  if (!is_scale(card.scale)) node.fail("scale", "scale should be 1, 2, 3, 4 or 8");
   if (node.has("files")) card.files = read_files(node.child("files"));
   return card;
 }
 
 }  // namespace
+
+bool is_scale(std::int64_t scale) { return (scale >= 1 && scale <= 4) || scale == 8; }
 
 ModelFolder::ModelFolder(const std::filesystem::path& folder)
     : path(folder), yaml(std::make_shared<const ConfigNode>(load_yaml(folder))) {
@@ -89,8 +92,8 @@ void write_model_card(const std::filesystem::path& folder, ModelCard card,
   }
   std::string text = fmt::format(
       "format: 1\nname: {:?}\ntrained: {}\nlicence: {:?}\nprovenance: {:?}\nprecision: {}\nscale: "
-      "4\n",
-      card.name, card.trained, card.licence, card.provenance, card.precision);
+      "{}\n",
+      card.name, card.trained, card.licence, card.provenance, card.precision, card.scale);
   if (!card.network.empty()) {
     text += fmt::format("network: {}\n", card.network);
   } else if (card.family != "oasis") {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <map>
 #include <memory>
@@ -11,16 +12,28 @@
 
 namespace oasis::model {
 
+/// Whether a model may have this scale factor: 1, 2, 3, 4 or 8.
+bool is_scale(std::int64_t scale);
+
+/// Network interpolation: the weights of a second model of the same architecture, mixed in when a
+/// model is opened.
+struct WeightBlend {
+  std::filesystem::path folder;  ///< of the second model; empty: no blend
+  double fraction = 0;           ///< of its weights
+};
+
 /// What every model folder says about itself in `model.yaml`, whatever it holds.
 struct ModelCard : Credit {
   bool trained = false;
   std::string precision = "fp32";  ///< of the stored weights
-  std::string network;             ///< kind of a network of Real-ESRGAN; empty: another family
+  std::string network;             ///< "rrdb", "compact" or "span"; empty: another family
   std::map<std::string, std::string> files;  ///< name -> "sha256:..."
   std::string family = "oasis";              ///< one of `families()`
+  std::int64_t scale = 4;
+  WeightBlend blend = {};  ///< never stored
 };
 
-/// A model folder and its `model.yaml`, read once.
+/// A model folder and its `model.yaml`, read once; or a weight file and what its tensors show.
 struct ModelFolder {
   /// Implicit: what takes a model folder takes its path. `oasis::Error` (usage) with file and line.
   ModelFolder(const std::filesystem::path& folder);
@@ -28,9 +41,9 @@ struct ModelFolder {
   /// Of a family that needs no files.
   static ModelFolder without_files(const std::string& family);
 
-  std::filesystem::path path;  ///< empty: there are no files
+  std::filesystem::path path;  ///< the folder or the weight file; empty: there are no files
   ModelCard card;
-  /// For what only the family knows; null without files.
+  /// For what only the family knows; null without a `model.yaml`.
   std::shared_ptr<const config::ConfigNode> yaml;
 
  private:

@@ -87,11 +87,11 @@ Size halve_tile(Size tile) {
   return tile;
 }
 
-std::vector<at::Tensor> tile_weights(const TilePlan& plan, c10::Device device) {
-  const auto axis = [device](std::vector<Span> spans, std::int64_t length) {
-    for (Span& span : spans) span = {kScale * span.first, kScale * span.count};
+std::vector<at::Tensor> tile_weights(const TilePlan& plan, c10::Device device, std::int64_t scale) {
+  const auto axis = [device, scale](std::vector<Span> spans, std::int64_t length) {
+    for (Span& span : spans) span = {scale * span.first, scale * span.count};
     std::vector<at::Tensor> shares;
-    for (const auto& weights : blend_weights(spans, kScale * length)) {
+    for (const auto& weights : blend_weights(spans, scale * length)) {
       shares.push_back(at::tensor(weights, at::kFloat).to(device));
     }
     return shares;

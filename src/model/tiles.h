@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "oasis/model/clip_model.h"
 #include "oasis/model/tile_plan.h"
 
 namespace oasis::model {
@@ -17,6 +18,7 @@ inline constexpr std::int64_t kSmallestAutomaticTile = 64;
 Size halve_tile(Size tile);
 
 /// The share of the enlarged frame that each tile has, row by row: `[height, width]` on `device`.
-std::vector<at::Tensor> tile_weights(const TilePlan& plan, c10::Device device);
+std::vector<at::Tensor> tile_weights(const TilePlan& plan, c10::Device device,
+                                     std::int64_t scale = kScale);
 
 }  // namespace oasis::model

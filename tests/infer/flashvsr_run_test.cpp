@@ -105,7 +105,7 @@ TEST_F(FlashVsrRun, WorksThroughTheProgram) {
   EXPECT_EQ(frames, 14);
 
   EXPECT_EQ(run(in + " " + out + ".2.mkv --color-fix adain --repeat-frames 2" + model), 0);
-  EXPECT_EQ(run(in + " " + out + ".3.mkv --model bicubic --color-fix adain"), 2);
+  EXPECT_EQ(run(in + " " + out + ".3.mkv --model bicubic --repeat-frames 2"), 2);
 }
 
 TEST_F(FlashVsrRun, KilledAndGoneOnWithItGivesTheSameFile) {

@@ -10,10 +10,11 @@
 namespace oasis::infer {
 
 struct UpscaleSettings {
-  Size output;            ///< size of the result; 0: 4 times the source
+  Size output;            ///< size of the result; 0: the source's times the model's scale
   std::int64_t skip = 0;  ///< leading frames that are done already and not delivered
   double strength = 1;    ///< 0: bicubic, 1: the model's result, 2: crisper; `apply_strength`
-  /// Larger areas get the source's brightness and colour back.
+  /// Larger areas get the source's brightness and colour back, unless `SceneSettings::color_fix`
+  /// has selected "wavelet" or "adain" for a model without a correction of its own.
   bool source_colors = false;
   /// Of the frames. The model sees PQ and HLG as ordinary video (`infer/hdr_look.h`), and they come
   /// out as they went in, unclamped.

@@ -13,7 +13,7 @@
 
 namespace oasis::model {
 
-/// Every model makes this many pixels of one along each side.
+/// The scale factor of OASIS, and of every model that states no other (`ClipRules::scale`).
 inline constexpr std::int64_t kScale = 4;
 
 struct LoadOptions {
@@ -37,6 +37,8 @@ struct ClipRules {
   bool frames_alone = false;     ///< sees each frame by itself: clips need no overlap
   bool per_pixel_local = false;  ///< and of it no context: needs no tiles either
   bool corrects_colors = false;  ///< gives its results the source's colours by itself
+  std::int64_t scale = kScale;   ///< output pixels per input pixel along a side: 1, 2, 3, 4 or 8
+  bool reflects = false;  ///< frames are padded to `size_step` by reflection, not by repetition
 };
 
 /// Seconds that a model spent in each stage since it was loaded.
@@ -49,19 +51,23 @@ struct StageTimes {
 class SceneModel;
 struct SceneSettings;
 
-/// A x4 upscaler of clips.
+/// An upscaler of clips; at scale 1, a restorer.
 class ClipModel {
  public:
   virtual ~ClipModel() = default;
 
-  /// lq `[B, 3, F, h, w]`, RGB in [-1, 1], float32 on any device -> `[B, 3, F, 4h, 4w]`, float32 on
-  /// the model's device, not clamped. Throws `oasis::Error` if `rules()` are broken.
+  /// lq `[B, 3, F, h, w]`, RGB in [-1, 1], float32 on any device -> `[B, 3, F, s h, s w]` with
+  /// s = `scale()`, float32 on the model's device, not clamped. Throws `oasis::Error` if `rules()`
+  /// are broken.
   virtual at::Tensor upscale(const at::Tensor& lq) = 0;
 
   /// Where `upscale` works; frames are best given there.
   virtual c10::Device device() const = 0;
 
   virtual ClipRules rules() const = 0;
+
+  /// The scale factor. A model states it in its `rules()`.
+  std::int64_t scale() const { return rules().scale; }
 
   /// Upper estimate of the bytes that `upscale` holds at its fullest for one clip of `frames`
   /// frames of `width` x `height`, its result included, without weights and without the clip
@@ -83,7 +89,8 @@ class ClipModel {
   virtual std::string description() const = 0;
 };
 
-/// Opens any model folder. `oasis::Error` names what does not fit.
+/// Opens any model folder, or a `.pth` or `.safetensors` file of an ESRGAN, Compact or SPAN
+/// network. `oasis::Error` names what does not fit.
 std::unique_ptr<ClipModel> load_clip_model(const std::filesystem::path& folder,
                                            const LoadOptions& options);
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -31,7 +32,7 @@ struct Scene {
   std::int64_t done = 0;   ///< leading frames of the scene whose results nobody needs
 };
 
-/// A x4 upscaler of videos as `upscale_frames` sees it: frames of one scene go in one by one, and
+/// An upscaler of videos as `upscale_frames` sees it: frames of one scene go in one by one, and
 /// come out, in order and none missing, as soon as the model is done with them.
 class SceneModel {
  public:
@@ -40,13 +41,21 @@ class SceneModel {
   /// Where frames go in and come out.
   virtual c10::Device device() const { return c10::kCPU; }
 
+  /// The scale factor, as `ClipRules::scale`.
+  virtual std::int64_t scale() const { return kScale; }
+
+  /// The colour correction that was requested (`SceneSettings::color_fix`) and that the model
+  /// leaves to its caller: "wavelet", "adain", or empty for none. `upscale_frames` applies it.
+  virtual std::string color_fix() const { return {}; }
+
   /// A new scene begins: nothing of the one before is used.
   virtual void begin(const Scene& scene) = 0;
 
   /// The scene's next frame `[3, h, w]`, float32, black 0 and white 1, not written to -> the frames
-  /// that are finished now, without the scene's first `done`: each `[3, 4h, 4w]`, float32, not
-  /// clamped, not to be written to. On a GPU nobody waits for them here. A frame that repeats the
-  /// one before may be the same tensor.
+  /// that are finished now, without the scene's first `done`: each `[3, s h, s w]` with
+  /// s = `scale()`, float32, not clamped, not to be written to. On a GPU they may still be in the
+  /// making on return; the search for changed areas (`SceneSettings::reuse`) does synchronise with
+  /// the GPU. A frame that repeats the one before may be the same tensor.
   virtual std::vector<at::Tensor> push(const at::Tensor& frame) = 0;
 
   /// The scene is over -> the rest of its frames.
@@ -57,6 +66,14 @@ class SceneModel {
   virtual std::vector<at::Tensor> finish() { return {}; }
 
   virtual ModelWork work() const = 0;
+
+  /// Takes a finished frame, of the kind that `push` returns.
+  using Receiver = std::function<void(const at::Tensor&)>;
+
+  /// From now on the model may pass finished frames to `receiver` one by one, before those that the
+  /// same call returns, so that a chunk's frames need not be in VRAM together. If `receiver` runs
+  /// out of memory, it may be given that frame again. Empty: all frames are returned.
+  virtual void deliver_to(const Receiver& /*receiver*/) {}
 };
 
 struct SceneSettings {
@@ -68,13 +85,16 @@ struct SceneSettings {
   std::int64_t part_frames = 64;  ///< frames of such a part
   /// As "repeat-frames" of `LoadOptions::options`, for models that have it; 1: as loaded.
   std::int64_t repeats = 1;
-  /// none: the model's own colours; empty: as the model recommends; else a way that it offers.
+  /// Colour correction against the input, for any model: "none", "wavelet" or "adain"; empty: as
+  /// the model recommends.
   std::string color_fix;
   /// Make only what has changed since the frame before, for models that see frames one by one.
   bool reuse = true;
   /// On a processor such a model makes the next frames while the caller is busy with the last one,
   /// which `SceneModel::push` then returns up to two calls later, as on several devices.
   bool ahead = false;
+  /// Part of the names of the files that the model keeps in `parts`, where two share the folder.
+  std::string state_tag = {};
 };
 
 }  // namespace oasis::model
