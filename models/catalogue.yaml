@@ -5,7 +5,8 @@
 # `files` is stored next to this file, in `folder` (default: its name). `copies` lists the hashes of
 # the same weights in other formats, so that oasis-convert can recognise and credit them. Sizes are
 # in bytes. Hashes are those stated by the authors or by several independent users. Hugging Face
-# URLs are pinned to a commit where one is known.
+# URLs are pinned to a commit where one is known. `scale` is 4 unless stated. `weak_denoise` names
+# the twin of a network that --denoise blends it with.
 
 models:                          # for --model
   oasis-student:
@@ -41,6 +42,61 @@ models:                          # for --model
         from: https://github.com/xinntao/Real-ESRGAN/releases/download/v0.2.5.0/realesr-animevideov3.pth
     copies:
       - 548a36f9c3f4ab8da56cd3b13badf23968bee207b396dad14d04b830e5f2ab2d
+  realesr-general-x4v3:
+    summary: "Fast, for real footage. --denoise sets how much noise it removes."
+    weak_denoise: realesr-general-wdn-x4v3
+    author: "Xintao Wang et al."
+    licence: BSD-3-Clause
+    convert: realesrgan
+    files:
+      - name: realesr-general-x4v3.pth
+        size: 4885111
+        sha256: 8dc7edb9ac80ccdc30c3a5dca6616509367f05fbc184ad95b731f05bece96292
+        from: https://github.com/xinntao/Real-ESRGAN/releases/download/v0.2.5.0/realesr-general-x4v3.pth
+  realesr-general-wdn-x4v3:
+    summary: "realesr-general-x4v3 with weak denoising: keeps grain."
+    author: "Xintao Wang et al."
+    licence: BSD-3-Clause
+    convert: realesrgan
+    files:
+      - name: realesr-general-wdn-x4v3.pth
+        size: 4885111
+        sha256: 1641f8c4464b9f097c9fdda5589273713f67cf59f3d909e0bd688f0cee269dca
+        from: https://github.com/xinntao/Real-ESRGAN/releases/download/v0.2.5.0/realesr-general-wdn-x4v3.pth
+  realesrgan-x2plus:
+    summary: "Like realesrgan-x4plus, at a quarter of its cost."
+    needs: "a GPU, or seconds per frame"
+    scale: 2
+    author: "Xintao Wang et al."
+    licence: BSD-3-Clause
+    convert: realesrgan
+    files:
+      - name: RealESRGAN_x2plus.pth
+        size: 67061725
+        sha256: 49fafd45f8fd7aa8d31ab2a22d14d91b536c34494a5cfe31eb5d89c2fa266abb
+        from: https://github.com/xinntao/Real-ESRGAN/releases/download/v0.2.1/RealESRGAN_x2plus.pth
+  realesrgan-x4plus-anime:
+    summary: "For drawings and animation; a third of the cost of realesrgan-x4plus."
+    needs: "a GPU, or seconds per frame"
+    author: "Xintao Wang et al."
+    licence: BSD-3-Clause
+    convert: realesrgan
+    files:
+      - name: RealESRGAN_x4plus_anime_6B.pth
+        size: 17938799
+        sha256: f872d837d3c90ed2e05227bed711af5671a6fd1c9f7d7e91c911a61f155e99da
+        from: https://github.com/xinntao/Real-ESRGAN/releases/download/v0.2.2.4/RealESRGAN_x4plus_anime_6B.pth
+  2xNomosUni_span_multijpg:
+    summary: "Fast, for real footage and JPEG-compressed photos."
+    scale: 2
+    author: "Philip Hofmann"
+    licence: CC-BY-4.0
+    convert: realesrgan
+    files:
+      - name: 2xNomosUni_span_multijpg.safetensors
+        size: 4461056
+        sha256: bee2a9c082f2b8f6e7f5db504b36593c24a1a959511f587114c399ca58b9c92c
+        from: https://huggingface.co/Phips/2xNomosUni_span_multijpg/resolve/ed6111c4cabdaf42b75e6535600d5370cce9e4e2/2xNomosUni_span_multijpg.safetensors
   flashvsr-plus-turbo:
     summary: "Streaming diffusion: temporally consistent, largely hallucinated detail."
     needs: "a GPU, 16 GB VRAM for 1080p"
@@ -101,7 +157,7 @@ models:                          # for --model
       - *flashvsr_decoder
       - *flashvsr_prompt
   flashvsr-v1:
-    summary: "First FlashVSR release, for comparison."
+    summary: "First FlashVSR release. Unverified: its URLs are not pinned to a commit."
     needs: "a GPU, 24 GB VRAM for 1080p"
     author: "Junhao Zhuang et al."
     licence: Apache-2.0

@@ -231,12 +231,11 @@ int run(int argc, char** argv) {
       *app.add_subcommand("init", "Create a randomly initialised model, to train from scratch"),
       init);
   add_wan(*app.add_subcommand("wan", "Convert the published Wan2.1 checkpoints"), wan);
-  auto* realesrgan =
-      app.add_subcommand("realesrgan", "Convert a Real-ESRGAN network (RRDB or compact)");
+  auto* realesrgan = app.add_subcommand("realesrgan", "Convert an ESRGAN, Compact or SPAN network");
   realesrgan
       ->add_option(
           "SOURCE", source,
-          "An official or custom .pth file, or an ncnn .param file with its .bin file next to it")
+          "A .pth or .safetensors file, or an ncnn .param file with its .bin file next to it")
       ->required();
   add_credit(*realesrgan, credit, kByHash);
   add_out(*realesrgan, out);

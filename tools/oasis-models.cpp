@@ -56,7 +56,8 @@ void print_section(const Catalogue& all, bool upscales, const std::string& title
   }
   for (const Entry& entry : all.entries()) {
     if (entry.upscales != upscales) continue;
-    fmt::print("\n  {:<24}{}{}\n", entry.name, state_of(entry),
+    fmt::print("\n  {:<25} {:<4}{}{}\n", entry.name,
+               upscales ? fmt::format("x{}", entry.scale) : "", state_of(entry),
                entry.name == chosen ? "  (your default)" : "");
     fmt::print("      {}\n", entry.summary);
     fmt::print("      {} · {}{}\n", entry.author, entry.licence,
@@ -69,6 +70,7 @@ nlohmann::json as_json(const Catalogue& all) {
   for (const Entry& entry : all.entries()) {
     list.push_back({{"name", entry.name},
                     {"upscales", entry.upscales},
+                    {"scale", entry.upscales ? nlohmann::json(entry.scale) : nlohmann::json()},
                     {"folder", catalogue::installed(entry).string()},
                     {"download_bytes",
                      entry.sources.empty() ? 0 : catalogue::download_size(entry.sources.front())},
@@ -99,7 +101,7 @@ bool verify(const Catalogue& all) {
   for (const Entry& entry : all.entries()) {
     if (catalogue::installed(entry).empty()) continue;
     const auto changed = catalogue::changed_files(entry);
-    fmt::print("{:<24}{}\n", entry.name,
+    fmt::print("{:<23} {}\n", entry.name,
                changed.empty() ? "good" : fmt::format("CHANGED: {}", fmt::join(changed, ", ")));
     if (changed.empty()) continue;
     good = false;
@@ -122,8 +124,9 @@ void choose(const Catalogue& all, const std::string& name) {
   const bool known = name == "auto" || model::family_without_files(name) != nullptr;
   std::error_code none;
   if (!known && (name.find('/') != std::string::npos ||
+                 (all.find(name) == nullptr && std::filesystem::is_regular_file(name, none)) ||
                  std::filesystem::exists(std::filesystem::path(name) / "model.yaml", none))) {
-    const model::ModelFolder model(catalogue::model_folder(name));  // complains if it is none
+    const model::ModelFolder model = catalogue::find_model(name);  // complains if it is none
     catalogue::set_default_model(std::filesystem::absolute(model.path).lexically_normal());
     return;
   }
@@ -154,7 +157,8 @@ int run_models(int argc, char** argv) {
   }
   auto* settle =
       app.add_subcommand("default", "Set the model that oasis-infer uses without --model");
-  settle->add_option("NAME", choice, "Model name, model folder, bicubic, or auto")->required();
+  settle->add_option("NAME", choice, "Model name, model folder, weight file, bicubic, or auto")
+      ->required();
   if (!parse_command_line(app, "oasis-models", argc, argv)) return 0;
   install_interrupt_handlers();
 

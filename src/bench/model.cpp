@@ -4,6 +4,7 @@
 
 #include "bench/benchmarks.h"
 #include "core/interrupt.h"
+#include "model/family.h"
 #include "model/stages.h"
 
 namespace oasis::bench {
@@ -43,17 +44,20 @@ Json time_stages(const std::vector<model::Stage>& stages, const Machine& machine
 Json measure_model(const ModelBench& options, const Machine& machine) {
   const c10::InferenceMode no_gradients;
   torch::manual_seed(0);
-  const model::Stages model = model::open_stages(*make_folder(options.model, machine.precision),
-                                                 {machine.device, machine.precision},
+  auto files = make_folder(options.model, machine.precision);
+  const model::ModelFolder folder = model::model_at(*files);
+  const model::Stages model = model::open_stages(folder, {machine.device, machine.precision},
                                                  {options.frames, options.height, options.width});
+  files.reset();
   const Json rows = time_stages(model.stages, machine);
   Json report = describe(machine);
   report.update(model.about);
   const auto [frames, height, width] = model.lq;
   report["lq_size"] = {width, height};
   report["frames"] = frames;
-  report["output_megapixels_per_second"] = 16e-6 * static_cast<double>(frames * height * width) /
-                                           rows.back().at("median_seconds").get<double>();
+  const std::int64_t pixels = frames * height * width * folder.card.scale * folder.card.scale;
+  report["output_megapixels_per_second"] =
+      1e-6 * static_cast<double>(pixels) / rows.back().at("median_seconds").get<double>();
   report["stages"] = rows;
   for (const auto& stage : model.stages) {
     if (options.profile) report[stage.name] = longest_operators(machine.device, stage.run);

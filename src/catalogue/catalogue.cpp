@@ -12,8 +12,9 @@
 #include "catalogue/places.h"
 #include "config/config_node.h"
 #include "config/words.h"
-#include "core/program.h"
 #include "core/files/write_file.h"
+#include "core/program.h"
+#include "model/model_folder.h"
 #include "oasis/core/error.h"
 
 namespace oasis::catalogue {
@@ -71,6 +72,9 @@ Entry read_entry(const config::ConfigNode& node, const std::string& name, const 
   entry.needs = node.text("needs", "");
   entry.author = node.text("author");
   entry.licence = node.text("licence");
+  entry.scale = node.integer("scale", entry.scale);
+  if (!model::is_scale(entry.scale)) node.fail("scale", "scale should be 1, 2, 3, 4 or 8");
+  entry.weak_denoise = node.text("weak_denoise", "");
   entry.convert = node.text("convert", "");
   for (const char* key : {"files", "or"}) {
     if (node.has(key)) entry.sources.push_back(read_files(node, key));

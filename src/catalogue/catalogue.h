@@ -29,6 +29,9 @@ struct Entry {
   std::string author;
   std::string licence;
   bool upscales = false;  ///< a model for `--model`
+  std::int64_t scale = 4;  ///< of such a model
+  /// The entry with the same network, trained to keep noise: `--denoise` blends the two.
+  std::string weak_denoise;
   /// What makes a model folder of the first file and those beside it, by its name in `Converters`;
   /// empty: the files are used as they are.
   std::string convert;

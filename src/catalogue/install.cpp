@@ -142,6 +142,12 @@ void write_sums(const fs::path& folder, const std::vector<File>& files) {
   write_file(folder / sums_name, text);
 }
 
+/// A file of the current folder does not hide the catalogue's model of the same name.
+bool is_weight_file(const std::string& name) {
+  std::error_code error;
+  return fs::is_regular_file(name, error) && Catalogue::load().find(name) == nullptr;
+}
+
 }  // namespace
 
 Converters model_converters() {
@@ -211,6 +217,12 @@ fs::path ensure(const Entry& entry, const FetchOptions& options) {
 fs::path model_folder(const std::string& name, const FetchOptions& options) {
   std::error_code error;
   if (fs::exists(fs::path(name) / "model.yaml", error)) return name;
+  if (is_weight_file(name)) return name;
+  const fs::path extension = fs::path(name).extension();
+  if ((extension == ".pth" || extension == ".safetensors") && !fs::exists(name, error) &&
+      Catalogue::load().find(name) == nullptr) {
+    throw Error(ExitCode::usage, fmt::format("{}: no such file", name));
+  }
   if (fs::is_directory(name, error) || name.find('/') != std::string::npos) {
     throw Error(ExitCode::usage,
                 fmt::format("{}: not a model folder: there is no model.yaml", name));
@@ -228,7 +240,43 @@ fs::path model_folder(const std::string& name, const FetchOptions& options) {
 model::ModelFolder find_model(const std::string& name, const FetchOptions& options) {
   const model::Family* family = model::family_without_files(name);
   return family != nullptr ? model::ModelFolder::without_files(family->name)
-                           : model::ModelFolder(model_folder(name, options));
+                           : model::model_at(model_folder(name, options));
+}
+
+bool has_denoise(const std::string& name) {
+  std::error_code error;
+  if (fs::exists(fs::path(name) / "model.yaml", error)) return false;
+  try {
+    return !Catalogue::load().at(name).weak_denoise.empty();
+  } catch (const Error&) {
+    return false;  // a file, or a name that `find_model` will refuse
+  }
+}
+
+model::ModelFolder find_denoising_model(const std::string& name, double strength,
+                                        const FetchOptions& options) {
+  if (!(strength >= 0 && strength <= 1)) {
+    throw Error(ExitCode::usage, fmt::format("--denoise {}: choose from 0 to 1", strength));
+  }
+  if (!has_denoise(name)) {
+    throw Error(ExitCode::usage,
+                fmt::format("--denoise: {} has no such setting; leave it out, or use --model "
+                            "realesr-general-x4v3",
+                            name));
+  }
+  model::ModelFolder folder = find_model(name, options);
+  if (strength == 1) return folder;
+  const model::ModelFolder twin = find_model(Catalogue::load().at(name).weak_denoise, options);
+  if (folder.card.network.empty() || twin.card.network != folder.card.network) {
+    throw Error(
+        ExitCode::usage,
+        fmt::format("--denoise: {} and {} should be per-frame networks of one architecture; "
+                    "correct weak_denoise in the catalogue",
+                    name, twin.card.name));
+  }
+  folder.card.name += fmt::format(" (denoise {})", strength);
+  folder.card.blend = {twin.path, 1 - strength};
+  return folder;
 }
 
 std::vector<std::string> changed_files(const Entry& entry) {

@@ -40,12 +40,20 @@ std::filesystem::path installed(const Entry& entry);
 /// says what to do; where no server helps, which files to put where.
 std::filesystem::path ensure(const Entry& entry, const FetchOptions& options = {});
 
-/// What `--model` names: a model folder, or a model of the catalogue, which is fetched if it is not
-/// here. `oasis::Error` (usage) if it is neither.
+/// What `--model` names: a model folder, a file (see `model::model_at`), or a model of the
+/// catalogue, which is fetched if it is not here. `oasis::Error` (usage) if it is none of them.
 std::filesystem::path model_folder(const std::string& name, const FetchOptions& options = {});
 
 /// The same, or the name of a family that needs no files, "bicubic".
 model::ModelFolder find_model(const std::string& name, const FetchOptions& options = {});
+
+/// Whether `name` is a model of the catalogue with an adjustable strength of denoising.
+bool has_denoise(const std::string& name);
+
+/// `--denoise`: such a model at `strength` 1, its twin that keeps noise at 0, a blend of their
+/// weights in between. `oasis::Error` (usage) for another model or strength.
+model::ModelFolder find_denoising_model(const std::string& name, double strength,
+                                        const FetchOptions& options = {});
 
 /// Reads all files of an installed entry; returns the names of those that are missing or changed.
 std::vector<std::string> changed_files(const Entry& entry);

@@ -204,13 +204,11 @@ const PickleValue& select_dictionary(const PickleTree& tree, std::string_view pa
 }
 
 // The dictionaries in which training programs keep weights, the moving average first.
-constexpr std::array kWeightNames = {"params_ema", "state_dict_ema",
-                                     "model_ema",  "ema_state_dict",
-                                     "ema",        "params",
-                                     "state_dict", "model_state_dict",
-                                     "model",      "module",
-                                     "generator",  "net_g",
-                                     "netG",       "net",
+constexpr std::array kWeightNames = {"params_ema", "params-ema",     "state_dict_ema",
+                                     "model_ema",  "ema_state_dict", "ema",
+                                     "params",     "state_dict",     "model_state_dict",
+                                     "model",      "module",         "generator",
+                                     "net_g",      "netG",           "net",
                                      "network",    "weights"};
 
 bool is_tensor(const PickleTree& tree, std::uint32_t index) {
@@ -237,6 +235,11 @@ std::optional<std::string> path_to_weights(const PickleTree& tree, const PickleV
     const auto value = values.find(name);
     if (value == values.end()) continue;
     const auto below = path_to_weights(tree, tree[value->second], depth + 1);
+    if (below) return below->empty() ? name : fmt::format("{}.{}", name, *below);
+  }
+  if (dictionary.items.size() == 2 && values.size() == 1) {  // a single wrapper of any name
+    const auto& [name, value] = *values.begin();
+    const auto below = path_to_weights(tree, tree[value], depth + 1);
     if (below) return below->empty() ? name : fmt::format("{}.{}", name, *below);
   }
   return has_tensors ? std::optional<std::string>("") : std::nullopt;

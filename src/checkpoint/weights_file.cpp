@@ -34,8 +34,9 @@ StateDict load_weights(const std::filesystem::path& path) {
   // DistributedDataParallel, torch.compile, and what Lightning's modules call their network.
   while (!weights.empty()) {
     const std::string first = weights.begin()->first;
-    weights = strip_common_prefix(std::move(weights),
-                                  {"module.", "_orig_mod.", "model.", "net.", "generator."});
+    weights =
+        strip_common_prefix(std::move(weights), {"module.", "_orig_mod.", "model.", "net.",
+                                                 "generator.", "netG.", "params_ema.", "params."});
     if (weights.begin()->first == first) break;
   }
   return weights;

@@ -3,6 +3,8 @@
 #include <strings.h>
 
 #include <algorithm>
+#include <exception>
+#include <system_error>
 #include <utility>
 
 #include "model/family.h"
@@ -73,6 +75,24 @@ const Family* family_without_files(const std::string& name) {
   return nullptr;
 }
 
+ModelFolder model_at(const std::filesystem::path& path) {
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(path, error)) return path;
+  std::exception_ptr refusal;
+  for (const Family& family : families()) {
+    if (family.card_of_file == nullptr) continue;
+    try {
+      ModelFolder file = ModelFolder::without_files(family.name);
+      file.card = family.card_of_file(path);
+      file.path = path;
+      return file;
+    } catch (const Error&) {
+      refusal = std::current_exception();
+    }
+  }
+  std::rethrow_exception(refusal);
+}
+
 std::unique_ptr<ClipModel> open_model(const ModelFolder& folder, const LoadOptions& options) {
   const Family& family = family_of(folder);
   for (const auto& [name, value] : options.options) check_option(family, name, value);
@@ -92,7 +112,7 @@ std::unique_ptr<ClipModel> open_model(const ModelFolder& folder, const LoadOptio
 
 std::unique_ptr<ClipModel> load_clip_model(const std::filesystem::path& folder,
                                            const LoadOptions& options) {
-  return open_model(folder, options);
+  return open_model(model_at(folder), options);
 }
 
 std::unique_ptr<SceneModel> ClipModel::scenes(const SceneSettings&) { return nullptr; }

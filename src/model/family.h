@@ -59,6 +59,9 @@ const Family& family_of(const ModelFolder& folder);
 /// The family that needs no files and has this name, in small or capital letters; null if none.
 const Family* family_without_files(const std::string& name);
 
+/// A model folder, or a weight file that a family recognises. `oasis::Error` (usage) for neither.
+ModelFolder model_at(const std::filesystem::path& path);
+
 /// Opens a model. `oasis::Error` names what does not fit.
 std::unique_ptr<ClipModel> open_model(const ModelFolder& folder, const LoadOptions& options);
 

@@ -59,7 +59,8 @@ TEST(AnyScale, FramesPassThroughChunksAndTiles) {
       scene.stabilise = false;
       EXPECT_EQ(make_scene_model(network, scene)->scale(), scale);
       UpscaleReport report;
-      const auto frames = upscale_video(network, video, scene, &report, {.source_colors = true});
+      const auto frames =
+          upscale_video(network, video, scene, &report, {.output = {}, .source_colors = true});
       EXPECT_GT(report.tiles, 1);
       ASSERT_EQ(frames.size(), video.size());
       for (std::size_t i = 0; i < video.size(); ++i) {

@@ -1,4 +1,8 @@
 #include <ATen/ATen.h>
+#include <fmt/format.h>
+
+#include <utility>
+#include <vector>
 
 #include "model/realesrgan/frame_network.h"
 #include "nn/conv/picture_conv.h"
@@ -7,46 +11,54 @@
 namespace oasis::realesrgan {
 namespace {
 
-/// A chain of convolutions at the size of the picture whose last makes 4 x 4 pixels of each, added
+/// A chain of convolutions at the size of the picture whose last makes s x s pixels of each, added
 /// to the repeated pixel. Names of xinntao/Real-ESRGAN's SRVGGNetCompact.
 class CompactNet final : public FrameNetwork {
  public:
-  CompactNet(const model::ModelCard& card, const checkpoint::StateDict& weights,
-             const model::LoadOptions& options);
+  CompactNet(const model::ModelCard& card, const Architecture& architecture,
+             const checkpoint::StateDict& weights, const model::LoadOptions& options);
 
-  double flops_per_pixel() const override;
+  double flops_per_pixel() const override { return flops_; }
 
  private:
   void enlarge(const at::Tensor& picture, const at::Tensor& result) const override;
   std::int64_t frame_bytes(std::int64_t height, std::int64_t width) const override;
 
-  std::int64_t channels_ = 0;
+  std::int64_t channels_ = 0;  ///< of the trunk, padded; as the next
+  std::int64_t details_ = 0;   ///< of the last convolution
+  double flops_ = 0;
   std::vector<nn::PictureConv> convs_;
 };
 
-CompactNet::CompactNet(const model::ModelCard& card, const checkpoint::StateDict& weights,
-                       const model::LoadOptions& options)
-    : FrameNetwork(card, options) {
-  const auto first = weights.find("body.0.bias");
-  if (first != weights.end()) channels_ = first->second.numel();
-  const auto convolutions = static_cast<std::int64_t>(weights.size() + 1) / 3;
-  checkpoint::require_fit(compact_shapes(channels_, convolutions), weights, card.name);
+CompactNet::CompactNet(const model::ModelCard& card, const Architecture& architecture,
+                       const checkpoint::StateDict& weights, const model::LoadOptions& options)
+    : FrameNetwork(card, architecture, options) {
   const nn::ConvMethod method = nn::fastest_conv(options.precision, options.device);
-  for (std::int64_t i = 0; i < convolutions; ++i) {
-    const std::string name = "body." + std::to_string(2 * i);
-    const at::Tensor bias = weights.at(name + ".bias");
-    const auto slope = weights.find("body." + std::to_string(2 * i + 1) + ".weight");
-    convs_.emplace_back(weights.at(name + ".weight"), bias,
-                        slope == weights.end() ? at::ones_like(bias) : slope->second,
+  channels_ = nn::whole_channels(architecture.channels, options.precision, method);
+  details_ = nn::whole_channels(3 * architecture.scale * architecture.scale, at::kFloat, method);
+  for (std::int64_t i = 0; i < architecture.depth; ++i) {
+    const bool last = i + 1 == architecture.depth;
+    const std::int64_t out = last ? details_ : channels_;
+    const at::Tensor& weight = weights.at(fmt::format("body.{}.weight", 2 * i));
+    const at::Tensor slope =
+        last ? at::Tensor()
+             : zero_padded(weights.at(fmt::format("body.{}.weight", 2 * i + 1)), {out});
+    convs_.emplace_back(zero_padded(weight, {out, i == 0 ? 3 : channels_, 3, 3}),
+                        zero_padded(weights.at(fmt::format("body.{}.bias", 2 * i)), {out}), slope,
                         options.precision, options.device, method);
+    flops_ += 2 * static_cast<double>(weight.numel());
   }
 }
 
 void CompactNet::enlarge(const at::Tensor& picture, const at::Tensor& result) const {
   const std::int64_t height = picture.size(0), width = picture.size(1);
-  at::Tensor x = picture;
-  for (std::size_t i = 0; i + 1 < convs_.size(); ++i) x = convs_[i](x);
-  at::Tensor out = at::empty({height, width, 48}, picture.options().dtype(at::kFloat));
+  at::Tensor x = convs_.front()(picture), next = at::empty_like(x);
+  for (std::size_t i = 1; i + 1 < convs_.size(); ++i) {
+    convs_[i](x, next);
+    std::swap(x, next);
+  }
+  next.reset();
+  const at::Tensor out = at::empty({height, width, details_}, picture.options().dtype(at::kFloat));
   convs_.back()(x, out);
   nn::spread_pixels(out, picture, result);
 }
@@ -54,34 +66,16 @@ void CompactNet::enlarge(const at::Tensor& picture, const at::Tensor& result) co
 std::int64_t CompactNet::frame_bytes(std::int64_t height, std::int64_t width) const {
   // Two pictures of the chain, then the result in three orders.
   const auto element = static_cast<std::int64_t>(c10::elementSize(precision()));
-  return height * width * (2 * channels_ * element + 3 * 48 * 4);
-}
-
-double CompactNet::flops_per_pixel() const {
-  double macs = 0;
-  for (const nn::PictureConv& conv : convs_) macs += conv.macs();
-  return 2 * macs;
+  return height * width * (2 * channels_ * element + 3 * details_ * 4);
 }
 
 }  // namespace
 
-nn::NamedTensors compact_shapes(std::int64_t channels, std::int64_t convolutions) {
-  nn::NamedTensors shapes;
-  for (std::int64_t i = 0; i < convolutions; ++i) {
-    const bool last = i + 1 == convolutions;
-    add_conv_shapes(shapes, "body." + std::to_string(2 * i), last ? 48 : channels,
-                    i == 0 ? 3 : channels);
-    if (last) break;
-    shapes.emplace_back("body." + std::to_string(2 * i + 1) + ".weight",
-                        at::empty({channels}, at::TensorOptions().device(at::kMeta)));
-  }
-  return shapes;
-}
-
 std::unique_ptr<FrameNetwork> make_compact_net(const model::ModelCard& card,
+                                               const Architecture& architecture,
                                                const checkpoint::StateDict& weights,
                                                const model::LoadOptions& options) {
-  return std::make_unique<CompactNet>(card, weights, options);
+  return std::make_unique<CompactNet>(card, architecture, weights, options);
 }
 
 }  // namespace oasis::realesrgan

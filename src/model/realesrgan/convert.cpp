@@ -1,13 +1,15 @@
 #include "model/realesrgan/convert.h"
 
+#include <fmt/format.h>
+
 #include "checkpoint/ncnn_weights.h"
 #include "checkpoint/safetensors.h"
 #include "checkpoint/strict_json.h"
-#include "checkpoint/weights_file.h"
+#include "core/files/file_hash.h"
 #include "core/files/staged_folder.h"
-#include "model/realesrgan/frame_network.h"
-#include "model/realesrgan/names.h"
+#include "model/realesrgan/architecture.h"
 #include "oasis/core/device.h"
+#include "oasis/core/error.h"
 
 namespace oasis::realesrgan {
 namespace {
@@ -21,7 +23,11 @@ checkpoint::StateDict read_ncnn(const std::filesystem::path& source) {
   if (count > 2 && weights[2].dim() == 1) {
     names = compact_shapes(weights[0].size(0), (count + 1) / 3);
   } else if (count > 2) {
-    names = rrdb_shapes(weights[0].size(0), weights[2].size(0), (count / 2 - 6) / 15);
+    names = rrdb_shapes({.network = "rrdb",
+                         .channels = weights[0].size(0),
+                         .depth = (count / 2 - 6) / 15,
+                         .growth = weights[2].size(0),
+                         .doublings = 2});
   }
   if (names.size() != weights.size()) {
     throw checkpoint::unreadable(source, "{} weights do not match any Real-ESRGAN network", count);
@@ -31,21 +37,43 @@ checkpoint::StateDict read_ncnn(const std::filesystem::path& source) {
   return named;
 }
 
+/// All that the tensors tell.
+model::ModelCard card_of_weights(const checkpoint::StateDict& weights,
+                                 const std::filesystem::path& source) {
+  const Architecture architecture = detect_architecture(weights, source.string());
+  model::ModelCard card;
+  card.family = "realesrgan";
+  card.network = architecture.network;
+  card.scale = architecture.scale;
+  card.trained = true;
+  const char* filters = card.network == "rrdb"   ? "conv_first.weight"
+                        : card.network == "span" ? "conv_cat.weight"
+                                                 : "body.0.weight";
+  card.precision = precision_name(weights.at(filters).scalar_type());
+  return card;
+}
+
 }  // namespace
+
+model::ModelCard card_of_weight_file(const std::filesystem::path& file) {
+  model::ModelCard card;
+  try {
+    card = card_of_weights(read_network(file), file);
+  } catch (const Error& error) {
+    if (error.code() != ExitCode::unreadable_input) throw;
+    throw Error(ExitCode::usage, fmt::format("{}; {}", error.what(), kSupportedNetworks));
+  }
+  card.name = file.stem().string();
+  card.files[file.filename().string()] = file_hash(file);
+  return card;
+}
 
 void convert_realesrgan(const std::filesystem::path& source, const std::filesystem::path& folder,
                         const model::Credit& credit) {
-  const checkpoint::StateDict weights = source.extension() == ".param"
-                                            ? read_ncnn(source)
-                                            : to_realesrgan_names(checkpoint::load_weights(source));
-  model::ModelCard card;
+  const checkpoint::StateDict weights =
+      source.extension() == ".param" ? read_ncnn(source) : read_network(source);
+  model::ModelCard card = card_of_weights(weights, source);
   static_cast<model::Credit&>(card) = credit;
-  card.network = weights.contains("conv_first.weight") ? "rrdb" : "compact";
-  const bool small = card.network == "compact";
-  card.trained = true;
-  static_cast<void>(make_frame_network(card, weights, {}));  // throws if they misfit
-  card.precision =
-      precision_name(weights.at(small ? "body.0.weight" : "conv_first.weight").scalar_type());
   StagedFolder staged(folder);
   checkpoint::write_safetensors(staged.path() / "network.safetensors", weights);
   model::write_model_card(staged.path(), card);

@@ -3,11 +3,16 @@
 #include <filesystem>
 
 #include "model/credit.h"
+#include "model/model_folder.h"
 
 namespace oasis::realesrgan {
 
-/// Makes a model folder of a network with the shapes of Real-ESRGAN's
-/// (github.com/xinntao/Real-ESRGAN): `source` holds its weights in any form that
+/// `Family::card_of_file`. Any other file: `oasis::Error` (usage), whose one line ends in what is
+/// supported.
+model::ModelCard card_of_weight_file(const std::filesystem::path& file);
+
+/// Makes a model folder of an ESRGAN, Compact or SPAN network, such as those of
+/// github.com/xinntao/Real-ESRGAN: `source` holds its weights in any form that
 /// `checkpoint::load_weights` reads, or is ncnn's `.param` with its `.bin` beside it. Which network
 /// it is follows from the weights, which are kept as they are: the official ones are float32, those
 /// of ncnn mostly float16. The folder gets its name when it is complete; `oasis::Error` if it is

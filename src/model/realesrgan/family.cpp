@@ -27,7 +27,9 @@ Family realesrgan_family() {
   return {.name = "realesrgan",
           .open = &open_network,
           .convert = &realesrgan::convert_realesrgan,
-          .stages = &stages_of_network};
+          .stages = &stages_of_network,
+          .card_of_file = &realesrgan::card_of_weight_file,
+          .any_scale = true};
 }
 
 }  // namespace oasis::model

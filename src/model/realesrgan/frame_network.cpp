@@ -4,10 +4,41 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <vector>
+
 #include "checkpoint/safetensors.h"
 #include "oasis/core/error.h"
 
 namespace oasis::realesrgan {
+namespace {
+
+checkpoint::StateDict weights_of_folder(const model::ModelFolder& folder) {
+  check_files(folder.path, folder.card);
+  return checkpoint::load_safetensors(folder.path / "network.safetensors");
+}
+
+/// Network interpolation (Wang et al. 2019, "Deep Network Interpolation for Continuous Imagery
+/// Effect Transition").
+void blend_into(checkpoint::StateDict& weights, const model::WeightBlend& blend) {
+  const checkpoint::StateDict others = weights_of_folder(blend.folder);
+  checkpoint::require_fit({weights.begin(), weights.end()}, others, blend.folder.string());
+  for (auto& [name, tensor] : weights) {
+    tensor = at::lerp(tensor.to(at::kFloat), others.at(name).to(at::kFloat), blend.fraction);
+  }
+}
+
+}  // namespace
+
+model::ClipRules FrameNetwork::rules() const {
+  // spandrel pads the input of every network that unshuffles it to a multiple of 4.
+  const bool unshuffles = architecture_.unshuffle > 1;
+  return {.size_step = unshuffles ? std::max<std::int64_t>(4, architecture_.unshuffle) : 1,
+          .tile_overlap = 32,
+          .frames_alone = true,
+          .scale = architecture_.scale,
+          .reflects = unshuffles};
+}
 
 at::Tensor FrameNetwork::upscale(const at::Tensor& lq) {
   const at::NoGradGuard no_gradients;
@@ -16,7 +47,7 @@ at::Tensor FrameNetwork::upscale(const at::Tensor& lq) {
                             fmt::join(lq.sizes().begin(), lq.sizes().end(), "x")));
   }
   at::Tensor result =
-      at::empty({lq.size(0), 3, lq.size(2), model::kScale * lq.size(3), model::kScale * lq.size(4)},
+      at::empty({lq.size(0), 3, lq.size(2), scale() * lq.size(3), scale() * lq.size(4)},
                 at::TensorOptions().dtype(at::kFloat).device(options_.device));
   for (std::int64_t clip = 0; clip < lq.size(0); ++clip) {
     for (std::int64_t frame = 0; frame < lq.size(2); ++frame) {
@@ -36,31 +67,43 @@ at::Tensor FrameNetwork::upscale(const at::Tensor& lq) {
 
 std::int64_t FrameNetwork::peak_bytes(std::int64_t frames, std::int64_t height,
                                       std::int64_t width) const {
-  constexpr std::int64_t result = model::kScale * model::kScale * 3 * 4;
+  const std::int64_t result = scale() * scale() * 3 * 4;
   return frame_bytes(height, width) + height * width * result * (frames + 1);
 }
 
 std::unique_ptr<FrameNetwork> make_frame_network(const model::ModelCard& card,
                                                  const checkpoint::StateDict& weights,
                                                  const model::LoadOptions& options) {
-  if (card.network == "rrdb") return make_rrdb_net(card, weights, options);
-  if (card.network == "compact") return make_compact_net(card, weights, options);
-  throw Error(ExitCode::usage, fmt::format("{}: unknown network '{}': use rrdb or compact",
-                                           card.name, card.network));
+  if (card.network != "rrdb" && card.network != "compact" && card.network != "span") {
+    throw Error(ExitCode::usage, fmt::format("{}: unknown network '{}': use rrdb, compact or span",
+                                             card.name, card.network));
+  }
+  const Architecture found = detect_architecture(weights, card.name);
+  if (found.network != card.network || found.scale != card.scale) {
+    throw Error(ExitCode::unreadable_input,
+                fmt::format("{}: the tensors do not fit the model: model.yaml should say "
+                            "'network: {}' and 'scale: {}'",
+                            card.name, found.network, found.scale));
+  }
+  if (found.network == "rrdb") return make_rrdb_net(card, found, weights, options);
+  if (found.network == "span") return make_span_net(card, found, weights, options);
+  return make_compact_net(card, found, weights, options);
 }
 
 std::unique_ptr<FrameNetwork> load_frame_network(const model::ModelFolder& folder,
                                                  const model::LoadOptions& options) {
-  check_files(folder.path, folder.card);
-  return make_frame_network(
-      folder.card, checkpoint::load_safetensors(folder.path / "network.safetensors"), options);
+  checkpoint::StateDict weights =
+      folder.yaml ? weights_of_folder(folder) : read_network(folder.path);
+  if (!folder.card.blend.folder.empty()) blend_into(weights, folder.card.blend);
+  return make_frame_network(folder.card, weights, options);
 }
 
-void add_conv_shapes(nn::NamedTensors& to, const std::string& name, std::int64_t out,
-                     std::int64_t in) {
-  const auto meta = at::TensorOptions().device(at::kMeta);
-  to.emplace_back(name + ".weight", at::empty({out, in, 3, 3}, meta));
-  to.emplace_back(name + ".bias", at::empty({out}, meta));
+at::Tensor zero_padded(const at::Tensor& tensor, at::IntArrayRef shape) {
+  std::vector<std::int64_t> padding;
+  for (std::int64_t axis = tensor.dim() - 1; axis >= 0; --axis) {
+    padding.insert(padding.end(), {0, shape[static_cast<std::size_t>(axis)] - tensor.size(axis)});
+  }
+  return at::constant_pad_nd(tensor, padding);
 }
 
 }  // namespace oasis::realesrgan

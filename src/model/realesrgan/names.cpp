@@ -12,10 +12,14 @@ checkpoint::StateDict to_realesrgan_names(const checkpoint::StateDict& weights) 
        "body.$1.rdb$2.conv$3."},
       {std::regex(R"(^(?:1\.sub\.\d+|trunk_conv)\.)"), "conv_body."},
       {std::regex(R"(^0\.)"), "conv_first."},
-      {std::regex(R"(^(?:3|upconv1)\.)"), "conv_up1."},
-      {std::regex(R"(^(?:6|upconv2)\.)"), "conv_up2."},
-      {std::regex(R"(^(?:8|HRconv)\.)"), "conv_hr."},
-      {std::regex(R"(^10\.)"), "conv_last."}};
+      {std::regex(R"(^upconv(\d)\.)"), "conv_up$1."},
+      // The old names count layers, of which each upsampling stage has three.
+      {std::regex(R"(^3\.)"), "conv_up1."},
+      {std::regex(R"(^6\.)"), "conv_up2."},
+      {std::regex(R"(^9\.)"), "conv_up3."},
+      {std::regex(R"(^12\.)"), "conv_up4."},
+      {std::regex(R"(^(?:2|5|8|11|14|HRconv)\.)"), "conv_hr."},
+      {std::regex(R"(^(?:4|7|10|13|16)\.)"), "conv_last."}};
   checkpoint::StateDict renamed;
   for (const auto& [name, tensor] : weights) {
     std::string target = name;
@@ -24,7 +28,8 @@ checkpoint::StateDict to_realesrgan_names(const checkpoint::StateDict& weights) 
       target = std::regex_replace(name, older, newer);
       break;
     }
-    renamed.emplace(target, tensor);
+    // Of two tensors that claim one name the second keeps its own, and is reported as unexpected.
+    if (!renamed.emplace(target, tensor).second) renamed.emplace(name, tensor);
   }
   return renamed;
 }

@@ -1,10 +1,11 @@
 #include <ATen/ATen.h>
-#include <fmt/format.h>
+#include <ATen/ceil_div.h>
 
 #include <algorithm>
 #include <array>
 
 #include "model/realesrgan/frame_network.h"
+#include "model/reflection_pad.h"
 #include "nn/conv/picture_conv.h"
 
 namespace oasis::realesrgan {
@@ -12,55 +13,50 @@ namespace {
 
 constexpr double kSlope = 0.2;        // of the activations below 0
 constexpr double kBlockWeight = 0.2;  // factor of what a block adds
-constexpr int kDenseConvs = 5;
 
 // Behind the blocks pictures are large: they are made in parts.
 constexpr std::int64_t kRowsAtOnce = 32;
 constexpr std::int64_t kRowsSeen = 2;  // on each side, by the convolutions behind the blocks
 
-std::string dense_conv_name(std::int64_t block, int dense, int conv) {
-  return fmt::format("body.{}.rdb{}.conv{}", block, dense + 1, conv + 1);
-}
-
 /// The generator of ESRGAN and Real-ESRGAN: dense blocks inside residual blocks at the size of the
-/// picture, then two nearest-neighbour x2 (Wang et al. 2018, "ESRGAN: Enhanced Super-Resolution
-/// Generative Adversarial Networks", section 3.1). Names of XPixelGroup/BasicSR's RRDBNet.
+/// picture, then nearest-neighbour x2 stages (Wang et al. 2018, "ESRGAN: Enhanced Super-Resolution
+/// Generative Adversarial Networks", section 3.1). Names of XPixelGroup/BasicSR's RRDBNet. Scales
+/// below 4 have fewer stages, or an input whose squares of pixels are unshuffled into channels.
 class RrdbNet final : public FrameNetwork {
  public:
-  RrdbNet(const model::ModelCard& card, const checkpoint::StateDict& weights,
-          const model::LoadOptions& options);
+  RrdbNet(const model::ModelCard& card, const Architecture& architecture,
+          const checkpoint::StateDict& weights, const model::LoadOptions& options);
 
   double flops_per_pixel() const override;
 
  private:
   void enlarge(const at::Tensor& picture, const at::Tensor& result) const override;
   std::int64_t frame_bytes(std::int64_t height, std::int64_t width) const override;
+  /// picture `[h, w, C]` as the first convolution takes it -> `[factor h, factor w, 3]`, float32.
+  at::Tensor run(const at::Tensor& picture) const;
   /// What stands behind the blocks, for `count` rows of their result from `row` on.
   void enlarge_rows(const at::Tensor& features, std::int64_t row, std::int64_t count,
                     const at::Tensor& out) const;
   const nn::PictureConv& behind_blocks(std::size_t index) const {
-    return convs_[convs_.size() - 5 + index];
+    return convs_[convs_.size() - tail_ + index];
   }
 
   std::int64_t channels_ = 0;
   std::int64_t growth_ = 0;
-  /// In order of use: the first, 15 for each block, and five behind them.
+  std::int64_t factor_ = 1;  ///< of all upsampling stages
+  std::size_t tail_ = 0;     ///< convolutions behind the blocks
+  /// In order of use: the first, 15 for each block, and those behind them.
   std::vector<nn::PictureConv> convs_;
 };
 
-RrdbNet::RrdbNet(const model::ModelCard& card, const checkpoint::StateDict& weights,
-                 const model::LoadOptions& options)
-    : FrameNetwork(card, options) {
-  const auto rows = [&](const std::string& name) {
-    const auto found = weights.find(name);
-    return found == weights.end() || found->second.dim() == 0 ? 0 : found->second.size(0);
-  };
-  channels_ = rows("conv_first.bias");
-  growth_ = rows(dense_conv_name(0, 0, 0) + ".bias");
-  std::int64_t blocks = 0;
-  while (weights.contains(dense_conv_name(blocks, 0, 0) + ".bias")) ++blocks;
-  const nn::NamedTensors expected = rrdb_shapes(channels_, growth_, blocks);
-  checkpoint::require_fit(expected, weights, card.name);
+RrdbNet::RrdbNet(const model::ModelCard& card, const Architecture& architecture,
+                 const checkpoint::StateDict& weights, const model::LoadOptions& options)
+    : FrameNetwork(card, architecture, options) {
+  channels_ = architecture.channels;
+  growth_ = architecture.growth;
+  factor_ = architecture.scale * architecture.unshuffle;
+  tail_ = static_cast<std::size_t>(architecture.doublings) + 3;
+  const nn::NamedTensors expected = rrdb_shapes(architecture);
 
   const nn::ConvMethod method = nn::fastest_conv(options.precision, options.device);
   for (std::size_t i = 0; i < expected.size(); i += 2) {
@@ -82,6 +78,20 @@ RrdbNet::RrdbNet(const model::ModelCard& card, const checkpoint::StateDict& weig
 }
 
 void RrdbNet::enlarge(const at::Tensor& picture, const at::Tensor& result) const {
+  at::Tensor input = picture;
+  if (layout().unshuffle > 1) {
+    const auto missing = [&](std::int64_t side) {
+      return at::round_up(side, rules().size_step) - side;
+    };
+    const at::Tensor planes = model::reflection_padded(
+        picture.permute({2, 0, 1}), missing(picture.size(1)), missing(picture.size(0)));
+    input = at::pixel_unshuffle(planes, layout().unshuffle).permute({1, 2, 0}).contiguous();
+  }
+  const at::Tensor out = run(input).narrow(0, 0, result.size(1)).narrow(1, 0, result.size(2));
+  result.copy_(out.permute({2, 0, 1}));
+}
+
+at::Tensor RrdbNet::run(const at::Tensor& picture) const {
   const std::int64_t channels = channels_, growth = growth_;
   const std::int64_t height = picture.size(0), width = picture.size(1);
   // What a dense block starts from and behind it what its convolutions add. Its last convolution
@@ -98,7 +108,7 @@ void RrdbNet::enlarge(const at::Tensor& picture, const at::Tensor& result) const
   auto conv = convs_.begin();
   (*conv++)(picture, first, {}, start(turn));
   const at::Tensor block = first.clone(), x = at::empty_like(first);
-  while (convs_.end() - conv > 5) {
+  for (std::int64_t done = 0; done < layout().depth; ++done) {
     for (int dense = 0; dense < 3; ++dense, turn = 1 - turn) {
       for (int i = 0; i + 1 < kDenseConvs; ++i) {
         const std::int64_t seen = channels + i * growth;
@@ -110,11 +120,11 @@ void RrdbNet::enlarge(const at::Tensor& picture, const at::Tensor& result) const
     }
   }
   behind_blocks(0)(start(turn), first, first);
-  const at::Tensor out = at::empty({4 * height, 4 * width, 3}, first.options());
+  at::Tensor out = at::empty({factor_ * height, factor_ * width, 3}, first.options());
   for (std::int64_t row = 0; row < height; row += kRowsAtOnce) {
     enlarge_rows(first, row, std::min(kRowsAtOnce, height - row), out);
   }
-  result.copy_(out.permute({2, 0, 1}));
+  return out;
 }
 
 void RrdbNet::enlarge_rows(const at::Tensor& features, std::int64_t row, std::int64_t count,
@@ -122,57 +132,44 @@ void RrdbNet::enlarge_rows(const at::Tensor& features, std::int64_t row, std::in
   const std::int64_t above = std::min(row, kRowsSeen);
   const std::int64_t below = std::min(features.size(0) - row - count, kRowsSeen);
   at::Tensor x = features.narrow(0, row - above, above + count + below).to(precision());
-  for (std::size_t i = 1; i < 4; ++i) x = behind_blocks(i)(x);
+  for (std::size_t i = 1; i + 1 < tail_; ++i) x = behind_blocks(i)(x);
   const at::Tensor last = at::empty({x.size(0), x.size(1), 3}, out.options());
-  behind_blocks(4)(x, last);
-  out.narrow(0, 4 * row, 4 * count).copy_(last.narrow(0, 4 * above, 4 * count));
+  behind_blocks(tail_ - 1)(x, last);
+  out.narrow(0, factor_ * row, factor_ * count)
+      .copy_(last.narrow(0, factor_ * above, factor_ * count));
 }
 
 std::int64_t RrdbNet::frame_bytes(std::int64_t height, std::int64_t width) const {
   const auto element = static_cast<std::int64_t>(c10::elementSize(precision()));
   const std::int64_t channels = channels_;
+  height = at::ceil_div(height, layout().unshuffle);
+  width = at::ceil_div(width, layout().unshuffle);
   const std::int64_t blocks =
       2 * (channels + (kDenseConvs - 1) * growth_) * element + 3 * channels * 4;
   // Enlarged rows, as a convolution reads them, doubles them and writes them.
   const std::int64_t rows = std::min(height, kRowsAtOnce + 2 * kRowsSeen);
-  return width * (height * blocks + rows * 16 * 3 * channels * element);
+  return width * (height * blocks + rows * factor_ * factor_ * 3 * channels * element);
 }
 
 double RrdbNet::flops_per_pixel() const {
   double macs = 0;
   for (const nn::PictureConv& conv : convs_) macs += conv.macs();
-  // Behind the blocks pictures are 2 and 4 times as large.
-  constexpr std::array<double, 5> pixels{1, 4, 16, 16, 16};
-  for (std::size_t i = 0; i < pixels.size(); ++i) {
-    macs += (pixels[i] - 1) * behind_blocks(i).macs();
+  // Behind the blocks each upsampling stage has four times the pixels.
+  double pixels = 1;
+  for (std::size_t i = 1; i < tail_; ++i) {
+    if (i + 2 < tail_) pixels *= 4;
+    macs += (pixels - 1) * behind_blocks(i).macs();
   }
-  return 2 * macs;
+  return 2 * macs / static_cast<double>(layout().unshuffle * layout().unshuffle);
 }
 
 }  // namespace
 
-nn::NamedTensors rrdb_shapes(std::int64_t channels, std::int64_t growth, std::int64_t blocks) {
-  nn::NamedTensors shapes;
-  add_conv_shapes(shapes, "conv_first", channels, 3);
-  for (std::int64_t block = 0; block < blocks; ++block) {
-    for (int dense = 0; dense < 3; ++dense) {
-      for (int conv = 0; conv < kDenseConvs; ++conv) {
-        add_conv_shapes(shapes, dense_conv_name(block, dense, conv),
-                        conv + 1 < kDenseConvs ? growth : channels, channels + conv * growth);
-      }
-    }
-  }
-  for (const char* name : {"conv_body", "conv_up1", "conv_up2", "conv_hr"}) {
-    add_conv_shapes(shapes, name, channels, channels);
-  }
-  add_conv_shapes(shapes, "conv_last", 3, channels);
-  return shapes;
-}
-
 std::unique_ptr<FrameNetwork> make_rrdb_net(const model::ModelCard& card,
+                                            const Architecture& architecture,
                                             const checkpoint::StateDict& weights,
                                             const model::LoadOptions& options) {
-  return std::make_unique<RrdbNet>(card, weights, options);
+  return std::make_unique<RrdbNet>(card, architecture, weights, options);
 }
 
 }  // namespace oasis::realesrgan

@@ -46,6 +46,7 @@ struct ConvRun {
   at::Tensor in, out, residual, again;
   at::Tensor weight, bias, slope;
   int halvings = 0;  ///< 1: every pixel of `in` is seen twice in both directions
+  bool gates = false;
 
   void direct() const;
   void winograd() const;
@@ -100,18 +101,19 @@ PixelRows ConvRun::target(std::int64_t y, std::int64_t x, std::int64_t rows,
   to.columns = std::min(columns, out.size(1) - x);
   to.channels = out.size(2);
   to.bias = bias.const_data_ptr<float>();
-  to.slope = slope.const_data_ptr<float>();
+  to.slope = slope.defined() ? slope.const_data_ptr<float>() : nullptr;
+  to.gates = gates;
   return to;
 }
 
 /// `sums` `[columns, stride]` of a row of pixels.
-template <typename T>
+template <typename T, bool smooth>
 OASIS_CLONES void finish_row(const float* sums, std::int64_t stride, const PixelRows& to) {
   for (std::int64_t x = 0; x < to.columns; ++x) {
     for (std::int64_t c = 0; c < to.channels; c += lane_count) {
       Lanes value;
       load_lanes(value, sums + x * stride + c);
-      to.finish<T>(value, 0, x, c);
+      to.finish<T, smooth>(value, 0, x, c);
     }
   }
 }
@@ -141,8 +143,10 @@ void ConvRun::direct() const {
   RECORD_FUNCTION("oasis::direct_conv", std::vector<c10::IValue>());
   const std::int64_t width = at::round_up(out.size(1), tile_conv_pixels);
   const std::int64_t made = tile_conv_channels * weight.size(0);
-  const auto finish =
-      out.scalar_type() == at::kFloat ? finish_row<float> : finish_row<std::uint16_t>;
+  const bool wide = out.scalar_type() == at::kFloat;
+  const auto sloped = wide ? finish_row<float, false> : finish_row<std::uint16_t, false>;
+  const auto smooth = wide ? finish_row<float, true> : finish_row<std::uint16_t, true>;
+  const auto finish = slope.defined() ? sloped : smooth;
   at::parallel_for(0, out.size(0), 1, [&](std::int64_t begin, std::int64_t end) {
     const at::Tensor row_sums = at::empty({width, made}, at::kFloat);
     const at::Tensor border = at::empty({3, tile_conv_pixels + 2, in.size(2)}, at::kBFloat16);
@@ -228,21 +232,30 @@ ConvMethod fastest_conv(c10::ScalarType precision, c10::Device device) {
   return onednn::multiplies(precision) ? ConvMethod::winograd : ConvMethod::torch;
 }
 
+std::int64_t whole_channels(std::int64_t channels, c10::ScalarType precision, ConvMethod method) {
+  return method == ConvMethod::torch ? channels : at::round_up(channels, inner_step(precision));
+}
+
 PictureConv::PictureConv(const at::Tensor& weight, const at::Tensor& bias, const at::Tensor& slope,
                          c10::ScalarType precision, c10::Device device, ConvMethod method,
-                         ConvInput input)
-    : method_(method), input_(input), in_channels_(weight.size(1)), out_channels_(weight.size(0)) {
+                         ConvInput input, ConvActivation activation)
+    : method_(method),
+      input_(input),
+      activation_(activation),
+      in_channels_(weight.size(1)),
+      out_channels_(weight.size(0)) {
   if (method == ConvMethod::torch) {
     weight_ = weight.to(device, precision);
     bias_ = bias.to(device, precision);
-    slope_ = slope.to(device, precision);
+    if (slope.defined()) slope_ = slope.to(device, precision);
     return;
   }
   weight_ = method == ConvMethod::direct
                 ? tile_conv_filters(weight)
                 : packed_filters(winograd_filters(weight, winograd_side(precision)), precision);
   bias_ = padded_values(bias);
-  slope_ = padded_values(slope);
+  if (activation != ConvActivation::prelu) return;
+  slope_ = padded_values(slope.defined() ? slope : at::ones_like(bias));
 }
 
 void PictureConv::operator()(const at::Tensor& in, const at::Tensor& out,
@@ -255,6 +268,7 @@ void PictureConv::operator()(const at::Tensor& in, const at::Tensor& out,
   }
   const bool twice = input_ == ConvInput::doubled;
   ConvRun run{in, out, residual, again, weight_, bias_, slope_};
+  run.gates = activation_ == ConvActivation::gate;
   const std::int64_t missing =
       at::round_up(in_channels_, inner_step(in.scalar_type())) - in_channels_;
   if (missing > 0) run.in = at::constant_pad_nd(in, {0, missing});
@@ -264,13 +278,16 @@ void PictureConv::operator()(const at::Tensor& in, const at::Tensor& out,
   if (!fits) {
     run.out = at::empty({out.size(0), out.size(1), at::round_up(out_channels_, lane_count)},
                         out.options());
-    run.residual.reset();
+    run.residual =
+        run.gates && residual.defined()
+            ? at::constant_pad_nd(residual, {0, run.out.size(2) - out_channels_}).contiguous()
+            : at::Tensor();
     run.again.reset();
   }
   method_ == ConvMethod::winograd ? run.winograd() : run.direct();
   if (fits) return;
   const at::Tensor made = run.out.narrow(2, 0, out_channels_);
-  out.copy_(residual.defined() ? made + residual : made);
+  out.copy_(residual.defined() && !run.gates ? made + residual : made);
   if (again.defined()) again.copy_(out);
 }
 
@@ -286,7 +303,14 @@ void PictureConv::run_torch(const at::Tensor& in, const at::Tensor& out,
   at::Tensor x = input_ == ConvInput::doubled ? every_pixel_twice(in) : in;
   x = at::conv2d(x.permute({2, 0, 1}).unsqueeze(0), weight_, bias_, at::IntArrayRef({1, 1}),
                  at::IntArrayRef({1, 1}));
-  x = at::prelu(x, slope_).squeeze(0).permute({1, 2, 0});
+  if (activation_ == ConvActivation::silu) at::silu_(x);
+  if (activation_ == ConvActivation::prelu && slope_.defined()) x = at::prelu(x, slope_);
+  x = x.squeeze(0).permute({1, 2, 0});
+  if (activation_ == ConvActivation::gate) {
+    const at::Tensor gate = x.sigmoid().sub_(0.5);
+    out.copy_((residual.defined() ? x.add_(residual) : x).mul_(gate));
+    return;
+  }
   out.copy_(residual.defined() ? x + residual : x);
 }
 

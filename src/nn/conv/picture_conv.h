@@ -3,6 +3,8 @@
 #include <ATen/core/Tensor.h>
 #include <c10/core/Device.h>
 
+#include <cstdint>
+
 namespace oasis::nn {
 
 /// How a `PictureConv` is computed.
@@ -22,16 +24,29 @@ enum class ConvInput {
   doubled,  ///< the picture enlarged by 2 in both directions, each pixel repeated
 };
 
+/// What a `PictureConv` makes of its sum y and the residual r.
+enum class ConvActivation {
+  prelu,  ///< prelu(y) + r
+  silu,   ///< silu(y) + r
+  gate,   ///< (y + r) (sigmoid(y) - 1/2): SPAN's attention
+};
+
+/// The least count of at least `channels` that convolutions read and write without a padded copy.
+/// A network of another width runs faster with weights that are padded with zeros.
+std::int64_t whole_channels(std::int64_t channels, c10::ScalarType precision, ConvMethod method);
+
 /// A 3x3 convolution of one picture, stride 1 and zeros around, with its activation.
 ///
 /// Pictures are `[height, width, channels]` with the channels next to one another. `narrow(2, ...)`
 /// of a wider picture is one, too: dense blocks write into one and need no concatenation.
 class PictureConv {
  public:
-  /// weight `[O, C, 3, 3]`, bias `[O]`, slope `[O]`: the factor of values below 0, 1 for none.
+  /// weight `[O, C, 3, 3]`, bias `[O]`, slope `[O]`: the factor of values below 0 for `prelu`;
+  /// undefined: 1.
   PictureConv(const at::Tensor& weight, const at::Tensor& bias, const at::Tensor& slope,
               c10::ScalarType precision, c10::Device device, ConvMethod method,
-              ConvInput input = ConvInput::picture);
+              ConvInput input = ConvInput::picture,
+              ConvActivation activation = ConvActivation::prelu);
 
   /// out = activation(convolution(in)) + residual. in `[h, w, C]` in the layer's precision, out and
   /// residual `[H, W, O]` in that or both in float32. `again`, of their shape and in the layer's
@@ -51,6 +66,7 @@ class PictureConv {
 
   ConvMethod method_;
   ConvInput input_;
+  ConvActivation activation_;
   std::int64_t in_channels_;
   std::int64_t out_channels_;
   at::Tensor weight_;  ///< `[O, C, 3, 3]`, or as the matrix products take it

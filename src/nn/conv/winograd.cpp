@@ -110,7 +110,7 @@ OASIS_CLONES void inputs_of(const void* const* pixels, const TileRow& row, T* to
   }
 }
 
-template <int side, typename V, typename T>
+template <int side, typename V, typename T, bool smooth>
 OASIS_CLONES void outputs_of(const float* products, const TileRow& row, const PixelRows& to) {
   constexpr int points = side + 2;
   const std::int64_t stride = row.stride();
@@ -129,11 +129,19 @@ OASIS_CLONES void outputs_of(const float* products, const TileRow& row, const Pi
         for (int x = 0; x < points; ++x) m[x] = columns_done[x][y];
         from_points(m, done);
         for (std::int64_t x = 0; x < columns; ++x) {
-          to.finish<T>(done[x], y, side * tile + x, c);
+          to.finish<T, smooth>(done[x], y, side * tile + x, c);
         }
       }
     }
   }
+}
+
+template <bool smooth>
+void outputs_by_type(const float* products, std::int64_t side, const TileRow& row,
+                     const PixelRows& to, c10::ScalarType type) {
+  if (side == 4) return outputs_of<4, HalfLanes, float, smooth>(products, row, to);
+  if (type == at::kFloat) return outputs_of<2, Lanes, float, smooth>(products, row, to);
+  outputs_of<2, Lanes, std::uint16_t, smooth>(products, row, to);
 }
 
 }  // namespace
@@ -159,9 +167,8 @@ void winograd_inputs(const void* const* pixels, const TileRow& row, c10::ScalarT
 
 void winograd_outputs(const float* products, std::int64_t side, const TileRow& row,
                       const PixelRows& to, c10::ScalarType type) {
-  if (side == 4) return outputs_of<4, HalfLanes, float>(products, row, to);
-  (type == at::kFloat ? outputs_of<2, Lanes, float> : outputs_of<2, Lanes, std::uint16_t>)(products,
-                                                                                           row, to);
+  if (to.slope == nullptr) return outputs_by_type<true>(products, side, row, to, type);
+  outputs_by_type<false>(products, side, row, to, type);
 }
 
 }  // namespace oasis::nn

@@ -56,6 +56,28 @@ template <typename V>
       __builtin_convertvector(rounded, typename Types::Halves);
 }
 
+/// 1 / (1 + e^-x) to about 1e-7, in place: e^-x = 2^n e^r, with a Taylor polynomial for |r| < 0.35.
+template <typename V>
+[[gnu::always_inline]] inline void sigmoid_lanes(V& x) {
+  using Bits = typename LaneTypes<width_of<V>>::Bits;
+  constexpr float rounder = 12582912.0F;  // 1.5 * 2^23: its last bits then hold n
+  const V limit = V{} + 30.0F;            // keeps denormal numbers out of the next layer
+  V r = -x;
+  r = r < -limit ? -limit : r;
+  r = r > limit ? limit : r;
+  const V shifted = r * 1.44269504F + rounder;
+  const V n = shifted - rounder;
+  r = r - n * 0.693359375F + n * 2.12194440e-4F;  // ln 2 in two parts
+  V power = r * (1.0F / 720) + 1.0F / 120;
+  power = power * r + 1.0F / 24;
+  power = power * r + 1.0F / 6;
+  power = power * r + 0.5F;
+  power = power * r + 1.0F;
+  power = power * r + 1.0F;
+  const Bits two_to_n = (reinterpret_cast<Bits>(shifted) << 23) + 0x3F800000U;
+  x = 1.0F / (power * reinterpret_cast<V>(two_to_n) + 1.0F);
+}
+
 /// Pixels that a convolution writes, and what it adds to them. Strides count values.
 struct PixelRows {
   void* out = nullptr;
@@ -68,26 +90,34 @@ struct PixelRows {
   std::int64_t columns = 0;
   std::int64_t channels = 0;    ///< a multiple of `lane_count`
   const float* bias = nullptr;  ///< of each channel, as the next
-  const float* slope = nullptr;
+  const float* slope = nullptr;  ///< null: the activation is `smooth`
+  bool gates = false;            ///< which smooth one: `ConvActivation::gate`, or else SiLU
   void* again = nullptr;  ///< or null: a second place for the result
   bool again_in_bf16 = false;
   std::int64_t again_row_stride = 0;
   std::int64_t again_column_stride = 0;
 
   /// Bias, activation and residual for channels c, c + 1, ... of a pixel.
-  template <typename T, typename V>
+  template <typename T, bool smooth, typename V>
   [[gnu::always_inline]] void finish(V& value, std::int64_t row, std::int64_t column,
                                      std::int64_t c) const {
     V other;
     load_lanes(other, bias + c);
     value += other;
-    load_lanes(other, slope + c);
-    value = value < 0 ? value * other : value;
+    V sigmoid = value;
+    if constexpr (smooth) {
+      sigmoid_lanes(sigmoid);
+      if (!gates) value *= sigmoid;
+    } else {
+      load_lanes(other, slope + c);
+      value = value < 0 ? value * other : value;
+    }
     if (residual != nullptr) {
       load_lanes(other, static_cast<const T*>(residual) + row * residual_row_stride +
                             column * residual_column_stride + c);
       value += other;
     }
+    if (smooth && gates) value *= sigmoid - 0.5F;
     store_lanes(value, static_cast<T*>(out) + row * row_stride + column * column_stride + c);
     if (again == nullptr) return;
     const std::int64_t at = row * again_row_stride + column * again_column_stride + c;

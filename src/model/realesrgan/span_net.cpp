@@ -1,0 +1,155 @@
+#include <ATen/ATen.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <vector>
+
+#include "model/realesrgan/frame_network.h"
+#include "nn/conv/picture_conv.h"
+#include "nn/conv/spread_pixels.h"
+
+namespace oasis::realesrgan {
+namespace {
+
+/// A convolution in float64, while weights are folded.
+struct FoldedConv {
+  at::Tensor weight;  ///< `[O, C, k, k]`
+  at::Tensor bias;
+
+  static FoldedConv stored(const checkpoint::StateDict& weights, const std::string& name) {
+    return {weights.at(name + ".weight").to(at::kDouble),
+            weights.at(name + ".bias").to(at::kDouble)};
+  }
+
+  /// This convolution, and then a 1x1 one.
+  FoldedConv then(const FoldedConv& pointwise) const {
+    const at::Tensor matrix = pointwise.weight.flatten(1);
+    return {matrix.mm(weight.flatten(1)).unflatten(1, weight.sizes().slice(1)),
+            matrix.mv(bias) + pointwise.bias};
+  }
+};
+
+/// SPAN trains each convolution as a chain 1x1, 3x3, 1x1 beside a 1x1 skip: together one 3x3. Its
+/// stored form `eval_conv` may be stale, and counts only in files without the branches.
+FoldedConv fold_branches(const checkpoint::StateDict& weights, const std::string& name) {
+  const auto part = [&](const char* suffix) { return FoldedConv::stored(weights, name + suffix); };
+  if (!weights.contains(name + ".sk.weight")) return part(".eval_conv");
+  const FoldedConv first = part(".conv.0"), middle = part(".conv.1"), skip = part(".sk");
+  const FoldedConv both{at::einsum("omyx,mc->ocyx", {middle.weight, first.weight.flatten(1)}),
+                        middle.weight.sum({2, 3}).mv(first.bias) + middle.bias};
+  const FoldedConv chain = both.then(part(".conv.2"));
+  return {chain.weight + at::constant_pad_nd(skip.weight, {1, 1, 1, 1}), chain.bias + skip.bias};
+}
+
+/// Wan et al. 2024, "Swift Parameter-free Attention Network for Efficient Super-Resolution", with
+/// the names and the arithmetic of spandrel's SPAN.
+///
+/// Activations and gates are part of the convolutions. The final 1x1 convolution over four
+/// concatenated features is a sum that grows as they appear, so nothing is concatenated or kept.
+class SpanNet final : public FrameNetwork {
+ public:
+  SpanNet(const model::ModelCard& card, const Architecture& architecture,
+          const checkpoint::StateDict& weights, const model::LoadOptions& options);
+
+  double flops_per_pixel() const override { return flops_; }
+
+ private:
+  void enlarge(const at::Tensor& picture, const at::Tensor& result) const override;
+  std::int64_t frame_bytes(std::int64_t height, std::int64_t width) const override;
+
+  std::int64_t channels_ = 0;  ///< of the trunk, padded; as the next
+  std::int64_t details_ = 0;   ///< of the last convolution
+  double flops_ = 0;
+  at::Tensor mean_;  ///< `[3]`, subtracted from the input; undefined: it is not normalised
+  /// In order of use: the first, three for each block, and two behind them.
+  std::vector<nn::PictureConv> convs_;
+  /// The parts `[C, O]` of `conv_cat` for the first convolution's output, the first block's, and
+  /// the first activation of the last block.
+  std::array<at::Tensor, 3> mixers_;
+};
+
+SpanNet::SpanNet(const model::ModelCard& card, const Architecture& architecture,
+                 const checkpoint::StateDict& weights, const model::LoadOptions& options)
+    : FrameNetwork(card, architecture, options) {
+  const nn::ConvMethod method = nn::fastest_conv(options.precision, options.device);
+  channels_ = nn::whole_channels(architecture.channels, options.precision, method);
+  details_ = nn::whole_channels(3 * architecture.scale * architecture.scale, at::kFloat, method);
+  const auto add = [&](const FoldedConv& conv, std::int64_t out,
+                       nn::ConvActivation activation = nn::ConvActivation::prelu) {
+    const std::int64_t in = convs_.empty() ? 3 : channels_;
+    convs_.emplace_back(zero_padded(conv.weight.to(at::kFloat), {out, in, 3, 3}),
+                        zero_padded(conv.bias.to(at::kFloat), {out}), at::Tensor(),
+                        options.precision, options.device, method, nn::ConvInput::picture,
+                        activation);
+    flops_ += 2 * static_cast<double>(conv.weight.numel());
+  };
+
+  FoldedConv first = fold_branches(weights, "conv_1");
+  if (!weights.contains("no_norm")) {
+    mean_ = at::tensor({0.4488, 0.4371, 0.4040}, at::kDouble).to(options.device, options.precision);
+    first.weight = first.weight * 255;
+  }
+  add(first, channels_);
+  for (int block = 1; block <= kSpanBlocks; ++block) {
+    for (int conv = 1; conv <= 3; ++conv) {
+      add(fold_branches(weights, fmt::format("block_{}.c{}_r", block, conv)), channels_,
+          conv < 3 ? nn::ConvActivation::silu : nn::ConvActivation::gate);
+    }
+  }
+  const FoldedConv mix = FoldedConv::stored(weights, "conv_cat");
+  const std::vector<at::Tensor> parts = mix.weight.chunk(4, 1);
+  add(fold_branches(weights, "conv_2").then({parts[1], mix.bias}), channels_);
+  add(FoldedConv::stored(weights, "upsampler.0"), details_);
+  const auto mixer = [&](const at::Tensor& part) {
+    flops_ += 2 * static_cast<double>(part.numel());
+    return zero_padded(part.flatten(1).t(), {channels_, channels_})
+        .to(options.device, options.precision)
+        .contiguous();
+  };
+  mixers_ = {mixer(parts[0]), mixer(parts[2]), mixer(parts[3])};
+}
+
+void SpanNet::enlarge(const at::Tensor& picture, const at::Tensor& result) const {
+  const auto rows = [&](const at::Tensor& features) { return features.view({-1, channels_}); };
+  auto conv = convs_.begin();
+  at::Tensor x = (*conv++)(mean_.defined() ? picture - mean_ : picture);
+  const at::Tensor mixed = rows(x).mm(mixers_[0]).view(x.sizes());
+  {
+    const at::Tensor first = at::empty_like(x), second = at::empty_like(x);
+    for (int block = 1; block <= kSpanBlocks; ++block) {
+      (*conv++)(x, first);
+      (*conv++)(first, second);
+      (*conv++)(second, x, x);
+      if (block == 1) rows(mixed).addmm_(rows(x), mixers_[1]);
+    }
+    // The reference activates in place, so it is the activated output that it passes on.
+    rows(mixed).addmm_(rows(first), mixers_[2]);
+  }
+  (*conv++)(x, mixed, mixed);
+  x.reset();
+  const at::Tensor out =
+      at::empty({picture.size(0), picture.size(1), details_}, picture.options().dtype(at::kFloat));
+  (*conv)(mixed, out);
+  nn::spread_pixels(out, {}, result);
+}
+
+std::int64_t SpanNet::frame_bytes(std::int64_t height, std::int64_t width) const {
+  // Four pictures of features and, on a GPU, two within a convolution; or one, and the result in
+  // two orders.
+  const std::int64_t features =
+      channels_ * static_cast<std::int64_t>(c10::elementSize(precision()));
+  return height * width * std::max(6 * features, features + 2 * details_ * 4);
+}
+
+}  // namespace
+
+std::unique_ptr<FrameNetwork> make_span_net(const model::ModelCard& card,
+                                            const Architecture& architecture,
+                                            const checkpoint::StateDict& weights,
+                                            const model::LoadOptions& options) {
+  return std::make_unique<SpanNet>(card, architecture, weights, options);
+}
+
+}  // namespace oasis::realesrgan
