@@ -1,5 +1,5 @@
 # From the ground up; a folder links only what stands above it (docs/architecture.md).
-oasis_library(core PRIVATE_DEPS spdlog::spdlog OpenSSL::Crypto)
+oasis_library(core PRIVATE_DEPS spdlog::spdlog OpenSSL::Crypto nlohmann_json::nlohmann_json)
 target_compile_definitions(oasis_core PRIVATE OASIS_VERSION="${PROJECT_VERSION}")
 oasis_embed_page(report)
 oasis_library(report DEPS oasis_core nlohmann_json::nlohmann_json PRIVATE_DEPS OpenSSL::Crypto)

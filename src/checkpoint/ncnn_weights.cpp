@@ -3,14 +3,14 @@
 #include <ATen/ops/empty.h>
 
 #include <cstring>
-#include <fstream>
-#include <iterator>
 #include <map>
 #include <set>
 #include <sstream>
 #include <string>
 
 #include "checkpoint/strict_json.h"
+#include "core/files/input_limits.h"
+#include "core/files/read_file.h"
 #include "core/files/stand_in.h"
 
 namespace oasis::checkpoint {
@@ -20,9 +20,10 @@ namespace {
 class NcnnValues {
  public:
   explicit NcnnValues(std::filesystem::path path) : path_(std::move(path)) {
-    std::ifstream file(path_, std::ios::binary);
-    if (!file) throw unreadable(path_, "cannot be opened; it must be next to the .param file");
-    bytes_.assign(std::istreambuf_iterator<char>(file), {});
+    if (std::error_code error; !std::filesystem::exists(path_, error)) {
+      throw unreadable(path_, "cannot be opened; it must be next to the .param file");
+    }
+    bytes_ = read_bounded_file(path_, limits::kNcnnBinBytes, "ncnn .bin");
   }
 
   at::Tensor take(at::IntArrayRef shape, c10::ScalarType type) {
@@ -85,8 +86,7 @@ std::vector<at::Tensor> read_ncnn_weights(const std::filesystem::path& param) {
     if (const std::string other = stand_in(path); !other.empty())
       throw unreadable(path, "{}", other);
   }
-  std::ifstream file(param);
-  if (!file) throw unreadable(param, "cannot be opened");
+  std::istringstream file(read_bounded_file(param, limits::kNcnnParamBytes, "ncnn .param"));
   std::string line;
   if (!std::getline(file, line) || line.find("7767517") != 0) {
     throw unreadable(param, "is not an ncnn .param file");
@@ -104,7 +104,7 @@ std::vector<at::Tensor> read_ncnn_weights(const std::filesystem::path& param) {
       weights.push_back(values.take({out}, at::kFloat));
     } else if (layer.type == "Convolution" && out > 0 && layer.sizes[1] > 0) {
       const std::int64_t side = layer.sizes[1], count = layer.sizes[6];
-      const std::int64_t in = count / (out * side * side);
+      const std::int64_t in = count / out / side / side;  // their product may overflow
       if (in < 1 || in * out * side * side != count || layer.sizes[5] != 1) {
         throw unreadable(param, "inconsistent sizes in a convolution: {}", line);
       }

@@ -3,11 +3,12 @@
 #include <fmt/format.h>
 
 #include <cstring>
+#include <map>
 #include <nlohmann/json.hpp>
-#include <unordered_map>
 #include <utility>
 
 #include "checkpoint/strict_json.h"
+#include "core/files/input_limits.h"
 
 // Opcodes: Lib/pickletools.py of CPython.
 
@@ -25,7 +26,14 @@ class PickleMachine {
       : bytes_(bytes), position_(position), where_(where) {}
 
   PickleTree run() {
-    for (std::uint8_t opcode; (opcode = number<std::uint8_t>()) != '.';) step(opcode);
+    std::size_t instructions = 0;
+    for (std::uint8_t opcode; (opcode = number<std::uint8_t>()) != '.';) {
+      if (++instructions > limits::kPickleInstructions) {
+        throw unreadable(where_, "its pickle has more than the limit of {} instructions",
+                         limits::kPickleInstructions);
+      }
+      step(opcode);
+    }
     tree_.root_ = pop();
     return std::move(tree_);
   }
@@ -34,8 +42,6 @@ class PickleMachine {
 
  private:
   using Index = std::uint32_t;
-  // About a gigabyte of values; checkpoints have thousands.
-  static constexpr std::size_t max_values = std::size_t{1} << 24;
 
   [[noreturn]] void fail(const std::string& why) const {
     throw unreadable(where_, "broken pickle at byte {}: {}", position_, why);
@@ -64,7 +70,6 @@ class PickleMachine {
   }
 
   PickleValue& push(PickleKind kind) {
-    if (tree_.values_.size() >= max_values) fail("it has too many values");
     stack_.push_back(static_cast<Index>(tree_.values_.size()));
     PickleValue& value = tree_.values_.emplace_back();
     value.kind = kind;
@@ -309,7 +314,8 @@ class PickleMachine {
   PickleTree tree_;
   std::vector<Index> stack_;
   std::vector<std::size_t> marks_;
-  std::unordered_map<std::uint64_t, Index> memo_;
+  std::map<std::uint64_t, Index>
+      memo_;  ///< ordered: a file could choose slots whose hashes collide
   std::size_t copied_ = 0;
 };
 

@@ -7,6 +7,7 @@
 
 #include "checkpoint/safetensors.h"
 #include "checkpoint/strict_json.h"
+#include "core/files/input_limits.h"
 
 namespace oasis::checkpoint {
 namespace {
@@ -172,6 +173,10 @@ StorageId read_storage_id(const PickleTree& tree, std::uint32_t index, const std
       item(0).kind != PickleKind::text || item(0).text != "storage" ||
       item(2).kind != PickleKind::text) {
     throw unreadable(where, "a persistent id is not a storage");
+  }
+  if (item(2).text.size() > limits::kNameBytes) {
+    throw unreadable(where, "a storage's name is longer than the limit of {} bytes",
+                     limits::kNameBytes);
   }
   StorageId id;
   id.key = item(2).text;

@@ -8,6 +8,7 @@
 
 #include "checkpoint/safetensors.h"
 #include "checkpoint/strict_json.h"
+#include "core/files/input_limits.h"
 #include "oasis/core/log.h"
 
 namespace oasis::checkpoint {
@@ -17,7 +18,6 @@ namespace fs = std::filesystem;
 using nlohmann::json;
 
 constexpr std::uint64_t length_bytes = 8;
-constexpr std::uint64_t max_header_bytes = 100'000'000;
 constexpr const char* index_suffix = ".safetensors.index.json";
 
 std::uint64_t header_length(const MappedFile& file, const std::string& where) {
@@ -25,8 +25,9 @@ std::uint64_t header_length(const MappedFile& file, const std::string& where) {
   std::uint64_t length = 0;
   std::memcpy(&length, file.data(), length_bytes);
   if (length == 0) throw unreadable(where, "the header is empty");
-  if (length > max_header_bytes) {
-    throw unreadable(where, "a header of {} bytes is too long", length);
+  if (length > limits::kModelJsonBytes) {
+    throw unreadable(where, "a header of {} bytes is longer than the limit of {}", length,
+                     limits::kModelJsonBytes);
   }
   if (length > file.size() - length_bytes) {
     throw unreadable(where, "the header of {} bytes is truncated", length);
@@ -85,6 +86,9 @@ SafetensorsEntry read_entry(const std::string& name, const json& object, const s
   SafetensorsEntry entry{name, *scalar_type, read_extents(object, "shape", where),
                          static_cast<std::uint64_t>(offsets[0]),
                          static_cast<std::uint64_t>(offsets[1])};
+  if (entry.shape.size() > limits::kTensorRank) {
+    throw unreadable(where, "more than the limit of {} dimensions", limits::kTensorRank);
+  }
   const std::uint64_t expected = byte_count(entry, where);
   if (entry.end - entry.begin != expected) {
     throw unreadable(where, "its shape needs {} bytes, the header gives it {}", expected,
@@ -118,7 +122,6 @@ bool is_plain_file_name(const std::string& name) {
 // Tensor name to shard.
 std::map<std::string, std::string> read_weight_map(const fs::path& path, const std::string& where) {
   const auto file = MappedFile::open(path);
-  if (file->size() > max_header_bytes) throw unreadable(where, "too large");
   const json index = parse_strict_json(file->text(), where);
   const auto map = index.find("weight_map");
   if (map == index.end() || !map->is_object()) throw unreadable(where, "no weight_map");

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/files/json_file.h"
 #include "oasis/core/error.h"
 
 /// What the readers of files from outside share.
@@ -19,12 +20,10 @@ Error unreadable(const std::string& where, fmt::format_string<Args...> reason, A
                where + ": " + fmt::format(reason, std::forward<Args>(args)...));
 }
 
-/// A name from a file as it may stand in a message: quoted, one line, valid UTF-8, not too long.
-std::string quoted_name(std::string_view name);
+using oasis::quoted_name;
 
-/// Parses JSON that comes from outside: one UTF-8 object with nothing but white space around it, no
-/// name twice in one object, nesting of at most 32. Otherwise `unreadable`, which begins with
-/// `where`.
+/// Parses JSON that comes with a model: one object, within the limits for such files. Otherwise
+/// `unreadable`, which begins with `where`.
 nlohmann::json parse_strict_json(std::string_view text, const std::string& where);
 
 }  // namespace oasis::checkpoint

@@ -14,11 +14,11 @@
 
 #include "checkpoint/pth_archive.h"
 #include "checkpoint/strict_json.h"
+#include "core/files/input_limits.h"
 
 namespace oasis::checkpoint {
 namespace {
 
-constexpr std::size_t max_rank = 64;
 // An expanded view (stride 0) may be larger than the file, but not without limit: whoever copies
 // the tensor would need that memory.
 constexpr std::uint64_t max_expanded_bytes = std::uint64_t{1} << 30;
@@ -63,8 +63,7 @@ class TensorBuilder {
       tuple = tree_[call].items[1];
     };
     enter(index);
-    // Each turn unwraps one call whose arguments were made before it, hence the loop ends.
-    while (true) {
+    for (std::size_t wrappers = 0; wrappers <= limits::kPickleWrappers; ++wrappers) {
       const Arguments& arguments = tree_[tuple].items;
       const auto calls = [&](std::string_view name, std::size_t least, std::size_t most) {
         return tree_.is_global(callee, "torch._utils", name) && arguments.size() >= least &&
@@ -85,6 +84,8 @@ class TensorBuilder {
                          quoted_name(fmt::format("{}.{}", tree_[callee].text, tree_[callee].name)));
       }
     }
+    throw unreadable(where, "the tensor is wrapped in more than the limit of {} calls",
+                     limits::kPickleWrappers);
   }
 
  private:
@@ -141,8 +142,10 @@ class TensorBuilder {
     if (value.kind != PickleKind::tuple && value.kind != PickleKind::list) {
       throw unreadable(where, "the tensor's sizes or strides are not a tuple");
     }
-    if (value.items.size() > max_rank)
-      throw unreadable(where, "the tensor has too many dimensions");
+    if (value.items.size() > limits::kTensorRank) {
+      throw unreadable(where, "the tensor has more than the limit of {} dimensions",
+                       limits::kTensorRank);
+    }
     std::vector<std::int64_t> result;
     for (const std::uint32_t item : value.items) {
       if (tree_[item].kind != PickleKind::integer || tree_[item].integer < 0) {
@@ -159,8 +162,10 @@ class TensorBuilder {
   std::map<std::pair<std::string, at::ScalarType>, at::Tensor> made_;
 };
 
-// A name of the dictionary as text; integers, as optimisers use them, in decimals.
+// A name of the dictionary as text; integers, as optimisers use them, in decimals. A pickle
+// can repeat a long text for two bytes, so texts beyond the limit count as no name.
 std::optional<std::string> key_text(const PickleValue& key) {
+  if (key.text.size() > limits::kNameBytes) return std::nullopt;
   if (key.kind == PickleKind::text) return std::string(key.text);
   if (key.kind == PickleKind::integer) return std::to_string(key.integer);
   return std::nullopt;
@@ -218,11 +223,14 @@ bool is_tensor(const PickleTree& tree, std::uint32_t index) {
 }
 
 // The dotted path from a dictionary to the weights in it, which are it itself for an empty one;
-// nothing if there are none.
+// nothing if there are none. `searched`: dictionaries with their depth, since many keys may hold
+// one.
 std::optional<std::string> path_to_weights(const PickleTree& tree, const PickleValue& dictionary,
+                                           std::set<std::pair<const PickleValue*, int>>& searched,
                                            int depth = 0) {
   constexpr int deepest = 4;  // a dictionary may hold itself
   if (dictionary.kind != PickleKind::dictionary || depth > deepest) return std::nullopt;
+  if (!searched.emplace(&dictionary, depth).second) return std::nullopt;
   bool has_tensors = false;
   std::map<std::string, std::uint32_t> values;
   for (std::size_t i = 0; i + 1 < dictionary.items.size(); i += 2) {
@@ -234,7 +242,7 @@ std::optional<std::string> path_to_weights(const PickleTree& tree, const PickleV
   for (const char* name : kWeightNames) {
     const auto value = values.find(name);
     if (value == values.end()) continue;
-    const auto below = path_to_weights(tree, tree[value->second], depth + 1);
+    const auto below = path_to_weights(tree, tree[value->second], searched, depth + 1);
     if (below) return below->empty() ? name : fmt::format("{}.{}", name, *below);
   }
   if (dictionary.items.size() == 2 && values.size() == 1) {  // a single wrapper of any name
@@ -262,7 +270,12 @@ PthFile read_dictionary(const std::shared_ptr<const MappedFile>& file, PthArchiv
   std::set<std::string> names;
   for (std::size_t i = 0; i + 1 < dictionary.items.size(); i += 2) {
     const auto name = key_text(tree[dictionary.items[i]]);
-    if (!name) throw unreadable(where, "a key of the dictionary is neither string nor integer");
+    if (!name) {
+      throw unreadable(where,
+                       "a key of the dictionary is neither an integer nor a string within the "
+                       "limit of {} bytes",
+                       limits::kNameBytes);
+    }
     if (!names.insert(*name).second) {
       throw unreadable(where, "the key {} occurs twice", quoted_name(*name));
     }
@@ -293,7 +306,8 @@ PthFile read_pth(const std::filesystem::path& path, const std::string& select) {
 PthFile read_pth_weights(const std::filesystem::path& path) {
   const auto file = MappedFile::open(path);
   PthArchive archive = open_pth_archive(file);
-  const auto place = path_to_weights(archive.tree, archive.tree.root());
+  std::set<std::pair<const PickleValue*, int>> searched;
+  const auto place = path_to_weights(archive.tree, archive.tree.root(), searched);
   return read_dictionary(file, archive, place.value_or(""));
 }
 

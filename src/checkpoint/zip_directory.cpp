@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "checkpoint/strict_json.h"
+#include "core/files/input_limits.h"
 
 // Layout: APPNOTE.TXT of PKWARE, sections 4.3.7 (local header), 4.3.12 (directory), 4.3.14
 // to 4.3.16 (end records) and 4.5.3 (zip64 field).
@@ -134,6 +135,10 @@ bool ZipDirectory::looks_like_zip(const MappedFile& file) {
 
 ZipDirectory::ZipDirectory(std::shared_ptr<const MappedFile> file) : file_(std::move(file)) {
   const DirectoryPlace place = find_directory(*file_);
+  if (place.count > limits::kZipMembers) {
+    throw unreadable(file_->path(), "the zip file has more than the limit of {} members",
+                     limits::kZipMembers);
+  }
   const std::uint64_t directory_end = place.offset + place.size;
   std::uint64_t at = place.offset;
   std::uint64_t left = file_->size();
@@ -229,6 +234,10 @@ std::string ZipDirectory::read(const std::string& name) const {
   if (member.method != Z_DEFLATED || member.size / 1032 > member.packed_size) {
     throw bad_zip(*file_, "the member {} cannot be decompressed", quoted_name(name));
   }
+  if (member.size > limits::kZipUnpackedBytes) {
+    throw unreadable(file_->path(), "the member {} unpacks to more than the limit of {} MiB",
+                     quoted_name(name), limits::kZipUnpackedBytes / limits::kMiB);
+  }
   std::string bytes(member.size, '\0');
   z_stream stream{};
   stream.next_in = reinterpret_cast<Bytef*>(file_->data() + offset);
@@ -236,7 +245,7 @@ std::string ZipDirectory::read(const std::string& name) const {
   stream.next_out = reinterpret_cast<Bytef*>(bytes.data());
   stream.avail_out = static_cast<uInt>(bytes.size());
   // Negative: a bare stream, without zlib's own header.
-  const bool fits = member.packed_size <= saturated32 && member.size <= saturated32;
+  const bool fits = member.packed_size <= saturated32;
   bool good = fits && ::inflateInit2(&stream, -MAX_WBITS) == Z_OK;
   good = good && ::inflate(&stream, Z_FINISH) == Z_STREAM_END && stream.avail_out == 0;
   ::inflateEnd(&stream);

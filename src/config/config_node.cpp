@@ -5,225 +5,117 @@
 #include <yaml-cpp/yaml.h>
 
 #include <algorithm>
-#include <fstream>
-#include <map>
 #include <set>
-#include <sstream>
+#include <system_error>
 
+#include "config/shipped_config.h"
 #include "config/words.h"
+#include "config/yaml_merge.h"
+#include "config/yaml_tree.h"
 #include "core/files/home_path.h"
+#include "core/files/input_limits.h"
+#include "core/files/read_file.h"
 #include "oasis/core/error.h"
 
 namespace oasis::config {
 
-/// Values that came from the file named `base`, each with that file's name.
-using Inherited = std::vector<std::pair<YAML::Node, std::string>>;
-
 struct ConfigNode::State {
-  YAML::Node node;
-  std::string name;
+  YamlPointer node;
   std::string path;  ///< "decoder." inside a nested mapping
-  std::set<std::string> asked;
-  std::shared_ptr<Inherited> inherited = std::make_shared<Inherited>();
+  std::set<std::string> asked = {};
 
-  /// The file that a value stands in.
-  const std::string& file_of(const YAML::Node& value) const {
-    for (const auto& [known, file] : *inherited) {
-      if (known.is(value)) return file;
-    }
-    return name;
-  }
-  std::unique_ptr<State> below(const YAML::Node& value, const std::string& place) const {
-    return std::make_unique<State>(State{value, file_of(value), place, {}, inherited});
-  }
+  /// The key must be present.
+  const YamlPointer& at(const std::string& key) const { return node->mapping.find(key)->value; }
 };
-
-ConfigNode::ConfigNode(std::unique_ptr<State> state) : state_(std::move(state)) {
-  if (!state_->node.IsMap()) {
-    throw Error(ExitCode::usage,
-                fmt::format("{}:{}: '{}' should be a mapping of keys to values", state_->name,
-                            state_->node.Mark().line + 1, state_->path));
-  }
-}
-ConfigNode::~ConfigNode() = default;
-ConfigNode::ConfigNode(ConfigNode&&) noexcept = default;
 
 namespace {
 
-void remember(const YAML::Node& value, const std::string& file, Inherited& all) {
-  all.emplace_back(value, file);
-  if (value.IsMap()) {
-    for (const auto& entry : value) remember(entry.second, file, all);
-  } else if (value.IsSequence()) {
-    for (const auto& entry : value) remember(entry, file, all);
-  }
+template <typename T>
+bool decode_value(const YamlValue& value, T& result) {
+  return value.kind == YamlKind::scalar && YAML::convert<T>::decode(YAML::Node(value.text), result);
 }
 
-// The other spelling of `key` in the mapping at `path`, or an empty string. Two spellings count as
-// one key when files and overrides are merged; readers ask for whichever is present.
-std::string other_spelling(const std::string& path, const std::string& key) {
-  struct Spellings {
-    const char *path, *first, *second;
-  };
-  constexpr Spellings kSpellings[] = {{"optimizer.", "rate", "lr"}};
-  for (const Spellings& spellings : kSpellings) {
-    if (path != spellings.path) continue;
-    if (key == spellings.first) return spellings.second;
-    if (key == spellings.second) return spellings.first;
+template <typename T>
+bool decode_value(const YamlValue& value, std::vector<T>& result) {
+  for (const YamlPointer& item : value.items) {
+    T decoded{};
+    if (!decode_value(*item, decoded)) return false;
+    result.push_back(decoded);
   }
-  return "";
+  return value.kind == YamlKind::list;
 }
 
-// Adds what only `base` has, in mappings inside as well.
-void inherit(YAML::Node node, const YAML::Node& base, const std::string& path = "") {
-  for (const auto& entry : base) {
-    const auto key = entry.first.as<std::string>();
-    const std::string other = other_spelling(path, key);
-    if (!other.empty() && std::as_const(node)[other].IsDefined()) continue;
-    const YAML::Node own = std::as_const(node)[key];
-    if (!own.IsDefined()) {
-      node[key] = entry.second;
-    } else if (own.IsMap() && entry.second.IsMap()) {
-      inherit(own, entry.second, path + key + ".");
-    }
+/// What `base: name` means in `file`: another file relative to it, or else a bundled one.
+std::filesystem::path find_base(const std::filesystem::path& file,
+                                const std::filesystem::path& name) {
+  std::filesystem::path beside = file.parent_path() / name;
+  std::error_code error;
+  if (std::filesystem::exists(beside, error) && !std::filesystem::equivalent(beside, file, error)) {
+    return beside;
   }
-}
-
-bool begins_with_tab(const std::string& line) {
-  return line.substr(0, line.find_first_not_of(" \t")).find('\t') != std::string::npos;
-}
-
-// What is wrong with a text that is no YAML, and the line, counted from 1: a tab among the blanks
-// that indent a line, if there is one, else what the parser says.
-std::pair<int, std::string> explain(const std::string& text, const YAML::Exception& error) {
-  std::pair<int, std::string> problem = {error.mark.line + 1, error.msg};
-  std::istringstream lines(text);
-  std::string line;
-  for (int number = 1; std::getline(lines, line); ++number) {
-    if (!begins_with_tab(line)) continue;
-    problem = {number, "the line is indented with a tab; use spaces"};
-    if (number > error.mark.line) break;
-  }
-  return problem;
-}
-
-// YAML forbids them, but the parser keeps both. `path`: of the keys around `node`, with a dot.
-void refuse_repeated_keys(const YAML::Node& node, const std::string& path,
-                          const std::string& name) {
-  std::map<std::string, int> lines;  // by key
-  for (const auto& entry : node) {
-    const YAML::Node& value = node.IsMap() ? entry.second : entry;
-    std::string inner = path;
-    if (node.IsMap() && entry.first.IsScalar()) {
-      const std::string key = path + entry.first.Scalar();
-      const int line = entry.first.Mark().line + 1;
-      const auto [before, fresh] = lines.emplace(key, line);
-      if (!fresh) {
-        throw Error(ExitCode::usage,
-                    fmt::format("{}:{}: '{}' is already set on line {}; keep one of them", name,
-                                line, key, before->second));
-      }
-      const std::string other = other_spelling(path, entry.first.Scalar());
-      if (const auto twin = lines.find(path + other); !other.empty() && twin != lines.end()) {
-        throw Error(
-            ExitCode::usage,
-            fmt::format("{}:{}: '{}' is another spelling of '{}' on line {}; keep one of them",
-                        name, line, key, twin->first, twin->second));
-      }
-      inner = key + ".";
-    }
-    // An alias leads back to what was looked at before.
-    if (value.Mark().pos > node.Mark().pos) refuse_repeated_keys(value, inner, name);
-  }
-}
-
-YAML::Node parse_yaml(const std::string& text, const std::string& name) {
-  try {
-    YAML::Node node = YAML::Load(text);
-    refuse_repeated_keys(node, "", name);
-    return node;
-  } catch (const YAML::Exception& error) {
-    const auto [line, problem] = explain(text, error);
-    throw Error(ExitCode::usage, fmt::format("{}:{}: {}", name, line, problem));
-  }
-}
-
-// Puts the value of "a.b=c" into the tree.
-void apply_override(YAML::Node root, const std::string& assignment) {
-  const auto equals = assignment.find('=');
-  if (equals == std::string::npos || equals == 0) {
-    throw Error(ExitCode::usage, fmt::format("--set {}: expected key.key=value", assignment));
-  }
-  std::istringstream keys(assignment.substr(0, equals));
-  YAML::Node node = root;
-  std::string path;
-  try {
-    for (std::string key; std::getline(keys, key, '.');) {
-      if (!node.IsMap() && !node.IsNull()) {
-        throw Error(ExitCode::usage,
-                    fmt::format("--set {}: cannot set '{}', because its parent is not a mapping",
-                                assignment, key));
-      }
-      if (const std::string other = other_spelling(path, key); !other.empty()) node.remove(other);
-      path += key + ".";
-      // A YAML::Node refers to its place in the tree: reset moves on without copying.
-      node.reset(node[key]);
-    }
-    node = parse_yaml(assignment.substr(equals + 1), "--set " + assignment);
-  } catch (const YAML::Exception& error) {
-    throw Error(ExitCode::usage, fmt::format("--set {}: {}", assignment, error.msg));
-  }
+  const std::filesystem::path shipped = find_shipped_config(name);
+  return shipped.empty() ? beside : shipped;
 }
 
 }  // namespace
 
+ConfigNode::ConfigNode(std::unique_ptr<State> state) : state_(std::move(state)) {
+  const YamlValue& node = *state_->node;
+  if (node.kind == YamlKind::mapping) return;
+  const std::string& path = state_->path;
+  node.origin.fail(
+      fmt::format("{} {}should be a mapping of keys to values",
+                  path.empty() ? "the file" : fmt::format("'{}'", path.substr(0, path.size() - 1)),
+                  node.kind == YamlKind::null ? "is empty, but " : ""));
+}
+ConfigNode::~ConfigNode() = default;
+ConfigNode::ConfigNode(ConfigNode&&) noexcept = default;
+
 ConfigNode ConfigNode::load_with_base(const std::filesystem::path& path, int depth) {
-  constexpr int kDeepest = 8;
-  std::ifstream file(path);
-  if (!file) throw Error(ExitCode::usage, fmt::format("{}: cannot be opened", path.string()));
-  std::ostringstream text;
-  text << file.rdbuf();
-  ConfigNode root = parse(text.str(), path.string());
+  ConfigNode root =
+      parse(read_bounded_file(path, limits::kYamlBytes, "YAML", ExitCode::usage), path.string());
   if (!root.has("base")) return root;
-  const std::filesystem::path base_path = path.parent_path() / path_from(root.text("base"));
-  if (depth == kDeepest)
-    root.fail("base", "'base' is nested too deeply; do the files form a cycle?");
+  if (static_cast<std::size_t>(depth) == limits::kYamlBases) {
+    root.fail(
+        "base",
+        fmt::format("'base' is nested deeper than the limit of {} files; do they form a cycle?",
+                    limits::kYamlBases));
+  }
+  const std::filesystem::path base_path = find_base(path, path_from(root.text("base")));
+  if (std::error_code error; !std::filesystem::exists(base_path, error)) {
+    root.fail("base", fmt::format("the base {} does not exist, and no bundled file has that name",
+                                  base_path.string()));
+  }
   const ConfigNode base = load_with_base(base_path, depth + 1);
-  *root.state_->inherited = *base.state_->inherited;
-  remember(base.state_->node, base_path.string(), *root.state_->inherited);
-  root.state_->node.remove("base");
-  inherit(root.state_->node, base.state_->node);
+  root.state_->node->mapping.remove("base");
+  root.state_->node = inherit(*root.state_->node, *base.state_->node);
   return root;
 }
 
 ConfigNode ConfigNode::load(const std::filesystem::path& path,
                             const std::vector<std::string>& overrides) {
   ConfigNode root = load_with_base(path, 0);
-  for (const std::string& assignment : overrides) apply_override(root.state_->node, assignment);
+  for (const std::string& assignment : overrides) apply_override(*root.state_->node, assignment);
   return root;
 }
 
-std::string ConfigNode::dump() const {
-  std::ostringstream text;
-  text << state_->node << '\n';
-  return text.str();
-}
+std::string ConfigNode::dump() const { return dump_yaml(*state_->node); }
 
 ConfigNode ConfigNode::parse(const std::string& text, const std::string& name) {
-  return ConfigNode(std::make_unique<State>(State{parse_yaml(text, name), name, "", {}}));
+  const YamlOrigin start{std::make_shared<const std::string>(name), 1};
+  return ConfigNode(std::make_unique<State>(State{parse_yaml(text, start), ""}));
 }
 
 bool ConfigNode::has(const std::string& key) const {
   state_->asked.insert(key);
-  return static_cast<bool>(std::as_const(state_->node)[key]);
+  return state_->node->mapping.find(key) != nullptr;
 }
 
 void ConfigNode::require(const std::string& key) const {
   if (has(key)) return;
   std::vector<std::string> unasked;
-  for (const auto& entry : state_->node) {
-    const auto other = entry.first.as<std::string>();
-    if (!state_->asked.contains(other)) unasked.push_back(other);
+  for (const YamlEntry& entry : state_->node->mapping.entries()) {
+    if (!state_->asked.contains(entry.key)) unasked.push_back(entry.key);
   }
   const std::string near = key.size() < 3 ? "" : nearest_name(key, unasked);
   fail(near, fmt::format("'{}{}' is missing{}", state_->path, key,
@@ -232,19 +124,19 @@ void ConfigNode::require(const std::string& key) const {
 
 ConfigNode ConfigNode::child(const std::string& key) const {
   require(key);
-  return ConfigNode(state_->below(std::as_const(state_->node)[key], state_->path + key + "."));
+  return ConfigNode(std::make_unique<State>(State{state_->at(key), state_->path + key + "."}));
 }
 
 bool ConfigNode::is_list(const std::string& key) const {
-  return has(key) && std::as_const(state_->node)[key].IsSequence();
+  return has(key) && state_->at(key)->kind == YamlKind::list;
 }
 
 std::vector<ConfigNode> ConfigNode::items(const std::string& key) const {
   if (!is_list(key)) fail(key, fmt::format("'{}{}' should be a list", state_->path, key));
   std::vector<ConfigNode> entries;
-  for (const YAML::Node& entry : std::as_const(state_->node)[key]) {
+  for (const YamlPointer& entry : state_->at(key)->items) {
     const auto place = fmt::format("{}{}[{}].", state_->path, key, entries.size());
-    entries.push_back(ConfigNode(state_->below(entry, place)));
+    entries.push_back(ConfigNode(std::make_unique<State>(State{entry, place})));
   }
   return entries;
 }
@@ -252,15 +144,14 @@ std::vector<ConfigNode> ConfigNode::items(const std::string& key) const {
 std::vector<std::vector<ConfigNode>> ConfigNode::item_rows(const std::string& key) const {
   if (!is_list(key)) fail(key, fmt::format("'{}{}' should be a list of lists", state_->path, key));
   std::vector<std::vector<ConfigNode>> rows;
-  for (const YAML::Node& list : std::as_const(state_->node)[key]) {
+  for (const YamlPointer& list : state_->at(key)->items) {
     const std::string place = fmt::format("{}{}[{}]", state_->path, key, rows.size());
-    if (!list.IsSequence()) {
-      fail_at(list.Mark().line + 1, fmt::format("'{}' should be a list", place));
-    }
+    if (list->kind != YamlKind::list)
+      list->origin.fail(fmt::format("'{}' should be a list", place));
     rows.emplace_back();
-    for (const YAML::Node& entry : list) {
+    for (const YamlPointer& entry : list->items) {
       const auto entry_place = fmt::format("{}[{}].", place, rows.back().size());
-      rows.back().push_back(ConfigNode(state_->below(entry, entry_place)));
+      rows.back().push_back(ConfigNode(std::make_unique<State>(State{entry, entry_place})));
     }
   }
   return rows;
@@ -269,11 +160,11 @@ std::vector<std::vector<ConfigNode>> ConfigNode::item_rows(const std::string& ke
 template <typename T>
 T ConfigNode::get(const std::string& key, const char* type) const {
   require(key);
-  try {
-    return std::as_const(state_->node)[key].as<T>();
-  } catch (const YAML::Exception&) {
-    fail(key, fmt::format("'{}{}' should be {}", state_->path, key, type));
-  }
+  const YamlValue& value = *state_->at(key);
+  T result{};
+  if (decode_value(value, result)) return result;
+  const char* empty = value.kind == YamlKind::null ? ", but has no value (empty, ~ or null)" : "";
+  fail(key, fmt::format("'{}{}' should be {}{}", state_->path, key, type, empty));
 }
 
 std::string ConfigNode::text(const std::string& key) const { return get<std::string>(key, "text"); }
@@ -302,22 +193,20 @@ std::vector<std::string> ConfigNode::texts(const std::string& key) const {
 
 std::vector<WordRow> ConfigNode::word_rows(const std::string& key) const {
   require(key);
-  const YAML::Node list = std::as_const(state_->node)[key];
-  if (!list.IsSequence()) {
+  if (!is_list(key)) {
     fail(key, fmt::format("'{}{}' should be a list of lists of strings", state_->path, key));
   }
+  const auto require_kind = [&](const YamlValue& value, YamlKind kind) {
+    if (value.kind == kind) return;
+    value.origin.fail(fmt::format("'{}{}' should contain lists of strings", state_->path, key));
+  };
   std::vector<WordRow> rows;
-  for (const YAML::Node& entry : list) {
-    WordRow row{{}, entry.Mark().line + 1};
-    if (!entry.IsSequence()) {
-      fail_at(row.line, fmt::format("'{}{}' should contain lists of strings", state_->path, key));
-    }
-    for (const YAML::Node& word : entry) {
-      const int line = word.Mark().line + 1;
-      if (!word.IsScalar()) {
-        fail_at(line, fmt::format("'{}{}' should contain lists of strings", state_->path, key));
-      }
-      row.words.push_back({word.Scalar(), line});
+  for (const YamlPointer& entry : state_->at(key)->items) {
+    require_kind(*entry, YamlKind::list);
+    WordRow row{{}, entry->origin.line};
+    for (const YamlPointer& word : entry->items) {
+      require_kind(*word, YamlKind::scalar);
+      row.words.push_back({word->text, word->origin.line});
     }
     rows.push_back(std::move(row));
   }
@@ -325,7 +214,7 @@ std::vector<WordRow> ConfigNode::word_rows(const std::string& key) const {
 }
 
 std::string ConfigNode::text(const std::string& key, const std::string& absent) const {
-  return has(key) ? text(key) : absent;
+  return has(key) && state_->at(key)->kind != YamlKind::null ? text(key) : absent;
 }
 std::int64_t ConfigNode::integer(const std::string& key, std::int64_t absent) const {
   return has(key) ? integer(key) : absent;
@@ -349,42 +238,37 @@ std::size_t ConfigNode::place_among(const std::vector<std::string>& known, const
 
 std::vector<std::string> ConfigNode::keys() const {
   std::vector<std::string> found;
-  for (const auto& entry : state_->node) {
-    found.push_back(entry.first.as<std::string>());
-    state_->asked.insert(found.back());
+  for (const YamlEntry& entry : state_->node->mapping.entries()) {
+    found.push_back(entry.key);
+    state_->asked.insert(entry.key);
   }
   return found;
 }
 
 void ConfigNode::reject_unknown() const {
-  for (const auto& entry : state_->node) {
-    const auto key = entry.first.as<std::string>();
-    if (state_->asked.contains(key)) continue;
-    const std::string near = nearest_name(key, {state_->asked.begin(), state_->asked.end()});
-    const int line = entry.first.Mark().line;  // none of keys that another file or --set added
-    const int place = (line >= 0 ? line : entry.second.Mark().line) + 1;
-    throw Error(ExitCode::usage,
-                fmt::format("{}:{}: unknown key '{}{}'{}", state_->file_of(entry.second), place,
-                            state_->path, key,
-                            near.empty() ? "" : fmt::format("; did you mean '{}'?", near)));
+  for (const YamlEntry& entry : state_->node->mapping.entries()) {
+    if (state_->asked.contains(entry.key)) continue;
+    const std::string near = nearest_name(entry.key, {state_->asked.begin(), state_->asked.end()});
+    entry.origin.fail(fmt::format("unknown key '{}{}'{}", state_->path, entry.key,
+                                  near.empty() ? "" : fmt::format("; did you mean '{}'?", near)));
   }
 }
 
 void ConfigNode::fail(const std::string& key, const std::string& message) const {
-  const YAML::Node value = std::as_const(state_->node)[key];
-  const YAML::Node& place = value.IsDefined() ? value : state_->node;
-  throw Error(ExitCode::usage,
-              fmt::format("{}:{}: {}", state_->file_of(place), place.Mark().line + 1, message));
+  const YamlEntry* entry = state_->node->mapping.find(key);
+  (entry != nullptr ? entry->value : state_->node)->origin.fail(message);
 }
 
 void ConfigNode::fail_at(int line, const std::string& message) const {
-  throw Error(ExitCode::usage, fmt::format("{}:{}: {}", state_->name, line, message));
+  YamlOrigin{state_->node->origin.source, line}.fail(message);
 }
 
 std::string nearest_name(const std::string& word, const std::vector<std::string>& candidates) {
   std::string best;
   std::size_t best_distance = word.size() / 3 + 1;
   for (const std::string& candidate : candidates) {
+    const auto [shorter, longer] = std::minmax({word.size(), candidate.size()});
+    if (longer - shorter > best_distance) continue;
     std::vector<std::size_t> row(candidate.size() + 1);
     for (std::size_t j = 0; j < row.size(); ++j) row[j] = j;
     for (std::size_t i = 1; i <= word.size(); ++i) {

@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "core/files/json_file.h"
 #include "core/files/write_file.h"
 #include "oasis/core/error.h"
 #include "oasis/core/version.h"
@@ -31,10 +31,11 @@ PackSettings read_record(const fs::path& path) {
                                                    "samples can be added: choose another folder",
                                                    path.string()));
   try {
-    std::ifstream stream(path);
-    const auto json = nlohmann::json::parse(stream);
+    const auto json = read_json(path);
     if (json.at("format") != kPackFormat) throw unknown;
     return json.at("made_from").get<PackSettings>();
+  } catch (const InvalidJson&) {
+    throw unknown;
   } catch (const nlohmann::json::exception&) {
     throw unknown;
   }

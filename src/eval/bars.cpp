@@ -11,6 +11,7 @@
 
 #include "config/config_node.h"
 #include "core/files/folder_search.h"
+#include "core/files/json_file.h"
 #include "eval/comparison.h"
 #include "oasis/core/error.h"
 #include "oasis/eval/protocol.h"
@@ -147,7 +148,7 @@ Json judge_method(const config::ConfigNode& file, const fs::path& base, const fs
     sets.push_back({{"name", name},
                     {"about", about},
                     {"bars", bars},
-                    {"comparison", Json::parse(to_json(comparison))}});
+                    {"comparison", parse_json<Json>(to_json(comparison), name)}});
   }
   text += fmt::format("# {}: {}\n{}\n{}\n{}", file.text("name"), method.filename().string(), table,
                       passed ? "Every bar is met." : "Not every bar is met.", comparisons);

@@ -3,9 +3,10 @@
 #include <fmt/format.h>
 
 #include <cmath>
-#include <fstream>
+#include <cstdlib>
 #include <nlohmann/json.hpp>
 
+#include "core/files/json_file.h"
 #include "oasis/core/error.h"
 #include "report/page.h"
 
@@ -122,12 +123,15 @@ void write_page(const Comparison& comparison, const std::filesystem::path& path)
 }
 
 EvaluationResult read_results(const std::filesystem::path& file) {
-  std::ifstream stream(file);
-  if (!stream) {
-    throw Error(ExitCode::unreadable_input, fmt::format("{} cannot be opened", file.string()));
-  }
+  const auto incomplete = [&file] {
+    return Error(
+        ExitCode::unreadable_input,
+        fmt::format(
+            "{} is not a complete results file of oasis-eval --json; run the evaluation again",
+            file.string()));
+  };
   try {
-    Json json = Json::parse(stream);
+    Json json = read_json<Json>(file);
     if (json.value("format", "") != kFormat) {
       throw Error(ExitCode::unreadable_input,
                   fmt::format("{} is not a results file of oasis-eval --json", file.string()));
@@ -141,12 +145,10 @@ EvaluationResult read_results(const std::filesystem::path& file) {
       }
     }
     return json.get<EvaluationResult>();
+  } catch (const InvalidJson&) {
+    throw incomplete();
   } catch (const Json::exception&) {
-    throw Error(
-        ExitCode::unreadable_input,
-        fmt::format(
-            "{} is not a complete results file of oasis-eval --json; run the evaluation again",
-            file.string()));
+    throw incomplete();
   }
 }
 

@@ -4,13 +4,13 @@
 
 #include <algorithm>
 #include <cctype>
-#include <fstream>
-#include <iterator>
 #include <optional>
 #include <sstream>
 #include <system_error>
 
 #include "core/files/home_path.h"
+#include "core/files/input_limits.h"
+#include "core/files/read_file.h"
 #include "oasis/core/error.h"
 
 namespace oasis {
@@ -27,17 +27,16 @@ std::string trimmed(const std::string& text) {
 }
 
 std::string text_of(const fs::path& list) {
-  std::ifstream stream(list, std::ios::binary);
-  std::string text{std::istreambuf_iterator<char>(stream), {}};
+  std::string text = read_bounded_file(list, limits::kPathListBytes, "list");
   const auto refuse = [&](const char* why) {
     throw Error(ExitCode::unreadable_input, fmt::format("{}: {}", list.string(), why));
   };
-  if (!stream) refuse("this list of files cannot be read");
   if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) {
     refuse("this list of files is in UTF-16; save it as UTF-8");
   }
   if (text.find('\0') != std::string::npos)
     refuse("this is not a text file with one path per line");
+  convert_cr_line_ends(text);
   return text.starts_with("\xef\xbb\xbf") ? text.substr(3) : text;
 }
 
@@ -79,6 +78,12 @@ std::vector<ListedPath> read_path_list(const fs::path& list) {
   for (std::string line; std::getline(lines, line);) {
     line = trimmed(line);
     if (line.empty()) continue;
+    if (line.size() > limits::kNameBytes) {
+      throw Error(
+          ExitCode::unreadable_input,
+          fmt::format("{}: a line is longer than the limit of {} bytes; put one path on each line",
+                      list.string(), limits::kNameBytes));
+    }
     const std::string name = unquoted(line).value_or(without_comment(line, folder));
     if (!name.empty()) files.push_back({name, folder / path_from(name)});
   }

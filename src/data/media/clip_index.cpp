@@ -6,7 +6,6 @@
 #include <array>
 #include <chrono>
 #include <exception>
-#include <fstream>
 #include <map>
 #include <mutex>
 #include <nlohmann/json.hpp>
@@ -16,10 +15,11 @@
 #include "core/clock.h"
 #include "core/files/file_hash.h"
 #include "core/files/folder_search.h"
-#include "core/on_threads.h"
+#include "core/files/json_file.h"
 #include "core/files/path_list.h"
-#include "core/progress.h"
 #include "core/files/write_file.h"
+#include "core/on_threads.h"
+#include "core/progress.h"
 #include "data/media/look_at_file.h"
 #include "media/file_kind.h"
 #include "oasis/core/error.h"
@@ -57,10 +57,9 @@ using Known = std::map<std::string, Found>;
 // What an earlier run has found; a cache that cannot be read counts as empty.
 Known read_cache(const fs::path& path, const Json& settings) {
   Known known;
-  std::ifstream stream(path);
-  if (!stream) return known;
+  if (std::error_code error; !fs::exists(path, error)) return known;
   try {
-    const Json json = Json::parse(stream);
+    const Json json = read_json<Json>(path);
     if (json.at("settings") != settings) return known;
     for (const Json& item : json.at("clips")) {
       // Of older caches photos, which may be cut, and films are looked at again.
@@ -81,7 +80,7 @@ Known read_cache(const fs::path& path, const Json& settings) {
       }
       known.emplace(item.at("key"), std::move(found));
     }
-  } catch (const Json::exception&) {
+  } catch (const std::exception&) {
     log::warn("{}: the index cannot be read; rebuilding it", path.string());
     known.clear();
   }

@@ -59,7 +59,10 @@ void write_picture(const std::filesystem::path& path, const Frame& frame, PhotoF
 }  // namespace
 
 Image read_image(const std::filesystem::path& path) {
-  const bool upright = read_picture_header(path).orientation.identity();
+  const PictureHeader header = read_picture_header(path);
+  const std::string oversized = explain_oversized(path, header);
+  if (!oversized.empty()) throw Error(ExitCode::unreadable_input, oversized);
+  const bool upright = header.orientation.identity();
   const cv::Mat pixels = upright ? read_jpeg(path) : cv::Mat();
   if (pixels.empty()) return read_by_ffmpeg(path);
   Image image;

@@ -44,6 +44,8 @@ Stored decode_file(const std::filesystem::path& path, bool strict) {
 }
 
 Stored decode(const std::filesystem::path& path, bool& damaged) {
+  const std::string oversized = explain_oversized(path, read_picture_header(path));
+  if (!oversized.empty()) throw Error(ExitCode::unreadable_input, oversized);
   if (!heif_kind(path).empty()) {
     HeifPicture heif = read_heif(path);
     const PictureKind kind = picture_kind(*heif.picture, AVCodecParameters{});
@@ -127,13 +129,14 @@ std::string read_icc_profile(const std::filesystem::path& path) {
 }
 
 std::string explain_unread(const std::filesystem::path& path) {
+  const PictureHeader header = read_picture_header(path);
+  if (std::string oversized = explain_oversized(path, header); !oversized.empty()) return oversized;
   if (const std::string kind = heif_kind(path); !kind.empty()) {
     return fmt::format(
         "{} is an image in {} that is damaged or that this FFmpeg ({}) cannot decode: convert it "
         "to PNG first, as oasis-infer IN OUT.png does",
         path.string(), kind, av_version_info());
   }
-  const PictureHeader header = read_picture_header(path);
   if (header.tiled) {
     return fmt::format("{} is a TIFF in tiles, which FFmpeg cannot decode: make a PNG of it first",
                        path.string());

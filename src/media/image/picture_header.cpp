@@ -1,5 +1,7 @@
 #include "media/image/picture_header.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
@@ -7,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/files/input_limits.h"
 #include "media/image/exif.h"
 #include "media/image/heif_reader.h"
 #include "media/stored_bytes.h"
@@ -154,6 +157,9 @@ PictureHeader read_picture_header(const std::filesystem::path& path) {
     read_webp(file, header);
   } else if (start.starts_with("II*\0"sv) || start.starts_with("MM\0*"sv)) {
     read_tiff(file, header);
+  } else if (start.starts_with("BM") && little(start, 14, 4) == 12) {  // the header of OS/2
+    header.width = little(start, 18, 2);
+    header.height = little(start, 20, 2);
   } else if (start.starts_with("BM")) {
     header.width = little(start, 18, 4);
     header.height = std::abs(little(start, 22, 4));  // negative: from the top down
@@ -163,6 +169,17 @@ PictureHeader read_picture_header(const std::filesystem::path& path) {
     read_heif_header(path, header);
   }
   return header;
+}
+
+std::string explain_oversized(const std::filesystem::path& path, const PictureHeader& header) {
+  const auto width = static_cast<std::uint32_t>(header.width);
+  const auto height = static_cast<std::uint32_t>(header.height);
+  const std::size_t most_rows = (limits::kImagePixels - 1) / (width + limits::kImageMargin);
+  if (height + limits::kImageMargin <= most_rows) return {};
+  return fmt::format(
+      "{} is an image of {}x{}, beyond the limit of about 264 million pixels (16255x16255): split "
+      "it into smaller images",
+      path.string(), width, height);
 }
 
 }  // namespace oasis::media

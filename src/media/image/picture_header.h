@@ -22,4 +22,7 @@ struct PictureHeader {
 /// Of PNG, JPEG, WebP, TIFF, BMP, PNM, HEIC and AVIF.
 PictureHeader read_picture_header(const std::filesystem::path& path);
 
+/// Why the image is refused if its header states more pixels than the limit; otherwise empty.
+std::string explain_oversized(const std::filesystem::path& path, const PictureHeader& header);
+
 }  // namespace oasis::media

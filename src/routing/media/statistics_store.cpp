@@ -5,10 +5,10 @@
 
 #include <cctype>
 #include <cstring>
-#include <fstream>
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "core/files/json_file.h"
 #include "core/files/write_file.h"
 #include "degrade/named_sample.h"
 #include "oasis/core/log.h"
@@ -44,11 +44,12 @@ std::filesystem::path StatisticsStore::path_of(const std::string& video) const {
 
 std::optional<at::Tensor> StatisticsStore::find(const std::string& video,
                                                 std::uint64_t bytes) const {
-  std::ifstream file(path_of(video));
-  if (!file) file.open(folder_ / first_name_of(video));
-  if (!file) return std::nullopt;
+  std::error_code error;
+  std::filesystem::path file = path_of(video);
+  if (!std::filesystem::exists(file, error)) file = folder_ / first_name_of(video);
+  if (!std::filesystem::exists(file, error)) return std::nullopt;
   try {
-    const auto json = ordered_json::parse(file);
+    const auto json = read_json<ordered_json>(file);
     if (json.at("fingerprint") != fingerprint_ || json.at("video") != video ||
         json.at("bytes") != bytes) {
       return std::nullopt;

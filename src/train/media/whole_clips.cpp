@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
 #include <map>
 #include <mutex>
 #include <nlohmann/json.hpp>
@@ -11,10 +10,11 @@
 #include <string>
 #include <vector>
 
+#include "core/files/json_file.h"
+#include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/on_threads.h"
 #include "core/progress.h"
-#include "core/files/write_file.h"
 #include "data/clip_index.h"
 #include "data/media/clip_frames.h"
 #include "degrade/named_sample.h"
@@ -107,8 +107,7 @@ class EvaluationSet {
         config_(config),
         options_(options),
         pipeline_(make_pipeline(config.degradation)) {
-    std::ifstream stream(folder / "set.json");
-    if (!stream) {
+    if (!fs::exists(folder / "set.json")) {
       if (fs::exists(folder / "lq")) {
         log::warn(
             "{}: no set.json records how the existing clips were degraded: assuming that they "
@@ -118,8 +117,10 @@ class EvaluationSet {
       return;
     }
     try {
-      const Json json = Json::parse(stream);
+      const Json json = read_json<Json>(folder / "set.json");
       for (const Json& entry : json.at("clips")) listed_[entry.at("name")] = entry;
+    } catch (const InvalidJson&) {
+      refuse("it does not describe an evaluation set");
     } catch (const Json::exception&) {
       refuse("it does not describe an evaluation set");
     }

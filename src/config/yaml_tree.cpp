@@ -1,0 +1,110 @@
+#include "config/yaml_tree.h"
+
+#include <fmt/format.h>
+#include <yaml-cpp/yaml.h>
+
+#include <utility>
+
+#include "oasis/core/error.h"
+
+namespace oasis::config {
+namespace {
+
+/// Writes a value that occurs several times with a numbered anchor, and then as an alias.
+class YamlWriter {
+ public:
+  explicit YamlWriter(const YamlValue& root) {
+    count_uses(root);
+    write(root);
+  }
+  std::string text() const { return std::string(emitter_.c_str(), emitter_.size()) + '\n'; }
+
+ private:
+  void count_uses(const YamlValue& value) {
+    if (++uses_[&value] > 1) return;
+    for (const YamlPointer& item : value.items) count_uses(*item);
+    for (const YamlEntry& entry : value.mapping.entries()) count_uses(*entry.value);
+  }
+
+  void write(const YamlValue& value) {
+    if (const auto known = anchors_.find(&value); known != anchors_.end()) {
+      emitter_ << YAML::Alias(known->second);
+      return;
+    }
+    if (!value.tag.empty()) emitter_ << YAML::VerbatimTag(value.tag);
+    if (uses_[&value] > 1) {
+      const std::string anchor = std::to_string(anchors_.size() + 1);
+      anchors_[&value] = anchor;
+      emitter_ << YAML::Anchor(anchor);
+    }
+    if (value.flow) emitter_ << YAML::Flow;
+    switch (value.kind) {
+      case YamlKind::null:
+        emitter_ << YAML::Null;
+        break;
+      case YamlKind::scalar:
+        emitter_ << value.text;
+        break;
+      case YamlKind::list:
+        emitter_ << YAML::BeginSeq;
+        for (const YamlPointer& item : value.items) write(*item);
+        emitter_ << YAML::EndSeq;
+        break;
+      case YamlKind::mapping:
+        emitter_ << YAML::BeginMap;
+        for (const YamlEntry& entry : value.mapping.entries()) {
+          emitter_ << YAML::Key << entry.key << YAML::Value;
+          write(*entry.value);
+        }
+        emitter_ << YAML::EndMap;
+        break;
+    }
+  }
+
+  YAML::Emitter emitter_;
+  std::map<const YamlValue*, std::size_t> uses_;
+  std::map<const YamlValue*, std::string> anchors_;
+};
+
+}  // namespace
+
+void YamlOrigin::fail(const std::string& message) const {
+  const std::string place = line > 0 ? fmt::format("{}:{}", *source, line) : *source;
+  throw Error(ExitCode::usage, fmt::format("{}: {}", place, message));
+}
+
+const YamlEntry* YamlMapping::find(const std::string& key) const {
+  const auto found = by_key_.find(key);
+  return found == by_key_.end() ? nullptr : &entries_[found->second];
+}
+
+void YamlMapping::add(YamlEntry entry) {
+  by_key_.emplace(entry.key, entries_.size());
+  entries_.push_back(std::move(entry));
+}
+
+void YamlMapping::remove(const std::string& key) {
+  if (find(key) == nullptr) return;
+  YamlMapping rest;
+  for (const YamlEntry& entry : entries_) {
+    if (entry.key != key) rest.add(entry);
+  }
+  *this = std::move(rest);
+}
+
+std::string dump_yaml(const YamlValue& value) { return YamlWriter(value).text(); }
+
+std::string other_spelling(const std::string& path, const std::string& key) {
+  struct Spellings {
+    const char *path, *first, *second;
+  };
+  constexpr Spellings kSpellings[] = {{"optimizer.", "rate", "lr"}};
+  for (const Spellings& spellings : kSpellings) {
+    if (path != spellings.path) continue;
+    if (key == spellings.first) return spellings.second;
+    if (key == spellings.second) return spellings.first;
+  }
+  return "";
+}
+
+}  // namespace oasis::config

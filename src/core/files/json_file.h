@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstddef>
+#include <filesystem>
+#include <nlohmann/json.hpp>
+#include <string>
+#include <string_view>
+
+#include "core/files/input_limits.h"
+#include "oasis/core/error.h"
+
+/// The one JSON reader. `Json` is `nlohmann::json`, or `nlohmann::ordered_json` to keep the order
+/// of keys. Time and memory are linear in the length of the text.
+namespace oasis {
+
+struct JsonLimits {
+  std::size_t bytes = limits::kJsonBytes;
+  std::size_t values = limits::kJsonValues;
+};
+
+/// The text is malformed or truncated, as opposed to missing or beyond a limit.
+class InvalidJson : public Error {
+ public:
+  explicit InvalidJson(const std::string& message) : Error(ExitCode::unreadable_input, message) {}
+};
+
+/// Parses one UTF-8 value in which no object has a name twice. Throws an `Error`
+/// (unreadable_input) that begins with `where` and names the defect or the limit.
+template <typename Json = nlohmann::json>
+Json parse_json(std::string_view text, const std::string& where, const JsonLimits& most = {});
+
+/// The same for a file.
+template <typename Json = nlohmann::json>
+Json read_json(const std::filesystem::path& path);
+
+/// A name from a file as it may stand in a message: quoted, one line, valid UTF-8, not too long.
+std::string quoted_name(std::string_view name);
+
+}  // namespace oasis

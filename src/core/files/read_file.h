@@ -1,0 +1,23 @@
+#pragma once
+
+#include <cstddef>
+#include <filesystem>
+#include <string>
+#include <string_view>
+
+#include "oasis/core/error.h"
+
+namespace oasis {
+
+/// The contents of a file or pipe. Throws an `Error` with `code` if it cannot be read or holds more
+/// than `max_bytes`; the message then names the limit and the `format` ("YAML").
+std::string read_bounded_file(const std::filesystem::path& path, std::size_t max_bytes,
+                              std::string_view format, ExitCode code = ExitCode::unreadable_input);
+
+/// "larger than the limit of 1 MiB for YAML files".
+std::string beyond_size_limit(std::size_t max_bytes, std::string_view format);
+
+/// Turns each CR that is not followed by LF into LF.
+void convert_cr_line_ends(std::string& text);
+
+}  // namespace oasis
