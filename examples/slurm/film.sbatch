@@ -33,6 +33,8 @@ esac
 status=0
 srun oasis-infer "$@" || status=$?
 if [ "$status" -eq 143 ]; then # out of time: go on in a new job
-  scontrol requeue "$SLURM_JOB_ID"
+  # The last task of an array has the array's ID, which would requeue all of its tasks.
+  job=${SLURM_ARRAY_JOB_ID:+${SLURM_ARRAY_JOB_ID}_$SLURM_ARRAY_TASK_ID}
+  scontrol requeue "${job:-$SLURM_JOB_ID}"
 fi
 exit "$status"

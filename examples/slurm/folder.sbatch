@@ -5,6 +5,9 @@
 #
 # After a failure the same command makes what is missing. Partition, account, GPU and the number of
 # shares are set here or on the command line of sbatch; the time is to suit the longest film.
+# To retry only shards 3 and 7 of eight:
+#
+#   SHARDS=8 sbatch --array=3,7 folder.sbatch clips/ large/ --model realesrgan-x4plus
 #SBATCH --job-name=oasis-folder
 #SBATCH --array=1-8
 #SBATCH --cpus-per-task=8
@@ -17,10 +20,13 @@
 #SBATCH --open-mode=append
 set -euo pipefail
 export SRUN_CPUS_PER_TASK=${SLURM_CPUS_PER_TASK:-1}
+shard=${SHARDS:+$SLURM_ARRAY_TASK_ID/$SHARDS}
 
 status=0
-srun oasis-infer "$@" --shard auto --resume || status=$?
+srun oasis-infer "$@" --shard "${shard:-auto}" --resume || status=$?
 if [ "$status" -eq 143 ]; then # out of time: go on in a new job
-  scontrol requeue "$SLURM_JOB_ID"
+  # The last task of an array has the array's ID, which would requeue all of its tasks.
+  job=${SLURM_ARRAY_JOB_ID:+${SLURM_ARRAY_JOB_ID}_$SLURM_ARRAY_TASK_ID}
+  scontrol requeue "${job:-$SLURM_JOB_ID}"
 fi
 exit "$status"

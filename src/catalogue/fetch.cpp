@@ -12,12 +12,14 @@
 #include <string_view>
 #include <system_error>
 #include <thread>
+#include <utility>
+#include <vector>
 
 #include "catalogue/places.h"
 #include "core/files/file_hash.h"
 #include "core/files/home_path.h"
-#include "core/interrupt.h"
 #include "core/files/staged_folder.h"
+#include "core/interrupt.h"
 #include "oasis/core/log.h"
 
 namespace oasis::catalogue {
@@ -28,22 +30,38 @@ bool has_hash(const fs::path& path, const File& file) {
   return file_hash(path) == "sha256:" + file.sha256;
 }
 
-/// The cache that Hugging Face's own programs keep.
+/// The cache that Hugging Face's own programs keep, by the order of `huggingface_hub.constants`.
 fs::path hub_cache() {
-  const fs::path home = from_environment("HF_HOME", in_home(".cache/huggingface"));
-  return from_environment("HF_HUB_CACHE", home / "hub");
+  for (const auto& [variable, below] : {std::pair<const char*, const char*>{"HF_HUB_CACHE", ""},
+                                        {"HUGGINGFACE_HUB_CACHE", ""},
+                                        {"HF_HOME", "hub"},
+                                        {"XDG_CACHE_HOME", "huggingface/hub"}}) {
+    const std::string folder = from_environment(variable, "");
+    if (!folder.empty()) return path_from(folder) / below;
+  }
+  return in_home(".cache/huggingface/hub");
+}
+
+/// The caches in which a file may lie: that one, and the one of versions that knew only `HF_HOME`
+/// and `HF_HUB_CACHE`.
+std::vector<fs::path> searched_hub_caches() {
+  std::vector<fs::path> caches = {hub_cache()};
+  if (from_environment("HF_HUB_CACHE", "").empty() && !from_environment("HOME", "").empty()) {
+    caches.push_back(fs::path(from_environment("HF_HOME", in_home(".cache/huggingface"))) / "hub");
+  }
+  return caches;
 }
 
 /// The places of a file in the cache: by its path in the repository, and by its hash.
 struct HubPlaces {
   fs::path link, blob, lock;
 
-  HubPlaces(const HubFile& from, const File& file) {
+  HubPlaces(const fs::path& cache, const HubFile& from, const File& file) {
     const std::string name =
         "models--" + std::regex_replace(from.repository, std::regex("/"), "--");
-    link = hub_cache() / name / "snapshots" / from.commit / from.path;
-    blob = hub_cache() / name / "blobs" / file.sha256;
-    lock = hub_cache() / ".locks" / name / (file.sha256 + ".lock");
+    link = cache / name / "snapshots" / from.commit / from.path;
+    blob = cache / name / "blobs" / file.sha256;
+    lock = cache / ".locks" / name / (file.sha256 + ".lock");
   }
 };
 
@@ -69,7 +87,7 @@ void download_from_hub(const File& file, const fs::path& to, const Patience& pat
 }
 
 fs::path download_to_hub_cache(const HubFile& from, const File& file, const Patience& patience) {
-  const HubPlaces places(from, file);
+  const HubPlaces places(hub_cache(), from, file);
   const PatientLock lock(places.lock, file.name);  // the one that Hugging Face's programs take
   const fs::path there = find_in_hub_cache(places, file);
   if (!there.empty()) return there;
@@ -137,8 +155,10 @@ std::optional<HubFile> parse_hub_address(const std::string& address) {
 
 fs::path find_at_hand(const File& file) {
   if (const auto from = parse_hub_address(file.from)) {
-    const fs::path cached = find_in_hub_cache({*from, file}, file);
-    if (!cached.empty()) return cached;
+    for (const fs::path& cache : searched_hub_caches()) {
+      fs::path cached = find_in_hub_cache({cache, *from, file}, file);
+      if (!cached.empty()) return cached;
+    }
   }
   if (file.sha256.empty()) return {};
   std::error_code no_folder;

@@ -35,10 +35,13 @@ std::optional<std::int64_t> read_number(const fs::path& path) {
 std::int64_t inactive_files(const fs::path& group) {
   std::ifstream file(group / "memory.stat");
   std::string key;
+  std::int64_t own = 0;
   for (std::int64_t value = 0; file >> key >> value;) {
-    if (key == "inactive_file" || key == "total_inactive_file") return value;
+    // In version 1 only the total includes the groups below, as the usage does.
+    if (key == "total_inactive_file") return value;
+    if (key == "inactive_file") own = value;
   }
-  return 0;
+  return own;
 }
 
 std::atomic<std::int64_t> own_limit{0};

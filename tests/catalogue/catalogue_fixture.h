@@ -23,8 +23,8 @@ class CatalogueTest : public checkpoint::TemporaryFolder {
       ::setenv(variable, (folder_ / variable).c_str(), 1);
     }
     for (const char* variable :
-         {"OASIS_MODELS_DIR", "OASIS_DOWNLOADS_DIR", "HF_HUB_CACHE", "HF_ENDPOINT", "HF_TOKEN",
-          "http_proxy", "https_proxy", "all_proxy", "no_proxy"}) {
+         {"OASIS_MODELS_DIR", "OASIS_DOWNLOADS_DIR", "HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE",
+          "HF_ENDPOINT", "HF_TOKEN", "http_proxy", "https_proxy", "all_proxy", "no_proxy"}) {
       ::unsetenv(variable);
     }
     Progress::silence(true);

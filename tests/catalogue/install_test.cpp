@@ -158,6 +158,32 @@ TEST_F(InstallTest, TwoAtOnceFetchOnce) {
   EXPECT_THAT(server_.requests(), SizeIs(1));
 }
 
+TEST_F(InstallTest, LooksForTheCacheOfHuggingFaceWhereItsLibraryDoes) {
+  const std::string url =
+      "https://huggingface.co/org/net/resolve/" + std::string(40, 'a') + "/a.pth";
+  const Entry entry = entry_of({{published("a.pth", url)}});
+  ::setenv("HF_ENDPOINT", server_.address().c_str(), 1);
+  ::unsetenv("HF_HOME");
+  const std::string blob = "/models--org--net/blobs/" + sha256(body_);
+  const auto downloads = [&] {
+    const std::size_t before = server_.requests().size();
+    EXPECT_EQ(read_file(ensure(entry, options()) / "a.pth"), body_);
+    remove(entry);
+    return server_.requests().size() > before;
+  };
+  // Where earlier versions put it.
+  const fs::path earlier = write_file("HOME/.cache/huggingface/hub" + blob, body_);
+  EXPECT_FALSE(downloads());
+  fs::remove(earlier);
+  EXPECT_TRUE(downloads());
+  EXPECT_TRUE(fs::exists(folder_ / ("XDG_CACHE_HOME/huggingface/hub" + blob)));
+  for (const std::string variable : {"HUGGINGFACE_HUB_CACHE", "HF_HUB_CACHE"}) {
+    ::setenv(variable.c_str(), ("~/" + variable).c_str(), 1);
+    EXPECT_TRUE(downloads());
+    EXPECT_EQ(read_file(folder_ / "HOME" / (variable + blob)), body_);
+  }
+}
+
 TEST_F(InstallTest, SharesTheCacheOfHuggingFace) {
   const std::string commit(40, 'a');
   const std::string path = "org/net/resolve/" + commit + "/deep/a.pth";

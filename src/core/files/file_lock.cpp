@@ -25,7 +25,10 @@ FileLock::FileLock(std::filesystem::path path, const char* advice)
 }
 
 void FileLock::open() {
-  file_ = ::open(path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666);
+  constexpr int flags = O_RDWR | O_CREAT | O_CLOEXEC;
+  file_ = ::open(path_.c_str(), flags | O_EXCL, 0666);
+  created_ = file_ >= 0;
+  if (!created_) file_ = ::open(path_.c_str(), flags, 0666);
   if (file_ >= 0) return;
   throw Error(
       fmt::format("{} cannot be created: {}; {}", path_.string(), std::strerror(errno), advice_));
@@ -34,14 +37,21 @@ void FileLock::open() {
 FileLock::~FileLock() { ::close(file_); }
 
 FileLock::Holder FileLock::take() {
-  while (true) {
-    if (::flock(file_, LOCK_EX | LOCK_NB) != 0) {
-      if (errno == EINTR) continue;
-      return errno == EWOULDBLOCK ? Holder::others : Holder::unknown;
+  constexpr int kAttempts = 100;
+  for (int attempt = 1;; ++attempt) {
+    while (::flock(file_, LOCK_EX | LOCK_NB) != 0) {
+      if (errno != EINTR) return errno == EWOULDBLOCK ? Holder::others : Holder::unknown;
     }
-    struct stat about {};
-    if (::fstat(file_, &about) != 0 || about.st_nlink > 0) return Holder::us;
-    ::close(file_);  // the one before has removed the file after it was opened here
+    // The previous holder may have removed the file after it was opened here. On NFS such a file
+    // has a stale handle, or another name.
+    struct stat locked {};
+    struct stat named {};
+    if (::fstat(file_, &locked) == 0 && ::stat(path_.c_str(), &named) == 0 &&
+        locked.st_ino == named.st_ino) {
+      return Holder::us;
+    }
+    if (attempt == kAttempts) return Holder::unknown;
+    ::close(file_);
     open();
   }
 }

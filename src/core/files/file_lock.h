@@ -26,12 +26,18 @@ class FileLock {
   /// Replaces it; false, with `errno`, if that fails.
   bool write(const std::string& text) const;
 
+  /// Whether this object created the file. Unlike the lock, that is exclusive across machines on
+  /// every file system.
+  bool created() const { return created_; }
+  int descriptor() const { return file_; }
+
  private:
   void open();
 
   std::filesystem::path path_;
   const char* advice_;
   int file_ = -1;
+  bool created_ = false;
 };
 
 }  // namespace oasis

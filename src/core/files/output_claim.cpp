@@ -1,10 +1,15 @@
 #include "core/files/output_claim.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
+#include <array>
+#include <atomic>
 #include <cerrno>
-#include <cstdlib>
 #include <cstring>
+#include <fstream>
+#include <random>
+#include <sstream>
 #include <string>
 #include <system_error>
 
@@ -33,6 +38,48 @@ int free_part(const fs::path& target) {
   return number;
 }
 
+/// The text of a lock file: one field a line. Older versions wrote only the first.
+struct ClaimRecord {
+  int disposable = 0;  ///< the part to remove if the run is killed; 0: none
+  int number = 0;      ///< the part in use
+  std::string host, boot;
+  std::string handle;  ///< where /proc shows the run's descriptor of the lock file
+
+  std::string owner() const { return fmt::format("{}\n{}\n{}\n", host, boot, handle); }
+  bool is_on_machine_of(const ClaimRecord& other) const {
+    // Containers differ in their host names, but share the kernel and its locks.
+    return host == other.host || (!boot.empty() && boot == other.boot);
+  }
+};
+
+ClaimRecord read_claim(const FileLock& lock) {
+  ClaimRecord record;
+  std::istringstream lines(lock.text());
+  lines >> record.disposable;
+  if (!(lines >> record.number)) record.number = record.disposable;
+  lines.ignore();
+  for (std::string* field : {&record.host, &record.boot, &record.handle}) {
+    std::getline(lines, *field);
+  }
+  return record;
+}
+
+ClaimRecord own_claim(const FileLock& lock) {
+  ClaimRecord record;
+  std::array<char, 256> host{};
+  ::gethostname(host.data(), host.size() - 1);
+  record.host = host.data();
+  std::ifstream("/proc/sys/kernel/random/boot_id") >> record.boot;
+  record.handle = fmt::format("/proc/{}/fd/{}", ::getpid(), lock.descriptor());
+  return record;
+}
+
+/// A number that a run on another machine does not choose, even at the same moment.
+int random_part() {
+  std::random_device source;
+  return std::uniform_int_distribution<int>(100'000'000, 999'999'999)(source);
+}
+
 }  // namespace
 
 OutputClaim::OutputClaim(const fs::path& target, Part kind)
@@ -40,19 +87,38 @@ OutputClaim::OutputClaim(const fs::path& target, Part kind)
       lock_(lock_path_),
       kept_(kind == Part::lasting) {
   const auto holder = lock_.take();
-  if (holder == FileLock::Holder::others) {
+  const ClaimRecord own = own_claim(lock_), before = read_claim(lock_);
+  const bool elsewhere = !before.handle.empty() && !before.is_on_machine_of(own);
+  std::error_code error;
+  const bool alive_here =
+      !elsewhere && before.handle != own.handle && fs::equivalent(before.handle, lock_path_, error);
+  if (holder == FileLock::Holder::others || alive_here) {
     throw Error(
         ExitCode::usage,
         fmt::format("another run is writing {}: wait for it to finish, or choose another output",
                     target.string()));
   }
-  std::error_code error;
-  // The number of the part that a killed process has left.
-  const int left = holder == FileLock::Holder::us ? std::atoi(lock_.text().c_str()) : 0;
-  if (left > 0) fs::remove_all(part_path(target, left), error);
-  const int number = kept_ ? 1 : free_part(target);
-  part_ = part_path(target, number);
-  if (lock_.write(fmt::format("{}\n", kept_ ? 0 : number))) {
+  static std::atomic<bool> warned{false};  // once, not for each file of a batch
+  if (holder == FileLock::Holder::unknown && !warned.exchange(true)) {
+    log::warn(
+        "{}: this file system does not support locks: do not start a second run with this output",
+        target.string());
+  }
+  if (elsewhere) {
+    const fs::path left = part_path(target, before.disposable);
+    const bool is_left = before.disposable > 0 && fs::exists(left, error);
+    log::warn("{}: a run on {} was killed or is still writing it; if it is running, stop it{}",
+              target.string(), before.host,
+              is_left ? fmt::format(". Afterwards, delete {}", left.string()) : "");
+  } else if (holder == FileLock::Holder::us && before.disposable > 0) {
+    fs::remove_all(part_path(target, before.disposable), error);
+  }
+  // An empty lock file of another run: it may be about to choose its part.
+  const bool contested = elsewhere || (!lock_.created() && lock_.text().empty());
+  if (!kept_) number_ = contested ? random_part() : free_part(target);
+  part_ = part_path(target, number_);
+  owner_ = own.owner();
+  if (write_lock()) {
     remove_when_ended(kept_ ? fs::path() : part_, lock_path_);
     return;
   }
@@ -64,14 +130,34 @@ OutputClaim::OutputClaim(const fs::path& target, Part kind)
 OutputClaim::~OutputClaim() {
   remove_when_ended({}, {});
   std::error_code error;
-  if (!kept_) fs::remove_all(part_, error);
-  fs::remove(lock_path_, error);
+  if (!kept_ && holds_part()) fs::remove_all(part_, error);
+  if (holds_lock_text()) fs::remove(lock_path_, error);
 }
 
 void OutputClaim::keep() {
+  if (!holds_part()) {
+    throw Error(fmt::format(
+        "another run has taken over {}, because this file system's locks do not reach other "
+        "machines: let that run finish, and give each machine its own output or --shard",
+        part_.string()));
+  }
   kept_ = true;
-  remove_when_ended({}, lock_path_);
-  lock_.write("0\n");  // an empty file, which a full disk leaves, says the same
+  const bool ours = holds_lock_text();
+  remove_when_ended({}, ours ? lock_path_ : fs::path());
+  if (ours) write_lock();  // an empty file, which a full disk leaves, keeps the part too
+}
+
+bool OutputClaim::write_lock() const {
+  return lock_.write(fmt::format("{}\n{}\n{}", kept_ ? 0 : number_, number_, owner_));
+}
+
+bool OutputClaim::holds_lock_text() const {
+  const std::string text = lock_.text();
+  return text.empty() || text.ends_with(owner_);
+}
+
+bool OutputClaim::holds_part() const {
+  return holds_lock_text() || read_claim(lock_).number != number_;
 }
 
 }  // namespace oasis

@@ -28,12 +28,28 @@ int number_in_environment(const char* name, int otherwise) {
   return text == nullptr ? otherwise : number_from(text);
 }
 
+/// Of a Slurm array task. `count`: the number of shards, or 0 for that of the array's tasks.
+Shard shard_of_array_task(int task, int count) {
+  const int first = number_in_environment("SLURM_ARRAY_TASK_MIN", 1);
+  const int step = std::max(1, number_in_environment("SLURM_ARRAY_TASK_STEP", 1));
+  const int tasks = number_in_environment("SLURM_ARRAY_TASK_COUNT", 0);
+  const int last = number_in_environment("SLURM_ARRAY_TASK_MAX", -1);
+  const bool is_list = tasks > 0 && last >= 0 && (last - first) / step + 1 != tasks;
+  // Fewer tasks than shards are a retry, whose position in the original array is not known.
+  const bool is_retry = tasks > 0 && tasks < count && (first > 1 || step > 1);
+  if (is_list || is_retry) {
+    throw Error(ExitCode::usage,
+                fmt::format("--shard auto: this Slurm array is not a complete range of shards; to "
+                            "retry some of --array=1-{0}, use --shard $SLURM_ARRAY_TASK_ID/{0}",
+                            count > 0 ? std::to_string(count) : "N"));
+  }
+  return {(task - first) / step + 1, tasks};
+}
+
 /// As the engine says that started this process; a count of 0 is not known.
-Shard shard_of_engine() {
+Shard shard_of_engine(int count) {
   if (const int task = number_in_environment("SLURM_ARRAY_TASK_ID", -1); task >= 0) {
-    const int first = number_in_environment("SLURM_ARRAY_TASK_MIN", 1);
-    const int step = std::max(1, number_in_environment("SLURM_ARRAY_TASK_STEP", 1));
-    return {(task - first) / step + 1, number_in_environment("SLURM_ARRAY_TASK_COUNT", 0)};
+    return shard_of_array_task(task, count);
   }
   if (const int index = number_in_environment("JOB_COMPLETION_INDEX", -1); index >= 0) {
     return {index + 1, 0};
@@ -48,8 +64,9 @@ Shard shard_of_engine() {
 Shard parse_shard(const std::string& text) {
   const auto slash = text.find('/');
   const std::string which = text.substr(0, slash);
-  Shard shard = which == "auto" ? shard_of_engine() : Shard{number_from(which), 0};
-  if (slash != std::string::npos) shard.count = number_from(text.substr(slash + 1));
+  const int count = slash == std::string::npos ? 0 : number_from(text.substr(slash + 1));
+  Shard shard = which == "auto" ? shard_of_engine(count) : Shard{number_from(which), 0};
+  if (slash != std::string::npos) shard.count = count;
   if (shard.number < 1 || shard.number > shard.count) {
     throw Error(ExitCode::usage,
                 fmt::format("--shard: {} means shard {} of {}; write 1/8 to 8/8, auto in a Slurm "

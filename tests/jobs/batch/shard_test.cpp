@@ -15,17 +15,21 @@ namespace {
 /// Reads a share where these variables are set, and no others that matter.
 std::string share(const std::string& text,
                   const std::map<std::string, std::string>& variables = {}) {
-  for (const char* name : {"SLURM_ARRAY_TASK_ID", "SLURM_ARRAY_TASK_COUNT", "SLURM_ARRAY_TASK_MIN",
-                           "SLURM_ARRAY_TASK_STEP", "JOB_COMPLETION_INDEX"}) {
+  for (const char* name :
+       {"SLURM_ARRAY_TASK_ID", "SLURM_ARRAY_TASK_COUNT", "SLURM_ARRAY_TASK_MIN",
+        "SLURM_ARRAY_TASK_STEP", "SLURM_ARRAY_TASK_MAX", "JOB_COMPLETION_INDEX"}) {
     ::unsetenv(name);
     if (variables.contains(name)) ::setenv(name, variables.at(name).c_str(), 1);
   }
+  std::string result;
   try {
     const Shard shard = parse_shard(text);
-    return std::to_string(shard.number) + "/" + std::to_string(shard.count);
+    result = std::to_string(shard.number) + "/" + std::to_string(shard.count);
   } catch (const Error& error) {
-    return error.code() == ExitCode::usage ? "wrong" : error.what();
+    result = error.code() == ExitCode::usage ? "wrong" : error.what();
   }
+  for (const auto& variable : variables) ::unsetenv(variable.first.c_str());
+  return result;
 }
 
 TEST(Shard, IsReadFromTheCommandOrTheEngine) {
@@ -48,6 +52,26 @@ TEST(Shard, IsReadFromTheCommandOrTheEngine) {
   EXPECT_EQ(share("auto/8", {{"JOB_COMPLETION_INDEX", "7"}}), "8/8");
   EXPECT_EQ(share("auto/8", {{"JOB_COMPLETION_INDEX", "8"}}), "wrong");
   EXPECT_EQ(share("auto", {{"JOB_COMPLETION_INDEX", "0"}}), "wrong");
+}
+
+TEST(Shard, ARetryOfSomeArrayTasksIsNeverRenumbered) {
+  const auto in_array = [](const char* text, int task, int first, int last, int step, int count) {
+    return share(text, {{"SLURM_ARRAY_TASK_ID", std::to_string(task)},
+                        {"SLURM_ARRAY_TASK_MIN", std::to_string(first)},
+                        {"SLURM_ARRAY_TASK_MAX", std::to_string(last)},
+                        {"SLURM_ARRAY_TASK_STEP", std::to_string(step)},
+                        {"SLURM_ARRAY_TASK_COUNT", std::to_string(count)}});
+  };
+  for (const char* text : {"auto", "auto/8"}) {
+    for (const int task : {3, 7}) EXPECT_EQ(in_array(text, task, 3, 7, 1, 2), "wrong");  // 3,7
+    EXPECT_EQ(in_array(text, 1, 1, 7, 1, 2), "wrong");
+    EXPECT_EQ(in_array(text, 13, 11, 18, 1, 8), "3/8");
+  }
+  EXPECT_EQ(in_array("auto/8", 5, 5, 8, 1, 4), "wrong");
+  EXPECT_EQ(in_array("auto/8", 3, 3, 3, 1, 1), "wrong");
+  EXPECT_EQ(in_array("auto/8", 3, 1, 7, 2, 4), "wrong");
+  EXPECT_EQ(in_array("auto/8", 3, 1, 4, 1, 4), "3/8");
+  EXPECT_EQ(in_array("7/8", 7, 3, 7, 1, 2), "7/8");
 }
 
 TEST(Shard, CostsAboutAsMuchAsTheOthers) {

@@ -1,0 +1,41 @@
+"""What the Slurm examples ask of srun and scontrol."""
+
+import os
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+EXAMPLES = Path(__file__).resolve().parents[2] / "examples" / "slurm"
+# Slurm gives the last task of an array the ID of the array.
+LAST_TASK = {"SLURM_JOB_ID": "70", "SLURM_ARRAY_JOB_ID": "70", "SLURM_ARRAY_TASK_ID": "7"}
+
+
+def calls_when_time_runs_out(script: str, **variables: str) -> list[str]:
+    with tempfile.TemporaryDirectory() as folder:
+        for program, status in [("srun", 143), ("scontrol", 0)]:
+            path = Path(folder) / program
+            path.write_text(f'#!/bin/sh\necho {program} "$@"\nexit {status}\n')
+            path.chmod(0o755)
+        environment = {"PATH": f"{folder}:{os.environ['PATH']}", **variables}
+        command = ["bash", str(EXAMPLES / script), "in", "out"]
+        return subprocess.run(command, env=environment, capture_output=True, text=True).stdout.splitlines()
+
+
+class SlurmExamples(unittest.TestCase):
+    def test_an_array_task_requeues_only_itself(self) -> None:
+        self.assertEqual(
+            calls_when_time_runs_out("folder.sbatch", **LAST_TASK),
+            ["srun oasis-infer in out --shard auto --resume", "scontrol requeue 70_7"],
+        )
+        self.assertEqual(
+            calls_when_time_runs_out("film.sbatch", STEP="part", **LAST_TASK),
+            ["srun oasis-infer in out --part 7", "scontrol requeue 70_7"],
+        )
+
+    def test_a_single_job_requeues_by_its_id(self) -> None:
+        calls = calls_when_time_runs_out("film.sbatch", STEP="join", SLURM_JOB_ID="71")
+        self.assertEqual(calls[-1], "scontrol requeue 71")
+
+    def test_a_retry_keeps_the_number_of_its_shard(self) -> None:
+        self.assertIn("--shard 7/8", calls_when_time_runs_out("folder.sbatch", SHARDS="8", **LAST_TASK)[0])
