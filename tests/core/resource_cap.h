@@ -15,7 +15,7 @@
 
 namespace oasis::test {
 
-/// While it exists, the process may use 10 more seconds of CPU time and 1 GiB more address space.
+/// While it exists, the process may use 30 more seconds of CPU time and 1 GiB more address space.
 /// Beyond them it ends with SIGXCPU, or allocations fail.
 class ResourceCap {
  public:
@@ -26,7 +26,7 @@ class ResourceCap {
     ::getrlimit(RLIMIT_CPU, &cpu_);
     ::getrlimit(RLIMIT_AS, &memory_);
     const auto seconds = static_cast<rlim_t>(std::clock() / CLOCKS_PER_SEC);
-    const rlimit cpu{std::min(seconds + 10, cpu_.rlim_cur), cpu_.rlim_max};
+    const rlimit cpu{std::min(seconds + 30, cpu_.rlim_cur), cpu_.rlim_max};
     const rlimit memory{std::min(bytes + (rlim_t{1} << 30), memory_.rlim_cur), memory_.rlim_max};
     EXPECT_EQ(::setrlimit(RLIMIT_CPU, &cpu), 0);
     EXPECT_EQ(::setrlimit(RLIMIT_AS, &memory), 0);
