@@ -78,15 +78,18 @@ function(oasis_gtest program)
   endif()
   # Whatever a test tries to fetch from beyond this machine ends at once.
   set(offline "http_proxy=http://127.0.0.1:9;https_proxy=http://127.0.0.1:9;no_proxy=127.0.0.1,localhost")
+  set(results ${PROJECT_BINARY_DIR}/test-results) # scripts/test counts the cases in them
   string(REPLACE ";" ":" long "${arg_LONG}")
   math(EXPR last "${arg_SHARDS} - 1")
   foreach(shard RANGE ${last})
-    add_test(NAME ${program}.${shard} COMMAND ${program} --gtest_brief=1 --gtest_filter=-${long})
+    add_test(NAME ${program}.${shard} COMMAND ${program} --gtest_brief=1 --gtest_filter=-${long}
+             --gtest_output=xml:${results}/${program}.${shard}.xml)
     set_tests_properties(${program}.${shard} PROPERTIES TIMEOUT 900 COST 2 # the highest are started first
       ENVIRONMENT "GTEST_TOTAL_SHARDS=${arg_SHARDS};GTEST_SHARD_INDEX=${shard};${offline}")
   endforeach()
   foreach(case ${arg_LONG})
-    add_test(NAME ${program}.${case} COMMAND ${program} --gtest_brief=1 --gtest_filter=${case})
+    add_test(NAME ${program}.${case} COMMAND ${program} --gtest_brief=1 --gtest_filter=${case}
+             --gtest_output=xml:${results}/${program}.${case}.xml)
     set_tests_properties(${program}.${case} PROPERTIES TIMEOUT 900 COST 1 LABELS long ENVIRONMENT "${offline}")
   endforeach()
 endfunction()
@@ -102,7 +105,6 @@ function(oasis_test folder)
                         GTest::gtest GTest::gmock GTest::gtest_main oasis_flags)
   target_compile_options(${folder}_test PRIVATE -O0) # compiles faster; the libraries under test stay optimised
   target_compile_definitions(${folder}_test PRIVATE
-    OASIS_SOURCE_DIR="${PROJECT_SOURCE_DIR}" OASIS_BIN_DIR="${PROJECT_BINARY_DIR}/bin"
-    OASIS_SHARED_DATA_DIR="${OASIS_SHARED_DATA_DIR}")
+    OASIS_SOURCE_DIR="${PROJECT_SOURCE_DIR}" OASIS_BIN_DIR="${PROJECT_BINARY_DIR}/bin")
   oasis_gtest(${folder}_test ${ARGN})
 endfunction()

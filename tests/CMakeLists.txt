@@ -1,6 +1,3 @@
-# Clips used in addition to the repository's own, when the folder is there.
-set(OASIS_SHARED_DATA_DIR "${PROJECT_SOURCE_DIR}/../shared/data" CACHE PATH "More test clips (optional)")
-
 # The CUDA kernels' own sources, run on the host by an emulation of the GPU's threads.
 file(GLOB kernel_tests CONFIGURE_DEPENDS kernels/*_test.cpp kernels/emulation/*.cpp)
 if(kernel_tests)
@@ -96,7 +93,7 @@ target_include_directories(oasis_golden_test PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}
 target_compile_definitions(oasis_golden_test PRIVATE OASIS_DEFAULT_GOLDEN_DIR="${PROJECT_SOURCE_DIR}/tests/golden")
 target_link_libraries(oasis_golden_test PRIVATE ${golden_deps} nlohmann_json::nlohmann_json ZLIB::ZLIB
                       GTest::gtest oasis_flags)
-add_test(NAME golden COMMAND oasis_golden_test)
+add_test(NAME golden COMMAND oasis_golden_test --gtest_output=xml:${PROJECT_BINARY_DIR}/test-results/golden.xml)
 set_tests_properties(golden PROPERTIES TIMEOUT 900)
 
 # What other programs get: headers, libraries and find_package(oasis).

@@ -22,8 +22,9 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-const fs::path kClips = fs::path(OASIS_SHARED_DATA_DIR) / "lq";
+const fs::path kClips = fs::path(OASIS_SOURCE_DIR) / "tests/clips";
 
+/// GoogleTest fails a suite that gets no names.
 std::vector<std::string> names_in(const std::string& folder) {
   std::vector<std::string> names;
   std::error_code error;
@@ -31,16 +32,6 @@ std::vector<std::string> names_in(const std::string& folder) {
     names.push_back(entry.path().filename().string());
   }
   std::sort(names.begin(), names.end());
-  return names;
-}
-
-/// Those of `wanted` that are there.
-std::vector<std::string> names_among(const std::string& folder,
-                                     const std::vector<std::string>& wanted) {
-  std::vector<std::string> names;
-  for (const std::string& name : names_in(folder)) {
-    if (std::find(wanted.begin(), wanted.end(), name) != wanted.end()) names.push_back(name);
-  }
   return names;
 }
 
@@ -295,7 +286,6 @@ TEST_P(OddClips, KeepEverythingButTheSize) {
   expect_same_chapters(source, result);
 }
 
-GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(OddClips);
 INSTANTIATE_TEST_SUITE_P(Clips, OddClips, testing::ValuesIn(names_in("odd")), test_name);
 
 /// Five frames by the shipped model, trained or not: the input's picture, larger.
@@ -324,10 +314,9 @@ TEST_P(ShippedModel, UpscalesFiveFrames) {
   }
 }
 
-GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(ShippedModel);
 INSTANTIATE_TEST_SUITE_P(Clips, ShippedModel,
-                         testing::ValuesIn(names_among(
-                             "odd", {"dims_tiny_34x26.mp4", "full_range.mp4", "hevc_10bit.mp4"})),
+                         testing::ValuesIn(std::vector<std::string>{
+                             "dims_tiny_34x26.mp4", "full_range.mp4", "hevc_10bit.mp4"}),
                          test_name);
 
 class DamagedClips : public OddClips {};
@@ -347,7 +336,6 @@ TEST_P(DamagedClips, EndWithTheDocumentedCode) {
   EXPECT_EQ(result.times.size(), 17U);
 }
 
-GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(DamagedClips);
 INSTANTIATE_TEST_SUITE_P(Clips, DamagedClips, testing::ValuesIn(names_in("negative")), test_name);
 
 }  // namespace

@@ -58,7 +58,15 @@ TEST(Emulator, OrdersDifferButResultsDoNot) {
   EXPECT_EQ(sums[2], sums[0]);
 }
 
-TEST(Emulator, EmptyGridRunsNothing) { launch("nothing", {0}, 64, 0, nullptr, nothing); }
+TEST(Emulator, EmptyGridRunsNothing) {
+  std::vector<int> turns(64);
+  std::vector<float> sums(64);
+  for (const int blocks : {0, 1}) {
+    int next_turn = 0;
+    launch("note_turn", {blocks}, 64, 8, nullptr, note_turn, &next_turn, turns.data(), sums.data());
+    EXPECT_EQ(next_turn, blocks * 64);
+  }
+}
 
 TEST(Emulator, RefusesShapesBeyondAGpu) {
   const auto refused = [](const Index3& blocks, int threads, int bytes) {

@@ -109,20 +109,14 @@ class MediaTest : public ::testing::Test {
     return {text.begin(), text.end()};
   }
 
-  /// A file of the shared test data; empty where there is none.
-  static std::string shared(const std::string& name) {
-    const std::filesystem::path root(OASIS_SHARED_DATA_DIR);
-    const auto path = root / name;
-    if (root.empty() || !std::filesystem::exists(path)) return {};
-    return path.string();
+  /// A file or folder of tests/clips.
+  static std::string committed(const std::string& name) {
+    return OASIS_SOURCE_DIR "/tests/clips/" + name;
   }
 
   std::filesystem::path folder_;
   static inline std::vector<std::string> writer_warnings_;
 };
-
-#define OASIS_NEEDS_SHARED(path) \
-  if ((path).empty()) GTEST_SKIP() << "the shared test data is not on this machine"
 
 /// The largest difference of two equally long runs of samples; a large number when they differ in
 /// length.

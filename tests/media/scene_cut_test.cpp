@@ -67,9 +67,7 @@ TEST(SceneCut, FindsACutAtTheLastFrame) {
 }
 
 TEST(SceneCut, FindsTheCutOfARealClip) {
-  const std::filesystem::path clip = OASIS_SHARED_DATA_DIR "/lq/odd/scene_cut.mp4";
-  if (!std::filesystem::exists(clip)) GTEST_SKIP() << "no " << clip;
-  const auto reader = VideoReader::open(clip);
+  const auto reader = VideoReader::open(OASIS_SOURCE_DIR "/tests/clips/real_cut.mp4");
   std::vector<Frame> frames;
   for (Frame frame; reader->next(frame);) frames.push_back(frame);
   EXPECT_EQ(cuts_of(frames), (std::vector<int>{21}));

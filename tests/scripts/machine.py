@@ -3,6 +3,7 @@
 import re
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 import zipfile
@@ -55,6 +56,7 @@ class MachineTest(unittest.TestCase):
             "HOME": str(self.root),
             "PATH": str(self.root / "bin"),
             "FAKE_LOG": str(self.log),
+            "FAKE_PYTHON": sys.executable,
             "FAKE_WHEELS": str(self.root / "wheels"),
         }
 

@@ -38,3 +38,27 @@ class Suites(MachineTest):
         self.script("test -R golden", FAKE_MATCHES="build")
         self.assertEqual(self.suites(), ["--test-dir build"])
         self.assertIn("no test matches", self.script("test -R nothing", 1).stderr)
+
+    def test_it_ends_with_the_counts_and_the_reasons_for_skipping(self) -> None:
+        skipped = '<testcase classname="Gpu" name="{}"><skipped message="/a b/x.cpp:23&#x0A;no GPU here"/></testcase>'
+        reports = {
+            "nn_test.0.xml": '<testcase classname="A" name="One"/>' + skipped.format("Fast"),
+            "nn_test.1.xml": '<testcase classname="A" name="Two"/>' + skipped.format("Wide"),
+            "late_crash.0.xml": '<testcase classname="B" name="DISABLED_Old" status="notrun"/>',
+            "ctest.junit": '<testcase name="nn_test.0"/><testcase name="nn_test.1"/><testcase name="docs"/>'
+            '<testcase name="crash.0"><failure/></testcase><testcase name="late_crash.0"><failure/></testcase>',
+        }
+        (self.root / "reports").mkdir()
+        for name, cases in reports.items():
+            (self.root / "reports" / name).write_text(f"<testsuite>{cases}</testsuite>")
+        result = self.script("test", OASIS_TEST_CUDA="OFF", FAKE_REPORTS=str(self.root / "reports"))
+        self.assertEqual(
+            result.stdout.splitlines()[-4:],
+            [
+                "3 cases passed, 3 skipped, 2 failed",
+                "  1 skipped: disabled (B.DISABLED_Old)",
+                "  2 skipped: no GPU here (Gpu.Fast, Gpu.Wide)",
+                "  2 failed: crash.0, late_crash.0",
+            ],
+        )
+        self.assertIn("0 cases passed", self.script("test", OASIS_TEST_CUDA="OFF").stdout, "old reports do not count")

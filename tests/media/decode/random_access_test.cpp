@@ -152,18 +152,12 @@ TEST_F(RandomAccess, BeginsAtTheKeyFrameBefore) {
   }
 }
 
-TEST_F(RandomAccess, ReadsSharedFilesAnywhere) {
-  const std::string folder = shared("lq/odd"), reported = shared("reported");
-  OASIS_NEEDS_SHARED(folder);
-  for (const auto& place : {folder, reported}) {
+TEST_F(RandomAccess, ReadsOddFilesAnywhere) {
+  const std::string folder = committed("odd"), recorded = committed("recorded");
+  for (const auto& place : {folder, recorded}) {
     for (const auto& entry : fs::directory_iterator(place)) {
-      const std::string kind = entry.path().extension();
-      if (kind == ".sh" || kind == ".py" || kind == ".webp" || entry.path().stem() == "pictures" ||
-          entry.path().stem() == "phone_photos") {
-        continue;
-      }
       const Film film(entry.path());
-      EXPECT_EQ(film.wrong(31), std::vector<std::int64_t>()) << entry.path();
+      EXPECT_EQ(film.wrong(13), std::vector<std::int64_t>()) << entry.path();
     }
   }
 }

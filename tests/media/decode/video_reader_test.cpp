@@ -5,9 +5,9 @@
 #include <cmath>
 #include <fstream>
 
+#include "../media_fixture.h"
 #include "media/color/color_conversion.h"
 #include "media/image/image_io.h"
-#include "../media_fixture.h"
 #include "oasis/core/error.h"
 
 namespace oasis::media {
@@ -132,7 +132,8 @@ TEST_F(VideoReaderTest, WarnsOfInterlacing) {
                                 "-flags +ildct+ilme -frames:v 4");
   auto reader = VideoReader::open(clip);
   EXPECT_TRUE(reader->info().interlaced);
-  EXPECT_FALSE(reader->warnings().empty());
+  ASSERT_EQ(reader->warnings().size(), 1U);
+  EXPECT_NE(reader->warnings()[0].find("interlaced"), std::string::npos) << reader->warnings()[0];
 }
 
 TEST_F(VideoReaderTest, PixelFormatsAgreeWithEachOther) {
@@ -255,9 +256,8 @@ TEST_F(VideoReaderTest, RefusesWhatIsNoVideo) {
   }
 }
 
-TEST_F(VideoReaderTest, SharedNegativeFiles) {
-  const std::string folder = shared("lq/negative");
-  OASIS_NEEDS_SHARED(folder);
+TEST_F(VideoReaderTest, NegativeFiles) {
+  const std::string folder = committed("negative");
   for (const std::string name :
        {"audio_only.m4a", "empty.mp4", "not_a_video.mp4", "truncated_no_moov.mp4"}) {
     EXPECT_EQ(code_of(folder + "/" + name), ExitCode::unreadable_input) << name;
@@ -270,24 +270,23 @@ TEST_F(VideoReaderTest, SharedNegativeFiles) {
   EXPECT_TRUE(reader->damaged());
 }
 
-TEST_F(VideoReaderTest, SharedOddFilesHaveTheirFrames) {
-  const std::string folder = shared("lq/odd");
-  OASIS_NEEDS_SHARED(folder);
-  const std::pair<const char*, int> counts[] = {{"audio_opus.mkv", 45},
-                                                {"dims_321x179_yuv420.webm", 30},
-                                                {"vfr_irregular.mp4", 55},
-                                                {"prores_lt_422_10bit.mov", 8},
-                                                {"av1.mp4", 24},
+TEST_F(VideoReaderTest, OddFilesHaveTheirFrames) {
+  const std::string folder = committed("odd");
+  const std::pair<const char*, int> counts[] = {{"audio_opus.mkv", 30},
+                                                {"dims_65x35_yuv420.webm", 12},
+                                                {"vfr_irregular.mp4", 29},
+                                                {"prores_lt_422_10bit.mov", 4},
+                                                {"av1.mp4", 12},
                                                 {"animated.gif", 6},
                                                 {"raw.y4m", 3},
-                                                {"interlaced_bff_mpeg2.ts", 15},
-                                                {"mpeg4.avi", 30},
-                                                {"mjpeg.mov", 12},
-                                                {"alpha_vp9.webm", 18},
-                                                {"streams_2v_2a_2s.mp4", 127},
+                                                {"interlaced_bff_mpeg2.ts", 12},
+                                                {"mpeg4.avi", 12},
+                                                {"mjpeg.mov", 6},
+                                                {"alpha_vp9.webm", 12},
+                                                {"streams_2v_2a_2s.mp4", 50},
                                                 {"png_frames", 5},
-                                                {"video_starts_late.mp4", 45},
-                                                {"gray_h264.mp4", 30}};
+                                                {"video_starts_late.mp4", 30},
+                                                {"gray_h264.mp4", 12}};
   for (const auto& [name, count] : counts) {
     EXPECT_EQ(count_frames(folder + "/" + name), count) << name;
   }

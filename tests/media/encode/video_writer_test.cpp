@@ -224,9 +224,8 @@ TEST_F(VideoWriterTest, KeepsSampleAspect) {
   EXPECT_EQ(probe(at("out.mp4"), "stream=width,height,sample_aspect_ratio"), "256,192,16:11\n");
 }
 
-TEST_F(VideoWriterTest, SharedOddFilesKeepTimesSoundAndSize) {
-  const std::string folder = shared("lq/odd");
-  OASIS_NEEDS_SHARED(folder);
+TEST_F(VideoWriterTest, OddFilesKeepTimesSoundAndSize) {
+  const std::string folder = committed("odd");
   for (const std::string name :
        {"audio_aac_stereo.mp4", "audio_opus.mkv", "video_starts_late.mp4", "vfr_60_to_15.mp4"}) {
     const std::string in = folder + "/" + name, out = at(name);
@@ -239,15 +238,14 @@ TEST_F(VideoWriterTest, SharedOddFilesKeepTimesSoundAndSize) {
   }
 }
 
-TEST_F(VideoWriterTest, SharedFurtherStreamsAreCopied) {
-  const std::string folder = shared("lq/odd");
-  OASIS_NEEDS_SHARED(folder);
+TEST_F(VideoWriterTest, FurtherStreamsAreCopied) {
+  const std::string folder = committed("odd");
   const std::string in = folder + "/streams_2v_2a_2s.mp4";
   WriterOptions options;
   options.range = PtsRange{0, 12800};
   copy(in, at("out.mp4"), options);
   EXPECT_EQ(probe(at("out.mp4"), "stream=codec_type,width"),
-            "video,320\naudio\nsubtitle,N/A\nvideo,480\naudio\nsubtitle,N/A\n");
+            "video,64\naudio\nsubtitle,N/A\nvideo,96\naudio\nsubtitle,N/A\n");
 }
 
 }  // namespace

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "core/work_step.h"
-#include "nn/recompute.h"
 #include "nn/attention/routed_attention.h"
+#include "nn/recompute.h"
 
 namespace oasis::nn {
 namespace {
@@ -82,7 +82,15 @@ void expect_rounded(const Inputs& exact) {
   }
 }
 
-class DenseAttention : public ::testing::TestWithParam<std::int64_t> {};
+/// For tests that call the kernels.
+class DenseKernel : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    if (kernels().empty()) GTEST_SKIP() << "this CPU has neither AVX512-BF16 nor AMX";
+  }
+};
+
+class DenseAttention : public DenseKernel, public ::testing::WithParamInterface<std::int64_t> {};
 
 TEST_P(DenseAttention, EqualsTheDefinition) {
   torch::manual_seed(2);
@@ -96,7 +104,7 @@ TEST_P(DenseAttention, EqualsTheDefinition) {
 
 INSTANTIATE_TEST_SUITE_P(Dims, DenseAttention, ::testing::Values(16, 32, 48, 64, 128));
 
-TEST(DenseAttentionTokens, AnyCountIsServed) {
+TEST_F(DenseKernel, AnyCountIsServed) {
   torch::manual_seed(3);
   const Threads one(1);
   for (std::int64_t tokens = 1; tokens <= 70; ++tokens) {
@@ -106,7 +114,7 @@ TEST(DenseAttentionTokens, AnyCountIsServed) {
 }
 
 // Keys that fill up a block must not count; with all logits far below 0 they would win.
-TEST(DenseAttentionTokens, AbsentKeysDoNotCount) {
+TEST_F(DenseKernel, AbsentKeysDoNotCount) {
   torch::manual_seed(4);
   for (const std::int64_t keys : {1, 7, 9, 65}) {
     auto in = random_inputs(1, 3, keys, 1, 16, 0.3);
@@ -116,7 +124,7 @@ TEST(DenseAttentionTokens, AbsentKeysDoNotCount) {
   }
 }
 
-TEST(DenseAttentionLogits, WideSpreadStaysExact) {
+TEST_F(DenseKernel, WideSpreadStaysExact) {
   torch::manual_seed(5);
   const auto in = random_inputs(1, 64, 150, 1, 32, 5.5);
   const auto logits = at::matmul(in.q.transpose(1, 2), in.k.transpose(1, 2).transpose(2, 3));
@@ -125,7 +133,7 @@ TEST(DenseAttentionLogits, WideSpreadStaysExact) {
 }
 
 // The greatest logit comes last and dwarfs all before it, and the other way round.
-TEST(DenseAttentionLogits, LaterKeysMayDwarfEarlierOnes) {
+TEST_F(DenseKernel, LaterKeysMayDwarfEarlierOnes) {
   torch::manual_seed(6);
   for (const bool rising : {true, false}) {
     auto in = random_inputs(1, 20, 300, 1, 16, 1);
@@ -136,7 +144,7 @@ TEST(DenseAttentionLogits, LaterKeysMayDwarfEarlierOnes) {
   }
 }
 
-TEST(DenseAttentionLogits, HugeOnesTakeOneKey) {
+TEST_F(DenseKernel, HugeLogitsTakeOneKey) {
   torch::manual_seed(7);
   const auto in = random_inputs(1, 50, 100, 1, 32, 1e15);
   expect_rounded(in);
@@ -147,7 +155,7 @@ bool same(const at::Tensor& a, const at::Tensor& b) {
 }
 
 // Of 70 keys, `count` have a logit of -infinity for every query; NaN where it is all of them.
-TEST(DenseAttentionLogits, InfinitelyLowOnesDoNotCount) {
+TEST_F(DenseKernel, InfinitelyLowLogitsDoNotCount) {
   torch::manual_seed(8);
   for (const std::int64_t count : {1, 64, 66, 70}) {
     auto in = random_inputs(1, 50, 70, 1, 32);
@@ -162,7 +170,7 @@ TEST(DenseAttentionLogits, InfinitelyLowOnesDoNotCount) {
   }
 }
 
-TEST(DenseAttentionLogits, NanStaysWithItsQuery) {
+TEST_F(DenseKernel, NanStaysWithItsQuery) {
   torch::manual_seed(9);
   for (const double bad : {std::nan(""), kInfinity}) {
     const auto clean = random_inputs(1, 60, 70, 2, 32).to(at::kBFloat16);
@@ -179,7 +187,7 @@ TEST(DenseAttentionLogits, NanStaysWithItsQuery) {
   }
 }
 
-TEST(DenseAttentionLogits, NanOfAKeyOrAValueIsNotLost) {
+TEST_F(DenseKernel, NanOfAKeyOrAValueIsNotLost) {
   torch::manual_seed(10);
   const auto all_bits = std::bit_cast<double>(std::uint64_t{0x7fffffffffffffff});  // as of CUDA
   for (const double bad : {std::nan(""), all_bits}) {
@@ -230,9 +238,8 @@ TEST(DenseAttentionLayout, ResultsDoNotDependOnTheThreads) {
   EXPECT_TRUE(with(1).equal(with(3)));
 }
 
-TEST(DenseAttentionChoice, TakesTheKernelOnlyWithGradientsOff) {
+TEST_F(DenseKernel, TakesTheKernelOnlyWithGradientsOff) {
   torch::manual_seed(13);
-  if (kernels().empty()) return;
   auto in = random_inputs(1, 40, 40, 2, 32).to(at::kBFloat16);
   const auto kernel = by_kernel(in, kernels().back());
   in.v.requires_grad_();

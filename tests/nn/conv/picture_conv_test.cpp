@@ -10,7 +10,7 @@
 namespace oasis::nn {
 namespace {
 
-TEST(PictureConv, IsAConvolutionOfAnySize) {
+void expect_convolution_of_any_size(const std::vector<ConvMethod>& methods) {
   const torch::NoGradGuard no_grad;
   torch::manual_seed(3);
   struct Size {
@@ -20,8 +20,6 @@ TEST(PictureConv, IsAConvolutionOfAnySize) {
   const auto noise = [](at::IntArrayRef shape) {
     return torch::randn(shape).to(at::kBFloat16).to(at::kFloat);
   };
-  std::vector<ConvMethod> methods{ConvMethod::torch, ConvMethod::winograd};
-  if (has_matrix_units()) methods.push_back(ConvMethod::direct);
   for (const Size& size : {Size{7, 9, 3, 64}, {4, 135, 64, 32}, {1, 1, 40, 3}, {6, 5, 96, 48}}) {
     const at::Tensor weight = noise({size.out, size.in, 3, 3}) / 4;
     const at::Tensor bias = torch::randn({size.out}), slope = torch::rand({size.out});
@@ -53,6 +51,15 @@ TEST(PictureConv, IsAConvolutionOfAnySize) {
       }
     }
   }
+}
+
+TEST(PictureConv, IsAConvolutionOfAnySize) {
+  expect_convolution_of_any_size({ConvMethod::torch, ConvMethod::winograd});
+}
+
+TEST(PictureConv, IsAConvolutionOfAnySizeWithAmx) {
+  if (!has_matrix_units()) GTEST_SKIP() << "this CPU has no AMX";
+  expect_convolution_of_any_size({ConvMethod::direct});
 }
 
 }  // namespace
