@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "config/config_node.h"
+#include "config/description.h"
 #include "core/files/folder_search.h"
 #include "core/files/json_file.h"
 #include "eval/comparison.h"
@@ -128,7 +129,7 @@ Json judge_method(const config::ConfigNode& file, const fs::path& base, const fs
   std::string table = "| LQ | metric | bar | measured | met |\n|---|---|---|---|---|\n",
               comparisons;
   for (const auto& set : file.items("sets")) {
-    const std::string name = set.text("name"), about = set.text("about");
+    const std::string name = set.text("name"), about = config::read_description(set, "about");
     const auto demands = set.items("bars");
     if (!fs::exists(method / name)) {
       unmeasured.push_back(name);

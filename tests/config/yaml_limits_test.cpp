@@ -11,6 +11,7 @@
 #include "../checkpoint/temporary_folder.h"
 #include "../core/resource_cap.h"
 #include "config/config_node.h"
+#include "config/description.h"
 
 namespace oasis::config {
 namespace {
@@ -95,6 +96,8 @@ TEST(YamlValues, AnEmptyValueIsNotText) {
     EXPECT_EQ(capped_refusal([&] { node.text("output"); }),
               "x:2: 'output' should be text, but has no value (empty, ~ or null)");
     EXPECT_EQ(node.text("output", "default"), "default");
+    EXPECT_EQ(read_description(node, "output"), "");
+    EXPECT_THAT(capped_refusal([&] { read_description(node, "author"); }), HasSubstr("is missing"));
     EXPECT_THAT(capped_refusal([&] { node.integer("output", 1); }), HasSubstr("has no value"));
     EXPECT_THAT(capped_refusal([&] { node.child("output"); }), HasSubstr("x:2: 'output' is empty"));
     EXPECT_EQ(capped_refusal([&] { node.texts("b"); }), "x:4: 'b' should be a list of strings");
