@@ -247,7 +247,7 @@ std::optional<std::string> path_to_weights(const PickleTree& tree, const PickleV
   }
   if (dictionary.items.size() == 2 && values.size() == 1) {  // a single wrapper of any name
     const auto& [name, value] = *values.begin();
-    const auto below = path_to_weights(tree, tree[value], depth + 1);
+    const auto below = path_to_weights(tree, tree[value], searched, depth + 1);
     if (below) return below->empty() ? name : fmt::format("{}.{}", name, *below);
   }
   return has_tensors ? std::optional<std::string>("") : std::nullopt;
