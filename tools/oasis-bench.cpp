@@ -74,7 +74,7 @@ void add_choice_options(CLI::App& command, bench::ModelChoice& choice) {
   choice.random = false;
   auto* model = command.add_option(
       "--model", choice.model,
-      "Model name (see oasis-models list) or model folder; with --random, one of " +
+      "Model name (see oasis-models list), model folder or weight file; with --random, one of " +
           fmt::format("{} (default: nano with random weights)",
                       fmt::join(model::new_models(), ", ")));
   command.add_flag("--random", choice.random,
@@ -263,7 +263,7 @@ Measure add_film_command(CLI::App& command, RunOptions&) {
   command.add_option("IN", options->input, "Input video, as for oasis-infer")->required();
   command
       .add_option("--model", options->model,
-                  "Model name (see oasis-models list), model folder, bicubic, or A+B")
+                  "Model name (see oasis-models list), model folder, weight file, bicubic, or A+B")
       ->capture_default_str();
   command
       .add_option_function<std::string>(

@@ -109,6 +109,9 @@ void write_model_card(const std::filesystem::path& folder, ModelCard card,
 std::vector<FileStatus> verify_files(const ModelFolder& model) {
   const auto& [folder, about, yaml] = model;
   std::vector<FileStatus> result;
+  if (std::filesystem::is_regular_file(folder)) {  // a weight file, whose card was made from it
+    return {{folder.filename().string(), FileState::good}};
+  }
   for (const auto& [name, hash] : about.files) {
     if (!std::filesystem::is_regular_file(folder / name)) {
       result.push_back({name, FileState::missing});
