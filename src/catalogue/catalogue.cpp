@@ -11,6 +11,7 @@
 #include "catalogue/fetch.h"
 #include "catalogue/places.h"
 #include "config/config_node.h"
+#include "config/description.h"
 #include "config/words.h"
 #include "core/files/write_file.h"
 #include "core/program.h"
@@ -68,10 +69,10 @@ std::vector<File> read_files(const config::ConfigNode& node, const std::string& 
 Entry read_entry(const config::ConfigNode& node, const std::string& name, const fs::path& beside) {
   Entry entry;
   entry.name = name;
-  entry.summary = node.text("summary");
+  entry.summary = config::read_description(node, "summary");
   entry.needs = node.text("needs", "");
-  entry.author = node.text("author");
-  entry.licence = node.text("licence");
+  entry.author = config::read_description(node, "author");
+  entry.licence = config::read_description(node, "licence");
   entry.scale = node.integer("scale", entry.scale);
   if (!model::is_scale(entry.scale)) node.fail("scale", "scale should be 1, 2, 3, 4 or 8");
   entry.weak_denoise = node.text("weak_denoise", "");

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "config/description.h"
 #include "core/files/file_hash.h"
 #include "core/files/stand_in.h"
 #include "core/files/write_file.h"
@@ -54,7 +55,7 @@ ConfigNode load_yaml(const std::filesystem::path& folder) {
 
 ModelCard read_card(const ConfigNode& node) {
   ModelCard card;
-  card.name = node.text("name");
+  card.name = config::read_description(node, "name");
   card.network = node.text("network", "");
   card.family = node.text("family", card.network.empty() ? card.family : "realesrgan");
   card.trained = node.boolean("trained");

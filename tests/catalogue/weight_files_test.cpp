@@ -25,7 +25,7 @@ class PublishedTwins : public CatalogueTest {
 
   std::string entry(const std::string& name, const std::string& bytes,
                     const std::string& more) const {
-    return "  " + name + ": {summary: s, author: a, licence: l, scale: 2, convert: realesrgan, " +
+    return "  " + name + ": {summary: s, author: , licence: l, scale: 2, convert: realesrgan, " +
            more + "files: [{name: net.safetensors, sha256: " + sha256(bytes) + ", from: '" +
            server_.address(name) + "'}]}\n";
   }
@@ -83,6 +83,7 @@ TEST_F(WeightFileNames, StandForTheFileAndItsContent) {
   EXPECT_EQ(found.path, file);
   EXPECT_EQ(found.card.name, "1xMine");
   EXPECT_EQ(found.card.scale, 1);
+  EXPECT_EQ(model::verify_files(found).at(0).state, model::FileState::good);
   EXPECT_NE(find_model(test::write_tiny_compact(file, 1, 2)).card.files, found.card.files);
   EXPECT_EQ(error_of([] { find_model("absent.pth"); }), "absent.pth: no such file");
 }
