@@ -25,6 +25,7 @@ void RandomAccessReader::open() {
   reader_ = VideoReader::open(path_, options_);
   stream_ = dynamic_cast<StreamReader*>(reader_.get());
   number_ = 0;
+  last_key_position_ = -1;
   in_sequence_ = true;
 }
 
@@ -32,9 +33,12 @@ bool RandomAccessReader::next(Frame& frame) {
   constexpr std::int64_t apart = 12;  // frames: a group of broadcasts and discs
   const std::int64_t position = stream_ == nullptr ? -1 : stream_->next_key_position();
   if (!reader_->next(frame)) return false;
+  // ASF packs several frames together, and seeking finds the first key frame among them.
+  const bool first_there = position != last_key_position_;
+  if (position >= 0) last_key_position_ = position;
   // Where an edit list shows a part twice, its packets have been met before.
   const KeyFrame last = key_frames_.empty() ? KeyFrame{} : key_frames_.back();
-  if (in_sequence_ && position > last.position && number_ >= last.number + apart) {
+  if (in_sequence_ && first_there && position > last.position && number_ >= last.number + apart) {
     key_frames_.push_back({number_, frame.pts, position});
   }
   ++number_;

@@ -57,6 +57,7 @@ class RandomAccessReader {
   StreamReader* stream_ = nullptr;  ///< `reader_`, if it is a file and no folder of images
   std::int64_t number_ = 0;
   bool in_sequence_ = true;  ///< since the start: times of frames are those of the file
+  std::int64_t last_key_position_ = -1;
 };
 
 /// The last of `key_frames` at or before a frame; null if there is none.
