@@ -31,8 +31,8 @@ using Words = std::vector<std::pair<std::string, T>>;
 class ConfigNode {
  public:
   /// `base: other.yaml` in the file adds what only that one has, mappings joined key by key; its
-  /// place is relative to the file. The values of `overrides`, "a.b=c" with c in YAML, are put in
-  /// place of the file's or added to them.
+  /// place is relative to the file, or else it is a bundled file. The values of `overrides`,
+  /// "a.b=c" with c in YAML, are put in place of the file's or added to them.
   static ConfigNode load(const std::filesystem::path& path,
                          const std::vector<std::string>& overrides = {});
   /// `name` stands for the file in messages.
@@ -62,6 +62,8 @@ class ConfigNode {
   /// A list of lists of words.
   std::vector<WordRow> word_rows(const std::string& key) const;
 
+  /// An empty value (also `~` or `null`) gives `absent` here, and is an error for all other
+  /// readers.
   std::string text(const std::string& key, const std::string& absent) const;
   std::int64_t integer(const std::string& key, std::int64_t absent) const;
   double number(const std::string& key, double absent) const;
