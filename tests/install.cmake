@@ -1,11 +1,71 @@
-# Installs the build, and builds and runs examples/upscale_frames with it as another program would:
+# Installs the build and uses it as other programs would: each public header alone, and the examples.
 #   cmake -DSOURCE=... -DBUILD=... -P tests/install.cmake
 include(${CMAKE_CURRENT_LIST_DIR}/run.cmake)
 set(work ${BUILD}/install_test)
+set(prefix ${work}/prefix)
+set(tiny ${prefix}/share/oasis/models/oasis-tiny)
+set(video ${SOURCE}/samples/sample.mp4)
+set(common --device cpu --threads 1)
+set(small_run --set start=${tiny} --set data.train=${video} --set data.width=64 --set data.height=64 ${common})
+set(few_frames ${video} out.mkv --model run/model --frames 0:5 --filter crop=32:32 --offline ${common})
+
+# Builds a project of the source tree against the installation, without optimisation, and makes ${folder} its build
+# folder and ${there} a prefix for commands that run in it.
+function(build_project path)
+  cmake_path(GET path FILENAME name)
+  run(${CMAKE_COMMAND} -S ${SOURCE}/${path} -B ${work}/${name} -DCMAKE_PREFIX_PATH=${prefix})
+  run(${CMAKE_COMMAND} --build ${work}/${name})
+  set(folder ${work}/${name} PARENT_SCOPE)
+  set(there ${CMAKE_COMMAND} -E chdir ${work}/${name} PARENT_SCOPE)
+endfunction()
+
+function(expect_in_file path pattern)
+  file(READ ${path} text)
+  if(NOT text MATCHES "${pattern}")
+    message(FATAL_ERROR "${path} does not contain '${pattern}':\n${text}")
+  endif()
+endfunction()
+
+function(check_custom_attention)
+  build_project(examples/custom_attention)
+  set(program ${there} ./custom_attention)
+  # By its name: the program finds the installation's models.
+  run(${program} route --model oasis-tiny --offline --videos ${video} --out routing --patterns temporal --crop 64x64
+      --frames 5 ${common})
+  # The second rank knows the pattern only if it is this program, started with its subcommand.
+  run(${program} train --config ${SOURCE}/examples/custom_attention/train.yaml ${small_run} --set train.steps=2
+      --processes 2)
+  expect_in_file(${folder}/run/model/head_map.yaml "temporal")
+  execute_process(COMMAND ${there} ${prefix}/bin/oasis-infer ${few_frames} RESULT_VARIABLE status ERROR_VARIABLE said)
+  if(status EQUAL 0 OR NOT said MATCHES "temporal")
+    message(FATAL_ERROR "oasis-infer ran a model with an unknown pattern, or did not name it: ${said}")
+  endif()
+  run(${program} infer ${few_frames} --json report.json)
+  expect_in_file(${folder}/report.json "\"frames\": ?5")
+endfunction()
+
+function(check_custom_loss)
+  build_project(examples/custom_loss)
+  set(train ${there} ./custom_loss --config ${SOURCE}/examples/custom_loss/train.yaml ${small_run})
+  run(${train} --set train.steps=3 --set output=whole)
+  run(${train} --set train.steps=1)
+  run(${train} --set train.steps=3 --resume auto)
+  if(NOT said MATCHES "resuming from step 1")
+    message(FATAL_ERROR "custom_loss did not resume: ${said}")
+  endif()
+  expect_in_file(${folder}/run/log.csv "3,loss/spectrum,")
+  foreach(part projector dit decoder)
+    run(${there} ${CMAKE_COMMAND} -E compare_files whole/model/${part}.safetensors run/model/${part}.safetensors)
+  endforeach()
+  run(${there} ${prefix}/bin/oasis-infer ${few_frames})
+endfunction()
+
 file(REMOVE_RECURSE ${work})
-run(${CMAKE_COMMAND} --install ${BUILD} --prefix ${work}/prefix)
-check_installation(${work}/prefix)
-run(${CMAKE_COMMAND} -S ${SOURCE}/examples/upscale_frames -B ${work}/build -DCMAKE_PREFIX_PATH=${work}/prefix)
-run(${CMAKE_COMMAND} --build ${work}/build)
-check_upscale_frames(${work}/build/upscale_frames ${work}/prefix/share/oasis/models/oasis-tiny)
+run(${CMAKE_COMMAND} --install ${BUILD} --prefix ${prefix})
+check_installation(${prefix})
+build_project(tests/public_headers)
+build_project(examples/upscale_frames)
+check_upscale_frames(${folder}/upscale_frames ${tiny})
+check_custom_attention()
+check_custom_loss()
 file(REMOVE_RECURSE ${work})

@@ -1,0 +1,36 @@
+// Adds a temporal attention pattern to OASIS, and routes, trains and upscales with it:
+//
+//   custom_attention route --model MODEL --videos VIDEOS --out routing --patterns intra,temporal
+//   custom_attention train --config train.yaml --set start=MODEL --set data.train=VIDEOS
+//   custom_attention infer in.mp4 out.mp4 --model run/model
+//
+// MODEL is a model folder, such as share/oasis/models/oasis-tiny of the installation.
+#include <ATen/TensorOperators.h>
+#include <oasis/cli/infer.h>
+#include <oasis/cli/route.h>
+#include <oasis/cli/train.h>
+#include <oasis/nn/attention_pattern.h>
+
+#include <iostream>
+#include <string>
+
+namespace {
+
+// A query attends to its own position in all frames.
+at::Tensor temporal(const oasis::nn::TokenCoordinates& query,
+                    const oasis::nn::TokenCoordinates& key, const oasis::TokenGrid& /*grid*/) {
+  return (query.row == key.row) & (query.col == key.col);
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  oasis::nn::register_pattern("temporal", temporal);
+
+  const std::string command = argc > 1 ? argv[1] : "";
+  if (command == "route") return oasis::cli::route_main(argc - 1, argv + 1);
+  if (command == "train") return oasis::cli::train_main(argc - 1, argv + 1);
+  if (command == "infer") return oasis::cli::infer_main(argc - 1, argv + 1);
+  std::cerr << "usage: custom_attention route|train|infer [--help | OPTIONS]\n";
+  return 2;
+}
