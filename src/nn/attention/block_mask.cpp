@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <iterator>
 #include <limits>
 
@@ -33,7 +34,7 @@ at::Tensor any_along(const at::Tensor& mask, std::int64_t axis) {
   return mask.view(at::kByte).amax(axis);
 }
 
-/// `pattern.mask`, checked and expanded to `shape`, as a matrix with one row per query.
+/// `pattern.mask`, checked and expanded to `shape`, as a matrix with `shape[0]` rows.
 at::Tensor evaluate_mask(const AttentionPattern& pattern, const TokenCoordinates& query,
                          const TokenCoordinates& key, const TokenGrid& grid,
                          at::IntArrayRef shape) {
@@ -48,19 +49,48 @@ at::Tensor evaluate_mask(const AttentionPattern& pattern, const TokenCoordinates
   return mask.expand(shape).contiguous().view({shape[0], -1});
 }
 
+/// Throws unless `has_key` `[Q]` is set for each of `queries`.
+void require_keys(const AttentionPattern& pattern, const TokenGrid& grid, const at::Tensor& queries,
+                  const at::Tensor& has_key) {
+  if (has_key.min().item<bool>()) return;
+  const auto token = queries[has_key.argmin().item<std::int64_t>()].item<std::int64_t>();
+  throw Error(
+      fmt::format("attention pattern '{}': the query at frame {}, row {}, column {} of a "
+                  "{}x{}x{} grid attends to no key; let it attend to itself at least",
+                  pattern.name(), token / grid.per_frame(), token / grid.cols % grid.rows,
+                  token % grid.cols, grid.frames, grid.rows, grid.cols));
+}
+
 /// The keys that at least one of `queries` attends to.
 at::Tensor attended_keys(const AttentionPattern& pattern, const TokenGrid& grid,
                          const at::Tensor& queries) {
-  return any_along(mask_rows(pattern, grid, queries), 0).nonzero().flatten();
+  // As `mask_rows`, but with the queries along the last axis. Both operands of a mask's logical
+  // operators are then contiguous there, and LibTorch vectorises them: eight times as fast.
+  const TokenCoordinates key{at::arange(grid.frames, at::kLong).view({-1, 1, 1, 1}),
+                             at::arange(grid.rows, at::kLong).view({1, -1, 1, 1}),
+                             at::arange(grid.cols, at::kLong).view({1, 1, -1, 1})};
+  const std::int64_t count = queries.size(0);
+  const at::Tensor by_key =
+      evaluate_mask(pattern, coordinates_of(queries.view({1, 1, 1, -1}), grid), key, grid,
+                    {grid.frames, grid.rows, grid.cols, count});
+  // LibTorch's reductions are slow along so short an axis.
+  std::vector<std::int64_t> keys;
+  const bool* row = by_key.const_data_ptr<bool>();
+  for (std::int64_t token = 0, end = grid.count(); token < end; ++token, row += count) {
+    if (std::memchr(row, 1, static_cast<std::size_t>(count)) != nullptr) keys.push_back(token);
+  }
+  return at::tensor(keys, at::kLong);
 }
 
 /// The block of `queries`, on the CPU.
 BlockMask::Block evaluate_block(const AttentionPattern& pattern, const TokenGrid& grid,
                                 const at::Tensor& queries) {
   const at::Tensor keys = attended_keys(pattern, grid, queries);
+  if (keys.numel() == 0) require_keys(pattern, grid, queries, at::zeros_like(queries));
   const at::Tensor mask =
       evaluate_mask(pattern, coordinates_of(queries.unsqueeze(1), grid),
                     coordinates_of(keys.unsqueeze(0), grid), grid, {queries.size(0), keys.size(0)});
+  require_keys(pattern, grid, queries, any_along(mask, 1));
   const bool full = mask.view(at::kByte).min().item<bool>();
   return {queries, keys, full ? at::Tensor() : mask};
 }
@@ -141,14 +171,7 @@ at::Tensor mask_rows(const AttentionPattern& pattern, const TokenGrid& grid,
                              at::arange(grid.cols, at::kLong).view({1, 1, 1, -1})};
   at::Tensor rows = evaluate_mask(pattern, coordinates_of(queries.view({-1, 1, 1, 1}), grid), key,
                                   grid, {queries.size(0), grid.frames, grid.rows, grid.cols});
-  if (const at::Tensor has_key = any_along(rows, 1); !has_key.min().item<bool>()) {
-    const auto token = queries[has_key.argmin().item<std::int64_t>()].item<std::int64_t>();
-    throw Error(
-        fmt::format("attention pattern '{}': the query at frame {}, row {}, column {} of a "
-                    "{}x{}x{} grid attends to no key; let it attend to itself at least",
-                    pattern.name(), token / grid.per_frame(), token / grid.cols % grid.rows,
-                    token % grid.cols, grid.frames, grid.rows, grid.cols));
-  }
+  require_keys(pattern, grid, queries, any_along(rows, 1));
   return rows;
 }
 
