@@ -77,10 +77,21 @@ void require_latent_channels(const Source& source, std::int64_t channels,
                    channels, about.vae.z_dim);
 }
 
+/// The requested precision, or else one that holds every value of `tensors` unrounded: training
+/// starts its master weights from the stored values.
+c10::ScalarType stored_precision(const StateDict& tensors, const WanOptions& options) {
+  if (!options.precision.empty()) return parse_precision(options.precision, c10::Device(c10::kCPU));
+  for (const c10::ScalarType narrow : {at::kBFloat16, at::kHalf}) {
+    const auto is_narrow = [&](const auto& entry) { return entry.second.scalar_type() == narrow; };
+    if (std::all_of(tensors.begin(), tensors.end(), is_narrow)) return narrow;
+  }
+  return at::kFloat;
+}
+
 void write_weights(const fs::path& path, const StateDict& tensors, const WanOptions& options) {
-  checkpoint::write_safetensors(path, tensors, {{"format", "pt"}},
-                                {parse_precision(options.precision, c10::Device(c10::kCPU)),
-                                 checkpoint::SourcePages::release});
+  checkpoint::write_safetensors(
+      path, tensors, {{"format", "pt"}},
+      {stored_precision(tensors, options), checkpoint::SourcePages::release});
 }
 
 /// The number of heads that the config.json beside the weights tells; the tensors do not.
@@ -143,6 +154,7 @@ void convert_dit(const WanOptions& options, const fs::path& folder,
   log_mapping(source, source.tensors, diffusers ? "diffusers" : "official", "");
   log::info("DiT: {} layers, width {}, {} heads, {} parameters", about.dit.layers, about.dit.dim,
             about.dit.num_heads, model::parameter_count(about.dit));
+  about.precision = precision_name(stored_precision(source.tensors, options));
   write_weights(folder / "dit.safetensors", source.tensors, options);
 }
 
@@ -253,7 +265,6 @@ void from_wan(WanOptions options) {
   StagedFolder folder(options.out);
   model::ModelDescription about = model::wan_1_3b_description();
   about.projector = model::projector_mode_from(options.projector);
-  about.precision = options.precision;
   convert_dit(options, folder.path(), about);
   if (!options.vae.empty()) convert_vae(options, folder.path(), about);
   if (!options.taehv.empty()) convert_taehv(options, folder.path(), about);

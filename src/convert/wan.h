@@ -17,7 +17,7 @@ struct WanOptions {
   std::filesystem::path t5;     ///< the umT5 encoder; without it the prompt is zeros
   std::filesystem::path out;
   std::optional<std::int64_t> heads;    ///< of the DiT; none: config.json's, or width / 128
-  std::string precision = "bf16";       ///< of the stored weights
+  std::string precision;                ///< of the stored weights; empty: as published
   std::string projector = "native_2x";  ///< or "upsampled_8x": what the projector sees
   std::uint64_t seed = 0;               ///< of the new projector's weights
   model::Credit credit;                 ///< empty fields: by the DiT's file, `convert::credit_of`

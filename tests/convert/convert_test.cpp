@@ -128,6 +128,35 @@ class Convert : public ::testing::Test {
   StateDict t5_ = testing::t5_checkpoint();
 };
 
+TEST_F(Convert, WanKeepsThePublishedPrecision) {
+  const auto expect_stored = [&](const std::string& options, const std::string& precision,
+                                 at::ScalarType dtype) {
+    write_official();
+    fs::remove_all(folder_ / "out");
+    const Outcome outcome = run("wan --dit {}/wan --vae {}/wan/vae.pth {}/out " + options);
+    ASSERT_EQ(outcome.code, 0) << outcome.text;
+    EXPECT_EQ(read_model_description(folder_ / "out").precision, precision);
+    const StateDict stored = checkpoint::load_safetensors(folder_ / "out/dit.safetensors");
+    for (const auto& [name, tensor] : dit_) {
+      ASSERT_EQ(stored.at(name).scalar_type(), dtype) << name;
+      EXPECT_TRUE(stored.at(name).equal(tensor.to(dtype))) << name;
+    }
+  };
+  expect_stored("--precision bf16", "bf16", at::kBFloat16);
+  expect_stored("", "fp32", at::kFloat);
+  for (auto& [name, tensor] : dit_) {
+    if (name.starts_with("blocks.")) tensor = tensor.to(at::kBFloat16);
+  }
+  expect_stored("", "fp32", at::kFloat);
+  for (auto& [name, tensor] : dit_) tensor = tensor.to(at::kBFloat16);
+  expect_stored("", "bf16", at::kBFloat16);
+  // Each network keeps its own precision.
+  for (const auto& [name, tensor] :
+       checkpoint::load_safetensors(folder_ / "out/decoder.safetensors")) {
+    EXPECT_TRUE(tensor.equal(vae_.at(name))) << name;
+  }
+}
+
 TEST_F(Convert, TheOfficialReleaseGivesItsModulesOutput) {
   write_official();
   const Outcome outcome =
