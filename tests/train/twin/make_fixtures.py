@@ -1,0 +1,222 @@
+"""Trains a miniature OASIS in plain PyTorch and stores the trajectories that twin_test.cpp follows.
+
+The PyTorch side shares no code with OASIS. It follows the paper's equations with diffusers' Wan
+transformer and VAE, masked SDPA, the lpips package, torchvision's RAFT and torch's AdamW. Starting
+weights and samples come from formulas that twin_run.h repeats, so the fixtures stay small.
+
+Usage: make_fixtures.py [FOLDER]    (default: the folder of this script)
+Needs: torch 2.11, torchvision 0.26, diffusers 0.43, lpips, safetensors
+"""
+
+from __future__ import annotations
+
+import json
+import math
+import re
+import sys
+from collections.abc import Callable
+from dataclasses import asdict, dataclass
+from pathlib import Path
+from typing import Any
+
+import lpips
+import torch
+import torch.nn.functional as F
+from diffusers import AutoencoderKLWan, WanTransformer3DModel
+from safetensors.torch import save_file
+from torch import Tensor
+from torchvision.models.optical_flow import raft_small
+
+Tensors = dict[str, Tensor]
+
+HEADS = [["global", "intra", "window", "window"], ["window", "global", "intra", "global"]]
+TEXT_DIM, TEXT_LENGTH, TIMESTEP, SIGMA = 16, 512, 799.0, 0.799
+LOSS_WEIGHTS = {"latent": 1.0, "pixel": 1.0, "lpips": 1.0, "warp": 0.1}  # eq. 11
+WARMUP, EMA_DECAY = 2, 0.8
+STRIDE = 31  # of each tensor's update, every 31st value is stored
+
+
+@dataclass(frozen=True)
+class Case:
+    size: int
+    frames: int
+    samples: int
+    steps: int
+    rate: float
+    all_losses: bool = False
+    autocast: bool = False  # also store the run under bf16 autocast
+
+
+CASES = {
+    "all_losses": Case(size=128, frames=5, samples=1, steps=4, rate=1e-3, all_losses=True),
+    # With three latent frames, a window head no longer sees every frame.
+    "two_samples": Case(size=64, frames=9, samples=2, steps=5, rate=1e-3),
+    # At this learning rate, an update is smaller than the spacing of bf16 values.
+    "mixed_precision": Case(size=64, frames=5, samples=1, steps=10, rate=1e-4, autocast=True),
+}
+
+
+def value_range(name: str, tensor: Tensor) -> tuple[float, float]:
+    if name == "context":  # a weak prompt would leave cross-attention with gradients below rounding
+        return -16.0, 16.0
+    if name.startswith("lin"):  # LPIPS's channel weights
+        return 0.0, 0.2
+    if name.endswith("gamma") or (tensor.ndim == 1 and name.endswith("weight")):  # norm gains
+        return 0.8, 1.2
+    if tensor.ndim == 1 or "scale_shift" in name:
+        return -0.1, 0.1
+    bound = round(1 / math.sqrt(tensor[0].numel()), 4)
+    return -bound, bound
+
+
+class Twin:
+    """The networks. `recipes` tells, by file and tensor, the shape and range of the values."""
+
+    def __init__(self) -> None:
+        self.recipes: dict[str, dict[str, Any]] = {}
+        self.dit = WanTransformer3DModel(num_attention_heads=len(HEADS[0]), attention_head_dim=16,
+                                         num_layers=len(HEADS), ffn_dim=128, text_dim=TEXT_DIM, freq_dim=32)
+        self.vae = AutoencoderKLWan(base_dim=4).requires_grad_(False)
+        self.lpips = lpips.LPIPS(net="alex", pretrained=False, pnet_rand=True, verbose=False)
+        self.lpips.eval().requires_grad_(False)
+        self.raft = raft_small().eval().requires_grad_(False)
+        self.projector = {"proj.weight": torch.empty(16, 48), "proj.bias": torch.empty(16)}
+        self.prompt = torch.empty(1, TEXT_DIM)
+        perceptual = self.lpips.state_dict()
+        self.fill("dit", self.dit.state_dict())
+        self.fill("vae", self.vae.state_dict())
+        self.fill("projector", self.projector)
+        self.fill("empty_prompt", {"context": self.prompt})
+        self.fill("raft", self.raft.state_dict())
+        self.fill("lpips_linear", {k: v for k, v in perceptual.items() if re.match(r"lin\d", k)})
+        self.fill("lpips_trunk", {re.sub(r"net\.slice\d", "features", k): v
+                                  for k, v in perceptual.items() if k.startswith("net.")})
+        for weight in self.projector.values():
+            weight.requires_grad_()
+
+    def fill(self, file: str, tensors: Tensors) -> None:
+        generator = torch.Generator().manual_seed(1)
+        recipe = self.recipes[file] = {}
+        for name, tensor in sorted(tensors.items()):
+            low, high = value_range(name, tensor)
+            tensor.uniform_(low, high, generator=generator)
+            recipe[name] = [list(tensor.shape), low, high]
+
+    def route_heads(self, grid: tuple[int, int, int]) -> None:
+        """Eq. 5 to 7, as masks for diffusers' own attention."""
+        places = torch.cartesian_prod(*map(torch.arange, grid))
+        apart = (places[:, None] - places[None]).abs()
+        masks = {"global": apart[..., 0] >= 0, "intra": apart[..., 0] == 0,
+                 "window": (apart <= torch.tensor([1, 2, 2])).all(-1)}
+
+        def masked(plain: Callable[..., Tensor], mask: Tensor) -> Callable[..., Tensor]:
+            return lambda attention, x, context, _, rope: plain(attention, x, context, mask, rope)
+
+        for block, patterns in zip(self.dit.blocks, HEADS):
+            mask = torch.stack([masks[pattern] for pattern in patterns])[None]
+            block.attn1.processor = masked(block.attn1.processor, mask)
+
+    def project(self, lq: Tensor) -> Tensor:
+        """Eq. 3: unshuffling by (4, 2, 2) and a linear layer are one strided convolution."""
+        padded = torch.cat([lq[:, :, :1]] * 3 + [lq], 2)
+        kernel = self.projector["proj.weight"].view(16, 3, 4, 2, 2)
+        return F.conv3d(padded, kernel, self.projector["proj.bias"], stride=(4, 2, 2))
+
+    def decode(self, z: Tensor) -> Tensor:
+        """vae.decode without its clamp to [-1, 1]."""
+        pieces: list[Tensor] = []
+        with self.vae.decoder.register_forward_hook(lambda module, inputs, piece: pieces.append(piece)):
+            self.vae.decode(z)
+        return torch.cat(pieces, 2)
+
+    def loss_terms(self, hq: Tensor, case: Case, autocast: bool) -> Tensors:
+        mean = torch.tensor(self.vae.config.latents_mean).view(1, -1, 1, 1, 1)
+        std = torch.tensor(self.vae.config.latents_std).view(1, -1, 1, 1, 1)
+        prompt = F.pad(self.prompt, (0, 0, 0, TEXT_LENGTH - 1))[None]
+        truth = hq[0].transpose(0, 1).contiguous()
+        with torch.autocast("cpu", torch.bfloat16, enabled=autocast):
+            z = self.project(hq[..., ::4, ::4]).float()
+            z = z - SIGMA * self.dit(z, torch.tensor([TIMESTEP]), prompt).sample.float()  # eq. 4
+            frames = self.decode(z * std + mean)[0].transpose(0, 1).float()
+            target = (self.vae.encode(hq).latent_dist.mean.float() - mean) / std
+        terms = {"latent": F.mse_loss(z, target), "pixel": F.mse_loss(frames, truth)}
+        if case.all_losses:
+            forward = self.raft(truth[:-1], truth[1:], num_flow_updates=20)[-1]
+            backward = self.raft(truth[1:], truth[:-1], num_flow_updates=20)[-1]
+            terms |= {"lpips": self.lpips(frames, truth).mean(), "warp": warp_loss(frames, forward, backward)}
+        return terms | {"loss": sum(LOSS_WEIGHTS[name] * term for name, term in terms.items())}
+
+
+def warp(frames: Tensor, flow: Tensor) -> Tensor:
+    height, width = frames.shape[2:]
+    y, x = torch.meshgrid(torch.arange(height), torch.arange(width), indexing="ij")
+    grid = torch.stack([(x + flow[:, 0]) / (width - 1), (y + flow[:, 1]) / (height - 1)], -1) * 2 - 1
+    return F.grid_sample(frames, grid, padding_mode="border", align_corners=True)
+
+
+def warp_loss(frames: Tensor, forward: Tensor, backward: Tensor) -> Tensor:
+    """Eq. 10: a mean for each pair and direction, summed."""
+    early, late = frames[:-1], frames[1:]
+    return (F.l1_loss(warp(early, backward), late) + F.l1_loss(warp(late, forward), early)) * len(early)
+
+
+def make_sample(case: Case, number: int) -> Tensor:
+    """Two moving triangle waves in 8-bit codes, as [1, 3, T, H, W] in [-1, 1]."""
+    c, t, y, x = torch.meshgrid(*map(torch.arange, (3, case.frames, case.size, case.size)), indexing="ij")
+    first = (7 * x + 3 * y + 11 * t + 40 * c + 53 * number) % 254 - 127
+    second = (2 * x + 13 * y + 29 * t + 90 * c) % 254 - 127
+    return (first.abs() + second.abs())[None] / 127.5 - 1
+
+
+def train(case: Case, autocast: bool) -> Tensors:
+    """`curve.NAME`: a value for each step; `raw.NAME` and `ema.NAME`: final minus starting weights."""
+    twin = Twin()
+    twin.route_heads((1 + case.frames // 4, case.size // 16, case.size // 16))
+    weights = dict(twin.dit.named_parameters()) | twin.projector
+    start = {name: weight.detach().clone() for name, weight in weights.items()}
+    ema = {name: weight.clone() for name, weight in start.items()}
+    decayed = {name for name, weight in weights.items() if weight.ndim > 1 and "scale_shift" not in name}
+    optimizer = torch.optim.AdamW(
+        [{"params": [v for k, v in weights.items() if k in decayed], "weight_decay": 0.01},
+         {"params": [v for k, v in weights.items() if k not in decayed], "weight_decay": 0}],
+        lr=case.rate, betas=(0.9, 0.999), eps=1e-8)
+    schedule = torch.optim.lr_scheduler.LambdaLR(optimizer, lambda step: min(1, step / WARMUP))
+    rows = []
+    for _ in range(case.steps):
+        row: dict[str, float] = {}
+        optimizer.zero_grad()
+        for number in range(case.samples):
+            terms = twin.loss_terms(make_sample(case, number), case, autocast)
+            (terms["loss"] / case.samples).backward()
+            row = {name: row.get(name, 0) + term.item() / case.samples for name, term in terms.items()}
+        row["grad_norm"] = torch.nn.utils.clip_grad_norm_(weights.values(), 1.0).item()
+        optimizer.step()
+        schedule.step()
+        for name, weight in weights.items():
+            ema[name].lerp_(weight.detach(), 1 - EMA_DECAY)
+        rows.append(row)
+        print(*(f"{name} {value:.6f}" for name, value in row.items()), flush=True)
+    result = {f"curve.{name}": torch.tensor([row[name] for row in rows]) for name in rows[0]}
+    for kind, final in (("raw", weights), ("ema", ema)):
+        result |= {f"{kind}.{name}": (final[name].detach() - start[name]).flatten()[::STRIDE].clone()
+                   for name in start}
+    return result
+
+
+def main() -> None:
+    folder = Path(sys.argv[1]) if len(sys.argv) > 1 else Path(__file__).parent
+    torch.set_num_threads(1)
+    setup = {"heads": HEADS, "warmup": WARMUP, "ema": EMA_DECAY, "stride": STRIDE,
+             "cases": {name: asdict(case) for name, case in CASES.items()}, "weights": Twin().recipes}
+    text = json.dumps(setup, separators=(",", ":"))
+    (folder / "setup.json").write_text(re.sub(r'([\]}],)"', '\\1\n"', text) + "\n")
+    for name, case in CASES.items():
+        print(name)
+        tensors = train(case, autocast=False)
+        if case.autocast:
+            tensors |= {f"autocast.{k}": v for k, v in train(case, autocast=True).items() if k.startswith("curve.")}
+        save_file(tensors, folder / f"{name}.safetensors")
+
+
+if __name__ == "__main__":
+    main()
