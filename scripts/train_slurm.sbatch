@@ -26,6 +26,9 @@ MASTER_ADDR=$(scontrol show hostnames "$SLURM_JOB_NODELIST" | head -n 1)
 MASTER_PORT=$((20000 + SLURM_JOB_ID % 10000))
 export MASTER_ADDR MASTER_PORT
 
+# From Slurm 22.05 until 23.11, srun does not inherit --cpus-per-task.
+export SRUN_CPUS_PER_TASK=${SLURM_CPUS_PER_TASK:-1}
+
 # Rank, number of ranks and GPU of a task come from SLURM's own variables. All tasks must see all
 # GPUs of their machine (no --gpus-per-task: NCCL would lose the direct way between two GPUs), and
 # the output folder must be one for all machines. The other tasks end by themselves with the name of

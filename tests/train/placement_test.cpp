@@ -32,15 +32,13 @@ TEST(Placement, TorchrunWithAndWithoutItsOwnStore) {
                          {"LOCAL_RANK", "1"},
                          {"MASTER_ADDR", "node1"},
                          {"MASTER_PORT", "29500"},
-                         {"TORCHELASTIC_USE_AGENT_STORE", "True"},
-                         {"TORCHELASTIC_RESTART_COUNT", "2"}};
+                         {"TORCHELASTIC_USE_AGENT_STORE", "True"}};
   Placement placement = find_placement(environment(variables));
   EXPECT_EQ(placement.rank, 3);
   EXPECT_EQ(placement.world, 8);
   EXPECT_EQ(placement.local_rank, 1);
   EXPECT_EQ(placement.master, "node1");
   EXPECT_TRUE(placement.store_is_up);
-  EXPECT_EQ(placement.prefix, "/worker/attempt_2");
   variables["TORCHELASTIC_USE_AGENT_STORE"] = "False";
   placement = find_placement(environment(variables));
   EXPECT_FALSE(placement.store_is_up);
@@ -48,9 +46,24 @@ TEST(Placement, TorchrunWithAndWithoutItsOwnStore) {
 
 TEST(Placement, TorchrunComesBeforeSlurm) {
   const Placement placement = find_placement(environment(
-      {{"RANK", "0"}, {"WORLD_SIZE", "1"}, {"SLURM_PROCID", "5"}, {"SLURM_NTASKS", "6"}}));
+      {{"RANK", "0"}, {"WORLD_SIZE", "1"}, {"SLURM_PROCID", "5"}, {"SLURM_STEP_NUM_TASKS", "6"}}));
   EXPECT_EQ(placement.launcher, "torchrun");
   EXPECT_EQ(placement.world, 1);
+}
+
+TEST(Placement, OnlyAJobStepOfSlurmHasRanks) {
+  Variables variables = {{"SLURM_PROCID", "0"},
+                         {"SLURM_NTASKS", "8"},
+                         {"SLURM_LOCALID", "0"},
+                         {"MASTER_ADDR", "one"},
+                         {"MASTER_PORT", "1234"}};
+  EXPECT_EQ(find_placement(environment(variables)).world, 1);
+  variables["SLURM_STEP_NUM_TASKS"] = "2";
+  EXPECT_EQ(find_placement(environment(variables)).world, 2);
+  // mpirun starts its daemons with srun, one per machine.
+  variables["OMPI_COMM_WORLD_RANK"] = variables["OMPI_COMM_WORLD_LOCAL_RANK"] = "3";
+  variables["OMPI_COMM_WORLD_SIZE"] = "8";
+  EXPECT_EQ(find_placement(environment(variables)).rank, 3);
 }
 
 struct LauncherCase {
@@ -75,8 +88,9 @@ TEST_P(Launchers, GiveRankWorldAndLocalRank) {
 INSTANTIATE_TEST_SUITE_P(
     Known, Launchers,
     ::testing::Values(
-        LauncherCase{"SLURM",
-                     {{"SLURM_PROCID", "2"}, {"SLURM_NTASKS", "4"}, {"SLURM_LOCALID", "1"}}},
+        LauncherCase{
+            "SLURM",
+            {{"SLURM_PROCID", "2"}, {"SLURM_STEP_NUM_TASKS", "4"}, {"SLURM_LOCALID", "1"}}},
         LauncherCase{"Open MPI",
                      {{"OMPI_COMM_WORLD_RANK", "2"},
                       {"OMPI_COMM_WORLD_SIZE", "4"},
@@ -97,7 +111,8 @@ TEST(Placement, NamesWhatIsMissing) {
     }
     return std::string("no error");
   };
-  const Variables slurm = {{"SLURM_PROCID", "0"}, {"SLURM_NTASKS", "2"}, {"SLURM_LOCALID", "0"}};
+  const Variables slurm = {
+      {"SLURM_PROCID", "0"}, {"SLURM_STEP_NUM_TASKS", "2"}, {"SLURM_LOCALID", "0"}};
   EXPECT_NE(message(slurm).find("MASTER_PORT"), std::string::npos);
   EXPECT_NE(message({{"RANK", "9"}, {"WORLD_SIZE", "2"}}).find("RANK=9"), std::string::npos);
   EXPECT_NE(message({{"RANK", "x"}, {"WORLD_SIZE", "2"}}).find("RANK=x"), std::string::npos);

@@ -15,10 +15,10 @@
 #include <cstring>
 #include <ctime>
 #include <optional>
-#include <thread>
 #include <torch/csrc/distributed/c10d/TCPStore.hpp>
 #include <vector>
 
+#include "core/threads.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -103,7 +103,7 @@ class Launch {
     set_variable(kLaunched, 1);
     if (std::getenv("OMP_NUM_THREADS") == nullptr) {
       set_variable("OMP_NUM_THREADS",
-                   std::max<std::size_t>(1, std::thread::hardware_concurrency() / ranks_.size()));
+                   std::max(1, thread_count(0) / static_cast<int>(ranks_.size())));
     }
     const pid_t parent = ::getpid();
     for (std::size_t rank = 0; rank < ranks_.size(); ++rank) {

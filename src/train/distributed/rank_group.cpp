@@ -14,6 +14,7 @@
 
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/distributed/rendezvous.h"
 
 namespace oasis::train {
 namespace {
@@ -32,24 +33,11 @@ c10::intrusive_ptr<c10d::Store> connect(const Placement& placement, bool as_serv
   options.useLibUV = false;
   try {
     const auto store = c10::make_intrusive<c10d::TCPStore>(placement.master, options);
-    return c10::make_intrusive<c10d::PrefixStore>(placement.prefix, store);
+    return c10::make_intrusive<c10d::PrefixStore>("/oasis", store);
   } catch (const std::exception& error) {
     throw Error(ExitCode::failed,
                 fmt::format("rank {}: the store at {}:{} cannot be reached ({})", placement.rank,
                             placement.master, placement.port, first_line(error.what())));
-  }
-}
-
-void wait_for_all(c10d::Store& store, const Placement& placement) {
-  const auto name = [](int rank) { return fmt::format("here/{}", rank); };
-  store.set(name(placement.rank), std::string("yes"));
-  for (int rank = 0; rank < placement.world; ++rank) {
-    try {
-      store.wait({name(rank)}, kStart);
-    } catch (const std::exception& error) {
-      throw Error(ExitCode::failed, fmt::format("rank {}: rank {} did not join ({})",
-                                                placement.rank, rank, first_line(error.what())));
-    }
   }
 }
 
@@ -69,9 +57,11 @@ struct Launcher {
 
 constexpr std::array kLaunchers = {
     Launcher{"torchrun", "RANK", "WORLD_SIZE", "LOCAL_RANK"},
-    Launcher{"SLURM", "SLURM_PROCID", "SLURM_NTASKS", "SLURM_LOCALID"},
     Launcher{"Open MPI", "OMPI_COMM_WORLD_RANK", "OMPI_COMM_WORLD_SIZE",
              "OMPI_COMM_WORLD_LOCAL_RANK"},
+    // Only srun sets the step's size. The shell of a batch script has SLURM_PROCID and
+    // SLURM_NTASKS too, and is a single process.
+    Launcher{"SLURM", "SLURM_PROCID", "SLURM_STEP_NUM_TASKS", "SLURM_LOCALID"},
     Launcher{"PMI", "PMI_RANK", "PMI_SIZE", "MPI_LOCALRANKID"},
 };
 
@@ -117,8 +107,6 @@ Placement find_placement(const Environment& environment) {
     }
     placement.master = *master;
     placement.store_is_up = environment("TORCHELASTIC_USE_AGENT_STORE").value_or("") == "True";
-    placement.prefix =
-        fmt::format("/worker/attempt_{}", environment("TORCHELASTIC_RESTART_COUNT").value_or("0"));
     return placement;
   }
   return placement;
@@ -128,8 +116,9 @@ RankGroup::RankGroup(const Placement& placement, double timeout_seconds) : place
   if (placement.world == 1) return;
   FLAGS_caffe2_log_level = 2;  // c10d's pages about closed connections say less than one line here
   const bool holds_store = placement.rank == 0 && !placement.store_is_up;
-  store_ = connect(placement, holds_store);
-  wait_for_all(*store_, placement);
+  const auto shared = connect(placement, holds_store);
+  const std::string attempt = rendezvous(*shared, placement.rank, placement.world, kStart);
+  store_ = c10::make_intrusive<c10d::PrefixStore>(attempt, shared);
   const auto group = [&](const char* name) {
     const bool one_machine = placement.master == "127.0.0.1" || placement.master == "localhost";
     return gloo_group(c10::make_intrusive<c10d::PrefixStore>(name, store_), placement.rank,
@@ -138,7 +127,8 @@ RankGroup::RankGroup(const Placement& placement, double timeout_seconds) : place
   group_ = group("collectives");
   timeout_seconds_ = timeout_seconds;
   watch_ = std::make_unique<RankWatch>(
-      group("watch"), connect(placement, false), holds_store, timeout_seconds,
+      group("watch"), c10::make_intrusive<c10d::PrefixStore>(attempt, connect(placement, false)),
+      holds_store, timeout_seconds,
       [rank = placement.rank](ExitCode code, const std::string& message) {
         end_process(rank, code, message);
       });

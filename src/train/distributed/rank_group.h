@@ -19,7 +19,6 @@ struct Placement {
   std::string master = "127.0.0.1";
   int port = 0;              ///< of the store; 0 for a single process
   bool store_is_up = false;  ///< the launcher holds the store: every rank is a client
-  std::string prefix;        ///< of the store's keys, one per restart
   std::string launcher = "none";
 };
 
@@ -27,7 +26,7 @@ struct Placement {
 using Environment = std::function<std::optional<std::string>(const std::string&)>;
 std::optional<std::string> process_environment(const std::string& name);
 
-/// Reads the place from what a launcher sets: torchrun, SLURM, Open MPI, PMI (MPICH, Intel), in
+/// Reads the place from what a launcher sets: torchrun, Open MPI, srun, PMI (MPICH, Intel), in
 /// this order; a single process if none has. SLURM and MPI need MASTER_ADDR and MASTER_PORT with
 /// more than one process. Throws `oasis::Error` (usage) that names the variable that is missing or
 /// makes no sense.

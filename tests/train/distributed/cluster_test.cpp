@@ -1,0 +1,75 @@
+// oasis-train under imitations of torchrun and Slurm.
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <torch/csrc/distributed/c10d/TCPStore.hpp>
+
+#include "../train_program.h"
+
+namespace oasis::train {
+namespace {
+
+class Cluster : public TrainProgram {
+ protected:
+  /// A rank of two, whose torchrun agent has restarted its workers `restarts` times.
+  pid_t start_worker(int rank, int port, int restarts, int steps) {
+    Variables variables = torchrun(rank, 2, port);
+    variables["TORCHELASTIC_USE_AGENT_STORE"] = "True";
+    variables["TORCHELASTIC_RESTART_COUNT"] = std::to_string(restarts);
+    return start("run", {"--resume", "auto", "--set", fmt::format("train.steps={}", steps)},
+                 variables);
+  }
+
+  void write_program(const std::string& name, const std::string& body) const {
+    std::ofstream(folder_ / name) << "#!/bin/sh\n" << body << '\n';
+    std::filesystem::permissions(folder_ / name, std::filesystem::perms::owner_all);
+  }
+};
+
+// Each agent counts only its own failures, and all attempts share one store.
+TEST_F(Cluster, RanksMeetAgainWhateverTheirRestartCounts) {
+  c10d::TCPStoreOptions options;
+  options.port = static_cast<std::uint16_t>(free_port());
+  options.isServer = true;
+  options.waitWorkers = false;
+  options.useLibUV = false;
+  const auto agent = c10::make_intrusive<c10d::TCPStore>("127.0.0.1", options);
+
+  // An attempt that ends while one rank is still waiting for the other.
+  const std::int64_t keys = agent->getNumKeys();
+  const pid_t alone = start_worker(1, options.port, 0, 1);
+  ASSERT_TRUE(within(60, [&] { return agent->getNumKeys() >= keys + 2; }));
+  kill(alone, SIGKILL);
+  ASSERT_EQ(wait_for(alone), -SIGKILL);
+
+  for (const int steps : {1, 2}) {
+    const pid_t first = start_worker(0, options.port, 0, steps);
+    const pid_t second = start_worker(1, options.port, 1, steps);
+    ASSERT_EQ(wait_for(first), 0) << log("run", {{"RANK", "0"}});
+    ASSERT_EQ(wait_for(second), 0) << log("run", {{"RANK", "1"}});
+    EXPECT_EQ(newest("run"), steps);
+  }
+}
+
+TEST_F(Cluster, ASlurmBatchShellStartsItsOwnRanks) {
+  const Variables batch_shell = {
+      {"SLURM_JOB_ID", "7"}, {"SLURM_PROCID", "0"}, {"SLURM_LOCALID", "0"}, {"SLURM_NTASKS", "2"}};
+  ASSERT_EQ(wait_for(start("run", {"--processes", "2", "--set", "train.steps=1"}, batch_shell)), 0)
+      << log("run");
+  EXPECT_EQ(CheckpointFolder(folder_ / "run").load(1).shards.size(), 2U);
+}
+
+// From Slurm 22.05 until 23.11, srun does not inherit --cpus-per-task from sbatch.
+TEST_F(Cluster, TheSlurmScriptPassesItsCpusToSrun) {
+  write_program("scontrol", "echo node1");
+  write_program("srun", "test \"$SRUN_CPUS_PER_TASK $MASTER_ADDR\" = '12 node1'");
+  const std::string command = fmt::format(
+      "PATH='{0}':$PATH SLURM_SUBMIT_DIR='{0}' SLURM_JOB_ID=7 SLURM_JOB_NODELIST=node1 "
+      "SLURM_CPUS_PER_TASK=12 bash '{1}/scripts/train_slurm.sbatch'",
+      folder_.string(), OASIS_SOURCE_DIR);
+  EXPECT_EQ(std::system(command.c_str()), 0);
+}
+
+}  // namespace
+}  // namespace oasis::train
