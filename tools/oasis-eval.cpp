@@ -21,7 +21,9 @@
 #include "eval/comparison.h"
 #include "eval/metric.h"
 #include "eval/published.h"
+#include "eval/sets/model_evaluation.h"
 #include "eval/weights.h"
+#include "jobs/size_request.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/version.h"
@@ -36,6 +38,9 @@ namespace fs = std::filesystem;
 constexpr const char* kAbout =
     R"(Evaluates upscaled videos with the metrics used in video super-resolution papers.
 
+  oasis-eval --model MODEL --dataset UDM10 MVSR4x --output results/
+                                                     upscales test sets, scores them, and prints
+                                                     a summary next to the published results
   oasis-eval --output upscaled/ --reference originals/ --html report.html
                                                      scores every clip and writes an HTML report
   oasis-eval --output upscaled/ --metrics dover      computes a no-reference metric
@@ -58,6 +63,7 @@ files were invalid and the rest was scored, 130 interrupted, 143 terminated.)";
 
 struct Options {
   eval::EvaluationOptions evaluation;
+  eval::ModelEvaluation sets;  ///< used if it has datasets
   fs::path output, reference, input;
   std::vector<std::string> compare;  ///< results or outputs, the first is compared with
   std::string published;             ///< test set whose published rows are shown
@@ -70,11 +76,52 @@ struct Options {
   bool prints_tables() const { return !json || !json_file.empty(); }
 };
 
+/// `--model` with `--dataset`, and the options that only they take.
+void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& color_fix) {
+  begin_group(app, "Upscale and score test sets");
+  infer::SceneSettings& scene = sets.model.scene;
+  auto* model = app.add_option("--model", sets.model.name,
+                               "Model to evaluate: a name (see oasis-models list), a model folder "
+                               "or bicubic");
+  app.add_option("--dataset", sets.datasets,
+                 "Test sets as DOVE distributes them (GT, GT-Video, LQ, LQ-Video) or as oasis-data "
+                 "pack --whole writes them")
+      ->option_text("DIR...")
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+      ->needs(model);
+  model->needs("--dataset");
+  app.add_option("--color-fix", color_fix,
+                 "Colour correction against the input (default none, which scores the network's "
+                 "own output; auto is the default of oasis-infer)")
+      ->check(CLI::IsMember({"none", "auto", "adain", "wavelet"}))
+      ->needs(model);
+  app.add_option_function<std::string>(
+         "--tile",
+         [&sets](const std::string& text) { sets.model.tile = jobs::parse_size("--tile", text); },
+         "Tile size as in oasis-infer (default: chosen from the model and the available memory)")
+      ->option_text("WxH")
+      ->needs(model);
+  app.add_option_function<int>(
+         "--chunk",
+         [&scene](const int& frames) {
+           if (frames < 1 || frames % 4 != 1) {
+             throw Error(ExitCode::usage,
+                         fmt::format("--chunk: {} is not of the form 4n+1, such as 33", frames));
+           }
+           scene.chunk = frames;
+           scene.overlap = std::min(scene.overlap, scene.chunk / 2);
+         },
+         "Frames the model processes at a time, of the form 4n+1 (default 33)")
+      ->option_text("N")
+      ->needs(model);
+  add_offline_option(app);
+}
+
 /// False when the command line only asked for something to read, which is then on standard output.
 /// Throws `oasis::Error` (usage).
 bool parse(int argc, char** argv, Options& options) {
   eval::EvaluationOptions& evaluation = options.evaluation;
-  std::string metrics, frames, device, precision = "fp32", protocol = "plain";
+  std::string metrics, frames, device, precision, protocol, color_fix = "none";
   std::vector<std::string> changes;  // of the protocol
   bool weights_help = false, unchecked = false;
   CLI::App app(kAbout, "oasis-eval");
@@ -89,7 +136,8 @@ bool parse(int argc, char** argv, Options& options) {
   begin_group(app, "Clips");
   app.add_option(
          "--output", options.output,
-         "Clips to score: a video, a folder of clips, or a text file with one path per line")
+         "Clips to score: a video, a folder of clips, or a text file with one path per line. With "
+         "--model: the folder for the upscaled clips and their scores")
       ->option_text("PATH");
   app.add_option("--reference", options.reference,
                  "Ground-truth (HQ) clips, for full-reference metrics")
@@ -112,13 +160,16 @@ bool parse(int argc, char** argv, Options& options) {
   app.add_option("--frames", frames,
                  "Score only frames A (inclusive) to B (exclusive), counted from 0")
       ->option_text("A:B");
+  add_model_options(app, options.sets, color_fix);
+  app.get_option("--model")->excludes("--reference", "--input", "--compare", "--bars");
   begin_group(app, "Metrics");
   app.add_option("--metrics", metrics,
                  "Comma-separated list of metrics, or all (default: PSNR, SSIM, LPIPS, CLIP-IQA, "
                  "DOVER, E_warp, luma pulse and colour drift)")
       ->option_text("LIST");
   app.add_option("--protocol", protocol,
-                 "Evaluation protocol: plain (default), dove, or a YAML file");
+                 "Evaluation protocol: plain, dove, or a YAML file (default: dove with "
+                 "--dataset, otherwise plain)");
   add_change("--align", "frames.align",
              "How to handle an output and a reference that differ in size or length")
       ->check(CLI::IsMember({"refuse", "crop", "resize"}, CLI::ignore_case));
@@ -152,19 +203,24 @@ bool parse(int argc, char** argv, Options& options) {
   begin_group(app, "Results");
   add_json_option(app, options.json_file, "Results");
   app.add_option("--published", options.published,
-                 "Also show the published results for this test set, such as UDM10")
+                 "Also show the published results for this test set, such as UDM10 (default with "
+                 "--dataset: the name of its folder)")
       ->option_text("SET");
   app.add_option("--name", evaluation.method,
-                 "Name of the method (default: the base name of --output)");
-  app.add_option("--csv", options.csv, "Write the per-clip scores as CSV")->option_text("FILE");
+                 "Name of the method (default: --model, or the base name of --output)");
+  app.add_option("--csv", options.csv,
+                 "Write the per-clip scores as CSV; with --dataset, the summary")
+      ->option_text("FILE");
   app.add_option("--html", options.html, "Write a self-contained HTML report with plots and images")
       ->option_text("FILE");
-  app.add_flag("--fresh", options.fresh, "Score every clip again, ignoring cached results");
+  app.add_flag("--fresh", options.fresh,
+               "Upscale and score every clip again, ignoring cached results");
   begin_group(app, "General");
   add_device_option(app, device);
-  app.add_option("--precision", precision,
-                 "Compute precision; the metrics are defined in fp32 only")
-      ->check(CLI::IsMember({"fp32"}, CLI::ignore_case));
+  app.add_option(
+         "--precision", precision,
+         "Compute precision of --model (default: as in oasis-infer); the metrics always use fp32")
+      ->check(CLI::IsMember({"fp32", "bf16", "fp16"}, CLI::ignore_case));
   add_threads_option(app, evaluation.threads);
   add_verbosity_options(app);
   app.set_version_flag("--version", "oasis-eval " + version());
@@ -176,11 +232,23 @@ bool parse(int argc, char** argv, Options& options) {
   }
 
   if (options.output.empty() == options.compare.empty()) {
-    throw Error(ExitCode::usage, "give --output or --compare; see oasis-eval --help");
+    throw Error(ExitCode::usage, "pass either --output or --compare; see oasis-eval --help");
   }
+  const bool upscales = !options.sets.datasets.empty();
+  if (!upscales && !precision.empty() && precision != "fp32") {
+    throw Error(
+        ExitCode::usage,
+        fmt::format("--precision {} needs --model: the metrics always use fp32", precision));
+  }
+  if (protocol.empty()) protocol = upscales ? "dove" : "plain";
+  options.sets.model.scene.color_fix = color_fix == "auto" ? "" : color_fix;
+  options.sets.output = options.output;
+  options.sets.published = options.published;
+  options.sets.resume = !options.fresh;
   options.json = app.count("--json") > 0;
   evaluation.pictures = !options.html.empty();
   evaluation.device = parse_device(device);
+  options.sets.model.loading = {evaluation.device, parse_precision(precision, evaluation.device)};
   evaluation.metrics = eval::select_metrics(metrics);
   evaluation.protocol = eval::load_protocol(protocol, changes);
   evaluation.deviations = eval::deviations(eval::load_protocol(protocol), evaluation.protocol);
@@ -191,6 +259,15 @@ bool parse(int argc, char** argv, Options& options) {
   evaluation.checked_weights = !unchecked;
   if (unchecked) evaluation.deviations.push_back("weight files not checked by hash");
   return true;
+}
+
+/// The number of clips that have no score.
+std::size_t failed_clips(const eval::EvaluationResult& result) {
+  return static_cast<std::size_t>(std::ranges::count_if(result.clips, [](const auto& clip) {
+    return !clip.error.empty() ||
+           std::all_of(clip.scores.begin(), clip.scores.end(),
+                       [](const auto& score) { return std::isnan(score.second); });
+  }));
 }
 
 /// Scores the clips of one method. Worsens `code` if not all of them could be scored.
@@ -207,13 +284,8 @@ eval::EvaluationResult evaluate(const Options& options, const fs::path& output, 
     break;
   }
   auto done = eval::evaluate(pairs, evaluation);
-  const auto& clips = done.result.clips;
-  const auto failed = std::count_if(clips.begin(), clips.end(), [](const auto& clip) {
-    return !clip.error.empty() ||
-           std::all_of(clip.scores.begin(), clip.scores.end(),
-                       [](const auto& score) { return std::isnan(score.second); });
-  });
-  if (failed == static_cast<std::int64_t>(clips.size())) {
+  const std::size_t failed = failed_clips(done.result);
+  if (failed == done.result.clips.size()) {
     code = ExitCode::unreadable_input;
   } else if ((failed > 0 || done.wrong_weights) && code == ExitCode::done) {
     code = ExitCode::batch_partly_failed;
@@ -221,14 +293,40 @@ eval::EvaluationResult evaluate(const Options& options, const fs::path& output, 
   return std::move(done.result);
 }
 
-/// An evaluation or a comparison.
+/// An evaluation, a comparison, or the summary of test sets.
 template <typename Result>
 void write(const Result& result, const Options& options) {
   if (options.json && options.json_file.empty()) fmt::print("{}", eval::to_json(result));
   if (!options.json_file.empty()) write_file(options.json_file, eval::to_json(result));
   if (!options.csv.empty()) write_file(options.csv, eval::to_csv(result));
-  if (!options.html.empty()) eval::write_page(result, options.html);
   if (options.prints_tables()) fmt::print("{}", eval::to_text(result));
+}
+
+/// `--model` on each `--dataset`.
+ExitCode evaluate_sets(const Options& options) {
+  std::size_t clips = 0, failed = 0;
+  bool wrong_weights = false;
+  const auto sets = eval::evaluate_model(
+      options.sets, options.evaluation, [&](const eval::SetResult& set, bool wrong) {
+        clips += set.result.clips.size();
+        failed += failed_clips(set.result);
+        wrong_weights = wrong_weights || wrong;
+        if (options.prints_tables()) {
+          fmt::print("Set {}\n{}\n", set.name, eval::to_text(set.result));
+        }
+      });
+  for (const eval::SetResult& set : sets) {
+    if (options.html.empty()) break;
+    fs::path page = options.html;
+    if (sets.size() > 1) {
+      page.replace_filename(
+          fmt::format("{}-{}{}", page.stem().string(), set.name, page.extension().string()));
+    }
+    eval::write_page(set.result, page);
+  }
+  write(sets, options);
+  if (failed == clips) return ExitCode::unreadable_input;
+  return failed > 0 || wrong_weights ? ExitCode::batch_partly_failed : ExitCode::done;
 }
 
 void judge(const Options& options) {
@@ -248,7 +346,11 @@ int run(int argc, char** argv) {
   if (!parse(argc, argv, options)) return 0;
   install_interrupt_handlers();
   keep_freed_memory();
-  if (options.evaluation.threads > 0) set_threads(options.evaluation.threads);
+  set_threads(options.evaluation.threads);
+  if (!options.sets.datasets.empty()) {
+    survive_failed_writes();
+    return static_cast<int>(evaluate_sets(options));
+  }
   if (!options.bars.empty()) {
     judge(options);
     return 0;
@@ -262,6 +364,7 @@ int run(int argc, char** argv) {
     auto result = evaluate(options, options.output, code);
     result.published = std::move(published);
     write(result, options);
+    if (!options.html.empty()) eval::write_page(result, options.html);
     return static_cast<int>(code);
   }
   std::vector<eval::EvaluationResult> methods;
@@ -271,6 +374,7 @@ int run(int argc, char** argv) {
   }
   const eval::Comparison comparison = eval::compare(std::move(methods));
   write(comparison, options);
+  if (!options.html.empty()) eval::write_page(comparison, options.html);
   return static_cast<int>(comparison.empty ? ExitCode::unreadable_input : code);
 }
 
@@ -280,4 +384,7 @@ int run(int argc, char** argv) {
 int main(int argc, char** argv) {
   return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
                             "omit the metrics that use neural networks, or lower --threads");
+  return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
+                            "omit the metrics that use neural networks, or lower --threads; with "
+                            "--model, choose a smaller --chunk or --tile");
 }

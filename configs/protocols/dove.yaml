@@ -6,7 +6,7 @@ about: "DOVE's evaluation scripts with IQA-PyTorch, as in the tables of DOVE and
 
 frames:
   align: crop              # on a size or length mismatch: refuse, crop (to the common frames and
-                           # size), or resize (the output)
+                           # size, by at most 16 pixels), or resize (the output)
   centred: false           # false: crop keeps the top-left region
   untagged_matrix: bt601   # colour matrix of untagged video: bt601 (as OpenCV, which DOVE uses) or
                            # by_size (BT.709 from 720 lines)

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -24,18 +25,24 @@ namespace {
 }
 
 // Sets the size at which a pair of other sizes is scored.
-void settle_size(const ClipPair& pair, const media::VideoInfo& reference, Align align,
+void settle_size(const ClipPair& pair, const media::VideoInfo& reference, const Protocol& protocol,
                  ClipResult& result) {
   const std::string sizes =
       fmt::format("{} is {}x{}, its reference {} is {}x{}", pair.output.string(), result.width,
                   result.height, pair.reference.string(), reference.width, reference.height);
-  if (align == Align::refuse) {
-    refuse(sizes + ": give --align crop or resize to compare them all the same");
+  const bool crop = protocol.align == Align::crop;
+  const int difference = std::max(std::abs(result.width - reference.width),
+                                  std::abs(result.height - reference.height));
+  if (!can_align(protocol, difference)) {
+    const std::string limit =
+        fmt::format("; the protocol {} crops at most {} pixels", protocol.name, kMaxProtocolCrop);
+    refuse(fmt::format(
+        "{}{}. Check the scale factor, or pass --align crop or --align resize to score them anyway",
+        sizes, crop ? limit : ""));
   }
-  const bool crop = align == Align::crop;
   result.width = crop ? std::min(result.width, reference.width) : reference.width;
   result.height = crop ? std::min(result.height, reference.height) : reference.height;
-  result.notes.push_back(fmt::format("{}: {} to {}x{}", sizes, crop ? "cut" : "output resized",
+  result.notes.push_back(fmt::format("{}: {} to {}x{}", sizes, crop ? "cropped" : "output resized",
                                      result.width, result.height));
 }
 
@@ -48,14 +55,14 @@ std::int64_t stated_frames(const FrameStream& clip, const media::FrameRange& ran
 FrameMatch settle_frames(const ClipPair& pair, const StreamOptions& reading, Align align,
                          std::int64_t stated, ClipResult& result) {
   FrameMatch match = stated > 0 ? FrameMatch{stated, {}, {}, ""} : match_frames(pair, reading);
-  if (match.frames == 0) refuse(fmt::format("{} has no frame in the range asked for", pair.name));
+  if (match.frames == 0) refuse(fmt::format("{} has no frames in the requested range", pair.name));
   result.frames = match.frames;
   if (match.difference.empty()) return match;
   if (align == Align::refuse) {
-    refuse(fmt::format("{}: give --align crop to compare the {}{}", match.difference,
+    refuse(fmt::format("{}: pass --align crop to compare the {}{}", match.difference,
                        match.output.empty() ? "first " : "", match.frames));
   }
-  result.notes.push_back(fmt::format("{}: cut to {}", match.difference, match.frames));
+  result.notes.push_back(fmt::format("{}: only {} are scored", match.difference, match.frames));
   return match;
 }
 
@@ -117,8 +124,7 @@ class Meters {
 ClipResult score_clip(const ClipPair& pair, const EvaluationOptions& options,
                       const std::vector<Metric>& metrics, bool count) {
   const Protocol& protocol = options.protocol;
-  StreamOptions reading = {options.frames, std::max(1, thread_count(options.threads) / 4),
-                           protocol.untagged_matrix == UntaggedMatrix::bt601};
+  StreamOptions reading = stream_options(options);
   FrameStream output(pair.output, reading);
   std::optional<FrameStream> reference;
   if (!pair.reference.empty()) reference.emplace(pair.reference, reading);
@@ -132,7 +138,7 @@ ClipResult score_clip(const ClipPair& pair, const EvaluationOptions& options,
   result.height = output.info().height;
   if (reference &&
       (reference->info().width != result.width || reference->info().height != result.height)) {
-    settle_size(pair, reference->info(), protocol.align, result);
+    settle_size(pair, reference->info(), protocol, result);
   }
   std::int64_t stated = count ? 0 : stated_frames(output, options.frames);
   if (reference && stated != stated_frames(*reference, options.frames)) stated = 0;
@@ -151,7 +157,7 @@ ClipResult score_clip(const ClipPair& pair, const EvaluationOptions& options,
     if (options.pictures) pictures.add(frames, last_psnr(result));
   }
   if (stated > 0 && (output.next() || (reference && reference->next()))) {
-    refuse(fmt::format("{} has more frames than it states", pair.name));
+    refuse(fmt::format("{} has more frames than its header states", pair.name));
   }
   meters.for_each(result, [&](Meter& meter) { meter.finish(result); });
   for (auto& [key, score] : result.scores) {
@@ -163,6 +169,16 @@ ClipResult score_clip(const ClipPair& pair, const EvaluationOptions& options,
 }
 
 }  // namespace
+
+StreamOptions stream_options(const EvaluationOptions& options) {
+  return {options.frames, std::max(1, thread_count(options.threads) / 4),
+          options.protocol.untagged_matrix == UntaggedMatrix::bt601};
+}
+
+bool can_align(const Protocol& protocol, std::int64_t pixels) {
+  if (protocol.align == Align::refuse) return pixels == 0;
+  return protocol.align == Align::resize || !protocol.limited_crop || pixels <= kMaxProtocolCrop;
+}
 
 ClipResult evaluate_clip(const ClipPair& pair, const EvaluationOptions& options,
                          const std::vector<Metric>& metrics) {

@@ -1,12 +1,20 @@
 #pragma once
 
+#include <cstdint>
 #include <vector>
 
+#include "eval/frame_stream.h"
 #include "eval/metric.h"
 #include "oasis/eval/clip_pairs.h"
 #include "oasis/eval/evaluator.h"
 
 namespace oasis::eval {
+
+/// How the clips of an evaluation are decoded.
+StreamOptions stream_options(const EvaluationOptions& options);
+
+/// Whether the protocol scores a pair whose widths or heights differ by up to `pixels`.
+bool can_align(const Protocol& protocol, std::int64_t pixels);
 
 /// Passes the frames of a pair through all metrics, which are loaded. Throws `oasis::Error` if the
 /// pair cannot be scored.

@@ -116,7 +116,7 @@ PathsByName by_name(const std::vector<ClipPath>& clips, std::map<std::string, st
   for (const auto& clip : clips) {
     const auto [place, fresh] = result.emplace(clip.name, clip.path);
     if (!fresh) {
-      twice[clip.name] = fmt::format("{} and {} have one name; keep one of them",
+      twice[clip.name] = fmt::format("{} and {} have the same name; remove one of them",
                                      place->second.string(), clip.path.string());
     }
   }
@@ -199,7 +199,7 @@ std::vector<ClipPair> pair_clips(const fs::path& output, const fs::path& referen
       pair.reference = reference_names.at(pair.name);
       used.insert(pair.name);
     } else if (!reference.empty()) {
-      pair.problem = fmt::format("{} has no reference of the name {} in {}", clip.path.string(),
+      pair.problem = fmt::format("{} has no reference named {} in {}", clip.path.string(),
                                  clip.name, reference.string());
     }
     for (const std::string& name : {clip.name, pair.name}) {
@@ -221,8 +221,8 @@ std::vector<ClipPair> pair_clips(const fs::path& output, const fs::path& referen
                      {},
                      clip.path,
                      {},
-                     fmt::format("{} has no output of the name {} in {}", clip.path.string(),
-                                 clip.name, output.string())});
+                     fmt::format("{} has no output named {} in {}", clip.path.string(), clip.name,
+                                 output.string())});
   }
   return pairs;
 }

@@ -57,6 +57,7 @@ std::string clip_key(const ClipPair& pair, const EvaluationOptions& options,
   for (const auto& [what, which] : protocol_lines(options.protocol)) {
     key += fmt::format("{}: {}\n", what, which);
   }
+  if (options.protocol.limited_crop) key += "limited crop\n";
   key += fmt::format("metrics {}\nframes {}:{}\ndevice {}\npictures {}\n{}",
                      fmt::join(options.metrics, ","), options.frames.first_frame,
                      options.frames.end_frame, options.device.str(), options.pictures, weights);

@@ -27,9 +27,10 @@ std::unique_ptr<media::VideoReader> open_reader(const std::filesystem::path& pat
 void refuse_damage(const std::filesystem::path& path, const media::VideoReader& reader,
                    std::int64_t frames) {
   if (!reader.damaged()) return;
-  throw Error(ExitCode::unreadable_input,
-              fmt::format("{} is damaged: only {} frames could be decoded; make it again",
-                          path.string(), frames));
+  throw Error(
+      ExitCode::unreadable_input,
+      fmt::format("{} is damaged: only {} frames could be decoded; replace it with an intact copy",
+                  path.string(), frames));
 }
 
 }  // namespace

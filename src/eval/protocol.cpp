@@ -10,8 +10,10 @@
 #include <numeric>
 
 #include "config/config_node.h"
+#include "config/description.h"
 #include "config/words.h"
 #include "core/program.h"
+#include "oasis/core/error.h"
 
 namespace oasis::eval {
 namespace {
@@ -47,7 +49,7 @@ Protocol read_protocol(const std::filesystem::path& file, const std::vector<std:
   const auto root = ConfigNode::load(file, changes);
   Protocol protocol;
   protocol.name = root.text("name");
-  protocol.about = root.text("about");
+  protocol.about = config::read_description(root, "about");
   read_part(root, "frames", [&](const ConfigNode& frames) {
     protocol.align = frames.choice<Align>(
         "align", {{"refuse", Align::refuse}, {"crop", Align::crop}, {"resize", Align::resize}});
@@ -90,6 +92,10 @@ Protocol read_protocol(const std::filesystem::path& file, const std::vector<std:
     protocol.decimals = static_cast<int>(at_least(scores, "decimals", -1));
   });
   root.reject_unknown();
+  protocol.limited_crop =
+      protocol.align == Align::crop && std::ranges::none_of(changes, [](const std::string& change) {
+        return change.starts_with("frames.align=");
+      });
   return protocol;
 }
 

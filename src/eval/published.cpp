@@ -52,25 +52,33 @@ std::vector<PublishedRow> read_table(const std::filesystem::path& file) {
   return rows;
 }
 
+std::vector<PublishedRow> read_tables(const std::filesystem::path& folder) {
+  std::vector<PublishedRow> rows;
+  for (const auto& file : read_folder(folder).files) {
+    if (file.extension() != ".yaml") continue;
+    for (auto& row : read_table(file)) rows.push_back(std::move(row));
+  }
+  return rows;
+}
+
 }  // namespace
+
+std::vector<PublishedRow> find_published_rows(const std::filesystem::path& folder,
+                                              const std::string& set) {
+  const std::string wanted = config::small_letters(set);
+  std::vector<PublishedRow> rows = read_tables(folder);
+  std::erase_if(rows, [&](const auto& row) { return config::small_letters(row.set) != wanted; });
+  return rows;
+}
 
 std::vector<PublishedRow> published_rows(const std::filesystem::path& folder,
                                          const std::string& set) {
-  const std::string wanted = config::small_letters(set);
-  std::vector<PublishedRow> found;
+  std::vector<PublishedRow> found = find_published_rows(folder, set);
+  if (!found.empty()) return found;
   std::set<std::string> sets;
-  for (const auto& file : read_folder(folder).files) {
-    if (file.extension() != ".yaml") continue;
-    for (auto& row : read_table(file)) {
-      sets.insert(row.set);
-      if (config::small_letters(row.set) == wanted) found.push_back(std::move(row));
-    }
-  }
-  if (found.empty()) {
-    throw Error(ExitCode::usage, fmt::format("--published {}: unknown test set; choose from {}",
-                                             set, fmt::join(sets, ", ")));
-  }
-  return found;
+  for (const auto& row : read_tables(folder)) sets.insert(row.set);
+  throw Error(ExitCode::usage, fmt::format("--published {}: unknown test set; choose from {}", set,
+                                           fmt::join(sets, ", ")));
 }
 
 }  // namespace oasis::eval

@@ -14,4 +14,8 @@ namespace oasis::eval {
 std::vector<PublishedRow> published_rows(const std::filesystem::path& folder,
                                          const std::string& set);
 
+/// The same, but empty for a set that no file has.
+std::vector<PublishedRow> find_published_rows(const std::filesystem::path& folder,
+                                              const std::string& set);
+
 }  // namespace oasis::eval

@@ -4,6 +4,7 @@
 #include <regex>
 #include <string>
 
+#include "eval/sets/set_results.h"
 #include "oasis/eval/results_file.h"
 
 namespace oasis::eval {
@@ -50,6 +51,22 @@ std::string to_csv(const EvaluationResult& result) {
                         field(clip.error));
   }
   return text + "mean,,," + score_fields(result.means, result.metrics) + ",,\n";
+}
+
+std::string to_csv(const std::vector<SetResult>& sets) {
+  const std::vector<MetricInfo> metrics = measured_metrics(sets);
+  std::string text = "set,method,clips";
+  for (const auto& metric : metrics) text += "," + field(metric.key);
+  text += ",source\n";
+  for (const SetResult& set : sets) {
+    text += fmt::format("{},{},{}{},\n", field(set.name), field(set.result.method),
+                        scored_clips(set.result), score_fields(set.result.means, metrics));
+    for (const PublishedRow& row : set.result.published) {
+      text += fmt::format("{},{},{},{}\n", field(set.name), field(row.method),
+                          score_fields(row.values, metrics), field(row.source));
+    }
+  }
+  return text;
 }
 
 std::string to_csv(const Comparison& comparison) {

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/files/json_file.h"
+#include "eval/sets/set_results.h"
 #include "oasis/core/error.h"
 #include "report/page.h"
 
@@ -112,6 +113,16 @@ std::string to_json(const EvaluationResult& result, bool with_pictures) {
 
 std::string to_json(const Comparison& comparison) {
   return dump(comparison_json(comparison, false));
+}
+
+std::string to_json(const std::vector<SetResult>& sets) {
+  Json json = {{"format", "oasis-eval summary 1"}, {"sets", Json::array()}};
+  for (const SetResult& set : sets) {
+    Json entry = {{"set", set.name}, {"notes", set.notes}};
+    entry.update(result_json(set.result, false));
+    json["sets"].push_back(entry);
+  }
+  return dump(json);
 }
 
 void write_page(const EvaluationResult& result, const std::filesystem::path& path) {

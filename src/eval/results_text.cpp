@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "eval/sets/set_results.h"
 #include "oasis/eval/results_file.h"
 
 namespace oasis::eval {
@@ -12,8 +13,8 @@ using Row = std::vector<std::string>;
 
 constexpr const char* kDirections = "(+: higher is better, -: lower is better)\n";
 
-/// Columns as wide as their longest text; the first to the left, the others to the right.
-std::string table(const std::vector<Row>& rows) {
+/// Columns as wide as their longest text; the first `labels` are left-aligned.
+std::string table(const std::vector<Row>& rows, std::size_t labels = 1) {
   std::vector<std::size_t> widths;
   for (const auto& row : rows) {
     widths.resize(std::max(widths.size(), row.size()));
@@ -22,7 +23,10 @@ std::string table(const std::vector<Row>& rows) {
   std::string text;
   for (const auto& row : rows) {
     text += fmt::format("{:<{}}", row.front(), widths.front());
-    for (std::size_t i = 1; i < row.size(); ++i) text += fmt::format("  {:>{}}", row[i], widths[i]);
+    for (std::size_t i = 1; i < row.size(); ++i) {
+      text += i < labels ? fmt::format("  {:<{}}", row[i], widths[i])
+                         : fmt::format("  {:>{}}", row[i], widths[i]);
+    }
     text += "\n";
   }
   return text;
@@ -77,7 +81,56 @@ std::string published_text(const EvaluationResult& result, const std::vector<Met
                      sources);
 }
 
+/// The metrics that published rows have too, or all of them if there are none.
+std::vector<MetricInfo> summary_columns(const std::vector<SetResult>& sets) {
+  const std::vector<MetricInfo> measured = measured_metrics(sets);
+  std::vector<MetricInfo> published = measured;
+  std::erase_if(published, [&](const MetricInfo& metric) {
+    return std::ranges::none_of(sets, [&](const SetResult& set) {
+      return std::ranges::any_of(set.result.published, [&](const PublishedRow& row) {
+        return row.values.contains(metric.key);
+      });
+    });
+  });
+  return published.empty() ? measured : published;
+}
+
+/// What a reader must know before comparing a set's means with the published ones.
+std::string summary_remarks(const SetResult& set) {
+  const EvaluationResult& result = set.result;
+  std::string text;
+  if (scored_clips(result) < result.clips.size()) {
+    text += fmt::format("warning: {}: only {} of {} clips were scored\n", set.name,
+                        scored_clips(result), result.clips.size());
+  }
+  if (!result.published.empty() && (result.protocol != "dove" || !result.deviations.empty())) {
+    text +=
+        fmt::format("warning: {}: this run deviates from the published protocol, dove\n", set.name);
+  }
+  for (const auto& note : set.notes) text += fmt::format("note: {}: {}\n", set.name, note);
+  return text;
+}
+
 }  // namespace
+
+std::string to_text(const std::vector<SetResult>& sets) {
+  const std::vector<MetricInfo> columns = summary_columns(sets);
+  std::vector<Row> rows;
+  const auto add = [&rows](const std::string& name, Row row) {
+    row.insert(row.begin(), name);
+    rows.push_back(std::move(row));
+  };
+  add("set", header("method", columns));
+  std::string remarks;
+  for (const SetResult& set : sets) {
+    add(set.name, line(set.result.method + " (this run)", set.result.means, columns));
+    for (const PublishedRow& published : set.result.published) {
+      add(set.name, line(published.method, published.values, columns));
+    }
+    remarks += summary_remarks(set);
+  }
+  return fmt::format("Summary\n{}{}{}", table(rows, 2), kDirections, remarks);
+}
 
 std::string to_text(const EvaluationResult& result) {
   const auto columns = filled_columns(result);
@@ -99,7 +152,7 @@ std::string to_text(const EvaluationResult& result) {
   text += fmt::format("\nProtocol {}\n", result.protocol);
   for (const auto& choice : result.protocol_text) text += fmt::format("  {}\n", choice);
   for (const auto& choice : result.deviations)
-    text += fmt::format("deviates from it: {}\n", choice);
+    text += fmt::format("deviation from the protocol: {}\n", choice);
   return text;
 }
 

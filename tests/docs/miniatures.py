@@ -54,6 +54,8 @@ def make_inputs(folder: Path) -> None:
             copy = folder / path.relative_to(ROOT)
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(path, copy)
+    for name, like in (("SPMCS", "UDM10"), ("YouHQ40", "UDM10"), ("RealVSR", "MVSR4x")):
+        shutil.copytree(folder / like, folder / name)
     shutil.copytree(folder / "models/oasis-tiny", folder / "runs/stage2/model")
 
 
@@ -82,8 +84,8 @@ def shrink(program: str, arguments: list[str]) -> list[str]:
     if program == "oasis-route":
         small = with_option(with_option(arguments, "--crop", "64x64"), "--frames", "5")
         return [*small, "--offline"]
-    if program == "oasis-eval":  # `dove` would crop an output of the wrong size and succeed
-        return with_option(arguments, "--align", "refuse")
+    if program == "oasis-eval":
+        return [*with_option(arguments, "--align", "refuse"), "--offline"]
     if program == "oasis-infer":
         return [*arguments, "--offline"]
     if program == "oasis-models" and "get" in arguments:

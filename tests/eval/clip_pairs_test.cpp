@@ -33,9 +33,9 @@ TEST_F(EvalTest, MissingPartnersAreSaidOnBothSides) {
   for (const char* name : {"out/a.mp4", "out/b.mp4", "gt/b.mp4", "gt/c.mp4"}) write_file(name, "");
   const auto pairs = pair_clips(folder_ / "out", folder_ / "gt");
   ASSERT_EQ(pairs.size(), 3U);
-  EXPECT_THAT(pairs[0].problem, HasSubstr("no reference of the name a"));
+  EXPECT_THAT(pairs[0].problem, HasSubstr("no reference named a"));
   EXPECT_EQ(pairs[1].problem, "");
-  EXPECT_THAT(pairs[2].problem, HasSubstr("no output of the name c"));
+  EXPECT_THAT(pairs[2].problem, HasSubstr("no output named c"));
 }
 
 TEST_F(EvalTest, AnAppendixToTheNameIsNoObstacleWhereOnlyOneFits) {
@@ -73,7 +73,7 @@ TEST_F(EvalTest, SinglePicturesAreClipsForThemselves) {
   const auto pairs = pair_clips(folder_ / "one", folder_ / "named");
   ASSERT_EQ(pairs.size(), 2U);
   EXPECT_EQ(pairs[0].reference, folder_ / "named" / "bird.png");
-  EXPECT_THAT(pairs[1].problem, HasSubstr("no output of the name baby"));
+  EXPECT_THAT(pairs[1].problem, HasSubstr("no output named baby"));
 }
 
 TEST_F(EvalTest, AListNamesClipsOnce) {
@@ -88,7 +88,7 @@ TEST_F(EvalTest, TwoClipsOfOneNameAreRefused) {
   for (const char* name : {"out/a.mp4", "out/a.mkv", "gt/a.mp4"}) write_file(name, "");
   const auto pairs = pair_clips(folder_ / "out", folder_ / "gt");
   ASSERT_EQ(pairs.size(), 1U);
-  EXPECT_THAT(pairs[0].problem, HasSubstr("have one name"));
+  EXPECT_THAT(pairs[0].problem, HasSubstr("have the same name"));
 }
 
 TEST_F(EvalTest, OneOutputAndOneReferenceNeedNoCommonName) {

@@ -24,6 +24,10 @@ enum class UntaggedMatrix {
   bt601,    ///< what OpenCV and swscale take, so that scripts around them repeat their numbers
 };
 
+/// The most pixels of width or height that a protocol file may crop on its own authority. Rounding
+/// a size to a network's stride stays within this; a wrong scale factor does not.
+inline constexpr std::int64_t kMaxProtocolCrop = 16;
+
 /// Everything that a table of scores depends on besides the clips: `configs/protocols/*.yaml`.
 struct Protocol {
   std::string name = "plain";
@@ -53,6 +57,10 @@ struct Protocol {
   std::vector<double> pulse_periods = {4};  ///< frames: 4 for Wan's VAE, and the chunks' advance
 
   int decimals = -1;  ///< clip scores are rounded to so many before the mean of the set; -1: not
+
+  /// `crop` refuses sizes that differ by more than `kMaxProtocolCrop`. `load_protocol` sets this if
+  /// the file asks for `crop`, unless `changes` sets "frames.align".
+  bool limited_crop = false;
 };
 
 /// A protocol by its name (`dove`, `plain`) or its file; "frames.border=4" in `changes` stands in

@@ -4,6 +4,7 @@
 #include <ATen/TensorOperators.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "eval/metric.h"
@@ -16,7 +17,14 @@ namespace {
 using metrics::EwarpMode;
 
 // Pairs measured together: RAFT encodes the frame between two pairs only once.
-constexpr std::size_t kPairs = 4;
+constexpr std::int64_t kMaxPairs = 4;
+// Memory grows with the pixels of a batch, so larger frames are measured in smaller batches.
+constexpr std::int64_t kBatchPixels = std::int64_t{4} * 1280 * 720;
+
+std::size_t pairs_per_batch(const at::Tensor& frame) {
+  const std::int64_t pairs = kBatchPixels / (frame.size(1) * frame.size(2));
+  return static_cast<std::size_t>(std::clamp<std::int64_t>(pairs, 1, kMaxPairs));
+}
 
 /// E*_warp = 1000 E_warp of the output; also E_warp itself, as `<key>_e`. The flow is the output's
 /// own, in mode `lai` the reference's. A clip of one frame has none: it gets a note.
@@ -33,14 +41,14 @@ class EwarpMeter : public Meter {
   void add(const FramePair& pair, ClipResult& result) override {
     outputs_.push_back(pair.output);
     guides_.push_back(mode_ == EwarpMode::lai ? pair.reference : pair.output);
-    if (outputs_.size() > kPairs) measure(result.per_frame[key_]);
+    if (outputs_.size() > pairs_per_batch(pair.output)) measure(result.per_frame[key_]);
   }
 
   void finish(ClipResult& result) override {
     if (outputs_.size() > 1) measure(result.per_frame[key_]);
     const auto scores = result.per_frame.find(key_);
     if (scores == result.per_frame.end()) {
-      result.notes.push_back("no E_warp: it takes two frames");
+      result.notes.push_back("no E_warp: it needs at least two frames");
       return;
     }
     result.scores[key_] = mean_score(scores->second, -1);
@@ -75,7 +83,7 @@ std::shared_ptr<flow::FlowEstimator> load_raft(const std::filesystem::path& file
                                                const Protocol& protocol, c10::Device device) {
   std::shared_ptr<flow::Raft> raft = flow::Raft::from_file(file.string(), device);
   raft->run_options().iterations = protocol.ewarp_iterations;
-  if (device.is_cpu()) raft->run_options().flows_at_once = 1;
+  raft->run_options().flows_at_once = 1;  // of test sets' sizes, one frame keeps a GPU busy
   return raft;
 }
 

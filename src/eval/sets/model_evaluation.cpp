@@ -1,0 +1,78 @@
+#include "eval/sets/model_evaluation.h"
+
+#include <fmt/format.h>
+
+#include <system_error>
+#include <utility>
+
+#include "core/files/write_file.h"
+#include "eval/published.h"
+#include "eval/sets/test_set.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+#include "oasis/eval/results_file.h"
+
+namespace oasis::eval {
+namespace {
+
+namespace fs = std::filesystem;
+
+std::vector<PublishedRow> rows_to_show(const ModelEvaluation& job, const TestSet& set) {
+  const fs::path tables = configs_folder("published");
+  return job.published.empty() ? find_published_rows(tables, set.name)
+                               : published_rows(tables, job.published);
+}
+
+void create_output_folder(const fs::path& folder) {
+  std::error_code error;
+  fs::create_directories(folder, error);
+  if (!error) return;
+  throw Error(ExitCode::usage, fmt::format("--output: cannot create the folder {}: {}",
+                                           folder.string(), error.message()));
+}
+
+}  // namespace
+
+std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOptions options,
+                                      const SetScored& scored) {
+  if (!job.published.empty() && job.datasets.size() > 1) {
+    throw Error(ExitCode::usage,
+                "--published applies to a single --dataset; with several, the folder names select "
+                "the published rows");
+  }
+  const std::vector<TestSet> sets = find_test_sets(job.datasets);
+  std::vector<std::vector<PublishedRow>> published;
+  published.reserve(sets.size());
+  for (const TestSet& set : sets) published.push_back(rows_to_show(job, set));
+
+  std::vector<UpscaledSet> upscaled;
+  std::string identity;
+  {  // The model leaves the GPU before the metrics' networks are loaded.
+    const SetUpscaler upscaler(job.model, options);
+    identity = upscaler.identity();
+    for (const TestSet& set : sets) {
+      log::info("{}: input {}, ground truth {}", set.name, set.lq.string(),
+                set.gt.empty() ? "none" : set.gt.string());
+      create_output_folder(job.output / set.name);
+      upscaled.push_back(upscaler.upscale(set, job.output / set.name, job.resume));
+    }
+  }
+
+  if (options.method.empty()) options.method = job.model.name;
+  std::vector<SetResult> results;
+  for (std::size_t i = 0; i < sets.size(); ++i) {
+    const std::string& name = sets[i].name;
+    if (job.resume) options.clips = job.output / (name + ".clips");
+    Evaluation done = evaluate(upscaled[i].pairs, options);
+    done.result.versions["model"] = identity;
+    done.result.published = std::move(published[i]);
+    write_file(job.output / (name + ".json"), to_json(done.result));
+    write_file(job.output / (name + ".csv"), to_csv(done.result));
+    results.push_back({name, std::move(done.result), std::move(upscaled[i].notes)});
+    scored(results.back(), done.wrong_weights);
+  }
+  write_file(job.output / "summary.csv", to_csv(results));
+  return results;
+}
+
+}  // namespace oasis::eval

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "eval/sets/set_results.h"
+#include "eval/sets/set_upscaler.h"
+#include "oasis/eval/evaluator.h"
+
+namespace oasis::eval {
+
+/// A model, the test sets to run it on, and where the outputs go.
+struct ModelEvaluation {
+  ModelSettings model;
+  std::vector<std::filesystem::path> datasets;  ///< see `find_test_sets`
+  std::filesystem::path output;
+  std::string published;  ///< the published rows to show; empty: those of each set's name
+  bool resume = true;     ///< keep the outputs and scores of an earlier run
+};
+
+/// Gets each set when it has been scored, and whether a metric's weight file was invalid.
+using SetScored = std::function<void(const SetResult& set, bool wrong_weights)>;
+
+/// Upscales every set into `output`/SET/, unloads the model, and scores the outputs. Writes
+/// SET.json and SET.csv for each set and summary.csv into `output`. A clip that cannot be upscaled
+/// or scored has an `error`. Throws `oasis::Error` for what concerns all clips.
+std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOptions options,
+                                      const SetScored& scored);
+
+}  // namespace oasis::eval

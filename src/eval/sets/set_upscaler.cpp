@@ -1,0 +1,211 @@
+#include "eval/sets/set_upscaler.h"
+
+#include <ATen/Functions.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include "core/files/file_hash.h"
+#include "core/interrupt.h"
+#include "core/progress.h"
+#include "eval/clip_evaluation.h"
+#include "eval/frame_stream.h"
+#include "infer/output_frame.h"
+#include "media/result_mark.h"
+#include "oasis/core/device.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+#include "oasis/core/version.h"
+#include "oasis/infer/upscaler.h"
+#include "oasis/media/video_writer.h"
+
+namespace oasis::eval {
+namespace {
+
+namespace fs = std::filesystem;
+using infer::Size;
+
+Size scaled_by(Size size, std::int64_t factor) {
+  return {size.width * factor, size.height * factor};
+}
+
+/// Rounds up.
+Size divided_by(Size size, std::int64_t factor) {
+  return {(size.width + factor - 1) / factor, (size.height + factor - 1) / factor};
+}
+
+std::int64_t largest_difference(Size a, Size b) {
+  return std::max(std::abs(a.width - b.width), std::abs(a.height - b.height));
+}
+
+Size frame_size_of(const fs::path& clip, const StreamOptions& reading) {
+  const FrameStream stream(clip, reading);
+  return {stream.info().width, stream.info().height};
+}
+
+/// Describes an output that is stored as it is scored: RGB, without a conversion to Y'CbCr.
+media::VideoInfo lossless_format(const media::VideoInfo& source) {
+  media::VideoInfo info;
+  info.width = source.width;
+  info.height = source.height;
+  info.bit_depth = source.bit_depth <= 8 ? 8 : 16;
+  info.layout = media::PixelLayout::rgb;
+  info.color.matrix = 0;
+  info.color.full_range = true;
+  info.sample_aspect = source.sample_aspect;
+  if (source.frame_rate.num > 0) info.frame_rate = source.frame_rate;
+  info.time_base = {info.frame_rate.den, info.frame_rate.num};
+  return info;
+}
+
+/// What is done around the model, for the summary; empty: nothing.
+std::string resampling_note(const ClipSizes& sizes, std::int64_t scale) {
+  if (sizes.network != sizes.lq) {
+    return fmt::format(
+        "LQ has the size of GT, so it is shrunk by {} (antialiased bicubic) and the network runs "
+        "at the output's size",
+        scale);
+  }
+  if (sizes.output == scaled_by(sizes.lq, scale)) return {};
+  return fmt::format("the set is x{}, so the output of the x{} model is resized (bicubic)",
+                     sizes.output.width / sizes.lq.width, scale);
+}
+
+/// Whether the file at `output` can be kept. Throws if it may not be replaced either.
+bool is_up_to_date(const fs::path& output, const std::string& mark) {
+  if (!fs::exists(fs::symlink_status(output))) return false;
+  const std::string found = fs::is_symlink(output) ? "" : media::work_of_result(output);
+  if (found.empty()) {
+    throw Error(ExitCode::unreadable_input,
+                fmt::format("{} exists and is not an unmodified output of oasis-eval; delete it, "
+                            "or choose another --output",
+                            output.string()));
+  }
+  if (found != mark) {
+    log::info("{} is from another input, model or settings; replacing it", output.string());
+  }
+  return found == mark;
+}
+
+}  // namespace
+
+ClipSizes plan_clip_sizes(Size lq, Size gt, std::int64_t scale) {
+  const std::int64_t nearest = std::max<std::int64_t>(1, (gt.width + lq.width / 2) / lq.width);
+  const bool fits =
+      gt != Size{} && largest_difference(scaled_by(lq, nearest), gt) <= kMaxProtocolCrop;
+  const std::int64_t factor = fits ? nearest : scale;
+  return {lq, factor == 1 ? divided_by(lq, scale) : lq, scaled_by(lq, factor)};
+}
+
+SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
+    : model_(std::move(settings)), evaluation_(std::move(evaluation)) {
+  const model::LoadOptions& loading = model_.loading;
+  const auto folders = jobs::find_models(model_.name);
+  infer::SceneSettings& scene = model_.scene;
+  models_ = jobs::open_models(folders, loading);
+  scale_ = jobs::on_scenes(models_, scene)->scale();
+  scene.tiles.tile = divided_by(model_.tile, scale_);
+  identity_ = fmt::format("{}; {}, color-fix {}, chunk {}, overlap {}, tile {}x{}",
+                          jobs::model_identity(folders), precision_name(loading.precision),
+                          scene.color_fix.empty() ? "auto" : scene.color_fix, scene.chunk,
+                          scene.overlap, model_.tile.width, model_.tile.height);
+  log::info("upscaling with {} on {}", jobs::describe(models_), jobs::device_names(loading));
+}
+
+UpscaledSet SetUpscaler::upscale(const TestSet& set, const fs::path& folder, bool resume) const {
+  UpscaledSet done{set.clips, {}};
+  std::size_t number = 0;
+  for (ClipPair& clip : done.pairs) {
+    ++number;
+    if (!clip.problem.empty()) continue;
+    throw_if_interrupted();
+    clip.output = folder / (clip.name + ".mkv");
+    try {
+      const ClipSizes sizes = sizes_of(clip);
+      const std::string mark = mark_of(clip, sizes);
+      const bool kept = is_up_to_date(clip.output, mark) && resume;
+      log::info("{} [{}/{}] {}: {}", set.name, number, done.pairs.size(), clip.name,
+                kept ? "already upscaled"
+                     : fmt::format("{}x{} -> {}x{}", sizes.lq.width, sizes.lq.height,
+                                   sizes.output.width, sizes.output.height));
+      if (!kept) write_clip(clip, sizes, mark);
+      const std::string note = resampling_note(sizes, scale_);
+      if (!note.empty() && std::ranges::find(done.notes, note) == done.notes.end()) {
+        done.notes.push_back(note);
+      }
+    } catch (const Error& error) {
+      if (error.code() != ExitCode::unreadable_input) throw;
+      clip.problem = error.what();
+    }
+  }
+  return done;
+}
+
+ClipSizes SetUpscaler::sizes_of(const ClipPair& clip) const {
+  const StreamOptions reading = stream_options(evaluation_);
+  const Size lq = frame_size_of(clip.input, reading);
+  const Size gt = clip.reference.empty() ? Size{} : frame_size_of(clip.reference, reading);
+  const ClipSizes sizes = plan_clip_sizes(lq, gt, scale_);
+  // Found out here, a clip that could not be scored costs no upscaling.
+  if (gt != Size{} && !can_align(evaluation_.protocol, largest_difference(sizes.output, gt))) {
+    throw Error(ExitCode::unreadable_input,
+                fmt::format("{} is {}x{} and its ground truth {} is {}x{}, which is not a multiple "
+                            "of that; pass --align crop or --align resize to score it anyway",
+                            clip.input.string(), lq.width, lq.height, clip.reference.string(),
+                            gt.width, gt.height));
+  }
+  return sizes;
+}
+
+std::string SetUpscaler::mark_of(const ClipPair& clip, const ClipSizes& sizes) const {
+  const std::string facts = fmt::format(
+      "{}\n{}\n{}\n{}x{} {} {}", version(), identity_, file_state(clip.input), sizes.output.width,
+      sizes.output.height, stream_options(evaluation_).take_bt601, evaluation_.frames.end_frame);
+  return fmt::format("{:016x}", hash_text(facts));
+}
+
+void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,
+                             const std::string& mark) const {
+  StreamOptions reading = stream_options(evaluation_);
+  reading.frames.first_frame = 0;  // frames keep their numbers
+  FrameStream lq(clip.input, reading);
+  media::WriterOptions writing;
+  writing.codec = "ffv1";
+  writing.overwrite = true;
+  writing.mark = mark;
+  fs::create_directories(clip.output.parent_path());
+  const auto writer = media::VideoWriter::create(clip.output, writing, lossless_format(lq.info()),
+                                                 static_cast<int>(sizes.output.width),
+                                                 static_cast<int>(sizes.output.height));
+  jobs::FileOptions defaults;
+  defaults.scene = model_.scene;
+  infer::UpscaleSettings settings = jobs::settle_frames(defaults, models_);
+  settings.output = sizes.output;
+  Progress progress("upscaling", "frames",
+                    std::min(lq.info().frame_count, reading.frames.end_frame));
+  std::int64_t frames = 0;
+  const auto read = [&](media::Frame& frame) {
+    const auto next = lq.next();
+    if (!next) return false;
+    const at::Tensor input = infer::resize_frames(to_unit_range(*next).unsqueeze(1), sizes.network);
+    frame.resize(static_cast<int>(sizes.network.width), static_cast<int>(sizes.network.height));
+    at::from_blob(frame.rgb.data(), input.sizes()).copy_(input).clamp_(0, 1);
+    frame.pts = frames++;
+    frame.duration = 1;
+    return true;
+  };
+  infer::upscale_frames(
+      *jobs::on_scenes(models_, model_.scene), read,
+      [&](const media::Frame& frame) { writer->write(frame); }, settings,
+      [&](std::int64_t done) { progress.update(done); });
+  throw_if_interrupted();
+  if (frames == 0) {
+    throw Error(ExitCode::unreadable_input, fmt::format("{} has no frames", clip.input.string()));
+  }
+  writer->finish();
+  progress.finish();
+}
+
+}  // namespace oasis::eval

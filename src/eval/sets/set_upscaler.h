@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "eval/sets/test_set.h"
+#include "jobs/model_choice.h"
+#include "oasis/eval/evaluator.h"
+
+namespace oasis::eval {
+
+/// The frame sizes that one clip goes through.
+struct ClipSizes {
+  infer::Size lq;
+  infer::Size network;  ///< the model's input
+  infer::Size output;
+};
+
+/// The output is `lq` times the whole factor that comes nearest to `gt` (0x0: there is none), or
+/// times the model's `scale` if no factor comes within `kMaxProtocolCrop` pixels. An LQ of the
+/// ground truth's size is shrunk by `scale`, so that the network runs at the output's size.
+ClipSizes plan_clip_sizes(infer::Size lq, infer::Size gt, std::int64_t scale);
+
+/// Which model runs, where, and how.
+struct ModelSettings {
+  std::string name;  ///< see `jobs::find_models`
+  model::LoadOptions loading;
+  infer::SceneSettings scene;
+  infer::Size tile;  ///< in pixels of the model's output; 0x0: automatic
+};
+
+/// The outputs of a model for one set.
+struct UpscaledSet {
+  std::vector<ClipPair> pairs;
+  std::vector<std::string> notes;  ///< resampling that was applied around the model
+};
+
+/// Upscales test sets to lossless RGB videos (FFV1), with one loaded model.
+class SetUpscaler {
+ public:
+  /// Clips are decoded as `evaluation` decodes the ground truth. Throws what loading throws.
+  SetUpscaler(ModelSettings settings, EvaluationOptions evaluation);
+
+  /// Writes `folder`/CLIP.mkv for each clip. With `resume`, an earlier output of the same input,
+  /// model and settings is kept. An unusable clip gets a `problem`, and the next one follows.
+  UpscaledSet upscale(const TestSet& set, const std::filesystem::path& folder, bool resume) const;
+
+  /// The model with the hashes of its files, and the settings that change its output.
+  const std::string& identity() const { return identity_; }
+
+ private:
+  ClipSizes sizes_of(const ClipPair& clip) const;
+  std::string mark_of(const ClipPair& clip, const ClipSizes& sizes) const;
+  void write_clip(const ClipPair& clip, const ClipSizes& sizes, const std::string& mark) const;
+
+  ModelSettings model_;
+  EvaluationOptions evaluation_;
+  jobs::Models models_;
+  std::int64_t scale_ = 0;
+  std::string identity_;
+};
+
+}  // namespace oasis::eval

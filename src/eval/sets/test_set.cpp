@@ -1,0 +1,105 @@
+#include "eval/sets/test_set.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <initializer_list>
+#include <map>
+#include <regex>
+#include <system_error>
+#include <utility>
+
+#include "core/files/folder_search.h"
+#include "media/image/picture_folder.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+
+namespace oasis::eval {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// The first of `names` that is a folder in `parent`; empty if none is.
+fs::path first_subfolder(const fs::path& parent, std::initializer_list<const char*> names) {
+  std::error_code error;
+  for (const char* name : names) {
+    if (fs::is_directory(parent / name, error)) return parent / name;
+  }
+  return {};
+}
+
+/// The folders `seedN` in `lq`, or `lq` itself if it has none.
+std::vector<fs::path> lq_variants(const fs::path& lq) {
+  static const std::regex seed(R"(seed\d+)");
+  const auto name_of = [](const fs::path& folder) { return folder.filename().string(); };
+  std::vector<fs::path> variants = read_folder(lq).folders;
+  std::erase_if(variants,
+                [&](const fs::path& folder) { return !std::regex_match(name_of(folder), seed); });
+  std::ranges::sort(variants, media::natural_less, name_of);
+  return variants.empty() ? std::vector{lq} : variants;
+}
+
+std::vector<ClipPair> pair_inputs(const fs::path& lq, const fs::path& gt) {
+  std::vector<ClipPair> clips = pair_clips(lq, gt);
+  for (ClipPair& clip : clips) {
+    clip.input = std::exchange(clip.output, {});
+    if (!clip.input.empty()) continue;
+    clip.problem = fmt::format("{} has no LQ clip named {} in {}", clip.reference.string(),
+                               clip.name, lq.string());
+  }
+  return clips;
+}
+
+std::vector<TestSet> sets_in_folder(const fs::path& folder) {
+  std::error_code error;
+  if (!fs::exists(folder, error)) {
+    throw Error(ExitCode::unreadable_input,
+                fmt::format("--dataset: {} does not exist", folder.string()));
+  }
+  const fs::path lq = first_subfolder(folder, {"LQ-Video", "LQ", "lq"});
+  const fs::path gt = first_subfolder(folder, {"GT", "GT-Video", "hq"});
+  if (lq.empty()) {
+    throw Error(ExitCode::unreadable_input,
+                fmt::format("--dataset: {} has no folder LQ-Video, LQ or lq. Name the folder of "
+                            "one test set, or create a set with oasis-data pack --whole",
+                            folder.string()));
+  }
+  if (gt.empty()) {
+    log::warn("{} has no folder GT, GT-Video or hq: only no-reference metrics can be computed",
+              folder.string());
+  }
+  // The trailing separator makes "set", "set/" and "set/." alike.
+  const std::string name =
+      (fs::absolute(folder) / "").lexically_normal().parent_path().filename().string();
+  const std::vector<fs::path> variants = lq_variants(lq);
+  std::vector<TestSet> sets;
+  sets.reserve(variants.size());
+  for (const fs::path& variant : variants) {
+    sets.push_back(
+        {variants.size() == 1 ? name : fmt::format("{}-{}", name, variant.filename().string()),
+         variant, gt, pair_inputs(variant, gt)});
+  }
+  return sets;
+}
+
+}  // namespace
+
+std::vector<TestSet> find_test_sets(const std::vector<fs::path>& folders) {
+  std::vector<TestSet> sets;
+  std::map<std::string, fs::path> named;
+  for (const fs::path& folder : folders) {
+    for (TestSet& set : sets_in_folder(folder)) {
+      const auto [earlier, is_new] = named.emplace(set.name, folder);
+      if (!is_new) {
+        throw Error(ExitCode::usage,
+                    fmt::format("--dataset: {} and {} are both named {}, so their outputs would "
+                                "collide. Evaluate them separately, or rename one",
+                                earlier->second.string(), folder.string(), set.name));
+      }
+      sets.push_back(std::move(set));
+    }
+  }
+  return sets;
+}
+
+}  // namespace oasis::eval

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "oasis/eval/clip_pairs.h"
+
+namespace oasis::eval {
+
+/// Low-quality (LQ) clips and their ground truth (GT).
+struct TestSet {
+  std::string name;  ///< of its folder; with "-seedN" for one of several degraded variants
+  std::filesystem::path lq;
+  std::filesystem::path gt;     ///< empty: the set has none, like VideoLQ
+  std::vector<ClipPair> clips;  ///< `input` and `reference` are set, `output` is empty
+};
+
+/// The sets in `folders`, in their order. Each folder has one of these layouts:
+///
+/// - DOVE's: `LQ-Video` or else `LQ`, and `GT` or else `GT-Video`;
+/// - that of `oasis-data pack --whole`: `hq`, and `lq/seedN`, each of which is a set;
+/// - `hq` and `lq`.
+///
+/// Throws `oasis::Error`: `unreadable_input` for any other folder, `usage` if two sets have the
+/// same name.
+std::vector<TestSet> find_test_sets(const std::vector<std::filesystem::path>& folders);
+
+}  // namespace oasis::eval

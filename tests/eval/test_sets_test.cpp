@@ -1,0 +1,268 @@
+// oasis-eval --model --dataset on miniature test sets.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+#include <sys/wait.h>
+
+#include <cmath>
+#include <cstdlib>
+#include <nlohmann/json.hpp>
+#include <vector>
+
+#include "../model/tiny_weights.h"
+#include "eval/sets/set_upscaler.h"
+#include "eval_fixture.h"
+
+namespace oasis::eval {
+namespace {
+
+using testing::ContainsRegex;
+using testing::HasSubstr;
+using testing::Not;
+
+constexpr int kSetFrames = 2;
+
+/// Saturated colours with fine detail, which a detour through 4:2:0 would lose.
+int colour_waves(int t, int c, int y, int x) {
+  return static_cast<int>(127.5 + 90 * std::sin(0.21 * x + 0.13 * y + 0.5 * t + 2.1 * c) +
+                          37 * std::sin(0.45 * x - 0.4 * y - 2.1 * c));
+}
+
+int quarter_waves(int t, int c, int y, int x) { return colour_waves(t, c, 4 * y + 2, 4 * x + 2); }
+
+// The independent computation: Keys' cubic and PSNR in double precision, without LibTorch.
+
+using Rows = std::vector<std::vector<double>>;
+
+double keys_cubic(double distance, double a) {
+  const double d = std::abs(distance);
+  if (d < 1) return ((a + 2) * d - (a + 3)) * d * d + 1;
+  return d < 2 ? a * (((d - 5) * d + 8) * d - 4) : 0;
+}
+
+/// Resamples each row to `size` values, and transposes. Enlarging repeats the edge (a = -0.75).
+/// Shrinking widens the kernel and renormalises it at the edge (a = -0.5).
+Rows resample_and_transpose(const Rows& rows, std::size_t size) {
+  const int length = static_cast<int>(rows.front().size());
+  const double step = length / static_cast<double>(size);
+  Rows result(size);
+  for (std::size_t i = 0; i < size; ++i) {
+    const double centre = (static_cast<double>(i) + 0.5) * step - 0.5;
+    for (const auto& row : rows) {
+      double sum = 0, weights = 0;
+      for (int k = step > 1 ? 0 : -2; k < (step > 1 ? length : length + 2); ++k) {
+        const double weight =
+            step > 1 ? keys_cubic((k - centre) / step, -0.5) : keys_cubic(k - centre, -0.75);
+        sum += weight * row[static_cast<std::size_t>(std::clamp(k, 0, length - 1))];
+        weights += weight;
+      }
+      result[i].push_back(sum / weights);
+    }
+  }
+  return result;
+}
+
+Rows resample_square(const Rows& rows, std::size_t size) {
+  Rows result = resample_and_transpose(resample_and_transpose(rows, size), size);
+  for (auto& row : result) {
+    for (double& value : row) value = std::clamp(value, 0.0, 255.0);
+  }
+  return result;
+}
+
+Rows painted_square(const Paint& paint, int t, int c, int side) {
+  Rows rows(static_cast<std::size_t>(side));
+  for (int y = 0; y < side; ++y) {
+    for (int x = 0; x < side; ++x) rows[static_cast<std::size_t>(y)].push_back(paint(t, c, y, x));
+  }
+  return rows;
+}
+
+/// Of an LQ of `side` pixels, brought to 16 and enlarged to 64, against `colour_waves`.
+double bicubic_psnr(const Paint& lq, int side) {
+  double decibels = 0;
+  for (int t = 0; t < kSetFrames; ++t) {
+    double squares = 0;
+    for (int c = 0; c < 3; ++c) {
+      const Rows output = resample_square(resample_square(painted_square(lq, t, c, side), 16), 64);
+      const Rows truth = painted_square(colour_waves, t, c, 64);
+      for (std::size_t y = 0; y < 64; ++y) {
+        for (std::size_t x = 0; x < 64; ++x) {
+          squares += std::pow(std::round(output[y][x]) - truth[y][x], 2);
+        }
+      }
+    }
+    decibels += 10 * std::log10(255.0 * 255 * 3 * 64 * 64 / squares);
+  }
+  return decibels / kSetFrames;
+}
+
+class TestSets : public EvalTest {
+ protected:
+  int shell(const std::string& command) const {
+    const int status = std::system(fmt::format("cd {} && PATH='{}':$PATH && {} >said 2>&1",
+                                               folder_.string(), OASIS_BIN_DIR, command)
+                                       .c_str());
+    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+  }
+  int run(const std::string& arguments, const std::string& model = "bicubic") const {
+    return shell(fmt::format("oasis-eval --offline --model {} --output out --metrics psnr {}",
+                             model, arguments));
+  }
+  std::string said() const { return read_file("said"); }
+
+  /// One clip of DOVE's layout, as frames.
+  void add_clip(const std::string& set, const std::string& clip, int side, const Paint& lq) const {
+    make_clip(fmt::format("{}/GT/{}", set, clip), kSetFrames, 64, 64, colour_waves);
+    make_clip(fmt::format("{}/LQ/{}", set, clip), kSetFrames, side, side, lq);
+  }
+
+  /// Moves clip 000 of `frames` to `frames`-Video.
+  void make_video(const std::string& frames) const {
+    ASSERT_EQ(shell(fmt::format("mkdir {0}-Video && ffmpeg -nostdin -v error -i {0}/000/%d.png "
+                                "-c:v ffv1 {0}-Video/000.mkv && rm -r {0}",
+                                frames)),
+              0)
+        << said();
+  }
+
+  double psnr_of(const std::string& set) const {
+    return nlohmann::json::parse(read_file(fmt::format("out/{}.json", set)))["means"]["psnr_rgb"];
+  }
+};
+
+TEST_F(TestSets, BothKindsAgreeWithAnIndependentComputation) {
+  add_clip("UDM10", "000", 16, quarter_waves);
+  add_clip("MVSR4x", "000", 64, colour_waves);
+  make_video("UDM10/LQ");
+  make_video("MVSR4x/GT");
+  ASSERT_EQ(run("--dataset UDM10 MVSR4x/ --json r.json --csv r.csv --html r.html"), 0) << said();
+  EXPECT_NEAR(psnr_of("UDM10"), bicubic_psnr(quarter_waves, 16), 0.002);
+  EXPECT_NEAR(psnr_of("MVSR4x"), bicubic_psnr(colour_waves, 64), 0.002);
+
+  EXPECT_THAT(said(), HasSubstr("Published, set MVSR4x"));
+  const std::string summary = said().substr(said().find("Summary"));
+  EXPECT_THAT(summary,
+              ContainsRegex(fmt::format("UDM10 +bicubic .this run. +{:.2f}", psnr_of("UDM10"))));
+  EXPECT_THAT(summary, ContainsRegex("UDM10 +OASIS +25.63"));
+  EXPECT_THAT(summary, ContainsRegex("MVSR4x +DOVE +22.42"));
+  EXPECT_THAT(summary, HasSubstr("note: MVSR4x: LQ has the size of GT"));
+  EXPECT_THAT(summary, Not(HasSubstr("warning")));
+  const auto sets = nlohmann::json::parse(read_file("r.json")).at("sets");
+  ASSERT_EQ(sets.size(), 2U);
+  EXPECT_EQ(sets[1].at("set"), "MVSR4x");
+  EXPECT_EQ(sets[1].at("protocol"), "dove");
+  EXPECT_THAT(read_file("r.csv"), HasSubstr("set,method,clips,psnr_rgb,source\nUDM10,bicubic,1,"));
+  EXPECT_EQ(read_file("r.csv"), read_file("out/summary.csv"));
+  EXPECT_THAT(read_file("r-MVSR4x.html"), HasSubstr("</html>"));
+}
+
+TEST_F(TestSets, EachSeedOfAPackedSetIsScored) {
+  make_clip("clips/000", kSetFrames, 64, 64, colour_waves);
+  make_video("clips");
+  const std::string pack =
+      "oasis-data pack --whole --config nano-stage2.yaml --set start=. "
+      "--set data.train=clips-Video ";
+  ASSERT_EQ(shell(pack + "one --set degradation=bicubic"), 0) << said();
+  ASSERT_EQ(shell(pack + "two --seeds 2"), 0) << said();
+  ASSERT_EQ(run("--dataset one --dataset two"), 0) << said();
+  EXPECT_NEAR(psnr_of("one"), bicubic_psnr(colour_waves, 64), 0.05);  // its LQ is rounded
+  EXPECT_LT(psnr_of("two-seed0"), psnr_of("one"));
+  EXPECT_NE(psnr_of("two-seed0"), psnr_of("two-seed1"));
+}
+
+TEST_F(TestSets, ResumingKeepsOnlyWhatIsStillValid) {
+  add_clip("set", "a", 16, quarter_waves);
+  add_clip("set", "b", 16, quarter_waves);
+  ASSERT_EQ(run("--dataset set"), 0) << said();
+  const double first = psnr_of("set");
+
+  make_clip("set/LQ/b", kSetFrames, 16, 16, pattern_reference);
+  ASSERT_EQ(run("--dataset set"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("a: already upscaled"));
+  EXPECT_THAT(said(), HasSubstr("a: already done"));
+  EXPECT_THAT(said(), Not(HasSubstr("b: already")));
+  EXPECT_LT(psnr_of("set"), first - 1);
+
+  ASSERT_EQ(run("--dataset set --fresh"), 0) << said();
+  EXPECT_THAT(said(), Not(HasSubstr("already")));
+  ASSERT_EQ(run("--dataset set", "oasis-tiny"), 0) << said();
+  EXPECT_THAT(said(), Not(HasSubstr("already")));
+}
+
+TEST_F(TestSets, UnusableClipsAreNamedAndTheSummarySaysSo) {
+  add_clip("set", "good", 16, quarter_waves);
+  add_clip("set", "taken", 16, quarter_waves);
+  write_file("out/set/taken.mkv", "somebody's file");
+  add_clip("set", "wide", 16, quarter_waves);
+  make_clip("set/LQ/wide", kSetFrames, 32, 16, quarter_waves);
+  make_clip("set/GT/lonely", kSetFrames, 64, 64, colour_waves);
+  make_clip("set/GT/broken", kSetFrames, 64, 64, colour_waves);
+  write_file("set/LQ/broken.mkv", "text");
+  EXPECT_EQ(run("--dataset set"), 6) << said();
+  EXPECT_THAT(said(), HasSubstr("warning: set: only 1 of 5 clips were scored"));
+  EXPECT_THAT(said(), HasSubstr("has no LQ clip named lonely"));
+  EXPECT_THAT(said(), HasSubstr("set/LQ/wide is 32x16"));
+  EXPECT_FALSE(std::filesystem::exists(folder_ / "out/set/wide.mkv"));
+  EXPECT_EQ(read_file("out/set/taken.mkv"), "somebody's file");
+}
+
+TEST_F(TestSets, MistakesStopTheRunBeforeAnyWork) {
+  add_clip("set", "a", 16, quarter_waves);
+  EXPECT_EQ(run("--dataset set set/GT"), 3);
+  EXPECT_THAT(said(), HasSubstr("set/GT has no folder LQ-Video"));
+  EXPECT_EQ(run("--dataset set ./set/"), 2);
+  EXPECT_EQ(run("--dataset set --published UDM11"), 2);
+  EXPECT_FALSE(std::filesystem::exists(folder_ / "out"));
+}
+
+TEST_F(TestSets, AProtocolAloneCropsAtMost16Pixels) {
+  make_clip("gt/a", 1, 32, 32, colour_waves);
+  make_clip("near/a", 1, 48, 16, colour_waves);
+  make_clip("far/a", 1, 32, 49, colour_waves);
+  const std::string score = "oasis-eval --reference gt --protocol dove --metrics psnr --output ";
+  EXPECT_EQ(shell(score + "near"), 0) << said();
+  EXPECT_EQ(shell(score + "far --align crop"), 0) << said();
+  EXPECT_EQ(shell(score + "far"), 3) << said();  // in spite of the cached score
+  EXPECT_THAT(said(), HasSubstr("crops at most 16 pixels"));
+}
+
+TEST_F(TestSets, RhoCurveScoresASetsOwnInput) {
+  add_clip("MVSR4x", "000", 64, colour_waves);
+  make_video("MVSR4x/LQ");
+  ASSERT_EQ(run("--dataset MVSR4x", "oasis-tiny"), 0) << said();
+  // The script finds the programs from its own place.
+  ASSERT_EQ(shell(fmt::format("mkdir scripts build && ln -s '{0}' build/bin && "
+                              "cp '{1}/scripts/rho_curve' scripts && "
+                              "ln -s '{1}/models/oasis-tiny' model-0.4 && "
+                              "scripts/rho_curve 'model-{{}}' MVSR4x 0.4",
+                              OASIS_BIN_DIR, OASIS_SOURCE_DIR)),
+            0)
+      << said();
+  EXPECT_THAT(said(), HasSubstr(fmt::format("0.4\t{:.2f}\t", psnr_of("MVSR4x"))));
+}
+
+TEST_F(TestSets, AModelOfAnotherScaleRunsAtItsOwn) {
+  add_clip("set", "a", 64, colour_waves);
+  test::write_tiny_compact(folder_ / "x2.safetensors", 2);
+  ASSERT_EQ(run("--dataset set", "x2.safetensors"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("shrunk by 2"));
+}
+
+TEST(PlanClipSizes, FollowsTheSetAndTheModelsScale) {
+  const auto plan = [](infer::Size lq, infer::Size gt, std::int64_t scale) {
+    const ClipSizes sizes = plan_clip_sizes(lq, gt, scale);
+    return fmt::format("{}x{} -> {}x{}", sizes.network.width, sizes.network.height,
+                       sizes.output.width, sizes.output.height);
+  };
+  EXPECT_EQ(plan({240, 135}, {960, 542}, 4), "240x135 -> 960x540");
+  EXPECT_EQ(plan({1024, 512}, {1024, 512}, 4), "256x128 -> 1024x512");
+  EXPECT_EQ(plan({1022, 513}, {1022, 513}, 4), "256x129 -> 1022x513");
+  EXPECT_EQ(plan({1024, 512}, {1024, 512}, 2), "512x256 -> 1024x512");
+  EXPECT_EQ(plan({1024, 512}, {1024, 512}, 1), "1024x512 -> 1024x512");
+  EXPECT_EQ(plan({320, 180}, {640, 360}, 4), "320x180 -> 640x360");
+  EXPECT_EQ(plan({320, 180}, {1280, 720}, 2), "320x180 -> 1280x720");
+  EXPECT_EQ(plan({320, 180}, {}, 3), "320x180 -> 960x540");
+}
+
+}  // namespace
+}  // namespace oasis::eval
