@@ -19,6 +19,14 @@ using NetworkPart = std::function<at::Tensor(const std::vector<at::Tensor>& inpu
 at::Tensor recompute(const NetworkPart& part, const std::vector<at::Tensor>& inputs,
                      const std::vector<at::Tensor>& parameters = {});
 
+/// A part with several results, such as an output and the state of a recurrence.
+using BranchedPart = std::function<std::vector<at::Tensor>(const std::vector<at::Tensor>& inputs)>;
+
+/// `recompute` for such a part. Inputs and results are defined tensors.
+std::vector<at::Tensor> recompute_all(const BranchedPart& part,
+                                      const std::vector<at::Tensor>& inputs,
+                                      const std::vector<at::Tensor>& parameters = {});
+
 /// Whether autograd records on the calling thread, or will when `recompute` runs the part again. A
 /// choice of who computes hangs on this, not on `GradMode`: the gradients belong to what the second
 /// run computes, so the first must round alike.

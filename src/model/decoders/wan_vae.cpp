@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 #include "config/config_node.h"
 #include "model/decoders/decoder.h"
 
@@ -77,16 +79,19 @@ class WanDecoderConfig final : public DecoderConfig {
     return (25 + (element == 2 ? 4 : 10) * frames) * vae_.dim * pixels * element;
   }
 
-  /// Per output pixel, in vectors of the outermost level's width; the causal convolutions' inputs
-  /// have two frames more.
+  /// In frames of the outermost level. The layers keep 11 for each output frame, the causal state
+  /// between two latent frames is 25, and the backward pass of one latent frame works with 60.
   TrainingBytes training_bytes(const TrainingClips& clips) const override {
-    constexpr double fp32 = 4;
-    const double e = static_cast<double>(clips.element);
-    const double padding = 2.0 / static_cast<double>(clips.frames);
-    const double vectors = clips.output_pixels * static_cast<double>(vae_.dim);
-    if (clips.recomputed) return {vectors * 6.25 * e, vectors * (5.9 * fp32 + 12.4 * e)};
-    return {vectors * (2.8 * fp32 + (25 + 13.5 * padding) * e),
-            vectors * (5.9 * fp32 + (26 + 14 * padding) * e)};
+    constexpr double per_frame = 11, state = 25, working = 60;
+    const auto frames = static_cast<double>(clips.frames);
+    const double unit =
+        clips.output_pixels / frames * static_cast<double>(vae_.dim * clips.element);
+    if (!clips.recomputed) {
+      return {unit * per_frame * frames, unit * (per_frame * frames + working)};
+    }
+    // The state behind frame 0 is half as large.
+    const double kept = state * std::max(0.0, (frames - 1) / 4 - 0.5);
+    return {unit * kept, unit * (kept + per_frame * std::min(frames, 4.0) + working)};
   }
 
  private:

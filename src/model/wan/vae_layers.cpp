@@ -71,8 +71,7 @@ at::Tensor from_frames(const at::Tensor& frames, std::int64_t batch) {
 
 at::Tensor kept_frames(const at::Tensor& x, std::int64_t count) {
   const std::int64_t some = std::min(count, x.size(2));
-  const at::Tensor last = x.narrow(2, x.size(2) - some, some);
-  return last.requires_grad() ? last : last.clone(at::MemoryFormat::ChannelsLast3d);
+  return x.narrow(2, x.size(2) - some, some).clone(at::MemoryFormat::ChannelsLast3d);
 }
 
 at::Tensor frames_behind(const at::Tensor& slot, std::int64_t before, const at::Tensor& x) {
@@ -125,17 +124,16 @@ at::Tensor CausalConv3d::run(at::Tensor x, const at::Tensor& x_bias, const NormS
   // Neither is needed any more, and together they are as large as what follows.
   x.reset();
   slot.reset();
-  const at::Tensor out = alone ? last_tap(padded, bias)
-                               : at::conv3d(padded, weight_, bias, at::IntArrayRef({1, 1, 1}),
-                                            at::IntArrayRef({0, side, side}));
+  const at::Tensor out =
+      alone ? last_tap(padded, bias) : frozen_conv(padded, weight_, bias, {0, side, side});
   slot = kept_frames(padded, alone ? 1 : before);
   return out;
 }
 
 at::Tensor CausalConv3d::last_tap(const at::Tensor& frame, const at::Tensor& bias) const {
   const std::int64_t side = kernel_s_ / 2;
-  const at::Tensor out = at::conv2d(to_frames(frame), weight_.select(2, kernel_t_ - 1), bias,
-                                    at::IntArrayRef({1, 1}), at::IntArrayRef({side, side}));
+  const at::Tensor out =
+      frozen_conv(to_frames(frame), weight_.select(2, kernel_t_ - 1), bias, {side, side});
   return from_frames(out, frame.size(0));
 }
 
@@ -199,7 +197,7 @@ at::Tensor upsampled_conv(const at::Tensor& frames, const at::Tensor& weight,
                           const at::Tensor& bias) {
   const at::Tensor enlarged = at::upsample_nearest2d(
       frames.contiguous(at::MemoryFormat::ChannelsLast), {2 * frames.size(2), 2 * frames.size(3)});
-  return at::conv2d(enlarged, weight, bias, at::IntArrayRef({1, 1}), at::IntArrayRef({1, 1}));
+  return frozen_conv(enlarged, weight, bias, {1, 1});
 }
 
 at::Tensor upsampled_conv_folded(const at::Tensor& frames, const at::Tensor& weight,

@@ -160,8 +160,13 @@ class Downsample {
 at::Tensor to_frames(const at::Tensor& x);
 at::Tensor from_frames(const at::Tensor& frames, std::int64_t batch);
 
+/// A 2-D or 3-D convolution of stride 1; `bias` may be undefined. With frozen weights it does not
+/// keep x for the backward pass, as LibTorch's operator would.
+at::Tensor frozen_conv(const at::Tensor& x, const at::Tensor& weight, const at::Tensor& bias,
+                       at::IntArrayRef padding);
+
 /// The last `count` frames of x (all, if it has fewer) for a stream: a copy, so as not to hold all
-/// of x alive; under autograd a view, so that gradients flow through it.
+/// of x alive.
 at::Tensor kept_frames(const at::Tensor& x, std::int64_t count);
 
 /// x behind `before` frames, which are `slot` and, in front of it, zeros; channels_last_3d.

@@ -141,12 +141,17 @@ NormSilu::NormSilu(nn::ParameterStore& store, const std::string& name, std::int6
 
 at::Tensor NormSilu::forward(const at::Tensor& x) const {
   if (without_gradients(x)) return forward_behind({}, 0, x, {});
-  // Cheap to compute and six times the size of its input to keep: computed again.
-  return nn::recompute(
-      [this](const std::vector<at::Tensor>& in) {
-        return at::silu(rms_norm_channels(in[0], gamma_));
-      },
-      {x}, {gamma_});
+  // Cheap to compute and six times the size of its input to keep: computed again, a few frames at a
+  // time.
+  constexpr std::int64_t values_at_once = std::int64_t{1} << 24;
+  const auto part = [this](const std::vector<at::Tensor>& in) {
+    return at::silu(rms_norm_channels(in[0], gamma_));
+  };
+  if (x.numel() <= values_at_once || x.size(2) == 1) return nn::recompute(part, {x}, {gamma_});
+  std::vector<at::Tensor> frames =
+      x.split(std::max<std::int64_t>(1, values_at_once * x.size(2) / x.numel()), 2);
+  for (at::Tensor& some : frames) some = nn::recompute(part, {some}, {gamma_});
+  return at::cat(frames, 2);
 }
 
 at::Tensor NormSilu::forward_behind(const at::Tensor& slot, std::int64_t before,

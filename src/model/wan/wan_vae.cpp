@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <type_traits>
 
 #include "model/wan/vae_layers.h"
 #include "nn/recompute.h"
@@ -70,6 +69,22 @@ at::Tensor in_parts(const at::Tensor& x, std::int64_t at_once, const Step& step)
   return at::cat(parts, 2);
 }
 
+/// `first`, then the slots of `stream`; an unused slot is a tensor without elements.
+std::vector<at::Tensor> pack_slots(const at::Tensor& first, const CausalStream& stream) {
+  std::vector<at::Tensor> all = {first};
+  for (const at::Tensor& slot : stream.slots) {
+    all.push_back(slot.defined() ? slot : at::empty({0}, first.options()));
+  }
+  return all;
+}
+
+void unpack_slots(const std::vector<at::Tensor>& all, CausalStream& stream) {
+  stream.slots.assign(all.begin() + 1, all.end());
+  for (at::Tensor& slot : stream.slots) {
+    if (slot.numel() == 0) slot.reset();
+  }
+}
+
 /// The frames that make whole latents: 1 + 4n.
 at::Tensor whole_groups(const at::Tensor& video) {
   return video.narrow(2, 0, 1 + (video.size(2) - 1) / 4 * 4);
@@ -88,10 +103,7 @@ WanVaeConfig WanVaeConfig::wan21() {
 
 /// The layers of one half in the order of their use, which is that of their parameters too.
 struct WanVaeHalf {
-  struct Layer {
-    std::function<at::Tensor(const at::Tensor& x, CausalStream& stream)> run;
-    bool large;  ///< keeps much for the backward pass
-  };
+  using Layer = std::function<at::Tensor(const at::Tensor& x, CausalStream& stream)>;
 
   WanVaeHalf(const WanVaeConfig& config, c10::TensorOptions options)
       : statistics(config, options.device()), store(options) {}
@@ -99,9 +111,8 @@ struct WanVaeHalf {
   template <class Kind, typename... Sizes>
   void add(const std::string& name, Sizes... sizes) {
     const Kind layer(store, name, sizes...);
-    layers.push_back(
-        {[layer](const at::Tensor& x, CausalStream& stream) { return layer.forward(x, stream); },
-         std::is_same_v<Kind, ResidualBlock> || std::is_same_v<Kind, Upsample>});
+    layers.emplace_back(
+        [layer](const at::Tensor& x, CausalStream& stream) { return layer.forward(x, stream); });
   }
 
   void add_middle(const std::string& name, std::int64_t width) {
@@ -110,12 +121,21 @@ struct WanVaeHalf {
     add<ResidualBlock>(name + ".2", width, width);
   }
 
-  /// `again`: large layers run twice (`set_recompute`); only for a whole clip in one step.
-  at::Tensor run(const at::Tensor& input, CausalStream& stream, bool again = false) const;
-
-  at::Tensor decode(const at::Tensor& latent, CausalStream& stream, bool again = false) const {
-    return run(statistics.denormalised(latent), stream, again).to(latent.scalar_type());
+  at::Tensor run(const at::Tensor& input, CausalStream& stream) const {
+    stream.cursor = 0;
+    at::Tensor x = input.to(store.items().front().second.scalar_type());
+    for (const Layer& layer : layers) x = layer(x, stream);
+    stream.at_start = false;
+    return x;
   }
+
+  at::Tensor decode(const at::Tensor& latent, CausalStream& stream) const {
+    return run(statistics.denormalised(latent), stream).to(latent.scalar_type());
+  }
+
+  /// The same, keeping only `latent` and the stream for the backward pass. The stream is an input
+  /// and a result of what runs again there, so gradients reach the earlier frames.
+  at::Tensor decode_checkpointed(const at::Tensor& latent, CausalStream& stream) const;
 
   at::Tensor encode(const at::Tensor& video, CausalStream& stream) const {
     const at::Tensor means = run(video, stream).chunk(2, 1).front();  // the others are variances
@@ -127,24 +147,18 @@ struct WanVaeHalf {
   std::vector<Layer> layers;
 };
 
-at::Tensor WanVaeHalf::run(const at::Tensor& input, CausalStream& stream, bool again) const {
-  stream.cursor = 0;
-  at::Tensor x = input.to(store.items().front().second.scalar_type());
-  for (const Layer& layer : layers) {
-    if (!again || !layer.large) {
-      x = layer.run(x, stream);
-      continue;
-    }
-    // A whole clip hands nothing on, so that a layer that runs twice takes an empty stream of its
-    // own.
-    const auto part = [&layer](const std::vector<at::Tensor>& in) {
-      CausalStream fresh;
-      return layer.run(in[0], fresh);
-    };
-    x = nn::recompute(part, {x});
-  }
+at::Tensor WanVaeHalf::decode_checkpointed(const at::Tensor& latent, CausalStream& stream) const {
+  const auto part = [this, at_start = stream.at_start](const std::vector<at::Tensor>& in) {
+    CausalStream own;
+    own.at_start = at_start;
+    unpack_slots(in, own);
+    const at::Tensor frames = decode(in.front(), own);
+    return pack_slots(frames, own);
+  };
+  const std::vector<at::Tensor> results = nn::recompute_all(part, pack_slots(latent, stream));
+  unpack_slots(results, stream);
   stream.at_start = false;
-  return x;
+  return results.front();
 }
 
 WanVaeDecoder::WanVaeDecoder(const WanVaeConfig& config, c10::TensorOptions options)
@@ -168,8 +182,15 @@ WanVaeDecoder::WanVaeDecoder(const WanVaeConfig& config, c10::TensorOptions opti
 }
 
 at::Tensor WanVaeDecoder::decode(const at::Tensor& latent) const {
-  CausalStream stream;
-  return half_->decode(latent, stream, recompute_ && at::GradMode::is_enabled());
+  if (recompute_) {
+    return in_parts(latent, 1, [&](const at::Tensor& part, CausalStream& stream) {
+      return half_->decode_checkpointed(part, stream);
+    });
+  }
+  // In the same parts, so that checkpointing does not change how a training step rounds.
+  if (!without_gradients(latent)) return decode_streamed(latent, 1);
+  CausalStream whole;
+  return half_->decode(latent, whole);
 }
 
 at::Tensor WanVaeDecoder::decode_next(const at::Tensor& latent, CausalStream& stream) const {
