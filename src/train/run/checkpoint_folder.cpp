@@ -11,6 +11,8 @@
 
 #include "checkpoint/safetensors.h"
 #include "core/files/exchange_folders.h"
+#include "core/files/name_beside.h"
+#include "core/files/output_claim.h"
 #include "core/files/write_file.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -106,10 +108,7 @@ fs::path CheckpointFolder::path_of(std::int64_t step) const {
   return folder_ / fmt::format("step-{:08}", step);
 }
 
-void CheckpointFolder::begin(const TrainingState& state, int world) const {
-  const fs::path part = path_of(state.step).string() + ".part";
-  fs::create_directories(folder_);
-  remove_leftovers(state.step);
+void CheckpointFolder::begin(const TrainingState& state, int world, const fs::path& part) {
   fs::create_directory(part);
   const Json json = {{"format", kFormat},
                      {"program", version()},
@@ -126,7 +125,9 @@ void CheckpointFolder::begin(const TrainingState& state, int world) const {
 bool CheckpointFolder::save(const TrainingState& state, std::int64_t keep_last, Comm& comm,
                             std::int64_t hold) const {
   const fs::path final_path = path_of(state.step);
-  const fs::path part = final_path.string() + ".part";
+  // Without leftovers the claim gets this name, so the other ranks need not be told.
+  const fs::path part = name_beside(final_path, ".part");
+  std::optional<OutputClaim> claim;  // of rank 0
   const bool leads = comm.rank() == 0;
   const auto all_do = [&](const std::function<void()>& work) {
     const std::string problem = failure_of(work);
@@ -140,7 +141,10 @@ bool CheckpointFolder::save(const TrainingState& state, std::int64_t keep_last, 
     return !failed;
   };
   const bool saved = all_do([&] {
-                       if (leads) begin(state, comm.world());
+                       if (!leads) return;
+                       fs::create_directories(folder_);
+                       remove_leftovers(state.step);
+                       begin(state, comm.world(), claim.emplace(final_path).part());
                      }) &&
                      all_do([&] {  // flushes the folder too
                        const checkpoint::StateDict& shard = state.shards.front();
@@ -150,9 +154,10 @@ bool CheckpointFolder::save(const TrainingState& state, std::int64_t keep_last, 
                      all_do([&] {
                        if (leads) replace_folder(part, final_path);
                      });
-  if (leads) {
+  claim.reset();
+  if (leads && saved) {
     const std::string problem = failure_of([&] {
-      if (saved) remove_surplus(keep_last, hold);
+      remove_surplus(keep_last, hold);
       remove_leftovers(state.step);
     });
     if (!problem.empty()) log::warn("{}", problem);
@@ -175,8 +180,11 @@ void CheckpointFolder::remove_surplus(std::int64_t keep_last, std::int64_t hold)
 // at steps that the run has reached again.
 void CheckpointFolder::remove_leftovers(std::int64_t step) const {
   constexpr auto any = std::numeric_limits<std::int64_t>::max();
-  for (const auto& [ending, last] :
-       {std::pair{".part", any}, {".old", any}, {kDiverged, step}, {kDamaged, step}}) {
+  for (const auto& [ending, last] : {std::pair{".part", any},
+                                     {".oasis-lock", any},
+                                     {".old", any},
+                                     {kDiverged, step},
+                                     {kDamaged, step}}) {
     for (const std::int64_t found : steps(ending)) {
       if (found <= last) fs::remove_all(path_of(found).string() + ending);
     }

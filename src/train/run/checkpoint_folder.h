@@ -66,7 +66,7 @@ class CheckpointFolder {
  private:
   /// The newest that has proved good; 0: none.
   std::int64_t proved() const;
-  void begin(const TrainingState& state, int world) const;
+  static void begin(const TrainingState& state, int world, const std::filesystem::path& part);
   std::int64_t best_unproved(std::int64_t begun, std::int64_t last_finite) const;
   void remove_surplus(std::int64_t keep_last, std::int64_t hold) const;
   void remove_leftovers(std::int64_t step) const;
