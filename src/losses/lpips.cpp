@@ -47,8 +47,12 @@ std::vector<Layer> trunk_layers(LpipsNet net) {
   return layers;
 }
 
+// Filled on the device: an upload would wait for it.
 at::Tensor per_channel(const std::array<double, 3>& values, const at::Tensor& like) {
-  return at::tensor(at::ArrayRef<double>(values), like.options()).view({1, 3, 1, 1});
+  std::vector<at::Tensor> channels;
+  channels.reserve(values.size());
+  for (const double value : values) channels.push_back(at::full({}, value, like.options()));
+  return at::stack(channels).view({1, 3, 1, 1});
 }
 
 // Unit length along the channels. The root's derivative is infinite at 0, where a position has no
