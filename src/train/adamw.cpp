@@ -2,6 +2,7 @@
 
 #include <ATen/Functions.h>
 #include <ATen/core/grad_mode.h>
+#include <c10/core/impl/VirtualGuardImpl.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,6 +12,7 @@
 
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/pinned_buffer.h"
 
 namespace oasis::train {
 namespace {
@@ -21,6 +23,38 @@ at::Tensor squared_norm(const at::Tensor& values) {
   at::Tensor sum = at::zeros({}, values.options().dtype(at::kDouble));
   for (const at::Tensor& some : values.split(part)) sum += some.to(at::kDouble).square_().sum();
   return sum;
+}
+
+/// What a range of elements shares with one of several tensors that are laid end to end.
+struct Overlap {
+  std::size_t tensor;
+  std::int64_t in_tensor;  ///< first element
+  std::int64_t in_range;   ///< likewise
+  std::int64_t count;
+
+  at::Tensor of_tensor(const at::Tensor& whole) const {
+    return whole.reshape({-1}).narrow(0, in_tensor, count);
+  }
+  at::Tensor of_range(const at::Tensor& range) const { return range.narrow(0, in_range, count); }
+};
+
+/// `ends`: one past the last element of each tensor.
+std::vector<Overlap> overlaps(const std::vector<std::int64_t>& ends, std::int64_t first,
+                              std::int64_t count) {
+  std::vector<Overlap> found;
+  std::int64_t start = 0;
+  for (std::size_t i = 0; i < ends.size(); start = ends[i++]) {
+    const std::int64_t from = std::max(start, first), to = std::min(ends[i], first + count);
+    if (from < to) found.push_back({i, from - start, from - first, to - from});
+  }
+  return found;
+}
+
+/// Parameters in channels-last layout have no flat view.
+void write_overlap(const at::Tensor& parameter, const Overlap& overlap, const at::Tensor& range) {
+  const at::Tensor dense = parameter.contiguous();
+  overlap.of_tensor(dense).copy_(overlap.of_range(range));
+  if (!dense.is_same(parameter)) parameter.copy_(dense);
 }
 
 }  // namespace
@@ -40,61 +74,74 @@ std::int64_t element_count(const AdamW::Parameters& parameters) {
   return count;
 }
 
-AdamW::AdamW(Parameters parameters, const AdamWOptions& options, std::shared_ptr<Comm> comm)
+AdamW::AdamW(Parameters parameters, const AdamWOptions& options, std::shared_ptr<Comm> comm,
+             const StatePlacement& placement, const checkpoint::StateDict& unrounded)
     : parameters_(std::move(parameters)),
       options_(options),
       comm_(std::move(comm)),
+      placement_(placement),
       count_(element_count(parameters_)),
       shard_((count_ + comm_->world() - 1) / comm_->world()) {
-  const at::NoGradGuard no_grad;
   if (count_ == 0) throw Error(ExitCode::failed, "the optimizer was given no parameters");
-  const at::Tensor flat = make_flat();
-  const auto values = views_of(flat);
-  for (std::size_t i = 0; i < values.size(); ++i) values[i].copy_(parameters_[i].second);
-  const at::Tensor master = piece_of(flat).clone();
-  pieces_ = {{"master", master},
-             {"exp_avg", at::zeros_like(master)},
-             {"exp_avg_sq", at::zeros_like(master)}};
-  if (options_.ema_decay) pieces_.emplace("ema", master.clone());
-  build_segments();
-}
-
-at::Tensor AdamW::make_flat() const {
-  return at::zeros({shard_ * comm_->world()},
-                   parameters_.front().second.options().dtype(at::kFloat));
-}
-
-std::vector<at::Tensor> AdamW::views_of(const at::Tensor& flat) const {
-  std::vector<at::Tensor> views;
-  std::int64_t start = 0;
-  for (const auto& [name, tensor] : parameters_) {
-    views.push_back(flat.narrow(0, start, tensor.numel()).view(tensor.sizes()));
-    start += tensor.numel();
+  device_ = parameters_.front().second.device();
+  std::int64_t end = 0;
+  for (const auto& [name, tensor] : parameters_) ends_.push_back(end += tensor.numel());
+  std::vector<std::string> kept = {"master", "exp_avg", "exp_avg_sq"};
+  if (options_.ema_decay) kept.emplace_back("ema");
+  for (const std::string& what : kept) {
+    pieces_.emplace(what, placement_.offload
+                              ? pinned_zeros(shard_, device_)
+                              : at::zeros({shard_}, at::TensorOptions(at::kFloat).device(device_)));
   }
-  return views;
+  initialise(unrounded);
+}
+
+void AdamW::initialise(const checkpoint::StateDict& unrounded) {
+  const at::NoGradGuard no_grad;
+  for (const Window& window : windows()) {
+    const at::Tensor master = fetch("master", window);
+    for (const Overlap& part :
+         overlaps(ends_, comm_->rank() * shard_ + window.first, window.count)) {
+      const auto& [name, parameter] = parameters_[part.tensor];
+      const auto given = unrounded.find(name);
+      const at::Tensor& source = given == unrounded.end() ? parameter : given->second;
+      if (source.sizes() != parameter.sizes()) {
+        throw Error(fmt::format("the unrounded values of '{}' do not have its shape", name));
+      }
+      part.of_range(master).copy_(part.of_tensor(source));
+    }
+    store("master", window, master);
+    if (options_.ema_decay) store("ema", window, master);
+  }
+  wait_for_transfers();
+}
+
+std::vector<AdamW::Window> AdamW::windows() const {
+  std::vector<Window> all;
+  for (std::int64_t first = 0; first < shard_; first += placement_.window) {
+    all.push_back({first, std::min(placement_.window, shard_ - first)});
+  }
+  return all;
+}
+
+at::Tensor AdamW::fetch(const std::string& what, const Window& window) const {
+  return pieces_.at(what)
+      .narrow(0, window.first, window.count)
+      .to(device_, at::kFloat, /*non_blocking=*/true, /*copy=*/placement_.offload);
+}
+
+void AdamW::store(const std::string& what, const Window& window, const at::Tensor& values) {
+  const at::Tensor place = pieces_.at(what).narrow(0, window.first, window.count);
+  if (!values.is_alias_of(place)) place.copy_(values, /*non_blocking=*/true);
+}
+
+void AdamW::wait_for_transfers() const {
+  if (!placement_.offload || device_.is_cpu()) return;
+  c10::impl::VirtualGuardImpl(device_.type()).getStream(device_).synchronize();
 }
 
 at::Tensor AdamW::piece_of(const at::Tensor& flat) const {
   return flat.narrow(0, comm_->rank() * shard_, shard_);
-}
-
-void AdamW::build_segments() {
-  const std::int64_t begin = comm_->rank() * shard_;
-  std::int64_t start = 0;
-  for (const auto& [name, tensor] : parameters_) {
-    const std::int64_t end = start + tensor.numel();
-    const std::int64_t first = std::max(start, begin) - begin;
-    const std::int64_t count = std::min(end, begin + shard_) - begin - first;
-    start = end;
-    if (count <= 0) continue;
-    Segments& group = options_.no_decay.contains(name) ? undecayed_ : decayed_;
-    const auto part = [&](const char* what) { return pieces_.at(what).narrow(0, first, count); };
-    group.place.emplace_back(first, count);
-    group.master.push_back(part("master"));
-    group.exp_avg.push_back(part("exp_avg"));
-    group.exp_avg_sq.push_back(part("exp_avg_sq"));
-    group.step.push_back(at::zeros({}, group.master.back().options()));
-  }
 }
 
 double AdamW::norm_of(const at::Tensor& gradient) const {
@@ -126,40 +173,83 @@ StepReport AdamW::step(const at::Tensor& gradient) {
     if (factor < 1.0) mine.mul_(factor);
   }
   ++updates_;
-  for (Segments* group : {&decayed_, &undecayed_}) {
-    if (group->master.empty()) continue;
-    std::vector<at::Tensor> gradients;
-    for (const auto& [first, count] : group->place) {
-      gradients.push_back(mine.narrow(0, first, count));
-    }
-    for (at::Tensor& step : group->step) step.fill_(static_cast<double>(updates_));
-    at::_fused_adamw_(group->master, gradients, group->exp_avg, group->exp_avg_sq, {}, group->step,
-                      report.rate, options_.beta1, options_.beta2,
-                      group == &decayed_ ? options_.weight_decay : 0.0, options_.eps,
+  const at::Tensor updates = at::full({}, static_cast<double>(updates_), mine.options());
+  for (const Window& window : windows()) update(window, mine, updates, report.rate);
+  wait_for_transfers();
+  return report;
+}
+
+void AdamW::update(const Window& window, const at::Tensor& gradient, const at::Tensor& updates,
+                   double rate) {
+  const at::Tensor master = fetch("master", window);
+  const at::Tensor exp_avg = fetch("exp_avg", window);
+  const at::Tensor exp_avg_sq = fetch("exp_avg_sq", window);
+  const auto parts = overlaps(ends_, comm_->rank() * shard_ + window.first, window.count);
+  for (const bool decays : {true, false}) {
+    const auto group = [&](const at::Tensor& values) {
+      std::vector<at::Tensor> views;
+      for (const Overlap& part : parts) {
+        if (options_.no_decay.contains(parameters_[part.tensor].first) == decays) continue;
+        views.push_back(part.of_range(values));
+      }
+      return views;
+    };
+    const std::vector<at::Tensor> weights = group(master);
+    if (weights.empty()) continue;
+    at::_fused_adamw_(weights, group(gradient.narrow(0, window.first, window.count)),
+                      group(exp_avg), group(exp_avg_sq), {},
+                      std::vector<at::Tensor>(weights.size(), updates), rate, options_.beta1,
+                      options_.beta2, decays ? options_.weight_decay : 0.0, options_.eps,
                       /*amsgrad=*/false, /*maximize=*/false);
   }
-  write_parameters();
-  if (options_.ema_decay) pieces_.at("ema").lerp_(pieces_.at("master"), 1.0 - *options_.ema_decay);
-  return report;
+  store("master", window, master);
+  store("exp_avg", window, exp_avg);
+  store("exp_avg_sq", window, exp_avg_sq);
+  if (options_.ema_decay) {
+    store("ema", window, fetch("ema", window).lerp_(master, 1.0 - *options_.ema_decay));
+  }
+  publish(window, master);
+}
+
+void AdamW::publish(const Window& window, const at::Tensor& values) {
+  const at::Tensor all = comm_->all_gather(values).view({comm_->world(), window.count});
+  for (int rank = 0; rank < comm_->world(); ++rank) {
+    for (const Overlap& part : overlaps(ends_, rank * shard_ + window.first, window.count)) {
+      write_overlap(parameters_[part.tensor].second, part, all[rank]);
+    }
+  }
 }
 
 void AdamW::write_parameters(const std::string& what) {
   const at::NoGradGuard no_grad;
-  const auto piece = pieces_.find(what);
-  if (piece == pieces_.end()) return;
-  const auto values = views_of(comm_->all_gather(piece->second));
-  for (std::size_t i = 0; i < values.size(); ++i) parameters_[i].second.copy_(values[i]);
+  if (!pieces_.contains(what)) return;
+  for (const Window& window : windows()) publish(window, fetch(what, window));
+  wait_for_transfers();
+}
+
+at::Tensor AdamW::gather_flat(const std::string& what) const {
+  if (placement_.offload && comm_->world() == 1) return pieces_.at(what);
+  const int received = comm_->rank() == 0 ? comm_->world() : 0;
+  at::Tensor flat = at::empty({received * shard_}, at::kFloat);
+  for (const Window& window : windows()) {
+    const at::Tensor all =
+        comm_->all_gather(fetch(what, window)).view({comm_->world(), window.count});
+    for (int rank = 0; rank < received; ++rank) {
+      flat.narrow(0, rank * shard_ + window.first, window.count).copy_(all[rank]);
+    }
+  }
+  wait_for_transfers();
+  return flat;
 }
 
 checkpoint::StateDict AdamW::gather(const std::string& what) const {
-  const auto piece = pieces_.find(what);
-  if (piece == pieces_.end()) return {};
-  const auto values = views_of(comm_->all_gather(piece->second));
+  if (!pieces_.contains(what)) return {};
+  const at::Tensor flat = gather_flat(what);
   if (comm_->rank() != 0) return {};
   checkpoint::StateDict result;
-  for (std::size_t i = 0; i < values.size(); ++i) {
-    result.emplace(parameters_[i].first,
-                   values[i].to(at::kCPU, /*non_blocking=*/false, /*copy=*/true));
+  for (const Overlap& part : overlaps(ends_, 0, count_)) {
+    const auto& [name, parameter] = parameters_[part.tensor];
+    result.emplace(name, part.of_range(flat).view(parameter.sizes()));
   }
   return result;
 }
@@ -174,28 +264,30 @@ void AdamW::restore(const std::vector<checkpoint::StateDict>& pieces, std::int64
   const at::NoGradGuard no_grad;
   for (auto& [name, target] : pieces_) {
     std::vector<at::Tensor> parts;
+    std::vector<std::int64_t> ends;
+    std::int64_t saved = 0;
     for (const auto& piece : pieces) {
       const auto found = piece.find(name);
       if (found == piece.end()) {
         throw Error(ExitCode::unreadable_input,
                     fmt::format("the saved optimizer state has no '{}'", name));
       }
-      parts.push_back(found->second.to(at::kFloat));
+      parts.push_back(found->second);
+      ends.push_back(saved += found->second.numel());
     }
-    const at::Tensor saved = at::cat(parts);
-    if (saved.size(0) < count_ ||
-        saved.size(0) >= count_ + static_cast<std::int64_t>(pieces.size())) {
+    if (saved < count_ || saved >= count_ + static_cast<std::int64_t>(pieces.size())) {
       throw Error(
           ExitCode::unreadable_input,
           fmt::format(
               "the saved optimizer state has {} values in {} shards, but {} parameters are "
               "trainable now: resuming requires the original model and losses (loss.adversarial); "
               "to change them, begin a new run with this run's model as start",
-              saved.size(0), pieces.size(), count_));
+              saved, pieces.size(), count_));
     }
-    const at::Tensor flat = make_flat();
-    flat.narrow(0, 0, count_).copy_(saved.narrow(0, 0, count_));
-    target.copy_(piece_of(flat));
+    const std::int64_t first = comm_->rank() * shard_;
+    for (const Overlap& part : overlaps(ends, first, std::min(shard_, count_ - first))) {
+      part.of_range(target).copy_(part.of_tensor(parts[part.tensor]));
+    }
   }
   mend_average();
   updates_ = pieces.front().at("updates").item<std::int64_t>();
@@ -204,12 +296,18 @@ void AdamW::restore(const std::vector<checkpoint::StateDict>& pieces, std::int64
 }
 
 void AdamW::mend_average() {
-  const auto ema = pieces_.find("ema");
-  if (ema == pieces_.end()) return;
-  const at::Tensor finite = ema->second.isfinite();
-  if (finite.all().item<bool>()) return;
-  log::warn("the saved EMA has non-finite values: resetting those to the current weights");
-  ema->second.copy_(at::where(finite, ema->second, pieces_.at("master")));
+  if (!options_.ema_decay) return;
+  bool mended = false;
+  for (const Window& window : windows()) {
+    const at::Tensor ema = fetch("ema", window);
+    const at::Tensor finite = ema.isfinite();
+    if (finite.all().item<bool>()) continue;
+    store("ema", window, at::where(finite, ema, fetch("master", window)));
+    mended = true;
+  }
+  if (mended) {
+    log::warn("the saved EMA has non-finite values: resetting those to the current weights");
+  }
 }
 
 }  // namespace oasis::train

@@ -41,6 +41,14 @@ struct AdamWOptions {
   RateSchedule rate;
 };
 
+/// Where the master weights, moments and EMA are kept. It does not change the results.
+struct StatePlacement {
+  /// In host RAM, from where they pass through the parameters' device once per step.
+  bool offload = false;
+  /// Elements that are updated, transferred and gathered at a time.
+  std::int64_t window = std::int64_t{1} << 23;
+};
+
 /// What one step did.
 struct StepReport {
   double rate = 0;       ///< learning rate
@@ -56,9 +64,11 @@ class AdamW {
  public:
   using Parameters = std::vector<std::pair<std::string, at::Tensor>>;
 
-  /// Parameters of any floating dtype, the same on every rank, all on one device. Their present
-  /// values become the master weights and the start of the moving average.
-  AdamW(Parameters parameters, const AdamWOptions& options, std::shared_ptr<Comm> comm);
+  /// Parameters of any floating dtype, the same on every rank, all on one device. The master
+  /// weights and the EMA start from the tensor of the same name in `unrounded`, or else from the
+  /// parameter.
+  AdamW(Parameters parameters, const AdamWOptions& options, std::shared_ptr<Comm> comm,
+        const StatePlacement& placement = {}, const checkpoint::StateDict& unrounded = {});
 
   /// Updates the parameters. `gradient`: what `GradientBuckets::finish` returns, the mean over the
   /// ranks of all parameters laid end to end, float32, padded to a multiple of the number of ranks.
@@ -76,7 +86,8 @@ class AdamW {
 
   /// "master", "exp_avg", "exp_avg_sq" or "ema" gathered over the ranks, by parameter name,
   /// float32, on the CPU of rank 0; the others get nothing, as does whoever asks for a moving
-  /// average that is not kept. A call of all ranks.
+  /// average that is not kept. A call of all ranks. A single rank's offloaded state is not copied,
+  /// so the next step changes the result.
   checkpoint::StateDict gather(const std::string& what) const;
 
   /// This rank's piece of a checkpoint: those four, and "updates" (AdamW steps really made). With
@@ -89,32 +100,45 @@ class AdamW {
   void restore(const std::vector<checkpoint::StateDict>& pieces, std::int64_t steps);
 
  private:
-  /// Views of this rank's piece, one per parameter that reaches into it.
-  struct Segments {
-    std::vector<at::Tensor> master, exp_avg, exp_avg_sq, step;
-    std::vector<std::pair<std::int64_t, std::int64_t>> place;  ///< first element, count
+  /// Consecutive elements of this rank's piece.
+  struct Window {
+    std::int64_t first;
+    std::int64_t count;
   };
 
-  /// Zeros for all parameters laid end to end.
-  at::Tensor make_flat() const;
-  /// Such a tensor in the shapes of the parameters.
-  std::vector<at::Tensor> views_of(const at::Tensor& flat) const;
+  std::vector<Window> windows() const;
+  /// A window of "master", "exp_avg", "exp_avg_sq" or "ema" on the device: a view, or a copy if the
+  /// state is offloaded. `store` completes a change of it.
+  at::Tensor fetch(const std::string& what, const Window& window) const;
+  void store(const std::string& what, const Window& window, const at::Tensor& values);
+  /// Ends every public call that transfers offloaded state, so that the host may read or free it.
+  void wait_for_transfers() const;
+
+  void initialise(const checkpoint::StateDict& unrounded);
+  /// `gradient`: this rank's piece. `updates`: `updates_` on the device.
+  void update(const Window& window, const at::Tensor& gradient, const at::Tensor& updates,
+              double rate);
+  /// Writes this window of every rank into the parameters. A call of all ranks.
+  void publish(const Window& window, const at::Tensor& values);
+  /// The pieces of all ranks end to end on the CPU of rank 0; empty elsewhere.
+  at::Tensor gather_flat(const std::string& what) const;
   at::Tensor piece_of(const at::Tensor& flat) const;
   /// Over all parameters and ranks.
   double norm_of(const at::Tensor& gradient) const;
   bool is_usable(double norm) const;
   void mend_average();
-  void build_segments();
 
   Parameters parameters_;
   AdamWOptions options_;
   std::shared_ptr<Comm> comm_;
+  StatePlacement placement_;
+  c10::Device device_ = c10::kCPU;
+  std::vector<std::int64_t> ends_;  ///< of each parameter, when they are laid end to end
   std::int64_t count_ = 0;  ///< elements of all parameters
   std::int64_t shard_ = 0;  ///< elements of a piece
   std::int64_t steps_ = 0;
   std::int64_t updates_ = 0;
   checkpoint::StateDict pieces_;  ///< [shard] each
-  Segments decayed_, undecayed_;
 };
 
 /// Elements of all parameters together.
