@@ -74,7 +74,8 @@ LossValue pixel_value(const LossConfig& config, const LossInputs& in) {
           config.pixel_weight * sum_factor(config.sums, in.video)};
 }
 
-/// Eq. 10; nothing for single frames.
+/// Eq. 10; nothing for single frames. The ground truth's own value is only logged: a model far
+/// below it has bought temporal consistency with blur.
 class WarpTerm final : public LossTerm {
  public:
   WarpTerm(LossConfig config, std::unique_ptr<flow::FlowEstimator> flow)
@@ -83,9 +84,12 @@ class WarpTerm final : public LossTerm {
   std::vector<LossValue> forward(const LossInputs& in) const override {
     if (in.video.size(2) < 2) return {};
     const auto flows = flow_->estimate(in.hq.transpose(1, 2));
-    return {{"warp",
-             losses::warp_loss(in.video, flows.forward, flows.backward, config_.warp_options),
-             config_.warp * sum_factor(config_.sums, in.video.select(2, 0))}};
+    const auto loss_of = [&](const at::Tensor& video) {
+      return losses::warp_loss(video, flows.forward, flows.backward, config_.warp_options);
+    };
+    return {
+        {"warp", loss_of(in.video), config_.warp * sum_factor(config_.sums, in.video.select(2, 0))},
+        {"warp_truth", loss_of(in.hq.to(in.video.scalar_type())), 0}};
   }
 
  private:

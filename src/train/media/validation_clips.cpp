@@ -15,6 +15,7 @@
 #include "oasis/metrics/ewarp.h"
 #include "routing/media/pictures.h"
 #include "train/media/latent_picture.h"
+#include "train/media/sharpness.h"
 #include "train/media/training_samples.h"
 #include "train/models/trainable_oasis.h"
 
@@ -27,7 +28,8 @@ namespace fs = std::filesystem;
 constexpr std::uint64_t kFirstUid = std::uint64_t{1} << 40;
 
 /// Of `[3, T, H, W]` in [-1, 1] as 8-bit pictures, means over the frames: PSNR (dB) and SSIM of
-/// BT.601 luma; E* in `clean` mode with the flow of the clip itself by DIS, 0 for a single frame.
+/// BT.601 luma; E* in `clean` mode with the flow of the clip itself by DIS, 0 for a single frame;
+/// `relative_sharpness`.
 at::Tensor scores_of(const at::Tensor& video, const at::Tensor& truth) {
   const auto frames = [](const at::Tensor& v) {
     const at::Tensor code_values = ((v.to(at::kFloat) + 1.0) * 127.5).round().clamp(0, 255);
@@ -42,7 +44,8 @@ at::Tensor scores_of(const at::Tensor& video, const at::Tensor& truth) {
             metrics::ewarp(ours, flows.forward, flows.backward, metrics::EwarpMode::clean).mean();
   }
   return at::tensor({metrics::psnr(ours, frames(truth), luma).clamp_max(100).mean().item<double>(),
-                     metrics::ssim(ours, frames(truth), luma).mean().item<double>(), ewarp},
+                     metrics::ssim(ours, frames(truth), luma).mean().item<double>(), ewarp,
+                     relative_sharpness(video, truth)},
                     at::kDouble);
 }
 
@@ -88,7 +91,7 @@ class Clips {
   }
 
   ValidationResult score(TrainableModel& model, std::int64_t step) const {
-    at::Tensor sums = at::zeros({2, 3}, at::kDouble);  // of the model and of bicubic
+    at::Tensor sums = at::zeros({2, 4}, at::kDouble);  // of the model and of bicubic
     for (std::size_t i = 0; i < samples_.size(); ++i) {
       const data::TrainingSample& sample = samples_[i];
       const at::Tensor lq = sample.lq.unsqueeze(0).to(device_);
@@ -116,15 +119,17 @@ class Clips {
     const auto ours = mean[0], plain = mean[1];
     log::info(
         "step {}: PSNR-Y {:.2f} dB, bicubic {:.2f} dB ({:+.2f}); SSIM-Y {:.4f} ({:+.4f}); E*_warp "
-        "{:.2f} ({:+.2f})",
+        "{:.2f} ({:+.2f}); sharpness {:.2f} ({:+.2f})",
         step, ours[0], plain[0], ours[0] - plain[0], ours[1], ours[1] - plain[1], ours[2],
-        ours[2] - plain[2]);
+        ours[2] - plain[2], ours[3], ours[3] - plain[3]);
     return {ours[0],
             {{"validation/psnr_y", ours[0]},
              {"validation/gain_db", ours[0] - plain[0]},
              {"validation/ssim_y", ours[1]},
              {"validation/ewarp", ours[2]},
-             {"validation/ewarp_bicubic", plain[2]}}};
+             {"validation/ewarp_bicubic", plain[2]},
+             {"validation/sharpness", ours[3]},
+             {"validation/sharpness_bicubic", plain[3]}}};
   }
 
  private:
