@@ -37,7 +37,9 @@ train:
   stop_after_skipped: 10       # ours: stop after this many consecutive non-finite gradients
   rank_timeout_seconds: 30     # ours: a rank that is silent for this long is considered dead
   recompute: auto              # ours: gradient checkpointing: off, dit (DiT blocks), all (also the
-                               # VAE decoder and LPIPS), or auto (the least that fits in VRAM)
+                               # VAE decoder and LPIPS), or auto (the fastest plan that fits)
+  offload: auto                # ours: keep master weights, moments and EMA in host RAM: on, off, or
+                               # auto (likewise)
   # condition_dropout: 0.5     # ours: fraction of samples for which a conditional light decoder
                                # gets no LQ frames, so that it has to use the latent
   validate_every: 1000         # ours: steps between validations

@@ -9,6 +9,7 @@
 #include "model/wan/wan_dit_config.h"
 #include "oasis/core/device.h"
 #include "train/models/lora.h"
+#include "train/training_plan.h"
 
 namespace oasis::train {
 namespace {
@@ -78,7 +79,9 @@ double flow_bytes(const TrainConfig& config) {
 
 double encoder_bytes(const model::WanVaeConfig& vae, const TrainConfig& config) {
   if (!config.needs_encoder()) return 0;
-  return output_pixels(config) * static_cast<double>(vae.dim) *
+  // Four frames at a time, and the causal state.
+  const double frames = std::min(1.0, 8 / static_cast<double>(config.data.frames));
+  return frames * output_pixels(config) * static_cast<double>(vae.dim) *
          (2 * kFp32 + static_cast<double>(element_bytes(config)));
 }
 
@@ -98,6 +101,12 @@ std::int64_t helper_bytes(const model::ModelDescription& about, const TrainConfi
     bytes += element_bytes(config) * element_count(encoder.parameters());
   }
   return bytes;
+}
+
+/// A GPU of `bytes` that holds only a CUDA context, in a machine with enough RAM.
+TrainingRoom idle_gpu(std::int64_t bytes, int world) {
+  constexpr std::int64_t context = 500'000'000;
+  return {TrainingRoom::usable_vram(bytes - context, bytes), 0, world, world};
 }
 
 }  // namespace
@@ -126,11 +135,20 @@ ParameterCounts count_parameters(const model::ModelDescription& about, TrainedPa
   return counts;
 }
 
+std::int64_t MemoryPlan::reserved() const {
+  // Activations come in many sizes, and their freed blocks are reused imperfectly.
+  return peak() + (dit + decoder + losses + work) / 5;
+}
+
+std::int64_t optimizer_bytes(std::int64_t trained, const TrainConfig& config, int world) {
+  return trained * 4 * (config.optimizer.ema_decay ? 4 : 3) / world;
+}
+
 MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& config, int world) {
   const auto [trained, frozen, adapted] = count_parameters(about, config.parts, config.lora);
   MemoryPlan plan;
   plan.weights = (trained + frozen + adapted) * element_bytes(config);
-  plan.optimizer = trained * 4 * (config.optimizer.ema_decay ? 4 : 3) / world;
+  plan.optimizer = config.offload == Offload::on ? 0 : optimizer_bytes(trained, config, world);
   plan.gradients = trained * 4;
   plan.helpers = helper_bytes(about, config);
 
@@ -143,8 +161,9 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
       3 * output_pixels(config) * (6 * kFp32 + static_cast<double>(element_bytes(config))) +
       discriminator_bytes(config);
   const double kept = dit.kept + decoder.kept + frames;
-  // All ranks' updated weights are gathered when the step's other tensors are gone.
-  const double gathering = world > 1 ? kFp32 * static_cast<double>(trained) : 0;
+  // The optimizer's windows, when the step's other tensors are gone.
+  const double gathering =
+      kFp32 * (4 + world) * static_cast<double>(std::min(trained, StatePlacement().window));
   const double most = std::max({encoder_bytes(about.vae, config), dit.peak + frames,
                                 dit.kept + frames + decoder.peak, kept + lpips_bytes(config),
                                 kept + flow_bytes(config), gathering});
@@ -157,11 +176,11 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
 
 Recompute choose_recompute(const model::ModelDescription& about, TrainConfig config, int world,
                            std::int64_t bytes) {
-  for (const Recompute some : {Recompute::off, Recompute::dit}) {
-    config.recompute = some;
-    if (plan_memory(about, config, world).peak() <= bytes - bytes / 10) return some;
-  }
-  return Recompute::all;
+  config.recompute = Recompute::automatic;
+  config.offload = Offload::off;
+  const TrainingRoom room = idle_gpu(bytes, world);
+  const TrainingPlan plan = fastest_plan(about, config, room);
+  return plan.fits(room) ? plan.recompute : Recompute::all;
 }
 
 Recompute recompute_on(c10::Device device, const model::ModelDescription& about,
@@ -184,22 +203,25 @@ double least_cpu_days(const TrainConfig& config) {
 }
 
 std::string describe_cards(const model::ModelDescription& about, TrainConfig config, int world) {
-  const Recompute asked = config.recompute;
-  std::string text = fmt::format("{:>9} {:>10} {:>8} {:>8} {:>9} {:>9} {:>7} {:>8} {:>8} {:>8}\n",
-                                 "VRAM", "recompute", "plan GB", "weights", "optimizer",
-                                 "gradients", "helpers", "DiT", "decoder", "rest");
-  for (const std::int64_t card : {24, 48, 80, 141}) {
-    const std::int64_t bytes = card * 1000000000;
-    config.recompute =
-        asked == Recompute::automatic ? choose_recompute(about, config, world, bytes) : asked;
+  const TrainConfig asked = config;
+  std::string text =
+      fmt::format("{:>9} {:>10} {:>8} {:>8} {:>8} {:>9} {:>9} {:>7} {:>6} {:>8} {:>6} {:>8}\n",
+                  "VRAM", "recompute", "offload", "plan GB", "weights", "optimizer", "gradients",
+                  "helpers", "DiT", "decoder", "rest", "host GB");
+  for (const std::int64_t card : {16, 24, 48, 80, 141}) {
+    const TrainingRoom room = idle_gpu(card * 1000000000, world);
+    const TrainingPlan chosen = fastest_plan(about, asked, room);
+    config.recompute = chosen.recompute;
+    config.offload = chosen.offload ? Offload::on : Offload::off;
     const MemoryPlan plan = plan_memory(about, config, world);
     const auto gb = [](std::int64_t value) { return static_cast<double>(value) / 1e9; };
     text += fmt::format(
-        "{:>6} GB {:>10} {:>8.1f} {:>8.1f} {:>9.1f} {:>9.1f} {:>7.1f} {:>8.1f} {:>8.1f} {:>8.1f}"
-        "{}\n",
-        card, to_string(config.recompute), gb(plan.peak()), gb(plan.weights), gb(plan.optimizer),
-        gb(plan.gradients), gb(plan.helpers), gb(plan.dit), gb(plan.decoder),
-        gb(plan.losses + plan.work), plan.peak() > bytes - bytes / 10 ? "  does not fit" : "");
+        "{:>6} GB {:>10} {:>8} {:>8.1f} {:>8.1f} {:>9.1f} {:>9.1f} {:>7.1f} {:>6.1f} {:>8.1f} "
+        "{:>6.1f} {:>8.1f}{}\n",
+        card, to_string(chosen.recompute), chosen.offload ? "on" : "off", gb(chosen.vram),
+        gb(plan.weights), gb(plan.optimizer), gb(plan.gradients), gb(plan.helpers), gb(plan.dit),
+        gb(plan.decoder), gb(plan.losses + plan.work + chosen.vram - plan.peak()), gb(chosen.host),
+        chosen.fits(room) ? "" : "  does not fit");
   }
   return text;
 }

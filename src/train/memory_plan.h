@@ -14,7 +14,8 @@ namespace oasis::train {
 /// What a training step holds on one device, in bytes.
 struct MemoryPlan {
   std::int64_t weights = 0;    ///< trained and frozen, in the precision of the run
-  std::int64_t optimizer = 0;  ///< master weights, moments, moving average: this rank's share
+  std::int64_t optimizer =
+      0;  ///< master weights, moments, EMA: this rank's shard, unless offloaded
   std::int64_t gradients = 0;  ///< float32, of all trained parameters
   std::int64_t helpers = 0;    ///< weights of LPIPS, flow and VAE encoder
   std::int64_t dit = 0;        ///< what the transformer keeps for the backward pass
@@ -26,6 +27,9 @@ struct MemoryPlan {
   std::int64_t peak() const {
     return weights + optimizer + gradients + helpers + dit + decoder + losses + work;
   }
+
+  /// What LibTorch's caching allocator takes from the GPU for that.
+  std::int64_t reserved() const;
 };
 
 /// Numbers of parameters of a model; helpers are not among them.
@@ -39,11 +43,15 @@ struct ParameterCounts {
 ParameterCounts count_parameters(const model::ModelDescription& about, TrainedParts parts,
                                  const std::optional<LoraOptions>& lora = {});
 
-/// An estimate from the shapes, with factors measured on a CPU (docs/training.md), for a run of
-/// `world` ranks. `config.recompute` is not `automatic`.
+/// The optimizer state of one of `world` ranks for `trained` parameters.
+std::int64_t optimizer_bytes(std::int64_t trained, const TrainConfig& config, int world);
+
+/// An estimate from the shapes, calibrated under the mock (tests/mock_cuda/training_table), for a
+/// run of `world` ranks. `config.recompute` is not `automatic`.
 MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& config, int world);
 
-/// The least recomputation with which the plan stays below `bytes` by a tenth; `all` if none does.
+/// The least gradient checkpointing that fits a GPU of `bytes` without offloading; `all` if none
+/// does.
 Recompute choose_recompute(const model::ModelDescription& about, TrainConfig config, int world,
                            std::int64_t bytes);
 /// What `config.recompute` means on a device: `automatic` is off on the CPU, and elsewhere what the
@@ -55,8 +63,8 @@ Recompute recompute_on(c10::Device device, const model::ModelDescription& about,
 /// than nearly all do.
 double least_cpu_days(const TrainConfig& config);
 
-/// A table of plans for cards of 24 to 141 GB (10^9 bytes); recomputation as the configuration has
-/// it, or as each card needs it.
+/// A table of plans for cards of 16 to 141 GB (10^9 bytes); for each the fastest that the
+/// configuration allows.
 std::string describe_cards(const model::ModelDescription& about, TrainConfig config, int world);
 
 }  // namespace oasis::train

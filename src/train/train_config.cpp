@@ -234,6 +234,8 @@ void read_train(const ConfigNode& node, TrainConfig& config) {
     read(node, "recompute", config.recompute, recompute_names());
     read(node, "condition_dropout", config.condition_dropout, 0, 1);
   }
+  read(node, "offload", config.offload,
+       {{"auto", Offload::automatic}, {"off", Offload::off}, {"on", Offload::on}});
   read(node, "steps", config.steps, 1);
   read(node, "save_every", config.save_every, 1);
   read(node, "keep_last", config.keep_last, 1);

@@ -26,12 +26,19 @@ enum class Recompute {
   automatic,  ///< the least that the device's memory allows; off on the CPU
   off,
   dit,  ///< the blocks of the DiT
-  all,  ///< also the layers of the Wan decoder and LPIPS
+  all,  ///< also the Wan decoder and LPIPS, over time
 };
 
 /// "auto", "off", "dit" and "all", in this order.
 const config::Words<Recompute>& recompute_names();
 std::string to_string(Recompute recompute);
+
+/// Whether the optimizer's master weights, moments and EMA are kept in host RAM.
+enum class Offload {
+  automatic,  ///< if the fastest plan that fits has it; off on the CPU
+  off,
+  on,
+};
 
 /// What photos are in a training set.
 enum class StillUse { skip, still, motion };
@@ -144,6 +151,7 @@ struct TrainConfig {
   std::int64_t micro_batch = 1;          ///< samples at a time on one device
   double rank_timeout_seconds = 30;      ///< without a sign of life a rank counts as dead
   Recompute recompute = Recompute::automatic;
+  Offload offload = Offload::automatic;
   /// Share of the samples, drawn at random, whose light conditional decoder sees no LQ frames: it
   /// then has to learn to use the latent, hence the transformer, beside them.
   double condition_dropout = 0;

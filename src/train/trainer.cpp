@@ -14,7 +14,6 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/extensions.h"
-#include "train/memory_plan.h"
 #include "train/run/disk_room.h"
 #include "train/run/failure_of.h"
 
@@ -72,13 +71,15 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
       comm_(std::move(comm)),
       validation_(std::move(validation)),
       on_step_(extensions.on_step),
+      oasis_plan_(config_.trains_oasis() ? std::optional(plan_training(config_, device, *comm_))
+                                         : std::nullopt),
       loss_(config_.loss, device, parse_precision(config_.precision, device),
             make_custom_losses(extensions, config_, device)),
       model_(extensions.model ? make_custom_model(extensions, config_, device)
                               : make_trainable_model(config_, device)),
       oasis_(dynamic_cast<TrainableOasis*>(model_.get())),
       learning_(checked_parameters(joined(model_->trained(), loss_.trained()), device)),
-      optimizer_(learning_, with_exemptions(config_.optimizer, learning_), comm_),
+      optimizer_(make_optimizer()),
       gradients_(learning_, comm_),
       part_gradients_(learning_),
       checkpoints_(config_.output),
@@ -89,11 +90,20 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
         fmt::format("batch.global {} is not a multiple of {} processes times batch.micro {}",
                     config_.global_batch, comm_->world(), config_.micro_batch));
   }
-  if (oasis_ != nullptr) prepare_oasis();
+  if (oasis_plan_) prepare_oasis(oasis_plan_->recompute);
   state_.config = config_.text;
 }
 
-void Trainer::Loop::prepare_oasis() {
+AdamW Trainer::Loop::make_optimizer() const {
+  const TrainingPlan plan =
+      oasis_plan_ ? *oasis_plan_ : plan_training(learning_, config_, device_, *comm_);
+  StatePlacement placement;
+  placement.offload = plan.offload;
+  return {learning_, with_exemptions(config_.optimizer, learning_), comm_, placement,
+          model_->unrounded()};
+}
+
+void Trainer::Loop::prepare_oasis(Recompute recompute) {
   const auto& decoder = *oasis_->about().decoder;
   if (config_.condition_dropout > 0 && !decoder.sees_lq()) {
     throw Error(ExitCode::usage,
@@ -105,10 +115,8 @@ void Trainer::Loop::prepare_oasis() {
     distiller_ = std::make_unique<Distiller>(*config_.distil, oasis_->about(), device_,
                                              parse_precision(config_.precision, device_));
   }
-  const Recompute recompute = recompute_on(device_, oasis_->about(), config_, comm_->world());
   oasis_->set_recompute(recompute != Recompute::off, recompute == Recompute::all);
   loss_.set_recompute(recompute == Recompute::all);
-  log::debug("gradient checkpointing: {}", to_string(recompute));
 }
 
 void Trainer::Loop::start_loader() {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -19,6 +20,7 @@
 #include "train/run/run_health.h"
 #include "train/run/training_log.h"
 #include "train/training_loss.h"
+#include "train/training_plan.h"
 
 namespace oasis::train {
 
@@ -74,8 +76,9 @@ class Trainer::Loop {
   std::int64_t local_batch() const { return config_.global_batch / comm_->world(); }
   bool leads() const { return comm_->rank() == 0; }
   void start_loader();
+  AdamW make_optimizer() const;
   /// What only OASIS has: a decoder that may see the LQ frames, a teacher, recomputation.
-  void prepare_oasis();
+  void prepare_oasis(Recompute recompute);
 
   // A step (trainer_step.cpp).
   LogRow train_step();
@@ -109,6 +112,8 @@ class Trainer::Loop {
   std::shared_ptr<Comm> comm_;
   Validation validation_;
   std::function<void(StepInfo&)> on_step_;
+  /// For OASIS, before anything is loaded. Other models are planned from their parameters.
+  std::optional<TrainingPlan> oasis_plan_;
   TrainingLoss loss_;
   std::unique_ptr<TrainableModel> model_;
   TrainableOasis* oasis_;                 ///< the same, or null for another network

@@ -179,7 +179,8 @@ LogRow Trainer::Loop::share_among_ranks(const DeviceValues& values) {
   const std::array<double, 3> asked = {static_cast<double>(pending_signal() == SIGTERM),
                                        static_cast<double>(pending_signal() == SIGINT),
                                        static_cast<double>(take_save_request())};
-  all.push_back(at::tensor(at::ArrayRef<double>(asked), at::kDouble).to(device_));
+  all.push_back(
+      at::tensor(at::ArrayRef<double>(asked), at::kDouble).to(device_, /*non_blocking=*/true));
   for (at::Tensor& value : all) value = value.reshape({-1});
   at::Tensor sums = at::cat(all);
   comm_->all_reduce_sum(sums);

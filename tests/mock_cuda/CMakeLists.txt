@@ -48,6 +48,7 @@ target_link_libraries(mock_cuda_test PRIVATE GTest::gtest GTest::gmock GTest::gt
 target_compile_options(mock_cuda_test PRIVATE -O1)
 target_compile_definitions(mock_cuda_test PRIVATE OASIS_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
   OASIS_BIN_DIR="${PROJECT_BINARY_DIR}/bin" MOCK_CUDA_DIR="${mock_folder}" OLDEST_ARCHITECTURE=${oldest_architecture})
-add_dependencies(mock_cuda mock_cuda_test mock_faulty_program oasis-infer oasis-train oasis-route oasis-eval oasis-bench)
+add_dependencies(mock_cuda mock_cuda_test mock_faulty_program oasis-infer oasis-train oasis-route oasis-eval oasis-bench
+                 oasis-convert)
 oasis_gtest(mock_cuda_test SHARDS 2)
 set_tests_properties(mock_cuda_test.0 mock_cuda_test.1 PROPERTIES LABELS mock_cuda)

@@ -24,6 +24,7 @@ void add_report(const fs::path& path, Outcome& outcome) {
   double number = 0;
   while (file >> table >> number && std::getline(file.ignore(), label)) {
     if (table == "total") outcome.totals[label] += number;
+    if (table == "warm_up") outcome.warm_up[label] += number;
     if (table == "kernel") outcome.kernels[label] += number;
     if (table == "peak") outcome.peaks[label] = std::max(outcome.peaks[label], number);
     if (table == "problem") outcome.problems.push_back(label);
@@ -35,6 +36,10 @@ void add_report(const fs::path& path, Outcome& outcome) {
 double Outcome::total(const std::string& label) const { return value_or_zero(totals, label); }
 
 double Outcome::peak(const std::string& label) const { return value_or_zero(peaks, label); }
+
+double Outcome::after_warm_up(const std::string& label) const {
+  return total(label) - value_or_zero(warm_up, label);
+}
 
 double Outcome::launches(const std::string& part) const {
   double sum = 0;

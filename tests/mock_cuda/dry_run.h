@@ -15,12 +15,14 @@ struct Outcome {
   int status = -1;
   std::string output;  ///< standard output and standard error
   int processes = 0;   ///< that used a GPU
-  std::map<std::string, double> totals, peaks, kernels;
+  std::map<std::string, double> totals, warm_up, peaks, kernels;
   std::vector<std::string> problems;
 
   /// 0 for a figure that the reports do not have.
   double total(const std::string& label) const;
   double peak(const std::string& label) const;
+  /// The part of a total that follows the first training step, or the first frame's upload.
+  double after_warm_up(const std::string& label) const;
 
   /// Launches of all kernels whose name contains `part`.
   double launches(const std::string& part) const;

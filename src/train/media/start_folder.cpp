@@ -24,6 +24,7 @@
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
 #include "train/run/run_session.h"
+#include "train/training_plan.h"
 
 namespace oasis::train {
 
@@ -177,6 +178,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   if (placement.world > 1 && device.is_cuda() && !device_name.starts_with("cuda:")) {
     device = parse_device(fmt::format("cuda:{}", placement.local_rank));
   }
+  if (config.trains_oasis()) require_training_room(config, device, placement.world);
   TrainConfig prepared = config;
   Validation validation;
   if (!dry_run) {

@@ -60,6 +60,7 @@ TrainableCompact::TrainableCompact(const fs::path& start, const NetworkConfig& n
     if (found == weights.end()) return at::Tensor();
     // A copy: the file is mapped.
     const at::Tensor parameter = found->second.to(device, precision, false, /*copy=*/true);
+    unrounded_.emplace(kNetworkPart + name, found->second.clone());
     trained_.emplace_back(kNetworkPart + name, parameter.set_requires_grad(true));
     return parameter;
   };

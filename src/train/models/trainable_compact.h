@@ -23,6 +23,7 @@ class TrainableCompact final : public TrainableModel {
   /// lq `[B, 3, F, h, w]`, any F; `condition` is not looked at.
   Output forward(const at::Tensor& lq, const at::Tensor& condition = {}) override;
 
+  checkpoint::StateDict unrounded() const override { return unrounded_; }
   std::string origin() const override { return card_.name; }
 
   /// The folder holds what the model is used with: the moving average, if there is one.
@@ -37,6 +38,7 @@ class TrainableCompact final : public TrainableModel {
 
   model::ModelCard card_;
   std::vector<Layer> layers_;
+  checkpoint::StateDict unrounded_;
 };
 
 }  // namespace oasis::train

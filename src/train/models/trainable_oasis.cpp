@@ -135,20 +135,38 @@ at::Tensor TrainableOasis::project_target(const at::Tensor& hq) const {
 
 at::Tensor TrainableOasis::encode(const at::Tensor& hq) const {
   const torch::NoGradGuard no_grad;
-  return network_.encoder->encode(hq);
+  constexpr std::int64_t groups_at_once = 1;  // of four frames
+  return network_.encoder->encode_streamed(hq, groups_at_once);
+}
+
+checkpoint::StateDict TrainableOasis::as_stored(const Named& parameters) const {
+  checkpoint::StateDict values;
+  for (const std::string part : {"dit", "decoder"}) {
+    checkpoint::StateDict file;
+    for (const auto& [name, tensor] : parameters) {
+      if (!name.starts_with(part + ".") || tensor.scalar_type() != at::kBFloat16) continue;
+      if (file.empty()) file = checkpoint::load_safetensors(model::raw_weights_file(folder_, part));
+      const auto stored = file.find(name.substr(part.size() + 1));
+      if (stored == file.end() || stored->second.scalar_type() == at::kBFloat16) continue;
+      values.emplace(name, stored->second);
+    }
+  }
+  return values;
 }
 
 void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& master,
                           const checkpoint::StateDict& ema, const std::string& provenance) const {
   fs::create_directories(folder);
   const auto precision = parse_precision(about().precision, c10::Device(c10::kCPU));
+  const checkpoint::StateDict unchanged = as_stored(frozen_);
   const auto part = [&](const std::string& name, const checkpoint::StateDict& trained) {
     checkpoint::StateDict tensors;
     for (const Named* group : {&trained_, &frozen_}) {
       for (const auto& [key, tensor] : *group) {
         if (!key.starts_with(name + ".")) continue;
-        const auto value = trained.find(key);
-        const at::Tensor source = value != trained.end() ? value->second : tensor;
+        const checkpoint::StateDict& exact = group == &trained_ ? trained : unchanged;
+        const auto value = exact.find(key);
+        const at::Tensor source = value != exact.end() ? value->second : tensor;
         const auto dtype = name == "projector" ? at::kFloat : precision;
         tensors.emplace(key.substr(name.size() + 1), source.detach().to(at::kCPU, dtype));
       }

@@ -58,12 +58,16 @@ class TrainableOasis final : public TrainableModel {
   bool has_encoder() const { return network_.encoder != nullptr; }
 
   const model::ModelDescription& about() const { return network_.about; }
+  checkpoint::StateDict unrounded() const override { return as_stored(trained_); }
   std::string origin() const override { return about().name; }
 
   void save(const std::filesystem::path& folder, const checkpoint::StateDict& master,
             const checkpoint::StateDict& ema, const std::string& provenance) const override;
 
  private:
+  /// The values in the start folder of those `parameters` that were rounded to bf16 on loading.
+  checkpoint::StateDict as_stored(const AdamW::Parameters& parameters) const;
+
   std::filesystem::path folder_;
   model::Network network_;
   bool dit_learns_;

@@ -7,6 +7,7 @@
 #include <c10/core/Scalar.h>
 #include <c10/cuda/CUDACachingAllocator.h>
 #include <dlfcn.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
@@ -15,6 +16,8 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
+#include <iterator>
 #include <mutex>
 #include <numeric>
 #include <optional>
@@ -92,6 +95,19 @@ void fill_frame(void* host, std::size_t bytes) {
   report_problem("MOCK_CUDA_FRAMES is unreadable or shorter than one frame");
 }
 
+/// Mocked ranks run at their own pace, and the first to exit would take the others with it.
+[[noreturn]] void end_with_all_ranks() {
+  record_allocator_statistics();
+  write_report();
+  const char* folder = std::getenv("MOCK_CUDA_REPORTS");
+  const auto world = static_cast<std::ptrdiff_t>(setting("WORLD_SIZE", 1));
+  while (folder != nullptr &&
+         std::distance(std::filesystem::directory_iterator(folder), {}) < world) {
+    usleep(20'000);
+  }
+  _exit(0);
+}
+
 /// A training step ends by downloading a short vector of doubles. Its last three values are the
 /// signals that any rank has received: anything but 0 would stop the run.
 void fill_doubles(void* host, std::size_t bytes, double value) {
@@ -104,7 +120,7 @@ void fill_doubles(void* host, std::size_t bytes, double value) {
   std::fill_n(static_cast<double*>(host) + size - signals, signals, 0.0);
   count("steps");
   begin_steady_state();
-  if (++steps == step_limit) std::_Exit(0);
+  if (++steps == step_limit) end_with_all_ranks();
 }
 
 /// int32 tensors are offsets, which must ascend.

@@ -1,0 +1,273 @@
+#include "train/training_plan.h"
+
+#include <c10/core/CachingDeviceAllocator.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+#include <vector>
+
+#include "core/card.h"
+#include "core/gpu_inventory.h"
+#include "core/memory.h"
+#include "model/oasis/flop_count.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+#include "train/memory_plan.h"
+
+namespace oasis::train {
+namespace {
+
+// Assumed speeds; they only rank the plans.
+constexpr double kGpuMacsPerSecond = 30e12;
+constexpr double kBusBytesPerSecond = 20e9;
+
+double in_gb(std::int64_t bytes) { return static_cast<double>(bytes) / 1e9; }
+
+/// The offloaded state, the prefetched samples, and the copies from which rank 0 writes a model.
+std::int64_t host_need(std::int64_t trained, const TrainConfig& config, bool offload,
+                       const TrainingRoom& room) {
+  const DataConfig& data = config.data;
+  const std::int64_t sample = 16 * data.frames * data.height * data.width;
+  const std::int64_t state = offload ? optimizer_bytes(trained, config, room.world) : 0;
+  const std::int64_t sets = config.optimizer.ema_decay ? 2 : 1;
+  const std::int64_t gathered = offload && room.world == 1 ? 0 : 4 * sets * trained;
+  return room.local_ranks * (state + (data.ahead + data.threads) * sample) + gathered + 2 * trained;
+}
+
+/// What a plan adds to a step.
+double added_seconds(const TrainingPlan& plan, const model::StageMacs& macs, std::int64_t trained,
+                     const TrainConfig& config, int world) {
+  const double again = (plan.recompute == Recompute::off ? 0 : macs.dit.total()) +
+                       (plan.recompute == Recompute::all ? macs.decode : 0);
+  const std::int64_t moved = plan.offload ? 2 * optimizer_bytes(trained, config, world) : 0;
+  return again * static_cast<double>(config.global_batch) / world / kGpuMacsPerSecond +
+         static_cast<double>(moved) / kBusBytesPerSecond;
+}
+
+struct SettingChange {
+  std::string text;
+  std::function<void(TrainConfig&)> apply;
+};
+
+/// Ways to need less memory, from the most harmless; each in degrees, from the mildest.
+std::vector<std::vector<SettingChange>> memory_savings(const TrainConfig& config) {
+  std::vector<std::vector<SettingChange>> ways;
+  const auto offer = [&ways](bool possible, const SettingChange& change) {
+    if (possible) ways.push_back({change});
+  };
+  offer(config.recompute == Recompute::off || config.recompute == Recompute::dit,
+        {"train.recompute=auto", [](TrainConfig& c) { c.recompute = Recompute::automatic; }});
+  offer(config.offload != Offload::automatic,
+        {"train.offload=auto", [](TrainConfig& c) { c.offload = Offload::automatic; }});
+  offer(config.micro_batch > 1, {"batch.micro=1", [](TrainConfig& c) { c.micro_batch = 1; }});
+  offer(config.precision == "fp32",
+        {"precision=bf16", [](TrainConfig& c) { c.precision = "bf16"; }});
+  offer(config.optimizer.ema_decay.has_value(),
+        {"optimizer.ema=off", [](TrainConfig& c) { c.optimizer.ema_decay.reset(); }});
+  offer(!config.lora && config.parts != TrainedParts::decoder,
+        {"lora.rank=32", [](TrainConfig& c) { c.lora = LoraOptions(); }});
+  ways.emplace_back();
+  for (std::int64_t frames = config.data.frames; frames > 5;) {
+    frames = frames > 33 ? frames / 8 * 4 + 1 : frames - 4;
+    ways.back().push_back({fmt::format("data.frames={}", frames),
+                           [frames](TrainConfig& c) { c.data.frames = frames; }});
+  }
+  ways.emplace_back();
+  for (const std::int64_t eighths : {6, 4, 3, 2, 1}) {
+    const auto side = [eighths](std::int64_t full) {
+      return std::max<std::int64_t>(64, full * eighths / 8 / 16 * 16);
+    };
+    const std::int64_t width = side(config.data.width), height = side(config.data.height);
+    ways.back().push_back({fmt::format("data.width={} --set data.height={}", width, height),
+                           [width, height](TrainConfig& c) {
+                             c.data.width = width;
+                             c.data.height = height;
+                           }});
+  }
+  return ways;
+}
+
+TrainingRoom room_of_this_rank(c10::Device device, int world) {
+  c10::DeviceAllocator* allocator = at::getDeviceAllocator(device.type());
+  allocator->emptyCache();
+  const auto [free, total] =
+      allocator->getMemoryInfo(device.has_index() ? device.index() : c10::DeviceIndex{0});
+  return {
+      TrainingRoom::usable_vram(static_cast<std::int64_t>(free), static_cast<std::int64_t>(total)),
+      available_memory(), world, std::min(world, gpu_count())};
+}
+
+/// The least of all ranks, so that they choose the same plan. No rank returns, and allocates,
+/// before all have measured.
+TrainingRoom room_of_all_ranks(c10::Device device, Comm& comm) {
+  TrainingRoom room = room_of_this_rank(device, comm.world());
+  room.vram = std::ranges::min(comm.all_gather(room.vram));
+  room.host = std::ranges::min(comm.all_gather(room.host));
+  return room;
+}
+
+std::string plan_shortage(const TrainingPlan& plan, const TrainingRoom& room) {
+  if (plan.vram > room.vram) {
+    return fmt::format("training needs about {:.1f} GB of VRAM, but {:.1f} GB are usable",
+                       in_gb(plan.vram), in_gb(std::max<std::int64_t>(room.vram, 0)));
+  }
+  return fmt::format(
+      "training with the optimizer state in host RAM needs about {:.1f} GB there, but {:.1f} GB "
+      "are available",
+      in_gb(plan.host), in_gb(room.host));
+}
+
+bool fixes_plan(const TrainConfig& config) {
+  return config.recompute != Recompute::automatic && config.offload != Offload::automatic;
+}
+
+TrainingPlan fitting_plan(const TrainConfig& config, const TrainingRoom& room) {
+  const auto about = model::read_model_description(config.start);
+  const TrainingPlan plan = fastest_plan(about, config, room);
+  if (plan.fits(room) || fixes_plan(config)) return plan;
+  const std::string settings = settings_that_fit(about, config, room);
+  throw Error(ExitCode::out_of_memory,
+              fmt::format("{}: {}", plan_shortage(plan, room),
+                          settings.empty() ? "no setting makes this model fit; free some memory or "
+                                             "use a larger GPU"
+                                           : "it would fit with " + settings));
+}
+
+TrainingPlan plan_for_cpu(const TrainConfig& config) {
+  TrainingPlan plan;
+  if (config.recompute != Recompute::automatic) plan.recompute = config.recompute;
+  plan.offload = config.offload == Offload::on;
+  return plan;
+}
+
+void warn_of_emulated_bf16(const TrainConfig& config, c10::Device device) {
+  if (config.precision != "bf16" || card_use(device) == CardUse::kernels) return;
+  log::warn(
+      "this GPU has no bf16 instructions, so precision: bf16 is emulated and slow; if the run "
+      "fits, "
+      "use --set precision=fp32");
+}
+
+const char* place_of_state(const TrainingPlan& plan) {
+  return plan.offload ? "in host RAM" : "on the GPU";
+}
+
+}  // namespace
+
+TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfig& config,
+                          const TrainingRoom& room) {
+  const DataConfig& data = config.data;
+  const model::StageMacs macs =
+      model::stage_macs(about, model::latent_of(data.frames, data.height / 4, data.width / 4));
+  const ParameterCounts counts = count_parameters(about, config.parts, config.lora);
+  std::vector<TrainingPlan> plans;
+  TrainConfig fixed = config;
+  for (const Offload offload : {Offload::off, Offload::on}) {
+    if (config.offload != Offload::automatic && config.offload != offload) continue;
+    for (const Recompute recompute : {Recompute::off, Recompute::dit, Recompute::all}) {
+      if (config.recompute != Recompute::automatic && config.recompute != recompute) continue;
+      fixed.offload = offload;
+      fixed.recompute = recompute;
+      const bool in_host = offload == Offload::on;
+      plans.push_back({recompute, in_host, plan_memory(about, fixed, room.world).reserved(),
+                       host_need(counts.trained, config, in_host, room) + 4 * counts.adapted});
+    }
+  }
+  return std::ranges::min(plans, {}, [&](const TrainingPlan& plan) {
+    return plan.fits(room)
+               ? std::pair(0, added_seconds(plan, macs, counts.trained, config, room.world))
+               : std::pair(1, in_gb(plan.vram));
+  });
+}
+
+TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& config,
+                          const TrainingRoom& room) {
+  const std::int64_t count = element_count(trained), gradients = 4 * count;
+  const std::int64_t state = optimizer_bytes(count, config, room.world);
+  const TrainingPlan resident{Recompute::off, false, gradients + state,
+                              host_need(count, config, false, room)};
+  const TrainingPlan offloaded{Recompute::off, true, gradients,
+                               host_need(count, config, true, room)};
+  if (config.offload != Offload::automatic) {
+    return config.offload == Offload::on ? offloaded : resident;
+  }
+  const bool crowded = 2 * state > room.vram - gradients;
+  return !resident.fits(room) || (crowded && offloaded.fits(room)) ? offloaded : resident;
+}
+
+std::string settings_that_fit(const model::ModelDescription& about, const TrainConfig& config,
+                              const TrainingRoom& room) {
+  // Applies the mildest degree that fits, or else the strongest.
+  const auto try_way = [&](const std::vector<SettingChange>& way, TrainConfig& changed) {
+    for (const SettingChange& change : way) {
+      change.apply(changed);
+      if (fastest_plan(about, changed, room).fits(room)) return std::pair(true, change.text);
+    }
+    return std::pair(false, way.back().text);
+  };
+  auto ways = memory_savings(config);
+  std::erase_if(ways, [](const auto& way) { return way.empty(); });
+  std::vector<std::string> options;
+  for (const auto& way : ways) {
+    TrainConfig alone = config;
+    const auto [fits, text] = try_way(way, alone);
+    if (fits) options.push_back("--set " + text);
+  }
+  if (!options.empty()) return fmt::format("{}", fmt::join(options, ", or "));
+  TrainConfig together = config;
+  for (const auto& way : ways) {
+    const auto [fits, text] = try_way(way, together);
+    options.push_back("--set " + text);
+    if (fits) return fmt::format("{}", fmt::join(options, " "));
+  }
+  return {};
+}
+
+TrainingPlan plan_training(const TrainConfig& config, c10::Device device, Comm& comm) {
+  if (device.is_cpu()) return plan_for_cpu(config);
+  const TrainingRoom room = room_of_all_ranks(device, comm);
+  const TrainingPlan plan = fitting_plan(config, room);
+  if (comm.rank() != 0) return plan;
+  warn_of_emulated_bf16(config, device);
+  log::info(
+      "memory plan: gradient checkpointing {}, optimizer state {}; about {:.1f} of {:.1f} GB of "
+      "usable VRAM, {:.1f} GB of host RAM",
+      to_string(plan.recompute), place_of_state(plan), in_gb(plan.vram), in_gb(room.vram),
+      in_gb(plan.host));
+  if (!plan.fits(room)) {
+    log::warn("{}; starting anyway, because train.recompute and train.offload are both set",
+              plan_shortage(plan, room));
+  }
+  return plan;
+}
+
+TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& config,
+                           c10::Device device, Comm& comm) {
+  if (device.is_cpu()) return plan_for_cpu(config);
+  const TrainingRoom room = room_of_all_ranks(device, comm);
+  const TrainingPlan plan = fastest_plan(trained, config, room);
+  if (!plan.fits(room)) {
+    throw Error(
+        ExitCode::out_of_memory,
+        fmt::format("{}, even before the model's activations: {}", plan_shortage(plan, room),
+                    config.offload == Offload::automatic
+                        ? "train fewer parameters, or free some memory"
+                        : "try --set train.offload=auto"));
+  }
+  if (comm.rank() != 0) return plan;
+  warn_of_emulated_bf16(config, device);
+  log::info(
+      "memory plan: optimizer state {}; {:.1f} of {:.1f} GB of usable VRAM plus the model's "
+      "activations, {:.1f} GB of host RAM",
+      place_of_state(plan), in_gb(plan.vram), in_gb(room.vram), in_gb(plan.host));
+  return plan;
+}
+
+void require_training_room(const TrainConfig& config, c10::Device device, int world) {
+  if (!device.is_cpu()) fitting_plan(config, room_of_this_rank(device, world));
+}
+
+}  // namespace oasis::train

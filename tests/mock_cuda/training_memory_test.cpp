@@ -1,0 +1,62 @@
+// The trainer's memory plans, and how often a step waits for the GPU.
+#include <string>
+
+#include "dry_run.h"
+
+namespace mock {
+namespace {
+
+using testing::HasSubstr;
+
+class TrainingMemory : public DryRun {
+ protected:
+  /// The paper's recipe, with all four losses, on a small model.
+  std::string stage_1() const {
+    EXPECT_EQ(shell("oasis-convert init --quiet --size nano --vae start && "
+                    "\"$SOURCE/tests/mock_cuda/zero_weights\" weights"),
+              0);
+    return "oasis-train --config \"$SOURCE/configs/stage1.yaml\" --set start=start "
+           "--set output=run --set projector_init=keep --set data.train=in.mp4 --set data.frames=5 "
+           "--set data.width=128 --set data.height=128 --set data.margin=1 --set data.threads=1 "
+           "--set data.ahead=1 --set data.extra_frames=0 --set degradation=bicubic "
+           "--set batch.global=2 --set loss.raft=weights/raft-things.safetensors "
+           "--set loss.lpips_trunk=weights/vgg16-397923af.safetensors "
+           "--set loss.lpips_linear=weights/LPIPS_v0.1_vgg-a78928a0.safetensors";
+  }
+};
+
+TEST_F(TrainingMemory, AStepWaitsForTheGpuAtMostFourTimes) {
+  const Outcome outcome =
+      run(stage_1() + " --set train.recompute=all --set train.offload=on", "MOCK_CUDA_STEPS=2");
+  ASSERT_TRUE(succeeded(outcome));
+  EXPECT_THAT(outcome.output, HasSubstr("optimizer state in host RAM"));
+  ASSERT_EQ(outcome.after_warm_up("steps"), 1);
+  EXPECT_LE(outcome.after_warm_up("synchronisations"), 4) << outcome.output;
+  EXPECT_GT(outcome.after_warm_up("MB downloaded, pinned"), 1) << "the optimizer state";
+}
+
+TEST_F(TrainingMemory, ARunThatCannotFitStopsAndNamesASettingThatDoes) {
+  const std::string command = stage_1() + " --set batch.global=64 --set batch.micro=64";
+  const Outcome refused = run(command, "MOCK_CUDA_VRAM_MIB=1500");
+  EXPECT_EQ(refused.status, 4);
+  EXPECT_EQ(refused.total("launches"), 0);
+  EXPECT_THAT(refused.output, HasSubstr("it would fit with --set batch.micro=1"));
+}
+
+TEST_F(TrainingMemory, OffloadedStateIsSavedAndResumedOnTheGpu) {
+  ASSERT_TRUE(succeeded(run(kTrain + " --set train.steps=1 --set train.offload=on")));
+  const Outcome resumed = run(kTrain + " --set train.steps=2 --resume auto");
+  ASSERT_TRUE(succeeded(resumed));
+  EXPECT_THAT(resumed.output, HasSubstr("optimizer state on the GPU"));
+  EXPECT_EQ(resumed.total("steps"), 1) << resumed.output;
+  EXPECT_THAT(resumed.output, testing::Not(HasSubstr("no bf16 instructions")));
+}
+
+TEST_F(TrainingMemory, Bf16OnAGpuWithoutItGetsAWarning) {
+  const Outcome outcome = run_on("t4", kTrain + " --set train.steps=1", "MOCK_CUDA_STEPS=1");
+  ASSERT_TRUE(succeeded(outcome));
+  EXPECT_THAT(outcome.output, HasSubstr("this GPU has no bf16 instructions"));
+}
+
+}  // namespace
+}  // namespace mock

@@ -1,0 +1,92 @@
+#include "train/training_plan.h"
+
+#include <gtest/gtest.h>
+#include <torch/torch.h>
+
+#include <string>
+
+#include "model/oasis/oasis_model.h"
+#include "tiny_training.h"
+
+namespace oasis::train {
+namespace {
+
+constexpr std::int64_t kBillion = 1'000'000'000;
+
+TrainConfig papers_recipe() {
+  TrainConfig config;
+  config.precision = "bf16";
+  config.loss.lpips = losses::LpipsNet::vgg;
+  config.optimizer.ema_decay = 0.999;
+  return config;
+}
+
+TrainingRoom machine_with(std::int64_t vram_gb, std::int64_t host_gb = 60, int gpus = 1) {
+  const std::int64_t total = vram_gb * kBillion;
+  return {TrainingRoom::usable_vram(total - kBillion / 2, total), host_gb * kBillion, gpus, gpus};
+}
+
+TrainingPlan plan_at_full_size(const TrainConfig& config, const TrainingRoom& room) {
+  return fastest_plan(model::wan_1_3b_description(), config, room);
+}
+
+TEST(TrainingPlan, SavesOnlyAsMuchAsTheGpuNeeds) {
+  const TrainingPlan small = plan_at_full_size(papers_recipe(), machine_with(24));
+  EXPECT_TRUE(small.fits(machine_with(24)));
+  EXPECT_TRUE(small.offload);
+  EXPECT_GT(small.host, 22 * kBillion);
+  EXPECT_LT(small.host, 28 * kBillion);
+  const TrainingPlan large = plan_at_full_size(papers_recipe(), machine_with(141));
+  EXPECT_FALSE(large.offload);
+  EXPECT_EQ(large.recompute, Recompute::off);
+  EXPECT_FALSE(plan_at_full_size(papers_recipe(), machine_with(48, 60, 8)).offload);
+}
+
+TEST(TrainingPlan, KeepsWhatTheConfigurationFixes) {
+  TrainConfig config = papers_recipe();
+  config.offload = Offload::on;
+  config.recompute = Recompute::dit;
+  const TrainingPlan plan = plan_at_full_size(config, machine_with(141));
+  EXPECT_TRUE(plan.offload);
+  EXPECT_EQ(plan.recompute, Recompute::dit);
+}
+
+TEST(TrainingPlan, NamesSettingsThatFit) {
+  const auto advice = [](const TrainConfig& config, const TrainingRoom& room) {
+    EXPECT_FALSE(plan_at_full_size(config, room).fits(room));
+    return settings_that_fit(model::wan_1_3b_description(), config, room);
+  };
+  TrainConfig config = papers_recipe();
+  EXPECT_TRUE(advice(config, machine_with(16)).starts_with("--set lora.rank=32"));
+  EXPECT_EQ(advice(config, machine_with(24, 14)), "--set lora.rank=32") << "too little host RAM";
+  EXPECT_TRUE(advice(config, machine_with(24, 23)).starts_with("--set optimizer.ema=off, or "));
+  EXPECT_NE(advice(config, machine_with(10)).find("lora.rank=32 --set data.frames="),
+            std::string::npos)
+      << "no single setting is enough";
+  EXPECT_EQ(advice(config, machine_with(4)), "");
+  config.offload = Offload::off;
+  EXPECT_TRUE(advice(config, machine_with(24)).starts_with("--set train.offload=auto"));
+}
+
+TEST(TrainingPlan, OffloadsAnotherModelThatWouldCrowdTheGpu) {
+  const AdamW::Parameters trained = {{"w", at::empty({kBillion}, at::TensorOptions(at::kMeta))}};
+  const auto plan_on = [&](const TrainingRoom& room) {
+    return fastest_plan(trained, papers_recipe(), room);
+  };
+  EXPECT_FALSE(plan_on(machine_with(80)).offload);
+  EXPECT_TRUE(plan_on(machine_with(24)).offload);
+  EXPECT_FALSE(plan_on(machine_with(24, 8)).offload) << "the host has no room for it";
+  EXPECT_FALSE(plan_on(machine_with(4)).fits(machine_with(4)));
+}
+
+TEST(TrainingPlan, IsConfiguredFromTheCommandLine) {
+  const testing::Scratch scratch;
+  const std::string here = (scratch / "").string();
+  const TrainConfig config = load_train_config(
+      "nano-stage1", {"data.train=" + here, "start=" + here, "lora.rank=8", "train.offload=on"});
+  EXPECT_EQ(config.lora.value_or(LoraOptions()).rank, 8);
+  EXPECT_EQ(config.offload, Offload::on);
+}
+
+}  // namespace
+}  // namespace oasis::train
