@@ -9,9 +9,9 @@
 #include <type_traits>
 
 #include "catalogue/install.h"
+#include "config/shipped_config.h"
 #include "config/words.h"
 #include "core/files/home_path.h"
-#include "core/program.h"
 #include "model/wan/dit_lora.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -355,12 +355,8 @@ void read_variants(const ConfigNode& root, TrainConfig& config, Missing& missing
 
 /// As it is, or a configuration that ships with the program.
 fs::path find_config(const fs::path& name) {
-  if (fs::exists(name) || name.is_absolute()) return name;
-  for (const fs::path& file : {name, fs::path(name.string() + ".yaml")}) {
-    const fs::path shipped = shipped_path("configs" / file);
-    if (fs::is_regular_file(shipped)) return shipped;
-  }
-  return name;
+  const fs::path shipped = fs::exists(name) ? fs::path() : config::find_shipped_config(name);
+  return shipped.empty() ? name : shipped;
 }
 
 /// The model that training begins from, and what makes it.

@@ -6,11 +6,11 @@
 
 #include <algorithm>
 #include <cstdio>
-#include <fstream>
 #include <nlohmann/json.hpp>
 
 #include "checkpoint/safetensors.h"
 #include "core/files/exchange_folders.h"
+#include "core/files/json_file.h"
 #include "core/files/name_beside.h"
 #include "core/files/output_claim.h"
 #include "core/files/write_file.h"
@@ -300,8 +300,13 @@ TrainingState CheckpointFolder::load(std::int64_t step) const {
   TrainingState state;
   int world = 0;
   try {
-    std::ifstream stream(path);
-    const Json json = Json::parse(stream);
+    const Json json = [&] {
+      try {
+        return read_json<Json>(path);
+      } catch (const Error& error) {
+        throw Damaged(error.what());
+      }
+    }();
     if (json.at("format") != kFormat) {
       throw Error(ExitCode::unreadable_input,
                   fmt::format("{}: written by another version of OASIS ({})", path.string(),
