@@ -38,6 +38,8 @@ at::Tensor block_attention(const at::Tensor& q, at::TensorList k, at::TensorList
   const auto offsets = lists.offsets.cpu();
   const auto* offset = offsets.const_data_ptr<int>();
   const auto lists_given = offsets.numel() - 1;
+  // A GPU takes heads with the same lists together, which saves launches.
+  const std::int64_t together = !q.is_cpu() && lists_given == query_blocks ? heads : 1;
   const auto attend = [&](std::int64_t first, std::int64_t end) {
     const c10::InferenceMode no_gradients;  // the threads of a pool have modes of their own
     for (auto row = first; row < end; ++row) {
@@ -47,10 +49,11 @@ at::Tensor block_attention(const at::Tensor& q, at::TensorList k, at::TensorList
       const auto head = row / query_blocks, block = row % query_blocks;
       const auto list = lists.blocks.narrow(0, first_key, count);
       const auto gathered = [&](const at::Tensor& x) {
-        return x[head].index_select(0, list).view({1, count * tokens, 1, -1});
+        const auto blocks = x.narrow(0, head, together).index_select(1, list);
+        return blocks.view({1, together, count * tokens, -1}).transpose(1, 2);
       };
       const auto own = [&](const at::Tensor& x) {
-        return x[block].narrow(1, head, 1).unsqueeze(0);
+        return x[block].narrow(1, head, together).unsqueeze(0);
       };
       own(result).copy_(nn::dense_attention(own(q), gathered(keys), gathered(values)));
     }
@@ -58,7 +61,7 @@ at::Tensor block_attention(const at::Tensor& q, at::TensorList k, at::TensorList
   if (q.is_cpu()) {
     at::parallel_for(0, heads * query_blocks, 1, attend);
   } else {
-    attend(0, heads * query_blocks);
+    attend(0, heads / together * query_blocks);
   }
   return result;
 }
