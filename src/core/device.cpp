@@ -9,10 +9,12 @@
 #endif
 
 #include <charconv>
+#include <cstdlib>
 #include <mutex>
 
 #include "core/card.h"
 #include "core/gpu_inventory.h"
+#include "core/threads.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #ifdef OASIS_WITH_CUDA
@@ -145,7 +147,11 @@ std::int64_t device_memory(c10::Device device) {
 }
 
 void set_threads(int threads) {
-  if (threads > 0) at::set_num_threads(threads);
+  if (threads > 0) {
+    at::set_num_threads(threads);
+  } else if (std::getenv("OMP_NUM_THREADS") == nullptr && at::get_num_threads() > thread_count(0)) {
+    at::set_num_threads(thread_count(0));  // LibTorch's default ignores cgroup quotas
+  }
 }
 
 }  // namespace oasis
