@@ -1,19 +1,24 @@
 #include "infer/cleaned_scenes.h"
 
 #include <ATen/ops/avg_pool2d.h>
-#include <fmt/format.h>
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
-#include "oasis/core/error.h"
+#include "infer/memory/planned_scenes.h"
 
 namespace oasis::infer {
 
 CleanedScenes::CleanedScenes(std::unique_ptr<SceneModel> cleaning,
                              std::unique_ptr<SceneModel> enlarging, std::int64_t context)
     : cleaning_(std::move(cleaning)), enlarging_(std::move(enlarging)), context_(context) {}
+
+void CleanedScenes::deliver_to(const Receiver& receiver) {
+  receiver_ = receiver;
+  enlarging_->deliver_to(receiver);
+  const Receiver enlarges = [this](const at::Tensor& frame) { enlarge({frame}); };
+  cleaning_->deliver_to(receiver ? enlarges : Receiver());
+}
 
 void CleanedScenes::begin(const Scene& scene) {
   done_ = std::max<std::int64_t>(0, scene.done - context_);
@@ -42,7 +47,9 @@ std::vector<at::Tensor> CleanedScenes::enlarge(const std::vector<at::Tensor>& cl
   for (const at::Tensor& frame : cleaned) {
     // A new tensor at scale 1 too: a resumed run could not tell the second model of a repeat.
     const auto small = at::avg_pool2d(frame, {factor, factor}).clamp_(0, 1);
-    for (const at::Tensor& result : enlarging_->push(small)) results.push_back(result);
+    for (const at::Tensor& result : enlarging_->push(small)) {
+      receiver_ ? receiver_(result) : results.push_back(result);
+    }
   }
   return results;
 }
@@ -59,24 +66,7 @@ ModelWork CleanedScenes::work() const {
 
 std::unique_ptr<SceneModel> make_chain(model::ClipModel& first, model::ClipModel& second,
                                        const SceneSettings& settings) {
-  if (second.scale() == 1 && first.scale() > 1) {
-    throw Error(ExitCode::usage,
-                fmt::format("--model A+B: {} is a x1 model and must come before {}",
-                            second.description(), first.description()));
-  }
-  std::int64_t context = std::numeric_limits<std::int64_t>::max();  // of a model with a memory
-  std::unique_ptr<SceneModel> enlarging = second.scenes(settings);
-  if (!enlarging) {
-    enlarging = make_scene_model(second, settings);
-    context = second.rules().frames_alone ? 0 : settings.chunk;
-  }
-  SceneSettings before = settings;
-  before.repeats = 1;
-  before.state_tag = "first-";
-  // A resumed run must reproduce the context, for which no state of the stabiliser is kept.
-  before.stabilise = settings.stabilise && context == 0;
-  return std::make_unique<CleanedScenes>(make_scene_model(first, before), std::move(enlarging),
-                                         context);
+  return make_budgeted_scenes({&first, &second}, settings);
 }
 
 }  // namespace oasis::infer

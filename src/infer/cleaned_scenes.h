@@ -21,6 +21,7 @@ class CleanedScenes : public SceneModel {
   c10::Device device() const override { return enlarging_->device(); }
   std::int64_t scale() const override { return enlarging_->scale(); }
   std::string color_fix() const override { return enlarging_->color_fix(); }
+  void deliver_to(const Receiver& receiver) override;
   void begin(const Scene& scene) override;
   std::vector<at::Tensor> push(const at::Tensor& frame) override;
   std::vector<at::Tensor> end() override;
@@ -31,6 +32,7 @@ class CleanedScenes : public SceneModel {
   std::vector<at::Tensor> enlarge(const std::vector<at::Tensor>& cleaned);
 
   std::unique_ptr<SceneModel> cleaning_, enlarging_;
+  Receiver receiver_;
   std::int64_t context_;
   std::int64_t done_ = 0;  ///< frames of the scene that are still to be passed over
 };

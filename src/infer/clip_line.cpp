@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "core/gpu_memory.h"
 #include "core/interrupt.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
@@ -27,12 +28,12 @@ void wait_for(c10::Device device) {
 
 }  // namespace
 
-ClipLine::ClipLine(model::ClipModel& model, const TileSettings& settings, bool ahead)
+ClipLine::ClipLine(model::ClipModel& model, const Tiling& tiling, bool ahead)
     : most_(2 * model.copies().size()),
       jobs_(most_ + 2),
       working_(static_cast<int>(model.copies().size())) {
   for (model::ClipModel* copy : model.copies()) {
-    copies_.push_back({ClipUpscaler(*copy, settings, /*tells_plan=*/copies_.empty())});
+    copies_.push_back({ClipUpscaler(*copy, tiling)});
   }
   if (copies_.size() == 1) {
     // Layer by layer threads wait for each other, and then the caller's have work.
@@ -52,10 +53,14 @@ void ClipLine::work_on(Copy& copy, int threads) {
   while (const auto next = jobs_.pop()) {
     Job& job = **next;
     try {
-      const at::Tensor result = copy.upscaler.upscale(job.frames.to(device), job.padded);
+      ClipResult result = copy.upscaler.upscale_tiles(job.frames, job.padded);
       wait_for(device);
-      job.promise.set_value(result);
+      job.promise.set_value(std::move(result));
     } catch (const std::exception& error) {
+      if (is_out_of_memory(error)) {  // a fault of the plan, not of the device
+        job.promise.set_exception(std::current_exception());
+        continue;
+      }
       if (pending_signal() == 0 && --working_ > 0) {
         const std::string reason = error.what();
         log::warn("{} fails, and the other devices go on without it: {}", device.str(),
@@ -70,16 +75,18 @@ void ClipLine::work_on(Copy& copy, int threads) {
   }
 }
 
-ClipLine::Frames ClipLine::push(const at::Tensor& frames, std::int64_t padded, Finish finish) {
+ClipLine::Frames ClipLine::push(const Frames& frames, std::int64_t padded, Finish finish) {
   if (workers_.empty()) {
-    return finish(frames.defined() ? copies_.front().upscaler.upscale(frames, padded) : frames);
+    ClipResult result;
+    if (!frames.empty()) result = copies_.front().upscaler.upscale_tiles(frames, padded);
+    return finish(result);
   }
   const auto job = std::make_shared<Job>();
   job->frames = frames;
   job->padded = padded;
   job->finish = std::move(finish);
   under_way_.push_back(job);
-  frames.defined() ? void(jobs_.push({job})) : job->promise.set_value(frames);
+  frames.empty() ? job->promise.set_value(ClipResult()) : void(jobs_.push({job}));
   return collect(most_);
 }
 
@@ -93,8 +100,8 @@ ClipLine::Frames ClipLine::collect(std::size_t most) {
   while (!under_way_.empty() && (under_way_.size() > most || is_ready(*under_way_.front()))) {
     const std::shared_ptr<Job> job = std::move(under_way_.front());
     under_way_.pop_front();
-    const at::Tensor result = job->result.get();
-    for (at::Tensor& frame : job->finish(result.defined() ? result.to(device()) : result)) {
+    ClipResult result = job->result.get();
+    for (at::Tensor& frame : job->finish(result)) {
       finished.push_back(std::move(frame));
     }
   }
@@ -102,6 +109,7 @@ ClipLine::Frames ClipLine::collect(std::size_t most) {
 }
 
 ModelWork ClipLine::work() const {
+  for (const auto& job : under_way_) job->result.wait();
   ModelWork sum;
   for (const Copy& copy : copies_) {
     if (copy.failed) continue;  // a GPU that has cannot tell its times either

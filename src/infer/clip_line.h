@@ -25,18 +25,18 @@ class ClipLine {
  public:
   using Frames = std::vector<at::Tensor>;
   /// Makes frames of a clip's result, after those of all clips before.
-  using Finish = std::function<Frames(const at::Tensor& result)>;
+  using Finish = std::function<Frames(ClipResult& result)>;
 
   /// `ahead`: a model on a processor works beside the caller as well, up to two clips ahead.
-  ClipLine(model::ClipModel& model, const TileSettings& settings, bool ahead = false);
+  ClipLine(model::ClipModel& model, const Tiling& tiling, bool ahead = false);
   ~ClipLine() { jobs_.cancel(); }
   ClipLine(const ClipLine&) = delete;
   ClipLine& operator=(const ClipLine&) = delete;
 
-  /// Gives a clip to `ClipUpscaler::upscale` -> what `finish` has made of this and earlier ones by
-  /// now. No `frames`: `finish` needs no result and only waits for its turn. What a model on a
-  /// single device throws, or the last of several, reaches the caller.
-  Frames push(const at::Tensor& frames, std::int64_t padded, Finish finish);
+  /// Gives a clip to `ClipUpscaler::upscale_tiles` -> what `finish` has made of this and earlier
+  /// ones by now. No `frames`: `finish` needs no result and only waits for its turn. What a model
+  /// on a single device throws, or the last of several, reaches the caller; so does lack of memory.
+  Frames push(const Frames& frames, std::int64_t padded, Finish finish);
 
   /// Waits for all clips -> the rest.
   Frames finish();
@@ -44,7 +44,7 @@ class ClipLine {
   /// Where frames go in and come out: the first copy's.
   c10::Device device() const { return copies_.front().upscaler.device(); }
 
-  /// Of all copies together.
+  /// Of all copies together. Waits for the clips that are under way.
   ModelWork work() const;
 
  private:
@@ -53,11 +53,11 @@ class ClipLine {
     bool failed = false;
   };
   struct Job {
-    at::Tensor frames;
+    Frames frames;
     std::int64_t padded = 0;
     Finish finish;
-    std::promise<at::Tensor> promise;
-    std::future<at::Tensor> result = promise.get_future();
+    std::promise<ClipResult> promise;
+    std::future<ClipResult> result = promise.get_future();
   };
 
   void work_on(Copy& copy, int threads);

@@ -5,39 +5,47 @@
 #include <cstdint>
 #include <vector>
 
+#include "infer/memory/clip_result.h"
 #include "oasis/infer/scene_model.h"
 #include "oasis/model/clip_model.h"
 
 namespace oasis::infer {
 
-/// Gives clips to a model by the model's rules: pads sizes and lengths by repeating edge pixels and
-/// last frames and removes the padding again, cuts frames into blended tiles. When the model runs
-/// out of memory, tiles are halved and the clip is tried again.
+/// How `ClipUpscaler` cuts frames.
+struct Tiling {
+  Size tile = {};            ///< in source pixels; 0: whole frames
+  std::int64_t overlap = 0;  ///< the model's rules may ask for more
+  bool shrinks = false;      ///< tiles are no larger than their number requires
+  bool on_host = false;      ///< upscaled tiles wait in host RAM
+};
+
+/// Smallest `frame_step * n + 1` that holds `count` frames, `count` >= 1.
+std::int64_t padded_length(std::int64_t count, std::int64_t frame_step);
+
+/// Gives clips to a model by the model's rules: cuts frames into tiles, and pads sizes and lengths
+/// by repeating edge pixels and last frames.
 class ClipUpscaler {
  public:
-  /// `tells_plan`: says on the log in which tiles the first clip is made.
-  ClipUpscaler(model::ClipModel& model, const TileSettings& settings, bool tells_plan = true);
+  ClipUpscaler(model::ClipModel& model, const Tiling& tiling);
 
-  /// frames `[3, F, h, w]`, float32 on `device()`, black 0 and white 1, given to the model with the
-  /// last frame repeated up to `padded` frames -> `[3, F, 4h, 4w]` there, not clamped. Throws
-  /// `oasis::Error` (out_of_memory) if not even the smallest tiles fit.
+  /// Frames `[3, h, w]`, float32, black 0 and white 1, given to the model with the last one
+  /// repeated up to `padded` frames. The result blends them on the device that they came from.
+  ClipResult upscale_tiles(std::vector<at::Tensor> frames, std::int64_t padded);
+
+  /// The same for a whole clip: `[3, F, h, w]` -> `[3, F, H, W]`, not clamped.
   at::Tensor upscale(const at::Tensor& frames, std::int64_t padded);
 
   c10::Device device() const { return model_.device(); }
 
-  ModelWork work() const { return {clips_, tiles_, model_.times()}; }
+  ModelWork work() const { return {clips_, layout_.tiles.count(), model_.times()}; }
 
  private:
-  at::Tensor upscale_tiles(const at::Tensor& clip, const TilePlan& plan);
+  void lay_out(Size frame, c10::Device home);
 
   model::ClipModel& model_;
-  TileSettings settings_;
-  bool tells_plan_;
-  Size largest_;                     ///< tile that has not run out of memory yet; 0: not limited
-  TilePlan weighted_;                ///< that `weights_` are of
-  std::vector<at::Tensor> weights_;  ///< see `tile_weights`
+  Tiling tiling_;
+  ClipResult::Layout layout_;  ///< of the last clip
   std::int64_t clips_ = 0;
-  std::int64_t tiles_ = 0;
 };
 
 }  // namespace oasis::infer

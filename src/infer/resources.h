@@ -1,5 +1,7 @@
 #pragma once
 
+#include <c10/core/Device.h>
+
 #include <cstdint>
 #include <vector>
 
@@ -12,16 +14,6 @@ namespace oasis::infer {
 /// seven of all that a GPU has, as what else runs there must not change the result. A device that
 /// is named several times is divided.
 std::int64_t memory_budget(const std::vector<c10::Device>& devices);
-
-/// Upper estimate of the bytes held while a clip of `frames` frames of size `frame` is upscaled in
-/// tiles: the clip, the model's own need for one tile (`ClipModel::peak_bytes`) and, with several
-/// tiles, their blended sum. Weights and the queues between the stages are not counted.
-std::int64_t clip_bytes(const model::ClipModel& model, Size frame, Size tile, std::int64_t frames);
-
-/// The largest tile, from the whole frame down by halving, that the model's rules allow and with
-/// which `clip_bytes` is at most `budget` (0: any number); the smallest one if none is.
-Size choose_tile(const model::ClipModel& model, Size frame, std::int64_t frames,
-                 std::int64_t budget);
 
 /// Threads for the stages that run at the same time.
 struct ThreadShares {

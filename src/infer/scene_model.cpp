@@ -1,17 +1,20 @@
 #include "oasis/infer/scene_model.h"
 
-#include <ATen/ops/stack.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <string>
 #include <system_error>
+#include <utility>
 
 #include "checkpoint/safetensors.h"
 #include "infer/cells.h"
 #include "infer/changed_areas.h"
 #include "infer/clip_line.h"
+#include "infer/memory/planned_scenes.h"
+#include "infer/scene_driver.h"
 #include "infer/stabiliser.h"
+#include "model/streaming_model.h"
 #include "nn/color_fix.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -19,19 +22,8 @@
 namespace oasis::infer {
 namespace {
 
-/// Smallest `frame_step * n + 1` that holds `count` frames, `count` >= 1.
-std::int64_t padded_length(std::int64_t count, std::int64_t frame_step) {
-  return (count - 1 + frame_step - 1) / frame_step * frame_step + 1;
-}
-
-/// Fades from the frames of `before` to the first ones of `frames`, in place; both `[3, n, H, W]`.
-void cross_fade(const at::Tensor& before, const at::Tensor& frames) {
-  const std::int64_t overlap = before.size(1);
-  for (std::int64_t i = 0; i < overlap; ++i) {
-    const at::Tensor old = before.select(1, i);
-    // a + w (b - a): exact where both agree.
-    frames.select(1, i).sub_(old).mul_(fade_in_weight(i, overlap)).add_(old);
-  }
+Tiling tiling_of(const SceneSettings& settings, const ModelPlan& plan) {
+  return {plan.tile, settings.tiles.overlap, settings.tiles.tile == Size{}, plan.on_host};
 }
 
 /// The colour correction that a model without its own leaves to `OutputChain`. Throws for an
@@ -47,13 +39,19 @@ std::string requested_color_fix(const SceneSettings& settings) {
 /// what is left, its last frame repeated up to a length that suits the model.
 class ChunkedModel : public SceneModel {
  public:
-  ChunkedModel(model::ClipModel& model, const SceneSettings& settings)
-      : length_(settings.chunk),
-        overlap_(settings.overlap),
+  ChunkedModel(std::unique_ptr<model::ClipModel> model, const SceneSettings& settings,
+               const ModelPlan& plan)
+      : ChunkedModel(*model, settings, plan) {
+    owned_ = std::move(model);
+  }
+
+  ChunkedModel(model::ClipModel& model, const SceneSettings& settings, const ModelPlan& plan)
+      : length_(plan.chunk),
+        overlap_(plan.overlap),
         frame_step_(model.rules().frame_step),
         scale_(model.scale()),
         color_fix_(requested_color_fix(settings)),
-        line_(model, settings.tiles) {
+        line_(model, tiling_of(settings, plan)) {
     if (length_ < 1 || padded_length(length_, frame_step_) != length_) {
       throw Error(ExitCode::usage,
                   fmt::format("a chunk of {} frames does not suit the model: choose {} * n + 1",
@@ -69,6 +67,7 @@ class ChunkedModel : public SceneModel {
   c10::Device device() const override { return line_.device(); }
   std::int64_t scale() const override { return scale_; }
   std::string color_fix() const override { return color_fix_; }
+  void deliver_to(const Receiver& receiver) override { receiver_ = receiver; }
 
   void begin(const Scene& scene) override {
     done_ = scene.done;
@@ -88,8 +87,9 @@ class ChunkedModel : public SceneModel {
     if (static_cast<std::int64_t>(frames_.size()) > shared) return close_chunk(0);
     if (!has_tail_) return {};
     // The last chunk ended with the scene.
-    return line_.push({}, 0, [this, shared, from = unwanted()](const at::Tensor&) {
-      return frames_of(tail_, from, shared);
+    return line_.push({}, 0, [this, shared, from = unwanted()](ClipResult&) {
+      ClipResult tail = std::exchange(tail_, {});
+      return deliver(tail, from, shared, 0);
     });
   }
 
@@ -105,13 +105,14 @@ class ChunkedModel : public SceneModel {
     std::vector<at::Tensor> ready;
     if (first_ + count > done_) {
       // Without a tail the chunk before was done already, and with it the frames that both cover.
-      const auto finish = [this, fades = has_tail_, from = unwanted(), finished,
-                           held](const at::Tensor& result) {
-        if (fades) cross_fade(tail_, result);
-        if (held > 0) tail_ = result.narrow(1, finished, held).clone();
-        return frames_of(result, from, finished);
+      const auto finish = [this, faded = has_tail_ ? overlap_ : 0, from = unwanted(), finished,
+                           held](ClipResult& result) {
+        std::vector<at::Tensor> frames = deliver(result, from, finished, faded);
+        tail_ = std::move(result);
+        tail_.keep_last(held);
+        return frames;
       };
-      ready = line_.push(at::stack(frames_, 1), padded_length(count, frame_step_), finish);
+      ready = line_.push(frames_, padded_length(count, frame_step_), finish);
       has_tail_ = held > 0;
     }
     frames_.erase(frames_.begin(), frames_.begin() + finished);
@@ -122,14 +123,23 @@ class ChunkedModel : public SceneModel {
   /// Leading frames of the open chunk that nobody needs.
   std::int64_t unwanted() const { return std::max<std::int64_t>(0, done_ - first_); }
 
-  /// Frames `[from, end)` of a clip `[3, n, H, W]`.
-  static std::vector<at::Tensor> frames_of(const at::Tensor& clip, std::int64_t from,
-                                           std::int64_t end) {
+  /// Passes on frames `[from, end)` of a chunk, whose first `faded` ones fade in from the tail.
+  std::vector<at::Tensor> deliver(ClipResult& result, std::int64_t from, std::int64_t end,
+                                  std::int64_t faded) {
     std::vector<at::Tensor> frames;
-    for (std::int64_t i = from; i < end; ++i) frames.push_back(clip.select(1, i));
+    for (std::int64_t i = from; i < end; ++i) {
+      const at::Tensor frame = result.take(i);
+      if (i < faded) {
+        const at::Tensor old = tail_.take(i);
+        // a + w (b - a): exact where both agree.
+        frame.sub_(old).mul_(fade_in_weight(i, faded)).add_(old);
+      }
+      receiver_ ? receiver_(frame) : frames.push_back(frame);
+    }
     return frames;
   }
 
+  std::unique_ptr<model::ClipModel> owned_;  ///< the model, unless the caller keeps it
   const std::int64_t length_;
   const std::int64_t overlap_;
   const std::int64_t frame_step_;
@@ -139,15 +149,16 @@ class ChunkedModel : public SceneModel {
   std::int64_t first_ = 0;          ///< number in the scene of `frames_.front()`
   std::vector<at::Tensor> frames_;  ///< of the open chunk, `[3, h, w]` each
   bool has_tail_ = false;  ///< the chunk before was needed, and shares frames with this one
-  at::Tensor tail_;  ///< `[3, overlap, H, W]`: last results of the chunk that was finished last
-  ClipLine line_;    ///< the last member: it uses the others
+  ClipResult tail_;        ///< the last `overlap` frames of the chunk that was finished last
+  Receiver receiver_;
+  ClipLine line_;  ///< the last member: it uses the others
 };
 
 /// Upscales frame by frame. What a network invents anew in each frame is held still. A frame that
 /// repeats the one before has its result, and areas that stand still have theirs.
 class FramewiseModel : public SceneModel {
  public:
-  FramewiseModel(model::ClipModel& model, const SceneSettings& settings)
+  FramewiseModel(model::ClipModel& model, const SceneSettings& settings, const ModelPlan& plan)
       : stabilises_(settings.stabilise && !model.rules().per_pixel_local),
         reuses_(settings.reuse && stabilises_),
         margin_(model.rules().tile_overlap / 2),  // tiles see as much beyond their seams
@@ -156,7 +167,7 @@ class FramewiseModel : public SceneModel {
         state_tag_(settings.state_tag),
         scale_(model.scale()),
         color_fix_(requested_color_fix(settings)),
-        line_(model, settings.tiles, settings.ahead) {}
+        line_(model, tiling_of(settings, plan), settings.ahead) {}
 
   c10::Device device() const override { return line_.device(); }
   std::int64_t scale() const override { return scale_; }
@@ -196,21 +207,21 @@ class FramewiseModel : public SceneModel {
       if (stabilises_) keep_state(place + 1);
       return ClipLine::Frames{result_};
     };
-    if (areas.empty()) return line_.push({}, 0, [=](const at::Tensor&) { return complete(); });
+    if (areas.empty()) return line_.push({}, 0, [=](ClipResult&) { return complete(); });
     const Size size{frame.size(2), frame.size(1)};
     std::vector<at::Tensor> ready;
     for (const Area& area : areas) {
       const Area seen = area.with_margin(margin_, size);
       const bool last = &area == &areas.back();
-      const auto finish = [=, this](const at::Tensor& result) {
+      const auto finish = [=, this](ClipResult& result) {
         if (area.pixels() == size.width * size.height) {
-          made_ = result.squeeze(1);
+          made_ = result.take(0);
         } else {
-          put(area, seen, result.squeeze(1));
+          put(area, seen, result.take(0));
         }
         return last ? complete() : ClipLine::Frames();
       };
-      const auto done = line_.push(seen.of(frame).unsqueeze(1), 1, finish);
+      const auto done = line_.push({seen.of(frame)}, 1, finish);
       ready.insert(ready.end(), done.begin(), done.end());
     }
     return ready;
@@ -283,15 +294,33 @@ class FramewiseModel : public SceneModel {
 
 }  // namespace
 
-std::unique_ptr<SceneModel> make_scene_model(model::ClipModel& model,
-                                             const SceneSettings& settings) {
+std::unique_ptr<SceneModel> drive_scenes(model::ClipModel& model, const SceneSettings& settings,
+                                         const ModelPlan& plan) {
+  if (auto* streaming = dynamic_cast<model::StreamingModel*>(&model)) {
+    if (plan.chunk > 0) {
+      SceneSettings corrected = settings;
+      corrected.color_fix = "none";  // the runs do it
+      return std::make_unique<ChunkedModel>(streaming->runs(settings), corrected, plan);
+    }
+    SceneSettings tiled = settings;
+    tiled.tiles.tile = plan.tile;
+    return streaming->stream(tiled, plan.on_host);
+  }
   if (auto scenes = model.scenes(settings)) return scenes;
   if (settings.repeats != 1) {
     throw Error(ExitCode::usage,
                 fmt::format("{} sees frames once: leave out --repeat-frames", model.description()));
   }
-  if (model.rules().frames_alone) return std::make_unique<FramewiseModel>(model, settings);
-  return std::make_unique<ChunkedModel>(model, settings);
+  if (model.rules().frames_alone) return std::make_unique<FramewiseModel>(model, settings, plan);
+  return std::make_unique<ChunkedModel>(model, settings, plan);
+}
+
+std::unique_ptr<SceneModel> make_scene_model(model::ClipModel& model,
+                                             const SceneSettings& settings) {
+  if (dynamic_cast<model::StreamingModel*>(&model) == nullptr) {
+    if (auto scenes = model.scenes(settings)) return scenes;
+  }
+  return make_budgeted_scenes({&model}, settings);
 }
 
 }  // namespace oasis::infer

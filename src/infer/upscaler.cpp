@@ -17,6 +17,7 @@
 #include "core/interrupt.h"
 #include "infer/bounded_queue.h"
 #include "infer/cut_settings.h"
+#include "infer/frame_queues.h"
 #include "infer/frame_transfer.h"
 #include "infer/hdr_look.h"
 #include "infer/hdr_to_sdr.h"
@@ -48,8 +49,6 @@ struct FinishedFrame {
   Times times;
 };
 
-constexpr std::size_t kQueueFrames = 4;  ///< that may wait between two stages
-
 /// Whether two packed frames are alike to the bit.
 bool is_equal(const at::Tensor& a, const at::Tensor& b) {
   return a.sizes() == b.sizes() &&
@@ -67,7 +66,11 @@ class Pipeline {
     const ModelWork before = model_.work();
     std::thread reader([&] { guarded([&] { read(source); }); });
     std::thread writer([&] { guarded([&] { write(sink); }); });
-    guarded([&] { upscale(); });
+    guarded([&] {
+      model_.deliver_to([this](const at::Tensor& result) { receive(result); });
+      upscale();
+    });
+    model_.deliver_to({});
     reader.join();
     writer.join();
     if (failure_) std::rethrow_exception(failure_);
@@ -200,24 +203,34 @@ class Pipeline {
     model_.begin({number, std::max<std::int64_t>(0, settings_.skip - number)});
   }
 
-  /// Hands the frames that `work` returns to the writer.
+  /// Hands the frames that `work` finishes to the writer.
   template <typename F>
   void deliver(F&& work) {
-    std::vector<FinishedFrame> finished;
-    {
-      const StageTimer timer(upscaling_, model_.device());
-      for (const at::Tensor& result : work()) finished.push_back(complete(result));
-    }
-    const auto count = static_cast<std::int64_t>(finished.size());
-    if (count == 0 || !output_.push(std::move(finished), throw_if_interrupted)) return;
+    timer_.emplace(upscaling_, model_.device());
+    for (const at::Tensor& result : work()) receive(result);
+    timer_.reset();
+    queue_batch();
+  }
+
+  void receive(const at::Tensor& result) {
+    batch_.push_back(complete(result));
+    pending_.pop_front();  // not before: after a lack of memory the frame comes again
+    if (static_cast<std::int64_t>(batch_.size()) < frames_per_batch(report_.output)) return;
+    timer_.reset();
+    queue_batch();
+    timer_.emplace(upscaling_, model_.device());
+  }
+
+  void queue_batch() {
+    const auto count = static_cast<std::int64_t>(batch_.size());
+    if (count == 0 || !output_.push(std::exchange(batch_, {}), throw_if_interrupted)) return;
     report_.frames += count;
     if (progress_) progress_(settings_.skip + report_.frames);
   }
 
   /// The frame to write for the model's `result` `[3, H, W]` for the first pending frame.
   FinishedFrame complete(const at::Tensor& result) {
-    const SourceFrame source = std::move(pending_.front());
-    pending_.pop_front();
+    const SourceFrame& source = pending_.front();
     const at::Tensor frame = chain_.apply(source.picture, result, settings_.output, source.beyond);
     report_.output = {frame.size(2), frame.size(1)};
     return {Download(frame), source.times};
@@ -236,6 +249,8 @@ class Pipeline {
   Size source_;                      ///< of every frame; 0 before the first
   UpscaleReport report_;
   StageClock reading_, upscaling_, writing_;
+  std::optional<StageTimer> timer_;   ///< of `upscaling_`; none while the model's thread waits
+  std::vector<FinishedFrame> batch_;  ///< not yet in `output_`
   std::mutex failure_mutex_;
   std::exception_ptr failure_;
 };

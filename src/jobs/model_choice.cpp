@@ -18,7 +18,7 @@
 #include "core/clock.h"
 #include "core/files/file_hash.h"
 #include "core/progress.h"
-#include "infer/cleaned_scenes.h"
+#include "infer/memory/planned_scenes.h"
 #include "jobs/device_list.h"
 #include "model/family.h"
 #include "oasis/core/device.h"
@@ -250,8 +250,10 @@ std::shared_ptr<const Models> OpenModels::open(const std::string& name,
 
 std::unique_ptr<infer::SceneModel> on_scenes(const Models& models,
                                              const infer::SceneSettings& scene) {
-  if (models.size() == 1) return infer::make_scene_model(*models.front(), scene);
-  return infer::make_chain(*models.front(), *models.back(), scene);
+  infer::ModelChain chain;
+  for (const auto& model : models) chain.push_back(model.get());
+  return infer::make_planned_scenes(chain, scene,
+                                    {.keep_chunk = scene.chunk != infer::SceneSettings().chunk});
 }
 
 infer::UpscaleSettings settle_frames(const FileOptions& options, const Models& models) {

@@ -8,6 +8,20 @@
 #include "oasis/model/clip_model.h"
 
 namespace oasis::model {
+namespace {
+
+/// The shortest side with which `count` tiles cover `length`, a multiple of the model's step.
+std::int64_t least_tile_side(const ClipRules& rules, std::int64_t length, std::int64_t count,
+                             std::int64_t overlap) {
+  const std::int64_t shared =
+      padded_size(std::max(overlap, rules.tile_overlap), rules.size_step, 0);
+  const std::int64_t covering = (length + (count - 1) * shared + count - 1) / count;
+  // `plan_axis` shares at most half a tile.
+  const std::int64_t least = std::max({kSmallestAutomaticTile, rules.min_size, 2 * shared});
+  return std::min(length, padded_size(covering, rules.size_step, least));
+}
+
+}  // namespace
 
 std::int64_t padded_size(std::int64_t size, std::int64_t step, std::int64_t min_size) {
   return (std::max(size, min_size) + step - 1) / step * step;
@@ -79,12 +93,30 @@ std::vector<std::vector<double>> blend_weights(const std::vector<Span>& spans,
   return weights;
 }
 
-Size halve_tile(Size tile) {
-  std::int64_t& longer = tile.width >= tile.height ? tile.width : tile.height;
-  if (longer > kSmallestAutomaticTile) {
-    longer = longer / 2 > kSmallestAutomaticTile ? (longer + 1) / 2 : kSmallestAutomaticTile;
+TilePlan tiles_for(const ClipRules& rules, Size frame, Size tile, std::int64_t overlap) {
+  return plan_tiles(frame, rules.per_pixel_local ? Size{} : tile,
+                    std::max(overlap, rules.tile_overlap), rules.size_step, rules.min_size);
+}
+
+std::vector<std::int64_t> tile_sides(const ClipRules& rules, std::int64_t side,
+                                     std::int64_t overlap) {
+  const std::int64_t length = padded_size(side, rules.size_step, rules.min_size);
+  const std::int64_t shortest = least_tile_side(rules, length, length, overlap);
+  std::vector<std::int64_t> sides{length};
+  for (std::int64_t count = 2; sides.back() > shortest; ++count) {
+    const std::int64_t next = least_tile_side(rules, length, count, overlap);
+    if (next < sides.back()) sides.push_back(next);
   }
-  return tile;
+  return sides;
+}
+
+TilePlan with_least_tiles(const ClipRules& rules, const TilePlan& plan, std::int64_t overlap) {
+  const auto side = [&](const std::vector<Span>& spans, std::int64_t length) {
+    const auto count = static_cast<std::int64_t>(spans.size());
+    return std::min(spans.front().count, least_tile_side(rules, length, count, overlap));
+  };
+  const Size tile{side(plan.cols, plan.padded.width), side(plan.rows, plan.padded.height)};
+  return tiles_for(rules, plan.frame, tile, overlap);
 }
 
 std::vector<at::Tensor> tile_weights(const TilePlan& plan, c10::Device device, std::int64_t scale) {

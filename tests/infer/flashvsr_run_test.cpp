@@ -15,8 +15,6 @@
 #include "media/image/image_io.h"
 #include "model/flashvsr/flashvsr.h"
 #include "model/flashvsr/initialise.h"
-#include "model/flashvsr/plan.h"
-#include "model/flashvsr/versions.h"
 #include "noise_video.h"
 #include "oasis/media/video_reader.h"
 
@@ -171,21 +169,6 @@ TEST_F(FlashVsrRun, TilesAgreeWithWholeFramesAwayFromTheirEdges) {
   }
   EXPECT_GT(seam, 0);
   EXPECT_LT(seam, contrast);
-}
-
-TEST(FlashVsrPlan, TakesTheFirstWayThatFits) {
-  const auto plan = [](const char* version, std::int64_t gigabytes) {
-    TileSettings settings;
-    settings.memory_budget = gigabytes * 1000000000;
-    const auto made =
-        flashvsr::plan_flashvsr(flashvsr::published_settings(version),
-                                {c10::Device("cuda"), at::kBFloat16}, {640, 384}, settings);
-    EXPECT_LE(made.bytes, settings.memory_budget);
-    return std::pair{made.tiles.count() > 1, made.caches_on_host};
-  };
-  EXPECT_EQ(plan("plus-turbo", 18), (std::pair{false, false}));  // a card of 24 GB
-  EXPECT_EQ(plan("plus-base", 18), (std::pair{false, true}));
-  EXPECT_EQ(plan("plus-base", 7), (std::pair{true, true}));
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 #include <cstddef>
 
 #include "infer/resources.h"
-#include "model/bicubic/bicubic_model.h"
+#include "model/tiles.h"
 
 namespace oasis::infer {
 namespace {
@@ -68,35 +68,31 @@ TEST(TilePlan, NeverBelowTheModelsSmallestSize) {
   for (const Span& span : plan.rows) EXPECT_EQ(span.count, 24);
 }
 
-/// Needs ten times its result.
-class HungryModel final : public model::BicubicModel {
- public:
-  std::int64_t peak_bytes(std::int64_t frames, std::int64_t height,
-                          std::int64_t width) const override {
-    return 10 * 192 * frames * height * width;
+TEST(TileSides, AreTheShortestThatCoverTheSideWithEachCount) {
+  for (const std::int64_t step : {1, 4, 32}) {
+    const model::ClipRules rules{.size_step = step, .min_size = step, .tile_overlap = step};
+    for (const std::int64_t side : {20, 64, 65, 270, 854, 1921}) {
+      const auto count = [&](std::int64_t tile) {
+        return model::tiles_for(rules, {side, 1}, {tile, 0}, 16).count();
+      };
+      const auto sides = model::tile_sides(rules, side, 16);
+      EXPECT_EQ(count(sides.front()), 1);
+      EXPECT_LE(sides.back(), model::kSmallestAutomaticTile);
+      for (size_t i = 1; i + 1 < sides.size(); ++i) {
+        EXPECT_GT(count(sides[i]), count(sides[i - 1])) << side << " in steps of " << step;
+        EXPECT_GT(count(sides[i] - step), count(sides[i])) << side << " in steps of " << step;
+      }
+    }
   }
-  model::ClipRules rules() const override {
-    model::ClipRules rules = model::BicubicModel::rules();
-    rules.most_pixels = most_pixels;
-    return rules;
-  }
-  std::int64_t most_pixels = 0;
-};
+}
 
-TEST(MemoryPlan, HalvesTheLongerSideUntilItFits) {
-  const std::int64_t frames = 33;
-  HungryModel model;
-  const Size frame{480, 270};
-  const auto bytes = [&](Size tile) { return clip_bytes(model, frame, tile, frames); };
-  EXPECT_EQ(bytes({120, 90}) - bytes({120, 45}), 33 * 120 * 45 * 1920);
-  EXPECT_EQ(choose_tile(model, frame, frames, 0), (Size{480, 270}));
-  EXPECT_EQ(choose_tile(model, frame, frames, bytes(frame)), (Size{480, 270}));
-  EXPECT_EQ(choose_tile(model, frame, frames, bytes({240, 270})), (Size{240, 270}));
-  EXPECT_EQ(choose_tile(model, frame, frames, bytes({240, 135})), (Size{240, 135}));
-  EXPECT_EQ(choose_tile(model, frame, frames, 1), (Size{64, 64}));
-  EXPECT_EQ(choose_tile(model, {40, 30}, frames, 1), (Size{40, 30}));
-  model.most_pixels = 320 * 180;
-  EXPECT_EQ(choose_tile(model, {1280, 720}, frames, 0), (Size{320, 180}));
+TEST(TileSides, ShrinkWithoutChangingTheGrid) {
+  const model::ClipRules rules{.size_step = 4};
+  const TilePlan loose = model::tiles_for(rules, {320, 240}, {320, 180}, 16);
+  const TilePlan tight = model::with_least_tiles(rules, loose, 16);
+  EXPECT_EQ(tight.rows, (std::vector<Span>{{0, 128}, {112, 128}}));
+  EXPECT_EQ(tight.cols, loose.cols);
+  EXPECT_EQ(model::with_least_tiles(rules, tight, 16), tight);
 }
 
 TEST(ThreadShares, GiveTheNetworkAll) {

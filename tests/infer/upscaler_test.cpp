@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "infer/output_frame.h"
-#include "infer/resources.h"
 #include "model/bicubic/bicubic_model.h"
 #include "nearest_model.h"
 #include "noise_video.h"
@@ -96,9 +95,10 @@ TEST(Upscaler, TheFirstPlanFitsTheMemory) {
   const auto video = noise_video(5, 128, 64);
   auto scene = settings_of(5, 0, {0, 0});
   const auto expected = upscale_video(model, video, scene);
-  for (const auto& [tile, count] : {std::pair{Size{128, 64}, 1}, {Size{64, 64}, 3}}) {
+  const std::int64_t whole = model.peak_bytes(5, 64, 128);
+  for (const auto& [budget, count] : {std::pair{whole / 10 * 11, 1}, {whole / 10 * 8, 2}}) {
     model.calls = 0;
-    scene.tiles.memory_budget = clip_bytes(model, {128, 64}, tile, 5);
+    scene.tiles.memory_budget = budget;
     UpscaleReport report;
     const auto result = upscale_video(model, video, scene, &report);
     EXPECT_EQ(report.tiles, count);

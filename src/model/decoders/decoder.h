@@ -19,6 +19,11 @@ struct ClipExtent {
   std::int64_t width = 0;
 };
 
+/// Bytes of the upscaled clip in float32.
+constexpr std::int64_t result_bytes(const ClipExtent& lq) {
+  return lq.frames * lq.height * lq.width * 16 * 3 * 4;
+}
+
 /// The extent of a latent `[1, C, frames, height, width]`.
 struct LatentSize {
   std::int64_t frames = 1;
@@ -89,6 +94,11 @@ class DecoderConfig {
   /// Upper estimate of the bytes that `decode_streamed` holds beside the result; `element`: of a
   /// value in the model's precision.
   virtual std::int64_t step_bytes(const ClipExtent& lq, std::int64_t element) const = 0;
+  /// Bytes that `decode_streamed` holds at its fullest on a GPU, its result included. `fused`: the
+  /// custom kernels run there.
+  virtual std::int64_t gpu_bytes(const ClipExtent& lq, std::int64_t element, bool /*fused*/) const {
+    return 2 * result_bytes(lq) + step_bytes(lq, element);
+  }
   /// An estimate for `decode` in training.
   virtual TrainingBytes training_bytes(const TrainingClips& clips) const = 0;
 };

@@ -64,6 +64,7 @@ class TaehvDecoderConfig final : public DecoderConfig {
 
   double macs(const LatentSize& latent) const override;
   std::int64_t step_bytes(const ClipExtent& lq, std::int64_t element) const override;
+  std::int64_t gpu_bytes(const ClipExtent& lq, std::int64_t element, bool fused) const override;
   TrainingBytes training_bytes(const TrainingClips& clips) const override;
 
  private:
@@ -151,6 +152,29 @@ std::int64_t TaehvDecoderConfig::step_bytes(const ClipExtent& lq, std::int64_t e
   const std::int64_t neighbours =
       2 * config_.frame_channels() * all * (config_.align ? fp32 : element);
   return bytes + neighbours + (config_.align ? 4 * config_.condition_neighbours * all * fp32 : 0);
+}
+
+/// The fullest moment is the last step, or when the parts of the result are joined.
+std::int64_t TaehvDecoderConfig::gpu_bytes(const ClipExtent& lq, std::int64_t element, bool) const {
+  constexpr std::int64_t fp32 = 4;
+  const std::int64_t pixels = lq.height * lq.width;
+  const std::int64_t frames = ((lq.frames + 2) / 4 + 1) * 4;  // with those that are trimmed
+  // Each block remembers a view of its whole input. Areas count in quarters of an LQ pixel.
+  std::int64_t remembered = 0, area = 1;
+  for (std::size_t level = 0; level < 4; ++level) {
+    remembered += config_.blocks[level] * config_.widths[level] * area;
+    if (level == 3) break;
+    if (config_.time_upscale[level]) area *= 2;
+    if (config_.space_upscale[level]) area *= 4;
+  }
+  std::int64_t per_frame = sees_lq() ? 3 * fp32 : 0;
+  if (config_.condition_frames) per_frame += config_.frame_channels() * element;
+  if (config_.align) per_frame += 2 * fp32;
+  const std::int64_t held = pixels * (remembered / 4 * element + frames * per_frame);
+  const std::int64_t parts = result_bytes({frames, lq.height, lq.width});
+  // An unconditional decoder scales its result in two steps.
+  const std::int64_t joining = result_bytes(lq) * (conditional_ ? 1 : 2);
+  return held + parts + std::max(joining, step_values() * pixels * element);
 }
 
 /// Per position of a level: 20 vectors of its width for three blocks, and four of the last two

@@ -79,6 +79,19 @@ class WanDecoderConfig final : public DecoderConfig {
     return (25 + (element == 2 ? 4 : 10) * frames) * vae_.dim * pixels * element;
   }
 
+  /// In frames of the outermost level: 25 that the layers remember. For each frame of a step, a
+  /// block has its input, a convolution's result and the padded norm of that; LibTorch's operators
+  /// add the biased input and three steps of the norm in float32.
+  std::int64_t gpu_bytes(const ClipExtent& lq, std::int64_t element, bool fused) const override {
+    const std::int64_t pixels = 16 * lq.height * lq.width;
+    const std::int64_t frames = std::clamp<std::int64_t>(
+        lq.frames - 1, 1, frames_per_latent * latents_per_step(vae_.dim, pixels));
+    const std::int64_t frame = vae_.dim * pixels * element;
+    const std::int64_t per_frame = fused ? 3 : (element == 2 ? 10 : 6);
+    const std::int64_t result = result_bytes(lq);
+    return 25 * frame + result + std::max((per_frame * frames + 2) * frame, result);
+  }
+
   /// In frames of the outermost level. The layers keep 11 for each output frame, the causal state
   /// between two latent frames is 25, and the backward pass of one latent frame works with 60.
   TrainingBytes training_bytes(const TrainingClips& clips) const override {

@@ -28,7 +28,7 @@ nlohmann::ordered_json common_sizes(const Settings& settings) {
     rows.push_back({{"name", fmt::format("{}x{}", width, height)},
                     {"self_attention_tflop", 2 * chunks * macs.dit.self_attention / kTera},
                     {"other_tflop", 2 * chunks * other / kTera},
-                    {"cache_bytes", memory_need(settings, at::kBFloat16, height, width).caches}});
+                    {"cache_bytes", cache_bytes(settings, at::kBFloat16, height, width)}});
   }
   return rows;
 }

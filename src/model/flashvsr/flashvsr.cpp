@@ -12,9 +12,10 @@
 #include "model/flashvsr/memory.h"
 #include "model/flashvsr/noise.h"
 #include "model/flashvsr/published_names.h"
+#include "model/flashvsr/runs.h"
 #include "model/flashvsr/scenes.h"
-#include "model/flashvsr/stream.h"
 #include "model/parameters.h"
+#include "model/tiles.h"
 
 namespace oasis::flashvsr {
 namespace {
@@ -161,23 +162,29 @@ at::Tensor FlashVsr::decode(const at::Tensor& latent, const at::Tensor& lq) {
   return decoder_->decode(latent, lq);
 }
 
-at::Tensor FlashVsr::upscale(const at::Tensor& lq) {
-  std::vector<at::Tensor> results;
-  for (const at::Tensor& clip : lq.unbind(0)) {
-    Stream stream(*this, {});
-    std::vector<at::Tensor> frames;
-    const auto take = [&](std::vector<at::Tensor> finished) {
-      frames.insert(frames.end(), finished.begin(), finished.end());
-    };
-    for (const at::Tensor& frame : clip.unbind(1)) take(stream.push((frame + 1) / 2));
-    take(stream.end());
-    results.push_back(at::stack(frames, 1) * 2 - 1);
-  }
-  return at::stack(results).to(options_.device);
-}
+at::Tensor FlashVsr::upscale(const at::Tensor& lq) { return FlashVsrRuns(*this, {}).upscale(lq); }
 
 std::unique_ptr<model::SceneModel> FlashVsr::scenes(const model::SceneSettings& settings) {
-  return std::make_unique<FlashVsrScenes>(*this, settings);
+  return stream(settings, /*caches_on_host=*/false);
+}
+
+std::unique_ptr<model::SceneModel> FlashVsr::stream(const model::SceneSettings& settings,
+                                                    bool caches_on_host) {
+  return std::make_unique<FlashVsrScenes>(*this, settings, caches_on_host);
+}
+
+std::unique_ptr<model::ClipModel> FlashVsr::runs(const model::SceneSettings& settings) {
+  return std::make_unique<FlashVsrRuns>(*this, stream_options(settings));
+}
+
+std::vector<std::int64_t> FlashVsr::run_lengths() const {
+  constexpr std::int64_t longest = 80;
+  const auto [first, later] = settings_.stream.chunk_latents;
+  std::vector<std::int64_t> lengths{4 * first + 1 - kLookahead};
+  while (lengths.front() + 4 * later <= longest) {
+    lengths.insert(lengths.begin(), lengths.front() + 4 * later);
+  }
+  return lengths;
 }
 
 void FlashVsr::keep_caches_small(bool small) {
@@ -192,10 +199,13 @@ void FlashVsr::use_tiles(std::vector<Tile> tiles) {
 
 std::int64_t FlashVsr::peak_bytes(std::int64_t frames, std::int64_t height,
                                   std::int64_t width) const {
-  const auto need =
-      memory_need(settings_, options_.precision, model::kScale * height, model::kScale * width);
-  const auto result = frames * 3 * height * width * model::kScale * model::kScale * 4;
-  return need.caches + need.past + need.work + need.frames + result;
+  const auto whole = model::tiles_for(kTileRules, {width, height}, {}, 0);
+  const model::StreamBytes bytes = stream_bytes(whole, /*caches_on_host=*/false);
+  return bytes.held + bytes.working + model::result_bytes({frames, height, width});
+}
+
+model::StreamBytes FlashVsr::stream_bytes(const model::TilePlan& tiles, bool caches_on_host) const {
+  return flashvsr::stream_bytes(settings_, options_, tiles, caches_on_host);
 }
 
 std::string FlashVsr::description() const {

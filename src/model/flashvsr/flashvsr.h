@@ -13,6 +13,7 @@
 #include "model/flashvsr/settings.h"
 #include "model/flashvsr/network/transformer.h"
 #include "model/stage_timer.h"
+#include "model/streaming_model.h"
 #include "oasis/model/clip_model.h"
 
 namespace oasis::flashvsr {
@@ -43,7 +44,7 @@ struct Tile {
 };
 
 /// A loaded FlashVSR model and what it remembers of the video that streams through it.
-class FlashVsr : public model::ClipModel {
+class FlashVsr : public model::ClipModel, public model::StreamingModel {
  public:
   /// `oasis::Error` for weights that do not fit the settings.
   FlashVsr(const Settings& settings, const Weights& weights, const model::LoadOptions& options);
@@ -90,6 +91,12 @@ class FlashVsr : public model::ClipModel {
   model::StageTimes times() const override { return times_.seconds(); }
   std::int64_t chunks() const { return chunks_; }  ///< since the model was made
   std::string description() const override;
+
+  std::unique_ptr<model::SceneModel> stream(const model::SceneSettings& settings,
+                                            bool caches_on_host) override;
+  model::StreamBytes stream_bytes(const model::TilePlan& tiles, bool caches_on_host) const override;
+  std::unique_ptr<model::ClipModel> runs(const model::SceneSettings& settings) override;
+  std::vector<std::int64_t> run_lengths() const override;
 
  private:
   /// What the parts remember of a video.

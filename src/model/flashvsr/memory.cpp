@@ -1,53 +1,133 @@
 #include "model/flashvsr/memory.h"
 
 #include <algorithm>
+#include <bit>
+
+#include "core/card.h"
 
 namespace oasis::flashvsr {
 namespace {
 
 constexpr std::int64_t kFloat = 4;
+constexpr std::int64_t kRgbFloats = 3 * kFloat;
 constexpr std::int64_t kTokenPixels = 256;
+
+/// The sizes that the memory of one tile depends on.
+struct TileShape {
+  const Settings& settings;
+  c10::Device device;
+  std::int64_t element;  ///< bytes of a value
+  std::int64_t pixels;   ///< of the result
+
+  std::int64_t latents() const { return std::ranges::max(settings.stream.chunk_latents); }
+  std::int64_t frames() const { return 4 * latents(); }
+  /// Values of the keys of a group of two latent frames.
+  std::int64_t group_values() const { return 2 * pixels / kTokenPixels * settings.dit.dim; }
+};
+
+std::int64_t transformer_bytes(const TileShape& tile) {
+  const auto& dit = tile.settings.dit;
+  const bool fused = tile.device.is_cuda() && card_use(tile.device) == CardUse::kernels;
+  const std::int64_t tokens = tile.latents() * tile.pixels / kTokenPixels;
+  const std::int64_t row = tokens * dit.dim;  // values of one vector for each token
+  std::int64_t cached = 0;
+  for (const LayerReach& reach : tile.settings.stream.layers) {
+    cached = std::max(cached, reach.cached_groups * tile.group_values());
+  }
+  // The residual in float32, and the projector's tokens in two orders.
+  const std::int64_t held = row * (kFloat + 2 * tile.element);
+  // The norm, q, k, v and the result; a layer's old and new cache. Without the kernel also all keys
+  // and values ordered by heads, and those that one block gathers.
+  const std::int64_t attention = 5 * row + 4 * cached + (fused ? 0 : 4 * (cached + row));
+  const std::int64_t feed_forward = 3 * row + tokens * dit.ffn_dim * (fused ? 1 : 2);
+  return held + std::max(attention, feed_forward) * tile.element;
+}
+
+std::int64_t decoder_bytes(const TileShape& tile) {
+  const std::int64_t chunk = tile.frames() * kRgbFloats * tile.pixels;
+  if (const auto& wan = tile.settings.decoder.wan_vae) {
+    return 2 * chunk + wan->step_bytes({tile.frames(), 1, tile.pixels / 16}, tile.element);
+  }
+  const auto& widths = tile.settings.decoder.widths;
+  // Four frames at half the size, and two layers of one frame at full size. The CPU's convolutions
+  // reorder them.
+  const std::int64_t values =
+      widths[2] * (tile.device.is_cpu() ? 3 : 1) + widths[3] + std::max(widths[2], widths[3]);
+  // The condition and the finished frames, beside the layers or their own concatenation.
+  return 2 * chunk + std::max(values * tile.element * tile.pixels, chunk);
+}
+
+/// What projector and decoder remember between chunks.
+std::int64_t past_bytes(const TileShape& tile) {
+  const auto& projector = tile.settings.projector;
+  const auto& widths = tile.settings.decoder.widths;
+  const std::int64_t unshuffled = 3 * projector.unshuffle * projector.unshuffle;
+  return (2 * (unshuffled + projector.widths[0]) * tile.pixels / kTokenPixels +
+          3 * (widths[0] * tile.pixels / 64 + widths[1] * tile.pixels / 16 +
+               widths[2] * tile.pixels / 4)) *
+         tile.element;
+}
+
+/// The caches in bfloat16 and in pinned blocks, whose sizes are powers of two. The smaller blocks
+/// of the first chunk stay pinned.
+std::int64_t pinned_cache_bytes(const TileShape& tile) {
+  const auto block = [&](std::int64_t groups) {
+    const auto bytes = static_cast<std::uint64_t>(2 * groups * tile.group_values());
+    return groups == 0 ? 0 : static_cast<std::int64_t>(std::bit_ceil(bytes));
+  };
+  const StreamSettings& stream = tile.settings.stream;
+  std::int64_t sum = 0;
+  for (const LayerReach& reach : stream.layers) {
+    const std::int64_t full = block(reach.cached_groups);
+    const std::int64_t first = block(std::min(reach.cached_groups, stream.chunk_latents[0] / 2));
+    sum += 2 * (first == full ? full : first + full);
+  }
+  return sum;
+}
 
 }  // namespace
 
-MemoryNeed memory_need(const Settings& settings, at::ScalarType precision, std::int64_t height,
-                       std::int64_t width) {
-  const auto element = static_cast<std::int64_t>(c10::elementSize(precision));
-  const auto& dit = settings.dit;
-  const auto& widths = settings.decoder.widths;
-  const std::int64_t pixels = height * width;
-  const std::int64_t group = 2 * pixels / kTokenPixels;  // tokens
-  const std::int64_t latents =
-      std::max(settings.stream.chunk_latents[0], settings.stream.chunk_latents[1]);
-  const std::int64_t tokens = latents * group / 2;
+std::int64_t cache_bytes(const Settings& settings, at::ScalarType precision, std::int64_t height,
+                         std::int64_t width) {
+  const TileShape tile{settings, c10::kCPU, static_cast<std::int64_t>(c10::elementSize(precision)),
+                       height * width};
+  std::int64_t groups = 0;
+  for (const LayerReach& reach : settings.stream.layers) groups += reach.cached_groups;
+  return 2 * groups * tile.group_values() * tile.element;
+}
 
-  MemoryNeed need;
-  std::int64_t most_groups = 0;
-  for (const LayerReach& reach : settings.stream.layers) {
-    need.small_caches += reach.cached_groups * group * 2 * dit.dim * 2;
-    most_groups = std::max(most_groups, reach.cached_groups);
+model::StreamBytes stream_bytes(const Settings& settings, const model::LoadOptions& loaded,
+                                const model::TilePlan& tiles, bool caches_on_host) {
+  const std::int64_t height = model::kScale * tiles.rows.front().count;
+  const std::int64_t width = model::kScale * tiles.cols.front().count;
+  const TileShape tile{settings, loaded.device,
+                       static_cast<std::int64_t>(c10::elementSize(loaded.precision)),
+                       height * width};
+  const std::int64_t count = tiles.count();
+  const std::int64_t frame =
+      kRgbFloats * model::kScale * model::kScale * tiles.padded.height * tiles.padded.width;
+
+  model::StreamBytes bytes;
+  bytes.frames = tile.frames();
+  bytes.held = count * past_bytes(tile) + 4 * frame;  // four frames of lookahead
+  if (!caches_on_host) {
+    bytes.held += count * cache_bytes(settings, loaded.precision, height, width);
+  } else if (loaded.device.is_cpu()) {
+    bytes.host = count * cache_bytes(settings, at::kBFloat16, height, width);
+  } else {
+    bytes.host = count * pinned_cache_bytes(tile);
   }
-  need.caches = need.small_caches / 2 * element;
-  // Keys and values of one layer, as they come and ordered by heads.
-  const std::int64_t layer = (most_groups * group + tokens) * 4 * dit.dim * element;
-  // The residual, a norm and its modulation, q and k before and after the rotation: in fp32.
-  const std::int64_t stream = tokens * 6 * dit.dim * kFloat;
-  const std::int64_t feed_forward = tokens * 2 * dit.ffn_dim * element;
-  const std::int64_t transformer = stream + std::max(layer, feed_forward);
-  const auto& projector = settings.projector;
-  const std::int64_t unshuffled = 3 * projector.unshuffle * projector.unshuffle;
-  need.past = (2 * (unshuffled + projector.widths[0]) * pixels / kTokenPixels +
-               3 * (widths[0] / 64 + widths[1] / 16 + widths[2] / 4) * pixels) *
-              element;
-  // Four frames at half the size in the last memory block, then one at full size.
-  const std::int64_t decoder =
-      std::max(5 * widths[2], widths[2] + 2 * widths[3]) * pixels * element;
-  // LQ frames, the decoder's condition, results before and after the colours.
-  need.frames = 4 * latents * 3 * pixels * (4 * kFloat + 1);
   // Convolutions put their weights in an order of their own; these are by far the largest.
-  const std::int64_t projecting = 36 * projector.widths[0] * projector.widths[1] * element;
-  need.work = std::max({transformer, decoder, projecting});
-  return need;
+  const std::int64_t projecting =
+      36 * settings.projector.widths[0] * settings.projector.widths[1] * tile.element;
+  // The chunk's enlarged source, by itself and behind the lookahead.
+  bytes.working = (2 * tile.frames() + 4) * frame +
+                  std::max({transformer_bytes(tile), decoder_bytes(tile), projecting});
+  if (count > 1) {
+    bytes.held += count * kFloat * tile.pixels;  // the blending weights
+    bytes.working += tile.frames() * frame;      // the sum of the tiles
+  }
+  return bytes;
 }
 
 }  // namespace oasis::flashvsr

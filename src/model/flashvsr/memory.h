@@ -5,19 +5,16 @@
 #include <cstdint>
 
 #include "model/flashvsr/settings.h"
+#include "model/streaming_model.h"
 
 namespace oasis::flashvsr {
 
-/// What a model holds beside its weights, in bytes, for results of height x width.
-struct MemoryNeed {
-  std::int64_t caches = 0;        ///< keys and values of all layers, between chunks
-  std::int64_t small_caches = 0;  ///< the same in 16 bits
-  std::int64_t past = 0;          ///< what projector and decoder remember between chunks
-  std::int64_t frames = 0;        ///< LQ frames and results of a chunk
-  std::int64_t work = 0;  ///< upper estimate of what a chunk takes at its fullest beside these
-};
+/// Keys and values of all layers between chunks, for results of height x width.
+std::int64_t cache_bytes(const Settings& settings, at::ScalarType precision, std::int64_t height,
+                         std::int64_t width);
 
-MemoryNeed memory_need(const Settings& settings, at::ScalarType precision, std::int64_t height,
-                       std::int64_t width);
+/// What a stream in these tiles needs, counted from the shapes of its tensors.
+model::StreamBytes stream_bytes(const Settings& settings, const model::LoadOptions& loaded,
+                                const model::TilePlan& tiles, bool caches_on_host);
 
 }  // namespace oasis::flashvsr

@@ -2,8 +2,9 @@
 
 #include <ATen/TensorOperators.h>
 
-#include "model/flashvsr/plan.h"
-#include "oasis/core/log.h"
+#include <utility>
+
+#include "model/tiles.h"
 
 namespace oasis::flashvsr {
 namespace {
@@ -12,16 +13,22 @@ constexpr std::int64_t kMostHeldBytes = std::int64_t{1} << 30;
 
 }  // namespace
 
-FlashVsrScenes::FlashVsrScenes(FlashVsr& model, const model::SceneSettings& settings)
-    : model_(model), tiles_(settings.tiles) {
-  if (settings.repeats != 1) options_.repeats = settings.repeats;
-  if (!settings.color_fix.empty()) options_.color_fix = nn::color_fix_from(settings.color_fix);
+FlashVsrScenes::FlashVsrScenes(FlashVsr& model, const model::SceneSettings& settings,
+                               bool caches_on_host)
+    : model_(model),
+      options_(stream_options(settings)),
+      tiles_(settings.tiles),
+      caches_on_host_(caches_on_host) {}
+
+FlashVsrScenes::~FlashVsrScenes() {
+  if (tile_count_ > 0) model_.use_tiles({});
 }
 
 void FlashVsrScenes::begin(const model::Scene& scene) {
   scene_ = scene;
   pushed_ = 0;
   finished_ = 0;
+  is_laid_out_ = false;
   held_.clear();
   stream_.emplace(model_, options_);
 }
@@ -48,19 +55,27 @@ std::vector<at::Tensor> FlashVsrScenes::end() {
 }
 
 void FlashVsrScenes::feed(const at::Tensor& frame, std::vector<at::Tensor>& results) {
-  if (tile_count_ == 0) {
-    const auto plan =
-        plan_flashvsr(model_.settings(), model_.options(), {frame.size(2), frame.size(1)}, tiles_);
-    const std::string text = to_string(plan, tiles_.memory_budget);
-    if (tiles_.memory_budget > 0 && plan.bytes > tiles_.memory_budget) {
-      log::warn("{}: it may run out of memory", text);
-    } else {
-      log::info("{}", text);
-    }
-    apply(plan, model_);
-    tile_count_ = plan.tiles.count();
-  }
+  if (!is_laid_out_) lay_out({frame.size(2), frame.size(1)});
   take(stream_->push(frame), results);
+}
+
+void FlashVsrScenes::lay_out(model::Size frame) {
+  using model::kScale;
+  const model::TilePlan plan = model::tiles_for(kTileRules, frame, tiles_.tile, tiles_.overlap);
+  std::vector<Tile> tiles;
+  if (plan.count() > 1) {
+    const auto weights = model::tile_weights(plan, model_.device());
+    for (const model::Span& rows : plan.rows) {
+      for (const model::Span& cols : plan.cols) {
+        tiles.push_back({kScale * rows.first, kScale * cols.first, kScale * rows.count,
+                         kScale * cols.count, weights[tiles.size()]});
+      }
+    }
+  }
+  model_.keep_caches_small(caches_on_host_);
+  model_.use_tiles(std::move(tiles));
+  tile_count_ = plan.count();
+  is_laid_out_ = true;
 }
 
 void FlashVsrScenes::take(const std::vector<at::Tensor>& finished,

@@ -29,6 +29,13 @@ at::Tensor merged(const at::Tensor& frames, std::int64_t repeats, bool at_start,
 
 }  // namespace
 
+StreamOptions stream_options(const model::SceneSettings& settings) {
+  StreamOptions options;
+  if (settings.repeats != 1) options.repeats = settings.repeats;
+  if (!settings.color_fix.empty()) options.color_fix = nn::color_fix_from(settings.color_fix);
+  return options;
+}
+
 Stream::Stream(FlashVsr& model, const StreamOptions& options)
     : model_(model),
       repeats_(options.repeats.value_or(model.repeats())),
@@ -63,8 +70,10 @@ void Stream::feed(const at::Tensor& lq, std::vector<at::Tensor>& finished) {
   waiting_.push_back(lq);
   if (static_cast<std::int64_t>(waiting_.size()) < model_.frames_wanted()) return;
   const bool at_start = finished_ == 0;
-  const Chunk chunk = model_.next(at::stack(waiting_, 1).unsqueeze(0).to(at::kFloat) / 127.5 - 1);
+  at::Tensor seen = at::stack(waiting_, 1).unsqueeze(0).to(at::kFloat).div_(127.5).sub_(1);
   waiting_.clear();
+  const Chunk chunk = model_.next(seen);
+  seen.reset();
   const auto frames = merged(chunk.frames[0], repeats_, at_start, RunMerge::gaussian);
   const auto sources = merged(chunk.lq[0], repeats_, at_start, RunMerge::first);
   for (std::int64_t i = 0; i < frames.size(1) && finished_ < pushed_; ++i, ++finished_) {

@@ -18,6 +18,13 @@ struct StreamOptions {
   std::optional<nn::ColorFix> color_fix;  ///< none: the one that the model recommends
 };
 
+/// Throws `oasis::Error` (usage) for an unknown colour correction.
+StreamOptions stream_options(const model::SceneSettings& settings);
+
+/// The model takes multiples of 128 pixels, and its tiles share as many.
+inline constexpr model::ClipRules kTileRules{
+    .size_step = 32, .min_size = 32, .tile_overlap = 32, .corrects_colors = true};
+
 /// One video of any size and length through a model: frames go in one by one and come out in order,
 /// none missing, as soon as their chunk is done. What is held does not grow with the length.
 class Stream {

@@ -7,15 +7,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/card.h"
 #include "oasis/core/error.h"
 
 namespace oasis::model {
 namespace {
 
 constexpr std::int64_t fp32_bytes = 4;
-
-/// Values of the result per LQ pixel and frame: 3 channels, 16 pixels.
-constexpr std::int64_t result_values = 48;
 
 std::int64_t dit_bytes(const WanDitConfig& dit, std::int64_t element, std::int64_t tokens) {
   // The residual, a norm and its modulation, q and k before and after the rotation: in fp32.
@@ -74,8 +72,9 @@ at::Tensor OasisModel::upscale(const at::Tensor& lq) {
 ClipRules OasisModel::rules() const {
   ClipRules rules{.frame_step = 4, .size_step = 4, .min_size = 16};
   // Global heads take time by the square of the tokens: on a GPU, where memory would allow it, a
-  // 720p input in one piece is 500,000 of them.
-  if (options_.device.is_cuda()) rules.most_pixels = 320 * 180;
+  // 720p input in one piece is 500,000 of them. The paper's test sets, up to 1080p output, are not
+  // tiled, since a tile is all that a global head sees.
+  if (options_.device.is_cuda()) rules.most_pixels = 480 * 272;
   return rules;
 }
 
@@ -87,11 +86,15 @@ std::int64_t OasisModel::peak_bytes(std::int64_t frames, std::int64_t height,
   const auto element = static_cast<std::int64_t>(c10::elementSize(options_.precision));
   const std::int64_t pixels = height * width;
   const std::int64_t latents = (frames + 2) / 4 + 1;
-  const std::int64_t result = frames * pixels * result_values * fp32_bytes;
-  const std::int64_t step = about().decoder->step_bytes({frames, height, width}, element);
-  // The parts of the result and their sum; joining them, and adding bicubic, holds the result
-  // twice.
-  const std::int64_t decoding = std::max(result + step, 2 * result);
+  const ClipExtent clip{frames, height, width};
+  const DecoderConfig& decoder = *about().decoder;
+  const std::int64_t result = result_bytes(clip);
+  // On the CPU: the parts of the result and their sum; joining them, and adding bicubic, holds the
+  // result twice.
+  const std::int64_t decoding =
+      options_.device.is_cuda()
+          ? decoder.gpu_bytes(clip, element, card_use(options_.device) == CardUse::kernels)
+          : result + std::max(decoder.step_bytes(clip, element), result);
   const std::int64_t latent = 4 * latents * (pixels / 4) * about().vae.z_dim * fp32_bytes;
   return latent + std::max(dit_bytes(about().dit, element, latents * pixels / 16), decoding);
 }

@@ -148,7 +148,11 @@ std::int64_t RrdbNet::frame_bytes(std::int64_t height, std::int64_t width) const
       2 * (channels + (kDenseConvs - 1) * growth_) * element + 3 * channels * 4;
   // Enlarged rows, as a convolution reads them, doubles them and writes them.
   const std::int64_t rows = std::min(height, kRowsAtOnce + 2 * kRowsSeen);
-  return width * (height * blocks + rows * factor_ * factor_ * 3 * channels * element);
+  const std::int64_t enlarging = rows * factor_ * factor_ * 3 * channels * element;
+  // On a GPU, the widest convolution has copies of its input and of its result.
+  const std::int64_t convolving =
+      device().is_cpu() ? 0 : height * (2 * channels + (kDenseConvs - 1) * growth_) * element;
+  return width * (height * blocks + std::max(enlarging, convolving));
 }
 
 double RrdbNet::flops_per_pixel() const {

@@ -94,7 +94,7 @@ at::Tensor Transformer::attend(std::int64_t layer, const at::Tensor& q, const at
   if (cache.keys.defined()) {
     keys.push_back(cache.keys.to(k.options(), /*non_blocking=*/true));
     values.push_back(cache.values.to(v.options(), /*non_blocking=*/true));
-    cache = {};
+    if (!cache_options_.has_device()) cache = {};
   }
   keys.push_back(in_blocks(k));
   values.push_back(in_blocks(v));
@@ -107,10 +107,20 @@ at::Tensor Transformer::attend(std::int64_t layer, const at::Tensor& q, const at
   const auto present = keys.size() == 1 ? blocks_.count() : keys.front().size(0) + blocks_.count();
   const auto kept = std::min(present, reach.cached_groups * blocks_.per_frame());
   // Whoever reads what is copied from a GPU does it there, in the order of its work.
-  const auto cached = [&](at::TensorList parts) {
-    return newest(parts, kept).to(cache_options_, /*non_blocking=*/true);
+  // A cache on the host is overwritten in place: new pinned blocks would pile up while the host
+  // runs ahead of the GPU.
+  const auto store = [&](at::Tensor& cached, at::TensorList parts) {
+    const at::Tensor blocks = newest(parts, kept);
+    if (cached.defined() && cached.sizes() == blocks.sizes()) {
+      cached.copy_(blocks, /*non_blocking=*/true);
+    } else {
+      cached = blocks.to(cache_options_, /*non_blocking=*/true);
+    }
   };
-  if (kept > 0) cache = {cached(keys), cached(values)};
+  if (kept > 0) {
+    store(cache.keys, keys);
+    store(cache.values, values);
+  }
   return result.view(q.sizes());
 }
 

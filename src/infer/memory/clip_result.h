@@ -1,0 +1,49 @@
+#pragma once
+
+#include <ATen/core/Tensor.h>
+#include <c10/core/Device.h>
+
+#include <cstdint>
+#include <vector>
+
+#include "oasis/infer/tile_plan.h"
+
+namespace oasis::infer {
+
+/// Whether upscaled tiles wait in 16 bits instead of float32: on the host, and on a GPU where a
+/// clip has several frames and several tiles.
+bool packs_tiles(c10::Device device, std::int64_t frames, std::int64_t tiles, bool on_host);
+
+/// The upscaled tiles of a clip. They are blended one frame at a time, on demand, so that the whole
+/// clip never exists at the output size.
+class ClipResult {
+ public:
+  /// How tiles become a frame.
+  struct Layout {
+    TilePlan tiles;
+    std::int64_t scale = 1;
+    c10::Device device = c10::kCPU;   ///< of the blended frames
+    std::vector<at::Tensor> weights;  ///< `tile_weights` on `device`; none for a single tile
+  };
+
+  ClipResult() = default;
+  ClipResult(Layout layout, bool on_host);
+
+  /// The next tile, row by row: `[3, F, H, W]`, float32, black 0 and white 1. It is overwritten.
+  void add(const at::Tensor& tile);
+
+  /// Blends a frame and releases its tiles: `[3, H, W]`, float32, without padding. Once per frame.
+  at::Tensor take(std::int64_t frame);
+
+  /// Releases all but the last `count` frames, which are then numbered from 0.
+  void keep_last(std::int64_t count);
+
+ private:
+  at::Tensor unpacked(const at::Tensor& piece) const;
+
+  Layout layout_;
+  bool on_host_ = false;
+  std::vector<std::vector<at::Tensor>> pieces_;  ///< by frame and tile
+};
+
+}  // namespace oasis::infer

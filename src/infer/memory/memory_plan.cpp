@@ -1,0 +1,367 @@
+#include "infer/memory/memory_plan.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <bit>
+#include <functional>
+#include <utility>
+
+#include "infer/frame_queues.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+
+namespace oasis::infer {
+namespace {
+
+/// Which plans of model `index` are acceptable.
+using PlanFilter = std::function<bool(std::size_t index, const CostedPlan&)>;
+using PlanFit = std::function<bool(const MemoryNeed&)>;
+
+std::string gigabytes(std::int64_t bytes) {
+  return fmt::format("{:.2f} GB", static_cast<double>(bytes) / 1e9);
+}
+
+std::string record_of(const ModelPlan& plan) {
+  return fmt::format("{}/{}/{}x{}/{}", plan.chunk, plan.overlap, plan.tile.width, plan.tile.height,
+                     plan.on_host ? "host" : "device");
+}
+
+/// The part of `MemoryPlan::record` for one model; empty if there is none.
+std::string recorded_part(const std::string& record, std::size_t index) {
+  const std::size_t plus = record.find('+');
+  if (index == 0) return record.substr(0, plus);
+  return plus == std::string::npos ? std::string() : record.substr(plus + 1);
+}
+
+std::string layout_of(const ModelPlan& plan, std::int64_t scale) {
+  std::string text = plan.chunk == 0   ? "streaming"
+                     : plan.chunk == 1 ? "frame by frame"
+                                       : fmt::format("{} frames at a time", plan.chunk);
+  text += plan.tiles == 1 ? ", untiled"
+                          : fmt::format(" in {} tiles of {}x{}", plan.tiles,
+                                        scale * plan.tile.width, scale * plan.tile.height);
+  if (plan.on_host) text += plan.chunk == 0 ? ", caches in RAM" : ", staged in RAM";
+  return text;
+}
+
+/// Whether `plan` is a clear step down from `failed`, whatever the models state of their cost.
+bool is_step_down(const ModelPlan& plan, const ModelPlan& failed) {
+  if (failed.chunk == 0) return plan.chunk > 0 || (plan.on_host && !failed.on_host);
+  const auto volume = [](const ModelPlan& of) { return of.chunk * frame_bytes(of.tile); };
+  return plan.chunk > 0 && volume(plan) <= volume(failed) / 5 * 3;
+}
+
+/// Combines the possible plans of a chain's models.
+class PlanSearch {
+ public:
+  PlanSearch(const ModelChain& models, const SceneSettings& settings, const PlanRequest& request,
+             const MemoryRoom& room)
+      : models_(models), settings_(settings), request_(request), room_(room) {
+    for (std::size_t i = 0; i < models.size(); ++i) {
+      plans_.push_back(possible_plans(*models[i], settings_in_chain(models, i, settings),
+                                      {request.frame, request.frames, request.hdr}));
+    }
+  }
+
+  /// Least work for the last model, then for the one before it.
+  std::optional<MemoryPlan> least_work(const PlanFilter& accepts, const PlanFit& fits) const {
+    std::int64_t tried = MemoryRoom::kUnlimited;
+    for (const CostedPlan& last : plans_.back()) {
+      if (!accepts(plans_.size() - 1, last)) continue;
+      const MemoryNeed alone = need_of(nullptr, last);
+      if (!fits(alone)) continue;
+      if (plans_.size() == 1) return plan_of(nullptr, last);
+      if (alone.device >= tried) continue;  // leaves no more to the first model
+      tried = alone.device;
+      for (const CostedPlan& first : plans_.front()) {
+        if (accepts(0, first) && fits(need_of(&first, last))) return plan_of(&first, last);
+      }
+    }
+    return std::nullopt;
+  }
+
+  std::optional<MemoryPlan> least_work(const PlanFilter& accepts, double of_margin = 1) const {
+    return least_work(accepts,
+                      [&](const MemoryNeed& need) { return room_.holds(need, of_margin); });
+  }
+
+  /// Of the plans that the host can hold, if there are any.
+  std::optional<MemoryPlan> least_memory(const PlanFilter& accepts) const {
+    const auto least = [&](std::size_t index, const auto& need_with) {
+      const auto rank = [&](const CostedPlan& plan) {
+        const MemoryNeed need = need_with(plan);
+        const bool held = room_.host_holds(need);
+        return std::pair(!held, held ? room_.on_device(need) : need.host);
+      };
+      const CostedPlan* best = nullptr;
+      for (const CostedPlan& plan : plans_[index]) {
+        if (accepts(index, plan) && (best == nullptr || rank(plan) < rank(*best))) best = &plan;
+      }
+      return best;
+    };
+    const CostedPlan* last =
+        least(plans_.size() - 1, [&](const CostedPlan& of) { return need_of(nullptr, of); });
+    if (last == nullptr) return std::nullopt;
+    if (plans_.size() == 1) return plan_of(nullptr, *last);
+    const CostedPlan* first = least(0, [&](const CostedPlan& of) { return need_of(&of, *last); });
+    return first == nullptr ? std::nullopt : std::optional(plan_of(first, *last));
+  }
+
+  const std::vector<CostedPlan>& plans_of(std::size_t index) const { return plans_[index]; }
+
+ private:
+  /// `first`: null without a chain. The last model works while the first one delivers a frame.
+  MemoryNeed need_of(const CostedPlan* first, const CostedPlan& last) const {
+    const ModelCost before = first == nullptr ? ModelCost() : first->cost;
+    const ModelCost& cost = last.cost;
+    const std::int64_t finishing = std::max(cost.working, cost.delivering + post_processing_);
+    const std::int64_t queued = queued_bytes(std::max(before.burst, cost.burst));
+    return {before.held + cost.held + std::max(before.working, before.delivering + finishing),
+            before.host + cost.host + queued, before.pinned + cost.pinned + (on_gpu_ ? queued : 0)};
+  }
+
+  /// Temporary frames of `OutputChain` and `Download`.
+  std::int64_t post_processing_bytes() const {
+    const std::int64_t frame = frame_bytes(request_.frame, models_.back()->scale());
+    const bool corrects = !settings_.color_fix.empty() && settings_.color_fix != "none";
+    return std::max((corrects || request_.hdr ? 7 : 3) * frame,
+                    frame + frame_bytes(request_.output) / 2 * 5);
+  }
+
+  /// Frames between the stages of `upscale_frames`, of which the model finishes `burst` together.
+  std::int64_t queued_bytes(std::int64_t burst) const {
+    if (request_.output == Size{}) return 0;
+    const auto in_transit = [this](Size size) {
+      // 16 bits, in pinned blocks whose sizes are powers of two.
+      const auto pinned = std::bit_ceil(static_cast<std::uint64_t>(frame_bytes(size) / 2));
+      return on_gpu_ ? static_cast<std::int64_t>(pinned) : frame_bytes(size);
+    };
+    constexpr auto queue = static_cast<std::int64_t>(kQueueFrames);
+    const std::int64_t batch = std::min(burst, frames_per_batch(request_.output));
+    const std::int64_t frames = 2 * batch + queue;
+    return (queue + 2) * in_transit(request_.frame) +
+           (request_.frames > 0 ? std::min(frames, request_.frames) : frames) *
+               in_transit(request_.output);
+  }
+
+  MemoryPlan plan_of(const CostedPlan* first, const CostedPlan& last) const {
+    MemoryPlan plan{{last.plan}, need_of(first, last), room_, {}, !last.keeps_chunk};
+    if (first != nullptr) {
+      plan.models.insert(plan.models.begin(), first->plan);
+      plan.shortened = plan.shortened || !first->keeps_chunk;
+      plan.layout = layout_of(first->plan, models_.front()->scale()) + ", then ";
+    }
+    plan.layout += layout_of(last.plan, models_.back()->scale());
+    return plan;
+  }
+
+  const ModelChain& models_;
+  const SceneSettings& settings_;
+  const PlanRequest& request_;
+  const MemoryRoom& room_;
+  const bool on_gpu_ = !models_.back()->device().is_cpu();
+  const std::int64_t post_processing_ = post_processing_bytes();
+  std::vector<std::vector<CostedPlan>> plans_;  ///< by model
+};
+
+PlanFilter chunk_filter(const PlanRequest& request) {
+  return [keeps = request.keep_chunk](std::size_t, const CostedPlan& plan) {
+    return plan.keeps_chunk || !keeps;
+  };
+}
+
+/// With the whole margin if possible. The CPU's margin is a courtesy, and can be given up.
+std::optional<MemoryPlan> fitting_plan(const PlanSearch& search, const PlanFilter& accepts,
+                                       const MemoryRoom& room) {
+  if (auto plan = search.least_work(accepts)) return plan;
+  if (room.kind == MemoryRoom::Kind::gpu) return std::nullopt;
+  auto plan = search.least_memory(accepts);
+  if (plan && room.kind == MemoryRoom::Kind::cpu && !room.holds(plan->need, 0)) plan.reset();
+  return plan;
+}
+
+/// Remedies for a request that does not fit; those that depend on the plan are tried first.
+std::vector<std::string> remedies(const ModelChain& models, const SceneSettings& settings,
+                                  const PlanRequest& request, const MemoryRoom& room) {
+  const auto fits = [&](const PlanRequest& other, const MemoryRoom& within) {
+    return fitting_plan(PlanSearch(models, settings, other, within), chunk_filter(other), within);
+  };
+  std::vector<std::string> advice;
+  PlanRequest changed = request;
+  changed.keep_chunk = false;
+  if (const auto plan = request.keep_chunk ? fits(changed, room) : std::nullopt) {
+    std::int64_t chunk = settings.chunk;
+    for (const ModelPlan& each : plan->models) {
+      if (each.chunk > 1) chunk = std::min(chunk, each.chunk);
+    }
+    advice.push_back(
+        fmt::format("use --chunk {} --overlap {}", chunk, std::min(settings.overlap, chunk / 2)));
+  }
+  constexpr std::int64_t context = 600'000'000;  // of this process, which `others` includes
+  MemoryRoom emptied = room;
+  emptied.device += room.others - context;
+  if (room.others > context && fits(request, emptied)) {
+    advice.push_back(fmt::format("close the other programs that hold {} of VRAM",
+                                 gigabytes(room.others - context)));
+  }
+  changed = request;
+  const std::int64_t scale = models.back()->scale();
+  const auto reduced = [](Size size) {
+    return Size{size.width * 3 / 8 * 2, size.height * 3 / 8 * 2};
+  };
+  while (std::min(changed.frame.width, changed.frame.height) >= 64) {
+    if (frame_bytes(changed.output) == frame_bytes(changed.frame, scale)) {
+      changed.output = {scale * reduced(changed.frame).width,
+                        scale * reduced(changed.frame).height};
+    }
+    changed.frame = reduced(changed.frame);
+    if (!fits(changed, room)) continue;
+    advice.push_back(fmt::format("shrink the input with --filter scale={}:{}", changed.frame.width,
+                                 changed.frame.height));
+    break;
+  }
+  if (room.kind == MemoryRoom::Kind::gpu) {
+    advice.emplace_back("choose a smaller --model or --device cpu");
+  } else {
+    advice.emplace_back("free some RAM or raise --max-memory");
+  }
+  return advice;
+}
+
+std::string shortage(const MemoryPlan& least) {
+  const MemoryRoom& room = least.room;
+  if (!room.host_holds(least.need)) {
+    return fmt::format("needs {} of RAM, too much of the {} that are free",
+                       gigabytes(least.need.host), gigabytes(room.host));
+  }
+  if (room.kind == MemoryRoom::Kind::cpu) {
+    return fmt::format("needs {} of RAM, and {} are free", gigabytes(room.on_device(least.need)),
+                       gigabytes(room.device));
+  }
+  return fmt::format("needs {} of VRAM beside {} of weights, and {} are free",
+                     gigabytes(least.need.device + room.margin(least.need)),
+                     gigabytes(room.weights), gigabytes(room.device));
+}
+
+/// The recorded plan, or else one with its chunks.
+std::optional<MemoryPlan> recorded_plan(const PlanSearch& search, const std::string& record,
+                                        const MemoryRoom& room) {
+  const PlanFilter same = [&](std::size_t index, const CostedPlan& plan) {
+    return record_of(plan.plan) == recorded_part(record, index);
+  };
+  // Less margin, so that a little more memory in use does not change the result.
+  if (auto plan = search.least_work(same, room.kind == MemoryRoom::Kind::gpu ? 0.5 : 0.0)) {
+    return plan;
+  }
+  const PlanFilter same_chunks = [&](std::size_t index, const CostedPlan& plan) {
+    return recorded_part(record, index)
+        .starts_with(fmt::format("{}/{}/", plan.plan.chunk, plan.plan.overlap));
+  };
+  return search.least_work(same_chunks);
+}
+
+}  // namespace
+
+std::string MemoryPlan::record() const {
+  std::string text;
+  for (const ModelPlan& plan : models) text += (text.empty() ? "" : "+") + record_of(plan);
+  return text;
+}
+
+MemoryPlan plan_memory(const ModelChain& models, const SceneSettings& settings,
+                       const PlanRequest& request, const MemoryRoom& room) {
+  const PlanSearch search(models, settings, request, room);
+  const PlanFilter chunks = chunk_filter(request);
+  const PlanFilter requested = [&](std::size_t index, const CostedPlan& plan) {
+    return plan.keeps_tile && chunks(index, plan);
+  };
+  const bool names_tile = settings.tiles.tile != Size{};
+  std::optional<MemoryPlan> plan;
+  if (!request.recorded.empty()) plan = recorded_plan(search, request.recorded, room);
+  if (!plan) plan = fitting_plan(search, requested, room);
+  const bool retiles = !plan && names_tile;
+  if (retiles) plan = fitting_plan(search, chunks, room);
+  if (!plan) {
+    const auto least = search.least_memory(chunks);
+    throw Error(ExitCode::out_of_memory,
+                fmt::format("not enough memory for frames of {}x{}: the smallest plan {}; {}",
+                            request.frame.width, request.frame.height,
+                            least ? shortage(*least) : "does not fit",
+                            fmt::join(remedies(models, settings, request, room), ", or ")));
+  }
+  if (!request.recorded.empty() && plan->record() != request.recorded) {
+    log::warn("the tiles that this job began with do not fit here: continuing with {}",
+              plan->layout);
+  } else if (retiles) {
+    log::warn("--tile does not fit in memory: using {}", plan->layout);
+  }
+  return *plan;
+}
+
+MemoryPlan plan_memory(const ModelChain& models, const SceneSettings& settings,
+                       const PlanRequest& request) {
+  return plan_memory(models, settings, request, measure_room_of(models));
+}
+
+std::optional<MemoryPlan> smaller_plan(const ModelChain& models, const SceneSettings& settings,
+                                       const PlanRequest& request, const MemoryRoom& room,
+                                       const MemoryPlan& failed) {
+  const PlanSearch search(models, settings, request, room);
+  std::vector<bool> shrinks;
+  for (std::size_t i = 0; i < models.size(); ++i) {
+    shrinks.push_back(std::ranges::any_of(search.plans_of(i), [&](const CostedPlan& plan) {
+      return is_step_down(plan.plan, failed.models[i]);
+    }));
+  }
+  if (std::ranges::count(shrinks, true) == 0) return std::nullopt;
+  const PlanFilter smaller = [&](std::size_t index, const CostedPlan& plan) {
+    const ModelPlan& before = failed.models[index];
+    return shrinks[index] ? is_step_down(plan.plan, before) : plan.plan == before;
+  };
+  const PlanFit clearly_less = [&](const MemoryNeed& need) {
+    return room.holds(need) && need.device <= failed.need.device / 5 * 4;
+  };
+  if (auto plan = search.least_work(smaller, clearly_less)) return plan;
+  if (auto plan = search.least_work(smaller)) return plan;
+  return search.least_memory(smaller);
+}
+
+std::string describe(const MemoryPlan& plan) {
+  const MemoryRoom& room = plan.room;
+  const std::int64_t bytes = room.on_device(plan.need);
+  if (room.kind != MemoryRoom::Kind::gpu) {
+    return fmt::format("{}; about {}", plan.layout, gigabytes(bytes));
+  }
+  return fmt::format("{}; VRAM {} (weights {}) + margin {}, of {} free; RAM {} ({} pinned)",
+                     plan.layout, gigabytes(room.weights + bytes), gigabytes(room.weights),
+                     gigabytes(room.margin(plan.need)), gigabytes(room.weights + room.device),
+                     gigabytes(plan.need.host), gigabytes(plan.need.pinned));
+}
+
+bool is_notable(const MemoryPlan& plan) {
+  return plan.room.kind == MemoryRoom::Kind::gpu ||
+         std::ranges::any_of(
+             plan.models, [](const ModelPlan& each) { return each.tiles > 1 || each.on_host; }) ||
+         plan.shortened;
+}
+
+MemoryRoom measure_room_of(const ModelChain& models) {
+  std::vector<c10::Device> devices;
+  for (const model::ClipModel* copy : models.back()->copies()) devices.push_back(copy->device());
+  return measure_room(devices);
+}
+
+SceneSettings settings_in_chain(const ModelChain& models, std::size_t index,
+                                SceneSettings settings) {
+  if (index + 1 == models.size()) return settings;
+  settings.repeats = 1;
+  settings.state_tag = "first-";
+  // For a second model that sees several frames, a resumed run must reproduce earlier frames, for
+  // which no state of the stabiliser is kept.
+  settings.stabilise = settings.stabilise && models.back()->rules().frames_alone;
+  return settings;
+}
+
+}  // namespace oasis::infer

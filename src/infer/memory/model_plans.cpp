@@ -1,0 +1,229 @@
+#include "infer/memory/model_plans.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "infer/clip_upscaler.h"
+#include "model/streaming_model.h"
+#include "model/tiles.h"
+
+namespace oasis::infer {
+namespace {
+
+constexpr std::int64_t kShortestChunk = 5;
+
+// Surcharges on `CostedPlan::work`.
+constexpr double kHostWork = 1.1;   // results or caches cross the bus twice
+constexpr double kRunWork = 1.25;   // a streaming model forgets its past with every run
+constexpr double kTileWork = 1e-4;  // for each tile, so that of equal grids the coarser one wins
+constexpr std::int64_t kChunkStartFrames = 4;  // a causal model pads the start of a clip
+
+/// A way to cut the frame.
+struct TileGrid {
+  TilePlan tiles;
+  bool as_requested = true;
+
+  Size tile() const { return {tiles.cols.front().count, tiles.rows.front().count}; }
+  double work() const {
+    return static_cast<double>(tiles.count() * frame_bytes(tile())) /
+               static_cast<double>(frame_bytes(tiles.frame)) +
+           kTileWork * static_cast<double>(tiles.count());
+  }
+};
+
+std::vector<TileGrid> tile_grids(const model::ClipRules& rules, Size frame,
+                                 const TileSettings& settings) {
+  const TileGrid requested{model::tiles_for(rules, frame, settings.tile, settings.overlap)};
+  if (rules.per_pixel_local) return {requested};
+  const bool automatic = settings.tile == Size{};
+  const Size largest = requested.tile();
+  std::vector<TileGrid> grids;
+  if (!automatic) grids.push_back(requested);
+  const auto widths = model::tile_sides(rules, frame.width, settings.overlap);
+  const auto heights = model::tile_sides(rules, frame.height, settings.overlap);
+  for (const std::int64_t width : widths) {
+    for (const std::int64_t height : heights) {
+      const bool smallest = width == widths.back() && height == heights.back();
+      const bool slow = rules.most_pixels > 0 && width * height > rules.most_pixels;
+      if ((slow && !smallest) || width > largest.width || height > largest.height) continue;
+      grids.push_back(
+          {model::tiles_for(rules, frame, {width, height}, settings.overlap), automatic});
+    }
+  }
+  return grids;
+}
+
+/// `longest`, and shorter chunks of the same form in steps of about an eighth.
+std::vector<std::int64_t> chunk_lengths(std::int64_t longest, std::int64_t frame_step) {
+  const std::int64_t step = (4 + frame_step - 1) / frame_step * frame_step;
+  std::vector<std::int64_t> lengths{longest};
+  while (lengths.back() - step >= kShortestChunk) {
+    lengths.push_back(lengths.back() - step * std::max<std::int64_t>(1, lengths.back() / step / 8));
+  }
+  return lengths;
+}
+
+/// Source frames wait on the device until they are finished, for the colour correction. HDR also
+/// keeps what the model sees of them, and what it cannot carry.
+std::int64_t source_bytes(const VideoExtent& video, std::int64_t frames) {
+  return frame_bytes(video.frame) * frames * (video.hdr ? 3 : 1);
+}
+
+/// Lists the plans of one model.
+class PlanList {
+ public:
+  PlanList(const model::ClipModel& model, std::int64_t copies, const SceneSettings& settings,
+           const VideoExtent& video)
+      : model_(model),
+        rules_(model.rules()),
+        settings_(settings),
+        video_(video),
+        grids_(tile_grids(rules_, video.frame, settings.tiles)),
+        backlog_(copies > 1 || works_ahead() ? 2 * copies : 0) {}
+
+  void add_frames() {
+    for (const TileGrid& grid : grids_) {
+      const ModelPlan plan{1, 0, grid.tile(), grid.tiles.count(), false};
+      plans_.push_back({plan, framewise_cost(plan), grid.work(), true, grid.as_requested});
+    }
+  }
+
+  void add_chunks(std::int64_t chunk, std::int64_t overlap, double surcharge, bool keeps_chunk) {
+    const double in_time = surcharge * static_cast<double>(chunk + kChunkStartFrames) /
+                           static_cast<double>(std::max<std::int64_t>(1, chunk - overlap));
+    for (const TileGrid& grid : grids_) {
+      for (const bool on_host : {false, true}) {
+        const ModelPlan plan{chunk, overlap, grid.tile(), grid.tiles.count(), on_host};
+        plans_.push_back({plan, clip_cost(plan), in_time * grid.work() * (on_host ? kHostWork : 1),
+                          keeps_chunk, grid.as_requested});
+      }
+    }
+  }
+
+  void add_streams(const model::StreamingModel& streaming) {
+    for (const TileGrid& grid : grids_) {
+      for (const bool on_host : {false, true}) {
+        const model::StreamBytes bytes = streaming.stream_bytes(grid.tiles, on_host);
+        const ModelCost cost{.held = bytes.held + source_bytes(video_, 2 * bytes.frames),
+                             .working = bytes.working,
+                             .delivering = bytes.frames * frame_bytes(video_.frame, rules_.scale),
+                             .host = bytes.host,
+                             .pinned = model_.device().is_cpu() ? 0 : bytes.host,
+                             .burst = bytes.frames};
+        plans_.push_back({{0, 0, grid.tile(), grid.tiles.count(), on_host},
+                          cost,
+                          grid.work() * (on_host ? kHostWork : 1),
+                          true,
+                          grid.as_requested});
+      }
+    }
+  }
+
+  std::vector<CostedPlan> sorted() && {
+    std::ranges::stable_sort(plans_, {}, &CostedPlan::work);
+    return std::move(plans_);
+  }
+
+ private:
+  bool works_ahead() const {
+    return settings_.ahead && rules_.frames_alone && model_.device().is_cpu();
+  }
+
+  /// What `ClipUpscaler` and `ClipResult` hold.
+  ModelCost clip_cost(const ModelPlan& plan) const {
+    const bool continues = video_.frames == 0 || video_.frames > plan.chunk;
+    const std::int64_t frames =
+        continues ? plan.chunk : padded_length(video_.frames, rules_.frame_step);
+    const std::int64_t earlier = continues ? plan.overlap + frames * backlog_ : 0;
+    const bool packed = packs_tiles(model_.device(), frames, plan.tiles, plan.on_host);
+    const std::int64_t tile = frame_bytes(plan.tile, rules_.scale);
+    const std::int64_t stored = packed ? tile / 2 : tile;
+
+    ModelCost cost;
+    cost.burst = frames;
+    cost.held = source_bytes(video_, frames + earlier + 1);
+    if (plan.tiles > 1) cost.held += plan.tiles * tile / 3;  // the blending weights
+    // A model that states no cost still has its result.
+    cost.working = frames * frame_bytes(plan.tile) +
+                   std::max(model_.peak_bytes(frames, plan.tile.height, plan.tile.width),
+                            frames * (packed ? tile + stored : tile));
+    if (packed || plan.tiles > 1) cost.delivering = frame_bytes(video_.frame, rules_.scale);
+    if (plan.on_host) {
+      cost.host = (earlier + frames) * plan.tiles * stored;
+    } else {
+      cost.held += earlier * plan.tiles * stored;
+      cost.working += frames * (plan.tiles - 1) * stored;
+      cost.delivering += frames * plan.tiles * stored;
+    }
+    return cost;
+  }
+
+  /// The same for single frames, with the model's last result and the stabiliser.
+  ModelCost framewise_cost(const ModelPlan& plan) const {
+    const std::int64_t frame = frame_bytes(video_.frame, rules_.scale);
+    ModelCost cost = clip_cost(plan);
+    cost.working = std::max(cost.working, cost.delivering);
+    cost.delivering = 0;
+    cost.held += frame;
+    if (!settings_.stabilise || rules_.per_pixel_local) return cost;
+    // The clamped and the warped frame. On a GPU also the lower bound of each pixel while the upper
+    // one is pooled, with 64-bit indices.
+    const std::int64_t stabilising = (model_.device().is_cpu() ? 2 : 7) * frame;
+    constexpr std::int64_t source_sized = 8;  // history, flow, masks and cell means
+    cost.held += frame;
+    cost.working = std::max(cost.working, stabilising + source_sized * frame_bytes(video_.frame));
+    return cost;
+  }
+
+  const model::ClipModel& model_;
+  const model::ClipRules rules_;
+  const SceneSettings& settings_;
+  const VideoExtent& video_;
+  const std::vector<TileGrid> grids_;
+  const std::int64_t backlog_;  ///< finished clips that may wait in `ClipLine`
+  std::vector<CostedPlan> plans_;
+};
+
+std::vector<CostedPlan> streaming_plans(model::StreamingModel& streaming,
+                                        const SceneSettings& settings, const VideoExtent& video) {
+  constexpr std::int64_t overlap = 8;  // covers the frames that lack their past or their lookahead
+  const auto runs = streaming.runs(settings);
+  PlanList list(*runs, 1, settings, video);
+  list.add_streams(streaming);
+  for (const std::int64_t length : streaming.run_lengths()) {
+    list.add_chunks(length, std::min(overlap, length / 2), kRunWork, true);
+  }
+  return std::move(list).sorted();
+}
+
+}  // namespace
+
+ModelPlan unconstrained_plan(model::ClipModel& model, const SceneSettings& settings) {
+  ModelPlan plan{.tile = settings.tiles.tile};
+  if (model.scenes(settings)) return plan;
+  const bool single = model.rules().frames_alone;
+  plan.chunk = single ? 1 : settings.chunk;
+  plan.overlap = single ? 0 : settings.overlap;
+  return plan;
+}
+
+std::vector<CostedPlan> possible_plans(model::ClipModel& model, const SceneSettings& settings,
+                                       const VideoExtent& video) {
+  if (auto* streaming = dynamic_cast<model::StreamingModel*>(&model)) {
+    return streaming_plans(*streaming, settings, video);
+  }
+  // A model with scenes of its own and no stated cost looks after its memory itself.
+  if (model.scenes(settings)) return {CostedPlan{unconstrained_plan(model, settings), {}}};
+  PlanList list(model, static_cast<std::int64_t>(model.copies().size()), settings, video);
+  if (model.rules().frames_alone) {
+    list.add_frames();
+  } else {
+    for (const std::int64_t chunk : chunk_lengths(settings.chunk, model.rules().frame_step)) {
+      list.add_chunks(chunk, std::min(settings.overlap, chunk / 2), 1, chunk == settings.chunk);
+    }
+  }
+  return std::move(list).sorted();
+}
+
+}  // namespace oasis::infer

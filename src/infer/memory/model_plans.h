@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "oasis/infer/scene_model.h"
+
+namespace oasis::infer {
+
+/// How one model takes a video.
+struct ModelPlan {
+  /// Frames at a time: 1 for a per-frame model, 0 for a model that streams.
+  std::int64_t chunk = 0;
+  std::int64_t overlap = 0;  ///< frames that neighbouring chunks share
+  Size tile = {};            ///< in source pixels, padded as the model needs it
+  std::int64_t tiles = 1;    ///< per frame
+  /// A chunk's upscaled tiles, or the caches of a stream, wait in host RAM, in 16 bits.
+  bool on_host = false;
+
+  bool operator==(const ModelPlan&) const = default;
+};
+
+/// What a `ModelPlan` needs besides the weights. The first three are bytes on the model's device.
+struct ModelCost {
+  std::int64_t held = 0;        ///< all the time: source frames, caches, the last chunk's tail
+  std::int64_t working = 0;     ///< while the model computes, in addition to `held`
+  std::int64_t delivering = 0;  ///< while a finished frame is passed on, in addition to `held`
+  std::int64_t host = 0;        ///< bytes of host RAM, `pinned` included
+  std::int64_t pinned = 0;
+  std::int64_t burst = 1;  ///< frames that are finished together
+};
+
+struct CostedPlan {
+  ModelPlan plan;
+  ModelCost cost;
+  /// Pixels that are computed for each pixel of the video, with surcharges for copies to the host
+  /// and for what limits the model's view.
+  double work = 0;
+  /// Whether chunk and tile are as the settings name them; an automatic tile always is.
+  bool keeps_chunk = true;
+  bool keeps_tile = true;
+};
+
+/// The video that a model is given.
+struct VideoExtent {
+  Size frame = {};
+  std::int64_t frames = 0;  ///< at most; 0: unknown
+  bool hdr = false;
+};
+
+/// The plan that `settings` describe when memory is no concern.
+ModelPlan unconstrained_plan(model::ClipModel& model, const SceneSettings& settings);
+
+/// Every plan worth considering, least work first: the chunk of `settings` and shorter ones, each
+/// with the requested tile and with the smallest tile of every grid, each on the device and on the
+/// host.
+std::vector<CostedPlan> possible_plans(model::ClipModel& model, const SceneSettings& settings,
+                                       const VideoExtent& video);
+
+/// Bytes of an RGB frame in float32.
+constexpr std::int64_t frame_bytes(Size size, std::int64_t scale = 1) {
+  return size.width * size.height * scale * scale * 3 * 4;
+}
+
+}  // namespace oasis::infer

@@ -1,0 +1,282 @@
+#include "infer/memory/planned_scenes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <deque>
+#include <exception>
+#include <limits>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/gpu_memory.h"
+#include "infer/cleaned_scenes.h"
+#include "infer/scene_driver.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+
+namespace oasis::infer {
+namespace {
+
+std::unique_ptr<SceneModel> drive_chain(const ModelChain& models, const SceneSettings& settings,
+                                        const std::vector<ModelPlan>& plans) {
+  auto last = drive_scenes(*models.back(), settings, plans.back());
+  if (models.size() == 1) return last;
+  if (models.back()->scale() == 1 && models.front()->scale() > 1) {
+    throw Error(ExitCode::usage,
+                fmt::format("--model A+B: {} is a x1 model and must come before {}",
+                            models.back()->description(), models.front()->description()));
+  }
+  std::int64_t context = plans.back().chunk;
+  if (context == 0) context = std::numeric_limits<std::int64_t>::max();  // a stream
+  if (models.back()->rules().frames_alone) context = 0;
+  return std::make_unique<CleanedScenes>(
+      drive_scenes(*models.front(), settings_in_chain(models, 0, settings), plans.front()),
+      std::move(last), context);
+}
+
+/// False if `step` has run out of memory.
+template <typename Step>
+bool has_memory_for(const Step& step) {
+  try {
+    step();
+    return true;
+  } catch (const std::exception& error) {
+    if (!is_out_of_memory(error)) throw;
+    return false;
+  }
+}
+
+class PlannedScenes final : public SceneModel {
+ public:
+  PlannedScenes(ModelChain models, SceneSettings settings, PlanRequest request, RoomSource room)
+      : models_(std::move(models)),
+        settings_(std::move(settings)),
+        request_(std::move(request)),
+        measure_(std::move(room)),
+        context_(models_.back()->rules().frames_alone ? 0 : settings_.overlap) {
+    request_.frame = {};
+    std::vector<ModelPlan> plans;
+    for (std::size_t i = 0; i < models_.size(); ++i) {
+      plans.push_back(unconstrained_plan(*models_[i], settings_in_chain(models_, i, settings_)));
+    }
+    follow(plans);  // checks the settings, and answers questions until the first frame comes
+    device_ = driver_->device();
+    scale_ = driver_->scale();
+    color_fix_ = driver_->color_fix();
+  }
+
+  c10::Device device() const override { return device_; }
+  std::int64_t scale() const override { return scale_; }
+  std::string color_fix() const override { return color_fix_; }
+  void deliver_to(const Receiver& receiver) override { receiver_ = receiver; }
+
+  void begin(const Scene& scene) override {
+    // Frames of a scene that was not ended are abandoned.
+    if (is_open_) {
+      held_.clear();
+      settled_ = 0;
+    }
+    rest_ = scene;
+    ++scene_;
+    is_open_ = true;
+    if (driver_) driver_->begin(scene);
+  }
+
+  std::vector<at::Tensor> push(const at::Tensor& frame) override {
+    ready_.clear();
+    const Size size{frame.size(2), frame.size(1)};
+    if (size != request_.frame || !driver_) plan_for(size);
+    hold(frame);
+    attempt([&] { pass_on(driver_->push(frame)); });
+    return std::exchange(ready_, {});
+  }
+
+  std::vector<at::Tensor> end() override {
+    ready_.clear();
+    is_open_ = false;
+    if (driver_) attempt([&] { pass_on(driver_->end()); });
+    return std::exchange(ready_, {});
+  }
+
+  std::vector<at::Tensor> finish() override {
+    ready_.clear();
+    if (driver_) drain();
+    return std::exchange(ready_, {});
+  }
+
+  ModelWork work() const override {
+    if (!driver_) return retired_;
+    ModelWork sum = driver_->work();
+    sum.clips += retired_.clips - clips_at_start_;
+    return sum;
+  }
+
+ private:
+  /// A source frame that may have to be upscaled again.
+  struct HeldFrame {
+    at::Tensor frame;
+    std::int64_t number;  ///< in the video
+    std::int64_t scene;
+  };
+
+  /// Frees all that the present plan holds.
+  void retire() {
+    retired_ = work();
+    driver_.reset();
+  }
+
+  void follow(const std::vector<ModelPlan>& plans) {
+    driver_ = drive_chain(models_, settings_, plans);
+    driver_->deliver_to([this](const at::Tensor& frame) { pass_on(frame); });
+    clips_at_start_ = driver_->work().clips;
+  }
+
+  /// For the first frame, and for each image of another size.
+  void plan_for(Size size) {
+    if (driver_ && settled_ < held_.size()) {
+      const bool was_open = std::exchange(is_open_, false);
+      if (held_.back().scene == scene_) attempt([&] { pass_on(driver_->end()); });
+      drain();
+      is_open_ = was_open;
+    }
+    retire();
+    held_.clear();
+    settled_ = 0;
+    const bool is_first = !room_;
+    if (!room_) room_ = measure_();
+    request_.frame = size;
+    plan_ = plan_memory(models_, settings_, request_, *room_);
+    request_.recorded.clear();
+    if (is_first && !request_.quiet && is_notable(plan_)) log::info("plan: {}", describe(plan_));
+    follow(plan_.models);
+    driver_->begin(rest_);
+  }
+
+  void hold(const at::Tensor& frame) {
+    const std::int64_t number = rest_.first++;
+    if (rest_.done == 0) {
+      held_.push_back({frame, number, scene_});
+      return;
+    }
+    --rest_.done;
+    if (settled_ < held_.size()) return;
+    held_.push_back({frame, number, scene_});
+    settle_one();
+  }
+
+  void settle_one() {
+    if (settled_ == held_.size()) return;
+    if (static_cast<std::int64_t>(settled_) < context_) {
+      ++settled_;
+    } else {
+      held_.pop_front();
+    }
+  }
+
+  void pass_on(const at::Tensor& frame) {
+    receiver_ ? receiver_(frame) : ready_.push_back(frame);
+    settle_one();
+  }
+
+  void pass_on(const std::vector<at::Tensor>& frames) {
+    for (const at::Tensor& frame : frames) pass_on(frame);
+  }
+
+  void drain() {
+    while (!has_memory_for([&] { pass_on(driver_->finish()); })) recover();
+  }
+
+  template <typename Step>
+  void attempt(const Step& step) {
+    if (!has_memory_for(step)) recover();
+  }
+
+  /// Brings a smaller plan to the point that the failed step should have reached.
+  void recover() {
+    do {
+      retire();
+      room_ = measure_();
+      const auto smaller = smaller_plan(models_, settings_, request_, *room_, plan_);
+      if (!smaller) {
+        throw Error(ExitCode::out_of_memory,
+                    fmt::format("not enough memory even for {}: close other programs, or shrink "
+                                "the input with --filter scale=W:H",
+                                plan_.layout));
+      }
+      plan_ = *smaller;
+      log::warn("out of memory: continuing with {}, which may look slightly different",
+                plan_.layout);
+      follow(plan_.models);
+    } while (!has_memory_for([&] { replay(); }));
+  }
+
+  /// Gives the held frames to a new driver; the settled ones are only context.
+  void replay() {
+    const std::int64_t first_scene = settled_ < held_.size() ? held_[settled_].scene : scene_;
+    for (; settled_ > 0 && held_.front().scene != first_scene; --settled_) held_.pop_front();
+    const std::deque<HeldFrame> frames = held_;
+    auto done = static_cast<std::int64_t>(settled_);
+    std::int64_t scene = 0;  // none
+    for (const HeldFrame& held : frames) {
+      if (held.scene != scene) {
+        if (scene != 0) pass_on(driver_->end());
+        scene = held.scene;
+        driver_->begin({held.number, std::exchange(done, 0) + (scene == scene_ ? rest_.done : 0)});
+      }
+      pass_on(driver_->push(held.frame));
+    }
+    if (scene != 0 && (scene != scene_ || !is_open_)) pass_on(driver_->end());
+    if (scene != scene_ && is_open_) driver_->begin(rest_);
+  }
+
+  const ModelChain models_;
+  const SceneSettings settings_;
+  PlanRequest request_;
+  const RoomSource measure_;
+  const std::int64_t context_;  ///< finished frames that a new driver sees again
+  c10::Device device_ = c10::kCPU;
+  std::int64_t scale_ = 0;
+  std::string color_fix_;
+
+  std::optional<MemoryRoom> room_;
+  MemoryPlan plan_;
+  ModelWork retired_;  ///< of earlier drivers
+  std::int64_t clips_at_start_ = 0;
+
+  std::int64_t scene_ = 0;  ///< counted from 1
+  Scene rest_;              ///< the frames of the present scene that are still to come
+  bool is_open_ = false;
+  std::deque<HeldFrame> held_;
+  std::size_t settled_ = 0;  ///< leading frames of `held_` that are finished or not wanted
+
+  Receiver receiver_;
+  std::vector<at::Tensor> ready_;       ///< finished in this call, if there is no receiver
+  std::unique_ptr<SceneModel> driver_;  ///< null after an error; the last member: it uses others
+};
+
+}  // namespace
+
+std::unique_ptr<SceneModel> make_planned_scenes(const ModelChain& models,
+                                                const SceneSettings& settings,
+                                                const PlanRequest& request, RoomSource room) {
+  return std::make_unique<PlannedScenes>(models, settings, request, std::move(room));
+}
+
+std::unique_ptr<SceneModel> make_planned_scenes(const ModelChain& models,
+                                                const SceneSettings& settings,
+                                                const PlanRequest& request) {
+  return make_planned_scenes(models, settings, request,
+                             [models] { return measure_room_of(models); });
+}
+
+std::unique_ptr<SceneModel> make_budgeted_scenes(const ModelChain& models,
+                                                 const SceneSettings& settings) {
+  return make_planned_scenes(
+      models, settings, {.keep_chunk = true},
+      [bytes = settings.tiles.memory_budget] { return room_of_budget(bytes); });
+}
+
+}  // namespace oasis::infer

@@ -1,0 +1,231 @@
+#include <gtest/gtest.h>
+#include <torch/torch.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <new>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "../flashvsr/published_folder.h"
+#include "fake_device.h"
+#include "infer/memory/planned_scenes.h"
+#include "infer/scene_driver.h"
+#include "model/flashvsr/flashvsr.h"
+#include "model/model_copies.h"
+#include "nearest_model.h"
+#include "oasis/media/video_reader.h"
+
+// Every kind of memory plan, with real values: tiles and chunks must join without a seam.
+
+namespace oasis::infer {
+namespace {
+
+/// One scene `[F, 3, h, w]` -> `[F, 3, H, W]` on the CPU.
+at::Tensor through_scenes(SceneModel& scenes, const at::Tensor& video) {
+  const c10::InferenceMode no_gradients;
+  std::vector<at::Tensor> frames;
+  const auto take = [&](const std::vector<at::Tensor>& finished) {
+    for (const at::Tensor& frame : finished) frames.push_back(frame.cpu().clone());
+  };
+  scenes.begin({});
+  for (const at::Tensor& frame : video.unbind(0)) take(scenes.push(frame.to(scenes.device())));
+  take(scenes.end());
+  take(scenes.finish());
+  return at::stack(frames);
+}
+
+at::Tensor by_plan(model::ClipModel& model, const at::Tensor& video, const ModelPlan& plan) {
+  return through_scenes(*drive_scenes(model, {}, plan), video);
+}
+
+/// A part of the sample video, `[F, 3, height, width]`.
+at::Tensor sample_crop(std::size_t count, std::int64_t width, std::int64_t height) {
+  const auto reader =
+      media::VideoReader::open(std::filesystem::path(OASIS_SOURCE_DIR) / "samples" / "sample.mp4");
+  std::vector<at::Tensor> frames;
+  for (media::Frame frame; frames.size() < count && reader->next(frame);) {
+    const at::Tensor whole = at::from_blob(frame.rgb.data(), {3, frame.height, frame.width});
+    frames.push_back(whole.narrow(1, 60, height).narrow(2, 100, width).clamp(0, 1));
+  }
+  return at::stack(frames);
+}
+
+/// The largest mean step between neighbouring frames (axis 0), rows (2) or columns (3).
+double largest_step(const at::Tensor& video, std::int64_t axis) {
+  return video.diff(1, axis).abs().transpose(0, axis).flatten(1).mean(1).max().item<double>();
+}
+
+/// The worst case for blending: every tile of every chunk is flat, and either black or white.
+struct QuarrellingModel final : NearestModel {
+  at::Tensor upscale(const at::Tensor& lq) override {
+    const at::Tensor result = NearestModel::upscale(lq);
+    return at::full_like(result, calls % 2 == 0 ? 1 : -1);
+  }
+};
+
+TEST(PlanSeams, TilesAndChunksThatDisagreeFadeIntoEachOther) {
+  const at::Tensor video = at::zeros({17, 3, 80, 80});
+  for (const c10::Device device : {c10::Device(c10::kCPU), fake_device::device()}) {
+    for (const bool on_host : {false, true}) {
+      QuarrellingModel model;
+      model.place = device;
+      const at::Tensor result = by_plan(model, video, {9, 4, {40, 40}, 9, on_host});
+      ASSERT_EQ(model.calls, 27);
+      EXPECT_GT((result.max() - result.min()).item<double>(), 0.99);
+      EXPECT_LT(result.diff(1, 0).abs().max().item<double>(), 1.01 / 5);
+      EXPECT_LT(result.diff(1, 2).abs().max().item<double>(), 1.01 / 64);
+      EXPECT_LT(result.diff(1, 3).abs().max().item<double>(), 1.01 / 64);
+    }
+  }
+}
+
+TEST(PlanSeams, OasisTinyLooksAsInOnePiece) {
+  const auto model =
+      model::load_clip_model(std::filesystem::path(OASIS_SOURCE_DIR) / "models" / "oasis-tiny", {});
+  const at::Tensor video = sample_crop(9, 78, 46);
+  const at::Tensor whole = by_plan(*model, video, {9, 0, {}, 1, false});
+  const at::Tensor staged = by_plan(*model, video, {9, 0, {}, 1, true});
+  EXPECT_LT((staged - whole).abs().max().item<double>(), 1.0 / (1 << 14));
+  for (const ModelPlan& plan :
+       {ModelPlan{9, 0, {48, 32}, 4, false}, ModelPlan{5, 2, {48, 32}, 4, true}}) {
+    const at::Tensor error = 255 * (by_plan(*model, video, plan) - whole);
+    EXPECT_GT(error.abs().max().item<double>(), 0.1);
+    // A seam is a step in the error along a whole row, column or frame.
+    EXPECT_LT(largest_step(error, 2), 0.5) << plan.chunk;
+    EXPECT_LT(largest_step(error, 3), 0.5) << plan.chunk;
+    EXPECT_LT(largest_step(error, 0), 1) << plan.chunk;
+  }
+}
+
+TEST(PlanSeams, FlashVsrStepsNoMoreThanInOneStream) {
+  const flashvsr::testing::PublishedFolder published;
+  const auto model = flashvsr::FlashVsr::load(published.converted("plus-turbo"), {});
+  const at::Tensor video = sample_crop(20, 90, 20);
+  const at::Tensor whole = by_plan(*model, video, {});
+  const ModelPlan runs{13, 6, {64, 32}, 2, true};
+  for (const ModelPlan& plan : {ModelPlan{0, 0, {64, 32}, 2, true}, runs}) {
+    const at::Tensor result = by_plan(*model, video, plan);
+    ASSERT_EQ(result.sizes(), whole.sizes());
+    for (const std::int64_t axis : {0, 3}) {
+      EXPECT_LT(largest_step(result, axis), 1.2 * largest_step(whole, axis)) << plan.chunk;
+    }
+    if (plan != runs) continue;
+    // Frame 9 is the third of six in which the second run fades in; only the left tile is here.
+    const auto left_of_run = [&](std::int64_t first) {
+      const at::Tensor run = by_plan(*model, video.narrow(0, first, 13).narrow(3, 0, 64), {});
+      return run[9 - first].narrow(2, 0, 128).clamp(-2, 2);
+    };
+    const at::Tensor expected = at::lerp(left_of_run(0), left_of_run(7), 3.0 / 7);
+    EXPECT_LT((result[9].narrow(2, 0, 128) - expected).abs().mean().item<double>(), 1e-3);
+  }
+}
+
+TEST(PlanSeams, FlashVsrRunsAreTheSameBesideAGpu) {
+  const flashvsr::testing::PublishedFolder published;
+  const auto folder = published.converted("plus-turbo");
+  const at::Tensor video = sample_crop(5, 40, 20);
+  const auto on = [&](c10::Device device) {
+    return by_plan(*flashvsr::FlashVsr::load(folder, {device}), video, {13, 6, {}, 1, true});
+  };
+  EXPECT_LT((on(fake_device::device()) - on(c10::kCPU)).abs().max().item<double>(), 1e-3);
+}
+
+/// Runs out of memory once.
+struct ShortOfMemoryModel final : NearestModel {
+  at::Tensor upscale(const at::Tensor& lq) override {
+    if (fails_in-- == 0) throw std::bad_alloc();
+    return NearestModel::upscale(lq);
+  }
+  int fails_in = -1;  ///< calls from now
+};
+
+/// Upscales two scenes, of which the first `done` frames are not wanted, into a receiver that runs
+/// out of memory once, at frame `fails_at`. Expects each frame once, in order.
+void expect_recovery(const ModelChain& models, std::int64_t done, std::size_t fails_at) {
+  const c10::InferenceMode no_gradients;
+  torch::manual_seed(1);
+  const at::Tensor video = at::rand({20, 3, 16, 128});
+  SceneSettings settings;
+  settings.chunk = 9;
+  settings.overlap = 3;
+  settings.stabilise = false;
+  const auto scenes = make_budgeted_scenes(models, settings);
+  std::vector<at::Tensor> frames;
+  bool has_failed = false;
+  scenes->deliver_to([&](const at::Tensor& frame) {
+    if (frames.size() == fails_at && !std::exchange(has_failed, true)) throw std::bad_alloc();
+    frames.push_back(frame.clone());
+  });
+  for (const Span& scene : {Span{0, 15}, Span{15, 5}}) {
+    scenes->begin({scene.first, scene.first == 0 ? done : 0});
+    for (std::int64_t i = scene.first; i < scene.end(); ++i) scenes->push(video[i]);
+    scenes->end();
+  }
+  scenes->finish();
+  EXPECT_GT(scenes->work().tiles, 1) << "the plan is no smaller";
+  const at::Tensor expected = NearestModel::enlarge(video.narrow(0, done, 20 - done));
+  ASSERT_EQ(static_cast<std::int64_t>(frames.size()), expected.size(0));
+  EXPECT_LT((at::stack(frames) - expected).abs().max().item<double>(), 2e-4);
+}
+
+constexpr std::size_t kNoFrameFails = 1000;
+
+TEST(OutOfMemory, InAnyClipLeadsToASmallerPlan) {
+  for (const bool frames_alone : {false, true}) {
+    for (const int call : {0, 1, 2}) {
+      SCOPED_TRACE(call);
+      ShortOfMemoryModel model;
+      model.frames_alone = frames_alone;
+      model.fails_in = call;
+      expect_recovery({&model}, 4, kNoFrameFails);
+    }
+  }
+}
+
+TEST(OutOfMemory, AfterTheModelLeadsToASmallerPlan) {
+  for (const std::size_t frame : {0U, 3U, 6U, 13U, 15U, 19U}) {
+    SCOPED_TRACE(frame);
+    NearestModel first, second;
+    second.frames_alone = true;
+    expect_recovery({&first}, 0, frame);
+    expect_recovery({&first, &second}, 0, frame);
+  }
+}
+
+TEST(OutOfMemory, OnOneOfSeveralDevicesKeepsThemAll) {
+  for (const std::size_t frame : {std::size_t{2}, std::size_t{14}, kNoFrameFails}) {
+    std::vector<std::unique_ptr<model::ClipModel>> copies;
+    for (int i = 0; i < 2; ++i) {
+      auto copy = std::make_unique<ShortOfMemoryModel>();
+      if (frame == kNoFrameFails) copy->fails_in = 0;
+      copies.push_back(std::move(copy));
+    }
+    model::ModelCopies model(std::move(copies));
+    ::testing::internal::CaptureStderr();
+    expect_recovery({&model}, 0, frame);
+    EXPECT_EQ(::testing::internal::GetCapturedStderr().find("without it"), std::string::npos);
+  }
+}
+
+TEST(OutOfMemory, InAStreamLosesNoFrame) {
+  const flashvsr::testing::PublishedFolder published;
+  const auto model = flashvsr::FlashVsr::load(published.converted("plus-turbo"), {});
+  const auto scenes = make_scene_model(*model, {});
+  int frames = 0, failures = 0;
+  scenes->deliver_to([&](const at::Tensor&) {
+    if (frames == 5 && ++failures <= 2) throw std::bad_alloc();  // then caches on the host, too
+    ++frames;
+  });
+  const c10::InferenceMode no_gradients;
+  scenes->begin({});
+  for (int i = 0; i < 20; ++i) scenes->push(at::rand({3, 16, 16}));
+  scenes->end();
+  EXPECT_EQ(failures, 3);
+  EXPECT_EQ(frames, 20);
+}
+
+}  // namespace
+}  // namespace oasis::infer
