@@ -52,16 +52,16 @@ Corner draw_corner(std::uint64_t uid, const PackedOptions& options, const at::Te
     return static_cast<std::int64_t>(word) % (room + 1);
   };
   return {from(words[0], lq.size(1) - options.frames),
-          from(words[1], lq.size(2) - options.height / 4),
-          from(words[2], lq.size(3) - options.width / 4)};
+          from(words[1], lq.size(2) - options.height / options.scale),
+          from(words[2], lq.size(3) - options.width / options.scale)};
 }
 
-bool is_pair(const at::Tensor& hq, const at::Tensor& lq) {
+bool is_pair(const at::Tensor& hq, const at::Tensor& lq, std::int64_t scale) {
   const auto is_clip = [](const at::Tensor& clip) {
     return clip.dim() == 4 && clip.size(0) == 3 && clip.scalar_type() == at::kByte;
   };
-  return is_clip(hq) && is_clip(lq) && hq.size(1) == lq.size(1) && hq.size(2) == 4 * lq.size(2) &&
-         hq.size(3) == 4 * lq.size(3);
+  return is_clip(hq) && is_clip(lq) && hq.size(1) == lq.size(1) &&
+         hq.size(2) == scale * lq.size(2) && hq.size(3) == scale * lq.size(3);
 }
 
 bool holds_crop(const at::Tensor& hq, const PackedOptions& options) {
@@ -133,11 +133,12 @@ std::vector<fs::path> packed_shards(const fs::path& folder) {
 
 PackedSource::PackedSource(const fs::path& folder, const PackedOptions& options)
     : options_(options) {
-  if (options.frames < 1 || options.width < 4 || options.height < 4 || options.width % 4 != 0 ||
-      options.height % 4 != 0) {
+  const std::int64_t scale = options.scale;
+  if (options.frames < 1 || scale < 1 || options.width < scale || options.height < scale ||
+      options.width % scale != 0 || options.height % scale != 0) {
     throw Error(ExitCode::usage,
-                fmt::format("a crop of {} frames of {}x{} pixels: sides must be multiples of 4",
-                            options.frames, options.width, options.height));
+                fmt::format("a crop of {} frames of {}x{} pixels: sides must be multiples of {}",
+                            options.frames, options.width, options.height, scale));
   }
   for (const fs::path& path : packed_shards(folder)) add_shard(path);
   if (entries_.empty()) {
@@ -177,11 +178,11 @@ void PackedSource::add_shard(const fs::path& path) {
   require_teacher(path, text("teacher"));
   for (const auto& [name, hq] : samples) {
     const auto lq = tensors.find("lq." + name);
-    if (lq == tensors.end() || !is_pair(hq, lq->second)) {
+    if (lq == tensors.end() || !is_pair(hq, lq->second, options_.scale)) {
       throw Error(ExitCode::unreadable_input,
-                  fmt::format("{}: sample {} is not a pair of 8-bit clips, HQ four times as large "
+                  fmt::format("{}: sample {} is not a pair of 8-bit clips, HQ {} times as large "
                               "as LQ; pack it again",
-                              path.string(), name));
+                              path.string(), name, options_.scale));
     }
     if (!holds_crop(hq, options_)) {
       throw Error(ExitCode::unreadable_input,
@@ -200,12 +201,13 @@ TrainingSample PackedSource::sample(std::uint64_t uid) const {
   const Corner corner = draw_corner(uid, options_, entry.lq);
   const Orientation orientation = draw_orientation(uid, options_);
   const auto cut = [&](const at::Tensor& clip, std::int64_t scale) {
-    const at::Tensor part = clip.narrow(1, corner.frame, options_.frames)
-                                .narrow(2, corner.y * scale, options_.height / 4 * scale)
-                                .narrow(3, corner.x * scale, options_.width / 4 * scale);
+    const at::Tensor part =
+        clip.narrow(1, corner.frame, options_.frames)
+            .narrow(2, corner.y * scale, options_.height / options_.scale * scale)
+            .narrow(3, corner.x * scale, options_.width / options_.scale * scale);
     return to_floats(orient(part, orientation));
   };
-  return {uid, cut(entry.hq, 4), cut(entry.lq, 1), entry.origin, entry.degradation};
+  return {uid, cut(entry.hq, options_.scale), cut(entry.lq, 1), entry.origin, entry.degradation};
 }
 
 }  // namespace oasis::data

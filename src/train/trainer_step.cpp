@@ -34,7 +34,8 @@ at::Tensor gain_over_bicubic(const at::Tensor& video, const at::Tensor& lq, cons
   const auto error = [&hq](const at::Tensor& v) {
     return (v.to(at::kFloat) - hq).square().mean({1, 2, 3, 4}).clamp_min(1e-10);
   };
-  return (10 * at::log10(error(model::bicubic_x4(lq)) / error(video))).mean();
+  const at::Tensor bicubic = model::bicubic_upscale(lq, hq.size(-1) / lq.size(-1));
+  return (10 * at::log10(error(bicubic) / error(video))).mean();
 }
 
 /// Random words for a sample, by its number in the run: the same wherever the run went on.

@@ -15,13 +15,14 @@ namespace oasis::data {
 /// What is made of stored samples, which may be larger than the crop.
 struct PackedOptions {
   std::int64_t frames = 17;   ///< of a sample
-  std::int64_t width = 640;   ///< HQ pixels, a multiple of 4
-  std::int64_t height = 320;  ///< HQ pixels, a multiple of 4
+  std::int64_t width = 640;   ///< HQ pixels, a multiple of `scale`
+  std::int64_t height = 320;  ///< HQ pixels, a multiple of `scale`
   bool flip = true;           ///< half of the samples mirrored left to right
   /// Half of the samples mirrored top to bottom, and, where the crop is square, half transposed.
   bool turn = false;
   std::uint64_t seed = 0;
   std::string teacher = {};  ///< the model that made the samples' targets; empty: HQ frames
+  std::int64_t scale = 4;    ///< of HQ over LQ
 };
 
 /// Samples from the shards that `oasis-data pack` wrote to a folder and its subfolders, shuffled

@@ -80,9 +80,9 @@ TrainableModel::Output TrainableCompact::forward(const at::Tensor& lq, const at:
     x = at::conv2d(x, layer.weight, layer.bias, 1, 1);
     if (layer.slope.defined()) x = at::prelu(x, layer.slope);
   }
-  // Channel 16 c + n is pixel n of the 4 x 4 in colour c.
-  x = 2 * x.unflatten(1, {3, 16}) + frames.unsqueeze(2);
-  const at::Tensor video = at::pixel_shuffle(x.flatten(1, 2), 4);
+  // Channel s * s * c + n is pixel n of the s x s in colour c.
+  x = 2 * x.unflatten(1, {3, card_.scale * card_.scale}) + frames.unsqueeze(2);
+  const at::Tensor video = at::pixel_shuffle(x.flatten(1, 2), card_.scale);
   return {{}, video.unflatten(0, {lq.size(0), lq.size(2)}).transpose(1, 2)};
 }
 
