@@ -258,7 +258,7 @@ Measure add_degrade_command(CLI::App& command, RunOptions&) {
 }
 
 Measure add_film_command(CLI::App& command, RunOptions&) {
-  auto options = std::make_shared<jobs::FileOptions>();
+  auto options = std::make_shared<bench::FilmOptions>();
   options->model = "oasis-student";  // which ships with the program
   command.add_option("IN", options->input, "Input video, as for oasis-infer")->required();
   command

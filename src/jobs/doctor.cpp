@@ -20,16 +20,16 @@ extern "C" {
 #include <functional>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "catalogue/install.h"
-#include "core/memory.h"
 #include "core/files/staged_folder.h"
 #include "core/gpu_driver.h"
 #include "core/gpu_inventory.h"
+#include "core/memory.h"
+#include "core/threads.h"
 #include "infer/clip_upscaler.h"
-#include "jobs/model_choice.h"
+#include "jobs/models.h"
 #include "nn/custom_kernels.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
@@ -167,7 +167,7 @@ bool check_installation(const std::string& model, const std::string& device,
     return fmt::format("{:.1f} GiB available",
                        static_cast<double>(available_memory()) / (1LL << 30));
   });
-  report("processors", [] { return fmt::format("{}", std::thread::hardware_concurrency()); });
+  report("processors", [] { return fmt::format("{}", thread_count(0)); });
   bool good = report_devices(device);
   {
     const StagedFolder folder(std::filesystem::temp_directory_path() /

@@ -14,19 +14,23 @@ double duration_of(const LearningPlan& plan, const LearningSpeeds& speeds) {
          static_cast<double>(plan.steps) * speeds.step + speeds.film;
 }
 
-LearningPlan plan_learning(const LearningSpeeds& speeds, std::optional<double> within) {
-  constexpr double least_places = 20, most_places = 1000, least_steps = 200, most_steps = 12000;
+LearningPlan plan_learning(const LearningSpeeds& speeds, std::optional<double> within,
+                           double taken) {
+  constexpr double least_places = kLeastPlaces, most_places = 1000, least_steps = 200,
+                   most_steps = 12000;
   constexpr double teaching_share = 1.0 / 3;  // of the time before the film
   LearningPlan plan;
-  plan.teacher_itself = speeds.film_by_teacher <= within.value_or(duration_of(plan, speeds));
+  plan.teacher_itself =
+      speeds.film_by_teacher <= (within ? *within - taken : duration_of(plan, speeds));
   if (plan.teacher_itself || !within) return plan;
-  const double room = *within - speeds.film;
+  const double room = *within - taken - speeds.film;
   const double least = least_places * speeds.place + least_steps * speeds.step;
   if (room < least) {
-    throw Error(ExitCode::usage, fmt::format("--within: {} is too short: this video takes {} with "
-                                             "a small network, which needs at least {} of training",
-                                             rough_duration(*within), rough_duration(speeds.film),
-                                             rough_duration(least)));
+    throw Error(ExitCode::usage,
+                fmt::format("--within: {} is too short: this video takes {} with a small network, "
+                            "which needs at least {} of training; allow {} or more",
+                            rough_duration(*within), rough_duration(speeds.film),
+                            rough_duration(least), rough_duration(*within - room + least)));
   }
   const double places = std::clamp(teaching_share * room / speeds.place, least_places, most_places);
   plan.places = static_cast<std::size_t>(places);

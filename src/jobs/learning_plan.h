@@ -24,8 +24,13 @@ struct LearningPlan {
 /// Seconds from the first place to the end of the film.
 double duration_of(const LearningPlan& plan, const LearningSpeeds& speeds);
 
-/// What fits `within` so many seconds; none: what minutes allow. Throws `oasis::Error` (usage),
-/// which says how long it takes, where that is too short.
-LearningPlan plan_learning(const LearningSpeeds& speeds, std::optional<double> within);
+/// Fewer patches leave too few to validate on.
+inline constexpr std::size_t kLeastPlaces = 20;
+
+/// What fits `within` so many seconds, of which `taken` are used or reserved already; none: what
+/// minutes allow. Throws `oasis::Error` (usage), which says how long it takes, where that is too
+/// short.
+LearningPlan plan_learning(const LearningSpeeds& speeds, std::optional<double> within,
+                           double taken = 0);
 
 }  // namespace oasis::jobs

@@ -8,32 +8,36 @@
 #include <algorithm>
 #include <cmath>
 #include <filesystem>
+#include <functional>
+#include <map>
 #include <numbers>
 #include <optional>
-#include <utility>
-#include <vector>
 
 #include "catalogue/catalogue.h"
 #include "catalogue/install.h"
-#include "core/clock.h"
-#include "core/files/file_hash.h"
+#include "core/duration.h"
 #include "core/progress.h"
-#include "infer/memory/planned_scenes.h"
-#include "jobs/device_list.h"
+#include "infer/resources.h"
+#include "jobs/speed_trial.h"
 #include "model/family.h"
-#include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
 namespace oasis::jobs {
 namespace {
 
-constexpr double kPatience = 600;        // seconds that the sharpest model may take, unless told
-constexpr double kStrongNoise = 2;       // code values, which the fast published model leaves
-constexpr std::int64_t kTrialSide = 96;  // pixels of the part that is timed
+constexpr double kPatience = 600;   // seconds that the sharpest model may take, unless told
+constexpr double kStrongNoise = 2;  // code values, which the fast published models leave
 
-constexpr const char* kSharpest = "realesrgan-x4plus";
-constexpr const char* kFast = "realesr-animevideov3";
+/// Published models of one scale.
+struct ModelTier {
+  const char* sharpest;
+  const char* fast;
+};
+
+constexpr ModelTier kX2Models{"realesrgan-x2plus", "2xNomosUni_span_multijpg"};
+constexpr ModelTier kX4Models{"realesrgan-x4plus", "realesr-general-x4v3"};
+constexpr const char* kForAnimation = "--model realesr-animevideov3 is for animation";
 constexpr const char* kShipped = "oasis-student";
 constexpr const char* kCleaner = "oasis-tiny";  // also ships
 
@@ -46,18 +50,6 @@ catalogue::FetchOptions without_waiting() {
   options.patience.tries = 1;
   options.patience.pause_seconds = 0;
   return options;
-}
-
-/// Whether a published model can be had without a network.
-bool is_at_hand(const char* name) {
-  catalogue::FetchOptions options;
-  options.download = false;
-  try {
-    catalogue::model_folder(name, options);
-    return true;
-  } catch (const Error&) {
-    return false;
-  }
 }
 
 /// The first installed model that has a merit (`model::Family`), if any.
@@ -75,29 +67,12 @@ std::optional<ModelChoice> installed_choice() {
   return std::nullopt;
 }
 
-/// Seconds that a model takes for all frames, by the time for the middle of one.
-double estimate(const std::string& name, const media::Frame& first, std::int64_t frames,
-                const model::LoadOptions& options) {
-  const c10::InferenceMode no_gradients;
-  const auto model = open_model(catalogue::find_model(name, without_waiting()),
-                                {options.device, options.precision});
-  const std::int64_t height = std::min<std::int64_t>(first.height, kTrialSide);
-  const std::int64_t width = std::min<std::int64_t>(first.width, kTrialSide);
-  const at::Tensor part = at::rand({1, 3, 1, height, width}) * 2 - 1;
-  model->upscale(part);  // the first time prepares the weights
-  const auto start = std::chrono::steady_clock::now();
-  model->upscale(part).cpu();
-  const double pixels = static_cast<double>(first.width) * first.height;
-  return seconds_since(start) * pixels / static_cast<double>(width * height) *
-         static_cast<double>(frames);
-}
-
-/// What `oasis-models default` was told. A folder may have gone since.
+/// What `oasis-models default` was told. A folder or weight file may have gone since.
 std::optional<ModelChoice> settled_choice() {
   const std::string name = catalogue::default_model();
   std::error_code none;
   if (name.empty()) return std::nullopt;
-  if (std::filesystem::path(name).is_absolute() &&
+  if (std::filesystem::path(name).is_absolute() && !std::filesystem::is_regular_file(name, none) &&
       !std::filesystem::exists(std::filesystem::path(name) / "model.yaml", none)) {
     log::warn("{}, your default, is no longer a model: oasis-models default chooses another", name);
     return std::nullopt;
@@ -105,43 +80,112 @@ std::optional<ModelChoice> settled_choice() {
   return ModelChoice{name, "your choice with oasis-models default", ""};
 }
 
-ModelChoice choose_fast(const media::Frame& first, const std::string& sharper) {
-  if (noise_level(first) > kStrongNoise) {
-    return {fmt::format("{}+{}", kCleaner, kFast), "fast, and removes noise", sharper};
-  }
-  return {kFast, "fast, with clean edges", sharper};
-}
+/// The choice for one video.
+class ModelChooser {
+ public:
+  ModelChooser(const media::Frame& first, std::int64_t frames, const model::LoadOptions& options,
+               const ModelWishes& wishes)
+      : first_(first),
+        frames_(frames),
+        options_{options.device, options.precision, {}, options.others},
+        wishes_(wishes) {}
 
-ModelChoice choose_published(const media::Frame& first, std::int64_t frames,
-                             const model::LoadOptions& options, double patience) {
-  const double seconds = estimate(kSharpest, first, frames, options);
-  if (frames > 0 && seconds <= patience) {
-    return {kSharpest, fmt::format("the sharpest model, about {}", format_duration(seconds)),
-            fmt::format("--model {} is much faster", kFast)};
+  /// `patience`: seconds that the sharpest model may take.
+  ModelChoice choose(double patience) {
+    auto settled = settled_choice();
+    if (wishes_.denoise) {
+      if (settled && takes_denoise(settled->name)) return *settled;
+      return {kX4Models.fast, "it has the setting --denoise", ""};
+    }
+    if (settled) return *settled;
+    if (const auto installed = installed_choice()) return *installed;
+    if (prefers_x2({first_.width, first_.height}, wishes_.output)) {
+      if (const auto x2 = choose_published(kX2Models, patience)) return *x2;
+    }
+    if (const auto x4 = choose_published(kX4Models, patience)) return *x4;
+    return {kShipped, "it ships with the program", kForAnimation};
   }
-  const std::string sharper =
-      fmt::format("--model {} is sharper{}", kSharpest,
-                  frames > 0 ? fmt::format(", about {}", format_duration(seconds)) : "");
-  catalogue::model_folder(kFast, without_waiting());  // throws if it cannot be had
-  return choose_fast(first, sharper);
-}
+
+  /// Seconds for all frames. Each model is timed once.
+  double estimate(const std::string& name) {
+    if (const auto known = seconds_.find(name); known != seconds_.end()) return known->second;
+    infer::SceneSettings scene;
+    scene.tiles.memory_budget = infer::memory_budget(devices_of(options_));
+    const Models models = open_models(find_models(name), options_);
+    const Size source{first_.width, first_.height};
+    SizeRequest size;
+    size.prescale = wishes_.prescale && wishes_.output;
+    const Size input =
+        network_input(source, wishes_.output.value_or(source), size, models.back()->scale());
+    return seconds_[name] = seconds_per_frame(models, scene, input) * static_cast<double>(frames_);
+  }
+
+ private:
+  std::optional<ModelChoice> choose_published(const ModelTier& tier, double patience) {
+    std::string sharper = fmt::format("--model {} is sharper", tier.sharpest);
+    const auto try_sharpest = [&] {
+      catalogue::model_folder(tier.sharpest, fetching_);
+      estimate(tier.sharpest);
+    };
+    if (frames_ > 0 && succeeds(try_sharpest)) {
+      const double seconds = estimate(tier.sharpest);
+      if (seconds <= patience) {
+        return ModelChoice{tier.sharpest,
+                           fmt::format("the sharpest model, about {}", format_duration(seconds)),
+                           fmt::format("--model {} is much faster", tier.fast)};
+      }
+      sharper += fmt::format(", about {}", format_duration(seconds));
+    }
+    if (!succeeds([&] { catalogue::model_folder(tier.fast, fetching_); })) return std::nullopt;
+    const std::string others = fmt::format("{}; {}", sharper, kForAnimation);
+    if (noise_level(first_) > kStrongNoise) {
+      return ModelChoice{fmt::format("{}+{}", kCleaner, tier.fast), "fast, and removes noise",
+                         others};
+    }
+    return ModelChoice{tier.fast, "fast, for any footage", others};
+  }
+
+  /// The first failure is reported, and ends all downloading.
+  bool succeeds(const std::function<void()>& attempt) {
+    try {
+      attempt();
+      return true;
+    } catch (const Error& error) {
+      if (error.code() == ExitCode::interrupted || error.code() == ExitCode::terminated) throw;
+      if (fetching_.download) log::warn("{}", error.what());
+      fetching_.download = fetching_.download && error.code() == ExitCode::out_of_memory;
+      return false;
+    }
+  }
+
+  const media::Frame& first_;
+  const std::int64_t frames_;
+  const model::LoadOptions options_;
+  const ModelWishes& wishes_;
+  catalogue::FetchOptions fetching_ = without_waiting();
+  std::map<std::string, double> seconds_;
+};
 
 }  // namespace
 
+bool prefers_x2(Size source, std::optional<Size> output) {
+  return output && output->width <= 2 * source.width && output->height <= 2 * source.height;
+}
+
 ModelChoice choose_model(const media::Frame& first, std::int64_t frames,
-                         const model::LoadOptions& options, std::optional<double> within) {
-  if (const auto choice = settled_choice()) return *choice;
-  if (const auto choice = installed_choice()) return *choice;
-  try {
-    return choose_published(first, frames, options, within.value_or(kPatience));
-  } catch (const Error& error) {
-    if (error.code() == ExitCode::interrupted || error.code() == ExitCode::terminated) {
-      throw;
-    }
-    log::warn("{}", error.what());
-    if (is_at_hand(kFast)) return choose_fast(first, "");
-    return {kShipped, "it ships with the program", ""};
+                         const model::LoadOptions& options, std::optional<double> within,
+                         const ModelWishes& wishes) {
+  ModelChooser chooser(first, frames, options, wishes);
+  ModelChoice choice = chooser.choose(within.value_or(kPatience));
+  if (!within) return choice;
+  if (frames == 0) {
+    log::warn("--within: the input does not state its length, so its time cannot be estimated");
+  } else if (const double seconds = chooser.estimate(choice.name); seconds > *within) {
+    log::warn(
+        "--within: {} cannot be met: {} needs about {}. A smaller output with --prescale is faster",
+        rough_duration(*within), choice.name, rough_duration(seconds));
   }
+  return choice;
 }
 
 double noise_level(const media::Frame& frame) {
@@ -162,107 +206,6 @@ std::string tell(const ModelChoice& choice) {
   log::info("model: {} ({}){}", choice.name, choice.reason,
             choice.other.empty() ? "" : "; " + choice.other);
   return choice.name;
-}
-
-std::vector<std::string> names_in(const std::string& name) {
-  const auto plus = name.find('+');
-  if (plus == std::string::npos || std::filesystem::exists(name)) return {name};
-  return {name.substr(0, plus), name.substr(plus + 1)};
-}
-
-std::vector<model::ModelFolder> find_models(const std::string& name) {
-  std::vector<model::ModelFolder> folders;
-  for (const std::string& part : names_in(name)) folders.push_back(catalogue::find_model(part));
-  return folders;
-}
-
-std::string model_identity(const std::vector<model::ModelFolder>& folders) {
-  std::string text;
-  for (const auto& [path, card, yaml] : folders) {
-    text += (text.empty() ? "" : " + ") + card.name;
-    for (const auto& [file, hash] : card.files) text += fmt::format(" {}={}", file, hash);
-    const auto head_map = path / "head_map.yaml";
-    if (!path.empty() && std::filesystem::exists(head_map)) {
-      text += " head_map=" + file_hash(head_map);
-    }
-  }
-  return text;
-}
-
-model::LoadOptions loading_of(const FileOptions& options) {
-  const auto devices = options.devices.empty() ? std::vector{parse_device(options.device)}
-                                               : parse_device_list(options.devices, devices_here());
-  return {devices.front(),
-          parse_precision(options.precision, devices.front()),
-          options.model_options,
-          {devices.begin() + 1, devices.end()}};
-}
-
-std::vector<c10::Device> devices_of(const model::LoadOptions& options) {
-  std::vector<c10::Device> devices = {options.device};
-  devices.insert(devices.end(), options.others.begin(), options.others.end());
-  return devices;
-}
-
-std::string device_names(const model::LoadOptions& options) {
-  std::string names = options.device.str();
-  for (const c10::Device device : options.others) names.append(",").append(device.str());
-  return names;
-}
-
-Models open_models(const std::vector<model::ModelFolder>& folders,
-                   const model::LoadOptions& options) {
-  Models models;
-  for (const auto& folder : folders) {
-    const bool last = &folder == &folders.back();
-    models.push_back(open_model(
-        folder, last ? options
-                     : model::LoadOptions{options.device, options.precision, {}, options.others}));
-  }
-  if (models.size() == 2 && (models[0]->rules().frames_alone || !models[1]->rules().frames_alone)) {
-    throw Error(ExitCode::usage,
-                fmt::format("--model {}+{}: the first must see several frames, as oasis-tiny does, "
-                            "and the second single ones, as realesr-animevideov3 does",
-                            folders[0].card.name, folders[1].card.name));
-  }
-  return models;
-}
-
-std::string describe(const Models& models) {
-  std::string text;
-  for (const auto& model : models) text += (text.empty() ? "" : ", then ") + model->description();
-  return text;
-}
-
-std::shared_ptr<const Models> OpenModels::open(const std::string& name,
-                                               const model::LoadOptions& options) {
-  const bool same =
-      name == name_ && options.device == options_.device && options.precision == options_.precision;
-  if (same && models_) return models_;
-  name_ = name;
-  options_ = options;
-  models_.reset();
-  const auto folders = find_models(name);
-  identity_ = model_identity(folders);
-  models_ = std::make_shared<const Models>(open_models(folders, options));
-  return models_;
-}
-
-std::unique_ptr<infer::SceneModel> on_scenes(const Models& models,
-                                             const infer::SceneSettings& scene) {
-  infer::ModelChain chain;
-  for (const auto& model : models) chain.push_back(model.get());
-  return infer::make_planned_scenes(chain, scene,
-                                    {.keep_chunk = scene.chunk != infer::SceneSettings().chunk});
-}
-
-infer::UpscaleSettings settle_frames(const FileOptions& options, const Models& models) {
-  infer::UpscaleSettings frames = options.frames;
-  const model::ClipRules rules = models.back()->rules();
-  if (rules.per_pixel_local) frames.strength = 1;  // no detail of its own to turn down
-  frames.source_colors &=
-      options.scene.color_fix.empty() && !rules.per_pixel_local && !rules.corrects_colors;
-  return frames;
 }
 
 }  // namespace oasis::jobs

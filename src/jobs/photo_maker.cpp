@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/clock.h"
+#include "jobs/frame_format.h"
 #include "jobs/upscale_photo.h"
 #include "media/file_kind.h"
 #include "media/image/exif.h"
@@ -45,12 +46,12 @@ void warn(const std::string& text, FileReport& report) {
 
 }  // namespace
 
-PhotoMaker::PhotoMaker(const FileOptions& options, std::shared_ptr<const Models> models)
+PhotoMaker::PhotoMaker(const FileOptions& options, infer::SceneSettings scene,
+                       std::shared_ptr<const Models> models)
     : options_(options),
       models_(std::move(models)),
-      settings_(settle_frames(options, *models_)),
+      settings_(settle_frames(options.frames, scene, *models_)),
       rules_(models_->back()->rules()) {
-  infer::SceneSettings scene = options.scene;
   scene.stabilise = false;  // nothing moves
   model_ = on_scenes(*models_, scene);
   rules_.tile_overlap = std::max(rules_.tile_overlap, models_->front()->rules().tile_overlap);
@@ -70,7 +71,10 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
     warn(text + "; what can be decoded is kept", report);
   }
   made.source = {photo.picture.width, photo.picture.height};
-  made.result = settings_.output = photo_size(made.source, options_.size);
+  made.result = settings_.output = photo_size(made.source, options_.size, rules_.scale);
+  const Size input = network_input(made.source, made.result, options_.size, rules_.scale);
+  resize_frame(photo.picture, input);
+  if (photo.alpha.width > 0) resize_frame(photo.alpha, input);
   const media::PhotoFormat format = format_of(photo, job.output, made.result, options_.writing);
   if (photo.alpha.width > 0 && !format.alpha) {
     warn(fmt::format("{}: JPEG has no transparency, so the image gets a white background; a name "
@@ -82,7 +86,7 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
   writing.source = job.input;
   writing.overwrite = job.replace;
   writing.claim = claim;
-  writing.mark = job.work;
+  writing.mark = job.work.text;
   media::PartPath part(job.output, writing, media::OutputKind::file);
   const auto writer = media::PhotoWriter::create(part.part(), format);
   const auto upscaling = std::chrono::steady_clock::now();

@@ -13,15 +13,17 @@
 #include "catalogue/install.h"
 #include "core/files/staged_folder.h"
 #include "core/progress.h"
+#include "infer/resources.h"
+#include "jobs/frame_format.h"
 #include "jobs/learning_plan.h"
-#include "jobs/model_choice.h"
+#include "jobs/plan/job_plan.h"
+#include "jobs/speed_trial.h"
 #include "media/decode/spread_frames.h"
 #include "media/image/image_io.h"
 #include "media/stream_address.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
 #include "oasis/media/frame_range.h"
-#include "oasis/model/clip_model.h"
 #include "report/page.h"
 
 namespace oasis::jobs {
@@ -98,32 +100,57 @@ nlohmann::ordered_json addresses_of(const Clip& clip, const fs::path& folder) {
 /// A film's moments by one model.
 class ModelView {
  public:
-  ModelView(const FileOptions& options, const std::string& name, const media::ColorInfo& color)
-      : models_(open_models(find_models(name), loading_of(options))),
-        scenes_(on_scenes(models_, options.scene)),
-        settings_(settle_frames(options, models_)) {
-    settings_.color = color;
-    settings_.to_sdr = color.is_hdr();
+  ModelView(const FileOptions& options, const std::string& name, const media::VideoInfo& film)
+      : models_(open_models(find_models(name, takes_denoise(name) ? options.denoise : std::nullopt),
+                            loading_of(options))),
+        scene_(scene_of(options, scale(), {})),
+        scenes_(on_scenes(models_, scene_)),
+        settings_(settle_frames(options.frames, scene_, models_)),
+        source_{film.width, film.height} {
+    settings_.color = film.color;
+    settings_.to_sdr = film.color.is_hdr();
+    const auto output = requested_output(source_, options.size, film.sample_aspect.value());
+    input_ = output ? network_input(source_, *output, options.size, scale()) : source_;
   }
 
   /// Seconds that the last call took for a frame.
   double frame_seconds() const { return frame_seconds_; }
 
+  /// Seconds for a whole frame of the video, where the last call had `fraction` of one.
+  double whole_frame_seconds(double fraction) const {
+    if (scenes_->device().is_cpu()) return frame_seconds_ / fraction;
+    infer::SceneSettings scene = scene_;
+    scene.tiles.memory_budget = infer::memory_budget({scenes_->device()});
+    return seconds_per_frame(models_, scene, input_);
+  }
+
   Clip enlarge(const Clip& clip) {
     Clip results;
     auto next = clip.begin();
+    const auto read = [&](media::Frame& frame) {
+      if (next == clip.end()) return false;
+      frame = *next++;
+      resize_frame(frame,
+                   {std::max<std::int64_t>(1, frame.width * input_.width / source_.width),
+                    std::max<std::int64_t>(1, frame.height * input_.height / source_.height)},
+                   settings_.color);
+      return true;
+    };
     const auto report = infer::upscale_frames(
-        *scenes_,
-        [&](media::Frame& frame) { return next != clip.end() && (frame = *next++, true); },
-        [&](const media::Frame& frame) { results.push_back(frame); }, settings_);
+        *scenes_, read, [&](const media::Frame& frame) { results.push_back(frame); }, settings_);
     frame_seconds_ = report.times.model / static_cast<double>(clip.size());
     return results;
   }
 
  private:
+  std::int64_t scale() const { return models_.back()->scale(); }
+
   const Models models_;
+  const infer::SceneSettings scene_;
   const std::unique_ptr<infer::SceneModel> scenes_;
   infer::UpscaleSettings settings_;
+  const Size source_;
+  Size input_;  ///< of the model, for a whole frame
   double frame_seconds_ = 0;
 };
 
@@ -177,20 +204,20 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
     std::transform(moment.begin(), moment.end(), moment.begin(), middle_of);
   }
   const media::Frame& part = moments.front().front();
-  const double parts = static_cast<double>(film.width) * film.height /
-                       static_cast<double>(part.width * part.height) *
-                       static_cast<double>(film.frame_count);
+  const double fraction = static_cast<double>(part.plane_size()) / film.width / film.height;
+  const auto frames = static_cast<double>(film.frame_count);
 
   const auto catalogue = catalogue::Catalogue::load();
   const auto names = models_here(catalogue, options.model);
   const StagedFolder scratch(fs::temp_directory_path() / fmt::format("oasis-preview-{}", getpid()));
   auto models = nlohmann::ordered_json::array();
   std::int64_t tried = 0;
+  int width = 0;  // of the largest result, at which all are shown
   Progress progress("previewing", "models", static_cast<std::int64_t>(names.size()));
   for (const std::string& name : names) {
     progress.note(name);
     try {
-      ModelView model(options, name, film.color);
+      ModelView model(options, name, film);
       // The first time prepares the weights.
       Clip first = model.enlarge({moments.front().front()});
       if (model.frame_seconds() < kPreparingSeconds) {
@@ -205,8 +232,13 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
             done ? first : model.enlarge(moves ? moment : Clip{moment.front()}), scratch.path()));
       }
       models.push_back({{"name", name},
-                        {"seconds", model.frame_seconds() * parts},
+                        {"seconds", model.whole_frame_seconds(fraction) * frames},
                         {"pictures", std::move(pictures)}});
+      if (options.denoise && takes_denoise(name)) {
+        models.back()["options"] =
+            std::vector<std::string>{"--denoise", fmt::format("{}", *options.denoise)};
+      }
+      width = std::max(width, first.front().width);
     } catch (const Error& error) {
       if (error.code() == ExitCode::interrupted || error.code() == ExitCode::terminated) throw;
       log::warn("skipping {}: {}", name, error.what());
@@ -214,12 +246,12 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
     progress.update(++tried);
   }
   progress.finish();
-  estimate_learning(models, part.width * part.height, parts);
+  estimate_learning(models, static_cast<double>(part.plane_size()), frames / fraction);
   report::write_page({{"film", options.input.string()},
                       {"upscaled", suggested_output(options)},
                       {"options", arguments},
                       {"fps", film.frame_rate.value()},
-                      {"width", model::kScale * part.width},
+                      {"width", width},
                       {"models", std::move(models)},
                       {"elsewhere", models_elsewhere(catalogue)}},
                      page);

@@ -8,12 +8,9 @@
 #include <regex>
 
 #include "oasis/core/error.h"
-#include "oasis/model/clip_model.h"
 
 namespace oasis::jobs {
 namespace {
-
-using model::kScale;
 
 constexpr std::int64_t kLargestSide = 32768;
 constexpr std::int64_t kLargestPhotoSide = 1 << 18;
@@ -31,7 +28,7 @@ std::int64_t require_even(std::int64_t side, const char* option) {
   return side;
 }
 
-Size requested_size(Size source, const SizeRequest& request, double pixel_aspect) {
+std::optional<Size> requested_size(Size source, const SizeRequest& request, double pixel_aspect) {
   const auto width = static_cast<double>(source.width);
   const auto height = static_cast<double>(source.height);
   if (request.scale) {
@@ -39,35 +36,31 @@ Size requested_size(Size source, const SizeRequest& request, double pixel_aspect
     if (!std::isfinite(scale) || scale <= 0) {
       throw Error(ExitCode::usage, "--scale: must be above 0");
     }
-    return {nearest_even(scale * width), nearest_even(scale * height)};
+    return Size{nearest_even(scale * width), nearest_even(scale * height)};
   }
   if (request.size) {
-    return {require_even(request.size->width, "--size"),
-            require_even(request.size->height, "--size")};
+    return Size{require_even(request.size->width, "--size"),
+                require_even(request.size->height, "--size")};
   }
   if (request.fit) {
     const auto room_width = static_cast<double>(require_even(request.fit->width, "--fit"));
     const auto room_height = static_cast<double>(require_even(request.fit->height, "--fit"));
     const double shape = width * pixel_aspect / height;
-    return {nearest_even(std::min(room_width, room_height * shape)),
-            nearest_even(std::min(room_height, room_width / shape))};
+    return Size{nearest_even(std::min(room_width, room_height * shape)),
+                nearest_even(std::min(room_height, room_width / shape))};
   }
   if (request.short_side) {
     const auto side = static_cast<double>(require_even(*request.short_side, "--short-side"));
-    if (width <= height) return {*request.short_side, nearest_even(side * height / width)};
-    return {nearest_even(side * width / height), *request.short_side};
+    if (width <= height) return Size{*request.short_side, nearest_even(side * height / width)};
+    return Size{nearest_even(side * width / height), *request.short_side};
   }
-  return {kScale * source.width, kScale * source.height};
+  return std::nullopt;
 }
 
-Size checked_size(Size source, const SizeRequest& request, double pixel_aspect,
-                  std::int64_t largest) {
-  const int requests = request.scale.has_value() + request.size.has_value() +
-                       request.fit.has_value() + request.short_side.has_value();
-  if (requests > 1) {
-    throw Error(ExitCode::usage, "--scale, --size, --fit and --short-side are mutually exclusive");
-  }
-  const Size size = requested_size(source, request, pixel_aspect);
+Size checked_size(Size source, const SizeRequest& request, std::int64_t model_scale,
+                  double pixel_aspect, std::int64_t largest) {
+  const Size size = requested_output(source, request, pixel_aspect)
+                        .value_or(Size{model_scale * source.width, model_scale * source.height});
   if (std::max(size.width, size.height) > largest) {
     throw Error(ExitCode::usage,
                 fmt::format("the result would be {}x{}, more than {} pixels a side: choose a "
@@ -111,12 +104,32 @@ void parse_size_request(const std::string& option, const std::string& text, Size
   }
 }
 
-Size output_size(Size source, const SizeRequest& request, double pixel_aspect) {
-  return checked_size(source, request, pixel_aspect, kLargestSide);
+std::optional<Size> requested_output(Size source, const SizeRequest& request, double pixel_aspect) {
+  const int requests = request.scale.has_value() + request.size.has_value() +
+                       request.fit.has_value() + request.short_side.has_value();
+  if (requests > 1) {
+    throw Error(ExitCode::usage, "--scale, --size, --fit and --short-side are mutually exclusive");
+  }
+  return requested_size(source, request, pixel_aspect);
 }
 
-Size photo_size(Size source, const SizeRequest& request) {
-  return checked_size(source, request, 1, kLargestPhotoSide);
+Size output_size(Size source, const SizeRequest& request, std::int64_t model_scale,
+                 double pixel_aspect) {
+  return checked_size(source, request, model_scale, pixel_aspect, kLargestSide);
+}
+
+Size photo_size(Size source, const SizeRequest& request, std::int64_t model_scale) {
+  return checked_size(source, request, model_scale, 1, kLargestPhotoSide);
+}
+
+Size divided_up(Size size, std::int64_t divisor) {
+  return {(size.width + divisor - 1) / divisor, (size.height + divisor - 1) / divisor};
+}
+
+Size network_input(Size source, Size output, const SizeRequest& request, std::int64_t model_scale) {
+  if (!request.prescale) return source;
+  const Size size = divided_up(output, model_scale);
+  return {std::min(size.width, source.width), std::min(size.height, source.height)};
 }
 
 }  // namespace oasis::jobs

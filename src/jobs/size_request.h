@@ -10,22 +10,37 @@ namespace oasis::jobs {
 
 using infer::Size;
 
-/// What size is wanted; at most one of them. None: 4 times the source.
+/// What size is wanted; at most one of them. None: the model's scale.
 struct SizeRequest {
-  std::optional<double> scale;             ///< times the source
-  std::optional<Size> size;                ///< exactly this
-  std::optional<Size> fit;                 ///< the largest in here with square pixels
-  std::optional<std::int64_t> short_side;  ///< the shorter side, the other in proportion
+  std::optional<double> scale = {};             ///< times the source
+  std::optional<Size> size = {};                ///< exactly this
+  std::optional<Size> fit = {};                 ///< the largest in here with square pixels
+  std::optional<std::int64_t> short_side = {};  ///< the shorter side, the other in proportion
+  bool prescale = false;                        ///< see `network_input`
+
+  bool is_set() const { return scale || size || fit || short_side; }
 };
 
-/// The size of the result. Both sides are even, as 4:2:0 video needs: a scaled side is rounded to
-/// the nearest even number. `pixel_aspect` is the source's: a pixel's width by its height. Throws
-/// `oasis::Error` (usage) for an odd side that was asked for, more than one request, a size below 2
-/// or above 32768, or a scale that is not positive.
-Size output_size(Size source, const SizeRequest& request, double pixel_aspect = 1);
+/// The requested size of a video; none if there is no request. Both sides are even, as 4:2:0 video
+/// needs: a scaled side is rounded to the nearest even number. `pixel_aspect` is the source's: a
+/// pixel's width by its height. Throws `oasis::Error` (usage) for an odd side that was asked for,
+/// more than one request, a size below 2, or a scale that is not positive.
+std::optional<Size> requested_output(Size source, const SizeRequest& request,
+                                     double pixel_aspect = 1);
+
+/// That size, or exactly `model_scale` times the source. Also throws for a side above 32768.
+Size output_size(Size source, const SizeRequest& request, std::int64_t model_scale,
+                 double pixel_aspect = 1);
 
 /// The same for a photo, whose sides may be longer.
-Size photo_size(Size source, const SizeRequest& request);
+Size photo_size(Size source, const SizeRequest& request, std::int64_t model_scale);
+
+/// Both sides divided by `divisor`, rounded up.
+Size divided_up(Size size, std::int64_t divisor);
+
+/// The size at which the model gets the frames. With `prescale` they are shrunk, never enlarged, so
+/// that the model's result has the size of `output`.
+Size network_input(Size source, Size output, const SizeRequest& request, std::int64_t model_scale);
 
 /// "640x360", by a small or capital x. `option` is named in errors, `oasis::Error` (usage).
 Size parse_size(const std::string& option, const std::string& text);

@@ -99,6 +99,16 @@ void keep_image_codec(FileOptions& options) {
   if (codec != "exr") options.writing.encoder_options.clear();
 }
 
+/// The request for one video of a batch.
+FileOptions options_for(const FileJob& job, FileOptions options) {
+  options.input = job.input;
+  options.output = job.output;
+  options.writing.overwrite = job.replace;
+  options.writing.mark = job.work.text;
+  if (fs::is_directory(job.input)) keep_image_codec(options);
+  return options;
+}
+
 /// Warns of options that only some of many files can follow.
 void warn_of_unused_options(const std::vector<FileJob>& jobs, const FileOptions& options,
                             FileReport& report) {
@@ -120,15 +130,18 @@ void warn_of_unused_options(const std::vector<FileJob>& jobs, const FileOptions&
 /// Makes files one after the other, with one model.
 class FileRun {
  public:
+  /// `claim`: to the output, if that is a single photo.
   FileRun(const FileOptions& options, Kind kind, const std::vector<FileJob>& jobs,
-          FileReport& report)
+          std::shared_ptr<OutputClaim> claim, FileReport& report)
       : options_(options),
         kind_(kind),
+        claim_(std::move(claim)),
         loading_(loading_of(options)),
+        shared_{{options.within}},
         report_(report),
         files_(jobs.size()),
         total_(cost_of(jobs)) {
-    options_.scene.tiles.memory_budget = infer::memory_budget(devices_of(loading_));
+    shared_.memory_budget = infer::memory_budget(devices_of(loading_));
     report.device = device_names(loading_);
     report.precision = precision_name(loading_.precision);
     shared_.share_done = [this](double share) {
@@ -196,55 +209,60 @@ class FileRun {
            code == ExitCode::terminated || (kind_ == Kind::photos && code == ExitCode::failed);
   }
 
+  std::string model_for_photo(const FileJob& job) {
+    if (!options_.model.empty()) return options_.model;
+    const auto read = [&] { return media::read_photo(job.input).picture; };
+    Size source = job.source;
+    if (source == Size{}) {
+      const media::Frame picture = read();
+      source = {picture.width, picture.height};
+    }
+    return automatic_model(options_, loading_, source, requested_output(source, options_.size), 1,
+                           read, shared_);
+  }
+
   void make_photo(const FileJob& job, FileResult& made) {
-    if (!photos_) {
-      std::string model = options_.model.empty() ? shared_.models.name() : options_.model;
-      if (model.empty()) {
-        const auto like_this = static_cast<std::int64_t>(std::ceil(shared_.files));
-        model = tell(choose_model(media::read_photo(job.input).picture, like_this, loading_,
-                                  options_.within));
-      }
-      const auto models = shared_.models.open(model, loading_);
+    const std::string model = model_for_photo(job);
+    if (!photos_ || model != photo_model_) {
+      photos_.reset();
+      const auto models = shared_.models.open(model, loading_, options_.denoise);
       report_.model = describe(*models);
-      photos_.emplace(options_, models);
+      photos_.emplace(options_, scene_of(options_, models->back()->scale(), shared_), models);
+      photo_model_ = model;
       if (kind_ != Kind::files) {
         log::info("{} -> {} with {} on {}", report_.input, report_.output, report_.model,
                   report_.device);
       }
     }
     shared_.share_done(0);
-    const auto claim = kind_ == Kind::photo ? options_.writing.claim : nullptr;
-    photos_->make(job, claim, shared_.share_done, made, report_);
+    photos_->make(job, claim_, shared_.share_done, made, report_);
     ++report_.run.frames;
   }
 
   void make_video(const FileJob& job, FileResult& made) {
-    FileOptions options = options_;
-    options.input = job.input;
-    options.output = job.output;
-    options.writing.overwrite = job.replace;
-    options.writing.mark = job.work;
-    if (fs::is_directory(job.input)) keep_image_codec(options);
-    const FileReport one = upscale_video(std::move(options), shared_);
+    const FileReport one = upscale_video(options_for(job, options_), shared_);
     add(report_.run, one.run);
     report_.model = one.model;
     report_.warnings.insert(report_.warnings.end(), one.warnings.begin(), one.warnings.end());
     report_.damaged |= one.damaged;
     if (one.damaged) {
       made.state = State::damaged;
-      media::mark_result(job.output, job.work_on_damaged());  // so that the next run tells it too
+      // So that the next run reports it too.
+      media::mark_result(job.output, damaged_mark(job.work.text));
     }
     made.source = one.source;
     made.result = one.run.output;
     made.frames = one.run.frames;
   }
 
-  FileOptions options_;
+  const FileOptions& options_;
   Kind kind_;
+  std::shared_ptr<OutputClaim> claim_;
   model::LoadOptions loading_;
   SharedRun shared_;
   FileReport& report_;
   std::optional<PhotoMaker> photos_;
+  std::string photo_model_;  ///< that `photos_` has
   std::size_t files_;
   std::int64_t total_;
   std::int64_t cost_ = 0;      ///< of the file at work
@@ -258,7 +276,7 @@ void look_for_results(std::vector<FileJob>& jobs, Kind kind, const FileOptions& 
   for (FileJob& job : jobs) {
     if (kind == Kind::photo) {
       job.replace = options.writing.overwrite;
-      job.done = options.resume && media::work_of_result(job.output) == job.work;
+      job.done = options.resume && job.work.matches(media::work_of_result(job.output));
       continue;
     }
     try {
@@ -281,10 +299,10 @@ void tell_others(const std::vector<fs::path>& others) {
   log::info("skipping files that are neither videos nor photos: {}", names);
 }
 
-FileReport upscale_files(FileOptions options, const FoundInputs& found) {
+FileReport upscale_files(const FileOptions& options, const FoundInputs& found) {
   const auto start = std::chrono::steady_clock::now();
   const Kind kind = found.kind;
-  media::WriterOptions& writing = options.writing;
+  media::WriterOptions writing = options.writing;
   if (kind != Kind::files && !writing.codec.empty() && writing.codec != "png" &&
       (writing.codec != "png16" || media::is_jpeg_name(options.output))) {
     throw Error(ExitCode::usage,
@@ -319,7 +337,7 @@ FileReport upscale_files(FileOptions options, const FoundInputs& found) {
     writing.claim = media::claim_output(options.output, writing, media::OutputKind::file);
   }
   set_threads(infer::share_threads(options.threads, true, devices_of(loading_of(options))).model);
-  FileRun run(options, kind, jobs, report);
+  FileRun run(options, kind, jobs, kind == Kind::photo ? writing.claim : nullptr, report);
   report.codec = kind == Kind::files                   ? "files"
                  : kind == Kind::photos                ? "photos"
                  : media::is_jpeg_name(options.output) ? "jpeg"
@@ -345,7 +363,7 @@ FileReport upscale_files(FileOptions options, const FoundInputs& found) {
 
 }  // namespace
 
-FileReport upscale_file(FileOptions options) {
+FileReport upscale_file(const FileOptions& options) {
   const FoundInputs found = find_inputs(options);
   if (found.kind != Kind::video && !options.film.is_whole()) {
     throw Error(
@@ -366,9 +384,9 @@ FileReport upscale_file(FileOptions options) {
         fmt::format("--shard: {} is a single video or photo; sharding needs a folder or pattern",
                     options.input.string()));
   }
-  if (found.kind != Kind::video) return upscale_files(std::move(options), found);
-  SharedRun alone;
-  return upscale_video(std::move(options), alone);
+  if (found.kind != Kind::video) return upscale_files(options, found);
+  SharedRun alone{{options.within}};
+  return upscale_video(options, alone);
 }
 
 }  // namespace oasis::jobs

@@ -1,69 +1,13 @@
 #pragma once
 
-#include <filesystem>
-#include <functional>
-#include <map>
-#include <optional>
+#include <cstdint>
 #include <string>
 #include <vector>
 
-#include "jobs/batch/shard.h"
-#include "jobs/size_request.h"
+#include "jobs/file_options.h"
 #include "oasis/core/error.h"
-#include "oasis/infer/upscaler.h"
-#include "oasis/media/frame_range.h"
-#include "oasis/media/video_reader.h"
-#include "oasis/media/video_writer.h"
 
 namespace oasis::jobs {
-
-/// Of an image sequence without `--fps`, as in `media::ReaderOptions`.
-inline constexpr media::Rational kDefaultFrameRate{25, 1};
-
-/// What a run does that is one of several, on one film.
-struct FilmShare {
-  int plan = 0;       ///< nothing yet: divide it into this many parts
-  int part = 0;       ///< this part, from 1
-  bool join = false;  ///< the film, of its finished parts
-
-  bool is_whole() const { return plan == 0 && part == 0 && !join; }
-};
-
-/// What to upscale, how, and where to. What a command leaves open is settled, once, in here.
-struct FileOptions {
-  std::filesystem::path input;
-  std::filesystem::path output;
-  std::string model;  ///< see `find_models`; empty: `choose_model`
-  /// Makes the model of one film, and returns what `model` then is; none: it is chosen.
-  std::function<std::string(const FileOptions&)> make_model;
-  /// Seconds that all may take with the model that is chosen; none: ten minutes.
-  std::optional<double> within;
-  std::map<std::string, std::string> model_options;  ///< see `model::LoadOptions`
-  std::string device;                                ///< empty: a GPU if there is one
-  std::string devices;                               ///< several instead: `parse_device_list`
-  std::string precision;                             ///< empty: what the device multiplies fastest
-  int threads = 0;                                   ///< 0: one per processor
-  media::ReaderOptions reading;
-  media::FrameRange range;
-  /// Whether a folder's pictures are photos, each by itself, or a film's frames; none: by what they
-  /// look like, see `media::are_photos`.
-  std::optional<bool> photos;
-  infer::SceneSettings scene;
-  /// `scene.color_fix` takes the place of the source's colours.
-  infer::UpscaleSettings frames;
-  SizeRequest size;
-  media::WriterOptions writing;
-  Shard shard;          ///< of many files, the ones to make
-  FilmShare film;       ///< of one film; needs `resume`
-  bool resume = false;  ///< keep finished parts, and go on from them if they are there
-
-  FileOptions() {
-    reading.allow_hdr = true;
-    reading.largest_size = true;
-    reading.deinterlace = media::Deinterlace::automatic;
-    frames.source_colors = true;
-  }
-};
 
 /// What became of one of several files.
 struct FileResult {
@@ -107,7 +51,7 @@ struct FileReport {
 /// pattern; the output is complete afterwards. One of several files that cannot be made is named
 /// and passed over. Says on the log what it does with what. Throws `oasis::Error`; with `resume`
 /// the finished parts then stay.
-FileReport upscale_file(FileOptions options);
+FileReport upscale_file(const FileOptions& options);
 
 /// The table for people, on the log.
 void log_report(const FileReport& report);

@@ -589,8 +589,8 @@
           models.flatMap((model) => [['model', model.seconds], ['like', model.like_seconds]].map(([way, seconds]) =>
             seconds !== undefined && [way === 'like' ? `a small network distilled from ${model.name}` : model.name,
               `${way === 'like' ? 'about ' : ''}${time(seconds)}`,
-              make('code', {}, ['oasis-infer', data.film, large, `--${way}`, model.name, ...data.options ?? []]
-                .map(quoted).join(' '))]))
+              make('code', {}, ['oasis-infer', data.film, large, `--${way}`, model.name,
+                ...model.options ?? [], ...data.options ?? []].map(quoted).join(' '))]))
             .filter(Boolean))],
         ['Not installed', elsewhere.length > 0 && table('Not installed', ['Model', 'Description', 'Requires', 'Command'],
           elsewhere.map((model) => [model.name, model.summary,

@@ -7,9 +7,10 @@
 
 #include "core/files/exchange_folders.h"
 #include "core/files/name_beside.h"
+#include "core/files/staged_folder.h"
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
-#include "jobs/model_choice.h"
+#include "jobs/models.h"
 #include "jobs/resume/journal.h"
 #include "media/stream_address.h"
 #include "oasis/core/error.h"
@@ -41,28 +42,35 @@ void write_record(const fs::path& folder, const Record& record) {
              fmt::format("{} {}\n{}", record.plan.places, record.plan.steps, record.facts));
 }
 
-/// All that a student depends on, but for the time that it had.
-std::string facts_of(const jobs::FileOptions& film, const LikeOptions& like) {
-  const media::FrameRange& range = film.range;
-  return fmt::format("teacher {}\nfilm {}\nframes {}:{} {}-{}\nfilters {} {}\n",
-                     jobs::model_identity(jobs::find_models(like.teacher)),
-                     jobs::file_state(film.input), range.first_frame, range.end_frame,
-                     range.first_second, range.end_second, film.reading.filter,
-                     static_cast<int>(film.reading.deinterlace));
+/// Of all that a student depends on, except the time that it had.
+jobs::Fingerprint student_fingerprint(const jobs::DistillationJob& film, const LikeOptions& like) {
+  const std::string teacher = fmt::format(
+      "teacher {}\n", jobs::model_identity(jobs::find_models(like.teacher, film.denoise)));
+  const auto& [text, released] = film.fingerprint;
+  return {teacher + text, released.empty() ? "" : teacher + released};
+}
+
+/// An empty work folder with its record. It appears atomically: one without a record would be taken
+/// for the user's.
+void start_work(const fs::path& work, const std::string& facts) {
+  fs::remove_all(work);
+  StagedFolder staged(work);
+  write_record(staged.path(), {{0, 0}, facts});
+  staged.finish();
 }
 
 /// Whether a film that is gone on with was begun with the teacher itself.
-bool is_teachers_work(const jobs::FileOptions& film, const std::string& teacher) {
+bool is_teachers_work(const jobs::DistillationJob& film, const std::string& teacher) {
   const fs::path journal = jobs::Journal::folder_of(film.output);
   return film.resume && jobs::Journal::is_in(journal) &&
          jobs::Journal::read(journal).settled["model"] == teacher;
 }
 
 /// Whether the network is there already. Nobody else's folder is replaced.
-bool has_learned(const fs::path& student, const std::string& facts, bool overwrite) {
+bool has_learned(const fs::path& student, const jobs::Fingerprint& facts, bool overwrite) {
   if (!fs::exists(student)) return false;
   const std::string before = read_record(student).facts;
-  if (before == facts) return true;
+  if (facts.matches(before)) return true;
   if (overwrite && !before.empty()) return false;
   throw Error(
       ExitCode::usage,
@@ -73,12 +81,12 @@ bool has_learned(const fs::path& student, const std::string& facts, bool overwri
 
 }  // namespace
 
-std::string learn_film(const jobs::FileOptions& film, const LikeOptions& like) {
+std::string learn_film(const jobs::DistillationJob& film, const LikeOptions& like) {
   if (media::is_pipe(film.input)) {
     throw Error(ExitCode::usage, "--like: a pipe cannot be read twice; pass a file");
   }
   if (is_teachers_work(film, like.teacher)) return like.teacher;
-  const std::string facts = facts_of(film, like);
+  const jobs::Fingerprint facts = student_fingerprint(film, like);
   const fs::path student = name_beside(film.output, ".student");
   if (has_learned(student, facts, film.writing.overwrite)) {
     log::info("reusing {}, already distilled on this video from {}", student.string(),
@@ -86,11 +94,7 @@ std::string learn_film(const jobs::FileOptions& film, const LikeOptions& like) {
     return student.string();
   }
   const fs::path work = name_beside(student, ".part");
-  if (!has_learned(work, facts, true)) {
-    fs::remove_all(work);
-    fs::create_directories(work);
-    write_record(work, {{0, 0}, facts});
-  }
+  if (!has_learned(work, facts, true)) start_work(work, facts.text);
   try {
     Lesson lesson(film, like, work);
     Record record = read_record(work);
@@ -101,6 +105,8 @@ std::string learn_film(const jobs::FileOptions& film, const LikeOptions& like) {
         return like.teacher;
       }
       write_record(work, record);
+    } else {
+      lesson.resume();
     }
     if (!fs::exists(work / "run")) lesson.teach(record.plan.places);
     const fs::path best = lesson.learn(record.plan);

@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
+#include "jobs/distillation_job.h"
 #include "jobs/learning_plan.h"
-#include "jobs/upscale_file.h"
 
 namespace oasis::teach {
 
@@ -24,7 +24,9 @@ struct LikeOptions {
 /// Has a small network learn from what the teacher makes of places of a film, and returns its
 /// folder, `<output>.student`. One that is there and has learned the same is taken as it is, and a
 /// learning that was stopped goes on. The teacher's own name where that is as quick. Says on the
-/// log how long all takes, and how near the network came. Throws `oasis::Error`.
-std::string learn_film(const jobs::FileOptions& film, const LikeOptions& like);
+/// log how long all takes, and how near the network came. The student has the teacher's scale.
+/// Training ends early if the upscaling would otherwise miss `film.deadline`. Throws
+/// `oasis::Error`.
+std::string learn_film(const jobs::DistillationJob& film, const LikeOptions& like);
 
 }  // namespace oasis::teach

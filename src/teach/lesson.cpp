@@ -6,19 +6,21 @@
 #include <algorithm>
 #include <cmath>
 #include <functional>
+#include <limits>
 #include <utility>
 
-#include "core/clock.h"
 #include "core/duration.h"
 #include "core/interrupt.h"
 #include "core/program.h"
 #include "core/progress.h"
 #include "data/packed_samples.h"
 #include "infer/hdr_look.h"
-#include "jobs/model_choice.h"
+#include "jobs/frame_format.h"
+#include "jobs/speed_trial.h"
+#include "model/bicubic_x4.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
-#include "teach/teacher.h"
+#include "teach/student_scale.h"
 
 namespace oasis::teach {
 namespace fs = std::filesystem;
@@ -45,46 +47,47 @@ double nearness(const data::SampleSource& samples, const Enlarge& enlarge) {
 /// Samples to measure a step of learning with.
 class Noise : public data::SampleSource {
  public:
-  explicit Noise(std::int64_t side) : side_(side) {}
+  Noise(std::int64_t side, std::int64_t scale) : side_(side), scale_(scale) {}
   data::TrainingSample sample(std::uint64_t uid) const override {
-    return {uid, at::rand({3, 1, 4 * side_, 4 * side_}), at::rand({3, 1, side_, side_}), "", ""};
+    return {uid, at::rand({3, 1, scale_ * side_, scale_ * side_}), at::rand({3, 1, side_, side_}),
+            "", ""};
   }
   std::size_t epoch_size() const override { return 1; }
 
  private:
   std::int64_t side_;
+  std::int64_t scale_;
 };
 
-/// Seconds for a pixel of a frame, by a clip of that size.
-double seconds_for_pixel(const train::Teacher& model, std::int64_t frames, std::int64_t side) {
-  const at::Tensor clip = at::rand({3, frames, side, side}) * 2 - 1;
-  model.enlarge(clip);  // the first time prepares the weights
-  const auto start = std::chrono::steady_clock::now();
-  model.enlarge(clip);
-  return seconds_since(start) / static_cast<double>(frames * side * side);
+/// The side of a training crop in input pixels. Configurations state it for x4.
+std::int64_t crop_side(const train::TrainConfig& config) {
+  return config.data.width / model::kScale;
 }
 
 }  // namespace
 
 fs::path shipped_student() { return shipped_path(kShippedStudent); }
 
-Lesson::Lesson(const jobs::FileOptions& film, const LikeOptions& like, fs::path folder)
+Lesson::Lesson(const jobs::DistillationJob& film, const LikeOptions& like, fs::path folder)
     : film_(film),
       like_(like),
       folder_(std::move(folder)),
-      device_(jobs::loading_of(film).device),
-      teacher_(open_teacher(like.teacher, device_)) {
+      device_(film.loading.device),
+      teacher_(open_clip_teacher(like.teacher, device_, film.denoise)) {
   const auto reader = open_film();
   const media::VideoInfo& info = reader->info();
-  pixels_ = static_cast<double>(info.width) * info.height;
+  const jobs::Size source{info.width, info.height};
+  const std::int64_t scale = teacher_.scale();
+  size_ = jobs::network_input(
+      source, jobs::output_size(source, film.size, scale, info.sample_aspect.value()), film.size,
+      scale);
   media::RangedReader frames(*reader, film_.range);
   frames_ = frames.expected_frames();
   if (frames_ == 0) {  // the file does not say
     for (media::Frame frame; frames.next(frame); ++frames_) throw_if_interrupted();
   }
-  places_.side =
-      std::min<std::int64_t>(places_.side, std::int64_t{std::min(info.width, info.height)} / 4 * 4);
-  places_.frames = teacher_.frames_alone ? 1 : kTogether;
+  places_.side = std::min(places_.side, std::min(size_.width, size_.height) / 4 * 4);
+  places_.frames = teacher_.clips.frames_alone ? 1 : kTogether;
 }
 
 std::unique_ptr<media::VideoReader> Lesson::open_film() const {
@@ -105,43 +108,104 @@ train::TrainConfig Lesson::settings(const LearningPlan& plan, const fs::path& st
   config.start = start;
   config.teacher = like_.teacher;
   config.data.train = learned_folder();
-  config.data.width = config.data.height = std::min(config.data.width, 4 * places_.side);
+  config.data.width = config.data.height =
+      std::min(config.data.width, model::kScale * places_.side);
   return config;
 }
 
 train::Trainer Lesson::trainer(const train::TrainConfig& config,
                                std::shared_ptr<const data::SampleSource> samples,
-                               train::Validation validation) const {
-  return {config, std::move(samples), device_, std::make_shared<train::Comm>(),
-          std::move(validation)};
+                               train::Validation validation,
+                               const train::Extensions& extensions) const {
+  return {config,
+          std::move(samples),
+          device_,
+          std::make_shared<train::Comm>(),
+          std::move(validation),
+          extensions};
 }
 
-LearningPlan Lesson::plan() const {
-  const train::TrainConfig config = settings(LearningPlan(), like_.start);
-  const auto start = train::make_trainable_model(config, device_);
+std::shared_ptr<const data::SampleSource> Lesson::samples(const fs::path& folder,
+                                                          const train::TrainConfig& config,
+                                                          bool augmented) const {
+  const std::int64_t side = teacher_.scale() * crop_side(config);
+  return std::make_shared<data::PackedSource>(
+      folder, data::PackedOptions{1, side, side, augmented && config.data.flip,
+                                  augmented && config.data.turn, config.seed, config.teacher,
+                                  teacher_.scale()});
+}
+
+double Lesson::model_seconds(const jobs::Models& models) const {
+  try {
+    return jobs::seconds_per_frame(models, film_.scene, size_) * static_cast<double>(frames_);
+  } catch (const Error& error) {
+    if (error.code() != ExitCode::out_of_memory) throw;
+    return std::numeric_limits<double>::infinity();
+  }
+}
+
+double Lesson::rehearse(const jobs::Models& student) {
+  constexpr double margin = 1.1;      // for an estimate that is too low
+  constexpr double finishing = 0.02;  // of all time, for the last validation
+  const double seconds = jobs::rehearse(film_, student, frames_) * static_cast<double>(frames_);
+  reserve_ = margin * seconds + finishing * film_.deadline.within.value_or(0);
+  return seconds;
+}
+
+LearningPlan Lesson::plan() {
+  const auto start = train::make_trainable_model(settings(LearningPlan(), like_.start), device_);
   start->save(start_folder(), {start->trained().begin(), start->trained().end()}, {},
               "before it learned");
-  constexpr std::int64_t tried = 96;
+  set_student_scale(start_folder(), teacher_.scale());
+  const jobs::Models student = open_student();
+  const train::TrainConfig config = settings(LearningPlan(), start_folder());
   const std::int64_t side = places_.side + 2 * places_.margin;
-  const auto together = static_cast<std::int64_t>(places_.frames);
-  const double by_teacher = seconds_for_pixel(teacher_, together, tried);
-  const double by_student = seconds_for_pixel(
-      open_teacher(start_folder(), device_, film_.scene.stabilise), kTogether, tried);
-  const double film_pixels = pixels_ * static_cast<double>(frames_);
+  const jobs::Size place{std::min(side, size_.width), std::min(side, size_.height)};
+  infer::SceneSettings plain = film_.scene;
+  plain.stabilise = false;
+
   jobs::LearningSpeeds speeds;
-  speeds.place = by_teacher * static_cast<double>(together) *
-                 std::min(pixels_, static_cast<double>(side * side));
-  speeds.film = by_student * film_pixels;
-  speeds.film_by_teacher = by_teacher * film_pixels;
-  speeds.step =
-      trainer(config, std::make_shared<Noise>(config.data.width / 4), {}).dry_run().step_seconds;
-  const LearningPlan plan = like_.plan ? *like_.plan : plan_learning(speeds, film_.within);
+  speeds.place =
+      jobs::seconds_per_frame(*teacher_.models, plain, place) * static_cast<double>(places_.frames);
+  speeds.film = model_seconds(student);
+  speeds.film_by_teacher = model_seconds(*teacher_.models);
+  speeds.step = trainer(config, std::make_shared<Noise>(crop_side(config), teacher_.scale()), {})
+                    .dry_run()
+                    .step_seconds;
+  const jobs::Deadline& deadline = film_.deadline;
+  double taken = 0;
+  if (deadline.within) {
+    const double whole = rehearse(student);
+    speeds.film_by_teacher += std::max(0.0, whole - speeds.film);  // decoding and encoding
+    speeds.film = whole;
+    taken = deadline.elapsed() + reserve_ - whole;
+  }
+  const LearningPlan plan =
+      like_.plan ? *like_.plan : plan_learning(speeds, deadline.within, taken);
   log::info("estimated times: teacher targets {}, training {}, upscaling {}; {} alone: {}{}",
             rough_duration(static_cast<double>(plan.places) * speeds.place),
             rough_duration(static_cast<double>(plan.steps) * speeds.step),
-            rough_duration(speeds.film), like_.teacher, rough_duration(speeds.film_by_teacher),
+            rough_duration(speeds.film), like_.teacher,
+            std::isinf(speeds.film_by_teacher) ? "does not fit the memory"
+                                               : rough_duration(speeds.film_by_teacher),
             plan.teacher_itself ? ", so it is used directly" : "");
   return plan;
+}
+
+void Lesson::resume() {
+  const std::optional<double> within = film_.deadline.within;
+  if (!within) return;
+  const jobs::Models student = open_student();
+  model_seconds(student);  // warms up
+  const double seconds = rehearse(student);
+  if (!film_.deadline.is_within(seconds)) return;
+  log::warn("--within: {} cannot be met: upscaling alone takes about {}", rough_duration(*within),
+            rough_duration(seconds));
+}
+
+jobs::Models Lesson::open_student() const {
+  const model::LoadOptions& loading = film_.loading;
+  return jobs::open_models({start_folder()}, {device_, loading.precision, {}, loading.others});
 }
 
 std::vector<Place> Lesson::find_places() const {
@@ -152,6 +216,7 @@ std::vector<Place> Lesson::find_places() const {
   const auto next = [&](media::Frame& frame) {
     throw_if_interrupted();
     if (!frames.next(frame)) return false;
+    if (film_.size.prescale) jobs::resize_frame(frame, size_, reader->info().color);
     frame = infer::as_ordinary(std::move(frame), reader->info().color);
     progress.update(++done);
     return true;
@@ -167,7 +232,7 @@ data::TrainingSample Lesson::enlarge(const Place& place) const {
     return clip.narrow(2, scale * place.top, scale * places_.side)
         .narrow(3, scale * place.left, scale * places_.side);
   };
-  return {0, cut(teacher_.enlarge(lq), 4), cut(lq, 1), "", ""};
+  return {0, cut(teacher_.clips.enlarge(lq), teacher_.scale()), cut(lq, 1), "", ""};
 }
 
 void Lesson::teach(std::size_t count) {
@@ -182,36 +247,56 @@ void Lesson::teach(std::size_t count) {
   data::PackedWriter learned(learned_folder(), 1, like_.teacher);
   data::PackedWriter kept(kept_folder(), 1, like_.teacher);
   Progress progress("teaching", "places", static_cast<std::int64_t>(places.size()));
-  for (std::size_t i = 0; i < places.size(); ++i) {
+  // Training gets at least half of the time that is left for both.
+  const jobs::Deadline& deadline = film_.deadline;
+  const double for_training = (deadline.within.value_or(0) - deadline.elapsed() - reserve_) / 2;
+  for (std::size_t done = 0; done < places.size(); ++done) {
     throw_if_interrupted();
+    if (done >= jobs::kLeastPlaces && deadline.is_within(reserve_ + for_training)) {
+      log::info("--within: using {} of {} patches, to finish in time", done, places.size());
+      break;
+    }
+    const std::size_t i = places.size() - 1 - done;  // the most useful ones first
     data::PackedWriter& writer = i % kKeptBack == 0 ? kept : learned;
     if (!writer.has(i)) writer.add(enlarge(places[i]), i);
-    progress.update(static_cast<std::int64_t>(i) + 1);
+    progress.update(static_cast<std::int64_t>(done) + 1);
   }
   progress.finish();
 }
 
 fs::path Lesson::learn(const LearningPlan& plan) const {
   const train::TrainConfig config = settings(plan, start_folder());
-  const data::PackedSource kept(
-      kept_folder(), {1, config.data.width, config.data.height, false, false, 0, config.teacher});
+  const auto kept = samples(kept_folder(), config, /*augmented=*/false);
   const auto validation = [&](train::TrainableModel& model, std::int64_t) {
-    const double psnr = nearness(kept, [&](const at::Tensor& lq) {
+    const double psnr = nearness(*kept, [&](const at::Tensor& lq) {
       return model.forward(lq.unsqueeze(0).to(device_)).video[0].cpu();
     });
     return train::ValidationResult{psnr, {{"validation/psnr", psnr}}};
   };
-  train::Trainer student = trainer(config, train::make_source(config), validation);
-  student.resume();
-  if (student.run().signal != 0) throw_if_interrupted();
-  const auto measure = [&](const std::string& model) {
-    return nearness(kept, open_teacher(model, device_).enlarge);
+  train::Extensions extensions;
+  extensions.on_step = [this](train::StepInfo& step) {
+    step.stop = film_.deadline.is_within(reserve_);
   };
+  train::Trainer student = trainer(config, samples(learned_folder(), config, /*augmented=*/true),
+                                   validation, extensions);
+  student.resume();
+  const train::TrainingResult result = student.run();
+  if (result.signal != 0) throw_if_interrupted();
+  if (result.step < plan.steps) {
+    log::info("--within: training ended after {} of {} steps, to finish in time", result.step,
+              plan.steps);
+  }
+  const auto measure = [&](const std::string& name) {
+    return nearness(*kept, open_clip_teacher(name, device_).clips.enlarge);
+  };
+  const double bicubic = nearness(*kept, [this](const at::Tensor& lq) {
+    return model::bicubic_upscale(lq.unsqueeze(0), teacher_.scale())[0];
+  });
   const fs::path best = config.output / "best";
   const double after = measure(best), before = measure(start_folder());
   log::info(
       "{} held-out patches, PSNR against {}: {:.1f} dB after training, bicubic {:.1f} dB{}",
-      kept.epoch_size(), like_.teacher, after, measure("bicubic"),
+      kept->epoch_size(), like_.teacher, after, bicubic,
       after > before
           ? ""
           : fmt::format("; {:.1f} dB before training, so the initial weights are used", before));

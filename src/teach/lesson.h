@@ -7,10 +7,10 @@
 #include <memory>
 #include <vector>
 
-#include "jobs/upscale_file.h"
+#include "jobs/distillation_job.h"
 #include "teach/film_places.h"
 #include "teach/learn_film.h"
-#include "train/media/training_samples.h"
+#include "teach/teacher.h"
 #include "train/trainer.h"
 
 namespace oasis::teach {
@@ -19,12 +19,16 @@ namespace oasis::teach {
 class Lesson {
  public:
   /// Opens film and teacher; both options must live as long.
-  Lesson(const jobs::FileOptions& film, const LikeOptions& like, std::filesystem::path folder);
+  Lesson(const jobs::DistillationJob& film, const LikeOptions& like, std::filesystem::path folder);
 
   /// Measures how long all takes, and says so on the log.
-  LearningPlan plan() const;
+  LearningPlan plan();
 
-  /// Has the teacher enlarge so many places of the film; those that are there stay.
+  /// In place of `plan`, for a distillation that has one: measures what the deadline needs.
+  void resume();
+
+  /// Has the teacher enlarge so many places of the film, or fewer if the deadline demands it; those
+  /// that are there stay.
   void teach(std::size_t count);
 
   /// Trains the student, and says how near to the teacher it came. The folder of the network that
@@ -40,18 +44,28 @@ class Lesson {
   train::TrainConfig settings(const LearningPlan& plan, const std::filesystem::path& start) const;
   train::Trainer trainer(const train::TrainConfig& config,
                          std::shared_ptr<const data::SampleSource> samples,
-                         train::Validation validation) const;
+                         train::Validation validation,
+                         const train::Extensions& extensions = {}) const;
+  std::shared_ptr<const data::SampleSource> samples(const std::filesystem::path& folder,
+                                                    const train::TrainConfig& config,
+                                                    bool augmented) const;
+  jobs::Models open_student() const;
+  /// Seconds for the whole video with `models` alone; infinite if they do not fit the memory.
+  double model_seconds(const jobs::Models& models) const;
+  /// Seconds for upscaling it with the student, and sets `reserve_` by them.
+  double rehearse(const jobs::Models& student);
   std::vector<Place> find_places() const;
   data::TrainingSample enlarge(const Place& place) const;
 
-  const jobs::FileOptions& film_;
+  const jobs::DistillationJob& film_;
   const LikeOptions& like_;
   std::filesystem::path folder_;
   c10::Device device_;
-  train::Teacher teacher_;
+  ClipTeacher teacher_;
   PlaceOptions places_;
-  double pixels_ = 0;  ///< of a frame
+  jobs::Size size_;  ///< of the frames that the model gets
   std::int64_t frames_ = 0;
+  double reserve_ = 0;  ///< seconds before the deadline at which training has to end
 };
 
 }  // namespace oasis::teach

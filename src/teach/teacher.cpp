@@ -1,5 +1,6 @@
 #include "teach/teacher.h"
 
+#include <fmt/format.h>
 #include <torch/torch.h>
 
 #include <memory>
@@ -7,13 +8,13 @@
 #include <vector>
 
 #include "infer/resources.h"
-#include "jobs/model_choice.h"
 #include "oasis/core/device.h"
+#include "oasis/core/error.h"
 
 namespace oasis::teach {
 namespace {
 
-/// `[3, T, h, w]` in [-1, 1], as one scene -> `[3, T, 4h, 4w]` on the CPU.
+/// `[3, T, h, w]` in [-1, 1], as one scene -> `[3, T, H, W]` on the CPU.
 at::Tensor enlarge(infer::SceneModel& scenes, const at::Tensor& lq) {
   const torch::NoGradGuard no_grad;
   std::vector<at::Tensor> frames;
@@ -26,21 +27,37 @@ at::Tensor enlarge(infer::SceneModel& scenes, const at::Tensor& lq) {
     take(scenes.push(frame.contiguous().to(scenes.device())));
   }
   take(scenes.end());
+  take(scenes.finish());
   return at::stack(frames, 1).clamp_(0, 1).mul_(2).sub_(1);
 }
 
 }  // namespace
 
-train::Teacher open_teacher(const std::string& name, c10::Device device, bool stabilise) {
-  const auto folders = jobs::find_models(name);
+ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
+                              std::optional<double> denoise) {
+  const auto folders = jobs::find_models(name, denoise);
   const auto models = std::make_shared<jobs::Models>(
       jobs::open_models(folders, {device, parse_precision("", device)}));
   infer::SceneSettings settings;
-  settings.stabilise = stabilise;
+  settings.stabilise = false;
   settings.tiles.memory_budget = infer::memory_budget({device});
   const std::shared_ptr<infer::SceneModel> scenes = jobs::on_scenes(*models, settings);
-  return {jobs::model_identity(folders), models->front()->rules().frames_alone,
-          [models, scenes](const at::Tensor& lq) { return enlarge(*scenes, lq); }};
+  const bool frames_alone =
+      models->front()->rules().frames_alone && models->back()->rules().frames_alone;
+  return {models,
+          {jobs::model_identity(folders), frames_alone,
+           [models, scenes](const at::Tensor& lq) { return enlarge(*scenes, lq); }}};
+}
+
+train::Teacher open_teacher(const std::string& name, c10::Device device) {
+  ClipTeacher teacher = open_clip_teacher(name, device);
+  if (teacher.scale() != model::kScale) {
+    throw Error(ExitCode::usage,
+                fmt::format("teacher: {} is an x{} model, but packed samples are x{}; oasis-infer "
+                            "--like distils models of any scale",
+                            name, teacher.scale(), model::kScale));
+  }
+  return std::move(teacher.clips);
 }
 
 }  // namespace oasis::teach

@@ -2,15 +2,31 @@
 
 #include <c10/core/Device.h>
 
+#include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
 
+#include "jobs/models.h"
 #include "train/media/training_samples.h"
 
 namespace oasis::teach {
 
-/// Any model that `oasis-infer --model` takes, as a teacher. It is fetched if it is not here.
-/// `oasis::Error` names what does not fit. `stabilise`: holds still what a model invents, as films
-/// are enlarged; else each picture is as the model makes it.
-train::Teacher open_teacher(const std::string& name, c10::Device device, bool stabilise = false);
+/// A model that upscales clips without stabilising them.
+struct ClipTeacher {
+  std::shared_ptr<const jobs::Models> models;
+  train::Teacher clips;  ///< `enlarge` upscales by `scale()`
+
+  std::int64_t scale() const { return models->back()->scale(); }
+};
+
+/// Opens any model that `oasis-infer --model` takes, and downloads it if necessary. `denoise`: see
+/// `jobs::find_models`. `oasis::Error` names what does not fit.
+ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
+                              std::optional<double> denoise = {});
+
+/// The same for the targets of `oasis-data pack`, which are x4: `oasis::Error` (usage) for a model
+/// of another scale.
+train::Teacher open_teacher(const std::string& name, c10::Device device);
 
 }  // namespace oasis::teach

@@ -23,6 +23,19 @@ TEST_P(Records, MarkedOutputsAreDone) {
   for (const auto& file : files) EXPECT_EQ(file.at("state"), "done before") << file;
 }
 
+TEST_P(Records, MarkedOutputsAreRedoneOnRequestForAnOptionThatTheyDoNotRecord) {
+  copied("marks");
+  const std::string job = "marks/in marks/out --model bicubic --quiet --json --precision fp32 ";
+  for (const std::string more : {"", "--resume --overwrite"}) {
+    ASSERT_EQ(infer(job + more), 0) << said();
+    const auto files = nlohmann::json::parse(said()).at("files");
+    ASSERT_EQ(files.size(), 3U);
+    for (const auto& file : files) {
+      EXPECT_EQ(file.at("state"), more.empty() ? "done before" : "done") << file;
+    }
+  }
+}
+
 TEST_P(Records, APlannedJobIsFinishedAndJoined) {
   const fs::path folder = copied("plan");
   const fs::path journal = folder / "out.mkv.part.d/journal.json";

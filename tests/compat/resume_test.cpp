@@ -1,6 +1,7 @@
 // What released versions left of interrupted runs with --resume is gone on with.
 #include <nlohmann/json.hpp>
 
+#include "jobs/distillation_job.h"
 #include "jobs/upscale_file.h"
 #include "oasis/core/error.h"
 #include "released.h"
@@ -84,8 +85,9 @@ TEST_P(Resume, SaysWhereAnEarlierStabiliserEnds) {
 
 TEST_P(Resume, DistillationSeesTheOptionsOfTheFirstRun) {
   auto options = interrupted("video");
-  options.make_model = [](const jobs::FileOptions& job) {
-    EXPECT_EQ(job.reading.deinterlace, media::Deinterlace::automatic);
+  options.make_model = [](const jobs::DistillationJob& job) {
+    // Automatic deinterlacing as requested, not the reader's options for a released job.
+    EXPECT_TRUE(job.fingerprint.released.ends_with("\nfilters  1\n")) << job.fingerprint.released;
     return std::string("bicubic");
   };
   EXPECT_EQ(upscale_file(options).run.skipped, 2);

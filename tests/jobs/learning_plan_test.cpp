@@ -38,6 +38,12 @@ TEST(LearningPlan, TheTeacherWorksWhereItFits) {
   EXPECT_FALSE(plan_learning({0.01, 0.01, 1, 30}, 20).teacher_itself);
 }
 
+TEST(LearningPlan, TimeThatIsTakenIsNotPlannedWith) {
+  const LearningPlan plan = plan_learning(long_film(), 10 * kHour, 0.75 * kHour);
+  EXPECT_LE(before_film(plan, long_film()), 0.25 * kHour);
+  EXPECT_THROW(plan_learning(long_film(), 10 * kHour, kHour), Error);
+}
+
 TEST(LearningPlan, TooShortATimeIsToldBefore) {
   try {
     plan_learning(long_film(), 9 * kHour + 10);

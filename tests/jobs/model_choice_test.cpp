@@ -96,13 +96,13 @@ TEST_F(ChooseModel, TheSharpestIfItsTimeIsShort) {
   install("realesrgan-x4plus");
   EXPECT_EQ(name_for(grey_frame(), 5), "realesrgan-x4plus");
   EXPECT_EQ(name_for(grey_frame(), 0), "oasis-student") << "the fast one cannot be had";
-  install("realesr-animevideov3");
-  EXPECT_EQ(name_for(grey_frame(), 1'000'000'000), "realesr-animevideov3");
+  install("realesr-general-x4v3");
+  EXPECT_EQ(name_for(grey_frame(), 1'000'000'000), "realesr-general-x4v3");
   EXPECT_EQ(choose_model(grey_frame(), 1'000'000'000, {}, 1e12).name, "realesrgan-x4plus")
       << "where somebody has the time";
-  EXPECT_EQ(choose_model(grey_frame(), 5, {}, 1e-9).name, "realesr-animevideov3");
-  EXPECT_EQ(name_for(grey_frame(), 0), "realesr-animevideov3") << "nobody knows how long it takes";
-  EXPECT_EQ(name_for(infer::noise_video(1, 40, 36)[0], 0), "oasis-tiny+realesr-animevideov3")
+  EXPECT_EQ(choose_model(grey_frame(), 5, {}, 1e-9).name, "realesr-general-x4v3");
+  EXPECT_EQ(name_for(grey_frame(), 0), "realesr-general-x4v3") << "nobody knows how long it takes";
+  EXPECT_EQ(name_for(infer::noise_video(1, 40, 36)[0], 0), "oasis-tiny+realesr-general-x4v3")
       << "for noise";
 }
 
@@ -133,7 +133,9 @@ TEST_F(ChooseModel, TheShippedOneIfNoOtherCanBeHad) {
 
 TEST_F(ChooseModel, TheFastOneIfOnlyThatIsHere) {
   install("realesr-animevideov3");
-  EXPECT_EQ(name_for(grey_frame(), 5), "realesr-animevideov3");
+  EXPECT_EQ(name_for(grey_frame(), 5), "oasis-student") << "a model for animation is no default";
+  install("realesr-general-x4v3");
+  EXPECT_EQ(name_for(grey_frame(), 5), "realesr-general-x4v3");
 }
 
 TEST_F(ChooseModel, TakesAFileThatWasPutThereByHand) {

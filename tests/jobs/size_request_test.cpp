@@ -15,7 +15,7 @@ Size size_for(const std::string& option, const std::string& text, double pixel_a
   } else {
     parse_size_request(option, text, request);
   }
-  return output_size({640, 480}, request, pixel_aspect);
+  return output_size({640, 480}, request, 4, pixel_aspect);
 }
 
 TEST(SizeRequest, MeansWhatPeopleWrite) {
@@ -48,25 +48,37 @@ TEST(SizeRequest, FitsWithSquarePixels) {
   SizeRequest two;
   two.fit = Size{100, 100};
   two.scale = 2;
-  EXPECT_THROW(output_size({640, 480}, two), Error);
+  EXPECT_THROW(output_size({640, 480}, two, 4), Error);
 }
 
 TEST(SizeRequest, GivesEvenSides) {
   SizeRequest request;
-  EXPECT_EQ(output_size({33, 17}, request), (Size{132, 68}));
+  EXPECT_EQ(output_size({33, 17}, request, 4), (Size{132, 68}));
   request.scale = 2.5;
-  EXPECT_EQ(output_size({33, 17}, request), (Size{82, 42}));
+  EXPECT_EQ(output_size({33, 17}, request, 4), (Size{82, 42}));
   request = {};
   request.short_side = 1080;
-  EXPECT_EQ(output_size({854, 480}, request), (Size{1922, 1080}));
-  EXPECT_EQ(output_size({480, 854}, request), (Size{1080, 1922}));
+  EXPECT_EQ(output_size({854, 480}, request, 4), (Size{1922, 1080}));
+  EXPECT_EQ(output_size({480, 854}, request, 4), (Size{1080, 1922}));
   request.short_side = 1081;
-  EXPECT_THROW(output_size({480, 854}, request), Error);
+  EXPECT_THROW(output_size({480, 854}, request, 4), Error);
   request = {};
   request.size = Size{641, 480};
-  EXPECT_THROW(output_size({480, 854}, request), Error);
+  EXPECT_THROW(output_size({480, 854}, request, 4), Error);
   request = {};
-  EXPECT_THROW(output_size({16384, 16}, request), Error);
+  EXPECT_THROW(output_size({16384, 16}, request, 4), Error);
+}
+
+TEST(SizeRequest, DefaultsToExactlyTheModelsScale) {
+  EXPECT_EQ(output_size({33, 17}, {}, 1), (Size{33, 17}));
+  EXPECT_EQ(photo_size({33, 17}, {}, 3), (Size{99, 51}));
+  EXPECT_EQ(output_size({16384, 16}, {}, 2), (Size{32768, 32}));
+}
+
+TEST(SizeRequest, PrescalingShrinksAndNeverEnlarges) {
+  EXPECT_EQ(network_input({1024, 510}, {1024, 510}, {}, 4), (Size{1024, 510}));
+  EXPECT_EQ(network_input({1024, 510}, {1024, 510}, {.prescale = true}, 4), (Size{256, 128}));
+  EXPECT_EQ(network_input({100, 100}, {300, 150}, {.prescale = true}, 2), (Size{100, 75}));
 }
 
 }  // namespace

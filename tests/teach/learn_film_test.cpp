@@ -12,10 +12,14 @@
 #include <iterator>
 #include <thread>
 
+#include "../model/tiny_weights.h"
 #include "core/interrupt.h"
+#include "jobs/plan/job_plan.h"
+#include "jobs/upscale_file.h"
 #include "model/realesrgan/convert.h"
 #include "oasis/core/error.h"
 #include "oasis/media/video_reader.h"
+#include "teach/student_scale.h"
 #include "teach/teacher.h"
 
 namespace oasis::teach {
@@ -40,7 +44,7 @@ class LearnFilm : public ::testing::Test {
   }
   void TearDown() override { fs::remove_all(folder_); }
 
-  std::string learn() { return learn_film(film_, like_); }
+  std::string learn() { return learn_film(jobs::distillation_job(film_), like_); }
 
   /// What `learn` says.
   std::string said() {
@@ -73,7 +77,7 @@ class LearnFilm : public ::testing::Test {
 
 TEST_F(LearnFilm, TheStudentComesNearerAndEnlargesTheFilm) {
   jobs::FileOptions film = film_;
-  film.make_model = [this](const jobs::FileOptions& options) { return learn_film(options, like_); };
+  film.make_model = [this](const jobs::DistillationJob& job) { return learn_film(job, like_); };
   jobs::upscale_file(film);
   const fs::path student = folder_ / "large.student";
   const at::Tensor lq = at::rand({3, 1, 9, 16}).repeat_interleave(4, 2).repeat_interleave(4, 3);
@@ -127,6 +131,58 @@ TEST_F(LearnFilm, OneThatLearnedNothingIsNotUsed) {
 TEST_F(LearnFilm, ASlowTeacherIsNotWorthItForAShortFilm) {
   like_.plan.reset();
   EXPECT_EQ(learn(), "bicubic");
+  EXPECT_FALSE(fs::exists(folder_ / "large.student.part"));
+}
+
+TEST_F(LearnFilm, TheStudentHasTheScaleOfItsTeacher) {
+  for (const std::int64_t scale : {1, 2}) {
+    const std::string name = std::to_string(scale);
+    like_.teacher = test::write_tiny_compact(folder_ / (name + ".safetensors"), scale).string();
+    like_.plan = LearningPlan{20, 10};
+    jobs::FileOptions film = film_;
+    film.output = folder_ / (name + ".mkv");
+    film.make_model = [this](const jobs::DistillationJob& job) { return learn_film(job, like_); };
+    ::testing::internal::CaptureStderr();
+    const jobs::FileReport report = jobs::upscale_file(film);
+    EXPECT_THAT(::testing::internal::GetCapturedStderr(),
+                ::testing::Not(HasSubstr("the initial weights are used")));
+    EXPECT_EQ(report.run.output, (jobs::Size{32 * scale, 24 * scale}));
+    EXPECT_EQ(open_clip_teacher(folder_ / (name + ".mkv.student"), c10::kCPU).scale(), scale);
+    EXPECT_THROW(open_teacher(like_.teacher, c10::kCPU), Error) << "packed samples are x4";
+  }
+}
+
+TEST_F(LearnFilm, AStudentOfAnotherScaleStartsFromTheResampledNetwork) {
+  const fs::path x2 = folder_ / "x2";
+  fs::copy(shipped_student(), x2);
+  set_student_scale(x2, 2);
+  const at::Tensor lq = at::rand({3, 1, 12, 12}) / 4;
+  const auto picture = [&](const fs::path& folder) {
+    const auto models = jobs::open_models({folder}, {});
+    return models.back()->upscale(lq.unsqueeze(0))[0];
+  };
+  EXPECT_TRUE(at::allclose(picture(x2), at::avg_pool2d(picture(shipped_student()), 2), 0, 1e-3));
+}
+
+TEST_F(LearnFilm, PatchesAndTrainingEndAtTheDeadline) {
+  like_.plan = LearningPlan{60, 1'000'000};  // as if the estimates had been far too low
+  film_.within = 0.001;
+  const std::string log = said();
+  EXPECT_THAT(log, HasSubstr("using 20 of 60 patches"));
+  EXPECT_THAT(log, HasSubstr("training ended after 1 of 1000000 steps"));
+  EXPECT_TRUE(fs::exists(folder_ / "large.student/model.yaml"));
+}
+
+TEST_F(LearnFilm, TrainingIsCompleteIfTheDeadlineAllows) {
+  like_.plan = LearningPlan{30, 3};
+  film_.within = 3600;
+  EXPECT_THAT(said(), ::testing::Not(HasSubstr("--within")));
+}
+
+TEST_F(LearnFilm, ADeadlineThatCannotBeMetIsRefusedBeforeTheWork) {
+  like_.plan.reset();
+  film_.within = 0.001;
+  EXPECT_THAT([&] { learn(); }, ::testing::ThrowsMessage<Error>(HasSubstr("is too short")));
   EXPECT_FALSE(fs::exists(folder_ / "large.student.part"));
 }
 

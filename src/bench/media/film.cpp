@@ -14,7 +14,8 @@
 #include "core/progress.h"
 #include "core/threads.h"
 #include "infer/resources.h"
-#include "jobs/model_choice.h"
+#include "jobs/models.h"
+#include "jobs/size_request.h"
 #include "media/pixel_aspect.h"
 #include "media/stream_address.h"
 #include "model/family.h"
@@ -32,6 +33,8 @@ class TimedScenes : public infer::SceneModel {
       : model_(std::move(model)), seconds_(seconds) {}
 
   c10::Device device() const override { return model_->device(); }
+  std::int64_t scale() const override { return model_->scale(); }
+  std::string color_fix() const override { return model_->color_fix(); }
   void begin(const infer::Scene& scene) override { model_->begin(scene); }
   std::vector<at::Tensor> push(const at::Tensor& frame) override {
     const PartTimer timer(seconds_);
@@ -83,41 +86,47 @@ double percent(double part, double whole) { return std::round(1000 * part / whol
 
 }  // namespace
 
-Json measure_film(jobs::FileOptions options) {
-  const model::LoadOptions loading = jobs::loading_of(options);
+Json measure_film(const FilmOptions& options) {
+  const c10::Device device = parse_device(options.device);
+  const model::LoadOptions loading{device, parse_precision(options.precision, device)};
   const auto devices = jobs::devices_of(loading);
   const auto shares =
       infer::share_threads(options.threads, !model::family_without_files(options.model), devices);
   set_threads(shares.model);
-  options.reading.threads = shares.reader;
-  options.scene.tiles.memory_budget = infer::memory_budget(devices);
-  options.scene.ahead = true;
+  media::ReaderOptions reading;
+  reading.threads = shares.reader;
+  reading.allow_hdr = reading.largest_size = true;
+  reading.deinterlace = media::Deinterlace::automatic;
+  infer::SceneSettings scene;
+  scene.tiles.memory_budget = infer::memory_budget(devices);
+  scene.ahead = true;
 
   std::unique_ptr<media::VideoReader> reader;
   const auto decoders =
-      threads_begun_by([&] { reader = media::VideoReader::open(options.input, options.reading); });
+      threads_begun_by([&] { reader = media::VideoReader::open(options.input, reading); });
   media::VideoInfo info = reader->info();
   media::RangedReader frames(*reader, options.range);
 
   Seconds network = 0, scenes = 0, colors = 0;
   jobs::Models models = jobs::open_models(jobs::find_models(options.model), loading);
   for (auto& model : models) model = std::make_unique<TimedNetwork>(std::move(model), network);
-  TimedScenes on_scenes(jobs::on_scenes(models, options.scene), scenes);
+  TimedScenes on_scenes(jobs::on_scenes(models, scene), scenes);
 
-  options.frames.color = info.color;
-  options.frames.output =
-      jobs::output_size({info.width, info.height}, {}, info.sample_aspect.value());
-  const int width = static_cast<int>(options.frames.output.width);
-  const int height = static_cast<int>(options.frames.output.height);
+  infer::UpscaleSettings settings;
+  settings.source_colors = true;
+  settings.color = info.color;
+  settings.output = jobs::output_size({info.width, info.height}, {}, models.back()->scale());
+  const int width = static_cast<int>(settings.output.width);
+  const int height = static_cast<int>(settings.output.height);
   info.sample_aspect = media::pixel_aspect(info, width, height);
   const StagedFolder scratch(std::filesystem::temp_directory_path() /
                              fmt::format("oasis-bench-film-{}", ::getpid()));
-  if (!media::is_pipe(options.input)) options.writing.source = options.input;
-  options.writing.range = frames.pts_range();
+  media::WriterOptions writing;
+  if (!media::is_pipe(options.input)) writing.source = options.input;
+  writing.range = frames.pts_range();
   std::unique_ptr<media::VideoWriter> writer;
   const auto encoders = threads_begun_by([&] {
-    writer = media::VideoWriter::create(scratch.path() / "film.mkv", options.writing, info, width,
-                                        height);
+    writer = media::VideoWriter::create(scratch.path() / "film.mkv", writing, info, width, height);
   });
 
   Progress progress("measuring", "frames", frames.expected_frames());
@@ -139,7 +148,8 @@ Json measure_film(jobs::FileOptions options) {
           writer->write(frame);
           encoding = thread_seconds();
         },
-        jobs::settle_frames(options, models), [&](std::int64_t done) { progress.update(done); });
+        jobs::settle_frames(settings, scene, models),
+        [&](std::int64_t done) { progress.update(done); });
   }
   decoding += seconds_of(decoders) - decoded_before;
   encoding += seconds_of(encoders);

@@ -34,7 +34,8 @@
 namespace oasis::cli {
 namespace {
 
-constexpr const char* kAbout = R"(Upscales videos and photos, 4x by default.
+constexpr const char* kAbout =
+    R"(Upscales videos and photos, by the model's scale (usually 4x) or to a given size.
 
   oasis-infer small.mp4 large.mp4                  keeps audio, subtitles and metadata
   oasis-infer dvd.vob large.mp4 --fit 1920x1080    fits the output to a 1080p screen
@@ -75,10 +76,11 @@ media::Deinterlace parse_deinterlace(const std::string& when) {
 /// Which model enlarges, and how far it is followed.
 void add_model_options(CLI::App& app, jobs::FileOptions& options, std::string& like) {
   begin_group(app, "Model");
-  app.add_option("--model", options.model,
-                 "Model name (see oasis-models list), model folder, bicubic, or A+B to denoise "
-                 "with A and upscale with B (default: the one set with oasis-models default, "
-                 "otherwise the best model estimated to finish in ten minutes)");
+  app.add_option(
+      "--model", options.model,
+      "Model name (see oasis-models list), model folder, .pth or .safetensors file, "
+      "bicubic, or A+B to restore with A and upscale with B (default: the one set with "
+      "oasis-models default, otherwise the best model estimated to finish in ten minutes)");
   app.add_option("--like", like,
                  "Distil MODEL into a small, fast network on patches of IN, then upscale with that "
                  "network. It is saved next to OUT as a .student folder, which --model accepts for "
@@ -87,9 +89,21 @@ void add_model_options(CLI::App& app, jobs::FileOptions& options, std::string& l
   app.add_option_function<std::string>(
          "--within",
          [&options](const std::string& time) { options.within = parse_duration("--within", time); },
-         "Time budget for choosing a model and for --like training, such as 10h or 1h30m. Based on "
-         "an estimate, not a deadline. Cannot be combined with --model")
+         "Time for the whole job, such as 10h or 1h30m. The model is chosen to fit it, and --like "
+         "ends its training in time. Cannot be combined with --model")
       ->option_text("TIME");
+  app.add_option_function<double>(
+         "--denoise",
+         [&options](const double& strength) {
+           if (!(strength >= 0 && strength <= 1)) {
+             throw Error(ExitCode::usage,
+                         fmt::format("--denoise: {} is not from 0 to 1", strength));
+           }
+           options.denoise = strength;
+         },
+         "Denoising strength of realesr-general-x4v3, from 0 (keeps noise and grain) to 1 (the "
+         "default). Without --model, it selects that model")
+      ->option_text("S");
   app.add_option("--strength", options.frames.strength,
                  "Strength of the model, from 0 to 2: 0 is bicubic, 1 is the model's output, and "
                  "higher values amplify fine detail (default 1)")
@@ -101,8 +115,8 @@ void add_model_options(CLI::App& app, jobs::FileOptions& options, std::string& l
                "With per-frame models, recompute static regions in every frame instead of reusing "
                "the previous output");
   app.add_option("--color-fix", options.scene.color_fix,
-                 "Colour correction against the input; adain and wavelet are for FlashVSR only "
-                 "(default: depends on the model)")
+                 "Colour correction against the input: none, adain or wavelet (default: depends on "
+                 "the model)")
       ->check(CLI::IsMember({"none", "adain", "wavelet"}));
   for (const model::Family& family : model::families()) {
     for (const model::ModelOption& option : family.options) {
@@ -120,7 +134,7 @@ void add_model_options(CLI::App& app, jobs::FileOptions& options, std::string& l
 
 void add_size_options(CLI::App& app, jobs::SizeRequest& size) {
   begin_group(app, "Size");
-  add_size_option(app, "--scale", size, "Scale factor, such as 2 or 150% (default 4)")
+  add_size_option(app, "--scale", size, "Scale factor, such as 2 or 150% (default: the model's)")
       ->option_text("X");
   app.add_option_function<std::string>(
          "--fit", [&](const std::string& text) { size.fit = jobs::parse_size("--fit", text); },
@@ -131,6 +145,9 @@ void add_size_options(CLI::App& app, jobs::SizeRequest& size) {
       ->option_text("WxH");
   add_size_option(app, "--short-side", size, "Length of the shorter side in pixels, such as 1080")
       ->option_text("N");
+  app.add_flag("--prescale", size.prescale,
+               "Run the model at the output's size: first shrink the input to that size divided by "
+               "the model's scale. Much faster for --scale 1 or 2, but the model sees less detail");
 }
 
 /// Which part of the input is taken, and as what.
@@ -223,11 +240,10 @@ void add_machine_options(CLI::App& app, jobs::FileOptions& options) {
   app.add_option_function<std::string>(
          "--tile",
          [&](const std::string& text) {
-           const jobs::Size tile = text == "0" ? jobs::Size{} : jobs::parse_size("--tile", text);
-           options.scene.tiles.tile = {(tile.width + 3) / 4, (tile.height + 3) / 4};
+           options.tile = text == "0" ? jobs::Size{} : jobs::parse_size("--tile", text);
          },
-         "Tile size in pixels of the 4x output; smaller tiles need less memory (default: chosen "
-         "from the model and the available RAM or VRAM)")
+         "Tile size in pixels of the model's output; smaller tiles need less memory (default: "
+         "chosen from the model and the available RAM or VRAM)")
       ->option_text("WxH");
   app.add_option_function<std::uint64_t>(
          "--max-memory",
@@ -276,8 +292,8 @@ void check_chunks(infer::SceneSettings& scene, bool overlap_given) {
 
 /// The options on the command line that also belong in the commands that a preview suggests.
 std::vector<std::string> options_to_repeat(const CLI::App& app) {
-  const std::set<std::string> of_the_preview = {"--preview", "--overwrite", "--model",
-                                                "--like",    "--within",    "--json"};
+  const std::set<std::string> of_the_preview = {"--preview", "--overwrite", "--model",  "--like",
+                                                "--within",  "--json",      "--denoise"};
   std::vector<std::string> words;
   for (const CLI::Option* option : app.get_options()) {
     if (option->count() == 0 || option->get_lnames().empty()) continue;
@@ -318,6 +334,11 @@ int run_infer(int argc, char** argv, const LearnLike& learn_like) {
   app.footer(kExamples);
   if (!parse_command_line(app, "oasis-infer", argc, argv)) return 0;
   check_chunks(options.scene, app.count("--overlap") > 0);
+  options.keep_chunk = app.count("--chunk") + app.count("--overlap") > 0;
+  if (options.size.prescale && !options.size.is_set()) {
+    throw Error(ExitCode::usage,
+                "--prescale needs an output size: add --scale, --size, --fit or --short-side");
+  }
   if (doctor) {
     const bool good = jobs::check_installation(options.model, options.device, options.precision);
     return static_cast<int>(good ? ExitCode::done : ExitCode::failed);

@@ -179,9 +179,8 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,
   const auto writer = media::VideoWriter::create(clip.output, writing, lossless_format(lq.info()),
                                                  static_cast<int>(sizes.output.width),
                                                  static_cast<int>(sizes.output.height));
-  jobs::FileOptions defaults;
-  defaults.scene = model_.scene;
-  infer::UpscaleSettings settings = jobs::settle_frames(defaults, models_);
+  infer::UpscaleSettings settings =
+      jobs::settle_frames({.output = {}, .source_colors = true}, model_.scene, models_);
   settings.output = sizes.output;
   Progress progress("upscaling", "frames",
                     std::min(lq.info().frame_count, reading.frames.end_frame));

@@ -10,12 +10,10 @@
 
 #include "core/files/name_beside.h"
 #include "core/files/output_claim.h"
-#include "jobs/model_choice.h"
-#include "jobs/resume/journal.h"
-#include "media/encode/codec_name.h"
+#include "jobs/models.h"
+#include "jobs/plan/plan_fields.h"
 #include "media/encode/output_codec.h"
 #include "media/file_kind.h"
-#include "media/frame_rate.h"
 #include "media/image/photo_writer.h"
 #include "media/image/picture_header.h"
 #include "media/result_mark.h"
@@ -25,48 +23,11 @@ namespace oasis::jobs {
 namespace fs = std::filesystem;
 namespace {
 
-/// Goes up when the same options give other photos.
-constexpr int kPhotos = 1;
-
-/// What of the options a result depends on, as one word. The device is left out, and a model that
-/// the program chose: what is missing of a set may be made elsewhere.
-std::string work_on(const FileJob& job, const FileOptions& options, const std::string& model) {
-  const auto& size = options.size;
-  const auto side = [](const auto& request) {
-    return request ? fmt::format("{}x{}", request->width, request->height) : "";
-  };
-  std::string facts = fmt::format("{} {} {} {} {} {} {} {} {} {} {} {} {}x{}", kPhotos,
-                                  job.input.filename().string(), file_state(job.input), model,
-                                  options.frames.strength, options.frames.source_colors,
-                                  options.scene.color_fix, size.scale.value_or(0), side(size.size),
-                                  side(size.fit), size.short_side.value_or(0), options.writing.crf,
-                                  options.scene.tiles.tile.width, options.scene.tiles.tile.height);
-  if (!job.photo) {
-    const infer::SceneSettings& scene = options.scene;
-    const media::FrameRange& range = options.range;
-    facts += fmt::format(" {} {} {} {} {} {} {} {} {}:{} {}-{}", kPictures, scene.chunk,
-                         scene.overlap, scene.stabilise, media::codec_with_options(options.writing),
-                         options.frames.to_sdr, static_cast<int>(options.reading.deinterlace),
-                         options.reading.filter, range.first_frame, range.end_frame,
-                         range.first_second, range.end_second);
-    for (const auto& [name, value] : options.model_options) {
-      facts += fmt::format(" {}={}", name, value);
-    }
-    // Absent for the default, so that the marks of earlier releases stay valid.
-    const media::Rational rate = options.reading.folder_frame_rate;
-    if (rate != kDefaultFrameRate && fs::is_directory(job.input)) {
-      facts += fmt::format(" fps={}", media::frame_rate_text(rate));
-    }
-  } else if (options.writing.codec == "png16") {
-    facts += " png16";
-  }
-  return fmt::format("{:016x}", hash_text(facts));
-}
-
-bool stays_jpeg(const FileJob& job, const FileOptions& options) {
+/// `scale`: of the model.
+bool stays_jpeg(const FileJob& job, const FileOptions& options, std::int64_t scale) {
   if (!media::is_jpeg_name(job.input) || options.writing.codec.starts_with("png")) return false;
   if (job.source == Size{}) return true;
-  const Size size = photo_size(job.source, options.size);
+  const Size size = photo_size(job.source, options.size, scale);
   return std::max(size.width, size.height) <= media::kLargestJpeg;
 }
 
@@ -80,13 +41,13 @@ std::string video_extension(const fs::path& name, const std::string& codec) {
 
 /// The name of a result that keeps its source's as far as that can be written. `extensions`
 /// remembers `video_extension`, which starts an encoder.
-fs::path plain_name(const FileJob& job, const FileOptions& options,
+fs::path plain_name(const FileJob& job, const FileOptions& options, std::int64_t scale,
                     std::map<fs::path, std::string>& extensions) {
   fs::path name = job.name;
   if (fs::is_directory(job.input)) return name / "";
   if (job.photo) {
     const bool png = media::is_written_picture(name) && !media::is_jpeg_name(name);
-    return png || stays_jpeg(job, options) ? name : name.replace_extension(".png");
+    return png || stays_jpeg(job, options, scale) ? name : name.replace_extension(".png");
   }
   if (options.writing.codec == "exr") return name.replace_extension() / "";
   std::string& extension = extensions[name.extension()];
@@ -113,12 +74,12 @@ void take_free_name(FileJob& job, std::set<fs::path>& taken) {
 
 /// Gives each result a name in the output's folder: first to those that keep theirs, and so that
 /// finished outputs of earlier releases are found again.
-void name_results(std::vector<FileJob>& jobs, const FileOptions& options) {
+void name_results(std::vector<FileJob>& jobs, const FileOptions& options, std::int64_t scale) {
   std::set<fs::path> taken;
   std::map<fs::path, std::string> extensions;
   std::vector<FileJob*> first, last;
   for (FileJob& job : jobs) {
-    job.output = plain_name(job, options, extensions);
+    job.output = plain_name(job, options, scale, extensions);
     if (job.output == job.name) taken.insert(job.output);
     (is_named_last(job) ? last : first).push_back(&job);
   }
@@ -153,14 +114,19 @@ std::int64_t kilobytes(const fs::path& path) {
 
 }  // namespace
 
+std::string damaged_mark(const std::string& mark) {
+  return mark.empty() ? mark : std::string("damaged:").append(mark, 8);
+}
+
 void look_for_result(FileJob& job, const FileOptions& options, bool skip) {
   job.done = job.replace = job.damaged = false;
   if (!is_taken(job.output)) return;
   std::error_code error;
   const std::string work =
       fs::is_symlink(job.output, error) ? "" : media::work_of_result(job.output);
-  job.damaged = skip && work == job.work_on_damaged();
-  job.done = job.damaged || (skip && work == job.work);
+  const Fingerprint of_damaged{damaged_mark(job.work.text), damaged_mark(job.work.released)};
+  job.damaged = skip && of_damaged.matches(work);
+  job.done = job.damaged || (skip && job.work.matches(work));
   job.replace = !job.done;
   if (job.done) {
     // A run that was killed right after it may have left its lock, which goes with another claim.
@@ -183,7 +149,9 @@ void look_for_result(FileJob& job, const FileOptions& options, bool skip) {
 }
 
 std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& options) {
-  const std::string model = options.model.empty() ? "" : model_identity(find_models(options.model));
+  std::vector<model::ModelFolder> models;
+  if (!options.model.empty()) models = find_models(options.model, options.denoise);
+  const std::string identity = model_identity(models);
   std::vector<FileJob> jobs;
   for (const FoundInput& file : found.inputs) {
     FileJob job;
@@ -198,13 +166,15 @@ std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& opt
     job.cost = found.kind == FoundInputs::Kind::files
                    ? kilobytes(file.path)
                    : std::max<std::int64_t>(1, job.source.width * job.source.height / 1'000'000);
-    job.work = work_on(job, options, model);
+    job.work =
+        fingerprint_of({options, file.path, identity}, job.photo ? Product::photo : Product::video);
     jobs.push_back(job);
   }
   if (found.kind == FoundInputs::Kind::photo) {
     jobs.front().output = options.output;
   } else {
-    name_results(jobs, options);
+    // Names must not depend on an automatic choice, so they allow for the usual scale.
+    name_results(jobs, options, models.empty() ? model::kScale : models.back().card.scale);
   }
   return options.shard.count > 1 ? share_of(jobs, options.shard) : jobs;
 }

@@ -6,7 +6,8 @@
 #include <vector>
 
 #include "jobs/batch/find_inputs.h"
-#include "jobs/upscale_file.h"
+#include "jobs/file_options.h"
+#include "jobs/plan/fingerprint.h"
 
 namespace oasis::jobs {
 
@@ -18,14 +19,14 @@ struct FileJob {
   bool photo = true;      ///< else a video, or a film's frames
   Size source;            ///< of a photo, by the file's header; 0x0: not known yet
   std::int64_t cost = 1;  ///< in a run of photos megapixels, else kilobytes
-  std::string work;       ///< one word for all that the result depends on
+  Fingerprint work;       ///< of all requested values that the result depends on
   bool replace = false;   ///< what lies under the name of the output
   bool done = false;      ///< by an earlier run
   bool damaged = false;   ///< and of a damaged source
-
-  /// In the place of `work` in the result of a damaged source.
-  std::string work_on_damaged() const { return std::string("damaged:").append(work, 8); }
 };
+
+/// The mark that takes the place of `mark` in the result of a damaged source.
+std::string damaged_mark(const std::string& mark);
 
 /// What is to be done, in the place of `options.output`. A file keeps its name, and its format if
 /// that can be written and holds the codec; else photos become PNG and videos Matroska, or MOV for

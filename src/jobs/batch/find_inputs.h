@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <vector>
 
-#include "jobs/upscale_file.h"
+#include "jobs/file_options.h"
 
 namespace oasis::jobs {
 

@@ -71,24 +71,26 @@ std::vector<std::int64_t> divide_film(const infer::FrameSource& frames,
   return {bounds.begin(), bounds.end()};
 }
 
-std::string plan_film(const FileOptions& options, const Models& models, media::RangedReader& frames,
-                      const media::ColorInfo& color) {
-  if (options.film.plan == 0 || Journal::is_in(options.writing.parts)) return {};
+std::string plan_film(const FileOptions& options, const PlannedVideo& video) {
+  if (options.film.plan == 0 || Journal::is_in(video.plan.writing.parts)) return {};
   if (media::names_picture_folder(options.output)) {
     throw Error(ExitCode::usage, fmt::format("--plan: {} is a folder for images; name a video file",
                                              options.output.string()));
   }
   // What is held still depends on all frames before it in the scene.
-  const model::ClipRules rules = models.back()->rules();
-  const bool anywhere = !rules.frames_alone || rules.per_pixel_local || !options.scene.stabilise;
-  Progress progress("looking for scene cuts", "frames", frames.expected_frames());
+  const bool anywhere = std::ranges::all_of(*video.models, [&](const auto& each) {
+    const model::ClipRules rules = each->rules();
+    return !rules.frames_alone || rules.per_pixel_local || !video.plan.scene.stabilise;
+  });
+  Progress progress("looking for scene cuts", "frames", video.range->expected_frames());
+  const infer::FrameSource frames = video.frames();
   std::int64_t done = 0;
   const auto next = [&](media::Frame& frame) {
     throw_if_interrupted();
     progress.update(done++);
-    return frames.next(frame);
+    return frames(frame);
   };
-  const auto bounds = divide_film(next, color, options.film.plan, anywhere);
+  const auto bounds = divide_film(next, video.plan.source.color, options.film.plan, anywhere);
   progress.finish();
   return fmt::format("{}", fmt::join(bounds, " "));
 }

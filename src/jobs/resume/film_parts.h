@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "jobs/model_choice.h"
+#include "jobs/file_options.h"
+#include "jobs/plan/job_plan.h"
 #include "jobs/resume/journal.h"
-#include "jobs/upscale_file.h"
 
 namespace oasis::jobs {
 
@@ -30,8 +30,7 @@ std::vector<std::int64_t> divide_film(const infer::FrameSource& frames,
                                       const media::ColorInfo& color, int count, bool anywhere);
 
 /// What `kFilmParts` is for a new journal: empty, unless a film is to be planned. Reads all frames.
-std::string plan_film(const FileOptions& options, const Models& models, media::RangedReader& frames,
-                      const media::ColorInfo& color);
+std::string plan_film(const FileOptions& options, const PlannedVideo& video);
 
 /// What this run makes of a film with a journal; to join it, what the parts have left is brought to
 /// where one run would have left it. Throws `oasis::Error`: `usage` if the film was begun in

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <fstream>
 #include <nlohmann/json.hpp>
 #include <system_error>
 
+#include "core/files/json_file.h"
 #include "core/files/name_beside.h"
 #include "core/files/write_file.h"
 #include "jobs/resume/older_journals.h"
@@ -24,9 +24,9 @@ bool holds_only_parts(const fs::path& folder) {
   for (const auto& entry : fs::directory_iterator(folder, error)) {
     const std::string name = entry.path().filename().string();
     const std::string kind = entry.path().extension().string();
-    const bool part =
-        entry.is_regular_file() && (kind == ".packets" || kind == ".part" || name == "images" ||
-                                    name.starts_with("stabiliser-"));
+    const bool part = entry.is_regular_file() &&
+                      (kind == ".packets" || kind == ".part" || name == "images" ||
+                       name.starts_with("stabiliser-") || name.starts_with("first-stabiliser-"));
     if (!part) return false;
   }
   return true;
@@ -47,7 +47,7 @@ Journal::Record Journal::read(const fs::path& folder) {
   const fs::path path = folder / "journal.json";
   Record record;
   try {
-    const auto json = nlohmann::json::parse(std::ifstream(path));
+    const auto json = read_json(path);
     if (json.at("format") != kFormat) throw std::invalid_argument("format");
     record = {json.at("work").get<Facts>(), json.at("settled").get<Facts>()};
   } catch (const std::exception&) {
@@ -78,13 +78,14 @@ Journal::Journal(const fs::path& folder, const Facts& work, const Facts& settled
   }
   Record before = read(folder_);
   settled_ = before.settled;
+  const auto shown = [](const std::string& fact) { return fact.empty() ? "none" : fact; };
   for (const auto& [key, value] : work) {
-    const std::string old = before.work.contains(key) ? before.work[key] : "unknown";
+    const std::string& old = before.work[key];
     if (old == value) continue;
     throw Error(ExitCode::usage,
                 fmt::format("--resume: the parts in {} were made with another {} ({}, now {}): use "
                             "the same input and options, or delete that folder to start again",
-                            folder_.string(), key, old, value));
+                            folder_.string(), key, shown(old), shown(value)));
   }
 }
 

@@ -12,8 +12,8 @@ namespace oasis::jobs {
 /// with.
 inline constexpr const char* kPictures = "1";
 
-/// Under which `Record::settled` keeps the codec, which the options may have left open.
-inline constexpr const char* kSettledCodec = "codec";
+/// The same for photos.
+inline constexpr const char* kPhotoVersion = "1";
 
 /// What a run that can be gone on from writes down: `journal.json` in a folder beside the output,
 /// where the writer keeps its finished parts too.
@@ -34,7 +34,7 @@ class Journal {
   /// Takes up the journal in `folder`, or starts a new one: then the folder is emptied, and the
   /// journal gets `work` and `settled`, as in `Record`. Throws `oasis::Error`: `usage`, naming the
   /// first difference, if the journal there is of other work; `failed` if it cannot be read or
-  /// written.
+  /// written. A fact that the journal lacks counts as empty.
   Journal(const std::filesystem::path& folder, const Facts& work, const Facts& settled);
 
   /// The folder that belongs to an output.

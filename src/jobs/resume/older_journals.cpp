@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "jobs/model_choice.h"
+#include "jobs/models.h"
 #include "jobs/resume/journal.h"
 #include "oasis/core/device.h"
 
@@ -57,19 +57,16 @@ void complete_journal(const fs::path& folder, Journal::Facts& work, Journal::Fac
   if (const auto repeats = work.find("repeated frames"); repeats != work.end()) {  // ec361b7
     if (repeats->second != "1") work["model options"] = "repeat-frames=" + repeats->second;
   }
+  settled.try_emplace("reader", "1");  // up to 2a1c1b8, the first frame described the video
   work.merge(Journal::Facts{{"pictures", "1"},
                             {"strength", "1"},
-                            {"filters", ""},
                             {"frame rate", "25"},
                             {"stabilised", "yes"},
                             {"still areas", "kept"},
-                            {"model options", ""},
-                            {"colour correction", ""},
-                            {"dynamic range", ""}});
+                            {"colour correction", ""}});
 }
 
-std::string default_codec_of(const Journal::Facts& settled, const std::string& today) {
-  if (const auto codec = settled.find(kSettledCodec); codec != settled.end()) return codec->second;
+std::string released_default_codec(const std::string& today) {
   return today == "hevc" ? "h264" : today;  // up to 2a1c1b8, 8-bit video was H.264 at any size
 }
 

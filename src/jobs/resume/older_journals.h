@@ -12,9 +12,7 @@ namespace oasis::jobs {
 void complete_journal(const std::filesystem::path& folder, std::map<std::string, std::string>& work,
                       std::map<std::string, std::string>& settled);
 
-/// The default codec that the run with these `settled` facts began with, where a new run would
-/// choose `today`.
-std::string default_codec_of(const std::map<std::string, std::string>& settled,
-                             const std::string& today);
+/// The default codec of the releases that did not record it, where a new job would choose `today`.
+std::string released_default_codec(const std::string& today);
 
 }  // namespace oasis::jobs

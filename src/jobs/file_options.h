@@ -1,0 +1,72 @@
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "jobs/batch/shard.h"
+#include "jobs/size_request.h"
+#include "oasis/infer/upscaler.h"
+#include "oasis/media/frame_range.h"
+#include "oasis/media/video_reader.h"
+#include "oasis/media/video_writer.h"
+
+namespace oasis::jobs {
+
+struct DistillationJob;
+
+/// Of an image sequence without `--fps`, as in `media::ReaderOptions`.
+inline constexpr media::Rational kDefaultFrameRate{25, 1};
+
+/// What a run does that is one of several, on one film.
+struct FilmShare {
+  int plan = 0;       ///< nothing yet: divide it into this many parts
+  int part = 0;       ///< this part, from 1
+  bool join = false;  ///< the film, of its finished parts
+
+  bool is_whole() const { return plan == 0 && part == 0 && !join; }
+};
+
+/// What the user requested. No job changes it: `plan_video` resolves what it leaves open into a
+/// `JobPlan`. An option that affects the output needs a row in plan/plan_fields.cpp.
+struct FileOptions {
+  std::filesystem::path input;
+  std::filesystem::path output;
+  std::string model;  ///< see `find_models`; empty: `choose_model`
+  /// Creates the model for one video, and returns what `model` then is; none: it is chosen.
+  std::function<std::string(const DistillationJob&)> make_model;
+  /// Seconds for the whole job; none: no deadline, and ten minutes for the choice of the model.
+  std::optional<double> within;
+  std::optional<double> denoise;                     ///< see `find_models`
+  std::map<std::string, std::string> model_options;  ///< see `model::LoadOptions`
+  std::string device;                                ///< empty: a GPU if there is one
+  std::string devices;                               ///< several instead: `parse_device_list`
+  std::string precision;                             ///< empty: what the device multiplies fastest
+  int threads = 0;                                   ///< 0: one per processor
+  media::ReaderOptions reading;
+  media::FrameRange range;
+  /// Whether a folder's pictures are photos, each by itself, or a film's frames; none: by what they
+  /// look like, see `media::are_photos`.
+  std::optional<bool> photos;
+  infer::SceneSettings scene;
+  bool keep_chunk = false;  ///< the chunk or overlap of `scene` was requested, and is no default
+  Size tile;                ///< in pixels of the model's output; 0: as in `scene`
+  /// `scene.color_fix` takes the place of the source's colours.
+  infer::UpscaleSettings frames;
+  SizeRequest size;
+  media::WriterOptions writing;
+  Shard shard;          ///< of many files, the ones to make
+  FilmShare film;       ///< of one film; needs `resume`
+  bool resume = false;  ///< keep finished parts, and go on from them if they are there
+
+  FileOptions() {
+    reading.allow_hdr = true;
+    reading.largest_size = true;
+    reading.deinterlace = media::Deinterlace::automatic;
+    frames.source_colors = true;
+  }
+};
+
+}  // namespace oasis::jobs

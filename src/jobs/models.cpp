@@ -1,0 +1,123 @@
+#include "jobs/models.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <utility>
+
+#include "catalogue/install.h"
+#include "core/files/file_hash.h"
+#include "infer/cleaned_scenes.h"
+#include "model/family.h"
+#include "oasis/core/error.h"
+
+namespace oasis::jobs {
+
+std::vector<std::string> names_in(const std::string& name) {
+  const auto plus = name.find('+');
+  if (plus == std::string::npos || std::filesystem::exists(name)) return {name};
+  return {name.substr(0, plus), name.substr(plus + 1)};
+}
+
+bool takes_denoise(const std::string& name) {
+  return std::ranges::any_of(names_in(name), catalogue::has_denoise);
+}
+
+std::vector<model::ModelFolder> find_models(const std::string& name,
+                                            std::optional<double> denoise) {
+  std::vector<model::ModelFolder> folders;
+  for (const std::string& part : names_in(name)) {
+    // Where no part takes it, the catalogue says which models do.
+    if (denoise && (catalogue::has_denoise(part) || !takes_denoise(name))) {
+      folders.push_back(catalogue::find_denoising_model(part, *denoise));
+    } else {
+      folders.push_back(catalogue::find_model(part));
+    }
+  }
+  return folders;
+}
+
+std::string model_identity(const std::vector<model::ModelFolder>& folders) {
+  std::string text;
+  for (const auto& [path, card, yaml] : folders) {
+    text += (text.empty() ? "" : " + ") + card.name;
+    for (const auto& [file, hash] : card.files) text += fmt::format(" {}={}", file, hash);
+    const auto head_map = path / "head_map.yaml";
+    if (!path.empty() && std::filesystem::exists(head_map)) {
+      text += " head_map=" + file_hash(head_map);
+    }
+  }
+  return text;
+}
+
+std::vector<c10::Device> devices_of(const model::LoadOptions& options) {
+  std::vector<c10::Device> devices = {options.device};
+  devices.insert(devices.end(), options.others.begin(), options.others.end());
+  return devices;
+}
+
+std::string device_names(const model::LoadOptions& options) {
+  std::string names = options.device.str();
+  for (const c10::Device device : options.others) names.append(",").append(device.str());
+  return names;
+}
+
+Models open_models(const std::vector<model::ModelFolder>& folders,
+                   const model::LoadOptions& options) {
+  Models models;
+  for (const auto& folder : folders) {
+    const bool last = &folder == &folders.back();
+    models.push_back(open_model(
+        folder, last ? options
+                     : model::LoadOptions{options.device, options.precision, {}, options.others}));
+  }
+  if (models.size() < 2 || models[0]->scale() == 1) return models;
+  if (models[0]->rules().frames_alone || !models[1]->rules().frames_alone) {
+    throw Error(ExitCode::usage,
+                fmt::format("--model {}+{}: the first must be an x1 model; or it must see several "
+                            "frames, as oasis-tiny does, and the second single ones, as "
+                            "realesr-general-x4v3 does",
+                            folders[0].card.name, folders[1].card.name));
+  }
+  return models;
+}
+
+std::string describe(const Models& models) {
+  std::string text;
+  for (const auto& model : models) text += (text.empty() ? "" : ", then ") + model->description();
+  return text;
+}
+
+std::shared_ptr<const Models> OpenModels::open(const std::string& name,
+                                               const model::LoadOptions& options,
+                                               std::optional<double> denoise) {
+  const bool same = name == name_ && denoise == denoise_ && options.device == options_.device &&
+                    options.precision == options_.precision;
+  if (same && models_) return models_;
+  name_ = name;
+  denoise_ = denoise;
+  options_ = options;
+  models_.reset();
+  const auto folders = find_models(name, denoise);
+  identity_ = model_identity(folders);
+  models_ = std::make_shared<const Models>(open_models(folders, options));
+  return models_;
+}
+
+std::unique_ptr<infer::SceneModel> on_scenes(const Models& models,
+                                             const infer::SceneSettings& scene) {
+  if (models.size() == 1) return infer::make_scene_model(*models.back(), scene);
+  return infer::make_chain(*models.front(), *models.back(), scene);
+}
+
+infer::UpscaleSettings settle_frames(infer::UpscaleSettings frames,
+                                     const infer::SceneSettings& scene, const Models& models) {
+  const model::ClipRules rules = models.back()->rules();
+  if (rules.per_pixel_local) frames.strength = 1;  // no detail of its own to turn down
+  frames.source_colors &=
+      scene.color_fix.empty() && !rules.per_pixel_local && !rules.corrects_colors;
+  return frames;
+}
+
+}  // namespace oasis::jobs

@@ -1,0 +1,210 @@
+#include "jobs/plan/job_plan.h"
+
+#include <algorithm>
+#include <cmath>
+#include <optional>
+#include <utility>
+
+#include "infer/hdr_look.h"
+#include "infer/resources.h"
+#include "jobs/device_list.h"
+#include "jobs/frame_format.h"
+#include "jobs/model_choice.h"
+#include "jobs/plan/plan_fields.h"
+#include "jobs/resume/journal.h"
+#include "jobs/resume/older_journals.h"
+#include "jobs/typical_frame.h"
+#include "media/decode/copied_range.h"
+#include "media/decode/older_reading.h"
+#include "media/encode/output_codec.h"
+#include "media/file_kind.h"
+#include "media/image/picture_folder.h"
+#include "media/image/unrelated_images.h"
+#include "model/family.h"
+#include "oasis/core/device.h"
+
+namespace oasis::jobs {
+namespace {
+
+std::string given_or(const std::string& given, const std::string& otherwise) {
+  return given.empty() ? otherwise : given;
+}
+
+EarlierChoices earlier_choices(const FileOptions& options) {
+  const std::filesystem::path folder = Journal::folder_of(options.output);
+  if (!options.resume || !Journal::is_in(folder)) return {};
+  return adopt_choices(Journal::read(folder));
+}
+
+model::LoadOptions resolve_loading(const FileOptions& options, const EarlierChoices& earlier) {
+  const auto devices = options.devices.empty()
+                           ? std::vector{parse_device(given_or(options.device, earlier.device))}
+                           : parse_device_list(options.devices, devices_here());
+  return {devices.front(),
+          parse_precision(given_or(options.precision, earlier.precision), devices.front()),
+          options.model_options,
+          {devices.begin() + 1, devices.end()}};
+}
+
+/// Also sets the number of threads for tensor work.
+media::ReaderOptions resolve_reading(const FileOptions& options, const EarlierChoices& earlier,
+                                     const model::LoadOptions& loading) {
+  const bool network = !model::family_without_files(given_or(options.model, earlier.model));
+  const auto shares = infer::share_threads(options.threads, network, devices_of(loading));
+  set_threads(shares.model);
+  media::ReaderOptions reading = options.reading;
+  reading.threads = shares.reader;
+  if (earlier.older_reader) media::read_as_before(earlier.filters, reading);
+  return reading;
+}
+
+/// Throws if the output cannot be written at this size.
+std::string resolve_codec(const FileOptions& options, const EarlierChoices& earlier,
+                          const media::VideoInfo& source, Size size) {
+  const std::string codec = media::output_codec(
+      options.output, options.writing, output_info(source, size, options.frames.to_sdr),
+      static_cast<int>(size.width), static_cast<int>(size.height));
+  if (!options.writing.codec.empty() || !earlier.exist) return codec;
+  return given_or(earlier.codec, released_default_codec(codec));
+}
+
+/// `plan` is resolved as far as it does not depend on the model.
+std::string resolve_model(const FileOptions& options, const EarlierChoices& earlier,
+                          const JobPlan& plan, const media::RangedReader& range,
+                          SharedRun& shared) {
+  const Size source{plan.source.width, plan.source.height};
+  const auto output = requested_output(source, options.size, plan.source.sample_aspect.value());
+  // A mistake in the output's options is reported before any download or training.
+  resolve_codec(options, earlier, plan.source,
+                output_size(source, options.size, 1, plan.source.sample_aspect.value()));
+  if (options.make_model) {
+    DistillationJob job = distillation_job(options);
+    job.reading = plan.reading;
+    job.loading = plan.loading;
+    job.scene.tiles.memory_budget = shared.memory_budget;
+    job.deadline = shared.deadline;
+    return options.make_model(job);
+  }
+  if (!options.model.empty()) return options.model;
+  if (!earlier.model.empty()) {
+    shared.chosen_models.try_emplace(prefers_x2(source, output), earlier.model);
+    return earlier.model;
+  }
+  const auto sample = [&] {
+    return infer::as_ordinary(typical_frame(options.input, range.first(), plan.reading),
+                              plan.source.color);
+  };
+  return automatic_model(options, plan.loading, source, output, range.expected_frames(), sample,
+                         shared);
+}
+
+/// Numbered pages must not be blended like the frames of a video.
+bool has_separate_frames(const FileOptions& options, const EarlierChoices& earlier,
+                         const media::VideoInfo& source) {
+  if (!source.image_folder || options.photos || !media::names_picture_folder(options.output)) {
+    return false;
+  }
+  return earlier.exist ? earlier.separate_frames
+                       : media::are_unrelated(media::pictures_in(options.input));
+}
+
+}  // namespace
+
+infer::FrameSource PlannedVideo::frames() const {
+  return [this](media::Frame& frame) {
+    if (!range->next(frame)) return false;
+    if (plan.network_input != Size{plan.source.width, plan.source.height}) {
+      resize_frame(frame, plan.network_input, plan.source.color);
+    }
+    return true;
+  };
+}
+
+PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& claimed,
+                        SharedRun& shared) {
+  const EarlierChoices earlier = earlier_choices(options);
+  JobPlan plan;
+  plan.loading = resolve_loading(options, earlier);
+  plan.reading = resolve_reading(options, earlier, plan.loading);
+  auto reader = media::VideoReader::open(options.input, plan.reading);
+  plan.source = reader->info();
+  auto range = std::make_unique<media::RangedReader>(*reader, options.range);
+  if (shared.memory_budget == 0) {
+    shared.memory_budget = infer::memory_budget(devices_of(plan.loading));
+  }
+
+  plan.model = resolve_model(options, earlier, plan, *range, shared);
+  // A distilled network has learnt the denoising of its teacher.
+  const bool distilled = options.make_model && !takes_denoise(plan.model);
+  auto models =
+      shared.models.open(plan.model, plan.loading, distilled ? std::nullopt : options.denoise);
+  plan.model_identity = shared.models.identity();
+  const std::int64_t scale = models->back()->scale();
+
+  const Size source{plan.source.width, plan.source.height};
+  const Size output = output_size(source, options.size, scale, plan.source.sample_aspect.value());
+  plan.network_input = network_input(source, output, options.size, scale);
+  plan.separate_frames = has_separate_frames(options, earlier, plan.source);
+
+  plan.scene = scene_of(options, scale, shared);
+  plan.scene.parts = claimed.parts;
+  plan.scene.ahead = true;
+  plan.tile = plan.scene.tiles.tile;
+  plan.keep_chunk = options.keep_chunk || (earlier.exist && earlier.memory_plan.empty());
+  plan.memory_plan = earlier.memory_plan;
+  // The choice of tiles, and with it the output, must not depend on what is free today.
+  if (earlier.memory_budget > 0) plan.scene.tiles.memory_budget = earlier.memory_budget;
+
+  infer::UpscaleSettings frames = options.frames;
+  frames.color = plan.source.color;
+  frames.output = output;
+  frames.source_colors &= earlier.source_colors && plan.scene.color_fix.empty();
+  plan.color_correction = frames.source_colors ? kSourceColors : plan.scene.color_fix;
+  plan.frames = settle_frames(frames, plan.scene, *models);
+
+  plan.writing = claimed;
+  plan.writing.codec = resolve_codec(options, earlier, plan.source, output);
+  plan.writing.range =
+      media::copied_range(options.input, plan.reading, options.range, *range, plan.source);
+  return {std::move(plan), std::move(reader), std::move(range), std::move(models)};
+}
+
+model::LoadOptions loading_of(const FileOptions& options) { return resolve_loading(options, {}); }
+
+infer::SceneSettings scene_of(const FileOptions& options, std::int64_t scale,
+                              const SharedRun& shared) {
+  infer::SceneSettings scene = options.scene;
+  if (options.tile != Size{}) scene.tiles.tile = divided_up(options.tile, scale);
+  if (scene.tiles.memory_budget == 0) scene.tiles.memory_budget = shared.memory_budget;
+  return scene;
+}
+
+std::string automatic_model(const FileOptions& options, const model::LoadOptions& loading,
+                            Size source, std::optional<Size> output, std::int64_t frames,
+                            const std::function<media::Frame()>& sample, SharedRun& shared) {
+  std::string& name = shared.chosen_models[prefers_x2(source, output)];
+  if (name.empty()) {
+    const std::int64_t all = std::llround(static_cast<double>(frames) * shared.files);
+    const ModelWishes wishes{output, options.size.prescale, options.denoise.has_value()};
+    name = tell(choose_model(sample(), all, loading, options.within, wishes));
+  }
+  return name;
+}
+
+DistillationJob distillation_job(const FileOptions& options) {
+  return {.input = options.input,
+          .output = options.output,
+          .reading = options.reading,
+          .range = options.range,
+          .size = options.size,
+          .loading = loading_of(options),
+          .denoise = options.denoise,
+          .scene = options.scene,
+          .frames = options.frames,
+          .writing = options.writing,
+          .resume = options.resume,
+          .deadline = {options.within},
+          .fingerprint = fingerprint_of({options, options.input, ""}, Product::student)};
+}
+
+}  // namespace oasis::jobs

@@ -1,0 +1,236 @@
+#include "jobs/plan/plan_fields.h"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <vector>
+
+#include "core/files/file_hash.h"
+#include "jobs/resume/released_fingerprints.h"
+#include "media/encode/codec_name.h"
+#include "media/frame_rate.h"
+#include "oasis/core/device.h"
+
+namespace oasis::jobs {
+namespace {
+
+using Text = std::string;
+using Asked = const FileRequest&;
+using Planned = const JobPlan&;
+
+constexpr unsigned kOfPhoto = static_cast<unsigned>(Product::photo);
+constexpr unsigned kOfVideo = static_cast<unsigned>(Product::video);
+constexpr unsigned kOfStudent = static_cast<unsigned>(Product::student);
+constexpr unsigned kOfOutput = kOfPhoto | kOfVideo;
+
+/// A row of the table. Keys and texts are stored, so they never change. An empty text counts as
+/// absent: a new option must give one by default, and then all earlier work stays valid.
+struct PlanField {
+  const char* key;
+  /// The products whose fingerprints hold `requested`.
+  unsigned affects = 0;
+  Text (*requested)(Asked) = nullptr;
+  /// What a resumed job must agree on; null: `requested`, if it affects videos.
+  Text (*resolved)(Asked, Planned) = nullptr;
+  /// An automatic choice, which the journal keeps without comparing it.
+  Text (*recorded)(Planned) = nullptr;
+  /// Takes `recorded`, or without one `resolved`, from the journal of a job that is resumed.
+  void (*adopt)(const Text&, EarlierChoices&) = nullptr;
+};
+
+Text size_text(Size size) { return fmt::format("{}x{}", size.width, size.height); }
+
+Text size_request_text(const SizeRequest& size) {
+  if (size.scale) return fmt::format("scale {}", *size.scale);
+  if (size.size) return fmt::format("size {}", size_text(*size.size));
+  if (size.fit) return fmt::format("fit {}", size_text(*size.fit));
+  return size.short_side ? fmt::format("short side {}", *size.short_side) : "";
+}
+
+Text model_options_text(const FileOptions& options) {
+  Text text;
+  for (const auto& [name, value] : options.model_options) {
+    text += fmt::format("{}{}={}", text.empty() ? "" : " ", name, value);
+  }
+  return text;
+}
+
+bool is_sequence(Asked asked) { return std::filesystem::is_directory(asked.input); }
+
+// clang-format off
+const std::vector<PlanField>& plan_fields() {
+  static const std::vector<PlanField> fields = {
+    // Versions of the program's own processing.
+    {.key = "pictures", .affects = kOfVideo,
+     .requested = [](Asked) -> Text { return kPictures; }},
+    {.key = "photos", .affects = kOfPhoto,
+     .requested = [](Asked) -> Text { return kPhotoVersion; }},
+    {.key = "reader",
+     .recorded = [](Planned) -> Text { return "2"; },
+     .adopt = [](const Text& text, EarlierChoices& to) { to.older_reader = text == "1"; }},
+
+    // The input.
+    {.key = "input", .affects = kOfOutput,
+     .requested = [](Asked a) { return a.input.filename().string(); },
+     .resolved = [](Asked a, Planned) { return std::filesystem::absolute(a.input).string(); }},
+    {.key = "state of the input", .affects = kOfOutput | kOfStudent,
+     .requested = [](Asked a) { return file_state(a.input); }},
+    {.key = "source size",
+     .resolved = [](Asked, Planned p) { return size_text({p.source.width, p.source.height}); }},
+    {.key = "range", .affects = kOfVideo | kOfStudent,
+     .requested = [](Asked a) {
+       const media::FrameRange& range = a.options.range;
+       return fmt::format("{}:{} {}-{}", range.first_frame, range.end_frame, range.first_second,
+                          range.end_second);
+     }},
+    {.key = "filters", .affects = kOfVideo | kOfStudent,
+     .requested = [](Asked a) {
+       const media::ReaderOptions& reading = a.options.reading;
+       return fmt::format("{} {}", reading.filter, static_cast<int>(reading.deinterlace));
+     },
+     .resolved = [](Asked, Planned p) { return p.source.filters; },
+     .adopt = [](const Text& text, EarlierChoices& to) { to.filters = text; }},
+    {.key = "frame rate", .affects = kOfVideo | kOfStudent,
+     .requested = [](Asked a) -> Text {
+       const media::Rational rate = a.options.reading.folder_frame_rate;
+       return rate != kDefaultFrameRate && is_sequence(a) ? media::frame_rate_text(rate) : "";
+     },
+     .resolved = [](Asked, Planned p) {
+       return media::frame_rate_text(p.source.image_folder ? p.source.frame_rate
+                                                           : kDefaultFrameRate);
+     }},
+    {.key = "separate frames", .affects = kOfVideo,
+     .requested = [](Asked a) -> Text {
+       return !a.options.photos.value_or(true) && is_sequence(a) ? "no" : "";
+     },
+     .resolved = [](Asked, Planned p) -> Text { return p.separate_frames ? "yes" : ""; },
+     .adopt = [](const Text& text, EarlierChoices& to) { to.separate_frames = !text.empty(); }},
+    {.key = "prescaling", .affects = kOfOutput | kOfStudent,
+     .requested = [](Asked a) -> Text {
+       return a.options.size.prescale ? size_request_text(a.options.size) : "";
+     },
+     .resolved = [](Asked, Planned p) -> Text {
+       const Size source{p.source.width, p.source.height};
+       return p.network_input == source ? "" : size_text(p.network_input);
+     }},
+
+    // The model, and how it runs.
+    {.key = "model", .affects = kOfOutput,
+     .requested = [](Asked a) { return a.model; },
+     .resolved = [](Asked, Planned p) { return p.model_identity; },
+     .recorded = [](Planned p) { return p.model; },
+     .adopt = [](const Text& text, EarlierChoices& to) { to.model = text; }},
+    {.key = "denoising", .affects = kOfOutput | kOfStudent,
+     .requested = [](Asked a) -> Text {
+       return a.options.denoise ? fmt::format("{}", *a.options.denoise) : "";
+     }},
+    {.key = "model options", .affects = kOfOutput,
+     .requested = [](Asked a) { return model_options_text(a.options); }},
+    {.key = "device",
+     .resolved = [](Asked, Planned p) {
+       return c10::DeviceTypeName(p.loading.device.type(), /*lower_case=*/true);
+     },
+     .adopt = [](const Text& text, EarlierChoices& to) { to.device = text; }},
+    {.key = "precision", .affects = kOfOutput,
+     .requested = [](Asked a) { return a.options.precision; },
+     .resolved = [](Asked, Planned p) { return precision_name(p.loading.precision); },
+     .adopt = [](const Text& text, EarlierChoices& to) { to.precision = text; }},
+    {.key = "chunk", .affects = kOfVideo,
+     .requested = [](Asked a) { return std::to_string(a.options.scene.chunk); }},
+    {.key = "overlap", .affects = kOfVideo,
+     .requested = [](Asked a) { return std::to_string(a.options.scene.overlap); }},
+    {.key = "tile", .affects = kOfOutput,
+     .requested = [](Asked a) {
+       return fmt::format("{} {}", size_text(a.options.tile), size_text(a.options.scene.tiles.tile));
+     },
+     .resolved = [](Asked, Planned p) { return size_text(p.tile); }},
+    {.key = "memory plan",
+     .recorded = [](Planned p) { return p.memory_plan; },
+     .adopt = [](const Text& text, EarlierChoices& to) { to.memory_plan = text; }},
+    {.key = "memory budget",
+     .recorded = [](Planned p) { return std::to_string(p.scene.tiles.memory_budget); },
+     .adopt = [](const Text& text, EarlierChoices& to) {
+       to.memory_budget = std::strtoll(text.c_str(), nullptr, 10);
+     }},
+
+    // Post-processing.
+    {.key = "stabilised", .affects = kOfVideo,
+     .requested = [](Asked a) -> Text { return a.options.scene.stabilise ? "yes" : "no"; }},
+    {.key = "still areas", .affects = kOfVideo,
+     .requested = [](Asked a) -> Text { return a.options.scene.reuse ? "" : "made afresh"; },
+     .resolved = [](Asked, Planned p) -> Text { return p.scene.reuse ? "kept" : "made afresh"; }},
+    {.key = "strength", .affects = kOfOutput,
+     .requested = [](Asked a) { return fmt::format("{}", a.options.frames.strength); }},
+    {.key = "colour correction", .affects = kOfOutput,
+     .requested = [](Asked a) {
+       return fmt::format("{} {}", a.options.frames.source_colors, a.options.scene.color_fix);
+     },
+     .resolved = [](Asked, Planned p) { return p.color_correction; },
+     .adopt = [](const Text& text, EarlierChoices& to) { to.source_colors = text == kSourceColors; }},
+    {.key = "dynamic range", .affects = kOfVideo,
+     .requested = [](Asked a) -> Text { return a.options.frames.to_sdr ? "SDR" : ""; },
+     .resolved = [](Asked, Planned p) -> Text {
+       return !p.source.color.is_hdr() ? "" : p.frames.to_sdr ? "HDR made SDR" : "HDR";
+     }},
+
+    // The output.
+    {.key = "output size", .affects = kOfOutput,
+     .requested = [](Asked a) { return size_request_text(a.options.size); },
+     .resolved = [](Asked, Planned p) { return size_text(p.frames.output); }},
+    {.key = "codec", .affects = kOfVideo,
+     .requested = [](Asked a) { return media::codec_with_options(a.options.writing); },
+     .recorded = [](Planned p) { return p.writing.codec; },
+     .adopt = [](const Text& text, EarlierChoices& to) { to.codec = text; }},
+    {.key = "bit depth", .affects = kOfPhoto,
+     .requested = [](Asked a) -> Text { return a.options.writing.codec == "png16" ? "16" : ""; }},
+    {.key = "crf", .affects = kOfOutput,
+     .requested = [](Asked a) { return std::to_string(a.options.writing.crf); }},
+    {.key = "part length",
+     .resolved = [](Asked, Planned p) { return std::to_string(p.scene.part_frames); }},
+  };
+  return fields;
+}
+// clang-format on
+
+}  // namespace
+
+Fingerprint fingerprint_of(const FileRequest& request, Product product) {
+  Journal::Facts values;
+  for (const PlanField& field : plan_fields()) {
+    if ((field.affects & static_cast<unsigned>(product)) == 0) continue;
+    const Text value = field.requested(request);
+    if (!value.empty()) values[field.key] = value;
+  }
+  Text text;
+  for (const auto& [key, value] : values) text += fmt::format("{}: {}\n", key, value);
+  if (product == Product::student) return {text, released_student_record(values)};
+  return {fmt::format("{:016x}", hash_text(text)),
+          released_mark(request, product == Product::photo, values)};
+}
+
+Journal::Record journal_record(const FileOptions& options, const JobPlan& plan) {
+  const FileRequest request{options, options.input, plan.model_identity};
+  Journal::Record record;
+  for (const PlanField& field : plan_fields()) {
+    if (field.resolved != nullptr) {
+      record.work[field.key] = field.resolved(request, plan);
+    } else if ((field.affects & kOfVideo) != 0) {
+      record.work[field.key] = field.requested(request);
+    }
+    if (field.recorded != nullptr) record.settled[field.key] = field.recorded(plan);
+  }
+  return record;
+}
+
+EarlierChoices adopt_choices(const Journal::Record& record) {
+  EarlierChoices choices;
+  choices.exist = true;
+  for (const PlanField& field : plan_fields()) {
+    const Journal::Facts& facts = field.recorded != nullptr ? record.settled : record.work;
+    const auto value = facts.find(field.key);
+    if (field.adopt != nullptr && value != facts.end()) field.adopt(value->second, choices);
+  }
+  return choices;
+}
+
+}  // namespace oasis::jobs

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+
+#include "jobs/file_options.h"
+#include "jobs/plan/fingerprint.h"
+#include "jobs/plan/job_plan.h"
+#include "jobs/resume/journal.h"
+
+// One table of a plan's fields decides whether earlier work still counts: in the journal of
+// `--resume`, in the marks of a batch's outputs, and in a distilled network's folder.
+namespace oasis::jobs {
+
+/// What the user requested for one file.
+struct FileRequest {
+  const FileOptions& options;
+  std::filesystem::path input;
+  std::string model;  ///< `model_identity` of `options.model`; empty: automatic
+};
+
+/// What a fingerprint is stored with.
+enum class Product : std::uint8_t { photo = 1, video = 2, student = 4 };
+
+/// Covers the requested values that `product` depends on, and no automatic choice: another machine
+/// may finish a batch. Of photos and videos it is a word of 16 letters.
+Fingerprint fingerprint_of(const FileRequest& request, Product product);
+
+/// What a journal says about a plan.
+Journal::Record journal_record(const FileOptions& options, const JobPlan& plan);
+
+/// The automatic choices of the run that began a job; as initialised, those of no run.
+struct EarlierChoices {
+  bool exist = false;
+  std::string model;
+  std::string device;
+  std::string precision;
+  std::string codec;
+  std::string memory_plan;
+  std::int64_t memory_budget = 0;
+  bool source_colors = true;
+  bool separate_frames = false;
+  bool older_reader = false;  ///< see `media::read_as_before`
+  std::string filters;
+};
+
+EarlierChoices adopt_choices(const Journal::Record& record);
+
+}  // namespace oasis::jobs
