@@ -1,23 +1,10 @@
 #include "infer/resources.h"
 
 #include <algorithm>
-#include <limits>
 
-#include "core/memory.h"
 #include "core/threads.h"
-#include "oasis/core/device.h"
 
 namespace oasis::infer {
-
-std::int64_t memory_budget(const std::vector<c10::Device>& devices) {
-  std::int64_t least = std::numeric_limits<std::int64_t>::max();
-  for (const c10::Device device : devices) {
-    const std::int64_t all =
-        device.is_cpu() ? available_memory() / 10 * 6 : device_memory(device) / 10 * 7;
-    least = std::min(least, all / std::ranges::count(devices, device));
-  }
-  return least;
-}
 
 ThreadShares share_threads(int threads, bool network, const std::vector<c10::Device>& devices) {
   const int all = thread_count(threads);

@@ -10,11 +10,6 @@
 
 namespace oasis::infer {
 
-/// What a run may plan to use on each of its devices: six tenths of what the host has free, or
-/// seven of all that a GPU has, as what else runs there must not change the result. A device that
-/// is named several times is divided.
-std::int64_t memory_budget(const std::vector<c10::Device>& devices);
-
 /// Threads for the stages that run at the same time.
 struct ThreadShares {
   int model = 1;   ///< tensor work

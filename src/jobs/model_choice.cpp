@@ -17,7 +17,6 @@
 #include "catalogue/install.h"
 #include "core/duration.h"
 #include "core/progress.h"
-#include "infer/resources.h"
 #include "jobs/speed_trial.h"
 #include "model/family.h"
 #include "oasis/core/error.h"
@@ -109,15 +108,13 @@ class ModelChooser {
   /// Seconds for all frames. Each model is timed once.
   double estimate(const std::string& name) {
     if (const auto known = seconds_.find(name); known != seconds_.end()) return known->second;
-    infer::SceneSettings scene;
-    scene.tiles.memory_budget = infer::memory_budget(devices_of(options_));
     const Models models = open_models(find_models(name), options_);
     const Size source{first_.width, first_.height};
     SizeRequest size;
     size.prescale = wishes_.prescale && wishes_.output;
     const Size input =
         network_input(source, wishes_.output.value_or(source), size, models.back()->scale());
-    return seconds_[name] = seconds_per_frame(models, scene, input) * static_cast<double>(frames_);
+    return seconds_[name] = seconds_per_frame(models, {}, input) * static_cast<double>(frames_);
   }
 
  private:

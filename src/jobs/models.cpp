@@ -8,7 +8,7 @@
 
 #include "catalogue/install.h"
 #include "core/files/file_hash.h"
-#include "infer/cleaned_scenes.h"
+#include "infer/memory/planned_scenes.h"
 #include "model/family.h"
 #include "oasis/core/error.h"
 
@@ -105,10 +105,16 @@ std::shared_ptr<const Models> OpenModels::open(const std::string& name,
   return models_;
 }
 
+infer::ModelChain chain_of(const Models& models) {
+  infer::ModelChain chain;
+  for (const auto& each : models) chain.push_back(each.get());
+  return chain;
+}
+
 std::unique_ptr<infer::SceneModel> on_scenes(const Models& models,
-                                             const infer::SceneSettings& scene) {
-  if (models.size() == 1) return infer::make_scene_model(*models.back(), scene);
-  return infer::make_chain(*models.front(), *models.back(), scene);
+                                             const infer::SceneSettings& scene,
+                                             const infer::PlanRequest& memory) {
+  return infer::make_planned_scenes(chain_of(models), scene, memory);
 }
 
 infer::UpscaleSettings settle_frames(infer::UpscaleSettings frames,

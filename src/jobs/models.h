@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "infer/memory/memory_plan.h"
 #include "model/model_folder.h"
 #include "oasis/infer/scene_model.h"
 #include "oasis/infer/upscaler.h"
@@ -61,9 +62,12 @@ class OpenModels {
   std::shared_ptr<const Models> models_;
 };
 
-/// To run them on frames, which needs them as long as it lives.
+infer::ModelChain chain_of(const Models& models);
+
+/// Runs them on frames by a memory plan. The models must outlive the result.
 std::unique_ptr<infer::SceneModel> on_scenes(const Models& models,
-                                             const infer::SceneSettings& scene);
+                                             const infer::SceneSettings& scene,
+                                             const infer::PlanRequest& memory = {});
 
 /// `frames`, as far as the models and `scene.color_fix` leave a choice.
 infer::UpscaleSettings settle_frames(infer::UpscaleSettings frames,

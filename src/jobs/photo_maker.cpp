@@ -53,7 +53,7 @@ PhotoMaker::PhotoMaker(const FileOptions& options, infer::SceneSettings scene,
       settings_(settle_frames(options.frames, scene, *models_)),
       rules_(models_->back()->rules()) {
   scene.stabilise = false;  // nothing moves
-  model_ = on_scenes(*models_, scene);
+  model_ = on_scenes(*models_, scene, {.frames = 1});
   rules_.tile_overlap = std::max(rules_.tile_overlap, models_->front()->rules().tile_overlap);
 }
 

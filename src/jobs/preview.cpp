@@ -13,7 +13,6 @@
 #include "catalogue/install.h"
 #include "core/files/staged_folder.h"
 #include "core/progress.h"
-#include "infer/resources.h"
 #include "jobs/frame_format.h"
 #include "jobs/learning_plan.h"
 #include "jobs/plan/job_plan.h"
@@ -103,8 +102,8 @@ class ModelView {
   ModelView(const FileOptions& options, const std::string& name, const media::VideoInfo& film)
       : models_(open_models(find_models(name, takes_denoise(name) ? options.denoise : std::nullopt),
                             loading_of(options))),
-        scene_(scene_of(options, scale(), {})),
-        scenes_(on_scenes(models_, scene_)),
+        scene_(scene_of(options, scale())),
+        scenes_(on_scenes(models_, scene_, {.frames = kClipFrames, .quiet = true})),
         settings_(settle_frames(options.frames, scene_, models_)),
         source_{film.width, film.height} {
     settings_.color = film.color;
@@ -119,9 +118,7 @@ class ModelView {
   /// Seconds for a whole frame of the video, where the last call had `fraction` of one.
   double whole_frame_seconds(double fraction) const {
     if (scenes_->device().is_cpu()) return frame_seconds_ / fraction;
-    infer::SceneSettings scene = scene_;
-    scene.tiles.memory_budget = infer::memory_budget({scenes_->device()});
-    return seconds_per_frame(models_, scene, input_);
+    return seconds_per_frame(models_, scene_, input_);
   }
 
   Clip enlarge(const Clip& clip) {

@@ -95,7 +95,8 @@ double seconds_per_frame(const Models& models, infer::SceneSettings scene, Size 
   const auto copies = device.is_cpu() ? 1 : models.back()->copies().size();
   scene.parts.clear();
   scene.reuse = false;
-  return seconds_per_frame(*on_scenes(models, scene), frame, trial_size(device, frame),
+  const infer::PlanRequest memory{.quiet = true};
+  return seconds_per_frame(*on_scenes(models, scene, memory), frame, trial_size(device, frame),
                            alone ? frames * static_cast<std::int64_t>(copies) : frames);
 }
 
@@ -137,8 +138,8 @@ double rehearse(const DistillationJob& job, const Models& models, std::int64_t f
   };
   const auto start = std::chrono::steady_clock::now();
   infer::upscale_frames(
-      *on_scenes(models, scene), read, [&](const media::Frame& frame) { writer->write(frame); },
-      settings);
+      *on_scenes(models, scene, {.output = settings.output, .quiet = true}), read,
+      [&](const media::Frame& frame) { writer->write(frame); }, settings);
   writer->finish();
   return seconds_since(start) / static_cast<double>(excerpts.size());
 }

@@ -141,7 +141,6 @@ class FileRun {
         report_(report),
         files_(jobs.size()),
         total_(cost_of(jobs)) {
-    shared_.memory_budget = infer::memory_budget(devices_of(loading_));
     report.device = device_names(loading_);
     report.precision = precision_name(loading_.precision);
     shared_.share_done = [this](double share) {
@@ -227,7 +226,7 @@ class FileRun {
       photos_.reset();
       const auto models = shared_.models.open(model, loading_, options_.denoise);
       report_.model = describe(*models);
-      photos_.emplace(options_, scene_of(options_, models->back()->scale(), shared_), models);
+      photos_.emplace(options_, scene_of(options_, models->back()->scale()), models);
       photo_model_ = model;
       if (kind_ != Kind::files) {
         log::info("{} -> {} with {} on {}", report_.input, report_.output, report_.model,

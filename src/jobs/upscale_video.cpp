@@ -67,7 +67,7 @@ std::string announce_size(const fs::path& output, const JobPlan& plan) {
 
 std::unique_ptr<infer::SceneModel> scene_model_for(const fs::path& input,
                                                    const PlannedVideo& video) {
-  auto model = on_scenes(*video.models, video.plan.scene);
+  auto model = on_scenes(*video.models, video.plan.scene, video.plan.memory);
   if (!video.plan.separate_frames) return model;
   log::info(
       "{}: the images are unrelated, so each is upscaled on its own; --photos also keeps their "

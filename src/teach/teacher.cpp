@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "infer/resources.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 
@@ -40,8 +39,8 @@ ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
       jobs::open_models(folders, {device, parse_precision("", device)}));
   infer::SceneSettings settings;
   settings.stabilise = false;
-  settings.tiles.memory_budget = infer::memory_budget({device});
-  const std::shared_ptr<infer::SceneModel> scenes = jobs::on_scenes(*models, settings);
+  const std::shared_ptr<infer::SceneModel> scenes =
+      jobs::on_scenes(*models, settings, {.quiet = true});
   const bool frames_alone =
       models->front()->rules().frames_alone && models->back()->rules().frames_alone;
   return {models,

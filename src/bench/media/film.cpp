@@ -98,7 +98,6 @@ Json measure_film(const FilmOptions& options) {
   reading.allow_hdr = reading.largest_size = true;
   reading.deinterlace = media::Deinterlace::automatic;
   infer::SceneSettings scene;
-  scene.tiles.memory_budget = infer::memory_budget(devices);
   scene.ahead = true;
 
   std::unique_ptr<media::VideoReader> reader;

@@ -196,8 +196,9 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,
     return true;
   };
   infer::upscale_frames(
-      *jobs::on_scenes(models_, model_.scene), read,
-      [&](const media::Frame& frame) { writer->write(frame); }, settings,
+      *jobs::on_scenes(models_, model_.scene,
+                       {.keep_chunk = model_.scene.chunk != infer::SceneSettings().chunk}),
+      read, [&](const media::Frame& frame) { writer->write(frame); }, settings,
       [&](std::int64_t done) { progress.update(done); });
   throw_if_interrupted();
   if (frames == 0) {

@@ -22,6 +22,7 @@
 #include "media/image/unrelated_images.h"
 #include "model/family.h"
 #include "oasis/core/device.h"
+#include "oasis/core/log.h"
 
 namespace oasis::jobs {
 namespace {
@@ -81,7 +82,6 @@ std::string resolve_model(const FileOptions& options, const EarlierChoices& earl
     DistillationJob job = distillation_job(options);
     job.reading = plan.reading;
     job.loading = plan.loading;
-    job.scene.tiles.memory_budget = shared.memory_budget;
     job.deadline = shared.deadline;
     return options.make_model(job);
   }
@@ -108,6 +108,38 @@ bool has_separate_frames(const FileOptions& options, const EarlierChoices& earli
                        : media::are_unrelated(media::pictures_in(options.input));
 }
 
+/// An upper bound of the job's frames; 0 if there is none, since a container's count may be wrong.
+std::int64_t most_frames(const FileOptions& options, const media::VideoInfo& source) {
+  const media::FrameRange& range = options.range;
+  if (source.image_folder && options.reading.filter.empty()) return source.frame_count;
+  return range.end_frame == media::FrameRange().end_frame ? 0 : range.end_frame - range.first_frame;
+}
+
+/// Chooses chunk and tiles, or adopts those of `earlier` if they fit. Throws if nothing does.
+infer::PlanRequest resolve_memory(const FileOptions& options, const EarlierChoices& earlier,
+                                  const JobPlan& plan, const Models& models) {
+  // Releases up to 2a1c1b8 always used the whole chunk, and did not record their tiles.
+  const bool released = earlier.exist && earlier.memory_plan.empty();
+  infer::PlanRequest request{.frame = plan.network_input,
+                             .output = plan.frames.output,
+                             .frames = most_frames(options, plan.source),
+                             .hdr = plan.source.color.is_hdr(),
+                             .keep_chunk = options.keep_chunk || released,
+                             .recorded = earlier.memory_plan,
+                             .quiet = true};
+  if (options.film.join) return request;  // which runs no model
+  const infer::MemoryPlan memory = infer::plan_memory(chain_of(models), plan.scene, request);
+  if (infer::is_notable(memory)) log::info("plan: {}", infer::describe(memory));
+  const bool tiled = std::ranges::any_of(
+      memory.models, [](const infer::ModelPlan& each) { return each.tiles > 1; });
+  if (released && tiled && plan.tile == Size{}) {
+    log::warn("the finished frames are kept as an earlier version tiled them; later frames use {}",
+              memory.layout);
+  }
+  request.recorded = memory.record();
+  return request;
+}
+
 }  // namespace
 
 infer::FrameSource PlannedVideo::frames() const {
@@ -129,9 +161,6 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   auto reader = media::VideoReader::open(options.input, plan.reading);
   plan.source = reader->info();
   auto range = std::make_unique<media::RangedReader>(*reader, options.range);
-  if (shared.memory_budget == 0) {
-    shared.memory_budget = infer::memory_budget(devices_of(plan.loading));
-  }
 
   plan.model = resolve_model(options, earlier, plan, *range, shared);
   // A distilled network has learnt the denoising of its teacher.
@@ -146,14 +175,10 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   plan.network_input = network_input(source, output, options.size, scale);
   plan.separate_frames = has_separate_frames(options, earlier, plan.source);
 
-  plan.scene = scene_of(options, scale, shared);
+  plan.scene = scene_of(options, scale);
   plan.scene.parts = claimed.parts;
   plan.scene.ahead = true;
   plan.tile = plan.scene.tiles.tile;
-  plan.keep_chunk = options.keep_chunk || (earlier.exist && earlier.memory_plan.empty());
-  plan.memory_plan = earlier.memory_plan;
-  // The choice of tiles, and with it the output, must not depend on what is free today.
-  if (earlier.memory_budget > 0) plan.scene.tiles.memory_budget = earlier.memory_budget;
 
   infer::UpscaleSettings frames = options.frames;
   frames.color = plan.source.color;
@@ -166,16 +191,15 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   plan.writing.codec = resolve_codec(options, earlier, plan.source, output);
   plan.writing.range =
       media::copied_range(options.input, plan.reading, options.range, *range, plan.source);
+  plan.memory = resolve_memory(options, earlier, plan, *models);
   return {std::move(plan), std::move(reader), std::move(range), std::move(models)};
 }
 
 model::LoadOptions loading_of(const FileOptions& options) { return resolve_loading(options, {}); }
 
-infer::SceneSettings scene_of(const FileOptions& options, std::int64_t scale,
-                              const SharedRun& shared) {
+infer::SceneSettings scene_of(const FileOptions& options, std::int64_t scale) {
   infer::SceneSettings scene = options.scene;
   if (options.tile != Size{}) scene.tiles.tile = divided_up(options.tile, scale);
-  if (scene.tiles.memory_budget == 0) scene.tiles.memory_budget = shared.memory_budget;
   return scene;
 }
 

@@ -24,8 +24,7 @@ struct JobPlan {
   Size network_input;  ///< the source's size, unless it is prescaled
   Size tile;           ///< as requested, in input pixels; 0: automatic
   infer::SceneSettings scene;
-  bool keep_chunk = false;       ///< the chunk may not be shortened to fit the memory
-  std::string memory_plan;       ///< chunk and tiles, as the memory planner records them
+  infer::PlanRequest memory;     ///< with the chosen chunk and tiles in `recorded`
   bool separate_frames = false;  ///< the frames are unrelated images
   std::string color_correction;  ///< `kSourceColors`, or as `--color-fix` names it
   infer::UpscaleSettings frames;
@@ -43,7 +42,6 @@ struct SharedRun {
   Deadline deadline = {};
   OpenModels models = {};
   std::map<bool, std::string> chosen_models = {};  ///< automatically, by `prefers_x2`
-  std::int64_t memory_budget = 0;                  ///< 0: not measured yet
   double files = 1;           ///< the whole run's work, in that of the file at hand
   ShareDone share_done = {};  ///< none: a file shows its own progress
 };
@@ -68,9 +66,8 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
 /// The devices, precision and model options that `options` ask for.
 model::LoadOptions loading_of(const FileOptions& options);
 
-/// `options.scene` for a model of this scale, with the run's memory budget.
-infer::SceneSettings scene_of(const FileOptions& options, std::int64_t scale,
-                              const SharedRun& shared);
+/// `options.scene` for a model of this scale.
+infer::SceneSettings scene_of(const FileOptions& options, std::int64_t scale);
 
 /// The model for a file of a run that names none. It is chosen once for all files that need the
 /// same scale; only then is `sample` called. `output`: the requested size, if any.

@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <cstdlib>
 #include <vector>
 
 #include "core/files/file_hash.h"
@@ -145,13 +144,8 @@ const std::vector<PlanField>& plan_fields() {
      },
      .resolved = [](Asked, Planned p) { return size_text(p.tile); }},
     {.key = "memory plan",
-     .recorded = [](Planned p) { return p.memory_plan; },
+     .recorded = [](Planned p) { return p.memory.recorded; },
      .adopt = [](const Text& text, EarlierChoices& to) { to.memory_plan = text; }},
-    {.key = "memory budget",
-     .recorded = [](Planned p) { return std::to_string(p.scene.tiles.memory_budget); },
-     .adopt = [](const Text& text, EarlierChoices& to) {
-       to.memory_budget = std::strtoll(text.c_str(), nullptr, 10);
-     }},
 
     // Post-processing.
     {.key = "stabilised", .affects = kOfVideo,

@@ -38,7 +38,6 @@ struct EarlierChoices {
   std::string precision;
   std::string codec;
   std::string memory_plan;
-  std::int64_t memory_budget = 0;
   bool source_colors = true;
   bool separate_frames = false;
   bool older_reader = false;  ///< see `media::read_as_before`

@@ -18,6 +18,7 @@
 #include "core/progress.h"
 #include "jobs/frame_format.h"
 #include "jobs/preview.h"
+#include "jobs/resume/journal.h"
 #include "jobs/upscale_file.h"
 #include "media/image/image_io.h"
 
@@ -202,6 +203,27 @@ TEST_F(PlannedJob, APrescaledJobIsNotResumedWithoutIt) {
               testing::ThrowsMessage<Error>(testing::HasSubstr("prescaling (18x13, now none)")));
 }
 
+TEST_F(PlannedJob, PartsAdoptTheRecordedTiles) {
+  FileOptions options = job("out.mkv", model_of(2));
+  options.size.scale = 2;
+  options.reading.filter = "scale=160:96";
+  options.input = OASIS_SOURCE_DIR "/samples/sample.mp4";
+  options.range.end_frame = 1;
+  FileOptions tiled = options;
+  tiled.output = folder_ / "tiled.mkv";
+  tiled.tile = {192, 192};
+  step(options, {.plan = 1});
+  step(tiled, {.plan = 1});
+  // As if a smaller GPU had begun the job.
+  const fs::path path = folder_ / "out.mkv.part.d/journal.json";
+  auto journal = nlohmann::json::parse(std::ifstream(path));
+  const auto smaller = Journal::read(folder_ / "tiled.mkv.part.d").settled.at("memory plan");
+  ASSERT_NE(journal["settled"]["memory plan"], smaller);
+  journal["settled"]["memory plan"] = smaller;
+  std::ofstream(path) << journal;
+  EXPECT_GT(step(options, {.part = 1}).run.tiles, 1);
+}
+
 class PlannedJobAtScale : public PlannedJob, public testing::WithParamInterface<std::int64_t> {};
 
 TEST_P(PlannedJobAtScale, PartsGiveTheFramesOfOneRun) {
@@ -234,7 +256,7 @@ TEST_P(PlannedJobAtScale, AResumedJobGivesTheFramesOfOneRun) {
 TEST_P(PlannedJobAtScale, TheTileIsInPixelsOfTheModelsOutput) {
   FileOptions options;
   options.tile = {96, 49};
-  EXPECT_EQ(scene_of(options, GetParam(), {}).tiles.tile,
+  EXPECT_EQ(scene_of(options, GetParam()).tiles.tile,
             GetParam() == 1 ? (Size{96, 49}) : (Size{48, 25}));
 }
 
