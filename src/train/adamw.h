@@ -134,8 +134,8 @@ class AdamW {
   StatePlacement placement_;
   c10::Device device_ = c10::kCPU;
   std::vector<std::int64_t> ends_;  ///< of each parameter, when they are laid end to end
-  std::int64_t count_ = 0;  ///< elements of all parameters
-  std::int64_t shard_ = 0;  ///< elements of a piece
+  std::int64_t count_ = 0;          ///< elements of all parameters
+  std::int64_t shard_ = 0;          ///< elements of a piece
   std::int64_t steps_ = 0;
   std::int64_t updates_ = 0;
   checkpoint::StateDict pieces_;  ///< [shard] each

@@ -147,7 +147,8 @@ std::int64_t optimizer_bytes(std::int64_t trained, const TrainConfig& config, in
 MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& config, int world) {
   const auto [trained, frozen, adapted] = count_parameters(about, config.parts, config.lora);
   MemoryPlan plan;
-  plan.weights = (trained + frozen + adapted) * element_bytes(config);
+  const std::int64_t held_twice = config.offload == Offload::on ? 0 : adapted;
+  plan.weights = (trained + frozen + held_twice) * element_bytes(config);
   plan.optimizer = config.offload == Offload::on ? 0 : optimizer_bytes(trained, config, world);
   plan.gradients = trained * 4;
   plan.helpers = helper_bytes(about, config);

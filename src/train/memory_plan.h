@@ -13,7 +13,7 @@ namespace oasis::train {
 
 /// What a training step holds on one device, in bytes.
 struct MemoryPlan {
-  std::int64_t weights = 0;    ///< trained and frozen, in the precision of the run
+  std::int64_t weights = 0;  ///< trained and frozen, in the precision of the run
   std::int64_t optimizer =
       0;  ///< master weights, moments, EMA: this rank's shard, unless offloaded
   std::int64_t gradients = 0;  ///< float32, of all trained parameters

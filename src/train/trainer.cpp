@@ -90,7 +90,7 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
         fmt::format("batch.global {} is not a multiple of {} processes times batch.micro {}",
                     config_.global_batch, comm_->world(), config_.micro_batch));
   }
-  if (oasis_plan_) prepare_oasis(oasis_plan_->recompute);
+  if (oasis_plan_) prepare_oasis(*oasis_plan_);
   state_.config = config_.text;
 }
 
@@ -103,7 +103,7 @@ AdamW Trainer::Loop::make_optimizer() const {
           model_->unrounded()};
 }
 
-void Trainer::Loop::prepare_oasis(Recompute recompute) {
+void Trainer::Loop::prepare_oasis(const TrainingPlan& plan) {
   const auto& decoder = *oasis_->about().decoder;
   if (config_.condition_dropout > 0 && !decoder.sees_lq()) {
     throw Error(ExitCode::usage,
@@ -115,8 +115,9 @@ void Trainer::Loop::prepare_oasis(Recompute recompute) {
     distiller_ = std::make_unique<Distiller>(*config_.distil, oasis_->about(), device_,
                                              parse_precision(config_.precision, device_));
   }
-  oasis_->set_recompute(recompute != Recompute::off, recompute == Recompute::all);
-  loss_.set_recompute(recompute == Recompute::all);
+  oasis_->set_recompute(plan.recompute != Recompute::off, plan.recompute == Recompute::all);
+  loss_.set_recompute(plan.recompute == Recompute::all);
+  if (plan.offload) oasis_->offload_adapted_weights();
 }
 
 void Trainer::Loop::start_loader() {

@@ -78,7 +78,7 @@ class Trainer::Loop {
   void start_loader();
   AdamW make_optimizer() const;
   /// What only OASIS has: a decoder that may see the LQ frames, a teacher, recomputation.
-  void prepare_oasis(Recompute recompute);
+  void prepare_oasis(const TrainingPlan& plan);
 
   // A step (trainer_step.cpp).
   LogRow train_step();

@@ -38,11 +38,14 @@ std::int64_t host_need(std::int64_t trained, const TrainConfig& config, bool off
 }
 
 /// What a plan adds to a step.
-double added_seconds(const TrainingPlan& plan, const model::StageMacs& macs, std::int64_t trained,
-                     const TrainConfig& config, int world) {
+double added_seconds(const TrainingPlan& plan, const model::StageMacs& macs,
+                     const ParameterCounts& counts, const TrainConfig& config, int world) {
   const double again = (plan.recompute == Recompute::off ? 0 : macs.dit.total()) +
                        (plan.recompute == Recompute::all ? macs.decode : 0);
-  const std::int64_t moved = plan.offload ? 2 * optimizer_bytes(trained, config, world) : 0;
+  const std::int64_t passes = config.global_batch / config.micro_batch / world;
+  const std::int64_t moved =
+      plan.offload ? 2 * (optimizer_bytes(counts.trained, config, world) + passes * counts.adapted)
+                   : 0;
   return again * static_cast<double>(config.global_batch) / world / kGpuMacsPerSecond +
          static_cast<double>(moved) / kBusBytesPerSecond;
 }
@@ -172,14 +175,15 @@ TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfi
       fixed.offload = offload;
       fixed.recompute = recompute;
       const bool in_host = offload == Offload::on;
+      // LoRA's base weights: merged in float32 when saving, and pinned by each rank if offloaded.
+      const std::int64_t lora = counts.adapted * (4 + (in_host ? 3 * room.local_ranks : 0));
       plans.push_back({recompute, in_host, plan_memory(about, fixed, room.world).reserved(),
-                       host_need(counts.trained, config, in_host, room) + 4 * counts.adapted});
+                       host_need(counts.trained, config, in_host, room) + lora});
     }
   }
   return std::ranges::min(plans, {}, [&](const TrainingPlan& plan) {
-    return plan.fits(room)
-               ? std::pair(0, added_seconds(plan, macs, counts.trained, config, room.world))
-               : std::pair(1, in_gb(plan.vram));
+    return plan.fits(room) ? std::pair(0, added_seconds(plan, macs, counts, config, room.world))
+                           : std::pair(1, in_gb(plan.vram));
   });
 }
 

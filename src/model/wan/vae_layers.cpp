@@ -83,7 +83,8 @@ at::Tensor frames_behind(const at::Tensor& slot, std::int64_t before, const at::
                               x.options(), at::MemoryFormat::ChannelsLast3d)
                         .zero_());
   }
-  if (known > 0) parts.push_back(slot);
+  // The factor makes the slot's gradient a copy: a view would hold that of all the frames alive.
+  if (known > 0) parts.push_back(slot.requires_grad() ? slot * 1 : slot);
   parts.push_back(x);
   return at::cat(parts, 2).contiguous(at::MemoryFormat::ChannelsLast3d);
 }

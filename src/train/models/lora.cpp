@@ -52,7 +52,17 @@ Lora::Lora(model::WanDit& dit, const LoraOptions& options, std::uint64_t seed) :
 void Lora::apply() {
   const double scale = options_.alpha / static_cast<double>(options_.rank);
   for (Adapted& each : layers_) {
-    each.layer->replace_weight(model::adapted_weight(each.base, each.a, each.b, scale));
+    const at::Tensor base = each.base.to(each.a.device(), /*non_blocking=*/true);
+    each.layer->replace_weight(model::adapted_weight(base, each.a, each.b, scale));
+  }
+}
+
+void Lora::offload_base() {
+  for (Adapted& each : layers_) {
+    if (each.base.is_cpu()) continue;
+    const auto pinned = each.base.options().device(at::kCPU).pinned_memory(true);
+    // In place: the model's list of frozen parameters holds the same tensor.
+    each.base.set_data(at::empty(each.base.sizes(), pinned).copy_(each.base));
   }
 }
 

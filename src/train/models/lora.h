@@ -32,6 +32,10 @@ class Lora {
   /// called before each forward pass. Gradients flow to the factors.
   void apply();
 
+  /// Moves the frozen weights of the adapted layers to host RAM, from where `apply` uploads them,
+  /// so that the GPU holds only the effective weights.
+  void offload_base();
+
   /// "blocks.0.self_attn.q.lora_A.weight" `[rank, in]`, "...lora_B.weight" `[out, rank]`.
   const AdamW::Parameters& factors() const { return factors_; }
 

@@ -51,6 +51,11 @@ class TrainableOasis final : public TrainableModel {
   /// "lora.blocks.0...". To be called before `trained()` is handed on.
   void add_lora(const LoraOptions& options, std::uint64_t seed);
 
+  /// `Lora::offload_base`, if there are such factors.
+  void offload_adapted_weights() {
+    if (lora_) lora_->offload_base();
+  }
+
   /// The latent of an HQ clip (eq. 8's target), without gradients: the encoder's normalised mean.
   at::Tensor encode(const at::Tensor& hq) const;
   /// The projector's (`Projector::project_full_size`), likewise.
