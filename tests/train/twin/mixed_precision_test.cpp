@@ -1,0 +1,14 @@
+#include <gtest/gtest.h>
+
+#include "twin_run.h"
+
+namespace oasis::train {
+namespace {
+
+TEST(MixedPrecision, StaysWithinThreeTimesAutocastsDistanceFromFp32) {
+  const testing::TwinRun run("mixed_precision", "--set precision=bf16");
+  EXPECT_LT(run.curve_error("loss"), 3 * run.autocast_error("loss"));
+}
+
+}  // namespace
+}  // namespace oasis::train
