@@ -2,6 +2,9 @@
 add_library(oasis_flags INTERFACE)
 target_compile_options(oasis_flags INTERFACE
   $<$<COMPILE_LANGUAGE:CXX>:-Wall -Wextra -Wpedantic $<IF:$<CXX_COMPILER_ID:GNU>,-Wshadow=local,-Wshadow>>)
+# __FILE__ without the clone's path: it stays out of the programs, and the compiler cache serves every clone.
+target_compile_options(oasis_flags INTERFACE
+  $<BUILD_INTERFACE:$<$<COMPILE_LANGUAGE:CXX>:-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=>>)
 if(CMAKE_UNITY_BUILD)
   # GCC takes the files of a unity build for headers.
   target_compile_options(oasis_flags INTERFACE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-subobject-linkage>)
