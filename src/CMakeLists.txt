@@ -74,3 +74,10 @@ oasis_library(bench DEPS ${bench_deps} nlohmann_json::nlohmann_json)
 if(OASIS_WITH_MEDIA)
   add_subdirectory(cli)
 endif()
+
+# These folders only direct work that is done elsewhere, and compile faster at -O1.
+foreach(folder report catalogue convert train jobs teach)
+  if(TARGET oasis_${folder})
+    target_compile_options(oasis_${folder} PRIVATE $<$<CONFIG:Release>:-O1>)
+  endif()
+endforeach()
