@@ -12,6 +12,7 @@
 #include "oasis/core/error.h"
 #ifdef OASIS_WITH_CUDA
 #include <ATen/Context.h>
+#include <c10/core/AllocatorConfig.h>
 #include <c10/cuda/CUDACachingAllocator.h>
 #include <c10/cuda/CUDAException.h>
 #include <c10/cuda/CUDAGuard.h>
@@ -29,6 +30,11 @@ GpuMemory claim_gpu_memory(c10::Device device) {
     at::globalContext().lazyInitDevice(c10::kCUDA);
     const c10::cuda::CUDAGuard guard(device);
     const c10::DeviceIndex index = guard.current_device().index();
+    // A tensor that outlives a tile must not take part of a large cached block: the rest could
+    // neither serve the next tile nor be freed. A user's PYTORCH_ALLOC_CONF has priority.
+    if (c10::CachingAllocator::getAllocatorSettings().empty()) {
+      c10::CachingAllocator::setAllocatorSettings("max_split_size_mb:256");
+    }
     allocator::emptyCache();
     std::size_t free_bytes = 0, total_bytes = 0;
     C10_CUDA_CHECK(cudaMemGetInfo(&free_bytes, &total_bytes));
