@@ -167,9 +167,9 @@ class PlanList {
     cost.delivering = 0;
     cost.held += frame;
     if (!settings_.stabilise || rules_.per_pixel_local) return cost;
-    // The clamped and the warped frame. On a GPU also the lower bound of each pixel while the upper
-    // one is pooled, with 64-bit indices.
-    const std::int64_t stabilising = (model_.device().is_cpu() ? 2 : 7) * frame;
+    // The relit, the clamped and the warped frame. On a GPU also the lower bound of each pixel
+    // while the upper one is pooled, with 64-bit indices.
+    const std::int64_t stabilising = (model_.device().is_cpu() ? 3 : 8) * frame;
     constexpr std::int64_t source_sized = 8;  // history, flow, masks and cell means
     cost.held += frame;
     cost.working = std::max(cost.working, stabilising + source_sized * frame_bytes(video_.frame));
