@@ -62,7 +62,7 @@ media::ReaderOptions resolve_reading(const FileOptions& options, const EarlierCh
 /// Throws if the output cannot be written at this size.
 std::string resolve_codec(const FileOptions& options, const EarlierChoices& earlier,
                           const media::VideoInfo& source, Size size) {
-  const std::string codec = media::output_codec(
+  std::string codec = media::output_codec(
       options.output, options.writing, output_info(source, size, options.frames.to_sdr),
       static_cast<int>(size.width), static_cast<int>(size.height));
   if (!options.writing.codec.empty() || !earlier.exist) return codec;
@@ -164,9 +164,9 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
 
   plan.model = resolve_model(options, earlier, plan, *range, shared);
   // A distilled network has learnt the denoising of its teacher.
-  const bool distilled = options.make_model && !takes_denoise(plan.model);
-  auto models =
-      shared.models.open(plan.model, plan.loading, distilled ? std::nullopt : options.denoise);
+  std::optional<double> denoise = options.denoise;
+  if (options.make_model && !takes_denoise(plan.model)) denoise.reset();
+  auto models = shared.models.open(plan.model, plan.loading, denoise);
   plan.model_identity = shared.models.identity();
   const std::int64_t scale = models->back()->scale();
 
