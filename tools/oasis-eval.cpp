@@ -97,7 +97,9 @@ void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& 
       ->needs(model);
   app.add_option_function<std::string>(
          "--tile",
-         [&sets](const std::string& text) { sets.model.tile = jobs::parse_size("--tile", text); },
+         [&sets](const std::string& text) {
+           sets.model.tile = text == "0" ? infer::Size{} : jobs::parse_size("--tile", text);
+         },
          "Tile size as in oasis-infer (default: chosen from the model and the available memory)")
       ->option_text("WxH")
       ->needs(model);
@@ -220,7 +222,7 @@ bool parse(int argc, char** argv, Options& options) {
   app.add_option(
          "--precision", precision,
          "Compute precision of --model (default: as in oasis-infer); the metrics always use fp32")
-      ->check(CLI::IsMember({"fp32", "bf16", "fp16"}, CLI::ignore_case));
+      ->transform(CLI::IsMember({"fp32", "bf16", "fp16"}, CLI::ignore_case));
   add_threads_option(app, evaluation.threads);
   add_verbosity_options(app);
   app.set_version_flag("--version", "oasis-eval " + version());

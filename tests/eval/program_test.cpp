@@ -64,6 +64,7 @@ TEST_F(EvalProgram, ExitCodes) {
   make_clip("one", 1, 32, 32, pattern_reference);
   EXPECT_EQ(run("--output one --metrics ewarp --flow dis"), 3) << said();
   EXPECT_EQ(run("--output one --metrics ewarp,LUMA_PULSE --flow DIS --align Refuse"), 0) << said();
+  EXPECT_EQ(run("--output nowhere --precision FP32"), 3) << said();
   EXPECT_FALSE(std::filesystem::exists(folder_ / "out.clips" / ".part"));
 }
 
