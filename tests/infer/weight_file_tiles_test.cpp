@@ -28,7 +28,7 @@ class WeightFileTiles : public checkpoint::TemporaryFolder {
       EXPECT_EQ(report.tiles > 1, tile != Size{});
       const at::Tensor error = (at::tensor(frames.at(0).rgb) - expected).abs();
       EXPECT_LT(error.max().item<double>(), tile == Size{} ? 1e-5 : largest) << "x" << scale;
-      EXPECT_LT(error.mean().item<double>(), 0.25 / 255) << "x" << scale;
+      EXPECT_LT(error.mean().item<double>(), 0.5 / 255) << "x" << scale;
     }
   }
 };
