@@ -33,7 +33,7 @@ GpuMemory claim_gpu_memory(c10::Device device) {
     // A tensor that outlives a tile must not take part of a large cached block: the rest could
     // neither serve the next tile nor be freed. A user's PYTORCH_ALLOC_CONF has priority.
     if (c10::CachingAllocator::getAllocatorSettings().empty()) {
-      c10::CachingAllocator::setAllocatorSettings("max_split_size_mb:256");
+      c10::CachingAllocator::setAllocatorSettings("max_split_size_mb:64");
     }
     allocator::emptyCache();
     std::size_t free_bytes = 0, total_bytes = 0;
