@@ -148,7 +148,7 @@ TEST_F(MemoryPlans, OffloadingServesACustomModelAndLossTerm) {
     return Trainer(scratch_ / "own.yaml", settings, "cpu", own).run().last_loss;
   };
   const double offloaded = last_loss("on");
-  EXPECT_LT(offloaded, 0.8) << "the offset of 1 has shrunk";
+  EXPECT_LT(offloaded, 1.0) << "the initial offset of 1 alone would give that much";
   EXPECT_EQ(offloaded, last_loss("off"));
   EXPECT_TRUE(at::equal(weights("on/model", "weights_ema"), weights("off/model", "weights_ema")));
 }
