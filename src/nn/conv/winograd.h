@@ -88,11 +88,11 @@ struct PixelRows {
   std::int64_t residual_column_stride = 0;
   std::int64_t rows = 0;
   std::int64_t columns = 0;
-  std::int64_t channels = 0;    ///< a multiple of `lane_count`
-  const float* bias = nullptr;  ///< of each channel, as the next
+  std::int64_t channels = 0;     ///< a multiple of `lane_count`
+  const float* bias = nullptr;   ///< of each channel, as the next
   const float* slope = nullptr;  ///< null: the activation is `smooth`
   bool gates = false;            ///< which smooth one: `ConvActivation::gate`, or else SiLU
-  void* again = nullptr;  ///< or null: a second place for the result
+  void* again = nullptr;         ///< or null: a second place for the result
   bool again_in_bf16 = false;
   std::int64_t again_row_stride = 0;
   std::int64_t again_column_stride = 0;

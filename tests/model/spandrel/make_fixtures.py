@@ -112,7 +112,7 @@ def write(name: str, specs: list[Spec]) -> None:
         spec.gain = float(f"{spec.gain:.2g}")
 
     model = load(specs)
-    tensors = {}
+    tensors: dict[str, torch.Tensor] = {}
     for index, image in enumerate(inputs):
         output = model(image)
         assert ((output > 0) & (output < 1)).float().mean() > 0.7, name
