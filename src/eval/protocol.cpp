@@ -8,6 +8,7 @@
 #include <cmath>
 #include <limits>
 #include <numeric>
+#include <string_view>
 
 #include "config/config_node.h"
 #include "config/description.h"
@@ -45,7 +46,8 @@ void read_part(const ConfigNode& root, const std::string& name, const Read& read
   part.reject_unknown();
 }
 
-Protocol read_protocol(const std::filesystem::path& file, const std::vector<std::string>& changes) {
+Protocol read_protocol(const std::filesystem::path& file,
+                       const std::vector<std::string>& changes) try {
   const auto root = ConfigNode::load(file, changes);
   Protocol protocol;
   protocol.name = root.text("name");
@@ -97,6 +99,12 @@ Protocol read_protocol(const std::filesystem::path& file, const std::vector<std:
         return change.starts_with("frames.align=");
       });
   return protocol;
+} catch (const Error& error) {
+  // The changes come from options such as --align; oasis-eval has no --set.
+  constexpr std::string_view set = "--set ";
+  const std::string_view message = error.what();
+  if (!message.starts_with(set)) throw;
+  throw Error(error.code(), fmt::format("protocol setting {}", message.substr(set.size())));
 }
 
 }  // namespace

@@ -42,6 +42,8 @@ TEST_F(EvalTest, ShippedProtocolsDiffer) {
 
 TEST_F(EvalTest, UnknownProtocolNamesTheKnown) {
   EXPECT_THAT(error_of([] { load_protocol("nosuch"); }), HasSubstr("dove, plain"));
+  EXPECT_THAT(error_of([] { load_protocol("plain", {"frames.align=sideways"}); }),
+              testing::StartsWith("protocol setting frames.align=sideways: "));
 }
 
 TEST_F(EvalTest, UnknownKeyIsRefusedWithTheNearest) {
