@@ -266,7 +266,10 @@ std::optional<MemoryPlan> recorded_plan(const PlanSearch& search, const std::str
 
 std::string MemoryPlan::record() const {
   std::string text;
-  for (const ModelPlan& plan : models) text += (text.empty() ? "" : "+") + record_of(plan);
+  for (const ModelPlan& plan : models) {
+    if (!text.empty()) text += '+';
+    text += record_of(plan);
+  }
   return text;
 }
 
