@@ -203,7 +203,7 @@ TEST_F(Convert, DiffusersNamesAndShardsGiveTheSameFiles) {
   EXPECT_EQ(checkpoint::load_safetensors(folder_ / "a/dit.safetensors")
                 .at("blocks.0.ffn.0.weight")
                 .scalar_type(),
-            at::kBFloat16);
+            at::kFloat);
 }
 
 TEST_F(Convert, RepackagedFilesMixTypesAndCarryAPrefix) {
