@@ -158,7 +158,11 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
                           const checkpoint::StateDict& ema, const std::string& provenance) const {
   fs::create_directories(folder);
   const auto precision = parse_precision(about().precision, c10::Device(c10::kCPU));
-  const checkpoint::StateDict unchanged = as_stored(frozen_);
+  checkpoint::StateDict unchanged = as_stored(frozen_);
+  // LoRA is merged into the rounded weights that it was trained on.
+  if (lora_) {
+    std::erase_if(unchanged, [](const auto& item) { return item.first.starts_with("dit."); });
+  }
   const auto part = [&](const std::string& name, const checkpoint::StateDict& trained) {
     checkpoint::StateDict tensors;
     for (const Named* group : {&trained_, &frozen_}) {
