@@ -313,6 +313,7 @@ std::optional<MemoryPlan> smaller_plan(const ModelChain& models, const SceneSett
                                        const MemoryPlan& failed) {
   const PlanSearch search(models, settings, request, room);
   std::vector<bool> shrinks;
+  shrinks.reserve(models.size());
   for (std::size_t i = 0; i < models.size(); ++i) {
     shrinks.push_back(std::ranges::any_of(search.plans_of(i), [&](const CostedPlan& plan) {
       return is_step_down(plan.plan, failed.models[i]);

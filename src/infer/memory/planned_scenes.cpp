@@ -59,6 +59,7 @@ class PlannedScenes final : public SceneModel {
         context_(models_.back()->rules().frames_alone ? 0 : settings_.overlap) {
     request_.frame = {};
     std::vector<ModelPlan> plans;
+    plans.reserve(models_.size());
     for (std::size_t i = 0; i < models_.size(); ++i) {
       plans.push_back(unconstrained_plan(*models_[i], settings_in_chain(models_, i, settings_)));
     }
