@@ -4,8 +4,8 @@
 
 #include <map>
 #include <string>
-
-#include "oasis/nn/named_tensors.h"
+#include <utility>
+#include <vector>
 
 namespace oasis::checkpoint {
 
@@ -23,8 +23,9 @@ enum class SourcePages {
 /// Copies `source` into the tensors of `targets`, converting dtype and device, without recording
 /// gradients. Throws `oasis::Error` (unreadable_input), beginning with `what`, unless both have
 /// exactly the same names and shapes.
-void load_strictly(const nn::NamedTensors& targets, const StateDict& source,
-                   const std::string& what, SourcePages pages = SourcePages::keep);
+void load_strictly(const std::vector<std::pair<std::string, at::Tensor>>& targets,
+                   const StateDict& source, const std::string& what,
+                   SourcePages pages = SourcePages::keep);
 
 /// The entries whose names begin with `prefix`, such as "dit.", with the prefix removed.
 StateDict below_prefix(const StateDict& source, const std::string& prefix);
