@@ -131,7 +131,8 @@ bool report_model(const std::string& name) {
     const auto& about = model->card;
     if (model->path.empty()) return about.name;
     return fmt::format("{}, {}, {}, in {}", about.name, about.trained ? "trained" : "not trained",
-                       about.licence, model->path.string());
+                       about.licence.empty() ? "licence unknown" : about.licence,
+                       model->path.string());
   });
   if (!good || model->path.empty()) return good;
   std::vector<model::FileStatus> files;

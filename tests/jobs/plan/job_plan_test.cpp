@@ -16,6 +16,7 @@
 #include "../../model/tiny_weights.h"
 #include "catalogue/install.h"
 #include "core/progress.h"
+#include "jobs/doctor.h"
 #include "jobs/frame_format.h"
 #include "jobs/preview.h"
 #include "jobs/resume/journal.h"
@@ -151,6 +152,13 @@ TEST_F(PlannedJob, TheOutputHasTheScaleOfTheModel) {
     upscale_file(options);
     EXPECT_EQ(size_of(photo), wanted);
   }
+}
+
+TEST_F(PlannedJob, TheDoctorTriesAWeightFile) {
+  testing::internal::CaptureStdout();
+  const bool good = check_installation(model_of(2), "cpu", "");
+  EXPECT_THAT(testing::internal::GetCapturedStdout(), testing::HasSubstr(", licence unknown, in "));
+  EXPECT_TRUE(good);
 }
 
 TEST_F(PlannedJob, ARestorerRunsBeforeAnUpscaler) {
