@@ -30,8 +30,10 @@ function(check_custom_attention)
   build_project(examples/custom_attention)
   set(program ${there} ./custom_attention)
   # By its name: the program finds the installation's models.
-  run(${program} route --model oasis-tiny --offline --videos ${video} --out routing --patterns temporal --crop 64x64
-      --frames 5 ${common})
+  set(scoring --model oasis-tiny --offline --videos ${video} --patterns temporal --crop 64x64 --frames 5 ${common})
+  run(${program} route ${scoring} --out routing)
+  run(${program} route-own ${scoring} --out own)
+  expect_in_file(${folder}/own/head_map.yaml "layers:\n  - \\[(global,? ?)+\\][^\n]*\n(  - \\[(temporal,? ?)+\\][^\n]*\n)+$")
   # The second rank knows the pattern only if it is this program, started with its subcommand.
   run(${program} train --config ${SOURCE}/examples/custom_attention/train.yaml ${small_run} --set train.steps=2
       --processes 2)

@@ -4,12 +4,14 @@
 //   custom_attention train --config train.yaml --set start=MODEL --set data.train=VIDEOS
 //   custom_attention infer in.mp4 out.mp4 --model run/model
 //
-// MODEL is a model folder, such as share/oasis/models/oasis-tiny of the installation.
+// MODEL is a model folder, such as share/oasis/models/oasis-tiny of the installation. The command
+// `route-own` is `route` with an assignment policy of this program.
 #include <ATen/TensorOperators.h>
 #include <oasis/cli/infer.h>
 #include <oasis/cli/route.h>
 #include <oasis/cli/train.h>
 #include <oasis/nn/attention_pattern.h>
+#include <oasis/routing/assignment.h>
 
 #include <iostream>
 #include <string>
@@ -22,6 +24,13 @@ at::Tensor temporal(const oasis::nn::TokenCoordinates& query,
   return (query.row == key.row) & (query.col == key.col);
 }
 
+// The first layer stays global; every other head gets the pattern that changes it least.
+oasis::nn::HeadPatterns first_layer_global(const oasis::routing::AssignmentProblem& problem) {
+  oasis::nn::HeadPatterns heads = oasis::routing::rho_policy(0)(problem);
+  for (std::string& name : heads.front()) name = "global";
+  return heads;
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -29,8 +38,9 @@ int main(int argc, char** argv) {
 
   const std::string command = argc > 1 ? argv[1] : "";
   if (command == "route") return oasis::cli::route_main(argc - 1, argv + 1);
+  if (command == "route-own") return oasis::cli::route_main(argc - 1, argv + 1, first_layer_global);
   if (command == "train") return oasis::cli::train_main(argc - 1, argv + 1);
   if (command == "infer") return oasis::cli::infer_main(argc - 1, argv + 1);
-  std::cerr << "usage: custom_attention route|train|infer [--help | OPTIONS]\n";
+  std::cerr << "usage: custom_attention route|route-own|train|infer [--help | OPTIONS]\n";
   return 2;
 }
