@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "checkpoint/ncnn_weights.h"
 #include "checkpoint/safetensors.h"
 #include "checkpoint/strict_json.h"
@@ -46,10 +48,9 @@ model::ModelCard card_of_weights(const checkpoint::StateDict& weights,
   card.network = architecture.network;
   card.scale = architecture.scale;
   card.trained = true;
-  const char* filters = card.network == "rrdb"   ? "conv_first.weight"
-                        : card.network == "span" ? "conv_cat.weight"
-                                                 : "body.0.weight";
-  card.precision = precision_name(weights.at(filters).scalar_type());
+  const auto filters =
+      std::ranges::find_if(weights, [](const auto& entry) { return entry.second.dim() == 4; });
+  card.precision = precision_name(filters->second.scalar_type());
   return card;
 }
 
