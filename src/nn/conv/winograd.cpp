@@ -1,6 +1,7 @@
 #include "nn/conv/winograd.h"
 
 #include <ATen/Functions.h>
+#include <ATen/Version.h>
 #include <torch/types.h>
 
 #include <algorithm>
@@ -80,30 +81,40 @@ using PairBits = LaneTypes<lane_count>::Bits;
       ((reinterpret_cast<PairBits>(from.odd) + 0x8000U) & 0xFFFF0000U);
 }
 
+// Both transforms copy their descriptions and are unrolled, so that the compiler keeps
+// strides and points in registers: a store of lanes may alias anything that it can reach.
+
 template <int side, typename V, typename T>
-OASIS_CLONES void inputs_of(const void* const* pixels, const TileRow& row, T* to) {
+OASIS_CLONES void inputs_of(const void* const* pixels, const TileRow row, T* to) {
   constexpr int points = side + 2;
   const std::int64_t columns = side * row.tiles + 2, stride = row.stride();
   for (std::int64_t tile = 0; tile < row.tiles; ++tile) {
     const void* const* first = pixels + side * tile;
+    const bool has_next = tile + 1 < row.tiles;
     for (std::int64_t c = 0; c < row.channels; c += width_of<V>) {
       V columns_done[points][points];
+#pragma GCC unroll 6
       for (int x = 0; x < points; ++x) {
         V d[points];
+#pragma GCC unroll 6
         for (int y = 0; y < points; ++y)
           load_lanes(d[y], static_cast<const T*>(first[y * columns + x]) + c);
         to_points(d, columns_done[x]);
       }
-      // What only the next tile sees is fetched from memory while this one is worked on.
-      for (int i = 0; tile + 1 < row.tiles && i < side * points; ++i) {
-        const void* pixel = first[i % points * columns + points + i / points];
-        __builtin_prefetch(static_cast<const T*>(pixel) + c);
-      }
       T* point = to + tile * row.channels + c;
+#pragma GCC unroll 6
       for (int y = 0; y < points; ++y) {
+        // What only the next tile sees is fetched from memory while this one is worked on.
+        if (has_next) {
+#pragma GCC unroll 4
+          for (int x = points; x < points + side; ++x)
+            __builtin_prefetch(static_cast<const T*>(first[y * columns + x]) + c);
+        }
         V d[points], done[points];
+#pragma GCC unroll 6
         for (int x = 0; x < points; ++x) d[x] = columns_done[x][y];
         to_points(d, done);
+#pragma GCC unroll 6
         for (int x = 0; x < points; ++x, point += stride) store_lanes(done[x], point);
       }
     }
@@ -111,35 +122,50 @@ OASIS_CLONES void inputs_of(const void* const* pixels, const TileRow& row, T* to
 }
 
 template <int side, typename V, typename T, bool smooth>
-OASIS_CLONES void outputs_of(const float* products, const TileRow& row, const PixelRows& to) {
+OASIS_CLONES void outputs_of(const float* products, const TileRow row, const PixelRows& target) {
   constexpr int points = side + 2;
+  const PixelRows to = target;
   const std::int64_t stride = row.stride();
   for (std::int64_t tile = 0; tile < row.tiles; ++tile) {
     const std::int64_t columns = std::min<std::int64_t>(side, to.columns - side * tile);
     for (std::int64_t c = 0; c < row.channels; c += width_of<V>) {
       const float* point = products + tile * row.channels + c;
       V columns_done[points][side];
+#pragma GCC unroll 6
       for (int x = 0; x < points; ++x, point += stride) {
         V m[points];
+#pragma GCC unroll 6
         for (std::int64_t y = 0; y < points; ++y) load_lanes(m[y], point + y * points * stride);
         from_points(m, columns_done[x]);
       }
       for (std::int64_t y = 0; y < to.rows; ++y) {
         V m[points], done[side];
+#pragma GCC unroll 6
         for (int x = 0; x < points; ++x) m[x] = columns_done[x][y];
         from_points(m, done);
-        for (std::int64_t x = 0; x < columns; ++x) {
-          to.finish<T, smooth>(done[x], y, side * tile + x, c);
+#pragma GCC unroll 4
+        for (std::int64_t x = 0; x < side; ++x) {
+          if (x < columns) to.finish<T, smooth>(done[x], y, side * tile + x, c);
         }
       }
     }
   }
 }
 
+/// Whether a register holds all `Lanes`. Otherwise the 6x6 points of float32 would spill, and are
+/// transformed in halves. Follows LibTorch, so that ATEN_CPU_CAPABILITY=avx2 selects the halves.
+bool has_wide_registers() {
+  static const bool wide = at::get_cpu_capability() == "AVX512";
+  return wide;
+}
+
 template <bool smooth>
 void outputs_by_type(const float* products, std::int64_t side, const TileRow& row,
                      const PixelRows& to, c10::ScalarType type) {
-  if (side == 4) return outputs_of<4, HalfLanes, float, smooth>(products, row, to);
+  if (side == 4) {
+    if (has_wide_registers()) return outputs_of<4, Lanes, float, smooth>(products, row, to);
+    return outputs_of<4, HalfLanes, float, smooth>(products, row, to);
+  }
   if (type == at::kFloat) return outputs_of<2, Lanes, float, smooth>(products, row, to);
   outputs_of<2, Lanes, std::uint16_t, smooth>(products, row, to);
 }
@@ -161,8 +187,11 @@ at::Tensor winograd_filters(const at::Tensor& weight, std::int64_t side) {
 
 void winograd_inputs(const void* const* pixels, const TileRow& row, c10::ScalarType precision,
                      void* to) {
-  precision == at::kFloat ? inputs_of<4, HalfLanes>(pixels, row, static_cast<float*>(to))
-                          : inputs_of<2, LanePair>(pixels, row, static_cast<std::uint16_t*>(to));
+  if (precision != at::kFloat) {
+    return inputs_of<2, LanePair>(pixels, row, static_cast<std::uint16_t*>(to));
+  }
+  if (has_wide_registers()) return inputs_of<4, Lanes>(pixels, row, static_cast<float*>(to));
+  inputs_of<4, HalfLanes>(pixels, row, static_cast<float*>(to));
 }
 
 void winograd_outputs(const float* products, std::int64_t side, const TileRow& row,
