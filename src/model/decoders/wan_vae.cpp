@@ -7,6 +7,7 @@
 
 #include "config/config_node.h"
 #include "model/decoders/decoder.h"
+#include "nn/conv/video_conv.h"
 
 namespace oasis::model {
 namespace {
@@ -72,11 +73,14 @@ class WanDecoderConfig final : public DecoderConfig {
   double macs(const LatentSize& latent) const override;
 
   /// In frames of the outermost level: 25 that the layers remember, and for each frame of a step 4
-  /// (bf16) or 10 (fp32) of inputs, results and what convolutions on the CPU reorder.
+  /// (bf16) or 10 (fp32) of inputs, results and what convolutions on the CPU reorder or transform.
+  /// In fp32 the widest layer's transformed filters come on top.
   std::int64_t step_bytes(const ClipExtent& lq, std::int64_t element) const override {
     const std::int64_t pixels = 16 * lq.height * lq.width;
     const std::int64_t frames = frames_per_latent * latents_per_step(vae_.dim, pixels);
-    return (25 + (element == 2 ? 4 : 10) * frames) * vae_.dim * pixels * element;
+    const std::int64_t widest = vae_.dim * std::ranges::max(vae_.dim_mult);
+    const std::int64_t filters = element == 2 ? 0 : nn::video_conv_filter_bytes(widest, widest, 3);
+    return (25 + (element == 2 ? 4 : 10) * frames) * vae_.dim * pixels * element + filters;
   }
 
   /// In frames of the outermost level: 25 that the layers remember. For each frame of a step, a

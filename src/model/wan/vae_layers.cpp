@@ -5,8 +5,10 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "core/work_step.h"
+#include "nn/conv/video_conv.h"
 
 namespace oasis::model {
 namespace {
@@ -54,6 +56,11 @@ at::Tensor interleaved(const at::Tensor& phases) {
     }
   }
   return out;
+}
+
+/// Whether the 3x3 convolutions of x go through `nn::video_conv`.
+bool winograd_path(const at::Tensor& x) {
+  return nn::supports_video_conv(x) && without_gradients(x);
 }
 
 }  // namespace
@@ -105,8 +112,12 @@ CausalConv3d::CausalConv3d(nn::ParameterStore& store, const std::string& name, s
       weight_(store.add(name + ".weight", {out, in, kernel_t, kernel_s, kernel_s})),
       bias_(store.add(name + ".bias", {out})) {}
 
-at::Tensor CausalConv3d::forward(at::Tensor x, CausalStream& stream, const NormSilu* norm) const {
-  return run(std::move(x), {}, norm, bias_, stream);
+at::Tensor CausalConv3d::forward(at::Tensor x, CausalStream& stream, const NormSilu* norm,
+                                 const at::Tensor& residual) const {
+  if (kernel_s_ == 3 && winograd_path(x)) return run_winograd(std::move(x), norm, residual, stream);
+  at::Tensor y = run(std::move(x), {}, norm, bias_, stream);
+  if (!residual.defined()) return y;
+  return y.requires_grad() ? y + residual : y.add_(residual);
 }
 
 at::Tensor CausalConv3d::forward_unbiased(at::Tensor x, const at::Tensor& x_bias,
@@ -128,6 +139,33 @@ at::Tensor CausalConv3d::run(at::Tensor x, const at::Tensor& x_bias, const NormS
   const at::Tensor out =
       alone ? last_tap(padded, bias) : frozen_conv(padded, weight_, bias, {0, side, side});
   slot = kept_frames(padded, alone ? 1 : before);
+  return out;
+}
+
+at::Tensor CausalConv3d::run_winograd(at::Tensor x, const NormSilu* norm,
+                                      const at::Tensor& residual, CausalStream& stream) const {
+  work_step();
+  at::Tensor& slot = stream.next_slot();
+  nn::VideoFrames input;
+  if (slot.defined()) {
+    input.parts.push_back(slot);
+    input.context = slot.size(2);
+  }
+  // The frames that the stream keeps get a tensor of their own, which saves copying them later.
+  const std::int64_t before = kernel_t_ - 1;
+  const std::int64_t kept = std::min(before, x.size(2)), others = x.size(2) - kept;
+  if (others > 0) {
+    input.parts.push_back(x.narrow(2, 0, others));
+    if (norm != nullptr) input.parts.back() = norm->forward(input.parts.back());
+  }
+  const at::Tensor newest =
+      norm != nullptr ? norm->forward(x.narrow(2, others, kept)) : kept_frames(x, kept);
+  input.parts.push_back(newest);
+  x.reset();
+  at::Tensor out = nn::video_conv(input, weight_, bias_, residual);
+  const std::int64_t older = std::min(before - kept, input.context);
+  slot = older == 0 ? newest
+                    : frames_behind(slot.narrow(2, input.context - older, older), older, newest);
   return out;
 }
 
@@ -157,8 +195,7 @@ at::Tensor ResidualBlock::forward(const at::Tensor& x, CausalStream& stream) con
     return add_biased(y, conv_b_.bias(), shortcut());
   }
   at::Tensor y = conv_a_.forward(x, stream, &norm_a_);
-  y = conv_b_.forward(std::move(y), stream, &norm_b_);
-  return y.requires_grad() ? y + shortcut() : y.add_(shortcut());
+  return conv_b_.forward(std::move(y), stream, &norm_b_, shortcut());
 }
 
 at::Tensor wide_attention(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v) {
@@ -228,7 +265,11 @@ at::Tensor Upsample::double_time(const at::Tensor& x, CausalStream& stream) cons
 }
 
 at::Tensor Upsample::forward(const at::Tensor& x, CausalStream& stream) const {
-  const at::Tensor frames = to_frames(time_conv_.empty() ? x : double_time(x, stream));
+  at::Tensor clip = time_conv_.empty() ? x : double_time(x, stream);
+  if (winograd_path(clip)) {
+    return nn::video_conv({.parts = {clip}, .upsample = true}, weight_.unsqueeze(2), bias_);
+  }
+  const at::Tensor frames = to_frames(std::exchange(clip, {}));
   const at::Tensor large = without_gradients(frames) ? upsampled_conv_folded(frames, weight_, bias_)
                                                      : upsampled_conv(frames, weight_, bias_);
   return from_frames(large, x.size(0));

@@ -46,8 +46,10 @@ class CausalConv3d {
   CausalConv3d(nn::ParameterStore& store, const std::string& name, std::int64_t in,
                std::int64_t out, std::int64_t kernel_t, std::int64_t kernel_s);
 
-  /// x `[B, in, T, H, W]` -> `[B, out, T, H, W]`; with `norm`, of norm(x).
-  at::Tensor forward(at::Tensor x, CausalStream& stream, const NormSilu* norm = nullptr) const;
+  /// x `[B, in, T, H, W]` -> `[B, out, T, H, W]`; with `norm`, of norm(x). `residual` is
+  /// undefined or is added to the result.
+  at::Tensor forward(at::Tensor x, CausalStream& stream, const NormSilu* norm = nullptr,
+                     const at::Tensor& residual = {}) const;
 
   /// Of norm(x + `x_bias`), and without this layer's own bias: for callers whose next pass over the
   /// result adds it.
@@ -59,6 +61,9 @@ class CausalConv3d {
  private:
   at::Tensor run(at::Tensor x, const at::Tensor& x_bias, const NormSilu* norm,
                  const at::Tensor& bias, CausalStream& stream) const;
+  /// `forward` by `nn::video_conv`, which reads the stream's frames in place.
+  at::Tensor run_winograd(at::Tensor x, const NormSilu* norm, const at::Tensor& residual,
+                          CausalStream& stream) const;
   /// One frame with nothing but zeros before it: a 2-D convolution, a third of the work.
   at::Tensor last_tap(const at::Tensor& frame, const at::Tensor& bias) const;
 

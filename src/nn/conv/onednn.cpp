@@ -59,11 +59,18 @@ void multiply(c10::ScalarType type, std::int64_t rows, std::int64_t n, std::int6
   type == at::kFloat ? run(static_cast<const float*>(a)) : run(static_cast<const at::BFloat16*>(a));
 }
 
+void multiply(ProductShape shape, Submatrix<const float> a, const float* b, Submatrix<float> c,
+              bool accumulate) {
+  at::native::cpublas::brgemm(shape.rows, shape.n, shape.k, a.row_stride, shape.n, c.row_stride,
+                              accumulate, a.values, b, c.values);
+}
+
 void release() { at::native::cpublas::brgemm_release(); }
 #else
 bool multiplies(c10::ScalarType) { return false; }
 void multiply(c10::ScalarType, std::int64_t, std::int64_t, std::int64_t, const void*, const void*,
               float*) {}
+void multiply(ProductShape, Submatrix<const float>, const float*, Submatrix<float>, bool) {}
 void release() {}
 #endif
 

@@ -17,6 +17,21 @@ bool multiplies(c10::ScalarType type);
 void multiply(c10::ScalarType type, std::int64_t rows, std::int64_t n, std::int64_t k,
               const void* a, const void* b, float* c);
 
+struct ProductShape {
+  std::int64_t rows, n, k;
+};
+
+/// Columns of a wider row-major matrix.
+template <typename T>
+struct Submatrix {
+  T* values;
+  std::int64_t row_stride;
+};
+
+/// The same in float32 for parts of wider matrices a and c. With `accumulate`, adds to c.
+void multiply(ProductShape shape, Submatrix<const float> a, const float* b, Submatrix<float> c,
+              bool accumulate);
+
 /// Gives back what this thread needed to multiply.
 void release();
 

@@ -146,9 +146,10 @@ at::Tensor winograd_filters(const at::Tensor& weight, std::int64_t side);
 struct TileRow {
   std::int64_t tiles = 0;
   std::int64_t channels = 0;
+  std::int64_t matrix_rows = tiles;  ///< more, if other tiles share the matrices
   /// Values from a point's matrix `[tiles, channels]` to the next one's: a little more than it
   /// holds, or all points would want the same few lines of the cache.
-  std::int64_t stride() const { return tiles * channels + lane_count; }
+  std::int64_t stride() const { return matrix_rows * channels + lane_count; }
 };
 
 /// B^T d B at `(m + 2)^2` points, `to`. pixels: m + 2 rows of m * tiles + 2 pointers to the

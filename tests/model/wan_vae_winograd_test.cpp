@@ -1,0 +1,84 @@
+#include <ATen/record_function.h>
+#include <gtest/gtest.h>
+#include <torch/torch.h>
+
+#include <cmath>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include "model/decoders/decoder.h"
+#include "model/wan/wan_vae.h"
+#include "nn/conv/video_conv.h"
+
+namespace oasis::model {
+namespace {
+
+class WanVaeWinograd : public testing::Test {
+ protected:
+  void SetUp() override {
+    if (!nn::supports_video_conv(latent_)) GTEST_SKIP() << "needs a CPU with AVX2";
+  }
+
+  /// Widths of 16 to 64 channels, which need no padding; the same weights for every dtype.
+  static WanVaeDecoder make(at::ScalarType dtype) {
+    WanVaeConfig config;
+    config.dim = 16;
+    config.num_res_blocks = 1;
+    WanVaeDecoder decoder(config, dtype);
+    torch::manual_seed(3);
+    for (const auto& [name, parameter] : decoder.parameters()) {
+      const auto fan_in =
+          static_cast<double>(parameter.numel()) / static_cast<double>(parameter.size(0));
+      const at::Tensor values = torch::randn(parameter.sizes());
+      parameter.copy_(name.ends_with("gamma") ? 1 + 0.1 * values
+                                              : 0.5 * values / std::sqrt(fan_in));
+    }
+    return decoder;
+  }
+
+  const at::Tensor latent_ = torch::arange(2 * 16 * 4 * 2 * 3).sin().view({2, 16, 4, 2, 3});
+};
+
+TEST_F(WanVaeWinograd, MatchesFloat64InStepsOfAnyLength) {
+  const at::Tensor exact = make(at::kDouble).decode(latent_);
+  const WanVaeDecoder decoder = make(at::kFloat);
+  EXPECT_LT((decoder.decode(latent_) - exact).abs().max().item<double>(), 2e-5);
+  for (const std::int64_t step : {1, 2}) {
+    EXPECT_LT((decoder.decode_streamed(latent_, step) - exact).abs().max().item<double>(), 2e-5);
+  }
+}
+
+TEST_F(WanVaeWinograd, ComputesEverySpatialConvolutionUnlessGradientsAreNeeded) {
+  static int calls = 0;
+  const WanVaeDecoder decoder = make(at::kFloat);
+  const auto handle = at::addThreadLocalCallback(at::RecordFunctionCallback(
+      [](const at::RecordFunction& call) -> std::unique_ptr<at::ObserverContext> {
+        if (std::string_view(call.name()) == "oasis::video_conv") ++calls;
+        return nullptr;
+      }));
+  calls = 0;
+  decoder.decode(latent_.clone().requires_grad_());
+  EXPECT_EQ(calls, 0);
+  decoder.decode(latent_);
+  EXPECT_EQ(calls, 2 + 10 * 2 + 3);  // first and last layer, residual blocks, upsampling
+  at::removeCallback(handle);
+}
+
+TEST_F(WanVaeWinograd, SeesWeightsThatChangeBetweenCalls) {
+  const WanVaeDecoder decoder = make(at::kFloat);
+  const at::Tensor before = decoder.decode(latent_);
+  for (const auto& [name, parameter] : decoder.parameters()) {
+    if (name.starts_with("decoder.head.2.")) parameter.neg_();
+  }
+  EXPECT_TRUE(at::equal(decoder.decode(latent_), -before));
+}
+
+TEST(WanVaeMemory, TheEstimateIncludesTheTransformedFilters) {
+  WanVaeConfig vae = WanVaeConfig::wan21();
+  const auto config = decoder_from_text("{kind: wan_vae}", vae);
+  EXPECT_GT(config->step_bytes({5, 4, 4}, 4), std::int64_t{36} * 3 * 384 * 384 * 4);
+}
+
+}  // namespace
+}  // namespace oasis::model
