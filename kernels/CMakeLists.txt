@@ -9,6 +9,13 @@ target_compile_options(oasis_kernels PRIVATE $<$<COMPILE_LANGUAGE:CUDA>:-Xcompil
 target_link_libraries(oasis_kernels PRIVATE oasis_flags)
 set_target_properties(oasis_kernels PROPERTIES POSITION_INDEPENDENT_CODE ON UNITY_BUILD OFF)
 
+# Kernels outside KernelGroup::large_model (src/nn/self_check/cuda_kernel.h) also run on Turing, which the others
+# cannot be compiled for.
+set(turing_sources ${kernel_sources})
+list(FILTER turing_sources EXCLUDE REGEX
+     "/(build_info|modulated_norm|norm_[a-z]+|[a-z]+_residual|gelu|[a-z]+_attention[a-z_]*|routing_cells[a-z_]*)\\.cu$")
+set_source_files_properties(${turing_sources} PROPERTIES COMPILE_OPTIONS --generate-code=arch=compute_75,code=sm_75)
+
 # Results of the self-check are cached per build: the id changes with anything that could change them.
 file(GLOB checked_files CONFIGURE_DEPENDS *.cu *.cuh *.h ../src/nn/cuda/* ../src/nn/self_check/*)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${checked_files})

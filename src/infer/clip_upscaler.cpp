@@ -1,6 +1,8 @@
 #include "infer/clip_upscaler.h"
 
+#include <ATen/ops/add.h>
 #include <ATen/ops/pad.h>
+#include <ATen/ops/scalar_tensor.h>
 #include <ATen/ops/stack.h>
 
 #include <algorithm>
@@ -65,7 +67,8 @@ ClipResult ClipUpscaler::upscale_tiles(std::vector<at::Tensor> frames, std::int6
       throw_if_interrupted();
       const at::Tensor tile = model_.upscale(cut_tile(frames, rows, cols, reflects));
       // In place: nobody else holds the tile, which may be large.
-      result.add(tile.squeeze(0).narrow(1, 0, count).add_(1.0).mul_(0.5));
+      at::Tensor wanted = tile.squeeze(0).narrow(1, 0, count);
+      result.add(at::add_out(wanted, at::scalar_tensor(0.5), wanted, 0.5));  // to [0, 1]
     }
   }
   ++clips_;

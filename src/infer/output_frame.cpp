@@ -45,21 +45,27 @@ OutputChain::OutputChain(const SceneModel& model, const UpscaleSettings& setting
 at::Tensor OutputChain::apply(const at::Tensor& source, at::Tensor result, Size size,
                               const at::Tensor& beyond) const {
   if (beyond.defined()) result = from_ordinary(result.clamp(0, 1), settings_.color);
-  result = color_corrected(source, result);
-  if (settings_.strength != 1) {
-    result = apply_strength(source, result.clamp(0, 1), settings_.strength);
-  }
-  if (beyond.defined()) result = result.clamp(0, 1).add_(bicubic_like(beyond, result));
-  if (size != Size{}) result = resize_frames(result.unsqueeze(1), size).squeeze(1);
-  return beyond.defined() ? result : result.clamp(0, 1);
+  const bool resizes = size != Size{} && size != Size{result.size(2), result.size(1)};
+  // Each pass over the frame counts, so it is clamped once. Only resizing takes it unclamped.
+  const bool clamps = !resizes || settings_.strength != 1 || beyond.defined();
+  result = color_corrected(source, result, clamps);
+  if (settings_.strength != 1) result = apply_strength(source, result, settings_.strength);
+  if (beyond.defined()) result.add_(bicubic_like(beyond, result));
+  if (!resizes) return result;
+  result = resize_frames(result.unsqueeze(1), size).squeeze(1);
+  return beyond.defined() ? result : result.clamp_(0, 1);
 }
 
-at::Tensor OutputChain::color_corrected(const at::Tensor& source, const at::Tensor& result) const {
+at::Tensor OutputChain::color_corrected(const at::Tensor& source, const at::Tensor& result,
+                                        bool clamps) const {
   if (color_fix_ != nn::ColorFix::none) {
     const at::Tensor style = bicubic_like(source, result).clamp_(0, 1);
-    return nn::fix_colors(result.clamp(0, 1).unsqueeze(0), style.unsqueeze(0), color_fix_)[0];
+    const at::Tensor fixed =
+        nn::fix_colors(result.clamp(0, 1).unsqueeze(0), style.unsqueeze(0), color_fix_)[0];
+    return clamps ? fixed.clamp_(0, 1) : fixed;
   }
-  return settings_.source_colors ? with_source_colors(source, result.clamp(0, 1)) : result;
+  if (settings_.source_colors) return with_source_colors(source, result, clamps);
+  return clamps ? result.clamp(0, 1) : result;
 }
 
 }  // namespace oasis::infer

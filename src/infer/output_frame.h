@@ -36,7 +36,8 @@ class OutputChain {
                    const at::Tensor& beyond = {}) const;
 
  private:
-  at::Tensor color_corrected(const at::Tensor& source, const at::Tensor& result) const;
+  /// With `clamps`, always a new tensor in [0, 1].
+  at::Tensor color_corrected(const at::Tensor& source, const at::Tensor& result, bool clamps) const;
 
   UpscaleSettings settings_;
   nn::ColorFix color_fix_;  ///< takes the place of `settings_.source_colors`

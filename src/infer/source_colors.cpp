@@ -1,17 +1,15 @@
 #include "infer/source_colors.h"
 
-#include <ATen/TensorOperators.h>
+#include <cstdint>
 
-#include "infer/cells.h"
+#include "nn/color/color_steps.h"
 #include "nn/color_fix.h"
 
 namespace oasis::infer {
 
-at::Tensor with_source_colors(const at::Tensor& lq, const at::Tensor& result) {
+at::Tensor with_source_colors(const at::Tensor& lq, const at::Tensor& result, bool clamps) {
   constexpr std::int64_t levels = 4;  // a reach of 15 pixels of the source
-  const at::Tensor coarse = cell_means(result, result.size(2) / lq.size(2)).unsqueeze(0);
-  const at::Tensor shift = nn::wavelet_color_fix(coarse, lq.unsqueeze(0), levels) - coarse;
-  return plus_cells(result, shift.squeeze(0));
+  return nn::add_cells(nn::low_frequencies(nn::cell_errors(lq, result), levels), result, clamps);
 }
 
 }  // namespace oasis::infer

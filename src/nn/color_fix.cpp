@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "nn/color/color_steps.h"
 #include "oasis/core/error.h"
 
 namespace oasis::nn {
@@ -18,22 +19,6 @@ void require_same_size(const at::Tensor& content, const at::Tensor& style) {
       fmt::format("colour correction needs two clips [N, 3, H, W] of one size, not [{}] "
                   "and [{}]",
                   fmt::join(content.sizes(), ", "), fmt::join(style.sizes(), ", ")));
-}
-
-// [1 2 1] / 4 along `axis` of a picture padded by `reach` there.
-at::Tensor binomial(const at::Tensor& padded, std::int64_t axis, std::int64_t reach) {
-  const std::int64_t size = padded.size(axis) - 2 * reach;
-  return 0.5 * padded.narrow(axis, reach, size) +
-         0.25 * (padded.narrow(axis, 0, size) + padded.narrow(axis, 2 * reach, size));
-}
-
-at::Tensor low_frequencies(at::Tensor picture, std::int64_t levels) {
-  for (std::int64_t level = 0; level < levels; ++level) {
-    const std::int64_t reach = std::int64_t{1} << level;
-    const at::Tensor padded = at::replication_pad2d(picture, {reach, reach, reach, reach});
-    picture = binomial(binomial(padded, 3, reach), 2, reach);
-  }
-  return picture;
 }
 
 struct Moments {
@@ -64,6 +49,13 @@ ColorFix color_fix_from(const std::string& name) {
 std::string to_string(ColorFix fix) {
   if (fix == ColorFix::none) return "none";
   return fix == ColorFix::wavelet ? "wavelet" : "adain";
+}
+
+at::Tensor low_frequencies(at::Tensor planes, std::int64_t levels) {
+  for (std::int64_t level = 0; level < levels; ++level) {
+    planes = binomial_blur(planes, std::int64_t{1} << level);
+  }
+  return planes;
 }
 
 at::Tensor wavelet_color_fix(const at::Tensor& content, const at::Tensor& style,

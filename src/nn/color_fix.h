@@ -17,6 +17,9 @@ enum class ColorFix {
 ColorFix color_fix_from(const std::string& name);
 std::string to_string(ColorFix fix);
 
+/// The filter L of `wavelet_color_fix`, on `[N, C, H, W]` or `[C, H, W]`.
+at::Tensor low_frequencies(at::Tensor planes, std::int64_t levels);
+
 /// StableSR's wavelet correction (`wavelet_color_fix.py`): content + L(style - content) with L a
 /// cascade of `levels` 3x3 binomial filters of dilation 1, 2, 4, ...; edges repeated: it looks
 /// 2^levels - 1 pixels far. content (the result) and style (the input enlarged to its size) `[N, 3,

@@ -74,8 +74,9 @@ TEST_F(SelfCheck, DoctorChecksAgainAndShowsTheResult) {
   const Outcome outcome = run_checked("oasis-infer --doctor");
   ASSERT_TRUE(succeeded(outcome));
   EXPECT_THAT(outcome.output, HasSubstr("Mock RTX 4090 (compute capability"));
-  EXPECT_THAT(outcome.output, testing::ContainsRegex("CUDA kernels +0 of 9 passed the self-check"
-                                                     "[^\n]*FAILED[^\n]*window_attention"));
+  EXPECT_THAT(outcome.output,
+              testing::ContainsRegex("CUDA kernels +0 of [1-9][0-9] passed the self-check"
+                                     "[^\n]*FAILED[^\n]*window_attention"));
 }
 
 TEST_F(SelfCheck, IsSkippedOnRequest) {

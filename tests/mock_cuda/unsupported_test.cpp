@@ -21,12 +21,15 @@ TEST_F(Unsupported, GpuWithoutCompiledKernelsUsesLibTorch) {
   EXPECT_EQ(outcome.custom_launches(), 0);
 }
 
-TEST_F(Unsupported, TuringUsesLibTorch) {
+TEST_F(Unsupported, TuringUsesLibTorchForTheTransformer) {
   const Outcome outcome = run_on("t4", kUpscale);
   ASSERT_TRUE(succeeded(outcome));
   EXPECT_THAT(outcome.output, HasSubstr("older than Ampere"));
   EXPECT_GT(outcome.launches("cublas"), 0);
-  EXPECT_EQ(outcome.custom_launches(), 0);
+  for (const char* kernel : {"modulated_norm_kernel", "gelu_kernel", "window_forward"}) {
+    EXPECT_EQ(outcome.launches(kernel), 0) << kernel;
+  }
+  EXPECT_GT(outcome.launches("add_cells_kernel"), 0);
 }
 
 TEST_F(Unsupported, PascalLeavesTheWorkToTheCpu) {

@@ -60,7 +60,7 @@ void CompactNet::enlarge(const at::Tensor& picture, const at::Tensor& result) co
   next.reset();
   const at::Tensor out = at::empty({height, width, details_}, picture.options().dtype(at::kFloat));
   convs_.back()(x, out);
-  nn::spread_pixels(out, picture, result);
+  nn::spread_pixels(out, picture, result, kSignedGain, kSignedOffset);
 }
 
 std::int64_t CompactNet::frame_bytes(std::int64_t height, std::int64_t width) const {

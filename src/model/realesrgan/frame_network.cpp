@@ -51,18 +51,15 @@ at::Tensor FrameNetwork::upscale(const at::Tensor& lq) {
                 at::TensorOptions().dtype(at::kFloat).device(options_.device));
   for (std::int64_t clip = 0; clip < lq.size(0); ++clip) {
     for (std::int64_t frame = 0; frame < lq.size(2); ++frame) {
-      const at::Tensor picture = lq[clip]
-                                     .select(1, frame)
-                                     .to(options_.device)
-                                     .permute({1, 2, 0})
-                                     .mul(0.5)
-                                     .add_(0.5)
-                                     .to(options_.precision)
-                                     .contiguous();
+      at::Tensor picture =
+          at::empty({lq.size(3), lq.size(4), 3}, result.options().dtype(options_.precision));
+      // Range, layout and precision in one pass.
+      at::add_out(picture, at::scalar_tensor(0.5),
+                  lq[clip].select(1, frame).to(options_.device).permute({1, 2, 0}), 0.5);
       enlarge(picture, result[clip].select(1, frame));
     }
   }
-  return at::add_out(result, at::scalar_tensor(-1, result.options()), result, 2);
+  return result;
 }
 
 std::int64_t FrameNetwork::peak_bytes(std::int64_t frames, std::int64_t height,

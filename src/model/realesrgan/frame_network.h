@@ -31,8 +31,11 @@ class FrameNetwork : public model::ClipModel {
                const model::LoadOptions& options)
       : card_(card), architecture_(architecture), options_(options) {}
 
+  /// From [0, 1] to [-1, 1].
+  static constexpr float kSignedGain = 2, kSignedOffset = -1;
+
   /// picture `[h, w, 3]`, RGB in [0, 1], in the model's precision -> result `[3, s h, s w]`,
-  /// float32, not clamped.
+  /// float32 in [-1, 1], not clamped.
   virtual void enlarge(const at::Tensor& picture, const at::Tensor& result) const = 0;
 
   /// Bytes that `enlarge` holds at its fullest, its result not counted.

@@ -88,7 +88,8 @@ void RrdbNet::enlarge(const at::Tensor& picture, const at::Tensor& result) const
     input = at::pixel_unshuffle(planes, layout().unshuffle).permute({1, 2, 0}).contiguous();
   }
   const at::Tensor out = run(input).narrow(0, 0, result.size(1)).narrow(1, 0, result.size(2));
-  result.copy_(out.permute({2, 0, 1}));
+  at::Tensor planes = result;
+  at::add_out(planes, at::scalar_tensor(kSignedOffset), out.permute({2, 0, 1}), kSignedGain);
 }
 
 at::Tensor RrdbNet::run(const at::Tensor& picture) const {

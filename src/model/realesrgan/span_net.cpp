@@ -132,7 +132,7 @@ void SpanNet::enlarge(const at::Tensor& picture, const at::Tensor& result) const
   const at::Tensor out =
       at::empty({picture.size(0), picture.size(1), details_}, picture.options().dtype(at::kFloat));
   (*conv)(mixed, out);
-  nn::spread_pixels(out, {}, result);
+  nn::spread_pixels(out, {}, result, kSignedGain, kSignedOffset);
 }
 
 std::int64_t SpanNet::frame_bytes(std::int64_t height, std::int64_t width) const {

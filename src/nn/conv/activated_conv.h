@@ -14,6 +14,7 @@ at::Tensor& activate(at::Tensor& x, double negative_slope);
 
 /// `activate(conv_same(...))`. Outside of training, on x86 in float32 and, with AVX-512, in
 /// bfloat16, oneDNN does both in one pass: the activation sees the sums before they are rounded.
+/// On CUDA, one kernel adds the bias and activates channels-last frames.
 at::Tensor activated_conv(const at::Tensor& frames, const at::Tensor& weight,
                           const at::Tensor& bias, double negative_slope);
 

@@ -10,10 +10,15 @@
 
 #include "core/cpu_clones.h"
 #include "core/work_step.h"
+#include "nn/conv/activated_conv.h"
 #include "nn/conv/onednn.h"
 #include "nn/conv/tile_conv.h"
 #include "nn/conv/winograd.h"
 #include "oasis/core/device.h"
+#ifdef OASIS_WITH_CUDA
+#include "nn/cuda/frame_kernels.h"
+#include "nn/custom_kernels.h"
+#endif
 
 namespace oasis::nn {
 namespace {
@@ -245,7 +250,7 @@ PictureConv::PictureConv(const at::Tensor& weight, const at::Tensor& bias, const
       in_channels_(weight.size(1)),
       out_channels_(weight.size(0)) {
   if (method == ConvMethod::torch) {
-    weight_ = weight.to(device, precision);
+    weight_ = weight.to(precision).contiguous(at::MemoryFormat::ChannelsLast).to(device);
     bias_ = bias.to(device, precision);
     if (slope.defined()) slope_ = slope.to(device, precision);
     return;
@@ -261,11 +266,7 @@ PictureConv::PictureConv(const at::Tensor& weight, const at::Tensor& bias, const
 void PictureConv::operator()(const at::Tensor& in, const at::Tensor& out,
                              const at::Tensor& residual, const at::Tensor& again) const {
   work_step();
-  if (method_ == ConvMethod::torch) {
-    run_torch(in, out, residual);
-    if (again.defined()) again.copy_(out);
-    return;
-  }
+  if (method_ == ConvMethod::torch) return run_torch(in, out, residual, again);
   const bool twice = input_ == ConvInput::doubled;
   ConvRun run{in, out, residual, again, weight_, bias_, slope_};
   run.gates = activation_ == ConvActivation::gate;
@@ -298,20 +299,31 @@ at::Tensor PictureConv::operator()(const at::Tensor& in) const {
   return out;
 }
 
-void PictureConv::run_torch(const at::Tensor& in, const at::Tensor& out,
-                            const at::Tensor& residual) const {
+void PictureConv::run_torch(const at::Tensor& in, const at::Tensor& out, const at::Tensor& residual,
+                            const at::Tensor& again) const {
   at::Tensor x = input_ == ConvInput::doubled ? every_pixel_twice(in) : in;
-  x = at::conv2d(x.permute({2, 0, 1}).unsqueeze(0), weight_, bias_, at::IntArrayRef({1, 1}),
-                 at::IntArrayRef({1, 1}));
+  // In this order, the batch gets the stride by which LibTorch recognises channels-last.
+  x = x.unsqueeze(0).permute({0, 3, 1, 2});
+  // cuDNN's convolution would add the bias in a pass of its own.
+  x = conv_same(x, weight_, x.is_cuda() ? at::Tensor() : bias_);
+#ifdef OASIS_WITH_CUDA
+  if (kernel_enabled(CudaKernel::conv_epilogue, x.device())) {
+    const EpilogueOperands operands{
+        x[0].permute({1, 2, 0}), out, bias_, slope_, 1, activation_, residual, again};
+    if (epilogue_kernel_takes(operands)) return fused_conv_epilogue(operands);
+  }
+#endif
+  if (x.is_cuda()) x.add_(bias_.view({-1, 1, 1}));
   if (activation_ == ConvActivation::silu) at::silu_(x);
   if (activation_ == ConvActivation::prelu && slope_.defined()) x = at::prelu(x, slope_);
   x = x.squeeze(0).permute({1, 2, 0});
   if (activation_ == ConvActivation::gate) {
     const at::Tensor gate = x.sigmoid().sub_(0.5);
     out.copy_((residual.defined() ? x.add_(residual) : x).mul_(gate));
-    return;
+  } else {
+    out.copy_(residual.defined() ? x + residual : x);
   }
-  out.copy_(residual.defined() ? x + residual : x);
+  if (again.defined()) again.copy_(out);
 }
 
 double PictureConv::macs() const {

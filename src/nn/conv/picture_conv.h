@@ -62,7 +62,8 @@ class PictureConv {
   double macs() const;
 
  private:
-  void run_torch(const at::Tensor& in, const at::Tensor& out, const at::Tensor& residual) const;
+  void run_torch(const at::Tensor& in, const at::Tensor& out, const at::Tensor& residual,
+                 const at::Tensor& again) const;
 
   ConvMethod method_;
   ConvInput input_;

@@ -7,6 +7,10 @@
 #include <cstdint>
 
 #include "core/cpu_clones.h"
+#ifdef OASIS_WITH_CUDA
+#include "nn/cuda/frame_kernels.h"
+#include "nn/custom_kernels.h"
+#endif
 
 namespace oasis::nn {
 namespace {
@@ -21,16 +25,16 @@ struct StridedRow {
 
 /// One row of the result: `scale` neighbouring details of each of `count` pixels.
 template <int64_t scale>
-OASIS_CLONES void spread_row(StridedRow details, StridedRow pixels, int64_t count,
-                             float* __restrict result) {
+OASIS_CLONES void spread_row(StridedRow details, StridedRow pixels, int64_t count, float gain,
+                             float offset, float* __restrict result) {
   for (int64_t x = 0; x < count; ++x) {
     const float* from = details.values + details.stride * x;
     const float pixel = pixels.values[pixels.stride * x];
-    for (int64_t i = 0; i < scale; ++i) result[scale * x + i] = from[i] + pixel;
+    for (int64_t i = 0; i < scale; ++i) result[scale * x + i] = gain * (from[i] + pixel) + offset;
   }
 }
 
-using SpreadRow = void (*)(StridedRow, StridedRow, int64_t, float*);
+using SpreadRow = void (*)(StridedRow, StridedRow, int64_t, float, float, float*);
 
 /// Null for a scale without one.
 SpreadRow spread_row_for(int64_t scale) {
@@ -43,7 +47,13 @@ SpreadRow spread_row_for(int64_t scale) {
 
 }  // namespace
 
-void spread_pixels(const at::Tensor& details, const at::Tensor& pixels, const at::Tensor& result) {
+void spread_pixels(const at::Tensor& details, const at::Tensor& pixels, const at::Tensor& result,
+                   float gain, float offset) {
+#ifdef OASIS_WITH_CUDA
+  if (result.stride(2) == 1 && kernel_enabled(CudaKernel::pixel_shuffle, details.device())) {
+    return fused_pixel_shuffle(details, pixels, result, gain, offset);
+  }
+#endif
   const int64_t height = details.size(0), width = details.size(1), colours = result.size(0);
   const int64_t scale = result.size(2) / width;
   const SpreadRow spread = spread_row_for(scale);
@@ -51,7 +61,7 @@ void spread_pixels(const at::Tensor& details, const at::Tensor& pixels, const at
     at::Tensor sum =
         details.narrow(2, 0, colours * scale * scale).unflatten(2, {colours, scale, scale});
     if (pixels.defined()) sum = sum + pixels.view({height, width, colours, 1, 1});
-    result.copy_(sum.permute({2, 0, 3, 1, 4}).reshape(result.sizes()));
+    result.copy_(sum.permute({2, 0, 3, 1, 4}).reshape(result.sizes())).mul_(gain).add_(offset);
     return;
   }
   const at::Tensor from = details.contiguous();
@@ -65,7 +75,7 @@ void spread_pixels(const at::Tensor& details, const at::Tensor& pixels, const at
         spread({from.const_data_ptr<float>() + row * from.stride(0) + scale * i, from.stride(1)},
                {base.const_data_ptr<float>() + row * base.stride(0) + colour * base.stride(2),
                 base.stride(1)},
-               width,
+               width, gain, offset,
                static_cast<float*>(result.data_ptr()) + colour * result.stride(0) +
                    (scale * row + i % scale) * result.stride(1));
       }

@@ -1,7 +1,6 @@
 #include "nn/cuda/check_kernel.h"
 
 #include <ATen/ATen.h>
-#include <ATen/CPUGeneratorImpl.h>
 #include <c10/core/InferenceMode.h>
 #include <fmt/format.h>
 
@@ -10,9 +9,10 @@
 #include <vector>
 
 #include "nn/cuda/block_attention_cuda.h"
+#include "nn/cuda/check_frame_kernels.h"
+#include "nn/cuda/trial.h"
 #include "nn/cuda_kernels.h"
 #include "nn/self_check/references.h"
-#include "oasis/core/device.h"
 
 namespace oasis::nn::self_check {
 namespace {
@@ -24,48 +24,6 @@ constexpr std::int64_t kTokens = 5;
 constexpr std::int64_t kChannels = 384;
 constexpr std::int64_t kPixelChannels = 96;
 constexpr TokenGrid kGrid{3, 5, 9};
-
-/// The same values on both sides.
-struct Operand {
-  at::Tensor exact;      ///< float64 on the CPU
-  at::Tensor on_device;  ///< in the kernel's dtype
-};
-
-/// Creates the inputs for one dtype, and remembers the worst result.
-class Trial {
- public:
-  Trial(c10::Device device, at::ScalarType dtype)
-      : device_(device), dtype_(dtype), generator_(at::make_generator<at::CPUGeneratorImpl>(1)) {}
-
-  at::ScalarType dtype() const { return dtype_; }
-  bool is_16_bit() const { return dtype_ != at::kFloat; }
-  const Deviation& worst() const { return worst_; }
-
-  at::Tensor upload(const at::Tensor& x) const {
-    return x.to(device_, x.scalar_type(), /*non_blocking=*/false, /*copy=*/true);
-  }
-
-  /// Normally distributed, and new at each call: a kernel that writes nothing must not find the
-  /// right answer in recycled memory.
-  Operand random(at::IntArrayRef sizes, at::ScalarType dtype) {
-    const at::Tensor values = at::randn(sizes, generator_, at::kFloat).to(dtype);
-    return {values.to(at::kDouble), upload(values)};
-  }
-  Operand random(at::IntArrayRef sizes) { return random(sizes, dtype_); }
-
-  void expect(const std::string& what, const at::Tensor& found, const at::Tensor& expected) {
-    const Deviation deviation = compare(found.cpu(), expected);
-    if (deviation.ratio <= worst_.ratio) return;
-    worst_ = {deviation.ratio,
-              fmt::format("{} in {}: {}", what, precision_name(dtype_), deviation.description)};
-  }
-
- private:
-  c10::Device device_;
-  at::ScalarType dtype_;
-  at::Generator generator_;
-  Deviation worst_;
-};
 
 /// One of q, k and v out of a packed `[B, N, 3, ...]`, strided as the model passes them.
 Operand part_of(const Operand& packed, std::int64_t index) {
@@ -240,6 +198,16 @@ void run_trial(CudaKernel kernel, Trial& trial) {
       return check_block_attention(trial);
     case CudaKernel::routing_cells:
       return check_routing_cells(trial);
+    case CudaKernel::conv_epilogue:
+      return check_conv_epilogue(trial);
+    case CudaKernel::pixel_shuffle:
+      return check_pixel_shuffle(trial);
+    case CudaKernel::overflow_guard:
+      return check_overflow_guard(trial);
+    case CudaKernel::yuv420:
+      return check_yuv420(trial);
+    case CudaKernel::color_fix:
+      return check_color_fix(trial);
   }
 }
 
@@ -249,6 +217,7 @@ Deviation check_kernel(CudaKernel kernel, c10::Device device) {
   const c10::InferenceMode no_autograd;
   Deviation worst;
   for (const at::ScalarType dtype : {at::kBFloat16, at::kHalf, at::kFloat}) {
+    if (dtype != at::kFloat && kernel_group(kernel) == KernelGroup::frame) continue;
     Trial trial(device, dtype);
     run_trial(kernel, trial);
     if (trial.worst().ratio > worst.ratio) worst = trial.worst();

@@ -28,10 +28,22 @@ namespace {
 
 /// One bit per kernel.
 using KernelSet = unsigned;
-constexpr KernelSet kAllKernels = (1U << kCudaKernels.size()) - 1;
 constexpr KernelSet kUndecided = ~0U;
 
 constexpr KernelSet bit_of(CudaKernel kernel) { return 1U << static_cast<unsigned>(kernel); }
+
+bool runs_large_models(c10::Device device) { return card_use(device) == CardUse::kernels; }
+
+/// The kernels that are written for the generation of this GPU.
+KernelSet kernels_for(c10::Device device) {
+  KernelSet suited = 0;
+  for (const NamedKernel& each : kCudaKernels) {
+    if (each.group != KernelGroup::large_model || runs_large_models(device)) {
+      suited |= bit_of(each.kernel);
+    }
+  }
+  return suited;
+}
 
 struct Gate {
   std::mutex deciding;
@@ -77,11 +89,12 @@ Decision decide_by_check(c10::Device device, UseCache use_cache) {
   const self_check::VerdictCache cache = cache_for(device);
   const self_check::Subject gpu{
       [device](CudaKernel kernel) { return self_check::check_kernel(kernel, device); },
-      [device] { c10::cuda::getCurrentCUDAStream(device.index()).synchronize(); }};
+      [device] { c10::cuda::getCurrentCUDAStream(device.index()).synchronize(); },
+      runs_large_models(device)};
   const auto start = std::chrono::steady_clock::now();
   const self_check::Verdicts verdicts = self_check::run_checks(
       gpu, use_cache == UseCache::yes ? cache.load() : self_check::Verdicts(), cache);
-  KernelSet enabled = kAllKernels;
+  KernelSet enabled = kernels_for(device);
   std::vector<const char*> failed;
   for (const auto& [kernel, failure] : verdicts) {
     if (failure.empty()) continue;
@@ -103,11 +116,12 @@ Decision decide_by_check(c10::Device device, UseCache use_cache) {
 }
 
 Decision decide(c10::Device device, UseCache use_cache) {
-  if (card_use(device) != CardUse::kernels) {  // `parse_device` has said so
-    return {0, "not used: they need compute capability 8.0; LibTorch's operators are used instead"};
+  if (card_use(device) == CardUse::nothing) {  // `parse_device` has said so
+    return {0, "not used: they need compute capability 7.5"};
   }
   const c10::cuda::CUDAGuard guard(device);
-  if (!kernels::compiled_for_current_device()) {
+  // Every build has the kernels for Turing.
+  if (runs_large_models(device) && !kernels::compiled_for_current_device()) {
     const std::string note = fmt::format(
         "this build has no CUDA kernels for {}, only for architectures {}; LibTorch's slower "
         "operators are used instead. Run scripts/setup on this machine to compile them",
@@ -115,7 +129,9 @@ Decision decide(c10::Device device, UseCache use_cache) {
     log::warn("{}", note);
     return {0, note};
   }
-  if (check_is_skipped()) return {kAllKernels, "not checked: OASIS_SKIP_KERNEL_CHECK is set"};
+  if (check_is_skipped()) {
+    return {kernels_for(device), "not checked: OASIS_SKIP_KERNEL_CHECK is set"};
+  }
   return decide_by_check(device, use_cache);
 }
 

@@ -29,9 +29,9 @@ double rms_of_finite(std::span<const double> values) {
   return count > 0 ? std::sqrt(squares / count) : 0;
 }
 
-}  // namespace
-
-Deviation compare(const at::Tensor& found, const at::Tensor& expected) {
+/// An element may be off by `absolute`, plus `relative` times (its magnitude + the RMS).
+Deviation worst_element(const at::Tensor& found, const at::Tensor& expected, double relative,
+                        double absolute) {
   constexpr double infinite = std::numeric_limits<double>::infinity();
   if (found.sizes() != expected.sizes()) return {infinite, "the result has the wrong shape"};
   const at::Tensor found_wide = found.to(at::kDouble).contiguous();
@@ -39,12 +39,12 @@ Deviation compare(const at::Tensor& found, const at::Tensor& expected) {
   const auto values = elements_of(found_wide);
   const auto exact = elements_of(expected_wide);
   const double rms = rms_of_finite(exact);
-  const double tolerance = relative_tolerance(found.scalar_type());
   double worst_ratio = 0;
   std::size_t worst = 0;
   for (std::size_t i = 0; i < values.size(); ++i) {
     if (values[i] == exact[i]) continue;
-    double ratio = std::abs(values[i] - exact[i]) / (tolerance * (std::abs(exact[i]) + rms));
+    const double tolerance = absolute + relative * (std::abs(exact[i]) + rms);
+    double ratio = std::abs(values[i] - exact[i]) / tolerance;
     if (std::isnan(ratio)) ratio = infinite;
     if (ratio <= worst_ratio) continue;
     worst_ratio = ratio;
@@ -53,6 +53,16 @@ Deviation compare(const at::Tensor& found, const at::Tensor& expected) {
   if (worst_ratio == 0) return {};
   return {worst_ratio, fmt::format("element {} is {:.6g} instead of {:.6g}", worst, values[worst],
                                    exact[worst])};
+}
+
+}  // namespace
+
+Deviation compare(const at::Tensor& found, const at::Tensor& expected) {
+  return worst_element(found, expected, relative_tolerance(found.scalar_type()), 0);
+}
+
+Deviation compare_within(const at::Tensor& found, const at::Tensor& expected, double tolerance) {
+  return worst_element(found, expected, 0, tolerance);
 }
 
 }  // namespace oasis::nn::self_check

@@ -19,4 +19,7 @@ struct Deviation {
 /// roundings if it is float16 (0.4%) or bfloat16 (3.1%). Infinities must match exactly.
 Deviation compare(const at::Tensor& found, const at::Tensor& expected);
 
+/// The same with one absolute tolerance for all elements.
+Deviation compare_within(const at::Tensor& found, const at::Tensor& expected, double tolerance);
+
 }  // namespace oasis::nn::self_check

@@ -17,11 +17,23 @@ enum class CudaKernel {
   window_attention,
   block_attention,
   routing_cells,
+  conv_epilogue,
+  pixel_shuffle,
+  overflow_guard,
+  yuv420,
+  color_fix,
+};
+
+enum class KernelGroup {
+  large_model,    ///< of transformers and the Wan VAE: needs compute capability 8.0
+  small_network,  ///< also compiled for 7.5 (kernels/CMakeLists.txt)
+  frame,          ///< likewise, and only in float32
 };
 
 struct NamedKernel {
   CudaKernel kernel;
   const char* name;
+  KernelGroup group = KernelGroup::large_model;
 };
 
 /// In the order of the enumeration.
@@ -35,10 +47,19 @@ inline constexpr std::array kCudaKernels = {
     NamedKernel{CudaKernel::window_attention, "window_attention"},
     NamedKernel{CudaKernel::block_attention, "block_attention"},
     NamedKernel{CudaKernel::routing_cells, "routing_cells"},
+    NamedKernel{CudaKernel::conv_epilogue, "conv_epilogue", KernelGroup::small_network},
+    NamedKernel{CudaKernel::pixel_shuffle, "pixel_shuffle", KernelGroup::small_network},
+    NamedKernel{CudaKernel::overflow_guard, "overflow_guard", KernelGroup::frame},
+    NamedKernel{CudaKernel::yuv420, "yuv420", KernelGroup::frame},
+    NamedKernel{CudaKernel::color_fix, "color_fix", KernelGroup::frame},
 };
 
 constexpr const char* kernel_name(CudaKernel kernel) {
   return kCudaKernels.at(static_cast<std::size_t>(kernel)).name;
+}
+
+constexpr KernelGroup kernel_group(CudaKernel kernel) {
+  return kCudaKernels.at(static_cast<std::size_t>(kernel)).group;
 }
 
 }  // namespace oasis::nn

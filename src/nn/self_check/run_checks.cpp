@@ -3,6 +3,7 @@
 #include <c10/util/Exception.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <exception>
 #include <new>
 #include <string>
@@ -40,19 +41,23 @@ bool is_usable(const Subject& subject) {
 }  // namespace
 
 Verdicts run_checks(const Subject& subject, Verdicts known, const VerdictCache& cache) {
-  if (known.size() == kCudaKernels.size()) return known;
+  const auto is_settled = [&](const NamedKernel& each) {
+    return known.contains(each.kernel) ||
+           (each.group == KernelGroup::large_model && !subject.runs_large_models);
+  };
+  if (std::ranges::all_of(kCudaKernels, is_settled)) return known;
   subject.synchronise();  // an error of earlier work must not be blamed on a kernel
-  for (const auto& [kernel, name] : kCudaKernels) {
-    if (known.contains(kernel)) continue;
-    const std::string failure = failure_of(subject, kernel);
-    known[kernel] = failure;
+  for (const NamedKernel& each : kCudaKernels) {
+    if (is_settled(each)) continue;
+    const std::string failure = failure_of(subject, each.kernel);
+    known[each.kernel] = failure;
     if (failure.empty() || is_usable(subject)) continue;
     const char* remedy =
         cache.store(known) ? "run the command again, and LibTorch's operators will replace it"
                            : "set XDG_CACHE_HOME to a writable folder, so that this is remembered "
                              "and LibTorch's operators can replace it";
-    throw Error(
-        fmt::format("CUDA kernel {} crashed in its self-check ({}): {}", name, failure, remedy));
+    throw Error(fmt::format("CUDA kernel {} crashed in its self-check ({}): {}", each.name, failure,
+                            remedy));
   }
   cache.store(known);
   return known;

@@ -13,6 +13,8 @@ struct Subject {
   std::function<Deviation(CudaKernel)> check;
   /// Waits for the GPU, and throws if it is no longer usable.
   std::function<void()> synchronise;
+  /// Whether the kernels of `KernelGroup::large_model` can run; if not, they get no verdict.
+  bool runs_large_models = true;
 };
 
 /// Checks every kernel that `known` has no verdict for, stores all verdicts and returns them.

@@ -48,7 +48,16 @@ const std::map<std::string, CudaKernel> kLaunches = {
     {"window_dk_dv", CudaKernel::window_attention},
     {"block_attention", CudaKernel::block_attention},
     {"routing_cells_plain", CudaKernel::routing_cells},
-    {"routing_cells_mma", CudaKernel::routing_cells}};
+    {"routing_cells_mma", CudaKernel::routing_cells},
+    {"conv_epilogue", CudaKernel::conv_epilogue},
+    {"pixel_shuffle", CudaKernel::pixel_shuffle},
+    {"replace_non_finite", CudaKernel::overflow_guard},
+    {"yuv_to_rgb", CudaKernel::yuv420},
+    {"rgb_to_yuv", CudaKernel::yuv420},
+    {"cell_errors", CudaKernel::color_fix},
+    {"binomial_blur", CudaKernel::color_fix},
+    {"add_cells", CudaKernel::color_fix},
+};
 
 class EmulatedSelfCheck : public testing::Test {
  protected:
@@ -63,7 +72,9 @@ class EmulatedSelfCheck : public testing::Test {
   static void expect_ample_margin(CudaKernel kernel) {
     const self_check::Deviation worst = self_check::check_kernel(kernel, c10::kCPU);
     RecordProperty(kernel_name(kernel), std::to_string(worst.ratio));
-    EXPECT_GT(worst.ratio, 0) << kernel_name(kernel) << ": nothing was compared";
+    if (kernel != CudaKernel::overflow_guard) {  // which only copies values
+      EXPECT_GT(worst.ratio, 0) << kernel_name(kernel) << ": nothing was compared";
+    }
     EXPECT_LT(worst.ratio, 0.5) << kernel_name(kernel) << ", " << worst.description;
   }
 };
@@ -85,7 +96,9 @@ TEST_F(EmulatedSelfCheck, AFaultInAnyLaunchIsFound) {
     launch_faults.faulty = launch;
     const self_check::Deviation worst = self_check::check_kernel(kernel, c10::kCPU);
     EXPECT_FALSE(worst.acceptable()) << launch;
-    EXPECT_THAT(worst.description, testing::HasSubstr(" in bf16: element ")) << launch;
+    const std::string first_dtype = kernel_group(kernel) == KernelGroup::frame ? "fp32" : "bf16";
+    EXPECT_THAT(worst.description, testing::HasSubstr(" in " + first_dtype + ": element "))
+        << launch;
   }
 }
 

@@ -1,0 +1,122 @@
+// The emulated kernels for frames and small networks against the CPU's path, at sizes and scales
+// that the self-check leaves out.
+#include "nn/cuda/frame_kernels.h"
+
+#include <ATen/ATen.h>
+#include <gtest/gtest.h>
+
+#include <cmath>
+#include <cstdint>
+#include <utility>
+
+#include "nn/color/color_steps.h"
+#include "nn/conv/activated_conv.h"
+#include "nn/conv/non_finite.h"
+#include "nn/conv/spread_pixels.h"
+#include "oasis/core/error.h"
+
+namespace oasis::nn {
+namespace {
+
+constexpr std::pair<std::int64_t, std::int64_t> kCellSizes[] = {{1, 1}, {5, 1}, {2, 19}};
+constexpr std::int64_t kScales[] = {1, 2, 3, 4, 8};
+
+double largest_error(const at::Tensor& found, const at::Tensor& expected) {
+  EXPECT_EQ(found.sizes(), expected.sizes());
+  return (found.to(at::kDouble) - expected).abs().max().item<double>();
+}
+
+TEST(ColorSteps, KernelsAndCpuEqualTheOperators) {
+  for (const auto& [height, width] : kCellSizes) {
+    for (const std::int64_t scale : kScales) {
+      SCOPED_TRACE(testing::Message() << width << "x" << height << " by " << scale);
+      const at::Tensor cells = 0.2 * at::randn({width, height, 2}).permute({2, 1, 0});
+      const at::Tensor pixels = 0.5 + 0.5 * at::randn({2, scale * height, scale * width});
+      const at::Tensor exact_cells = cells.to(at::kDouble), exact_pixels = pixels.to(at::kDouble);
+      const at::Tensor errors = cell_errors(exact_cells, exact_pixels);
+      EXPECT_LT(largest_error(cell_errors(cells, pixels), errors), 1e-6);
+      EXPECT_LT(largest_error(fused_cell_errors(cells, pixels), errors), 1e-6);
+      const at::Tensor blurred = binomial_blur(exact_cells, scale);
+      EXPECT_LT(largest_error(binomial_blur(cells, scale), blurred), 1e-6);
+      EXPECT_LT(largest_error(fused_binomial_blur(cells, scale), blurred), 1e-6);
+      for (const bool clamps : {false, true}) {
+        const at::Tensor sum = add_cells(exact_cells, exact_pixels, clamps);
+        EXPECT_LT(largest_error(add_cells(cells, pixels, clamps), sum), 1e-6);
+        EXPECT_LT(largest_error(fused_add_cells(cells, pixels, clamps), sum), 1e-6);
+      }
+    }
+  }
+}
+
+TEST(ColorSteps, RefusePixelsThatAreNoMultipleOfTheCells) {
+  EXPECT_THROW(cell_errors(at::zeros({3, 2, 2}), at::zeros({3, 4, 5})), Error);
+  EXPECT_THROW(add_cells(at::zeros({3, 2, 2}), at::zeros({3, 2, 4}), true), Error);
+}
+
+TEST(ConvEpilogue, EqualsTheCpuConvolution) {
+  for (const auto activation :
+       {ConvActivation::prelu, ConvActivation::silu, ConvActivation::gate}) {
+    for (const auto& [height, width] : kCellSizes) {
+      for (const std::int64_t channels : {12, 16}) {
+        const at::Tensor weight = 0.2 * at::randn({channels, 3, 3, 3});
+        const at::Tensor bias = at::randn({channels}), slopes = at::randn({channels});
+        const at::Tensor in = at::randn({height, width, 3});
+        const at::Tensor out = at::randn({height, width, 40}).narrow(2, 8, channels);
+        const at::Tensor expected = out.contiguous().clone();
+        const PictureConv conv(weight, bias, slopes, at::kFloat, at::kCPU,
+                               fastest_conv(at::kFloat, at::kCPU), ConvInput::picture, activation);
+        conv(in, expected, expected);
+        const at::Tensor sums =
+            conv_same(in.permute({2, 0, 1}), weight).permute({1, 2, 0}).contiguous();
+        const EpilogueOperands operands{sums, out, bias, slopes, 1, activation, out};
+        ASSERT_TRUE(epilogue_kernel_takes(operands));
+        fused_conv_epilogue(operands);
+        EXPECT_LT(largest_error(out, expected), 1e-4);
+      }
+    }
+  }
+}
+
+TEST(ConvEpilogue, LeavesOtherLayoutsToTheOperators) {
+  const at::Tensor sums = at::zeros({4, 4, 8});
+  EXPECT_FALSE(epilogue_kernel_takes({sums, at::zeros({4, 5, 8}).narrow(1, 0, 4)}));
+  EXPECT_FALSE(epilogue_kernel_takes({sums.transpose(0, 1), sums}));
+  EXPECT_FALSE(epilogue_kernel_takes({sums, sums.to(at::kHalf)}));
+  EXPECT_FALSE(epilogue_kernel_takes({sums, sums, at::zeros({8}, at::kHalf)}));
+}
+
+TEST(PixelShuffle, EqualsTheCpu) {
+  for (const auto& [height, width] : kCellSizes) {
+    for (const std::int64_t scale : kScales) {
+      const at::Tensor details = at::randn({height, width, 3 * scale * scale + 1});
+      for (const at::Tensor& base : {at::Tensor(), at::rand({height, width, 3}).to(at::kHalf)}) {
+        const at::Tensor found = at::zeros({3, scale * height, scale * width});
+        const at::Tensor expected = at::ones_like(found);
+        fused_pixel_shuffle(details, base, found, 2, -1);
+        spread_pixels(details, base, expected, 2, -1);
+        EXPECT_TRUE(found.equal(expected)) << width << "x" << height << " by " << scale;
+      }
+    }
+  }
+}
+
+TEST(NonFinite, IsReplacedByTheSourceAndReported) {
+  const at::Tensor source = at::rand({1, 3, 1, 2, 5}), clean = at::rand({1, 3, 1, 4, 10});
+  const at::Tensor expected = clean.clone();
+  expected[0][2][0][3][6] = source[0][2][0][1][3];
+  for (const auto replace : {replace_non_finite, fused_replace_non_finite}) {
+    for (const double value : {std::nan(""), HUGE_VAL, -HUGE_VAL}) {
+      const at::Tensor pixels = clean.clone(), intact = at::ones({1});
+      replace(pixels, source, intact);
+      EXPECT_EQ(intact.item<float>(), 1);
+      pixels[0][2][0][3][6] = value;
+      replace(pixels, source, intact);
+      replace(pixels, source, intact);  // a later, clean result does not reset the flag
+      EXPECT_EQ(intact.item<float>(), 0);
+      EXPECT_TRUE(pixels.equal(expected));
+    }
+  }
+}
+
+}  // namespace
+}  // namespace oasis::nn
