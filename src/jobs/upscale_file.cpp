@@ -240,6 +240,7 @@ class FileRun {
 
   void make_video(const FileJob& job, FileResult& made) {
     const FileReport one = upscale_video(options_for(job, options_), shared_);
+    if (!one.precision.empty()) report_.precision = one.precision;
     add(report_.run, one.run);
     report_.model = one.model;
     report_.warnings.insert(report_.warnings.end(), one.warnings.begin(), one.warnings.end());

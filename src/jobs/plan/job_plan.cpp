@@ -10,6 +10,7 @@
 #include "jobs/device_list.h"
 #include "jobs/frame_format.h"
 #include "jobs/model_choice.h"
+#include "jobs/plan/default_precision.h"
 #include "jobs/plan/plan_fields.h"
 #include "jobs/resume/journal.h"
 #include "jobs/resume/older_journals.h"
@@ -166,6 +167,9 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   // A distilled network has learnt the denoising of its teacher.
   std::optional<double> denoise = options.denoise;
   if (options.make_model && !takes_denoise(plan.model)) denoise.reset();
+  if (options.precision.empty() && !earlier.exist) {
+    plan.loading.precision = default_precision(plan.model, denoise, plan.loading.device);
+  }
   auto models = shared.models.open(plan.model, plan.loading, denoise);
   plan.model_identity = shared.models.identity();
   const std::int64_t scale = models->back()->scale();

@@ -1,14 +1,21 @@
 #include "model/family.h"
 
+#include <utility>
+
 #include "model/realesrgan/convert.h"
 #include "model/realesrgan/frame_network.h"
+#include "model/realesrgan/overflow_guard.h"
 #include "model/stages.h"
 
 namespace oasis::model {
 namespace {
 
 std::unique_ptr<ClipModel> open_network(const ModelFolder& folder, const LoadOptions& options) {
-  return realesrgan::load_frame_network(folder, options);
+  auto network = realesrgan::load_frame_network(folder, options);
+  if (options.precision != c10::kHalf) return network;
+  return realesrgan::with_overflow_guard(std::move(network), [folder, device = options.device] {
+    return realesrgan::load_frame_network(folder, {device, c10::kFloat});
+  });
 }
 
 Stages stages_of_network(const ModelFolder& folder, const LoadOptions& options,
