@@ -67,7 +67,7 @@ ClipResult ClipUpscaler::upscale_tiles(std::vector<at::Tensor> frames, std::int6
       throw_if_interrupted();
       const at::Tensor tile = model_.upscale(cut_tile(frames, rows, cols, reflects));
       // In place: nobody else holds the tile, which may be large.
-      at::Tensor wanted = tile.squeeze(0).narrow(1, 0, count);
+      at::Tensor wanted = tile.detach().squeeze(0).narrow(1, 0, count);
       result.add(at::add_out(wanted, at::scalar_tensor(0.5), wanted, 0.5));  // to [0, 1]
     }
   }
