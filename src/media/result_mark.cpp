@@ -110,7 +110,7 @@ std::string work_of_result(const fs::path& result) {
   const std::uintmax_t size = fs::file_size(path, error);
   if (error) return {};
   const std::string end = last_bytes(path, kTextBytes + 4 + kPngEnd.size());
-  const std::size_t mark = end.find(kMark);
+  const std::size_t mark = end.rfind(kMark);
   if (mark == std::string::npos || mark + kTextBytes > end.size()) return {};
   const std::string length = end.substr(mark + kTextBytes - kLengthDigits, kLengthDigits);
   if (length != fmt::format("{:0{}}", size, kLengthDigits)) return {};

@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <fstream>
+#include <limits>
 #include <optional>
 #include <string_view>
+#include <system_error>
 
 #include "media/stored_bytes.h"
 #include "oasis/core/error.h"
@@ -35,10 +37,18 @@ struct PartEnd {
   std::string header;  ///< the encoder's extradata, after its length in 8 bytes
 };
 
+/// Saturates, since a damaged part may hold any number.
+std::int64_t shifted_timestamp(std::int64_t timestamp, std::int64_t start) {
+  return timestamp == AV_NOPTS_VALUE ? timestamp : av_sat_sub64(timestamp, start);
+}
+
 /// Hands all packets of a part to `use`, stored times less `start`. Nothing if the part is missing
 /// or broken.
 std::optional<PartEnd> read_part(const fs::path& path, std::int64_t start,
                                  const std::function<void(AVPacket&)>& use) {
+  std::error_code error;
+  const std::uintmax_t file_bytes = fs::file_size(path, error);
+  if (error) return {};
   std::ifstream file(path, std::ios::binary);
   const auto get = [&file](void* data, std::int64_t size) {
     return !file.read(static_cast<char*>(data), size).fail();
@@ -51,17 +61,20 @@ std::optional<PartEnd> read_part(const fs::path& path, std::int64_t start,
   const PacketHandle packet = new_packet();
   PacketHead head;
   while (get(&head, sizeof head) && head.size >= 0) {
+    if (static_cast<std::uintmax_t>(head.size) > file_bytes) return {};
     av_packet_unref(packet.get());
     if (av_new_packet(packet.get(), head.size) < 0 || !get(packet->data, head.size)) return {};
-    packet->pts = head.pts - start;
-    packet->dts = head.dts == AV_NOPTS_VALUE ? head.dts : head.dts - start;
+    packet->pts = shifted_timestamp(head.pts, start);
+    packet->dts = shifted_timestamp(head.dts, start);
     packet->duration = head.duration;
     packet->flags = head.flags;
     use(*packet);
   }
   std::int64_t header_size = 0;
   if (!get(&end.frames, sizeof end.frames) || !get(&header_size, sizeof header_size)) return {};
-  if (end.frames < 1 || header_size < 0 || header_size > (1 << 24)) return {};
+  // The bound keeps the sum over all parts from overflowing.
+  if (end.frames < 1 || end.frames > std::numeric_limits<std::int32_t>::max()) return {};
+  if (header_size < 0 || header_size > (1 << 24)) return {};
   end.header.resize(static_cast<std::size_t>(header_size));
   if (!get(end.header.data(), header_size)) return {};
   return end;

@@ -6,6 +6,8 @@
 
 #include "media/orientation.h"
 
+/// EXIF data are edited in place. libexif is not used: it writes the data anew, which moves the
+/// maker note and breaks the offsets in those of vendors that it does not know, such as Sony.
 namespace oasis::media {
 
 /// What a tag in the first directory of EXIF data says, a TIFF structure

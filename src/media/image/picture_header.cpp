@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <fstream>
+#include <limits>
 #include <string_view>
 #include <utility>
 
@@ -162,7 +163,8 @@ PictureHeader read_picture_header(const std::filesystem::path& path) {
     header.height = little(start, 20, 2);
   } else if (start.starts_with("BM")) {
     header.width = little(start, 18, 4);
-    header.height = std::abs(little(start, 22, 4));  // negative: from the top down
+    // Negative: from the top down. The lowest int has no absolute value.
+    header.height = std::abs(std::max(little(start, 22, 4), -std::numeric_limits<int>::max()));
   } else if (start.size() > 2 && start[0] == 'P' && '1' <= start[1] && start[1] <= '6') {
     read_pnm(file, header);
   } else if (!heif_kind(path).empty()) {
