@@ -18,6 +18,9 @@ struct ZipRecord {
 /// The central directory of a zip file (also zip64). Sizes and checksums come from the directory:
 /// local headers may leave them out. Everything is checked against the file's size before it is
 /// believed.
+///
+/// No packaged library does this job. libzip does not tell a member's offset, which mapping needs;
+/// Debian 12's minizip (1.1) cannot open members beyond 4 GiB; Debian 12 has no miniz.
 class ZipDirectory {
  public:
   /// `oasis::Error` (unreadable_input) names the file and the defect.
