@@ -43,17 +43,20 @@ bool Journal::is_in(const fs::path& folder) {
   return fs::exists(folder / "journal.json", error);
 }
 
-Journal::Record Journal::read(const fs::path& folder) {
+Journal::Record Journal::read_stored(const fs::path& folder) {
   const fs::path path = folder / "journal.json";
-  Record record;
   try {
     const auto json = read_json(path);
     if (json.at("format") != kFormat) throw std::invalid_argument("format");
-    record = {json.at("work").get<Facts>(), json.at("settled").get<Facts>()};
+    return {json.at("work").get<Facts>(), json.at("settled").get<Facts>()};
   } catch (const std::exception&) {
     throw Error(fmt::format("--resume: {} cannot be read: delete the folder {} to start again",
                             path.string(), folder.string()));
   }
+}
+
+Journal::Record Journal::read(const fs::path& folder) {
+  Record record = read_stored(folder);
   complete_journal(folder, record.work, record.settled);
   return record;
 }

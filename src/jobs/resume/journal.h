@@ -31,6 +31,9 @@ class Journal {
   /// cannot be read.
   static Record read(const std::filesystem::path& folder);
 
+  /// The same as it is stored, without the facts that later versions added.
+  static Record read_stored(const std::filesystem::path& folder);
+
   /// Takes up the journal in `folder`, or starts a new one: then the folder is emptied, and the
   /// journal gets `work` and `settled`, as in `Record`. Throws `oasis::Error`: `usage`, naming the
   /// first difference, if the journal there is of other work; `failed` if it cannot be read or
