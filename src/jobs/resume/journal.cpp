@@ -50,8 +50,9 @@ Journal::Record Journal::read_stored(const fs::path& folder) {
     if (json.at("format") != kFormat) throw std::invalid_argument("format");
     return {json.at("work").get<Facts>(), json.at("settled").get<Facts>()};
   } catch (const std::exception&) {
-    throw Error(fmt::format("--resume: {} cannot be read: delete the folder {} to start again",
-                            path.string(), folder.string()));
+    throw Error(
+        fmt::format("--resume: {} cannot be read: delete the folder {} to start from scratch",
+                    path.string(), folder.string()));
   }
 }
 
@@ -69,7 +70,7 @@ Journal::Journal(const fs::path& folder, const Facts& work, const Facts& settled
       throw Error(
           ExitCode::usage,
           fmt::format(
-              "--resume: {} holds files that are not parts: name another output, or move it away",
+              "--resume: {} contains files that are not parts: choose another output, or move it",
               folder_.string()));
     }
     remove();
@@ -85,10 +86,11 @@ Journal::Journal(const fs::path& folder, const Facts& work, const Facts& settled
   for (const auto& [key, value] : work) {
     const std::string& old = before.work[key];
     if (old == value) continue;
-    throw Error(ExitCode::usage,
-                fmt::format("--resume: the parts in {} were made with another {} ({}, now {}): use "
-                            "the same input and options, or delete that folder to start again",
-                            folder_.string(), key, shown(old), shown(value)));
+    throw Error(
+        ExitCode::usage,
+        fmt::format("--resume: the parts in {} were created with a different {} ({}, now {}): use "
+                    "the same input and options, or delete that folder to start from scratch",
+                    folder_.string(), key, shown(old), shown(value)));
   }
 }
 

@@ -136,7 +136,7 @@ void PacketStore::close_part(std::int64_t frames, const std::string& header) {
 void PacketStore::replay(const std::function<void(AVPacket&)>& use) const {
   for (int part = 1; part <= parts_; ++part) {
     if (read_part(path_of(part), start_, use)) continue;
-    throw Error(fmt::format("{} is damaged: delete the folder {} and start again",
+    throw Error(fmt::format("{} is damaged: delete the folder {} and start from scratch",
                             path_of(part).string(), folder_.string()));
   }
 }
