@@ -96,6 +96,17 @@ target_link_libraries(oasis_golden_test PRIVATE ${golden_deps} nlohmann_json::nl
 add_test(NAME golden COMMAND oasis_golden_test --gtest_output=xml:${PROJECT_BINARY_DIR}/test-results/golden.xml)
 set_tests_properties(golden PROPERTIES TIMEOUT 900)
 
+# The fuzzers' corpus, through the entry points that scripts/fuzz gives to libFuzzer.
+add_executable(fuzz_test fuzz/replay_test.cpp fuzz/harness.cpp fuzz/targets/config.cpp fuzz/targets/weights.cpp)
+target_link_libraries(fuzz_test PRIVATE oasis_checkpoint oasis_config GTest::gtest GTest::gtest_main oasis_flags)
+if(OASIS_WITH_MEDIA)
+  target_sources(fuzz_test PRIVATE fuzz/targets/media.cpp)
+  target_link_libraries(fuzz_test PRIVATE oasis_jobs)
+endif()
+target_compile_options(fuzz_test PRIVATE -O0)
+target_compile_definitions(fuzz_test PRIVATE OASIS_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+oasis_gtest(fuzz_test)
+
 # What other programs get: headers, libraries and find_package(oasis).
 if(OASIS_WITH_MEDIA AND NOT OASIS_SANITIZE)
   add_test(NAME install COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}

@@ -14,6 +14,13 @@
 #include "checkpoint/strict_json.h"
 #include "core/files/stand_in.h"
 
+#if defined(__SANITIZE_ADDRESS__) || defined(FUZZING_BUILD_MODE_UNSAFE_FOR_PRODUCTION)
+#include <sanitizer/asan_interface.h>
+#else
+#define ASAN_POISON_MEMORY_REGION(address, size) static_cast<void>(0)
+#define ASAN_UNPOISON_MEMORY_REGION(address, size) static_cast<void>(0)
+#endif
+
 namespace oasis::checkpoint {
 namespace {
 
@@ -24,6 +31,13 @@ struct Mapping {
 };
 
 void delete_mapping(void* mapping) { delete static_cast<Mapping*>(mapping); }
+
+/// The bytes between the end of a file and the end of its last page. They are mapped too, so
+/// AddressSanitizer reports a read there only if they are poisoned.
+[[maybe_unused]] std::size_t page_slack(std::size_t size) {
+  const auto page = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  return (page - size % page) % page;
+}
 
 }  // namespace
 
@@ -44,13 +58,16 @@ std::shared_ptr<const MappedFile> MappedFile::open(const std::filesystem::path& 
   if (size > 0) {
     data = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_NORESERVE, file, 0);
     if (data == MAP_FAILED) throw system_error();
+    ASAN_POISON_MEMORY_REGION(static_cast<std::byte*>(data) + size, page_slack(size));
   }
   return std::shared_ptr<const MappedFile>(
       new MappedFile(path, static_cast<std::byte*>(data), size));
 }
 
 MappedFile::~MappedFile() {
-  if (data_ != nullptr) ::munmap(data_, size_);
+  if (data_ == nullptr) return;
+  ASAN_UNPOISON_MEMORY_REGION(data_ + size_, page_slack(size_));
+  ::munmap(data_, size_);
 }
 
 void MappedFile::release(std::uint64_t offset, std::uint64_t count) const {
