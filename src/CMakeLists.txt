@@ -14,6 +14,7 @@ if(TARGET oasis_kernels)
   list(APPEND nn_deps oasis_kernels)
 endif()
 oasis_library(nn DEPS ${nn_deps})
+target_include_directories(oasis_nn PRIVATE ${PROJECT_SOURCE_DIR}) # CPU loops share arithmetic with kernels/
 set(flow_libraries)
 if(OASIS_WITH_MEDIA)
   set(flow_libraries opencv_core opencv_video)
