@@ -123,6 +123,10 @@ if(OASIS_WITH_MEDIA AND CMAKE_BUILD_TYPE STREQUAL Release)
                                    "-DOPTIONS=${options}" -P ${CMAKE_CURRENT_SOURCE_DIR}/subproject.cmake)
 endif()
 
+if(OASIS_WITH_MEDIA AND NOT OASIS_SANITIZE)
+  add_subdirectory(races)
+endif()
+
 # What released versions wrote and offered (compat/README.md).
 if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
   add_executable(compat_test compat/files_test.cpp compat/options_test.cpp compat/records_test.cpp
