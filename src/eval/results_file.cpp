@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/files/json_file.h"
+#include "eval/display_text.h"
 #include "eval/sets/set_results.h"
 #include "oasis/core/error.h"
 #include "report/page.h"
@@ -101,6 +102,14 @@ Json comparison_json(const Comparison& comparison, bool with_pictures) {
   return json;
 }
 
+// Rewords the JSON of one result for an HTML report.
+void reword_for_page(Json& result) {
+  const auto reword = [](Json& text) { text = display_text(text.get<std::string>()); };
+  for (Json& line : result["protocol_text"]) reword(line);
+  for (Json& line : result["deviations"]) reword(line);
+  for (Json& metric : result["metrics"]) reword(metric["definition"]);
+}
+
 std::string dump(const Json& json) {
   return json.dump(1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
@@ -126,11 +135,15 @@ std::string to_json(const std::vector<SetResult>& sets) {
 }
 
 void write_page(const EvaluationResult& result, const std::filesystem::path& path) {
-  report::write_page(result_json(result, true), path);
+  Json json = result_json(result, true);
+  reword_for_page(json);
+  report::write_page(json, path);
 }
 
 void write_page(const Comparison& comparison, const std::filesystem::path& path) {
-  report::write_page(comparison_json(comparison, true), path);
+  Json json = comparison_json(comparison, true);
+  for (Json& method : json["methods"]) reword_for_page(method);
+  report::write_page(json, path);
 }
 
 EvaluationResult read_results(const std::filesystem::path& file) {

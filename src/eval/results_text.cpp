@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "eval/display_text.h"
 #include "eval/sets/set_results.h"
 #include "oasis/eval/results_file.h"
 
@@ -150,9 +151,12 @@ std::string to_text(const EvaluationResult& result) {
   }
   std::string text = table(rows) + kDirections + remarks + published_text(result, columns);
   text += fmt::format("\nProtocol {}\n", result.protocol);
-  for (const auto& choice : result.protocol_text) text += fmt::format("  {}\n", choice);
-  for (const auto& choice : result.deviations)
-    text += fmt::format("deviation from the protocol: {}\n", choice);
+  for (const auto& choice : result.protocol_text) {
+    text += fmt::format("  {}\n", display_text(choice));
+  }
+  for (const auto& choice : result.deviations) {
+    text += fmt::format("deviation from the protocol: {}\n", display_text(choice));
+  }
   return text;
 }
 
