@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cmath>
 #include <cstdio>
+#include <string_view>
 #include <utility>
 
 #include "core/clock.h"
@@ -22,6 +23,14 @@ std::atomic<ProgressFormat> format{ProgressFormat::text};
 double pause_after(double elapsed) {
   constexpr double shortest = 2, longest = 60, share = 0.02;
   return format == ProgressFormat::text ? std::clamp(share * elapsed, shortest, longest) : shortest;
+}
+
+/// The name of a task or unit in `--progress json`, which stays as it was released.
+std::string_view json_progress_name(std::string_view label) {
+  if (label == "detecting scene cuts") return "looking for scene cuts";
+  if (label == "selecting patches") return "looking for places";
+  if (label == "running the teacher") return "teaching";
+  return label == "patches" ? "places" : label;
 }
 
 }  // namespace
@@ -122,12 +131,13 @@ std::string Progress::line_for_programs(double done) const {
     return fmt::format("openjd_progress: {:.1f}\nopenjd_status: {}", 100 * share, line(done));
   }
   return fmt::format(R"({{"progress":{:?},"unit":"{}","done":{:.1f},"total":{},"seconds":{:.1f}}})",
-                     what_, unit_, done, total_, elapsed);
+                     json_progress_name(what_), json_progress_name(unit_), done, total_, elapsed);
 }
 
 void Progress::draw(bool last) {
   drawn_ = std::chrono::steady_clock::now();
-  const double done = last ? static_cast<double>(done_) : units_done();
+  shown_ = std::max(shown_, units_done());  // an update can reveal that the estimate was too high
+  const double done = last ? static_cast<double>(done_) : shown_;
   if (terminal_) {
     std::fputs(fmt::format("\r\033[K{}{}", line(done), last ? "\n" : "").c_str(), stderr);
   } else {

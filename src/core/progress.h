@@ -51,6 +51,7 @@ class Progress {
   std::int64_t done_;
   std::int64_t first_step_;  ///< of `work_steps`
   std::int64_t step_;        ///< at the last update
+  double shown_ = 0;         ///< the highest estimate drawn so far
   std::string note_;
   bool terminal_;
   bool finished_ = false;

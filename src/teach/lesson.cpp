@@ -186,7 +186,7 @@ LearningPlan Lesson::plan() {
             rough_duration(static_cast<double>(plan.places) * speeds.place),
             rough_duration(static_cast<double>(plan.steps) * speeds.step),
             rough_duration(speeds.film), like_.teacher,
-            std::isinf(speeds.film_by_teacher) ? "does not fit the memory"
+            std::isinf(speeds.film_by_teacher) ? "does not fit in memory"
                                                : rough_duration(speeds.film_by_teacher),
             plan.teacher_itself ? ", so it is used directly" : "");
   return plan;
@@ -211,7 +211,7 @@ jobs::Models Lesson::open_student() const {
 std::vector<Place> Lesson::find_places() const {
   const auto reader = open_film();
   media::RangedReader frames(*reader, film_.range);
-  Progress progress("looking for places", "frames", frames_);
+  Progress progress("selecting patches", "frames", frames_);
   std::int64_t done = 0;
   const auto next = [&](media::Frame& frame) {
     throw_if_interrupted();
@@ -246,7 +246,7 @@ void Lesson::teach(std::size_t count) {
   }
   data::PackedWriter learned(learned_folder(), 1, like_.teacher);
   data::PackedWriter kept(kept_folder(), 1, like_.teacher);
-  Progress progress("teaching", "places", static_cast<std::int64_t>(places.size()));
+  Progress progress("running the teacher", "patches", static_cast<std::int64_t>(places.size()));
   // Training gets at least half of the time that is left for both.
   const jobs::Deadline& deadline = film_.deadline;
   const double for_training = (deadline.within.value_or(0) - deadline.elapsed() - reserve_) / 2;

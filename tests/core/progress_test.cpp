@@ -1,0 +1,63 @@
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <string>
+
+#include "core/progress.h"
+#include "core/work_step.h"
+
+namespace oasis {
+namespace {
+
+std::string final_progress_line(ProgressFormat chosen, const char* task, const char* unit) {
+  Progress::silence(false);
+  Progress::set_format(chosen);
+  ::testing::internal::CaptureStderr();
+  Progress(task, unit, 1, 1).finish();
+  Progress::set_format(ProgressFormat::text);
+  return ::testing::internal::GetCapturedStderr();
+}
+
+TEST(Progress, JsonKeepsTheReleasedNames) {
+  const auto expect_json = [](const char* task, const char* unit, const char* start) {
+    const std::string line = final_progress_line(ProgressFormat::json, task, unit);
+    EXPECT_TRUE(line.starts_with(start)) << line;
+  };
+  expect_json("running the teacher", "patches", R"({"progress":"teaching","unit":"places",)");
+  expect_json("selecting patches", "frames", R"({"progress":"looking for places",)");
+  expect_json("detecting scene cuts", "frames", R"({"progress":"looking for scene cuts",)");
+  expect_json("upscaling", "frames", R"({"progress":"upscaling","unit":"frames",)");
+  EXPECT_TRUE(final_progress_line(ProgressFormat::text, "running the teacher", "patches")
+                  .starts_with("running the teacher: 1/1 patches"));
+}
+
+TEST(Progress, NeverGoesBackwards) {
+  int ends[2];
+  ASSERT_EQ(pipe(ends), 0);
+  const int saved = dup(STDERR_FILENO);
+  dup2(ends[1], STDERR_FILENO);
+  const auto next_line = [&ends] {
+    std::string line;
+    for (char letter = 0; read(ends[0], &letter, 1) == 1 && letter != '\n';) line += letter;
+    return line;
+  };
+  Progress::silence(false);
+  std::string first, second;
+  {
+    Progress progress("upscaling", "frames", 10);
+    work_step();
+    progress.update(1);
+    for (int step = 0; step < 5; ++step) work_step();  // looks like five more frames
+    first = next_line();
+    progress.update(2);
+    second = next_line();
+  }
+  dup2(saved, STDERR_FILENO);
+  for (const int descriptor : {saved, ends[0], ends[1]}) close(descriptor);
+  EXPECT_TRUE(first.starts_with("upscaling: 6/10")) << first;
+  EXPECT_TRUE(second.starts_with("upscaling: 6/10")) << second;
+}
+
+}  // namespace
+}  // namespace oasis
