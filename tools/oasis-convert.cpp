@@ -33,16 +33,20 @@ namespace fs = std::filesystem;
 constexpr const char* kByHash =
     "that of the published weights, if recognised; otherwise the name of OUT";
 
-constexpr const char* kConvertExamples =
-    "Examples:\n  oasis-convert init --size nano my-model\n  oasis-convert wan "
-    "models/oasis-wan-1.3b\n  oasis-convert wan --dit Wan2.1-T2V-1.3B --vae "
-    "Wan2.1-T2V-1.3B/Wan2.1_VAE.pth \\\n      --t5 Wan2.1-T2V-1.3B/models_t5_umt5-xxl-enc-bf16.pth "
-    "models/oasis-wan-1.3b\n  oasis-convert realesrgan RealESRGAN_x4plus.pth realesrgan-x4plus\n  "
-    "oasis-convert flashvsr FlashVSR_plus/turbo flashvsr-plus-turbo\n  oasis-convert verify "
-    "oasis-wan\n  oasis-convert export --to diffusers --model oasis-wan --out transformer\n  "
-    "oasis-convert merge --model oasis-wan --lora dit_lora.safetensors oasis-merged\n  "
-    "oasis-convert average runs/seed1/model runs/seed2/model --out my-mean\n  oasis-convert pack "
-    "runs/stage2/model my-model --precision bf16 --name my-model";
+constexpr const char* kConvertExamples = R"(Examples:
+  oasis-convert init --size nano my-model
+  oasis-convert wan models/oasis-wan-1.3b
+  oasis-convert wan --dit Wan2.1-T2V-1.3B --vae Wan2.1-T2V-1.3B/Wan2.1_VAE.pth \
+      --t5 Wan2.1-T2V-1.3B/models_t5_umt5-xxl-enc-bf16.pth models/oasis-wan-1.3b
+  oasis-convert realesrgan RealESRGAN_x4plus.pth realesrgan-x4plus
+  oasis-convert flashvsr FlashVSR_plus/turbo flashvsr-plus-turbo
+  oasis-convert export --to diffusers --model oasis-wan --out transformer
+  oasis-convert merge --model oasis-wan --lora dit_lora.safetensors oasis-merged
+  oasis-convert student --model runs/stage2/model models/oasis-light
+  oasis-convert average runs/seed1/model runs/seed2/model --out my-mean
+  oasis-convert pack runs/stage2/model my-model --precision bf16 --name my-model
+  oasis-convert clip RN50.pt weights/clip_iqa.safetensors
+  oasis-convert verify oasis-wan)";
 
 CLI::Option* add_out(CLI::App& command, fs::path& out) {
   return command.add_option("OUT", out, "Model folder to create")->required();
@@ -56,21 +60,28 @@ CLI::Option* add_stored_precision(CLI::App& command, std::string& precision) {
 void add_credit(CLI::App& command, model::Credit& credit, const std::string& otherwise) {
   command.add_option("--name", credit.name,
                      "Model name to record in model.yaml (default: " + otherwise + ")");
-  command.add_option("--licence", credit.licence,
-                     "Licence of the weights, to record in model.yaml");
-  command.add_option("--provenance", credit.provenance,
-                     "Training data and method, to record in model.yaml");
+  command
+      .add_option("--licence", credit.licence, "Licence of the weights, to record in model.yaml")
+      ->option_text("STRING");
+  command
+      .add_option("--provenance", credit.provenance,
+                  "Training data and method, to record in model.yaml")
+      ->option_text("STRING");
 }
 
 void add_init(CLI::App& command, convert::InitOptions& options) {
   command
       .add_option("--size", options.size,
                   "Architecture: nano (smallest, for tests), tiny (that of oasis-tiny), wan-1.3b, "
-                  "or a FlashVSR version such as flashvsr-plus-turbo, for benchmarking")
+                  "or, for benchmarking, flashvsr-v1, flashvsr-v1.1, flashvsr-plus-base or "
+                  "flashvsr-plus-turbo")
+      ->option_text("NAME")
       ->check(CLI::IsMember(model::new_models()));
-  command.add_option("--like", options.like,
-                     "Instead of --size, copy the architecture from this folder's model.yaml and "
-                     "head_map.yaml; its weights are not read");
+  command
+      .add_option("--like", options.like,
+                  "Instead of --size, copy the architecture from this folder's model.yaml and "
+                  "head_map.yaml; its weights are not read")
+      ->option_text("FOLDER");
   add_stored_precision(command, options.precision);
   command.add_flag("--vae", options.vae,
                    "Give nano a small Wan VAE (encoder and decoder) instead of its light decoder; "
@@ -83,17 +94,24 @@ void add_init(CLI::App& command, convert::InitOptions& options) {
 }
 
 void add_wan(CLI::App& command, convert::WanOptions& options) {
-  command.add_option("--dit", options.dit,
-                     "DiT weights: safetensors file, index or folder. Without --dit, the DiT, VAE "
-                     "and umT5 default to the files installed by oasis-models get");
-  command.add_option("--vae", options.vae,
-                     "Wan VAE weights: .pth file, safetensors file or folder");
-  command.add_option("--taehv", options.taehv,
-                     "TAEHV weights to use instead of the VAE decoder: .pth or safetensors file");
-  command.add_option(
-      "--t5", options.t5,
-      "umT5 encoder weights: .pth file, safetensors file or folder (default: the installed umT5 if "
-      "--dit is omitted too; with no umT5, the prompt embedding is zero)");
+  command
+      .add_option("--dit", options.dit,
+                  "DiT weights: safetensors file, index or folder. Without --dit, the DiT, VAE "
+                  "and umT5 default to the files installed by oasis-models get")
+      ->option_text("PATH");
+  command
+      .add_option("--vae", options.vae, "Wan VAE weights: .pth file, safetensors file or folder")
+      ->option_text("PATH");
+  command
+      .add_option("--taehv", options.taehv,
+                  "TAEHV weights to use instead of the VAE decoder: .pth or safetensors file")
+      ->option_text("FILE");
+  command
+      .add_option("--t5", options.t5,
+                  "umT5 encoder weights: .pth file, safetensors file or folder (default: the "
+                  "installed umT5 if "
+                  "--dit is omitted too; with no umT5, the prompt embedding is zero)")
+      ->option_text("PATH");
   command
       .add_option(
           "--heads", options.heads,
@@ -120,8 +138,10 @@ void add_flashvsr(CLI::App& command, fs::path& folder, fs::path& out,
       .add_option("--version", options.version,
                   "FlashVSR version; required if the files differ from the published ones")
       ->check(CLI::IsMember(flashvsr::published_versions()));
-  command.add_option("--prompt", options.prompt,
-                     "Path of posi_prompt.pth (default: in FOLDER or its parent)");
+  command
+      .add_option("--prompt", options.prompt,
+                  "Path of posi_prompt.pth (default: in FOLDER or its parent)")
+      ->option_text("FILE");
   command.add_flag(
       "--wan-vae", options.wan_vae,
       "Decode with Wan2.1_VAE.pth, which is slower and not conditioned on the LQ frames");
@@ -136,6 +156,7 @@ void add_export(CLI::App& command, convert::ExportOptions& options) {
       .add_option(
           "--out", options.out,
           "Output file (NAME.safetensors), or a folder to create, which also gets a config.json")
+      ->option_text("PATH")
       ->required();
   command
       .add_option("--weights", options.weights,
@@ -154,6 +175,7 @@ void add_merge(CLI::App& command, convert::MergeOptions& options) {
       .add_option("--lora", options.lora,
                   "dit_lora.safetensors from a training run, or a Wan2.1 LoRA in diffusers, PEFT, "
                   "musubi-tuner or ComfyUI format")
+      ->option_text("FILE")
       ->required();
   command.add_option("--strength", options.strength, "Multiplier for the adapter's scale");
   add_out(command, options.out);
@@ -168,6 +190,7 @@ void add_student(CLI::App& command, convert::StudentOptions& options) {
   command
       .add_option("--widths", options.widths,
                   "Channels of the decoder's four levels, such as 256,128,64,64")
+      ->option_text("N,N,N,N")
       ->delimiter(',')
       ->allow_extra_args(false)
       ->default_str("");
@@ -248,19 +271,17 @@ int run(int argc, char** argv) {
   add_merge(*app.add_subcommand("merge", "Merge a LoRA into a model's transformer"), merge);
   add_student(*app.add_subcommand("student", "Copy a model with a new, untrained light decoder"),
               student);
-  auto* average = app.add_subcommand("average",
-                                     "Average the weights (EMA, where available) of several "
-                                     "training runs that started from the same model");
+  auto* average = app.add_subcommand(
+      "average", "Average the (EMA) weights of training runs that started from the same model");
   average->option_defaults()->always_capture_default(false);
   average->add_option("MODELS", trained, "Two or more model folders")->required()->expected(-2);
-  average->add_option("--out", out, "Model folder to create")->required();
-  add_pack(*app.add_subcommand("pack",
-                               "Package a trained model for distribution: EMA weights only, "
-                               "without adapters or the encoder"),
-           pack);
+  average->add_option("--out", out, "Model folder to create")->option_text("FOLDER")->required();
+  add_pack(
+      *app.add_subcommand(
+          "pack", "Package a model for distribution: EMA weights, without adapters or encoder"),
+      pack);
   auto* clip = app.add_subcommand(
-      "clip",
-      "Convert CLIP's RN50.pt to clip_iqa.safetensors, which oasis-eval needs for CLIP-IQA");
+      "clip", "Convert CLIP's RN50.pt to clip_iqa.safetensors, for oasis-eval's CLIP-IQA");
   clip->add_option("RN50", source, "OpenAI's RN50.pt; its hash is verified")->required();
   clip->add_option("OUT", out, "Output file: clip_iqa.safetensors in the weights folder")
       ->required();

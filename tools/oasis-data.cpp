@@ -10,17 +10,18 @@ namespace oasis::cli {
 namespace {
 
 constexpr const char* kExamples = R"(Examples:
-  oasis-data check --config configs/stage1.yaml --set data.train=/videos
+  oasis-data check --config stage1.yaml --set data.train=videos
       List the unusable files, with reasons.
-  oasis-data preview --config configs/stage2.yaml --samples 8
-      Write a contact sheet of 8 samples: first, middle and last LQ frame, HQ, and the degradations.
-  oasis-data pack packed --config configs/stage1.yaml --samples 4096
+  oasis-data preview --config stage2.yaml --set data.train=videos --samples 8
+      Write a contact sheet of 8 samples: first, middle and last LQ frame, HQ,
+      and the degradations.
+  oasis-data pack packed --config stage1.yaml --set data.train=videos
       Write packed training samples; train on them with data.train=packed.
-  oasis-data pack set --config configs/stage2.yaml --set data.train=clips --whole --seeds 3
-      Write a lossless evaluation set: set/hq/NAME.mkv and set/lq/seed0/NAME.mkv to seed2.
+  oasis-data pack set --config stage2.yaml --set data.train=videos --whole
+      Write a lossless evaluation set: set/hq/NAME.mkv, set/lq/seed0/NAME.mkv.
 
-Exit status: 0 success, 1 failure, 2 usage or configuration error, 3 unreadable input,
-6 some files are unusable, 130 interrupted, 143 terminated.)";
+Exit status: 0 success, 1 failure, 2 usage or configuration error, 3 unreadable
+input, 6 some files are unusable, 130 interrupted, 143 terminated.)";
 
 int run(int argc, char** argv) {
   std::filesystem::path config;
@@ -46,10 +47,12 @@ int run(int argc, char** argv) {
     command
         ->add_option("--config", config,
                      "Training configuration: a YAML file, or a bundled one such as stage1.yaml")
+        ->option_text("FILE")
         ->required();
     command
         ->add_option("--set", overrides,
                      "Override a configuration key, such as data.train=/videos; repeatable")
+        ->option_text("KEY=VALUE")
         ->allow_extra_args(false);
     add_threads_option(*command, threads);
     add_verbosity_options(*command);

@@ -36,30 +36,34 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* kAbout =
-    R"(Evaluates upscaled videos with the metrics used in video super-resolution papers.
+    R"(Evaluates upscaled videos with the metrics of video super-resolution papers.
 
   oasis-eval --model MODEL --dataset UDM10 MVSR4x --output results/
-                                                     upscales test sets, scores them, and prints
-                                                     a summary next to the published results
+      Upscale test sets, score them, and compare with the published results.
   oasis-eval --output upscaled/ --reference originals/ --html report.html
-                                                     scores every clip and writes an HTML report
-  oasis-eval --output upscaled/ --metrics dover      computes a no-reference metric
-  oasis-eval --compare a.json b.json c.json          compares b and c with a, clip by clip
+      Score every clip and write an HTML report.
+  oasis-eval --output upscaled/ --metrics dover
+      Compute a no-reference metric.
+  oasis-eval --compare a.json b.json c.json
+      Compare b and c with a, clip by clip.
 )";
 
 constexpr const char* kExamples = R"(More examples:
-  oasis-eval --output up.mp4 --reference gt.mp4 --metrics psnr_rgb,ssim_y --protocol dove
+  oasis-eval --output up.mp4 --reference gt.mp4 --metrics psnr_rgb,ssim_y \
+      --protocol dove
       Compute two metrics for one video, as DOVE's scripts do.
-  oasis-eval --output upscaled/ --reference originals/ --input small/ --weights weights/ \
+  oasis-eval --output upscaled/ --reference originals/ --input small/ \
       --protocol dove --published UDM10 --json r.json --html r.html
-      Compute the default metrics, and report them next to the published results.
+      Report the default metrics next to the published results.
 
-Clips are videos or image sequences. Clips are paired by name and frames by number; images of
-different sizes are scored separately. An interrupted run resumes with the unfinished clips
-(finished ones are cached in the folder FILE.clips next to the results).
+Clips are videos or image sequences. Clips are paired by name and frames by
+number; images of different sizes are scored separately. An interrupted run
+resumes with the unfinished clips (finished ones are cached in the folder
+FILE.clips next to the results).
 
-Exit status: 0 success, 1 failure, 2 usage error, 3 nothing could be scored, 6 some clips or weight
-files were invalid and the rest was scored, 130 interrupted, 143 terminated.)";
+Exit status: 0 success, 1 failure, 2 usage error, 3 nothing could be scored,
+4 out of memory, 6 some clips or weight files were invalid and the rest was
+scored, 130 interrupted, 143 terminated.)";
 
 struct Options {
   eval::EvaluationOptions evaluation;

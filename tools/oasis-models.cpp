@@ -27,17 +27,18 @@ using catalogue::Entry;
 constexpr const char* models_examples = R"(Examples:
   oasis-models list
   oasis-models get realesrgan-x4plus
-      Download a model now. Otherwise it is downloaded when --model first names it.
+      Download a model now instead of on first use.
   oasis-models get lpips-alex lpips-vgg dover clip-iqa raft
       Download the weights for all of oasis-eval's metrics.
   oasis-models default realesr-animevideov3
-      Set the model that oasis-infer uses without --model; "auto" restores automatic selection.
+      Use this model when oasis-infer has no --model; "auto" undoes that.
   oasis-models default runs/stage2/model
       Make a model that you trained the default.
 
-Models are stored in ~/.cache/oasis/models, or in OASIS_MODELS_DIR. For offline use, put the
-published files in ~/.cache/oasis/downloads, or in OASIS_DOWNLOADS_DIR. To add models of your own,
-list them in ~/.config/oasis/catalogue.yaml, in the format of models/catalogue.yaml.)";
+Models are stored in ~/.cache/oasis/models, or in OASIS_MODELS_DIR. For offline
+use, put the published files in ~/.cache/oasis/downloads, or in
+OASIS_DOWNLOADS_DIR. To add models of your own, list them in
+~/.config/oasis/catalogue.yaml, in the format of models/catalogue.yaml.)";
 
 std::string state_of(const Entry& entry) {
   if (!catalogue::installed(entry).empty()) {

@@ -26,7 +26,8 @@ CLI::Option* add_number(CLI::App& app, const char* name, Number& value, const ch
 inline void add_precision_option(CLI::App& app, std::string& precision) {
   app.add_option("--precision", precision,
                  "Compute precision: fp32, bf16 or fp16 (default: bf16 on GPUs and CPUs with "
-                 "native bf16 support, otherwise fp32)");
+                 "native bf16 support, otherwise fp32; for videos on Turing GPUs, per-frame "
+                 "models use fp16)");
 }
 
 inline CLI::Option* add_device_option(CLI::App& app, std::string& device) {
@@ -35,7 +36,7 @@ inline CLI::Option* add_device_option(CLI::App& app, std::string& device) {
 }
 
 inline void add_threads_option(CLI::App& app, int& threads) {
-  app.add_option("--threads", threads, "Number of CPU threads (default: all cores)")
+  app.add_option("--threads", threads, "Number of CPU threads (default: all available cores)")
       ->check(CLI::Range(0, 4096));
 }
 

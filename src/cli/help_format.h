@@ -14,7 +14,7 @@ namespace oasis::cli {
 inline constexpr const char* kMoved = "Moved";
 
 /// The text of `--help`: options in groups, each with the kind of its value and what it does, in
-/// lines of at most 100 characters.
+/// lines of at most 80 characters.
 class HelpFormat : public CLI::Formatter {
  public:
   HelpFormat() { label("Positionals", "Arguments"); }
@@ -47,8 +47,26 @@ class HelpFormat : public CLI::Formatter {
     return in_columns("  " + command->get_name(), command->get_description());
   }
 
+  /// A subcommand inherits its program's footer, and shows only its own examples from it.
+  std::string make_footer(const CLI::App* app) const override {
+    std::string footer = Formatter::make_footer(app);
+    if (app->get_parent() == nullptr) return footer;
+    const std::string program = "  " + app->get_parent()->get_name() + " ";
+    const std::string command = program + app->get_name() + " ";
+    std::istringstream lines(footer);
+    std::string text;
+    bool shown = true;
+    for (std::string line; std::getline(lines, line);) {
+      if (!line.starts_with("   ")) {  // deeper lines belong to the example above them
+        shown = !line.starts_with(program) || (line + " ").starts_with(command);
+      }
+      if (shown) text += line + "\n";
+    }
+    return std::regex_replace(text, std::regex("^Examples:\n(?! )"), "");
+  }
+
  private:
-  static constexpr std::size_t kColumn = 24, kWidth = 100;
+  static constexpr std::size_t kColumn = 24, kWidth = 80;
 
   /// " N" for a number, " a|b" for a choice, " WxH" where the option says so itself.
   static std::string value_of(const CLI::Option& option) {

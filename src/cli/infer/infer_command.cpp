@@ -35,25 +35,25 @@ namespace oasis::cli {
 namespace {
 
 constexpr const char* kAbout =
-    R"(Upscales videos and photos, by the model's scale (usually 4x) or to a given size.
+    R"(Upscales videos and photos, by the model's scale (usually 4x) or to any size.
 
-  oasis-infer small.mp4 large.mp4                  keeps audio, subtitles and metadata
-  oasis-infer dvd.vob large.mp4 --fit 1920x1080    fits the output to a 1080p screen
-  oasis-infer video.mkv large.mkv --resume         run it again to resume after an interruption
-  oasis-infer clips/ large/                        upscales every video and photo in a folder
+  oasis-infer in.mp4 out.mp4                    keeps audio, subtitles, metadata
+  oasis-infer dvd.vob out.mkv --fit 1920x1080   upscales a DVD to 1080p
+  oasis-infer in.mkv out.mkv --resume           resumes after an interruption
+  oasis-infer clips/ large/                     upscales a whole folder
 )";
 
 constexpr const char* kExamples = R"(More examples:
   oasis-infer video.mkv part.mkv --time 1:05-1:20 --model bicubic
       Upscale 15 seconds with bicubic interpolation, as a baseline.
-  oasis-infer small.mp4 large.mp4 --short-side 1080 --codec hevc --crf 18
+  oasis-infer in.mp4 out.mp4 --short-side 1080 --codec hevc --crf 18
       Write high-quality 1080p HEVC.
   oasis-infer frames/ upscaled/ --tile 1024x1024 --chunk 17
       Upscale an image sequence to PNG files, using less memory.
 
-Exit status: 0 success, 1 failure, 2 usage error, 3 unreadable input, 4 out of memory,
-5 damaged input (the decodable part was processed), 6 some files of a batch failed,
-130 interrupted, 143 terminated.)";
+Exit status: 0 success, 1 failure, 2 usage error, 3 unreadable input, 4 out of
+memory, 5 damaged input (the decodable part was processed), 6 some files of a
+batch failed, 130 interrupted, 143 terminated.)";
 
 /// One of the options that say how large the result is to be.
 CLI::Option* add_size_option(CLI::App& app, const char* name, jobs::SizeRequest& request,

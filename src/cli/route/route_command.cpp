@@ -22,8 +22,8 @@ namespace {
 constexpr const char* kAbout =
     R"(Assigns an attention pattern to every head of a model and writes the head map.
 
-The model runs on sample videos with global attention. Heads whose attention changes least under a
-sparse pattern get that pattern; the others stay global.
+The model runs on sample videos with global attention. Heads whose attention
+changes least under a sparse pattern get that pattern; the others stay global.
 
   oasis-route --model oasis-wan --videos HQ-VSR --out routing --on-base
   cp routing/head_map.yaml oasis-wan/
@@ -35,22 +35,22 @@ constexpr const char* kExamples = R"(Examples:
   oasis-route --model oasis-wan --videos phone/ --out routing --lq --rho 0.3
       Use low-quality videos as they are, and keep 30% of the heads global.
   oasis-route --model oasis-wan --videos HQ-VSR --out routing --budget 0.25 \
-              --patterns intra,window,window:5x9x9
-      Choose among three patterns, within a quarter of the all-global attention FLOPs.
+      --patterns intra,window,window:5x9x9
+      Choose among three patterns, within 25% of the all-global attention FLOPs.
   oasis-route --model oasis-wan --videos clips.txt --out routing --stability 20
       Check whether 20 random subsets of the listed videos give the same map.
-  oasis-route --model oasis-wan --videos HQ-VSR --out routing --attention 0:3,12:7
+  oasis-route --model oasis-wan --videos HQ-VSR --out maps --attention 0:3,12:7
       Plot the attention of all heads, and that of one query for two of them.
 
 Files in --out:
-  always              head_map.yaml, head_map.png, scores.csv, summary.txt, videos.txt, and
-                      statistics/, from which an interrupted run resumes
+  always              head_map.yaml, head_map.png, scores.csv, summary.txt,
+                      videos.txt, and statistics/ for resuming
   with --attention    attention.png, and query_attention.png if heads are named
   with several --rho  proportions.csv, head_map-RHO.yaml
   with --stability    stability.csv, stability.png
 
-Exit status: 0 done, 1 failed, 2 wrong usage, 3 no usable video, 4 out of memory,
-130 interrupted, 143 terminated.)";
+Exit status: 0 success, 1 failure, 2 usage error, 3 no usable video, 4 out of
+memory, 130 interrupted, 143 terminated.)";
 
 /// Options that need further parsing, or that only the program uses.
 struct RawOptions {

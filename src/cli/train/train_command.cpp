@@ -29,23 +29,28 @@
 namespace oasis::cli {
 namespace {
 
-constexpr const char* kAbout = R"(Trains OASIS.
+constexpr const char* kAbout = R"(Trains OASIS, or a small per-frame network.
 
-  oasis-train --config stage1.yaml                  trains stage 1, writing to its output folder
-  oasis-train --config stage1.yaml --resume auto    resumes from the latest checkpoint, if any
-  oasis-train --config stage2.yaml --gpus 8         trains stage 2 on 8 GPUs, one process each
+  oasis-train --config stage1.yaml            trains stage 1 of the paper
+  oasis-train --config stage1.yaml --resume   resumes from the latest checkpoint
+  oasis-train --config stage2.yaml --gpus 8   trains stage 2 on 8 GPUs
 )";
 
 constexpr const char* kExamples = R"(More examples:
-  oasis-train --config stage1.yaml --set optimizer.lr=5e-5 --resume auto
+  oasis-train --config stage1.yaml --set optimizer.lr=5e-5 --resume
       Resume with a different learning rate.
+  oasis-train --config stage1.yaml --dry-run
+      Estimate the VRAM and the time that training needs.
   oasis-train --config stage1.yaml --ridge 100
-      Only initialise the projector of the start model (projector_init: ridge does this for you).
+      Only initialise the start model's projector, as projector_init: ridge
+      does before training.
 
-Use oasis-data to check, preview and pack training data.
+docs/configuration.md lists all keys. Use oasis-data to check, preview and pack
+training data.
 
-Exit status: 0 success, 1 failure, 2 usage or configuration error, 3 unreadable input,
-4 out of memory, 130 interrupted, 143 terminated (the last two save a checkpoint first).)";
+Exit status: 0 success, 1 failure, 2 usage or configuration error, 3 unreadable
+input, 4 out of memory, 130 interrupted, 143 terminated (the last two save a
+checkpoint first).)";
 
 struct TrainOptions {
   std::filesystem::path config;
@@ -70,21 +75,27 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
   TrainOptions options;
   app.add_option("--config", options.config,
                  "Training configuration: a YAML file, or a bundled one such as stage1.yaml")
+      ->option_text("FILE")
       ->required();
   app.add_option("--set", options.overrides,
                  "Override a configuration key, such as optimizer.lr=5e-5; repeatable")
+      ->option_text("KEY=VALUE")
       ->allow_extra_args(false);
-  app.add_option("--resume", options.resume,
-                 "Resume from the latest checkpoint, or start from scratch if there is none")
-      ->check(CLI::IsMember({"auto"}));
+  auto* resume =
+      app.add_option("--resume", options.resume,
+                     "Resume from the latest checkpoint, or start from scratch if there is none")
+          ->expected(0, 1)
+          ->option_text("[auto]")
+          ->check(CLI::IsMember({"auto"}));
   app.add_flag("--dry-run", options.dry_run,
-               "Load everything, time three steps, and print the estimated run time and memory "
+               "Load everything, time three steps, and print the estimated run time and VRAM "
                "use; save nothing");
   auto* ridge =
       app.add_option("--ridge", options.ridge,
                      "Fit the start model's projector to its Wan encoder by ridge regression on N "
-                     "training samples, print the quality of the fit, and exit; N is optional")
+                     "training samples, print the quality of the fit, and exit")
           ->expected(0, 1)
+          ->option_text("[N]")
           ->default_str("100")
           ->check(CLI::PositiveNumber);
   auto* device = add_device_option(app, options.device);
@@ -113,6 +124,7 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
     for (auto* other : {check, preview, pack, ridge}) count->excludes(other);
   }
   if (!parse_command_line(app, "oasis-train", argc, argv)) return std::nullopt;
+  if (resume->count() > 0) options.resume = "auto";
   if (gpus->count() > 0) options.device = "cuda";
   if (options.processes > 1 && options.device.starts_with("cuda:")) {
     throw Error(ExitCode::usage,
