@@ -45,6 +45,11 @@ bool is_made_by_muxer(const AVStream& stream, unsigned chapters) {
   return (chapters > 0 && tag == MKTAG('t', 'e', 'x', 't')) || tag == MKTAG('t', 'm', 'c', 'd');
 }
 
+/// A DVD's navigation packets mean nothing off the disc, so dropping them is no loss.
+bool is_disc_navigation(const AVStream& stream) {
+  return stream.codecpar->codec_id == AV_CODEC_ID_DVD_NAV;
+}
+
 /// Codecs that FFmpeg calls experimental in MP4, though players know them by now.
 bool is_taken_for_experimental(AVCodecID codec) {
   return codec == AV_CODEC_ID_FLAC || codec == AV_CODEC_ID_TRUEHD || codec == AV_CODEC_ID_OPUS;
@@ -101,7 +106,7 @@ bool is_attachment(const AVStream& stream) {
 
 std::string name_of(const AVStream& stream) {
   const char* kind = av_get_media_type_string(stream.codecpar->codec_type);
-  if (is_cover(stream)) return "cover picture";
+  if (is_cover(stream)) return "cover art";
   const AVDictionaryEntry* file = av_dict_get(stream.metadata, "filename", nullptr, 0);
   if (is_attachment(stream) && file != nullptr) return fmt::format("attachment {}", file->value);
   return fmt::format("{} stream {} ({})", kind != nullptr ? kind : "unknown", stream.index,
@@ -237,13 +242,15 @@ std::string StreamCopier::describe_losses(const std::vector<const AVStream*>& lo
       best == 0 ? std::string("no supported container keeps them")
                 : fmt::format("an output named {} keeps {}", best_name,
                               best == static_cast<long>(lost.size()) ? "them" : "some of them");
-  return fmt::format("{} cannot hold, and loses: {}; {}", output, names, advice);
+  return fmt::format("{} cannot hold these streams, which are dropped: {}; {}", output, names,
+                     advice);
 }
 
 std::string StreamCopier::losses_without_container() const {
   std::vector<const AVStream*> lost;
   for (const Route& route : routes_) {
     const AVStream* stream = route.source;
+    if (is_disc_navigation(*stream)) continue;
     if (stream->index != video_stream_ && !is_made_by_muxer(*stream, input_.file().nb_chapters)) {
       lost.push_back(stream);
     }
@@ -271,7 +278,8 @@ bool StreamCopier::add_stream(const AVStream& source, AVFormatContext& output) {
       log::info("{}: {} changes its format midway, and is re-encoded as {} with {} channels", path_,
                 name_of(source), codec, target.codecpar->ch_layout.nb_channels);
     } else {
-      log::info("{}: {} becomes {}, which {} holds", path_, name_of(source), codec, format.name);
+      log::info("{}: {} is converted to {}, which {} supports", path_, name_of(source), codec,
+                format.name);
     }
   } else {
     describe_copy(source, target, output);
@@ -304,7 +312,7 @@ AVStream* StreamCopier::add_streams(AVFormatContext& output, std::string& losses
     if (!kept || is_cover(*source)) input_.leave_out(static_cast<int>(i));
     const bool made_again =
         made_by_muxer && (is_mp4_family(*output.oformat) || input_.file().nb_chapters > 0);
-    if (!kept && !made_again) lost.push_back(source);
+    if (!kept && !made_again && !is_disc_navigation(*source)) lost.push_back(source);
   }
   copy_tags(input_.file().metadata, &output.metadata);
   keep_tags(output);
@@ -324,8 +332,8 @@ void StreamCopier::keep_tags(AVFormatContext& output) const {
   const std::span streams(output.streams, output.nb_streams);
   if (std::ranges::any_of(streams, [](const AVStream* stream) { return is_cover(*stream); })) {
     log::warn(
-        "{}: metadata such as com.apple.quicktime.creationdate is left out, since {} has no "
-        "room for it beside a cover picture; .mkv has",
+        "{}: metadata such as com.apple.quicktime.creationdate is dropped, since {} cannot hold it "
+        "together with cover art; .mkv can",
         path_, output.oformat->name);
     return;
   }
@@ -483,7 +491,7 @@ void StreamCopier::write_covers(AVFormatContext& output) const {
     picture->pts = picture->dts = 0;
     const int error = av_write_frame(&output, picture.get());
     if (error < 0) {
-      throw Error(fmt::format("cannot copy the cover picture of {}: {}", path_, av_message(error)));
+      throw Error(fmt::format("cannot copy the cover art of {}: {}", path_, av_message(error)));
     }
   }
 }

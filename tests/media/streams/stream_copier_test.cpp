@@ -144,7 +144,17 @@ TEST_F(StreamCopierTest, CoverPicturesStayCovers) {
   }
   copy(inputs[0], at("out.mov"));
   ASSERT_EQ(writer_warnings_.size(), 1u);
-  EXPECT_NE(writer_warnings_[0].find("cover picture"), std::string::npos) << writer_warnings_[0];
+  EXPECT_NE(writer_warnings_[0].find("cover art"), std::string::npos) << writer_warnings_[0];
+}
+
+TEST_F(StreamCopierTest, DvdNavigationIsDroppedWithoutAWarning) {
+  const std::string in = make("dvd.vob",
+                              "-f lavfi -i testsrc2=size=64x48:duration=0.4 -f lavfi -i "
+                              "sine=duration=0.4:r=48000 -c:v mpeg2video -c:a ac3 -f dvd");
+  ASSERT_NE(codecs(in, "d").find("dvd_nav_packet"), std::string::npos);
+  copy(in, at("out.mkv"));
+  EXPECT_TRUE(writer_warnings_.empty()) << writer_warnings_.front();
+  EXPECT_EQ(codecs(at("out.mkv"), "a"), "ac3\n");
 }
 
 TEST_F(StreamCopierTest, ClosedCaptionsStayOnTheirPictures) {
