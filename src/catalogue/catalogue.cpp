@@ -172,8 +172,8 @@ const Entry& Catalogue::at(const std::string& name) const {
   for (const Entry& entry : entries_) names.push_back(entry.name);
   const std::string near = config::nearest_name(name, names);
   throw Error(ExitCode::usage,
-              fmt::format("there is no model '{}'{} oasis-models list shows the available models",
-                          name, near.empty() ? ":" : fmt::format("; did you mean '{}'?", near)));
+              fmt::format("unknown model '{}'{} oasis-models list shows the available models", name,
+                          near.empty() ? ":" : fmt::format("; did you mean '{}'?", near)));
 }
 
 std::string default_model() {

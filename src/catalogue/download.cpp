@@ -128,7 +128,7 @@ struct Failure {
 };
 
 Failure failed_status(long status) {
-  const std::string answer = fmt::format("the server answered {}", status);
+  const std::string answer = fmt::format("the server returned {}", status);
   switch (status) {
     case 401:
     case 403:

@@ -259,10 +259,11 @@ model::ModelFolder find_denoising_model(const std::string& name, double strength
     throw Error(ExitCode::usage, fmt::format("--denoise {}: choose from 0 to 1", strength));
   }
   if (!has_denoise(name)) {
-    throw Error(ExitCode::usage,
-                fmt::format("--denoise: {} has no such setting; leave it out, or use --model "
-                            "realesr-general-x4v3",
-                            name));
+    throw Error(
+        ExitCode::usage,
+        fmt::format(
+            "--denoise: {} has no such setting; omit it, or use --model realesr-general-x4v3",
+            name));
   }
   model::ModelFolder folder = find_model(name, options);
   if (strength == 1) return folder;

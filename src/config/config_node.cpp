@@ -231,7 +231,7 @@ std::size_t ConfigNode::place_among(const std::vector<std::string>& known, const
   const auto found = std::find(known.begin(), known.end(), small_letters(word));
   if (found != known.end()) return static_cast<std::size_t>(found - known.begin());
   const std::string near = nearest_name(word, known);
-  fail(key, fmt::format("{}'{}' is none of {}{}", key == word ? "" : key + ": ", word,
+  fail(key, fmt::format("{}'{}' is not one of {}{}", key == word ? "" : key + ": ", word,
                         fmt::join(known, ", "),
                         near.empty() ? "" : fmt::format("; did you mean '{}'?", near)));
 }

@@ -120,8 +120,8 @@ void merge(const MergeOptions& options) {
   const model::DitLora lora = model::read_lora(options.lora);
   const auto known = about.files.find("dit.safetensors");
   if (!lora.base.empty() && known != about.files.end() && known->second != lora.base) {
-    log::warn("{}: this LoRA was trained on other weights than those of {}", options.lora.string(),
-              options.model.string());
+    log::warn("{}: this LoRA was trained on different weights from those of {}",
+              options.lora.string(), options.model.string());
   }
   StagedFolder folder(options.out);
   copy_weights(options.model, folder.path(), {"dit"});

@@ -38,7 +38,7 @@ struct Source {
 };
 
 Source open_source(const std::string& part, const fs::path& path) {
-  if (!fs::exists(path)) throw unreadable(path, "there is no such file (for the {})", part);
+  if (!fs::exists(path)) throw unreadable(path, "no such file (for the {})", part);
   Source source{part, path, checkpoint::load_weights(path)};
   log::info("{}: found {} tensors in {}", part, source.tensors.size(), path.string());
   return source;

@@ -30,7 +30,7 @@ std::string card_note(const std::string& name, int major, int minor) {
   return fmt::format("{} (compute capability {}.{}) is {}", name, major, minor,
                      use == CardUse::operations
                          ? "older than Ampere: LibTorch's operators replace the custom kernels"
-                         : "too old for LibTorch 2.11: the CPU does the work");
+                         : "too old for LibTorch 2.11: the CPU is used instead");
 }
 
 }  // namespace oasis

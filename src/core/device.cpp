@@ -74,10 +74,10 @@ std::vector<c10::Device> parse_devices(const std::string& name, int gpus) {
       throw Error(fmt::format("{} Use --device cpu until then.", note));
     }
 #ifndef OASIS_WITH_CUDA
-    throw Error("this build has no CUDA: scripts/setup says why it was left out; use --device cpu");
+    throw Error("this build has no CUDA: scripts/setup prints the reason; use --device cpu");
 #endif
-    throw Error(fmt::format("device '{}' is not there: {} CUDA device(s) found; use --device cpu",
-                            name, gpus));
+    throw Error(fmt::format(
+        "device '{}' is not available: {} CUDA device(s) found; use --device cpu", name, gpus));
   }
   std::vector<c10::Device> devices;
   for (int index = first; index < (indexed ? first + 1 : gpus); ++index) {

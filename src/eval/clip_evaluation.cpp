@@ -69,7 +69,7 @@ FrameMatch settle_frames(const ClipPair& pair, const StreamOptions& reading, Ali
 // The next frame, brought to the size of the result.
 at::Tensor next_frame(FrameStream& stream, const Protocol& protocol, const ClipResult& result) {
   const auto next = stream.next();
-  if (!next) refuse(fmt::format("{} ends too early", result.name));
+  if (!next) refuse(fmt::format("{} is truncated", result.name));
   const at::Tensor& frame = *next;
   const std::int64_t below = frame.size(1) - result.height;
   const std::int64_t beside = frame.size(2) - result.width;

@@ -68,7 +68,7 @@ void PictureCollector::finish(ClipResult& result, const std::filesystem::path& i
     try {
       shown.bicubic = bicubic(pair, input, options);
     } catch (const Error& error) {
-      result.notes.push_back(fmt::format("no bicubic picture: {}", error.what()));
+      result.notes.push_back(fmt::format("no bicubic image: {}", error.what()));
     }
     result.pictures.frames.push_back(std::move(shown));
   };

@@ -40,10 +40,9 @@ std::vector<std::string> notes_on(const std::vector<EvaluationResult>& methods) 
       if (!clips.contains(name)) notes.push_back(fmt::format("{} has no {}", method.method, name));
     }
     if (method.protocol_text != methods.front().protocol_text) {
-      notes.push_back(
-          fmt::format("{} was evaluated by another protocol than {}: the numbers do "
-                      "not compare",
-                      method.method, methods.front().method));
+      notes.push_back(fmt::format(
+          "{} was evaluated with a different protocol from {}: the scores are not comparable",
+          method.method, methods.front().method));
     }
   }
   return notes;
@@ -69,12 +68,12 @@ void note_metrics(const std::vector<EvaluationResult>& methods, std::vector<std:
     for (const auto& method : methods) {
       if (has_score(method, metric)) continue;
       lacking +=
-          fmt::format("{}{} has no scores of it", lacking.empty() ? "" : ", ", method.method);
+          fmt::format("{}{} has no scores for it", lacking.empty() ? "" : ", ", method.method);
       for (const auto& missing : method.missing) {
         if (missing.key == metric) lacking += fmt::format(" ({})", missing.reason);
       }
     }
-    if (!lacking.empty()) notes.push_back(fmt::format("{} is left out: {}", metric, lacking));
+    if (!lacking.empty()) notes.push_back(fmt::format("{} is omitted: {}", metric, lacking));
   }
 }
 
@@ -146,7 +145,7 @@ Comparison compare(std::vector<EvaluationResult> methods) {
         comparison.differences.push_back(std::move(difference));
       } else if (compared) {
         comparison.notes.push_back(
-            fmt::format("{} is left out for {}: no clip's difference from {} is finite", metric.key,
+            fmt::format("{} is omitted for {}: no clip's difference from {} is finite", metric.key,
                         methods[i].method, first.method));
       }
     }

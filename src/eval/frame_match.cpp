@@ -143,7 +143,7 @@ FrameMatch match_frames(const ClipPair& pair, const StreamOptions& reading) {
   for (const std::int64_t frame : ours.lonely) lonely.push_back(output.name_of(frame));
   for (const std::int64_t frame : theirs.lonely) lonely.push_back(reference.name_of(frame));
   if (!lonely.empty()) {
-    match.difference = fmt::format("{}; without a partner: {}",
+    match.difference = fmt::format("{}; unpaired: {}",
                                    lengths(pair, ours.common.size() + ours.lonely.size(),
                                            theirs.common.size() + theirs.lonely.size()),
                                    some_of(lonely));

@@ -79,7 +79,7 @@ Metric metric_named(const std::string& name, const Protocol& protocol) {
   for (Metric& metric : all_metrics(protocol)) {
     if (metric.name == name) return std::move(metric);
   }
-  throw Error(fmt::format("there is no metric {}", name));
+  throw Error(fmt::format("unknown metric {}", name));
 }
 
 std::vector<std::string> known_metrics() {

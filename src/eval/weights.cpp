@@ -16,8 +16,8 @@ namespace oasis::eval {
 std::string weights_help() {
   const auto all = catalogue::Catalogue::load();
   std::string text =
-      "Weight files of the metrics. Download them with oasis-models, or pass --weights FOLDER to "
-      "load\nthem by file name from your own folder. Files with a known hash are verified.\n";
+      "Weight files of the metrics. Download them with oasis-models, or pass\n--weights FOLDER to "
+      "load them by file name from your own folder. Files with a\nknown hash are verified.\n";
   for (const Metric& metric : all_metrics({})) {
     const auto& files = metric.files;
     if (files.empty()) {
@@ -27,7 +27,7 @@ std::string weights_help() {
     text += fmt::format("\n{}: oasis-models get {}\n", metric.name, files.front().entry);
     for (const auto& file : files) text += fmt::format("  {}\n", fmt::join(file.names, " or "));
     for (const auto& file : all.at(files.front().entry).sources.front()) {
-      text += fmt::format("    from {}\n    sha256 {}\n", file.from, file.sha256);
+      text += fmt::format("  source: {}\n    sha256 {}\n", file.from, file.sha256);
     }
   }
   return text;
@@ -50,7 +50,7 @@ WeightFolder::Found WeightFolder::find(const WeightFile& file) {
     if (checked_ && official != files.end() && path.extension() != ".safetensors" &&
         hash != "sha256:" + official->sha256) {
       return {{},
-              fmt::format("{} is not the official file: its hash is {}, not sha256:{}; fetch it "
+              fmt::format("{} is not the official file: its hash is {}, not sha256:{}; download it "
                           "again, or pass --unchecked-weights",
                           path.string(), hash, official->sha256),
               true};

@@ -24,7 +24,7 @@ at::Tensor warp(const at::Tensor& source, const at::Tensor& flow, WarpPadding pa
   if (source.dim() != 4 || flow.dim() != 4 || flow.size(1) != 2 || source.size(0) != flow.size(0) ||
       source.size(2) != flow.size(2) || source.size(3) != flow.size(3)) {
     throw Error(ExitCode::failed,
-                fmt::format("warp: a picture of [{}] and a flow of [{}]",
+                fmt::format("warp: an image of [{}] does not match a flow of [{}]",
                             fmt::join(source.sizes(), ", "), fmt::join(flow.sizes(), ", ")));
   }
   const std::int64_t rows = source.size(2);

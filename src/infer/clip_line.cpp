@@ -63,7 +63,7 @@ void ClipLine::work_on(Copy& copy, int threads) {
       }
       if (pending_signal() == 0 && --working_ > 0) {
         const std::string reason = error.what();
-        log::warn("{} fails, and the other devices go on without it: {}", device.str(),
+        log::warn("{} failed; the other devices continue without it: {}", device.str(),
                   reason.substr(0, reason.find('\n')));
         copy.failed = true;
         jobs_.push({*next});

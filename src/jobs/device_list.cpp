@@ -42,14 +42,14 @@ std::vector<c10::Device> parse_device_list(const std::string& text,
       std::ranges::transform(here, known.begin(), &c10::Device::str);
       throw Error(
           ExitCode::usage,
-          fmt::format("--devices: there is no \"{}\" here; there are {}; \"all\" takes every "
-                      "GPU",
-                      name, fmt::join(known, ", ")));
+          fmt::format(
+              "--devices: \"{}\" is not available; available: {}; \"all\" selects every GPU", name,
+              fmt::join(known, ", ")));
     }
     devices.push_back(*found);
     if (devices.front().type() != found->type()) {
       throw Error(ExitCode::usage, fmt::format("--devices {}: a CPU and a GPU produce slightly "
-                                               "different frames; name devices of one kind",
+                                               "different frames; choose devices of one type",
                                                text));
     }
   }

@@ -138,7 +138,7 @@ bool report_model(const std::string& name) {
   std::vector<model::FileStatus> files;
   good = report("files", [&] {
     files = verify_files(*model);
-    return fmt::format("{}, each compared with its hash", files.size());
+    return fmt::format("{}, each checked against its hash", files.size());
   });
   constexpr std::array states = {"good", "CHANGED: not the file that model.yaml describes",
                                  "MISSING", "not listed in model.yaml"};
@@ -168,7 +168,7 @@ bool check_installation(const std::string& model, const std::string& device,
     return fmt::format("{:.1f} GiB available",
                        static_cast<double>(available_memory()) / (1LL << 30));
   });
-  report("processors", [] { return fmt::format("{}", thread_count(0)); });
+  report("CPU cores", [] { return fmt::format("{}", thread_count(0)); });
   bool good = report_devices(device);
   {
     const StagedFolder folder(std::filesystem::temp_directory_path() /

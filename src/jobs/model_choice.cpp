@@ -76,7 +76,7 @@ std::optional<ModelChoice> settled_choice() {
     log::warn("{}, your default, is no longer a model: oasis-models default chooses another", name);
     return std::nullopt;
   }
-  return ModelChoice{name, "your choice with oasis-models default", ""};
+  return ModelChoice{name, "set with oasis-models default", ""};
 }
 
 /// The choice for one video.
@@ -94,7 +94,7 @@ class ModelChooser {
     auto settled = settled_choice();
     if (wishes_.denoise) {
       if (settled && takes_denoise(settled->name)) return *settled;
-      return {kX4Models.fast, "it has the setting --denoise", ""};
+      return {kX4Models.fast, "selected by --denoise", ""};
     }
     if (settled) return *settled;
     if (const auto installed = installed_choice()) return *installed;
@@ -102,7 +102,7 @@ class ModelChooser {
       if (const auto x2 = choose_published(kX2Models, patience)) return *x2;
     }
     if (const auto x4 = choose_published(kX4Models, patience)) return *x4;
-    return {kShipped, "it ships with the program", kForAnimation};
+    return {kShipped, "the bundled model", kForAnimation};
   }
 
   /// Seconds for all frames. Each model is timed once.

@@ -74,11 +74,11 @@ Models open_models(const std::vector<model::ModelFolder>& folders,
   }
   if (models.size() < 2 || models[0]->scale() == 1) return models;
   if (models[0]->rules().frames_alone || !models[1]->rules().frames_alone) {
-    throw Error(ExitCode::usage,
-                fmt::format("--model {}+{}: the first must be an x1 model; or it must see several "
-                            "frames, as oasis-tiny does, and the second single ones, as "
-                            "realesr-general-x4v3 does",
-                            folders[0].card.name, folders[1].card.name));
+    throw Error(
+        ExitCode::usage,
+        fmt::format("--model {}+{}: the first must be an x1 model, or a multi-frame model such as "
+                    "oasis-tiny followed by a per-frame model such as realesr-general-x4v3",
+                    folders[0].card.name, folders[1].card.name));
   }
   return models;
 }

@@ -68,7 +68,7 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
     const std::string text = fmt::format("{} is damaged", job.input.string());
     if (!claim) throw Error(ExitCode::unreadable_input, text);
     report.damaged = true;
-    warn(text + "; what can be decoded is kept", report);
+    warn(text + "; the decodable part is kept", report);
   }
   made.source = {photo.picture.width, photo.picture.height};
   made.result = settings_.output = photo_size(made.source, options_.size, rules_.scale);

@@ -42,8 +42,9 @@ fs::path page_for(const FileOptions& options) {
   fs::path page = options.output;
   if (page.empty()) (page = options.input) += ".preview.html";
   if (page.extension() != ".html") {
-    throw Error(ExitCode::usage,
-                fmt::format("--preview writes a page: {} does not end in .html", page.string()));
+    throw Error(
+        ExitCode::usage,
+        fmt::format("--preview writes an HTML page: {} does not end in .html", page.string()));
   }
   if (fs::exists(page) && !options.writing.overwrite) {
     throw Error(ExitCode::usage, fmt::format("{} exists; --overwrite replaces it", page.string()));
@@ -188,7 +189,7 @@ nlohmann::ordered_json models_elsewhere(const catalogue::Catalogue& catalogue) {
 fs::path write_preview(const FileOptions& options, const std::vector<std::string>& arguments) {
   if (media::is_pipe(options.input)) {
     throw Error(ExitCode::usage,
-                "--preview has to seek in the video and cannot read a pipe: name a file");
+                "--preview has to seek in the video and cannot read a pipe: pass a file");
   }
   const fs::path page = page_for(options);
   set_threads(options.threads);

@@ -21,9 +21,11 @@ std::int64_t nearest_even(double side) {
 
 std::int64_t require_even(std::int64_t side, const char* option) {
   if (side < 2 || side % 2 != 0) {
-    throw Error(ExitCode::usage, fmt::format("{}: {} is not a positive even number; video with "
-                                             "4:2:0 colour has even sides",
-                                             option, side));
+    throw Error(
+        ExitCode::usage,
+        fmt::format(
+            "{}: {} is not a positive even number; 4:2:0 video needs an even width and height",
+            option, side));
   }
   return side;
 }
@@ -100,7 +102,7 @@ void parse_size_request(const std::string& option, const std::string& text, Size
   } else {
     throw Error(
         ExitCode::usage,
-        fmt::format("{}: \"{}\" is no size: write 1920x1080, 1080p, 2x or 50%", option, text));
+        fmt::format("{}: \"{}\" is not a size: write 1920x1080, 1080p, 2x or 50%", option, text));
   }
 }
 

@@ -48,7 +48,7 @@ std::string find_fault(const FileOptions& options, std::int64_t& frames) {
     const double shown = static_cast<double>(made.pts - first_made) * result_tick;
     constexpr double tolerance = 0.002;  // seconds: Matroska counts in thousandths
     if (timed && std::abs(due - shown) > tolerance) {
-      return fmt::format("frame {} is shown at {:.3f} s, and in the source at {:.3f} s", frames,
+      return fmt::format("frame {} has the timestamp {:.3f} s, but {:.3f} s in the source", frames,
                          shown, due);
     }
     times.length = due + static_cast<double>(original.duration) * source_tick;

@@ -64,9 +64,9 @@ RangedReader::RangedReader(VideoReader& reader, const FrameRange& range)
     return;
   }
   throw Error(ExitCode::unreadable_input,
-              index_ == 0 ? std::string("the input holds no frame that can be decoded")
-                          : fmt::format("no frame of the input lies in the range asked for: it has "
-                                        "{} frames; choose another --frames or --time",
+              index_ == 0 ? std::string("the input has no decodable frame")
+                          : fmt::format("the requested range is outside the input: it has {} "
+                                        "frames; choose another --frames or --time",
                                         index_));
 }
 

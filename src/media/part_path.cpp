@@ -72,14 +72,15 @@ void check_source(const fs::path& path, const fs::path& source) {
     std::error_code error;
     const bool same = fs::equivalent(path, source, error);
     throw Error(ExitCode::usage,
-                fmt::format("the output {} {}; name another one", path.string(),
+                fmt::format("the output {} {}; choose another one", path.string(),
                             same ? "is the input itself"
-                                 : fmt::format("holds the input {}", source.string())));
+                                 : fmt::format("contains the input {}", source.string())));
   }
   if (is_image_of(source, path)) {
-    throw Error(ExitCode::usage, fmt::format("the output {} is one of the images in the input {}; "
-                                             "name another one",
-                                             path.string(), source.string()));
+    throw Error(
+        ExitCode::usage,
+        fmt::format("the output {} is one of the images in the input {}; choose another one",
+                    path.string(), source.string()));
   }
 }
 
@@ -92,13 +93,13 @@ void check_replaceable(const fs::path& path, OutputKind kind, bool overwrite) {
     throw Error(ExitCode::usage, path.string() + " " + why);
   };
   if (kind == OutputKind::file) {
-    if (fs::is_directory(status)) refuse("is a folder; name a file in it");
+    if (fs::is_directory(status)) refuse("is a folder; specify a file in it");
     if (!fs::is_regular_file(status)) refuse("is not a regular file");
-    if (!overwrite) refuse("exists already; add --overwrite to replace it");
+    if (!overwrite) refuse("already exists; add --overwrite to replace it");
     return;
   }
   if (!fs::is_directory(status)) {
-    refuse("is a file, not a folder for images; name a folder, or end the name in .mkv or .png");
+    refuse("is a file, not a folder for images; specify a folder, or end the name in .mkv or .png");
   }
   if (kind == OutputKind::photo_folder) return;
   const std::string work = work_name(path).string() + ".";
@@ -107,14 +108,14 @@ void check_replaceable(const fs::path& path, OutputKind kind, bool overwrite) {
     if (entry.path().string().starts_with(work)) continue;
     if (!is_result_image(entry.path())) {
       refuse(
-          fmt::format("is a folder with other files ({}) and is left alone; for images name a "
-                      "new folder, for a video a file, such as {}",
+          fmt::format("is a folder with other files ({}) and is not replaced; specify a new folder "
+                      "for images, or a video file such as {}",
                       entry.path().filename().string(), (path / "large.mkv").string()));
     }
     holds_result = true;
   }
   if (holds_result && !overwrite) {
-    refuse("holds images of an earlier run; add --overwrite to replace them");
+    refuse("contains images from an earlier run; add --overwrite to replace them");
   }
 }
 
@@ -170,7 +171,7 @@ void check_output(const fs::path& path, const WriterOptions& options, OutputKind
   const fs::path folder = plain.parent_path();
   if (!folder.empty() && !fs::is_directory(folder, error)) {
     throw Error(ExitCode::usage,
-                fmt::format("the folder {} does not exist; make it first", folder.string()));
+                fmt::format("the folder {} does not exist; create it first", folder.string()));
   }
 }
 
@@ -182,16 +183,18 @@ std::shared_ptr<OutputClaim> claim_output(const fs::path& path, const WriterOpti
   const fs::path work = work_name(plain);
   const fs::path part = name_beside(work, ".part");
   if (!options.source.empty() && holds(part, options.source)) {
-    throw Error(ExitCode::usage, fmt::format("the input {} has the name that the output is written "
-                                             "under; name another output",
-                                             options.source.string()));
+    throw Error(
+        ExitCode::usage,
+        fmt::format(
+            "the input {} has the name of the output's temporary file; choose another output",
+            options.source.string()));
   }
   const bool lasting = kind == OutputKind::image_folder && !options.parts.empty();
   if (!lasting) return std::make_shared<OutputClaim>(work);
   const bool in_the_way = fs::exists(part, error) && !fs::is_empty(part, error);
   if (in_the_way && !fs::exists(options.parts / "images", error)) {
-    throw Error(ExitCode::usage, fmt::format("{} is in the way, and belongs to no interrupted run: "
-                                             "move it, or name another output",
+    throw Error(ExitCode::usage, fmt::format("{} already exists and is not from an interrupted "
+                                             "run: move it, or choose another output",
                                              part.string()));
   }
   return std::make_shared<OutputClaim>(work, OutputClaim::Part::lasting);

@@ -86,7 +86,7 @@ class FramePlanes {
     if (border < 0 || rows < 1 || cols < 1) {
       throw Error(
           ExitCode::usage,
-          fmt::format("a border of {} pixels cannot be cut from {}x{}; choose a smaller one",
+          fmt::format("a border of {} pixels cannot be cropped from {}x{}; choose a smaller one",
                       border, frame.size(2), frame.size(1)));
     }
     rgb_ = frame.narrow(1, border, rows).narrow(2, border, cols);

@@ -17,7 +17,8 @@ template <typename Enum, std::size_t N>
 Enum value_named(const std::string& name, const std::array<const char*, N>& names) {
   const auto found = std::find(names.begin(), names.end(), name);
   if (found == names.end()) {
-    throw Error(ExitCode::usage, fmt::format("\"{}\" is none of {}", name, fmt::join(names, ", ")));
+    throw Error(ExitCode::usage,
+                fmt::format("\"{}\" is not one of {}", name, fmt::join(names, ", ")));
   }
   return static_cast<Enum>(found - names.begin());
 }

@@ -29,13 +29,13 @@ namespace {
 void check_option(const Family& family, const std::string& name, const std::string& value) {
   const auto found = std::ranges::find(family.options, name, &ModelOption::name);
   if (found == family.options.end()) {
-    throw Error(ExitCode::usage, fmt::format("--{}: {} models have no such option; leave it out",
-                                             name, family.name));
+    throw Error(ExitCode::usage,
+                fmt::format("--{}: {} models have no such option; omit it", name, family.name));
   }
   const auto& values = found->values;
   if (!values.empty() && std::ranges::find(values, value) == values.end()) {
     throw Error(ExitCode::usage,
-                fmt::format("--{}: {} is none of {}", name, value, fmt::join(values, ", ")));
+                fmt::format("--{}: {} is not one of {}", name, value, fmt::join(values, ", ")));
   }
 }
 

@@ -25,8 +25,8 @@ void check_assignment(const nn::HeadPatterns& heads, const AssignmentProblem& pr
   for (const auto& row : heads) {
     for (const std::string& name : row) {
       if (name == "global" || std::ranges::count(problem.patterns, name) > 0) continue;
-      throw Error(fmt::format("the assignment policy chose '{}', which is none of global, {}", name,
-                              fmt::join(problem.patterns, ", ")));
+      throw Error(fmt::format("the assignment policy chose '{}', which is not one of global, {}",
+                              name, fmt::join(problem.patterns, ", ")));
     }
   }
 }

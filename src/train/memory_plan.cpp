@@ -208,7 +208,7 @@ std::string describe_cards(const model::ModelDescription& about, TrainConfig con
   std::string text =
       fmt::format("{:>9} {:>10} {:>8} {:>8} {:>8} {:>9} {:>9} {:>7} {:>6} {:>8} {:>6} {:>8}\n",
                   "VRAM", "recompute", "offload", "plan GB", "weights", "optimizer", "gradients",
-                  "helpers", "DiT", "decoder", "rest", "host GB");
+                  "aux", "DiT", "decoder", "other", "host GB");
   for (const std::int64_t card : {16, 24, 48, 80, 141}) {
     const TrainingRoom room = idle_gpu(card * 1000000000, world);
     const TrainingPlan chosen = fastest_plan(about, asked, room);

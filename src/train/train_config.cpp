@@ -24,7 +24,7 @@ using config::ConfigNode;
 namespace fs = std::filesystem;
 using Missing = std::vector<MissingFile>;
 
-constexpr const char* kWan = "wan2.1-t2v-1.3b";  // of the catalogue
+constexpr const char* kWan = "wan2.1-t2v-1.3b wan2.1-umt5";  // of the catalogue
 
 // `read` replaces a value, its default, by that of the file if there is one.
 
@@ -269,7 +269,7 @@ LoraOptions read_lora(const ConfigNode& node) {
   for (const std::string& target : lora.targets) {
     if (std::find(known.begin(), known.end(), target) != known.end()) continue;
     node.fail("targets",
-              fmt::format("targets: '{}' is none of {}", target, fmt::join(known, ", ")));
+              fmt::format("targets: '{}' is not one of {}", target, fmt::join(known, ", ")));
   }
   node.reject_unknown();
   return lora;

@@ -170,7 +170,7 @@ TEST_P(Files, ConfigurationsAreUnderstood) {
       train::load_train_config(entry.path(), {});
     } catch (const Error& error) {  // what remains to be wished for
       EXPECT_THAT(error.what(),
-                  testing::ContainsRegex("names (a file|files) that (is|are) not there"));
+                  testing::ContainsRegex("names (a file|files) that (is|are) missing"));
     }
     ++files;
   }

@@ -45,9 +45,9 @@ TEST(ConfigNode, TakesAWordOutOfAList) {
   EXPECT_EQ(node.choice("a", words), 1);
   EXPECT_EQ(node.choice("absent", words, 7), 7);
   EXPECT_EQ(message_of([&] { node.choice("b", words, 7); }),
-            "x.yaml:2: b: 'rafts' is none of off, raft, dis; did you mean 'raft'?");
+            "x.yaml:2: b: 'rafts' is not one of off, raft, dis; did you mean 'raft'?");
   EXPECT_EQ(message_of([&] { node.choice("c", words); }),
-            "x.yaml:3: c: 'x' is none of off, raft, dis");
+            "x.yaml:3: c: 'x' is not one of off, raft, dis");
 }
 
 TEST(ConfigNode, AMissingKeyIsFoundUnderItsMisspeltName) {

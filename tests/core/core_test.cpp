@@ -68,7 +68,7 @@ TEST(Card, GenerationsServeAsFarAsTheyReach) {
   EXPECT_EQ(card_use(8, 0), CardUse::kernels);
   EXPECT_EQ(card_use(12, 0), CardUse::kernels);
   EXPECT_THAT(card_note("Tesla T4", 7, 5), testing::HasSubstr("older than Ampere"));
-  EXPECT_THAT(card_note("Tesla V100", 7, 0), testing::HasSubstr("the CPU does the work"));
+  EXPECT_THAT(card_note("Tesla V100", 7, 0), testing::HasSubstr("the CPU is used instead"));
   EXPECT_EQ(card_note("RTX 4090", 8, 9), "");
 }
 

@@ -102,7 +102,7 @@ TEST(DegradationOptions, RefusesWhatCannotBeMeant) {
   };
   const std::vector<Row> rows{
       {"poison: byte", "unknown key 'poison'; did you mean 'poisson'?"},
-      {"poisson: bytes", "'bytes' is none of unit, byte"},
+      {"poisson: bytes", "'bytes' is not one of unit, byte"},
       {"temporal: {p_typ: 0.1}", "did you mean 'p_type'?"},
       {"temporal: {p_type: 1.5}", "not a probability"},
       {"scale: 0", "'scale'"},
@@ -125,7 +125,7 @@ TEST(DegradationOptions, RefusesWhatCannotBeMeant) {
       {"pipeline: [{op: resize_to_target, scale: {range: [1, 2]}}]", "unknown key"},
       {"pipeline: [{op: noise, sigma: {range: [-1, 2]}}]", "exceeds"},
       {"pipeline: [{op: jpeg, quality: {range: [0, 50]}}]", "exceeds"},
-      {"pipeline: [{op: video, codec: {h265: 1}}]", "'h265' is none of"},
+      {"pipeline: [{op: video, codec: {h265: 1}}]", "'h265' is not one of"},
       {"pipeline: [{op: video, bitrate: [5, 1]}]", "bits per second"},
       {"pipeline: [{op: shuffle, groups: [{op: blur}]}]", "should be a list"},
       {"pipeline: [{op: shuffle, groups: [[]]}]", "empty group"},

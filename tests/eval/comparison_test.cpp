@@ -89,7 +89,7 @@ TEST(Compare, MetricsThatOneLacksAreNamed) {
   second.missing = {{"ssim_y", "why not"}};
   const auto comparison = compare({first, second});
   EXPECT_FALSE(comparison.empty);
-  EXPECT_THAT(comparison.notes, Contains("ssim_y is left out: b has no scores of it (why not)"));
+  EXPECT_THAT(comparison.notes, Contains("ssim_y is omitted: b has no scores for it (why not)"));
   EXPECT_TRUE(compare({first, method("c", {{"other", 31}})}).empty);
 }
 
@@ -97,7 +97,7 @@ TEST(Compare, OtherProtocolsAreSaid) {
   auto second = method("b", {{"x", 1}});
   second.protocol_text = {"border: 4"};
   EXPECT_THAT(compare({method("a", {{"x", 1}}), second}).notes,
-              Contains(HasSubstr("another protocol")));
+              Contains(HasSubstr("a different protocol")));
   EXPECT_THROW(compare({second}), Error);
 }
 

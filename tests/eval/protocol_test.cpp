@@ -65,7 +65,7 @@ TEST_F(EvalTest, WrongValueIsRefusedWithItsLine) {
   text.replace(text.find("align: refuse"), 13, "align: squash");
   write_file("mine.yaml", text);
   EXPECT_THAT(error_of([&] { load_protocol((folder_ / "mine.yaml").string()); }),
-              HasSubstr("mine.yaml:8: align: 'squash' is none of refuse, crop, resize"));
+              HasSubstr("mine.yaml:8: align: 'squash' is not one of refuse, crop, resize"));
 }
 
 TEST_F(EvalTest, DeviationsAreTheLinesThatDiffer) {

@@ -245,7 +245,7 @@ TEST_F(TestSets, AModelOfAnotherScaleRunsAtItsOwn) {
   add_clip("set", "a", 64, colour_waves);
   test::write_tiny_compact(folder_ / "x2.safetensors", 2);
   ASSERT_EQ(run("--dataset set", "x2.safetensors"), 0) << said();
-  EXPECT_THAT(said(), HasSubstr("shrunk by 2"));
+  EXPECT_THAT(said(), HasSubstr("downscaled by 2"));
 }
 
 TEST(PlanClipSizes, FollowsTheSetAndTheModelsScale) {

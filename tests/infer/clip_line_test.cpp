@@ -139,7 +139,7 @@ TEST_F(ClipLines, AFailingDeviceHandsItsClipToTheOthers) {
     const std::string said = testing::internal::GetCapturedStderr();
     EXPECT_EQ(devices.models[0]->calls, lasts);
     const std::string warning =
-        "cpu fails, and the other devices go on without it: fell off the bus\n";
+        "cpu failed; the other devices continue without it: fell off the bus\n";
     const auto first = said.find(warning);
     ASSERT_NE(first, std::string::npos) << said;
     EXPECT_NE(said.find(warning, first + 1), std::string::npos) << "of two devices:\n" << said;

@@ -30,7 +30,7 @@ TEST(DeviceList, NamesWhatIsHere) {
       EXPECT_EQ(error.code(), ExitCode::usage);
       const bool mixed = std::string(wrong).find("cpu") == 0 || std::string(wrong) == "0,cpu";
       const char* told =
-          mixed && std::string(wrong) != "cpu:1" ? "one kind" : "cpu, cuda:0, cuda:1";
+          mixed && std::string(wrong) != "cpu:1" ? "one type" : "cpu, cuda:0, cuda:1";
       EXPECT_NE(std::string(error.what()).find(told), std::string::npos) << error.what();
     }
   }

@@ -76,8 +76,8 @@ TEST_F(PartPathTest, NeverHoldsAnInput) {
   fs::create_symlink(at("pictures/000001.png"), at("one.png"));
   for (const char* in : {"pictures/000001.png", "pictures/more/000002.png", "pictures/more",
                          "link/000001.png", "one.png"}) {
-    expect_refused(at(in), at("pictures"), "holds the input");
-    expect_refused(at(in), at("link/"), "holds the input");
+    expect_refused(at(in), at("pictures"), "contains the input");
+    expect_refused(at(in), at("link/"), "contains the input");
   }
   expect_refused(at("pictures"), at("link"), "is the input itself");
   expect_refused(at("pictures"), at("pictures/000001.png"), "is one of the images");
@@ -95,7 +95,7 @@ TEST_F(PartPathTest, LeavesFilesOfOthersAlone) {
   expect_refused(in_, at("text"), "is a file, not a folder");
   expect_refused(in_, at("text/"), "is a file, not a folder");
   fs::create_directories(at("folder.png"));
-  expect_refused(in_, at("folder.png"), "is a folder; name a file in it");
+  expect_refused(in_, at("folder.png"), "is a folder; specify a file in it");
 }
 
 TEST_F(PartPathTest, ReplacesAnEarlierResultWhole) {

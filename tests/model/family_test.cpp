@@ -67,7 +67,7 @@ TEST_F(Families, HaveOptionsOfTheirOwn) {
   const auto bicubic = ModelFolder::without_files("bicubic");
   EXPECT_THAT(complaint(bicubic, options), HasSubstr("--repeat-frames: bicubic models have no"));
   options.options = {{"repeat-frames", "3"}};
-  EXPECT_THAT(complaint(published_.converted("v1"), options), HasSubstr("3 is none of 1, 2, 4"));
+  EXPECT_THAT(complaint(published_.converted("v1"), options), HasSubstr("3 is not one of 1, 2, 4"));
 }
 
 TEST_F(Families, WithoutFilesAreKnownByName) {

@@ -139,7 +139,7 @@ TEST_F(ConfigFile, OfTheShippedOnesOnlyFilesAreMissing) {
   }
   EXPECT_GT(files.size(), 12U);
   for (const fs::path& file : files) {
-    EXPECT_TRUE(complaint(file).starts_with(file.string() + " names files that are not there:\n"))
+    EXPECT_TRUE(complaint(file).starts_with(file.string() + " names files that are missing:\n"))
         << complaint(file);
   }
   const std::string latent_loss = complaint(source / "configs/ablation/latent-loss.yaml");
@@ -174,7 +174,7 @@ TEST_F(ConfigFile, AllMissingFilesAreToldAtOnceWithWhatGetsThem) {
   }
   for (const char* part :
        {"models/oasis-wan-1.3b ", "vgg16-397923af.pth ", "553 MB", "gone/raft-things.pth ",
-        "\n  oasis-models get lpips-vgg raft wan2.1-t2v-1.3b\n",
+        "\n  oasis-models get lpips-vgg raft wan2.1-t2v-1.3b wan2.1-umt5\n",
         "\n  oasis-convert wan models/oasis-wan-1.3b"}) {
     EXPECT_NE(message.find(part), std::string::npos) << part << " in " << message;
   }

@@ -124,7 +124,7 @@ void look_at_all(const std::vector<std::pair<std::string, fs::path>>& files,
   double pause = 60;  // seconds until the cache is written again
   std::int64_t done = 0;
   std::mutex mutex;
-  Progress progress("looking at videos", "files", std::ssize(files));
+  Progress progress("indexing videos", "files", std::ssize(files));
   std::exception_ptr failure;
   try {
     on_threads(options.threads, files.size(), [&](std::size_t i, std::size_t) {
@@ -194,7 +194,7 @@ ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const
   index.hidden = static_cast<std::int64_t>(sources.hidden.size());
   for (const fs::path& path : sources.unreadable) {
     index.problems.push_back(
-        {path, ClipProblem::Kind::unreadable, "it cannot be opened, or is a link to nothing"});
+        {path, ClipProblem::Kind::unreadable, "it cannot be opened, or is a broken link"});
   }
   for (const std::string& key : keys) {
     const Found& each = known.at(key);

@@ -40,7 +40,7 @@ bool is_whole_photo(const fs::path& path) {
 Found look_at_photo(const fs::path& path) {
   const media::Image image = media::read_image(path);
   if (!is_whole_photo(path)) {
-    throw Error(ExitCode::unreadable_input, fmt::format("{} ends too early", path.string()));
+    throw Error(ExitCode::unreadable_input, fmt::format("{} is truncated", path.string()));
   }
   return {Clip{path, image.frame.width, image.frame.height, 1, true, {}}, std::nullopt};
 }

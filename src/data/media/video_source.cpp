@@ -178,7 +178,7 @@ TrainingSample VideoSource::sample(std::uint64_t uid) const {
       log::warn("sample {}: {}; using the next clip instead", uid, error.what());
     }
   }
-  throw Error(ExitCode::unreadable_input, "no clip of the training set can be read any more");
+  throw Error(ExitCode::unreadable_input, "none of the training clips is readable any longer");
 }
 
 TrainingSample VideoSource::cut_from(const Clip& clip, std::uint64_t uid) const {

@@ -107,7 +107,7 @@ void PulseMeter::finish(ClipResult& result) {
   result.luma_spectrum = spectrum_of(curve);
   if (reference_) result.luma_spectrum_reference = spectrum_of(reference_->means(mask));
   if (still == 0) {
-    result.notes.push_back("no luma pulse: no pixel stands still");
+    result.notes.push_back("no luma pulse: there are no static pixels");
     return;
   }
   const auto pulse = metrics::analyse_pulse(curve, protocol_.pulse_periods);

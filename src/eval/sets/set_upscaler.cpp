@@ -64,8 +64,8 @@ media::VideoInfo lossless_format(const media::VideoInfo& source) {
 std::string resampling_note(const ClipSizes& sizes, std::int64_t scale) {
   if (sizes.network != sizes.lq) {
     return fmt::format(
-        "LQ has the size of GT, so it is shrunk by {} (antialiased bicubic) and the network runs "
-        "at the output's size",
+        "LQ has the size of GT, so it is downscaled by {} (antialiased bicubic) and the network "
+        "runs at the output's size",
         scale);
   }
   if (sizes.output == scaled_by(sizes.lq, scale)) return {};

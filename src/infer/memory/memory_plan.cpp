@@ -218,8 +218,8 @@ std::vector<std::string> remedies(const ModelChain& models, const SceneSettings&
     }
     changed.frame = reduced(changed.frame);
     if (!fits(changed, room)) continue;
-    advice.push_back(fmt::format("shrink the input with --filter scale={}:{}", changed.frame.width,
-                                 changed.frame.height));
+    advice.push_back(fmt::format("downscale the input with --filter scale={}:{}",
+                                 changed.frame.width, changed.frame.height));
     break;
   }
   if (room.kind == MemoryRoom::Kind::gpu) {
@@ -240,7 +240,7 @@ std::string shortage(const MemoryPlan& least) {
     return fmt::format("needs {} of RAM, and {} are free", gigabytes(room.on_device(least.need)),
                        gigabytes(room.device));
   }
-  return fmt::format("needs {} of VRAM beside {} of weights, and {} are free",
+  return fmt::format("needs {} of VRAM in addition to {} of weights, and {} are free",
                      gigabytes(least.need.device + room.margin(least.need)),
                      gigabytes(room.weights), gigabytes(room.device));
 }

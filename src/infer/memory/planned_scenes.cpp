@@ -203,7 +203,7 @@ class PlannedScenes final : public SceneModel {
       const auto smaller = smaller_plan(models_, settings_, request_, *room_, plan_);
       if (!smaller) {
         throw Error(ExitCode::out_of_memory,
-                    fmt::format("not enough memory even for {}: close other programs, or shrink "
+                    fmt::format("not enough memory even for {}: close other programs, or downscale "
                                 "the input with --filter scale=W:H",
                                 plan_.layout));
       }

@@ -136,7 +136,7 @@ void look_for_result(FileJob& job, const FileOptions& options, bool skip) {
   if (work.empty()) {
     throw Error(ExitCode::usage,
                 fmt::format("{} already exists and is not an unmodified output of a batch run, so "
-                            "it is left alone; name another folder",
+                            "it is not replaced; choose another folder",
                             job.output.string()));
   }
   if (!options.writing.overwrite) {

@@ -83,7 +83,7 @@ void log_report(const FileReport& report) {
           ? fmt::format("{} photos", run.frames)
           : fmt::format("{} frames of {}x{}", run.frames, run.output.width, run.output.height);
   log::info("{}: {} in {}{}", report.output, made, format_duration(run.times.wall),
-            run.skipped > 0 ? fmt::format(", and {} done before", run.skipped) : "");
+            run.skipped > 0 ? fmt::format(", plus {} from an earlier run", run.skipped) : "");
   log::info("  stage      seconds   busy");
   auto rows = stages_of(run.times);
   rows.emplace_back("wall", run.times.wall);
@@ -99,7 +99,7 @@ void log_damage(const FileReport& report) {
   const std::int64_t left_out = count(report, FileResult::State::failed);
   const auto all = static_cast<std::int64_t>(report.files.size());
   if (report.several) {
-    log::error("{}: {} of {} files are not done", report.input, left_out, all);
+    log::error("{}: {} of {} files failed", report.input, left_out, all);
   } else if (left_out > 0) {
     log::error("{}: {} of {} photos were skipped; see the warnings", report.input, left_out,
                all + report.run.skipped);

@@ -16,7 +16,7 @@ namespace oasis::media {
 namespace {
 
 std::string name_of_matrix(int matrix) {
-  if (matrix == kDolbyMatrix) return "Dolby Vision without a plain picture (profile 5)";
+  if (matrix == kDolbyMatrix) return "Dolby Vision without a compatible base layer (profile 5)";
   const char* name = av_color_space_name(static_cast<AVColorSpace>(matrix));
   return fmt::format("{} (matrix {} of ITU-T H.273)", name != nullptr ? name : "?", matrix);
 }
@@ -164,8 +164,8 @@ void ColorConverter::convert(const Format& source, const Access& read, const For
                    Window::on_lines, &to);
   } catch (const zimgxx::zerror& error) {
     throw Error(ExitCode::unreadable_input,
-                fmt::format("colours coded by {} cannot be converted ({}); convert the video to "
-                            "BT.709, or BT.2020 of non-constant luminance, first",
+                fmt::format("colours encoded as {} cannot be converted ({}); first convert the "
+                            "video to BT.709 or non-constant luminance BT.2020",
                             name_of_matrix(std::max(source.matrix, target.matrix)), error.msg));
   }
 }
@@ -240,8 +240,8 @@ void ColorConverter::to_bytes(const AVFrame& picture, std::uint8_t* rgb) {
 
 void ColorConverter::to_picture(const Frame& frame, AVFrame& picture, int transfer) {
   if (frame.width != picture.width || frame.height != picture.height) {
-    throw Error(fmt::format("a frame of {}x{} was given for a picture of {}x{}", frame.width,
-                            frame.height, picture.width, picture.height));
+    throw Error(fmt::format("got a frame of {}x{}, expected {}x{}", frame.width, frame.height,
+                            picture.width, picture.height));
   }
   // FFmpeg adds the bits of samples to those that are there.
   for (const AVBufferRef* buffer : picture.buf) {

@@ -90,9 +90,9 @@ void FrameFilter::build(const AVFrame& picture) {
     graph_.reset();
     throw Error(
         ExitCode::usage,
-        fmt::format("FFmpeg does not take the filters \"{}\": {}; \"ffmpeg -filters\" lists "
-                    "what there is",
-                    filters_, take_av_message().value_or(av_message(error))));
+        fmt::format(
+            "FFmpeg rejects the filters \"{}\": {}; \"ffmpeg -filters\" lists the available ones",
+            filters_, take_av_message().value_or(av_message(error))));
   }
   if (time_base_.num == 0) {
     time_base_ = av_buffersink_get_time_base(out_);
@@ -104,7 +104,7 @@ void FrameFilter::build(const AVFrame& picture) {
 void FrameFilter::feed(AVFrame* picture) {
   const int error = av_buffersrc_add_frame(in_, picture);
   if (error < 0 && error != AVERROR_EOF) {
-    throw Error(fmt::format("a filter fails: {}", av_message(error)));
+    throw Error(fmt::format("a filter failed: {}", av_message(error)));
   }
 }
 
@@ -140,7 +140,7 @@ bool FrameFilter::receive(AVFrame& picture) {
   av_frame_unref(&picture);
   const int error = av_buffersink_get_frame(out_, &picture);
   if (error == AVERROR(EAGAIN) || error == AVERROR_EOF) return false;
-  if (error < 0) throw Error(fmt::format("a filter fails: {}", av_message(error)));
+  if (error < 0) throw Error(fmt::format("a filter failed: {}", av_message(error)));
   if (picture.pts != AV_NOPTS_VALUE) {
     picture.pts = av_rescale_q(picture.pts, av_buffersink_get_time_base(out_), time_base_);
   }

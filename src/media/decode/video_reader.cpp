@@ -17,7 +17,7 @@ std::unique_ptr<VideoReader> VideoReader::open(const std::filesystem::path& path
   if (std::filesystem::is_directory(path, error)) {
     if (!options.filter.empty()) {
       throw Error(ExitCode::usage,
-                  fmt::format("{} is a folder: filters work on a file", path.string()));
+                  fmt::format("{} is a folder: filters need a video file", path.string()));
     }
     return std::make_unique<ImageFolderReader>(path, options);
   }

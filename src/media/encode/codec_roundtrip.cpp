@@ -29,7 +29,7 @@ void check_options(const CodecRoundtripOptions& options) {
   }
   if (options.bit_rate < 1 || options.frames_per_second < 1) {
     throw Error(ExitCode::usage,
-                fmt::format("a clip cannot be coded at {} bits and {} frames per second",
+                fmt::format("a clip cannot be encoded at {} bits and {} frames per second",
                             options.bit_rate, options.frames_per_second));
   }
 }
@@ -53,7 +53,7 @@ class Scaler {
                                         nullptr, nullptr, nullptr));
     if (!context_ || sws_scale(context_.get(), from.data, from.linesize, 0, from.height, to.data,
                                to.linesize) != to.height) {
-      throw Error(fmt::format("swscale cannot convert a picture of {}x{} to {}x{}", from.width,
+      throw Error(fmt::format("swscale cannot convert a frame of {}x{} to {}x{}", from.width,
                               from.height, to.width, to.height));
     }
   }
@@ -174,7 +174,7 @@ CodecRoundtripResult codec_roundtrip(const std::vector<cv::Mat>& clip,
   result.bits = loop.bits();
   for (const cv::Mat& frame : loop.frames()) result.frames.push_back(frame({{0, 0}, size}));
   if (result.frames.size() != clip.size()) {
-    throw Error(fmt::format("{} frames were encoded with {}, but {} came back", clip.size(),
+    throw Error(fmt::format("{} frames were encoded with {}, but {} were decoded", clip.size(),
                             options.encoder, result.frames.size()));
   }
   return result;

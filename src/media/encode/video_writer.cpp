@@ -26,7 +26,7 @@ void check_format(const std::filesystem::path& path, const WriterOptions& option
 
 std::shared_ptr<OutputClaim> VideoWriter::claim(const std::filesystem::path& path,
                                                 const WriterOptions& options) {
-  if (path == "-") throw Error(ExitCode::usage, "a pipe cannot be written to; name a file");
+  if (path == "-") throw Error(ExitCode::usage, "the output cannot be a pipe; specify a file");
   if (names_images(path)) {
     image_codec(path, options);
   } else {

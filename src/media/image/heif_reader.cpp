@@ -31,8 +31,8 @@ using HeifObject = std::unique_ptr<T, ReleaseHeif>;
 void check(const heif_error& error, const std::filesystem::path& path) {
   if (error.code == heif_error_Ok) return;
   throw Error(ExitCode::unreadable_input,
-              fmt::format("cannot read {}: {} (libheif {}, whose decoders may be packages of their "
-                          "own, such as libheif-plugin-libde265)",
+              fmt::format("cannot read {}: {} (libheif {}, whose decoders may be separate "
+                          "packages, such as libheif-plugin-libde265)",
                           path.string(), error.message, heif_get_version()));
 }
 
@@ -81,7 +81,7 @@ FrameHandle copy_planes(const heif_image& image, const std::filesystem::path& pa
   const AVPixelFormat format = av_get_pix_fmt(planes.format.c_str());
   if (format == AV_PIX_FMT_NONE) {
     throw Error(ExitCode::unreadable_input,
-                fmt::format("{} is stored in an unusual way ({}); make a PNG or JPEG of it first",
+                fmt::format("{} has an unsupported layout ({}); convert it to PNG or JPEG first",
                             path.string(), planes.format));
   }
   const heif_channel first = planes.channels.front();

@@ -59,7 +59,7 @@ void ImageFolderReader::report_gaps() {
   }
   if (gaps == 0) return;
   warn(
-      fmt::format("{}: image numbers are missing ({}{}); the images that are there are taken as "
+      fmt::format("{}: image numbers are missing ({}{}); the remaining images are treated as "
                   "consecutive frames",
                   folder_.string(), missing, gaps > 5 ? ", ..." : ""));
 }

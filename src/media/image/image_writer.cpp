@@ -18,9 +18,10 @@ std::string image_codec(const std::filesystem::path& path, const WriterOptions& 
   const std::string codec = options.codec.empty() ? usual : options.codec;
   const bool exr = codec == "exr" && !is_written_picture(path);
   if (codec != usual && !exr && !(codec == "png16" && usual == "png")) {
-    throw Error(ExitCode::usage, fmt::format("codec {} does not fit into images ({}); use {}, or "
-                                             "name a file that ends in .mkv",
-                                             codec, path.string(), usual));
+    throw Error(
+        ExitCode::usage,
+        fmt::format("codec {} is not supported for images ({}); use {}, or write a .mkv file",
+                    codec, path.string(), usual));
   }
   if (exr) {
     const ExrImages tries_options(options);
@@ -45,8 +46,9 @@ ImageWriter::ImageWriter(const std::filesystem::path& path, const WriterOptions&
       height_(height) {
   if (codec_ == "exr") exr_.emplace(options);
   if (codec_ == "jpeg" && color_.is_hdr()) {
-    throw Error(ExitCode::usage,
-                fmt::format("{}: JPEG holds no HDR; name it .png, or add --sdr", path.string()));
+    throw Error(
+        ExitCode::usage,
+        fmt::format("{}: JPEG does not support HDR; write a .png, or add --sdr", path.string()));
   }
   std::error_code error;
   const bool resumable = !single_ && !options.parts.empty();
@@ -58,7 +60,7 @@ ImageWriter::ImageWriter(const std::filesystem::path& path, const WriterOptions&
   if (!single_ && !std::filesystem::is_directory(part_.part()) &&
       !std::filesystem::create_directory(part_.part(), error)) {
     throw Error(
-        fmt::format("cannot make the folder {}: {}", part_.part().string(), error.message()));
+        fmt::format("cannot create the folder {}: {}", part_.part().string(), error.message()));
   }
   if (resumable) take_up_images(options.parts);
   if (input.sample_aspect != Rational{1, 1}) {
@@ -104,14 +106,15 @@ void ImageWriter::take_up_images(const std::filesystem::path& parts) {
 
 void ImageWriter::write(const Frame& frame) {
   if (frame.width != width_ || frame.height != height_) {
-    throw Error(fmt::format("a frame of {}x{} was given for images of {}x{}", frame.width,
-                            frame.height, width_, height_));
+    throw Error(fmt::format("got a frame of {}x{} for images of {}x{}", frame.width, frame.height,
+                            width_, height_));
   }
   ++count_;
   if (single_ && count_ > 1) {
-    throw Error(ExitCode::usage,
-                fmt::format("{} holds one image, but the input has more frames; name a folder",
-                            part_.path().string()));
+    throw Error(
+        ExitCode::usage,
+        fmt::format("{} is a single image, but the input has more frames; write to a folder",
+                    part_.path().string()));
   }
   if (exr_) return exr_->write(image_path(count_), frame, color_);
   const std::string icc = profiles_.of_frame(frame.pts);

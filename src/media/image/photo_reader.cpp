@@ -60,8 +60,7 @@ Stored decode(const std::filesystem::path& path, bool& damaged) {
     fail(path, error.what());
   }
   if (!stored.picture) {
-    fail(path, fmt::format("{} holds no image that can be decoded; it is damaged or empty",
-                           path.string()));
+    fail(path, fmt::format("{} has no decodable image; it is damaged or empty", path.string()));
   }
   return stored;
 }
@@ -138,7 +137,7 @@ std::string explain_unread(const std::filesystem::path& path) {
         path.string(), kind, av_version_info());
   }
   if (header.tiled) {
-    return fmt::format("{} is a TIFF in tiles, which FFmpeg cannot decode: make a PNG of it first",
+    return fmt::format("{} is a tiled TIFF, which FFmpeg cannot decode: convert it to PNG first",
                        path.string());
   }
   if (!header.animated) return {};

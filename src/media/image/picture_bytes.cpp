@@ -21,7 +21,7 @@ using CodecOfJpeg = std::unique_ptr<void, CloseCodec>;
 
 [[noreturn]] void cannot_encode(const cv::Mat& picture, const std::string& reason) {
   throw Error(
-      fmt::format("a picture of {}x{} cannot be encoded: {}", picture.cols, picture.rows, reason));
+      fmt::format("an image of {}x{} cannot be encoded: {}", picture.cols, picture.rows, reason));
 }
 
 }  // namespace

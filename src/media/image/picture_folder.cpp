@@ -54,10 +54,11 @@ std::vector<std::filesystem::path> pictures_in(const std::filesystem::path& fold
     if (entry.is_regular_file() && is_image_file(entry.path())) files.push_back(entry.path());
   }
   if (files.empty()) {
-    throw Error(ExitCode::unreadable_input,
-                fmt::format("the folder {} holds no images (PNG, JPEG, TIFF, BMP, WebP, PNM, HEIC, "
-                            "AVIF)",
-                            folder.string()));
+    throw Error(
+        ExitCode::unreadable_input,
+        fmt::format(
+            "the folder {} contains no images (PNG, JPEG, TIFF, BMP, WebP, PNM, HEIC, AVIF)",
+            folder.string()));
   }
   std::sort(files.begin(), files.end(), [](const auto& left, const auto& right) {
     return natural_less(left.filename().string(), right.filename().string());

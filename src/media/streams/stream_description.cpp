@@ -241,11 +241,11 @@ void StreamReader::tell_of_colors(const PictureKind& kind) {
                             path_, kind.color.transfer == AVCOL_TRC_SMPTE2084 ? "PQ" : "HLG"));
   }
   if (kind.matrix_guessed && options_.untagged_matrix == 0 && !options_.quiet) {
-    log::info("{}: the colour matrix is not stated; assuming {} from the frame size of {}x{}",
+    log::info("{}: the colour matrix is not tagged; assuming {} from the frame size of {}x{}",
               path_, kind.color.matrix == 1 ? "BT.709" : "BT.601", info_.width, info_.height);
   }
   if (kind.range_guessed && !options_.quiet) {
-    log::info("{}: the colour range is not stated; assuming {}", path_,
+    log::info("{}: the colour range is not tagged; assuming {}", path_,
               kind.color.full_range ? "full" : "limited");
   }
 }
@@ -265,7 +265,7 @@ void StreamReader::tell_of_pictures() {
                           side_data_of(*stream_, AV_PKT_DATA_STEREO3D) != nullptr ||
                           av_frame_get_side_data(picture_.get(), AV_FRAME_DATA_STEREO3D) != nullptr;
   if (is_spatial && is_pipe(path_)) {
-    warn("360-degree and stereo 3D metadata are not read from a pipe; name a file to keep them");
+    warn("360-degree and stereo 3D metadata are not read from a pipe; pass a file to keep them");
   }
   if (info_.has_alpha) warn(fmt::format("{} has transparency, which is dropped", path_));
 }

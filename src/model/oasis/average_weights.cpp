@@ -19,7 +19,8 @@ at::Tensor average(const std::vector<StateDict>& trained, const std::string& nam
       if (weights.at(name).equal(first)) continue;
       throw Error(
           ExitCode::unreadable_input,
-          fmt::format("{} differs and cannot be averaged: it holds no floating point", name));
+          fmt::format("{} differs and cannot be averaged: it is not a floating-point tensor",
+                      name));
     }
     return first;
   }

@@ -16,7 +16,7 @@ std::unique_ptr<ClipModel> open_oasis(const ModelFolder& folder, const LoadOptio
 
 std::string merit_of_oasis(const ModelFolder& folder) {
   const bool full = folder.card.trained && read_model_description(folder).dit.dim >= kFullSize;
-  return full ? "a trained OASIS of full size" : "";
+  return full ? "a trained full-size OASIS" : "";
 }
 
 Stages stages_of_oasis(const ModelFolder& folder, const LoadOptions& options,

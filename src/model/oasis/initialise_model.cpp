@@ -126,7 +126,7 @@ ModelDescription description_of_size(const std::string& size) {
   if (size == "tiny") return tiny_description();
   if (size == "wan-1.3b") return wan_1_3b_description();
   throw Error(ExitCode::usage,
-              fmt::format("there is no size '{}': use {}", size, fmt::join(model_sizes(), ", ")));
+              fmt::format("unknown size '{}': use {}", size, fmt::join(model_sizes(), ", ")));
 }
 
 void give_heads_places(WanDit& dit) {
@@ -134,10 +134,9 @@ void give_heads_places(WanDit& dit) {
   const WanDitConfig& config = dit.config();
   const std::int64_t head_dim = config.dim / config.num_heads;
   if (head_dim < 12) {
-    throw Error(ExitCode::usage,
-                fmt::format("heads of {} channels have too few rotations to begin near their "
-                            "tokens; 12 are needed",
-                            head_dim));
+    throw Error(ExitCode::usage, fmt::format("heads of {} channels have too few RoPE frequencies "
+                                             "for a local initialisation; 12 are needed",
+                                             head_dim));
   }
   double constants = 0;  // sum of the squared biases
   for (std::int64_t head = 0; head < config.num_heads; ++head) {

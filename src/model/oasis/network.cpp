@@ -111,9 +111,8 @@ WanVaeEncoder load_encoder(const std::filesystem::path& folder, const ModelDescr
                            const LoadOptions& options) {
   const auto path = folder / "vae_encoder.safetensors";
   if (!std::filesystem::exists(path)) {
-    throw Error(ExitCode::usage, fmt::format("{}: the Wan encoder is needed here, but it is not "
-                                             "there: convert the model with oasis-convert wan "
-                                             "--vae",
+    throw Error(ExitCode::usage, fmt::format("{}: the Wan encoder is required but missing: convert "
+                                             "the model with oasis-convert wan --vae",
                                              path.string()));
   }
   WanVaeEncoder encoder(about.vae, weights_options(options));

@@ -79,7 +79,7 @@ at::Tensor Projector::forward(const at::Tensor& video) const {
 at::Tensor Projector::project_full_size(const at::Tensor& frames) const {
   if (mode_ != ProjectorMode::upsampled_8x) {
     throw Error(ExitCode::usage,
-                "a projector of mode native_2x has no latent of HQ frames: make the model with "
+                "a projector of mode native_2x cannot encode HQ frames: create the model with "
                 "oasis-convert wan --projector upsampled_8x");
   }
   return map(unshuffled(frames.to(proj_->weight.scalar_type()), unshuffle_factor(mode_)));

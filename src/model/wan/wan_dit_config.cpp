@@ -27,8 +27,8 @@ void validate(const WanDitConfig& c) {
     if (size < 1) refuse_config(fmt::format("every size must be positive, one is {}", size));
   }
   if (c.dim % c.num_heads != 0 || c.head_dim() % 2 != 0) {
-    refuse_config(
-        fmt::format("a width of {} cannot be cut into {} heads of even size", c.dim, c.num_heads));
+    refuse_config(fmt::format("a width of {} cannot be split into {} heads of even size", c.dim,
+                              c.num_heads));
   }
   if (c.freq_dim % 2 != 0) refuse_config(fmt::format("freq_dim {} is odd", c.freq_dim));
   if (!(c.eps > 0)) refuse_config(fmt::format("eps {} is not positive", c.eps));

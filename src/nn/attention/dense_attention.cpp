@@ -97,7 +97,7 @@ at::Tensor forward(const at::Tensor& q_in, const at::Tensor& k_in, const at::Ten
   }
   return out;
 #else
-  throw Error("dense attention: no kernel for this kind of machine");
+  throw Error("dense attention: no kernel for this CPU");
 #endif
 }
 

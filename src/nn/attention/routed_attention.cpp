@@ -30,11 +30,12 @@ at::Tensor attend_checked(const AttentionPattern& pattern, const at::Tensor& q, 
 void check_window(const AttentionWindow& window) {
   for (const auto extent : {window.frames, window.rows, window.cols}) {
     if (extent < 1 || extent % 2 == 0) {
-      throw Error(ExitCode::usage,
-                  fmt::format("attention window {} x {} x {}: every size must be odd and positive; "
-                              "an even size P has no middle, and offsets up to P / 2 (eq. 6) would "
-                              "span P + 1 tokens",
-                              window.frames, window.rows, window.cols));
+      throw Error(
+          ExitCode::usage,
+          fmt::format(
+              "attention window {} x {} x {}: every size must be odd and positive; an even size P "
+              "has no centre, and offsets up to P / 2 (eq. 6) would span P + 1 tokens",
+              window.frames, window.rows, window.cols));
     }
   }
 }

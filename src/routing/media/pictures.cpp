@@ -183,7 +183,7 @@ cv::Mat picture_of(const at::Tensor& clip, std::int64_t t) {
 void draw_head_map(const std::filesystem::path& path, const nn::HeadPatterns& kinds,
                    const at::Tensor& scores, Score score,
                    const std::vector<std::string>& patterns) {
-  std::vector<Panel> panels = {{"kind of attention", "layer", "head", codes_of(kinds, patterns)}};
+  std::vector<Panel> panels = {{"attention pattern", "layer", "head", codes_of(kinds, patterns)}};
   panels.front().legend.push_back({"global", pattern_color("global", patterns)});
   const at::Tensor shown = select(scores, score);
   for (std::size_t i = 0; i < patterns.size(); ++i) {
@@ -258,7 +258,7 @@ void draw_query_attention(const std::filesystem::path& path, const at::Tensor& c
 void draw_stability(const std::filesystem::path& path, const Stability& stability) {
   const double low = stability.least_agreement < 1 ? stability.least_agreement : 0;
   draw_panels(path, {{"agreement of subsets", "subset", "subset", stability.agreement, low},
-                     {"share of subsets as all", "layer", "head", stability.head_agreement}});
+                     {"agreement with main map", "layer", "head", stability.head_agreement}});
 }
 
 }  // namespace oasis::routing

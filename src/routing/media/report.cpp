@@ -87,8 +87,8 @@ std::string stability_sentence(const Stability& s) {
   }
   return fmt::format(
       "{} random subsets of {} videos agree on {:.1f}% of the heads on average ({:.1f}% at least, "
-      "two that share no video {:.1f}%). Jaccard overlap of their videos {:.4f}, of their heads "
-      "{:.3f} ({})",
+      "two disjoint ones {:.1f}%). Jaccard overlap of their videos {:.4f}, of their heads {:.3f} "
+      "({})",
       s.maps.size(), s.subset, 100 * s.mean_agreement, 100 * s.least_agreement,
       100 * s.disjoint_agreement, s.video_overlap, s.jaccard, fmt::join(overlaps, ", "));
 }

@@ -226,9 +226,10 @@ class EvaluationSet {
       files = true;
       const auto i = static_cast<std::size_t>(seed);
       if (i >= drawn.size() || drawn[i] == entry["variants"][i]) continue;
-      refuse(fmt::format(
-          "variant {} of clip {} was degraded with other operators than this configuration samples",
-          seed, name));
+      refuse(
+          fmt::format("variant {} of clip {} was degraded with different operators from those that "
+                      "this configuration samples",
+                      seed, name));
     }
     if (!files || before.empty()) return;
     for (const char* key : {"source", "bytes", "frames", "width", "height"}) {

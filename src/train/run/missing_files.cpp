@@ -32,8 +32,8 @@ std::string describe_missing(const std::string& where, const std::vector<Missing
   std::size_t width = 0;
   for (const auto& file : missing) width = std::max(width, file.path.string().size());
   std::string text =
-      fmt::format("{} names {} that {} not there:\n", where,
-                  missing.size() == 1 ? "a file" : "files", missing.size() == 1 ? "is" : "are");
+      fmt::format("{} names {} that {} missing:\n", where, missing.size() == 1 ? "a file" : "files",
+                  missing.size() == 1 ? "is" : "are");
   std::set<std::string> entries;
   std::string commands;
   for (const auto& file : missing) {

@@ -190,7 +190,7 @@ TEST_F(FilmProgram, DevicesMakeTheFilmOfOne) {
   EXPECT_EQ(content("out/1.mkv"), content("one.mkv"));
   EXPECT_TRUE(fs::exists(folder_ / "out/2.png"));
   EXPECT_EQ(run("film.mkv no.mkv --model bicubic --devices cpu,99"), 2);
-  EXPECT_NE(said().find("there is no \"99\" here"), std::string::npos) << said();
+  EXPECT_NE(said().find("\"99\" is not available"), std::string::npos) << said();
   EXPECT_EQ(run("film.mkv no.mkv --model bicubic --devices cpu,cpu --device cpu"), 2);
 }
 

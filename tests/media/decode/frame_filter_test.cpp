@@ -137,7 +137,7 @@ TEST_F(FrameFilterTest, NamesTheFilterThatFFmpegDoesNotKnow) {
   };
   EXPECT_NE(message("crop=64:64,yadiff").find("'yadiff'"), std::string::npos);
   EXPECT_NE(message("crop=size=64").find("size"), std::string::npos);
-  EXPECT_NE(message("split").find("does not take"), std::string::npos);
+  EXPECT_NE(message("split").find("rejects the filters"), std::string::npos);
   EXPECT_NE(message("select=0").find("no frame"), std::string::npos);
 }
 

@@ -70,7 +70,7 @@ TEST_F(EditingCodecs, SixteenBitsOfAnySource) {
   options.codec = "png16";
   copy(in_, at("frames"), options);
   EXPECT_EQ(probe(at("frames/000001.png"), "stream=pix_fmt"), "rgb48be\n");
-  EXPECT_NE(refusal("a.jpg", "png16").find("does not fit"), std::string::npos);
+  EXPECT_NE(refusal("a.jpg", "png16").find("is not supported"), std::string::npos);
 }
 
 TEST_F(EditingCodecs, ExrHoldsLinearLight) {

@@ -286,7 +286,7 @@ TEST_F(PhotoTest, SaysWhichPicturesThisFFmpegCannotDecode) {
   ASSERT_NE(height, std::string::npos);
   std::ofstream(at("b.tif")) << strips.replace(height, 1, "\x42");  // as a tile's width
   EXPECT_EQ(reason("a.tif", true), "none");
-  EXPECT_THAT(reason("b.tif", true), testing::HasSubstr("in tiles"));
+  EXPECT_THAT(reason("b.tif", true), testing::HasSubstr("tiled TIFF"));
 }
 
 TEST_F(PhotoTest, SixteenBitsAreExact) {
