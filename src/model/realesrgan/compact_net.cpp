@@ -1,6 +1,7 @@
 #include <ATen/ATen.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -23,6 +24,7 @@ class CompactNet final : public FrameNetwork {
  private:
   void enlarge(const at::Tensor& picture, const at::Tensor& result) const override;
   std::int64_t frame_bytes(std::int64_t height, std::int64_t width) const override;
+  std::int64_t fused_frame_bytes(std::int64_t height, std::int64_t width) const override;
 
   std::int64_t channels_ = 0;  ///< of the trunk, padded; as the next
   std::int64_t details_ = 0;   ///< of the last convolution
@@ -67,6 +69,14 @@ std::int64_t CompactNet::frame_bytes(std::int64_t height, std::int64_t width) co
   // Two pictures of the chain, then the result in three orders.
   const auto element = static_cast<std::int64_t>(c10::elementSize(precision()));
   return height * width * (2 * channels_ * element + 3 * details_ * 4);
+}
+
+std::int64_t CompactNet::fused_frame_bytes(std::int64_t height, std::int64_t width) const {
+  // Beside the input and one image of features: the next with its sums, or the details with theirs.
+  const auto element = static_cast<std::int64_t>(c10::elementSize(precision()));
+  const std::int64_t features = channels_ * element;
+  return height * width *
+         (3 * element + features + std::max(2 * features, details_ * (element + 4)));
 }
 
 }  // namespace

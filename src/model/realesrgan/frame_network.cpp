@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "checkpoint/safetensors.h"
+#include "nn/custom_kernels.h"
 #include "oasis/core/error.h"
 
 namespace oasis::realesrgan {
@@ -65,6 +66,10 @@ at::Tensor FrameNetwork::upscale(const at::Tensor& lq) {
 std::int64_t FrameNetwork::peak_bytes(std::int64_t frames, std::int64_t height,
                                       std::int64_t width) const {
   const std::int64_t result = scale() * scale() * 3 * 4;
+  if (nn::kernel_enabled(nn::CudaKernel::conv_epilogue, device()) &&
+      nn::kernel_enabled(nn::CudaKernel::pixel_shuffle, device())) {
+    return fused_frame_bytes(height, width) + height * width * result * frames;
+  }
   return frame_bytes(height, width) + height * width * result * (frames + 1);
 }
 

@@ -41,6 +41,10 @@ class FrameNetwork : public model::ClipModel {
   /// Bytes that `enlarge` holds at its fullest, its result not counted.
   virtual std::int64_t frame_bytes(std::int64_t height, std::int64_t width) const = 0;
 
+  /// The same on a GPU where the custom kernels follow each convolution. Such a convolution
+  /// allocates only its sums, and a contiguous copy of an input that is part of a wider image.
+  virtual std::int64_t fused_frame_bytes(std::int64_t height, std::int64_t width) const = 0;
+
   const Architecture& layout() const { return architecture_; }
   c10::ScalarType precision() const { return options_.precision; }
 

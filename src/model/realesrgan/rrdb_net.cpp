@@ -32,6 +32,7 @@ class RrdbNet final : public FrameNetwork {
  private:
   void enlarge(const at::Tensor& picture, const at::Tensor& result) const override;
   std::int64_t frame_bytes(std::int64_t height, std::int64_t width) const override;
+  std::int64_t fused_frame_bytes(std::int64_t height, std::int64_t width) const override;
   /// picture `[h, w, C]` as the first convolution takes it -> `[factor h, factor w, 3]`, float32.
   at::Tensor run(const at::Tensor& picture) const;
   /// What stands behind the blocks, for `count` rows of their result from `row` on.
@@ -154,6 +155,19 @@ std::int64_t RrdbNet::frame_bytes(std::int64_t height, std::int64_t width) const
   const std::int64_t convolving =
       device().is_cpu() ? 0 : height * (2 * channels + (kDenseConvs - 1) * growth_) * element;
   return width * (height * blocks + std::max(enlarging, convolving));
+}
+
+std::int64_t RrdbNet::fused_frame_bytes(std::int64_t height, std::int64_t width) const {
+  const auto element = static_cast<std::int64_t>(c10::elementSize(precision()));
+  height = at::ceil_div(height, layout().unshuffle);
+  width = at::ceil_div(width, layout().unshuffle);
+  const std::int64_t dense = (channels_ + (kDenseConvs - 1) * growth_) * element;
+  // Upscaled rows (a quarter as input, then doubled, sums and output), and the frame that they
+  // fill.
+  const std::int64_t rows = std::min(height, kRowsAtOnce + 2 * kRowsSeen);
+  const std::int64_t upscaling =
+      factor_ * factor_ * (rows * channels_ * element * 13 / 4 + height * 3 * 4);
+  return width * (height * (2 * dense + 3 * channels_ * 4) + std::max(upscaling, height * dense));
 }
 
 double RrdbNet::flops_per_pixel() const {

@@ -58,6 +58,7 @@ class SpanNet final : public FrameNetwork {
  private:
   void enlarge(const at::Tensor& picture, const at::Tensor& result) const override;
   std::int64_t frame_bytes(std::int64_t height, std::int64_t width) const override;
+  std::int64_t fused_frame_bytes(std::int64_t height, std::int64_t width) const override;
 
   std::int64_t channels_ = 0;  ///< of the trunk, padded; as the next
   std::int64_t details_ = 0;   ///< of the last convolution
@@ -141,6 +142,14 @@ std::int64_t SpanNet::frame_bytes(std::int64_t height, std::int64_t width) const
   const std::int64_t features =
       channels_ * static_cast<std::int64_t>(c10::elementSize(precision()));
   return height * width * std::max(6 * features, features + 2 * details_ * 4);
+}
+
+std::int64_t SpanNet::fused_frame_bytes(std::int64_t height, std::int64_t width) const {
+  // Beside the input and one image of features: three more and sums, or the details with theirs.
+  const auto element = static_cast<std::int64_t>(c10::elementSize(precision()));
+  const std::int64_t features = channels_ * element;
+  return height * width *
+         (3 * element + features + std::max(4 * features, details_ * (element + 4)));
 }
 
 }  // namespace
