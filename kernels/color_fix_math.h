@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "host_device.h"
+#include "kernels/host_device.h"
 
 /// The arithmetic of colour correction, for the kernels and the CPU alike. A cell is the square of
 /// `scale` x `scale` output pixels that one input pixel becomes.

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-#include "host_device.h"
+#include "kernels/host_device.h"
 
 /// The arithmetic of the conversion between YUV 4:2:0 and RGB, for the kernels and the CPU alike.
 namespace oasis::kernels {

@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "../kernels/color_fix_math.h"
 #include "core/cpu_clones.h"
+#include "kernels/color_fix_math.h"
 #include "oasis/core/error.h"
 #ifdef OASIS_WITH_CUDA
 #include "nn/cuda/frame_kernels.h"

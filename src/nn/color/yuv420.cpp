@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "kernels/yuv420_math.h"
 #include "nn/color/yuv420_paths.h"
 #include "oasis/core/error.h"
 #ifdef OASIS_WITH_CUDA

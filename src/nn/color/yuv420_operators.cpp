@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <span>
 
+#include "kernels/yuv420_math.h"
 #include "nn/color/yuv420_paths.h"
 
 namespace oasis::nn {

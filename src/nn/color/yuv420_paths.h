@@ -2,7 +2,7 @@
 
 #include <ATen/core/Tensor.h>
 
-#include "../kernels/yuv420_math.h"
+#include "kernels/yuv420_math.h"
 #include "nn/color/yuv420.h"
 
 /// What stands behind yuv420.h, for arguments that it has checked.

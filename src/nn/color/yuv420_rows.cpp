@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/cpu_clones.h"
+#include "kernels/yuv420_math.h"
 #include "nn/color/yuv420_paths.h"
 
 namespace oasis::nn {
