@@ -65,8 +65,7 @@ struct ConvRun {
   const char* pixel(std::int64_t y, std::int64_t x) const;
   PixelRows target(std::int64_t y, std::int64_t x, std::int64_t rows, std::int64_t columns) const;
   PixelWindow window(std::int64_t y, std::int64_t first, at::BFloat16* border) const;
-  void winograd_part(std::int64_t row, std::int64_t first, std::int64_t tiles, void* inputs,
-                     float* products) const;
+  void winograd_part(std::int64_t row, std::int64_t first, std::int64_t tiles, float* buffer) const;
 };
 
 void ConvRun::multiply(std::int64_t point, std::int64_t rows, const void* from, float* to) const {
@@ -167,8 +166,8 @@ void ConvRun::direct() const {
   });
 }
 
-void ConvRun::winograd_part(std::int64_t row, std::int64_t first, std::int64_t tiles, void* inputs,
-                            float* products) const {
+void ConvRun::winograd_part(std::int64_t row, std::int64_t first, std::int64_t tiles,
+                            float* buffer) const {
   static const std::vector<float> outside(4096);  // a pixel of zeros
   const std::int64_t points = side() + 2, columns = side() * tiles + 2;
   std::vector<const void*> pixels(static_cast<std::size_t>(points * columns), outside.data());
@@ -185,6 +184,9 @@ void ConvRun::winograd_part(std::int64_t row, std::int64_t first, std::int64_t t
     }
   }
   const TileRow read{tiles, in.size(2)}, made{tiles, out.size(2)};
+  float* products = buffer;
+  char* inputs =
+      reinterpret_cast<char*>(buffer) + PointBuffer(read, made, in.scalar_type()).inputs_offset;
   winograd_inputs(pixels.data(), read, in.scalar_type(), inputs);
   const std::int64_t bytes = read.stride() * static_cast<std::int64_t>(in.element_size());
   for (std::int64_t point = 0; point < points * points; ++point) {
@@ -193,7 +195,7 @@ void ConvRun::winograd_part(std::int64_t row, std::int64_t first, std::int64_t t
     if (halvings == 1 && side() == 2 && (point % 4 == 2 || point / 4 == 2)) {
       std::fill_n(to, made.stride(), 0.0F);
     } else {
-      multiply(point, tiles, static_cast<const char*>(inputs) + point * bytes, to);
+      multiply(point, tiles, inputs + point * bytes, to);
     }
   }
   winograd_outputs(products, side(), made,
@@ -206,16 +208,13 @@ void ConvRun::winograd() const {
   const std::int64_t columns = at::ceil_div(out.size(1), side());
   const std::int64_t parts = at::ceil_div(columns, winograd_tiles);
   at::parallel_for(0, rows * parts, 1, [&](std::int64_t begin, std::int64_t end) {
-    const std::int64_t points = (side() + 2) * (side() + 2);
-    const auto room = [&](std::int64_t channels, c10::ScalarType type) {
-      return at::empty({points, TileRow{winograd_tiles, channels}.stride()}, type);
-    };
-    const at::Tensor inputs = room(in.size(2), in.scalar_type());
-    const at::Tensor products = room(out.size(2), at::kFloat);
+    const PointBuffer largest({winograd_tiles, in.size(2)}, {winograd_tiles, out.size(2)},
+                              in.scalar_type());
+    const at::Tensor buffer = at::empty({largest.bytes}, at::kByte);
     for (std::int64_t part = begin; part < end; ++part) {
       const std::int64_t first = part % parts * winograd_tiles;
       winograd_part(part / parts, first, std::min(winograd_tiles, columns - first),
-                    inputs.mutable_data_ptr(), products.mutable_data_ptr<float>());
+                    static_cast<float*>(buffer.mutable_data_ptr()));
     }
     onednn::release();
   });

@@ -20,6 +20,7 @@ constexpr std::int64_t kTileSide = winograd_side(at::kFloat);  ///< output pixel
 constexpr std::int64_t kTileSpan = kTileSide + 2;              ///< input pixels
 constexpr std::int64_t kTilePoints = kTileSpan * kTileSpan;
 constexpr std::int64_t kFilterPixels = 9;
+constexpr std::int64_t kFloatBytes = sizeof(float);
 
 // A panel of filters stays in the L1 cache while all rows of a block are multiplied by it.
 constexpr std::int64_t kPanelInputs = 96;
@@ -51,7 +52,7 @@ const float* filter_transform() {
 }
 
 /// The transformed filters of one call. Keeping them would take four times the memory of the
-/// weights, and transforming them again costs about as much as convolving 50 tiles.
+/// weights, and transforming them again costs little beside the tiles of a whole frame.
 class FilterPanels {
  public:
   /// weight `[O, C, taps, 3, 3]`.
@@ -139,7 +140,7 @@ class VideoConvRun {
                        std::vector<const void*>& pixels) const;
   void multiply(std::int64_t point, std::int64_t tiles, const float* inputs, float* products) const;
   PixelRows target(std::int64_t frame, const Strip& strip) const;
-  void run_block(std::int64_t first, std::int64_t tiles, float* inputs, float* products) const;
+  void run_block(std::int64_t first, std::int64_t tiles, float* buffer) const;
 
   FilterPanels filters_;
   std::int64_t in_frames_, out_frames_;
@@ -241,11 +242,12 @@ PixelRows VideoConvRun::target(std::int64_t frame, const Strip& strip) const {
   return to;
 }
 
-void VideoConvRun::run_block(std::int64_t first, std::int64_t tiles, float* inputs,
-                             float* products) const {
+void VideoConvRun::run_block(std::int64_t first, std::int64_t tiles, float* buffer) const {
   const std::vector<Strip> block = strips(first, tiles);
   TileRow read{0, filters_.inputs(), in_frames_ * tiles};
   TileRow made{0, filters_.outputs(), out_frames_ * tiles};
+  float* products = buffer;
+  float* inputs = buffer + PointBuffer(read, made, at::kFloat).inputs_offset / kFloatBytes;
   std::vector<const void*> pixels;
   for (std::int64_t frame = 0; frame < in_frames_; ++frame) {
     for (const Strip& strip : block) {
@@ -273,17 +275,14 @@ at::Tensor VideoConvRun::run() const {
   const std::int64_t wanted = at::ceil_div(tiles * out_frames_, kBlockRows);
   const std::int64_t blocks =
       std::min(tiles, at::round_up<std::int64_t>(wanted, at::get_num_threads()));
+  const std::int64_t most = at::ceil_div(tiles, blocks);
+  const PointBuffer largest({most * in_frames_, filters_.inputs()},
+                            {most * out_frames_, filters_.outputs()}, at::kFloat);
   at::parallel_for(0, blocks, 1, [&](std::int64_t begin, std::int64_t end) {
-    const auto scratch = [&](std::int64_t frames, std::int64_t channels) {
-      const TileRow largest{frames * at::ceil_div(tiles, blocks), channels};
-      return at::empty({kTilePoints, largest.stride()}, at::kFloat);
-    };
-    const at::Tensor inputs = scratch(in_frames_, filters_.inputs());
-    const at::Tensor products = scratch(out_frames_, filters_.outputs());
+    const at::Tensor buffer = at::empty({largest.bytes / kFloatBytes}, at::kFloat);
     for (std::int64_t block = begin; block < end; ++block) {
       const std::int64_t first = block * tiles / blocks;
-      run_block(first, (block + 1) * tiles / blocks - first, inputs.mutable_data_ptr<float>(),
-                products.mutable_data_ptr<float>());
+      run_block(first, (block + 1) * tiles / blocks - first, buffer.mutable_data_ptr<float>());
     }
     onednn::release();
   });
@@ -317,7 +316,7 @@ at::Tensor video_conv(const VideoFrames& input, const at::Tensor& weight, const 
 }
 
 std::int64_t video_conv_filter_bytes(std::int64_t in, std::int64_t out, std::int64_t taps) {
-  return kTilePoints * taps * whole_lanes(in) * whole_lanes(out) * std::int64_t{sizeof(float)};
+  return kTilePoints * taps * whole_lanes(in) * whole_lanes(out) * kFloatBytes;
 }
 
 }  // namespace oasis::nn

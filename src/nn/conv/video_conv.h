@@ -28,7 +28,8 @@ bool supports_video_conv(const at::Tensor& x);
 /// is `[B, O, frames - context, H, W]` in channels_last_3d.
 ///
 /// Memory, all freed on return: `video_conv_filter_bytes`, and one block of transformed tiles per
-/// thread. Together the blocks never exceed 9/4 of the (upsampled) input and the result.
+/// thread. Together the blocks take at most about 9/4 of the (upsampled) input or the result,
+/// whichever is larger.
 at::Tensor video_conv(const VideoFrames& input, const at::Tensor& weight, const at::Tensor& bias,
                       const at::Tensor& residual = {});
 

@@ -2,6 +2,7 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <algorithm>
 #include <cstdint>
 
 namespace oasis::nn {
@@ -150,6 +151,22 @@ struct TileRow {
   /// Values from a point's matrix `[tiles, channels]` to the next one's: a little more than it
   /// holds, or all points would want the same few lines of the cache.
   std::int64_t stride() const { return matrix_rows * channels + lane_count; }
+};
+
+/// One buffer for the transformed inputs and the products of some tiles, in bytes. The products
+/// start at 0. If the points are multiplied in ascending order, they overwrite only inputs that
+/// have been used and are still in the cache. This halves the buffer.
+struct PointBuffer {
+  std::int64_t inputs_offset;
+  std::int64_t bytes;  ///< also enough for fewer tiles
+
+  PointBuffer(const TileRow& read, const TileRow& made, c10::ScalarType precision) {
+    const std::int64_t points = (winograd_side(precision) + 2) * (winograd_side(precision) + 2);
+    const std::int64_t in = read.stride() * static_cast<std::int64_t>(c10::elementSize(precision));
+    const std::int64_t out = made.stride() * std::int64_t{sizeof(float)};
+    inputs_offset = std::max(out, points * out - (points - 1) * in);
+    bytes = inputs_offset + points * in;
+  }
 };
 
 /// B^T d B at `(m + 2)^2` points, `to`. pixels: m + 2 rows of m * tiles + 2 pointers to the

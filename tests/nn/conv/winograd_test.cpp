@@ -62,5 +62,22 @@ TEST(Winograd, TilesAreAConvolution) {
   }
 }
 
+TEST(Winograd, ProductsNeverOverwriteInputsThatAreStillNeeded) {
+  for (const c10::ScalarType precision : {at::kFloat, at::kBFloat16}) {
+    const std::int64_t points = precision == at::kFloat ? 36 : 16;
+    const std::int64_t element = precision == at::kFloat ? 4 : 2;
+    for (const std::int64_t outputs : {16, 64, 256}) {
+      const TileRow read{7, 64}, made{7, outputs};
+      const PointBuffer buffer(read, made, precision);
+      for (std::int64_t point = 0; point < points; ++point) {
+        EXPECT_LE((point + 1) * made.stride() * 4,
+                  buffer.inputs_offset + point * read.stride() * element);
+      }
+      EXPECT_GE(buffer.bytes, buffer.inputs_offset + points * read.stride() * element);
+      EXPECT_LT(buffer.bytes, points * (read.stride() * element + made.stride() * 4));
+    }
+  }
+}
+
 }  // namespace
 }  // namespace oasis::nn
