@@ -25,18 +25,20 @@ namespace {
 constexpr const char* kExamples = R"(Examples:
   oasis-bench model --model oasis-tiny --json tiny.json
       Time 33 frames of 320x180, and also write the results to a file.
-  oasis-bench model --model wan-1.3b --random --routed 40/20/40 --device cuda --profile
-      Time the full-size model with random weights, and list the slowest operators.
+  oasis-bench model --model wan-1.3b --random --routed 40/20/40 \
+      --device cuda --profile
+      Time the full-size model with random weights; list the slowest operators.
   oasis-bench attention --grid 5 20 40 --backward
       Time each attention pattern on the token grid of a training clip.
   oasis-bench train-step --model wan-1.3b --random --device cuda
-      Time a stage 1 step: 8 samples of 17 frames of 640x320, in micro-batches of 1.
+      Time a stage 1 step: 8 samples of 17 frames of 640x320.
   oasis-bench degrade --stage 2 --threads 4 --input clip.mp4
       Time the stage 2 degradation pipeline on a clip of your own.
   oasis-bench film small.mp4 --frames 0:150 --model realesr-animevideov3
       Show the CPU time of decoding, inference and encoding, and the idle time.
 
-Exit status: 0 success, 1 failure, 2 usage error, 3 unreadable model or input, 4 out of memory.)";
+Exit status: 0 success, 1 failure, 2 usage error, 3 unreadable model or input,
+4 out of memory.)";
 
 /// What `--device`, `--precision`, `--threads` and `--repeat` say.
 struct RunOptions {
@@ -128,6 +130,12 @@ Measure add_model_command(CLI::App& command, RunOptions& run) {
   add_size(command, "--frames", options->frames, "Number of frames, of the form 4n+1", 4, 1);
   add_run_options(command, run);
   command.add_flag("--profile", options->profile, "Also list the slowest operators of each stage");
+  command.add_option("--last-stage", options->last_stage,
+                     "Skip the stages after this one, for example dit");
+  command
+      .add_flag("--once", options->once,
+                "Time a single run, without warm-up or memory measurement (for large sizes)")
+      ->excludes("--repeat");
   return [=, &run] { return measure_model(*options, run.machine()); };
 }
 
@@ -154,6 +162,8 @@ Measure add_attention_command(CLI::App& command, RunOptions& run) {
   command.add_flag("--backward", options->backward, "Also time the backward pass");
   command.add_flag("--masked", options->masked,
                    "Also time the window through its mask alone, as a custom pattern runs");
+  command.add_flag("--libtorch", options->libtorch,
+                   "Also time global attention with LibTorch's scaled_dot_product_attention");
   add_run_options(command, run);
   return [=, &run] { return measure_attention(*options, run.machine()); };
 }
@@ -211,7 +221,7 @@ Measure add_train_step_command(CLI::App& command, RunOptions& run) {
       ->transform(CLI::CheckedTransformer(train::recompute_names()));
   add_loss_options(command, config.loss);
   auto plan = std::make_shared<bool>(false);
-  command.add_flag("--plan", *plan, "Print the VRAM estimates for common GPUs and exit")->group("");
+  command.add_flag("--plan", *plan, "Print the VRAM estimates for common GPUs and exit");
   add_run_options(command, run);
   return [=, &run] {
     if (*plan) return bench::Json{{"planned_memory", plan_train_step(*options, run.machine())}};
@@ -232,7 +242,7 @@ void add_draw_options(CLI::App& command, bench::DegradeBench& options) {
           "27 frames of 960x480, before cropping")
       ->group("");
   const auto tell = [](int draws) {
-    if (draws > 0) log::warn("--plain-draws: the plain operators are no more");
+    if (draws > 0) log::warn("--plain-draws: the plain operators have been removed");
   };
   command.add_option_function<int>("--plain-draws", tell, "Obsolete; has no effect")->group("");
 }

@@ -1,4 +1,3 @@
-#include <sys/resource.h>
 #include <torch/torch.h>
 
 #include <algorithm>
@@ -38,14 +37,6 @@ std::int64_t affordable_queries(const AttentionBench& options, const Machine& ma
   const double calls = (machine.repeat + 2) * (options.backward ? 4.5 : 1);
   const auto count = static_cast<std::int64_t>(options.dense_seconds / calls / per_query);
   return std::clamp(count / pilot * pilot, pilot, all);
-}
-
-/// Of all threads of this process. Unlike wall time it hardly depends on the machine's load.
-double user_cpu_seconds() {
-  rusage usage{};
-  getrusage(RUSAGE_SELF, &usage);
-  return static_cast<double>(usage.ru_utime.tv_sec) +
-         1e-6 * static_cast<double>(usage.ru_utime.tv_usec);
 }
 
 /// Adds the row of the forward pass and, if asked for, that of the backward pass.
@@ -100,6 +91,13 @@ void measure_kind(const AttentionBench& options, const Machine& machine, const s
   const double flops = share * 4 * nn::resolve_pattern(kind, options.window).pairs(options.grid) *
                        static_cast<double>(options.batch * options.head_dim * options.heads);
   measure_passes(options, machine, kind, attend, in, flops, share, rows);
+  if (!options.libtorch || kind != "global") return;
+  const Attend by_libtorch = [](const Inputs& x) {
+    return at::scaled_dot_product_attention(x.q.transpose(1, 2), x.k.transpose(1, 2),
+                                            x.v.transpose(1, 2))
+        .transpose(1, 2);
+  };
+  measure_passes(options, machine, "LibTorch global", by_libtorch, in, flops, share, rows);
 }
 
 /// The window through its mask alone, as a custom pattern without a fast path runs.

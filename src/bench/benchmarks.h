@@ -37,6 +37,8 @@ struct ModelBench {
   std::int64_t height = 180;
   std::int64_t frames = 33;  ///< 4n+1; FlashVSR takes those of one chunk
   bool profile = false;      ///< one more call, operator by operator
+  std::string last_stage;    ///< the stages after it are not run; empty: all are
+  bool once = false;         ///< time the first call only, and do not measure memory
 };
 
 /// Each stage of a model (projector, DiT, decoder), or all of a network for single frames. Of
@@ -55,6 +57,7 @@ struct AttentionBench {
   double dense_seconds = 20;
   bool backward = false;  ///< time the gradients too
   bool masked = false;    ///< also time the window through its mask, without its kernel
+  bool libtorch = false;  ///< also time global attention by `at::scaled_dot_product_attention`
 };
 
 /// Heads of each kind.

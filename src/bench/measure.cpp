@@ -5,6 +5,7 @@
 #include <c10/util/Logging.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/resource.h>
 #include <torch/csrc/autograd/profiler_kineto.h>
 #include <torch/torch.h>
 
@@ -153,6 +154,13 @@ std::vector<double> time_calls(const Machine& machine, const std::function<void(
                       calls);
   }
   return seconds;
+}
+
+double user_cpu_seconds() {
+  rusage usage{};
+  getrusage(RUSAGE_SELF, &usage);
+  return static_cast<double>(usage.ru_utime.tv_sec) +
+         1e-6 * static_cast<double>(usage.ru_utime.tv_usec);
 }
 
 std::int64_t peak_bytes(c10::Device device, const std::function<void()>& work) {

@@ -31,6 +31,10 @@ double time_once(c10::Device device, const std::function<void()>& work);
 /// often that each measurement takes 20 ms.
 std::vector<double> time_calls(const Machine& machine, const std::function<void()>& work);
 
+/// CPU time in user mode of all threads of this process. Unlike wall time it hardly depends on the
+/// machine's load.
+double user_cpu_seconds();
+
 /// The most bytes of tensors on `device` that `work` holds at once, beside those held before.
 std::int64_t peak_bytes(c10::Device device, const std::function<void()>& work);
 

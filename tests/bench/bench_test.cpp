@@ -3,6 +3,7 @@
 
 #include "../flashvsr/published_folder.h"
 #include "bench/benchmarks.h"
+#include "oasis/core/error.h"
 
 namespace oasis::bench {
 namespace {
@@ -58,11 +59,31 @@ TEST(Benchmarks, ModelAndAttentionGiveARowForEachPart) {
   attention.head_dim = 16;
   attention.dense_seconds = 1e-6;
   attention.masked = true;
+  attention.libtorch = true;
   const Json kinds = measure_attention(attention, kOnce).at("kinds");
   EXPECT_LT(kinds[0].at("share_of_queries"), 1);
-  EXPECT_EQ(kinds[2].at("share_of_queries"), 1);
+  EXPECT_EQ(kinds[1].at("name"), "LibTorch global");
+  EXPECT_EQ(kinds[1].at("gflop"), kinds[0].at("gflop"));
+  EXPECT_EQ(kinds[3].at("share_of_queries"), 1);
   EXPECT_EQ(kinds.back().at("name"), "masked window");
-  EXPECT_EQ(kinds.back().at("gflop"), kinds[2].at("gflop"));
+  EXPECT_EQ(kinds.back().at("gflop"), kinds[3].at("gflop"));
+}
+
+TEST(Benchmarks, ModelCanRunOnceAndStopAfterAStage) {
+  ModelBench model;
+  model.width = model.height = 32;
+  model.frames = 5;
+  model.once = true;
+  model.last_stage = "dit";
+  const Json report = measure_model(model, kOnce);
+  EXPECT_EQ(names_of(report.at("stages")), (std::vector<std::string>{"project", "dit", "all"}));
+  const Json& dit = report.at("stages")[1];
+  EXPECT_EQ(dit.at("median_seconds"), dit.at("first_seconds"));
+  EXPECT_GE(dit.at("user_cpu_seconds"), 0);
+  EXPECT_FALSE(dit.contains("peak_bytes"));
+  EXPECT_FALSE(report.contains("output_megapixels_per_second"));
+  model.last_stage = "encode";
+  EXPECT_THROW(measure_model(model, kOnce), Error);
 }
 
 TEST(Benchmarks, FlashVsrIsMeasuredInTheMiddleOfAVideo) {

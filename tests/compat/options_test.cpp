@@ -28,7 +28,7 @@ const std::vector<Call> kHiddenOptions = {
     {"oasis-bench degrade --whole --draws 1 --plain-draws 1 --seed 2 --frames 2 --width 64 "
      "--height "
      "64",
-     "the plain operators are no more"},
+     "the plain operators have been removed"},
     {"oasis-train --config train.yaml --set data.train=clips --check-data", "usable: 1 videos"},
     {"oasis-train --config train.yaml --set data.train=clips --preview 1", "preview.png"},
     {"oasis-train --config train.yaml --set data.train=clips --degrade-to new --samples 1",
