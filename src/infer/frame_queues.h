@@ -11,6 +11,9 @@ namespace oasis::infer {
 /// A stage may add frames to its queue while fewer than these wait there.
 inline constexpr std::size_t kQueueFrames = 4;
 
+/// YUV frames that a GPU holds for each of its two copy streams.
+inline constexpr std::size_t kStagedFrames = 2;
+
 /// The finished frames of a chunk join the writer's queue in batches, so that the model can begin
 /// the next chunk while they are encoded. A batch has up to about 512 MB in 16 bits.
 constexpr std::int64_t frames_per_batch(Size output) {

@@ -4,35 +4,68 @@
 #include <c10/core/Event.h>
 
 #include <memory>
+#include <optional>
 
-#include "oasis/media/frame.h"
+#include "infer/stream_handover.h"
+#include "media/native_frames.h"
+#include "oasis/infer/tile_plan.h"
 
 /// How frames get from the reader's thread to the model's device, and from there to the writer's.
 ///
-/// To a GPU and back they travel as numbers of 16 bits, with 2^14 for white, through pinned memory,
-/// and the model's thread never waits: 12-bit sources keep every code, and colours outside the RGB
-/// cube survive. On the CPU they stay float32, as they are.
+/// YUV 4:2:0 travels as the decoder and the encoder have it, and is converted on the device. Beside
+/// a GPU its buffers come from LibTorch's pool of pinned memory, each direction has a copy stream,
+/// and the encoder reads the downloaded buffer in place.
+///
+/// Other formats travel as RGB: float32 on the CPU, and to a GPU and back in 16 bits, with 2^14 for
+/// white, so that 12-bit sources keep every code and colours outside the RGB cube survive.
+///
+/// The model's thread never waits for the GPU.
 namespace oasis::infer {
 
-/// The reader's part: a frame as `[3, h, w]` on the host.
-at::Tensor pack(media::Frame frame, c10::Device device);
+/// A source frame on the host, ready for its upload.
+struct PackedFrame {
+  at::Tensor samples;  ///< RGB `[3, h, w]`, or the flat planes of `yuv`
+  std::optional<media::YuvLayout> yuv = {};
 
-/// The model's part: what `pack` gave, as float32 on `device`, black 0 and white 1.
-at::Tensor upload(const at::Tensor& packed, c10::Device device);
+  Size size() const;
+  /// Whether both frames are bit-identical.
+  bool equals(const PackedFrame& other) const;
+};
+
+/// The reader's part.
+PackedFrame pack(media::NativeFrame native, c10::Device device);
 
 /// A finished frame on its way from the model's device.
-class Download {
- public:
-  /// picture `[3, H, W]`, float32 on any device, not written to afterwards; below -2 and from 2 on
-  /// a GPU's values are clamped.
-  explicit Download(const at::Tensor& picture);
+struct Download {
+  at::Tensor samples;  ///< on the host, as in `PackedFrame`
+  std::optional<media::YuvLayout> yuv = {};
+  std::shared_ptr<const c10::Event> copied = {};  ///< none on the CPU
 
-  /// The writer's part: waits for the picture.
-  media::Frame wait() const;
+  /// The writer's part: waits for the frame, whose timestamps are left to the caller.
+  media::NativeFrame wait() const;
+};
+
+/// The part of the model's thread, on its current stream.
+class FrameTransfer {
+ public:
+  /// `output`: the layout of the downloads; none: RGB.
+  FrameTransfer(c10::Device device, const std::optional<media::YuvLayout>& output)
+      : device_(device), output_(output) {}
+
+  /// -> float32 RGB `[3, h, w]` on the device, black 0 and white 1.
+  at::Tensor upload(const PackedFrame& frame);
+
+  /// picture `[3, H, W]`, float32 on the device, not written to afterwards. RGB from a GPU is
+  /// clamped to [-2, 2).
+  Download download(const at::Tensor& picture);
 
  private:
-  at::Tensor picture_;                  ///< on the host, `[3, H, W]`
-  std::unique_ptr<c10::Event> copied_;  ///< none on the CPU
+  at::Tensor upload_yuv(const at::Tensor& samples, const media::YuvLayout& layout);
+  Download download_yuv(const at::Tensor& picture, const media::YuvLayout& layout);
+
+  c10::Device device_;
+  std::optional<media::YuvLayout> output_;
+  std::optional<StreamHandover> uploads_, downloads_;  ///< from the first YUV frame on a GPU
 };
 
 }  // namespace oasis::infer

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstring>
 #include <deque>
 #include <exception>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -21,6 +21,7 @@
 #include "infer/frame_transfer.h"
 #include "infer/hdr_look.h"
 #include "infer/hdr_to_sdr.h"
+#include "infer/native_upscaler.h"
 #include "infer/output_frame.h"
 #include "model/stage_timer.h"
 #include "oasis/core/error.h"
@@ -37,11 +38,17 @@ struct Times {
   std::vector<std::uint8_t> captions;
 };
 
-struct SourceFrame {
-  at::Tensor picture;  ///< `[3, h, w]`, by `pack`; on the model's device once it is pending
-  at::Tensor beyond;   ///< what of HDR the model cannot carry, to be added; undefined: nothing
+struct ReadFrame {
+  PackedFrame packed;  ///< the same tensor as that of the frame before, if it is a duplicate
   Times times;
   bool after_cut = false;
+};
+
+/// A frame on the model's device.
+struct SourceFrame {
+  at::Tensor picture;  ///< `[3, h, w]`
+  at::Tensor beyond;   ///< what of HDR the model cannot carry, to be added; undefined: nothing
+  Times times;
 };
 
 struct FinishedFrame {
@@ -49,23 +56,18 @@ struct FinishedFrame {
   Times times;
 };
 
-/// Whether two packed frames are alike to the bit.
-bool is_equal(const at::Tensor& a, const at::Tensor& b) {
-  return a.sizes() == b.sizes() &&
-         std::memcmp(a.const_data_ptr(), b.const_data_ptr(), a.nbytes()) == 0;
-}
-
 /// The three stages of one run.
 class Pipeline {
  public:
-  Pipeline(SceneModel& model, const UpscaleSettings& settings, const FrameProgress& progress)
-      : model_(model), settings_(settings), progress_(progress) {}
+  Pipeline(SceneModel& model, const media::NativeSink& sink, const UpscaleSettings& settings,
+           const FrameProgress& progress)
+      : model_(model), sink_(sink), settings_(settings), progress_(progress) {}
 
-  UpscaleReport run(const FrameSource& source, const FrameSink& sink) {
+  UpscaleReport run(const media::NativeSource& source) {
     const auto start = std::chrono::steady_clock::now();
     const ModelWork before = model_.work();
     std::thread reader([&] { guarded([&] { read(source); }); });
-    std::thread writer([&] { guarded([&] { write(sink); }); });
+    std::thread writer([&] { guarded([&] { write(); }); });
     guarded([&] {
       model_.deliver_to([this](const at::Tensor& result) { receive(result); });
       upscale();
@@ -110,39 +112,39 @@ class Pipeline {
   }
 
   /// Whether a frame follows a cut is known when the next one has been read.
-  void read(const FrameSource& source) {
+  void read(const media::NativeSource& source) {
     media::SceneCutDetector detector(cut_settings(settings_.color));
-    std::optional<SourceFrame> latest;
+    std::optional<ReadFrame> latest;
     for (bool more = true; more;) {
-      media::Frame frame;
+      media::NativeFrame native;
       std::optional<bool> cut;
       {
         const StageTimer timer(reading_, at::kCPU);
-        more = source(frame);
-        cut = more ? detector.push(frame) : detector.finish();
+        more = source(native);
+        cut = more ? detector.push(native) : detector.finish();
       }
       if (latest) {
         latest->after_cut = cut.value_or(false);
         if (!input_.push({*latest})) return;
       }
       if (more) {
-        const Times times{frame.pts, frame.duration, frame.captions};
-        at::Tensor picture = pack(std::move(frame), model_.device());
-        if (latest && is_equal(picture, latest->picture)) picture = latest->picture;
-        latest = SourceFrame{picture, {}, times};
+        const Times times{native.frame.pts, native.frame.duration, native.frame.captions};
+        PackedFrame packed = pack(std::move(native), model_.device());
+        if (latest && packed.equals(latest->packed)) packed = latest->packed;
+        latest = ReadFrame{packed, times};
       }
     }
     input_.close();
   }
 
-  void write(const FrameSink& sink) {
-    while (auto frame = output_.pop()) {
-      media::Frame picture = frame->picture.wait();
+  void write() {
+    while (auto finished = output_.pop()) {
+      media::NativeFrame native = finished->picture.wait();
       const StageTimer timer(writing_, at::kCPU);
-      picture.pts = frame->times.pts;
-      picture.duration = frame->times.duration;
-      picture.captions = std::move(frame->times.captions);
-      sink(picture);
+      native.frame.pts = finished->times.pts;
+      native.frame.duration = finished->times.duration;
+      native.frame.captions = std::move(finished->times.captions);
+      sink_.write(native);
     }
   }
 
@@ -150,13 +152,13 @@ class Pipeline {
     const c10::InferenceMode no_gradients;
     for (std::int64_t number = 0; auto next = input_.pop(throw_if_interrupted); ++number) {
       throw_if_interrupted();
-      require_one_size({next->picture.size(2), next->picture.size(1)});
+      require_one_size(next->packed.size());
       if (number == 0 || next->after_cut) begin_scene(number);
-      const at::Tensor lq = take(*next);
+      const at::Tensor lq = take(next->packed);
       if (number < settings_.skip) {
         ++report_.skipped;
       } else {
-        pending_.push_back(std::move(*next));
+        pending_.push_back({taken_.picture, taken_.beyond, std::move(next->times)});
       }
       deliver([&] { return model_.push(lq); });
     }
@@ -168,10 +170,10 @@ class Pipeline {
 
   /// Brings a frame to the model's device. What the model is to see of it: the same tensor again
   /// where the frame is that of the one before.
-  at::Tensor take(SourceFrame& frame) {
-    if (!frame.picture.is_same(packed_)) {
-      packed_ = frame.picture;
-      taken_.picture = seen_ = upload(packed_, model_.device());
+  at::Tensor take(const PackedFrame& frame) {
+    if (!frame.samples.is_same(packed_)) {
+      packed_ = frame.samples;
+      taken_.picture = seen_ = transfer_.upload(frame);
       if (is_hdr_ && settings_.to_sdr) {
         taken_.picture = seen_ = to_sdr(seen_, settings_.color);
       } else if (is_hdr_) {
@@ -180,8 +182,6 @@ class Pipeline {
         seen_ = to_ordinary(taken_.picture, settings_.color);
       }
     }
-    frame.picture = taken_.picture;
-    frame.beyond = taken_.beyond;
     return seen_;
   }
 
@@ -233,15 +233,17 @@ class Pipeline {
     const SourceFrame& source = pending_.front();
     const at::Tensor frame = chain_.apply(source.picture, result, settings_.output, source.beyond);
     report_.output = {frame.size(2), frame.size(1)};
-    return {Download(frame), source.times};
+    return {transfer_.download(frame), source.times};
   }
 
   SceneModel& model_;
+  const media::NativeSink& sink_;
   const UpscaleSettings& settings_;
   const bool is_hdr_ = settings_.color.is_hdr();
   const OutputChain chain_{model_, settings_};
   const FrameProgress& progress_;
-  BoundedQueue<SourceFrame> input_{kQueueFrames};
+  FrameTransfer transfer_{model_.device(), sink_.layout};
+  BoundedQueue<ReadFrame> input_{kQueueFrames};
   BoundedQueue<FinishedFrame> output_{kQueueFrames};
   std::deque<SourceFrame> pending_;  ///< that the model has not finished
   at::Tensor packed_, seen_;         ///< the last frame as it came, and as the model saw it
@@ -257,9 +259,17 @@ class Pipeline {
 
 }  // namespace
 
+UpscaleReport upscale_native_frames(SceneModel& model, const media::NativeSource& source,
+                                    const media::NativeSink& sink, const UpscaleSettings& settings,
+                                    const FrameProgress& progress) {
+  return Pipeline(model, sink, settings, progress).run(source);
+}
+
 UpscaleReport upscale_frames(SceneModel& model, const FrameSource& source, const FrameSink& sink,
                              const UpscaleSettings& settings, const FrameProgress& progress) {
-  return Pipeline(model, settings, progress).run(source, sink);
+  // By reference: the caller's functions may have state.
+  return upscale_native_frames(model, media::rgb_source(std::cref(source)),
+                               media::rgb_sink(std::cref(sink)), settings, progress);
 }
 
 }  // namespace oasis::infer

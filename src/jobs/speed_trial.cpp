@@ -16,6 +16,7 @@
 #include "core/clock.h"
 #include "core/files/staged_folder.h"
 #include "core/interrupt.h"
+#include "infer/native_upscaler.h"
 #include "jobs/frame_format.h"
 #include "media/decode/spread_frames.h"
 #include "media/file_kind.h"
@@ -124,6 +125,7 @@ double rehearse(const DistillationJob& job, const Models& models, std::int64_t f
   media::WriterOptions writing;
   writing.codec = job.writing.codec;
   writing.crf = job.writing.crf;
+  writing.threads = job.writing.threads;
   writing.encoder_options = job.writing.encoder_options;
   const auto writer = media::VideoWriter::create(
       output, writing, output_info(info, settings.output, settings.to_sdr),
@@ -137,9 +139,12 @@ double rehearse(const DistillationJob& job, const Models& models, std::int64_t f
     return true;
   };
   const auto start = std::chrono::steady_clock::now();
-  infer::upscale_frames(
-      *on_scenes(models, scene, {.output = settings.output, .quiet = true}), read,
-      [&](const media::Frame& frame) { writer->write(frame); }, settings);
+  const media::NativeSink sink = media::native_sink(*writer);
+  const infer::PlanRequest memory{.output = settings.output,
+                                  .quiet = true,
+                                  .yuv_bytes = sink.layout ? sink.layout->bytes() : 0};
+  infer::upscale_native_frames(*on_scenes(models, scene, memory), media::rgb_source(read), sink,
+                               settings);
   writer->finish();
   return seconds_since(start) / static_cast<double>(excerpts.size());
 }

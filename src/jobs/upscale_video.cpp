@@ -12,12 +12,17 @@
 #include "core/clock.h"
 #include "core/interrupt.h"
 #include "core/progress.h"
+#include "core/threads.h"
+#include "infer/native_upscaler.h"
+#include "jobs/encoder_threads.h"
 #include "jobs/frame_format.h"
 #include "jobs/plan/plan_fields.h"
 #include "jobs/resume/film_parts.h"
 #include "jobs/resume/journal.h"
 #include "jobs/separate_frames.h"
+#include "media/encode/output_codec.h"
 #include "media/encode/size_limits.h"
+#include "media/file_kind.h"
 #include "media/stream_address.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
@@ -153,13 +158,42 @@ void leave_unfinished(media::VideoWriter& writer) {
   }
 }
 
+void advise_on_encoder(const fs::path& output, const JobPlan& plan) {
+  const Size size = plan.frames.output;
+  const std::string advice = encoder_bottleneck_advice(
+      {.codec = plan.writing.codec,
+       .threads = plan.writing.threads,
+       .cpus = thread_count(0),
+       .on_gpu = !plan.loading.device.is_cpu(),
+       .recorded = !plan.writing.parts.empty(),
+       .nvenc = media::nvenc_alternative(
+           output, plan.writing, output_info(plan.source, size, plan.frames.to_sdr),
+           static_cast<int>(size.width), static_cast<int>(size.height))});
+  if (!advice.empty()) log::info("{}", advice);
+}
+
+/// `sink`, which also tells users once if the encoder limits the speed.
+media::NativeSink with_encoder_advice(const media::NativeSink& sink, const fs::path& output,
+                                      const JobPlan& plan) {
+  if (media::names_images(output)) return sink;
+  return {sink.layout,
+          [write = sink.write, output, &plan, load = EncoderLoad(),
+           start = std::chrono::steady_clock::now()](const media::NativeFrame& frame) mutable {
+            const double begin = seconds_since(start);
+            write(frame);
+            if (load.saturated_by(begin, seconds_since(start))) advise_on_encoder(output, plan);
+          }};
+}
+
 /// Reads, upscales and writes the frames from `first` to `end`.
 infer::UpscaleReport run_frames(infer::SceneModel& model, const PlannedVideo& video,
-                                media::VideoWriter& writer, std::int64_t first, std::int64_t end,
-                                const ShareDone& share_done) {
+                                const fs::path& output, media::VideoWriter& writer,
+                                std::int64_t first, std::int64_t end, const ShareDone& share_done) {
   infer::UpscaleSettings settings = video.plan.frames;
   settings.skip = first;
-  const infer::FrameSource frames = video.frames();
+  const media::NativeSource frames = video.frames();
+  const media::NativeSink sink =
+      with_encoder_advice(media::native_sink(writer), output, video.plan);
   // Speed and time to go are of what this run does itself.
   const std::int64_t expected =
       std::max<std::int64_t>(0, std::min(end, video.range->expected_frames()) - first);
@@ -169,14 +203,15 @@ infer::UpscaleReport run_frames(infer::SceneModel& model, const PlannedVideo& vi
   std::atomic<std::int64_t> next = settings.skip;
   infer::UpscaleReport run;
   try {
-    run = infer::upscale_frames(
+    run = infer::upscale_native_frames(
         model,
         // The last frames before the end may need some behind it.
-        [&](media::Frame& frame) { return next < end && frames(frame); },
-        [&](const media::Frame& frame) {
-          if (next < end) writer.write(frame);
-          ++next;
-        },
+        [&](media::NativeFrame& frame) { return next < end && frames(frame); },
+        {sink.layout,
+         [&](const media::NativeFrame& frame) {
+           if (next < end) sink.write(frame);
+           ++next;
+         }},
         settings,
         [&](std::int64_t all) {
           const std::int64_t done = std::min(all, end) - settings.skip;
@@ -229,8 +264,8 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
     report.run.output = plan.frames.output;
     writer->finish();
   } else {
-    report.run = run_frames(*scene_model_for(options.input, video), video, *writer, first, span.end,
-                            shared.share_done);
+    report.run = run_frames(*scene_model_for(options.input, video), video, options.output, *writer,
+                            first, span.end, shared.share_done);
     report.run.skipped -= span.first;  // which are other parts
   }
   if (options.film.part > 0) {

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <cmath>
 #include <numeric>
-#include <opencv2/imgproc.hpp>
+
+#include "media/color/cell_means.h"
 
 namespace oasis::media {
 namespace {
@@ -12,15 +13,6 @@ constexpr int kCols = 32;
 constexpr int kRows = 18;
 constexpr int kCells = kCols * kRows;
 constexpr std::size_t kRecent = 8;
-
-/// Means of one plane over the cells.
-std::array<float, kCells> average_plane(const Frame& frame, int channel) {
-  std::array<float, kCells> means{};
-  const cv::Mat plane(frame.height, frame.width, CV_32F, const_cast<float*>(frame.plane(channel)));
-  cv::Mat cells(kRows, kCols, CV_32F, means.data());
-  cv::resize(plane, cells, cells.size(), 0, 0, cv::INTER_AREA);
-  return means;
-}
 
 /// Adds `value` in [0, 1] to `bins` bins, shared linearly between the two nearest centres.
 void add_to_bins(double value, double* bins, int count) {
@@ -38,10 +30,8 @@ double half_l1(const double* a, const double* b, int count) {
 
 }  // namespace
 
-SceneCutDetector::Look SceneCutDetector::look_at(const Frame& frame) {
-  const auto red = average_plane(frame, 0);
-  const auto green = average_plane(frame, 1);
-  const auto blue = average_plane(frame, 2);
+SceneCutDetector::Look SceneCutDetector::look_at(const std::vector<float>& means) {
+  const float *red = means.data(), *green = red + kCells, *blue = green + kCells;
   Look look;
   look.cells.resize(3 * kCells);
   look.histogram.fill(0);
@@ -95,7 +85,15 @@ bool SceneCutDetector::decide(std::size_t index) {
 }
 
 std::optional<bool> SceneCutDetector::push(const Frame& frame) {
-  looks_.push_back(look_at(frame));
+  return push_means(cell_means(frame, kCols, kRows));
+}
+
+std::optional<bool> SceneCutDetector::push(const NativeFrame& native) {
+  return native.yuv ? push_means(cell_means(*native.yuv, kCols, kRows)) : push(native.frame);
+}
+
+std::optional<bool> SceneCutDetector::push_means(const std::vector<float>& means) {
+  looks_.push_back(look_at(means));
   if (looks_.size() < 2) return std::nullopt;
   const bool cut = decide(looks_.size() - 2);
   if (looks_.size() > 3) looks_.pop_front();

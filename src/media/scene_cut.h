@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "media/native_frames.h"
 #include "oasis/media/frame.h"
 
 namespace oasis::media {
@@ -40,6 +41,8 @@ class SceneCutDetector {
   /// Takes the next frame; says of the frame before it whether it starts a scene after a cut
   /// (nothing at the first call). The first frame of a video is not a cut.
   std::optional<bool> push(const Frame& frame);
+  /// The answers are those for the frame in RGB.
+  std::optional<bool> push(const NativeFrame& native);
 
   /// The video is over: the answer for the last frame, if there was any.
   std::optional<bool> finish();
@@ -50,7 +53,9 @@ class SceneCutDetector {
     std::array<double, 32> histogram;  ///< 16 luma, 8 Cb, 8 Cr; each part sums to 1
   };
 
-  static Look look_at(const Frame& frame);
+  /// `means`: the `cell_means` of a frame.
+  static Look look_at(const std::vector<float>& means);
+  std::optional<bool> push_means(const std::vector<float>& means);
   static double pixel_difference(const Look& a, const Look& b);
   static double histogram_difference(const Look& a, const Look& b);
   /// Whether the frame at `index` of `looks_` starts a scene.

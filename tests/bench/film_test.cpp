@@ -60,6 +60,16 @@ TEST(Film, PartsAddUpToTheWhole) {
   EXPECT_NEAR(known, all, 0.1 * all) << text;
   EXPECT_GT(report.at("wall_seconds").get<double>() * report.at("cores").get<int>(), 0.95 * all);
   EXPECT_GT(report.at("parts")[1].at("percent"), report.at("parts")[0].at("percent"));
+  const auto share = [&](std::size_t part) {
+    return report.at("parts")[part].at("percent").get<double>();
+  };
+  EXPECT_NEAR(report.at("percent_outside_network_and_codecs").get<double>(),
+              100 - share(0) - share(1) - share(4), 0.3);
+  // The writer's thread does nothing but call the encoder.
+  EXPECT_EQ(report.at("busiest_thread_ms_per_frame"), report.at("model_thread_ms_per_frame"));
+  EXPECT_GT(report.at("reader_thread_ms_per_frame"), 0);
+  EXPECT_LT(report.at("writer_thread_ms_per_frame").get<double>(),
+            0.1 * report.at("model_thread_ms_per_frame").get<double>());
 }
 
 TEST(Film, SaysWhatIsWrong) {

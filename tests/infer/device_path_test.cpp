@@ -89,16 +89,6 @@ TEST(DevicePath, OnlyTheHostsAttentionMakesFlashVsrWait) {
   EXPECT_EQ(fake_device::waits - before, network->settings().dit.layers);
 }
 
-TEST(DevicePath, NothingWaitsForTheStabiliser) {
-  NearestModel network;
-  network.place = fake_device::device();
-  network.frames_alone = true;
-  SceneSettings settings = settings_of(1, 0, {});
-  settings.reuse = false;  // which waits for its map of changed areas
-  expect_no_waits(network, settings);
-  EXPECT_EQ(network.calls, 11);
-}
-
 void expect_same_frames(const std::vector<media::Frame>& result,
                         const std::vector<media::Frame>& expected, float tolerance = 8 * kStep) {
   ASSERT_EQ(result.size(), expected.size());

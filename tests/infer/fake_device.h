@@ -37,6 +37,9 @@ inline void expect_here(c10::Device device) {
 /// How often the calling thread has waited.
 inline thread_local std::int64_t waits = 0;
 
+/// Which stream the calling thread has made wait for which, as "1 waits for 2".
+inline thread_local std::vector<std::string> stream_log;
+
 /// Page-locked memory, from which and to which a GPU copies by itself.
 class PinnedMemory final : public c10::Allocator {
  public:
@@ -86,10 +89,15 @@ struct Hooks final : at::PrivateUse1HooksInterface {
   }
 };
 
-/// Devices with one stream each, whose events know their time.
+/// Devices whose streams finish their work at once, and whose events know their time.
 struct Guard final : c10::impl::DeviceGuardImplInterface {
   using Time = std::chrono::steady_clock::time_point;
+  struct Event {
+    Time time;
+    c10::StreamId stream = 0;
+  };
   inline static thread_local c10::DeviceIndex current = 0;
+  inline static thread_local c10::StreamId stream = 0;
 
   c10::DeviceType type() const override { return kType; }
   c10::Device exchangeDevice(c10::Device device) const override {
@@ -102,24 +110,36 @@ struct Guard final : c10::impl::DeviceGuardImplInterface {
   c10::Stream getStream(c10::Device device) const override {
     const c10::Device place = device.has_index() ? device : getDevice();
     expect_here(place);
-    return c10::Stream(c10::Stream::DEFAULT, place);
+    return c10::Stream(c10::Stream::UNSAFE, place, stream);
   }
-  c10::Stream exchangeStream(c10::Stream stream) const override { return stream; }
+  c10::Stream getStreamFromGlobalPool(c10::Device device, bool) const override {
+    static std::atomic<c10::StreamId> last = 0;
+    expect_here(device);
+    return c10::Stream(c10::Stream::UNSAFE, device, ++last);
+  }
+  c10::Stream exchangeStream(c10::Stream next) const override {
+    return c10::Stream(c10::Stream::UNSAFE, next.device(), std::exchange(stream, next.id()));
+  }
 
-  void record(void** event, const c10::Stream&, c10::DeviceIndex, c10::EventFlag) const override {
-    if (*event == nullptr) *event = new Time;
-    *static_cast<Time*>(*event) = std::chrono::steady_clock::now();
+  void record(void** event, const c10::Stream& in, c10::DeviceIndex,
+              c10::EventFlag) const override {
+    if (*event == nullptr) *event = new Event;
+    *static_cast<Event*>(*event) = {std::chrono::steady_clock::now(), in.id()};
+  }
+  void block(void* event, const c10::Stream& waiting) const override {
+    stream_log.push_back(std::to_string(waiting.id()) + " waits for " +
+                         std::to_string(static_cast<Event*>(event)->stream));
   }
   void destroyEvent(void* event, c10::DeviceIndex) const noexcept override {
-    delete static_cast<Time*>(event);
+    delete static_cast<Event*>(event);
   }
   bool queryEvent(void*) const override { return true; }
   void synchronizeEvent(void*) const override { ++waits; }
   void synchronizeStream(const c10::Stream&) const override { ++waits; }
   void synchronizeDevice(c10::DeviceIndex) const override { ++waits; }
   double elapsedTime(void* from, void* to, c10::DeviceIndex) const override {
-    return std::chrono::duration<double, std::milli>(*static_cast<Time*>(to) -
-                                                     *static_cast<Time*>(from))
+    return std::chrono::duration<double, std::milli>(static_cast<Event*>(to)->time -
+                                                     static_cast<Event*>(from)->time)
         .count();
   }
 };

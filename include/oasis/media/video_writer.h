@@ -54,6 +54,8 @@ struct WriterOptions {
   /// The `parts` folders of other writers whose work will be joined with this one's. The writer
   /// fails as early as it can if their packets cannot share a stream with its own.
   std::vector<std::filesystem::path> peer_parts = {};
+  /// Of a video's encoder. The output of x264, x265 and libvpx depends on their number.
+  int threads = 4;
 };
 
 /// Writes a video by file name (`.mp4`, `.mkv`, `.mov`, `.webm`), or PNG images into a folder (a

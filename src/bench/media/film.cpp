@@ -3,8 +3,11 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <functional>
+#include <optional>
 #include <utility>
 
 #include "bench/media/part_timer.h"
@@ -13,7 +16,9 @@
 #include "core/memory.h"
 #include "core/progress.h"
 #include "core/threads.h"
+#include "infer/native_upscaler.h"
 #include "infer/resources.h"
+#include "jobs/encoder_threads.h"
 #include "jobs/models.h"
 #include "jobs/size_request.h"
 #include "media/pixel_aspect.h"
@@ -82,6 +87,42 @@ class TimedNetwork : public model::ClipModel {
   Seconds& seconds_;
 };
 
+/// The CPU time of one of the pipeline's threads, inside and outside its calls of a codec. It
+/// starts with the first step, which leaves out the model's warm-up.
+class StageThread {
+ public:
+  /// The thread has done its own work on `frames` more frames.
+  void step(std::int64_t frames) {
+    const double now = thread_seconds();
+    if (last_) {
+      own_ += now - *last_;
+      frames_ += frames;
+    }
+    last_ = now;
+  }
+
+  /// A step of one frame, followed by the codec's work.
+  void call(const std::function<void()>& codec) {
+    step(1);
+    const double begin = thread_seconds();
+    codec();
+    const double end = thread_seconds();
+    in_codec_ += end - begin;
+    last_ = end;
+  }
+
+  double codec_seconds() const { return in_codec_; }
+  double own_seconds() const { return own_; }
+  double own_ms_per_frame() const {
+    return frames_ > 0 ? 1000 * own_ / static_cast<double>(frames_) : 0;
+  }
+
+ private:
+  std::optional<double> last_;
+  std::int64_t frames_ = 0;
+  double own_ = 0, in_codec_ = 0;
+};
+
 double percent(double part, double whole) { return std::round(1000 * part / whole) / 10; }
 
 }  // namespace
@@ -122,6 +163,7 @@ Json measure_film(const FilmOptions& options) {
                              fmt::format("oasis-bench-film-{}", ::getpid()));
   media::WriterOptions writing;
   if (!media::is_pipe(options.input)) writing.source = options.input;
+  writing.threads = jobs::resolve_encoder_threads(std::nullopt, 0, device);
   writing.range = frames.pts_range();
   std::unique_ptr<media::VideoWriter> writer;
   const auto encoders = threads_begun_by([&] {
@@ -129,29 +171,34 @@ Json measure_film(const FilmOptions& options) {
   });
 
   Progress progress("measuring", "frames", frames.expected_frames());
-  double decoding = 0, encoding = 0;
+  const media::NativeSource source = media::native_source(*reader, frames);
+  const media::NativeSink sink = media::native_sink(*writer);
+  StageThread reader_thread, model_thread, writer_thread;
   const double decoded_before = seconds_of(decoders);
   const double before = process_seconds();
   const auto start = std::chrono::steady_clock::now();
   infer::UpscaleReport run;
+  std::int64_t delivered = 0;
   {
     const PartTimer timer(colors);
-    run = infer::upscale_frames(
+    run = infer::upscale_native_frames(
         on_scenes,
-        [&](media::Frame& frame) {
-          const bool more = frames.next(frame);
-          decoding = thread_seconds();
+        [&](media::NativeFrame& frame) {
+          bool more = false;
+          reader_thread.call([&] { more = source(frame); });
           return more;
         },
-        [&](const media::Frame& frame) {
-          writer->write(frame);
-          encoding = thread_seconds();
-        },
+        {sink.layout,
+         [&](const media::NativeFrame& frame) { writer_thread.call([&] { sink.write(frame); }); }},
         jobs::settle_frames(settings, scene, models),
-        [&](std::int64_t done) { progress.update(done); });
+        [&](std::int64_t done) {
+          progress.update(done);
+          model_thread.step(done - std::exchange(delivered, done));
+        });
   }
-  decoding += seconds_of(decoders) - decoded_before;
-  encoding += seconds_of(encoders);
+  colors += reader_thread.own_seconds() + writer_thread.own_seconds();
+  const double decoding = reader_thread.codec_seconds() + seconds_of(decoders) - decoded_before;
+  double encoding = writer_thread.codec_seconds() + seconds_of(encoders);
   const double before_end = process_seconds();
   writer->finish();
   const double all = process_seconds() - before;
@@ -170,6 +217,9 @@ Json measure_film(const FilmOptions& options) {
   add("colours and size", colors);
   add("encoding", encoding);
   add("other", all - decoding - network - scenes - colors - encoding);
+  const double reader_ms = reader_thread.own_ms_per_frame();
+  const double model_ms = model_thread.own_ms_per_frame();
+  const double writer_ms = writer_thread.own_ms_per_frame();
   const int cores = thread_count(0);
   return {{"model", jobs::describe(models)},
           {"frames", run.frames},
@@ -178,6 +228,11 @@ Json measure_film(const FilmOptions& options) {
           {"processor_seconds", all},
           {"cores", cores},
           {"idle_percent_of_cores", percent(cores * wall - all, cores * wall)},
+          {"percent_outside_network_and_codecs", percent(all - network - decoding - encoding, all)},
+          {"reader_thread_ms_per_frame", reader_ms},
+          {"model_thread_ms_per_frame", model_ms},
+          {"writer_thread_ms_per_frame", writer_ms},
+          {"busiest_thread_ms_per_frame", std::max({reader_ms, model_ms, writer_ms})},
           {"peak_bytes", process_memory("VmHWM")},
           {"parts", parts}};
 }

@@ -19,6 +19,7 @@
 #include "core/progress.h"
 #include "core/work_step.h"
 #include "jobs/doctor.h"
+#include "jobs/encoder_threads.h"
 #include "jobs/preview.h"
 #include "jobs/size_request.h"
 #include "jobs/upscale_file.h"
@@ -112,8 +113,8 @@ void add_model_options(CLI::App& app, jobs::FileOptions& options, std::string& l
                "Disable temporal stabilisation (deflicker) of per-frame models; also spelled "
                "--no-stabilize");
   app.add_flag("!--no-reuse", options.scene.reuse,
-               "With per-frame models, recompute static regions in every frame instead of reusing "
-               "the previous output");
+               "With per-frame models on the CPU, recompute static regions in every frame instead "
+               "of reusing the previous output");
   app.add_option("--color-fix", options.scene.color_fix,
                  "Colour correction against the input: none, adain or wavelet (default: depends on "
                  "the model)")
@@ -237,6 +238,14 @@ void add_machine_options(CLI::App& app, jobs::FileOptions& options) {
       ->excludes(app.get_option("--device"));
   add_precision_option(app, options.precision);
   add_threads_option(app, options.threads);
+  app.add_option_function<std::string>(
+         "--encoder-threads",
+         [&](const std::string& text) {
+           options.encoder_threads = jobs::parse_encoder_threads(text);
+         },
+         "Threads of the video encoder; auto is one per CPU, up to 32 (default: auto with a GPU, "
+         "and 4 on the CPU, so that the output does not depend on the number of cores)")
+      ->option_text("N|auto");
   app.add_option_function<std::string>(
          "--tile",
          [&](const std::string& text) {

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "infer/frame_queues.h"
+#include "media/yuv_image.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -118,32 +119,43 @@ class PlanSearch {
     const ModelCost& cost = last.cost;
     const std::int64_t finishing = std::max(cost.working, cost.delivering + post_processing_);
     const std::int64_t queued = queued_bytes(std::max(before.burst, cost.burst));
-    return {before.held + cost.held + std::max(before.working, before.delivering + finishing),
+    const std::int64_t held = before.held + cost.held + staged_bytes();
+    return {held + std::max(before.working, before.delivering + finishing),
             before.host + cost.host + queued, before.pinned + cost.pinned + (on_gpu_ ? queued : 0)};
   }
 
-  /// Temporary frames of `OutputChain` and `Download`.
+  /// Temporary frames of `OutputChain` and `FrameTransfer`.
   std::int64_t post_processing_bytes() const {
     const std::int64_t frame = frame_bytes(request_.frame, models_.back()->scale());
     const bool corrects = !settings_.color_fix.empty() && settings_.color_fix != "none";
+    const std::int64_t halves = request_.yuv_bytes > 0 ? 4 : 5;  // RGB is rounded to 16 bits
     return std::max((corrects || request_.hdr ? 7 : 3) * frame,
-                    frame + frame_bytes(request_.output) / 2 * 5);
+                    frame + frame_bytes(request_.output) / 2 * halves);
+  }
+
+  /// YUV frames of a GPU's copy streams; a source has at most 3 bytes per pixel.
+  std::int64_t staged_bytes() const {
+    if (!on_gpu_ || request_.output == Size{}) return 0;
+    return static_cast<std::int64_t>(kStagedFrames) *
+           (frame_bytes(request_.frame) / 4 + request_.yuv_bytes);
   }
 
   /// Frames between the stages of `upscale_frames`, of which the model finishes `burst` together.
   std::int64_t queued_bytes(std::int64_t burst) const {
     if (request_.output == Size{}) return 0;
-    const auto in_transit = [this](Size size) {
-      // 16 bits, in pinned blocks whose sizes are powers of two.
-      const auto pinned = std::bit_ceil(static_cast<std::uint64_t>(frame_bytes(size) / 2));
-      return on_gpu_ ? static_cast<std::int64_t>(pinned) : frame_bytes(size);
+    const auto in_transit = [this](Size size, std::int64_t yuv_bytes) {
+      if (!on_gpu_) return yuv_bytes > 0 ? yuv_bytes : frame_bytes(size);
+      // RGB has 16 bits. The sizes of pinned blocks are powers of two.
+      const auto bytes = yuv_bytes > 0 ? yuv_bytes + media::kYuvPadding : frame_bytes(size) / 2;
+      return static_cast<std::int64_t>(std::bit_ceil(static_cast<std::uint64_t>(bytes)));
     };
     constexpr auto queue = static_cast<std::int64_t>(kQueueFrames);
     const std::int64_t batch = std::min(burst, frames_per_batch(request_.output));
     const std::int64_t frames = 2 * batch + queue;
-    return (queue + 2) * in_transit(request_.frame) +
+    // Source frames count as RGB, to which a video may change at any frame.
+    return (queue + 2) * in_transit(request_.frame, 0) +
            (request_.frames > 0 ? std::min(frames, request_.frames) : frames) *
-               in_transit(request_.output);
+               in_transit(request_.output, request_.yuv_bytes);
   }
 
   MemoryPlan plan_of(const CostedPlan* first, const CostedPlan& last) const {

@@ -8,6 +8,7 @@
 #include "infer/hdr_look.h"
 #include "infer/resources.h"
 #include "jobs/device_list.h"
+#include "jobs/encoder_threads.h"
 #include "jobs/frame_format.h"
 #include "jobs/model_choice.h"
 #include "jobs/plan/default_precision.h"
@@ -83,6 +84,7 @@ std::string resolve_model(const FileOptions& options, const EarlierChoices& earl
     DistillationJob job = distillation_job(options);
     job.reading = plan.reading;
     job.loading = plan.loading;
+    job.writing.threads = plan.writing.threads;
     job.deadline = shared.deadline;
     return options.make_model(job);
   }
@@ -129,6 +131,11 @@ infer::PlanRequest resolve_memory(const FileOptions& options, const EarlierChoic
                              .recorded = earlier.memory_plan,
                              .quiet = true};
   if (options.film.join) return request;  // which runs no model
+  const Size output = plan.frames.output;
+  const auto layout = media::output_yuv_layout(
+      options.output, plan.writing, output_info(plan.source, output, plan.frames.to_sdr),
+      static_cast<int>(output.width), static_cast<int>(output.height));
+  request.yuv_bytes = layout ? layout->bytes() : 0;
   const infer::MemoryPlan memory = infer::plan_memory(chain_of(models), plan.scene, request);
   if (infer::is_notable(memory)) log::info("plan: {}", infer::describe(memory));
   const bool tiled = std::ranges::any_of(
@@ -143,14 +150,15 @@ infer::PlanRequest resolve_memory(const FileOptions& options, const EarlierChoic
 
 }  // namespace
 
-infer::FrameSource PlannedVideo::frames() const {
-  return [this](media::Frame& frame) {
+media::NativeSource PlannedVideo::frames() const {
+  if (plan.network_input == Size{plan.source.width, plan.source.height}) {
+    return media::native_source(*reader, *range);
+  }
+  return media::rgb_source([this](media::Frame& frame) {
     if (!range->next(frame)) return false;
-    if (plan.network_input != Size{plan.source.width, plan.source.height}) {
-      resize_frame(frame, plan.network_input, plan.source.color);
-    }
+    resize_frame(frame, plan.network_input, plan.source.color);
     return true;
-  };
+  });
 }
 
 PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& claimed,
@@ -159,6 +167,9 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   JobPlan plan;
   plan.loading = resolve_loading(options, earlier);
   plan.reading = resolve_reading(options, earlier, plan.loading);
+  plan.writing = claimed;
+  plan.writing.threads = resolve_encoder_threads(options.encoder_threads, earlier.encoder_threads,
+                                                 plan.loading.device);
   auto reader = media::VideoReader::open(options.input, plan.reading);
   plan.source = reader->info();
   auto range = std::make_unique<media::RangedReader>(*reader, options.range);
@@ -191,7 +202,6 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   plan.color_correction = frames.source_colors ? kSourceColors : plan.scene.color_fix;
   plan.frames = settle_frames(frames, plan.scene, *models);
 
-  plan.writing = claimed;
   plan.writing.codec = resolve_codec(options, earlier, plan.source, output);
   plan.writing.range =
       media::copied_range(options.input, plan.reading, options.range, *range, plan.source);

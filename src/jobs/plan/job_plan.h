@@ -11,6 +11,7 @@
 #include "jobs/distillation_job.h"
 #include "jobs/file_options.h"
 #include "jobs/models.h"
+#include "media/native_frames.h"
 
 namespace oasis::jobs {
 
@@ -28,7 +29,7 @@ struct JobPlan {
   bool separate_frames = false;  ///< the frames are unrelated images
   std::string color_correction;  ///< `kSourceColors`, or as `--color-fix` names it
   infer::UpscaleSettings frames;
-  media::WriterOptions writing;  ///< with the codec
+  media::WriterOptions writing;  ///< with the codec and its threads
 };
 
 /// The default colour correction. Jobs of releases without it have "".
@@ -54,7 +55,7 @@ struct PlannedVideo {
   std::shared_ptr<const Models> models;
 
   /// The frames of `range` as the model gets them.
-  infer::FrameSource frames() const;
+  media::NativeSource frames() const;
 };
 
 /// Resolves the options of one video. With `resume`, what they leave open is adopted from the

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <charconv>
 #include <vector>
 
 #include "core/files/file_hash.h"
@@ -175,6 +176,11 @@ const std::vector<PlanField>& plan_fields() {
      .requested = [](Asked a) { return media::codec_with_options(a.options.writing); },
      .recorded = [](Planned p) { return p.writing.codec; },
      .adopt = [](const Text& text, EarlierChoices& to) { to.codec = text; }},
+    {.key = "number of encoder threads",
+     .resolved = [](Asked, Planned p) { return std::to_string(p.writing.threads); },
+     .adopt = [](const Text& text, EarlierChoices& to) {
+       std::from_chars(text.data(), text.data() + text.size(), to.encoder_threads);
+     }},
     {.key = "bit depth", .affects = kOfPhoto,
      .requested = [](Asked a) -> Text { return a.options.writing.codec == "png16" ? "16" : ""; }},
     {.key = "crf", .affects = kOfOutput,

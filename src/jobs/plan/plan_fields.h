@@ -37,6 +37,7 @@ struct EarlierChoices {
   std::string device;
   std::string precision;
   std::string codec;
+  int encoder_threads = 0;
   std::string memory_plan;
   bool source_colors = true;
   bool separate_frames = false;

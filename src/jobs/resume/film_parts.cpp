@@ -51,12 +51,12 @@ void gather_parts(const fs::path& journal, int count) {
 
 }  // namespace
 
-std::vector<std::int64_t> divide_film(const infer::FrameSource& frames,
+std::vector<std::int64_t> divide_film(const media::NativeSource& frames,
                                       const media::ColorInfo& color, int count, bool anywhere) {
   media::SceneCutDetector detector(infer::cut_settings(color));
   std::vector<std::int64_t> cuts;
   std::int64_t end = 0;
-  for (media::Frame frame; frames(frame); ++end) {
+  for (media::NativeFrame frame; frames(frame); ++end) {
     if (detector.push(frame).value_or(false)) cuts.push_back(end - 1);
   }
   if (detector.finish().value_or(false)) cuts.push_back(end - 1);
@@ -83,9 +83,9 @@ std::string plan_film(const FileOptions& options, const PlannedVideo& video) {
     return !rules.frames_alone || rules.per_pixel_local || !video.plan.scene.stabilise;
   });
   Progress progress("looking for scene cuts", "frames", video.range->expected_frames());
-  const infer::FrameSource frames = video.frames();
+  const media::NativeSource frames = video.frames();
   std::int64_t done = 0;
-  const auto next = [&](media::Frame& frame) {
+  const auto next = [&](media::NativeFrame& frame) {
     throw_if_interrupted();
     progress.update(done++);
     return frames(frame);

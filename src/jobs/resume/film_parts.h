@@ -26,7 +26,7 @@ struct FilmSpan {
 /// frame, and the number of frames. Parts begin at scene cuts, over which no model remembers
 /// anything; `anywhere` allows other frames where no cut is near. Without it there may be fewer
 /// parts.
-std::vector<std::int64_t> divide_film(const infer::FrameSource& frames,
+std::vector<std::int64_t> divide_film(const media::NativeSource& frames,
                                       const media::ColorInfo& color, int count, bool anywhere);
 
 /// What `kFilmParts` is for a new journal: empty, unless a film is to be planned. Reads all frames.

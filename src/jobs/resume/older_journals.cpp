@@ -61,6 +61,7 @@ void complete_journal(const fs::path& folder, Journal::Facts& work, Journal::Fac
   work.merge(Journal::Facts{{"pictures", "1"},
                             {"strength", "1"},
                             {"frame rate", "25"},
+                            {"number of encoder threads", "4"},
                             {"stabilised", "yes"},
                             {"still areas", "kept"},
                             {"colour correction", ""}});

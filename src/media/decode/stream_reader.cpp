@@ -298,8 +298,12 @@ void StreamReader::complete_tags(const ColorInfo& color) {
   picture_->chroma_location = static_cast<AVChromaLocation>(kind.chroma_location);
 }
 
+bool StreamReader::has_final_shape() const {
+  return orientation_.identity() && picture_->width == info_.width &&
+         picture_->height == info_.height;
+}
+
 void StreamReader::import(Frame& frame) {
-  complete_tags(info_.color);
   converter_.to_frame(*picture_, frame);
   av_frame_unref(picture_.get());
   turn_upright(orientation_, frame, scratch_);
@@ -311,16 +315,21 @@ bool StreamReader::next(Frame& frame) {
   std::vector<std::uint8_t> captions;
   const AVFrameSideData* data = av_frame_get_side_data(picture_.get(), AV_FRAME_DATA_A53_CC);
   if (data != nullptr) captions.assign(data->data, data->data + data->size);
-  import(frame);
+  complete_tags(info_.color);
+  yuv_ = has_final_shape() ? yuv_image_of(*picture_) : std::nullopt;
+  if (yuv_ && !converts_yuv_) {
+    av_frame_unref(picture_.get());
+  } else {
+    import(frame);
+  }
   frame.captions = std::move(captions);
   return true;
 }
 
 bool StreamReader::next_bytes(Frame& frame, std::uint8_t* rgb) {
   if (!take_picture(frame)) return false;
-  if (orientation_.identity() && picture_->width == info_.width &&
-      picture_->height == info_.height) {
-    complete_tags(info_.color);
+  complete_tags(info_.color);
+  if (has_final_shape()) {
     converter_.to_bytes(*picture_, rgb);
     av_frame_unref(picture_.get());
   } else {

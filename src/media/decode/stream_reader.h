@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "media/av_handles.h"
@@ -10,6 +11,7 @@
 #include "media/decode/frame_filter.h"
 #include "media/decode/packet_reader.h"
 #include "media/orientation.h"
+#include "media/yuv_image.h"
 #include "oasis/media/video_reader.h"
 
 namespace oasis::media {
@@ -23,6 +25,13 @@ class StreamReader final : public VideoReader {
   bool next(Frame& frame) override;
   bool next_bytes(Frame& frame, std::uint8_t* rgb) override;
   bool skip(Frame& frame) override;
+
+  /// The frame that `next` gave last, as decoded. None if it has another format, or had to be
+  /// rotated or resized.
+  const std::optional<YuvImage>& last_yuv() const { return yuv_; }
+
+  /// From now on, `next` fills in only the timestamps and captions of frames that have `last_yuv`.
+  void leave_yuv_unconverted() { converts_yuv_ = false; }
 
   /// The next picture without converting it, until another is asked for; null at the end.
   const AVFrame* next_picture();
@@ -69,6 +78,8 @@ class StreamReader final : public VideoReader {
   bool take_picture(Frame& frame);
   /// Sets the tags of colour that `picture_` leaves open.
   void complete_tags(const ColorInfo& color);
+  /// Whether `picture_` is upright and has the size of all frames.
+  bool has_final_shape() const;
   void import(Frame& frame);
   void note_damage(const std::string& what);
   /// Notes packets that are marked as damaged, except where recordings were joined: there the
@@ -91,6 +102,8 @@ class StreamReader final : public VideoReader {
   std::unique_ptr<FrameFilter> filter_;         ///< null: none
   ColorInfo decoded_color_;                     ///< before them
   ColorConverter converter_;
+  std::optional<YuvImage> yuv_;
+  bool converts_yuv_ = true;
   Orientation orientation_;
   Frame scratch_;
   VideoInfo info_;

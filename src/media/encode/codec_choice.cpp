@@ -111,10 +111,11 @@ ColorInfo output_color(const VideoInfo& input, bool rgb) {
   return color;
 }
 
-/// A small encoder; null if it does not open here.
-CodecHandle open_trial(const CodecChoice& choice) {
+/// An encoder, by default a small one; null if it does not open here.
+CodecHandle open_trial(const CodecChoice& choice, int width = 256, int height = 256) {
   CodecHandle encoder(avcodec_alloc_context3(choice.encoder));
-  encoder->width = encoder->height = 256;
+  encoder->width = width;
+  encoder->height = height;
   encoder->pix_fmt = choice.pixel_format;
   encoder->time_base = {1, 25};
   encoder->flags |= AV_CODEC_FLAG_GLOBAL_HEADER;
@@ -159,6 +160,7 @@ CodecChoice set_up_codec(const std::string& name, const WriterOptions& options,
   const int crf = options.crf;
   CodecChoice choice;
   choice.name = name;
+  choice.threads = std::max(1, options.threads);
   const KnownCodec& known = known_codec(choice.name);
   choice.encoder = avcodec_find_encoder_by_name(known.encoder);
   if (choice.encoder == nullptr) {
@@ -254,6 +256,23 @@ CodecChoice choose_codec(const WriterOptions& options, const VideoInfo& source, 
     return set_up_either("hevc", name, options, input, width, height, container);
   }
   return set_up_codec(name, options, input, width, height, container);
+}
+
+bool encoder_opens(const CodecChoice& choice, int width, int height) {
+  return open_trial(choice, width, height) != nullptr;
+}
+
+FrameHandle picture_template(const CodecChoice& choice, int width, int height) {
+  FrameHandle picture = new_frame();
+  picture->format = choice.pixel_format;
+  picture->width = width;
+  picture->height = height;
+  picture->color_range = choice.color.full_range ? AVCOL_RANGE_JPEG : AVCOL_RANGE_MPEG;
+  picture->colorspace = static_cast<AVColorSpace>(choice.color.matrix);
+  picture->color_primaries = static_cast<AVColorPrimaries>(choice.color.primaries);
+  picture->color_trc = static_cast<AVColorTransferCharacteristic>(choice.color.transfer);
+  picture->chroma_location = static_cast<AVChromaLocation>(choice.chroma_location);
+  return picture;
 }
 
 void check_codec(const WriterOptions& options, const AVOutputFormat& container) {

@@ -22,6 +22,7 @@ struct CodecChoice {
   ColorInfo color;  ///< of the output, matrix 0 for RGB formats
   int chroma_location = 0;
   EncoderOptions options;  ///< the user's
+  int threads = WriterOptions().threads;
 };
 
 /// The muxer for a file name: by extension, whatever is appended to it while writing. Throws
@@ -33,6 +34,12 @@ const AVOutputFormat* container_for(const std::string& path);
 /// unknown codec or option, or a codec that the container cannot hold.
 CodecChoice choose_codec(const WriterOptions& options, const VideoInfo& input, int width,
                          int height, const AVOutputFormat& container);
+
+/// Whether the encoder opens on this machine, which for NVENC takes a GPU and its driver.
+bool encoder_opens(const CodecChoice& choice, int width, int height);
+
+/// An empty picture with the pixel format and colour tags that the encoder takes.
+FrameHandle picture_template(const CodecChoice& choice, int width, int height);
 
 /// The checks of `choose_codec` that need no source. Without `options.codec`, encoder options only
 /// have to suit one of the codecs that a source may lead to.

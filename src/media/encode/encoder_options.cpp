@@ -15,9 +15,10 @@ extern "C" {
 namespace oasis::media {
 namespace {
 
-/// The result of x264, x265 and libvpx depends on their number of threads: it is the same
-/// everywhere.
-constexpr int kEncoderThreads = 4;
+/// Frames that x265 encodes in parallel with a pool of this size.
+int x265_frame_threads(int threads) {
+  return threads >= 32 ? 5 : threads >= 16 ? 4 : threads >= 8 ? 3 : threads >= 4 ? 2 : 1;
+}
 
 /// What suits the encoder library, in FFmpeg's names.
 EncoderOptions suitable_options(const CodecChoice& choice) {
@@ -28,9 +29,10 @@ EncoderOptions suitable_options(const CodecChoice& choice) {
   } else if (library == "libx265") {
     // The library would print to standard error by itself, and its info message would make the
     // stream depend on the CPU.
-    options = {{"x265-params",
-                fmt::format("log-level=none:info=0:frame-threads=2:pools={}{}", kEncoderThreads,
-                            encoder_metadata(choice.color, "master-display", "max-cll"))}};
+    options = {
+        {"x265-params", fmt::format("log-level=none:info=0:frame-threads={}:pools={}{}",
+                                    x265_frame_threads(choice.threads), choice.threads,
+                                    encoder_metadata(choice.color, "master-display", "max-cll"))}};
   } else if (library == "libx264") {
     // Else the macroblock tree reads stale memory at some widths, and no two runs agree.
     options = {{"x264-params",
@@ -89,7 +91,7 @@ EncoderOptions parse_encoder_options(const std::string& text, const AVCodec& enc
 }
 
 void set_encoder_options(AVCodecContext& encoder, const CodecChoice& choice) {
-  encoder.thread_count = kEncoderThreads;
+  encoder.thread_count = choice.threads;
   const EncoderOptions suitable = suitable_options(choice);
   for (const auto& [name, value] : suitable) set_option(encoder, name, value);
   for (const auto& [name, value] : choice.options) {

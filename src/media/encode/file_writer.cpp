@@ -7,6 +7,7 @@ extern "C" {
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <new>
 
 #include "media/av_versions.h"
 #include "media/color/hdr_metadata.h"
@@ -36,18 +37,13 @@ FileWriter::FileWriter(const std::filesystem::path& path, const WriterOptions& o
       part_(path, options, OutputKind::file),
       container_(container_for(name_)),
       choice_(choose_codec(options, input, width, height, *container_)),
-      picture_(new_picture(choice_.pixel_format, width, height)),
+      template_(picture_template(choice_, width, height)),
       peers_(options.peer_parts),
       part_frames_(std::max(1, options.part_frames)),
       part_length_(part_frames_),
       packet_(new_packet()),
       waiting_(new_packet()) {
   route_av_log();
-  picture_->color_range = choice_.color.full_range ? AVCOL_RANGE_JPEG : AVCOL_RANGE_MPEG;
-  picture_->colorspace = static_cast<AVColorSpace>(choice_.color.matrix);
-  picture_->color_primaries = static_cast<AVColorPrimaries>(choice_.color.primaries);
-  picture_->color_trc = static_cast<AVColorTransferCharacteristic>(choice_.color.transfer);
-  picture_->chroma_location = static_cast<AVChromaLocation>(choice_.chroma_location);
   if (!options.source.empty() && !input.image_folder) {
     copier_ = std::make_unique<StreamCopier>(options.source.string(), input.stream_index,
                                              options.range, to_av(input.time_base));
@@ -116,25 +112,25 @@ void FileWriter::compare_with_peers() {
 
 void FileWriter::open_encoder() {
   encoder_.reset(avcodec_alloc_context3(choice_.encoder));
-  encoder_->width = picture_->width;
-  encoder_->height = picture_->height;
+  encoder_->width = template_->width;
+  encoder_->height = template_->height;
   encoder_->pix_fmt = choice_.pixel_format;
   encoder_->time_base = to_av(input_.time_base);
   encoder_->framerate = to_av(input_.frame_rate);
   encoder_->sample_aspect_ratio = to_av(input_.sample_aspect);
-  encoder_->color_range = picture_->color_range;
-  encoder_->colorspace = picture_->colorspace;
-  encoder_->color_primaries = picture_->color_primaries;
-  encoder_->color_trc = picture_->color_trc;
-  encoder_->chroma_sample_location = picture_->chroma_location;
+  encoder_->color_range = template_->color_range;
+  encoder_->colorspace = template_->colorspace;
+  encoder_->color_primaries = template_->color_primaries;
+  encoder_->color_trc = template_->color_trc;
+  encoder_->chroma_sample_location = template_->chroma_location;
   if (container_->flags & AVFMT_GLOBALHEADER) encoder_->flags |= AV_CODEC_FLAG_GLOBAL_HEADER;
   set_encoder_options(*encoder_, choice_);
   take_av_message();
   const int error = avcodec_open2(encoder_.get(), choice_.encoder, nullptr);
   if (error >= 0) return;
-  const std::string advice = encoder_advice(choice_.name, picture_->width, picture_->height);
+  const std::string advice = encoder_advice(choice_.name, template_->width, template_->height);
   throw Error(fmt::format("the {} encoder does not start for {}x{}: {}{}{}", choice_.name,
-                          picture_->width, picture_->height,
+                          template_->width, template_->height,
                           take_av_message().value_or(av_message(error)), advice.empty() ? "" : "; ",
                           advice));
 }
@@ -157,7 +153,7 @@ void FileWriter::open_output() {
   avcodec_parameters_from_context(stream_->codecpar, encoder_.get());
   write_hdr_metadata(choice_.color, *stream_);
   spatial_.describe(*output_, *stream_, *choice_.encoder);
-  spatial_.describe(*picture_);
+  spatial_.describe(*template_);
   for (const std::string& loss : spatial_.losses()) warn(fmt::format("{}: {}", name_, loss));
   stream_->time_base = encoder_->time_base;
   stream_->avg_frame_rate = to_av(input_.frame_rate);
@@ -177,6 +173,30 @@ void FileWriter::open_output() {
 }
 
 void FileWriter::write(const Frame& frame) {
+  if (!converted_) {
+    converted_ = new_picture(choice_.pixel_format, template_->width, template_->height);
+    if (av_frame_copy_props(converted_.get(), template_.get()) < 0) throw std::bad_alloc();
+  }
+  // The encoder may still hold the last picture's memory.
+  if (av_frame_make_writable(converted_.get()) < 0) {
+    throw Error(ExitCode::out_of_memory, "not enough memory for a frame to encode");
+  }
+  converter_.to_picture(frame, *converted_);
+  write_picture(frame, *converted_);
+}
+
+void FileWriter::write_yuv(const Frame& frame, const YuvImage& image) {
+  if (image.layout != yuv_layout()) {
+    throw Error(fmt::format("a YUV frame of {}x{} does not have the size and format of {}",
+                            image.layout.width, image.layout.height, name_));
+  }
+  const FrameHandle picture = new_frame();
+  if (av_frame_copy_props(picture.get(), template_.get()) < 0) throw std::bad_alloc();
+  lend_planes(image, *picture);
+  write_picture(frame, *picture);
+}
+
+void FileWriter::write_picture(const Frame& frame, AVFrame& picture) {
   const std::int64_t pts = frame.pts - shift_;
   if (last_pts_ && pts <= *last_pts_) {
     throw Error(
@@ -184,21 +204,16 @@ void FileWriter::write(const Frame& frame) {
   }
   last_pts_ = pts;
   if (!encoder_) open_encoder();
-  // The encoder may still hold the last picture's memory.
-  if (av_frame_make_writable(picture_.get()) < 0) {
-    throw Error(ExitCode::out_of_memory, "not enough memory for a frame to encode");
-  }
-  converter_.to_picture(frame, *picture_);
-  add_captions(frame);
-  picture_->pts = pts;
-  set_duration(*picture_, frame.duration);
+  add_captions(frame, picture);
+  picture.pts = pts;
+  set_duration(picture, frame.duration);
   durations_[pts] = frame.duration;
-  encode(picture_.get());
+  encode(&picture);
   if (store_ && ++frames_in_part_ == part_length_) end_part();
 }
 
-void FileWriter::add_captions(const Frame& frame) {
-  av_frame_remove_side_data(picture_.get(), AV_FRAME_DATA_A53_CC);
+void FileWriter::add_captions(const Frame& frame, AVFrame& picture) {
+  av_frame_remove_side_data(&picture, AV_FRAME_DATA_A53_CC);
   if (frame.captions.empty() || captions_lost_) return;
   // Encoders that can write captions have this option; that of x265 is off by default.
   std::int64_t enabled = 0;
@@ -213,7 +228,7 @@ void FileWriter::add_captions(const Frame& frame) {
     return;
   }
   AVFrameSideData* data =
-      av_frame_new_side_data(picture_.get(), AV_FRAME_DATA_A53_CC, frame.captions.size());
+      av_frame_new_side_data(&picture, AV_FRAME_DATA_A53_CC, frame.captions.size());
   if (data == nullptr) throw std::bad_alloc();
   std::copy(frame.captions.begin(), frame.captions.end(), data->data);
 }

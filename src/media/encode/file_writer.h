@@ -14,6 +14,7 @@
 #include "media/encode/spatial_metadata.h"
 #include "media/part_path.h"
 #include "media/streams/stream_copier.h"
+#include "media/yuv_image.h"
 #include "oasis/media/video_writer.h"
 
 namespace oasis::media {
@@ -31,7 +32,16 @@ class FileWriter final : public VideoWriter {
   std::int64_t frames_kept() const override { return kept_; }
   const std::string& codec() const override { return choice_.name; }
 
+  /// What `write_yuv` takes; none: the encoder has another format.
+  std::optional<YuvLayout> yuv_layout() const { return yuv_layout_of(*template_); }
+
+  /// As `write`, with a `packed_image` in the place of the frame's RGB. The encoder reads it in
+  /// place, and may share its ownership for a while.
+  void write_yuv(const Frame& frame, const YuvImage& image);
+
  private:
+  /// Encodes `picture` with the timestamps and captions of `frame`.
+  void write_picture(const Frame& frame, AVFrame& picture);
   /// Writes the end of the file.
   void close_output();
   void open_encoder();
@@ -54,7 +64,7 @@ class FileWriter final : public VideoWriter {
   /// the time that is left.
   void stretch_last();
   /// Hands closed captions to the encoder, or says that they are lost.
-  void add_captions(const Frame& frame);
+  void add_captions(const Frame& frame, AVFrame& picture);
 
   std::string name_;  ///< of the output, for messages
   VideoInfo input_;
@@ -64,7 +74,8 @@ class FileWriter final : public VideoWriter {
   CodecChoice choice_;
   std::unique_ptr<StreamCopier> copier_;
   ColorConverter converter_;
-  FrameHandle picture_;                 ///< to hand to the encoder
+  FrameHandle template_;                ///< format, tags and side data of every picture
+  FrameHandle converted_;               ///< samples of the last RGB frame; null before the first
   CodecHandle encoder_;                 ///< null between two parts
   AVRational time_base_{1, 1};          ///< of the encoder
   std::unique_ptr<PacketStore> store_;  ///< null: packets go to the output at once

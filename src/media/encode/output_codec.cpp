@@ -13,6 +13,30 @@ std::string output_codec(const std::filesystem::path& path, const WriterOptions&
   return choose_codec(options, input, width, height, *container_for(path.string())).name;
 }
 
+std::optional<YuvLayout> output_yuv_layout(const std::filesystem::path& path,
+                                           const WriterOptions& options, const VideoInfo& input,
+                                           int width, int height) {
+  if (names_images(path)) return std::nullopt;
+  const CodecChoice choice =
+      choose_codec(options, input, width, height, *container_for(path.string()));
+  return yuv_layout_of(*picture_template(choice, width, height));
+}
+
+std::string nvenc_alternative(const std::filesystem::path& path, const WriterOptions& options,
+                              const VideoInfo& input, int width, int height) {
+  const std::string format = options.codec == "hevc10" ? "hevc" : options.codec;
+  if (format != "h264" && format != "hevc" && format != "av1") return {};
+  WriterOptions nvenc;
+  nvenc.codec = format + "_nvenc";
+  try {
+    const CodecChoice choice =
+        choose_codec(nvenc, input, width, height, *container_for(path.string()));
+    return encoder_opens(choice, width, height) ? nvenc.codec : std::string();
+  } catch (const Error&) {  // not in this FFmpeg, or not for this video
+    return {};
+  }
+}
+
 bool container_holds(const std::filesystem::path& path, const std::string& codec) {
   WriterOptions options;
   options.codec = codec;

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
 #include <string>
 
+#include "media/yuv_image.h"
 #include "oasis/media/video_writer.h"
 
 // What a writer would do, asked before one is created.
@@ -12,6 +14,16 @@ namespace oasis::media {
 /// codec, quality or encoder option that it would refuse.
 std::string output_codec(const std::filesystem::path& path, const WriterOptions& options,
                          const VideoInfo& input, int width, int height);
+
+/// The `NativeSink::layout` of that writer.
+std::optional<YuvLayout> output_yuv_layout(const std::filesystem::path& path,
+                                           const WriterOptions& options, const VideoInfo& input,
+                                           int width, int height);
+
+/// The NVENC codec of the same format as `options.codec`, if it opens on this machine and can write
+/// this output; else empty.
+std::string nvenc_alternative(const std::filesystem::path& path, const WriterOptions& options,
+                              const VideoInfo& input, int width, int height);
 
 /// False if the container that `path` names cannot hold `codec`. A codec that is unknown or not
 /// available counts as held: the writer reports it.

@@ -32,7 +32,7 @@ std::vector<std::int64_t> divided(const std::vector<int>& cuts, int count, bool 
     ++number;
     return true;
   };
-  return divide_film(next, {}, count, anywhere);
+  return divide_film(media::rgb_source(next), {}, count, anywhere);
 }
 
 TEST(FilmParts, BeginAtCutsWhereThereAreAny) {

@@ -88,6 +88,7 @@ void count_launch(const std::string& kernel) {
 void count_synchronisation() {
   const auto held = lock();
   count("synchronisations");
+  if (gettid() == getpid()) count("synchronisations, main thread");
   ++tables().sync[call_stack()];
 }
 

@@ -80,7 +80,7 @@ cudaError_t cudaPointerGetAttributes(cudaPointerAttributes* attributes, const vo
 }
 
 cudaError_t cudaMemcpyAsync(void* to, const void* from, std::size_t bytes, cudaMemcpyKind kind,
-                            cudaStream_t /*stream*/) {
+                            cudaStream_t stream) {
   if (bytes == 0) return cudaSuccess;
   const int source = mock::owner_of(from, bytes);
   const int target = mock::owner_of(to, bytes);
@@ -90,6 +90,9 @@ cudaError_t cudaMemcpyAsync(void* to, const void* from, std::size_t bytes, cudaM
                         "a copy in the wrong direction or past the end of an allocation");
   }
   const double megabytes = static_cast<double>(bytes) / 1e6;
+  if ((source >= 0) != (target >= 0) && stream == nullptr) {
+    mock::count("uploads and downloads on the default stream");
+  }
   if (actual == cudaMemcpyHostToHost) {
     std::memmove(to, from, bytes);
   } else if (actual == cudaMemcpyHostToDevice) {

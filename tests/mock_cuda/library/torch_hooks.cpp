@@ -41,6 +41,7 @@ namespace {
 struct Source {
   c10::ScalarType dtype = c10::ScalarType::Undefined;
   bool is_vector = false;
+  bool is_frame = false;
 };
 thread_local Source source;
 
@@ -84,7 +85,14 @@ void begin_steady_state() {
   });
 }
 
-/// OASIS transfers frames as int16. Without MOCK_CUDA_FRAMES they stay black.
+/// OASIS transfers frames without blocking: RGB and 10-bit YUV as int16, and 8-bit YUV as a vector
+/// of bytes.
+bool is_frame(const at::TensorBase& tensor, bool non_blocking) {
+  const c10::ScalarType dtype = tensor.scalar_type();
+  return non_blocking && (dtype == c10::kShort || (dtype == c10::kByte && tensor.dim() == 1));
+}
+
+/// Without MOCK_CUDA_FRAMES the buffer stays as it is: mostly zeros, which are green in YUV.
 void fill_frame(void* host, std::size_t bytes) {
   static const char* const path = std::getenv("MOCK_CUDA_FRAMES");
   static std::FILE* const file = path != nullptr ? std::fopen(path, "rb") : nullptr;
@@ -140,7 +148,7 @@ void fill_download(void* host, std::size_t bytes) {
     return discard(host, bytes);
   }
   const double start = thread_seconds();
-  switch (source.dtype) {
+  switch (source.is_frame ? c10::kShort : source.dtype) {
     case c10::kFloat:
       fill<float>(host, bytes, real);
       break;
@@ -199,20 +207,20 @@ at::TensorBase& on_copy(at::TensorBase& to, const at::TensorBase& from,
 at::TensorBase& on_copy(at::TensorBase& to, const at::TensorBase& from, bool non_blocking) {
   static const auto real = reinterpret_cast<decltype(&on_copy)>(dlsym(RTLD_NEXT, MOCK_COPY_SYMBOL));
   if (to.is_cuda() && from.is_cpu()) {
-    if (from.scalar_type() == c10::kShort) begin_steady_state();  // the first frame
+    if (is_frame(from, non_blocking)) begin_steady_state();
     if (from.scalar_type() == c10::kLong && from.numel() == 1) {
       std::memcpy(&last_uploaded_scalar, from.const_data_ptr(), sizeof last_uploaded_scalar);
     }
   }
   // A converting copy calls this again; the innermost call describes what is transferred.
-  const SourceScope scope({from.scalar_type(), from.dim() == 1});
+  const SourceScope scope({from.scalar_type(), from.dim() == 1, is_frame(from, non_blocking)});
   return real(to, from, non_blocking);
 }
 
 c10::Scalar on_item(const at::TensorBase& tensor) asm(MOCK_ITEM_SYMBOL);
 c10::Scalar on_item(const at::TensorBase& tensor) {
   static const auto real = reinterpret_cast<decltype(&on_item)>(dlsym(RTLD_NEXT, MOCK_ITEM_SYMBOL));
-  const SourceScope scope({tensor.scalar_type(), false});
+  const SourceScope scope({tensor.scalar_type(), false, false});
   return real(tensor);
 }
 

@@ -1,0 +1,112 @@
+#include "media/yuv_image.h"
+
+extern "C" {
+#include <libavutil/imgutils.h>
+}
+
+#include <algorithm>
+#include <new>
+#include <utility>
+
+#include "media/av_handles.h"
+
+namespace oasis::media {
+namespace {
+
+AVPixelFormat pixel_format_of(const YuvLayout& layout) {
+  if (layout.semi_planar) return layout.depth > 8 ? AV_PIX_FMT_P010 : AV_PIX_FMT_NV12;
+  return layout.depth > 8 ? AV_PIX_FMT_YUV420P10 : AV_PIX_FMT_YUV420P;
+}
+
+}  // namespace
+
+std::optional<std::array<double, 2>> luma_weights(int matrix) {
+  switch (matrix) {
+    case AVCOL_SPC_BT709:
+      return std::array{0.2126, 0.0722};
+    case AVCOL_SPC_FCC:
+      return std::array{0.30, 0.11};
+    case AVCOL_SPC_BT470BG:
+    case AVCOL_SPC_SMPTE170M:
+      return std::array{0.299, 0.114};
+    case AVCOL_SPC_SMPTE240M:
+      return std::array{0.212, 0.087};
+    case AVCOL_SPC_BT2020_NCL:
+      return std::array{0.2627, 0.0593};
+    default:
+      return std::nullopt;
+  }
+}
+
+std::optional<YuvLayout> yuv_layout_of(const AVFrame& picture) {
+  constexpr int shortest_side = 32;
+  const int format = picture.format == AV_PIX_FMT_YUVJ420P ? AV_PIX_FMT_YUV420P : picture.format;
+  const YuvLayout layout{
+      .width = picture.width,
+      .height = picture.height,
+      .depth = format == AV_PIX_FMT_YUV420P10 || format == AV_PIX_FMT_P010 ? 10 : 8,
+      .matrix = picture.colorspace,
+      .full_range = picture.color_range == AVCOL_RANGE_JPEG,
+      .chroma_location = picture.chroma_location,
+      .semi_planar = format == AV_PIX_FMT_NV12 || format == AV_PIX_FMT_P010};
+  if (format != pixel_format_of(layout) || !luma_weights(layout.matrix) ||
+      std::min(layout.width, layout.height) < shortest_side) {
+    return std::nullopt;
+  }
+  return layout;
+}
+
+std::optional<YuvImage> yuv_image_of(const AVFrame& picture) {
+  const auto layout = yuv_layout_of(picture);
+  if (!layout) return std::nullopt;
+  FrameHandle reference(av_frame_clone(&picture));
+  if (!reference) throw std::bad_alloc();
+  YuvImage image{*layout};
+  std::copy_n(reference->data, image.planes.size(), image.planes.begin());
+  std::copy_n(reference->linesize, image.strides.size(), image.strides.begin());
+  image.owner = std::shared_ptr<const AVFrame>(std::move(reference));
+  return image;
+}
+
+void pack_planes(const YuvImage& image, void* packed) {
+  const YuvLayout& layout = image.layout;
+  const std::array<const std::uint8_t*, 4> planes{image.planes[0], image.planes[1], image.planes[2],
+                                                  nullptr};
+  const std::array<int, 4> strides{image.strides[0], image.strides[1], image.strides[2], 0};
+  av_image_copy_to_buffer(static_cast<std::uint8_t*>(packed), static_cast<int>(layout.bytes()),
+                          planes.data(), strides.data(), pixel_format_of(layout), layout.width,
+                          layout.height, /*align=*/1);
+}
+
+YuvImage packed_image(const YuvLayout& layout, const void* packed,
+                      std::shared_ptr<const void> owner) {
+  std::array<std::uint8_t*, 4> planes{};
+  std::array<int, 4> strides{};
+  av_image_fill_arrays(planes.data(), strides.data(), static_cast<const std::uint8_t*>(packed),
+                       pixel_format_of(layout), layout.width, layout.height, /*align=*/1);
+  return {layout,
+          {planes[0], planes[1], planes[2]},
+          {strides[0], strides[1], strides[2]},
+          std::move(owner)};
+}
+
+void lend_planes(const YuvImage& image, AVFrame& picture) {
+  using Owner = std::shared_ptr<const void>;
+  for (std::size_t i = 0; i < image.planes.size(); ++i) {
+    picture.data[i] = const_cast<std::uint8_t*>(image.planes[i]);
+    picture.linesize[i] = image.strides[i];
+  }
+  picture.format = pixel_format_of(image.layout);
+  picture.width = image.layout.width;
+  picture.height = image.layout.height;
+  auto* const owner = new Owner(image.owner);
+  picture.buf[0] = av_buffer_create(
+      picture.data[0], static_cast<std::size_t>(image.layout.bytes() + kYuvPadding),
+      [](void* held, std::uint8_t*) { delete static_cast<Owner*>(held); }, owner,
+      AV_BUFFER_FLAG_READONLY);
+  if (picture.buf[0] != nullptr) return;
+  delete owner;
+  throw std::bad_alloc();
+}
+
+}  // namespace oasis::media

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+struct AVFrame;
+
+/// YUV 4:2:0 of 8 or 10 bits, as decoders deliver it and encoders take it.
+namespace oasis::media {
+
+struct YuvLayout {
+  int width = 0;
+  int height = 0;
+  int depth = 8;   ///< 8, or 10 in 16-bit words
+  int matrix = 1;  ///< ITU-T H.273; one that `luma_weights` knows
+  bool full_range = false;
+  int chroma_location = 0;   ///< as `AVChromaLocation`
+  bool semi_planar = false;  ///< NV12 and P010: U and V alternate in the second plane
+
+  int chroma_width() const { return (width + 1) / 2; }
+  int chroma_height() const { return (height + 1) / 2; }
+  int sample_bytes() const { return depth > 8 ? 2 : 1; }
+  /// Unused low bits of a sample: P010 has its values in the high bits.
+  int shift() const { return semi_planar && depth > 8 ? 16 - depth : 0; }
+  /// Of all planes, without padding.
+  std::int64_t samples() const {
+    return std::int64_t{width} * height + std::int64_t{2} * chroma_width() * chroma_height();
+  }
+  std::int64_t bytes() const { return samples() * sample_bytes(); }
+
+  bool operator==(const YuvLayout&) const = default;
+};
+
+/// Readable bytes that encoders need after the last plane.
+inline constexpr std::int64_t kYuvPadding = 64;
+
+/// A view of an image's planes that shares ownership of them.
+struct YuvImage {
+  YuvLayout layout;
+  std::array<const std::uint8_t*, 3> planes = {};  ///< the third is null if semi-planar
+  std::array<int, 3> strides = {};                 ///< in bytes
+  std::shared_ptr<const void> owner = {};
+};
+
+/// The weights of red and blue in luma; none for a matrix of another kind, such as YCgCo.
+std::optional<std::array<double, 2>> luma_weights(int matrix);
+
+/// The layout of a picture with complete colour tags. None for other pixel formats and matrices,
+/// and below 32 pixels a side: such pictures are converted by `ColorConverter`.
+std::optional<YuvLayout> yuv_layout_of(const AVFrame& picture);
+
+/// A reference to the planes of `picture`, if it has a `yuv_layout_of`.
+std::optional<YuvImage> yuv_image_of(const AVFrame& picture);
+
+/// Copies the planes to `layout.bytes()` bytes, one after another and without padding.
+void pack_planes(const YuvImage& image, void* packed);
+
+/// A view of planes that lie as `pack_planes` leaves them.
+YuvImage packed_image(const YuvLayout& layout, const void* packed,
+                      std::shared_ptr<const void> owner);
+
+/// Makes the empty `picture` a read-only reference to a `packed_image`, which must be followed by
+/// `kYuvPadding` bytes. The image's memory lives until FFmpeg drops its last reference.
+void lend_planes(const YuvImage& image, AVFrame& picture);
+
+}  // namespace oasis::media
