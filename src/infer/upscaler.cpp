@@ -189,8 +189,8 @@ class Pipeline {
     if (source_ == Size{}) source_ = size;
     if (size == source_) return;
     throw Error(ExitCode::unreadable_input,
-                fmt::format("the picture size changes from {}x{} to {}x{} within the input: split "
-                            "it there and upscale the parts",
+                fmt::format("the frame size changes from {}x{} to {}x{} within the input: split it "
+                            "there and upscale the parts",
                             source_.width, source_.height, size.width, size.height));
   }
 

@@ -52,7 +52,7 @@ class ResultFolder {
     }
     fs::create_directories(path, error);
     if (error) {
-      throw Error(fmt::format("cannot make the folder {}: {}", path.string(), error.message()));
+      throw Error(fmt::format("cannot create the folder {}: {}", path.string(), error.message()));
     }
   }
   ResultFolder(const ResultFolder&) = delete;
@@ -374,8 +374,8 @@ FileReport upscale_file(const FileOptions& options) {
   }
   if (found.kind != Kind::video && options.make_model) {
     throw Error(ExitCode::usage,
-                fmt::format("--like: {} is not a single video: --model takes photos, and for a "
-                            "series the OUT.student from one of its videos",
+                fmt::format("--like: {} is not a single video: use --model for photos; for a "
+                            "series, distil on one video and pass its OUT.student to --model",
                             options.input.string()));
   }
   if (found.kind != Kind::files && options.shard.count > 1) {

@@ -37,13 +37,13 @@ media::WriterOptions claim_output(const FileOptions& options) {
   media::WriterOptions writing = options.writing;
   if (!media::is_pipe(options.input)) writing.source = options.input;
   if (options.resume && writing.source.empty()) {
-    throw Error(ExitCode::usage, "--resume: a pipe cannot be read again; name a file");
+    throw Error(ExitCode::usage, "--resume: a pipe cannot be read again; pass a file");
   }
   fs::path target = options.output;
   if (options.resume) writing.parts = Journal::folder_of(options.output);
   if ((options.film.part > 0 || options.film.join) && !Journal::is_in(writing.parts)) {
-    throw Error(ExitCode::usage, fmt::format("{} is not planned yet: --plan N comes first",
-                                             options.output.string()));
+    throw Error(ExitCode::usage,
+                fmt::format("{} is not planned yet: run --plan N first", options.output.string()));
   }
   if (options.film.part > 0) {  // of which several are made at the same time
     writing.parts = part_folder(writing.parts, options.film.part);
@@ -119,7 +119,8 @@ std::unique_ptr<media::VideoWriter> open_writer(const FileOptions& options, cons
 void log_start(const FilmShare& film, const std::optional<Journal>& journal, const FilmSpan& span,
                std::int64_t first) {
   if (film.part > 0) {
-    log::info("part {}: frames {} to {}, from {} on", film.part, span.first, span.end - 1, first);
+    log::info("part {}: frames {} to {}, starting at {}", film.part, span.first, span.end - 1,
+              first);
   } else if (journal && journal->continues()) {
     log::info("resuming after {} finished frames", first);
   } else if (journal) {

@@ -221,8 +221,8 @@ TEST_F(LikeOption, SaysWhichProgramIsMissing) {
 
 TEST_F(LikeOption, WhatItCannotDoIsToldAtOnce) {
   std::ofstream(folder_ / "photo.png") << "by its name";
-  EXPECT_THAT(answer(film_name_ + " large.mkv --model bicubic"), HasSubstr("leave it out"));
-  EXPECT_THAT(answer("photo.png large.png"), HasSubstr("--model takes photos"));
+  EXPECT_THAT(answer(film_name_ + " large.mkv --model bicubic"), HasSubstr("omit it"));
+  EXPECT_THAT(answer("photo.png large.png"), HasSubstr("--model for photos"));
   EXPECT_THAT(answer(film_name_ + " large.mkv --within 10"), HasSubstr("1h30m"));
 }
 

@@ -146,9 +146,10 @@ void add_size_options(CLI::App& app, jobs::SizeRequest& size) {
       ->option_text("WxH");
   add_size_option(app, "--short-side", size, "Length of the shorter side in pixels, such as 1080")
       ->option_text("N");
-  app.add_flag("--prescale", size.prescale,
-               "Run the model at the output's size: first shrink the input to that size divided by "
-               "the model's scale. Much faster for --scale 1 or 2, but the model sees less detail");
+  app.add_flag(
+      "--prescale", size.prescale,
+      "Run the model at the output's size: first downscale the input to that size divided by the "
+      "model's scale. Much faster for --scale 1 or 2, but the model sees less detail");
 }
 
 /// Which part of the input is taken, and as what.
@@ -364,9 +365,9 @@ int run_infer(int argc, char** argv, const LearnLike& learn_like) {
   }
   const bool learns = app.count("--like") > 0;
   if (!options.model.empty() && (learns || options.within)) {
-    throw Error(ExitCode::usage,
-                "--model cannot be combined with --like or --within: leave it out, or remove those "
-                "options");
+    throw Error(
+        ExitCode::usage,
+        "--model cannot be combined with --like or --within: omit it, or remove those options");
   }
   if (learns) learn_like(like, options);
   install_interrupt_handlers();

@@ -74,15 +74,16 @@ std::vector<std::int64_t> divide_film(const media::NativeSource& frames,
 std::string plan_film(const FileOptions& options, const PlannedVideo& video) {
   if (options.film.plan == 0 || Journal::is_in(video.plan.writing.parts)) return {};
   if (media::names_picture_folder(options.output)) {
-    throw Error(ExitCode::usage, fmt::format("--plan: {} is a folder for images; name a video file",
-                                             options.output.string()));
+    throw Error(ExitCode::usage,
+                fmt::format("--plan: {} is an image sequence folder; specify a video file",
+                            options.output.string()));
   }
   // What is held still depends on all frames before it in the scene.
   const bool anywhere = std::ranges::all_of(*video.models, [&](const auto& each) {
     const model::ClipRules rules = each->rules();
     return !rules.frames_alone || rules.per_pixel_local || !video.plan.scene.stabilise;
   });
-  Progress progress("looking for scene cuts", "frames", video.range->expected_frames());
+  Progress progress("detecting scene cuts", "frames", video.range->expected_frames());
   const media::NativeSource frames = video.frames();
   std::int64_t done = 0;
   const auto next = [&](media::NativeFrame& frame) {

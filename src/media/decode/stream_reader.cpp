@@ -42,7 +42,7 @@ StreamReader::StreamReader(const std::string& path, const ReaderOptions& options
   const int index = find_video_stream();
   if (index < 0) {
     throw Error(ExitCode::unreadable_input,
-                fmt::format("{} has no video stream; name a video or an image", path));
+                fmt::format("{} has no video stream; pass a video or an image", path));
   }
   stream_ = source_.file().streams[index];
   for (int i = 0; i < static_cast<int>(source_.file().nb_streams); ++i) {
@@ -100,7 +100,7 @@ void StreamReader::open_decoder(int threads) {
 }
 
 void StreamReader::note_damage(const std::string& what) {
-  if (!damaged_) warn(fmt::format("{}: {}; what can be decoded is kept", path_, what));
+  if (!damaged_) warn(fmt::format("{}: {}; the decodable part is kept", path_, what));
   damaged_ = true;
 }
 
@@ -232,7 +232,8 @@ void StreamReader::check_for_missing_end() {
   const double missing = missing_seconds();
   const double frame_seconds = 1.0 / std::max(1.0, info_.frame_rate.value());
   if (missing > std::max(0.25, 4 * frame_seconds)) {
-    note_damage(fmt::format("the video ends {:.2f} s early, the file seems to be cut", missing));
+    note_damage(
+        fmt::format("the video ends {:.2f} s early, the file seems to be truncated", missing));
   }
 }
 

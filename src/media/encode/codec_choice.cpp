@@ -131,12 +131,13 @@ bool fits(const CodecChoice& choice, const AVOutputFormat& container) {
   take_av_message();
   const CodecHandle encoder = open_trial(choice);
   if (!encoder) {
-    const std::string reason = take_av_message().value_or("it gives no reason");
+    const std::string reason = take_av_message().value_or("no reason given");
     CodecChoice plain = choice;
     plain.options.clear();
     if (choice.options.empty() || !open_trial(plain)) return true;
-    throw Error(ExitCode::usage, fmt::format("the encoder {} does not start with these options: {}",
-                                             choice.encoder->name, reason));
+    throw Error(ExitCode::usage,
+                fmt::format("the encoder {} cannot be opened with these options: {}",
+                            choice.encoder->name, reason));
   }
   return muxer_takes(container, [&](AVFormatContext& output) {
     AVStream& stream = *avformat_new_stream(&output, nullptr);
@@ -173,8 +174,8 @@ CodecChoice set_up_codec(const std::string& name, const WriterOptions& options,
   if (input.color.is_hdr() &&
       (choice.name == "h264_nvenc" || !takes_format(*choice.encoder, choice.pixel_format))) {
     throw Error(ExitCode::usage,
-                fmt::format("codec {} has 8 bits here, and HDR needs 10: choose another one, such "
-                            "as hevc, or convert to SDR with --sdr",
+                fmt::format("codec {} is 8-bit here, but HDR needs 10 bits: choose another one, "
+                            "such as hevc, or convert to SDR with --sdr",
                             choice.name));
   }
   const int largest = largest_crf(known, *choice.encoder);
@@ -190,8 +191,8 @@ CodecChoice set_up_codec(const std::string& name, const WriterOptions& options,
       choice.name.starts_with("png") || (choice.name == "ffv1" && input.layout == PixelLayout::rgb);
   choice.color = output_color(input, rgb);
   if (!fits(choice, container)) {
-    throw Error(ExitCode::usage, fmt::format("codec {} does not fit into {}; use .mkv", choice.name,
-                                             container.long_name));
+    throw Error(ExitCode::usage, fmt::format("codec {} is not supported in {}; use .mkv",
+                                             choice.name, container.long_name));
   }
   const bool keeps_layout = choice.name == "ffv1" && input.chroma_location != 0;
   choice.chroma_location = keeps_layout ? input.chroma_location : AVCHROMA_LOC_LEFT;

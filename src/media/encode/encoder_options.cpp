@@ -83,8 +83,8 @@ EncoderOptions parse_encoder_options(const std::string& text, const AVCodec& enc
                     ? fmt::format("the encoder {0} has no option \"{1}\"; ffmpeg -h encoder={0} "
                                   "lists them",
                                   encoder.name, name)
-                    : fmt::format("the encoder {0} takes no \"{2}\" as {1}; ffmpeg -h encoder={0} "
-                                  "tells what it takes",
+                    : fmt::format("the encoder {0} does not accept \"{2}\" for {1}; ffmpeg -h "
+                                  "encoder={0} lists the valid values",
                                   encoder.name, name, value));
   }
   return options;

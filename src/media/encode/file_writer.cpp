@@ -81,7 +81,7 @@ void FileWriter::take_stored_times(const WriterOptions& options) {
   if (timeline.has_jumped()) {
     throw Error(ExitCode::usage,
                 fmt::format("the timestamps of {} jump, and the version that wrote the parts in {} "
-                            "misread them: delete that folder to start again",
+                            "misread them: delete that folder to start from scratch",
                             options.source.string(), options.parts.string()));
   }
   if (options.range) return;  // whose times count from its own start
@@ -96,7 +96,7 @@ void FileWriter::require_joinable(const std::string& header,
   throw Error(
       fmt::format("{} was encoded with other settings or another version of {}, and cannot be "
                   "joined with what this run encodes: use the same build on every machine, or "
-                  "delete the parts and start again",
+                  "delete the parts and start from scratch",
                   origin.string(), choice_.encoder->name));
 }
 
@@ -129,7 +129,7 @@ void FileWriter::open_encoder() {
   const int error = avcodec_open2(encoder_.get(), choice_.encoder, nullptr);
   if (error >= 0) return;
   const std::string advice = encoder_advice(choice_.name, template_->width, template_->height);
-  throw Error(fmt::format("the {} encoder does not start for {}x{}: {}{}{}", choice_.name,
+  throw Error(fmt::format("the {} encoder cannot be opened for {}x{}: {}{}{}", choice_.name,
                           template_->width, template_->height,
                           take_av_message().value_or(av_message(error)), advice.empty() ? "" : "; ",
                           advice));

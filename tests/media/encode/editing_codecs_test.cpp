@@ -45,7 +45,7 @@ class EditingCodecs : public MediaTest {
 TEST_F(EditingCodecs, ProResHasTenBits) {
   EXPECT_EQ(coded_as("a.mov", "prores"), "prores,HQ,yuv422p10le\n");
   EXPECT_EQ(coded_as("a.mkv", "prores"), "prores,HQ,yuv422p10le\n");
-  EXPECT_NE(refusal("a.mp4", "prores").find("does not fit"), std::string::npos);
+  EXPECT_NE(refusal("a.mp4", "prores").find("is not supported"), std::string::npos);
 }
 
 TEST_F(EditingCodecs, Av1TakesAnySize) {
@@ -112,7 +112,7 @@ TEST_F(EditingCodecs, TakesOptionsOfTheEncoder) {
 TEST_F(EditingCodecs, NamesTheOptionThatIsWrong) {
   EXPECT_NE(refusal("a.mp4", "", "preset=slow:sped=9").find("no option \"sped\""),
             std::string::npos);
-  EXPECT_NE(refusal("a.mp4", "", "g=often").find("\"often\" as g"), std::string::npos);
+  EXPECT_NE(refusal("a.mp4", "", "g=often").find("\"often\" for g"), std::string::npos);
   EXPECT_NE(refusal("a.mp4", "", "tune=nonsense").find("nonsense"), std::string::npos);
   EXPECT_NE(refusal("a.mp4", "", "slow").find("name=value"), std::string::npos);
   EXPECT_NE(refusal("frames", "", "preset=slow").find("not for png"), std::string::npos);
