@@ -30,6 +30,7 @@ extern "C" {
 #include "core/threads.h"
 #include "infer/clip_upscaler.h"
 #include "jobs/models.h"
+#include "jobs/plan/default_precision.h"
 #include "nn/custom_kernels.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
@@ -73,7 +74,8 @@ std::string try_encoder(const std::filesystem::path& folder, const std::string& 
 std::string try_model(const std::string& name, const std::string& device_name,
                       const std::string& precision_name) {
   const auto device = parse_device(device_name);
-  const auto precision = parse_precision(precision_name, device);
+  const auto precision = precision_name.empty() ? default_precision(name, std::nullopt, device)
+                                                : parse_precision(precision_name, device);
   const c10::InferenceMode no_gradients;
   std::string text;
   for (const auto& model : open_models(find_models(name), {device, precision})) {
