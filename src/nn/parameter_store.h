@@ -6,10 +6,9 @@
 #include <utility>
 #include <vector>
 
-namespace oasis::nn {
+#include "oasis/nn/named_tensors.h"
 
-/// Tensors in the order in which a network uses them.
-using NamedTensors = std::vector<std::pair<std::string, at::Tensor>>;
+namespace oasis::nn {
 
 /// The parameters of a frozen network under the names of its published checkpoint. Each is
 /// allocated once, uninitialised, in its final dtype, device and memory layout.
