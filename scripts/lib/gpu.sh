@@ -39,7 +39,8 @@ probe_gpus() {
     gpu_problem="nvidia-smi reports driver $gpu_driver, but no GPU's compute capability. Check the output of nvidia-smi."
   else
     gpu_state=ready
-    # The custom kernels need 80; Turing uses LibTorch's operators. GPUs newer than nvcc run the PTX of its last target.
+    # The kernels that Turing can run are compiled for it in every build.
+    # GPUs newer than nvcc run the PTX of its last target.
     gpu_architectures=$(tr -d . <<< "$capabilities" | awk '{ print ($1 < 80 ? 80 : $1 > 121 ? 121 : $1) }' | sort -nu | paste -sd ';')
   fi
 }

@@ -29,7 +29,7 @@ std::string card_note(const std::string& name, int major, int minor) {
   if (use == CardUse::kernels) return {};
   return fmt::format("{} (compute capability {}.{}) is {}", name, major, minor,
                      use == CardUse::operations
-                         ? "older than Ampere: LibTorch's operators replace the custom kernels"
+                         ? "older than Ampere: transformers run without the custom kernels"
                          : "too old for LibTorch 2.11: the CPU is used instead");
 }
 
