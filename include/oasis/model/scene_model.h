@@ -54,8 +54,7 @@ class SceneModel {
   /// The scene's next frame `[3, h, w]`, float32, black 0 and white 1, not written to -> the frames
   /// that are finished now, without the scene's first `done`: each `[3, s h, s w]` with
   /// s = `scale()`, float32, not clamped, not to be written to. On a GPU they may still be in the
-  /// making on return; the search for changed areas (`SceneSettings::reuse`) does synchronise with
-  /// the GPU. A frame that repeats the one before may be the same tensor.
+  /// making on return. A frame that repeats the one before may be the same tensor.
   virtual std::vector<at::Tensor> push(const at::Tensor& frame) = 0;
 
   /// The scene is over -> the rest of its frames.
@@ -89,6 +88,7 @@ struct SceneSettings {
   /// the model recommends.
   std::string color_fix;
   /// Make only what has changed since the frame before, for models that see frames one by one.
+  /// Only on the CPU.
   bool reuse = true;
   /// On a processor such a model makes the next frames while the caller is busy with the last one,
   /// which `SceneModel::push` then returns up to two calls later, as on several devices.
