@@ -57,11 +57,10 @@ struct Place {
 };
 
 /// Has Matroska's outermost element, whose length stands in 8 bytes behind its name, reach to the
-/// end of the file.
-void lengthen_segment(std::fstream& file, std::uintmax_t size) {
-  const std::string head = take(file.seekg(0), 128);
+/// end of the file. `head` is the start of the file before it was marked.
+void lengthen_segment(std::fstream& file, const std::string& head, std::uintmax_t size) {
   const std::size_t length = head.find("\x18\x53\x80\x67\x01") + 4;
-  if (length < 4) return;
+  if (length < 4 || length + 8 > head.size()) return;
   const std::uintmax_t inside = size - length - 8;
   file.seekp(static_cast<std::streamoff>(length)) << '\x01' << big_endian(inside, 7);
 }
@@ -95,11 +94,12 @@ void mark_result(const fs::path& result, const std::string& work) {
   const auto marked = [&](std::uintmax_t length) {
     return place.wrap(fmt::format("{}{} {:0{}}", kMark, work, length, kLengthDigits));
   };
+  const std::string head = first_bytes(path, 128);
   std::fstream file(path, std::ios::binary | std::ios::in | std::ios::out);
   file.seekp(static_cast<std::streamoff>(size - place.end.size()));
   const std::uintmax_t length = size + marked(0).size();
   file << marked(length) << place.end;
-  if (place.wrap == void_element) lengthen_segment(file, length);
+  if (place.wrap == void_element) lengthen_segment(file, head, length);
   file.flush();
   if (!file) throw Error(fmt::format("cannot write {}; is the disk full?", path.string()));
 }
