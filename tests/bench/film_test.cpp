@@ -63,8 +63,8 @@ TEST(Film, PartsAddUpToTheWhole) {
   const auto share = [&](std::size_t part) {
     return report.at("parts")[part].at("percent").get<double>();
   };
-  EXPECT_NEAR(report.at("percent_outside_network_and_codecs").get<double>(),
-              100 - share(0) - share(1) - share(4), 0.3);
+  EXPECT_NEAR(report.at("overhead_percent").get<double>(), 100 - share(0) - share(1) - share(4),
+              0.3);
   // The writer's thread does nothing but call the encoder.
   EXPECT_EQ(report.at("busiest_thread_ms_per_frame"), report.at("model_thread_ms_per_frame"));
   EXPECT_GT(report.at("reader_thread_ms_per_frame"), 0);

@@ -228,7 +228,7 @@ Json measure_film(const FilmOptions& options) {
           {"processor_seconds", all},
           {"cores", cores},
           {"idle_percent_of_cores", percent(cores * wall - all, cores * wall)},
-          {"percent_outside_network_and_codecs", percent(all - network - decoding - encoding, all)},
+          {"overhead_percent", percent(all - network - decoding - encoding, all)},
           {"reader_thread_ms_per_frame", reader_ms},
           {"model_thread_ms_per_frame", model_ms},
           {"writer_thread_ms_per_frame", writer_ms},

@@ -19,7 +19,9 @@ struct FilmOptions {
 };
 
 /// Makes a film larger as `oasis-infer` does, and throws the result away: what each part of the
-/// work takes of the processors, and how much of them nobody used. Throws `oasis::Error`.
+/// work takes of the processors, and how much of them nobody used. "overhead_percent" is the CPU
+/// time outside network and codecs; the times per thread leave out the codecs. Throws
+/// `oasis::Error`.
 Json measure_film(const FilmOptions& options);
 
 }  // namespace oasis::bench
