@@ -7,7 +7,7 @@ output: runs/stage1            # receives checkpoints, log.csv, TensorBoard even
 start: models/oasis-wan-1.3b   # initial model, created by oasis-convert wan
 projector_init: ridge          # ours: ridge or keep. If the start model's projector is still
                                # random, ridge fits it to the Wan encoder before training and saves
-                               # it in the start folder
+                               # it in that model's folder
 projector_init_samples: 100    # ours: training samples used for that fit
 projector: learns              # ours: learns or frozen
 # encodes_lq: true             # replace the projector with the Wan encoder, applied to 4x bicubic

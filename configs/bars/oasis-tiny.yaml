@@ -32,6 +32,6 @@ sets:
       - {metric: luma_pulse_p4, rule: excess, bar: 0.1}
       - {metric: luma_pulse_p25, rule: excess, bar: 0.1}
   - name: lq
-    about: real low-quality clips without reference, beside their bicubic enlargement
+    about: real low-quality clips without a reference, against their bicubic upscale
     bars:
       - {metric: delta_e_16_max, rule: limit, bar: 1.0}
