@@ -51,6 +51,13 @@ class Options : public Released {
       help->second = said();
       EXPECT_EQ(help->second.find("ENUM:"), std::string::npos) << command;
       EXPECT_EQ(help->second.find(" TEXT"), std::string::npos) << command;
+      std::istringstream lines(help->second);
+      for (std::string line; std::getline(lines, line);) {
+        EXPECT_LE(line.size(), 80U) << command << ": " << line;
+        if (line.starts_with("  oasis-")) {
+          EXPECT_EQ(line.find(command), 2U) << "an example of another command: " << line;
+        }
+      }
     }
     return std::regex_search(help->second, std::regex("\n +(-[a-zA-Z],)?" + option + "[^a-z0-9-]"));
   }
