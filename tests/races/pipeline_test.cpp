@@ -1,11 +1,14 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <stdexcept>
 #include <string>
 #include <vector>
 
+#include "infer/native_upscaler.h"
 #include "oasis/infer/upscaler.h"
 
 namespace oasis::infer {
@@ -35,6 +38,13 @@ class RepeatedPixels : public model::ClipModel {
   int calls_ = 0;
 };
 
+SceneSettings short_chunks() {
+  SceneSettings settings;
+  settings.chunk = 5;
+  settings.overlap = 2;
+  return settings;
+}
+
 /// The frame at which each of the caller's functions throws.
 struct Failures {
   int source = -1;
@@ -44,10 +54,7 @@ struct Failures {
 
 /// Upscales a video with duplicate frames and a scene cut. Returns the number of frames written.
 int run_pipeline(model::ClipModel& network, const Failures& failures = {}) {
-  SceneSettings settings;
-  settings.chunk = 5;
-  settings.overlap = 2;
-  const auto scenes = make_scene_model(network, settings);
+  const auto scenes = make_scene_model(network, short_chunks());
   int read = 0, written = 0;
   const FrameSource source = [&](media::Frame& frame) {
     if (read == failures.source) throw std::runtime_error("source");
@@ -71,6 +78,28 @@ int run_pipeline(model::ClipModel& network, const Failures& failures = {}) {
 TEST(PipelineRaces, OneDevice) {
   RepeatedPixels network;
   EXPECT_EQ(run_pipeline(network), kRaceFrames);
+}
+
+TEST(PipelineRaces, YuvFrames) {
+  RepeatedPixels network;
+  const auto scenes = make_scene_model(network, short_chunks());
+  const media::YuvLayout input{.width = 32, .height = 32}, output{.width = 128, .height = 128};
+  int read = 0, written = 0;
+  const media::NativeSource source = [&](media::NativeFrame& native) {
+    const auto planes = std::make_shared<std::vector<std::uint8_t>>(
+        static_cast<std::size_t>(input.bytes()), static_cast<std::uint8_t>(110 + read / 2));
+    native.yuv = media::packed_image(input, planes->data(), planes);
+    return read++ < kRaceFrames;
+  };
+  media::YuvImage held;  // as an encoder keeps a frame while the next ones are made
+  const auto write = [&](const media::NativeFrame& native) {
+    if (written++ > 0) {
+      EXPECT_GT(*held.planes[0], 100);
+    }
+    held = native.yuv.value();
+  };
+  upscale_native_frames(*scenes, source, {output, write}, {});
+  EXPECT_EQ(written, kRaceFrames);
 }
 
 TEST(PipelineRaces, TwoDevices) {
