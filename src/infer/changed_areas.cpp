@@ -7,7 +7,7 @@
 #include <array>
 #include <opencv2/imgproc.hpp>
 
-#include "infer/noise_level.h"
+#include "nn/temporal/stabilise.h"
 
 namespace oasis::infer {
 namespace {
@@ -22,9 +22,7 @@ constexpr std::int64_t kWorthwhile = 3;  // quarters of a frame, up to which are
 struct NoiseLimit {
   double least, per_noise, most;
 
-  at::Tensor with(const at::Tensor& noise) const {
-    return (least + per_noise * noise).clamp_max(most);
-  }
+  double with(double noise) const { return std::min(least + per_noise * noise, most); }
 };
 constexpr NoiseLimit kPixel{2.5 / 255, 8, 24.0 / 255};  // of a pixel
 constexpr NoiseLimit kMoved{0.5 / 255, 1, 1.5 / 255};   // of 3x3 pixels, root mean square in a cell
@@ -39,6 +37,18 @@ at::Tensor means_of_cells(const at::Tensor& picture) {
   return at::avg_pool2d(picture, kCell, kCell, 0, /*ceil_mode=*/true);
 }
 
+/// Means of 3x3 pixels with zeros beyond the edges, in a fraction of the time of `avg_pool2d`.
+at::Tensor means_around(const at::Tensor& planes) {
+  at::Tensor sums = at::constant_pad_nd(planes, {1, 1, 1, 1});
+  for (const std::int64_t axis : {2, 3}) {
+    const auto from = [&](std::int64_t first) {
+      return sums.narrow(axis, first, planes.size(axis));
+    };
+    sums = (from(0) + from(1)).add_(from(2));
+  }
+  return sums.div_(9);
+}
+
 /// Values of cells -> `[1, C, h, w]`, without steps between them.
 at::Tensor spread(const at::Tensor& cells, std::int64_t h, std::int64_t w) {
   return at::upsample_bilinear2d(cells, {kCell * cells.size(2), kCell * cells.size(3)},
@@ -50,16 +60,19 @@ at::Tensor spread(const at::Tensor& cells, std::int64_t h, std::int64_t w) {
 
 /// `[rows, columns]`, 1 for cells that have changed and those next to them: by how much the mean of
 /// each is another, and each pixel beside that.
-at::Tensor changed_cells(const at::Tensor& means, const at::Tensor& fine) {
+at::Tensor changed_cells(const at::Tensor& change, const at::Tensor& means,
+                         const at::Tensor& light) {
+  const at::Tensor fine = change - light;
   const at::Tensor most = at::max_pool2d(fine.abs(), kCell, kCell, 0, 1, /*ceil_mode=*/true);
-  const at::Tensor coherent = means_of_cells(at::avg_pool2d(fine, 3, 1, 1).square());
-  const at::Tensor noise = noise_level(fine[0]);
+  const at::Tensor coherent = means_of_cells(means_around(fine).square_());
+  const double noise = nn::temporal::noise_level(change[0], light[0]);
+  const double moved = kMoved.with(noise);
   const at::Tensor changed = most.gt(kPixel.with(noise))
-                                 .logical_or_(coherent.gt(kMoved.with(noise).square()))
+                                 .logical_or_(coherent.gt(moved * moved))
                                  .logical_or_(means.abs().gt(kLight))
                                  .any(1, /*keepdim=*/true);
   const at::Tensor cells = at::max_pool2d(changed.to(at::kFloat), 2 * kNextTo + 1, 1, kNextTo);
-  return cells[0][0].to(at::kCPU, at::kByte).contiguous();
+  return cells[0][0].to(at::kByte).contiguous();
 }
 
 /// Rectangles around all cells of `part` that are not 0. One is cut in two wherever both halves,
@@ -107,7 +120,7 @@ Changes ChangedAreas::push(const at::Tensor& frame, std::int64_t margin) {
     const at::Tensor change = (frame - made_).unsqueeze(0);
     const at::Tensor means = means_of_cells(change);
     const at::Tensor light = spread(means, size.height, size.width);
-    const at::Tensor cells = changed_cells(means, change - light);
+    const at::Tensor cells = changed_cells(change, means, light);
     const cv::Mat map(static_cast<int>(cells.size(0)), static_cast<int>(cells.size(1)), CV_8U,
                       cells.data_ptr());
     std::vector<cv::Rect> boxes;

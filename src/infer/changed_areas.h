@@ -36,7 +36,7 @@ struct Changes {
 /// noise and 24 at most, means of 3x3 pixels by 0.5 to 1.5 (root mean square over 8x8).
 class ChangedAreas {
  public:
-  /// The next frame `[3, h, w]`, values from 0 to 1 -> what has changed since it was given back
+  /// The next frame `[3, h, w]` on the CPU, from 0 to 1 -> what has changed since it was given back
   /// last. Areas hold what lies next to it too. There is one, the whole frame, at first, and
   /// wherever parts with `margin` around them would take nearly as long.
   Changes push(const at::Tensor& frame, std::int64_t margin);

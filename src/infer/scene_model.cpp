@@ -8,13 +8,13 @@
 #include <utility>
 
 #include "checkpoint/safetensors.h"
-#include "infer/cells.h"
 #include "infer/changed_areas.h"
 #include "infer/clip_line.h"
 #include "infer/memory/planned_scenes.h"
 #include "infer/scene_driver.h"
 #include "infer/stabiliser.h"
 #include "model/streaming_model.h"
+#include "nn/color/color_steps.h"
 #include "nn/color_fix.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -160,7 +160,8 @@ class FramewiseModel : public SceneModel {
  public:
   FramewiseModel(model::ClipModel& model, const SceneSettings& settings, const ModelPlan& plan)
       : stabilises_(settings.stabilise && !model.rules().per_pixel_local),
-        reuses_(settings.reuse && stabilises_),
+        // The host chooses the areas, so on a GPU it would wait for each frame.
+        reuses_(settings.reuse && stabilises_ && model.device().is_cpu()),
         margin_(model.rules().tile_overlap / 2),  // tiles see as much beyond their seams
         parts_(settings.parts),
         part_frames_(settings.part_frames),
@@ -191,8 +192,8 @@ class FramewiseModel : public SceneModel {
     const bool is_known = repeats && (!begins || resumed.output.defined());
     // A run that goes on from a part has the stabiliser's state alone, and must make the same
     // frames as one that was not interrupted.
-    if (!reuses_ || begins || place % part_frames_ == 0) changed_.reset();
-    const auto [areas, light] = is_known ? Changes() : changed_.push(frame, margin_);
+    if (begins || place % part_frames_ == 0) changed_.reset();
+    const auto [areas, light] = is_known ? Changes() : changes_in(frame);
     const bool has_changed = !areas.empty() || light.defined();
     const auto complete = [=, this, light = light] {
       if (begins) {
@@ -201,8 +202,8 @@ class FramewiseModel : public SceneModel {
       }
       if (has_changed || (is_lit_ && !is_known)) {
         is_lit_ = light.defined();
-        const at::Tensor made = is_lit_ ? plus_cells(made_, light) : made_;
-        result_ = stabilises_ ? stabiliser_.push(frame.clamp(0, 1), made.clamp(0, 1)) : made;
+        const at::Tensor made = is_lit_ ? nn::add_cells(light, made_, /*clamps=*/false) : made_;
+        result_ = stabilises_ ? stabiliser_.push(frame.clamp(0, 1), made) : made;
       }
       if (stabilises_) keep_state(place + 1);
       return ClipLine::Frames{result_};
@@ -232,6 +233,11 @@ class FramewiseModel : public SceneModel {
   ModelWork work() const override { return line_.work(); }
 
  private:
+  Changes changes_in(const at::Tensor& frame) {
+    if (reuses_) return changed_.push(frame, margin_);
+    return {{Area{{0, frame.size(1)}, {0, frame.size(2)}}}, {}};
+  }
+
   /// Takes an area from what the model has made of it and its surroundings.
   void put(const Area& area, const Area& seen, const at::Tensor& result) {
     const Area within{{area.rows.first - seen.rows.first, area.rows.count},

@@ -4,6 +4,8 @@
 
 #include <cstdint>
 
+#include "nn/temporal/stabilise.h"
+
 namespace oasis::infer {
 
 /// Removes the flicker of an upscaler that hallucinates other detail in every frame, without
@@ -20,17 +22,14 @@ namespace oasis::infer {
 class Stabiliser {
  public:
   /// All that later frames depend on; undefined at the start of a scene.
-  struct History {
-    at::Tensor source;  ///< `[3, h, w]`
-    at::Tensor output;  ///< `[3, scale * h, scale * w]`: the last stabilised frame
-  };
+  using History = nn::temporal::StabiliserHistory;
 
   /// `scale`: of the upscaler, 1 or more.
   explicit Stabiliser(std::int64_t scale) : scale_(scale) {}
 
-  /// A source frame `[3, h, w]` and its upscaled frame `[3, scale * h, scale * w]`, both in [0, 1]
-  /// -> the stabilised frame, likewise. The first frame of a scene comes back as it is. None of
-  /// the three may be written to afterwards.
+  /// A source frame `[3, h, w]` in [0, 1] and its upscaled frame `[3, scale * h, scale * w]` -> the
+  /// stabilised frame, in [0, 1]. The first frame of a scene is only clamped. The source and the
+  /// result are kept, and must not be written to afterwards.
   at::Tensor push(const at::Tensor& source, const at::Tensor& upscaled);
 
   /// A new scene begins: nothing of the last one is used.

@@ -6,8 +6,8 @@
 #include <opencv2/core.hpp>
 #endif
 
-#include "flow/inverse_search.h"
 #include "flow/warp.h"
+#include "nn/temporal/inverse_search.h"
 #include "oasis/core/error.h"
 
 namespace oasis::flow {
@@ -79,7 +79,7 @@ TEST(InverseSearch, FollowsNearAndFarMotionsOfSeveralPairsAtOnce) {
     here.push_back(gliding_noise(0, 0));
     there.push_back(gliding_noise(-x, -y));
   }
-  const at::Tensor flows = inverse_search(at::cat(here), at::cat(there));
+  const at::Tensor flows = nn::temporal::inverse_search(at::cat(here), at::cat(there));
   ASSERT_EQ(flows.sizes(), (std::vector<std::int64_t>{4, 2, 120, 180}));
   for (std::size_t i = 0; i < motions.size(); ++i) {
     const at::Tensor wanted =

@@ -127,6 +127,19 @@ TEST(Stabiliser, ANewSceneBeginsAnew) {
   EXPECT_TRUE(at::equal(stabiliser.push(source_of_picture(scene), next), next));
 }
 
+// The scene driver writes changed areas into the network's last frame.
+TEST(Stabiliser, ClampsTheUpscaledFrameAndDoesNotKeepIt) {
+  const at::Tensor frame = 4 * blotches(kCols) - 1.5, source = source_of_picture(frame.clamp(0, 1));
+  Stabiliser given_raw(4), given_clamped(4);
+  for (int t = 0; t < 3; ++t) {
+    const at::Tensor raw = frame + 0.02 * at::randn(frame.sizes());
+    const at::Tensor expected = given_clamped.push(source, raw.clamp(0, 1));
+    const at::Tensor found = given_raw.push(source, raw);
+    raw.zero_();
+    EXPECT_TRUE(found.equal(expected)) << t;
+  }
+}
+
 TEST(Stabiliser, GoesOnFromItsState) {
   const at::Tensor scene = blotches(kCols);
   const auto source = [&] { return with_noise(source_of_picture(scene), 0.005); };

@@ -53,7 +53,7 @@ TEST_F(InferenceMemory, APerFrameModelAllocatesWhatItPlans) {
 }
 
 TEST_F(InferenceMemory, WhatCannotFitIsRefusedBeforeTheWork) {
-  const Outcome outcome = upscale(3, 600, "--model oasis-student");
+  const Outcome outcome = upscale(3, 520, "--model oasis-student");
   EXPECT_EQ(outcome.status, 4);
   EXPECT_EQ(outcome.launches("cudnn conv"), 0);
   EXPECT_FALSE(exists("out.mkv"));
@@ -61,7 +61,7 @@ TEST_F(InferenceMemory, WhatCannotFitIsRefusedBeforeTheWork) {
   std::smatch found;
   ASSERT_TRUE(std::regex_search(outcome.output, found, std::regex(R"(--filter scale=\d+:\d+)")))
       << outcome.output;
-  const Outcome advised = upscale(3, 600, "--model oasis-student " + found.str());
+  const Outcome advised = upscale(3, 520, "--model oasis-student " + found.str());
   EXPECT_TRUE(succeeded(advised));
   EXPECT_THAT(advised.output, Not(HasSubstr("out of memory")));
 }

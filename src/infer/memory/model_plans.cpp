@@ -1,5 +1,7 @@
 #include "infer/memory/model_plans.h"
 
+#include <ATen/Context.h>
+
 #include <algorithm>
 #include <memory>
 #include <utility>
@@ -7,6 +9,7 @@
 #include "infer/clip_upscaler.h"
 #include "model/streaming_model.h"
 #include "model/tiles.h"
+#include "nn/temporal/stabilise.h"
 
 namespace oasis::infer {
 namespace {
@@ -167,10 +170,13 @@ class PlanList {
     cost.delivering = 0;
     cost.held += frame;
     if (!settings_.stabilise || rules_.per_pixel_local) return cost;
-    // The relit, the clamped and the warped frame. On a GPU also the lower bound of each pixel
-    // while the upper one is pooled, with 64-bit indices.
-    const std::int64_t stabilising = (model_.device().is_cpu() ? 3 : 8) * frame;
-    constexpr std::int64_t source_sized = 8;  // history, flow, masks and cell means
+    // The new output, and on the CPU the relit frame. LibTorch's operators also hold the clamped
+    // frame, and the lower bound of each pixel while the upper one is pooled, with 64-bit indices.
+    const c10::Device device = model_.device();
+    const bool present = !device.is_cuda() || at::hasCUDA();  // plans need no GPU
+    const bool fused = present && nn::temporal::stabilises_fused(device, rules_.scale);
+    const std::int64_t stabilising = (device.is_cpu() ? 2 : fused ? 1 : 8) * frame;
+    constexpr std::int64_t source_sized = 11;  // history, flow, masks and cell means
     cost.held += frame;
     cost.working = std::max(cost.working, stabilising + source_sized * frame_bytes(video_.frame));
     return cost;

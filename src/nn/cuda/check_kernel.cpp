@@ -10,6 +10,7 @@
 
 #include "nn/cuda/block_attention_cuda.h"
 #include "nn/cuda/check_frame_kernels.h"
+#include "nn/cuda/check_temporal_kernels.h"
 #include "nn/cuda/trial.h"
 #include "nn/cuda_kernels.h"
 #include "nn/self_check/references.h"
@@ -208,6 +209,10 @@ void run_trial(CudaKernel kernel, Trial& trial) {
       return check_yuv420(trial);
     case CudaKernel::color_fix:
       return check_color_fix(trial);
+    case CudaKernel::optical_flow:
+      return check_optical_flow(trial);
+    case CudaKernel::stabiliser:
+      return check_stabiliser(trial);
   }
 }
 

@@ -22,6 +22,8 @@ enum class CudaKernel {
   overflow_guard,
   yuv420,
   color_fix,
+  optical_flow,
+  stabiliser,
 };
 
 enum class KernelGroup {
@@ -52,6 +54,8 @@ inline constexpr std::array kCudaKernels = {
     NamedKernel{CudaKernel::overflow_guard, "overflow_guard", KernelGroup::frame},
     NamedKernel{CudaKernel::yuv420, "yuv420", KernelGroup::frame},
     NamedKernel{CudaKernel::color_fix, "color_fix", KernelGroup::frame},
+    NamedKernel{CudaKernel::optical_flow, "optical_flow", KernelGroup::frame},
+    NamedKernel{CudaKernel::stabiliser, "stabiliser", KernelGroup::frame},
 };
 
 constexpr const char* kernel_name(CudaKernel kernel) {

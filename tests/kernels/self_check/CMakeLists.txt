@@ -16,9 +16,10 @@ target_link_libraries(mock_emulated_kernels PUBLIC Boost::context PRIVATE fmt::f
 target_compile_options(mock_emulated_kernels PRIVATE -O2 -Wno-error) # kernels_test reports their warnings
 set_target_properties(mock_emulated_kernels PROPERTIES UNITY_BUILD OFF) # kernels reuse file-local names
 
-set(callers block_attention_cuda check_frame_kernels check_kernel frame_kernels fused_kernels routing_cells window_attention)
+set(callers block_attention_cuda check_frame_kernels check_kernel check_temporal_kernels frame_kernels fused_kernels
+    routing_cells temporal_kernels window_attention)
 list(TRANSFORM callers REPLACE ".+" "${PROJECT_SOURCE_DIR}/src/nn/cuda/\\0.cpp")
-add_executable(self_check_test emulated_self_check_test.cpp frame_kernels_test.cpp ${callers})
+add_executable(self_check_test emulated_self_check_test.cpp frame_kernels_test.cpp temporal_kernels_test.cpp ${callers})
 target_include_directories(self_check_test PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(self_check_test PRIVATE mock_emulated_kernels oasis_nn GTest::gtest GTest::gmock GTest::gtest_main
                       oasis_flags)

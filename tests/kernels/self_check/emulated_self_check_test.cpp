@@ -57,6 +57,22 @@ const std::map<std::string, CudaKernel> kLaunches = {
     {"cell_errors", CudaKernel::color_fix},
     {"binomial_blur", CudaKernel::color_fix},
     {"add_cells", CudaKernel::color_fix},
+    {"flow_halve", CudaKernel::optical_flow},
+    {"flow_descend", CudaKernel::optical_flow},
+    {"flow_exchange", CudaKernel::optical_flow},
+    {"flow_settle", CudaKernel::optical_flow},
+    {"flow_densify", CudaKernel::optical_flow},
+    {"flow_upscale", CudaKernel::optical_flow},
+    {"stabiliser_luma", CudaKernel::stabiliser},
+    {"stabiliser_past", CudaKernel::stabiliser},
+    {"stabiliser_noise", CudaKernel::stabiliser},
+    {"stabiliser_median", CudaKernel::stabiliser},
+    {"stabiliser_trust", CudaKernel::stabiliser},
+    {"stabiliser_blend", CudaKernel::stabiliser},
+    {"stabiliser_gain", CudaKernel::stabiliser},
+    {"stabiliser_drift", CudaKernel::stabiliser},
+    {"stabiliser_prefilter", CudaKernel::stabiliser},
+    {"stabiliser_finish", CudaKernel::stabiliser},
 };
 
 class EmulatedSelfCheck : public testing::Test {

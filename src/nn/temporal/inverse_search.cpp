@@ -1,17 +1,23 @@
-#include "flow/inverse_search.h"
+#include "nn/temporal/inverse_search.h"
 
 #include <ATen/ATen.h>
 
-#include <algorithm>
+#include <utility>
 #include <vector>
 
-namespace oasis::flow {
+#include "kernels/inverse_search_plan.h"
+#ifdef OASIS_WITH_CUDA
+#include "nn/cuda/temporal_kernels.h"
+#include "nn/custom_kernels.h"
+#endif
+
+namespace oasis::nn::temporal {
 namespace {
 
-constexpr std::int64_t kSide = 8;    // of a patch, in pixels
-constexpr std::int64_t kStride = 4;  // between patches
-constexpr std::int64_t kArea = kSide * kSide;
-constexpr int kSteps = 12;  // of the descent at each level
+constexpr std::int64_t kSide = kernels::inverse_search::kSide;
+constexpr std::int64_t kStride = kernels::inverse_search::kStride;
+using kernels::inverse_search::kArea;
+using kernels::inverse_search::kSteps;
 
 /// Patches of `[N, 1, H, W]`, H and W multiples of `kStride`: `[N, 64, patches]`.
 at::Tensor patches_of(const at::Tensor& picture) {
@@ -119,17 +125,21 @@ at::Tensor enlarge(const at::Tensor& flow) {
 }  // namespace
 
 at::Tensor inverse_search(const at::Tensor& here, const at::Tensor& there) {
-  const std::int64_t height = here.size(2), width = here.size(3);
-  // The smallest picture is some four patches long and at least one wide.
-  std::int64_t levels = 1;
-  while (std::max(height, width) >> levels > 6 * kSide &&
-         std::min(height, width) >> (levels + 1) >= kSide) {
-    ++levels;
+#ifdef OASIS_WITH_CUDA
+  if (flow_kernels_take(here) && kernel_enabled(CudaKernel::optical_flow, here.device())) {
+    return fused_inverse_search(here, there);
   }
-  const std::int64_t step = kStride << levels;
-  const auto missing = [step](std::int64_t side) { return (step - side % step) % step; };
+#endif
+  return inverse_search_by_operators(here, there);
+}
+
+at::Tensor inverse_search_by_operators(const at::Tensor& here, const at::Tensor& there) {
+  const std::int64_t height = here.size(2), width = here.size(3);
+  const auto plan =
+      kernels::inverse_search::pyramid_for(static_cast<int>(height), static_cast<int>(width));
+  const std::int64_t levels = plan.levels;
   const auto padded = [&](const at::Tensor& picture) {
-    return at::pad(picture, {0, missing(width), 0, missing(height)}, "replicate");
+    return at::pad(picture, {0, plan.width - width, 0, plan.height - height}, "replicate");
   };
   std::vector<std::pair<at::Tensor, at::Tensor>> pyramid = {{padded(here), padded(there)}};
   for (std::int64_t level = 0; level < levels; ++level) {
@@ -144,4 +154,4 @@ at::Tensor inverse_search(const at::Tensor& here, const at::Tensor& there) {
   return enlarge(flow).narrow(2, 0, height).narrow(3, 0, width);
 }
 
-}  // namespace oasis::flow
+}  // namespace oasis::nn::temporal

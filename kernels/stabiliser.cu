@@ -1,0 +1,375 @@
+#include "kernels/stabiliser.h"
+
+#include <device_intrinsics.h>
+
+#include <stdexcept>
+#include <string>
+
+#include "kernels/pixel_grid.h"
+#include "kernels/upscaled_pixel.h"
+
+namespace oasis::kernels {
+namespace stabiliser {
+namespace {
+
+using pixel_grid::blocks_for;
+using pixel_grid::kThreads;
+using pixel_grid::own_pixel;
+using pixel_grid::Pixel;
+
+constexpr int kFloatBytes = sizeof(float);
+
+OASIS_DEVICE Planes source_sized(const Frame& frame, const float* values) {
+  return {values, frame.height, frame.width};
+}
+
+OASIS_DEVICE Planes output_sized(const Frame& frame, const float* values) {
+  return {values, frame.scale * frame.height, frame.scale * frame.width};
+}
+
+/// Planes of a rectangle of a frame in shared memory, addressed by the frame's coordinates.
+struct SharedTile {
+  SharedPtr<float> values;
+  int top, left, height, width;
+
+  OASIS_DEVICE int area() const { return height * width; }
+  OASIS_DEVICE int y_of(int i) const { return top + i / width; }
+  OASIS_DEVICE int x_of(int i) const { return left + i % width; }
+  OASIS_DEVICE void set(int plane, int i, float value) const { values[plane * area() + i] = value; }
+  OASIS_DEVICE float at(int plane, int y, int x) const {
+    return values[(plane * height + y - top) * width + x - left];
+  }
+};
+
+OASIS_DEVICE SharedTile shared_tile(int floats_before, int planes, int top, int left, int height,
+                                    int width) {
+  return {shared_array<float>(floats_before * kFloatBytes, planes * height * width), top, left,
+          height, width};
+}
+
+struct Range {
+  float low, high;
+};
+
+OASIS_DEVICE Range range_around(const SharedTile& tile, int plane, int y, int x, int reach) {
+  Range range{INFINITY, -INFINITY};
+  for (int dy = -reach; dy <= reach; ++dy) {
+    for (int dx = -reach; dx <= reach; ++dx) {
+      const float value = tile.at(plane, y + dy, x + dx);
+      range = {fminf(range.low, value), fmaxf(range.high, value)};
+    }
+  }
+  return range;
+}
+
+// At the size of the source -----------------------------------------------------------------------
+
+OASIS_KERNEL(kThreads)
+void luma_kernel(Planes first, Planes second, float* out, int height, int width) {
+  const Pixel p = own_pixel();
+  if (!p.within(height, width)) return;
+  const Planes rgb = p.plane == 0 ? first : second;
+  out[Planes{out, height, width}.index(p.plane, p.y, p.x)] =
+      luma_code(rgb.at(0, p.y, p.x), rgb.at(1, p.y, p.x), rgb.at(2, p.y, p.x));
+}
+
+OASIS_KERNEL(kThreads) void past_kernel(Frame frame) {
+  const Pixel p = own_pixel();
+  if (!p.within(frame.height, frame.width)) return;
+  const Planes motion = source_sized(frame, frame.motion);
+  const Planes history = source_sized(frame, frame.history_source);
+  const Cubic across = cubic_for(bounded_motion(motion.at(0, p.y, p.x)));
+  const Cubic down = cubic_for(bounded_motion(motion.at(1, p.y, p.x)));
+  OASIS_UNROLL for (int c = 0; c < 3; ++c) {
+    frame.past[history.index(c, p.y, p.x)] = warped(history, c, p.y, p.x, across, down);
+  }
+}
+
+OASIS_KERNEL(kThreads) void noise_samples_kernel(Frame frame, int rows, int columns) {
+  const Pixel p = own_pixel();
+  if (!p.within(rows, columns)) return;
+  frame.noise_samples[p.y * columns + p.x] =
+      noise_sample(source_sized(frame, frame.past), source_sized(frame, frame.source), p.y, p.x);
+}
+
+constexpr int kMedianThreads = 1024;
+constexpr int kMedianWarps = kMedianThreads / 32;
+constexpr int kMedianBins = 8;
+constexpr int kMedianRounds = 6;  // to 2^-18 of kMostNoise: 6e-8
+
+OASIS_DEVICE int warp_sum(int value) {
+  OASIS_UNROLL for (int mask = 16; mask > 0; mask /= 2) value += shfl_xor(value, mask);
+  return value;
+}
+
+/// One block narrows down the interval that holds the lower median, by counting in registers. A
+/// histogram would need atomics, which collide where all samples are equal, as in a still frame.
+OASIS_KERNEL(kMedianThreads) void median_kernel(const float* samples, int count, float* median) {
+  static_assert(kMedianWarps == 32, "a lane adds up the count of each warp");
+  const SharedPtr<int> counts = shared_array<int>(0, kMedianBins * kMedianWarps);
+  float low = 0, step = kMostNoise;
+  for (int round = 0; round < kMedianRounds; ++round) {
+    step /= kMedianBins;
+    float limits[kMedianBins];
+    int below[kMedianBins] = {};
+    OASIS_UNROLL for (int bin = 1; bin < kMedianBins; ++bin) {
+      limits[bin] = low + static_cast<float>(bin) * step;
+    }
+    for (int i = thread_index(); i < count; i += kMedianThreads) {
+      const float sample = samples[i];
+      OASIS_UNROLL for (int bin = 1; bin < kMedianBins; ++bin) below[bin] += sample < limits[bin];
+    }
+    OASIS_UNROLL for (int bin = 1; bin < kMedianBins; ++bin) {
+      const int sum = warp_sum(below[bin]);
+      if (lane_index() == 0) counts[bin * kMedianWarps + warp_index()] = sum;
+    }
+    syncthreads();
+    OASIS_UNROLL for (int bin = 1; bin < kMedianBins; ++bin) {
+      if (warp_sum(counts[bin * kMedianWarps + lane_index()]) <= (count - 1) / 2) low = limits[bin];
+    }
+    syncthreads();
+  }
+  if (thread_index() == 0) *median = low;
+}
+
+constexpr int trust_area(int halo) {
+  return (pixel_grid::kRows + 2 * halo) * (pixel_grid::kColumns + 2 * halo);
+}
+constexpr int kTrustBytes =
+    (2 * trust_area(kChangeReach + 1) + trust_area(kChangeReach)) * kFloatBytes;
+
+OASIS_DEVICE SharedTile tile_with_halo(int floats_before, int planes, int halo) {
+  const Index3 block = block_index();
+  return shared_tile(floats_before, planes, block.y * pixel_grid::kRows - halo,
+                     block.x * pixel_grid::kColumns - halo, pixel_grid::kRows + 2 * halo,
+                     pixel_grid::kColumns + 2 * halo);
+}
+
+/// The weight of the history, and the next average of the source.
+OASIS_KERNEL(kThreads) void trust_kernel(Frame frame) {
+  const Planes past = source_sized(frame, frame.past), source = source_sized(frame, frame.source);
+  const SharedTile lumas = tile_with_halo(0, 2, kChangeReach + 1);
+  const SharedTile mismatches = tile_with_halo(2 * lumas.area(), 1, kChangeReach);
+  for (int i = thread_index(); i < lumas.area(); i += kThreads) {
+    const int y = lumas.y_of(i), x = lumas.x_of(i);
+    lumas.set(0, i, luma(past.at(0, y, x), past.at(1, y, x), past.at(2, y, x)));
+    lumas.set(1, i, luma(source.at(0, y, x), source.at(1, y, x), source.at(2, y, x)));
+  }
+  syncthreads();
+
+  const float noise = *frame.noise;
+  for (int i = thread_index(); i < mismatches.area(); i += kThreads) {
+    const int y = clamped(mismatches.y_of(i), 0, frame.height - 1);
+    const int x = source.column(mismatches.x_of(i));
+    const Range before = range_around(lumas, 0, y, x, 1), now = range_around(lumas, 1, y, x, 1);
+    mismatches.set(
+        0, i,
+        mismatch(past.at(0, y, x) - source.at(0, y, x), past.at(1, y, x) - source.at(1, y, x),
+                 past.at(2, y, x) - source.at(2, y, x), before.high - before.low,
+                 now.high - now.low, noise));
+  }
+  syncthreads();
+
+  const Pixel p = own_pixel();
+  if (!p.within(frame.height, frame.width)) return;
+  const float weight = history_weight(range_around(mismatches, 0, p.y, p.x, 1).high,
+                                      range_around(mismatches, 0, p.y, p.x, kChangeReach).high);
+  frame.weight[source.index(0, p.y, p.x)] = weight;
+  OASIS_UNROLL for (int c = 0; c < 3; ++c) {
+    const std::int64_t at = source.index(c, p.y, p.x);
+    frame.next_source[at] = mixed(frame.source[at], frame.past[at], weight);
+  }
+}
+
+OASIS_KERNEL(kThreads) void gain_kernel(Frame frame) {
+  const Pixel p = own_pixel();
+  if (!p.within(frame.height, frame.width)) return;
+  const Planes fresh = source_sized(frame, frame.fresh_cells);
+  const Planes blend = source_sized(frame, frame.blended_cells);
+  frame.gain[fresh.index(0, p.y, p.x)] = detail_gain(
+      rows_around(fresh, 3, p.y), rows_around(blend, 3, p.y), columns_around(fresh, p.x));
+}
+
+OASIS_KERNEL(kThreads) void prefilter_kernel(Frame frame, ThreeTaps taps) {
+  const Pixel p = own_pixel();
+  if (!p.within(frame.height, frame.width)) return;
+  const Planes correction = source_sized(frame, frame.correction);
+  frame.shift[correction.index(p.plane, p.y, p.x)] =
+      filtered(rows_around(correction, p.plane, p.y), columns_around(correction, p.x), taps, taps);
+}
+
+// At the size of the output -----------------------------------------------------------------------
+
+/// The whole cells in 32x16 output pixels, which one block takes.
+struct CellTile {
+  int rows, columns;
+};
+
+constexpr int kBlendThreads = 192;  // 33x17 pixels in three rounds
+
+/// The mean of a plane of `tile` over a cell; plane 3 is the gradient energy.
+OASIS_DEVICE float cell_statistic(const SharedTile& tile, int plane, int row, int column,
+                                  int scale) {
+  const auto luma_at = [&](int y, int x) {
+    return luma(tile.at(0, y, x), tile.at(1, y, x), tile.at(2, y, x));
+  };
+  float sum = 0;
+  for (int y = scale * row; y < scale * (row + 1); ++y) {
+    for (int x = scale * column; x < scale * (column + 1); ++x) {
+      sum += plane < 3 ? tile.at(plane, y, x)
+                       : gradient_energy(luma_at(y, x), luma_at(y, x + 1), luma_at(y + 1, x));
+    }
+  }
+  return sum / static_cast<float>(scale * scale);
+}
+
+/// Warps the history, clamps it and blends it with the new frame. Each block blends one more row
+/// and column than it stores, so the statistics of the cells need no pass of their own.
+OASIS_KERNEL(kBlendThreads) void blend_kernel(Frame frame, CellTile cells) {
+  const Index3 block = block_index();
+  const int scale = frame.scale, reach = clamp_reach(scale);
+  const int height = scale * cells.rows, width = scale * cells.columns;
+  const int top = block.y * height, left = block.x * width;
+  const Planes upscaled = output_sized(frame, frame.upscaled);
+  const Planes history = output_sized(frame, frame.history_output);
+  const SharedTile blend = shared_tile(0, 3, top, left, height + 1, width + 1);
+  const SharedTile fresh = shared_tile(3 * blend.area(), 3, top - reach, left - reach,
+                                       blend.height + 2 * reach, blend.width + 2 * reach);
+  for (int i = thread_index(); i < fresh.area(); i += kBlendThreads) {
+    const int y = fresh.y_of(i), x = fresh.x_of(i);
+    OASIS_UNROLL for (int c = 0; c < 3; ++c) fresh.set(c, i, saturated(upscaled.at(c, y, x)));
+  }
+  syncthreads();
+
+  const float noise = *frame.noise;
+  for (int i = thread_index(); i < blend.area(); i += kBlendThreads) {
+    const int own_y = blend.y_of(i), own_x = blend.x_of(i);
+    const int y = least(own_y, upscaled.height - 1), x = least(own_x, upscaled.width - 1);
+    const bool stores = y == own_y && x == own_x && y < top + height && x < left + width;
+    const UpscaledPixel pixel(y, x, scale, frame.height, frame.width);
+    const auto factor = static_cast<float>(scale);
+    const Cubic across = cubic_for(bounded_motion(factor * pixel.of(frame.motion, 0)));
+    const Cubic down = cubic_for(bounded_motion(factor * pixel.of(frame.motion, 1)));
+    const float weight = pixel.of(frame.weight);
+    float values[3];
+    OASIS_UNROLL for (int c = 0; c < 3; ++c) values[c] = warped(history, c, y, x, across, down);
+    OASIS_UNROLL for (int c = 0; c < 3; ++c) {
+      const Range range = range_around(fresh, c, y, x, reach);
+      const float value =
+          blended(fresh.at(c, y, x), values[c], range.low, range.high, noise, weight);
+      blend.set(c, i, value);
+      if (stores) frame.output[upscaled.index(c, y, x)] = value;
+    }
+  }
+  syncthreads();
+
+  const int count = cells.rows * cells.columns;
+  for (int i = thread_index(); i < 8 * count; i += kBlendThreads) {
+    const int plane = i / count % 4, cell = i % count;
+    const int row = block.y * cells.rows + cell / cells.columns;
+    const int column = block.x * cells.columns + cell % cells.columns;
+    if (row >= frame.height || column >= frame.width) continue;
+    const std::int64_t at = source_sized(frame, frame.source).index(plane, row, column);
+    if (i < 4 * count) {
+      frame.fresh_cells[at] = cell_statistic(fresh, plane, row, column, scale);
+    } else {
+      frame.blended_cells[at] = cell_statistic(blend, plane, row, column, scale);
+    }
+  }
+}
+
+/// How far the cell means of the amplified blend have to move. That frame is not stored: the last
+/// kernel computes it again, which saves writing it.
+OASIS_KERNEL(kThreads) void drift_kernel(Frame frame, CellTile cells) {
+  const Index3 block = block_index();
+  const int scale = frame.scale, height = scale * cells.rows, width = scale * cells.columns;
+  const Planes blend = output_sized(frame, frame.output);
+  const SharedTile tile = shared_tile(0, 3, block.y * height, block.x * width, height, width);
+  for (int i = thread_index(); i < tile.area(); i += kThreads) {
+    const int y = tile.y_of(i), x = tile.x_of(i);
+    if (y >= blend.height || x >= blend.width) continue;
+    const UpscaledPixel pixel(y, x, scale, frame.height, frame.width);
+    const float gain = pixel.of(frame.gain);
+    OASIS_UNROLL for (int c = 0; c < 3; ++c) {
+      tile.set(c, i, amplified(blend.at(c, y, x), pixel.of(frame.blended_cells, c), gain));
+    }
+  }
+  syncthreads();
+
+  const int count = cells.rows * cells.columns;
+  for (int i = thread_index(); i < 3 * count; i += kThreads) {
+    const int c = i / count, cell = i % count;
+    const int row = block.y * cells.rows + cell / cells.columns;
+    const int column = block.x * cells.columns + cell % cells.columns;
+    if (row >= frame.height || column >= frame.width) continue;
+    const std::int64_t at = source_sized(frame, frame.source).index(c, row, column);
+    frame.correction[at] = drift_correction(cell_statistic(tile, c, row, column, scale),
+                                            frame.fresh_cells[at], frame.source[at]);
+  }
+}
+
+OASIS_KERNEL(kThreads) void finish_kernel(Frame frame) {
+  const Pixel p = own_pixel();
+  const Planes blend = output_sized(frame, frame.output);
+  if (!p.within(blend.height, blend.width)) return;
+  const UpscaledPixel pixel(p.y, p.x, frame.scale, frame.height, frame.width);
+  const float gain = pixel.of(frame.gain);
+  float values[3];  // all loads come before the first store, which might alias them
+  OASIS_UNROLL for (int c = 0; c < 3; ++c) {
+    values[c] = amplified(blend.at(c, p.y, p.x), pixel.of(frame.blended_cells, c), gain) +
+                pixel.of(frame.shift, c);
+  }
+  OASIS_UNROLL for (int c = 0; c < 3; ++c) {
+    frame.output[blend.index(c, p.y, p.x)] = saturated(values[c]);
+  }
+}
+
+void launch_trust(const Frame& frame, Stream stream) {
+  const Index3 pixels = blocks_for(frame.height, frame.width);
+  const int rows = noise_samples_along(frame.height), columns = noise_samples_along(frame.width);
+  launch("stabiliser_past", pixels, kThreads, 0, stream, past_kernel, frame);
+  launch("stabiliser_noise", blocks_for(rows, columns), kThreads, 0, stream, noise_samples_kernel,
+         frame, rows, columns);
+  launch("stabiliser_median", {1}, kMedianThreads, kMedianBins * kMedianWarps * kFloatBytes, stream,
+         median_kernel, frame.noise_samples, rows * columns, frame.noise);
+  launch("stabiliser_trust", pixels, kThreads, kTrustBytes, stream, trust_kernel, frame);
+}
+
+void launch_output(const Frame& frame, Stream stream) {
+  const int scale = frame.scale, halo = 2 * clamp_reach(scale);
+  const CellTile cells{16 / scale, 32 / scale};
+  const Index3 tiles{(frame.width + cells.columns - 1) / cells.columns,
+                     (frame.height + cells.rows - 1) / cells.rows};
+  const auto tile_bytes = [&](int more) {
+    return 3 * (scale * cells.rows + more) * (scale * cells.columns + more) * kFloatBytes;
+  };
+  launch("stabiliser_blend", tiles, kBlendThreads, tile_bytes(1) + tile_bytes(1 + halo), stream,
+         blend_kernel, frame, cells);
+  launch("stabiliser_gain", blocks_for(frame.height, frame.width), kThreads, 0, stream, gain_kernel,
+         frame);
+  launch("stabiliser_drift", tiles, kThreads, tile_bytes(0), stream, drift_kernel, frame, cells);
+  launch("stabiliser_prefilter", blocks_for(frame.height, frame.width, 3), kThreads, 0, stream,
+         prefilter_kernel, frame, prefilter_taps(scale));
+  launch("stabiliser_finish", blocks_for(scale * frame.height, scale * frame.width), kThreads, 0,
+         stream, finish_kernel, frame);
+}
+
+}  // namespace
+}  // namespace stabiliser
+
+void luma_pair(const stabiliser::Planes& first, const stabiliser::Planes& second, float* out,
+               int height, int width, Stream stream) {
+  launch("stabiliser_luma", pixel_grid::blocks_for(height, width, 2), pixel_grid::kThreads, 0,
+         stream, stabiliser::luma_kernel, first, second, out, height, width);
+}
+
+void stabilise(const stabiliser::Frame& frame, Stream stream) {
+  if (frame.scale < 1 || frame.scale > stabiliser::kMostKernelScale) {
+    throw std::runtime_error("stabilise: scale " + std::to_string(frame.scale) +
+                             " is not in 1 to " + std::to_string(stabiliser::kMostKernelScale));
+  }
+  stabiliser::launch_trust(frame, stream);
+  stabiliser::launch_output(frame, stream);
+}
+
+}  // namespace oasis::kernels
