@@ -54,11 +54,11 @@ class ChunkedModel : public SceneModel {
         line_(model, tiling_of(settings, plan)) {
     if (length_ < 1 || padded_length(length_, frame_step_) != length_) {
       throw Error(ExitCode::usage,
-                  fmt::format("a chunk of {} frames does not suit the model: choose {} * n + 1",
+                  fmt::format("the model does not support chunks of {} frames: choose {} * n + 1",
                               length_, frame_step_));
     }
     if (overlap_ < 0 || 2 * overlap_ > length_) {
-      throw Error(ExitCode::usage, fmt::format("an overlap of {} frames does not suit chunks of "
+      throw Error(ExitCode::usage, fmt::format("an overlap of {} frames is invalid for chunks of "
                                                "{}: choose from 0 to half the chunk",
                                                overlap_, length_));
     }
@@ -315,7 +315,7 @@ std::unique_ptr<SceneModel> drive_scenes(model::ClipModel& model, const SceneSet
   if (auto scenes = model.scenes(settings)) return scenes;
   if (settings.repeats != 1) {
     throw Error(ExitCode::usage,
-                fmt::format("{} sees frames once: leave out --repeat-frames", model.description()));
+                fmt::format("{} does not support --repeat-frames; omit it", model.description()));
   }
   if (model.rules().frames_alone) return std::make_unique<FramewiseModel>(model, settings, plan);
   return std::make_unique<ChunkedModel>(model, settings, plan);
