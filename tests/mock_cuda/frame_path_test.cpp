@@ -6,6 +6,19 @@
 namespace mock {
 namespace {
 
+/// Two runs that differ in length only, so that loading and the first frames cancel out.
+struct PerFrame {
+  static constexpr int kShort = 3, kLong = 9;
+  Outcome short_run, long_run;
+
+  double total(const std::string& label) const {
+    return (long_run.total(label) - short_run.total(label)) / (kLong - kShort);
+  }
+  double launches(const std::string& part) const {
+    return (long_run.launches(part) - short_run.launches(part)) / (kLong - kShort);
+  }
+};
+
 class FramePath : public DryRun {
  protected:
   /// Moving content: no frame repeats another, and none is a scene cut.
@@ -23,6 +36,31 @@ class FramePath : public DryRun {
         "", gpus);
   }
 };
+
+TEST_F(FramePath, TheHostNeverHoldsTheGpuBack) {
+  constexpr double input_megapixels = 854 * 480 / 1e6, output_megapixels = 16 * input_megapixels;
+  make_clip("854x480", "yuv420p");
+  const std::string quick_encoder = "--encoder-options preset=ultrafast";
+  const PerFrame frame{upscale(PerFrame::kShort, quick_encoder),
+                       upscale(PerFrame::kLong, quick_encoder)};
+  ASSERT_TRUE(succeeded(frame.short_run));
+  ASSERT_TRUE(succeeded(frame.long_run));
+  SCOPED_TRACE(frame.long_run.output);
+  EXPECT_EQ(frame.total("frames"), 1);
+
+  EXPECT_NEAR(frame.total("MB uploaded, pinned") / input_megapixels, 1.5, 1e-3);
+  EXPECT_NEAR(frame.total("MB downloaded, pinned") / output_megapixels, 1.5, 1e-3);
+  EXPECT_EQ(frame.total("MB uploaded, pageable"), 0);
+  EXPECT_EQ(frame.total("MB downloaded, pageable"), 0);
+  EXPECT_EQ(frame.total("uploads and downloads on the default stream"), 0);
+
+  EXPECT_LE(frame.total("launches"), 100);
+  EXPECT_EQ(frame.total("synchronisations, main thread"), 0);
+  EXPECT_EQ(frame.total("synchronisations"), 1) << "the writer waits for each download";
+
+  EXPECT_GT(frame.launches("cudnn conv"), 0);
+  EXPECT_EQ(frame.launches("channels last"), frame.launches("cudnn conv"));
+}
 
 TEST_F(FramePath, TenBitsTravelAsYuvOnTwoGpusWithResume) {
   make_clip("128x96", "yuv420p10le");
