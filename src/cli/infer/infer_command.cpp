@@ -19,7 +19,7 @@
 #include "core/progress.h"
 #include "core/work_step.h"
 #include "jobs/doctor.h"
-#include "jobs/encoder_threads.h"
+#include "jobs/plan/encoder_threads.h"
 #include "jobs/preview.h"
 #include "jobs/size_request.h"
 #include "jobs/upscale_file.h"

@@ -1,4 +1,4 @@
-#include "jobs/encoder_threads.h"
+#include "jobs/plan/encoder_threads.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
