@@ -58,8 +58,8 @@ struct FileOptions {
   SizeRequest size;
   media::WriterOptions writing;
   std::optional<int> encoder_threads;  ///< see `resolve_encoder_threads`
-  Shard shard;          ///< of many files, the ones to make
-  FilmShare film;       ///< of one film; needs `resume`
+  Shard shard;                         ///< of many files, the ones to make
+  FilmShare film;                      ///< of one film; needs `resume`
   bool resume = false;  ///< keep finished parts, and go on from them if they are there
 
   FileOptions() {

@@ -21,9 +21,9 @@ struct PlanRequest {
   Size output = {};         ///< of the frames that are queued for the encoder; 0: none are
   std::int64_t frames = 0;  ///< of the video, at most; 0: unknown
   bool hdr = false;
-  bool keep_chunk = false;    ///< otherwise `SceneSettings::chunk` is an upper limit
-  std::string recorded = {};  ///< `MemoryPlan::record` of a job that is resumed or split
-  bool quiet = false;         ///< `make_planned_scenes` leaves it to the caller to print the plan
+  bool keep_chunk = false;     ///< otherwise `SceneSettings::chunk` is an upper limit
+  std::string recorded = {};   ///< `MemoryPlan::record` of a job that is resumed or split
+  bool quiet = false;          ///< `make_planned_scenes` leaves it to the caller to print the plan
   std::int64_t yuv_bytes = 0;  ///< of an output frame that is queued as YUV; 0: it is RGB
 };
 
