@@ -14,7 +14,7 @@
 namespace oasis::model {
 namespace {
 
-class WanVaeWinograd : public testing::Test {
+class WanVaeWinograd : public ::testing::Test {
  protected:
   void SetUp() override {
     if (!nn::supports_video_conv(latent_)) GTEST_SKIP() << "needs a CPU with AVX2";
