@@ -88,7 +88,7 @@ Journal::Journal(const fs::path& folder, const Facts& work, const Facts& settled
     if (old == value) continue;
     throw Error(
         ExitCode::usage,
-        fmt::format("--resume: the parts in {} were created with a different {} ({}, now {}): use "
+        fmt::format("--resume: the parts in {} were created with another {} ({}, now {}): use "
                     "the same input and options, or delete that folder to start from scratch",
                     folder_.string(), key, shown(old), shown(value)));
   }
