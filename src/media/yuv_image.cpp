@@ -8,6 +8,7 @@ extern "C" {
 #include <new>
 #include <utility>
 
+#include "core/yuv_coding.h"
 #include "media/av_handles.h"
 
 namespace oasis::media {
@@ -19,24 +20,6 @@ AVPixelFormat pixel_format_of(const YuvLayout& layout) {
 }
 
 }  // namespace
-
-std::optional<std::array<double, 2>> luma_weights(int matrix) {
-  switch (matrix) {
-    case AVCOL_SPC_BT709:
-      return std::array{0.2126, 0.0722};
-    case AVCOL_SPC_FCC:
-      return std::array{0.30, 0.11};
-    case AVCOL_SPC_BT470BG:
-    case AVCOL_SPC_SMPTE170M:
-      return std::array{0.299, 0.114};
-    case AVCOL_SPC_SMPTE240M:
-      return std::array{0.212, 0.087};
-    case AVCOL_SPC_BT2020_NCL:
-      return std::array{0.2627, 0.0593};
-    default:
-      return std::nullopt;
-  }
-}
 
 std::optional<YuvLayout> yuv_layout_of(const AVFrame& picture) {
   constexpr int shortest_side = 32;

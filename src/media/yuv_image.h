@@ -45,9 +45,6 @@ struct YuvImage {
   std::shared_ptr<const void> owner = {};
 };
 
-/// The weights of red and blue in luma; none for a matrix of another kind, such as YCgCo.
-std::optional<std::array<double, 2>> luma_weights(int matrix);
-
 /// The layout of a picture with complete colour tags. None for other pixel formats and matrices,
 /// and below 32 pixels a side: such pictures are converted by `ColorConverter`.
 std::optional<YuvLayout> yuv_layout_of(const AVFrame& picture);

@@ -1,17 +1,13 @@
 #include "media/color/cell_means.h"
 
-extern "C" {
-#include <libavutil/pixfmt.h>
-}
-
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <opencv2/imgproc.hpp>
 
 #include "core/cpu_clones.h"
+#include "core/yuv_coding.h"
 #include "oasis/core/error.h"
 
 namespace oasis::media {
@@ -39,11 +35,6 @@ AxisWeights luma_axis(int pixels, int cells) {
   return axis;
 }
 
-std::array<double, 4> catmull_rom_taps(double t) {
-  return {((2 - t) * t - 1) * t / 2, ((3 * t - 5) * t * t + 2) / 2, ((4 - 3 * t) * t + 1) * t / 2,
-          (t - 1) * t * t / 2};
-}
-
 /// `luma` after chroma upsampling, mirrored at the edges. `site`: of the first sample, in pixels.
 AxisWeights chroma_axis(const AxisWeights& luma, int samples, double site) {
   AxisWeights axis;
@@ -55,13 +46,12 @@ AxisWeights chroma_axis(const AxisWeights& luma, int samples, double site) {
     taps.weights.resize(static_cast<std::size_t>(end - taps.first));
     int x = pixels.first;
     for (const float weight : pixels.weights) {
-      const double position = (x++ - site) / 2, below = std::floor(position);
-      int i = static_cast<int>(below) - 1;
-      for (const double tap : catmull_rom_taps(position - below)) {
+      const double position = (x++ - site) / 2;
+      const int below = static_cast<int>(std::floor(position));
+      for (int i = below - 1; i <= below + 2; ++i) {
         const int inside = i < 0 ? -1 - i : std::min(i, 2 * samples - 1 - i);
         taps.weights[static_cast<std::size_t>(inside - taps.first)] +=
-            static_cast<float>(weight * tap);
-        ++i;
+            static_cast<float>(weight * catmull_rom(i - position));
       }
     }
   }
@@ -106,24 +96,6 @@ std::vector<double> component_means(const YuvImage& image, std::size_t component
   return means;
 }
 
-/// Where the first chroma sample lies, in pixels from the centre of the first pixel: x, y.
-std::array<double, 2> first_chroma_site(int location) {
-  switch (location) {
-    case AVCHROMA_LOC_CENTER:
-      return {0.5, 0.5};
-    case AVCHROMA_LOC_TOPLEFT:
-      return {0, 0};
-    case AVCHROMA_LOC_TOP:
-      return {0.5, 0};
-    case AVCHROMA_LOC_BOTTOMLEFT:
-      return {0, 1};
-    case AVCHROMA_LOC_BOTTOM:
-      return {0.5, 1};
-    default:
-      return {0, 0.5};
-  }
-}
-
 }  // namespace
 
 std::vector<float> cell_means(const Frame& frame, int cols, int rows) {
@@ -143,7 +115,7 @@ std::vector<float> cell_means(const YuvImage& image, int cols, int rows) {
   const auto weights = luma_weights(layout.matrix);
   if (!weights) throw Error("a YUV image has a matrix without luma weights");
   const auto [kr, kb] = *weights;
-  const auto [site_x, site_y] = first_chroma_site(layout.chroma_location);
+  const auto [site_x, site_y] = chroma_site(layout.chroma_location);
   const AxisWeights across = luma_axis(layout.width, cols), down = luma_axis(layout.height, rows);
   const AxisWeights chroma_across = chroma_axis(across, layout.chroma_width(), site_x);
   const AxisWeights chroma_down = chroma_axis(down, layout.chroma_height(), site_y);
@@ -151,16 +123,13 @@ std::vector<float> cell_means(const YuvImage& image, int cols, int rows) {
   const std::vector<double> u = component_means(image, 1, chroma_across, chroma_down);
   const std::vector<double> v = component_means(image, 2, chroma_across, chroma_down);
 
-  const double unit = 1 << (layout.depth - 8), top = 256 * unit - 1;
-  const double black = layout.full_range ? 0 : 16 * unit, gray = 128 * unit;
-  const double luma_range = layout.full_range ? top : 219 * unit;
-  const double chroma_range = layout.full_range ? top : 224 * unit;
+  const YuvLevels levels = yuv_levels(layout.depth, layout.full_range);
   const std::size_t cells = y.size();
   std::vector<float> means(3 * cells);
   for (std::size_t i = 0; i < cells; ++i) {
-    const double luma = (y[i] - black) / luma_range;
-    const double red = luma + 2 * (1 - kr) * (v[i] - gray) / chroma_range;
-    const double blue = luma + 2 * (1 - kb) * (u[i] - gray) / chroma_range;
+    const double luma = (y[i] - levels.luma_zero) / levels.luma_span;
+    const double red = luma + 2 * (1 - kr) * (v[i] - levels.chroma_zero) / levels.chroma_span;
+    const double blue = luma + 2 * (1 - kb) * (u[i] - levels.chroma_zero) / levels.chroma_span;
     means[i] = static_cast<float>(red);
     means[cells + i] = static_cast<float>((luma - kr * red - kb * blue) / (1 - kr - kb));
     means[2 * cells + i] = static_cast<float>(blue);

@@ -4,11 +4,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <cmath>
 #include <cstdint>
 #include <optional>
 #include <string>
 
+#include "core/yuv_coding.h"
 #include "kernels/yuv420_math.h"
 #include "nn/color/yuv420_paths.h"
 #include "oasis/core/error.h"
@@ -19,26 +19,6 @@
 
 namespace oasis::nn {
 namespace {
-
-/// K_R and K_B of ITU-T H.273.
-struct LumaWeights {
-  double red, blue;
-};
-
-std::optional<LumaWeights> luma_weights(int matrix) {
-  if (matrix == 1) return LumaWeights{0.2126, 0.0722};
-  if (matrix == 4) return LumaWeights{0.30, 0.11};
-  if (matrix == 5 || matrix == 6) return LumaWeights{0.299, 0.114};
-  if (matrix == 7) return LumaWeights{0.212, 0.087};
-  if (matrix == 9) return LumaWeights{0.2627, 0.0593};
-  return std::nullopt;
-}
-
-double catmull_rom(double distance) {
-  const double d = std::abs(distance);
-  if (d < 1) return (1.5 * d - 2.5) * d * d + 1;
-  return d < 2 ? ((2.5 - 0.5 * d) * d - 4) * d + 2 : 0;
-}
 
 /// Chroma sample j lies at pixel 2 j + `site`.
 kernels::ChromaFilter chroma_filter(double site) {
@@ -102,17 +82,14 @@ kernels::YuvCoefficients yuv_coefficients(const YuvFormat& format) {
                     format.depth, format.matrix, format.chroma_location));
   }
   const double red = weights->red, blue = weights->blue, green = 1 - red - blue;
-  const double unit = std::ldexp(1.0, format.depth - 8), top = 256 * unit - 1;
-  const double luma_span = format.full_range ? top : 219 * unit;
-  const double chroma_span = format.full_range ? top : 224 * unit;
+  const auto [luma_zero, luma_span, chroma_zero, chroma_span, top] =
+      yuv_levels(format.depth, format.full_range);
   // Codes of U per B - Y, and of V per R - Y.
   const double u = chroma_span / (2 - 2 * blue), v = chroma_span / (2 - 2 * red);
-  // AVChromaLocation: unspecified, left, center, top left, top, bottom left, bottom.
-  constexpr double horizontal_sites[] = {0, 0, 0.5, 0, 0.5, 0, 0.5};
-  constexpr double vertical_sites[] = {0.5, 0.5, 0.5, 0, 0, 1, 1};
+  const ChromaSite site = chroma_site(format.chroma_location);
   const auto f = [](double value) { return static_cast<float>(value); };
-  return {.luma_zero = f(format.full_range ? 0 : 16 * unit),
-          .chroma_zero = f(128 * unit),
+  return {.luma_zero = f(luma_zero),
+          .chroma_zero = f(chroma_zero),
           .top = f(top),
           .luma_step = f(1 / luma_span),
           .r_v = f(1 / v),
@@ -122,8 +99,8 @@ kernels::YuvCoefficients yuv_coefficients(const YuvFormat& format) {
           .to_y = {f(red * luma_span), f(green * luma_span), f(blue * luma_span)},
           .to_u = {f(-red * u), f(-green * u), f((1 - blue) * u)},
           .to_v = {f((1 - red) * v), f(-green * v), f(-blue * v)},
-          .horizontal = chroma_filter(horizontal_sites[format.chroma_location]),
-          .vertical = chroma_filter(vertical_sites[format.chroma_location])};
+          .horizontal = chroma_filter(site.x),
+          .vertical = chroma_filter(site.y)};
 }
 
 kernels::YuvImage yuv_image(const YuvPlanes& planes) {
