@@ -1,42 +1,19 @@
 #include "media/streams/stream_copier.h"
 
-extern "C" {
-#include <libavutil/opt.h>
-}
-
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <limits>
 #include <new>
-#include <span>
 
-#include "media/av_versions.h"
 #include "media/streams/container_fit.h"
+#include "media/streams/copied_metadata.h"
+#include "media/streams/copied_stream.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
 namespace oasis::media {
 namespace {
-
-/// Tags that describe the coding of the source, not its contents.
-bool describes_coding(const std::string& key) {
-  static const char* const known[] = {"major_brand", "minor_version",   "compatible_brands",
-                                      "encoder",     "DURATION",        "NUMBER_OF_FRAMES",
-                                      "BPS",         "NUMBER_OF_BYTES", "alpha_mode",
-                                      "rotate",      "vendor_id"};
-  return key.rfind("_STATISTICS", 0) == 0 ||
-         std::any_of(std::begin(known), std::end(known), [&](const char* name) {
-           return key == name || key.rfind(std::string(name) + "-", 0) == 0;
-         });
-}
-
-void copy_tags(const AVDictionary* source, AVDictionary** target) {
-  const AVDictionaryEntry* entry = nullptr;
-  while ((entry = av_dict_get(source, "", entry, AV_DICT_IGNORE_SUFFIX)) != nullptr) {
-    if (!describes_coding(entry->key)) av_dict_set(target, entry->key, entry->value, 0);
-  }
-}
 
 /// Streams that the MP4 muxer makes itself: the titles of chapters and the time code.
 bool is_made_by_muxer(const AVStream& stream, unsigned chapters) {
@@ -48,54 +25,6 @@ bool is_made_by_muxer(const AVStream& stream, unsigned chapters) {
 /// A DVD's navigation packets mean nothing off the disc, so dropping them is no loss.
 bool is_disc_navigation(const AVStream& stream) {
   return stream.codecpar->codec_id == AV_CODEC_ID_DVD_NAV;
-}
-
-/// Codecs that FFmpeg calls experimental in MP4, though players know them by now.
-bool is_taken_for_experimental(AVCodecID codec) {
-  return codec == AV_CODEC_ID_FLAC || codec == AV_CODEC_ID_TRUEHD || codec == AV_CODEC_ID_OPUS;
-}
-
-/// Describes a stream that is copied as it is.
-void describe_copy(const AVStream& source, AVStream& target, AVFormatContext& output) {
-  avcodec_parameters_copy(target.codecpar, source.codecpar);
-  copy_side_data(source, target);
-  // A tag is kept only where it means the same codec in the other container.
-  const std::uint32_t tag = source.codecpar->codec_tag;
-  const bool same = output.oformat->codec_tag != nullptr &&
-                    av_codec_get_id(output.oformat->codec_tag, tag) == source.codecpar->codec_id;
-  target.codecpar->codec_tag = same ? tag : 0;
-  target.time_base = source.time_base;
-  if (is_taken_for_experimental(source.codecpar->codec_id)) {
-    output.strict_std_compliance = FF_COMPLIANCE_EXPERIMENTAL;
-  }
-}
-
-/// Matroska keeps a cover as an attached file.
-void describe_cover_file(const AVStream& source, AVStream& target) {
-  const AVPacket& picture = source.attached_pic;
-  AVCodecParameters& parameters = *target.codecpar;
-  parameters.codec_type = AVMEDIA_TYPE_ATTACHMENT;
-  parameters.codec_id = source.codecpar->codec_id;
-  parameters.extradata = padded_copy(picture.data, picture.size);
-  parameters.extradata_size = picture.size;
-  const bool png = parameters.codec_id == AV_CODEC_ID_PNG;
-  av_dict_set(&target.metadata, "filename", png ? "cover.png" : "cover.jpg",
-              AV_DICT_DONT_OVERWRITE);
-  av_dict_set(&target.metadata, "mimetype", png ? "image/png" : "image/jpeg",
-              AV_DICT_DONT_OVERWRITE);
-}
-
-/// Adds a stream for a cover picture, as the container keeps it.
-AVStream* add_cover(const AVStream& source, AVFormatContext& output) {
-  AVStream& target = *avformat_new_stream(&output, nullptr);
-  copy_tags(source.metadata, &target.metadata);
-  if (std::string(output.oformat->name) == "matroska") {
-    describe_cover_file(source, target);
-  } else {
-    describe_copy(source, target, output);
-    target.disposition = AV_DISPOSITION_ATTACHED_PIC;  // with others it would be a track
-  }
-  return &target;
 }
 
 bool is_audio(const AVStream& stream) { return stream.codecpar->codec_type == AVMEDIA_TYPE_AUDIO; }
@@ -314,30 +243,11 @@ AVStream* StreamCopier::add_streams(AVFormatContext& output, std::string& losses
         made_by_muxer && (is_mp4_family(*output.oformat) || input_.file().nb_chapters > 0);
     if (!kept && !made_again && !is_disc_navigation(*source)) lost.push_back(source);
   }
-  copy_tags(input_.file().metadata, &output.metadata);
-  keep_tags(output);
-  add_chapters(output);
+  copy_file_tags(input_.file(), path_, output);
+  copy_chapters(input_.file(), input_.timeline().start(), range_, range_base_, output);
   keep_negative_starts(output);
   losses = describe_losses(lost, fmt::format("the {} container", output.oformat->name));
   return video;
-}
-
-/// Phones note place, date and more under names like com.apple.quicktime.creationdate. The MP4
-/// muxer writes such names only when told to, and then no cover.
-void StreamCopier::keep_tags(AVFormatContext& output) const {
-  if (!is_mp4_family(*output.oformat) ||
-      av_dict_get(output.metadata, "com.", nullptr, AV_DICT_IGNORE_SUFFIX) == nullptr) {
-    return;
-  }
-  const std::span streams(output.streams, output.nb_streams);
-  if (std::ranges::any_of(streams, [](const AVStream* stream) { return is_cover(*stream); })) {
-    log::warn(
-        "{}: metadata such as com.apple.quicktime.creationdate is dropped, since {} cannot hold it "
-        "together with cover art; .mkv can",
-        path_, output.oformat->name);
-    return;
-  }
-  av_opt_set(output.priv_data, "movflags", "+use_metadata_tags", 0);
 }
 
 /// Sound coded with a lead-in starts before zero. MP4 says so with an edit list. Matroska stores
@@ -351,33 +261,6 @@ void StreamCopier::keep_negative_starts(AVFormatContext& output) {
     if (route.target == nullptr) continue;
     const AVCodecParameters& parameters = *route.target->codecpar;
     if (parameters.codec_id == AV_CODEC_ID_OPUS) route.lead_in = parameters.initial_padding;
-  }
-}
-
-void StreamCopier::add_chapters(AVFormatContext& output) const {
-  const unsigned count = input_.file().nb_chapters;
-  if (count == 0) return;
-  output.chapters = static_cast<AVChapter**>(av_calloc(count, sizeof(AVChapter*)));
-  for (unsigned i = 0; i < count; ++i) {
-    const AVChapter& source = *input_.file().chapters[i];
-    const std::int64_t zero =
-        av_rescale_q(input_.timeline().start(), {1, AV_TIME_BASE}, source.time_base);
-    if (source.end < zero) continue;
-    std::int64_t begin = std::max<std::int64_t>(0, source.start - zero), end = source.end - zero;
-    if (range_) {
-      const std::int64_t from = av_rescale_q(range_->begin, range_base_, source.time_base);
-      const std::int64_t to = av_rescale_q(range_->end, range_base_, source.time_base);
-      begin = std::max(begin, from) - from;
-      end = std::min(end, to) - from;
-      if (end <= begin) continue;
-    }
-    auto* chapter = static_cast<AVChapter*>(av_mallocz(sizeof(AVChapter)));
-    chapter->id = source.id;
-    chapter->time_base = source.time_base;
-    chapter->start = begin;
-    chapter->end = end;
-    av_dict_copy(&chapter->metadata, source.metadata, 0);
-    output.chapters[output.nb_chapters++] = chapter;
   }
 }
 

@@ -72,9 +72,7 @@ class StreamCopier {
                               const std::string& output) const;
   /// Adds a stream for `source` to `output`, converted if it must be; false: it cannot be kept.
   bool add_stream(const AVStream& source, AVFormatContext& output);
-  void keep_tags(AVFormatContext& output) const;
   void keep_negative_starts(AVFormatContext& output);
-  void add_chapters(AVFormatContext& output) const;
   /// Reads the source until a packet to write is ready; false at the end.
   bool fetch();
   /// Puts what becomes of the packet that was read, or of the end of a stream, into `ready_`.
