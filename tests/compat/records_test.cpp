@@ -13,6 +13,16 @@ class Records : public Released {
   int infer(const std::string& arguments) const {
     return run("oasis-infer --offline --device cpu --threads 1 " + arguments);
   }
+
+  /// A copy of a job in parts, with a journal that names the copy of its input.
+  fs::path copied_job(const std::string& name) const {
+    fs::path folder = copied(name);
+    const fs::path journal = folder / "out.mkv.part.d/journal.json";
+    auto record = nlohmann::json::parse(read(journal));
+    record["work"]["input"] = (folder / "in.mkv").string();
+    std::ofstream(journal) << record;
+    return folder;
+  }
 };
 
 TEST_P(Records, MarkedOutputsAreDone) {
@@ -37,15 +47,19 @@ TEST_P(Records, MarkedOutputsAreRedoneOnRequestForAnOptionThatTheyDoNotRecord) {
 }
 
 TEST_P(Records, APlannedJobIsFinishedAndJoined) {
-  const fs::path folder = copied("plan");
-  const fs::path journal = folder / "out.mkv.part.d/journal.json";
-  auto record = nlohmann::json::parse(read(journal));
-  record["work"]["input"] = (folder / "in.mkv").string();
-  std::ofstream(journal) << record;
+  const fs::path folder = copied_job("plan");
   const std::string job = "plan/in.mkv plan/out.mkv --model bicubic --codec ffv1 ";
   ASSERT_EQ(infer(job + "--part 2"), 0) << said();
   ASSERT_EQ(infer(job + "--join"), 0) << said();
   EXPECT_LT(difference(folder / "out.mkv", folder / "whole.mkv").most, 1.5);
+}
+
+TEST_P(Records, HevcPartsFromDifferentCpusAreJoined) {
+  const fs::path folder = copied_job("two_cpus");
+  const std::string job = "two_cpus/in.mkv two_cpus/out.mkv --model bicubic --codec hevc ";
+  ASSERT_EQ(infer(job + "--join"), 0) << said();
+  // The single run has other keyframes, so its coding errors differ.
+  EXPECT_LT(difference(folder / "out.mkv", folder / "whole.mkv").of_a_frame, 5);
 }
 
 TEST_P(Records, ADistilledNetworkIsUsedAgain) {
