@@ -11,6 +11,7 @@
 #include "checkpoint/strict_json.h"
 #include "core/files/input_limits.h"
 #include "core/files/read_file.h"
+#include "core/files/special_file.h"
 #include "core/files/stand_in.h"
 
 namespace oasis::checkpoint {
@@ -83,6 +84,7 @@ std::vector<at::Tensor> read_ncnn_weights(const std::filesystem::path& param) {
   std::filesystem::path values_path = param;
   values_path.replace_extension(".bin");
   for (const auto& path : {param, values_path}) {
+    refuse_special_file(path);
     if (const std::string other = stand_in(path); !other.empty())
       throw unreadable(path, "{}", other);
   }

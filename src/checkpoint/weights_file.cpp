@@ -6,12 +6,14 @@
 
 #include "checkpoint/safetensors.h"
 #include "checkpoint/torch_pickle.h"
+#include "core/files/special_file.h"
 
 namespace oasis::checkpoint {
 namespace {
 
 /// A file's first nine bytes: in safetensors the length of the header, and its first brace.
 std::string head_of(const std::filesystem::path& file) {
+  refuse_special_file(file);
   std::string head(9, '\0');
   std::ifstream(file, std::ios::binary)
       .read(head.data(), static_cast<std::streamsize>(head.size()));

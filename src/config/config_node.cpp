@@ -86,6 +86,10 @@ ConfigNode ConfigNode::load_with_base(const std::filesystem::path& path, int dep
     root.fail("base", fmt::format("the base {} does not exist, and no bundled file has that name",
                                   base_path.string()));
   }
+  if (std::error_code error; !std::filesystem::is_regular_file(base_path, error)) {
+    // Reading a pipe or /dev/stdin may block for ever.
+    root.fail("base", fmt::format("the base {} is not a regular file", base_path.string()));
+  }
   const ConfigNode base = load_with_base(base_path, depth + 1);
   root.state_->node->mapping.remove("base");
   root.state_->node = inherit(*root.state_->node, *base.state_->node);

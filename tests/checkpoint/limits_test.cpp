@@ -9,7 +9,9 @@
 #include "checkpoint/ncnn_weights.h"
 #include "checkpoint/safetensors.h"
 #include "checkpoint/torch_pickle.h"
+#include "checkpoint/weights_file.h"
 #include "checkpoint/zip_directory.h"
+#include "core/files/file_hash.h"
 #include "temporary_folder.h"
 
 namespace oasis::checkpoint {
@@ -117,6 +119,19 @@ TEST_F(WeightLimits, NcnnFilesAreBounded) {
   EXPECT_THAT(refusal(), ::testing::HasSubstr("limit of 2048 MiB"));
   std::filesystem::resize_file(param, std::uint64_t{17} << 20);
   EXPECT_THAT(refusal(), ::testing::HasSubstr("limit of 16 MiB"));
+}
+
+// /dev/null stands for /dev/stdin, which would block the test if it were read.
+TEST_F(WeightLimits, LinksToDevicesAreNotRead) {
+  const auto param = write_file("x.param", "7767517\n1 1\n");
+  for (const char* name : {"x.bin", "y.param"}) {
+    std::filesystem::create_symlink("/dev/null", folder_ / name);
+  }
+  const auto refused = ::testing::HasSubstr("is a pipe, device or socket");
+  EXPECT_THAT(error_of([&] { read_ncnn_weights(param); }), refused);
+  EXPECT_THAT(error_of([&] { read_ncnn_weights(folder_ / "y.param"); }), refused);
+  EXPECT_THAT(error_of([&] { load_weights(folder_ / "x.bin"); }), refused);
+  EXPECT_THAT(error_of([&] { file_hash(folder_ / "x.bin"); }), refused);
 }
 
 }  // namespace

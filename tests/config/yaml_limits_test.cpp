@@ -149,6 +149,13 @@ TEST_F(YamlFiles, ABaseMayBeABundledFile) {
               HasSubstr("mine.yaml:1: the base "));
 }
 
+// /dev/null stands for /dev/stdin, which would block the test if it were read.
+TEST_F(YamlFiles, ABaseMustBeARegularFile) {
+  const auto file = write_file("mine.yaml", "base: /dev/null\n");
+  EXPECT_THAT(capped_refusal([&] { ConfigNode::load(file); }),
+              HasSubstr("mine.yaml:1: the base /dev/null is not a regular file"));
+}
+
 TEST_F(YamlFiles, AnOverrideIsBlamedForItsMistakes) {
   const auto file = write_file("x.yaml", "data: {width: 64, height: x}\n");
   const auto data = [&](const char* setting) {

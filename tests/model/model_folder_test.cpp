@@ -124,6 +124,12 @@ TEST_F(ModelFolder, AHeadMapForAnotherModelIsRefused) {
   EXPECT_THROW(write_model_description(folder_, about), Error);
 }
 
+TEST_F(ModelFolder, AHeadMapThatLinksToADeviceIsNotRead) {
+  fs::remove(folder_ / "head_map.yaml");
+  fs::create_symlink("/dev/null", folder_ / "head_map.yaml");
+  EXPECT_NE(loading_error(ExitCode::usage).find("is a pipe, device or socket"), std::string::npos);
+}
+
 TEST_F(ModelFolder, AListedFileThatIsMissingIsRefused) {
   fs::copy(folder_ / "dit.safetensors", folder_ / "dit_ema.safetensors");
   fs::copy(folder_ / "dit.safetensors", folder_ / "vae_encoder.safetensors");

@@ -12,6 +12,7 @@
 #include <system_error>
 #include <vector>
 
+#include "core/files/special_file.h"
 #include "oasis/core/error.h"
 
 namespace oasis {
@@ -27,6 +28,7 @@ std::string state_of_file(const std::filesystem::path& path) {
 }  // namespace
 
 std::string file_hash(const std::filesystem::path& path) {
+  refuse_special_file(path);
   std::ifstream file(path, std::ios::binary);
   if (!file) {
     throw Error(ExitCode::unreadable_input, fmt::format("{}: cannot be opened", path.string()));

@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "checkpoint/safetensors.h"
+#include "core/files/special_file.h"
 #include "nn/attention/read_window.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -15,6 +16,7 @@ namespace {
 void read_head_map(const std::filesystem::path& folder, ModelDescription& about) {
   const auto path = folder / "head_map.yaml";
   if (!std::filesystem::exists(path)) return;
+  refuse_special_file(path, ExitCode::usage);
   about.head_map = nn::read_head_map(path, about.dit.layers, about.dit.num_heads);
   const nn::AttentionWindow& window = about.head_map->window;
   if (window != about.window) {
