@@ -115,7 +115,7 @@ TEST_F(YuvFrames, OtherFormatsAreReadAsRgb) {
   const std::vector<std::string> paths = {
       clip("422.mkv", "-pix_fmt yuv422p -c:v ffv1"),
       clip("12.mkv", "-pix_fmt yuv420p12le -c:v ffv1"),
-      clip("ycgco.mkv", "-pix_fmt yuv420p -colorspace ycgco -c:v ffv1"),
+      clip("ycgco.mkv", "-vf format=yuv420p,setparams=colorspace=ycgco -c:v ffv1"),
       clip("small.mkv", "-vf scale=30:18 -pix_fmt yuv420p -c:v ffv1")};
   for (const std::string& path : paths) {
     const auto frames = native_frames(path);

@@ -110,9 +110,9 @@ TEST_F(ColorProfile, GrayscaleAvifHasItsLevel) {
   for (const std::string range : {"tv", "pc"}) {
     const std::string format = range == "tv" ? "yuv420p,extractplanes=y" : "gray";
     const Photo photo = read_photo(
-        make("a.avif", fmt::format("-f lavfi -i color=0x202020:s=64x64,format=rgb24,format={} "
-                                   "-frames:v 1 -c:v libaom-av1 -crf 0 -color_range {} "
-                                   "-colorspace bt709 -color_primaries bt709 -color_trc bt709",
+        make("a.avif", fmt::format("-f lavfi -i color=0x202020:s=64x64,format=rgb24,format={},"
+                                   "setparams=range={}:colorspace=bt709:color_primaries=bt709:"
+                                   "color_trc=bt709 -frames:v 1 -c:v libaom-av1 -crf 0",
                                    format, range)));
     EXPECT_NEAR(255 * photo.picture.rgb[0], 32, 2) << range;
   }
@@ -120,9 +120,9 @@ TEST_F(ColorProfile, GrayscaleAvifHasItsLevel) {
 
 TEST_F(ColorProfile, PrimariesOfAvifBecomeAProfile) {
   const std::string profile =
-      read_photo(avif("out_range=pc:out_color_matrix=bt709,format=yuv444p",
-                      "-color_range pc -colorspace bt709 -color_primaries smpte432 -color_trc "
-                      "iec61966-2-1"))
+      read_photo(avif("out_range=pc:out_color_matrix=bt709,format=yuv444p,"
+                      "setparams=color_primaries=smpte432:color_trc=iec61966-2-1",
+                      "-color_range pc -colorspace bt709"))
           .icc;
   ASSERT_TRUE(is_rgb_profile(profile));
   EXPECT_EQ(stored_number(profile, 0, 4, false), profile.size());
