@@ -107,8 +107,11 @@ FilmSpan frames_to_make(const FileOptions& options, const Journal& journal) {
     throw Error(ExitCode::usage,
                 fmt::format("{} was started without --plan; finish it with --resume", output));
   }
-  const std::string plan = fmt::format(
-      "{} is planned as {} parts: run --part 1 to --part {}, then --join", output, parts, parts);
+  const std::string plan =
+      parts == 1
+          ? output + " is planned as 1 part: run --part 1, then --join"
+          : fmt::format("{0} is planned as {1} parts: run --part 1 to --part {1}, then --join",
+                        output, parts);
   if (film.is_whole() || film.part > parts) throw Error(ExitCode::usage, plan);
   if (film.plan > 0) log::info("{}", plan);
   if (film.join) gather_parts(journal.folder(), parts);
