@@ -4,6 +4,7 @@ extern "C" {
 #include <libavcodec/avcodec.h>
 #include <libavformat/avformat.h>
 #include <libavutil/frame.h>
+#include <libavutil/stereo3d.h>
 }
 
 #include <algorithm>
@@ -106,6 +107,32 @@ inline std::uint8_t* add_side_data(AVStream& stream, AVPacketSideDataType kind, 
 inline void show_side_data_to_decoders([[maybe_unused]] AVFormatContext& input) {
 #if LIBAVCODEC_VERSION_INT < AV_VERSION_INT(60, 31, 100)
   av_format_inject_global_side_data(&input);
+#endif
+}
+
+/// Whether the Matroska muxer adds a codec's delay to the timestamps itself.
+inline constexpr bool kMatroskaAddsCodecDelay = LIBAVFORMAT_VERSION_MAJOR >= 60;
+
+/// Keeps the MP4 muxer of FFmpeg 7.1 from adding Apple's `eyes` box, which names no packing and,
+/// when the file is read, overrides the `st3d` box that does.
+inline void omit_eyes_box([[maybe_unused]] AVStereo3D& stereo) {
+#if LIBAVUTIL_VERSION_INT >= AV_VERSION_INT(59, 39, 100)
+  stereo.view = AV_STEREO3D_VIEW_UNSPEC;
+#endif
+}
+
+/// Removes the stereo side data that the MP4 demuxer makes of such a box, since decoders would
+/// prefer it to the packing in the bitstream. Returns whether `stream` had any.
+inline bool remove_unspecified_packing([[maybe_unused]] AVStream& stream) {
+#if LIBAVUTIL_VERSION_INT >= AV_VERSION_INT(59, 39, 100)
+  const auto* stereo =
+      reinterpret_cast<const AVStereo3D*>(side_data_of(stream, AV_PKT_DATA_STEREO3D));
+  if (stereo == nullptr || stereo->type != AV_STEREO3D_UNSPEC) return false;
+  av_packet_side_data_remove(stream.codecpar->coded_side_data, &stream.codecpar->nb_coded_side_data,
+                             AV_PKT_DATA_STEREO3D);
+  return true;
+#else
+  return false;
 #endif
 }
 

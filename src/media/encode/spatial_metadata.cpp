@@ -59,10 +59,12 @@ bool is_plain_split(const AVStereo3D& stereo) {
 SpatialMetadata::SpatialMetadata(const std::string& source, const VideoInfo& input, int width) {
   const InputHandle file = open_input(source);
   if (input.stream_index >= static_cast<int>(file->nb_streams)) return;
-  const AVStream& stream = *file->streams[input.stream_index];
+  AVStream& stream = *file->streams[input.stream_index];
   projection_ = copy_of<AVSphericalMapping>(side_data_of(stream, AV_PKT_DATA_SPHERICAL));
   stereo_ = copy_of<AVStereo3D>(side_data_of(stream, AV_PKT_DATA_STEREO3D));
-  if (!stereo_) stereo_ = stereo_in_bitstream(*file, stream);
+  if (!stereo_ || remove_unspecified_packing(stream)) {
+    if (const auto packing = stereo_in_bitstream(*file, stream)) stereo_ = packing;
+  }
   if (stereo_ && stereo_->type == AV_STEREO3D_2D) stereo_.reset();
   drop_invalidated(input, *stream.codecpar);
   if (projection_) {  // a cube map's padding is in pixels; bounds are fractions of the frame
@@ -114,6 +116,7 @@ void SpatialMetadata::describe(AVFormatContext& output, AVStream& stream, const 
     av_dict_set(&stream.metadata, "stereo_mode", nullptr, 0);
   }
   if (projection_) attach(*projection_, AV_PKT_DATA_SPHERICAL, stream);
+  if (stereo_ && container == "mp4") omit_eyes_box(*stereo_);
   if (stereo_) attach(*stereo_, AV_PKT_DATA_STEREO3D, stream);
   if (container == "mp4" && (projection_ || stereo_)) {  // sv3d and st3d are no ISO boxes
     output.strict_std_compliance = std::min(output.strict_std_compliance, FF_COMPLIANCE_UNOFFICIAL);

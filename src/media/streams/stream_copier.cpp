@@ -6,6 +6,7 @@
 #include <limits>
 #include <new>
 
+#include "media/av_versions.h"
 #include "media/streams/container_fit.h"
 #include "media/streams/copied_metadata.h"
 #include "media/streams/copied_stream.h"
@@ -257,6 +258,7 @@ void StreamCopier::keep_negative_starts(AVFormatContext& output) {
   keeps_hidden_sound_ = is_mp4_family(*output.oformat);
   if (keeps_hidden_sound_) return;
   output.avoid_negative_ts = 0;
+  if (kMatroskaAddsCodecDelay) return;
   for (Route& route : routes_) {
     if (route.target == nullptr) continue;
     const AVCodecParameters& parameters = *route.target->codecpar;

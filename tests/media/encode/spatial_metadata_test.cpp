@@ -89,6 +89,15 @@ TEST_F(SpatialVideo, KeepsTheStereoPackingOfABitstream) {
   }
 }
 
+// FFmpeg 7.1 writes such a file with a second box, and then reads no packing from its container.
+TEST_F(SpatialVideo, KeepsTheStereoPackingOfARemuxedMp4) {
+  const std::string source =
+      clip("in.mkv", "-x264-params frame-packing=3 -metadata:s:v stereo_mode=left_right");
+  const std::string in = make("in.mp4", "-i " + source + " -c copy -strict unofficial");
+  EXPECT_THAT(upscaled(in, "a.mkv"), HasSubstr("type=side by side"));
+  EXPECT_THAT(warnings_, IsEmpty());
+}
+
 TEST_F(SpatialVideo, KeepsTheOrderOfTheEyesOrWarns) {
   const std::string in = clip("in.mkv", "-metadata:s:v stereo_mode=right_left");
   EXPECT_THAT(upscaled(in, "a.mkv"), HasSubstr("stereo_mode=right_left"));
