@@ -110,9 +110,11 @@ TEST_F(ColorProfile, GrayscaleAvifHasItsLevel) {
   for (const std::string range : {"tv", "pc"}) {
     const std::string format = range == "tv" ? "yuv420p,extractplanes=y" : "gray";
     const Photo photo = read_photo(
-        make("a.avif", fmt::format("-f lavfi -i color=0x202020:s=64x64,format=rgb24,format={},"
-                                   "setparams=range={}:colorspace=bt709:color_primaries=bt709:"
-                                   "color_trc=bt709 -frames:v 1 -c:v libaom-av1 -crf 0",
+        make("a.avif", fmt::format("-f lavfi -i color=0x202020:s=64x64,format=rgb24,format={0},"
+                                   "setparams=range={1}:color_primaries=bt709:color_trc=bt709:"
+                                   "colorspace=bt709 -frames:v 1 -c:v libaom-av1 -crf 0 "
+                                   "-color_range {1} -colorspace bt709 -color_primaries bt709 "
+                                   "-color_trc bt709",
                                    format, range)));
     EXPECT_NEAR(255 * photo.picture.rgb[0], 32, 2) << range;
   }
