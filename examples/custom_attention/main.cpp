@@ -1,6 +1,6 @@
 // Adds a temporal attention pattern to OASIS, and routes, trains and upscales with it:
 //
-//   custom_attention route --model MODEL --videos VIDEOS --out routing --patterns intra,temporal
+//   custom_attention route --model MODEL --videos VIDEOS --out routing --patterns temporal
 //   custom_attention train --config train.yaml --set start=MODEL --set data.train=VIDEOS
 //   custom_attention infer in.mp4 out.mp4 --model run/model
 //
