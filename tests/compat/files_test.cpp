@@ -45,7 +45,7 @@ TEST_P(Files, ModelsMakeTheSamePictures) {
     options.device = "cpu";
     options.precision = "fp32";
     // Earlier releases left the model's colours.
-    if (GetParam() != "2a1c1b8") options.scene.color_fix = "none";
+    if (GetParam() == "b7f2570" || GetParam() == "ec361b7") options.scene.color_fix = "none";
     upscale_file(options);
     // After the first frame, the stored frames of these went through the stabiliser of their time.
     const bool stabilised = name == "rrdb" || name == "compact";

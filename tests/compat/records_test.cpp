@@ -33,10 +33,15 @@ TEST_P(Records, MarkedOutputsAreDone) {
   for (const auto& file : files) EXPECT_EQ(file.at("state"), "done before") << file;
 }
 
-TEST_P(Records, MarkedOutputsAreRedoneOnRequestForAnOptionThatTheyDoNotRecord) {
+TEST_P(Records, MarkedOutputsAreRedoneOnRequestForAnotherPrecision) {
   copied("marks");
   const std::string job = "marks/in marks/out --model bicubic --quiet --json --precision fp32 ";
+  const bool records_precision = GetParam() != "2a1c1b8";
   for (const std::string more : {"", "--resume --overwrite"}) {
+    if (more.empty() && records_precision) {
+      EXPECT_EQ(infer(job), 6) << said();
+      continue;
+    }
     ASSERT_EQ(infer(job + more), 0) << said();
     const auto files = nlohmann::json::parse(said()).at("files");
     ASSERT_EQ(files.size(), 3U);
@@ -80,7 +85,7 @@ TEST_P(Records, PackedSamplesAreExtendedWithTheirOwnSettingsOnly) {
   EXPECT_EQ(run(pack), 0) << said();
 }
 
-INSTANTIATE_TEST_SUITE_P(, Records, testing::Values("2a1c1b8"),
+INSTANTIATE_TEST_SUITE_P(, Records, testing::Values("2a1c1b8", "7251765f"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

@@ -1,0 +1,38 @@
+// What `oasis-eval --dataset` of a release left is used again, and its summaries keep their fields.
+#include <gmock/gmock.h>
+
+#include <nlohmann/json.hpp>
+
+#include "released.h"
+
+namespace oasis::compat {
+namespace {
+
+class TestSets : public Released {};
+
+TEST_P(TestSets, KeepTheirUpscaledClipsAndTheFieldsOfTheirSummaries) {
+  for (const char* name : {"set", "run", "scored"}) copied(name);
+  ASSERT_EQ(run("oasis-eval --model run/model --dataset set --output scored --metrics psnr,ssim "
+                "--device cpu --precision fp32 --threads 1 --offline --json summary.json"),
+            0)
+      << said();
+  EXPECT_THAT(said(), testing::HasSubstr("already upscaled"));
+  EXPECT_EQ(read(scratch_ / "scored/summary.csv"), read(kept("scored/summary.csv")));
+
+  const auto now = nlohmann::json::parse(read(scratch_ / "summary.json")).flatten();
+  const auto then = nlohmann::json::parse(read(kept("scored/summary.json"))).flatten();
+  int scores = 0;
+  for (const auto& [field, value] : then.items()) {
+    ASSERT_TRUE(now.contains(field)) << field;
+    if (field.find("/means/") == std::string::npos) continue;
+    EXPECT_NEAR(now.at(field).get<double>(), value.get<double>(), 1e-4) << field;
+    ++scores;
+  }
+  EXPECT_GE(scores, 2);
+}
+
+INSTANTIATE_TEST_SUITE_P(, TestSets, testing::Values("7251765f"),
+                         [](const auto& version) { return version.param; });
+
+}  // namespace
+}  // namespace oasis::compat
