@@ -101,10 +101,6 @@ function(oasis_test folder)
     return()
   endif()
   add_executable(${folder}_test ${sources})
-  target_link_libraries(${folder}_test PRIVATE oasis_${folder} nlohmann_json::nlohmann_json
-                        GTest::gtest GTest::gmock GTest::gtest_main oasis_flags)
-  target_compile_options(${folder}_test PRIVATE -O0) # compiles faster; the libraries under test stay optimised
-  target_compile_definitions(${folder}_test PRIVATE
-    OASIS_SOURCE_DIR="${PROJECT_SOURCE_DIR}" OASIS_BIN_DIR="${PROJECT_BINARY_DIR}/bin")
+  target_link_libraries(${folder}_test PRIVATE oasis_${folder} nlohmann_json::nlohmann_json oasis_test_support)
   oasis_gtest(${folder}_test ${ARGN})
 endfunction()

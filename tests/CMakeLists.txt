@@ -1,3 +1,12 @@
+# What all test programs share, main() included.
+file(GLOB support_sources CONFIGURE_DEPENDS support/*.cpp)
+add_library(oasis_test_support STATIC ${support_sources})
+target_include_directories(oasis_test_support PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include)
+target_link_libraries(oasis_test_support PUBLIC GTest::gtest GTest::gmock oasis_flags)
+target_compile_options(oasis_test_support PUBLIC -O0) # compiles faster; the libraries under test stay optimised
+target_compile_definitions(oasis_test_support PUBLIC OASIS_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
+                           OASIS_BIN_DIR="${PROJECT_BINARY_DIR}/bin")
+
 # The CUDA kernels' own sources, run on the host by an emulation of the GPU's threads.
 file(GLOB kernel_tests CONFIGURE_DEPENDS kernels/*_test.cpp kernels/emulation/*.cpp)
 if(kernel_tests)
@@ -98,13 +107,11 @@ set_tests_properties(golden PROPERTIES TIMEOUT 900)
 
 # The fuzzers' corpus, through the entry points that scripts/fuzz gives to libFuzzer.
 add_executable(fuzz_test fuzz/replay_test.cpp fuzz/harness.cpp fuzz/targets/config.cpp fuzz/targets/weights.cpp)
-target_link_libraries(fuzz_test PRIVATE oasis_checkpoint oasis_config GTest::gtest GTest::gtest_main oasis_flags)
+target_link_libraries(fuzz_test PRIVATE oasis_checkpoint oasis_config oasis_test_support)
 if(OASIS_WITH_MEDIA)
   target_sources(fuzz_test PRIVATE fuzz/targets/media.cpp)
   target_link_libraries(fuzz_test PRIVATE oasis_jobs)
 endif()
-target_compile_options(fuzz_test PRIVATE -O0)
-target_compile_definitions(fuzz_test PRIVATE OASIS_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 oasis_gtest(fuzz_test)
 
 # What other programs get: headers, libraries and find_package(oasis).
@@ -129,21 +136,17 @@ endif()
 
 # What released versions wrote and offered (compat/README.md).
 if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
-  add_executable(compat_test compat/files_test.cpp compat/options_test.cpp compat/records_test.cpp
-                 compat/resume_test.cpp)
-  target_link_libraries(compat_test PRIVATE oasis_jobs oasis_eval oasis_train GTest::gtest GTest::gmock GTest::gtest_main
-                        oasis_flags)
-  target_compile_options(compat_test PRIVATE -O1)
-  target_compile_definitions(compat_test PRIVATE OASIS_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-                             OASIS_BIN_DIR="${PROJECT_BINARY_DIR}/bin")
+  file(GLOB compat_tests CONFIGURE_DEPENDS compat/*_test.cpp)
+  add_executable(compat_test ${compat_tests})
+  target_link_libraries(compat_test PRIVATE oasis_jobs oasis_eval oasis_train oasis_test_support)
   add_dependencies(compat_test oasis-infer oasis-train oasis-data oasis-route oasis-eval oasis-convert oasis-models
                    oasis-bench oasis-infer-like)
   oasis_gtest(compat_test)
   # With the flags of other programs. That of ec361b7 has main().
-  add_executable(compat_headers compat/ec361b7/headers.cpp compat/2a1c1b8/headers.cpp)
-  target_link_libraries(compat_headers PRIVATE oasis_eval)
+  add_executable(compat_headers compat/ec361b7/headers.cpp compat/2a1c1b8/headers.cpp compat/7251765f/headers.cpp)
+  target_link_libraries(compat_headers PRIVATE oasis_eval oasis_cli)
   add_test(NAME compat_headers COMMAND compat_headers)
-  foreach(release ec361b7 2a1c1b8)
+  foreach(release ec361b7 2a1c1b8 7251765f)
     add_test(NAME compat_targets.${release} COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR}
              -DLIST=${CMAKE_CURRENT_SOURCE_DIR}/compat/${release}/targets.txt
              -P ${CMAKE_CURRENT_SOURCE_DIR}/compat/targets.cmake)

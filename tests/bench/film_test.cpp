@@ -4,13 +4,12 @@
 #include <ATen/Parallel.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <sys/wait.h>
 
 #include <chrono>
-#include <cstdio>
 #include <string>
 
 #include "bench/media/part_timer.h"
+#include "support/programs.h"
 
 namespace oasis::bench {
 namespace {
@@ -36,10 +35,8 @@ TEST(PartTimer, ScopesWithinHaveTheirOwnPart) {
 
 /// Runs `oasis-bench film`; the exit status and all that it says.
 std::pair<int, std::string> run_film(const std::string& arguments) {
-  FILE* pipe = ::popen((OASIS_BIN_DIR "/oasis-bench film " + arguments + " 2>&1").c_str(), "r");
-  std::string text;
-  for (int c = 0; (c = std::fgetc(pipe)) != EOF;) text += static_cast<char>(c);
-  return {WEXITSTATUS(::pclose(pipe)), text};
+  const auto [status, output] = test::run_shell("oasis-bench film " + arguments);
+  return {status, output};
 }
 
 constexpr const char* kSample = OASIS_SOURCE_DIR "/samples/sample.mp4";

@@ -3,22 +3,23 @@
 #include <stdlib.h>
 
 #include <cstdint>
+#include <fstream>
 #include <string>
 
-#include "../checkpoint/temporary_folder.h"
 #include "catalogue/install.h"
 #include "core/files/file_hash.h"
 #include "core/progress.h"
 #include "http_server.h"
 #include "oasis/core/log.h"
+#include "support/error_of.h"
+#include "support/folder_test.h"
 
 namespace oasis::catalogue {
 
 /// A folder per test, where all places of the user's lie; no proxy, no real server.
-class CatalogueTest : public checkpoint::TemporaryFolder {
+class CatalogueTest : public test::FolderTest {
  protected:
   void SetUp() override {
-    TemporaryFolder::SetUp();
     for (const char* variable : {"HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "HF_HOME"}) {
       ::setenv(variable, (folder_ / variable).c_str(), 1);
     }
@@ -32,7 +33,6 @@ class CatalogueTest : public checkpoint::TemporaryFolder {
   }
   void TearDown() override {
     allow_downloads(true);
-    TemporaryFolder::TearDown();
   }
 
   std::string sha256(const std::string& bytes) const {
@@ -50,6 +50,6 @@ inline std::string some_bytes(std::size_t count, std::uint32_t seed = 1) {
 /// Gives up early and does not pause.
 inline Patience test_patience() { return {5, 1, 2, 0}; }
 
-using checkpoint::error_of;
+using test::error_of;
 
 }  // namespace oasis::catalogue

@@ -37,7 +37,7 @@ class InstallTest : public CatalogueTest {
     options.patience = test_patience();
     options.converters["upper"] = [](const fs::path& source, const fs::path& folder, const Entry&) {
       fs::create_directory(folder);
-      std::ofstream(folder / "model.yaml") << "made of " << read_file(source).size();
+      std::ofstream(folder / "model.yaml") << "made of " << test::read_file(source).size();
     };
     return options;
   }

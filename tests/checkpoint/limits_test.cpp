@@ -5,19 +5,20 @@
 #include <filesystem>
 #include <string>
 
-#include "../core/resource_cap.h"
 #include "checkpoint/ncnn_weights.h"
 #include "checkpoint/safetensors.h"
 #include "checkpoint/torch_pickle.h"
 #include "checkpoint/weights_file.h"
 #include "checkpoint/zip_directory.h"
 #include "core/files/file_hash.h"
-#include "temporary_folder.h"
+#include "support/error_of.h"
+#include "support/folder_test.h"
+#include "support/resource_cap.h"
 
 namespace oasis::checkpoint {
 namespace {
 
-class WeightLimits : public TemporaryFolder {
+class WeightLimits : public test::FolderTest {
  protected:
   static std::string little_endian(std::uint64_t value, int bytes) {
     std::string result;
@@ -70,7 +71,7 @@ TEST_F(WeightLimits, SafetensorsHeadersAreBounded) {
   EXPECT_THAT(safetensors_refusal(test::repeated("{\"a\":", 100'000)),
               ::testing::HasSubstr("limit of 32 levels"));
   const auto file = write_file("long.safetensors", little_endian(100'000'001, 8) + "{}");
-  EXPECT_THAT(error_of([&] { read_safetensors(file); }),
+  EXPECT_THAT(test::error_of([&] { read_safetensors(file); }),
               ::testing::HasSubstr("limit of 100000000"));
 }
 
@@ -128,10 +129,10 @@ TEST_F(WeightLimits, LinksToDevicesAreNotRead) {
     std::filesystem::create_symlink("/dev/null", folder_ / name);
   }
   const auto refused = ::testing::HasSubstr("is a pipe, device or socket");
-  EXPECT_THAT(error_of([&] { read_ncnn_weights(param); }), refused);
-  EXPECT_THAT(error_of([&] { read_ncnn_weights(folder_ / "y.param"); }), refused);
-  EXPECT_THAT(error_of([&] { load_weights(folder_ / "x.bin"); }), refused);
-  EXPECT_THAT(error_of([&] { file_hash(folder_ / "x.bin"); }), refused);
+  EXPECT_THAT(test::error_of([&] { read_ncnn_weights(param); }), refused);
+  EXPECT_THAT(test::error_of([&] { read_ncnn_weights(folder_ / "y.param"); }), refused);
+  EXPECT_THAT(test::error_of([&] { load_weights(folder_ / "x.bin"); }), refused);
+  EXPECT_THAT(test::error_of([&] { file_hash(folder_ / "x.bin"); }), refused);
 }
 
 }  // namespace

@@ -8,12 +8,13 @@
 #include "checkpoint/mapped_file.h"
 #include "checkpoint/safetensors.h"
 #include "peak_memory.h"
-#include "temporary_folder.h"
+#include "support/error_of.h"
+#include "support/folder_test.h"
 
 namespace oasis::checkpoint {
 namespace {
 
-using MemoryOfLoading = TemporaryFolder;
+using MemoryOfLoading = test::FolderTest;
 
 using testing::begin_measuring;
 using testing::status_bytes;
@@ -95,8 +96,9 @@ TEST_F(MemoryOfLoading, WritingCastsOneTensorAtATime) {
 TEST_F(MemoryOfLoading, ValuesBeyondFp16AreRefused) {
   const StateDict state = {{"big", at::full({3}, 1e6)}, {"count", at::ones({1}, at::kLong)}};
   const auto path = folder_ / "half.safetensors";
-  EXPECT_NE(error_of([&] { write_safetensors(path, state, {}, {at::kHalf}); }).find("\"big\""),
-            std::string::npos);
+  EXPECT_NE(
+      test::error_of([&] { write_safetensors(path, state, {}, {at::kHalf}); }).find("\"big\""),
+      std::string::npos);
   EXPECT_FALSE(std::filesystem::exists(path));
   write_safetensors(path, state, {}, {at::kBFloat16});
   EXPECT_EQ(load_safetensors(path).at("count").scalar_type(), at::kLong);

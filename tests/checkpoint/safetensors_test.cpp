@@ -5,12 +5,13 @@
 #include <cstdint>
 #include <random>
 
-#include "temporary_folder.h"
+#include "support/error_of.h"
+#include "support/folder_test.h"
 
 namespace oasis::checkpoint {
 namespace {
 
-using SafetensorsTest = TemporaryFolder;
+using SafetensorsTest = test::FolderTest;
 
 // "a", F32 [1, -2]: the smallest whole file, 72 bytes.
 const std::string golden_bytes = std::string("\x38\0\0\0\0\0\0\0", 8) +
@@ -113,7 +114,7 @@ TEST_F(SafetensorsTest, OneNameTwiceIsRefusedAndNamed) {
                                file_of(R"({"a":{"dtype":"U8","shape":[1],"data_offsets":[0,1]},)"
                                        R"("a":{"dtype":"U8","shape":[1],"data_offsets":[1,2]}})",
                                        "xy"));
-  const std::string message = error_of([&] { read_safetensors(path); });
+  const std::string message = test::error_of([&] { read_safetensors(path); });
   EXPECT_NE(message.find("twice.safetensors"), std::string::npos) << message;
   EXPECT_NE(message.find("\"a\" occurs twice"), std::string::npos) << message;
 }
@@ -124,7 +125,7 @@ TEST_F(SafetensorsTest, NumbersMustBePlainIntegers) {
     const auto path = write_file(
         "n.safetensors",
         file_of(R"({"a":{"dtype":"U8","shape":[)" + extent + R"(],"data_offsets":[0,2]}})", "xy"));
-    EXPECT_NE(error_of([&] { read_safetensors(path); }), "") << extent;
+    EXPECT_NE(test::error_of([&] { read_safetensors(path); }), "") << extent;
   }
 }
 
@@ -133,13 +134,13 @@ TEST_F(SafetensorsTest, ABoolIsZeroOrOne) {
   const auto good = write_file("good.safetensors", file_of(header, std::string("\1\0", 2)));
   EXPECT_TRUE(read_safetensors(good).tensor("a")[0].item<bool>());
   const auto bad = write_file("bad.safetensors", file_of(header, "\1\2"));
-  EXPECT_NE(error_of([&] { read_safetensors(bad).tensors(); }), "");
+  EXPECT_NE(test::error_of([&] { read_safetensors(bad).tensors(); }), "");
 }
 
 TEST_F(SafetensorsTest, AFolderIsReadByItsIndex) {
   write_safetensors(folder_ / "m-1.safetensors", {{"a", at::ones({2})}});
   write_safetensors(folder_ / "m-2.safetensors", {{"b", at::zeros({3})}});
-  EXPECT_NE(error_of([&] { load_safetensors(folder_); }).find("several"), std::string::npos);
+  EXPECT_NE(test::error_of([&] { load_safetensors(folder_); }).find("several"), std::string::npos);
   write_file("m.safetensors.index.json",
              R"({"metadata":{},"weight_map":{"a":"m-1.safetensors","b":"m-2.safetensors"}})");
   const StateDict tensors = load_safetensors(folder_);
@@ -152,17 +153,17 @@ TEST_F(SafetensorsTest, ATensorInTwoShardsIsRefused) {
   write_safetensors(folder_ / "m-2.safetensors", {{"a", at::ones({2})}, {"b", at::zeros({3})}});
   const auto index = write_file("m.safetensors.index.json",
                                 R"({"weight_map":{"a":"m-1.safetensors","b":"m-2.safetensors"}})");
-  EXPECT_NE(error_of([&] { load_safetensors(index); }).find("\"a\""), std::string::npos);
+  EXPECT_NE(test::error_of([&] { load_safetensors(index); }).find("\"a\""), std::string::npos);
 }
 
 TEST_F(SafetensorsTest, WhatCannotBeWrittenIsAnErrorAndLeavesNothing) {
   const auto path = folder_ / "x.safetensors";
-  EXPECT_NE(error_of([&] {
+  EXPECT_NE(test::error_of([&] {
               write_safetensors(path, {{"z", at::ones({1}, at::kComplexDouble)}});
             }),
             "");
-  EXPECT_NE(error_of([&] { write_safetensors(path, {{"\xff", at::ones({1})}}); }), "");
-  EXPECT_NE(error_of([&] { write_safetensors(folder_ / "no" / "x", {}); }), "");
+  EXPECT_NE(test::error_of([&] { write_safetensors(path, {{"\xff", at::ones({1})}}); }), "");
+  EXPECT_NE(test::error_of([&] { write_safetensors(folder_ / "no" / "x", {}); }), "");
   EXPECT_TRUE(std::filesystem::is_empty(folder_));
 }
 
@@ -179,7 +180,7 @@ TEST_F(SafetensorsTest, FlippedHeaderBitsNeverCrash) {
       bytes[random() % header_end] ^= static_cast<char>(1U << random() % 8);
     }
     const auto path = write_file("flipped.safetensors", bytes);
-    const std::string message = error_of([&] {
+    const std::string message = test::error_of([&] {
       const StateDict tensors = read_safetensors(path).tensors();
       for (const auto& entry : tensors) {
         static_cast<void>(entry.second.to(at::kDouble).sum().item<double>());

@@ -6,12 +6,13 @@
 #include <cstring>
 #include <random>
 
-#include "temporary_folder.h"
+#include "support/error_of.h"
+#include "support/folder_test.h"
 
 namespace oasis::checkpoint {
 namespace {
 
-using TorchPickleTest = TemporaryFolder;
+using TorchPickleTest = test::FolderTest;
 
 // A little-endian number of `bytes` bytes.
 std::string number(std::uint64_t value, int bytes) {
@@ -69,13 +70,14 @@ TEST_F(TorchPickleTest, ADottedPathSelectsAndPlainValuesAreReported) {
   const PthFile file = read_pth(path, {"ema.model"});
   EXPECT_EQ(file.tensors.size(), 1U);
   EXPECT_EQ(file.skipped, (std::vector<std::string>{"epoch", "n"}));
-  EXPECT_NE(error_of([&] { read_pth(path, {"ema.other"}); }).find("\"model\""), std::string::npos);
-  EXPECT_NE(error_of([&] { read_pth(path); }), "");
+  EXPECT_NE(test::error_of([&] { read_pth(path, {"ema.other"}); }).find("\"model\""),
+            std::string::npos);
+  EXPECT_NE(test::error_of([&] { read_pth(path); }), "");
 }
 
 TEST_F(TorchPickleTest, AViewBeyondItsStorageIsRefused) {
   const auto path = write_file("b.pth", legacy_file(std::string("}") + item("a", tensor_at(2))));
-  const std::string message = error_of([&] { read_pth(path); });
+  const std::string message = test::error_of([&] { read_pth(path); });
   EXPECT_NE(message.find("b.pth"), std::string::npos) << message;
   EXPECT_NE(message.find("beyond its storage"), std::string::npos) << message;
 }
@@ -85,13 +87,13 @@ TEST_F(TorchPickleTest, TwoIdsOfOneStorageMustAgreeOnItsSize) {
   second[second.find("K\x03t") + 1] = 9;
   const auto path = write_file(
       "t.pth", legacy_file(std::string("}") + item("a", tensor_at(0)) + item("b", second)));
-  EXPECT_NE(error_of([&] { read_pth(path); }).find("expect 9"), std::string::npos);
+  EXPECT_NE(test::error_of([&] { read_pth(path); }).find("expect 9"), std::string::npos);
 }
 
 TEST_F(TorchPickleTest, AKeyThatOccursTwiceIsRefused) {
   const auto path = write_file(
       "k.pth", legacy_file(std::string("}") + item("a", tensor_at(0)) + item("a", tensor_at(1))));
-  EXPECT_NE(error_of([&] { read_pth(path); }).find("occurs twice"), std::string::npos);
+  EXPECT_NE(test::error_of([&] { read_pth(path); }).find("occurs twice"), std::string::npos);
 }
 
 TEST_F(TorchPickleTest, FlippedBitsNeverCrash) {
@@ -103,7 +105,7 @@ TEST_F(TorchPickleTest, FlippedBitsNeverCrash) {
     std::string bytes = good;
     bytes[random() % bytes.size()] ^= static_cast<char>(1U << random() % 8);
     const auto path = write_file("f.pth", bytes);
-    const std::string message = error_of([&] {
+    const std::string message = test::error_of([&] {
       const StateDict tensors = read_pth(path, {"sub"}).tensors;
       for (const auto& entry : tensors) {
         static_cast<void>(entry.second.to(at::kDouble).sum().item<double>());

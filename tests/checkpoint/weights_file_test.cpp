@@ -4,14 +4,15 @@
 
 #include "../model/pth_writer.h"
 #include "checkpoint/safetensors.h"
-#include "temporary_folder.h"
+#include "support/error_of.h"
+#include "support/folder_test.h"
 
 namespace oasis::checkpoint {
 namespace {
 
 using model::testing::write_pth;
 
-class WeightsFile : public TemporaryFolder {
+class WeightsFile : public test::FolderTest {
  protected:
   void expect_weights(const std::filesystem::path& path) const {
     const StateDict found = load_weights(path);
@@ -76,10 +77,10 @@ TEST_F(WeightsFile, NamesWhatStandsInItsPlace) {
   const std::string pointer = "version https://git-lfs.github.com/spec/v1\noid sha256:0\nsize 9\n";
   for (const char* name : {"w.safetensors", "w.pth"}) {
     const auto path = write_file(name, pointer);
-    EXPECT_NE(error_of([&] { load_weights(path); }).find("git lfs pull"), std::string::npos);
+    EXPECT_NE(test::error_of([&] { load_weights(path); }).find("git lfs pull"), std::string::npos);
   }
   const auto empty = write_file("empty.pth", "");
-  EXPECT_NE(error_of([&] { load_weights(empty); }), "");
+  EXPECT_NE(test::error_of([&] { load_weights(empty); }), "");
 }
 
 }  // namespace

@@ -10,12 +10,12 @@
 
 #include "../catalogue/deflated_zip.h"
 #include "oasis/core/error.h"
-#include "temporary_folder.h"
+#include "support/folder_test.h"
 
 namespace oasis::checkpoint {
 namespace {
 
-class ZipMembers : public TemporaryFolder {
+class ZipMembers : public test::FolderTest {
  protected:
   static std::string number(std::uint64_t value, int bytes) {
     std::string result;

@@ -23,7 +23,7 @@ namespace {
 class Files : public Released {};
 
 TEST_P(Files, AreAsTheyWereMade) {
-  std::istringstream sums(read(kept("SHA256SUMS")));
+  std::istringstream sums(read_file(kept("SHA256SUMS")));
   int files = 0;
   for (std::string hash, name; sums >> hash >> name; ++files) {
     EXPECT_EQ(file_hash(kept(name)), "sha256:" + hash) << name;
@@ -38,7 +38,7 @@ TEST_P(Files, ModelsMakeTheSamePictures) {
     const std::string name = entry.path().stem().string();
     jobs::FileOptions options;
     options.input = kept("set/lq/seed0/one.mkv");
-    options.output = scratch_ / "out.mkv";
+    options.output = folder_ / "out.mkv";
     options.model = name == "light" ? kept("run/model") : kept("models/" + name);
     options.writing.codec = "ffv1";
     options.writing.overwrite = true;
@@ -70,7 +70,7 @@ TEST_P(Files, PackedSamplesHaveTheirValues) {
     const auto sample = source.sample(uid);
     sums[sum_of(sample.hq)] = sum_of(sample.lq);
   }
-  std::istringstream stated(read(kept("samples.txt")));
+  std::istringstream stated(read_file(kept("samples.txt")));
   std::int64_t hq = 0, lq = 0;
   std::size_t count = 0;
   for (; stated >> hq >> lq; ++count) EXPECT_EQ(sums[hq], lq);
@@ -82,8 +82,8 @@ TEST_P(Files, ATrainingGoesOnAsItWouldHave) {
   copied("samples");
   copied("train.yaml");
   copied("start");
-  ASSERT_EQ(run("oasis-train --config train.yaml --set train.steps=4 --resume auto --device cpu "
-                "--threads 1 --quiet"),
+  ASSERT_EQ(shell("oasis-train --config train.yaml --set train.steps=4 --resume auto --device cpu "
+                  "--threads 1 --quiet"),
             0)
       << said();
   // "step,name,value"
@@ -98,8 +98,8 @@ TEST_P(Files, ATrainingGoesOnAsItWouldHave) {
     }
     return values;
   };
-  const auto now = losses(read(scratch_ / "run/log.csv"));
-  const auto then = losses(read(kept("log_of_4_steps.csv")));
+  const auto now = losses(read_file(folder_ / "run/log.csv"));
+  const auto then = losses(read_file(kept("log_of_4_steps.csv")));
   ASSERT_EQ(then.size(), 4U);
   for (const auto& [step, loss] : then) {
     ASSERT_TRUE(now.contains(step)) << step;
@@ -112,9 +112,11 @@ TEST_P(Files, AnEvaluationSetIsGoneOnWith) {
   copied("clips");
   train::TrainConfig config =
       train::load_train_config(kept("train.yaml"), {"start=" + kept("start").string(),
-                                                    "data.train=" + (scratch_ / "clips").string(),
+                                                    "data.train=" + (folder_ / "clips").string(),
                                                     "degradation=stage1", "data.threads=1"});
-  const auto files = [&] { return read(set / "hq/one.mkv") + read(set / "lq/seed0/one.mkv"); };
+  const auto files = [&] {
+    return read_file(set / "hq/one.mkv") + read_file(set / "lq/seed0/one.mkv");
+  };
   const std::string before = files();
   EXPECT_EQ(write_whole_clips(set, config, {1, 5}), 0);
   EXPECT_EQ(files(), before);
@@ -151,15 +153,15 @@ TEST_P(Files, ARoutingIsGoneOnWithAndGivesTheSameMap) {
   options.clip.crop_width = options.clip.crop_height = 64;
   options.device = "cpu";
   options.precision = "fp32";
-  std::string map = read(options.out / "head_map.yaml");
+  std::string map = read_file(options.out / "head_map.yaml");
   if (map.find("note:") == std::string::npos) {  // new in 2a1c1b8
     map.insert(map.find("layers:"), "note: 'found with the weights of small on one.mkv'\n");
   }
   EXPECT_EQ(route(options).from_earlier_run, 1);
-  EXPECT_EQ(read(options.out / "head_map.yaml"), map);
+  EXPECT_EQ(read_file(options.out / "head_map.yaml"), map);
   fs::remove_all(options.out / "statistics");
   EXPECT_EQ(route(options).from_earlier_run, 0);
-  EXPECT_EQ(read(options.out / "head_map.yaml"), map);
+  EXPECT_EQ(read_file(options.out / "head_map.yaml"), map);
 }
 
 TEST_P(Files, ConfigurationsAreUnderstood) {

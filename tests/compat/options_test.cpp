@@ -47,7 +47,7 @@ class Options : public Released {
     static std::map<std::string, std::string> helps;
     auto [help, is_new] = helps.try_emplace(command);
     if (is_new) {
-      EXPECT_EQ(run(command + " --help"), 0) << command;
+      EXPECT_EQ(shell(command + " --help"), 0) << command;
       help->second = said();
       EXPECT_EQ(help->second.find("ENUM:"), std::string::npos) << command;
       EXPECT_EQ(help->second.find(" TEXT"), std::string::npos) << command;
@@ -71,7 +71,7 @@ class Options : public Released {
 };
 
 TEST_P(Options, AreInTheHelpOrCalledHere) {
-  std::istringstream options(read(kept("options.txt")));
+  std::istringstream options(read_file(kept("options.txt")));
   int count = 0;
   for (std::string line; std::getline(options, line); ++count) {
     const auto space = line.rfind(' ');
@@ -91,34 +91,35 @@ class Calls : public Options {};
 
 TEST_P(Calls, DoWhatTheyDid) {
   for (const char* place : {"base/clean", "method/clean"}) {
-    fs::create_directories(scratch_ / place);
-    fs::copy(kept("results.json"), scratch_ / place / "seed0.json");
+    fs::create_directories(folder_ / place);
+    fs::copy(kept("results.json"), folder_ / place / "seed0.json");
   }
   copied("train.yaml");
   copied("clips");
-  std::ofstream(scratch_ / "bars.yaml")
+  std::ofstream(folder_ / "bars.yaml")
       << "name: small\nsets: [{name: clean, about: text, bars: [{metric: psnr_y, rule: ratio, bar: "
          "1.0}, {metric: ssim_y, rule: every_clip}]}]\n";
   for (const auto& [arguments, answer] : kHiddenOptions) {
-    EXPECT_EQ(run(arguments), 0) << arguments << "\n" << said();
+    EXPECT_EQ(shell(arguments), 0) << arguments << "\n" << said();
     EXPECT_NE(said().find(answer), std::string::npos) << arguments << "\n" << said();
   }
-  EXPECT_NE(read(scratch_ / "report.md").find("| clean | psnr_y | at most x1"), std::string::npos);
-  EXPECT_NE(read(scratch_ / "report.json").find("\"passed\": false"), std::string::npos);
+  EXPECT_NE(read_file(folder_ / "report.md").find("| clean | psnr_y | at most x1"),
+            std::string::npos);
+  EXPECT_NE(read_file(folder_ / "report.json").find("\"passed\": false"), std::string::npos);
 }
 
 TEST_P(Calls, ScriptsLeadToWhatDoesItNow) {
-  const std::string scripts = "../../scripts/";
+  const std::string scripts = OASIS_SOURCE_DIR "/scripts/";
   for (const char* script : {"train_tiny", "evaluate_tiny", "ablate_tiny"}) {
-    EXPECT_EQ(run(scripts + script + " --help"), 0) << said();
+    EXPECT_EQ(shell(scripts + script + " --help"), 0) << said();
     EXPECT_NE(said().find("OUT"), std::string::npos) << said();
-    EXPECT_EQ(run(scripts + script + " --no-such-option x"), 2) << said();
+    EXPECT_EQ(shell(scripts + script + " --no-such-option x"), 2) << said();
   }
-  EXPECT_EQ(run(fmt::format("{}evaluate_tiny {} out --sets clean --frames 2 --model {}", scripts,
-                            kept("clips").string(), kept("run/model").string())),
+  EXPECT_EQ(shell(fmt::format("{}evaluate_tiny {} out --sets clean --frames 2 --model {}", scripts,
+                              kept("clips").string(), kept("run/model").string())),
             0)
       << said();
-  EXPECT_NE(read(scratch_ / "out/report.md").find("| clean | psnr_y |"), std::string::npos);
+  EXPECT_NE(read_file(folder_ / "out/report.md").find("| clean | psnr_y |"), std::string::npos);
 }
 
 INSTANTIATE_TEST_SUITE_P(, Calls, testing::Values("ec361b7"),

@@ -11,14 +11,14 @@ namespace {
 class Records : public Released {
  protected:
   int infer(const std::string& arguments) const {
-    return run("oasis-infer --offline --device cpu --threads 1 " + arguments);
+    return shell("oasis-infer --offline --device cpu --threads 1 " + arguments);
   }
 
   /// A copy of a job in parts, with a journal that names the copy of its input.
   fs::path copied_job(const std::string& name) const {
     fs::path folder = copied(name);
     const fs::path journal = folder / "out.mkv.part.d/journal.json";
-    auto record = nlohmann::json::parse(read(journal));
+    auto record = nlohmann::json::parse(read_file(journal));
     record["work"]["input"] = (folder / "in.mkv").string();
     std::ofstream(journal) << record;
     return folder;
@@ -80,9 +80,9 @@ TEST_P(Records, PackedSamplesAreExtendedWithTheirOwnSettingsOnly) {
   for (const char* name : {"samples", "clips", "start", "train.yaml"}) copied(name);
   const std::string pack =
       "oasis-data pack samples --config train.yaml --set data.train=clips --samples 2";
-  EXPECT_EQ(run(pack + " --set seed=7"), 2);
+  EXPECT_EQ(shell(pack + " --set seed=7"), 2);
   EXPECT_THAT(said(), testing::HasSubstr("seed 5, now 7"));
-  EXPECT_EQ(run(pack), 0) << said();
+  EXPECT_EQ(shell(pack), 0) << said();
 }
 
 INSTANTIATE_TEST_SUITE_P(, Records, testing::Values("2a1c1b8", "7251765f"),

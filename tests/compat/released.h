@@ -2,14 +2,12 @@
 
 #include <gtest/gtest.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cmath>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <limits>
 #include <string>
 #include <vector>
@@ -18,6 +16,7 @@
 #include "core/progress.h"
 #include "oasis/core/log.h"
 #include "oasis/media/video_reader.h"
+#include "support/folder_test.h"
 
 namespace oasis::compat {
 
@@ -34,19 +33,15 @@ inline std::vector<std::string> released_versions() {
 }
 
 /// What a released version left (README.md), and a folder that goes at the end.
-class Released : public testing::TestWithParam<std::string> {
+class Released : public test::FolderTest, public testing::WithParamInterface<std::string> {
  protected:
   void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-compat-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    scratch_ = name;
     // What the user has installed makes no difference, and nothing is fetched.
-    setenv("OASIS_MODELS_DIR", (scratch_ / "models").c_str(), 1);
+    setenv("OASIS_MODELS_DIR", (folder_ / "models").c_str(), 1);
     catalogue::allow_downloads(false);
     log::set_level(log::Level::warn);
     Progress::silence(true);
   }
-  void TearDown() override { fs::remove_all(scratch_); }
 
   /// A file or folder of the version, where it lies.
   static fs::path kept(const std::string& name) {
@@ -55,7 +50,7 @@ class Released : public testing::TestWithParam<std::string> {
 
   /// A copy of it that may be written to, with the times that files had when it was made.
   fs::path copied(const std::string& name) const {
-    const fs::path copy = scratch_ / fs::path(name).filename();
+    const fs::path copy = folder_ / fs::path(name).filename();
     fs::copy(kept(name), copy, fs::copy_options::recursive);
     set_times(copy);
     return copy;
@@ -70,20 +65,6 @@ class Released : public testing::TestWithParam<std::string> {
       fs::last_write_time(path, made);
     }
   }
-
-  static std::string read(const fs::path& path) {
-    std::ifstream stream(path, std::ios::binary);
-    return {std::istreambuf_iterator<char>(stream), {}};
-  }
-
-  /// Runs a program of today in the folder; what it says is in `said()`. Returns its exit code.
-  int run(const std::string& command) const {
-    const std::string line =
-        "cd " + scratch_.string() + " && " OASIS_BIN_DIR "/" + command + " >said 2>&1 </dev/null";
-    const int status = std::system(line.c_str());
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-  }
-  std::string said() const { return read(scratch_ / "said"); }
 
   /// How two videos or folders of images differ, in code values of 8 bits; infinite if lengths or
   /// sizes do.
@@ -113,8 +94,6 @@ class Released : public testing::TestWithParam<std::string> {
     }
     return second->next(other) ? all : found;
   }
-
-  fs::path scratch_;
 
  private:
   static media::ReaderOptions quiet() {

@@ -14,7 +14,7 @@ class Resume : public Released {
   /// The interrupted run `name` in its place, and the command that it was begun with.
   jobs::FileOptions interrupted(const std::string& name) {
     copied("resume/" + name);
-    const fs::path folder = scratch_ / name;
+    const fs::path folder = folder_ / name;
     const bool images = name == "images";
     jobs::FileOptions options;
     options.input = folder / (images ? "in" : "in.mkv");
@@ -32,7 +32,7 @@ class Resume : public Released {
   }
 
   void change_journal(const std::string& from, const std::string& to) const {
-    std::string text = read(journal_);
+    std::string text = read_file(journal_);
     const auto at = text.find(from);
     ASSERT_NE(at, std::string::npos) << text;
     std::ofstream(journal_) << text.replace(at, from.size(), to);
@@ -74,8 +74,8 @@ TEST_P(Resume, GoesOnWithFinishedParts) {
 
 TEST_P(Resume, SaysWhereAnEarlierStabiliserEnds) {
   interrupted("model");
-  ASSERT_EQ(run("oasis-infer " + (scratch_ / "model/in.mkv").string() +
-                " model/out.mkv --offline --codec ffv1 --resume --part-frames 2"),
+  ASSERT_EQ(shell("oasis-infer " + (folder_ / "model/in.mkv").string() +
+                  " model/out.mkv --offline --codec ffv1 --resume --part-frames 2"),
             0)
       << said();
   EXPECT_EQ(said().find("the first 2 frames are kept as an earlier version") != std::string::npos,

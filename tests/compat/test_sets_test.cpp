@@ -12,15 +12,15 @@ class TestSets : public Released {};
 
 TEST_P(TestSets, KeepTheirUpscaledClipsAndTheFieldsOfTheirSummaries) {
   for (const char* name : {"set", "run", "scored"}) copied(name);
-  ASSERT_EQ(run("oasis-eval --model run/model --dataset set --output scored --metrics psnr,ssim "
-                "--device cpu --precision fp32 --threads 1 --offline --json summary.json"),
+  ASSERT_EQ(shell("oasis-eval --model run/model --dataset set --output scored --metrics psnr,ssim "
+                  "--device cpu --precision fp32 --threads 1 --offline --json summary.json"),
             0)
       << said();
   EXPECT_THAT(said(), testing::HasSubstr("already upscaled"));
-  EXPECT_EQ(read(scratch_ / "scored/summary.csv"), read(kept("scored/summary.csv")));
+  EXPECT_EQ(read_file(folder_ / "scored/summary.csv"), read_file(kept("scored/summary.csv")));
 
-  const auto now = nlohmann::json::parse(read(scratch_ / "summary.json")).flatten();
-  const auto then = nlohmann::json::parse(read(kept("scored/summary.json"))).flatten();
+  const auto now = nlohmann::json::parse(read_file(folder_ / "summary.json")).flatten();
+  const auto then = nlohmann::json::parse(read_file(kept("scored/summary.json"))).flatten();
   int scores = 0;
   for (const auto& [field, value] : then.items()) {
     ASSERT_TRUE(now.contains(field)) << field;

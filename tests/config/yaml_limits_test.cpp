@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "../checkpoint/temporary_folder.h"
-#include "../core/resource_cap.h"
 #include "config/config_node.h"
 #include "config/description.h"
+#include "support/folder_test.h"
+#include "support/resource_cap.h"
 
 namespace oasis::config {
 namespace {
@@ -20,7 +20,7 @@ using test::capped_refusal;
 using ::testing::EndsWith;
 using ::testing::HasSubstr;
 
-class YamlFiles : public checkpoint::TemporaryFolder {
+class YamlFiles : public test::FolderTest {
  protected:
   /// The refusal of `text` as the base of another file, which must equal that of the file itself.
   std::string refusal(const std::string& text) const {
@@ -192,8 +192,7 @@ TEST(YamlValues, DumpsWhatTheLibraryDumps) {
   for (const auto& file :
        std::filesystem::recursive_directory_iterator(OASIS_SOURCE_DIR "/configs")) {
     if (file.path().extension() != ".yaml") continue;
-    std::ifstream stream(file.path());
-    texts.emplace_back(std::istreambuf_iterator<char>(stream), std::istreambuf_iterator<char>());
+    texts.push_back(test::read_file(file.path()));
   }
   for (const std::string& text : texts) {
     EXPECT_EQ(ConfigNode::parse(text, "x").dump(), YAML::Dump(YAML::Load(text)) + "\n");

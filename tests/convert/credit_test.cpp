@@ -8,6 +8,7 @@
 #include "catalogue/catalogue.h"
 #include "core/files/file_hash.h"
 #include "model/model_folder.h"
+#include "support/folder_test.h"
 
 namespace oasis::convert {
 namespace {
@@ -15,29 +16,23 @@ namespace {
 namespace fs = std::filesystem;
 
 /// Converts a small network of Real-ESRGAN's shapes, with an own catalogue that may know it.
-class CreditTest : public ::testing::Test {
+class CreditTest : public test::FolderTest {
  protected:
   void SetUp() override {
-    folder_ = fs::temp_directory_path() / ("oasis_credit_" + std::to_string(::getpid()));
     fs::create_directories(folder_ / "oasis");
     ::setenv("XDG_CONFIG_HOME", folder_.c_str(), 1);
   }
-  void TearDown() override {
-    ::unsetenv("XDG_CONFIG_HOME");
-    fs::remove_all(folder_);
-  }
+  void TearDown() override { ::unsetenv("XDG_CONFIG_HOME"); }
 
   model::ModelCard converted(const std::string& options = {}) const {
-    const std::string command = OASIS_BIN_DIR "/oasis-convert --quiet realesrgan " + kParam + " " +
-                                (folder_ / "sharp/").string() + options + " 2>/dev/null";
     fs::remove_all(folder_ / "sharp");
-    EXPECT_EQ(WEXITSTATUS(std::system(command.c_str())), 0);
+    EXPECT_EQ(shell("oasis-convert --quiet realesrgan " + kParam + " sharp/" + options), 0)
+        << said();
     return model::ModelFolder(folder_ / "sharp").card;
   }
 
   static inline const std::string kParam =
       OASIS_SOURCE_DIR "/tests/model/realesrgan/small_compact.param";
-  fs::path folder_;
 };
 
 TEST_F(CreditTest, OnesOwnNetworkIsNobodyElses) {

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <gtest/gtest.h>
-#include <stdio.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -16,6 +15,9 @@
 #include "model/wan/dit_keys.h"
 #include "model/wan/empty_prompt.h"
 #include "model/wan/wan_vae.h"
+#include "support/files.h"
+#include "support/programs.h"
+#include "support/temporary_folder.h"
 
 namespace oasis::model {
 namespace {
@@ -30,10 +32,9 @@ bool has_fingerprint(const TensorShapes& shapes, const std::string& md5) {
     entries.push_back(fmt::format("{}:{}", name, fmt::join(shape, "_")));
   }
   std::sort(entries.begin(), entries.end());
-  FILE* check = popen(fmt::format("md5sum | grep -q ^{}", md5).c_str(), "w");
-  if (check == nullptr) return false;
-  fmt::print(check, "{}", fmt::join(entries, ","));
-  return pclose(check) == 0;
+  const test::TemporaryFolder folder;
+  test::write_file(folder.path() / "keys", fmt::format("{}", fmt::join(entries, ",")));
+  return test::run_shell("md5sum keys", folder.path()).output.starts_with(md5);
 }
 
 void add_shapes(const nn::NamedTensors& tensors, TensorShapes& shapes) {

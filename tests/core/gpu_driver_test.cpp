@@ -10,25 +10,20 @@
 #include <string>
 
 #include "core/clock.h"
+#include "support/folder_test.h"
 
 namespace oasis {
 namespace {
 
 /// Puts a stand-in for nvidia-smi first on the PATH.
-class GpuDriver : public testing::Test {
+class GpuDriver : public test::FolderTest {
  protected:
   void SetUp() override {
-    std::string name = (std::filesystem::temp_directory_path() / "oasis-driver-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
     const char* path = std::getenv("PATH");
     path_ = path != nullptr ? path : "";
-    setenv("PATH", name.append(":").append(path_).c_str(), 1);
+    setenv("PATH", (folder_.string() + ":" + path_).c_str(), 1);
   }
-  void TearDown() override {
-    setenv("PATH", path_.c_str(), 1);
-    std::filesystem::remove_all(folder_);
-  }
+  void TearDown() override { setenv("PATH", path_.c_str(), 1); }
 
   void nvidia_smi_runs(const std::string& commands) const {
     std::ofstream(folder_ / "nvidia-smi") << "#!/bin/sh\n" << commands << "\n";
@@ -36,7 +31,6 @@ class GpuDriver : public testing::Test {
   }
 
  private:
-  std::filesystem::path folder_;
   std::string path_;
 };
 

@@ -10,6 +10,8 @@
 #include <string>
 #include <thread>
 
+#include "support/folder_test.h"
+
 namespace oasis {
 namespace {
 
@@ -25,26 +27,16 @@ TEST(ThreadCount, FollowsTheAffinityMask) {
       .join();
 }
 
-class CpuQuota : public testing::Test {
+class CpuQuota : public test::FolderTest {
  protected:
-  void SetUp() override {
-    std::string name = (std::filesystem::temp_directory_path() / "oasis-cgroup-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    root_ = name;
-  }
-  void TearDown() override { std::filesystem::remove_all(root_); }
-
   void write(const std::string& file, const std::string& text) const {
-    std::filesystem::create_directories((root_ / file).parent_path());
-    std::ofstream(root_ / file) << text << '\n';
+    write_file(file, text + "\n");
   }
 
   int quota(const std::string& groups) const {
     std::istringstream stream(groups);
-    return cgroup_cpu_quota(stream, root_);
+    return cgroup_cpu_quota(stream, folder_);
   }
-
-  std::filesystem::path root_;
 };
 
 TEST_F(CpuQuota, IsTheSmallestOfAGroupAndItsParents) {

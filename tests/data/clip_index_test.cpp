@@ -12,6 +12,7 @@
 #include "core/interrupt.h"
 #include "oasis/core/error.h"
 #include "oasis/media/video_writer.h"
+#include "support/folder_test.h"
 
 namespace oasis::data {
 namespace {
@@ -19,16 +20,12 @@ namespace {
 namespace fs = std::filesystem;
 using Kind = ClipProblem::Kind;
 
-class Index : public ::testing::Test {
+class Index : public test::FolderTest {
  protected:
   void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-index-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
     fs::create_directory(folder_ / "set");
     options_.least_width = options_.least_height = 16;
   }
-  void TearDown() override { fs::remove_all(folder_); }
 
   void make_video(const std::string& name, int frames) const {
     media::VideoInfo info;
@@ -53,7 +50,6 @@ class Index : public ::testing::Test {
     return index_clips(folder_ / source, options_, folder_ / "index.json");
   }
 
-  fs::path folder_;
   IndexOptions options_;
 };
 
@@ -63,8 +59,7 @@ TEST_F(Index, NamesWhatCannotBeUsed) {
   std::ofstream(folder_ / "set/page.mp4") << "<html>404</html>";
   for (const char* kind : {"jpg", "png", "webp", "tiff", "bmp", "ppm"}) {
     const fs::path photo = folder_ / "set" / (std::string("whole.") + kind);
-    const std::string noise = "ffmpeg -v error -f lavfi -i color=gray:s=64x64,noise=alls=100 ";
-    ASSERT_EQ(std::system((noise + "-frames:v 1 " + photo.string()).c_str()), 0);
+    make_clip(photo, "-f lavfi -i color=gray:s=64x64,noise=alls=100 -frames:v 1");
     const fs::path half = folder_ / "set" / (std::string("half.") + kind);
     fs::copy_file(photo, half);
     fs::resize_file(half, fs::file_size(photo) / 2);
@@ -108,8 +103,7 @@ TEST_F(Index, KeepsWhatItHasWhenInterrupted) {
         std::exit(0);
       },
       ::testing::ExitedWithCode(143), "");
-  std::ifstream file(folder_ / "index.json");
-  const std::string text{std::istreambuf_iterator<char>(file), {}};
+  const std::string text = test::read_file(folder_ / "index.json");
   EXPECT_NE(text.find("a.mkv"), std::string::npos);
   EXPECT_EQ(text.find("b.mkv"), std::string::npos);
   EXPECT_EQ(index().clips.size(), 2U);

@@ -8,6 +8,7 @@
 #include "data/media/open_videos.h"
 #include "data/media/seek_trial.h"
 #include "data/video_source.h"
+#include "support/files.h"
 
 namespace oasis::data {
 namespace {
@@ -63,8 +64,7 @@ TEST_F(LongVideos, TheIndexKeepsTheirKeyFrames) {
 // An index of an earlier version has no key frames: films are looked at again.
 TEST_F(LongVideos, AnOlderIndexLearnsOfKeyFrames) {
   indexed("-g 25 -bf 3", kFilm);
-  std::ifstream stream(at("index.json"));
-  std::string text{std::istreambuf_iterator<char>(stream), {}};
+  std::string text = test::read_file(at("index.json"));
   const auto begin = text.find("\"key_frames\"");
   ASSERT_NE(begin, std::string::npos);
   text.erase(begin, text.find("]],", begin) + 3 - begin);

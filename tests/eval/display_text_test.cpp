@@ -9,6 +9,7 @@
 #include "eval_fixture.h"
 #include "oasis/eval/protocol.h"
 #include "oasis/eval/results_file.h"
+#include "support/files.h"
 
 namespace oasis::eval {
 namespace {
@@ -23,8 +24,7 @@ TEST_F(EvalTest, ProtocolIsRewordedForDisplayButNotInJson) {
   }
   result.deviations = deviations(load_protocol("dove"), used);
   write_page(result, folder_ / "page.html");
-  std::ifstream file(folder_ / "page.html");
-  const std::string page{std::istreambuf_iterator<char>(file), {}};
+  const std::string page = test::read_file(folder_ / "page.html");
 
   for (const std::string& shown : {to_text(result), page}) {
     EXPECT_THAT(shown, HasSubstr("LPIPS: v0.1, RGB in [-1, 1]"));

@@ -11,6 +11,7 @@
 #include "../model/tiny_weights.h"
 #include "eval/sets/set_upscaler.h"
 #include "eval_fixture.h"
+#include "support/programs.h"
 
 namespace oasis::eval {
 namespace {
@@ -99,10 +100,7 @@ double bicubic_psnr(const Paint& lq, int side) {
 class TestSets : public EvalTest {
  protected:
   int shell(const std::string& command) const {
-    const int status = std::system(fmt::format("cd {} && PATH='{}':$PATH && {} >said 2>&1",
-                                               folder_.string(), OASIS_BIN_DIR, command)
-                                       .c_str());
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    return test::run_shell(command + " >said 2>&1", folder_).status;
   }
   int run(const std::string& arguments, const std::string& model = "bicubic") const {
     return shell(fmt::format("oasis-eval --offline --model {} --output out --metrics psnr {}",

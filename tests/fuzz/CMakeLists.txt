@@ -13,7 +13,7 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_UNITY_BUILD ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
-include_directories(${root}/include ${root}/src)
+include_directories(${root}/include ${root}/src ${root}/tests)
 # Not the target oasis_torch, which would load LibTorch and OpenMP into every program.
 include_directories(SYSTEM $<TARGET_PROPERTY:oasis_torch,INTERFACE_INCLUDE_DIRECTORIES>)
 add_compile_definitions(FUZZING_BUILD_MODE_UNSAFE_FOR_PRODUCTION _GLIBCXX_ASSERTIONS)
@@ -45,8 +45,8 @@ function(fuzzers library)
   endforeach()
 endfunction()
 
-parsers(common tests/fuzz/harness.cpp src/core/files/read_file.cpp src/core/files/json_file.cpp
-        src/core/files/stand_in.cpp DEPS fmt::fmt nlohmann_json::nlohmann_json)
+parsers(common tests/fuzz/harness.cpp tests/support/temporary_folder.cpp src/core/files/read_file.cpp
+        src/core/files/json_file.cpp src/core/files/stand_in.cpp DEPS fmt::fmt nlohmann_json::nlohmann_json)
 parsers(support src/core/log.cpp src/core/files/write_file.cpp DEPS spdlog::spdlog)
 target_compile_options(support PRIVATE -O0 -fno-sanitize=all) # parses nothing, and is slow to instrument
 

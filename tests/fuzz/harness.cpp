@@ -1,35 +1,12 @@
 #include "harness.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <fstream>
 #include <stdexcept>
-#include <system_error>
+
+#include "support/temporary_folder.h"
 
 namespace oasis::fuzz {
-namespace {
-
-class ScratchFolder {
- public:
-  ScratchFolder() {
-    std::string name = std::filesystem::temp_directory_path() / "oasis-fuzz-XXXXXX";
-    require(::mkdtemp(name.data()) != nullptr, "a temporary folder can be created");
-    path_ = name;
-  }
-  ~ScratchFolder() {
-    std::error_code ignored;
-    std::filesystem::remove_all(path_, ignored);
-  }
-  ScratchFolder(const ScratchFolder&) = delete;
-  ScratchFolder& operator=(const ScratchFolder&) = delete;
-
-  const std::filesystem::path& path() const { return path_; }
-
- private:
-  std::filesystem::path path_;
-};
-
-}  // namespace
 
 void require(bool holds, const char* property) {
   if (!holds) throw std::logic_error(std::string("violated: ") + property);
@@ -42,7 +19,7 @@ std::string_view next_part(std::string_view& input) {
 }
 
 std::filesystem::path scratch_file(const std::string& name, std::string_view bytes) {
-  static const ScratchFolder folder;
+  static const test::TemporaryFolder folder;
   std::filesystem::path path = folder.path() / name;
   std::filesystem::remove(path);  // ext4 writes a file to disk if it is truncated and rewritten
   std::ofstream file(path, std::ios::binary);

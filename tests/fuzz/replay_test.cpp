@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "support/files.h"
 #include "targets.h"
 
 namespace oasis::fuzz {
@@ -15,8 +16,7 @@ void replay(const char* name, void (*target)(std::string_view)) {
   const auto corpus = std::filesystem::path(OASIS_SOURCE_DIR) / "tests/fuzz/corpus" / name;
   ASSERT_FALSE(std::filesystem::is_empty(corpus));
   for (const auto& entry : std::filesystem::directory_iterator(corpus)) {
-    std::ifstream file(entry.path(), std::ios::binary);
-    const std::string input{std::istreambuf_iterator<char>(file), {}};
+    const std::string input = test::read_file(entry.path());
     EXPECT_NO_THROW(target(input)) << entry.path();
   }
 }

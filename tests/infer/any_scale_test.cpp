@@ -12,6 +12,7 @@
 #include "model/bicubic_x4.h"
 #include "noise_video.h"
 #include "oasis/core/error.h"
+#include "support/temporary_folder.h"
 
 namespace oasis::infer {
 namespace {
@@ -147,9 +148,9 @@ TEST(Chain, ResumesWithTheFramesOfAnUninterruptedRun) {
   const at::Tensor still = at::rand({3, 16, 24}) * 0.5 + 0.25;
   const auto frames = (still + 0.01 * at::randn({14, 3, 16, 24})).unbind(0);
   SceneSettings settings = settings_of(5, 2, {});
-  settings.parts = std::filesystem::path(testing::TempDir()) / "oasis-chain-parts";
+  const test::TemporaryFolder parts;
+  settings.parts = parts.path();
   settings.part_frames = 4;
-  std::filesystem::create_directories(settings.parts);
   for (const bool per_frame : {true, false}) {
     ScaledStandIn restorer(1, true), upscaler(2, per_frame);
     restorer.gain = 0.5;
@@ -169,7 +170,6 @@ TEST(Chain, ResumesWithTheFramesOfAnUninterruptedRun) {
       EXPECT_EQ(largest_gap(run(done), all.slice(0, done)), 0) << per_frame << ", " << done;
     }
   }
-  std::filesystem::remove_all(settings.parts);
 }
 
 }  // namespace

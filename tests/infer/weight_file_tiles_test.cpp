@@ -4,14 +4,14 @@
 #include <cstdint>
 #include <filesystem>
 
-#include "../checkpoint/temporary_folder.h"
 #include "../model/tiny_weights.h"
 #include "noise_video.h"
+#include "support/folder_test.h"
 
 namespace oasis::infer {
 namespace {
 
-class WeightFileTiles : public checkpoint::TemporaryFolder {
+class WeightFileTiles : public test::FolderTest {
  protected:
   /// Upscales a frame of odd size whole and in tiles, and compares both with the bare network.
   /// Tiles may change a pixel by `largest`.

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "../media/decode/wave_video.h"
+#include "support/programs.h"
 
 namespace oasis::jobs {
 namespace {
@@ -13,9 +14,7 @@ namespace {
 class ChangingInput : public media::WaveVideoTest {
  protected:
   int shell(const std::string& command) const {
-    const int status = std::system(
-        fmt::format("cd '{}' && {{ {}; }} >log 2>&1", folder_.string(), command).c_str());
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    return test::run_shell("{ " + command + "; } >log 2>&1", folder_).status;
   }
   int infer(const std::string& arguments) const {
     return shell(OASIS_BIN_DIR "/oasis-infer --model bicubic --scale 1 --threads 1 " + arguments);

@@ -15,6 +15,7 @@
 #include "core/threads.h"
 #include "jobs/upscale_file.h"
 #include "oasis/core/error.h"
+#include "support/files.h"
 
 namespace oasis::jobs {
 namespace {
@@ -40,10 +41,7 @@ class EncoderThreads : public media::MediaTest {
     upscale_file(options);
   }
 
-  std::string bytes_of(const std::string& name) const {
-    std::ifstream file(at(name), std::ios::binary);
-    return {std::istreambuf_iterator<char>(file), {}};
-  }
+  std::string bytes_of(const std::string& name) const { return test::read_file(at(name)); }
 
   /// x264 writes its settings into the stream.
   bool encoded_with(const std::string& name, int threads) const {

@@ -10,15 +10,13 @@
 #include <string>
 
 #include "media/image/image_io.h"
+#include "support/folder_test.h"
 
 namespace {
 
-class OptionSpelling : public testing::Test {
+class OptionSpelling : public oasis::test::FolderTest {
  protected:
   void SetUp() override {
-    std::string name = (std::filesystem::temp_directory_path() / "oasis-spelling-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
     std::filesystem::create_directory(folder_ / "in");
     // A static scene with new noise in every frame, which the stabiliser averages.
     std::minstd_rand random(1);
@@ -30,20 +28,15 @@ class OptionSpelling : public testing::Test {
       oasis::media::write_png(folder_ / "in" / (std::to_string(i) + ".png"), frame);
     }
   }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
 
   /// The bytes of the video that a per-frame model produces with `option`.
   std::string upscaled_with(const std::string& option) const {
-    const std::string command = fmt::format(
-        "cd '{}' && '{}/oasis-infer' in out.mkv --model oasis-student --device cpu --codec ffv1 "
-        "--overwrite --offline --quiet {}",
-        folder_.string(), OASIS_BIN_DIR, option);
-    EXPECT_EQ(std::system(command.c_str()), 0) << command;
-    std::ifstream video(folder_ / "out.mkv", std::ios::binary);
-    return {std::istreambuf_iterator<char>(video), {}};
+    const std::string command =
+        "oasis-infer in out.mkv --model oasis-student --device cpu --codec ffv1 --overwrite "
+        "--offline ";
+    EXPECT_EQ(shell(command + option), 0) << said();
+    return read_file("out.mkv");
   }
-
-  std::filesystem::path folder_;
 };
 
 TEST_F(OptionSpelling, NoStabilizeMeansNoStabilise) {

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "../eval/page_browser.h"
+#include "support/programs.h"
 
 namespace oasis::jobs {
 namespace {
@@ -47,10 +48,7 @@ class Preview : public ::testing::Test {
   void SetUp() override {
     // Only what ships is here.
     setenv("OASIS_MODELS_DIR", (folder_ / "models").c_str(), 1);
-    const std::string command =
-        "ffmpeg -nostdin -v error -f lavfi -i testsrc2=s=64x48:r=25:d=4 -c:v ffv1 -g 25 '" +
-        film().string() + "'";
-    ASSERT_EQ(std::system(command.c_str()), 0);
+    test::make_clip(film(), "-f lavfi -i testsrc2=s=64x48:r=25:d=4 -c:v ffv1 -g 25");
     options_.input = film();
   }
   void TearDown() override { unsetenv("OASIS_MODELS_DIR"); }

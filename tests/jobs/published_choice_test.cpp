@@ -18,6 +18,7 @@
 #include "jobs/model_choice.h"
 #include "jobs/upscale_file.h"
 #include "media/image/image_io.h"
+#include "support/folder_test.h"
 
 namespace oasis::jobs {
 namespace {
@@ -25,25 +26,22 @@ namespace {
 namespace fs = std::filesystem;
 using testing::HasSubstr;
 
-class PublishedChoice : public testing::Test {
+class PublishedChoice : public test::FolderTest {
  protected:
   static constexpr std::int64_t kLongVideo = 1'000'000'000;
   static constexpr const char* kSpan = "2xNomosUni_span_multijpg";
   static constexpr const char* kGeneral = "realesr-general-x4v3";
 
   void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-published-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    home_ = name;
     unsetenv("OASIS_DOWNLOADS_DIR");
-    setenv("OASIS_MODELS_DIR", (home_ / "models").c_str(), 1);
-    setenv("XDG_CONFIG_HOME", (home_ / "config").c_str(), 1);
-    setenv("XDG_CACHE_HOME", (home_ / "cache").c_str(), 1);
+    setenv("OASIS_MODELS_DIR", (folder_ / "models").c_str(), 1);
+    setenv("XDG_CONFIG_HOME", (folder_ / "config").c_str(), 1);
+    setenv("XDG_CACHE_HOME", (folder_ / "cache").c_str(), 1);
     catalogue::allow_downloads(true);
     for (const char* folder : {"config/oasis", "served", "in"}) {
-      fs::create_directories(home_ / folder);
+      fs::create_directories(folder_ / folder);
     }
-    std::ofstream list(home_ / "config/oasis/catalogue.yaml");
+    std::ofstream list(folder_ / "config/oasis/catalogue.yaml");
     list << "models:\n";
     publish(list, "realesrgan-x4plus", 4);
     publish(list, "realesr-animevideov3", 4);
@@ -53,18 +51,17 @@ class PublishedChoice : public testing::Test {
     publish(list, kSpan, 2);
     frame_.resize(40, 36);
     std::fill(frame_.rgb.begin(), frame_.rgb.end(), 0.5F);
-    for (const char* file : {"in/1.png", "in/2.png"}) media::write_png(home_ / file, frame_);
+    for (const char* file : {"in/1.png", "in/2.png"}) media::write_png(folder_ / file, frame_);
   }
   void TearDown() override {
     for (const char* name : {"OASIS_MODELS_DIR", "XDG_CONFIG_HOME", "XDG_CACHE_HOME"}) {
       unsetenv(name);
     }
-    fs::remove_all(home_);
   }
 
   void publish(std::ostream& list, const std::string& name, int scale, const char* more = "") {
     const std::string file = name + ".safetensors";
-    const fs::path path = test::write_tiny_compact(home_ / "served" / file, scale, ++seed_);
+    const fs::path path = test::write_tiny_compact(folder_ / "served" / file, scale, ++seed_);
     list << fmt::format(
         "  {}:\n    summary: small\n    author: nobody\n    licence: none\n    scale: {}\n{}"
         "    convert: realesrgan\n    files:\n"
@@ -75,11 +72,10 @@ class PublishedChoice : public testing::Test {
 
   catalogue::Reply answer(const catalogue::Request& request) const {
     const std::size_t begin = request.head.find('/') + 1;
-    std::ifstream file(
-        home_ / "served" / request.head.substr(begin, request.head.find(' ', begin) - begin),
-        std::ios::binary);
-    if (!file) return catalogue::status_reply("404 Not Found");
-    return catalogue::good_reply({std::istreambuf_iterator<char>(file), {}}, request);
+    const fs::path file =
+        folder_ / "served" / request.head.substr(begin, request.head.find(' ', begin) - begin);
+    if (!fs::is_regular_file(file)) return catalogue::status_reply("404 Not Found");
+    return catalogue::good_reply(read_file(file), request);
   }
 
   ModelChoice choice(std::int64_t frames, std::optional<Size> output = {}) const {
@@ -88,15 +84,14 @@ class PublishedChoice : public testing::Test {
 
   FileOptions job(const std::string& output) const {
     FileOptions options;
-    options.input = home_ / "in";
-    options.output = home_ / output;
+    options.input = folder_ / "in";
+    options.output = folder_ / output;
     options.device = "cpu";
     options.threads = 1;
     options.photos = false;
     return options;
   }
 
-  fs::path home_;
   int seed_ = 0;
   media::Frame frame_;
   catalogue::HttpServer server_{[this](const auto& request) { return answer(request); }};
@@ -121,13 +116,13 @@ TEST_F(PublishedChoice, X2ModelsAreChosenUpToTwiceTheSize) {
 
 TEST_F(PublishedChoice, AnInstalledX4ModelStandsInForX2OnesThatAreMissing) {
   EXPECT_EQ(choice(0).name, kGeneral);
-  fs::remove_all(home_ / "served");
+  fs::remove_all(folder_ / "served");
   EXPECT_EQ(choice(kLongVideo, Size{80, 72}).name, kGeneral);
 }
 
 TEST_F(PublishedChoice, ABatchChoosesForEachScale) {
   frame_.resize(20, 18);
-  media::write_png(home_ / "in/2.png", frame_);
+  media::write_png(folder_ / "in/2.png", frame_);
   FileOptions options = job("out");
   options.photos = true;
   options.size.fit = Size{80, 72};

@@ -8,23 +8,22 @@
 
 #include "jobs/model_choice.h"
 #include "oasis/media/video_reader.h"
+#include "support/programs.h"
+#include "support/temporary_folder.h"
 
 namespace oasis::jobs {
 namespace {
 
 TEST(TypicalFrame, IsNoisyThoughTheFilmBeginsBlack) {
-  const auto film =
-      std::filesystem::temp_directory_path() / fmt::format("oasis-fades-in-{}.mkv", getpid());
-  const auto command = fmt::format(
-      "ffmpeg -nostdin -v error -y -f lavfi -i "
-      "testsrc2=s=64x48:r=10:d=10,noise=alls=30:allf=t,fade=in:0:40 -c:v ffv1 -g 10 {}",
-      film.string());
-  ASSERT_EQ(std::system(command.c_str()), 0);
+  const test::TemporaryFolder folder;
+  const auto film = folder.path() / "fades-in.mkv";
+  test::make_clip(
+      film,
+      "-f lavfi -i testsrc2=s=64x48:r=10:d=10,noise=alls=30:allf=t,fade=in:0:40 -c:v ffv1 -g 10");
   media::Frame first;
   ASSERT_TRUE(media::VideoReader::open(film)->next(first));
   EXPECT_LT(noise_level(first), 1);
   EXPECT_GT(noise_level(typical_frame(film, first)), 5);
-  std::filesystem::remove(film);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "media/image/result_image.h"
 #include "media_fixture.h"
 #include "oasis/core/error.h"
+#include "support/files.h"
 
 // What lies in a folder before and after something was written there.
 
@@ -30,8 +31,7 @@ class PartPathTest : public MediaTest {
     std::map<std::string, std::string> all;
     for (const auto& entry : fs::recursive_directory_iterator(folder_)) {
       if (!entry.is_regular_file()) continue;
-      std::ifstream stream(entry.path(), std::ios::binary);
-      all[entry.path().lexically_relative(folder_)] = {std::istreambuf_iterator<char>(stream), {}};
+      all[entry.path().lexically_relative(folder_)] = test::read_file(entry.path());
     }
     return all;
   }

@@ -44,10 +44,8 @@ list(GET architectures 0 oldest_architecture)
 
 file(GLOB tests CONFIGURE_DEPENDS *_test.cpp)
 add_executable(mock_cuda_test dry_run.cpp ${tests})
-target_link_libraries(mock_cuda_test PRIVATE GTest::gtest GTest::gmock GTest::gtest_main oasis_flags)
-target_compile_options(mock_cuda_test PRIVATE -O1)
-target_compile_definitions(mock_cuda_test PRIVATE OASIS_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-  OASIS_BIN_DIR="${PROJECT_BINARY_DIR}/bin" MOCK_CUDA_DIR="${mock_folder}" OLDEST_ARCHITECTURE=${oldest_architecture})
+target_link_libraries(mock_cuda_test PRIVATE oasis_test_support)
+target_compile_definitions(mock_cuda_test PRIVATE MOCK_CUDA_DIR="${mock_folder}" OLDEST_ARCHITECTURE=${oldest_architecture})
 add_dependencies(mock_cuda mock_cuda_test mock_faulty_program oasis-infer oasis-train oasis-route oasis-eval oasis-bench
                  oasis-convert)
 oasis_gtest(mock_cuda_test SHARDS 2)

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
+#include <iostream>
 #include <sstream>
 
 namespace mock {
@@ -55,27 +56,20 @@ testing::AssertionResult succeeded(const Outcome& outcome) {
 }
 
 void DryRun::SetUp() {
-  std::string name = (fs::temp_directory_path() / "oasis-dry-run-XXXXXX").string();
-  ASSERT_NE(mkdtemp(name.data()), nullptr);
-  folder_ = name;
   ASSERT_EQ(shell("ffmpeg -v error -i \"$SOURCE/samples/sample.mp4\" -frames:v 9 -an "
                   "-vf crop=128:128 -preset ultrafast in.mp4"),
             0);
 }
 
-void DryRun::TearDown() { fs::remove_all(folder_); }
-
 int DryRun::shell(const std::string& command) const {
-  const std::string line =
-      "cd '" + folder_.string() +
-      "' && unset OASIS_SKIP_KERNEL_CHECK OASIS_MODELS_DIR OASIS_DOWNLOADS_DIR && export "
+  const int status = FolderTest::shell(
+      "unset OASIS_SKIP_KERNEL_CHECK OASIS_MODELS_DIR OASIS_DOWNLOADS_DIR && export "
       "SOURCE='" OASIS_SOURCE_DIR "' MOCK_CUDA_DIR='" MOCK_CUDA_DIR
-      "' PATH=\"$PWD/bin:" OASIS_BIN_DIR
-      ":$PATH\" XDG_CACHE_HOME=\"$PWD/cache\" XDG_CONFIG_HOME=\"$PWD/config\" OMP_NUM_THREADS=1 "
-      "&& " +
-      command;
-  const int status = std::system(line.c_str());
-  return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+      "' PATH=\"$PWD/bin:$PATH\" XDG_CACHE_HOME=\"$PWD/cache\" XDG_CONFIG_HOME=\"$PWD/config\" "
+      "OMP_NUM_THREADS=1 && " +
+      command);
+  if (status != 0) std::cerr << said();
+  return status;
 }
 
 Outcome DryRun::run(const std::string& command, const std::string& variables, int gpus) const {
@@ -91,15 +85,9 @@ Outcome DryRun::run_on(const std::string& gpu, const std::string& command,
   Outcome outcome;
   outcome.status = shell(variables + " MOCK_CUDA_REPORTS=reports \"$SOURCE/tests/mock_cuda/run\" " +
                          gpu + " " + command + " > output.txt 2>&1");
-  outcome.output = read("output.txt");
+  outcome.output = read_file("output.txt");
   for (const auto& report : fs::directory_iterator(reports)) add_report(report.path(), outcome);
   return outcome;
-}
-
-std::string DryRun::read(const std::string& name) const {
-  std::ostringstream text;
-  text << std::ifstream(folder_ / name).rdbuf();
-  return text.str();
 }
 
 }  // namespace mock

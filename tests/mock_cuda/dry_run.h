@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "support/folder_test.h"
+
 namespace mock {
 
 /// What a command did under the mock, summed over its processes.
@@ -36,10 +38,9 @@ testing::AssertionResult succeeded(const Outcome& outcome);
 
 /// Runs shell commands under the mock in a temporary folder, which holds their caches and
 /// `in.mp4` (9 frames of 128x128). The programs are on the PATH, and $SOURCE is the repository.
-class DryRun : public testing::Test {
+class DryRun : public oasis::test::FolderTest {
  protected:
   void SetUp() override;
-  void TearDown() override;
 
   /// On `gpus` GPUs of the oldest architecture that the build has kernels for. `variables` are
   /// assignments such as "A=1 B=2".
@@ -52,11 +53,7 @@ class DryRun : public testing::Test {
   /// Without the mock; returns the exit status.
   int shell(const std::string& command) const;
 
-  std::string read(const std::string& name) const;
   bool exists(const std::string& name) const { return std::filesystem::exists(folder_ / name); }
-
- private:
-  std::filesystem::path folder_;
 };
 
 // Commands that between them use every custom kernel.

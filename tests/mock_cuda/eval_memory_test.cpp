@@ -28,7 +28,7 @@ TEST_F(EvalMemory, AModelAndTheMetricsShareOneGpu) {
           "--unchecked-weights --metrics psnr,lpips");
   ASSERT_TRUE(succeeded(outcome));
   EXPECT_GT(outcome.launches("modulated_norm_kernel"), 0);
-  EXPECT_THAT(read("out/summary.csv"), testing::HasSubstr("psnr_rgb,lpips"));
+  EXPECT_THAT(read_file("out/summary.csv"), testing::HasSubstr("psnr_rgb,lpips"));
 }
 
 }  // namespace

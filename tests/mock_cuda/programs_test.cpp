@@ -21,7 +21,7 @@ TEST_F(Programs, InferUsesTheGpuByDefault) {
   ASSERT_EQ(shell("ffprobe -v error -count_frames -select_streams v -of csv=p=0 "
                   "-show_entries stream=width,height,nb_read_frames out.mp4 > probe.txt"),
             0);
-  EXPECT_THAT(read("probe.txt"), testing::StartsWith("512,512,9"));
+  EXPECT_THAT(read_file("probe.txt"), testing::StartsWith("512,512,9"));
 }
 
 TEST_F(Programs, InferRunsTheStudentOnTheChosenGpuOnly) {
@@ -71,7 +71,7 @@ TEST_F(Programs, EvalRunsItsNetworksOnTheGpu) {
           "--unchecked-weights --metrics psnr_rgb,ssim_y,lpips,ewarp --csv scores.csv");
   ASSERT_TRUE(succeeded(outcome));
   expect_launched(outcome, {"cudnn conv2d forward"});
-  EXPECT_THAT(read("scores.csv"), testing::HasSubstr("lpips"));
+  EXPECT_THAT(read_file("scores.csv"), testing::HasSubstr("lpips"));
 }
 
 TEST_F(Programs, WanUsesTensorCoresAndTheVaeKernels) {

@@ -49,7 +49,7 @@ class WeightFilesOnGpu : public DryRun {
     ASSERT_EQ(shell("ffprobe -v error -count_frames -select_streams v -of csv=p=0 "
                     "-show_entries stream=width,height,nb_read_frames out.mp4 > probe.txt"),
               0);
-    EXPECT_THAT(read("probe.txt"), testing::StartsWith(size + ",2"));
+    EXPECT_THAT(read_file("probe.txt"), testing::StartsWith(size + ",2"));
   }
 };
 

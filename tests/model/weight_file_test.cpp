@@ -7,11 +7,12 @@
 #include <string>
 #include <vector>
 
-#include "../checkpoint/temporary_folder.h"
 #include "checkpoint/safetensors.h"
 #include "model/family.h"
 #include "model/realesrgan/convert.h"
 #include "pth_writer.h"
+#include "support/error_of.h"
+#include "support/folder_test.h"
 #include "tiny_weights.h"
 
 namespace oasis::model {
@@ -57,12 +58,9 @@ class SpandrelFixture {
   checkpoint::SafetensorsFile file_;
 };
 
-class WeightFiles : public checkpoint::TemporaryFolder {
+class WeightFiles : public test::FolderTest {
  protected:
-  void TearDown() override {
-    at::globalContext().setUserEnabledMkldnn(true);
-    TemporaryFolder::TearDown();
-  }
+  void TearDown() override { at::globalContext().setUserEnabledMkldnn(true); }
 
   std::filesystem::path saved(const checkpoint::StateDict& weights) const {
     checkpoint::write_safetensors(folder_ / "net.safetensors", weights);
@@ -70,7 +68,7 @@ class WeightFiles : public checkpoint::TemporaryFolder {
   }
 
   static void expect_refused(const std::filesystem::path& file, const std::string& reason) {
-    const std::string said = checkpoint::error_of([&] { load_clip_model(file, {}); });
+    const std::string said = test::error_of([&] { load_clip_model(file, {}); });
     EXPECT_THAT(said, ::testing::StartsWith(file.string()));
     EXPECT_THAT(said, ::testing::HasSubstr(reason));
     EXPECT_THAT(said, ::testing::EndsWith(realesrgan::kSupportedNetworks));
@@ -175,7 +173,7 @@ TEST_F(WeightFiles, MustHaveTheScaleThatTheirFolderStates) {
   const std::string yaml = read_file(folder_ / "model/model.yaml");
   const auto said_of = [&](const std::string& line, const std::string& other) {
     write_file("model/model.yaml", std::string(yaml).replace(yaml.find(line), line.size(), other));
-    return checkpoint::error_of([&] { load_clip_model(folder_ / "model", {}); });
+    return test::error_of([&] { load_clip_model(folder_ / "model", {}); });
   };
   EXPECT_THAT(said_of("scale: 2", "scale: 4"), ::testing::HasSubstr("'scale: 2'"));
   EXPECT_THAT(said_of("scale: 2", "scale: 5"), ::testing::HasSubstr("1, 2, 3, 4 or 8"));

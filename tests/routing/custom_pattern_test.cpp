@@ -19,12 +19,13 @@
 #include "routing/routing_model.h"
 #ifdef OASIS_WITH_MEDIA
 #include "routing/media/route.h"
+#include "support/folder_test.h"
 #endif
 
 namespace oasis::routing {
 namespace {
 
-class CustomPattern : public testing::Test {
+class CustomPattern : public test::FolderTest {
  protected:
   static void SetUpTestSuite() {
     nn::register_pattern("temporal", [](const auto& query, const auto& key, const auto& /*grid*/) {
@@ -36,12 +37,9 @@ class CustomPattern : public testing::Test {
   }
 
   void SetUp() override {
-    folder_ = std::filesystem::temp_directory_path() /
-              ("oasis_custom_pattern_" + std::to_string(::getpid()));
-    std::filesystem::remove_all(folder_);
+    std::filesystem::remove(folder_);  // `make_model` creates it
     torch::manual_seed(9);
   }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
 
   /// Two layers of two heads, whose attention reaches the output.
   void make_model() const {
@@ -55,8 +53,6 @@ class CustomPattern : public testing::Test {
     checkpoint::write_safetensors(folder_ / "dit.safetensors", tensors);
     model::write_model_description(folder_, about);
   }
-
-  std::filesystem::path folder_;
 };
 
 TEST_F(CustomPattern, TheWindowAsAMaskScoresLikeTheBuiltIn) {

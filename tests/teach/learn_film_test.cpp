@@ -19,6 +19,8 @@
 #include "model/realesrgan/convert.h"
 #include "oasis/core/error.h"
 #include "oasis/media/video_reader.h"
+#include "support/files.h"
+#include "support/programs.h"
 #include "teach/student_scale.h"
 #include "teach/teacher.h"
 
@@ -70,6 +72,7 @@ class LearnFilm : public ::testing::Test {
     std::_Exit(0);
   }
 
+  // The same name in the processes of death tests.
   const fs::path folder_ = fs::path(::testing::TempDir()) / "oasis-learn-film";
   jobs::FileOptions film_;
   LikeOptions like_{"bicubic", folder_ / "start", LearningPlan{20, 40}};
@@ -94,11 +97,8 @@ TEST_F(LearnFilm, TheStudentComesNearerAndEnlargesTheFilm) {
   jobs::upscale_file(film_);
   int frames = 0;
   for (const auto& entry : fs::directory_iterator(folder_ / "large")) {
-    const auto bytes = [](const fs::path& path) {
-      std::ifstream stream(path, std::ios::binary);
-      return std::string(std::istreambuf_iterator<char>(stream), {});
-    };
-    EXPECT_EQ(bytes(entry.path()), bytes(folder_ / "same" / entry.path().filename()));
+    EXPECT_EQ(test::read_file(entry.path()),
+              test::read_file(folder_ / "same" / entry.path().filename()));
     ++frames;
   }
   EXPECT_EQ(frames, 5);
@@ -192,12 +192,8 @@ class LikeOption : public LearnFilm {
   /// What it says, and its exit code at the end: "... = 0".
   std::string answer(const std::string& arguments,
                      const std::string& program = OASIS_BIN_DIR "/oasis-infer") const {
-    const std::string log = (folder_ / "log").string();
-    const std::string command = "cd " + folder_.string() + " && " + program + " " + arguments +
-                                " --like bicubic > log 2>&1; echo \"= $?\" >> log";
-    EXPECT_EQ(std::system(command.c_str()), 0) << command;
-    std::ifstream stream(log);
-    return {std::istreambuf_iterator<char>(stream), {}};
+    return test::run_shell(program + " " + arguments + " --like bicubic; echo = $?", folder_)
+        .output;
   }
 
   const std::string film_name_ = film_.input.string();

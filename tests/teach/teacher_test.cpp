@@ -13,32 +13,14 @@
 #include "model/oasis/oasis_model.h"
 #include "model/realesrgan/convert.h"
 #include "oasis/core/device.h"
+#include "support/folder_test.h"
 
 namespace oasis::teach {
 namespace {
 
 namespace fs = std::filesystem;
 
-class Teaching : public ::testing::Test {
- protected:
-  void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-teach-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
-  }
-  void TearDown() override { fs::remove_all(folder_); }
-
-  int run(const std::string& command) const {
-    const std::string log = " > " + (folder_ / "log").string() + " 2>&1";
-    return std::system((OASIS_BIN_DIR "/" + command + log).c_str());
-  }
-  std::string log() const {
-    std::ifstream stream(folder_ / "log");
-    return {std::istreambuf_iterator<char>(stream), {}};
-  }
-
-  fs::path folder_;
-};
+class Teaching : public test::FolderTest {};
 
 TEST_F(Teaching, APictureIsThatOfTheModel) {
   const at::Tensor lq = torch::rand({3, 2, 12, 16}) * 2 - 1;
@@ -69,10 +51,10 @@ TEST_F(Teaching, AStudentLearnsFromSamplesOfItsTeacher) {
       (folder_ / "run").string() + " --set teacher=" + teacher.string();
   const std::string videos = " --set data.train=" OASIS_SOURCE_DIR "/samples";
   const std::string samples = " --set data.train=" + (folder_ / "packed").string();
-  ASSERT_EQ(
-      run("oasis-data pack " + (folder_ / "packed").string() + " --samples 4" + settings + videos),
-      0)
-      << log();
+  ASSERT_EQ(shell("oasis-data pack " + (folder_ / "packed").string() + " --samples 4" + settings +
+                  videos),
+            0)
+      << said();
   const auto packed = checkpoint::load_safetensors(folder_ / "packed/samples-000000.safetensors");
   const at::Tensor lq = packed.at("lq.00000001").to(at::kFloat).unsqueeze(0) / 127.5 - 1;
   const auto network = model::load_clip_model(teacher, {c10::kCPU, parse_precision("", c10::kCPU)});
@@ -80,9 +62,9 @@ TEST_F(Teaching, AStudentLearnsFromSamplesOfItsTeacher) {
   const at::Tensor error = packed.at("hq.00000001").to(at::kFloat) - expected.clamp(0, 255);
   EXPECT_LE(error.abs().max().item<double>(), 0.6);  // rounding
 
-  EXPECT_NE(run("oasis-train" + settings + videos), 0);
-  EXPECT_NE(log().find("oasis-data pack"), std::string::npos) << log();
-  ASSERT_EQ(run("oasis-train" + settings + samples), 0) << log();
+  EXPECT_NE(shell("oasis-train" + settings + videos), 0);
+  EXPECT_NE(said().find("oasis-data pack"), std::string::npos) << said();
+  ASSERT_EQ(shell("oasis-train" + settings + samples), 0) << said();
   const model::ModelFolder student(folder_ / "run/model");
   EXPECT_NE(student.card.provenance.find("taught by " + teacher.string()), std::string::npos);
   EXPECT_EQ(model::load_clip_model(student.path, {})->upscale(lq).size(3), 64);

@@ -14,6 +14,7 @@
 #include "oasis/core/error.h"
 #include "oasis/nn/head_map.h"
 #include "oasis/train/trainer.h"
+#include "support/programs.h"
 #include "tiny_training.h"
 #include "train_program.h"
 
@@ -149,7 +150,9 @@ TEST_F(ExtensionsTest, TwoProcessesTrainAsOneAndStopTogether) {
     }
     command += " timeout 120 '" + std::filesystem::read_symlink("/proc/self/exe").string() +
                "' --gtest_brief=1 --gtest_filter=ExtensionsTest.TwoProcessesTrainAsOne*";
-    return std::system(command.c_str());
+    const auto [status, output] = test::run_shell(command);
+    EXPECT_EQ(status, 0) << output;
+    return status;
   };
   auto second = std::async(std::launch::async, run_rank, 1);
   ASSERT_EQ(run_rank(0), 0);

@@ -8,6 +8,7 @@
 #include "data/packed_samples.h"
 #include "data/sharpen.h"
 #include "oasis/core/error.h"
+#include "support/files.h"
 #include "tiny_training.h"
 #include "train/media/training_samples.h"
 
@@ -46,8 +47,7 @@ class WritePacked : public ::testing::Test {
   std::map<std::string, std::string> files() const {
     std::map<std::string, std::string> files;
     for (const auto& entry : fs::directory_iterator(scratch_ / "packed")) {
-      std::ifstream stream(entry.path(), std::ios::binary);
-      files[entry.path().filename().string()] = {std::istreambuf_iterator<char>(stream), {}};
+      files[entry.path().filename().string()] = test::read_file(entry.path());
     }
     return files;
   }

@@ -12,10 +12,11 @@
 #include <sstream>
 #include <string>
 
-#include "../../checkpoint/temporary_folder.h"
 #include "core/files/file_lock.h"
 #include "core/files/output_claim.h"
 #include "core/memory.h"
+#include "support/error_of.h"
+#include "support/folder_test.h"
 
 // This program's own flock and fstat imitate cluster file systems while a test asks for that.
 
@@ -42,7 +43,7 @@ extern "C" int fstat(int file, struct stat* status) noexcept {
 namespace oasis {
 namespace {
 
-class ClusterFiles : public checkpoint::TemporaryFolder {
+class ClusterFiles : public test::FolderTest {
  protected:
   ~ClusterFiles() override {
     imitated_flock_error.reset();
@@ -64,7 +65,7 @@ TEST_F(ClusterFiles, ALiveRunOnThisMachineIsFoundWithoutLocks) {
     imitated_flock_error = error;
     OutputClaim first(target());
     write_file("out.mkv.part", "first");
-    EXPECT_THAT(checkpoint::error_of([&] { const OutputClaim second(target()); }),
+    EXPECT_THAT(test::error_of([&] { const OutputClaim second(target()); }),
                 ::testing::HasSubstr("another run is writing"));
     EXPECT_EQ(read_file(first.part()), "first");
   }
@@ -99,7 +100,7 @@ TEST_F(ClusterFiles, APartThatAnotherRunTookOverIsNeitherRenamedNorRemoved) {
     // What version 2a1c1b8 does on another machine.
     write_file("out.mkv.oasis-lock", "1\n");
     write_file("out.mkv.part", "second");
-    EXPECT_THAT(checkpoint::error_of([&] { first.keep(); }), ::testing::HasSubstr("taken over"));
+    EXPECT_THAT(test::error_of([&] { first.keep(); }), ::testing::HasSubstr("taken over"));
   }
   EXPECT_EQ(read_file(folder_ / "out.mkv.part"), "second");
   // Killed, it leaves that lock file, and the next run cleans up.

@@ -10,6 +10,7 @@
 #include "core/files/home_path.h"
 #include "core/files/path_list.h"
 #include "oasis/core/error.h"
+#include "support/folder_test.h"
 
 namespace oasis {
 namespace {
@@ -17,23 +18,12 @@ namespace {
 namespace fs = std::filesystem;
 using Names = std::vector<std::string>;
 
-class FileLists : public ::testing::Test {
+class FileLists : public test::FolderTest {
  protected:
-  void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-lists-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
-  }
-  void TearDown() override { fs::remove_all(folder_); }
-
-  fs::path write(const std::string& name, const std::string& text = "") const {
-    fs::create_directories((folder_ / name).parent_path());
-    std::ofstream(folder_ / name, std::ios::binary) << text;
-    return folder_ / name;
-  }
   Names listed(const std::string& text) const {
     Names names;
-    for (const auto& file : read_path_list(write("list.txt", text))) names.push_back(file.name);
+    for (const auto& file : read_path_list(write_file("list.txt", text)))
+      names.push_back(file.name);
     return names;
   }
   Names below(const std::vector<fs::path>& paths) const {
@@ -41,8 +31,6 @@ class FileLists : public ::testing::Test {
     for (const auto& path : paths) names.push_back(path.lexically_relative(folder_).string());
     return names;
   }
-
-  fs::path folder_;
 };
 
 TEST_F(FileLists, AreReadAsPeopleSaveThem) {
@@ -54,15 +42,15 @@ TEST_F(FileLists, AreReadAsPeopleSaveThem) {
 }
 
 TEST_F(FileLists, AHashBelongsToTheNameOfAFileThatIsThere) {
-  write("film #1.mp4");
-  write("#2.mp4");
-  write("plain.mp4");
+  write_file("film #1.mp4");
+  write_file("#2.mp4");
+  write_file("plain.mp4");
   EXPECT_EQ(listed("film #1.mp4\nfilm #1.mp4 # good\n#2.mp4\nplain.mp4 # bad\n#plain.mp4\n"),
             (Names{"film #1.mp4", "film #1.mp4", "#2.mp4", "plain.mp4"}));
 }
 
 TEST_F(FileLists, PathsBeginAtTheListOrAtHome) {
-  const auto files = read_path_list(write("in/list.txt", "../a.mp4\n/b.mp4\n~/c.mp4\n"));
+  const auto files = read_path_list(write_file("in/list.txt", "../a.mp4\n/b.mp4\n~/c.mp4\n"));
   ASSERT_EQ(files.size(), 3U);
   EXPECT_EQ(files[0].path, folder_ / "in" / "../a.mp4");
   EXPECT_EQ(files[1].path, "/b.mp4");
@@ -89,10 +77,10 @@ TEST_F(FileLists, OtherFilesAreRefused) {
 bool is_mp4(const fs::path& path) { return path.extension() == ".mp4"; }
 
 TEST_F(FileLists, FoldersAreSearchedThroughLinksAndEachOnce) {
-  write("set/b/one.mp4");
-  write("set/two.mp4");
-  write("set/text.txt");
-  write("other/three.mp4");
+  write_file("set/b/one.mp4");
+  write_file("set/two.mp4");
+  write_file("set/text.txt");
+  write_file("other/three.mp4");
   fs::create_directory_symlink(folder_ / "other", folder_ / "set/a");
   fs::create_directory_symlink(folder_ / "set", folder_ / "other/back");
   fs::create_directory_symlink("b", folder_ / "set/again");
@@ -103,10 +91,10 @@ TEST_F(FileLists, FoldersAreSearchedThroughLinksAndEachOnce) {
 }
 
 TEST_F(FileLists, HiddenAndLostOnesArePassedOverAndCounted) {
-  write("one.mp4");
-  write("._one.mp4");
-  write(".DS_Store");
-  write(".trash/two.mp4");
+  write_file("one.mp4");
+  write_file("._one.mp4");
+  write_file(".DS_Store");
+  write_file(".trash/two.mp4");
   fs::create_symlink("gone", folder_ / "lost.mp4");
   fs::create_symlink("gone", folder_ / "lost.txt");
   const FoundFiles found = find_files(folder_, is_mp4);

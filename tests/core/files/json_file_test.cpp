@@ -6,16 +6,16 @@
 #include <filesystem>
 #include <string>
 
-#include "../../checkpoint/temporary_folder.h"
-#include "../resource_cap.h"
 #include "core/files/path_list.h"
 #include "core/files/read_file.h"
+#include "support/folder_test.h"
+#include "support/resource_cap.h"
 
 namespace oasis {
 namespace {
 
 using ::testing::HasSubstr;
-using BoundedFiles = checkpoint::TemporaryFolder;
+using BoundedFiles = test::FolderTest;
 
 std::string json_refusal(const std::string& text, const JsonLimits& most = {}) {
   return test::capped_refusal([&] { parse_json(text, "x.json", most); });

@@ -16,21 +16,15 @@
 #include "core/files/staged_folder.h"
 #include "core/files/write_file.h"
 #include "oasis/core/error.h"
+#include "support/folder_test.h"
 
 namespace oasis {
 namespace {
 
 namespace fs = std::filesystem;
 
-class OutputClaimTest : public testing::Test {
+class OutputClaimTest : public test::FolderTest {
  protected:
-  void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-claim-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
-  }
-  void TearDown() override { fs::remove_all(folder_); }
-
   std::set<std::string> names() const {
     std::set<std::string> all;
     for (const auto& entry : fs::directory_iterator(folder_)) all.insert(entry.path().filename());
@@ -48,8 +42,6 @@ class OutputClaimTest : public testing::Test {
     waitpid(child, &status, 0);
     ASSERT_EQ(status, 0);
   }
-
-  fs::path folder_;
 };
 
 TEST_F(OutputClaimTest, HasAnOutputForItself) {
@@ -107,7 +99,7 @@ TEST_F(OutputClaimTest, LongNamesFit) {
   EXPECT_NE(part, name_beside(folder_ / (letters + ".mp4"), ".part"));
   EXPECT_EQ(name_beside("a/frames/", ".part"), fs::path("a/frames.part"));
 
-  write_file(target, "text");
+  oasis::write_file(target, "text");
   EXPECT_EQ(fs::file_size(target), 4U);
   fs::remove(target);
   StagedFolder folder(target);
@@ -144,7 +136,7 @@ TEST_F(OutputClaimTest, ExchangesFolders) {
 
 TEST_F(OutputClaimTest, FilesAppearWholeOrNotAtAll) {
   const fs::path target = folder_ / "a.txt";
-  write_file(target, "old");
+  oasis::write_file(target, "old");
   {
     WholeFile unfinished(target);
     unfinished.write("ne", 2);
@@ -152,7 +144,7 @@ TEST_F(OutputClaimTest, FilesAppearWholeOrNotAtAll) {
   }
   EXPECT_EQ(names(), std::set<std::string>{"a.txt"});
   EXPECT_EQ(fs::file_size(target), 3U);
-  EXPECT_THROW(write_file(folder_ / "none/a.txt", "text"), Error);
+  EXPECT_THROW(oasis::write_file(folder_ / "none/a.txt", "text"), Error);
 }
 
 TEST_F(OutputClaimTest, OnlyOneHoldsALock) {

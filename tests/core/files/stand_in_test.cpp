@@ -5,16 +5,16 @@
 
 #include <fstream>
 
+#include "support/files.h"
+#include "support/temporary_folder.h"
+
 namespace oasis {
 namespace {
 
 std::string found_in(const std::string& content) {
-  const auto file =
-      std::filesystem::temp_directory_path() / ("oasis_stand_in_" + std::to_string(::getpid()));
-  std::ofstream(file, std::ios::binary) << content;
-  const std::string found = stand_in(file);
-  std::filesystem::remove(file);
-  return found;
+  const test::TemporaryFolder folder;
+  test::write_file(folder.path() / "file", content);
+  return stand_in(folder.path() / "file");
 }
 
 TEST(StandIn, NamesWhatIsThereAndTheWayOut) {

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "oasis/media/video_reader.h"
+#include "support/folder_test.h"
 
 // Folders of videos and photos through the whole program.
 
@@ -27,52 +28,35 @@ namespace {
 namespace fs = std::filesystem;
 using Names = std::set<std::string>;
 
-class FileSet : public testing::Test {
+class FileSet : public test::FolderTest {
  protected:
-  void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-files-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
-    fs::create_directory(folder_ / "in");
-  }
-  void TearDown() override { fs::remove_all(folder_); }
+  void SetUp() override { fs::create_directory(folder_ / "in"); }
 
   /// A clip or picture of a test pattern, in the test's folder.
   void put(const std::string& name, int frames = 3, const std::string& size = "32x24") const {
     fs::create_directories((folder_ / name).parent_path());
-    const std::string command =
-        fmt::format("ffmpeg -v error -y -f lavfi -i testsrc=s={} -frames:v {} '{}' 2>&1", size,
-                    frames, (folder_ / name).string());
-    ASSERT_EQ(std::system(command.c_str()), 0) << command;
+    make_clip(name, fmt::format("-f lavfi -i testsrc=s={} -frames:v {}", size, frames));
   }
 
-  std::string command(const std::string& arguments) const {
-    return "cd '" + folder_.string() + "' && exec " OASIS_BIN_DIR "/oasis-infer " + arguments +
-           " --model bicubic";
+  static std::string command(const std::string& arguments) {
+    return "exec oasis-infer " + arguments + " --model bicubic";
   }
 
   int run(const std::string& arguments) const {
-    const int status = std::system((command(arguments) + " >/dev/null 2>log").c_str());
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    return shell(command(arguments) + " >/dev/null 2>log");
   }
 
   /// Runs and returns how many files came to which end.
   std::map<std::string, int> states_after(const std::string& arguments, int code) const {
     EXPECT_EQ(run(arguments + " --json report.json"), code) << log();
     std::map<std::string, int> states;
-    const auto report = nlohmann::json::parse(read("report.json"));
+    const auto report = nlohmann::json::parse(read_file("report.json"));
     for (const auto& file : report["files"]) ++states[file["state"]];
     return states;
   }
 
   pid_t start(const std::string& arguments) const {
-    const std::string words = command(arguments) + " --quiet 2>/dev/null";
-    const pid_t child = fork();
-    if (child == 0) {
-      execl("/bin/sh", "sh", "-c", words.c_str(), nullptr);
-      _exit(99);
-    }
-    return child;
+    return test::start_shell(command(arguments) + " --quiet 2>/dev/null", folder_);
   }
 
   static int end_of(pid_t child) {
@@ -81,11 +65,7 @@ class FileSet : public testing::Test {
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   }
 
-  std::string read(const std::string& name) const {
-    std::ifstream stream(folder_ / name, std::ios::binary);
-    return {std::istreambuf_iterator<char>(stream), {}};
-  }
-  std::string log() const { return read("log"); }
+  std::string log() const { return read_file("log"); }
 
   /// All files below a folder.
   Names names_in(const std::string& folder) const {
@@ -103,8 +83,6 @@ class FileSet : public testing::Test {
     for (media::Frame frame; video->skip(frame);) ++frames;
     return video->damaged() ? -1 : frames;
   }
-
-  fs::path folder_;
 };
 
 TEST_F(FileSet, VideosAndPhotosAreMadeWithTheirFolders) {
@@ -156,18 +134,14 @@ TEST_F(FileSet, OnlyWhatIsWholeAndOfTheseOptionsIsSkipped) {
   EXPECT_EQ(states_after("in out --resume --overwrite", 6),
             (std::map<std::string, int>{{"done before", 1}, {"done", 1}, {"failed", 2}}));
   EXPECT_EQ(frames_of("out/2.mkv"), 4);
-  EXPECT_EQ(read("out/4.mov"), "mine");
+  EXPECT_EQ(read_file("out/4.mov"), "mine");
   EXPECT_EQ(states_after("in out --scale 2", 6), (std::map<std::string, int>{{"failed", 4}}));
   EXPECT_EQ(run("in in"), 2) << "the sources themselves";
 }
 
 TEST_F(FileSet, ADamagedSourceIsToldByEachRun) {
   put("in/whole.mp4");
-  const std::string make =
-      "ffmpeg -v error -f lavfi -i testsrc=s=96x64 -frames:v 50 -movflags "
-      "+faststart '" +
-      (folder_ / "in/broken.mp4").string() + "' 2>&1";
-  ASSERT_EQ(std::system(make.c_str()), 0);
+  make_clip("in/broken.mp4", "-f lavfi -i testsrc=s=96x64 -frames:v 50 -movflags +faststart");
   fs::resize_file(folder_ / "in/broken.mp4", fs::file_size(folder_ / "in/broken.mp4") * 2 / 3);
   using States = std::map<std::string, int>;
   EXPECT_EQ(states_after("in out", 5), (States{{"damaged", 1}, {"done", 1}}));
@@ -202,7 +176,7 @@ TEST_F(FileSet, TwoRunsShareAFolder) {
   const int codes[] = {end_of(one), end_of(two)};
   std::map<std::string, int> made;
   for (const char* name : {"1.json", "2.json"}) {
-    const auto report = nlohmann::json::parse(read(name));
+    const auto report = nlohmann::json::parse(read_file(name));
     for (const auto& file : report["files"]) {
       if (file["state"] == "done") ++made[file["input"]];
     }
@@ -264,17 +238,12 @@ TEST_F(FileSet, VerifyTellsWholeResultsFromOthers) {
 }
 
 TEST_F(FileSet, VerifyLooksAtTimesAndSound) {
-  const auto make = [&](const std::string& name, const std::string& arguments) {
-    const std::string ffmpeg =
-        fmt::format("cd '{}' && ffmpeg -v error -y {} {} 2>&1", folder_.string(), arguments, name);
-    ASSERT_EQ(std::system(ffmpeg.c_str()), 0) << ffmpeg;
-  };
-  make("a.mkv", "-f lavfi -i testsrc=s=32x24:d=2 -f lavfi -i sine=d=2 -c:a aac");
+  make_clip("a.mkv", "-f lavfi -i testsrc=s=32x24:d=2 -f lavfi -i sine=d=2 -c:a aac");
   ASSERT_EQ(run("a.mkv large.mkv"), 0) << log();
   EXPECT_EQ(run("a.mkv large.mkv --verify"), 0);
-  make("silent.mkv", "-i large.mkv -an -c copy");
-  make("short.mkv", "-i large.mkv -t 1 -i large.mkv -map 0:a -map 1:v -c copy");
-  make("slow.mkv", "-itsscale 1.1 -i large.mkv -i large.mkv -map 0:v -map 1:a -c copy");
+  make_clip("silent.mkv", "-i large.mkv -an -c copy");
+  make_clip("short.mkv", "-i large.mkv -t 1 -i large.mkv -map 0:a -map 1:v -c copy");
+  make_clip("slow.mkv", "-itsscale 1.1 -i large.mkv -i large.mkv -map 0:v -map 1:a -c copy");
   for (const char* name : {"silent.mkv", "short.mkv", "slow.mkv"}) {
     EXPECT_EQ(run(std::string("a.mkv ") + name + " --verify"), 1) << name;
   }

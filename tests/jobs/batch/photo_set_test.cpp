@@ -19,21 +19,16 @@
 
 #include "media/image/image_io.h"
 #include "media/image/photo_writer.h"
+#include "support/folder_test.h"
 
 namespace oasis::jobs {
 namespace {
 
 namespace fs = std::filesystem;
 
-class PhotoSet : public testing::Test {
+class PhotoSet : public test::FolderTest {
  protected:
-  void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-photos-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
-    fs::create_directory(folder_ / "in");
-  }
-  void TearDown() override { fs::remove_all(folder_); }
+  void SetUp() override { fs::create_directory(folder_ / "in"); }
 
   /// A picture of one gray, in the set or beside it.
   void put(const std::string& name, int width, int height, float gray = 0.5F) const {
@@ -55,25 +50,17 @@ class PhotoSet : public testing::Test {
 
   /// Runs the program in the test's folder.
   int run(const std::string& arguments) const {
-    const std::string command = "cd '" + folder_.string() + "' && " OASIS_BIN_DIR "/oasis-infer " +
-                                arguments + " --model bicubic >/dev/null 2>log";
-    const int status = std::system(command.c_str());
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+    return shell("oasis-infer " + arguments + " --model bicubic >/dev/null 2>log");
   }
 
-  std::string log() const { return contents(folder_ / "log"); }
-
-  static std::string contents(const fs::path& path) {
-    std::ifstream stream(path, std::ios::binary);
-    return {std::istreambuf_iterator<char>(stream), {}};
-  }
+  std::string log() const { return read_file(folder_ / "log"); }
 
   /// Names and contents of what lies in a folder.
   std::map<std::string, std::string> files_in(const std::string& folder) const {
     std::map<std::string, std::string> files;
     if (!fs::exists(folder_ / folder)) return files;
     for (const auto& entry : fs::directory_iterator(folder_ / folder)) {
-      files[entry.path().filename()] = contents(entry.path());
+      files[entry.path().filename()] = read_file(entry.path());
     }
     return files;
   }
@@ -86,8 +73,6 @@ class PhotoSet : public testing::Test {
     }
     return names;
   }
-
-  fs::path folder_;
 };
 
 TEST_F(PhotoSet, EachPhotoIsMadeUnderItsOwnName) {
@@ -99,7 +84,7 @@ TEST_F(PhotoSet, EachPhotoIsMadeUnderItsOwnName) {
   EXPECT_EQ(second.frame.height, 96);
   EXPECT_NEAR(second.frame.rgb[100], 0.4F, 0.01);
   EXPECT_NEAR(media::read_image(folder_ / "out/3.jpg").frame.rgb[100], 0.6F, 0.01);
-  const auto report = nlohmann::json::parse(contents(folder_ / "report.json"));
+  const auto report = nlohmann::json::parse(read_file(folder_ / "report.json"));
   EXPECT_EQ(report["frames"], 3);
   ASSERT_EQ(report["photos"].size(), 3);
   EXPECT_EQ(report["photos"][1]["output_size"], nlohmann::json({64, 96}));
@@ -143,7 +128,7 @@ TEST_F(PhotoSet, FramesOfAFilmStayOne) {
 TEST_F(PhotoSet, ABrokenPhotoIsNamedAndPassedOver) {
   put_three();
   std::ofstream(folder_ / "in/broken.jpg") << "no picture";
-  const std::string half = contents(folder_ / "in/3.jpg");
+  const std::string half = read_file(folder_ / "in/3.jpg");
   std::ofstream(folder_ / "in/half.jpg") << half.substr(0, half.size() - 20);
   EXPECT_EQ(run("in out"), 5);
   EXPECT_EQ(names_of("out"), (std::set<std::string>{"1.png", "2.png", "3.jpg"}));
@@ -158,11 +143,9 @@ TEST_F(PhotoSet, ABrokenPhotoIsNamedAndPassedOver) {
 
 TEST_F(PhotoSet, WhatCannotBeWrittenBecomesPngAndNothingIsOverwritten) {
   put("in/a.png", 24, 16, 0.2F);
-  const std::string make =
-      "cd '" + folder_.string() + "' && ffmpeg -v error -i in/a.png -vf scale=";
-  for (const std::string name : {"12:8 in/a.bmp", "16:8 in/a.tif", "20:8 in/b.tif"}) {
-    ASSERT_EQ(std::system(std::string(make).append(name).c_str()), 0);
-  }
+  make_clip("in/a.bmp", "-i in/a.png -vf scale=12:8");
+  make_clip("in/a.tif", "-i in/a.png -vf scale=16:8");
+  make_clip("in/b.tif", "-i in/a.png -vf scale=20:8");
   ASSERT_EQ(run("in out"), 0) << log();
   EXPECT_EQ(names_of("out"), (std::set<std::string>{"a.png", "a.bmp.png", "a.tif.png", "b.png"}));
   EXPECT_EQ(media::read_image(folder_ / "out/a.png").frame.width, 96);
@@ -207,7 +190,7 @@ TEST_F(PhotoSet, GoesOnWithWhatIsMissing) {
   ASSERT_EQ(run("in out --resume --json report.json"), 0) << log();
   EXPECT_EQ(files_in("out"), whole);
   EXPECT_EQ(fs::last_write_time(folder_ / "out/1.png"), kept);
-  const auto report = nlohmann::json::parse(contents(folder_ / "report.json"));
+  const auto report = nlohmann::json::parse(read_file(folder_ / "report.json"));
   EXPECT_EQ(report["frames"], 1);
   EXPECT_EQ(report["frames_done_before"], 2);
   EXPECT_EQ(run("in out --resume"), 0);
@@ -215,15 +198,9 @@ TEST_F(PhotoSet, GoesOnWithWhatIsMissing) {
 
 TEST_F(PhotoSet, AnInterruptLeavesWholePhotos) {
   for (int i = 0; i < 40; ++i) put("in/" + std::to_string(i) + ".png", 300, 200 + 2 * i);
-  const std::string in = folder_ / "in", out = folder_ / "out";
   for (const int signal : {SIGINT, SIGKILL}) {
-    const pid_t child = fork();
-    ASSERT_GE(child, 0);
-    if (child == 0) {
-      execl(OASIS_BIN_DIR "/oasis-infer", "oasis-infer", in.c_str(), out.c_str(), "--model",
-            "bicubic", "--resume", "--quiet", nullptr);
-      _exit(99);
-    }
+    const pid_t child =
+        test::start_shell("exec oasis-infer in out --model bicubic --resume --quiet", folder_);
     const fs::path sign = folder_ / "out" / (signal == SIGINT ? "1.png" : "12.png");
     for (int i = 0; i < 8000 && !fs::exists(sign); ++i) {
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
@@ -239,7 +216,7 @@ TEST_F(PhotoSet, AnInterruptLeavesWholePhotos) {
     for (const std::string& name : names_of("out")) {
       if (!name.ends_with(".png")) continue;
       ++photos;
-      EXPECT_EQ(media::read_image(std::filesystem::path(out) / name).frame.width, 1200) << name;
+      EXPECT_EQ(media::read_image(folder_ / "out" / name).frame.width, 1200) << name;
     }
     EXPECT_GE(photos, 1);
     EXPECT_LT(photos, 40);
@@ -256,8 +233,8 @@ TEST_F(PhotoSet, OnePhotoGoesByTheNameOfItsOutput) {
   put("a.png", 24, 16);
   ASSERT_EQ(run("a.png OUT.PNG"), 0) << log();
   ASSERT_EQ(run("a.png b.JPG --crf 0"), 0) << log();
-  EXPECT_EQ(contents(folder_ / "OUT.PNG").substr(1, 3), "PNG");
-  EXPECT_EQ(contents(folder_ / "b.JPG").substr(0, 2), "\xFF\xD8");
+  EXPECT_EQ(read_file(folder_ / "OUT.PNG").substr(1, 3), "PNG");
+  EXPECT_EQ(read_file(folder_ / "b.JPG").substr(0, 2), "\xFF\xD8");
   EXPECT_EQ(run("a.png b.JPG"), 2);
   EXPECT_EQ(run("a.png b.JPG --overwrite"), 0);
   EXPECT_EQ(run("a.png c.webp"), 2);
@@ -267,12 +244,10 @@ TEST_F(PhotoSet, OnePhotoGoesByTheNameOfItsOutput) {
 
 TEST_F(PhotoSet, TransparencyIsEnlargedWithoutFringes) {
   // A red disc of soft edge, with hidden green around it.
-  const std::string make =
-      "cd '" + folder_.string() +
-      "' && ffmpeg -v error -f lavfi -i \"color=red:s=64x48,format=rgba,"
-      "geq=r='255*lt(hypot(X-32,Y-24),16)':g='255*gte(hypot(X-32,Y-24),16)':b=0:"
-      "a='clip(255*(16-hypot(X-32,Y-24)),0,255)'\" -frames:v 1 logo.png 2>log";
-  ASSERT_EQ(std::system(make.c_str()), 0) << log();
+  make_clip("logo.png",
+            "-f lavfi -i \"color=red:s=64x48,format=rgba,"
+            "geq=r='255*lt(hypot(X-32,Y-24),16)':g='255*gte(hypot(X-32,Y-24),16)':b=0:"
+            "a='clip(255*(16-hypot(X-32,Y-24)),0,255)'\" -frames:v 1");
   ASSERT_EQ(run("logo.png large.png"), 0) << log();
   ASSERT_EQ(run("logo.png large.jpg"), 0);
   EXPECT_NE(log().find("transparency"), std::string::npos) << log();

@@ -22,6 +22,7 @@
 #include "jobs/resume/journal.h"
 #include "jobs/upscale_file.h"
 #include "media/image/image_io.h"
+#include "support/folder_test.h"
 
 namespace oasis::jobs {
 namespace {
@@ -29,12 +30,9 @@ namespace {
 namespace fs = std::filesystem;
 
 /// Jobs on six frames of 35x26, in this process.
-class PlannedJob : public testing::Test {
+class PlannedJob : public test::FolderTest {
  protected:
   void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-plan-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
     setenv("OASIS_MODELS_DIR", (folder_ / "models").c_str(), 1);
     catalogue::allow_downloads(false);
     Progress::silence(true);
@@ -54,7 +52,6 @@ class PlannedJob : public testing::Test {
     Progress::silence(false);
     catalogue::allow_downloads(true);
     unsetenv("OASIS_MODELS_DIR");
-    fs::remove_all(folder_);
   }
 
   std::string model_of(std::int64_t scale) const {
@@ -105,8 +102,6 @@ class PlannedJob : public testing::Test {
     options.film = share;
     return upscale_file(options);
   }
-
-  fs::path folder_;
 };
 
 TEST_F(PlannedJob, ABatchNoticesAnotherPrecisionAndNoReuse) {
@@ -170,8 +165,7 @@ TEST_F(PlannedJob, ARestorerRunsBeforeAnUpscaler) {
 TEST_F(PlannedJob, ThePreviewShowsAModelOfAnotherScale) {
   FileOptions options = job("page.html", model_of(8));
   options.input /= "0.png";
-  std::ifstream stream(write_preview(options));
-  const std::string page(std::istreambuf_iterator<char>(stream), {});
+  const std::string page = test::read_file(write_preview(options));
   const auto begin = page.find('>', page.find("id=\"data\"")) + 1;
   const auto data =
       nlohmann::json::parse(page.substr(begin, page.find("</script>", begin) - begin));

@@ -16,6 +16,8 @@
 #include <thread>
 #include <vector>
 
+#include "support/folder_test.h"
+
 namespace oasis::jobs {
 namespace {
 
@@ -44,24 +46,8 @@ TEST(FilmParts, BeginAtCutsWhereThereAreAny) {
   EXPECT_EQ(divided({}, 3, false), (Bounds{0, 100}));
 }
 
-class FilmProgram : public testing::Test {
+class FilmProgram : public test::FolderTest {
  protected:
-  void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-film-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
-  }
-  void TearDown() override { fs::remove_all(folder_); }
-
-  int shell(const std::string& command) const {
-    const int status =
-        std::system(fmt::format("cd '{}' && {} >said 2>&1", folder_.string(), command).c_str());
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-  }
-  std::string said() const {
-    std::ifstream stream(folder_ / "said");
-    return {std::istreambuf_iterator<char>(stream), {}};
-  }
   int run(const std::string& arguments) const {
     return shell(OASIS_BIN_DIR "/oasis-infer " + arguments);
   }
@@ -71,8 +57,6 @@ class FilmProgram : public testing::Test {
     EXPECT_EQ(shell("ffmpeg -v error -i " + name + " -map 0 -c:s copy -f framehash -"), 0);
     return said();
   }
-
-  fs::path folder_;
 };
 
 TEST_F(FilmProgram, PartsGiveTheFilmOfOneRun) {
@@ -138,14 +122,8 @@ TEST_F(FilmProgram, AKilledPartGoesOnInTheMiddleOfAScene) {
   ASSERT_EQ(run("film.mkv whole.mkv" + options), 0) << said();
   ASSERT_EQ(run("film.mkv large.mkv --plan 2" + options), 0) << said();
   ASSERT_EQ(run("film.mkv large.mkv --part 1" + options), 0) << said();
-  const std::string second =
-      "cd '" + folder_.string() +
-      "' && exec " OASIS_BIN_DIR "/oasis-infer film.mkv large.mkv --quiet --part 2" + options;
-  const pid_t child = fork();
-  if (child == 0) {
-    execl("/bin/sh", "sh", "-c", second.c_str(), nullptr);
-    _exit(99);
-  }
+  const pid_t child =
+      test::start_shell("exec oasis-infer film.mkv large.mkv --quiet --part 2" + options, folder_);
   const fs::path begun = folder_ / "large.mkv.part.d/part-2/000002.packets";
   for (int i = 0; i < 6000 && !fs::exists(begun); ++i) {
     std::this_thread::sleep_for(std::chrono::milliseconds(5));

@@ -15,6 +15,8 @@
 #include <string>
 #include <thread>
 
+#include "support/folder_test.h"
+
 // `--resume` against kill -9 at random moments and a disk that is full for a while.
 // OASIS_KILLS=20 does it longer than the tests do by themselves.
 
@@ -30,22 +32,15 @@ struct KilledModel {
   const char* model;  ///< and more options
 };
 
-class KilledRuns : public testing::TestWithParam<KilledModel> {
+class KilledRuns : public test::FolderTest, public testing::WithParamInterface<KilledModel> {
  protected:
   void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-kills-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
     options_ = fmt::format("--model {} --resume --part-frames {} --chunk {} --overlap 3",
                            GetParam().model, kPart, kChunk);
-    const std::string film =
-        "ffmpeg -v error -f lavfi -i "
-        "'testsrc=s=48x32:d=4[a];testsrc2=s=48x32:d=12[b];[a][b]concat' "
-        "-f lavfi -i sine=d=16 -pix_fmt yuv420p '" +
-        (folder_ / "film.mkv").string() + "'";
-    ASSERT_EQ(std::system(film.c_str()), 0);
+    make_clip("film.mkv",
+              "-f lavfi -i 'testsrc=s=48x32:d=4[a];testsrc2=s=48x32:d=12[b];[a][b]concat' "
+              "-f lavfi -i sine=d=16 -pix_fmt yuv420p");
   }
-  void TearDown() override { fs::remove_all(folder_); }
 
   static int kills() {
     const char* wanted = std::getenv("OASIS_KILLS");
@@ -55,22 +50,10 @@ class KilledRuns : public testing::TestWithParam<KilledModel> {
   /// Starts to make `output`. On a full disk, for which the limit of its files stands, no part
   /// fits.
   pid_t start(const std::string& output, bool full) const {
-    const std::string words =
-        fmt::format("cd '{}' && exec {} film.mkv {} --progress json --json report.json {} 2>said",
-                    folder_.string(), OASIS_BIN_DIR "/oasis-infer", output, options_);
-    const pid_t child = fork();
-    if (child != 0) return child;
-    if (full) {
-      const rlimit limit{4000, RLIM_INFINITY};
-      setrlimit(RLIMIT_FSIZE, &limit);
-    }
-    execl("/bin/sh", "sh", "-c", words.c_str(), nullptr);
-    _exit(99);
-  }
-
-  std::string read(const std::string& name) const {
-    std::ifstream stream(folder_ / name, std::ios::binary);
-    return {std::istreambuf_iterator<char>(stream), {}};
+    return test::start_shell(
+        fmt::format("exec {} oasis-infer film.mkv {} --progress json --json report.json {} 2>said",
+                    full ? "prlimit --fsize=4000:" : "", output, options_),
+        folder_);
   }
 
   /// Frames in whole parts.
@@ -94,7 +77,6 @@ class KilledRuns : public testing::TestWithParam<KilledModel> {
     return done;
   }
 
-  fs::path folder_;
   std::string options_;
 };
 
@@ -102,8 +84,8 @@ TEST_P(KilledRuns, GiveTheSameFileAndLoseAPartAtMost) {
   std::mt19937 random(42);
   int status = 0;
   waitpid(start("whole.mkv", false), &status, 0);
-  ASSERT_EQ(status, 0) << read("said");
-  const std::string whole = read("whole.mkv");
+  ASSERT_EQ(status, 0) << read_file("said");
+  const std::string whole = read_file("whole.mkv");
   int killed = 0, full_ends = 0, finished = 0, told = 0;
   while (killed < kills() || finished == 0) {
     const bool last = killed >= kills();
@@ -115,7 +97,7 @@ TEST_P(KilledRuns, GiveTheSameFileAndLoseAPartAtMost) {
     // run gets a part further, however busy the machine is.
     const bool further = !full && killed % 2 == 0;
     for (int i = 0; !last && i < 6000 && !fs::exists(folder_ / "out.mkv"); ++i) {
-      const std::string said = read("said");
+      const std::string said = read_file("said");
       if (said.find("error: ") != std::string::npos) break;
       if (said.find(" -> ") != std::string::npos && (!further || kept() > before)) break;
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
@@ -129,10 +111,10 @@ TEST_P(KilledRuns, GiveTheSameFileAndLoseAPartAtMost) {
     waitpid(child, &status, 0);
     if (fs::exists(folder_ / "out.mkv")) {
       EXPECT_FALSE(full);
-      EXPECT_TRUE(read("out.mkv") == whole) << "after " << killed << " kills";
+      EXPECT_TRUE(read_file("out.mkv") == whole) << "after " << killed << " kills";
       if (WIFEXITED(status)) {  // else it was killed on its last metres
-        EXPECT_EQ(WEXITSTATUS(status), 0) << read("said");
-        const auto report = nlohmann::json::parse(read("report.json"));
+        EXPECT_EQ(WEXITSTATUS(status), 0) << read_file("said");
+        const auto report = nlohmann::json::parse(read_file("report.json"));
         EXPECT_EQ(report["frames_done_before"], before);
         EXPECT_EQ(report["frames"], kFrames - before);
         EXPECT_FALSE(fs::exists(folder_ / "out.mkv.part.d"));
@@ -143,15 +125,15 @@ TEST_P(KilledRuns, GiveTheSameFileAndLoseAPartAtMost) {
       continue;
     }
     if (WIFEXITED(status)) {  // it said that nothing can be written, and ended
-      EXPECT_TRUE(full) << read("said");
-      EXPECT_EQ(WEXITSTATUS(status), 1) << read("said");
+      EXPECT_TRUE(full) << read_file("said");
+      EXPECT_EQ(WEXITSTATUS(status), 1) << read_file("said");
       ++full_ends;
     } else {
       EXPECT_EQ(WTERMSIG(status), SIGKILL);
       ++killed;
     }
     EXPECT_GE(kept(), before) << "finished parts are lost";
-    EXPECT_LE(before + made() - kept(), kPart + kChunk) << read("said");
+    EXPECT_LE(before + made() - kept(), kPart + kChunk) << read_file("said");
     told += made() > 0 ? 1 : 0;
   }
   RecordProperty("ends on a full disk", full_ends);

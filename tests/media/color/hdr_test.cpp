@@ -9,6 +9,7 @@ extern "C" {
 #include "media/color/color_conversion.h"
 #include "media/color/picture_kind.h"
 #include "oasis/core/error.h"
+#include "support/files.h"
 
 namespace oasis::media {
 namespace {
@@ -92,8 +93,7 @@ TEST_F(Hdr, IsRefusedWhereACodecHasEightBits) {
 TEST_F(Hdr, IsMarkedInPng) {
   const std::string source = clip("source.mkv", "smpte2084", "yuv420p");
   copy(source, at("frames"));
-  std::ifstream file(at("frames/000001.png"), std::ios::binary);
-  const std::string png{std::istreambuf_iterator<char>(file), {}};
+  const std::string png = test::read_file(at("frames/000001.png"));
   // BT.2020, PQ, RGB, full range, and the checksum that zlib gives.
   const std::string mark =
       std::string("\0\0\0\x04", 4) + "cICP" + std::string("\x09\x10\0\x01\x4d\x23\x23\xfe", 8);

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "../media_fixture.h"
+#include "support/files.h"
 
 namespace oasis::media {
 namespace {
@@ -128,8 +129,7 @@ TEST_F(RandomAccess, ClocksMayBeginAnew) {
   const std::string options = kMoving + std::string("-c:v libx264 -g 20 -f mpegts");
   const std::string later = "-vf negate -c:v libx264 -g 20 -f mpegts";
   std::ofstream(at("joined.ts"), std::ios::binary)
-      << std::ifstream(make("a.ts", options), std::ios::binary).rdbuf()
-      << std::ifstream(make("b.ts", kMoving + later), std::ios::binary).rdbuf();
+      << test::read_file(make("a.ts", options)) << test::read_file(make("b.ts", kMoving + later));
   const Film film(at("joined.ts"));
   EXPECT_EQ(film.frames.size(), 250U);
   EXPECT_EQ(film.wrong(), std::vector<std::int64_t>());

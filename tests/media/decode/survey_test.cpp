@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "../media_fixture.h"
+#include "support/files.h"
 
 namespace oasis::media {
 namespace {
@@ -13,7 +14,7 @@ class SurveyTest : public MediaTest {
  protected:
   std::string concatenate(const std::string& name, const std::vector<std::string>& parts) {
     std::ofstream out(at(name), std::ios::binary);
-    for (const auto& part : parts) out << std::ifstream(part, std::ios::binary).rdbuf();
+    for (const auto& part : parts) out << test::read_file(part);
     return at(name);
   }
 

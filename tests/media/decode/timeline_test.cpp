@@ -5,6 +5,7 @@
 
 #include "../media_fixture.h"
 #include "oasis/core/error.h"
+#include "support/files.h"
 
 // Times of broadcasts, of joined recordings and of pictures that stand still.
 
@@ -24,7 +25,7 @@ class TimelineTest : public MediaTest {
 
   std::string join(const std::string& name, const std::vector<std::string>& parts) {
     std::ofstream out(at(name), std::ios::binary);
-    for (const auto& part : parts) out << std::ifstream(part, std::ios::binary).rdbuf();
+    for (const auto& part : parts) out << test::read_file(part);
     return at(name);
   }
 

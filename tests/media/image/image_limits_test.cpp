@@ -5,17 +5,17 @@
 #include <filesystem>
 #include <string>
 
-#include "../../checkpoint/temporary_folder.h"
-#include "../../core/resource_cap.h"
 #include "media/image/image_io.h"
 #include "media/image/photo_reader.h"
 #include "media/image/picture_header.h"
 #include "oasis/media/video_reader.h"
+#include "support/folder_test.h"
+#include "support/resource_cap.h"
 
 namespace oasis::media {
 namespace {
 
-class ImageLimits : public checkpoint::TemporaryFolder {
+class ImageLimits : public test::FolderTest {
  protected:
   /// A small image whose header states another size.
   std::filesystem::path declaring(const std::string& name, std::uint32_t side) const {

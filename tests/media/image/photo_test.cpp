@@ -19,6 +19,8 @@
 #include "media/result_mark.h"
 #include "media/stored_bytes.h"
 #include "oasis/core/error.h"
+#include "support/files.h"
+#include "support/programs.h"
 
 namespace oasis::media {
 namespace {
@@ -109,8 +111,7 @@ TEST_F(PhotoTest, CamerasNotesTurnEveryFormatUpright) {
 
 TEST_F(PhotoTest, ATurnedTiffIsTurnedOnce) {
   const std::string path = make("a.tif", "-f lavfi -i testsrc2=s=52x38,format=rgb24 -frames:v 1");
-  std::ifstream file(path, std::ios::binary);
-  std::string bytes{std::istreambuf_iterator<char>(file), {}};
+  std::string bytes = test::read_file(path);
   // That it is a picture of its own may be left out, and gives room for a turn.
   const std::size_t own = bytes.find("\xFE\0\x04\0\x01\0\0\0\0"s);
   const std::size_t strips = bytes.find("\x11\x01\x04\0"s, own);
@@ -207,8 +208,7 @@ TEST_F(PhotoTest, AMarkHoldsUntilTheFileIsChanged) {
     EXPECT_EQ(samples(path, "rgb24"), before);
     EXPECT_NEAR(read_image(path).frame.plane(0)[0], 1, 0.02) << name;
     // Another program puts in a comment, or a byte behind the end.
-    std::ifstream file(path, std::ios::binary);
-    std::string bytes{std::istreambuf_iterator<char>(file), {}};
+    std::string bytes = test::read_file(path);
     std::ofstream(at("b"), std::ios::binary) << bytes.insert(bytes.size() / 2, "comment");
     EXPECT_EQ(work_of_result(at("b")), "");
     std::ofstream(path, std::ios::binary | std::ios::app) << 'x';
@@ -226,8 +226,7 @@ TEST_F(PhotoTest, PlayersPassOverTheMarkOfAVideo) {
     mark_result(path, "0123456789abcdef");
     EXPECT_EQ(work_of_result(path), "0123456789abcdef") << name;
     EXPECT_EQ(samples(path, "rgb24"), before) << name;
-    const std::string check = "ffmpeg -v warning -i '" + path + "' -f null - 2>&1 | grep -q .";
-    EXPECT_NE(std::system(check.c_str()), 0) << "FFmpeg complains of " << name;
+    EXPECT_EQ(test::run_shell("ffmpeg -v warning -i '" + path + "' -f null -").output, "") << name;
     std::filesystem::resize_file(path, std::filesystem::file_size(path) - 1);
     EXPECT_EQ(work_of_result(path), "") << name;
   }
@@ -280,8 +279,8 @@ TEST_F(PhotoTest, SaysWhichPicturesThisFFmpegCannotDecode) {
   EXPECT_THAT(reason("a.heic", false), testing::HasSubstr("image in HEIC"));
   EXPECT_THAT(reason("a.heic", true), testing::HasSubstr("libheif"));
 
-  std::ifstream file(make("a.tif", "-f lavfi -i testsrc2=s=52x38,format=rgb24 -frames:v 1"));
-  std::string strips{std::istreambuf_iterator<char>(file), {}};
+  std::string strips =
+      test::read_file(make("a.tif", "-f lavfi -i testsrc2=s=52x38,format=rgb24 -frames:v 1"));
   const std::size_t height = strips.find("\x16\x01\x04\0"s);  // of a strip
   ASSERT_NE(height, std::string::npos);
   std::ofstream(at("b.tif")) << strips.replace(height, 1, "\x42");  // as a tile's width

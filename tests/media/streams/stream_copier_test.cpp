@@ -3,6 +3,7 @@
 #include <iterator>
 
 #include "../media_fixture.h"
+#include "support/files.h"
 
 // What becomes of a source's other streams, covers, captions and notes.
 
@@ -236,8 +237,7 @@ TEST_F(StreamCopierTest, DamagedSoundIsLeftOutAndTheRestKept) {
   const std::string whole = make("whole.ts", std::string(kPicture) +
                                                  "-f lavfi -i sine=d=1 -c:v libx264 -pix_fmt "
                                                  "yuv420p -g 12 -c:a aac");
-  std::ifstream file(whole, std::ios::binary);
-  std::string bytes((std::istreambuf_iterator<char>(file)), {});
+  std::string bytes = test::read_file(whole);
   constexpr std::size_t kPacket = 188;
   const std::size_t count = bytes.size() / kPacket;
   bytes.erase(count / 3 * kPacket, count / 6 * kPacket);  // the antenna moved

@@ -13,19 +13,14 @@
 
 #include "nn/custom_kernels.h"
 #include "oasis/core/error.h"
+#include "support/folder_test.h"
 
 namespace oasis::nn::self_check {
 namespace {
 
-class RunChecks : public testing::Test {
+class RunChecks : public test::FolderTest {
  protected:
-  void SetUp() override {
-    std::string name = (std::filesystem::temp_directory_path() / "oasis-verdicts-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
-    cache_ = {folder_ / "new" / "gpu.txt", "a GPU, a driver, a build"};
-  }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
+  void SetUp() override { cache_ = {folder_ / "new" / "gpu.txt", "a GPU, a driver, a build"}; }
 
   /// As a new process would, with `gelu_` deciding what the GELU kernel does.
   Verdicts start() {
@@ -48,7 +43,6 @@ class RunChecks : public testing::Test {
     return verdicts;
   }
 
-  std::filesystem::path folder_;
   VerdictCache cache_;
   std::function<Deviation()> gelu_ = [] { return Deviation{7, "element 3 is wrong"}; };
   std::vector<CudaKernel> checked_;

@@ -6,6 +6,7 @@
 #include <torch/csrc/distributed/c10d/TCPStore.hpp>
 
 #include "../train_program.h"
+#include "support/programs.h"
 
 namespace oasis::train {
 namespace {
@@ -68,7 +69,8 @@ TEST_F(Cluster, TheSlurmScriptPassesItsCpusToSrun) {
       "PATH='{0}':$PATH SLURM_SUBMIT_DIR='{0}' SLURM_JOB_ID=7 SLURM_JOB_NODELIST=node1 "
       "SLURM_CPUS_PER_TASK=12 bash '{1}/scripts/train_slurm.sbatch'",
       folder_.string(), OASIS_SOURCE_DIR);
-  EXPECT_EQ(std::system(command.c_str()), 0);
+  const auto [status, output] = test::run_shell(command);
+  EXPECT_EQ(status, 0) << output;
 }
 
 }  // namespace

@@ -19,6 +19,7 @@
 #include "checkpoint/safetensors.h"
 #include "data/packed_samples.h"
 #include "model/oasis/oasis_model.h"
+#include "support/programs.h"
 #include "train/run/training_log.h"
 
 namespace oasis::train::testing {
@@ -79,12 +80,8 @@ class TwinRun {
   static constexpr const char* kFixtures = OASIS_SOURCE_DIR "/tests/train/twin/";
 
   void run(const std::string& command) const {
-    const std::string line = fmt::format("cd '{}' && '{}'/{} >output.txt 2>&1",
-                                         (folder_ / "").string(), OASIS_BIN_DIR, command);
-    if (std::system(line.c_str()) == 0) return;
-    std::ifstream output(folder_ / "output.txt");
-    throw std::runtime_error(
-        fmt::format("{}: {}", command, std::string(std::istreambuf_iterator<char>(output), {})));
+    const auto [status, output] = test::run_shell(command, folder_ / "");
+    if (status != 0) throw std::runtime_error(fmt::format("{}: {}", command, output));
   }
 
   /// As `Twin.fill`: one random stream per file, drawn in the order of the names.

@@ -11,7 +11,7 @@
 #include <limits>
 #include <string>
 
-#include "oasis/core/error.h"
+#include "support/error_of.h"
 
 namespace oasis::test {
 
@@ -47,12 +47,7 @@ class ResourceCap {
 template <typename Action>
 std::string capped_refusal(const Action& action) {
   const ResourceCap cap;
-  try {
-    action();
-  } catch (const Error& error) {
-    return error.what();
-  }
-  return "";
+  return error_of(action);
 }
 
 /// Expects that `read(make(10 * count))` takes less than 40 times the CPU time of
