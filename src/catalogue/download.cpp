@@ -147,10 +147,26 @@ Failure failed_status(long status) {
   }
 }
 
-Failure failure_of(CURLcode code, const Transfer& transfer, const char* detail) {
-  const std::string text = code == CURLE_ABORTED_BY_CALLBACK ? "no response in time"
-                           : *detail != '\0'                 ? detail
-                                                             : curl_easy_strerror(code);
+double connect_limit(const Patience& patience) {
+  return patience.begin_seconds > 0 ? std::min(patience.connect_seconds, patience.begin_seconds)
+                                    : patience.connect_seconds;
+}
+
+/// Which time limit ended the request, if it was one of ours; else libcurl's own words.
+std::string describe_end(CURLcode code, const Transfer& transfer, const Patience& patience,
+                         const char* detail) {
+  if (code == CURLE_ABORTED_BY_CALLBACK) {
+    return fmt::format("no response within {:.2g} s", patience.begin_seconds);
+  }
+  curl_off_t connected = 0;
+  curl_easy_getinfo(transfer.curl, CURLINFO_PRETRANSFER_TIME_T, &connected);
+  if (code == CURLE_OPERATION_TIMEDOUT && connected == 0) {
+    return fmt::format("no connection within {:.2g} s", connect_limit(patience));
+  }
+  return *detail != '\0' ? detail : curl_easy_strerror(code);
+}
+
+Failure failure_of(CURLcode code, const Transfer& transfer, const std::string& text) {
   switch (code) {
     case CURLE_OK:
       if (transfer.part.bytes() >= transfer.size) return {};
@@ -217,10 +233,7 @@ Failure request(const Download& file, PartFile& part, const Patience& patience, 
   set(CURLOPT_FAILONERROR, 1L);
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_QUICK_EXIT, 1L);  // does not wait for a name server that stays silent
-  const double connect = patience.begin_seconds > 0
-                             ? std::min(patience.connect_seconds, patience.begin_seconds)
-                             : patience.connect_seconds;
-  set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(1000 * connect));
+  set(CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(1000 * connect_limit(patience)));
   set(CURLOPT_LOW_SPEED_LIMIT, 1L);
   set(CURLOPT_LOW_SPEED_TIME, static_cast<long>(patience.stall_seconds));
   if (part.bytes() > 0) set(CURLOPT_RANGE, rest.c_str());
@@ -236,7 +249,7 @@ Failure request(const Download& file, PartFile& part, const Patience& patience, 
   set(CURLOPT_XFERINFODATA, &transfer);
   const CURLcode code = curl_easy_perform(curl.get());
   throw_if_interrupted();
-  return failure_of(code, transfer, detail.c_str());
+  return failure_of(code, transfer, describe_end(code, transfer, patience, detail.c_str()));
 }
 
 void pause(double seconds) {

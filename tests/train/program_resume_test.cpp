@@ -20,15 +20,15 @@ class Resume : public TrainProgram {
 };
 
 TEST_F(Resume, AKilledRunEndsWithTheBitsOfAStraightOne) {
-  ASSERT_EQ(run("straight", steps(20)), 0) << log("straight");
   const pid_t first = start("killed", steps(100000, {"--set", "train.save_every=10"}));
   ASSERT_TRUE(reaches("killed", 10)) << log("killed");
   std::this_thread::sleep_for(std::chrono::milliseconds(250));  // a few steps
   kill(first, SIGKILL);
   ASSERT_EQ(wait_for(first), -SIGKILL);
-  ASSERT_EQ(newest("killed"), 10) << "the machine was too slow to kill it in time";
-  ASSERT_EQ(run("killed", steps(20, {"--resume", "auto", "--set", "data.threads=3", "--set",
-                                     "data.ahead=7"})),
+  const std::int64_t end = newest("killed") + 10;  // however late the signal came
+  ASSERT_EQ(run("straight", steps(end)), 0) << log("straight");
+  ASSERT_EQ(run("killed", steps(end, {"--resume", "auto", "--set", "data.threads=3", "--set",
+                                      "data.ahead=7"})),
             0)
       << log("killed");
   expect_same_model("straight", "killed");
