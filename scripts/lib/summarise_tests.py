@@ -1,4 +1,4 @@
-"""Prints how many test cases passed, failed and were skipped, and why they were skipped.
+"""Prints how many test cases passed, failed and were skipped, and why they were skipped, and names the slowest.
 
     summarise_tests.py FOLDER...
 
@@ -14,17 +14,20 @@ from typing import NamedTuple, Optional
 from xml.etree import ElementTree
 
 NAMES_SHOWN = 3
+SLOWEST_SHOWN = 20
 
 
 class Case(NamedTuple):
     name: str
     outcome: str  # passed, failed or skipped
     reason: str = ""
+    seconds: float = 0
 
 
 def case_of(element: ElementTree.Element, name: str) -> Case:
+    seconds = float(element.get("time", 0))
     if element.find("failure") is not None:
-        return Case(name, "failed")
+        return Case(name, "failed", seconds=seconds)
     skipped = element.find("skipped")
     if skipped is not None:
         # GoogleTest's first line is the place in the source.
@@ -32,7 +35,7 @@ def case_of(element: ElementTree.Element, name: str) -> Case:
         return Case(name, "skipped", " ".join(message.split()) or "no reason given")
     if element.get("status") in ("notrun", "disabled"):
         return Case(name, "skipped", "disabled")
-    return Case(name, "passed")
+    return Case(name, "passed", seconds=seconds)
 
 
 def elements_in(report: Path) -> Optional[list[ElementTree.Element]]:
@@ -68,6 +71,11 @@ def some_of(names: list[str]) -> str:
 
 def main(folders: list[str]) -> None:
     cases = [case for folder in folders for case in cases_in(Path(folder))]
+    slowest = sorted((case for case in cases if case.seconds > 0), key=lambda case: -case.seconds)[:SLOWEST_SHOWN]
+    if slowest:
+        print(f"The {len(slowest)} slowest cases:")
+    for case in slowest:
+        print(f"  {case.seconds:5.1f} s  {case.name}")
     counts = Counter(case.outcome for case in cases)
     print(f"{counts['passed']} cases passed, {counts['skipped']} skipped, {counts['failed']} failed")
     by_reason: dict[str, list[str]] = defaultdict(list)

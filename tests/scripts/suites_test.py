@@ -62,3 +62,13 @@ class Suites(MachineTest):
             ],
         )
         self.assertIn("0 cases passed", self.script("test", OASIS_TEST_CUDA="OFF").stdout, "old reports do not count")
+
+    def test_it_names_the_twenty_slowest_cases(self) -> None:
+        (self.root / "reports").mkdir()
+        cases = "".join(f'<testcase classname="A" name="Takes{n}" time="{n}"/>' for n in range(30))
+        (self.root / "reports/nn_test.0.xml").write_text(f"<testsuite>{cases}</testsuite>")
+        whole = '<testcase name="nn_test.0" time="435"/><testcase name="install" time="20.5"/>'
+        (self.root / "reports/ctest.junit").write_text(f"<testsuite>{whole}</testsuite>")
+        said = self.script("test", OASIS_TEST_CUDA="OFF", FAKE_REPORTS=str(self.root / "reports")).stdout
+        named = [line.split()[-1] for line in said.partition("20 slowest cases:\n")[2].splitlines()[:-1]]
+        self.assertEqual(named, [f"A.Takes{n}" for n in range(29, 20, -1)] + ["install"] + [f"A.Takes{n}" for n in range(20, 10, -1)])
