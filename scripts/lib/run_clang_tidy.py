@@ -1,11 +1,13 @@
 """Runs clang-tidy on the given C++ files within a time limit, and names every file that it did not read.
 
-The files of one unity source are read together, because parsing LibTorch's headers takes most of the time.
+Parsing LibTorch's headers takes most of the time, so files are read in a few large units with the union of their flags.
 """
 
 import argparse
 import json
 import os
+import re
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -13,6 +15,16 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
+
+# Folders whose files are read together, so that names in their unnamed namespaces must differ. The first match counts.
+# Any other file is read with those of its own unity source.
+GROUPS = [
+    r"src/(nn|frame_ops|core|train)/cuda/|tests/gpu/",
+    r"src/(core|report|config|checkpoint|media|nn|frame_ops|flow|model|catalogue|losses|degrade|data)/(?!.*_(avx\w+|baseline)\.cpp)",
+    r"src/(routing|metrics|convert|train|infer|jobs|teach|distill|eval|bench|cli)/",
+    r"tests/(support|core|config|checkpoint|media|nn|frame_ops|flashvsr|model|catalogue|convert|flow|losses|degrade|data)/",
+    r"tests/(routing|metrics|train|infer|jobs|teach|distill|eval|bench|compat|fuzz)/(?!.*headers\.cpp)",
+]
 
 
 @dataclass(frozen=True)
@@ -27,10 +39,16 @@ class CompileCommand:
         lines = self.file.read_text().splitlines()
         return {Path(line.split('"')[1]).resolve() for line in lines if line.startswith('#include "')}
 
+    def flags(self) -> list[tuple[str, ...]]:
+        """What decides how a file is parsed. GCC's precompiled header is of no use to clang."""
+        words = iter(shlex.split(self.command)[1:])
+        kept = [(word, next(words)) if word == "-isystem" else (word,) for word in words]
+        return [flag for flag in kept if flag[0].startswith(("-I", "-D", "-isystem", "-std=", "-m"))]
+
 
 @dataclass(frozen=True)
 class Unit:
-    compiled_like: CompileCommand
+    compiled_like: list[CompileCommand]
     files: list[Path]
 
 
@@ -39,19 +57,23 @@ def read_commands(builds: list[Path]) -> list[CompileCommand]:
         CompileCommand(entry["directory"], entry["command"], Path(entry["file"]))
         for build in builds
         for entry in json.loads((build / "compile_commands.json").read_text())
-        if not entry["file"].endswith(".cu")
+        if not entry["file"].endswith((".cu", "cmake_pch.hxx.cxx"))
     ]
 
 
 def group_files(files: set[Path], commands: list[CompileCommand]) -> tuple[list[Unit], list[Path]]:
     """Returns the units, and the files that no build compiles. The first build that compiles a file gives its flags."""
-    units = []
+    units: dict[object, Unit] = {}
     left = set(files)
     for command in commands:
-        if found := left & command.sources():
-            units.append(Unit(command, sorted(found)))
-            left -= found
-    return units, sorted(left)
+        for file in sorted(left & command.sources()):
+            group = next((folders for folders in GROUPS if re.match(folders, os.path.relpath(file))), command)
+            unit = units.setdefault(group, Unit([], []))
+            unit.files.append(file)
+            if command not in unit.compiled_like:
+                unit.compiled_like.append(command)
+            left.remove(file)
+    return sorted(units.values(), key=lambda unit: -len(unit.files)), sorted(left)
 
 
 def nearest_command(file: Path, commands: list[CompileCommand]) -> CompileCommand:
@@ -71,8 +93,9 @@ def run_unit(unit: Unit, clang_tidy: list[str], deadline: float) -> "subprocess.
     with tempfile.TemporaryDirectory() as folder:
         source = Path(folder, "unit.cpp")
         source.write_text("".join(f'#include "{file}"\n' for file in unit.files))
-        like = unit.compiled_like
-        entry = {"directory": like.directory, "file": str(source), "command": like.command.replace(str(like.file), str(source))}
+        flags = dict.fromkeys(flag for command in unit.compiled_like for flag in command.flags())
+        arguments = [shlex.split(unit.compiled_like[0].command)[0], *(word for flag in flags for word in flag), "-c", str(source)]
+        entry = {"directory": unit.compiled_like[0].directory, "file": str(source), "arguments": arguments}
         Path(folder, "compile_commands.json").write_text(json.dumps([entry]))
         try:
             return subprocess.run(
@@ -96,9 +119,9 @@ def main() -> int:
 
     commands = read_commands(arguments.build)
     units, uncompiled = group_files({file.resolve() for file in arguments.files if file.suffix == ".cpp"}, commands)
-    has_cuda = any("-DOASIS_WITH_CUDA" in command.command for command in commands)
-    need_cuda = [] if has_cuda else [file for file in uncompiled if "cuda" in os.path.relpath(file)]
-    units += [Unit(nearest_command(file, commands), [file]) for file in uncompiled if file not in need_cuda]
+    has_cuda = any("mock_cuda" in command.file.parts for command in commands)
+    need_cuda = [] if has_cuda else [file for file in uncompiled if re.search("cuda|^tests/gpu/", os.path.relpath(file))]
+    units += [Unit([nearest_command(file, commands)], [file]) for file in uncompiled if file not in need_cuda]
 
     clang_tidy = [
         arguments.clang_tidy,

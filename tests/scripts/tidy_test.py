@@ -25,7 +25,7 @@ class Tidy(unittest.TestCase):
         (self.root / "clang-tidy").write_text(CLANG_TIDY)
         (self.root / "clang-tidy").chmod(0o755)
         self.configure("build", "-DCPU", "src/a.cpp src/b.cpp src/bad.cpp src/slow.cpp")
-        self.configure("build-gpu", "-DOASIS_WITH_CUDA", "src/a.cpp src/cuda/c.cpp")
+        self.configure("build-gpu", "-DGPU", "src/a.cpp src/cuda/c.cpp")
 
     def configure(self, build: str, flags: str, files: str) -> None:
         unity = self.root / build / "Unity/unity_0_cxx.cxx"
@@ -45,7 +45,13 @@ class Tidy(unittest.TestCase):
 
     def test_each_file_is_read_once_with_the_flags_of_its_build(self) -> None:
         self.tidy("--build=build-gpu src/a.cpp src/b.cpp src/cuda/c.cpp src/b.h", 0)
-        self.assertEqual(self.units(), ["a.cpp b.cpp -DCPU", "c.cpp -DOASIS_WITH_CUDA"])
+        self.assertEqual(self.units(), ["a.cpp b.cpp -DCPU", "c.cpp -DGPU"])
+
+    def test_folders_of_one_group_are_read_together_with_the_flags_of_both(self) -> None:
+        self.configure("build-nn", "-DNN -include cmake_pch.hxx", "src/nn/d.cpp")
+        self.configure("build-flow", "-DFLOW -DNN", "src/flow/e.cpp")
+        self.tidy("--build=build-nn --build=build-flow src/nn/d.cpp src/flow/e.cpp src/a.cpp", 0)
+        self.assertEqual(self.units(), ["a.cpp -DCPU", "d.cpp e.cpp -DNN -DFLOW"])
 
     def test_a_file_of_no_build_borrows_flags(self) -> None:
         self.tidy("examples/main.cpp", 0)
