@@ -8,7 +8,7 @@ start: models/oasis-light      # from oasis-convert student: trained projector a
 head_map: start
 seed: 0
 stage: 1
-precision: bf16
+precision: auto
 
 distil:
   teacher: models/oasis-wan-1.3b  # its encoder computes the HQ latents, and its Wan decoder the

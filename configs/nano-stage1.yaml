@@ -7,7 +7,7 @@ start: models/nano
 head_map: start
 seed: 0
 stage: 1
-precision: bf16
+precision: auto
 
 train: {parts: all, steps: 800, save_every: 200, keep_last: 2, validate_every: 400, validation_frames: 5}
 batch: {global: 2, micro: 2}

@@ -20,7 +20,7 @@ head_map: start                # attention pattern of each head: start, all_glob
                                # is replaced by routing again
 seed: 0                        # ours: random seed
 stage: 1                       # 1 or 2; gives each stage its own random stream
-precision: bf16                # bf16 or fp32, for weights and matmuls; the optimizer keeps fp32
+precision: auto                # bf16 where the device has it, else fp32; the optimizer keeps fp32
                                # master weights
 
 # lora: {rank: 32, alpha: 32}  # ours: train LoRA adapters instead of all DiT weights; the projector

@@ -415,7 +415,7 @@ TrainConfig load_train_config(const fs::path& name, const std::vector<std::strin
   }
   if (config.trains_oasis()) read_heads(root, config, missing);
   config.precision = "bf16";
-  read(root, "precision", config.precision, {{"fp32", "fp32"}, {"bf16", "bf16"}});
+  read(root, "precision", config.precision, {{"auto", "auto"}, {"fp32", "fp32"}, {"bf16", "bf16"}});
   read_train(section("train"), config);
   if (!config.start.empty() && !fs::exists(config.start)) missing.push_back(missing_start(config));
   read_batch(section("batch"), config);

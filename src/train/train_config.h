@@ -140,7 +140,7 @@ struct TrainConfig {
   std::optional<double> rho;
   std::uint64_t seed = 0;
   int stage = 1;  ///< 1 or 2: sets the two stages' random draws apart
-  std::string precision = "fp32";
+  std::string precision = "fp32";  ///< or "bf16"; "auto" until `training_precision` replaces it
 
   TrainedParts parts = TrainedParts::dit;
   std::int64_t steps = 25000;

@@ -1,7 +1,8 @@
 #include "train/trainer.h"
 
+#include <ATen/ATen.h>
 #include <fmt/format.h>
-#include <torch/torch.h>
+#include <torch/utils.h>
 
 #include <algorithm>
 #include <chrono>
@@ -148,6 +149,7 @@ bool Trainer::Loop::save() {
   // So young a run has nothing to lose.
   const std::int64_t hold = begun_ > 0 ? begun_ : config_.stop_after_skipped;
   state_.best_gain = health_.best_gain();
+  state_.precision = config_.precision;
   if (log_) log_->flush();  // first: a run that goes on from here has the steps before it
   state_.shards = {optimizer_.shard()};
   const bool saved = checkpoints_.save(state_, config_.keep_last, *comm_, hold);

@@ -1,6 +1,7 @@
 // `Trainer` hands its calls to the loop, and failures to the other ranks.
 #include <utility>
 
+#include "train/precision.h"
 #include "train/run/run_session.h"
 #include "train/trainer.h"
 
@@ -8,9 +9,11 @@ namespace oasis::train {
 
 Trainer::Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> source,
                  c10::Device device, std::shared_ptr<Comm> comm, Validation validation,
-                 const Extensions& extensions)
-    : loop_(std::make_unique<Loop>(std::move(config), std::move(source), device, std::move(comm),
-                                   std::move(validation), extensions)) {}
+                 const Extensions& extensions) {
+  config.precision = training_precision(config, device);
+  loop_ = std::make_unique<Loop>(std::move(config), std::move(source), device, std::move(comm),
+                                 std::move(validation), extensions);
+}
 
 Trainer::Trainer(Trainer&& other) noexcept = default;
 Trainer::~Trainer() = default;

@@ -9,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/card.h"
 #include "core/gpu_inventory.h"
 #include "core/memory.h"
 #include "model/oasis/flop_count.h"
@@ -146,14 +145,6 @@ TrainingPlan plan_for_cpu(const TrainConfig& config) {
   return plan;
 }
 
-void warn_of_emulated_bf16(const TrainConfig& config, c10::Device device) {
-  if (config.precision != "bf16" || card_use(device) == CardUse::kernels) return;
-  log::warn(
-      "this GPU has no bf16 instructions, so precision: bf16 is emulated and slow; if the run "
-      "fits, "
-      "use --set precision=fp32");
-}
-
 const char* place_of_state(const TrainingPlan& plan) {
   return plan.offload ? "in host RAM" : "on the GPU";
 }
@@ -235,7 +226,6 @@ TrainingPlan plan_training(const TrainConfig& config, c10::Device device, Comm& 
   const TrainingRoom room = room_of_all_ranks(device, comm);
   const TrainingPlan plan = fitting_plan(config, room);
   if (comm.rank() != 0) return plan;
-  warn_of_emulated_bf16(config, device);
   log::info(
       "memory plan: gradient checkpointing {}, optimizer state {}; about {:.1f} of {:.1f} GB of "
       "usable VRAM, {:.1f} GB of host RAM",
@@ -262,7 +252,6 @@ TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& 
                         : "try --set train.offload=auto"));
   }
   if (comm.rank() != 0) return plan;
-  warn_of_emulated_bf16(config, device);
   log::info(
       "memory plan: optimizer state {}; {:.1f} of {:.1f} GB of usable VRAM plus the model's "
       "activations, {:.1f} GB of host RAM",

@@ -53,7 +53,8 @@ TEST_F(TrainingMemory, OffloadedStateIsSavedAndResumedOnTheGpu) {
 }
 
 TEST_F(TrainingMemory, Bf16OnAGpuWithoutItGetsAWarning) {
-  const Outcome outcome = run_on("t4", kTrain + " --set train.steps=1", "MOCK_CUDA_STEPS=1");
+  const Outcome outcome =
+      run_on("t4", kTrain + " --set train.steps=1 --set precision=bf16", "MOCK_CUDA_STEPS=1");
   ASSERT_TRUE(succeeded(outcome));
   EXPECT_THAT(outcome.output, HasSubstr("this GPU has no bf16 instructions"));
 }

@@ -23,6 +23,7 @@
 #include "train/extensions.h"
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
+#include "train/precision.h"
 #include "train/run/run_session.h"
 #include "train/training_plan.h"
 
@@ -33,8 +34,8 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
   constexpr std::int64_t groups_at_once = 1;  // of four frames, that the encoder takes
   const at::NoGradGuard no_grad;
   const auto about = model::read_model_description(config.start);
-  const model::WanVaeEncoder encoder =
-      model::load_encoder(config.start, about, {device, parse_precision(config.precision, device)});
+  const model::WanVaeEncoder encoder = model::load_encoder(
+      config.start, about, {device, parse_precision(training_precision(config, device), device)});
   // Only its view of the frames is used, not its weights.
   const model::Projector projector(about.projector, about.vae.z_dim,
                                    at::TensorOptions().dtype(at::kFloat));
@@ -178,16 +179,18 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   if (placement.world > 1 && device.is_cuda() && !device_name.starts_with("cuda:")) {
     device = parse_device(fmt::format("cuda:{}", placement.local_rank));
   }
-  if (config.trains_oasis()) require_training_room(config, device, placement.world);
   TrainConfig prepared = config;
+  prepared.precision = training_precision(config, device);
+  if (placement.rank == 0) describe_precision(config, prepared.precision, device);
+  if (config.trains_oasis()) require_training_room(prepared, device, placement.world);
   Validation validation;
   if (!dry_run) {
     ranks.rank_0_first([&] {
       if (!config.trains_oasis()) return;
-      prepare_projector(config, source, device);
-      prepared.head_map = prepare_head_map(config, source, device);
+      prepare_projector(prepared, source, device);
+      prepared.head_map = prepare_head_map(prepared, source, device);
     });
-    validation = make_validation(config, device, placement.rank);
+    validation = make_validation(prepared, device, placement.rank);
   } else if (config.trains_oasis() && !model::read_model_description(config.start).head_map &&
              config.head_map == "start") {
     prepared.head_map = "all_global";  // the map that training will find costs less

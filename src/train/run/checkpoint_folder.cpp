@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "checkpoint/safetensors.h"
+#include "config/config_node.h"
 #include "core/files/exchange_folders.h"
 #include "core/files/json_file.h"
 #include "core/files/name_beside.h"
@@ -118,8 +119,27 @@ void CheckpointFolder::begin(const TrainingState& state, int world, const fs::pa
                      {"best_gain", state.best_gain},
                      {"seconds", state.seconds},
                      {"shards", world},
+                     {"precision", state.precision},
                      {"config", state.config}};
   write_file(part / "state.json", json.dump(1) + "\n");
+}
+
+std::optional<std::string> CheckpointFolder::newest_precision() const {
+  const std::vector<std::int64_t> all = steps();
+  for (auto step = all.rbegin(); step != all.rend(); ++step) {
+    std::string precision;
+    const std::string problem = failure_of([&] {
+      const Json json = read_json<Json>(path_of(*step) / "state.json");
+      // Releases up to 7251765f recorded only the configuration, whose default was bf16.
+      precision =
+          json.contains("precision")
+              ? json.at("precision").get<std::string>()
+              : config::ConfigNode::parse(json.at("config").get<std::string>(), "state.json")
+                    .text("precision", "bf16");
+    });
+    if (problem.empty() && (precision == "bf16" || precision == "fp32")) return precision;
+  }
+  return std::nullopt;  // `load_newest` reports the damaged ones
 }
 
 bool CheckpointFolder::save(const TrainingState& state, std::int64_t keep_last, Comm& comm,

@@ -21,6 +21,7 @@ struct TrainingState {
   double seconds = 0;                         ///< of training so far
   std::string config;                         ///< the configuration as text
   std::vector<checkpoint::StateDict> shards;  ///< of the optimizer, by rank of the run that saved
+  std::string precision = "bf16";             ///< in which the run computes
 };
 
 /// The checkpoints of a run: `<output>/checkpoints/step-00001200/` with `state.json` and one
@@ -54,6 +55,9 @@ class CheckpointFolder {
 
   /// The steps of complete checkpoints, or of folders with an ending, ascending.
   std::vector<std::int64_t> steps(const std::string& ending = "") const;
+
+  /// The precision of the newest checkpoint that can be read; nothing without one.
+  std::optional<std::string> newest_precision() const;
 
   /// The checkpoint of a step. `oasis::Error` if it is not there, cannot be read, has other values
   /// than were written, or weights that are not finite.
