@@ -68,6 +68,7 @@ class WindowPattern final : public AttentionPattern {
 
   at::Tensor attend(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
                     const TokenGrid& grid) const override {
+    if (!has_window_kernels(q.device())) return AttentionPattern::attend(q, k, v, grid);
     check_attention_inputs(q, k, v, grid);
     return window_attention(q, k, v, grid, window_);
   }

@@ -11,8 +11,10 @@
 // (the last two computed in float32), on CUDA as `cuda_kernels.h` says.
 namespace oasis::nn {
 
-/// Differentiable once; a second derivative throws `oasis::Error`. Devices without kernels take
-/// `masked_window_attention`.
+/// Whether the functions below can run on `device`.
+bool has_window_kernels(c10::Device device);
+
+/// Differentiable once; a second derivative throws `oasis::Error`.
 at::Tensor window_attention(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
                             const TokenGrid& grid, const AttentionWindow& window);
 

@@ -1,9 +1,10 @@
-#include "nn/attention/masked_window_attention.h"
-
+// Where a device has no window kernels, the pattern runs as any other mask.
 #include <gtest/gtest.h>
 #include <torch/torch.h>
 
 #include "nn/attention/window_attention.h"
+#include "oasis/nn/attention_pattern.h"
+#include "oasis/nn/head_map.h"
 
 namespace oasis::nn {
 namespace {
@@ -30,7 +31,10 @@ TEST(MaskedWindowAttention, IsWindowAttention) {
         out.backward(grad);
         return Result{out.detach(), in[0].grad(), in[1].grad(), in[2].grad()};
       };
-      const auto masked = run(masked_window_attention), kernels = run(window_attention);
+      const auto by_mask = [&](const auto& q, const auto& k, const auto& v, auto&&...) {
+        return resolve_pattern("window", window).AttentionPattern::attend(q, k, v, grid);
+      };
+      const auto masked = run(by_mask), kernels = run(window_attention);
       EXPECT_TRUE(at::allclose(masked.out, kernels.out, 1e-10, 1e-12));
       EXPECT_TRUE(at::allclose(masked.dq, kernels.dq, 1e-10, 1e-12));
       EXPECT_TRUE(at::allclose(masked.dk, kernels.dk, 1e-10, 1e-12));
