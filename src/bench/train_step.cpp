@@ -1,4 +1,6 @@
-#include <torch/torch.h>
+
+#include <ATen/ATen.h>
+#include <torch/utils.h>
 
 #include <cmath>
 #include <memory>
@@ -15,6 +17,7 @@
 #include "train/memory_plan.h"
 #include "train/models/trainable_oasis.h"
 #include "train/training_loss.h"
+#include "train/training_plan.h"
 
 namespace oasis::bench {
 namespace {
@@ -96,6 +99,12 @@ CutStep::CutStep(TrainStepBench& options, const Machine& machine) : config_(opti
   const auto folder = make_folder(options.model, machine.precision);
   choose_parts(config, model::read_model_description(*folder),
                std::filesystem::exists(*folder / "vae_encoder.safetensors"));
+  config.start = *folder;
+  config.precision = precision_name(machine.precision);
+  const auto comm = std::make_shared<train::Comm>();
+  const train::TrainingPlan plan = train::plan_training(config, machine.device, *comm);
+  config.recompute = plan.recompute;
+  config.offload = plan.offload ? train::Offload::on : train::Offload::off;
   model_ = std::make_unique<train::TrainableOasis>(*folder, config.parts, config.loss.latent > 0,
                                                    machine.device, machine.precision);
   model_->use_head_map(model_->about().head_map ? "start" : "all_global");
@@ -111,12 +120,11 @@ CutStep::CutStep(TrainStepBench& options, const Machine& machine) : config_(opti
   loss.warp = config.loss.warp;
   warp_ = std::make_unique<train::TrainingLoss>(loss, random_flow(config.loss, machine.device),
                                                 nullptr);
-  const auto comm = std::make_shared<train::Comm>();
-  optimizer_ = std::make_unique<train::AdamW>(model_->trained(), config.optimizer, comm);
+  train::StatePlacement placement;
+  placement.offload = plan.offload;
+  optimizer_ = std::make_unique<train::AdamW>(model_->trained(), config.optimizer, comm, placement);
   gradients_ = std::make_unique<train::GradientBuckets>(model_->trained(), comm);
 
-  config.precision = precision_name(machine.precision);
-  config.recompute = recompute_on(machine.device, model_->about(), config, 1);
   model_->set_recompute(config.recompute != Recompute::off, config.recompute == Recompute::all);
   lpips_->set_recompute(config.recompute == Recompute::all);
   const auto& data = config.data;
@@ -229,6 +237,7 @@ Json measure_train_step(TrainStepBench options, const Machine& machine) {
                  {"batch", config.global_batch},
                  {"micro", config.micro_batch},
                  {"recompute", to_string(config.recompute)},
+                 {"offload", config.offload == train::Offload::on},
                  {"step_seconds", whole},
                  {"samples_per_second", static_cast<double>(config.global_batch) / whole},
                  {"finite", step->finite()},

@@ -175,22 +175,6 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
   return plan;
 }
 
-Recompute choose_recompute(const model::ModelDescription& about, TrainConfig config, int world,
-                           std::int64_t bytes) {
-  config.recompute = Recompute::automatic;
-  config.offload = Offload::off;
-  const TrainingRoom room = idle_gpu(bytes, world);
-  const TrainingPlan plan = fastest_plan(about, config, room);
-  return plan.fits(room) ? plan.recompute : Recompute::all;
-}
-
-Recompute recompute_on(c10::Device device, const model::ModelDescription& about,
-                       const TrainConfig& config, int world) {
-  if (config.recompute != Recompute::automatic) return config.recompute;
-  if (device.is_cpu()) return Recompute::off;
-  return choose_recompute(about, config, world, device_memory(device));
-}
-
 double least_cpu_days(const TrainConfig& config) {
   if (config.network) return 0;  // small enough for a CPU
   const auto about = model::read_model_description(config.start);

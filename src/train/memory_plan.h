@@ -50,15 +50,6 @@ std::int64_t optimizer_bytes(std::int64_t trained, const TrainConfig& config, in
 /// run of `world` ranks. `config.recompute` is not `automatic`.
 MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& config, int world);
 
-/// The least gradient checkpointing that fits a GPU of `bytes` without offloading; `all` if none
-/// does.
-Recompute choose_recompute(const model::ModelDescription& about, TrainConfig config, int world,
-                           std::int64_t bytes);
-/// What `config.recompute` means on a device: `automatic` is off on the CPU, and elsewhere what the
-/// device's memory needs.
-Recompute recompute_on(c10::Device device, const model::ModelDescription& about,
-                       const TrainConfig& config, int world);
-
 /// Days that the run takes on a CPU that does 10^12 operations a second in matrix products: more
 /// than nearly all do.
 double least_cpu_days(const TrainConfig& config);

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "model/oasis/oasis_model.h"
+#include "train/training_plan.h"
 
 namespace oasis::train {
 namespace {
@@ -61,8 +62,11 @@ TEST(MemoryPlan, RanksShareTheOptimizer) {
 TEST(MemoryPlan, ChoosesTheLeastThatFits) {
   const auto about = model::wan_1_3b_description();
   const TrainConfig config = stage_1();
-  EXPECT_EQ(choose_recompute(about, config, 1, 141 * kGiga), Recompute::off);
-  EXPECT_EQ(choose_recompute(about, config, 1, 40 * kGiga), Recompute::all);
+  TrainConfig resident = config;
+  resident.recompute = Recompute::automatic;
+  resident.offload = Offload::off;
+  EXPECT_EQ(fastest_plan(about, resident, {141 * kGiga}).recompute, Recompute::off);
+  EXPECT_EQ(fastest_plan(about, resident, {38 * kGiga}).recompute, Recompute::all);
   const std::string table = describe_cards(about, config, 1);
   EXPECT_NE(table.find("80 GB"), std::string::npos);
   EXPECT_NE(table.find("141 GB"), std::string::npos);
