@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
+#include <cmath>
+#include <cstdint>
 #include <cstdlib>
 #include <regex>
 
@@ -11,12 +14,7 @@
 namespace oasis {
 namespace {
 
-struct TimeUnit {
-  double seconds;
-  const char* name;
-};
-
-constexpr std::array<TimeUnit, 4> kUnits = {{{86400, "days"}, {3600, "h"}, {60, "min"}, {1, "s"}}};
+constexpr std::array<double, 4> kUnitSeconds = {86400, 3600, 60, 1};
 
 }  // namespace
 
@@ -29,8 +27,8 @@ double parse_duration(const std::string& option, const std::string& text) {
   std::smatch parts;
   double seconds = 0;
   if (std::regex_match(text, parts, words) || std::regex_match(text, parts, clock)) {
-    for (std::size_t i = 0; i < kUnits.size(); ++i) {
-      seconds += kUnits[i].seconds * std::atof(parts[i + 1].str().c_str());
+    for (std::size_t i = 0; i < kUnitSeconds.size(); ++i) {
+      seconds += kUnitSeconds[i] * std::atof(parts[i + 1].str().c_str());
     }
   }
   if (seconds > 0) return seconds;
@@ -39,12 +37,14 @@ double parse_duration(const std::string& option, const std::string& text) {
       fmt::format("{}: \"{}\" is not a duration: write it as 10h, 1h30m or 90min", option, text));
 }
 
-std::string rough_duration(double seconds) {
-  for (const TimeUnit& unit : kUnits) {
-    if (seconds >= 2 * unit.seconds)
-      return fmt::format("{:.0f} {}", seconds / unit.seconds, unit.name);
-  }
-  return "1 s";
+std::string format_duration(double seconds) {
+  if (seconds >= 2 * kUnitSeconds.front())
+    return fmt::format("{:.0f} days", seconds / kUnitSeconds.front());
+  const auto whole = static_cast<std::int64_t>(std::llround(std::max(0.0, seconds)));
+  const auto hours = whole / 3600;
+  const auto minutes = whole / 60 % 60;
+  return hours > 0 ? fmt::format("{}:{:02}:{:02}", hours, minutes, whole % 60)
+                   : fmt::format("{}:{:02}", minutes, whole % 60);
 }
 
 }  // namespace oasis

@@ -8,7 +8,7 @@ namespace oasis {
 /// "2 days", "1:30:00". `option` is named in errors, `oasis::Error` (usage).
 double parse_duration(const std::string& option, const std::string& text);
 
-/// An estimate in words, by one unit: "40 s", "6 min", "9 h", "19 days".
-std::string rough_duration(double seconds);
+/// 75 -> "1:15", 3675 -> "1:01:15"; from 48 hours on, "19 days".
+std::string format_duration(double seconds);
 
 }  // namespace oasis

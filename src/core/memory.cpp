@@ -11,6 +11,8 @@
 #include <limits>
 #include <optional>
 
+#include "core/cgroups.h"
+
 namespace oasis {
 namespace fs = std::filesystem;
 namespace {
@@ -60,21 +62,11 @@ void keep_freed_memory() {
 
 std::int64_t memory_left_by_groups(std::istream& groups, const fs::path& root) {
   std::int64_t left = std::numeric_limits<std::int64_t>::max();
-  for (std::string line; std::getline(groups, line);) {
-    const bool second = line.starts_with("0::");
-    const auto first = line.find(":memory:");
-    if (!second && first == std::string::npos) continue;
-    const fs::path place = second ? root : root / "memory";
-    // A container sees its own group as the root, but not always by the name it has outside.
-    for (fs::path group =
-             place / fs::path(line.substr(line.find(':', line.find(':') + 1) + 1)).relative_path();
-         ; group = group.parent_path()) {
-      const auto most = read_number(group / (second ? "memory.max" : "memory.limit_in_bytes"));
-      const auto used = read_number(group / (second ? "memory.current" : "memory.usage_in_bytes"));
-      if (most && used) {
-        left = std::min(left, std::max<std::int64_t>(0, *most - *used + inactive_files(group)));
-      }
-      if (group == place || !group.has_relative_path()) break;
+  for (const auto& [group, v2] : limiting_cgroups(groups, root, "memory")) {
+    const auto most = read_number(group / (v2 ? "memory.max" : "memory.limit_in_bytes"));
+    const auto used = read_number(group / (v2 ? "memory.current" : "memory.usage_in_bytes"));
+    if (most && used) {
+      left = std::min(left, std::max<std::int64_t>(0, *most - *used + inactive_files(group)));
     }
   }
   return left;

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/clock.h"
+#include "core/duration.h"
 #include "core/work_step.h"
 
 namespace oasis {
@@ -145,14 +146,6 @@ void Progress::draw(bool last) {
     std::fputs(fmt::format("{}\n", text ? line(done) : line_for_programs(done)).c_str(), stderr);
   }
   std::fflush(stderr);
-}
-
-std::string format_duration(double seconds) {
-  const auto whole = static_cast<std::int64_t>(std::llround(std::max(0.0, seconds)));
-  const auto hours = whole / 3600;
-  const auto minutes = whole / 60 % 60;
-  return hours > 0 ? fmt::format("{}:{:02}:{:02}", hours, minutes, whole % 60)
-                   : fmt::format("{}:{:02}", minutes, whole % 60);
 }
 
 }  // namespace oasis

@@ -62,7 +62,4 @@ class Progress {
   std::jthread drawer_;  ///< the last member: it uses the others
 };
 
-/// 75 -> "1:15", 3675 -> "1:01:15".
-std::string format_duration(double seconds);
-
 }  // namespace oasis

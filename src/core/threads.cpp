@@ -6,9 +6,10 @@
 #include <cstdint>
 #include <fstream>
 #include <limits>
-#include <sstream>
 #include <string>
 #include <thread>
+
+#include "core/cgroups.h"
 
 namespace oasis {
 namespace {
@@ -37,24 +38,9 @@ int own_cpu_quota(const std::filesystem::path& group, bool v2) {
 
 int cgroup_cpu_quota(std::istream& groups, const std::filesystem::path& root) {
   int smallest = 0;
-  for (std::string line; std::getline(groups, line);) {
-    std::istringstream fields(line);
-    std::string hierarchy, controllers, name;
-    std::getline(fields, hierarchy, ':');
-    std::getline(fields, controllers, ':');
-    std::getline(fields, name);
-    const bool v2 = controllers.empty();
-    if (!v2 &&
-        std::string(",").append(controllers).append(",").find(",cpu,") == std::string::npos) {
-      continue;
-    }
-    // Up to the mount point, because a container sees its own group there under any name.
-    const std::filesystem::path mount = v2 ? root : root / "cpu";
-    for (auto group = std::filesystem::path(name).relative_path();; group = group.parent_path()) {
-      const int quota = own_cpu_quota(mount / group, v2);
-      if (quota > 0 && (smallest == 0 || quota < smallest)) smallest = quota;
-      if (group.empty()) break;
-    }
+  for (const auto& [group, v2] : limiting_cgroups(groups, root, "cpu")) {
+    const int quota = own_cpu_quota(group, v2);
+    if (quota > 0 && (smallest == 0 || quota < smallest)) smallest = quota;
   }
   return smallest;
 }

@@ -3,7 +3,9 @@
 #include <cmath>
 #include <optional>
 
-/// The definitions of YUV that `media` (on planes) and `nn` (on tensors) must agree on.
+#include "core/luma.h"
+
+/// The definitions of YUV that `media` (on planes) and `frame_ops` (on tensors) must agree on.
 namespace oasis {
 
 /// K_R and K_B of ITU-T H.273.
@@ -13,10 +15,10 @@ struct LumaWeights {
 
 /// `matrix` is numbered as in H.273 and `AVColorSpace`. None for other kinds, such as YCgCo.
 inline std::optional<LumaWeights> luma_weights(int matrix) {
-  if (matrix == 1) return LumaWeights{0.2126, 0.0722};               // BT.709
-  if (matrix == 4) return LumaWeights{0.30, 0.11};                   // FCC
-  if (matrix == 5 || matrix == 6) return LumaWeights{0.299, 0.114};  // BT.601
-  if (matrix == 7) return LumaWeights{0.212, 0.087};                 // SMPTE 240M
+  if (matrix == 1) return LumaWeights{0.2126, 0.0722};                      // BT.709
+  if (matrix == 4) return LumaWeights{0.30, 0.11};                          // FCC
+  if (matrix == 5 || matrix == 6) return LumaWeights{kLumaRed, kLumaBlue};  // BT.601
+  if (matrix == 7) return LumaWeights{0.212, 0.087};                        // SMPTE 240M
   if (matrix == 9) return LumaWeights{0.2627, 0.0593};  // BT.2020, non-constant luminance
   return std::nullopt;
 }

@@ -4,6 +4,7 @@
 #include <ATen/TensorOperators.h>
 #include <fmt/format.h>
 
+#include "core/luma.h"
 #include "flow/dis_search.h"
 #include "oasis/core/error.h"
 
@@ -15,8 +16,7 @@ constexpr std::int64_t kLeastSide = 12;  // OpenCV's medium preset fails below
 /// BT.601 luma of frames `[..., 3, H, W]` in [-1, 1], from 0 to 255 in whole steps: `[..., H, W]`.
 at::Tensor luma_of(const at::Tensor& frames) {
   const at::Tensor rgb = frames.detach().to(at::kFloat);
-  const at::Tensor luma =
-      0.299 * rgb.select(-3, 0) + 0.587 * rgb.select(-3, 1) + 0.114 * rgb.select(-3, 2);
+  const at::Tensor luma = bt601_luma(rgb, -3);
   return ((luma + 1.0) * 127.5).round().clamp(0, 255);
 }
 

@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "infer/memory/planned_scenes.h"
-
 namespace oasis::infer {
 
 CleanedScenes::CleanedScenes(std::unique_ptr<SceneModel> cleaning,
@@ -62,11 +60,6 @@ ModelWork CleanedScenes::work() const {
   work.times.dit += cleaning.times.dit;
   work.times.decode += cleaning.times.decode;
   return work;
-}
-
-std::unique_ptr<SceneModel> make_chain(model::ClipModel& first, model::ClipModel& second,
-                                       const SceneSettings& settings) {
-  return make_budgeted_scenes({&first, &second}, settings);
 }
 
 }  // namespace oasis::infer

@@ -37,10 +37,4 @@ class CleanedScenes : public SceneModel {
   std::int64_t done_ = 0;  ///< frames of the scene that are still to be passed over
 };
 
-/// `--model A+B`, for any mix of per-frame and clip models. Both must live as long as the result.
-/// Throws what `make_scene_model` throws, and `oasis::Error` (usage) for a x1 model behind an
-/// upscaler, whose work would be averaged away.
-std::unique_ptr<SceneModel> make_chain(model::ClipModel& first, model::ClipModel& second,
-                                       const SceneSettings& settings);
-
 }  // namespace oasis::infer

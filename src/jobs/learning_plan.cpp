@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "core/duration.h"
 #include "oasis/core/error.h"
@@ -28,9 +29,9 @@ LearningPlan plan_learning(const LearningSpeeds& speeds, std::optional<double> w
   if (room < least) {
     throw Error(ExitCode::usage,
                 fmt::format("--within: {} is too short: this video takes {} with a small network, "
-                            "which needs at least {} of training; allow {} or more",
-                            rough_duration(*within), rough_duration(speeds.film),
-                            rough_duration(least), rough_duration(*within - room + least)));
+                            "which needs at least {} of training; allow {:.0f}min or more",
+                            format_duration(*within), format_duration(speeds.film),
+                            format_duration(least), std::ceil((*within - room + least) / 60)));
   }
   const double places = std::clamp(teaching_share * room / speeds.place, least_places, most_places);
   plan.places = static_cast<std::size_t>(places);

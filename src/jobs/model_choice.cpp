@@ -16,6 +16,7 @@
 #include "catalogue/catalogue.h"
 #include "catalogue/install.h"
 #include "core/duration.h"
+#include "core/luma.h"
 #include "core/progress.h"
 #include "jobs/speed_trial.h"
 #include "model/family.h"
@@ -180,7 +181,7 @@ ModelChoice choose_model(const media::Frame& first, std::int64_t frames,
   } else if (const double seconds = chooser.estimate(choice.name); seconds > *within) {
     log::warn(
         "--within: {} cannot be met: {} needs about {}. A smaller output with --prescale is faster",
-        rough_duration(*within), choice.name, rough_duration(seconds));
+        format_duration(*within), choice.name, format_duration(seconds));
   }
   return choice;
 }
@@ -191,7 +192,7 @@ double noise_level(const media::Frame& frame) {
   const c10::InferenceMode no_gradients;
   const at::Tensor rgb =
       at::from_blob(const_cast<float*>(frame.rgb.data()), {3, frame.height, frame.width});
-  const at::Tensor luma = 0.299 * rgb[0] + 0.587 * rgb[1] + 0.114 * rgb[2];
+  const at::Tensor luma = bt601_luma(rgb, 0);
   // Blind to flat areas and to edges along either axis.
   const at::Tensor response = luma.diff(2, 0).diff(2, 1).abs().unsqueeze(0);
   const at::Tensor levels = at::avg_pool2d(response, {block, block}).flatten();

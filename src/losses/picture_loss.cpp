@@ -3,6 +3,8 @@
 #include <ATen/Functions.h>
 #include <ATen/TensorOperators.h>
 
+#include "core/luma.h"
+
 namespace oasis::losses {
 namespace {
 
@@ -22,12 +24,6 @@ at::Tensor clip_error(const at::Tensor& difference) {
   return (difference * difference).flatten(1).mean(1);
 }
 
-/// `[B, 3, ...]` -> `[B, ...]`, by BT.601's weights.
-at::Tensor luma_of(const at::Tensor& difference) {
-  return 0.299 * difference.select(1, 0) + 0.587 * difference.select(1, 1) +
-         0.114 * difference.select(1, 2);
-}
-
 }  // namespace
 
 at::Tensor mean_squared_error(const at::Tensor& a, const at::Tensor& b) {
@@ -44,7 +40,7 @@ at::Tensor psnr_loss(const at::Tensor& pred, const at::Tensor& reference, double
                      double luma) {
   const at::Tensor difference = pred - reference;
   at::Tensor error = clip_error(difference);
-  if (luma > 0) error = (1 - luma) * error + luma * clip_error(luma_of(difference));
+  if (luma > 0) error = (1 - luma) * error + luma * clip_error(bt601_luma(difference, 1));
   return (error + epsilon).log().mean();
 }
 

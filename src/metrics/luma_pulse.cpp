@@ -8,6 +8,8 @@
 #include <numbers>
 #include <numeric>
 
+#include "core/luma.h"
+
 namespace oasis::metrics {
 namespace {
 
@@ -42,7 +44,7 @@ double amplitude_at(const std::vector<double>& rest, double period) {
 
 at::Tensor luma_of(const at::Tensor& frame) {
   const at::Tensor rgb = frame.to(at::kDouble);
-  return 0.299 * rgb[0] + 0.587 * rgb[1] + 0.114 * rgb[2];
+  return bt601_luma(rgb, 0);
 }
 
 void StaticRegion::add(const at::Tensor& luma) {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/cpu_clones.h"
+#include "core/luma.h"
 #include "metrics/value_named.h"
 
 namespace oasis::metrics {
@@ -29,7 +30,7 @@ std::vector<Plane> planes_of(ScoreChannels channels) {
     case ScoreChannels::rgb:
       return {{{1, 0, 0}}, {{0, 1, 0}}, {{0, 0, 1}}};
     case ScoreChannels::y_yiq:
-      return {{{0.299, 0.587, 0.114}}};
+      return {{{kLumaRed, kLumaGreen, kLumaBlue}}};
     case ScoreChannels::y_bt601:
       return {{{65.481 / 255, 128.553 / 255, 24.966 / 255}, 16.0 / 255}};
     case ScoreChannels::dove_y:

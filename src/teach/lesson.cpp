@@ -1,7 +1,8 @@
 #include "teach/lesson.h"
 
+#include <ATen/ATen.h>
 #include <fmt/format.h>
-#include <torch/torch.h>
+#include <torch/utils.h>
 
 #include <algorithm>
 #include <cmath>
@@ -183,11 +184,11 @@ LearningPlan Lesson::plan() {
   const LearningPlan plan =
       like_.plan ? *like_.plan : plan_learning(speeds, deadline.within, taken);
   log::info("estimated times: teacher targets {}, training {}, upscaling {}; {} alone: {}{}",
-            rough_duration(static_cast<double>(plan.places) * speeds.place),
-            rough_duration(static_cast<double>(plan.steps) * speeds.step),
-            rough_duration(speeds.film), like_.teacher,
+            format_duration(static_cast<double>(plan.places) * speeds.place),
+            format_duration(static_cast<double>(plan.steps) * speeds.step),
+            format_duration(speeds.film), like_.teacher,
             std::isinf(speeds.film_by_teacher) ? "does not fit in memory"
-                                               : rough_duration(speeds.film_by_teacher),
+                                               : format_duration(speeds.film_by_teacher),
             plan.teacher_itself ? ", so it is used directly" : "");
   return plan;
 }
@@ -199,8 +200,8 @@ void Lesson::resume() {
   model_seconds(student);  // warms up
   const double seconds = rehearse(student);
   if (!film_.deadline.is_within(seconds)) return;
-  log::warn("--within: {} cannot be met: upscaling alone takes about {}", rough_duration(*within),
-            rough_duration(seconds));
+  log::warn("--within: {} cannot be met: upscaling alone takes about {}", format_duration(*within),
+            format_duration(seconds));
 }
 
 jobs::Models Lesson::open_student() const {

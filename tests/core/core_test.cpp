@@ -13,6 +13,7 @@
 #include <sstream>
 
 #include "core/card.h"
+#include "core/duration.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
 #include "core/program.h"

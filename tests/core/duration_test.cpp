@@ -30,12 +30,9 @@ TEST(Duration, WhatIsNoneSaysHowToWriteIt) {
   }
 }
 
-TEST(Duration, AnEstimateIsOneNumber) {
-  EXPECT_EQ(rough_duration(0.1), "1 s");
-  EXPECT_EQ(rough_duration(40), "40 s");
-  EXPECT_EQ(rough_duration(360), "6 min");
-  EXPECT_EQ(rough_duration(9.2 * 3600), "9 h");
-  EXPECT_EQ(rough_duration(19.0 * 86400), "19 days");
+TEST(Duration, IsInDaysFrom48HoursOn) {
+  EXPECT_EQ(format_duration(47.5 * 3600), "47:30:00");
+  EXPECT_EQ(format_duration(19.0 * 86400), "19 days");
 }
 
 }  // namespace

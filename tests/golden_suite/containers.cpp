@@ -16,9 +16,11 @@
 
 #include "checkpoint/safetensors.h"
 #include "checkpoint/torch_pickle.h"
+#include "core/files/file_hash.h"
 #include "dynamic_test.h"
 #include "oasis/core/error.h"
-#include "sha256.h"
+#include "support/files.h"
+#include "support/temporary_folder.h"
 
 // The files of the readers themselves: good ones with the values they hold, bad ones that must be
 // refused.
@@ -65,8 +67,11 @@ void expect_tensor(const at::Tensor& tensor, const json& expected) {
             expected.at("dtype").get<std::string>());
   EXPECT_EQ(tensor.sizes().vec(), expected.at("shape").get<std::vector<std::int64_t>>());
   const at::Tensor packed = tensor.contiguous();
-  EXPECT_EQ(sha256(packed.const_data_ptr(), packed.nbytes()),
-            expected.at("sha256").get<std::string>());
+  const test::TemporaryFolder folder;
+  test::write_file(folder.path() / "bytes",
+                   {static_cast<const char*>(packed.const_data_ptr()), packed.nbytes()});
+  EXPECT_EQ(file_hash(folder.path() / "bytes"),
+            "sha256:" + expected.at("sha256").get<std::string>());
   const at::Tensor values = packed.to(at::kDouble).flatten();
   const json& first = expected.at("first");
   ASSERT_LE(first.size(), static_cast<std::size_t>(values.numel()));

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "infer/cleaned_scenes.h"
+#include "infer/memory/planned_scenes.h"
 #include "infer/output_frame.h"
 #include "infer/picture_bands.h"
 #include "model/bicubic_x4.h"
@@ -114,7 +114,8 @@ TEST(ColorFix, WorksForEveryModelInVideosAndImages) {
     for (const std::string name : {"none", "wavelet", "adain"}) {
       SceneSettings scene;
       scene.color_fix = name;
-      const at::Tensor expected = nn::fix_colors(own, bicubic, nn::color_fix_from(name))[0];
+      const at::Tensor expected =
+          frame_ops::fix_colors(own, bicubic, frame_ops::color_fix_from(name))[0];
       const at::Tensor frame = planes_of_frame(upscale_video(network, video, scene).at(0));
       EXPECT_LT(largest_gap(frame, expected), 1e-5) << name;
       EXPECT_NEAR((frame - bicubic[0]).mean().item<double>(), name == "none" ? 0.1 : 0, 0.005);
@@ -134,13 +135,13 @@ TEST(Chain, HasTheScaleOfItsSecondModel) {
   for (const std::int64_t scale : {1, 2, 3}) {
     ScaledStandIn first(scale, true), second(2, true);
     first.gain = 0.5;
-    const auto chain = make_chain(first, second, {});
+    const auto chain = make_budgeted_scenes({&first, &second}, {});
     EXPECT_EQ(chain->scale(), 2);
     chain->begin({});
     EXPECT_LT(largest_gap(chain->push(frame).at(0), 0.5 * second.repeated(frame) + 0.25), 1e-6);
   }
   ScaledStandIn upscaler(2, true), restorer(1, true);
-  EXPECT_THROW(make_chain(upscaler, restorer, {}), Error);
+  EXPECT_THROW(make_budgeted_scenes({&upscaler, &restorer}, {}), Error);
 }
 
 TEST(Chain, ResumesWithTheFramesOfAnUninterruptedRun) {
@@ -156,7 +157,7 @@ TEST(Chain, ResumesWithTheFramesOfAnUninterruptedRun) {
     restorer.gain = 0.5;
     upscaler.mixes_frames = true;
     const auto run = [&](std::int64_t done) {
-      const auto chain = make_chain(restorer, upscaler, settings);
+      const auto chain = make_budgeted_scenes({&restorer, &upscaler}, settings);
       chain->begin({0, done});
       std::vector<at::Tensor> results;
       for (const at::Tensor& frame : frames) {

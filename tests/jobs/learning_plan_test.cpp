@@ -50,7 +50,7 @@ TEST(LearningPlan, TooShortATimeIsToldBefore) {
     ADD_FAILURE();
   } catch (const Error& error) {
     EXPECT_EQ(error.code(), ExitCode::usage);
-    EXPECT_NE(std::string(error.what()).find("takes 9 h"), std::string::npos) << error.what();
+    EXPECT_NE(std::string(error.what()).find("takes 9:00:00"), std::string::npos) << error.what();
   }
 }
 

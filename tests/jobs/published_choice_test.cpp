@@ -169,7 +169,7 @@ TEST_F(PublishedChoice, ATimeThatCannotBeMetIsReportedAtTheStart) {
     choose_model(frame_, frames, {}, 3600);
     return testing::internal::GetCapturedStderr();
   };
-  EXPECT_THAT(said(kLongVideo), HasSubstr("--within: 60 min cannot be met"));
+  EXPECT_THAT(said(kLongVideo), HasSubstr("--within: 1:00:00 cannot be met"));
   EXPECT_THAT(said(5), testing::Not(HasSubstr("--within")));
 }
 

@@ -9,6 +9,7 @@
 
 #include "cli/common_options.h"
 #include "cli/train/data_commands.h"
+#include "core/duration.h"
 #include "core/files/home_path.h"
 #include "core/interrupt.h"
 #include "core/memory.h"

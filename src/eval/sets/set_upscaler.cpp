@@ -13,6 +13,7 @@
 #include "eval/clip_evaluation.h"
 #include "eval/frame_stream.h"
 #include "infer/output_frame.h"
+#include "jobs/size_request.h"
 #include "media/result_mark.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
@@ -29,11 +30,6 @@ using infer::Size;
 
 Size scaled_by(Size size, std::int64_t factor) {
   return {size.width * factor, size.height * factor};
-}
-
-/// Rounds up.
-Size divided_by(Size size, std::int64_t factor) {
-  return {(size.width + factor - 1) / factor, (size.height + factor - 1) / factor};
 }
 
 std::int64_t largest_difference(Size a, Size b) {
@@ -96,7 +92,7 @@ ClipSizes plan_clip_sizes(Size lq, Size gt, std::int64_t scale) {
   const bool fits =
       gt != Size{} && largest_difference(scaled_by(lq, nearest), gt) <= kMaxProtocolCrop;
   const std::int64_t factor = fits ? nearest : scale;
-  return {lq, factor == 1 ? divided_by(lq, scale) : lq, scaled_by(lq, factor)};
+  return {lq, factor == 1 ? jobs::divided_up(lq, scale) : lq, scaled_by(lq, factor)};
 }
 
 SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
@@ -106,7 +102,7 @@ SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
   infer::SceneSettings& scene = model_.scene;
   models_ = jobs::open_models(folders, loading);
   scale_ = jobs::on_scenes(models_, scene)->scale();
-  scene.tiles.tile = divided_by(model_.tile, scale_);
+  scene.tiles.tile = jobs::divided_up(model_.tile, scale_);
   identity_ = fmt::format("{}; {}, color-fix {}, chunk {}, overlap {}, tile {}x{}",
                           jobs::model_identity(folders), precision_name(loading.precision),
                           scene.color_fix.empty() ? "auto" : scene.color_fix, scene.chunk,

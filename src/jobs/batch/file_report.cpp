@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "core/duration.h"
 #include "core/memory.h"
 #include "core/progress.h"
 #include "jobs/upscale_file.h"

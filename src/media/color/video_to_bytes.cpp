@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/cpu_clones.h"
+#include "core/luma.h"
 
 namespace oasis::media {
 namespace {
@@ -106,7 +107,7 @@ bool video_to_bytes(const AVFrame& picture, std::uint8_t* rgb) {
       return true;
     case AVCOL_SPC_BT470BG:
     case AVCOL_SPC_SMPTE170M:
-      convert_picture(picture, code_matrix(0.299, 0.114, full_range), rgb);
+      convert_picture(picture, code_matrix(kLumaRed, kLumaBlue, full_range), rgb);
       return true;
     default:
       return false;

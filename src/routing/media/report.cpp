@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "core/duration.h"
 #include "core/progress.h"
 #include "core/files/write_file.h"
 #include "oasis/core/log.h"
