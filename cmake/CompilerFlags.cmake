@@ -5,10 +5,8 @@ target_compile_options(oasis_flags INTERFACE
 # __FILE__ without the clone's path: it stays out of the programs, and the compiler cache serves every clone.
 target_compile_options(oasis_flags INTERFACE
   $<BUILD_INTERFACE:$<$<COMPILE_LANGUAGE:CXX>:-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=>>)
-if(CMAKE_UNITY_BUILD)
-  # GCC takes the files of a unity build for headers.
-  target_compile_options(oasis_flags INTERFACE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-subobject-linkage>)
-endif()
+# GCC takes the files of a unity build for headers.
+target_compile_options(oasis_flags INTERFACE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:-Wno-subobject-linkage>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
   # They take the std::vector<bool> of LibTorch's autograd for too short.
   target_compile_options(oasis_flags INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-Wno-array-bounds -Wno-stringop-overflow>)
@@ -21,9 +19,6 @@ if(OASIS_SANITIZE)
   target_link_options(oasis_flags INTERFACE -fsanitize=address,undefined)
 endif()
 set(CMAKE_CXX_FLAGS_RELEASE "-O3 -DNDEBUG")
-if(OASIS_WITH_CUDA)
-  target_compile_definitions(oasis_flags INTERFACE OASIS_WITH_CUDA)
-endif()
 if(OASIS_WITH_MEDIA)
   target_compile_definitions(oasis_flags INTERFACE OASIS_WITH_MEDIA)
 endif()

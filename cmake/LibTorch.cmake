@@ -22,7 +22,8 @@ target_link_options(oasis_torch INTERFACE -fopenmp)
 
 set(torch_libraries torch_cpu c10)
 if(OASIS_WITH_CUDA)
-  target_include_directories(oasis_torch SYSTEM INTERFACE $<BUILD_INTERFACE:${OASIS_CUDA_ROOT}/include>)
+  target_include_directories(oasis_torch SYSTEM INTERFACE
+    $<BUILD_INTERFACE:$<$<NOT:$<BOOL:$<TARGET_PROPERTY:OASIS_HIDE_CUDA>>>:${OASIS_CUDA_ROOT}/include>>)
   # LibTorch needs the NCCL that it was built with, so the wheel's goes before a toolkit's.
   find_path(nccl_headers nccl.h PATHS ${wheels_root}/nvidia/nccl/include ${OASIS_CUDA_ROOT}/include /usr/include
             NO_DEFAULT_PATH NO_CACHE REQUIRED)

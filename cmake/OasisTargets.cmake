@@ -1,25 +1,62 @@
-# One target per folder: oasis_library(nn DEPS oasis_core) builds src/nn/ into oasis_nn, cuda/ and media/ in it
-# with those options only.
+# Flags and include paths of all our libraries. They are the same with and without CUDA, so that ccache shares objects.
+function(oasis_compile_library target)
+  target_include_directories(${target} PUBLIC $<INSTALL_INTERFACE:include> $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
+    $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/src> $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/generated>)
+  target_link_libraries(${target} PUBLIC oasis_torch fmt::fmt PRIVATE oasis_flags)
+  target_compile_options(${target} PRIVATE $<$<COMPILE_LANGUAGE:CXX>:-fno-semantic-interposition>) # as fast as without -fPIC
+  set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON OASIS_HIDE_CUDA ON)
+endfunction()
+
+# One target per folder: oasis_library(nn DEPS oasis_core) builds src/nn/ into oasis_nn. Its subfolders media/, cuda/
+# and no_cuda/ follow OASIS_WITH_MEDIA and OASIS_WITH_CUDA.
+#   TENSORS       the folder uses ATen, and gets its precompiled header
+#   GLUE          it only directs work that is done elsewhere, and compiles faster at -O1,
+#   EXCEPT FILE   apart from these files with loops over pixels or weights, named without .cpp
 function(oasis_library name)
-  cmake_parse_arguments(arg "" "" "DEPS;PRIVATE_DEPS" ${ARGN})
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/${name}/*.cpp)
-  if(NOT OASIS_WITH_CUDA)
-    list(FILTER sources EXCLUDE REGEX "/src/${name}/cuda/")
-  endif()
+  cmake_parse_arguments(arg "TENSORS;GLUE" "" "DEPS;PRIVATE_DEPS;EXCEPT" ${ARGN})
+  set(folder ${PROJECT_SOURCE_DIR}/src/${name})
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${folder}/*.cpp)
+  list(FILTER sources EXCLUDE REGEX "/src/${name}/(no_)?cuda/")
   if(NOT OASIS_WITH_MEDIA)
     list(FILTER sources EXCLUDE REGEX "/src/${name}/media/")
+    list(FILTER arg_EXCEPT EXCLUDE REGEX "^media/")
   endif()
-  if(NOT sources)
-    return()
-  endif()
-  # Files for one instruction set define the same macros.
+  # Files for one instruction set define the same macros, and use no tensors.
   set(kernel_variants ${sources})
   list(FILTER kernel_variants INCLUDE REGEX "_(baseline|avx2|avx512|avx512_bf16|amx_bf16)\\.cpp$")
-  set_source_files_properties(${kernel_variants} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  set_source_files_properties(${kernel_variants} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+  list(TRANSFORM arg_EXCEPT REPLACE ".+" "${folder}/\\0.cpp" OUTPUT_VARIABLE loops)
+  list(REMOVE_ITEM sources ${loops})
+  if(OASIS_WITH_CUDA)
+    file(GLOB device CONFIGURE_DEPENDS ${folder}/cuda/*.cpp)
+  else()
+    file(GLOB device CONFIGURE_DEPENDS ${folder}/no_cuda/*.cpp)
+  endif()
+
   add_library(oasis_${name} STATIC ${sources})
-  target_include_directories(oasis_${name} PUBLIC $<INSTALL_INTERFACE:include> $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
-    $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/src> $<BUILD_INTERFACE:${PROJECT_BINARY_DIR}/generated>)
-  target_link_libraries(oasis_${name} PUBLIC ${arg_DEPS} oasis_torch fmt::fmt PRIVATE ${arg_PRIVATE_DEPS} oasis_flags)
+  set(targets oasis_${name})
+  foreach(part loops device)
+    if(${part})
+      add_library(oasis_${name}_${part} OBJECT ${${part}})
+      target_sources(oasis_${name} PRIVATE $<TARGET_OBJECTS:oasis_${name}_${part}>)
+      list(APPEND targets oasis_${name}_${part})
+    endif()
+  endforeach()
+  foreach(target ${targets})
+    oasis_compile_library(${target})
+    target_link_libraries(${target} PUBLIC ${arg_DEPS} PRIVATE ${arg_PRIVATE_DEPS})
+    if(arg_TENSORS)
+      target_precompile_headers(${target} REUSE_FROM oasis_precompiled)
+    endif()
+  endforeach()
+  if(arg_GLUE)
+    target_compile_options(oasis_${name} PRIVATE $<$<CONFIG:Release>:-O1>)
+  endif()
+  if(device)
+    target_include_directories(oasis_${name}_device PRIVATE ${PROJECT_SOURCE_DIR})
+    target_compile_options(oasis_${name}_device PRIVATE $<$<CONFIG:Release>:-O1>)
+    set_target_properties(oasis_${name}_device PROPERTIES OASIS_HIDE_CUDA OFF)
+  endif()
   set_target_properties(oasis_${name} PROPERTIES EXPORT_NAME ${name})
   add_library(oasis::${name} ALIAS oasis_${name})
   if(PROJECT_IS_TOP_LEVEL)
@@ -55,7 +92,8 @@ function(oasis_program name)
   cmake_parse_arguments(arg "" "" "DEPS;SOURCES" ${ARGN})
   add_executable(${name} ${name}.cpp ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE ${arg_DEPS} CLI11::CLI11 nlohmann_json::nlohmann_json oasis_flags)
-  target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O1>) # compiles faster; the work is in the libraries
+  target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-O0>) # compiles faster; the work is in the libraries
+  set_target_properties(${name} PROPERTIES OASIS_HIDE_CUDA ON)
   add_dependencies(oasis_programs ${name})
   if(PROJECT_IS_TOP_LEVEL)
     # Where CMake rewrites the RPATH on installation, it pads that of the build with empty entries, which the loader
@@ -68,9 +106,8 @@ function(oasis_program name)
   endif()
 endfunction()
 
-# oasis_gtest(nn_test SHARDS 2 LONG A.b C.d) has ctest run a program as 2 processes that share out its
-# cases: to start LibTorch takes longer than most of them. Those named after LONG run by themselves, at
-# the end, with the label "long".
+# oasis_gtest(nn_test SHARDS 2 LONG A.b C.d) has ctest run a program as 2 processes that share out its cases: to start
+# LibTorch takes longer than most of them. Those named after LONG run by themselves, with the label "long".
 function(oasis_gtest program)
   cmake_parse_arguments(arg "" "SHARDS" "LONG" ${ARGN})
   if(NOT arg_SHARDS)
@@ -90,17 +127,22 @@ function(oasis_gtest program)
   foreach(case ${arg_LONG})
     add_test(NAME ${program}.${case} COMMAND ${program} --gtest_brief=1 --gtest_filter=${case}
              --gtest_output=xml:${results}/${program}.${case}.xml)
-    set_tests_properties(${program}.${case} PROPERTIES TIMEOUT 900 COST 1 LABELS long ENVIRONMENT "${offline}")
+    set_tests_properties(${program}.${case} PROPERTIES TIMEOUT 900 COST 3 LABELS long ENVIRONMENT "${offline}")
   endforeach()
 endfunction()
 
-# oasis_test(nn) builds tests/nn/*_test.cpp into nn_test; the options are those of oasis_gtest.
+# oasis_test(nn) builds tests/nn/*_test.cpp into nn_test. TENSORS gives it the precompiled LibTorch; the other options
+# are those of oasis_gtest.
 function(oasis_test folder)
+  cmake_parse_arguments(arg "TENSORS" "" "" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/${folder}/*_test.cpp)
   if(NOT sources)
     return()
   endif()
   add_executable(${folder}_test ${sources})
   target_link_libraries(${folder}_test PRIVATE oasis_${folder} nlohmann_json::nlohmann_json oasis_test_support)
-  oasis_gtest(${folder}_test ${ARGN})
+  if(arg_TENSORS)
+    target_precompile_headers(${folder}_test REUSE_FROM oasis_test_precompiled)
+  endif()
+  oasis_gtest(${folder}_test ${arg_UNPARSED_ARGUMENTS})
 endfunction()

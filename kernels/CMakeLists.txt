@@ -17,7 +17,8 @@ list(FILTER turing_sources EXCLUDE REGEX
 set_source_files_properties(${turing_sources} PROPERTIES COMPILE_OPTIONS --generate-code=arch=compute_75,code=sm_75)
 
 # Results of the self-check are cached per build: the id changes with anything that could change them.
-file(GLOB checked_files CONFIGURE_DEPENDS *.cu *.cuh *.h ../src/nn/cuda/* ../src/nn/self_check/*)
+file(GLOB checked_files CONFIGURE_DEPENDS *.cu *.cuh *.h ../src/nn/cuda/* ../src/nn/self_check/*
+     ../src/frame_ops/cuda/*)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${checked_files})
 list(JOIN CMAKE_CUDA_ARCHITECTURES " " architectures)
 set(build_id "${CMAKE_CUDA_COMPILER_VERSION} ${architectures} ${CMAKE_BUILD_TYPE} ${CMAKE_CUDA_FLAGS}")

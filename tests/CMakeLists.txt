@@ -1,11 +1,18 @@
+set(CMAKE_UNITY_BUILD ON) # also in the preset dev
+
 # What all test programs share, main() included.
 file(GLOB support_sources CONFIGURE_DEPENDS support/*.cpp)
 add_library(oasis_test_support STATIC ${support_sources})
+set_source_files_properties(support/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON) # for programs with their own
 target_include_directories(oasis_test_support PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include)
 target_link_libraries(oasis_test_support PUBLIC GTest::gtest GTest::gmock oasis_flags)
 target_compile_options(oasis_test_support PUBLIC -O0) # compiles faster; the libraries under test stay optimised
 target_compile_definitions(oasis_test_support PUBLIC OASIS_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
                            OASIS_BIN_DIR="${PROJECT_BINARY_DIR}/bin")
+
+add_library(oasis_test_precompiled OBJECT ${PROJECT_SOURCE_DIR}/src/precompiled.cpp)
+target_link_libraries(oasis_test_precompiled PRIVATE oasis_torch fmt::fmt oasis_test_support)
+target_precompile_headers(oasis_test_precompiled PRIVATE <torch/torch.h> <gmock/gmock.h> <fmt/format.h>)
 
 # The CUDA kernels' own sources, run on the host by an emulation of the GPU's threads.
 file(GLOB kernel_tests CONFIGURE_DEPENDS kernels/*_test.cpp kernels/emulation/*.cpp)
@@ -30,27 +37,37 @@ if(OASIS_WITH_CUDA AND device_tests)
   set_target_properties(kernels_device_test PROPERTIES UNITY_BUILD OFF) # they reuse file-local names
 endif()
 
+# The layers that call those kernels, on a GPU; scripts/gpu_check runs them too.
+file(GLOB gpu_tests CONFIGURE_DEPENDS gpu/*_test.cpp)
+if(NOT OASIS_WITH_CUDA)
+  list(FILTER gpu_tests INCLUDE REGEX /self_check_test.cpp$) # which says that it is skipped
+endif()
+add_executable(gpu_test ${gpu_tests})
+target_link_libraries(gpu_test PRIVATE oasis_frame_ops oasis_test_support)
+oasis_gtest(gpu_test)
+
 oasis_test(core)
 oasis_test(config)
-oasis_test(checkpoint)
+oasis_test(checkpoint TENSORS)
 if(OASIS_WITH_MEDIA)
   oasis_test(media SHARDS 2)
 endif()
-oasis_test(nn)
-oasis_test(model)
+oasis_test(nn TENSORS)
+oasis_test(frame_ops TENSORS)
+oasis_test(model TENSORS)
 add_dependencies(model_test oasis-convert)
-oasis_test(flashvsr)
-oasis_test(catalogue)
+oasis_test(flashvsr TENSORS)
+oasis_test(catalogue TENSORS)
 add_dependencies(catalogue_test oasis-models)
-oasis_test(convert)
+oasis_test(convert TENSORS)
 add_dependencies(convert_test oasis-convert)
 foreach(folder flow losses routing data metrics bench)
   if(TARGET oasis_${folder})
-    oasis_test(${folder})
+    oasis_test(${folder} TENSORS)
   endif()
 endforeach()
 add_dependencies(bench_test oasis-bench)
-oasis_test(train SHARDS 3 LONG TrainTiny.ShortMakesATrainedModelOnce Resume.TwentyKillsLoseNothing
+oasis_test(train TENSORS SHARDS 3 LONG TrainTiny.ShortMakesATrainedModelOnce Resume.TwentyKillsLoseNothing
            Rehearsal.TheDocumentedWayWorksTheFirstTime)
 if(OASIS_WITH_MEDIA)
   # GCC 12 takes string concatenation for overlapping memory (GCC bug 105651).
@@ -66,19 +83,19 @@ if(OASIS_WITH_MEDIA)
   if(TARGET oasis_degrade)
     oasis_test(degrade)
   endif()
-  oasis_test(infer SHARDS 2)
+  oasis_test(infer TENSORS SHARDS 2)
   add_dependencies(infer_test oasis-infer)
-  oasis_test(jobs SHARDS 3)
+  oasis_test(jobs TENSORS SHARDS 3)
   add_dependencies(jobs_test oasis-infer)
   if(TARGET routing_test)
     add_dependencies(routing_test oasis-route)
   endif()
   add_dependencies(train_test oasis-train oasis-data oasis-convert oasis-route)
-  oasis_test(teach)
+  oasis_test(teach TENSORS)
   add_dependencies(teach_test oasis-train oasis-data oasis-infer oasis-infer-like)
   file(GLOB eval_tests CONFIGURE_DEPENDS eval/*_test.cpp)
   if(TARGET oasis_eval AND eval_tests)
-    oasis_test(eval)
+    oasis_test(eval TENSORS)
     if(TARGET oasis-eval)
       add_dependencies(eval_test oasis-eval oasis-infer oasis-train oasis-data)
     endif()
@@ -98,12 +115,13 @@ foreach(folder flashvsr flow losses routing degrade metrics train infer eval)
   endif()
 endforeach()
 add_executable(oasis_golden_test ${golden_sources})
-target_include_directories(oasis_golden_test PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_compile_definitions(oasis_golden_test PRIVATE OASIS_DEFAULT_GOLDEN_DIR="${PROJECT_SOURCE_DIR}/tests/golden")
 target_link_libraries(oasis_golden_test PRIVATE ${golden_deps} nlohmann_json::nlohmann_json ZLIB::ZLIB
-                      GTest::gtest oasis_flags)
+                      oasis_test_support)
+target_precompile_headers(oasis_golden_test REUSE_FROM oasis_test_precompiled)
+set_source_files_properties(golden_suite/formula.cpp PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
 add_test(NAME golden COMMAND oasis_golden_test --gtest_output=xml:${PROJECT_BINARY_DIR}/test-results/golden.xml)
-set_tests_properties(golden PROPERTIES TIMEOUT 900)
+set_tests_properties(golden PROPERTIES TIMEOUT 900 COST 3)
 
 # The fuzzers' corpus, through the entry points that scripts/fuzz gives to libFuzzer.
 add_executable(fuzz_test fuzz/replay_test.cpp fuzz/harness.cpp fuzz/targets/config.cpp fuzz/targets/weights.cpp)
@@ -118,6 +136,7 @@ oasis_gtest(fuzz_test)
 if(OASIS_WITH_MEDIA AND NOT OASIS_SANITIZE)
   add_test(NAME install COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
                                 -P ${CMAKE_CURRENT_SOURCE_DIR}/install.cmake)
+  set_tests_properties(install PROPERTIES COST 4)
 endif()
 # OASIS as a part of another build, which compiles it as a release; another kind of build would not share its objects.
 if(OASIS_WITH_MEDIA AND CMAKE_BUILD_TYPE STREQUAL Release)
@@ -139,12 +158,14 @@ if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
   file(GLOB compat_tests CONFIGURE_DEPENDS compat/*_test.cpp)
   add_executable(compat_test ${compat_tests})
   target_link_libraries(compat_test PRIVATE oasis_jobs oasis_eval oasis_train oasis_test_support)
+  target_precompile_headers(compat_test REUSE_FROM oasis_test_precompiled)
   add_dependencies(compat_test oasis-infer oasis-train oasis-data oasis-route oasis-eval oasis-convert oasis-models
                    oasis-bench oasis-infer-like)
   oasis_gtest(compat_test)
   # With the flags of other programs. That of ec361b7 has main().
   add_executable(compat_headers compat/ec361b7/headers.cpp compat/2a1c1b8/headers.cpp compat/7251765f/headers.cpp)
   target_link_libraries(compat_headers PRIVATE oasis_eval oasis_cli)
+  target_compile_options(compat_headers PRIVATE -O0)
   add_test(NAME compat_headers COMMAND compat_headers)
   foreach(release ec361b7 2a1c1b8 7251765f)
     add_test(NAME compat_targets.${release} COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR}

@@ -1,4 +1,5 @@
-#include <torch/torch.h>
+
+#include <ATen/ATen.h>
 
 #include "bench/benchmarks.h"
 

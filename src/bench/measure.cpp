@@ -1,5 +1,6 @@
 #include "bench/measure.h"
 
+#include <ATen/ATen.h>
 #include <ATen/Parallel.h>
 #include <ATen/detail/CUDAHooksInterface.h>
 #include <c10/util/Logging.h>
@@ -7,7 +8,7 @@
 #include <fmt/ranges.h>
 #include <sys/resource.h>
 #include <torch/csrc/autograd/profiler_kineto.h>
-#include <torch/torch.h>
+#include <torch/cuda.h>
 
 #include <algorithm>
 #include <cmath>

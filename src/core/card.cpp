@@ -2,9 +2,7 @@
 
 #include <fmt/format.h>
 
-#ifdef OASIS_WITH_CUDA
-#include <ATen/cuda/CUDAContext.h>
-#endif
+#include "core/cuda_runtime.h"
 
 namespace oasis {
 
@@ -13,15 +11,9 @@ CardUse card_use(int major, int minor) {
   return major == 7 && minor >= 5 ? CardUse::operations : CardUse::nothing;
 }
 
-CardUse card_use([[maybe_unused]] c10::Device device) {
-#ifdef OASIS_WITH_CUDA
-  const c10::DeviceIndex index = device.has_index() ? device.index() : c10::DeviceIndex{0};
-  if (index < at::cuda::device_count()) {
-    const auto* card = at::cuda::getDeviceProperties(index);
-    return card_use(card->major, card->minor);
-  }
-#endif
-  return CardUse::kernels;
+CardUse card_use(c10::Device device) {
+  const auto gpu = try_gpu_properties(device);
+  return gpu ? card_use(gpu->major, gpu->minor) : CardUse::kernels;
 }
 
 std::string card_note(const std::string& name, int major, int minor) {

@@ -13,13 +13,11 @@
 #include <mutex>
 
 #include "core/card.h"
+#include "core/cuda_runtime.h"
 #include "core/gpu_inventory.h"
 #include "core/threads.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
-#ifdef OASIS_WITH_CUDA
-#include <ATen/cuda/CUDAContext.h>
-#endif
 
 namespace oasis {
 namespace {
@@ -35,13 +33,11 @@ int parse_index(const std::string& name, std::size_t begin) {
 }
 
 /// Says once what is done instead on a GPU that is too old for our kernels or for LibTorch.
-void describe_limits([[maybe_unused]] c10::Device device) {
-#ifdef OASIS_WITH_CUDA
+void describe_limits(c10::Device device) {
   static std::once_flag once;
-  const auto* card = at::cuda::getDeviceProperties(device.index());
-  const auto note = card_note(card->name, card->major, card->minor);
+  const auto gpu = try_gpu_properties(device);
+  const auto note = gpu ? card_note(std::string(gpu->name), gpu->major, gpu->minor) : "";
   if (!note.empty()) std::call_once(once, [&] { log::info("{}", note); });
-#endif
 }
 
 /// Says once why the CPU was chosen, on a machine that has an NVIDIA driver.
@@ -73,9 +69,9 @@ std::vector<c10::Device> parse_devices(const std::string& name, int gpus) {
     if (const std::string note = missing_gpu_note(); !note.empty()) {
       throw Error(fmt::format("{} Use --device cpu until then.", note));
     }
-#ifndef OASIS_WITH_CUDA
-    throw Error("this build has no CUDA: scripts/setup prints the reason; use --device cpu");
-#endif
+    if (!built_with_cuda()) {
+      throw Error("this build has no CUDA: scripts/setup prints the reason; use --device cpu");
+    }
     throw Error(fmt::format(
         "device '{}' is not available: {} CUDA device(s) found; use --device cpu", name, gpus));
   }
@@ -135,13 +131,7 @@ std::string precision_name(c10::ScalarType type) {
 }
 
 std::int64_t device_memory(c10::Device device) {
-#ifdef OASIS_WITH_CUDA
-  if (device.is_cuda()) {
-    return static_cast<std::int64_t>(
-        at::cuda::getDeviceProperties(device.has_index() ? device.index() : c10::DeviceIndex{0})
-            ->totalGlobalMem);
-  }
-#endif
+  if (const auto gpu = try_gpu_properties(device)) return gpu->bytes;
   if (!device.is_cpu()) throw Error(fmt::format("the memory of '{}' is not known", device.str()));
   return static_cast<std::int64_t>(sysconf(_SC_PHYS_PAGES)) * sysconf(_SC_PAGESIZE);
 }

@@ -4,10 +4,8 @@
 #include <fmt/format.h>
 #include <torch/cuda.h>
 
+#include "core/cuda_runtime.h"
 #include "core/gpu_driver.h"
-#ifdef OASIS_WITH_CUDA
-#include <ATen/cuda/CUDAContextLight.h>
-#endif
 
 namespace oasis {
 namespace {
@@ -35,14 +33,6 @@ const CudaStartup& cuda_startup() {
 
 }  // namespace
 
-bool built_with_cuda() {
-#ifdef OASIS_WITH_CUDA
-  return true;
-#else
-  return false;
-#endif
-}
-
 int gpu_count() { return cuda_startup().gpus; }
 
 std::string missing_gpu_note() {
@@ -51,13 +41,10 @@ std::string missing_gpu_note() {
 }
 
 std::string describe_gpu(c10::Device device) {
-#ifdef OASIS_WITH_CUDA
-  const auto* gpu = at::cuda::getDeviceProperties(device.index());
+  const auto gpu = try_gpu_properties(device);
+  if (!gpu) return device.str();
   return fmt::format("{} (compute capability {}.{}, {:.1f} GiB)", gpu->name, gpu->major, gpu->minor,
-                     static_cast<double>(gpu->totalGlobalMem) / (1 << 30));
-#else
-  return device.str();
-#endif
+                     static_cast<double>(gpu->bytes) / (1 << 30));
 }
 
 }  // namespace oasis

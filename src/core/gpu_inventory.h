@@ -7,8 +7,6 @@
 /// The GPUs that this process sees, in builds with and without CUDA.
 namespace oasis {
 
-bool built_with_cuda();
-
 int gpu_count();
 
 /// `explain_missing_gpu` for this machine and build; empty if there is a GPU.

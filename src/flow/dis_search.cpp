@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "nn/temporal/inverse_search.h"
+#include "frame_ops/temporal/inverse_search.h"
 #ifdef OASIS_WITH_MEDIA
 #include <opencv2/video/tracking.hpp>
 #endif
@@ -43,7 +43,7 @@ at::Tensor dis_search(const at::Tensor& here, const at::Tensor& there) {
 #ifdef OASIS_WITH_MEDIA
   if (here.is_cpu()) return opencv_search(here, there);
 #endif
-  return nn::temporal::inverse_search(here, there);
+  return frame_ops::inverse_search(here, there);
 }
 
 }  // namespace oasis::flow

@@ -5,7 +5,7 @@
 namespace oasis::flow {
 
 /// Dense inverse search in one direction: by OpenCV (medium preset) on the CPU, otherwise by
-/// `nn::temporal::inverse_search`.
+/// `frame_ops::inverse_search`.
 ///
 /// here, there `[N, 1, H, W]`, luma in whole steps from 0 to 255, H and W at least 12 -> where each
 /// pixel of `here` lies in `there`, `[N, 2, H, W]`, channels (dx, dy) in pixels.

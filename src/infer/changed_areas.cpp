@@ -7,7 +7,7 @@
 #include <array>
 #include <opencv2/imgproc.hpp>
 
-#include "nn/temporal/stabilise.h"
+#include "frame_ops/temporal/stabilise.h"
 
 namespace oasis::infer {
 namespace {
@@ -65,7 +65,7 @@ at::Tensor changed_cells(const at::Tensor& change, const at::Tensor& means,
   const at::Tensor fine = change - light;
   const at::Tensor most = at::max_pool2d(fine.abs(), kCell, kCell, 0, 1, /*ceil_mode=*/true);
   const at::Tensor coherent = means_of_cells(means_around(fine).square_());
-  const double noise = nn::temporal::noise_level(change[0], light[0]);
+  const double noise = frame_ops::noise_level(change[0], light[0]);
   const double moved = kMoved.with(noise);
   const at::Tensor changed = most.gt(kPixel.with(noise))
                                  .logical_or_(coherent.gt(moved * moved))

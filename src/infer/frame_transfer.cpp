@@ -12,7 +12,7 @@
 #include <memory>
 #include <utility>
 
-#include "nn/color/yuv420.h"
+#include "frame_ops/color/yuv420.h"
 
 namespace oasis::infer {
 namespace {
@@ -44,11 +44,11 @@ at::Tensor host_samples(const media::YuvLayout& layout, c10::Device device) {
       .narrow(0, 0, layout.samples());
 }
 
-nn::YuvFormat conversion_format(const media::YuvLayout& layout) {
+frame_ops::YuvFormat conversion_format(const media::YuvLayout& layout) {
   return {layout.matrix, layout.full_range, layout.depth, layout.chroma_location};
 }
 
-nn::YuvPlanes plane_views(const at::Tensor& samples, const media::YuvLayout& layout) {
+frame_ops::YuvPlanes plane_views(const at::Tensor& samples, const media::YuvLayout& layout) {
   const std::int64_t width = layout.width, rows = layout.chroma_height();
   const std::int64_t columns = layout.chroma_width(), pixels = width * layout.height;
   const at::Tensor luma = samples.narrow(0, 0, pixels).view({layout.height, width});
@@ -62,12 +62,12 @@ at::Tensor samples_to_rgb(at::Tensor samples, const media::YuvLayout& layout) {
   if (layout.shift() > 0) {  // the shift of a signed word fills it with its top bit
     samples = samples.bitwise_right_shift(layout.shift()).bitwise_and_((1 << layout.depth) - 1);
   }
-  return nn::yuv_to_rgb(plane_views(samples, layout), conversion_format(layout));
+  return frame_ops::yuv_to_rgb(plane_views(samples, layout), conversion_format(layout));
 }
 
 at::Tensor rgb_to_samples(const at::Tensor& rgb, const media::YuvLayout& layout,
                           at::Tensor samples) {
-  nn::rgb_to_yuv(rgb, conversion_format(layout), plane_views(samples, layout));
+  frame_ops::rgb_to_yuv(rgb, conversion_format(layout), plane_views(samples, layout));
   if (layout.shift() > 0) samples.bitwise_left_shift_(layout.shift());
   return samples;
 }

@@ -39,8 +39,8 @@ at::Tensor apply_strength(const at::Tensor& lq, const at::Tensor& result, double
 
 OutputChain::OutputChain(const SceneModel& model, const UpscaleSettings& settings)
     : settings_(settings),
-      color_fix_(model.color_fix().empty() ? nn::ColorFix::none
-                                           : nn::color_fix_from(model.color_fix())) {}
+      color_fix_(model.color_fix().empty() ? frame_ops::ColorFix::none
+                                           : frame_ops::color_fix_from(model.color_fix())) {}
 
 at::Tensor OutputChain::apply(const at::Tensor& source, at::Tensor result, Size size,
                               const at::Tensor& beyond) const {
@@ -58,10 +58,10 @@ at::Tensor OutputChain::apply(const at::Tensor& source, at::Tensor result, Size 
 
 at::Tensor OutputChain::color_corrected(const at::Tensor& source, const at::Tensor& result,
                                         bool clamps) const {
-  if (color_fix_ != nn::ColorFix::none) {
+  if (color_fix_ != frame_ops::ColorFix::none) {
     const at::Tensor style = bicubic_like(source, result).clamp_(0, 1);
     const at::Tensor fixed =
-        nn::fix_colors(result.clamp(0, 1).unsqueeze(0), style.unsqueeze(0), color_fix_)[0];
+        frame_ops::fix_colors(result.clamp(0, 1).unsqueeze(0), style.unsqueeze(0), color_fix_)[0];
     return clamps ? fixed.clamp_(0, 1) : fixed;
   }
   if (settings_.source_colors) return with_source_colors(source, result, clamps);

@@ -2,7 +2,7 @@
 
 #include <ATen/core/Tensor.h>
 
-#include "nn/color_fix.h"
+#include "frame_ops/color/color_fix.h"
 #include "oasis/infer/tile_plan.h"
 #include "oasis/infer/upscaler.h"
 
@@ -40,7 +40,7 @@ class OutputChain {
   at::Tensor color_corrected(const at::Tensor& source, const at::Tensor& result, bool clamps) const;
 
   UpscaleSettings settings_;
-  nn::ColorFix color_fix_;  ///< takes the place of `settings_.source_colors`
+  frame_ops::ColorFix color_fix_;  ///< takes the place of `settings_.source_colors`
 };
 
 }  // namespace oasis::infer

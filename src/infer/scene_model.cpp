@@ -14,8 +14,8 @@
 #include "infer/scene_driver.h"
 #include "infer/stabiliser.h"
 #include "model/streaming_model.h"
-#include "nn/color/color_steps.h"
-#include "nn/color_fix.h"
+#include "frame_ops/color/color_steps.h"
+#include "frame_ops/color/color_fix.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -29,8 +29,8 @@ Tiling tiling_of(const SceneSettings& settings, const ModelPlan& plan) {
 /// The colour correction that a model without its own leaves to `OutputChain`. Throws for an
 /// unknown name.
 std::string requested_color_fix(const SceneSettings& settings) {
-  const bool none =
-      settings.color_fix.empty() || nn::color_fix_from(settings.color_fix) == nn::ColorFix::none;
+  const bool none = settings.color_fix.empty() ||
+                    frame_ops::color_fix_from(settings.color_fix) == frame_ops::ColorFix::none;
   return none ? std::string() : settings.color_fix;
 }
 
@@ -202,7 +202,8 @@ class FramewiseModel : public SceneModel {
       }
       if (has_changed || (is_lit_ && !is_known)) {
         is_lit_ = light.defined();
-        const at::Tensor made = is_lit_ ? nn::add_cells(light, made_, /*clamps=*/false) : made_;
+        const at::Tensor made =
+            is_lit_ ? frame_ops::add_cells(light, made_, /*clamps=*/false) : made_;
         result_ = stabilises_ ? stabiliser_.push(frame.clamp(0, 1), made) : made;
       }
       if (stabilises_) keep_state(place + 1);

@@ -14,8 +14,8 @@ namespace {
 /// Where each pixel of the frame `from` lies in the frame `to`: `[2, h, w]`.
 at::Tensor flow_between(const at::Tensor& from, const at::Tensor& to) {
   constexpr std::int64_t least_side = 48;  // for all levels of the search's pyramid
-  const at::Tensor luma = nn::temporal::luma_pair(from, to, std::max(least_side, from.size(1)),
-                                                  std::max(least_side, from.size(2)));
+  const at::Tensor luma = frame_ops::luma_pair(from, to, std::max(least_side, from.size(1)),
+                                               std::max(least_side, from.size(2)));
   const at::Tensor field = flow::dis_search(luma.narrow(0, 0, 1), luma.narrow(0, 1, 1));
   return field[0].narrow(1, 0, from.size(1)).narrow(2, 0, from.size(2));
 }
@@ -30,7 +30,7 @@ at::Tensor Stabiliser::push(const at::Tensor& source, const at::Tensor& upscaled
   }
   if (history_.output.defined()) {
     history_ =
-        nn::temporal::stabilise(history_, source, upscaled, flow_between(source, history_.source));
+        frame_ops::stabilise(history_, source, upscaled, flow_between(source, history_.source));
   } else {
     history_ = {source, upscaled.clamp(0, 1)};
   }

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "nn/temporal/stabilise.h"
+#include "frame_ops/temporal/stabilise.h"
 
 namespace oasis::infer {
 
@@ -22,7 +22,7 @@ namespace oasis::infer {
 class Stabiliser {
  public:
   /// All that later frames depend on; undefined at the start of a scene.
-  using History = nn::temporal::StabiliserHistory;
+  using History = frame_ops::StabiliserHistory;
 
   /// `scale`: of the upscaler, 1 or more.
   explicit Stabiliser(std::int64_t scale) : scale_(scale) {}

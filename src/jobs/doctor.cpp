@@ -23,15 +23,16 @@ extern "C" {
 #include <vector>
 
 #include "catalogue/install.h"
+#include "core/cuda_runtime.h"
 #include "core/files/staged_folder.h"
 #include "core/gpu_driver.h"
 #include "core/gpu_inventory.h"
 #include "core/memory.h"
 #include "core/threads.h"
+#include "frame_ops/custom_kernels.h"
 #include "infer/clip_upscaler.h"
 #include "jobs/models.h"
 #include "jobs/plan/default_precision.h"
-#include "nn/custom_kernels.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/version.h"
@@ -122,7 +123,7 @@ bool report_devices(const std::string& name) {
     return device.str() + " works";
   });
   if (!device.is_cuda()) return found;
-  return report("CUDA kernels", [&] { return nn::recheck_kernels(device); });
+  return report("CUDA kernels", [&] { return frame_ops::recheck_kernels(device); });
 }
 
 /// Prints the model folder and the state of each of its files; returns whether all are as listed.

@@ -5,8 +5,8 @@
 
 #include "nn/attention/window_attention.h"
 
-/// The project's CUDA kernels (kernels/) on tensors: only in builds with CUDA. Callers first ask
-/// `kernel_enabled` (custom_kernels.h); `at::` operators do all else.
+/// The project's CUDA kernels (kernels/) on tensors: only in builds with CUDA. Callers go
+/// through custom_kernels.h.
 namespace oasis::nn {
 
 /// As `window_attention_forward` and `window_attention_backward`: tensor cores where they take the

@@ -3,25 +3,25 @@
 #include <ATen/core/Tensor.h>
 
 #include <optional>
-#include <string>
+#include <utility>
 
 #include "nn/attention/routed_attention.h"
+#include "nn/attention/window_attention.h"
+#include "nn/conv/epilogue_operands.h"
 #include "nn/self_check/cuda_kernel.h"
 
-/// The custom CUDA kernels for code that is compiled alike with and without CUDA. Where a kernel is
-/// not available, the caller uses LibTorch's operators.
+/// The custom CUDA kernels, for code that is compiled alike with and without CUDA: cuda/ and
+/// no_cuda/ each define these functions. Where a kernel is not available, the caller uses
+/// LibTorch's operators.
 namespace oasis::nn {
 
 /// Whether `kernel` may run on `device`: this build has code for that GPU, and the kernel has
-/// passed the self-check there (docs/gpus.md). The first call for a GPU checks all kernels or reads
-/// the cached result, and warns of those that are disabled. Thread-safe; it works in any autograd
-/// mode and draws from no global random generator.
+/// passed the self-check there (docs/gpus.md). The first call for a GPU checks this library's
+/// kernels or reads the cached result, and warns of those that are disabled. Thread-safe; it works
+/// in any autograd mode and draws from no global random generator. Not for `KernelGroup::frame`.
 bool kernel_enabled(CudaKernel kernel, c10::Device device);
 
-/// Repeats the self-check on `device` whatever is cached, and describes the result in one line.
-std::string recheck_kernels(c10::Device device);
-
-// Each of these runs a kernel of `cuda_kernels.h` if it is enabled and takes such tensors, and
+// Each of these runs a kernel if it is enabled and takes such tensors, and
 // otherwise returns false or nothing.
 
 /// `fused_norm_silu`.
@@ -39,5 +39,37 @@ std::optional<at::Tensor> try_block_attention(const at::Tensor& q, at::TensorLis
 /// `routing_cells`.
 std::optional<at::Tensor> try_routing_cells(const at::Tensor& q, const at::Tensor& k,
                                             const TokenGrid& grid, const AttentionWindow& window);
+
+/// `fused_layer_norm`.
+std::optional<at::Tensor> try_layer_norm(const at::Tensor& x, const at::Tensor& scale,
+                                         const at::Tensor& shift, double eps, at::ScalarType dtype);
+
+/// `fused_norm_rope`.
+std::optional<std::pair<at::Tensor, at::Tensor>> try_norm_rope(
+    const at::Tensor& q, const at::Tensor& k, const at::Tensor& q_weight,
+    const at::Tensor& k_weight, double eps, const at::Tensor& rotations);
+
+/// `fused_gelu_tanh`.
+bool try_gelu_tanh(const at::Tensor& x);
+
+/// `fused_add_gated`.
+bool try_add_gated(const at::Tensor& x, const at::Tensor& y, const at::Tensor& gate);
+
+/// `window_forward_cuda`.
+std::optional<WindowAttentionResult> try_window_forward(const at::Tensor& q, const at::Tensor& k,
+                                                        const at::Tensor& v, const TokenGrid& grid,
+                                                        const AttentionWindow& window);
+
+/// `window_backward_cuda`.
+std::optional<WindowAttentionGradients> try_window_backward(
+    const at::Tensor& grad, const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
+    const WindowAttentionResult& forward, const TokenGrid& grid, const AttentionWindow& window);
+
+/// `fused_conv_epilogue`.
+bool try_conv_epilogue(const EpilogueOperands& operands);
+
+/// `fused_pixel_shuffle`.
+bool try_pixel_shuffle(const at::Tensor& details, const at::Tensor& pixels,
+                       const at::Tensor& result, float gain, float offset);
 
 }  // namespace oasis::nn

@@ -7,11 +7,8 @@
 #include <cmath>
 
 #include "core/work_step.h"
-#include "nn/recompute.h"
-#ifdef OASIS_WITH_CUDA
-#include "nn/cuda_kernels.h"
 #include "nn/custom_kernels.h"
-#endif
+#include "nn/recompute.h"
 
 namespace oasis::nn {
 namespace {
@@ -64,12 +61,7 @@ void LinearImpl::reset_parameters(at::Generator& generator) {
 at::Tensor layer_norm(const at::Tensor& x, const at::Tensor& scale, const at::Tensor& shift,
                       double eps, std::optional<at::ScalarType> dtype) {
   const auto wanted = dtype.value_or(x.scalar_type());
-#ifdef OASIS_WITH_CUDA
-  if (fused_kernels_serve(x) && wanted != at::kDouble &&
-      kernel_enabled(CudaKernel::modulated_norm, x.device())) {
-    return fused_layer_norm(x, scale, shift, eps, wanted);
-  }
-#endif
+  if (auto fused = try_layer_norm(x, scale, shift, eps, wanted)) return *fused;
   return at::layer_norm(x, {x.size(-1)}, scale, shift, eps).to(wanted);
 }
 
@@ -112,24 +104,13 @@ at::Tensor RmsNormImpl::forward(const at::Tensor& x) const {
 void RmsNormImpl::reset_parameters() { torch::nn::init::ones_(weight); }
 
 at::Tensor gelu_tanh(at::Tensor x) {
-#ifdef OASIS_WITH_CUDA
-  if (fused_kernels_serve(x) && x.is_contiguous() && kernel_enabled(CudaKernel::gelu, x.device())) {
-    fused_gelu_tanh(x);
-    return x;
-  }
-#endif
+  if (try_gelu_tanh(x)) return x;
   if (at::GradMode::is_enabled()) return at::gelu(x, "tanh");
   return at::gelu_(x, "tanh");
 }
 
 at::Tensor add_gated(at::Tensor x, const at::Tensor& y, const at::Tensor& gate) {
-#ifdef OASIS_WITH_CUDA
-  if (fused_kernels_serve(x) && x.is_contiguous() &&
-      kernel_enabled(CudaKernel::gated_residual, x.device())) {
-    fused_add_gated(x, y, gate);
-    return x;
-  }
-#endif
+  if (try_add_gated(x, y, gate)) return x;
   if (at::GradMode::is_enabled()) return at::addcmul(x, y.to(x.scalar_type()), gate);
   return x.addcmul_(y.to(x.scalar_type()), gate);
 }

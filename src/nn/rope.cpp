@@ -6,11 +6,8 @@
 
 #include <tuple>
 
-#include "oasis/core/error.h"
-#ifdef OASIS_WITH_CUDA
-#include "nn/cuda_kernels.h"
 #include "nn/custom_kernels.h"
-#endif
+#include "oasis/core/error.h"
 
 namespace oasis::nn {
 namespace {
@@ -59,14 +56,10 @@ QueriesKeys norm_rope(const at::Tensor& q, const at::Tensor& k, const RmsNorm& n
   const auto split = [&](const at::Tensor& x) {
     return x.view({x.size(0), x.size(1), heads, x.size(2) / heads});
   };
-#ifdef OASIS_WITH_CUDA
-  if (fused_kernels_serve(q) && rotations.scalar_type() == at::kComplexFloat &&
-      kernel_enabled(CudaKernel::norm_rope, q.device())) {
-    const auto [queries, keys] =
-        fused_norm_rope(q, k, norm_q->weight, norm_k->weight, norm_q->eps(), rotations);
-    return {split(queries), split(keys)};
+  if (const auto fused =
+          try_norm_rope(q, k, norm_q->weight, norm_k->weight, norm_q->eps(), rotations)) {
+    return {split(fused->first), split(fused->second)};
   }
-#endif
   const auto turned = [&](const at::Tensor& x, const RmsNorm& norm) {
     return apply_rope(split(norm->forward(x)), rotations).to(x.scalar_type());
   };

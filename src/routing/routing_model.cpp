@@ -1,8 +1,9 @@
 #include "routing/routing_model.h"
 
+#include <ATen/ATen.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <torch/torch.h>
+#include <torch/utils.h>
 
 #include <memory>
 #include <vector>

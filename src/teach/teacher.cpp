@@ -1,7 +1,8 @@
 #include "teach/teacher.h"
 
+#include <ATen/ATen.h>
 #include <fmt/format.h>
-#include <torch/torch.h>
+#include <torch/utils.h>
 
 #include <memory>
 #include <utility>

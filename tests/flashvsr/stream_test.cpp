@@ -93,9 +93,9 @@ TEST_F(FlashVsrStream, LooksNoFurtherThanFourFramesAhead) {
 TEST_F(FlashVsrStream, KeepsCachesSmallWhereMemoryIsShort) {
   const auto model = load("plus-base");
   const auto frames = video(30);
-  const auto usual = run(*model, frames, {1, nn::ColorFix::none});
+  const auto usual = run(*model, frames, {1, frame_ops::ColorFix::none});
   model->keep_caches_small(true);
-  const auto small = run(*model, frames, {1, nn::ColorFix::none});
+  const auto small = run(*model, frames, {1, frame_ops::ColorFix::none});
   EXPECT_TRUE(small[12].equal(usual[12]));  // the first chunk has no cache
   EXPECT_FALSE(small[29].equal(usual[29]));
   EXPECT_LT((small[29] - usual[29]).abs().mean().item<double>(),
@@ -118,7 +118,7 @@ TEST_F(FlashVsrStream, TakesWholeClipsAndBfloat16) {
 TEST_F(FlashVsrStream, ColoursAreThoseOfTheSource) {
   const auto model = load("plus-base");
   const auto source = video(5, 32, 32);
-  const auto off = [&](nn::ColorFix fix) {
+  const auto off = [&](frame_ops::ColorFix fix) {
     double distance = 0;
     const auto frames = run(*model, source, {1, fix});
     for (std::size_t i = 0; i < frames.size(); ++i) {
@@ -126,9 +126,9 @@ TEST_F(FlashVsrStream, ColoursAreThoseOfTheSource) {
     }
     return distance;
   };
-  const double uncorrected = off(nn::ColorFix::none);
-  EXPECT_LT(off(nn::ColorFix::adain), 0.2 * uncorrected);
-  EXPECT_LT(off(nn::ColorFix::wavelet), 0.5 * uncorrected);
+  const double uncorrected = off(frame_ops::ColorFix::none);
+  EXPECT_LT(off(frame_ops::ColorFix::adain), 0.2 * uncorrected);
+  EXPECT_LT(off(frame_ops::ColorFix::wavelet), 0.5 * uncorrected);
 }
 
 TEST_F(FlashVsrStream, RepeatedFramesBecomeOneAgain) {

@@ -7,7 +7,7 @@
 #endif
 
 #include "flow/warp.h"
-#include "nn/temporal/inverse_search.h"
+#include "frame_ops/temporal/inverse_search.h"
 #include "oasis/core/error.h"
 
 namespace oasis::flow {
@@ -79,7 +79,7 @@ TEST(InverseSearch, FollowsNearAndFarMotionsOfSeveralPairsAtOnce) {
     here.push_back(gliding_noise(0, 0));
     there.push_back(gliding_noise(-x, -y));
   }
-  const at::Tensor flows = nn::temporal::inverse_search(at::cat(here), at::cat(there));
+  const at::Tensor flows = frame_ops::inverse_search(at::cat(here), at::cat(there));
   ASSERT_EQ(flows.sizes(), (std::vector<std::int64_t>{4, 2, 120, 180}));
   for (std::size_t i = 0; i < motions.size(); ++i) {
     const at::Tensor wanted =

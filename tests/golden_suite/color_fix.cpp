@@ -1,4 +1,4 @@
-#include "nn/color_fix.h"
+#include "frame_ops/color/color_fix.h"
 
 #include <gtest/gtest.h>
 
@@ -12,11 +12,12 @@ void check_color_fix(const Fixture& fixture) {
   const auto content = fixture.input("content");
   const auto style = fixture.input("style");
   if (config.at("mode") == "wavelet") {
-    fixture.expect_close("y", nn::wavelet_color_fix(content, style, config.value("levels", 5)));
+    fixture.expect_close("y",
+                         frame_ops::wavelet_color_fix(content, style, config.value("levels", 5)));
   } else {
     ASSERT_EQ(config.at("mode"), "adain");
     const double eps = config.value("eps", 1e-5);
-    fixture.expect_close("y", nn::adain_color_fix(content, style, eps, /*unbiased=*/true));
+    fixture.expect_close("y", frame_ops::adain_color_fix(content, style, eps, /*unbiased=*/true));
   }
 }
 

@@ -119,8 +119,9 @@ void check_pipeline(const Fixture& fixture) {
                                       ? flashvsr::RunMerge::first
                                       : flashvsr::RunMerge::gaussian);
   if (config.value("color_fix", false)) {
-    const auto method = nn::color_fix_from(config.value("color_method", "adain"));
-    result = nn::fix_colors(result, merged(lq, flashvsr::RunMerge::first), method).clamp(-1, 1);
+    const auto method = frame_ops::color_fix_from(config.value("color_method", "adain"));
+    result =
+        frame_ops::fix_colors(result, merged(lq, flashvsr::RunMerge::first), method).clamp(-1, 1);
   }
   const json& sample = config.at("sample");
   const auto sampled = [&](const at::Tensor& x, const char* step) {

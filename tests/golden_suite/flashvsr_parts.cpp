@@ -9,7 +9,7 @@
 #include "model/flashvsr/pillow_bicubic.h"
 #include "model/flashvsr/network/projector.h"
 #include "model/flashvsr/network/tc_decoder.h"
-#include "nn/color_fix.h"
+#include "frame_ops/color/color_fix.h"
 #include "registry.h"
 
 // The parts of FlashVSR against the published code.
@@ -108,10 +108,10 @@ void check_color_fix(const Fixture& fixture) {
   const at::Tensor content = frames("frames"), style = frames("reference");
   fixture.expect_close(
       "adain",
-      as_video(nn::adain_color_fix(content, style, config.value("eps", 1e-5))).clamp(-1, 1));
+      as_video(frame_ops::adain_color_fix(content, style, config.value("eps", 1e-5))).clamp(-1, 1));
   fixture.expect_close(
-      "wavelet",
-      as_video(nn::wavelet_color_fix(content, style, config.value("levels", 5))).clamp(-1, 1));
+      "wavelet", as_video(frame_ops::wavelet_color_fix(content, style, config.value("levels", 5)))
+                     .clamp(-1, 1));
 }
 
 /// The part of `picture` `[C, h, w]` from (top, left); black beyond it.

@@ -9,9 +9,9 @@
 #include <string>
 
 #include "fake_device.h"
+#include "frame_ops/color/yuv420.h"
 #include "infer/source_colors.h"
 #include "model/realesrgan/overflow_guard.h"
-#include "nn/color/yuv420.h"
 
 namespace oasis::infer {
 namespace {
@@ -24,16 +24,16 @@ std::unique_ptr<model::ClipModel> bundled_student(const model::LoadOptions& opti
 TEST(FrameStepsOnDevice, EqualTheCpuWithoutWaiting) {
   const c10::InferenceMode no_gradients;
   const auto steps = [](model::ClipModel& network, const at::Tensor& codes) {
-    const nn::YuvFormat format{.depth = 10};
+    const frame_ops::YuvFormat format{.depth = 10};
     const auto planes = [](const at::Tensor& all, std::int64_t side) {
       const auto chroma = [&](int i) { return all[i].slice(0, 0, side, 2).slice(1, 0, side, 2); };
-      return nn::YuvPlanes{all[0], chroma(1), chroma(2)};
+      return frame_ops::YuvPlanes{all[0], chroma(1), chroma(2)};
     };
-    const at::Tensor lq = nn::yuv_to_rgb(planes(codes, 9), format).clamp(0, 1);
+    const at::Tensor lq = frame_ops::yuv_to_rgb(planes(codes, 9), format).clamp(0, 1);
     const at::Tensor result = network.upscale((2 * lq - 1).view({1, 3, 1, 9, 9}));
     at::Tensor out = at::zeros({3, 36, 36}, codes.options());
-    nn::rgb_to_yuv(with_source_colors(lq, result.view({3, 36, 36}) / 2 + 0.5, true), format,
-                   planes(out, 36));
+    frame_ops::rgb_to_yuv(with_source_colors(lq, result.view({3, 36, 36}) / 2 + 0.5, true), format,
+                          planes(out, 36));
     return out;
   };
   const at::Tensor codes = at::randint(300, 700, {3, 9, 9}, at::kShort);

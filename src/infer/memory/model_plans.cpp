@@ -6,10 +6,10 @@
 #include <memory>
 #include <utility>
 
+#include "frame_ops/temporal/stabilise.h"
 #include "infer/clip_upscaler.h"
 #include "model/streaming_model.h"
 #include "model/tiles.h"
-#include "nn/temporal/stabilise.h"
 
 namespace oasis::infer {
 namespace {
@@ -174,7 +174,7 @@ class PlanList {
     // frame, and the lower bound of each pixel while the upper one is pooled, with 64-bit indices.
     const c10::Device device = model_.device();
     const bool present = !device.is_cuda() || at::hasCUDA();  // plans need no GPU
-    const bool fused = present && nn::temporal::stabilises_fused(device, rules_.scale);
+    const bool fused = present && frame_ops::stabilises_fused(device, rules_.scale);
     const std::int64_t stabilising = (device.is_cpu() ? 2 : fused ? 1 : 8) * frame;
     constexpr std::int64_t source_sized = 11;  // history, flow, masks and cell means
     cost.held += frame;

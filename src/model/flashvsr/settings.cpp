@@ -133,7 +133,7 @@ Settings read_settings(const model::ModelFolder& folder) {
   settings.stream = read_stream(node.child("stream"), settings.dit.layers);
   settings.timestep = node.number("timestep", settings.timestep);
   settings.sigma = node.number("sigma", settings.sigma);
-  settings.color_fix = nn::color_fix_from(node.text("color_fix", "none"));
+  settings.color_fix = frame_ops::color_fix_from(node.text("color_fix", "none"));
   node.reject_unknown();
   return settings;
 }

@@ -10,7 +10,7 @@
 #include "model/decoders/decoder.h"
 #include "model/model_folder.h"
 #include "model/wan/wan_yaml.h"
-#include "nn/color_fix.h"
+#include "frame_ops/color/color_fix.h"
 
 /// FlashVSR (arXiv 2510.12747) and FlashVSR+ (arXiv 2610.17552): x4 upscalers of videos that take
 /// one diffusion step and remember what they have seen, so that a video of any length streams
@@ -66,7 +66,7 @@ struct Settings : model::ModelCard {
   StreamSettings stream;
   double timestep = 1000;
   double sigma = 1;
-  nn::ColorFix color_fix = nn::ColorFix::none;
+  frame_ops::ColorFix color_fix = frame_ops::ColorFix::none;
 };
 
 /// Reads and checks `folder/model.yaml`. `oasis::Error` (usage) with file and line.

@@ -32,7 +32,8 @@ at::Tensor merged(const at::Tensor& frames, std::int64_t repeats, bool at_start,
 StreamOptions stream_options(const model::SceneSettings& settings) {
   StreamOptions options;
   if (settings.repeats != 1) options.repeats = settings.repeats;
-  if (!settings.color_fix.empty()) options.color_fix = nn::color_fix_from(settings.color_fix);
+  if (!settings.color_fix.empty())
+    options.color_fix = frame_ops::color_fix_from(settings.color_fix);
   return options;
 }
 

@@ -8,14 +8,14 @@
 
 #include "model/flashvsr/flashvsr.h"
 #include "model/flashvsr/pillow_bicubic.h"
-#include "nn/color_fix.h"
+#include "frame_ops/color/color_fix.h"
 
 namespace oasis::flashvsr {
 
 struct StreamOptions {
   /// See `merge_runs`: 1, 2 or 4; none: the model's own.
   std::optional<std::int64_t> repeats;
-  std::optional<nn::ColorFix> color_fix;  ///< none: the one that the model recommends
+  std::optional<frame_ops::ColorFix> color_fix;  ///< none: the one that the model recommends
 };
 
 /// Throws `oasis::Error` (usage) for an unknown colour correction.
@@ -45,7 +45,7 @@ class Stream {
 
   FlashVsr& model_;
   std::int64_t repeats_;
-  nn::ColorFix color_fix_;
+  frame_ops::ColorFix color_fix_;
   std::optional<PillowBicubic> enlarging_;
   std::int64_t height_ = 0;  ///< of the result; the model sees it padded
   std::int64_t width_ = 0;

@@ -77,9 +77,9 @@ Settings published_settings(const std::string& version, std::int64_t layers) {
   settings.projector.own_clip = version == "v1";
   settings.dit.layers = layers;
   settings.stream.layers.resize(static_cast<std::size_t>(layers));
-  settings.color_fix = nn::ColorFix::adain;
+  settings.color_fix = frame_ops::ColorFix::adain;
   if (!is_plus(version)) return settings;
-  settings.color_fix = nn::ColorFix::wavelet;
+  settings.color_fix = frame_ops::ColorFix::wavelet;
   settings.stream.chunk_latents = {4, 4};
   settings.stream.topk_ratio = 2.5;
   settings.stream.whole_chunk = true;

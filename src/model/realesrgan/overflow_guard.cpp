@@ -11,7 +11,7 @@
 #include <string>
 #include <utility>
 
-#include "nn/conv/non_finite.h"
+#include "frame_ops/non_finite.h"
 #include "oasis/core/log.h"
 
 namespace oasis::realesrgan {
@@ -44,7 +44,7 @@ class OverflowGuard final : public model::ClipModel {
     }
     if (switched_) return fp32_->upscale(lq);
     at::Tensor result = fp16_->upscale(lq);
-    nn::replace_non_finite(result, lq.to(device(), at::kFloat), intact_);
+    frame_ops::replace_non_finite(result, lq.to(device(), at::kFloat), intact_);
     const bool waits = ++clips_ == 1 || intact_.is_cpu();
     if (!waits || intact_.item<float>() != 0) return result;
     log::warn("{} overflows in fp16; using fp32 instead", description());

@@ -10,13 +10,9 @@
 #include <cmath>
 #include <vector>
 
-#include "nn/attention/masked_window_attention.h"
 #include "nn/attention/window_attention_kernel.h"
 #include "nn/custom_kernels.h"
 #include "oasis/core/error.h"
-#ifdef OASIS_WITH_CUDA
-#include "nn/cuda_kernels.h"
-#endif
 
 namespace oasis::nn {
 namespace window_cpu {
@@ -104,10 +100,6 @@ void require_cpu(const at::Tensor& q) {
   throw Error(fmt::format("window attention: no kernels for {}", q.device().str()));
 }
 
-bool has_kernels(const at::Tensor& q) {
-  return q.is_cpu() || kernel_enabled(CudaKernel::window_attention, q.device());
-}
-
 class WindowFunction : public torch::autograd::Function<WindowFunction> {
  public:
   static at::Tensor forward(torch::autograd::AutogradContext* context, const at::Tensor& q,
@@ -153,9 +145,7 @@ WindowAttentionResult window_attention_forward(const at::Tensor& q_in, const at:
                                                const AttentionWindow& window, InstructionSet isa) {
   using namespace window_cpu;
   const at::NoGradGuard no_gradients;
-#ifdef OASIS_WITH_CUDA
-  if (q_in.is_cuda()) return window_forward_cuda(q_in, k_in, v_in, grid, window);
-#endif
+  if (auto fused = try_window_forward(q_in, k_in, v_in, grid, window)) return *fused;
   require_cpu(q_in);
   const auto q = last_stride_one(q_in), k = last_stride_one(k_in), v = last_stride_one(v_in);
   WindowAttentionResult result;
@@ -179,9 +169,9 @@ WindowAttentionGradients window_attention_backward(
     const AttentionWindow& window, InstructionSet isa) {
   using namespace window_cpu;
   const at::NoGradGuard no_gradients;
-#ifdef OASIS_WITH_CUDA
-  if (q_in.is_cuda()) return window_backward_cuda(grad_in, q_in, k_in, v_in, forward, grid, window);
-#endif
+  if (auto fused = try_window_backward(grad_in, q_in, k_in, v_in, forward, grid, window)) {
+    return *fused;
+  }
   require_cpu(q_in);
   const auto q = last_stride_one(q_in), k = last_stride_one(k_in), v = last_stride_one(v_in);
   const auto grad = last_stride_one(grad_in.to(q.scalar_type()));
@@ -208,9 +198,12 @@ WindowAttentionGradients window_attention_backward(
   return result;
 }
 
+bool has_window_kernels(c10::Device device) {
+  return device.is_cpu() || kernel_enabled(CudaKernel::window_attention, device);
+}
+
 at::Tensor window_attention(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
                             const TokenGrid& grid, const AttentionWindow& window) {
-  if (!has_kernels(q)) return masked_window_attention(q, k, v, grid, window);
   const bool recorded =
       at::GradMode::is_enabled() && (q.requires_grad() || k.requires_grad() || v.requires_grad());
   if (recorded) return WindowFunction::apply(q, k, v, grid, window);

@@ -6,11 +6,8 @@
 
 #include "core/work_step.h"
 #include "nn/conv/onednn.h"
-#include "nn/recompute.h"
-#ifdef OASIS_WITH_CUDA
-#include "nn/cuda/frame_kernels.h"
 #include "nn/custom_kernels.h"
-#endif
+#include "nn/recompute.h"
 
 namespace oasis::nn {
 
@@ -32,22 +29,16 @@ at::Tensor activated_conv(const at::Tensor& frames, const at::Tensor& weight,
     at::Tensor y = onednn::activated_conv(frames, weight, bias, negative_slope);
     if (y.defined()) return y;
   }
-#ifdef OASIS_WITH_CUDA
   if (!is_training() && bias.defined() &&
       kernel_enabled(CudaKernel::conv_epilogue, frames.device())) {
     at::Tensor sums = conv_same(frames, weight);
     if (sums.is_contiguous(at::MemoryFormat::ChannelsLast)) {
       const at::Tensor image = sums.permute({0, 2, 3, 1}).flatten(0, 1);
-      const EpilogueOperands operands{image, image, bias, {}, negative_slope};
-      if (epilogue_kernel_takes(operands)) {
-        fused_conv_epilogue(operands);
-        return sums;
-      }
+      if (try_conv_epilogue({image, image, bias, {}, negative_slope})) return sums;
     }
     sums.add_(bias.view({-1, 1, 1}));
     return activate(sums, negative_slope);
   }
-#endif
   at::Tensor y = conv_same(frames, weight, bias);
   return activate(y, negative_slope);
 }

@@ -14,11 +14,8 @@
 #include "nn/conv/onednn.h"
 #include "nn/conv/tile_conv.h"
 #include "nn/conv/winograd.h"
-#include "oasis/core/device.h"
-#ifdef OASIS_WITH_CUDA
-#include "nn/cuda/frame_kernels.h"
 #include "nn/custom_kernels.h"
-#endif
+#include "oasis/core/device.h"
 
 namespace oasis::nn {
 namespace {
@@ -305,13 +302,10 @@ void PictureConv::run_torch(const at::Tensor& in, const at::Tensor& out, const a
   x = x.unsqueeze(0).permute({0, 3, 1, 2});
   // cuDNN's convolution would add the bias in a pass of its own.
   x = conv_same(x, weight_, x.is_cuda() ? at::Tensor() : bias_);
-#ifdef OASIS_WITH_CUDA
-  if (kernel_enabled(CudaKernel::conv_epilogue, x.device())) {
-    const EpilogueOperands operands{
-        x[0].permute({1, 2, 0}), out, bias_, slope_, 1, activation_, residual, again};
-    if (epilogue_kernel_takes(operands)) return fused_conv_epilogue(operands);
+  if (try_conv_epilogue(
+          {x[0].permute({1, 2, 0}), out, bias_, slope_, 1, activation_, residual, again})) {
+    return;
   }
-#endif
   if (x.is_cuda()) x.add_(bias_.view({-1, 1, 1}));
   if (activation_ == ConvActivation::silu) at::silu_(x);
   if (activation_ == ConvActivation::prelu && slope_.defined()) x = at::prelu(x, slope_);

@@ -7,10 +7,7 @@
 #include <cstdint>
 
 #include "core/cpu_clones.h"
-#ifdef OASIS_WITH_CUDA
-#include "nn/cuda/frame_kernels.h"
 #include "nn/custom_kernels.h"
-#endif
 
 namespace oasis::nn {
 namespace {
@@ -49,11 +46,7 @@ SpreadRow spread_row_for(int64_t scale) {
 
 void spread_pixels(const at::Tensor& details, const at::Tensor& pixels, const at::Tensor& result,
                    float gain, float offset) {
-#ifdef OASIS_WITH_CUDA
-  if (result.stride(2) == 1 && kernel_enabled(CudaKernel::pixel_shuffle, details.device())) {
-    return fused_pixel_shuffle(details, pixels, result, gain, offset);
-  }
-#endif
+  if (try_pixel_shuffle(details, pixels, result, gain, offset)) return;
   const int64_t height = details.size(0), width = details.size(1), colours = result.size(0);
   const int64_t scale = result.size(2) / width;
   const SpreadRow spread = spread_row_for(scale);

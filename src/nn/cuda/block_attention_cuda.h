@@ -3,7 +3,7 @@
 #include <ATen/core/Tensor.h>
 
 /// Attention between blocks of tokens by the CUDA kernel (kernels/block_attention.h). Built only
-/// with OASIS_WITH_CUDA.
+/// with CUDA.
 namespace oasis::nn::block_cuda {
 
 /// Whether the kernel takes blocks like q, `[blocks, tokens, heads, D]`: on a CUDA device, float16

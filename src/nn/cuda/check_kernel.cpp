@@ -9,8 +9,7 @@
 #include <vector>
 
 #include "nn/cuda/block_attention_cuda.h"
-#include "nn/cuda/check_frame_kernels.h"
-#include "nn/cuda/check_temporal_kernels.h"
+#include "nn/cuda/check_conv_kernels.h"
 #include "nn/cuda/trial.h"
 #include "nn/cuda_kernels.h"
 #include "nn/self_check/references.h"
@@ -203,16 +202,8 @@ void run_trial(CudaKernel kernel, Trial& trial) {
       return check_conv_epilogue(trial);
     case CudaKernel::pixel_shuffle:
       return check_pixel_shuffle(trial);
-    case CudaKernel::overflow_guard:
-      return check_overflow_guard(trial);
-    case CudaKernel::yuv420:
-      return check_yuv420(trial);
-    case CudaKernel::color_fix:
-      return check_color_fix(trial);
-    case CudaKernel::optical_flow:
-      return check_optical_flow(trial);
-    case CudaKernel::stabiliser:
-      return check_stabiliser(trial);
+    default:
+      TORCH_CHECK(false, "frame_ops has the check of ", kernel_name(kernel));
   }
 }
 
@@ -222,7 +213,6 @@ Deviation check_kernel(CudaKernel kernel, c10::Device device) {
   const c10::InferenceMode no_autograd;
   Deviation worst;
   for (const at::ScalarType dtype : {at::kBFloat16, at::kHalf, at::kFloat}) {
-    if (dtype != at::kFloat && kernel_group(kernel) == KernelGroup::frame) continue;
     Trial trial(device, dtype);
     run_trial(kernel, trial);
     if (trial.worst().ratio > worst.ratio) worst = trial.worst();

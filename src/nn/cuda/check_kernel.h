@@ -9,7 +9,7 @@ namespace oasis::nn::self_check {
 
 /// Runs the variants of `kernel` on `device` with small, fixed inputs in each dtype, and returns
 /// the largest deviation from the float64 reference. Stops at the first dtype that is not
-/// acceptable.
+/// acceptable. Not for `KernelGroup::frame`, which `frame_ops::check_any_kernel` adds.
 Deviation check_kernel(CudaKernel kernel, c10::Device device);
 
 }  // namespace oasis::nn::self_check

@@ -1,9 +1,17 @@
 #include "nn/custom_kernels.h"
 
 #include "nn/cuda/block_attention_cuda.h"
+#include "nn/cuda/check_kernel.h"
+#include "nn/cuda/conv_kernels.h"
+#include "nn/cuda/kernel_gate.h"
 #include "nn/cuda_kernels.h"
 
 namespace oasis::nn {
+
+bool kernel_enabled(CudaKernel kernel, c10::Device device) {
+  return kernel_enabled(kernel, device,
+                        {self_check::check_kernel, /*include_frame_kernels=*/false});
+}
 
 bool try_norm_silu(const at::Tensor& x, const at::Tensor& bias, const at::Tensor& gain,
                    const at::Tensor& out) {
@@ -34,6 +42,76 @@ std::optional<at::Tensor> try_routing_cells(const at::Tensor& q, const at::Tenso
                                             const TokenGrid& grid, const AttentionWindow& window) {
   if (!kernel_enabled(CudaKernel::routing_cells, q.device())) return std::nullopt;
   return routing_cells(q, k, grid, window);
+}
+
+std::optional<at::Tensor> try_layer_norm(const at::Tensor& x, const at::Tensor& scale,
+                                         const at::Tensor& shift, double eps,
+                                         at::ScalarType dtype) {
+  if (!fused_kernels_serve(x) || dtype == at::kDouble ||
+      !kernel_enabled(CudaKernel::modulated_norm, x.device())) {
+    return std::nullopt;
+  }
+  return fused_layer_norm(x, scale, shift, eps, dtype);
+}
+
+std::optional<std::pair<at::Tensor, at::Tensor>> try_norm_rope(
+    const at::Tensor& q, const at::Tensor& k, const at::Tensor& q_weight,
+    const at::Tensor& k_weight, double eps, const at::Tensor& rotations) {
+  if (!fused_kernels_serve(q) || rotations.scalar_type() != at::kComplexFloat ||
+      !kernel_enabled(CudaKernel::norm_rope, q.device())) {
+    return std::nullopt;
+  }
+  return fused_norm_rope(q, k, q_weight, k_weight, eps, rotations);
+}
+
+bool try_gelu_tanh(const at::Tensor& x) {
+  if (!fused_kernels_serve(x) || !x.is_contiguous() ||
+      !kernel_enabled(CudaKernel::gelu, x.device())) {
+    return false;
+  }
+  fused_gelu_tanh(x);
+  return true;
+}
+
+bool try_add_gated(const at::Tensor& x, const at::Tensor& y, const at::Tensor& gate) {
+  if (!fused_kernels_serve(x) || !x.is_contiguous() ||
+      !kernel_enabled(CudaKernel::gated_residual, x.device())) {
+    return false;
+  }
+  fused_add_gated(x, y, gate);
+  return true;
+}
+
+std::optional<WindowAttentionResult> try_window_forward(const at::Tensor& q, const at::Tensor& k,
+                                                        const at::Tensor& v, const TokenGrid& grid,
+                                                        const AttentionWindow& window) {
+  if (!kernel_enabled(CudaKernel::window_attention, q.device())) return std::nullopt;
+  return window_forward_cuda(q, k, v, grid, window);
+}
+
+std::optional<WindowAttentionGradients> try_window_backward(
+    const at::Tensor& grad, const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
+    const WindowAttentionResult& forward, const TokenGrid& grid, const AttentionWindow& window) {
+  if (!kernel_enabled(CudaKernel::window_attention, q.device())) return std::nullopt;
+  return window_backward_cuda(grad, q, k, v, forward, grid, window);
+}
+
+bool try_conv_epilogue(const EpilogueOperands& operands) {
+  if (!kernel_enabled(CudaKernel::conv_epilogue, operands.sums.device()) ||
+      !epilogue_kernel_takes(operands)) {
+    return false;
+  }
+  fused_conv_epilogue(operands);
+  return true;
+}
+
+bool try_pixel_shuffle(const at::Tensor& details, const at::Tensor& pixels,
+                       const at::Tensor& result, float gain, float offset) {
+  if (result.stride(2) != 1 || !kernel_enabled(CudaKernel::pixel_shuffle, details.device())) {
+    return false;
+  }
+  fused_pixel_shuffle(details, pixels, result, gain, offset);
+  return true;
 }
 
 }  // namespace oasis::nn

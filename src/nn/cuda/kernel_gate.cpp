@@ -1,4 +1,5 @@
-// Decides once per GPU which custom kernels may run on it.
+#include "nn/cuda/kernel_gate.h"
+
 #include <ATen/cuda/CUDAContextLight.h>
 #include <c10/cuda/CUDAFunctions.h>
 #include <c10/cuda/CUDAGuard.h>
@@ -18,8 +19,6 @@
 #include "core/gpu_driver.h"
 #include "core/gpu_inventory.h"
 #include "kernels/build_info.h"
-#include "nn/cuda/check_kernel.h"
-#include "nn/custom_kernels.h"
 #include "nn/self_check/run_checks.h"
 #include "oasis/core/log.h"
 
@@ -28,7 +27,7 @@ namespace {
 
 /// One bit per kernel.
 using KernelSet = unsigned;
-constexpr KernelSet kUndecided = ~0U;
+constexpr KernelSet kAllKernels = ~0U;
 
 constexpr KernelSet bit_of(CudaKernel kernel) { return 1U << static_cast<unsigned>(kernel); }
 
@@ -47,7 +46,8 @@ KernelSet kernels_for(c10::Device device) {
 
 struct Gate {
   std::mutex deciding;
-  std::atomic<KernelSet> enabled = kUndecided;
+  std::atomic<KernelSet> enabled = 0;
+  std::atomic<KernelSet> decided = 0;
 };
 
 Gate& gate_of(c10::Device device) {
@@ -62,6 +62,7 @@ c10::Device with_index(c10::Device device) {
 struct Decision {
   KernelSet enabled;
   std::string summary;
+  KernelSet decided = kAllKernels;
 };
 
 enum class UseCache { no, yes };
@@ -85,20 +86,23 @@ self_check::VerdictCache cache_for(c10::Device device) {
                       nvidia_driver_version(), driver_api, kernels::build_id())};
 }
 
-Decision decide_by_check(c10::Device device, UseCache use_cache) {
+/// `reported`: the kernels of an earlier decision, whose failures are not told again.
+Decision decide_by_check(c10::Device device, const KernelChecks& checks, UseCache use_cache,
+                         KernelSet reported) {
   const self_check::VerdictCache cache = cache_for(device);
   const self_check::Subject gpu{
-      [device](CudaKernel kernel) { return self_check::check_kernel(kernel, device); },
+      [&](CudaKernel kernel) { return checks.check(kernel, device); },
       [device] { c10::cuda::getCurrentCUDAStream(device.index()).synchronize(); },
-      runs_large_models(device)};
+      runs_large_models(device), checks.include_frame_kernels};
   const auto start = std::chrono::steady_clock::now();
   const self_check::Verdicts verdicts = self_check::run_checks(
       gpu, use_cache == UseCache::yes ? cache.load() : self_check::Verdicts(), cache);
-  KernelSet enabled = kernels_for(device);
+  KernelSet enabled = 0, decided = ~kernels_for(device);
   std::vector<const char*> failed;
   for (const auto& [kernel, failure] : verdicts) {
-    if (failure.empty()) continue;
-    enabled &= ~bit_of(kernel);
+    decided |= bit_of(kernel);
+    if (failure.empty()) enabled |= bit_of(kernel);
+    if (failure.empty() || (reported & bit_of(kernel)) != 0) continue;
     failed.push_back(kernel_name(kernel));
     log::warn(
         "CUDA kernel {} failed its self-check on {} ({}); LibTorch's operators are used instead",
@@ -112,10 +116,11 @@ Decision decide_by_check(c10::Device device, UseCache use_cache) {
     summary +=
         fmt::format("; FAILED, and replaced by LibTorch's operators: {}", fmt::join(failed, ", "));
   }
-  return {enabled, summary};
+  return {enabled & kernels_for(device), summary, decided};
 }
 
-Decision decide(c10::Device device, UseCache use_cache) {
+Decision decide(c10::Device device, const KernelChecks& checks, UseCache use_cache,
+                KernelSet reported) {
   if (card_use(device) == CardUse::nothing) {  // `parse_device` has said so
     return {0, "not used: they need compute capability 7.5"};
   }
@@ -132,29 +137,35 @@ Decision decide(c10::Device device, UseCache use_cache) {
   if (check_is_skipped()) {
     return {kernels_for(device), "not checked: OASIS_SKIP_KERNEL_CHECK is set"};
   }
-  return decide_by_check(device, use_cache);
+  return decide_by_check(device, checks, use_cache, reported);
 }
 
 }  // namespace
 
-bool kernel_enabled(CudaKernel kernel, c10::Device device) {
+bool kernel_enabled(CudaKernel kernel, c10::Device device, const KernelChecks& checks) {
   if (!device.is_cuda()) return false;
   const c10::Device gpu = with_index(device);
   Gate& gate = gate_of(gpu);
-  if (gate.enabled == kUndecided) {
+  if ((gate.decided & bit_of(kernel)) == 0) {
     const std::lock_guard lock(gate.deciding);
-    if (gate.enabled == kUndecided) gate.enabled = decide(gpu, UseCache::yes).enabled;
+    const KernelSet earlier = gate.decided;
+    if ((earlier & bit_of(kernel)) == 0) {
+      const Decision decision = decide(gpu, checks, UseCache::yes, earlier);
+      gate.enabled |= decision.enabled & ~earlier;
+      gate.decided |= decision.decided;
+    }
   }
   return (gate.enabled & bit_of(kernel)) != 0;
 }
 
-std::string recheck_kernels(c10::Device device) {
+std::string recheck_kernels(c10::Device device, const KernelChecks& checks) {
   if (!device.is_cuda()) return "not used on the CPU";
   const c10::Device gpu = with_index(device);
   Gate& gate = gate_of(gpu);
   const std::lock_guard lock(gate.deciding);
-  const Decision decision = decide(gpu, UseCache::no);
+  const Decision decision = decide(gpu, checks, UseCache::no, 0);
   gate.enabled = decision.enabled;
+  gate.decided = decision.decided;
   return decision.summary;
 }
 

@@ -5,6 +5,7 @@
 #include <ATen/ops/randn.h>
 #include <fmt/format.h>
 
+#include <cstdint>
 #include <string>
 
 #include "nn/self_check/comparison.h"
@@ -17,6 +18,11 @@ struct Operand {
   at::Tensor exact;      ///< float64 on the CPU
   at::Tensor on_device;  ///< in the kernel's dtype
 };
+
+/// `[C, H, W]` with each pixel `scale` times along both sides.
+inline at::Tensor repeated_pixels(const at::Tensor& planes, std::int64_t scale) {
+  return planes.repeat_interleave(scale, 1).repeat_interleave(scale, 2);
+}
 
 /// Creates the inputs for one dtype, and remembers the worst result.
 class Trial {

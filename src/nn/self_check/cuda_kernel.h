@@ -29,7 +29,7 @@ enum class CudaKernel {
 enum class KernelGroup {
   large_model,    ///< of transformers and the Wan VAE: needs compute capability 8.0
   small_network,  ///< also compiled for 7.5 (kernels/CMakeLists.txt)
-  frame,          ///< likewise, and only in float32
+  frame,          ///< likewise; those of `frame_ops`, only in float32
 };
 
 struct NamedKernel {

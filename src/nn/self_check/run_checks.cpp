@@ -43,7 +43,8 @@ bool is_usable(const Subject& subject) {
 Verdicts run_checks(const Subject& subject, Verdicts known, const VerdictCache& cache) {
   const auto is_settled = [&](const NamedKernel& each) {
     return known.contains(each.kernel) ||
-           (each.group == KernelGroup::large_model && !subject.runs_large_models);
+           (each.group == KernelGroup::large_model && !subject.runs_large_models) ||
+           (each.group == KernelGroup::frame && !subject.checks_frame_kernels);
   };
   if (std::ranges::all_of(kCudaKernels, is_settled)) return known;
   subject.synchronise();  // an error of earlier work must not be blamed on a kernel

@@ -15,6 +15,8 @@ struct Subject {
   std::function<void()> synchronise;
   /// Whether the kernels of `KernelGroup::large_model` can run; if not, they get no verdict.
   bool runs_large_models = true;
+  /// Whether `check` knows the kernels of `KernelGroup::frame`; if not, they get no verdict.
+  bool checks_frame_kernels = true;
 };
 
 /// Checks every kernel that `known` has no verdict for, stores all verdicts and returns them.

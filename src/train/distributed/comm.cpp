@@ -9,11 +9,7 @@
 #include <torch/csrc/distributed/c10d/ProcessGroupGloo.hpp>
 
 #include "oasis/core/error.h"
-#ifdef OASIS_WITH_CUDA
-#include <c10/cuda/CUDAGuard.h>
-
-#include <torch/csrc/distributed/c10d/ProcessGroupNCCL.hpp>
-#endif
+#include "train/distributed/nccl_group.h"
 
 namespace oasis::train {
 namespace {
@@ -80,24 +76,10 @@ c10::intrusive_ptr<c10d::Backend> gloo_group(const c10::intrusive_ptr<c10d::Stor
   return c10::make_intrusive<ProcessGroupGloo>(store, rank, world, options);
 }
 
-#ifdef OASIS_WITH_CUDA
-// The layout of the group's options changes with NCCL's headers.
-static_assert(NCCL_MAJOR == 2 && NCCL_MINOR == 28, "LibTorch 2.11 is compiled for NCCL 2.28");
-
 c10::intrusive_ptr<c10d::Backend> nccl_group(const c10::intrusive_ptr<c10d::Store>& store, int rank,
                                              int world, c10::Device device) {
-  const c10::cuda::CUDAGuard guard(device);
-  const auto options = c10d::ProcessGroupNCCL::Options::create();
-  options->timeout = kPatience;
-  auto group = c10::make_intrusive<c10d::ProcessGroupNCCL>(store, rank, world, options);
-  group->setBoundDeviceId(device);
-  return group;
-}
-#else
-c10::intrusive_ptr<c10d::Backend> nccl_group(const c10::intrusive_ptr<c10d::Store>&, int, int,
-                                             c10::Device device) {
+  if (auto group = try_nccl_group(store, rank, world, device, kPatience)) return group;
   throw Error(ExitCode::usage, fmt::format("this build has no collectives for {}", device.str()));
 }
-#endif
 
 }  // namespace oasis::train

@@ -1,8 +1,10 @@
 #include "train/distributed/gradient_buckets.h"
 
+#include <ATen/ATen.h>
+#include <torch/csrc/autograd/autograd.h>
 #include <torch/csrc/autograd/function_hook.h>
 #include <torch/csrc/autograd/variable.h>
-#include <torch/torch.h>
+#include <torch/utils.h>
 
 #include <cmath>
 

@@ -1,6 +1,6 @@
 #include "train/media/latent_picture.h"
 
-#include <torch/torch.h>
+#include <ATen/ATen.h>
 
 #include <opencv2/imgproc.hpp>
 

@@ -1,7 +1,7 @@
 #include "train/media/validation_clips.h"
 
+#include <ATen/ATen.h>
 #include <fmt/format.h>
-#include <torch/torch.h>
 
 #include <memory>
 

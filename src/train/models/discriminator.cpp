@@ -1,7 +1,7 @@
 #include "train/models/discriminator.h"
 
+#include <ATen/ATen.h>
 #include <fmt/format.h>
-#include <torch/torch.h>
 
 #include <array>
 

@@ -1,7 +1,7 @@
 #include "train/models/trainable_compact.h"
 
+#include <ATen/ATen.h>
 #include <fmt/format.h>
-#include <torch/torch.h>
 
 #include "checkpoint/safetensors.h"
 #include "model/parameters.h"

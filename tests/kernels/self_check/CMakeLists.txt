@@ -16,17 +16,14 @@ target_link_libraries(mock_emulated_kernels PUBLIC Boost::context PRIVATE fmt::f
 target_compile_options(mock_emulated_kernels PRIVATE -O2 -Wno-error) # kernels_test reports their warnings
 set_target_properties(mock_emulated_kernels PROPERTIES UNITY_BUILD OFF) # kernels reuse file-local names
 
-set(callers block_attention_cuda check_frame_kernels check_kernel check_temporal_kernels frame_kernels fused_kernels
-    routing_cells temporal_kernels window_attention)
-list(TRANSFORM callers REPLACE ".+" "${PROJECT_SOURCE_DIR}/src/nn/cuda/\\0.cpp")
+file(GLOB callers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/nn/cuda/*.cpp ${PROJECT_SOURCE_DIR}/src/frame_ops/cuda/*.cpp)
+list(FILTER callers EXCLUDE REGEX "/(custom_kernels|kernel_device|kernel_gate)\\.cpp$") # these need CUDA
 add_executable(self_check_test emulated_self_check_test.cpp frame_kernels_test.cpp temporal_kernels_test.cpp ${callers})
 target_include_directories(self_check_test PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(self_check_test PRIVATE mock_emulated_kernels oasis_nn GTest::gtest GTest::gmock GTest::gtest_main
-                      oasis_flags)
+target_link_libraries(self_check_test PRIVATE mock_emulated_kernels oasis_frame_ops oasis_test_support)
 if(OASIS_WITH_MEDIA) # zimg is the reference
   target_sources(self_check_test PRIVATE yuv420_test.cpp)
   target_link_libraries(self_check_test PRIVATE oasis_media PkgConfig::FFMPEG PkgConfig::ZIMG)
 endif()
-target_compile_options(self_check_test PRIVATE -O1)
-target_compile_definitions(self_check_test PRIVATE OASIS_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+target_precompile_headers(self_check_test REUSE_FROM oasis_test_precompiled)
 oasis_gtest(self_check_test)

@@ -15,8 +15,8 @@
 #include <set>
 #include <string>
 
+#include "frame_ops/cuda/check_kernel.h"
 #include "launch_faults.h"
-#include "nn/cuda/check_kernel.h"
 #include "nn/cuda/kernel_device.h"
 
 C10_DECLARE_bool(caffe2_cpu_allocator_do_junk_fill);
@@ -86,7 +86,7 @@ class EmulatedSelfCheck : public testing::Test {
 
   /// Half the tolerance is left for a real GPU, whose tensor cores round sums differently.
   static void expect_ample_margin(CudaKernel kernel) {
-    const self_check::Deviation worst = self_check::check_kernel(kernel, c10::kCPU);
+    const self_check::Deviation worst = frame_ops::check_any_kernel(kernel, c10::kCPU);
     RecordProperty(kernel_name(kernel), std::to_string(worst.ratio));
     if (kernel != CudaKernel::overflow_guard) {  // which only copies values
       EXPECT_GT(worst.ratio, 0) << kernel_name(kernel) << ": nothing was compared";
@@ -110,7 +110,7 @@ TEST_F(EmulatedSelfCheck, BlockAttentionPassesWithLittleSharedMemory) {
 TEST_F(EmulatedSelfCheck, AFaultInAnyLaunchIsFound) {
   for (const auto& [launch, kernel] : kLaunches) {
     launch_faults.faulty = launch;
-    const self_check::Deviation worst = self_check::check_kernel(kernel, c10::kCPU);
+    const self_check::Deviation worst = frame_ops::check_any_kernel(kernel, c10::kCPU);
     EXPECT_FALSE(worst.acceptable()) << launch;
     const std::string first_dtype = kernel_group(kernel) == KernelGroup::frame ? "fp32" : "bf16";
     EXPECT_THAT(worst.description, testing::HasSubstr(" in " + first_dtype + ": element "))
@@ -134,12 +134,12 @@ TEST_F(EmulatedSelfCheck, NoKernelIsMissingFromTheCheck) {
 
 TEST_F(EmulatedSelfCheck, LeavesTheRandomStateAndTheAutogradModeAlone) {
   const at::Tensor state = at::detail::getDefaultCPUGenerator().get_state();
-  const double while_training = self_check::check_kernel(CudaKernel::norm_rope, c10::kCPU).ratio;
+  const double while_training = frame_ops::check_any_kernel(CudaKernel::norm_rope, c10::kCPU).ratio;
   EXPECT_TRUE(at::GradMode::is_enabled());
   EXPECT_FALSE(c10::InferenceMode::is_enabled());
   EXPECT_TRUE(at::equal(at::detail::getDefaultCPUGenerator().get_state(), state));
   const c10::InferenceMode inference;
-  EXPECT_EQ(self_check::check_kernel(CudaKernel::norm_rope, c10::kCPU).ratio, while_training);
+  EXPECT_EQ(frame_ops::check_any_kernel(CudaKernel::norm_rope, c10::kCPU).ratio, while_training);
 }
 
 }  // namespace

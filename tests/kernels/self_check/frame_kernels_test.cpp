@@ -1,6 +1,6 @@
 // The emulated kernels for frames and small networks against the CPU's path, at sizes and scales
 // that the self-check leaves out.
-#include "nn/cuda/frame_kernels.h"
+#include "frame_ops/cuda/frame_kernels.h"
 
 #include <ATen/ATen.h>
 #include <gtest/gtest.h>
@@ -9,14 +9,17 @@
 #include <cstdint>
 #include <utility>
 
-#include "nn/color/color_steps.h"
+#include "frame_ops/color/color_steps.h"
+#include "frame_ops/non_finite.h"
 #include "nn/conv/activated_conv.h"
-#include "nn/conv/non_finite.h"
 #include "nn/conv/spread_pixels.h"
+#include "nn/cuda/conv_kernels.h"
 #include "oasis/core/error.h"
 
-namespace oasis::nn {
+namespace oasis::frame_ops {
 namespace {
+
+using namespace nn;
 
 constexpr std::pair<std::int64_t, std::int64_t> kCellSizes[] = {{1, 1}, {5, 1}, {2, 19}};
 constexpr std::int64_t kScales[] = {1, 2, 3, 4, 8};
@@ -119,4 +122,4 @@ TEST(NonFinite, IsReplacedByTheSourceAndReported) {
 }
 
 }  // namespace
-}  // namespace oasis::nn
+}  // namespace oasis::frame_ops

@@ -1,5 +1,5 @@
 // The emulated kernels of optical flow and the stabiliser, beside the CPU's path.
-#include "nn/cuda/temporal_kernels.h"
+#include "frame_ops/cuda/temporal_kernels.h"
 
 #include <ATen/ATen.h>
 #include <gtest/gtest.h>
@@ -8,11 +8,11 @@
 #include <limits>
 #include <utility>
 
-#include "../../nn/temporal/moving_scene.h"
 #include "../emulation/emulator.h"
-#include "nn/temporal/inverse_search.h"
+#include "frame_ops/moving_scene.h"
+#include "frame_ops/temporal/inverse_search.h"
 
-namespace oasis::nn::temporal {
+namespace oasis::frame_ops {
 namespace {
 
 using kernels::emulation::Order;
@@ -113,4 +113,4 @@ TEST(FlowKernels, FindNoMotionInAFlatImage) {
 }
 
 }  // namespace
-}  // namespace oasis::nn::temporal
+}  // namespace oasis::frame_ops

@@ -1,5 +1,5 @@
 // The three implementations of the YUV conversions against media::ColorConverter, which uses zimg.
-#include "nn/color/yuv420.h"
+#include "frame_ops/color/yuv420.h"
 
 #include <ATen/ATen.h>
 #include <ATen/Parallel.h>
@@ -10,12 +10,12 @@
 #include <cstdint>
 #include <utility>
 
+#include "frame_ops/color/yuv420_paths.h"
+#include "frame_ops/cuda/frame_kernels.h"
 #include "media/color/color_conversion.h"
-#include "nn/color/yuv420_paths.h"
-#include "nn/cuda/frame_kernels.h"
 #include "oasis/core/error.h"
 
-namespace oasis::nn {
+namespace oasis::frame_ops {
 namespace {
 
 /// An AVFrame, whose rows are padded, and views of its planes.
@@ -160,4 +160,4 @@ TEST(Yuv420, RefusesOtherFormatsAndPlanes) {
 }
 
 }  // namespace
-}  // namespace oasis::nn
+}  // namespace oasis::frame_ops

@@ -3,7 +3,6 @@
 #include <c10/util/Exception.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <torch/cuda.h>
 
 #include <cstdlib>
 #include <filesystem>
@@ -11,7 +10,6 @@
 #include <stdexcept>
 #include <vector>
 
-#include "nn/custom_kernels.h"
 #include "oasis/core/error.h"
 #include "support/folder_test.h"
 
@@ -110,12 +108,15 @@ TEST_F(RunChecks, AKernelThatRuinsTheContextIsAvoidedByTheNextProcess) {
   EXPECT_THAT(checked_, testing::Not(testing::Contains(CudaKernel::gelu)));
 }
 
-TEST(SelfCheckOnGpu, EveryKernelPasses) {
-  if (!torch::cuda::is_available()) GTEST_SKIP() << "no GPU here";
-  const std::string summary = recheck_kernels(c10::kCUDA);
-  if (summary.starts_with("not used")) GTEST_SKIP() << summary;
-  EXPECT_THAT(summary, testing::HasSubstr("passed the self-check"));
-  EXPECT_THAT(summary, testing::Not(testing::HasSubstr("FAILED")));
+TEST_F(RunChecks, FrameKernelsWaitForALibraryThatCanCheckThem) {
+  Subject gpu{[](CudaKernel) { return Deviation(); }, [] {}};
+  gpu.checks_frame_kernels = false;
+  const Verdicts first = run_checks(gpu, {}, cache_);
+  for (const NamedKernel& each : kCudaKernels) {
+    EXPECT_EQ(first.contains(each.kernel), each.group != KernelGroup::frame) << each.name;
+  }
+  EXPECT_EQ(start().size(), kCudaKernels.size());
+  EXPECT_EQ(checked_.size(), kCudaKernels.size() - first.size());
 }
 
 }  // namespace

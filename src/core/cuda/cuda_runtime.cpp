@@ -1,0 +1,67 @@
+#include "core/cuda_runtime.h"
+
+#include <ATen/Context.h>
+#include <ATen/cuda/CUDAContextLight.h>
+#include <c10/core/AllocatorConfig.h>
+#include <c10/cuda/CUDACachingAllocator.h>
+#include <c10/cuda/CUDAException.h>
+#include <c10/cuda/CUDAGuard.h>
+#include <cuda_runtime_api.h>
+
+#include <algorithm>
+
+#include "oasis/core/log.h"
+
+namespace oasis {
+
+bool built_with_cuda() { return true; }
+
+std::optional<GpuProperties> try_gpu_properties(c10::Device device) {
+  const c10::DeviceIndex index = device.has_index() ? device.index() : c10::DeviceIndex{0};
+  if (!device.is_cuda() || index >= c10::cuda::device_count()) return std::nullopt;
+  const auto* gpu = at::cuda::getDeviceProperties(index);
+  return GpuProperties{gpu->name, gpu->major, gpu->minor,
+                       static_cast<std::int64_t>(gpu->totalGlobalMem)};
+}
+
+std::optional<GpuMemory> try_claim_gpu_memory(c10::Device device) {
+  if (!device.is_cuda()) return std::nullopt;
+  namespace allocator = c10::cuda::CUDACachingAllocator;
+  // Left to the driver, which loads the code of kernels when they are first launched.
+  constexpr std::int64_t for_driver = std::int64_t{128} << 20;
+  at::globalContext().lazyInitDevice(c10::kCUDA);
+  const c10::cuda::CUDAGuard guard(device);
+  const c10::DeviceIndex index = guard.current_device().index();
+  // A tensor that outlives a tile must not take part of a large cached block: the rest could
+  // neither serve the next tile nor be freed. A user's PYTORCH_ALLOC_CONF has priority.
+  if (c10::CachingAllocator::getAllocatorSettings().empty()) {
+    c10::CachingAllocator::setAllocatorSettings("max_split_size_mb:64");
+  }
+  allocator::emptyCache();
+  std::size_t free_bytes = 0, total_bytes = 0;
+  C10_CUDA_CHECK(cudaMemGetInfo(&free_bytes, &total_bytes));
+  const auto unused = static_cast<std::int64_t>(free_bytes);
+  const auto total = static_cast<std::int64_t>(total_bytes);
+  const auto stats = allocator::getDeviceStats(index);
+  const std::int64_t reserved = stats.reserved_bytes.front().current;
+  const std::int64_t available = std::max<std::int64_t>(0, unused - for_driver);
+  allocator::setMemoryFraction(
+      std::min(1.0, static_cast<double>(reserved + available) / static_cast<double>(total)), index);
+  return GpuMemory{stats.allocated_bytes.front().current, available,
+                   std::max<std::int64_t>(0, total - unused - reserved)};
+}
+
+bool try_pin_pages(void* address, std::size_t bytes, c10::Device device) {
+  if (!device.is_cuda()) return false;
+  const c10::cuda::CUDAGuard guard(device);
+  const cudaError_t status = cudaHostRegister(address, bytes, cudaHostRegisterPortable);
+  if (status == cudaSuccess) return true;
+  cudaGetLastError();  // otherwise the next launch would report it
+  log::warn("{:.1f} GB of host memory cannot be pinned ({}): copies to the GPU will be slower",
+            static_cast<double>(bytes) / 1e9, cudaGetErrorString(status));
+  return false;
+}
+
+void unpin_pages(void* address) { cudaHostUnregister(address); }
+
+}  // namespace oasis

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <c10/core/Device.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "core/gpu_memory.h"
+
+/// All calls of the CUDA runtime outside the kernels; cuda/ and no_cuda/ each define them. A `try_`
+/// function returns false or nothing unless `device` is a GPU that this build and machine have.
+namespace oasis {
+
+bool built_with_cuda();
+
+struct GpuProperties {
+  std::string_view name;
+  int major = 0, minor = 0;  ///< compute capability
+  std::int64_t bytes = 0;    ///< VRAM
+};
+
+/// A device without an index is the first GPU.
+std::optional<GpuProperties> try_gpu_properties(c10::Device device);
+
+/// `claim_gpu_memory`.
+std::optional<GpuMemory> try_claim_gpu_memory(c10::Device device);
+
+/// Pins host memory for copies to and from `device`, until `unpin_pages`. Warns if CUDA refuses.
+bool try_pin_pages(void* address, std::size_t bytes, c10::Device device);
+void unpin_pages(void* address);
+
+}  // namespace oasis

@@ -1,0 +1,15 @@
+#include "core/cuda_runtime.h"
+
+namespace oasis {
+
+bool built_with_cuda() { return false; }
+
+std::optional<GpuProperties> try_gpu_properties(c10::Device) { return std::nullopt; }
+
+std::optional<GpuMemory> try_claim_gpu_memory(c10::Device) { return std::nullopt; }
+
+bool try_pin_pages(void*, std::size_t, c10::Device) { return false; }
+
+void unpin_pages(void*) {}
+
+}  // namespace oasis

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <ATen/core/Tensor.h>
+
+#include <cstdint>
+
+#include "frame_ops/temporal/stabilise.h"
+
+/// The kernels of optical flow and the stabiliser on tensors. The functions in temporal/ describe
+/// the arguments, and call them through custom_kernels.h.
+namespace oasis::frame_ops {
+
+/// Whether `fused_inverse_search` takes such images: float32, of a size within its limits.
+bool flow_kernels_take(const at::Tensor& here);
+
+at::Tensor fused_inverse_search(const at::Tensor& here, const at::Tensor& there);
+
+at::Tensor fused_luma_pair(const at::Tensor& first, const at::Tensor& second, std::int64_t height,
+                           std::int64_t width);
+
+StabiliserHistory fused_stabilise(const StabiliserHistory& history, const at::Tensor& source,
+                                  const at::Tensor& upscaled, const at::Tensor& motion);
+
+}  // namespace oasis::frame_ops

@@ -1,0 +1,58 @@
+#include "nn/custom_kernels.h"
+
+namespace oasis::nn {
+
+bool kernel_enabled(CudaKernel, c10::Device) { return false; }
+
+bool try_norm_silu(const at::Tensor&, const at::Tensor&, const at::Tensor&, const at::Tensor&) {
+  return false;
+}
+
+bool try_add_biased(const at::Tensor&, const at::Tensor&, const at::Tensor&) { return false; }
+
+std::optional<at::Tensor> try_block_attention(const at::Tensor&, at::TensorList, at::TensorList,
+                                              const at::Tensor&, const at::Tensor&) {
+  return std::nullopt;
+}
+
+std::optional<at::Tensor> try_routing_cells(const at::Tensor&, const at::Tensor&, const TokenGrid&,
+                                            const AttentionWindow&) {
+  return std::nullopt;
+}
+
+std::optional<at::Tensor> try_layer_norm(const at::Tensor&, const at::Tensor&, const at::Tensor&,
+                                         double, at::ScalarType) {
+  return std::nullopt;
+}
+
+std::optional<std::pair<at::Tensor, at::Tensor>> try_norm_rope(const at::Tensor&, const at::Tensor&,
+                                                               const at::Tensor&, const at::Tensor&,
+                                                               double, const at::Tensor&) {
+  return std::nullopt;
+}
+
+bool try_gelu_tanh(const at::Tensor&) { return false; }
+
+bool try_add_gated(const at::Tensor&, const at::Tensor&, const at::Tensor&) { return false; }
+
+std::optional<WindowAttentionResult> try_window_forward(const at::Tensor&, const at::Tensor&,
+                                                        const at::Tensor&, const TokenGrid&,
+                                                        const AttentionWindow&) {
+  return std::nullopt;
+}
+
+std::optional<WindowAttentionGradients> try_window_backward(const at::Tensor&, const at::Tensor&,
+                                                            const at::Tensor&, const at::Tensor&,
+                                                            const WindowAttentionResult&,
+                                                            const TokenGrid&,
+                                                            const AttentionWindow&) {
+  return std::nullopt;
+}
+
+bool try_conv_epilogue(const EpilogueOperands&) { return false; }
+
+bool try_pixel_shuffle(const at::Tensor&, const at::Tensor&, const at::Tensor&, float, float) {
+  return false;
+}
+
+}  // namespace oasis::nn

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <c10/core/Device.h>
+
+#include <chrono>
+#include <torch/csrc/distributed/c10d/Backend.hpp>
+#include <torch/csrc/distributed/c10d/Store.hpp>
+
+namespace oasis::train {
+
+/// Null in a build without CUDA; cuda/ and no_cuda/ each define it.
+c10::intrusive_ptr<c10d::Backend> try_nccl_group(const c10::intrusive_ptr<c10d::Store>& store,
+                                                 int rank, int world, c10::Device device,
+                                                 std::chrono::milliseconds timeout);
+
+}  // namespace oasis::train

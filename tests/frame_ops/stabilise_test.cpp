@@ -1,0 +1,112 @@
+#include "frame_ops/temporal/stabilise.h"
+
+#include <ATen/ATen.h>
+#include <ATen/Parallel.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <utility>
+
+#include "frame_ops/temporal/stabilise_operators.h"
+#include "moving_scene.h"
+#include "oasis/core/error.h"
+
+namespace oasis::frame_ops {
+namespace {
+
+using test::largest_difference;
+using test::MovingScene;
+
+StabiliserHistory stabilised(const MovingScene& scene) {
+  return stabilise(scene.history, scene.source, scene.upscaled, scene.motion);
+}
+
+void expect_as_by_operators(const MovingScene& scene) {
+  const auto exact = [](const at::Tensor& values) { return values.to(at::kDouble); };
+  const StabiliserHistory expected =
+      stabilise_by_operators({exact(scene.history.source), exact(scene.history.output)},
+                             exact(scene.source), exact(scene.upscaled), exact(scene.motion));
+  const StabiliserHistory found = stabilised(scene);
+  EXPECT_LT(largest_difference(found.source, expected.source), 1e-5);
+  EXPECT_LT(largest_difference(found.output, expected.output), 2e-5);
+}
+
+TEST(Stabilise, EqualsTheOperatorsAtEveryScale) {
+  for (const std::int64_t scale : {1, 2, 3, 4, 5, 8, 9}) {
+    SCOPED_TRACE(scale);
+    const MovingScene scene(13, 71, scale);
+    expect_as_by_operators(scene);
+    const at::Tensor change = stabilised(scene).output - scene.upscaled.clamp(0, 1);
+    EXPECT_GT(change.abs().mean().item<double>(), 0.005) << "the history is not used";
+  }
+}
+
+TEST(Stabilise, EqualsTheOperatorsAtAnySize) {
+  for (const auto& [height, width] : {std::pair{1, 1}, {2, 300}, {33, 1}, {3, 2}}) {
+    SCOPED_TRACE(testing::Message() << width << "x" << height);
+    expect_as_by_operators(MovingScene(height, width, 2));
+  }
+}
+
+TEST(Stabilise, EqualsTheOperatorsWhereMotionIsRoughAndLeavesTheFrame) {
+  MovingScene scene(13, 71, 4);
+  scene.source = scene.history.source = at::full_like(scene.source, 0.5);  // all is trusted
+  scene.motion = 3 * at::randn_like(scene.motion);
+  expect_as_by_operators(scene);
+}
+
+TEST(Stabilise, GivesTheSameBitsWhereverTheBandsMeet) {
+  const int before = at::get_num_threads();
+  for (const std::int64_t scale : {1, 3, 4}) {
+    const MovingScene scene(29, 71, scale);
+    at::set_num_threads(1);
+    const StabiliserHistory expected = stabilised(scene);
+    for (const int threads : {2, 7}) {
+      at::set_num_threads(threads);
+      const StabiliserHistory found = stabilised(scene);
+      EXPECT_TRUE(found.source.equal(expected.source)) << threads << " at x" << scale;
+      EXPECT_TRUE(found.output.equal(expected.output)) << threads << " at x" << scale;
+    }
+  }
+  at::set_num_threads(before);
+}
+
+// Plain bilinear upscaling of the correction would miss by about half of it.
+TEST(Stabilise, BringsDriftedCellMeansBack) {
+  for (const std::int64_t scale : {1, 2, 3, 4, 8}) {
+    at::manual_seed(1);
+    const auto cells = [scale](const at::Tensor& values) {
+      return values.repeat_interleave(scale, 1).repeat_interleave(scale, 2);
+    };
+    // The network's frame has the source's means, and so wide a range that nothing is clamped.
+    const at::Tensor source = at::full({3, 9, 41}, 0.5F),
+                     drift = 0.2 * (at::rand({3, 9, 41}) - 0.5);
+    const at::Tensor detail = 0.3 * (at::rand_like(cells(source)) - 0.5);
+    const at::Tensor upscaled = cells(source - at::avg_pool2d(detail, scale)) + detail;
+    const at::Tensor output =
+        stabilise({source, upscaled + cells(drift)}, source, upscaled, at::zeros({2, 9, 41}))
+            .output;
+    const at::Tensor left = ((at::avg_pool2d(output, scale) - source).abs() - 1.75 / 255).relu();
+    EXPECT_LT(left.norm().item<double>(), 0.12 * drift.norm().item<double>()) << scale;
+  }
+}
+
+TEST(Stabilise, RefusesAHistoryOfAnotherSize) {
+  MovingScene scene(9, 13, 2);
+  scene.history.output = MovingScene(9, 13, 1).history.output;
+  EXPECT_THROW(stabilised(scene), Error);
+  scene.history = MovingScene(8, 13, 2).history;
+  EXPECT_THROW(stabilised(scene), Error);
+  EXPECT_THROW(luma_pair(scene.source, scene.history.source, 48, 48), Error);
+}
+
+TEST(Stabilise, LumaIsRoundedAndPadded) {
+  const MovingScene scene(9, 35, 1);
+  const at::Tensor difference = luma_pair(scene.source, scene.history.source, 48, 40) -
+                                luma_pair_by_operators(scene.source, scene.history.source, 48, 40);
+  EXPECT_LE(difference.abs().max().item<double>(), 1);  // at a tie
+  EXPECT_LT(difference.abs().mean().item<double>(), 0.01);
+}
+
+}  // namespace
+}  // namespace oasis::frame_ops
