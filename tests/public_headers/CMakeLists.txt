@@ -1,4 +1,5 @@
-# Compiles each header of an installed OASIS in a file of its own, and the code of docs/library.md (tests/install.cmake).
+# Compiles each header of an installed OASIS in a file of its own, and the C++ of the manual, and links all libraries
+# into a shared one (tests/install.cmake).
 cmake_minimum_required(VERSION 3.25)
 project(public_headers CXX)
 find_package(oasis REQUIRED)
@@ -52,3 +53,10 @@ target_sources(with_tensor PRIVATE ${PROJECT_BINARY_DIR}/library_page.cpp)
 
 target_link_libraries(plain PRIVATE oasis::core)
 target_link_libraries(with_tensor PRIVATE oasis::core)
+
+# As a plug-in or a Python module would; this fails for any object that is not position-independent.
+file(GLOB archives ${oasis_DIR}/../../liboasis_*.a)
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/plug_in.cpp CONTENT "")
+add_library(plug_in SHARED ${PROJECT_BINARY_DIR}/plug_in.cpp)
+target_link_libraries(plug_in PRIVATE -Wl,--whole-archive ${archives} -Wl,--no-whole-archive -Wl,-z,text,-z,defs
+                      oasis::cli oasis::eval oasis::convert oasis::bench)
