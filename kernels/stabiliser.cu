@@ -181,21 +181,28 @@ OASIS_KERNEL(kThreads) void trust_kernel(Frame frame) {
   }
 }
 
+OASIS_KERNEL(kThreads) void excess_kernel(Frame frame) {
+  const Pixel p = own_pixel();
+  if (!p.within(frame.height, frame.width)) return;
+  const Planes source = source_sized(frame, frame.source);
+  float sum = 0;
+  OASIS_UNROLL for (int c = 0; c < 3; ++c) {
+    const std::int64_t at = source.index(c, p.y, p.x);
+    sum += excess_error(frame.blended_cells[at], frame.fresh_cells[at], frame.source[at]);
+  }
+  frame.excess[source.index(0, p.y, p.x)] = sum / 3;
+}
+
 OASIS_KERNEL(kThreads) void gain_kernel(Frame frame) {
   const Pixel p = own_pixel();
   if (!p.within(frame.height, frame.width)) return;
   const Planes fresh = source_sized(frame, frame.fresh_cells);
   const Planes blend = source_sized(frame, frame.blended_cells);
-  frame.gain[fresh.index(0, p.y, p.x)] = detail_gain(
-      rows_around(fresh, 3, p.y), rows_around(blend, 3, p.y), columns_around(fresh, p.x));
-}
-
-OASIS_KERNEL(kThreads) void prefilter_kernel(Frame frame, ThreeTaps taps) {
-  const Pixel p = own_pixel();
-  if (!p.within(frame.height, frame.width)) return;
-  const Planes correction = source_sized(frame, frame.correction);
-  frame.shift[correction.index(p.plane, p.y, p.x)] =
-      filtered(rows_around(correction, p.plane, p.y), columns_around(correction, p.x), taps, taps);
+  const ThreeColumns x = columns_around(fresh, p.x);
+  const std::int64_t at = fresh.index(0, p.y, p.x);
+  frame.gain[at] = detail_gain(rows_around(fresh, 3, p.y), rows_around(blend, 3, p.y), x);
+  frame.kept[at] =
+      kept_fraction(rows_around(source_sized(frame, frame.excess), 0, p.y), x, *frame.noise);
 }
 
 // At the size of the output -----------------------------------------------------------------------
@@ -278,50 +285,19 @@ OASIS_KERNEL(kBlendThreads) void blend_kernel(Frame frame, CellTile cells) {
   }
 }
 
-/// How far the cell means of the amplified blend have to move. That frame is not stored: the last
-/// kernel computes it again, which saves writing it.
-OASIS_KERNEL(kThreads) void drift_kernel(Frame frame, CellTile cells) {
-  const Index3 block = block_index();
-  const int scale = frame.scale, height = scale * cells.rows, width = scale * cells.columns;
-  const Planes blend = output_sized(frame, frame.output);
-  const SharedTile tile = shared_tile(0, 3, block.y * height, block.x * width, height, width);
-  for (int i = thread_index(); i < tile.area(); i += kThreads) {
-    const int y = tile.y_of(i), x = tile.x_of(i);
-    if (y >= blend.height || x >= blend.width) continue;
-    const UpscaledPixel pixel(y, x, scale, frame.height, frame.width);
-    const float gain = pixel.of(frame.gain);
-    OASIS_UNROLL for (int c = 0; c < 3; ++c) {
-      tile.set(c, i, amplified(blend.at(c, y, x), pixel.of(frame.blended_cells, c), gain));
-    }
-  }
-  syncthreads();
-
-  const int count = cells.rows * cells.columns;
-  for (int i = thread_index(); i < 3 * count; i += kThreads) {
-    const int c = i / count, cell = i % count;
-    const int row = block.y * cells.rows + cell / cells.columns;
-    const int column = block.x * cells.columns + cell % cells.columns;
-    if (row >= frame.height || column >= frame.width) continue;
-    const std::int64_t at = source_sized(frame, frame.source).index(c, row, column);
-    frame.correction[at] = drift_correction(cell_statistic(tile, c, row, column, scale),
-                                            frame.fresh_cells[at], frame.source[at]);
-  }
-}
-
 OASIS_KERNEL(kThreads) void finish_kernel(Frame frame) {
   const Pixel p = own_pixel();
   const Planes blend = output_sized(frame, frame.output);
   if (!p.within(blend.height, blend.width)) return;
   const UpscaledPixel pixel(p.y, p.x, frame.scale, frame.height, frame.width);
-  const float gain = pixel.of(frame.gain);
+  const float gain = pixel.of(frame.gain), kept = pixel.of(frame.kept);
   float values[3];  // all loads come before the first store, which might alias them
   OASIS_UNROLL for (int c = 0; c < 3; ++c) {
-    values[c] = amplified(blend.at(c, p.y, p.x), pixel.of(frame.blended_cells, c), gain) +
-                pixel.of(frame.shift, c);
+    const std::int64_t at = blend.index(c, p.y, p.x);
+    values[c] = finished(frame.upscaled[at], frame.output[at], pixel.of(frame.blended_cells, c),
+                         gain, kept);
   }
-  OASIS_UNROLL for (int c = 0; c < 3; ++c) {
-    frame.output[blend.index(c, p.y, p.x)] = saturated(values[c]);
-  }
+  OASIS_UNROLL for (int c = 0; c < 3; ++c) frame.output[blend.index(c, p.y, p.x)] = values[c];
 }
 
 void launch_trust(const Frame& frame, Stream stream) {
@@ -345,11 +321,9 @@ void launch_output(const Frame& frame, Stream stream) {
   };
   launch("stabiliser_blend", tiles, kBlendThreads, tile_bytes(1) + tile_bytes(1 + halo), stream,
          blend_kernel, frame, cells);
-  launch("stabiliser_gain", blocks_for(frame.height, frame.width), kThreads, 0, stream, gain_kernel,
-         frame);
-  launch("stabiliser_drift", tiles, kThreads, tile_bytes(0), stream, drift_kernel, frame, cells);
-  launch("stabiliser_prefilter", blocks_for(frame.height, frame.width, 3), kThreads, 0, stream,
-         prefilter_kernel, frame, prefilter_taps(scale));
+  const Index3 pixels = blocks_for(frame.height, frame.width);
+  launch("stabiliser_excess", pixels, kThreads, 0, stream, excess_kernel, frame);
+  launch("stabiliser_gain", pixels, kThreads, 0, stream, gain_kernel, frame);
   launch("stabiliser_finish", blocks_for(scale * frame.height, scale * frame.width), kThreads, 0,
          stream, finish_kernel, frame);
 }

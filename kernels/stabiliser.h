@@ -10,7 +10,7 @@ namespace oasis::kernels {
 void luma_pair(const stabiliser::Planes& first, const stabiliser::Planes& second, float* out,
                int height, int width, Stream stream);
 
-/// Writes `next_source` and `output` of `frame` in nine launches, three of which pass over frames
+/// Writes `next_source` and `output` of `frame` in eight launches, two of which pass over frames
 /// of the output's size. Throws `std::runtime_error` for a scale above
 /// `stabiliser::kMostKernelScale`.
 void stabilise(const stabiliser::Frame& frame, Stream stream);

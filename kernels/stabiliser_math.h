@@ -21,11 +21,14 @@ constexpr float kEdgeTolerance = 0.3F;  // times the local contrast: edges never
 // Around a clear change the network's output changes too, and the flow is unreliable.
 constexpr int kChangeReach = 3;  // source pixels
 
-constexpr int kNoiseStep = 3;                     // one pixel in nine is enough for a median
-constexpr float kMostNoise = 4 * kCodeValue;      // more is content, such as rain
-constexpr float kSlack = 10;                      // times the noise level, around the clamped range
-constexpr float kMostDrift = 1.75F * kCodeValue;  // of cell means, see `drift_correction`
-constexpr float kMostContrast = 1.5F;             // limits what restores the contrast of detail
+constexpr int kNoiseStep = 3;                 // one pixel in nine is enough for a median
+constexpr float kMostNoise = 4 * kCodeValue;  // more is content, such as rain
+constexpr float kSlack = 10;                  // times the noise level, around the clamped range
+constexpr float kMostDrift =
+    1.75F * kCodeValue;  // of cell means beside the noise, see `kept_fraction`
+constexpr float kKeptContrast =
+    0.95F;  // of the new frame's detail; the rest is noise that averaged out
+constexpr float kMostContrast = 1.5F;  // limits what restores that contrast
 constexpr float kFaintEnergy = 1e-6F;  // of detail, below which its contrast is left alone
 
 constexpr float kLumaRed = 0.299F, kLumaGreen = 0.587F, kLumaBlue = 0.114F;  // BT.601
@@ -54,9 +57,9 @@ struct Frame {
   float* weight = nullptr;         ///< `[h, w]`: of the history
   float* fresh_cells = nullptr;    ///< `[4, h, w]`: RGB means and gradient energy of `upscaled`
   float* blended_cells = nullptr;  ///< `[4, h, w]`: the same of its blend with the history
+  float* excess = nullptr;         ///< `[h, w]`: `excess_error`
   float* gain = nullptr;           ///< `[h, w]`: of the blend's detail
-  float* correction = nullptr;     ///< `[3, h, w]`: of the cell means
-  float* shift = nullptr;          ///< `[3, h, w]`: `correction`, prefiltered
+  float* kept = nullptr;           ///< `[h, w]`: `kept_fraction`
 };
 
 // These three return their first argument if either is NaN.
@@ -178,12 +181,6 @@ struct ThreeTaps {
   }
 };
 
-OASIS_SHARED_INLINE float filtered(const ThreeRows& rows, const ThreeColumns& x,
-                                   const ThreeTaps& across, const ThreeTaps& down) {
-  return down.before * across.of(rows.above, x) + down.middle * across.of(rows.middle, x) +
-         down.after * across.of(rows.below, x);
-}
-
 OASIS_SHARED_INLINE ThreeTaps mean_taps(bool has_before, bool has_after) {
   const float before = has_before ? 1.0F : 0.0F, after = has_after ? 1.0F : 0.0F;
   const float each = 1 / (before + 1 + after);
@@ -192,8 +189,10 @@ OASIS_SHARED_INLINE ThreeTaps mean_taps(bool has_before, bool has_after) {
 
 /// The mean of those neighbours that lie in the frame.
 OASIS_SHARED_INLINE float mean_around(const ThreeRows& rows, const ThreeColumns& x) {
-  return filtered(rows, x, mean_taps(x.left != x.middle, x.right != x.middle),
-                  mean_taps(rows.above != rows.middle, rows.below != rows.middle));
+  const ThreeTaps across = mean_taps(x.left != x.middle, x.right != x.middle);
+  const ThreeTaps down = mean_taps(rows.above != rows.middle, rows.below != rows.middle);
+  return down.before * across.of(rows.above, x) + down.middle * across.of(rows.middle, x) +
+         down.after * across.of(rows.below, x);
 }
 
 // Noise and trust ---------------------------------------------------------------------------------
@@ -247,33 +246,34 @@ OASIS_SHARED_INLINE float gradient_energy(float here, float right, float below) 
   return (right - here) * (right - here) + (below - here) * (below - here);
 }
 
-/// What restores the new frame's gradient energy, averaged over 3x3 cells, to the blend.
+/// What restores most of the new frame's gradient energy, averaged over 3x3 cells, to the blend.
 OASIS_SHARED_INLINE float detail_gain(const ThreeRows& fresh, const ThreeRows& blend,
                                       const ThreeColumns& x) {
   const float lost =
       (mean_around(fresh, x) + kFaintEnergy) / (mean_around(blend, x) + kFaintEnergy);
-  return clamped(sqrtf(lost), 1.0F, kMostContrast);
+  return clamped(kKeptContrast * sqrtf(lost), 1.0F, kMostContrast);
 }
 
-/// `mean` and `gain` are interpolated between cells.
-OASIS_SHARED_INLINE float amplified(float blend, float mean, float gain) {
-  return mixed(mean, blend, gain);
+/// How much further the blend's cell mean lies from the source than the new frame's does, squared,
+/// in one channel.
+OASIS_SHARED_INLINE float excess_error(float blend, float fresh, float source) {
+  return (blend - source) * (blend - source) - (fresh - source) * (fresh - source);
 }
 
-/// What brings the cell mean `held` back to where its squared error against `source` exceeds that
-/// of `fresh` by the square of `kMostDrift` at most. Whatever the flow did, the output, scaled
-/// down, is then nearly as faithful as the network's own.
-OASIS_SHARED_INLINE float drift_correction(float held, float fresh, float source) {
-  const float bound = sqrtf((fresh - source) * (fresh - source) + kMostDrift * kMostDrift);
-  const float error = held - source;
-  return clamped(error, -bound, bound) - error;
+/// The fraction of its change to the new frame that the blend keeps, so that `excess_error`,
+/// averaged over the channels and 3x3 cells, is about that of `kMostDrift` and the noise at most.
+/// Wrong flow thus leads back to the network's own frame. Nothing of the source is added, as that
+/// would bring its noise back.
+OASIS_SHARED_INLINE float kept_fraction(const ThreeRows& excess, const ThreeColumns& x,
+                                        float noise) {
+  const float allowed = kMostDrift * kMostDrift + noise * noise;
+  return sqrtf(allowed / most(allowed, mean_around(excess, x)));
 }
 
-/// Bilinear upscaling leaks a part of each cell into its neighbours. These taps, along each axis,
-/// undo that to within a tenth.
-OASIS_SHARED_INLINE ThreeTaps prefilter_taps(int scale) {
-  const float leak = scale % 2 == 0 ? 0.125F : 0.125F - 0.125F / static_cast<float>(scale * scale);
-  return {-1.6F * leak, 1 + 3.2F * leak, -1.6F * leak};
+/// A pixel of the output. `mean`, `gain` and `kept` are interpolated between cells.
+OASIS_SHARED_INLINE float finished(float upscaled, float blend, float mean, float gain,
+                                   float kept) {
+  return saturated(mixed(saturated(upscaled), mixed(mean, blend, gain), kept));
 }
 
 }  // namespace oasis::kernels::stabiliser

@@ -20,6 +20,8 @@ if(OASIS_WITH_CUDA)
   target_link_libraries(oasis_nn INTERFACE $<LINK_ONLY:oasis_kernels>)
 endif()
 oasis_library(frame_ops TENSORS DEPS oasis_nn oasis_core)
+# The same bits on CPUs with and without FMA: optical flow turns the stabiliser's roundings into other motion.
+target_compile_options(oasis_frame_ops PRIVATE -ffp-contract=off)
 foreach(library oasis_nn oasis_frame_ops) # CPU loops share arithmetic with kernels/
   target_include_directories(${library} PRIVATE ${PROJECT_SOURCE_DIR})
 endforeach()

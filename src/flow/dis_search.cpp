@@ -15,7 +15,7 @@ namespace {
 
 #ifdef OASIS_WITH_MEDIA
 /// The flows from pictures `[N, 1, H, W]` to others by OpenCV, on the CPU.
-at::Tensor opencv_search(const at::Tensor& here, const at::Tensor& there) {
+at::Tensor opencv_search(const at::Tensor& here, const at::Tensor& there, bool fine) {
   // OpenCV's threads each search a part of the picture, which changes what is found at its edges.
   cv::setNumThreads(1);
   const auto rows = static_cast<int>(here.size(2)), cols = static_cast<int>(here.size(3));
@@ -26,6 +26,12 @@ at::Tensor opencv_search(const at::Tensor& here, const at::Tensor& there) {
   };
   at::parallel_for(0, here.size(0), 1, [&](std::int64_t begin, std::int64_t end) {
     const auto dis = cv::DISOpticalFlow::create(cv::DISOpticalFlow::PRESET_MEDIUM);
+    if (fine) {  // as the kernels search
+      dis->setFinestScale(0);
+      dis->setPatchStride(4);
+      dis->setGradientDescentIterations(12);
+      dis->setVariationalRefinementIterations(0);
+    }
     for (std::int64_t i = begin; i < end; ++i) {
       cv::Mat field;  // a new one: what is in it would be taken for a first guess
       dis->calc(picture(from, i), picture(to, i), field);
@@ -41,9 +47,23 @@ at::Tensor opencv_search(const at::Tensor& here, const at::Tensor& there) {
 
 at::Tensor dis_search(const at::Tensor& here, const at::Tensor& there) {
 #ifdef OASIS_WITH_MEDIA
-  if (here.is_cpu()) return opencv_search(here, there);
+  if (here.is_cpu()) return opencv_search(here, there, /*fine=*/false);
 #endif
   return frame_ops::inverse_search(here, there);
+}
+
+at::Tensor fine_dis_search(const at::Tensor& here, const at::Tensor& there) {
+#ifdef OASIS_WITH_MEDIA
+  if (here.is_cpu()) return opencv_search(here, there, /*fine=*/true);
+#endif
+  // The search begins by halving its input, which undoes this exactly.
+  const auto doubled = [](const at::Tensor& luma) {
+    return at::upsample_nearest2d(luma, {2 * luma.size(2), 2 * luma.size(3)});
+  };
+  const at::Tensor flow = frame_ops::inverse_search(doubled(here), doubled(there));
+  constexpr std::int64_t divisor = 8;  // the mean of four vectors, in pixels of twice the size
+  return at::avg_pool2d(flow, {2, 2}, {2, 2}, {0, 0}, /*ceil_mode=*/false,
+                        /*count_include_pad=*/true, divisor);
 }
 
 }  // namespace oasis::flow

@@ -11,4 +11,8 @@ namespace oasis::flow {
 /// pixel of `here` lies in `there`, `[N, 2, H, W]`, channels (dx, dy) in pixels.
 at::Tensor dis_search(const at::Tensor& here, const at::Tensor& there);
 
+/// The same, but the finest level of the search is the frame itself instead of half its size, with
+/// fewer patches and no variational refinement. It takes about as long, and aligns detail better.
+at::Tensor fine_dis_search(const at::Tensor& here, const at::Tensor& there);
+
 }  // namespace oasis::flow

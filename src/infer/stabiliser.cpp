@@ -16,7 +16,7 @@ at::Tensor flow_between(const at::Tensor& from, const at::Tensor& to) {
   constexpr std::int64_t least_side = 48;  // for all levels of the search's pyramid
   const at::Tensor luma = frame_ops::luma_pair(from, to, std::max(least_side, from.size(1)),
                                                std::max(least_side, from.size(2)));
-  const at::Tensor field = flow::dis_search(luma.narrow(0, 0, 1), luma.narrow(0, 1, 1));
+  const at::Tensor field = flow::fine_dis_search(luma.narrow(0, 0, 1), luma.narrow(0, 1, 1));
   return field[0].narrow(1, 0, from.size(1)).narrow(2, 0, from.size(2));
 }
 

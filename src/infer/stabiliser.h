@@ -16,7 +16,8 @@ namespace oasis::infer {
 /// average is trusted only where the source average still matches the new source frame. What is
 /// carried over is clamped to the new frame's neighbourhood, as in temporal anti-aliasing. The
 /// contrast that averaging takes from detail is restored (after Heitz and Neyret 2018,
-/// "High-Performance By-Example Noise using a Histogram-Preserving Blending Operator").
+/// "High-Performance By-Example Noise using a Histogram-Preserving Blending Operator"). Where
+/// the result has drifted from the source, it gives way to the network's own frame.
 ///
 /// Looks at no later frame, and never waits for a GPU.
 class Stabiliser {

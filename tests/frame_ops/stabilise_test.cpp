@@ -71,24 +71,38 @@ TEST(Stabilise, GivesTheSameBitsWhereverTheBandsMeet) {
   at::set_num_threads(before);
 }
 
-// Plain bilinear upscaling of the correction would miss by about half of it.
-TEST(Stabilise, BringsDriftedCellMeansBack) {
-  for (const std::int64_t scale : {1, 2, 3, 4, 8}) {
+/// A network that removes all noise from a grey source, and adds detail that averages out in a
+/// cell.
+struct GreyScene {
+  at::Tensor source = at::full({3, 9, 41}, 0.5F), upscaled;
+
+  explicit GreyScene(std::int64_t scale) {
     at::manual_seed(1);
-    const auto cells = [scale](const at::Tensor& values) {
-      return values.repeat_interleave(scale, 1).repeat_interleave(scale, 2);
-    };
-    // The network's frame has the source's means, and so wide a range that nothing is clamped.
-    const at::Tensor source = at::full({3, 9, 41}, 0.5F),
-                     drift = 0.2 * (at::rand({3, 9, 41}) - 0.5);
-    const at::Tensor detail = 0.3 * (at::rand_like(cells(source)) - 0.5);
-    const at::Tensor upscaled = cells(source - at::avg_pool2d(detail, scale)) + detail;
-    const at::Tensor output =
-        stabilise({source, upscaled + cells(drift)}, source, upscaled, at::zeros({2, 9, 41}))
-            .output;
-    const at::Tensor left = ((at::avg_pool2d(output, scale) - source).abs() - 1.75 / 255).relu();
-    EXPECT_LT(left.norm().item<double>(), 0.12 * drift.norm().item<double>()) << scale;
+    const at::Tensor detail = 0.3 * (at::rand({3, 9 * scale, 41 * scale}) - 0.5);
+    const at::Tensor means = at::avg_pool2d(detail, scale);
+    upscaled = 0.5 + detail - means.repeat_interleave(scale, 1).repeat_interleave(scale, 2);
   }
+};
+
+TEST(Stabilise, GivesWayToTheNewFrameWhereTheHistoryHasDrifted) {
+  for (const std::int64_t scale : {2, 3, 4, 8}) {
+    const auto [source, upscaled] = GreyScene(scale);
+    const at::Tensor output =
+        stabilise({source, upscaled + 0.1}, source, upscaled, at::zeros({2, 9, 41})).output;
+    EXPECT_LT(255 * (at::avg_pool2d(output, scale) - source).mean().item<double>(), 2) << scale;
+  }
+}
+
+TEST(Stabilise, AddsNothingOfTheSourcesNoise) {
+  const auto [grey, upscaled] = GreyScene(4);
+  const at::Tensor source = grey + 0.02 * at::randn_like(grey);
+  // The history is 4 code values off, so its error against the source varies with the noise.
+  const at::Tensor output =
+      stabilise({grey, upscaled + 4.0 / 255}, source, upscaled, at::zeros({2, 9, 41})).output;
+  const at::Tensor change = 255 * at::avg_pool2d(output - upscaled, 4);
+  EXPECT_GT(change.mean().item<double>(), 1) << "the history is not used";
+  EXPECT_LT((change[0] - change[1]).square().mean().sqrt().item<double>(), 0.2)
+      << "coloured speckles";
 }
 
 TEST(Stabilise, RefusesAHistoryOfAnotherSize) {

@@ -45,9 +45,9 @@ FrameArrays::FrameArrays(const StabiliserHistory& history, const at::Tensor& sou
   frame_.weight = planes(1);
   frame_.fresh_cells = planes(4);
   frame_.blended_cells = planes(4);
+  frame_.excess = planes(1);
   frame_.gain = planes(1);
-  frame_.correction = planes(3);
-  frame_.shift = planes(3);
+  frame_.kept = planes(1);
 }
 
 }  // namespace oasis::frame_ops

@@ -116,31 +116,28 @@ OASIS_CLONES void gain_row(math::ThreeRows fresh, math::ThreeRows blend, int cou
   }
 }
 
-OASIS_CLONES void add_amplified_row(const float* blend, Between mean, Between gain, int64_t count,
-                                    float* __restrict sums) {
-  for (int64_t x = 0; x < count; ++x) sums[x] += math::amplified(blend[x], mean[x], gain[x]);
-}
-
-/// Replaces the cell means `held` by their correction.
-OASIS_CLONES void drift_row(const float* fresh, const float* source, int64_t count,
-                            float* __restrict held) {
-  for (int64_t x = 0; x < count; ++x)
-    held[x] = math::drift_correction(held[x], fresh[x], source[x]);
-}
-
-OASIS_CLONES void prefilter_row(math::ThreeRows rows, math::ThreeTaps taps, int count,
-                                float* __restrict out) {
-  const int last = count - 1;
-  for (int x = 1; x < last; ++x) out[x] = math::filtered(rows, {x - 1, x, x + 1}, taps, taps);
-  for (const int x : {0, last}) {
-    out[x] = math::filtered(rows, {std::max(x - 1, 0), x, std::min(x + 1, last)}, taps, taps);
+OASIS_CLONES void excess_row(RgbRow blend, RgbRow fresh, RgbRow source, int64_t count,
+                             float* __restrict out) {
+  for (int64_t x = 0; x < count; ++x) {
+    float sum = 0;
+    for (std::size_t c = 0; c < 3; ++c)
+      sum += math::excess_error(blend[c][x], fresh[c][x], source[c][x]);
+    out[x] = sum / 3;
   }
 }
 
-OASIS_CLONES void finish_row(Between mean, Between gain, Between shift, int64_t count,
-                             float* __restrict pixels) {
+OASIS_CLONES void kept_row(math::ThreeRows excess, float noise, int count, float* __restrict out) {
+  const int last = count - 1;
+  for (int x = 1; x < last; ++x) out[x] = math::kept_fraction(excess, {x - 1, x, x + 1}, noise);
+  for (const int x : {0, last}) {
+    out[x] = math::kept_fraction(excess, {std::max(x - 1, 0), x, std::min(x + 1, last)}, noise);
+  }
+}
+
+OASIS_CLONES void finish_row(const float* upscaled, Between mean, Between gain, Between kept,
+                             int64_t count, float* __restrict pixels) {
   for (int64_t x = 0; x < count; ++x) {
-    pixels[x] = math::saturated(math::amplified(pixels[x], mean[x], gain[x]) + shift[x]);
+    pixels[x] = math::finished(upscaled[x], pixels[x], mean[x], gain[x], kept[x]);
   }
 }
 
@@ -224,49 +221,32 @@ class StabiliserSteps {
 
   void blend(int begin, int end) const;
 
+  void find_excess(int begin, int end) const {
+    for (int y = begin; y < end; ++y) {
+      excess_row(rgb_row_of(cells(frame_.blended_cells), y),
+                 rgb_row_of(cells(frame_.fresh_cells), y), rgb_row_of(cells(frame_.source), y),
+                 frame_.width, written(frame_.excess).row(0, y));
+    }
+  }
+
   void find_gain(int begin, int end) const {
     for (int y = begin; y < end; ++y) {
       gain_row(math::rows_around(cells(frame_.fresh_cells), 3, y),
                math::rows_around(cells(frame_.blended_cells), 3, y), frame_.width,
                written(frame_.gain).row(0, y));
-    }
-  }
-
-  void find_drift(int begin, int end) const {
-    UpscaledRows means = upscaled(frame_.blended_cells, 3), gain = upscaled(frame_.gain, 1);
-    RowBuffer sums(3, output_.width);
-    for (int row = begin; row < end; ++row) {
-      for (int y = scale_ * row; y < scale_ * (row + 1); ++y) {
-        for (int c = 0; c < 3; ++c) {
-          add_amplified_row(output_.row(c, y), means.row(c, y), gain.row(0, y), output_.width,
-                            sums.row(c));
-        }
-      }
-      for (int c = 0; c < 3; ++c) {
-        float* correction = written(frame_.correction).row(c, row);
-        take_cell_means(sums.row(c), frame_.width, scale_, correction);
-        drift_row(cells(frame_.fresh_cells).row(c, row), cells(frame_.source).row(c, row),
-                  frame_.width, correction);
-      }
-    }
-  }
-
-  void prefilter(int begin, int end) const {
-    for (int c = 0; c < 3; ++c) {
-      for (int y = begin; y < end; ++y) {
-        prefilter_row(math::rows_around(cells(frame_.correction), c, y),
-                      math::prefilter_taps(scale_), frame_.width, written(frame_.shift).row(c, y));
-      }
+      kept_row(math::rows_around(cells(frame_.excess), 0, y), *frame_.noise, frame_.width,
+               written(frame_.kept).row(0, y));
     }
   }
 
   void finish(int begin, int end) const {
     UpscaledRows means = upscaled(frame_.blended_cells, 3), gain = upscaled(frame_.gain, 1);
-    UpscaledRows shift = upscaled(frame_.shift, 3);
+    UpscaledRows kept = upscaled(frame_.kept, 1);
+    const math::Planes network{frame_.upscaled, output_.height, output_.width};
     for (int y = scale_ * begin; y < scale_ * end; ++y) {
       for (int c = 0; c < 3; ++c) {
-        finish_row(means.row(c, y), gain.row(0, y), shift.row(c, y), output_.width,
-                   output_.row(c, y));
+        finish_row(network.row(c, y), means.row(c, y), gain.row(0, y), kept.row(0, y),
+                   output_.width, output_.row(c, y));
       }
     }
   }
@@ -278,7 +258,7 @@ class StabiliserSteps {
     return {values, planes, frame_.height, frame_.width, scale_};
   }
   /// The luma of `past`, that of `source`, and their mismatch, in memory that is free until later.
-  MutablePlanes trust_planes() const { return written(frame_.shift); }
+  MutablePlanes trust_planes() const { return written(frame_.blended_cells); }
 
   const math::Frame& frame_;
   int scale_;
@@ -358,9 +338,8 @@ void stabilise_cpu(const math::Frame& frame, ForBands for_bands) {
   run(&StabiliserSteps::find_mismatch);
   run(&StabiliserSteps::weigh_history);
   run(&StabiliserSteps::blend);
+  run(&StabiliserSteps::find_excess);
   run(&StabiliserSteps::find_gain);
-  run(&StabiliserSteps::find_drift);
-  run(&StabiliserSteps::prefilter);
   run(&StabiliserSteps::finish);
 }
 

@@ -18,7 +18,7 @@ void luma_codes_cpu(const kernels::stabiliser::Planes& rgb, float* out, int heig
 float noise_level_cpu(const kernels::stabiliser::Planes& a, const kernels::stabiliser::Planes& b,
                       float* samples, ForBands for_bands);
 
-/// Writes `next_source` and `output`, in three passes over frames of the output's size.
+/// Writes `next_source` and `output`, in two passes over frames of the output's size.
 void stabilise_cpu(const kernels::stabiliser::Frame& frame, ForBands for_bands);
 
 }  // namespace oasis::frame_ops

@@ -78,21 +78,13 @@ at::Tensor detail_energy(const at::Tensor& frame, std::int64_t scale) {
          math::kFaintEnergy;
 }
 
-at::Tensor correction_of(const at::Tensor& held, const at::Tensor& fresh,
-                         const at::Tensor& source) {
-  const at::Tensor bound =
-      (fresh - source).square_().add_(math::kMostDrift * math::kMostDrift).sqrt_();
-  const at::Tensor error = held - source;
-  return error.clamp(-bound, bound).sub_(error);
-}
-
-at::Tensor prefiltered(const at::Tensor& means, std::int64_t scale) {
-  const float outer = math::prefilter_taps(static_cast<int>(scale)).before;
-  at::Tensor cells = at::replication_pad2d(means, {1, 1, 1, 1});
-  for (const std::int64_t axis : {1, 2}) {
-    cells = cells.narrow(axis, 1, means.size(axis)).add(cells.diff(2, axis), outer);
-  }
-  return cells;
+/// From the cell means of the blend and of the new frame.
+at::Tensor kept_of(const at::Tensor& blend, const at::Tensor& fresh, const at::Tensor& source,
+                   const at::Tensor& noise) {
+  const at::Tensor excess =
+      ((blend - source).square_() - (fresh - source).square_()).mean({0}, /*keepdim=*/true);
+  const at::Tensor allowed = noise.square() + math::kMostDrift * math::kMostDrift;
+  return (allowed / at::maximum(allowed, mean_of_3x3(excess, 1))).sqrt_();
 }
 
 }  // namespace
@@ -117,13 +109,12 @@ StabiliserHistory stabilise_by_operators(const StabiliserHistory& history, const
   output.sub_(fresh).mul_(interpolated_cells(weight, scale)).add_(fresh);
 
   const at::Tensor lost = detail_energy(fresh, scale) / detail_energy(output, scale);
-  const at::Tensor gain = lost.sqrt().clamp_(1.0, math::kMostContrast);
-  const at::Tensor means = interpolated_cells(at::avg_pool2d(output, scale), scale);
+  const at::Tensor gain = lost.sqrt().mul_(math::kKeptContrast).clamp_(1.0, math::kMostContrast);
+  const at::Tensor cells = at::avg_pool2d(output, scale), means = interpolated_cells(cells, scale);
   output.sub_(means).mul_(interpolated_cells(gain, scale)).add_(means);
 
-  const at::Tensor correction =
-      correction_of(at::avg_pool2d(output, scale), at::avg_pool2d(fresh, scale), source);
-  output.add_(interpolated_cells(prefiltered(correction, scale), scale)).clamp_(0, 1);
+  const at::Tensor kept = kept_of(cells, at::avg_pool2d(fresh, scale), source, noise);
+  output.sub_(fresh).mul_(interpolated_cells(kept, scale)).add_(fresh).clamp_(0, 1);
   return {at::lerp(source, past, weight), output};
 }
 

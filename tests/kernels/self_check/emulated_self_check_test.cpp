@@ -70,8 +70,7 @@ const std::map<std::string, CudaKernel> kLaunches = {
     {"stabiliser_trust", CudaKernel::stabiliser},
     {"stabiliser_blend", CudaKernel::stabiliser},
     {"stabiliser_gain", CudaKernel::stabiliser},
-    {"stabiliser_drift", CudaKernel::stabiliser},
-    {"stabiliser_prefilter", CudaKernel::stabiliser},
+    {"stabiliser_excess", CudaKernel::stabiliser},
     {"stabiliser_finish", CudaKernel::stabiliser},
 };
 
