@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
 #include <set>
 
 #include "checkpoint/mapped_file.h"
@@ -51,12 +52,24 @@ void require_fit(const std::vector<std::pair<std::string, at::Tensor>>& targets,
   throw unreadable(what, "the tensors do not fit the model: {}", differences.substr(2));
 }
 
+void require_finite(const std::string& name, const at::Tensor& tensor, const std::string& what) {
+  if (!tensor.is_floating_point() || tensor.numel() == 0 || tensor.is_meta()) return;
+  const at::Tensor values = tensor.detach();
+  const auto [low, high] = at::aminmax(values.element_size() == 1 ? values.to(at::kFloat) : values);
+  if (std::isfinite(low.item<double>()) && std::isfinite(high.item<double>())) return;
+  throw unreadable(what,
+                   "the weights are not finite: {} holds NaN or infinity, as after training has "
+                   "diverged; use an earlier checkpoint",
+                   name);
+}
+
 void load_strictly(const std::vector<std::pair<std::string, at::Tensor>>& targets,
                    const StateDict& source, const std::string& what, SourcePages pages) {
   require_fit(targets, source, what);
   const at::NoGradGuard no_gradients;
   for (const auto& [name, target] : targets) {
     const at::Tensor& tensor = source.at(name);
+    require_finite(name, tensor, what);
     target.copy_(tensor);
     if (pages == SourcePages::release) release_mapped_pages(tensor);
   }

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/interrupt.h"
+#include "infer/finite_output.h"
 #include "model/reflection_pad.h"
 #include "model/tiles.h"
 
@@ -60,12 +61,15 @@ ClipResult ClipUpscaler::upscale_tiles(std::vector<at::Tensor> frames, std::int6
   const auto count = static_cast<std::int64_t>(frames.size());
   const at::Tensor last = frames.back();
   frames.resize(static_cast<std::size_t>(padded), last);
-  const bool reflects = model_.rules().reflects;
+  const model::ClipRules rules = model_.rules();
+  // The stabiliser would clamp infinity. NaN passes it, and `Download` finds that without a wait.
+  const bool checks = device().is_cpu() && rules.frames_alone && !rules.per_pixel_local;
   ClipResult result(layout_, tiling_.on_host);
   for (const Span& rows : layout_.tiles.rows) {
     for (const Span& cols : layout_.tiles.cols) {
       throw_if_interrupted();
-      const at::Tensor tile = model_.upscale(cut_tile(frames, rows, cols, reflects));
+      const at::Tensor tile = model_.upscale(cut_tile(frames, rows, cols, rules.reflects));
+      if (checks) require_finite_output(tile.sum().item<float>());
       // In place: nobody else holds the tile, which may be large.
       at::Tensor wanted = tile.detach().squeeze(0).narrow(1, 0, count);
       result.add(at::add_out(wanted, at::scalar_tensor(0.5), wanted, 0.5));  // to [0, 1]

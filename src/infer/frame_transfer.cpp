@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "frame_ops/color/yuv420.h"
+#include "infer/finite_output.h"
 
 namespace oasis::infer {
 namespace {
@@ -133,6 +134,7 @@ PackedFrame pack(media::NativeFrame native, c10::Device device) {
 
 media::NativeFrame Download::wait() const {
   if (copied) copied->synchronize();
+  if (checksum.defined()) require_finite_output(*checksum.const_data_ptr<float>());
   if (!yuv) return {unpack_rgb(samples)};
   return {media::Frame(), media::packed_image(*yuv, samples.const_data_ptr(),
                                               std::make_shared<at::Tensor>(samples))};
@@ -144,8 +146,18 @@ at::Tensor FrameTransfer::upload(const PackedFrame& frame) {
   return frame.samples.to(device_, at::kShort, /*non_blocking=*/true).to(at::kFloat).div_(kWhite);
 }
 
-Download FrameTransfer::download(const at::Tensor& picture) {
-  return output_ ? download_yuv(picture, *output_) : download_rgb(picture);
+Download FrameTransfer::download(const at::Tensor& picture, const at::Tensor& checksum) {
+  at::Tensor on_host = checksum;
+  const auto copy_checksum = [&] {
+    if (!checksum.defined() || device_.is_cpu()) return;
+    on_host = at::empty({}, at::TensorOptions(at::kFloat).pinned_memory(true)).zero_();
+    on_host.copy_(checksum, /*non_blocking=*/true);
+  };
+  if (!output_) copy_checksum();
+  Download frame = output_ ? download_yuv(picture, *output_, copy_checksum) : download_rgb(picture);
+  frame.checksum = on_host;
+  frame.checksum_on_device = checksum;
+  return frame;
 }
 
 at::Tensor FrameTransfer::upload_yuv(const at::Tensor& samples, const media::YuvLayout& layout) {
@@ -157,7 +169,8 @@ at::Tensor FrameTransfer::upload_yuv(const at::Tensor& samples, const media::Yuv
   return rgb;
 }
 
-Download FrameTransfer::download_yuv(const at::Tensor& picture, const media::YuvLayout& layout) {
+Download FrameTransfer::download_yuv(const at::Tensor& picture, const media::YuvLayout& layout,
+                                     const std::function<void()>& copy_more) {
   const at::Tensor host = host_samples(layout, device_);
   if (device_.is_cpu()) return {rgb_to_samples(picture, layout, host), layout};
   if (!downloads_) downloads_.emplace(current_stream(device_), copy_stream(device_));
@@ -165,7 +178,10 @@ Download FrameTransfer::download_yuv(const at::Tensor& picture, const media::Yuv
     return rgb_to_samples(picture, layout,
                           at::empty({layout.samples()}, sample_type(layout).device(device_)));
   };
-  const auto copy = [&](const at::Tensor& staged) { host.copy_(staged, /*non_blocking=*/true); };
+  const auto copy = [&](const at::Tensor& staged) {
+    host.copy_(staged, /*non_blocking=*/true);
+    copy_more();
+  };
   return {host, layout, downloads_->pass(convert, copy)};
 }
 

@@ -3,6 +3,7 @@
 #include <ATen/core/Tensor.h>
 #include <c10/core/Event.h>
 
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -40,8 +41,11 @@ struct Download {
   at::Tensor samples;  ///< on the host, as in `PackedFrame`
   std::optional<media::YuvLayout> yuv = {};
   std::shared_ptr<const c10::Event> copied = {};  ///< none on the CPU
+  /// The sum of the model's output on the host and, kept for its copy, on the device.
+  at::Tensor checksum = {}, checksum_on_device = {};
 
-  /// The writer's part: waits for the frame, whose timestamps are left to the caller.
+  /// The writer's part: waits for the frame, whose timestamps are left to the caller. Throws
+  /// `oasis::Error` if the checksum is not finite.
   media::NativeFrame wait() const;
 };
 
@@ -56,12 +60,13 @@ class FrameTransfer {
   at::Tensor upload(const PackedFrame& frame);
 
   /// picture `[3, H, W]`, float32 on the device, not written to afterwards. RGB from a GPU is
-  /// clamped to [-2, 2).
-  Download download(const at::Tensor& picture);
+  /// clamped to [-2, 2). `checksum`, one value on the device, travels with it.
+  Download download(const at::Tensor& picture, const at::Tensor& checksum = {});
 
  private:
   at::Tensor upload_yuv(const at::Tensor& samples, const media::YuvLayout& layout);
-  Download download_yuv(const at::Tensor& picture, const media::YuvLayout& layout);
+  Download download_yuv(const at::Tensor& picture, const media::YuvLayout& layout,
+                        const std::function<void()>& copy_more);
 
   c10::Device device_;
   std::optional<media::YuvLayout> output_;

@@ -233,7 +233,7 @@ class Pipeline {
     const SourceFrame& source = pending_.front();
     const at::Tensor frame = chain_.apply(source.picture, result, settings_.output, source.beyond);
     report_.output = {frame.size(2), frame.size(1)};
-    return {transfer_.download(frame), source.times};
+    return {transfer_.download(frame, result.sum()), source.times};
   }
 
   SceneModel& model_;

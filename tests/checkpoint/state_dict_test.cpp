@@ -3,6 +3,8 @@
 #include <ATen/Functions.h>
 #include <gtest/gtest.h>
 
+#include <cmath>
+
 #include "oasis/core/error.h"
 
 namespace oasis::checkpoint {
@@ -63,6 +65,16 @@ TEST(StateDict, BelowAPrefixOnlyItsEntriesRemain) {
   EXPECT_EQ(part.size(), 2U);
   EXPECT_EQ(part.count("a"), 1U);
   EXPECT_EQ(part.count("b"), 1U);
+}
+
+TEST(StateDict, ValuesThatAreNotFiniteAreRefusedByName) {
+  for (const auto dtype : {at::kFloat, at::kBFloat16, at::kFloat8_e5m2}) {
+    for (const double value : {std::nan(""), HUGE_VAL}) {
+      const at::Tensor stored = at::tensor({1.0, value, 2.0}, at::kDouble).to(dtype);
+      const std::string message = error_of_loading({{"w", at::zeros({3})}}, {{"w", stored}});
+      EXPECT_NE(message.find("not finite: w holds"), std::string::npos) << message;
+    }
+  }
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -15,6 +16,7 @@
 #include "media/color/color_conversion.h"
 #include "nearest_model.h"
 #include "noise_video.h"
+#include "oasis/core/error.h"
 
 namespace oasis::infer {
 namespace {
@@ -130,6 +132,13 @@ TEST(StreamHandover, FreesABufferOnlyAfterItsProducerWaitsForTheConsumer) {
   EXPECT_EQ(log, (std::vector<std::string>{"1 waits for 2", "free", "1 waits for 2", "free"}));
   EXPECT_EQ(fake_device::waits, waits);
   EXPECT_EQ(fake_device::Guard::stream, 0);
+}
+
+TEST(FrameChecksum, ThatIsNotFiniteStopsTheWriter) {
+  FrameTransfer transfer(c10::kCPU, std::nullopt);
+  const at::Tensor frame = at::zeros({3, 2, 2});
+  EXPECT_NO_THROW(transfer.download(frame, frame.sum()).wait());
+  EXPECT_THROW(transfer.download(frame, frame.sum() + std::nan("")).wait(), Error);
 }
 
 }  // namespace

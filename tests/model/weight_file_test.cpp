@@ -145,6 +145,15 @@ TEST_F(WeightFiles, OfSpanMayHoldTheFusedConvolutionsAlone) {
   EXPECT_TRUE(at::allclose(load_clip_model(saved(fused), {})->upscale(clip), expected, 0, 1e-5));
 }
 
+TEST_F(WeightFiles, OfSpanMayHoldNanInAFusedConvolutionThatIsNotUsed) {
+  const SpandrelFixture fixture("span_x1");
+  auto weights = fixture.weights();
+  weights["conv_1.eval_conv.weight"] =
+      at::full({weights.at("conv_1.sk.bias").size(0), 3, 3, 3}, NAN);
+  weights["conv_1.eval_conv.bias"] = weights.at("conv_1.sk.bias").clone();
+  EXPECT_LE(fixture.error_of(*load_clip_model(saved(weights), {})), 1e-4);
+}
+
 TEST_F(WeightFiles, OfOtherKindsGetOneLineThatSaysWhatIsSupported) {
   expect_refused(write_file("net.onnx", "\x08\x07\x12\x07pytorch"), "");
   expect_refused(write_file("empty.pth", ""), "");

@@ -36,6 +36,7 @@ at::Tensor load_prompt(const std::filesystem::path& folder, const ModelDescripti
     throw Error(ExitCode::unreadable_input, fmt::format("{}: expected a tensor 'context' [n, {}]",
                                                         path.string(), about.dit.text_dim));
   }
+  checkpoint::require_finite("context", found->second, path.string());
   return found->second.to(options);
 }
 

@@ -19,6 +19,13 @@ checkpoint::StateDict weights_of_folder(const model::ModelFolder& folder) {
   return checkpoint::load_safetensors(folder.path / "network.safetensors");
 }
 
+/// SPAN files may hold a stale fused convolution beside its branches, and a flag without a value.
+bool is_used(const std::string& name, const checkpoint::StateDict& weights) {
+  const std::size_t fused = name.find(".eval_conv.");
+  if (fused != std::string::npos) return !weights.contains(name.substr(0, fused) + ".sk.weight");
+  return name != "no_norm";
+}
+
 /// Network interpolation (Wang et al. 2019, "Deep Network Interpolation for Continuous Imagery
 /// Effect Transition").
 void blend_into(checkpoint::StateDict& weights, const model::WeightBlend& blend) {
@@ -86,6 +93,9 @@ std::unique_ptr<FrameNetwork> make_frame_network(const model::ModelCard& card,
                 fmt::format("{}: the tensors do not fit the model: model.yaml should say "
                             "'network: {}' and 'scale: {}'",
                             card.name, found.network, found.scale));
+  }
+  for (const auto& [name, tensor] : weights) {
+    if (is_used(name, weights)) checkpoint::require_finite(name, tensor, card.name);
   }
   if (found.network == "rrdb") return make_rrdb_net(card, found, weights, options);
   if (found.network == "span") return make_span_net(card, found, weights, options);

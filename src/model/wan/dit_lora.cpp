@@ -184,6 +184,7 @@ DitLora read_lora(const std::filesystem::path& path) {
   if (metadata.contains("base")) lora.base = metadata.at("base");
   const double common = ours ? 1 : declared_scale(metadata, path.string());
   for (auto& [name, tensor] : found.factors) {
+    checkpoint::require_finite(name, tensor, path.string());
     const std::string layer = before(name, kB);
     lora.rank = std::max(lora.rank, layer.empty() ? tensor.size(0) : tensor.size(1));
     if (layer.empty() || ours) continue;

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <cmath>
+
+#include "oasis/core/error.h"
+
+namespace oasis::infer {
+
+/// `sum` is that of a model's output. NaN or infinity there would be written as black or white.
+inline void require_finite_output(float sum) {
+  if (std::isfinite(sum)) return;
+  throw Error(
+      "the model's output is not finite (NaN or infinity): try --precision fp32; if that is in use "
+      "already, the weights are damaged or have diverged");
+}
+
+}  // namespace oasis::infer
