@@ -34,6 +34,7 @@ media::PhotoFormat format_of(const media::Photo& photo, const std::filesystem::p
   format.chroma_width = photo.chroma_width;
   format.chroma_height = photo.chroma_height;
   format.icc = photo.icc;
+  format.resolution = photo.resolution;
   if (!photo.exif.empty())
     format.exif = media::upright_exif(photo.exif, format.width, format.height);
   return format;

@@ -22,6 +22,7 @@ struct Stored {
   PictureKind kind;
   Orientation orientation = {};  ///< to be applied
   std::string exif = {};
+  PrintResolution resolution = {};
 };
 
 Stored decode_file(const std::filesystem::path& path, bool strict) {
@@ -34,7 +35,7 @@ Stored decode_file(const std::filesystem::path& path, bool strict) {
   PictureHeader header = read_picture_header(path);
   if (header.tiled) return {};
   const PictureKind kind = picture_kind(*picture, *stream.codecpar);
-  return {std::move(picture), kind, header.orientation, std::move(header.exif)};
+  return {std::move(picture), kind, header.orientation, std::move(header.exif), header.resolution};
 }
 
 /// Throws what is known of why a file cannot be read.
@@ -99,7 +100,7 @@ void set_tags(const PictureKind& kind, AVFrame& picture) {
 
 Photo read_photo(const std::filesystem::path& path, bool as_frame) {
   Photo photo;
-  auto [picture, kind, orientation, exif] = decode(path, photo.damaged);
+  auto [picture, kind, orientation, exif, resolution] = decode(path, photo.damaged);
   if (!as_frame) refuse_hdr(path, kind.color);
   photo.bit_depth = kind.bit_depth > 8 ? 16 : 8;
   photo.gray = kind.layout == PixelLayout::gray;
@@ -107,6 +108,8 @@ Photo read_photo(const std::filesystem::path& path, bool as_frame) {
   photo.chroma_height = 1 << descriptor_of(*picture).log2_chroma_h;
   photo.icc = read_profile(*picture, kind);
   photo.exif = std::move(exif);
+  if (orientation.transposed) std::swap(resolution.x, resolution.y);
+  photo.resolution = resolution;
   set_tags(kind, *picture);
   ColorConverter().to_frame(*picture, photo.picture);
   const std::vector<float> alpha = read_alpha(*picture);

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <string>
 
+#include "media/image/print_resolution.h"
 #include "oasis/media/frame.h"
 
 namespace oasis::media {
@@ -18,6 +19,7 @@ struct Photo {
   std::string icc;       ///< the colour profile that the values are of; empty: sRGB
   std::string exif;      ///< as in `PictureHeader`, for the picture as it was stored
   bool damaged = false;  ///< a part could not be decoded
+  PrintResolution resolution = {};
 };
 
 /// Reads HEIC, AVIF, and whatever picture FFmpeg reads. Of a film's frames what cannot be seen

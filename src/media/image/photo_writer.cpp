@@ -4,6 +4,7 @@
 
 #include <bit>
 #include <cerrno>
+#include <cmath>
 #include <csetjmp>
 #include <cstdio>  // before jpeglib.h, which needs it
 #include <cstring>
@@ -126,6 +127,13 @@ class PngPhoto final : public PhotoWriter {
       auto* exif = reinterpret_cast<png_bytep>(const_cast<char*>(format.exif.data()));
       png_set_eXIf_1(png_, info_, static_cast<png_uint_32>(format.exif.size()), exif);
     }
+    if (format.resolution.is_stated()) {
+      const auto per_metre = [](double per_inch) {
+        return static_cast<png_uint_32>(std::lround(per_inch * kInchesPerMetre));
+      };
+      png_set_pHYs(png_, info_, per_metre(format.resolution.x), per_metre(format.resolution.y),
+                   PNG_RESOLUTION_METER);
+    }
     png_write_info_before_PLTE(png_, info_);
     for (const auto& [type, contents] : chunks) {
       png_write_chunk(png_, reinterpret_cast<png_const_bytep>(type.data()),
@@ -187,6 +195,11 @@ class JpegPhoto final : public PhotoWriter {
     jpeg_set_quality(&jpeg_, format.quality, TRUE);
     jpeg_.comp_info[0].h_samp_factor = format.gray ? 1 : format.chroma_width;
     jpeg_.comp_info[0].v_samp_factor = format.gray ? 1 : format.chroma_height;
+    if (format.resolution.is_stated()) {
+      jpeg_.density_unit = 1;  // per inch
+      jpeg_.X_density = static_cast<UINT16>(std::lround(format.resolution.x));
+      jpeg_.Y_density = static_cast<UINT16>(std::lround(format.resolution.y));
+    }
     jpeg_start_compress(&jpeg_, TRUE);
     const std::size_t exif = 6 + format.exif.size();
     if (!format.exif.empty() && exif <= longest) {

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "media/image/print_resolution.h"
+
 namespace oasis::media {
 
 /// Pixels along a side of a JPEG picture, as the library writes them.
@@ -29,6 +31,7 @@ struct PhotoFormat {
   std::string exif = {};     ///< a TIFF structure; empty: none
   PngChunks chunks = {};     ///< PNG: further ones, behind the header
   bool all_filters = false;  ///< PNG: the best for each row; slower
+  PrintResolution resolution = {};
 
   int channels() const { return (gray ? 1 : 3) + (alpha ? 1 : 0); }
 };

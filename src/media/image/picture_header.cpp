@@ -21,6 +21,7 @@ namespace {
 using std::string_view_literals::operator""sv;
 
 constexpr auto kExifMark = "Exif\0\0"sv;
+constexpr double kCentimetresPerInch = 2.54;
 
 void pass_over(std::istream& file, std::int64_t count) { file.seekg(count, std::ios::cur); }
 
@@ -51,7 +52,7 @@ void read_jpeg(std::istream& file, PictureHeader& header) {
     if (length < 0) return;
     const bool is_frame =
         0xC0 <= mark && mark <= 0xCF && mark != 0xC4 && mark != 0xC8 && mark != 0xCC;
-    if (!is_frame && mark != 0xE1) {
+    if (!is_frame && mark != 0xE0 && mark != 0xE1) {
       pass_over(file, length);
       continue;
     }
@@ -59,6 +60,10 @@ void read_jpeg(std::istream& file, PictureHeader& header) {
     if (is_frame) {
       header.height = big(data, 1, 2);
       header.width = big(data, 3, 2);
+    } else if (data.starts_with("JFIF\0"sv)) {
+      const int unit = big(data, 7, 1);  // 0: only the pixels' aspect ratio
+      const double factor = unit == 1 ? 1 : unit == 2 ? kCentimetresPerInch : 0;
+      header.resolution = {factor * big(data, 8, 2), factor * big(data, 10, 2)};
     } else if (data.starts_with(kExifMark) && !header.has_exif) {
       take_exif(data, header);
     }
@@ -74,12 +79,15 @@ void read_png(std::istream& file, PictureHeader& header) {
     if (start.size() < 8 || start.ends_with("IDAT")) return;
     const std::int64_t length = stored_number(start, 0, 4, false);
     const std::string type = start.substr(4);
-    const bool wanted = type == "IHDR" || type == "eXIf" || type == "acTL";
+    const bool wanted = type == "IHDR" || type == "eXIf" || type == "acTL" || type == "pHYs";
     if (wanted && length < (1 << 24)) {
       const std::string data = take(file, static_cast<std::size_t>(length));
       if (type == "IHDR") header.width = big(data, 0, 4), header.height = big(data, 4, 4);
       if (type == "eXIf") take_exif(data, header);
       if (type == "acTL") header.animated = big(data, 0, 4) > 1;
+      if (type == "pHYs" && big(data, 8, 1) == 1) {
+        header.resolution = {big(data, 0, 4) / kInchesPerMetre, big(data, 4, 4) / kInchesPerMetre};
+      }
       pass_over(file, 4);
     } else {
       pass_over(file, length + 4);
@@ -132,6 +140,20 @@ void read_tiff(std::istream& file, PictureHeader& header) {
   header.orientation = exif_orientation(tiff);
   header.has_exif = exif_number(tiff, camera) != 0;
   header.tiled = exif_number(tiff, tile_width) != 0;
+
+  constexpr std::uint32_t x_resolution = 0x011A, y_resolution = 0x011B, resolution_unit = 0x0128;
+  const std::uint32_t unit = exif_number(tiff, resolution_unit);  // 1: none; inches by default
+  const auto per_inch = [&](std::uint32_t tag) {
+    const std::uint32_t offset = exif_number(tiff, tag);
+    file.clear();
+    file.seekg(offset);
+    const std::string fraction = take(file, 8);
+    const double denominator = stored_number(fraction, 4, 4, lowest_first);
+    if (offset == 0 || denominator == 0 || unit == 1) return 0.0;
+    return (unit == 3 ? kCentimetresPerInch : 1) * stored_number(fraction, 0, 4, lowest_first) /
+           denominator;
+  };
+  header.resolution = {per_inch(x_resolution), per_inch(y_resolution)};
 }
 
 /// "P6", width and height, with white space and comments between them.
@@ -148,7 +170,7 @@ void read_pnm(std::istream& file, PictureHeader& header) {
 PictureHeader read_picture_header(const std::filesystem::path& path) {
   PictureHeader header;
   std::ifstream file(path, std::ios::binary);
-  const std::string start = take(file, 26);
+  const std::string start = take(file, 46);
   file.clear();
   if (start.starts_with("\xFF\xD8")) {
     read_jpeg(file, header);
@@ -165,6 +187,8 @@ PictureHeader read_picture_header(const std::filesystem::path& path) {
     header.width = little(start, 18, 4);
     // Negative: from the top down. The lowest int has no absolute value.
     header.height = std::abs(std::max(little(start, 22, 4), -std::numeric_limits<int>::max()));
+    header.resolution = {little(start, 38, 4) / kInchesPerMetre,
+                         little(start, 42, 4) / kInchesPerMetre};
   } else if (start.size() > 2 && start[0] == 'P' && '1' <= start[1] && start[1] <= '6') {
     read_pnm(file, header);
   } else if (!heif_kind(path).empty()) {

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <string>
 
+#include "media/image/print_resolution.h"
 #include "media/orientation.h"
 
 namespace oasis::media {
@@ -15,8 +16,9 @@ struct PictureHeader {
   bool has_exif = false;    ///< a camera's notes
   std::string
       exif;  ///< these notes, a TIFF structure; those of TIFF, HEIC and AVIF files are left out
-  bool animated = false;  ///< holds several pictures, as APNG and WebP can
-  bool tiled = false;     ///< a TIFF in tiles, of which FFmpeg makes wrong pixels
+  bool animated = false;       ///< holds several pictures, as APNG and WebP can
+  bool tiled = false;          ///< a TIFF in tiles, of which FFmpeg makes wrong pixels
+  PrintResolution resolution;  ///< as stored; of JFIF, PNG, TIFF and BMP
 };
 
 /// Of PNG, JPEG, WebP, TIFF, BMP, PNM, HEIC and AVIF.

@@ -19,6 +19,7 @@
 
 #include "media/image/image_io.h"
 #include "media/image/photo_writer.h"
+#include "media/image/picture_header.h"
 #include "support/folder_test.h"
 
 namespace oasis::jobs {
@@ -258,6 +259,24 @@ TEST_F(PhotoSet, TransparencyIsEnlargedWithoutFringes) {
     ASSERT_NEAR(large.frame.plane(1)[i], 0, 0.02) << "green shows at " << i;
   }
   EXPECT_NEAR(media::read_image(folder_ / "large.jpg").frame.plane(1)[0], 1, 0.02) << "not white";
+}
+
+TEST_F(PhotoSet, ScansKeepTheirPrintResolution) {
+  const std::string pattern = "-f lavfi -i testsrc=s=16x16,setsar=1 -frames:v 1 ";
+  make_clip("in/a.png", pattern + "-dpi 300");
+  make_clip("in/b.tif", pattern + "-dpi 600");
+  make_clip("in/c.jpg", pattern);
+  std::string jpeg = read_file("in/c.jpg");
+  const std::string hundred_per_cm("\2\0\x64\0\x64", 5);
+  write_file("in/c.jpg", jpeg.replace(jpeg.find("JFIF") + 7, 5, hundred_per_cm));
+  make_clip("in/d.jpg", pattern);
+  ASSERT_EQ(run("in out"), 0) << log();
+  for (const auto& [name, dpi] :
+       {std::pair{"a.png", 300}, {"b.png", 600}, {"c.jpg", 254}, {"d.jpg", 0}}) {
+    const auto [x, y] = media::read_picture_header(folder_ / "out" / name).resolution;
+    EXPECT_NEAR(x, dpi, 0.05) << name;
+    EXPECT_NEAR(y, dpi, 0.05) << name;
+  }
 }
 
 }  // namespace
