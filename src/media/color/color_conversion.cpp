@@ -176,7 +176,6 @@ ColorConverter::Format ColorConverter::format_of(const AVFrame& picture) {
   format.width = picture.width;
   format.height = picture.height;
   format.depth = std::max(8, sample_depth(descriptor));
-  format.full_range = picture.color_range != AVCOL_RANGE_MPEG;
   if (is_rgb(descriptor)) return format;
   format.full_range = picture.color_range == AVCOL_RANGE_JPEG;
   format.gray = is_gray(descriptor);

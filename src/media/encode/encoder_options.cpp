@@ -8,6 +8,7 @@ extern "C" {
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 
 #include "media/color/hdr_metadata.h"
 #include "oasis/core/error.h"
@@ -54,6 +55,16 @@ EncoderOptions suitable_options(const CodecChoice& choice) {
   return options;
 }
 
+/// Without a maximum, NVENC caps constant quality at the bitrate of the lowest level that fits the
+/// frames, about 20 Mbit/s for HEVC at 1440p. One bit per pixel is ample, up to what the codecs'
+/// highest levels allow.
+std::int64_t nvenc_max_bitrate(const AVCodecContext& encoder) {
+  const double frame_rate = encoder.framerate.num > 0 ? av_q2d(encoder.framerate) : 60;
+  const double highest_level = encoder.codec_id == AV_CODEC_ID_AV1 ? 160e6 : 240e6;
+  return static_cast<std::int64_t>(
+      std::clamp(frame_rate * encoder.width * encoder.height, 10e6, highest_level));
+}
+
 int set_option(AVCodecContext& encoder, const std::string& name, const std::string& value) {
   return av_opt_set(&encoder, name.c_str(), value.c_str(), AV_OPT_SEARCH_CHILDREN);
 }
@@ -91,6 +102,9 @@ EncoderOptions parse_encoder_options(const std::string& text, const AVCodec& enc
 }
 
 void set_encoder_options(AVCodecContext& encoder, const CodecChoice& choice) {
+  if (std::string(choice.encoder->name).ends_with("_nvenc")) {
+    encoder.rc_max_rate = nvenc_max_bitrate(encoder);
+  }
   encoder.thread_count = choice.threads;
   const EncoderOptions suitable = suitable_options(choice);
   for (const auto& [name, value] : suitable) set_option(encoder, name, value);

@@ -110,6 +110,22 @@ TEST_F(OutputCodec, CrfZeroIsTheBestQualityOfNvenc) {
   EXPECT_THROW(codec_for(256, 256, options), Error);
 }
 
+TEST_F(OutputCodec, NvencsQualityIsNotCappedByADefaultBitrate) {
+  CodecChoice choice;
+  choice.encoder = avcodec_find_encoder_by_name("hevc_nvenc");
+  if (choice.encoder == nullptr) GTEST_SKIP() << "this FFmpeg was built without NVENC";
+  const auto limit_for = [&](int width, int height) {
+    const CodecHandle encoder(avcodec_alloc_context3(choice.encoder));
+    encoder->width = width;
+    encoder->height = height;
+    encoder->framerate = {25, 1};
+    set_encoder_options(*encoder, choice);
+    return encoder->rc_max_rate;
+  };
+  EXPECT_EQ(limit_for(3840, 2160), 3840 * 2160 * 25);
+  EXPECT_EQ(limit_for(7680, 4320), 240'000'000) << "the limit of HEVC's level 6.2";
+}
+
 TEST_F(OutputCodec, CaptionsThatAnEncoderHasSwitchedOffAreReported) {
   const auto writer = VideoWriter::create(at("a.mp4"), with("h264", "a53cc=0"), {}, 64, 48);
   Frame frame;
