@@ -109,7 +109,7 @@ std::string Progress::line(double done) const {
   const std::string speed = fmt::format("{:.2f} {}/s", rate, unit_);
   const std::string note = note_.empty() ? "" : ", " + note_;
   const auto whole = static_cast<std::int64_t>(done);
-  if (total_ <= 0) {
+  if (total_ <= 0 || done_ > total_) {  // the total was an estimate
     return fmt::format("{}: {} {}, {}, {}{}", what_, whole, unit_, speed, format_duration(elapsed),
                        note);
   }
@@ -132,7 +132,8 @@ std::string Progress::line_for_programs(double done) const {
     return fmt::format("openjd_progress: {:.1f}\nopenjd_status: {}", 100 * share, line(done));
   }
   return fmt::format(R"({{"progress":{:?},"unit":"{}","done":{:.1f},"total":{},"seconds":{:.1f}}})",
-                     json_progress_name(what_), json_progress_name(unit_), done, total_, elapsed);
+                     json_progress_name(what_), json_progress_name(unit_), done,
+                     total_ > 0 ? std::max(total_, done_) : total_, elapsed);
 }
 
 void Progress::draw(bool last) {

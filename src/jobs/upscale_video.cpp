@@ -219,7 +219,7 @@ infer::UpscaleReport run_frames(infer::SceneModel& model, const PlannedVideo& vi
           if (progress) {
             progress->update(done);
           } else if (expected > 0) {
-            share_done(static_cast<double>(done) / static_cast<double>(expected));
+            share_done(std::min(1.0, static_cast<double>(done) / static_cast<double>(expected)));
           }
         });
     throw_if_interrupted();

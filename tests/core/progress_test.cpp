@@ -32,6 +32,21 @@ TEST(Progress, JsonKeepsTheReleasedNames) {
                   .starts_with("running the teacher: 1/1 patches"));
 }
 
+TEST(Progress, NeverPassesItsTotal) {
+  Progress::silence(false);
+  for (const auto format : {ProgressFormat::json, ProgressFormat::text}) {
+    Progress::set_format(format);
+    testing::internal::CaptureStderr();
+    Progress progress("upscaling", "frames", 15);
+    progress.update(20);
+    progress.finish();
+    const std::string line = testing::internal::GetCapturedStderr();
+    const char* expected =
+        format == ProgressFormat::json ? R"("done":20.0,"total":20,)" : "upscaling: 20 frames,";
+    EXPECT_NE(line.find(expected), std::string::npos) << line;
+  }
+}
+
 TEST(Progress, NeverGoesBackwards) {
   int ends[2];
   ASSERT_EQ(pipe(ends), 0);
