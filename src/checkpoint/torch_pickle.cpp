@@ -209,12 +209,11 @@ const PickleValue& select_dictionary(const PickleTree& tree, std::string_view pa
 }
 
 // The dictionaries in which training programs keep weights, the moving average first.
-constexpr std::array kWeightNames = {"params_ema", "params-ema",     "state_dict_ema",
-                                     "model_ema",  "ema_state_dict", "ema",
-                                     "params",     "state_dict",     "model_state_dict",
-                                     "model",      "module",         "generator",
-                                     "net_g",      "netG",           "net",
-                                     "network",    "weights"};
+constexpr std::array kWeightNames = {
+    "params_ema",    "params-ema", "state_dict_ema", "model_ema",  "ema_state_dict",
+    "generator_ema", "ema",        "params",         "state_dict", "model_state_dict",
+    "model",         "module",     "generator",      "net_g",      "netG",
+    "net",           "network",    "weights"};
 
 bool is_tensor(const PickleTree& tree, std::uint32_t index) {
   if (tree[index].kind != PickleKind::call) return false;
@@ -251,6 +250,16 @@ std::optional<std::string> path_to_weights(const PickleTree& tree, const PickleV
     if (below) return below->empty() ? name : fmt::format("{}.{}", name, *below);
   }
   return has_tensors ? std::optional<std::string>("") : std::nullopt;
+}
+
+// BasicSR's .state files, and what `Optimizer.state_dict()` returns.
+bool has_optimizer(const PickleTree& tree, const PickleValue& dictionary) {
+  if (dictionary.kind != PickleKind::dictionary) return false;
+  for (std::size_t i = 0; i < dictionary.items.size(); i += 2) {
+    const auto name = key_text(tree[dictionary.items[i]]);
+    if (name == "optimizers" || name == "optimizer" || name == "param_groups") return true;
+  }
+  return false;
 }
 
 bool is_plain(PickleKind kind) {
@@ -308,6 +317,11 @@ PthFile read_pth_weights(const std::filesystem::path& path) {
   PthArchive archive = open_pth_archive(file);
   std::set<std::pair<const PickleValue*, int>> searched;
   const auto place = path_to_weights(archive.tree, archive.tree.root(), searched);
+  if (!place && has_optimizer(archive.tree, archive.tree.root())) {
+    throw unreadable(path,
+                     "a training state, with optimizers but no weights: use the network that was "
+                     "saved with it, such as models/net_g_5000.pth");
+  }
   return read_dictionary(file, archive, place.value_or(""));
 }
 

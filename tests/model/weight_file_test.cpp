@@ -176,6 +176,40 @@ TEST_F(WeightFiles, OfOtherKindsGetOneLineThatSaysWhatIsSupported) {
   expect_refused(saved(quantised), "body.2.weight holds no floating-point values");
 }
 
+TEST_F(WeightFiles, ThatLieBesideAnUpscalerAreNamedWithTheNextStep) {
+  expect_refused(
+      saved({{"conv0.weight", at::ones({4, 3, 3, 3})}, {"conv9.weight", at::ones({1, 4, 3, 3})}}),
+      "a discriminator");
+  const std::string state =
+      "\x80\x02}(" + testing::pickled("iter") + "K\x05" + testing::pickled("optimizers") + "]u.";
+  expect_refused(write_file("5000.state", testing::zip({{"archive/data.pkl", state},
+                                                        {"archive/version", "3\n"}})),
+                 "a training state");
+  expect_refused(
+      OASIS_SOURCE_DIR
+      "/tests/compat/7251765f/run/checkpoints/step-00000002/optimizer-0-of-1.safetensors",
+      "a training state");
+  for (const char* extension : {".param", ".bin"}) {
+    const std::string file =
+        std::string(OASIS_SOURCE_DIR "/tests/model/realesrgan/small_compact") + extension;
+    EXPECT_THAT(test::error_of([&] { load_clip_model(file, {}); }),
+                ::testing::ContainsRegex("ncnn.*oasis-convert realesrgan .*small_compact.param"));
+  }
+}
+
+TEST_F(WeightFiles, MayHoldTheGeneratorBesideOtherNetworks) {
+  const SpandrelFixture fixture("compact_x2");
+  for (const std::string prefix : {"generator.", "generator_ema.", "generator_ema.module."}) {
+    auto weights = fixture.weights(prefix);
+    for (const auto& [name, tensor] : fixture.weights("generator."))
+      weights.emplace(name, 2 * tensor);
+    weights["discriminator.conv_0.weight"] = at::full({4, 3, 3, 3}, NAN);
+    weights["step_counter"] = at::zeros({1});
+    testing::write_pth(folder_ / "net.pth", weights, {"state_dict"});
+    EXPECT_LE(fixture.error_of(*load_clip_model(folder_ / "net.pth", {})), 1e-4) << prefix;
+  }
+}
+
 TEST_F(WeightFiles, MustHaveTheScaleThatTheirFolderStates) {
   realesrgan::convert_realesrgan(test::write_tiny_compact(folder_ / "net.safetensors", 2),
                                  folder_ / "model");

@@ -11,6 +11,7 @@
 #include "checkpoint/weights_file.h"
 #include "model/model_folder.h"
 #include "model/realesrgan/names.h"
+#include "model/realesrgan/other_files.h"
 
 namespace oasis::realesrgan {
 namespace {
@@ -116,7 +117,7 @@ Architecture guess_architecture(const StateDict& weights) {
 }  // namespace
 
 StateDict read_network(const std::filesystem::path& file) {
-  StateDict weights = to_realesrgan_names(checkpoint::load_weights(file));
+  StateDict weights = to_realesrgan_names(generator_of(checkpoint::load_weights(file)));
   if (is_span(weights) && !checkpoint::is_safetensors(file)) {
     // Only the presence of this key counts, and it need not be a tensor.
     for (const std::string& name : checkpoint::read_pth_weights(file).skipped) {
@@ -128,7 +129,10 @@ StateDict read_network(const std::filesystem::path& file) {
 
 Architecture detect_architecture(const StateDict& weights, const std::string& what) {
   Architecture found = guess_architecture(weights);
-  if (found.network.empty()) throw checkpoint::unreadable(what, "unknown architecture");
+  if (found.network.empty()) {
+    const std::string other = describe_other_network(weights);
+    throw checkpoint::unreadable(what, "{}", other.empty() ? "unknown architecture" : other);
+  }
   if (found.scale == 0) throw checkpoint::unreadable(what, "not a network from RGB to RGB");
   if (!model::is_scale(found.scale)) {
     throw checkpoint::unreadable(what, "a x{} network", found.scale);

@@ -10,6 +10,7 @@
 #include "core/files/file_hash.h"
 #include "core/files/staged_folder.h"
 #include "model/realesrgan/architecture.h"
+#include "model/realesrgan/other_files.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 
@@ -57,6 +58,7 @@ model::ModelCard card_of_weights(const checkpoint::StateDict& weights,
 }  // namespace
 
 model::ModelCard card_of_weight_file(const std::filesystem::path& file) {
+  refuse_ncnn_file(file);
   model::ModelCard card;
   try {
     card = card_of_weights(read_network(file), file);
