@@ -16,6 +16,7 @@
 #include <thread>
 #include <utility>
 
+#include "catalogue/places.h"
 #include "core/files/file_hash.h"
 #include "core/interrupt.h"
 #include "core/progress.h"
@@ -124,8 +125,34 @@ int should_stop(void* user, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
 /// Why a request did not bring the whole file; `reason` is empty if it did.
 struct Failure {
   std::string reason;
-  bool passing = false;  ///< another try may help
+  bool passing = false;    ///< another try may help
+  bool unreached = false;  ///< no server has answered so far
+  double retry_after = 0;  ///< seconds that the server asks to wait
 };
+
+/// Adds what the header `Retry-After` says.
+Failure with_retry_after(Failure failure, CURL* curl) {
+  constexpr curl_off_t longest_wait = 300;  // the window of the Hub's rate limits
+  curl_off_t seconds = 0;
+  curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &seconds);
+  if (!failure.passing || seconds <= 0) return failure;
+  failure.reason += fmt::format("; it asks to wait {} s", seconds);
+  failure.passing = seconds <= longest_wait;
+  failure.retry_after = static_cast<double>(seconds);
+  return failure;
+}
+
+/// Nothing if the proxy opened a tunnel, or was not asked to.
+Failure refused_tunnel(CURL* curl) {
+  long status = 0;
+  curl_easy_getinfo(curl, CURLINFO_HTTP_CONNECTCODE, &status);
+  if (status < 300) return {};
+  return {fmt::format("the proxy returned {}: {}", status,
+                      status == 407
+                          ? "it requires authentication: https_proxy=http://NAME:PASSWORD@HOST:PORT"
+                          : "check https_proxy, or ask its administrator to allow this host"),
+          status >= 500, true};
+}
 
 Failure failed_status(long status) {
   const std::string answer = fmt::format("the server returned {}", status);
@@ -167,6 +194,9 @@ std::string describe_end(CURLcode code, const Transfer& transfer, const Patience
 }
 
 Failure failure_of(CURLcode code, const Transfer& transfer, const std::string& text) {
+  Failure refusal = refused_tunnel(transfer.curl);
+  if (code != CURLE_OK && !refusal.reason.empty()) return refusal;
+  const bool unreached = !transfer.part.has_grown();
   switch (code) {
     case CURLE_OK:
       if (transfer.part.bytes() >= transfer.size) return {};
@@ -182,24 +212,25 @@ Failure failure_of(CURLcode code, const Transfer& transfer, const std::string& t
       curl_easy_getinfo(transfer.curl, CURLINFO_RESPONSE_CODE, &status);
       // There is nothing behind what is here: this is not the beginning of the server's file.
       if (status == 416) transfer.part.begin_anew();
-      return failed_status(status);
+      return with_retry_after(failed_status(status), transfer.curl);
     }
     case CURLE_COULDNT_RESOLVE_PROXY:
     case CURLE_PROXY:
-      return {text + ": check the proxy in https_proxy"};
+      return {text + ": check the proxy in https_proxy", true, unreached};
     case CURLE_COULDNT_RESOLVE_HOST:
     case CURLE_COULDNT_CONNECT:
-      return {text + ": check the network, or the proxy in https_proxy", transfer.part.has_grown()};
+      return {text + ": check the network, or the proxy in https_proxy", true, unreached};
+    case CURLE_PEER_FAILED_VERIFICATION:
+    case CURLE_SSL_CACERT_BADFILE:
+      return {text + ": behind a proxy that inspects TLS, set SSL_CERT_FILE to its certificate"};
     case CURLE_UNSUPPORTED_PROTOCOL:
     case CURLE_URL_MALFORMAT:
     case CURLE_TOO_MANY_REDIRECTS:
-    case CURLE_PEER_FAILED_VERIFICATION:
       return {text + ": check the URL and the proxy"};
     default:
-      if (transfer.part.has_grown()) {
-        return {text + ": try again to resume the download", true};
-      }
-      return {text + ": check the network, or the proxy in https_proxy, or try again later"};
+      if (!unreached) return {text + ": try again to resume the download", true};
+      return {text + ": check the network, or the proxy in https_proxy, or try again later", true,
+              true};
   }
 }
 
@@ -208,6 +239,32 @@ std::chrono::steady_clock::time_point latest_begin(const Patience& patience) {
   if (patience.begin_seconds <= 0) return Clock::time_point::max();
   return Clock::now() + std::chrono::duration_cast<Clock::duration>(
                             std::chrono::duration<double>(patience.begin_seconds));
+}
+
+/// The file that curl, pip and Python would trust. libcurl reads none of their variables, and its
+/// own default is that of the system that it was built on.
+std::string certificate_file() {
+  for (const char* variable : {"SSL_CERT_FILE", "REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"}) {
+    std::string file = from_environment(variable, "");
+    if (!file.empty()) return file;
+  }
+  for (const char* file : {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/tls/certs/ca-bundle.crt",
+                           "/etc/ssl/ca-bundle.pem"}) {
+    if (::access(file, R_OK) == 0) return file;
+  }
+  return {};
+}
+
+void trust_certificates(CURL* curl) {
+  const std::string file = certificate_file(), folder = from_environment("SSL_CERT_DIR", "");
+  if (!file.empty()) {
+    curl_easy_setopt(curl, CURLOPT_CAINFO, file.c_str());
+    curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, file.c_str());
+  }
+  if (!folder.empty()) {
+    curl_easy_setopt(curl, CURLOPT_CAPATH, folder.c_str());
+    curl_easy_setopt(curl, CURLOPT_PROXY_CAPATH, folder.c_str());
+  }
 }
 
 Failure request(const Download& file, PartFile& part, const Patience& patience, Progress& progress,
@@ -241,6 +298,7 @@ Failure request(const Download& file, PartFile& part, const Patience& patience, 
     set(CURLOPT_HTTPAUTH, static_cast<long>(CURLAUTH_BEARER));
     set(CURLOPT_XOAUTH2_BEARER, file.token.c_str());
   }
+  trust_certificates(curl.get());
   set(CURLOPT_ERRORBUFFER, detail.data());
   set(CURLOPT_WRITEFUNCTION, &receive);
   set(CURLOPT_WRITEDATA, &transfer);
@@ -297,11 +355,14 @@ void download(const Download& file, const Patience& patience) {
       if (!failure.reason.empty()) {
         fruitless = part.bytes() > furthest ? 0 : fruitless + 1;
         furthest = std::max(furthest, part.bytes());
-        if (!failure.passing || fruitless >= patience.tries) {
+        const int tries = failure.unreached ? std::min(patience.tries, 2) : patience.tries;
+        if (!failure.passing || fruitless >= tries) {
           throw NotFetched(fmt::format("{}: {}", file.address, failure.reason));
         }
         log::debug("{}: {}", file.address, failure.reason);
-        pause(patience.pause_seconds * fruitless);
+        if (failure.retry_after > 0)
+          log::info("{} asks to wait {} s", file.address, failure.retry_after);
+        pause(std::max(patience.pause_seconds * fruitless, failure.retry_after));
         if (file.sha256.empty()) part.begin_anew();
         in_pieces = part.bytes() > 0;
         continue;

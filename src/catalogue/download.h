@@ -17,10 +17,9 @@ struct Download {
   std::string token;         ///< for "Authorization: Bearer", sent to the address's host only
 };
 
-/// When to give up on a server. Where nothing has ever arrived there is no second try, unless the
-/// server asks for one.
+/// When to give up on a server. One that was never reached gets at most two tries.
 struct Patience {
-  double connect_seconds = 3;  ///< for its name, the connection and the encryption
+  double connect_seconds = 10;  ///< for its name, the connection and the encryption
   int stall_seconds = 60;      ///< without a byte
   int tries = 5;               ///< in a row that bring no new byte
   double pause_seconds = 2;    ///< before the second try; grows with each
@@ -36,9 +35,9 @@ class NotFetched : public Error {
 
 /// Fetches the file, checks its size and hash, and only then gives it its name. A download that
 /// broke off goes on where it ended, also after the end of the process; without a known hash it
-/// begins anew, since nothing would tell whether the pieces belong together. Uses the proxies of
-/// the environment (https_proxy, no_proxy). `NotFetched`, or `oasis::Error` where the file cannot
-/// be written, in one line that says what to do.
+/// begins anew, since nothing would tell whether the pieces belong together. Uses the proxies
+/// and certificates of the environment (https_proxy, no_proxy, SSL_CERT_FILE). `NotFetched`, or
+/// `oasis::Error` where the file cannot be written, in one line that says what to do.
 void download(const Download& file, const Patience& patience = {});
 
 /// "43 MB", "5.7 GB"

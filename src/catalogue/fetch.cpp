@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "catalogue/hub_settings.h"
 #include "catalogue/places.h"
 #include "core/files/file_hash.h"
 #include "core/files/home_path.h"
@@ -79,11 +80,17 @@ fs::path find_in_hub_cache(const HubPlaces& places, const File& file) {
 
 /// From Hugging Face, or from the copy of it that the environment names.
 void download_from_hub(const File& file, const fs::path& to, const Patience& patience) {
+  if (hub_is_offline()) {
+    throw NotFetched(
+        fmt::format("{} is not in the cache of Hugging Face, and HF_HUB_OFFLINE forbids "
+                    "downloading it: download it on a machine that is online",
+                    file.name));
+  }
   std::string host = from_environment("HF_ENDPOINT", hub_address);
   if (!host.ends_with('/')) host += '/';
-  download({host + file.from.substr(std::strlen(hub_address)), to, file.size, file.sha256,
-            from_environment("HF_TOKEN", "")},
-           patience);
+  download(
+      {host + file.from.substr(std::strlen(hub_address)), to, file.size, file.sha256, hub_token()},
+      patience);
 }
 
 fs::path download_to_hub_cache(const HubFile& from, const File& file, const Patience& patience) {

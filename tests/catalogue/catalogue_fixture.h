@@ -23,9 +23,27 @@ class CatalogueTest : public test::FolderTest {
     for (const char* variable : {"HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "HF_HOME"}) {
       ::setenv(variable, (folder_ / variable).c_str(), 1);
     }
-    for (const char* variable :
-         {"OASIS_MODELS_DIR", "OASIS_DOWNLOADS_DIR", "HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE",
-          "HF_ENDPOINT", "HF_TOKEN", "http_proxy", "https_proxy", "all_proxy", "no_proxy"}) {
+    for (const char* variable : {"OASIS_MODELS_DIR",
+                                 "OASIS_DOWNLOADS_DIR",
+                                 "HF_HUB_CACHE",
+                                 "HUGGINGFACE_HUB_CACHE",
+                                 "HF_ENDPOINT",
+                                 "HF_TOKEN",
+                                 "http_proxy",
+                                 "https_proxy",
+                                 "all_proxy",
+                                 "no_proxy",
+                                 "HF_TOKEN_PATH",
+                                 "HF_HUB_OFFLINE",
+                                 "HUGGING_FACE_HUB_TOKEN",
+                                 "HF_HUB_DISABLE_IMPLICIT_TOKEN",
+                                 "HTTPS_PROXY",
+                                 "ALL_PROXY",
+                                 "NO_PROXY",
+                                 "SSL_CERT_FILE",
+                                 "SSL_CERT_DIR",
+                                 "REQUESTS_CA_BUNDLE",
+                                 "CURL_CA_BUNDLE"}) {
       ::unsetenv(variable);
     }
     Progress::silence(true);

@@ -1,6 +1,9 @@
 #include "catalogue/download.h"
 
 #include <gmock/gmock.h>
+#include <sys/wait.h>
+
+#include <csignal>
 
 #include "catalogue_fixture.h"
 #include "core/clock.h"
@@ -211,6 +214,73 @@ TEST_F(DownloadTest, GoesThroughTheProxy) {
   ::setenv("http_proxy", proxy.address().c_str(), 1);
   download(file_at("http://example.org/file"), test_patience());
   EXPECT_THAT(proxy.requests().at(0).head, HasSubstr("GET http://example.org/file"));
+}
+
+TEST_F(DownloadTest, NamesTheProxyThatRefusesATunnel) {
+  for (const auto& [status, advice] : {std::pair{"403 Forbidden", "the proxy returned 403: check"},
+                                       {"407 Who", "returned 407: it requires authentication"}}) {
+    const HttpServer proxy([&](const Request&) { return status_reply(status); });
+    ::setenv("https_proxy", proxy.address().c_str(), 1);
+    expect_refusal("https://weights.invalid/file", advice);
+    EXPECT_THAT(proxy.requests().at(0).head, HasSubstr("CONNECT weights.invalid:443"));
+  }
+}
+
+TEST_F(DownloadTest, TriesTwiceToReachAServer) {
+  int calls = 0;
+  const HttpServer server(
+      [&](const Request& request) { return ++calls == 1 ? Reply{} : good_reply(body_, request); });
+  expect_arrival(server);
+
+  const HttpServer mute([](const Request&) { return Reply{}; });
+  Patience patience = test_patience();
+  patience.tries = 5;
+  EXPECT_THAT(error_of([&] { download(file_at(mute.address()), patience); }),
+              HasSubstr("check the network"));
+  EXPECT_THAT(mute.requests(), SizeIs(2));
+}
+
+TEST_F(DownloadTest, WaitsAsLongAsTheServerAsks) {
+  const auto start = std::chrono::steady_clock::now();
+  const HttpServer server([&](const Request& request) {
+    return seconds_since(start) < 1 ? status_reply("429 Too Many", "Retry-After: 1\r\n")
+                                    : good_reply(body_, request);
+  });
+  expect_arrival(server);
+}
+
+TEST_F(DownloadTest, DoesNotWaitForHours) {
+  const HttpServer server(
+      [](const Request&) { return status_reply("429 Too Many", "Retry-After: 7200\r\n"); });
+  expect_refusal(server.address(), "it asks to wait 7200 s");
+  EXPECT_THAT(server.requests(), SizeIs(1));
+}
+
+TEST_F(DownloadTest, TrustsTheCertificatesOfTheEnvironment) {
+  ASSERT_EQ(
+      shell("mkdir trusted && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "
+            "-keyout key -out trusted/own.pem -subj /CN=own -addext subjectAltName=IP:127.0.0.1 "
+            "&& openssl rehash trusted"),
+      0)
+      << said();
+  write_file("reply", good_reply(body_, {}).bytes);
+  const pid_t server = test::start_shell(
+      "exec timeout 120 openssl s_server -HTTP -accept 127.0.0.1:0 -cert trusted/own.pem -key key "
+      "> log 2>&1",
+      folder_);
+  EXPECT_EQ(shell("timeout 60 sh -c 'until grep -so 127.0.0.1:.* log; do sleep 0.05; done'"), 0);
+  const std::string url = "https://" + said().substr(0, said().find('\n')) + "/reply";
+  expect_refusal(url, "set SSL_CERT_FILE");
+  for (const auto& [variable, path] : {std::pair{"SSL_CERT_FILE", "trusted/own.pem"},
+                                       {"REQUESTS_CA_BUNDLE", "trusted/own.pem"},
+                                       {"CURL_CA_BUNDLE", "trusted/own.pem"},
+                                       {"SSL_CERT_DIR", "trusted"}}) {
+    ::setenv(variable, (folder_ / path).c_str(), 1);
+    EXPECT_EQ(error_of([&] { download(file_at(url), test_patience()); }), "") << variable;
+    ::unsetenv(variable);
+  }
+  ::kill(server, SIGTERM);
+  ::waitpid(server, nullptr, 0);
 }
 
 TEST_F(DownloadTest, SaysThatTheDiskIsFull) {

@@ -184,6 +184,33 @@ TEST_F(InstallTest, LooksForTheCacheOfHuggingFaceWhereItsLibraryDoes) {
   }
 }
 
+TEST_F(InstallTest, SendsTheStoredTokenToTheHubOnly) {
+  write_file("HF_HOME/token", "stored\n");
+  ::setenv("HF_ENDPOINT", server_.address().c_str(), 1);
+  const auto head_of = [&](const std::string& url) {
+    const Entry entry = entry_of({{published("a.pth", url)}});
+    ensure(entry, options());
+    remove(entry);
+    return server_.requests().back().head;
+  };
+  const std::string on_hub = "https://huggingface.co/org/net/resolve/main/a.pth";
+  EXPECT_THAT(head_of(on_hub), HasSubstr("Bearer stored\r\n"));
+  EXPECT_THAT(head_of(server_.address("a.pth")), testing::Not(HasSubstr("Bearer")));
+  ::setenv("HF_TOKEN", "named", 1);
+  EXPECT_THAT(head_of(on_hub), HasSubstr("Bearer named\r\n"));
+}
+
+TEST_F(InstallTest, HubOfflineForbidsTheHubOnly) {
+  ::setenv("HF_ENDPOINT", server_.address().c_str(), 1);
+  ::setenv("HF_HUB_OFFLINE", "True", 1);
+  const Entry on_hub =
+      entry_of({{published("a.pth", "https://huggingface.co/org/net/resolve/main/a.pth")}});
+  EXPECT_THAT(error_of([&] { ensure(on_hub, options()); }), HasSubstr("HF_HUB_OFFLINE"));
+  EXPECT_THAT(server_.requests(), IsEmpty());
+  const Entry elsewhere = entry_of({{published("a.pth", server_.address("a.pth"))}});
+  EXPECT_EQ(read_file(ensure(elsewhere, options()) / "a.pth"), body_);
+}
+
 TEST_F(InstallTest, SharesTheCacheOfHuggingFace) {
   const std::string commit(40, 'a');
   const std::string path = "org/net/resolve/" + commit + "/deep/a.pth";
