@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "cli/common_options.h"
+#include "convert/download_weights.h"
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
@@ -129,7 +130,7 @@ bool parse(int argc, char** argv, Options& options) {
   eval::EvaluationOptions& evaluation = options.evaluation;
   std::string metrics, frames, device, precision, protocol, color_fix = "none";
   std::vector<std::string> changes;  // of the protocol
-  bool weights_help = false, unchecked = false;
+  bool weights_help = false, download = false, unchecked = false;
   CLI::App app(kAbout, "oasis-eval");
   const auto add_change = [&](const char* option, const char* key, const char* what) {
     return app.add_option_function<std::string>(
@@ -204,6 +205,8 @@ bool parse(int argc, char** argv, Options& options) {
       ->option_text("FOLDER");
   app.add_flag("--weights-help", weights_help,
                "List the weight files that each metric needs, and exit");
+  app.add_flag("--download-weights", download,
+               "Download the weights that --metrics and --protocol need, and exit");
   app.add_flag("--unchecked-weights", unchecked,
                "Accept weight files whose hash differs from the published one");
   begin_group(app, "Results");
@@ -236,17 +239,23 @@ bool parse(int argc, char** argv, Options& options) {
     fmt::print("{}", eval::weights_help());
     return false;
   }
+  const bool upscales = !options.sets.datasets.empty();
+  if (protocol.empty()) protocol = upscales ? "dove" : "plain";
+  if (download) {
+    install_interrupt_handlers();
+    convert::download_weights(
+        eval::weights_of(eval::select_metrics(metrics), eval::load_protocol(protocol, changes)));
+    return false;
+  }
 
   if (options.output.empty() == options.compare.empty()) {
     throw Error(ExitCode::usage, "pass either --output or --compare; see oasis-eval --help");
   }
-  const bool upscales = !options.sets.datasets.empty();
   if (!upscales && !precision.empty() && precision != "fp32") {
     throw Error(
         ExitCode::usage,
         fmt::format("--precision {} needs --model: the metrics always use fp32", precision));
   }
-  if (protocol.empty()) protocol = upscales ? "dove" : "plain";
   options.sets.model.scene.color_fix = color_fix == "auto" ? "" : color_fix;
   options.sets.output = options.output;
   options.sets.published = options.published;

@@ -11,7 +11,7 @@
 #include "catalogue/catalogue.h"
 #include "catalogue/install.h"
 #include "cli/common_options.h"
-#include "convert/clip.h"
+#include "convert/download_weights.h"
 #include "core/interrupt.h"
 #include "core/program.h"
 #include "model/family.h"
@@ -83,19 +83,6 @@ nlohmann::json as_json(const Catalogue& all) {
   return list;
 }
 
-void get(const Catalogue& all, const std::vector<std::string>& names) {
-  catalogue::FetchOptions options;
-  options.converters["clip_iqa"] = [](const auto& archive, const auto& folder, const Entry&) {
-    std::filesystem::create_directory(folder);
-    convert::clip_for_iqa(archive, folder / "clip_iqa.safetensors");
-  };
-  std::vector<const Entry*> entries;  // a misspelt name is told before anything is fetched
-  for (const std::string& name : names) entries.push_back(&all.at(name));
-  for (const Entry* entry : entries) {
-    fmt::print("{}\n", catalogue::ensure(*entry, options).string());
-  }
-}
-
 /// Whether all files are as they came.
 bool verify(const Catalogue& all) {
   bool good = true;
@@ -164,7 +151,7 @@ int run_models(int argc, char** argv) {
   install_interrupt_handlers();
 
   const auto all = Catalogue::load();
-  if (*fetch) get(all, names);
+  if (*fetch) convert::download_weights(names);
   if (*drop) remove(all, names);
   if (*settle) choose(all, choice);
   if (*check) return static_cast<int>(verify(all) ? ExitCode::done : ExitCode::failed);

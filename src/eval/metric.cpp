@@ -82,6 +82,16 @@ Metric metric_named(const std::string& name, const Protocol& protocol) {
   throw Error(fmt::format("unknown metric {}", name));
 }
 
+std::vector<std::string> weights_of(const std::vector<std::string>& names,
+                                    const Protocol& protocol) {
+  std::set<std::string> entries;
+  for (const std::string& name : names) {
+    const Metric metric = metric_named(name, protocol);
+    for (const WeightFile& file : metric.files) entries.insert(file.entry);
+  }
+  return {entries.begin(), entries.end()};
+}
+
 std::vector<std::string> known_metrics() {
   std::vector<std::string> names;
   for (const auto& [name, describe] : kMetrics) names.emplace_back(name);

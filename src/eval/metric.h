@@ -61,6 +61,10 @@ std::vector<Metric> all_metrics(const Protocol& protocol);
 /// The one of a name that `select_metrics` gave out.
 Metric metric_named(const std::string& name, const Protocol& protocol);
 
+/// The entries of the catalogue that hold the weights of these metrics.
+std::vector<std::string> weights_of(const std::vector<std::string>& names,
+                                    const Protocol& protocol);
+
 /// The names that `--metrics` takes, in the order of the tables.
 std::vector<std::string> known_metrics();
 

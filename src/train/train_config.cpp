@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <limits>
 #include <set>
+#include <sstream>
 #include <type_traits>
 
 #include "catalogue/install.h"
@@ -393,16 +394,16 @@ std::string to_string(Recompute recompute) {
   return recompute_names()[static_cast<std::size_t>(recompute)].first;
 }
 
-TrainConfig load_train_config(const fs::path& name, const std::vector<std::string>& overrides,
-                              ConfigUse use, const Supplied& supplied) {
-  const fs::path file = find_config(name);
+namespace {
+
+TrainConfig read_config(const fs::path& file, const std::vector<std::string>& overrides,
+                        const Supplied& supplied, Missing& missing) {
   const ConfigNode root = ConfigNode::load(file, overrides);
   const auto section = [&](const char* key) {
     return root.has(key) ? root.child(key) : ConfigNode::parse("{}", file.string());
   };
   TrainConfig config;
   config.supplied = supplied;
-  Missing missing;
   config.output = path_from(root.text("output"));
   std::int64_t stage = 1, seed = 0;
   read(root, "stage", stage, 1, 2);
@@ -436,11 +437,35 @@ TrainConfig load_train_config(const fs::path& name, const std::vector<std::strin
         {config.start / "vae_encoder.safetensors",
          config.encodes_lq ? "encodes_lq" : "target latents (eq. 8); or loss.latent: off"});
   }
+  config.text = root.dump();
+  return config;
+}
+
+}  // namespace
+
+std::vector<std::string> weights_to_download(const fs::path& name,
+                                             const std::vector<std::string>& overrides,
+                                             const Supplied& supplied) {
+  Missing missing;
+  const TrainConfig config = read_config(find_config(name), overrides, supplied, missing);
+  auto entries = entries_for(missing);
+  const auto known = catalogue::Catalogue::load();
+  std::istringstream teachers(config.teacher);
+  for (std::string teacher; std::getline(teachers, teacher, '+');) {
+    if (known.find(teacher) != nullptr) entries.insert(teacher);
+  }
+  return {entries.begin(), entries.end()};
+}
+
+TrainConfig load_train_config(const fs::path& name, const std::vector<std::string>& overrides,
+                              ConfigUse use, const Supplied& supplied) {
+  const fs::path file = find_config(name);
+  Missing missing;
+  TrainConfig config = read_config(file, overrides, supplied, missing);
   if (use == ConfigUse::data) {
     std::erase_if(missing, [&](const auto& absent) { return absent.path != config.data.train; });
   }
   if (!missing.empty()) throw Error(ExitCode::usage, describe_missing(file.string(), missing));
-  config.text = root.dump();
   return config;
 }
 

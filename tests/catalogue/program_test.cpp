@@ -1,3 +1,4 @@
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <signal.h>
 #include <sys/wait.h>
@@ -47,6 +48,35 @@ class ModelsProgramTest : public CatalogueTest {
 
   std::string output_;
 };
+
+#ifdef OASIS_WITH_MEDIA
+TEST_F(ModelsProgramTest, OneCommandDownloadsWhatTrainingOrMetricsNeed) {
+  const HttpServer server([](const Request& request) { return good_reply("weights", request); });
+  std::string entries;
+  for (const auto& [name, file] : {std::pair{"lpips-vgg", "trunk.pth"},
+                                   {"lpips-alex", "alex.pth"},
+                                   {"raft", "flow.pth"},
+                                   {"dover", "dover.pth"}}) {
+    entries += fmt::format(
+        "  {}: {{summary: s, author: a, licence: l, files: [{{name: {}, size: 7, sha256: {}, from: "
+        "'{}'}}]}}\n",
+        name, file, sha256("weights"), server.address(file));
+  }
+  write_file("XDG_CONFIG_HOME/oasis/catalogue.yaml", "weights:\n" + entries);
+  const auto has = [](const char* name) { return !installed(Catalogue::load().at(name)).empty(); };
+
+  ASSERT_EQ(shell("oasis-train --config nano-stage1.yaml --set loss.lpips=vgg --set "
+                  "loss.lpips_trunk=trunk.pth "
+                  "--set loss.lpips_linear=alex.pth --download-weights"),
+            0)
+      << said();
+  EXPECT_TRUE(has("lpips-vgg") && has("lpips-alex"));
+  EXPECT_FALSE(has("raft"));
+  ASSERT_EQ(shell("oasis-eval --metrics psnr,ewarp --flow raft --download-weights"), 0) << said();
+  EXPECT_TRUE(has("raft"));
+  EXPECT_FALSE(has("dover"));
+}
+#endif
 
 TEST_F(ModelsProgramTest, ListsWhatThereIs) {
   EXPECT_EQ(run("list"), 0);

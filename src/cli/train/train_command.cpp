@@ -9,6 +9,7 @@
 
 #include "cli/common_options.h"
 #include "cli/train/data_commands.h"
+#include "convert/download_weights.h"
 #include "core/duration.h"
 #include "core/files/home_path.h"
 #include "core/interrupt.h"
@@ -25,6 +26,7 @@
 #include "train/media/start_folder.h"
 #include "train/media/training_samples.h"
 #include "train/memory_plan.h"
+#include "train/run/missing_files.h"
 #include "train/run/output_lock.h"
 
 namespace oasis::cli {
@@ -58,6 +60,7 @@ struct TrainOptions {
   std::vector<std::string> overrides;  ///< "a.b=c"
   std::string resume;                  ///< "auto" or nothing
   bool dry_run = false;
+  bool download_weights = false;
   bool check_data = false;
   int preview = 0;      ///< clips on a contact sheet; 0: none
   PackOptions packing;  ///< write samples and stop, if it names a folder
@@ -91,6 +94,8 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
   app.add_flag("--dry-run", options.dry_run,
                "Load everything, time three steps, and print the estimated run time and VRAM "
                "use; save nothing");
+  app.add_flag("--download-weights", options.download_weights,
+               "Download the published weights that the configuration needs, and exit");
   auto* ridge =
       app.add_option("--ridge", options.ridge,
                      "Fit the start model's projector to its Wan encoder by ridge regression on N "
@@ -265,6 +270,12 @@ int launch_this_program(int processes) {
 int run_train(int argc, char** argv, const train::Extensions& extensions) {
   const auto options = parse_options(argc, argv);
   if (!options) return 0;
+  if (options->download_weights) {
+    install_interrupt_handlers();
+    convert::download_weights(train::weights_to_download(options->config, options->overrides,
+                                                         train::supplied_by(extensions)));
+    return 0;
+  }
   const bool makes_data =
       options->check_data || options->preview > 0 || !options->packing.folder.empty();
   if (makes_data && extensions.samples) {

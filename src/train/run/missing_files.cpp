@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <set>
+#include <sstream>
 
 #include "catalogue/catalogue.h"
 #include "catalogue/download.h"
@@ -27,6 +28,18 @@ std::pair<const catalogue::Entry*, std::int64_t> origin_of(const catalogue::Cata
 
 }  // namespace
 
+std::set<std::string> entries_for(const std::vector<MissingFile>& missing) {
+  const auto known = catalogue::Catalogue::load();
+  std::set<std::string> entries;
+  for (const auto& file : missing) {
+    const auto* entry = origin_of(known, file.path.filename().string()).first;
+    if (entry != nullptr) entries.insert(entry->name);
+    std::istringstream needed(file.entry);
+    for (std::string name; needed >> name;) entries.insert(name);
+  }
+  return entries;
+}
+
 std::string describe_missing(const std::string& where, const std::vector<MissingFile>& missing) {
   const auto known = catalogue::Catalogue::load();
   std::size_t width = 0;
@@ -34,20 +47,17 @@ std::string describe_missing(const std::string& where, const std::vector<Missing
   std::string text =
       fmt::format("{} names {} that {} missing:\n", where, missing.size() == 1 ? "a file" : "files",
                   missing.size() == 1 ? "is" : "are");
-  std::set<std::string> entries;
   std::string commands;
   for (const auto& file : missing) {
     text += fmt::format("  {:<{}}  {}", file.path.string(), width, file.use);
     const auto [entry, size] = origin_of(known, file.path.filename().string());
     if (entry != nullptr) {
       text += fmt::format(", {}, by {}", catalogue::format_size(size), entry->author);
-      entries.insert(entry->name);
     }
     text += '\n';
-    if (!file.entry.empty()) entries.insert(file.entry);
     if (!file.command.empty()) commands += fmt::format("  {}\n", file.command);
   }
-  if (!entries.empty()) {
+  if (const auto entries = entries_for(missing); !entries.empty()) {
     commands = fmt::format("  oasis-models get {}\n", fmt::join(entries, " ")) + commands;
   }
   if (!commands.empty()) text += "To get them:\n" + commands;

@@ -1,10 +1,13 @@
 #pragma once
 
 #include <filesystem>
+#include <set>
 #include <string>
 #include <vector>
 
 namespace oasis::train {
+
+struct Supplied;
 
 /// What a configuration names and is not there.
 struct MissingFile {
@@ -17,5 +20,14 @@ struct MissingFile {
 /// All of them at a glance: use, size and origin of each, then the commands that get them. `where`
 /// is the configuration.
 std::string describe_missing(const std::string& where, const std::vector<MissingFile>& missing);
+
+/// The entries of the catalogue that hold these files, or what their commands need.
+std::set<std::string> entries_for(const std::vector<MissingFile>& missing);
+
+/// The entries of the catalogue that training with a configuration would lack. The arguments are
+/// those of `load_train_config`.
+std::vector<std::string> weights_to_download(const std::filesystem::path& name,
+                                             const std::vector<std::string>& overrides,
+                                             const Supplied& supplied);
 
 }  // namespace oasis::train
