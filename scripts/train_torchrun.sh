@@ -18,6 +18,8 @@
 # and --resume auto goes on from the newest checkpoint. On one machine without PyTorch,
 # `oasis-train --gpus N` does the same, without the restarts.
 set -euo pipefail
+# Seconds from SIGTERM to SIGKILL, in which the ranks finish their step and save. torchrun's default is 30.
+export TORCH_ELASTIC_SHUTDOWN_TIMEOUT=${TORCH_ELASTIC_SHUTDOWN_TIMEOUT:-600}
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 nodes=${NODES:-1}
 exec torchrun --no-python \

@@ -38,7 +38,8 @@ spec:
           command: [oasis-infer, /films/clips, /films/large, --shard, auto/8, --resume, --model, realesrgan-x4plus]
           resources:
             requests: {cpu: "8", memory: 16Gi}
-            limits: {memory: 16Gi} # for a GPU, add nvidia.com/gpu: 1
+            # The number of threads follows the CPU limit, not the request. For a GPU, add nvidia.com/gpu: 1.
+            limits: {cpu: "8", memory: 16Gi}
           volumeMounts:
             - {name: films, mountPath: /films}
       volumes:

@@ -17,8 +17,7 @@ namespace oasis {
 namespace {
 
 /// Starts the query with its standard output on `output`; -1 if there is no `nvidia-smi`.
-pid_t start_driver_query(int output) {
-  std::string program = "nvidia-smi";
+pid_t start_driver_query(std::string program, int output) {
   std::string query = "--query-gpu=driver_version";
   std::string format = "--format=csv,noheader";
   char* const arguments[] = {program.data(), query.data(), format.data(), nullptr};
@@ -53,10 +52,11 @@ bool read_to_end(int input, std::chrono::milliseconds timeout, std::string& text
 }
 
 /// What `nvidia-smi` prints; empty if it is missing, fails, or hangs as it does on a broken driver.
-std::string query_driver(std::chrono::milliseconds timeout) {
+std::string query_driver(std::chrono::milliseconds timeout, const std::string& elsewhere) {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return {};
-  const pid_t child = start_driver_query(ends[1]);
+  pid_t child = start_driver_query("nvidia-smi", ends[1]);
+  if (child <= 0) child = start_driver_query(elsewhere, ends[1]);
   ::close(ends[1]);
   std::string text;
   const bool ended = child > 0 && read_to_end(ends[0], timeout, text);
@@ -82,8 +82,8 @@ std::string first_version(std::istream&& text) {
 
 }  // namespace
 
-std::string nvidia_driver_version(std::chrono::milliseconds timeout) {
-  const std::string version = first_version(std::istringstream(query_driver(timeout)));
+std::string nvidia_driver_version(std::chrono::milliseconds timeout, const std::string& elsewhere) {
+  const std::string version = first_version(std::istringstream(query_driver(timeout, elsewhere)));
   return version.empty() ? first_version(std::ifstream("/sys/module/nvidia/version")) : version;
 }
 

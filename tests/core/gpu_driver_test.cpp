@@ -39,6 +39,12 @@ TEST_F(GpuDriver, VersionIsThatOfTheFirstGpu) {
   EXPECT_EQ(nvidia_driver_version(), "550.163.01");
 }
 
+TEST_F(GpuDriver, IsFoundOutsideThePathAsInWsl) {
+  nvidia_smi_runs("echo 999.2");
+  setenv("PATH", (folder_ / "empty").c_str(), 1);
+  EXPECT_EQ(nvidia_driver_version(std::chrono::seconds(60), folder_ / "nvidia-smi"), "999.2");
+}
+
 TEST_F(GpuDriver, OutputOfAFailedQueryIsIgnored) {
   nvidia_smi_runs("echo 'Failed to initialize NVML. NVML library version: 999.1'; exit 18");
   EXPECT_NE(nvidia_driver_version(), "999.1");

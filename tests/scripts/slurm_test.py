@@ -22,6 +22,20 @@ def calls_when_time_runs_out(script: str, **variables: str) -> list[str]:
         return subprocess.run(command, env=environment, capture_output=True, text=True).stdout.splitlines()
 
 
+class TimeAndThreads(unittest.TestCase):
+    def test_torchrun_gives_the_ranks_time_to_save(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            torchrun = Path(folder) / "torchrun"
+            torchrun.write_text("#!/bin/sh\necho $TORCH_ELASTIC_SHUTDOWN_TIMEOUT\n")
+            torchrun.chmod(0o755)
+            script = EXAMPLES.parents[1] / "scripts/train_torchrun.sh"
+            said = subprocess.check_output([script], env={"PATH": f"{folder}:{os.environ['PATH']}", "HEAD": "head"})
+        self.assertEqual(int(said), 600)
+
+    def test_a_pod_has_a_cpu_limit(self) -> None:
+        self.assertRegex((EXAMPLES.parent / "kubernetes/folder.yaml").read_text(), r"limits: \{cpu: ")
+
+
 class SlurmExamples(unittest.TestCase):
     def test_an_array_task_requeues_only_itself(self) -> None:
         self.assertEqual(

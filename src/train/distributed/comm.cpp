@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdlib>
+#include <sstream>
 #include <torch/csrc/distributed/c10d/ProcessGroupGloo.hpp>
 
 #include "oasis/core/error.h"
@@ -69,10 +70,15 @@ c10::intrusive_ptr<c10d::Backend> gloo_group(const c10::intrusive_ptr<c10d::Stor
                                              int world, bool one_machine) {
   using c10d::ProcessGroupGloo;
   const auto options = ProcessGroupGloo::Options::create(kPatience);
-  const char* interface = std::getenv("GLOO_SOCKET_IFNAME");  // as PyTorch has it
-  options->devices = {one_machine ? ProcessGroupGloo::createDeviceForHostname("127.0.0.1")
-                      : interface != nullptr ? ProcessGroupGloo::createDeviceForInterface(interface)
-                                             : ProcessGroupGloo::createDefaultDevice()};
+  const char* names = std::getenv("GLOO_SOCKET_IFNAME");  // a comma-separated list, as in PyTorch
+  std::istringstream interfaces(one_machine || names == nullptr ? "" : names);
+  for (std::string name; std::getline(interfaces, name, ',');) {
+    options->devices.push_back(ProcessGroupGloo::createDeviceForInterface(name));
+  }
+  if (options->devices.empty()) {
+    options->devices = {one_machine ? ProcessGroupGloo::createDeviceForHostname("127.0.0.1")
+                                    : ProcessGroupGloo::createDefaultDevice()};
+  }
   return c10::make_intrusive<ProcessGroupGloo>(store, rank, world, options);
 }
 

@@ -53,6 +53,41 @@ TEST_F(Cluster, RanksMeetAgainWhateverTheirRestartCounts) {
   }
 }
 
+TEST_F(Cluster, GlooTakesAListOfInterfaces) {
+  const int port = free_port();
+  std::vector<pid_t> ranks;
+  for (const int rank : {0, 1}) {
+    Variables variables = torchrun(rank, 2, port);
+    variables["MASTER_ADDR"] = "127.0.0.2";  // loopback, but not taken for one machine
+    variables["GLOO_SOCKET_IFNAME"] = "lo,lo";
+    ranks.push_back(start("run", {"--set", "train.steps=1"}, variables));
+  }
+  for (const pid_t rank : ranks) EXPECT_EQ(wait_for(rank), 0) << log("run", {{"RANK", "0"}});
+}
+
+// torchrun and Slurm follow SIGTERM with SIGKILL, whether or not the save has ended.
+TEST_F(Cluster, AKillDuringTheSaveLeavesThePreviousCheckpoint) {
+  const pid_t process = start("run", {"--set", "train.steps=100000", "--set", "train.keep_last=1",
+                                      "--set", "train.save_every=1"});
+  ASSERT_TRUE(reaches("run", 1)) << log("run");
+  const auto stopped_while_saving = [&] {
+    kill(process, SIGSTOP);
+    waitpid(process, nullptr, WUNTRACED);
+    const std::string next = fmt::format("step-{:08}", newest("run") + 1);
+    for (const auto& entry : std::filesystem::directory_iterator(folder_ / "run/checkpoints")) {
+      if (entry.path().stem() == next) return true;
+    }
+    kill(process, SIGCONT);
+    return false;
+  };
+  ASSERT_TRUE(within(60, stopped_while_saving));
+  kill(process, SIGKILL);
+  ASSERT_EQ(wait_for(process), -SIGKILL);
+  const std::int64_t saved = newest("run");
+  ASSERT_GT(saved, 0);
+  EXPECT_EQ(CheckpointFolder(folder_ / "run").load(saved).step, saved);
+}
+
 TEST_F(Cluster, ASlurmBatchShellStartsItsOwnRanks) {
   const Variables batch_shell = {
       {"SLURM_JOB_ID", "7"}, {"SLURM_PROCID", "0"}, {"SLURM_LOCALID", "0"}, {"SLURM_NTASKS", "2"}};
