@@ -40,6 +40,7 @@ if(OASIS_WITH_CUDA)
 endif()
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
+include(Conda)
 include(CompilerCache)
 include(CompilerFlags)
 include(ThirdParty)

@@ -2,7 +2,8 @@
 # nvcc even for a CPU-only program.
 
 # Torch brings fmt 12 headers, spdlog is built on the system's fmt: the system's come first.
-find_path(system_fmt_parent fmt/format.h PATHS /usr/include NO_DEFAULT_PATH REQUIRED)
+get_target_property(fmt_folders fmt::fmt INTERFACE_INCLUDE_DIRECTORIES)
+find_path(system_fmt_parent fmt/format.h PATHS ${fmt_folders} NO_DEFAULT_PATH REQUIRED)
 file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/system_fmt)
 file(CREATE_LINK ${system_fmt_parent}/fmt ${PROJECT_BINARY_DIR}/system_fmt/fmt SYMBOLIC)
 
@@ -54,6 +55,9 @@ if(OASIS_WITH_CUDA)
   list(APPEND library_folders ${wheel_folders} ${OASIS_CUDA_ROOT}/lib64)
 elseif(OASIS_CUDA_ROOT AND NOT EXISTS ${wheels_toolkit}/lib/libcudart.so.13) # LibTorch's CPU half links it too
   list(APPEND library_folders ${OASIS_CUDA_ROOT}/lib64)
+endif()
+if(conda_prefix)
+  list(APPEND library_folders ${conda_prefix}/lib)
 endif()
 if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_BUILD_RPATH ${library_folders})

@@ -1,4 +1,4 @@
-# Everything but LibTorch comes from the system's packages.
+# Everything but LibTorch comes from the system's packages, or from conda-forge (Conda.cmake).
 find_package(Threads REQUIRED)
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)

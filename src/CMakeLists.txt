@@ -60,6 +60,10 @@ endif()
 oasis_library(train TENSORS GLUE DEPS oasis_data oasis_routing oasis_metrics oasis_losses oasis_flow oasis_catalogue oasis_model oasis_nn oasis_checkpoint oasis_config
               oasis_report oasis_core PRIVATE_DEPS nlohmann_json::nlohmann_json ${train_libraries})
 target_compile_definitions(oasis_train PRIVATE USE_C10D_GLOO)
+foreach(header algorithm common/error context rendezvous/store transport/device) # that ProcessGroupGloo.hpp includes
+  file(CONFIGURE OUTPUT gloo_headers/gloo/${header}.h CONTENT "#include \"train/distributed/gloo_declarations.h\"\n")
+endforeach()
+target_include_directories(oasis_train PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/gloo_headers)
 if(OASIS_WITH_CUDA)
   target_compile_definitions(oasis_train_device PRIVATE USE_C10D_NCCL)
   target_include_directories(oasis_train_device SYSTEM PRIVATE ${nccl_headers})

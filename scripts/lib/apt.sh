@@ -3,11 +3,25 @@
 
 is_installed() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2> /dev/null)" = installed ]; }
 
+# After Debian 12, libheif has its decoders in packages of their own.
+heif_plugins() { [ "$(glibc_version)" -le 36 ] || printf '%s\n' libheif-plugin-libde265 libheif-plugin-dav1d; }
+
+missing_packages() {
+  local package
+  for package in "$@"; do is_installed "$package" || echo "$package"; done
+}
+
+# Clusters have a sudo that their users may not use. Members of these groups are asked for their password.
+can_become_root() {
+  [ "$(id -u)" -ne 0 ] || return 0
+  command -v sudo > /dev/null && { [[ " $(id -nG) " =~ \ (sudo|admin|wheel)\  ]] || sudo -n true 2> /dev/null; }
+}
+
 # install_packages PACKAGE...: installs those that are missing. On failure it says why and returns 1.
 install_packages() {
   command -v dpkg-query > /dev/null || { say "this is not Debian or Ubuntu; install the equivalents of: $*" >&2; return 1; }
-  local missing=() as_root=() package log
-  for package in "$@"; do is_installed "$package" || missing+=("$package"); done
+  local missing as_root=() log
+  mapfile -t missing < <(missing_packages "$@")
   [ ${#missing[@]} -gt 0 ] || return 0
   if [ "$(id -u)" -ne 0 ]; then
     command -v sudo > /dev/null || { say "there is no sudo; run this as root: apt-get install ${missing[*]}" >&2; return 1; }

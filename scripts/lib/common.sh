@@ -6,6 +6,26 @@ die() { say "error: $*" >&2; exit 1; }
 
 deps_dir() { realpath -m -s "${OASIS_DEPS_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/oasis/deps}"; }
 
+# require_disk_space GB "WHAT needs"
+require_disk_space() {
+  local free; free=$(df -P -B 1000000000 "$(deps_dir)" | awk 'NR == 2 { print $4 }')
+  [ "$free" -ge "$1" ] || die "$2 $1 GB in $(deps_dir), which has $free GB free. Free some, or set OASIS_DEPS_DIR to another disk."
+}
+
+# lock_dependencies VARIABLE FILE: waits for other setups. Closing the descriptor in VARIABLE releases the lock.
+lock_dependencies() {
+  local descriptor
+  mkdir -p "$(deps_dir)"
+  exec {descriptor}> "$2"
+  printf -v "$1" %s "$descriptor"
+  flock -n "$descriptor" && return
+  say "waiting for another scripts/setup that writes to $(deps_dir)"
+  flock "$descriptor" || say "this file system has no locks; do not run two setups at once"
+}
+
+# The python3 of a virtual environment may have no pip.
+python_with_pip() { if python3 -c 'import pip' 2> /dev/null; then echo python3; else echo /usr/bin/python3; fi; }
+
 # cache_value BUILD NAME: a variable of a configured build; empty if there is none.
 cache_value() { sed -n "s/^$2:[A-Z]*=//p" "$1/CMakeCache.txt" 2> /dev/null || true; }
 

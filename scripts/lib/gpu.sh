@@ -4,15 +4,17 @@
 readonly minimum_driver=580     # for CUDA 13
 readonly minimum_capability=75  # Turing, the oldest that CUDA 13 supports
 
-query_gpus() { timeout 30 nvidia-smi "--query-gpu=$1" --format=csv,noheader 2>&1 < /dev/null; }
+# sudo and ssh may leave WSL's folder out of the PATH.
+nvidia_smi() { command -v nvidia-smi || command -v /usr/lib/wsl/lib/nvidia-smi; }
+query_gpus() { timeout 30 "$(nvidia_smi)" "--query-gpu=$1" --format=csv,noheader 2>&1 < /dev/null; }
 
-# Sets gpu_state          ready, unusable, or absent (no driver is installed)
+# Sets gpu_state          ready, unusable, or absent (no driver is running)
 #      gpu_problem        unless ready: what was found, and what to do about it
 #      gpu_driver         the driver's version
 #      gpu_architectures  if ready: what to compile for, such as "86;89"
 probe_gpus() {
   gpu_state=unusable gpu_problem='' gpu_driver='' gpu_architectures=''
-  if ! command -v nvidia-smi > /dev/null; then
+  if ! nvidia_smi > /dev/null; then
     gpu_state=absent
     gpu_problem="no NVIDIA driver was found (no nvidia-smi). For an NVIDIA GPU, install driver $minimum_driver or newer."
     return
@@ -21,7 +23,12 @@ probe_gpus() {
   local answer status=0 capabilities
   answer=$(query_gpus driver_version) || status=$?
   gpu_driver=$(grep -m 1 -E '^[0-9]+(\.[0-9]+)+$' <<< "$answer" || true)
-  if [ -z "$gpu_driver" ]; then
+  if [[ -z $gpu_driver && $answer =~ (couldn.t\ communicate|couldn.t\ find\ libnvidia-ml|No\ devices\ were\ found) ]]; then
+    gpu_state=absent
+    gpu_problem="nvidia-smi is installed but finds no GPU, as on a cluster's login node. To build for the compute nodes, name"
+    gpu_problem+=" their GPUs: OASIS_CUDA_ARCHITECTURES='80;90' scripts/setup. If this machine has a GPU, its driver is not loaded."
+    return
+  elif [ -z "$gpu_driver" ]; then
     answer=${answer%%$'\n'*}
     gpu_problem="nvidia-smi reports no driver (exit status $status: ${answer:-no output}). After a driver upgrade, reboot."
     return

@@ -15,15 +15,9 @@ has_tree() { [ -e "$libtorch-$1/complete" ]; }
 # download_wheel FOLDER REQUIREMENT: pip verifies the hash, also of a file that FOLDER already holds.
 download_wheel() {
   local platforms=(--platform=manylinux{_2_28,_2_27,_2_25,_2_18,2014}_x86_64)
-  python3 -m pip download -q --disable-pip-version-check --no-cache-dir --require-hashes --no-deps --only-binary=:all: \
+  "$(python_with_pip)" -m pip download -q --disable-pip-version-check --no-cache-dir --require-hashes --no-deps --only-binary=:all: \
     --python-version 3.11 --implementation cp --abi cp311 --abi none "${platforms[@]}" -d "$1" -r /dev/stdin <<< "$2" \
     || die "could not download ${2%% *}. Run scripts/setup again; it keeps the wheels that are complete."
-}
-
-require_disk_space() { # GB
-  local free; free=$(df -P -B 1000000000 "$(deps_dir)" | awk 'NR == 2 { print $4 }')
-  [ "$free" -ge "$1" ] \
-    || die "LibTorch needs $1 GB in $(deps_dir), which has $free GB free. Free some, or set OASIS_DEPS_DIR to another disk."
 }
 
 # install_tree KIND: assembles the tree beside its final place and then renames it, so no build sees half of one.
@@ -35,14 +29,14 @@ install_tree() {
   if [ "$1" = cuda ]; then
     sections+=(cuda-libraries cuda-compiler)
     # Wheels kept from an interrupted run have taken their share of the space already.
-    require_disk_space $((7 - $(du -sm "$wheels" | cut -f1) / 1000))
+    require_disk_space $((7 - $(du -sm "$wheels" | cut -f1) / 1000)) "LibTorch needs"
     say "LibTorch 2.11.0 and CUDA 13: downloading up to 2.6 GB into $(deps_dir)"
     if has_tree beside-cuda-toolkit; then
       cp -al "$libtorch-beside-cuda-toolkit/." "$work" 2> /dev/null || cp -a --remove-destination "$libtorch-beside-cuda-toolkit/." "$work"
     fi
   else
     unused+=('torch/lib/libtorch_cuda*' 'torch/lib/libc10_cuda*')
-    require_disk_space 2
+    require_disk_space 2 "LibTorch needs"
     say "LibTorch 2.11.0: downloading 545 MB into $(deps_dir)"
   fi
 
@@ -83,12 +77,7 @@ tree_for() {
 provide_libtorch() {
   local kind lock; kind=$(tree_for "$1")
   if ! has_tree "$kind" || [ ! "$libtorch" -ef "$libtorch-$kind" ]; then
-    mkdir -p "$(deps_dir)"
-    exec {lock}> "$libtorch.lock"
-    if ! flock -n "$lock"; then
-      say "waiting for another scripts/setup that writes to $(deps_dir)"
-      flock "$lock" || say "this file system has no locks; do not run two setups at once"
-    fi
+    lock_dependencies lock "$libtorch.lock"
     kind=$(tree_for "$1")
     has_tree "$kind" || install_tree "$kind"
     ln -sfn "${libtorch##*/}-$kind" "$libtorch.link"
@@ -102,7 +91,10 @@ cuda_toolkit() { selected_toolkit || echo "$libtorch/nvidia/cu13"; }
 
 # configure_build FOLDER ON|OFF ARCHITECTURES CMAKE_OPTION...
 configure_build() {
-  local folder=$1 with_cuda=$2 architectures=$3 toolkit log detected; shift 3
+  local folder=$1 with_cuda=$2 architectures=$3 toolkit log detected compiler; shift 3
+  # CMake keeps the compiler and the libraries that it found first.
+  compiler=$(cache_value "$folder" CMAKE_CXX_COMPILER)
+  if [[ -n $compiler && $compiler != "${CXX:-}" && "$compiler ${CXX:-}" == *-conda-linux-* ]]; then set -- --fresh "$@"; fi
   if [ "$with_cuda" = ON ]; then
     toolkit=$(cuda_toolkit)
     # CMake keeps the first nvcc that it was given.

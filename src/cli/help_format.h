@@ -17,7 +17,14 @@ inline constexpr const char* kMoved = "Moved";
 /// lines of at most 80 characters.
 class HelpFormat : public CLI::Formatter {
  public:
-  HelpFormat() { label("Positionals", "Arguments"); }
+  HelpFormat() {
+    label("Positionals", "Arguments");
+#if CLI11_VERSION_MAJOR * 100 + CLI11_VERSION_MINOR >= 206  // it would reflow the examples
+    label("POSITIONALS", "Arguments");
+    enable_description_formatting(false);
+    enable_footer_formatting(false);
+#endif
+  }
 
   std::string make_help(const CLI::App* app, std::string name,
                         CLI::AppFormatMode mode) const override {

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <set>
 #include <string>
 
@@ -35,9 +36,10 @@ fs::path follow_links(const fs::path& path) {
 /// Whether a folder cannot be exchanged for another one: a mount point, or where the user is.
 bool can_only_be_filled(const fs::path& folder) {
   std::error_code error;
+  constexpr std::uint64_t mount_root = 0x2000;  // STATX_ATTR_MOUNT_ROOT, which glibc 2.28 lacks
   struct statx about {};
   const bool mounted = ::statx(AT_FDCWD, folder.c_str(), 0, 0, &about) == 0 &&
-                       (about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+                       (about.stx_attributes & mount_root) != 0;
   return fs::is_directory(folder, error) &&
          (mounted || fs::equivalent(folder, fs::current_path(error), error));
 }

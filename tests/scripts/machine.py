@@ -11,9 +11,9 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 REPOSITORY = HERE.parent.parent
-STAND_INS = "apt-get cmake ctest df dpkg-query id python3 readelf uname".split()
-REAL_TOOLS = """awk bash cat chmod cp cut dirname du env flock grep ln mkdir mv nproc paste realpath rm sed sort tail timeout
-                touch tr unzip""".split()
+STAND_INS = "apt-get cmake ctest df dpkg-query getconf id python3 uname".split()
+REAL_TOOLS = """awk bash cat chmod cp cut dirname du env flock grep ln mkdir mv nproc paste realpath rm sed sha256sum sort
+                tail timeout touch tr unzip""".split()
 WHEEL_FILES = {
     "torch": ["torch/lib/libtorch_cpu.so", "torch/lib/libtorch_cuda.so"],
     "nvidia-cuda-runtime": ["nvidia/cu13/lib/libcudart.so.13"],
@@ -39,6 +39,7 @@ class MachineTest(unittest.TestCase):
         self.link = self.deps / "libtorch-2.11.0"
         self.log = self.root / "log"
         shutil.copytree(REPOSITORY / "scripts", self.checkout / "scripts")
+        shutil.copy(REPOSITORY / "environment.yml", self.checkout)
 
         (self.root / "bin").mkdir()
         for name in STAND_INS:
@@ -59,6 +60,9 @@ class MachineTest(unittest.TestCase):
             "FAKE_PYTHON": sys.executable,
             "FAKE_WHEELS": str(self.root / "wheels"),
         }
+
+    def install(self, program: str) -> None:
+        (self.root / "bin" / program).symlink_to(HERE / "stand_in")
 
     def install_driver(self, version: str, gpus: str = "8.6") -> None:
         (self.root / "bin/nvidia-smi").unlink(missing_ok=True)

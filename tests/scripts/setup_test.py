@@ -42,6 +42,23 @@ class ChoiceOfDevice(MachineTest):
         error = "Failed to initialize NVML: Driver/library version mismatch"
         self.assert_cpu_build(error, "reboot", FAKE_SMI_ERROR=error)
 
+    def test_a_login_node_is_told_how_to_build_for_the_compute_nodes(self) -> None:
+        self.install_driver("580.65.06")
+        error = "NVIDIA-SMI has failed because it couldn't communicate with the NVIDIA driver."
+        self.assert_cpu_build("login node", "OASIS_CUDA_ARCHITECTURES=", FAKE_SMI_ERROR=error)
+        self.script("setup", FAKE_SMI_ERROR=error, OASIS_CUDA_ARCHITECTURES="80;90")
+        self.assertEqual(self.option("OASIS_WITH_CUDA"), "ON")
+
+    def test_wsl_keeps_nvidia_smi_outside_the_path(self) -> None:
+        self.cache_tree("cuda")
+        self.install_driver("580.65.06")
+        (self.root / "wsl").mkdir()
+        (self.root / "bin/nvidia-smi").rename(self.root / "wsl/nvidia-smi")
+        script = self.checkout / "scripts/lib/gpu.sh"
+        script.write_text(script.read_text().replace("/usr/lib/wsl/lib", f'"{self.root}/wsl"'))
+        self.script("setup")
+        self.assertEqual(self.option("CMAKE_CUDA_ARCHITECTURES"), "86")
+
     def test_pascal_is_not_told_to_upgrade_its_driver(self) -> None:
         self.install_driver("550.163.01", "6.1")
         self.assert_cpu_build("compute capability 6.1", "Turing")

@@ -1,0 +1,37 @@
+# shellcheck shell=bash
+# A private environment from conda-forge, as environment.yml describes it.
+
+# Named by its packages, so that a change of them leaves the environment of an older build intact.
+conda_packages() { sed -n '/^dependencies:/,$s/^  - //p' environment.yml; }
+conda_prefix() { echo "$(deps_dir)/conda-$(conda_packages | sha256sum | cut -c1-12)"; }
+has_conda_environment() { [ -e "$(conda_prefix)/complete" ]; }
+
+# After `conda init`, conda and micromamba may be shell functions that only these variables lead to.
+conda_program() {
+  local program
+  for program in micromamba "${MAMBA_EXE:-}" mamba conda "${CONDA_EXE:-}"; do
+    command -v "$program" && return
+  done
+  return 1
+}
+
+provide_conda_environment() {
+  local prefix packages lock log; prefix=$(conda_prefix)
+  if ! has_conda_environment; then
+    lock_dependencies lock "$prefix.lock"
+    if ! has_conda_environment; then
+      require_disk_space 3 "the packages of conda-forge need"
+      say "conda-forge: downloading 0.5 GB into $prefix"
+      mapfile -t packages < <(conda_packages)
+      # Packages hold their prefix, so the environment cannot be made elsewhere and renamed.
+      rm -rf "$prefix"
+      log=$(CONDA_PKGS_DIRS=$prefix.packages CONDA_REGISTER_ENVS=false MAMBA_REGISTER_ENVS=false \
+              "$(conda_program)" create -y -q -p "$prefix" --override-channels -c conda-forge "${packages[@]}" 2>&1) \
+        || { tail -n 20 <<< "$log" >&2; die "the conda-forge environment was not created. Run scripts/setup again; it keeps the downloads."; }
+      touch "$prefix/complete"
+      rm -rf "$prefix.packages"
+    fi
+    exec {lock}>&-
+  fi
+  say "conda-forge: in $prefix"
+}
