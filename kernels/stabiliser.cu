@@ -92,44 +92,45 @@ OASIS_KERNEL(kThreads) void noise_samples_kernel(Frame frame, int rows, int colu
       noise_sample(source_sized(frame, frame.past), source_sized(frame, frame.source), p.y, p.x);
 }
 
-constexpr int kMedianThreads = 1024;
-constexpr int kMedianWarps = kMedianThreads / 32;
-constexpr int kMedianBins = 8;
-constexpr int kMedianRounds = 6;  // to 2^-18 of kMostNoise: 6e-8
+constexpr int kQuartileThreads = 1024;
+constexpr int kQuartileWarps = kQuartileThreads / 32;
+constexpr int kQuartileBins = 8;
+constexpr int kQuartileRounds = 6;  // to 2^-18 of kMostNoise: 6e-8
 
 OASIS_DEVICE int warp_sum(int value) {
   OASIS_UNROLL for (int mask = 16; mask > 0; mask /= 2) value += shfl_xor(value, mask);
   return value;
 }
 
-/// One block narrows down the interval that holds the lower median, by counting in registers. A
+/// One block narrows down the interval that holds the lower quartile, by counting in registers. A
 /// histogram would need atomics, which collide where all samples are equal, as in a still frame.
-OASIS_KERNEL(kMedianThreads) void median_kernel(const float* samples, int count, float* median) {
-  static_assert(kMedianWarps == 32, "a lane adds up the count of each warp");
-  const SharedPtr<int> counts = shared_array<int>(0, kMedianBins * kMedianWarps);
+OASIS_KERNEL(kQuartileThreads) void quartile_kernel(const float* samples, int count, float* noise) {
+  static_assert(kQuartileWarps == 32, "a lane adds up the count of each warp");
+  const SharedPtr<int> counts = shared_array<int>(0, kQuartileBins * kQuartileWarps);
   float low = 0, step = kMostNoise;
-  for (int round = 0; round < kMedianRounds; ++round) {
-    step /= kMedianBins;
-    float limits[kMedianBins];
-    int below[kMedianBins] = {};
-    OASIS_UNROLL for (int bin = 1; bin < kMedianBins; ++bin) {
+  for (int round = 0; round < kQuartileRounds; ++round) {
+    step /= kQuartileBins;
+    float limits[kQuartileBins];
+    int below[kQuartileBins] = {};
+    OASIS_UNROLL for (int bin = 1; bin < kQuartileBins; ++bin) {
       limits[bin] = low + static_cast<float>(bin) * step;
     }
-    for (int i = thread_index(); i < count; i += kMedianThreads) {
+    for (int i = thread_index(); i < count; i += kQuartileThreads) {
       const float sample = samples[i];
-      OASIS_UNROLL for (int bin = 1; bin < kMedianBins; ++bin) below[bin] += sample < limits[bin];
+      OASIS_UNROLL for (int bin = 1; bin < kQuartileBins; ++bin) below[bin] += sample < limits[bin];
     }
-    OASIS_UNROLL for (int bin = 1; bin < kMedianBins; ++bin) {
+    OASIS_UNROLL for (int bin = 1; bin < kQuartileBins; ++bin) {
       const int sum = warp_sum(below[bin]);
-      if (lane_index() == 0) counts[bin * kMedianWarps + warp_index()] = sum;
+      if (lane_index() == 0) counts[bin * kQuartileWarps + warp_index()] = sum;
     }
     syncthreads();
-    OASIS_UNROLL for (int bin = 1; bin < kMedianBins; ++bin) {
-      if (warp_sum(counts[bin * kMedianWarps + lane_index()]) <= (count - 1) / 2) low = limits[bin];
+    OASIS_UNROLL for (int bin = 1; bin < kQuartileBins; ++bin) {
+      if (warp_sum(counts[bin * kQuartileWarps + lane_index()]) <= (count - 1) / kQuartile)
+        low = limits[bin];
     }
     syncthreads();
   }
-  if (thread_index() == 0) *median = low;
+  if (thread_index() == 0) *noise = noise_from(low);
 }
 
 constexpr int trust_area(int halo) {
@@ -143,6 +144,20 @@ OASIS_DEVICE SharedTile tile_with_halo(int floats_before, int planes, int halo) 
   return shared_tile(floats_before, planes, block.y * pixel_grid::kRows - halo,
                      block.x * pixel_grid::kColumns - halo, pixel_grid::kRows + 2 * halo,
                      pixel_grid::kColumns + 2 * halo);
+}
+
+OASIS_DEVICE float tear_around(const Planes& motion, int y, int x) {
+  float tear = 0;
+  OASIS_UNROLL for (int c = 0; c < 2; ++c) {
+    float low = motion.at(c, y, x), high = low;
+    OASIS_UNROLL for (int i = 0; i < 9; ++i) {
+      const float value = motion.at(c, y + i / 3 - 1, x + i % 3 - 1);
+      low = least(low, value);
+      high = most(high, value);
+    }
+    tear = most(tear, high - low);
+  }
+  return tear;
 }
 
 /// The weight of the history, and the next average of the source.
@@ -166,7 +181,7 @@ OASIS_KERNEL(kThreads) void trust_kernel(Frame frame) {
         0, i,
         mismatch(past.at(0, y, x) - source.at(0, y, x), past.at(1, y, x) - source.at(1, y, x),
                  past.at(2, y, x) - source.at(2, y, x), before.high - before.low,
-                 now.high - now.low, noise));
+                 now.high - now.low, tear_around(source_sized(frame, frame.motion), y, x), noise));
   }
   syncthreads();
 
@@ -306,8 +321,8 @@ void launch_trust(const Frame& frame, Stream stream) {
   launch("stabiliser_past", pixels, kThreads, 0, stream, past_kernel, frame);
   launch("stabiliser_noise", blocks_for(rows, columns), kThreads, 0, stream, noise_samples_kernel,
          frame, rows, columns);
-  launch("stabiliser_median", {1}, kMedianThreads, kMedianBins * kMedianWarps * kFloatBytes, stream,
-         median_kernel, frame.noise_samples, rows * columns, frame.noise);
+  launch("stabiliser_quartile", {1}, kQuartileThreads, kQuartileBins * kQuartileWarps * kFloatBytes,
+         stream, quartile_kernel, frame.noise_samples, rows * columns, frame.noise);
   launch("stabiliser_trust", pixels, kThreads, kTrustBytes, stream, trust_kernel, frame);
 }
 

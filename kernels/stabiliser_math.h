@@ -17,11 +17,17 @@ constexpr float kInertia = 0.85F;  // weight of the history where it is trusted
 constexpr float kLeastTolerance = 2.5F * kCodeValue;
 constexpr float kNoiseTolerance = 6;    // times the noise level
 constexpr float kEdgeTolerance = 0.3F;  // times the local contrast: edges never warp exactly
+// A flow that tears can turn one letter into another. Its range in 3x3 pixels, times the contrast
+// and this, counts as a difference.
+constexpr float kTearCost = 2;
 
 // Around a clear change the network's output changes too, and the flow is unreliable.
 constexpr int kChangeReach = 3;  // source pixels
 
-constexpr int kNoiseStep = 3;                 // one pixel in nine is enough for a median
+constexpr int kNoiseStep = 3;  // one pixel in nine is enough
+// Noise is everywhere, unlike rain or text, so its median is estimated from the lower quartile.
+constexpr int kQuartile = 4;
+constexpr float kMedianOverQuartile = 1.6F;
 constexpr float kMostNoise = 4 * kCodeValue;  // more is content, such as rain
 constexpr float kSlack = 10;                  // times the noise level, around the clamped range
 constexpr float kMostDrift =
@@ -53,7 +59,7 @@ struct Frame {
   // Intermediate results, in the order in which they are written.
   float* past = nullptr;           ///< `[3, h, w]`: `history_source`, warped
   float* noise_samples = nullptr;  ///< `[noise_samples_along(h), noise_samples_along(w)]`
-  float* noise = nullptr;          ///< one value: their median, at most `kMostNoise`
+  float* noise = nullptr;          ///< one value: `noise_from` their lower quartile
   float* weight = nullptr;         ///< `[h, w]`: of the history
   float* fresh_cells = nullptr;    ///< `[4, h, w]`: RGB means and gradient energy of `upscaled`
   float* blended_cells = nullptr;  ///< `[4, h, w]`: the same of its blend with the history
@@ -215,14 +221,20 @@ OASIS_SHARED_INLINE float noise_sample(const Planes& a, const Planes& b, int row
   return worst;
 }
 
+OASIS_SHARED_INLINE float noise_from(float quartile) {
+  return least(kMedianOverQuartile * quartile, kMostNoise);
+}
+
 /// A pixel's largest difference between the warped history and the source, in tolerances. The
 /// contrasts are the ranges of luma in 3x3 pixels: only an edge that both have excuses a
-/// difference.
+/// difference. `tear` is the larger range of the motion's two components there.
 OASIS_SHARED_INLINE float mismatch(float red, float green, float blue, float past_contrast,
-                                   float source_contrast, float noise) {
-  const float tolerance = kEdgeTolerance * least(past_contrast, source_contrast) +
-                          (kNoiseTolerance * noise + kLeastTolerance);
-  return most(most(fabsf(red), fabsf(green)), fabsf(blue)) / tolerance;
+                                   float source_contrast, float tear, float noise) {
+  const float contrast = least(past_contrast, source_contrast);
+  const float tolerance = kEdgeTolerance * contrast + (kNoiseTolerance * noise + kLeastTolerance);
+  return (most(most(fabsf(red), fabsf(green)), fabsf(blue)) +
+          kTearCost * bounded_motion(most(0.0F, tear)) * contrast) /
+         tolerance;
 }
 
 /// From the largest mismatch within 1 pixel, and within `kChangeReach`.

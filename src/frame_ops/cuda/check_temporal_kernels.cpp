@@ -40,8 +40,13 @@ void check_stabiliser_at(Trial& trial, std::int64_t scale) {
   const at::Tensor changes = 0.15 * (normal(1, 1) - 2).relu();
   const Operand source = float_operand(trial, 0.5 + 0.003 * normal(3, 1) + changes);
   const Operand old_output = float_operand(trial, 0.5 + 0.25 * normal(3, scale));
-  const Operand upscaled = float_operand(trial, 0.5 + 0.25 * normal(3, scale));
-  const Operand motion = float_operand(trial, normal(2, 1));
+  // Cell means near the source, as a network's are: far from it, `excess_error` loses its digits.
+  const at::Tensor detail = 0.25 * normal(3, scale);
+  const at::Tensor means =
+      at::avg_pool2d(detail, scale).repeat_interleave(scale, 1).repeat_interleave(scale, 2);
+  const Operand upscaled = float_operand(trial, 0.5 + detail - 0.97 * means);
+  const Operand motion =
+      float_operand(trial, at::linspace(-2, 2, width, at::kDouble) + 0.3 * normal(2, 1));
   const StabiliserHistory found =
       fused_stabilise({old_source.on_device, old_output.on_device}, source.on_device,
                       upscaled.on_device, motion.on_device);

@@ -82,7 +82,7 @@ float noise_level(const at::Tensor& first, const at::Tensor& second) {
   std::vector<float> samples(
       static_cast<std::size_t>(kernels::stabiliser::noise_samples_along(planes.height)) *
       static_cast<std::size_t>(kernels::stabiliser::noise_samples_along(planes.width)));
-  return noise_level_cpu(planes, planes_of(b), samples.data(), in_parallel_bands);
+  return noise_level_cpu(planes, planes_of(b), 2, samples.data(), in_parallel_bands);
 }
 
 bool stabilises_fused(c10::Device device, std::int64_t scale) {

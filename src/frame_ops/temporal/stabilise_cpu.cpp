@@ -57,14 +57,16 @@ OASIS_CLONES void luma_code_row(RgbRow rgb, int64_t count, float* __restrict out
 }
 
 OASIS_CLONES void mismatch_row(RgbRow past, RgbRow source, const RowRange& before,
-                               const RowRange& now, float noise, int64_t count,
-                               float* __restrict out) {
+                               const RowRange& now, const RowRange& dx, const RowRange& dy,
+                               float noise, int64_t count, float* __restrict out) {
   const float *past_low = before.low(), *past_high = before.high();
   const float *low = now.low(), *high = now.high();
+  const float *dx_low = dx.low(), *dx_high = dx.high(), *dy_low = dy.low(), *dy_high = dy.high();
   for (int64_t x = 0; x < count; ++x) {
+    const float tear = math::most(dx_high[x] - dx_low[x], dy_high[x] - dy_low[x]);
     out[x] = math::mismatch(past[0][x] - source[0][x], past[1][x] - source[1][x],
                             past[2][x] - source[2][x], past_high[x] - past_low[x], high[x] - low[x],
-                            noise);
+                            tear, noise);
   }
 }
 
@@ -196,11 +198,14 @@ class StabiliserSteps {
 
   void find_mismatch(int begin, int end) const {
     RowRange before(frame_.height, frame_.width, 1), now(frame_.height, frame_.width, 1);
+    RowRange dx(frame_.height, frame_.width, 1), dy(frame_.height, frame_.width, 1);
     for (int y = begin; y < end; ++y) {
       before.find(trust_planes().row(0, 0), y);
       now.find(trust_planes().row(1, 0), y);
+      dx.find(cells(frame_.motion).row(0, 0), y);
+      dy.find(cells(frame_.motion).row(1, 0), y);
       mismatch_row(rgb_row_of(cells(frame_.past), y), rgb_row_of(cells(frame_.source), y), before,
-                   now, *frame_.noise, frame_.width, trust_planes().row(2, y));
+                   now, dx, dy, *frame_.noise, frame_.width, trust_planes().row(2, y));
     }
   }
 
@@ -310,7 +315,7 @@ void luma_codes_cpu(const math::Planes& rgb, float* out, int height, int width) 
   }
 }
 
-float noise_level_cpu(const math::Planes& a, const math::Planes& b, float* samples,
+float noise_level_cpu(const math::Planes& a, const math::Planes& b, int quantile, float* samples,
                       ForBands for_bands) {
   const MutablePlanes grid{samples, math::noise_samples_along(a.height),
                            math::noise_samples_along(a.width)};
@@ -321,8 +326,8 @@ float noise_level_cpu(const math::Planes& a, const math::Planes& b, float* sampl
     }
   });
   const int64_t count = int64_t{grid.height} * grid.width;
-  std::nth_element(samples, samples + (count - 1) / 2, samples + count);
-  return samples[(count - 1) / 2];
+  std::nth_element(samples, samples + (count - 1) / quantile, samples + count);
+  return samples[(count - 1) / quantile];
 }
 
 void stabilise_cpu(const math::Frame& frame, ForBands for_bands) {
@@ -331,10 +336,9 @@ void stabilise_cpu(const math::Frame& frame, ForBands for_bands) {
     for_bands(frame.height, [&](int begin, int end) { (steps.*step)(begin, end); });
   };
   run(&StabiliserSteps::warp_source);
-  *frame.noise = math::least(
-      noise_level_cpu({frame.past, frame.height, frame.width},
-                      {frame.source, frame.height, frame.width}, frame.noise_samples, for_bands),
-      math::kMostNoise);
+  *frame.noise = math::noise_from(noise_level_cpu({frame.past, frame.height, frame.width},
+                                                  {frame.source, frame.height, frame.width},
+                                                  math::kQuartile, frame.noise_samples, for_bands));
   run(&StabiliserSteps::find_mismatch);
   run(&StabiliserSteps::weigh_history);
   run(&StabiliserSteps::blend);

@@ -14,9 +14,10 @@ using ForBands = void (*)(int rows, const std::function<void(int begin, int end)
 /// `luma_code` of an RGB frame into `out` `[height, width]`, which repeats its last row and column.
 void luma_codes_cpu(const kernels::stabiliser::Planes& rgb, float* out, int height, int width);
 
-/// The lower median of all `noise_sample`s of two RGB frames. `samples` has room for them.
+/// The `noise_sample` of two RGB frames that has 1 / `quantile` of them below it: 2 gives the
+/// median. `samples` is working memory for all of them.
 float noise_level_cpu(const kernels::stabiliser::Planes& a, const kernels::stabiliser::Planes& b,
-                      float* samples, ForBands for_bands);
+                      int quantile, float* samples, ForBands for_bands);
 
 /// Writes `next_source` and `output`, in two passes over frames of the output's size.
 void stabilise_cpu(const kernels::stabiliser::Frame& frame, ForBands for_bands);

@@ -55,15 +55,22 @@ at::Tensor noise_in(const at::Tensor& difference) {
   constexpr std::int64_t step = math::kNoiseStep;
   const at::Tensor centres = difference.slice(1, 0, {}, step).slice(2, 0, {}, step);
   const at::Tensor samples = (centres - mean_of_3x3(difference, step)).abs_().amax({0});
-  return std::get<0>(samples.flatten().median(0)).clamp_max(math::kMostNoise);
+  const std::int64_t rank = (samples.numel() - 1) / math::kQuartile + 1;
+  return std::get<0>(samples.flatten().kthvalue(rank, 0))
+      .mul_(math::kMedianOverQuartile)
+      .clamp_max_(math::kMostNoise);
 }
 
-at::Tensor weight_of(const at::Tensor& past, const at::Tensor& source, const at::Tensor& noise) {
+at::Tensor weight_of(const at::Tensor& past, const at::Tensor& source, const at::Tensor& motion,
+                     const at::Tensor& noise) {
   const at::Tensor luma = luma_of(at::stack({past, source}));
   const at::Tensor contrast = (maximum_within(luma, 1) + maximum_within(-luma, 1)).amin({0});
   const at::Tensor tolerance =
       math::kEdgeTolerance * contrast + (math::kNoiseTolerance * noise + math::kLeastTolerance);
-  const at::Tensor mismatch = (past - source).abs_().amax({0}, /*keepdim=*/true) / tolerance;
+  const at::Tensor tear = (maximum_within(motion, 1) + maximum_within(-motion, 1)).amax({0});
+  const at::Tensor mismatch =
+      ((past - source).abs_().amax({0}, /*keepdim=*/true) + math::kTearCost * tear * contrast) /
+      tolerance;
   return at::minimum(2.0 - maximum_within(mismatch, 1),
                      3.0 - maximum_within(mismatch, math::kChangeReach))
       .clamp_(0, 1)
@@ -100,7 +107,7 @@ StabiliserHistory stabilise_by_operators(const StabiliserHistory& history, const
   const std::int64_t scale = upscaled.size(2) / source.size(2);
   const at::Tensor past = warped_by(motion, history.source);
   const at::Tensor noise = noise_in(past - source);
-  const at::Tensor weight = weight_of(past, source, noise);
+  const at::Tensor weight = weight_of(past, source, motion, noise);
 
   const at::Tensor fresh = upscaled.clamp(0, 1), slack = math::kSlack * noise;
   const std::int64_t reach = math::clamp_reach(static_cast<int>(scale));

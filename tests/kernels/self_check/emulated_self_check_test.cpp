@@ -66,7 +66,7 @@ const std::map<std::string, CudaKernel> kLaunches = {
     {"stabiliser_luma", CudaKernel::stabiliser},
     {"stabiliser_past", CudaKernel::stabiliser},
     {"stabiliser_noise", CudaKernel::stabiliser},
-    {"stabiliser_median", CudaKernel::stabiliser},
+    {"stabiliser_quartile", CudaKernel::stabiliser},
     {"stabiliser_trust", CudaKernel::stabiliser},
     {"stabiliser_blend", CudaKernel::stabiliser},
     {"stabiliser_gain", CudaKernel::stabiliser},

@@ -40,7 +40,7 @@ TEST(StabiliserKernels, EqualTheCpuAtEveryScale) {
 }
 
 TEST(StabiliserKernels, TakeFramesOfAnySize) {
-  // The last has more samples of noise than the median has threads.
+  // The last has more samples of noise than the quartile has threads.
   for (const auto& [height, width] : {std::pair{1, 1}, {2, 67}, {33, 1}, {16, 32}, {97, 101}}) {
     SCOPED_TRACE(testing::Message() << width << "x" << height);
     expect_as_on_the_cpu(MovingScene(height, width, height > 50 ? 1 : 2));
