@@ -106,6 +106,7 @@ std::vector<std::string> select_metrics(const std::string& list) {
   for (std::string word; std::getline(words, word, ',');) {
     word = config::small_letters(word);
     if (word == "psnr") word = "psnr_rgb";
+    if (word == "e_warp" || word == "e*_warp") word = "ewarp";
     if (word == "ssim") word = "ssim_y";
     if (std::find(known.begin(), known.end(), word) == known.end()) {
       const std::string near = config::nearest_name(word, known);

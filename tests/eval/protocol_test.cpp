@@ -92,6 +92,7 @@ TEST_F(EvalTest, MeansAreRoundedTwice) {
 TEST_F(EvalTest, MetricsAreChosenByName) {
   EXPECT_THAT(select_metrics("ssim,psnr"), ElementsAre("psnr_rgb", "ssim_y"));
   EXPECT_THAT(error_of([] { select_metrics("pnsr_y"); }), HasSubstr("did you mean psnr_y?"));
+  EXPECT_THAT(select_metrics("E_warp"), ElementsAre("ewarp"));
   EXPECT_EQ(select_metrics("all"), known_metrics());
 }
 
