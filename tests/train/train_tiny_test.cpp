@@ -38,7 +38,7 @@ class TrainTiny : public ::testing::Test {
 
   int run(const std::string& arguments) const {
     const int status = std::system(
-        fmt::format("cd {} && OASIS_BIN_DIR={} {}/models/oasis-tiny/recipe/train {} >said 2>&1",
+        fmt::format("cd {} && GOMP_SPINCOUNT=0 OASIS_BIN_DIR={} {}/models/oasis-tiny/recipe/train {} >said 2>&1",
                     (scratch_ / "").string(), OASIS_BIN_DIR, OASIS_SOURCE_DIR, arguments)
             .c_str());
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;

@@ -5,7 +5,7 @@ start: runs/oasis-tiny/init
 head_map: start
 seed: 0
 stage: 2
-precision: bf16
+precision: auto
 
 train: {parts: all, steps: 10000, condition_dropout: 0.1,
         save_every: 300, keep_last: 2, validate_every: 2000, validation_frames: 5}
