@@ -41,7 +41,7 @@ probe_gpus() {
     gpu_problem="the GPU has compute capability $newest; CUDA 13 needs 7.5 (Turing) or newer."
   elif [ "${gpu_driver%%.*}" -lt "$minimum_driver" ]; then
     gpu_problem="NVIDIA driver $gpu_driver is too old: CUDA 13 needs $minimum_driver or newer. Debian 12 and 13 ship older"
-    gpu_problem+=" drivers; install one from NVIDIA's repository and reboot (docs/install.md, \"Upgrading the driver\")."
+    gpu_problem+=" drivers; install one from NVIDIA's repository and reboot (docs/gpus.md, \"Driver\")."
   elif [ -z "$newest" ]; then
     gpu_problem="nvidia-smi reports driver $gpu_driver, but no GPU's compute capability. Check the output of nvidia-smi."
   else

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-/// The limits of every input format, far above real files. docs/limits.md lists them.
+/// The limits of every input format, far above real files. docs/interfaces.md lists them.
 namespace oasis::limits {
 
 constexpr std::size_t kMiB = std::size_t{1} << 20;
