@@ -22,6 +22,7 @@ endif()
 oasis_library(frame_ops TENSORS DEPS oasis_nn oasis_core)
 # The same bits on CPUs with and without FMA: optical flow turns the stabiliser's roundings into other motion.
 target_compile_options(oasis_frame_ops PRIVATE -ffp-contract=off)
+target_compile_options(oasis_frame_ops PRIVATE -fno-trapping-math) # or GCC turns clamps into branches
 foreach(library oasis_nn oasis_frame_ops) # CPU loops share arithmetic with kernels/
   target_include_directories(${library} PRIVATE ${PROJECT_SOURCE_DIR})
 endforeach()

@@ -19,7 +19,7 @@
 namespace oasis::cli {
 namespace {
 
-constexpr const char* kAbout =
+constexpr const char* kRouteAbout =
     R"(Assigns an attention pattern to every head of a model and writes the head map.
 
 The model runs on sample videos with global attention. Heads whose attention
@@ -29,7 +29,7 @@ changes least under a sparse pattern get that pattern; the others stay global.
   cp routing/head_map.yaml oasis-wan/
 )";
 
-constexpr const char* kExamples = R"(Examples:
+constexpr const char* kRouteExamples = R"(Examples:
   oasis-route --model oasis-wan --videos HQ-VSR --out routing --degrade stage1
       Degrade the videos as in training stage 1.
   oasis-route --model oasis-wan --videos phone/ --out routing --lq --rho 0.3
@@ -145,7 +145,7 @@ void add_options(CLI::App& app, routing::RouteOptions& options, RawOptions& raw)
   add_verbosity_options(app);
   add_json_option(app, raw.json, "Report");
   app.set_version_flag("--version", "oasis-route " + version());
-  app.footer(kExamples);
+  app.footer(kRouteExamples);
 }
 
 std::vector<routing::HeadPlace> read_heads(const std::string& text) {
@@ -194,7 +194,7 @@ int run_route(int argc, char** argv, const routing::AssignmentPolicy& policy) {
   routing::RouteOptions options;
   options.policy = policy;
   RawOptions raw;
-  CLI::App app(kAbout, "oasis-route");
+  CLI::App app(kRouteAbout, "oasis-route");
   add_options(app, options, raw);
   if (!parse_command_line(app, "oasis-route", argc, argv)) return 0;
   if (policy && app.count("--rho") + app.count("--budget") > 0) {

@@ -32,14 +32,14 @@
 namespace oasis::cli {
 namespace {
 
-constexpr const char* kAbout = R"(Trains OASIS, or a small per-frame network.
+constexpr const char* kTrainAbout = R"(Trains OASIS, or a small per-frame network.
 
   oasis-train --config stage1.yaml            trains stage 1 of the paper
   oasis-train --config stage1.yaml --resume   resumes from the latest checkpoint
   oasis-train --config stage2.yaml --gpus 8   trains stage 2 on 8 GPUs
 )";
 
-constexpr const char* kExamples = R"(More examples:
+constexpr const char* kTrainExamples = R"(More examples:
   oasis-train --config stage1.yaml --set optimizer.lr=5e-5 --resume
       Resume with a different learning rate.
   oasis-train --config stage1.yaml --dry-run
@@ -73,9 +73,9 @@ struct TrainOptions {
 
 /// Nothing after `--help` or `--version`. Throws `oasis::Error` (usage).
 std::optional<TrainOptions> parse_options(int argc, char** argv) {
-  CLI::App app(kAbout, "oasis-train");
+  CLI::App app(kTrainAbout, "oasis-train");
   app.set_version_flag("--version", version());
-  app.footer(kExamples);
+  app.footer(kTrainExamples);
   TrainOptions options;
   app.add_option("--config", options.config,
                  "Training configuration: a YAML file, or a bundled one such as stage1.yaml")
