@@ -8,11 +8,13 @@ target_include_directories(oasis_test_support PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}
 target_link_libraries(oasis_test_support PUBLIC GTest::gtest GTest::gmock oasis_flags)
 target_compile_options(oasis_test_support PUBLIC -O0) # compiles faster; the libraries under test stay optimised
 target_compile_definitions(oasis_test_support PUBLIC OASIS_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-                           OASIS_BIN_DIR="${PROJECT_BINARY_DIR}/bin")
+  $<$<NOT:$<BOOL:$<TARGET_PROPERTY:OASIS_HIDE_CUDA>>>:OASIS_BIN_DIR="${PROJECT_BINARY_DIR}/bin">)
 
 add_library(oasis_test_precompiled OBJECT ${PROJECT_SOURCE_DIR}/src/precompiled.cpp)
 target_link_libraries(oasis_test_precompiled PRIVATE oasis_torch fmt::fmt oasis_test_support)
 target_precompile_headers(oasis_test_precompiled PRIVATE <torch/torch.h> <gmock/gmock.h> <fmt/format.h>)
+# Without CUDA's folder and that of the programs, build-gpu finds its objects in the compiler cache.
+set_target_properties(oasis_test_precompiled PROPERTIES OASIS_HIDE_CUDA ON)
 
 # The CUDA kernels' own sources, run on the host by an emulation of the GPU's threads.
 file(GLOB kernel_tests CONFIGURE_DEPENDS kernels/*_test.cpp kernels/emulation/*.cpp)
@@ -44,6 +46,9 @@ if(NOT OASIS_WITH_CUDA)
 endif()
 add_executable(gpu_test ${gpu_tests})
 target_link_libraries(gpu_test PRIVATE oasis_frame_ops oasis_test_support)
+if(OASIS_WITH_CUDA)
+  target_precompile_headers(gpu_test REUSE_FROM oasis_test_precompiled)
+endif()
 oasis_gtest(gpu_test)
 
 oasis_test(core)
@@ -119,6 +124,7 @@ target_compile_definitions(oasis_golden_test PRIVATE OASIS_DEFAULT_GOLDEN_DIR="$
 target_link_libraries(oasis_golden_test PRIVATE ${golden_deps} nlohmann_json::nlohmann_json ZLIB::ZLIB
                       oasis_test_support)
 target_precompile_headers(oasis_golden_test REUSE_FROM oasis_test_precompiled)
+set_target_properties(oasis_golden_test PROPERTIES OASIS_HIDE_CUDA ON)
 set_source_files_properties(golden_suite/formula.cpp PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
 add_test(NAME golden COMMAND oasis_golden_test --gtest_output=xml:${PROJECT_BINARY_DIR}/test-results/golden.xml)
 set_tests_properties(golden PROPERTIES TIMEOUT 900 COST 3)
