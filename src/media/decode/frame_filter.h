@@ -1,10 +1,11 @@
 #pragma once
 
+#include <cstdint>  // before FFmpeg, which needs its macros
+
 extern "C" {
 #include <libavfilter/avfilter.h>
 }
 
-#include <cstdint>
 #include <deque>
 #include <memory>
 #include <string>
