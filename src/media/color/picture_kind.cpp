@@ -83,8 +83,8 @@ PictureKind picture_kind(const AVFrame& picture, const AVCodecParameters& parame
       picture.color_range != AVCOL_RANGE_UNSPECIFIED ? picture.color_range : parameters.color_range;
   if (kind.layout == PixelLayout::rgb) {
     kind.color.matrix = 0;
-    kind.color.full_range =
-        true;  // FFmpeg's scaler ignores a range tag on RGB, and so leaves wrong ones
+    // FFmpeg's scaler ignores a range tag on RGB, and so leaves wrong ones.
+    kind.color.full_range = true;
     return kind;
   }
   kind.color.matrix =

@@ -113,7 +113,7 @@ TEST_F(OutputCodec, CrfZeroIsTheBestQualityOfNvenc) {
 TEST_F(OutputCodec, NvencsQualityIsNotCappedByADefaultBitrate) {
   CodecChoice choice;
   choice.encoder = avcodec_find_encoder_by_name("hevc_nvenc");
-  if (choice.encoder == nullptr) GTEST_SKIP() << "this FFmpeg was built without NVENC";
+  ASSERT_NE(choice.encoder, nullptr) << "this FFmpeg was built without NVENC";
   const auto limit_for = [&](int width, int height) {
     const CodecHandle encoder(avcodec_alloc_context3(choice.encoder));
     encoder->width = width;
