@@ -8,15 +8,16 @@ constexpr int kStride = 4;  // between patches
 constexpr int kArea = kSide * kSide;
 constexpr int kSteps = 12;  // of the descent at each level
 
-/// Level 0 is the frame, padded so that the sides of every level are multiples of `kStride`. Each
-/// further level is half as large, and is searched.
+/// Level 1 is the frame divided by `reduction`, 1 or 2, and padded so that the sides of every level
+/// are multiples of `kStride`. Each further level is half as large.
 struct Pyramid {
   int levels;         ///< searched ones
-  int height, width;  ///< of level 0
+  int height, width;  ///< twice those of level 1
 };
 
 /// The smallest level is some four patches long and at least one wide.
-inline Pyramid pyramid_for(int height, int width) {
+inline Pyramid pyramid_for(int frame_height, int frame_width, int reduction) {
+  const int height = 2 / reduction * frame_height, width = 2 / reduction * frame_width;
   const int longer = height > width ? height : width, shorter = height + width - longer;
   int levels = 1;
   while (longer >> levels > 6 * kSide && shorter >> (levels + 1) >= kSide) ++levels;

@@ -196,16 +196,18 @@ class Patch {
   float pixels_[kSide];
 };
 
-/// A pixel of a flow `[pairs, 2, height, width]` that is upscaled by two.
-OASIS_DEVICE Motion doubled(const float* flow, int height, int width, int pair, int y, int x) {
-  const UpscaledPixel pixel(y, x, 2, height, width);
-  return {2 * pixel.of(flow, 2 * pair), 2 * pixel.of(flow, 2 * pair + 1)};
+/// A pixel of a flow `[pairs, 2, height, width]` that is upscaled by `scale`.
+OASIS_DEVICE Motion upscaled(const float* flow, int scale, int height, int width, int pair, int y,
+                             int x) {
+  const UpscaledPixel pixel(y, x, scale, height, width);
+  const auto factor = static_cast<float>(scale);
+  return {factor * pixel.of(flow, 2 * pair), factor * pixel.of(flow, 2 * pair + 1)};
 }
 
 OASIS_DEVICE Motion start_of(const Level& level, const PatchPlace& place) {
   if (level.coarser_flow == nullptr) return {0, 0};
-  return doubled(level.coarser_flow, level.here.height / 2, level.here.width / 2, place.pair,
-                 kStride * place.row + kSide / 2, kStride * place.column + kSide / 2);
+  return upscaled(level.coarser_flow, 2, level.here.height / 2, level.here.width / 2, place.pair,
+                  kStride * place.row + kSide / 2, kStride * place.column + kSide / 2);
 }
 
 /// The patch `rows` down and `columns` to the right, by at most one; the grid wraps around.
@@ -284,23 +286,25 @@ OASIS_KERNEL(pixel_grid::kThreads) void densify_kernel(Level level) {
                {sum.x / weights, sum.y / weights});
 }
 
-/// Means of 2x2 pixels into `[2, pairs, height, width]`. Reading beyond the edges pads level 0.
+/// Means of `by` x `by` pixels, 1 or 2, into `[2, pairs, height, width]`. Reading beyond the edges
+/// pads the frame.
 OASIS_KERNEL(pixel_grid::kThreads)
-void halve_kernel(Image here, Image there, int pairs, float* out, int height, int width) {
+void reduce_kernel(Image here, Image there, int pairs, int by, float* out, int height, int width) {
   const Pixel p = own_pixel();
   if (!p.within(height, width)) return;
   const Image image = p.plane < pairs ? here.of_pair(p.plane) : there.of_pair(p.plane - pairs);
-  const int y = 2 * p.y, x = 2 * p.x;
+  const int y = by * p.y, x = by * p.x, d = by - 1;
   out[(static_cast<std::int64_t>(p.plane) * height + p.y) * width + p.x] =
-      (image.at(y, x) + image.at(y, x + 1) + image.at(y + 1, x) + image.at(y + 1, x + 1)) / 4;
+      (image.at(y, x) + image.at(y, x + d) + image.at(y + d, x) + image.at(y + d, x + d)) / 4;
 }
 
 OASIS_KERNEL(pixel_grid::kThreads)
-void upscale_kernel(Level finest, float* flow, int height, int width) {
+void upscale_kernel(Level finest, int scale, float* flow, int height, int width) {
   const Pixel p = own_pixel();
   if (!p.within(height, width)) return;
-  store_motion(flow, height, width, p,
-               doubled(finest.flow, finest.here.height, finest.here.width, p.plane, p.y, p.x));
+  store_motion(
+      flow, height, width, p,
+      upscaled(finest.flow, scale, finest.here.height, finest.here.width, p.plane, p.y, p.x));
 }
 
 /// Sizes of a level, and of its arrays in floats for all pairs.
@@ -322,16 +326,16 @@ struct LevelSizes {
 
 /// Lays out the workspace and queues the images of all levels. The finest comes first.
 std::vector<Level> build_pyramid(const FlowProblem& problem, Stream stream) {
-  const Pyramid pyramid = pyramid_for(problem.height, problem.width);
+  const Pyramid pyramid = pyramid_for(problem.height, problem.width, problem.reduction);
   Image here{problem.here, problem.height, problem.width};
   Image there{problem.there, problem.height, problem.width};
   std::vector<Level> levels;
   float* images = problem.workspace;
   for (int i = 1; i <= pyramid.levels; ++i) {
     const LevelSizes sizes(pyramid, i, problem.pairs);
-    launch("flow_halve", blocks_for(sizes.height, sizes.width, 2 * problem.pairs),
-           pixel_grid::kThreads, 0, stream, halve_kernel, here, there, problem.pairs, images,
-           sizes.height, sizes.width);
+    launch("flow_reduce", blocks_for(sizes.height, sizes.width, 2 * problem.pairs),
+           pixel_grid::kThreads, 0, stream, reduce_kernel, here, there, problem.pairs,
+           i == 1 ? problem.reduction : 2, images, sizes.height, sizes.width);
     here = {images, sizes.height, sizes.width};
     there = {images + sizes.pixels, sizes.height, sizes.width};
     float* flow = images + 2 * sizes.pixels;
@@ -357,15 +361,16 @@ void search(const FlowProblem& problem, Stream stream) {
            pixel_grid::kThreads, 0, stream, densify_kernel, *level);
   }
   launch("flow_upscale", blocks_for(problem.height, problem.width, problem.pairs),
-         pixel_grid::kThreads, 0, stream, upscale_kernel, levels.front(), problem.flow,
-         problem.height, problem.width);
+         pixel_grid::kThreads, 0, stream, upscale_kernel, levels.front(), problem.reduction,
+         problem.flow, problem.height, problem.width);
 }
 
 }  // namespace
 }  // namespace inverse_search
 
 std::int64_t optical_flow_workspace(const FlowProblem& problem) {
-  const auto pyramid = inverse_search::pyramid_for(problem.height, problem.width);
+  const auto pyramid =
+      inverse_search::pyramid_for(problem.height, problem.width, problem.reduction);
   std::int64_t floats = 0;
   for (int level = 1; level <= pyramid.levels; ++level) {
     floats += inverse_search::LevelSizes(pyramid, level, problem.pairs).floats();

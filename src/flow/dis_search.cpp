@@ -56,14 +56,7 @@ at::Tensor fine_dis_search(const at::Tensor& here, const at::Tensor& there) {
 #ifdef OASIS_WITH_MEDIA
   if (here.is_cpu()) return opencv_search(here, there, /*fine=*/true);
 #endif
-  // The search begins by halving its input, which undoes this exactly.
-  const auto doubled = [](const at::Tensor& luma) {
-    return at::upsample_nearest2d(luma, {2 * luma.size(2), 2 * luma.size(3)});
-  };
-  const at::Tensor flow = frame_ops::inverse_search(doubled(here), doubled(there));
-  constexpr std::int64_t divisor = 8;  // the mean of four vectors, in pixels of twice the size
-  return at::avg_pool2d(flow, {2, 2}, {2, 2}, {0, 0}, /*ceil_mode=*/false,
-                        /*count_include_pad=*/true, divisor);
+  return frame_ops::inverse_search(here, there, /*reduction=*/1);
 }
 
 }  // namespace oasis::flow

@@ -12,7 +12,7 @@ namespace oasis::flow {
 at::Tensor dis_search(const at::Tensor& here, const at::Tensor& there);
 
 /// The same, but the finest level of the search is the frame itself instead of half its size, with
-/// fewer patches and no variational refinement. It takes about as long, and aligns detail better.
+/// fewer patches and no variational refinement. It aligns detail better.
 at::Tensor fine_dis_search(const at::Tensor& here, const at::Tensor& there);
 
 }  // namespace oasis::flow

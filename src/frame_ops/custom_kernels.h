@@ -40,7 +40,8 @@ bool try_replace_non_finite(const at::Tensor& pixels, const at::Tensor& source,
                             const at::Tensor& intact);
 
 /// As in temporal/inverse_search.h.
-std::optional<at::Tensor> try_inverse_search(const at::Tensor& here, const at::Tensor& there);
+std::optional<at::Tensor> try_inverse_search(const at::Tensor& here, const at::Tensor& there,
+                                             int reduction);
 
 /// As in temporal/stabilise.h.
 std::optional<at::Tensor> try_luma_pair(const at::Tensor& first, const at::Tensor& second,

@@ -79,13 +79,16 @@ TEST(InverseSearch, FollowsNearAndFarMotionsOfSeveralPairsAtOnce) {
     here.push_back(gliding_noise(0, 0));
     there.push_back(gliding_noise(-x, -y));
   }
-  const at::Tensor flows = frame_ops::inverse_search(at::cat(here), at::cat(there));
-  ASSERT_EQ(flows.sizes(), (std::vector<std::int64_t>{4, 2, 120, 180}));
-  for (std::size_t i = 0; i < motions.size(); ++i) {
-    const at::Tensor wanted =
-        at::tensor({motions[i].first, motions[i].second}, at::kFloat).view({2, 1, 1});
-    const at::Tensor error = (flows[static_cast<std::int64_t>(i)] - wanted).norm(2, {0});
-    EXPECT_LT(error.slice(0, 16, -16).slice(1, 16, -16).mean().item<double>(), 0.15) << i;
+  for (const int reduction : {1, 2}) {
+    SCOPED_TRACE(reduction);
+    const at::Tensor flows = frame_ops::inverse_search(at::cat(here), at::cat(there), reduction);
+    ASSERT_EQ(flows.sizes(), (std::vector<std::int64_t>{4, 2, 120, 180}));
+    for (std::size_t i = 0; i < motions.size(); ++i) {
+      const at::Tensor wanted =
+          at::tensor({motions[i].first, motions[i].second}, at::kFloat).view({2, 1, 1});
+      const at::Tensor error = (flows[static_cast<std::int64_t>(i)] - wanted).norm(2, {0});
+      EXPECT_LT(error.slice(0, 16, -16).slice(1, 16, -16).mean().item<double>(), 0.15) << i;
+    }
   }
 }
 

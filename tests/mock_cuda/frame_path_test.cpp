@@ -54,7 +54,7 @@ TEST_F(FramePath, TheHostNeverHoldsTheGpuBack) {
   EXPECT_EQ(frame.total("MB downloaded, pageable"), 0);
   EXPECT_EQ(frame.total("uploads and downloads on the default stream"), 0);
 
-  EXPECT_LE(frame.total("launches"), 80);
+  EXPECT_LE(frame.total("launches"), 77);
   EXPECT_EQ(frame.total("synchronisations, main thread"), 0);
   EXPECT_EQ(frame.total("synchronisations"), 1) << "the writer waits for each download";
 

@@ -22,9 +22,8 @@ TEST_F(StabiliserDryRun, AddsFewLaunchesAndNoWait) {
   constexpr double levels = 3;  // of the flow at 128x128
   EXPECT_EQ(with.launches("7kernels10stabiliser"), frames * 9);
   EXPECT_EQ(with.launches("7kernels14inverse_search"), frames * (5 * levels + 1));
-  // The source is clamped in each frame, and the first output. Three launches resample the flow's
-  // inputs and result.
-  EXPECT_LE(with.launches("") - without.launches(""), frames * (14 + 5 * levels) + 2);
+  // The source is clamped in each frame, and the first output.
+  EXPECT_LE(with.launches("") - without.launches(""), frames * (11 + 5 * levels) + 2);
   EXPECT_LE(with.total("synchronisations"), without.total("synchronisations"));
 }
 

@@ -42,8 +42,7 @@ void check_stabiliser_at(Trial& trial, std::int64_t scale) {
   const Operand old_output = float_operand(trial, 0.5 + 0.25 * normal(3, scale));
   // Cell means near the source, as a network's are: far from it, `excess_error` loses its digits.
   const at::Tensor detail = 0.25 * normal(3, scale);
-  const at::Tensor means =
-      at::avg_pool2d(detail, scale).repeat_interleave(scale, 1).repeat_interleave(scale, 2);
+  const at::Tensor means = nn::self_check::repeated_pixels(at::avg_pool2d(detail, scale), scale);
   const Operand upscaled = float_operand(trial, 0.5 + detail - 0.97 * means);
   const Operand motion =
       float_operand(trial, at::linspace(-2, 2, width, at::kDouble) + 0.3 * normal(2, 1));
@@ -68,8 +67,10 @@ void check_optical_flow(Trial& trial) {
     return float_operand(trial, texture.slice(2, top, top + height).slice(3, left, left + width));
   };
   const Operand here = window(0, 3), there = window(1, 0);
-  trial.expect_within("flow", fused_inverse_search(here.on_device, there.on_device),
-                      inverse_search_by_operators(here.exact, there.exact), tolerance);
+  for (const int reduction : {1, 2}) {
+    trial.expect_within("flow", fused_inverse_search(here.on_device, there.on_device, reduction),
+                        inverse_search_by_operators(here.exact, there.exact, reduction), tolerance);
+  }
 }
 
 void check_stabiliser(Trial& trial) {

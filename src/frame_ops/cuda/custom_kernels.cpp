@@ -63,11 +63,12 @@ bool try_replace_non_finite(const at::Tensor& pixels, const at::Tensor& source,
   return true;
 }
 
-std::optional<at::Tensor> try_inverse_search(const at::Tensor& here, const at::Tensor& there) {
+std::optional<at::Tensor> try_inverse_search(const at::Tensor& here, const at::Tensor& there,
+                                             int reduction) {
   if (!flow_kernels_take(here) || !enabled(CudaKernel::optical_flow, here.device())) {
     return std::nullopt;
   }
-  return fused_inverse_search(here, there);
+  return fused_inverse_search(here, there, reduction);
 }
 
 std::optional<at::Tensor> try_luma_pair(const at::Tensor& first, const at::Tensor& second,

@@ -17,7 +17,7 @@ bool flow_kernels_take(const at::Tensor& here) {
          here.size(3) >= kernels::kLeastFlowSide;
 }
 
-at::Tensor fused_inverse_search(const at::Tensor& here, const at::Tensor& there) {
+at::Tensor fused_inverse_search(const at::Tensor& here, const at::Tensor& there, int reduction) {
   if (!flow_kernels_take(here) || there.sizes() != here.sizes() ||
       there.device() != here.device()) {
     throw Error("optical flow: both images must be float32 [N, 1, H, W] of one size and device");
@@ -26,6 +26,7 @@ at::Tensor fused_inverse_search(const at::Tensor& here, const at::Tensor& there)
   const at::Tensor from = here.contiguous(), to = there.contiguous();
   at::Tensor flow = at::empty({here.size(0), 2, here.size(2), here.size(3)}, here.options());
   kernels::FlowProblem problem;
+  problem.reduction = reduction;
   problem.pairs = static_cast<int>(here.size(0));
   problem.height = static_cast<int>(here.size(2));
   problem.width = static_cast<int>(here.size(3));

@@ -13,7 +13,7 @@ namespace oasis::frame_ops {
 /// Whether `fused_inverse_search` takes such images: float32, of a size within its limits.
 bool flow_kernels_take(const at::Tensor& here);
 
-at::Tensor fused_inverse_search(const at::Tensor& here, const at::Tensor& there);
+at::Tensor fused_inverse_search(const at::Tensor& here, const at::Tensor& there, int reduction = 2);
 
 at::Tensor fused_luma_pair(const at::Tensor& first, const at::Tensor& second, std::int64_t height,
                            std::int64_t width);

@@ -28,7 +28,7 @@ bool try_replace_non_finite(const at::Tensor&, const at::Tensor&, const at::Tens
   return false;
 }
 
-std::optional<at::Tensor> try_inverse_search(const at::Tensor&, const at::Tensor&) {
+std::optional<at::Tensor> try_inverse_search(const at::Tensor&, const at::Tensor&, int) {
   return std::nullopt;
 }
 

@@ -121,30 +121,33 @@ at::Tensor enlarge(const at::Tensor& flow) {
 
 }  // namespace
 
-at::Tensor inverse_search(const at::Tensor& here, const at::Tensor& there) {
-  if (auto fused = try_inverse_search(here, there)) return *fused;
-  return inverse_search_by_operators(here, there);
+at::Tensor inverse_search(const at::Tensor& here, const at::Tensor& there, int reduction) {
+  TORCH_CHECK(reduction == 1 || reduction == 2);
+  if (auto fused = try_inverse_search(here, there, reduction)) return *fused;
+  return inverse_search_by_operators(here, there, reduction);
 }
 
-at::Tensor inverse_search_by_operators(const at::Tensor& here, const at::Tensor& there) {
+at::Tensor inverse_search_by_operators(const at::Tensor& here, const at::Tensor& there,
+                                       int reduction) {
   const std::int64_t height = here.size(2), width = here.size(3);
-  const auto plan =
-      kernels::inverse_search::pyramid_for(static_cast<int>(height), static_cast<int>(width));
-  const std::int64_t levels = plan.levels;
-  const auto padded = [&](const at::Tensor& picture) {
-    return at::pad(picture, {0, plan.width - width, 0, plan.height - height}, "replicate");
+  const auto plan = kernels::inverse_search::pyramid_for(static_cast<int>(height),
+                                                         static_cast<int>(width), reduction);
+  const auto finest = [&](const at::Tensor& image) {
+    const at::Tensor padded = at::pad(
+        image, {0, plan.width / 2 * reduction - width, 0, plan.height / 2 * reduction - height},
+        "replicate");
+    return reduction == 2 ? halve(padded) : padded;
   };
-  std::vector<std::pair<at::Tensor, at::Tensor>> pyramid = {{padded(here), padded(there)}};
-  for (std::int64_t level = 0; level < levels; ++level) {
+  std::vector<std::pair<at::Tensor, at::Tensor>> pyramid = {{finest(here), finest(there)}};
+  for (int level = 1; level < plan.levels; ++level) {
     pyramid.emplace_back(halve(pyramid.back().first), halve(pyramid.back().second));
   }
   const auto& top = pyramid.back().first;
   at::Tensor flow = at::zeros({here.size(0), 2, top.size(2) / 2, top.size(3) / 2}, here.options());
-  for (std::int64_t level = levels; level > 0; --level) {
-    const auto& [a, b] = pyramid[static_cast<std::size_t>(level)];
-    flow = Level(a, b).refine(enlarge(flow));
+  for (auto level = pyramid.rbegin(); level != pyramid.rend(); ++level) {
+    flow = Level(level->first, level->second).refine(enlarge(flow));
   }
-  return enlarge(flow).narrow(2, 0, height).narrow(3, 0, width);
+  return (reduction == 2 ? enlarge(flow) : flow).narrow(2, 0, height).narrow(3, 0, width);
 }
 
 }  // namespace oasis::frame_ops

@@ -57,7 +57,7 @@ const std::map<std::string, CudaKernel> kLaunches = {
     {"cell_errors", CudaKernel::color_fix},
     {"binomial_blur", CudaKernel::color_fix},
     {"add_cells", CudaKernel::color_fix},
-    {"flow_halve", CudaKernel::optical_flow},
+    {"flow_reduce", CudaKernel::optical_flow},
     {"flow_descend", CudaKernel::optical_flow},
     {"flow_exchange", CudaKernel::optical_flow},
     {"flow_settle", CudaKernel::optical_flow},

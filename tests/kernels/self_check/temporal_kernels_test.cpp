@@ -91,6 +91,15 @@ std::pair<at::Tensor, at::Tensor> parting_halves(std::int64_t height, std::int64
   return {at::stack({first, second}), at::stack({second, first})};
 }
 
+TEST(FlowKernels, EqualTheOperatorsAtFullResolution) {
+  for (const auto& [height, width] : {std::pair{9, 9}, {12, 70}, {51, 33}}) {
+    const auto [here, there] = parting_halves(height, width);
+    const at::Tensor expected = inverse_search(here.to(at::kDouble), there.to(at::kDouble), 1);
+    EXPECT_LT(largest_difference(fused_inverse_search(here, there, 1), expected), 0.01)
+        << width << "x" << height;
+  }
+}
+
 TEST(FlowKernels, EqualTheOperators) {
   for (const auto& [height, width] : {std::pair{9, 9}, {12, 70}, {101, 33}, {67, 201}}) {
     const auto [here, there] = parting_halves(height, width);
