@@ -187,7 +187,9 @@ std::string describe_end(CURLcode code, const Transfer& transfer, const Patience
   }
   curl_off_t connected = 0;
   curl_easy_getinfo(transfer.curl, CURLINFO_PRETRANSFER_TIME_T, &connected);
-  if (code == CURLE_OPERATION_TIMEDOUT && connected == 0) {
+  long sent = 0;  // newer versions of libcurl set that time for a failed connection too
+  curl_easy_getinfo(transfer.curl, CURLINFO_REQUEST_SIZE, &sent);
+  if (code == CURLE_OPERATION_TIMEDOUT && (connected == 0 || sent == 0)) {
     return fmt::format("no connection within {:.2g} s", connect_limit(patience));
   }
   return *detail != '\0' ? detail : curl_easy_strerror(code);

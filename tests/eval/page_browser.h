@@ -34,6 +34,10 @@ inline std::optional<std::string> find() {
   return std::nullopt;
 }
 
+/// `scripts/test` says so where the dependencies come from conda-forge.
+inline bool is_optional() { return std::getenv("OASIS_TEST_BROWSER_OPTIONAL") != nullptr; }
+constexpr const char* kNoBrowser = "conda-forge has no Chromium: OASIS_BROWSER can name one";
+
 struct Window {
   int width = 1200;
   int height = 900;

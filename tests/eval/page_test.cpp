@@ -167,6 +167,7 @@ class PageInBrowser : public testing::Test {
  protected:
   void SetUp() override {
     const auto found = page_browser::find();
+    if (!found && page_browser::is_optional()) GTEST_SKIP() << page_browser::kNoBrowser;
     ASSERT_TRUE(found) << "no Chromium-family browser in PATH: run scripts/setup --browser, or set "
                           "OASIS_BROWSER";
     browser_ = *found;

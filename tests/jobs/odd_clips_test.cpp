@@ -248,7 +248,11 @@ void expect_same_stream(const Clip& source, const json& from, const Clip& result
   }
   if (from.at("codec_type") != "audio") return;
   const auto offset = [](const Clip& clip, const json& stream) {
-    return std::stod(stream.at("start_time").get<std::string>()) - clip.times.front();
+    // FFmpeg 8 may scale the lead-in of Opus by the wrong rate when it computes the start time.
+    const json start = stream.at("codec_name") == "opus"
+                           ? clip.packets_of(stream).front().at("pts_time")
+                           : stream.at("start_time");
+    return std::stod(start.get<std::string>()) - clip.times.front();
   };
   EXPECT_NEAR(offset(result, to), offset(source, from), 0.001 + 1e-6);
 }

@@ -47,6 +47,7 @@ Finished run_shell(const std::string& command, const std::filesystem::path& fold
 
 void make_clip(const std::filesystem::path& path, const std::string& arguments,
                const std::filesystem::path& folder) {
+  std::filesystem::create_directories((folder / path).parent_path());
   const std::string command = "ffmpeg -nostdin -v error -y " + arguments + " " + shell_word(path);
   const Finished ffmpeg = run_shell(command, folder);
   EXPECT_EQ(ffmpeg.status, 0) << command << "\n" << ffmpeg.output;

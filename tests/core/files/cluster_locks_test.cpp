@@ -33,7 +33,11 @@ extern "C" int flock(int file, int operation) noexcept {
   return errno == 0 ? 0 : -1;
 }
 
+#if __GLIBC_PREREQ(2, 33)
 extern "C" int fstat(int file, struct stat* status) noexcept {
+#else  // where fstat is an inline function
+extern "C" int __fxstat(int /*version*/, int file, struct stat* status) noexcept {
+#endif
   if (failing_fstats == 0) return ::fstatat(file, "", status, AT_EMPTY_PATH);
   --failing_fstats;
   errno = ESTALE;

@@ -104,8 +104,9 @@ INSTANTIATE_TEST_SUITE_P(
         Coded{"h264.avi", "-c:v libx264 -g 20 -bf 2"}, Coded{"windows.wmv", "-c:v wmv2 -g 20"},
         Coded{"vp9.webm", "-c:v libvpx-vp9 -g 20 -deadline realtime -cpu-used 8"},
         Coded{"av1.mkv", "-c:v libsvtav1 -g 20 -preset 12"},
-        Coded{"theora.ogv", "-c:v libtheora -g 20 -q:v 7"}, Coded{"lossless.mkv", "-c:v ffv1"},
-        Coded{"stream.h264", "-c:v libx264 -g 20"},
+        // The FFmpeg of conda-forge has no Theora encoder.
+        Coded{"theora.ogv", "-i " OASIS_SOURCE_DIR "/tests/clips/theora.ogv -map 1:v -c copy"},
+        Coded{"lossless.mkv", "-c:v ffv1"}, Coded{"stream.h264", "-c:v libx264 -g 20"},
         Coded{"refreshed.mkv", "-c:v libx264 -x264-params intra-refresh=1:keyint=20",
               /*sought=*/false},
         Coded{"one_group.mp4", "-c:v libx264 -g 1000 -sc_threshold 0", /*sought=*/false},

@@ -25,11 +25,12 @@ class VideoWriterTest : public MediaTest {
     return values;
   }
 
-  static void expect_same_times(const std::string& in, const std::string& out, double tick) {
+  static void expect_same_times(const std::string& in, const std::string& out, double tick,
+                                double shift = 0) {
     const auto before = times(in), after = times(out);
     ASSERT_EQ(before.size(), after.size()) << in;
     for (std::size_t i = 0; i < before.size(); ++i) {
-      ASSERT_NEAR(before[i], after[i], tick * 1.01) << in << " frame " << i;
+      ASSERT_NEAR(before[i] - shift, after[i], tick * 1.01) << in << " frame " << i;
     }
   }
 
@@ -189,7 +190,7 @@ TEST_F(VideoWriterTest, RefusesToOverwriteAndToWriteOntoTheInput) {
   EXPECT_EQ(code(at("there.mp4")), ExitCode::usage);
   EXPECT_EQ(code(at("a.avi")), ExitCode::usage);
   options.codec = "ffv1";
-  EXPECT_EQ(code(at("a.mp4")), ExitCode::usage);
+  EXPECT_EQ(code(at("a.webm")), ExitCode::usage);
   options.codec = "";
   EXPECT_EQ(code(at("missing/a.mp4")), ExitCode::usage);
   options.overwrite = true;
@@ -231,10 +232,12 @@ TEST_F(VideoWriterTest, OddFilesKeepTimesSoundAndSize) {
     const std::string in = folder + "/" + name, out = at(name);
     copy(in, out);
     const bool matroska = name.find(".mkv") != std::string::npos;
-    expect_same_times(in, out, matroska ? 0.001 : 1e-6);
+    // The output starts where the input does. Newer FFmpeg puts that after the lead-in of Opus.
+    const double start = matroska ? std::stod(probe(in, "format=start_time")) : 0;
+    expect_same_times(in, out, matroska ? 0.001 : 1e-6, std::max(start, 0.0));
     if (name.find("vfr") != std::string::npos) continue;
     EXPECT_EQ(packets(in, "a:0"), packets(out, "a:0")) << name;
-    EXPECT_NEAR(offset(in), offset(out), 0.001) << name;
+    EXPECT_NEAR(offset(in), offset(out), 0.001 + 1e-9) << name;  // one tick of Matroska
   }
 }
 

@@ -37,7 +37,11 @@ class StreamCopierTest : public MediaTest {
 
   /// When a file ends. Sound may begin before 0, where nobody hears it.
   static double end(const std::string& path) {
-    const std::string start = probe(path, "format=start_time");
+    // The duration of Matroska includes that part, but newer FFmpeg's start time does not.
+    const std::string start =
+        path.ends_with(".mkv")
+            ? probe(path, "packet=pts_time", "-select_streams a:0 -read_intervals %+#1")
+            : probe(path, "format=start_time");
     return number(path, "format=duration") + (start.starts_with('-') ? std::stod(start) : 0);
   }
 
@@ -234,9 +238,7 @@ TEST_F(StreamCopierTest, SoundBeforeTheCutStaysUnheard) {
 }
 
 TEST_F(StreamCopierTest, DamagedSoundIsLeftOutAndTheRestKept) {
-  const std::string whole = make("whole.ts", std::string(kPicture) +
-                                                 "-f lavfi -i sine=d=1 -c:v libx264 -pix_fmt "
-                                                 "yuv420p -g 12 -c:a aac");
+  const std::string whole = committed("broadcast.ts");  // FFmpeg versions interleave differently
   std::string bytes = test::read_file(whole);
   constexpr std::size_t kPacket = 188;
   const std::size_t count = bytes.size() / kPacket;

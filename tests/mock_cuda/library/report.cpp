@@ -14,6 +14,7 @@
 #include <unordered_map>
 
 #include "call_stack.h"
+#include "main_thread.h"
 #include "settings.h"
 #include "state.h"
 
@@ -88,7 +89,7 @@ void count_launch(const std::string& kernel) {
 void count_synchronisation() {
   const auto held = lock();
   count("synchronisations");
-  if (gettid() == getpid()) count("synchronisations, main thread");
+  if (on_main_thread()) count("synchronisations, main thread");
   ++tables().sync[call_stack()];
 }
 

@@ -1,9 +1,8 @@
 // The CUDA runtime: streams and events. All work is complete as soon as it is queued.
-#include <unistd.h>
-
 #include <chrono>
 #include <utility>
 
+#include "main_thread.h"
 #include "runtime_status.h"
 #include "state.h"
 
@@ -81,7 +80,7 @@ cudaError_t cudaEventSynchronize(cudaEvent_t) {
   // Apart from the main thread only oasis-infer's writer waits for events, once before each frame.
   const double now = mock::thread_seconds();
   thread_local double previous = now;
-  if (gettid() != getpid()) {
+  if (!mock::on_main_thread()) {
     mock::count("CPU ms, writer thread", 1e3 * (now - std::exchange(previous, now)));
   }
   return synchronised();
