@@ -46,9 +46,20 @@ install(CODE "
                     WORKING_DIRECTORY \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/lib/oasis\" COMMAND_ERROR_IS_FATAL ANY)
   endif()")
 
-# The component "system" adds all that the programs load of the system, apart from the C and C++ libraries.
-install(RUNTIME_DEPENDENCY_SET oasis_programs DESTINATION lib/oasis COMPONENT system EXCLUDE_FROM_ALL
-        PRE_EXCLUDE_REGEXES ${bundled} "^(ld-linux|lib(c|m|dl|rt|pthread|resolv|mvec|stdc[+][+]|gcc_s)[.])")
+# The component "system" adds all that the programs load of the system, apart from the C and C++ libraries. The C++
+# library of conda-forge is newer than that of the systems that it builds for, so it goes along. No system has the
+# libraries of a conda-forge build, so there every installation includes this component.
+set(system_names "c|m|dl|rt|pthread|resolv|mvec|util")
+set(search_folders)
+set(optional)
+if(conda_prefix)
+  set(search_folders DIRECTORIES ${conda_prefix}/lib)
+else()
+  set(optional EXCLUDE_FROM_ALL)
+  string(APPEND system_names "|stdc[+][+]|gcc_s")
+endif()
+install(RUNTIME_DEPENDENCY_SET oasis_programs DESTINATION lib/oasis COMPONENT system ${optional}
+        PRE_EXCLUDE_REGEXES ${bundled} "^(ld-linux|lib(${system_names})[.])" ${search_folders})
 
 # Each wheel's RECORD lists its files. Wheels keep their licences in different places.
 file(GLOB records ${wheels_root}/torch-*.dist-info/RECORD ${wheels_root}/nvidia_*.dist-info/RECORD)

@@ -15,6 +15,15 @@ conda_program() {
   return 1
 }
 
+# They are only in the downloaded packages, and scripts/package ships them.
+keep_licences() {
+  local licences
+  mkdir -p "$1/licences"
+  while IFS= read -r -d '' licences; do
+    cp -rL "$licences" "$1/licences/$(basename "${licences%/info/licenses}")"
+  done < <(find "$1.packages" -path '*/info/licenses' -prune -print0 2> /dev/null)
+}
+
 provide_conda_environment() {
   local prefix packages lock log; prefix=$(conda_prefix)
   if ! has_conda_environment; then
@@ -28,6 +37,7 @@ provide_conda_environment() {
       log=$(CONDA_PKGS_DIRS=$prefix.packages CONDA_REGISTER_ENVS=false MAMBA_REGISTER_ENVS=false \
               "$(conda_program)" create -y -q -p "$prefix" --override-channels -c conda-forge "${packages[@]}" 2>&1) \
         || { tail -n 20 <<< "$log" >&2; die "the conda-forge environment was not created. Run scripts/setup again; it keeps the downloads."; }
+      keep_licences "$prefix"
       touch "$prefix/complete"
       rm -rf "$prefix.packages"
     fi

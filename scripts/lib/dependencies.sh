@@ -1,7 +1,8 @@
 # shellcheck shell=bash
 # Whether the compiler and the libraries come from the system or from conda-forge.
 
-readonly conda_record=build/conda-prefix # exists if scripts/setup chose conda-forge
+# Exists if scripts/setup chose conda-forge. scripts/package has folders of its own.
+conda_record() { echo "${OASIS_SETUP_FOLDER:-build}/conda-prefix"; }
 
 # The minor number of glibc 2, which dates the distribution: 28 is RHEL 8, 35 Ubuntu 22.04, 36 Debian 12.
 glibc_version() {
@@ -34,7 +35,7 @@ choose_dependencies() {
     system | conda) dependencies=$OASIS_DEPS reason="OASIS_DEPS=$OASIS_DEPS" ;;
     '')
       dependencies=conda
-      if [ -e $conda_record ]; then reason="build/ uses it already"; else reason=$(why_not_apt "$@"); fi
+      if [ -e "$(conda_record)" ]; then reason="build/ uses it already"; else reason=$(why_not_apt "$@"); fi
       [ -n "$reason" ] || dependencies=system reason="apt has them" ;;
     *) die "OASIS_DEPS is '$OASIS_DEPS'; set it to system or conda." ;;
   esac
@@ -52,11 +53,11 @@ choose_dependencies() {
 provide_dependencies() {
   if [ "$dependencies" = system ]; then
     install_packages "$@" || die "the Debian packages are not installed. OASIS_DEPS=conda needs no root."
-    rm -f $conda_record
+    rm -f "$(conda_record)"
   else
     provide_conda_environment
-    mkdir -p build
-    conda_prefix > $conda_record
+    mkdir -p "$(dirname "$(conda_record)")"
+    conda_prefix > "$(conda_record)"
   fi
   use_dependencies
 }
@@ -79,8 +80,8 @@ leave_conda_environments() {
 # Makes this script and its children use the tools that scripts/setup chose.
 use_dependencies() {
   leave_conda_environments
-  [ -e $conda_record ] || return 0
-  local prefix; prefix=$(< $conda_record)
+  [ -e "$(conda_record)" ] || return 0
+  local prefix; prefix=$(< "$(conda_record)")
   # Cluster modules set these for the system's compiler.
   unset {C,CXX,CPP,LD}FLAGS CPATH CPLUS_INCLUDE_PATH LIBRARY_PATH {CMAKE_PREFIX,PKG_CONFIG}_PATH PYTHONHOME PYTHONPATH
   export PATH=$prefix/bin:$PATH CXX=$prefix/bin/x86_64-conda-linux-gnu-g++
