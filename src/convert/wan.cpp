@@ -11,6 +11,7 @@
 #include "catalogue/install.h"
 #include "checkpoint/mapped_file.h"
 #include "checkpoint/safetensors.h"
+#include "checkpoint/scaled_weights.h"
 #include "checkpoint/strict_json.h"
 #include "checkpoint/weights_file.h"
 #include "convert/credit.h"
@@ -136,6 +137,7 @@ void convert_dit(const WanOptions& options, const fs::path& folder,
                  model::ModelDescription& about) {
   const fs::path path = transformer_path(options.dit);
   Source source = open_source("DiT", path);
+  source.tensors = checkpoint::ScaledWeights(std::move(source.tensors), path).values();
   const bool diffusers = std::any_of(source.tensors.begin(), source.tensors.end(), [](auto& entry) {
     return entry.first.find(".attn1.to_q.") != std::string::npos;
   });
@@ -209,7 +211,9 @@ void convert_taehv(const WanOptions& options, const fs::path& folder,
 
 void convert_prompt(const WanOptions& options, const fs::path& folder,
                     model::ModelDescription& about) {
-  const Source source = open_source("umT5", options.t5);
+  Source source = open_source("umT5", options.t5);
+  const checkpoint::ScaledWeights weights(std::move(source.tensors), source.path);
+  source.tensors = weights.stored();
   const bool official = source.tensors.contains("token_embedding.weight");
   StateDict used;
   at::Tensor last;
@@ -218,13 +222,15 @@ void convert_prompt(const WanOptions& options, const fs::path& folder,
     checkpoint::release_mapped_pages(last);
     const auto found = source.tensors.find(name);
     last = found == source.tensors.end() ? at::Tensor() : found->second;
-    if (last.defined()) used.emplace(name, last);
-    return last;
+    if (!last.defined()) return last;
+    used.emplace(name, last);
+    return weights.value(name);
   };
   at::Tensor context;
   try {
     context = model::empty_prompt_context(
         fetch, official ? model::T5Naming::official : model::T5Naming::transformers);
+    model::refuse_unknown_t5_tensors(source.tensors);
   } catch (const Error& error) {
     throw unreadable(source.path, "{}", error.what());
   }

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <string>
 
 #include "checkpoint/safetensors.h"
@@ -127,6 +128,25 @@ TEST_F(DitLoraTest, ReadsAlphaWhereOthersKeepIt) {
     names[std::string("transformer.") + layer + ".alpha"] = at::full({}, 6.0);
   }
   EXPECT_LT(difference(written(names)), 1e-5);
+}
+
+TEST_F(DitLoraTest, ReadsTheSettingsOfPeft) {
+  lora_.alpha = 4;
+  const StateDict names = published_lora(lora_, DitNaming::diffusers);
+  lora_.alpha = 6;
+  for (const char* settings : {R"({"r": 4, "lora_alpha": 6, "alpha_pattern": {}})",
+                               R"({"r": 4, "lora_alpha": 3, "use_rslora": true})",
+                               R"({"r": 8, "lora_alpha": 6, "rank_pattern": {".*": 4}})",
+                               R"({"lora_alpha": 1, "alpha_pattern": {"to_q": 6, "q": 2,
+                                   "^blocks.1.(attn2|ffn).*": 6}})"}) {
+    EXPECT_LT(difference(written(names, {{"lora_adapter_metadata", settings}})), 1e-5) << settings;
+    std::ofstream(folder_ / "adapter_config.json") << settings;
+    checkpoint::write_safetensors(folder_ / "adapter_model.safetensors", names);
+    EXPECT_LT(difference(read_lora(folder_ / "adapter_model.safetensors")), 1e-5) << settings;
+    EXPECT_GT(difference(written(names)), 0.1) << "another file's settings do not apply";
+  }
+  EXPECT_THROW(written(names, {{"lora_adapter_metadata", R"({"alpha_pattern": {"(": 1}})"}}),
+               Error);
 }
 
 /// The tensors of `lora_`, whose scale is 1.5, as other programs name them: A, B and alpha.

@@ -8,8 +8,8 @@
 #include <set>
 
 #include "checkpoint/safetensors.h"
-#include "checkpoint/strict_json.h"
 #include "checkpoint/weights_file.h"
+#include "model/wan/lora_scale.h"
 #include "oasis/core/error.h"
 
 namespace oasis::model {
@@ -43,8 +43,8 @@ constexpr Ending kEndings[] = {
     {".diff_b", ".bias"},
 };
 
-/// The layer and part of a tensor by the name that any program gives it; an empty layer for others.
-std::pair<std::string, std::string_view> official_place(std::string_view name) {
+/// The layer, as the file calls it, and the part of a tensor; an empty layer for others.
+std::pair<std::string, std::string_view> place_in_file(std::string_view name) {
   const auto* ending =
       std::ranges::find_if(kEndings, [&](const Ending& each) { return name.ends_with(each.text); });
   if (ending == std::end(kEndings)) return {};
@@ -53,7 +53,7 @@ std::pair<std::string, std::string_view> official_place(std::string_view name) {
                                         "lora_unet_", "lora_transformer_"}) {
     if (name.starts_with(prefix)) name.remove_prefix(prefix.size());
   }
-  return {official_dit_layer(name), ending->part};
+  return {std::string(name), ending->part};
 }
 
 /// `name` without `suffix`, or nothing if it ends otherwise.
@@ -61,30 +61,19 @@ std::string before(const std::string& name, const std::string& suffix) {
   return name.ends_with(suffix) ? name.substr(0, name.size() - suffix.size()) : std::string();
 }
 
-/// What a file says of its scale for all layers; 1 if it says nothing.
-double declared_scale(const checkpoint::SafetensorsMetadata& metadata, const std::string& file) {
-  const auto found = metadata.find("lora_adapter_metadata");  // diffusers' save_lora_weights
-  if (found == metadata.end()) return 1;
-  const auto json = checkpoint::parse_strict_json(found->second, file);
-  const auto alpha = json.find("transformer.lora_alpha");
-  const auto rank = json.find("transformer.r");
-  if (alpha == json.end() || rank == json.end()) return 1;
-  if (!alpha->is_number() || !rank->is_number() || rank->get<double>() <= 0) {
-    refuse_lora(fmt::format("{}: its lora_alpha and r are not numbers", file));
-  }
-  return alpha->get<double>() / rank->get<double>();
-}
-
 /// The tensors of a file by their official layers, and its `.alpha` values.
 struct Found {
   StateDict factors, differences;
   std::map<std::string, double> alphas;
+  std::map<std::string, std::string> modules;  ///< the file's own names of the layers
 };
 
 Found sort_tensors(const StateDict& tensors, const std::string& path) {
   Found found;
   for (const auto& [name, tensor] : tensors) {
-    const auto [layer, part] = official_place(name);
+    const auto [module, part] = place_in_file(name);
+    const std::string layer = official_dit_layer(module);
+    found.modules[layer] = module;
     if (layer.empty()) {
       refuse_lora(fmt::format(
           "{}: '{}' is not a LoRA factor of the Wan transformer (expected names such as "
@@ -182,15 +171,16 @@ DitLora read_lora(const std::filesystem::path& path) {
   const bool ours = metadata.contains("alpha") && metadata.contains("rank");
   DitLora lora;
   if (metadata.contains("base")) lora.base = metadata.at("base");
-  const double common = ours ? 1 : declared_scale(metadata, path.string());
+  const LoraScale declared(file, metadata);
   for (auto& [name, tensor] : found.factors) {
     checkpoint::require_finite(name, tensor, path.string());
     const std::string layer = before(name, kB);
     lora.rank = std::max(lora.rank, layer.empty() ? tensor.size(0) : tensor.size(1));
     if (layer.empty() || ours) continue;
     const auto alpha = found.alphas.find(layer);
-    const double scale =
-        alpha == found.alphas.end() ? common : alpha->second / static_cast<double>(tensor.size(1));
+    const double scale = alpha == found.alphas.end()
+                             ? declared.of(found.modules.at(layer), tensor.size(1))
+                             : alpha->second / static_cast<double>(tensor.size(1));
     if (scale != 1) tensor = tensor.to(at::kFloat) * scale;
   }
   lora.alpha = static_cast<double>(lora.rank);

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <array>
+#include <regex>
 #include <string_view>
 #include <utility>
 
@@ -86,6 +87,27 @@ struct TextEncoder {
 };
 
 }  // namespace
+
+void refuse_unknown_t5_tensors(const checkpoint::StateDict& tensors) {
+  constexpr std::size_t longest = 200;
+  static const std::regex weight(
+      R"((token_embedding|norm|shared|encoder\.(embed_tokens|final_layer_norm))"
+      R"(|blocks\.\d+\.(norm[12]|attn\.[qkvo]|ffn\.(gate\.0|fc[12])|pos_embedding\.embedding))"
+      R"(|encoder\.block\.\d+\.layer\.[01]\.(layer_norm|DenseReluDense\.(wi_[01]|wo))"
+      R"(|SelfAttention\.([qkvo]|relative_attention_bias)))\.weight)");
+  // The tokenizer, ComfyUI's stand-in for CLIP's parameter, and the rest of a whole umT5.
+  static const std::regex unrelated(R"(spiece_model|logit_scale|(decoder|lm_head)\..*)");
+  for (const auto& [name, tensor] : tensors) {
+    if (name.size() <= longest && std::regex_match(name, unrelated)) continue;
+    if (name.size() > longest || !std::regex_match(name, weight)) {
+      refuse(name,
+             "is unknown, and may change a weight: use the original file, or ComfyUI's fp16 or "
+             "scaled fp8 one");
+    }
+    if (!tensor.is_floating_point())
+      refuse(name, "is quantised to integers, which is not supported");
+  }
+}
 
 at::Tensor empty_prompt_context(const TensorSource& source, T5Naming naming, std::int64_t layers) {
   const at::NoGradGuard no_grad;

@@ -6,6 +6,8 @@
 #include <functional>
 #include <string>
 
+#include "oasis/checkpoint/state_dict.h"
+
 namespace oasis::model {
 
 /// The two namings of the umT5 encoder's tensors.
@@ -24,5 +26,9 @@ using TensorSource = std::function<at::Tensor(const std::string& name)>;
 /// names a missing or mis-shaped tensor.
 at::Tensor empty_prompt_context(const TensorSource& source, T5Naming naming,
                                 std::int64_t layers = 24);
+
+/// Throws `oasis::Error` (unreadable_input) for a tensor that umT5 has in neither naming, such as a
+/// bias or the data of a quantisation, since ignoring it would give another prompt.
+void refuse_unknown_t5_tensors(const checkpoint::StateDict& tensors);
 
 }  // namespace oasis::model
