@@ -233,6 +233,20 @@ weights:                         # for training and evaluation
         size: 553433881
         sha256: 397923af8e79cdbb6a7127f12361acd7a2f83e06b05044ddf496e83de57a5bf0
         from: https://download.pytorch.org/models/vgg16-397923af.pth
+  dists:
+    summary: "DISTS, for the dists metric. Needs lpips-vgg too."
+    author: "Keyan Ding et al."
+    licence: MIT
+    files:
+      - name: DISTS_weights-f5e65c96.pth
+        size: 12288
+        sha256: f5e65c96230b7f6ca995691647d482237e4cab8a50c5c4a5784f219ef0748218
+        member: DISTS_pytorch/weights.pt
+        archive:
+          name: DISTS_pytorch-0.1-py3-none-any.whl
+          size: 20501
+          sha256: 73e54ce13e7cf3ca962ee8e433d129884ec3dc75e00a27af90525e1da760ac61
+          from: "pypi:DISTS-pytorch==0.1"
   raft:
     summary: "RAFT optical flow, for the warp loss (eq. 10) and the ewarp metric."
     author: "Zachary Teed, Jia Deng"

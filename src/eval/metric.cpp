@@ -16,8 +16,8 @@ namespace oasis::eval {
 
 // What describes the metrics, each defined in a file of eval/metrics/.
 using DescribeMetric = Metric(const std::string& name, const Protocol& protocol);
-DescribeMetric psnr_metric, ssim_metric, lpips_metric, clip_iqa_metric, dover_metric, ewarp_metric,
-    luma_pulse_metric, colour_drift_metric, colour_shift_metric, edges_metric;
+DescribeMetric psnr_metric, ssim_metric, lpips_metric, dists_metric, clip_iqa_metric, dover_metric,
+    ewarp_metric, luma_pulse_metric, colour_drift_metric, colour_shift_metric, edges_metric;
 
 namespace {
 
@@ -29,6 +29,7 @@ constexpr std::pair<const char*, DescribeMetric*> kMetrics[] = {
     {"ssim_y", ssim_metric},
     {"lpips", lpips_metric},
     {"lpips_vgg", lpips_metric},
+    {"dists", dists_metric},
     {"clipiqa", clip_iqa_metric},
     {"dover", dover_metric},
     {"ewarp", ewarp_metric},

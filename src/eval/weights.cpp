@@ -24,10 +24,14 @@ std::string weights_help() {
       text += fmt::format("\n{}: needs no weights\n", metric.name);
       continue;
     }
-    text += fmt::format("\n{}: oasis-models get {}\n", metric.name, files.front().entry);
+    const auto entries = weights_of({metric.name}, {});
+    text += fmt::format("\n{}: oasis-models get {}\n", metric.name, fmt::join(entries, " "));
     for (const auto& file : files) text += fmt::format("  {}\n", fmt::join(file.names, " or "));
-    for (const auto& file : all.at(files.front().entry).sources.front()) {
-      text += fmt::format("  source: {}\n    sha256 {}\n", file.from, file.sha256);
+    for (const auto& entry : entries) {
+      for (const auto& file : all.at(entry).sources.front()) {
+        text += fmt::format("  source: {}\n    sha256 {}\n",
+                            (file.archive ? *file.archive : file).from, file.sha256);
+      }
     }
   }
   return text;

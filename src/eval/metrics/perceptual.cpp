@@ -1,11 +1,11 @@
-#include "losses/lpips.h"
-
 #include <ATen/TensorOperators.h>
 #include <fmt/format.h>
 
 #include "checkpoint/weights_file.h"
 #include "eval/frame_stream.h"
 #include "eval/metric.h"
+#include "losses/lpips.h"
+#include "metrics/dists.h"
 #include "oasis/core/error.h"
 
 namespace oasis::eval {
@@ -23,6 +23,23 @@ at::Tensor network_input(const at::Tensor& frame, std::int64_t border, c10::Devi
   return to_unit_range(part.unsqueeze(0).to(device)) * 2.0 - 1.0;
 }
 
+const WeightFile kVggFile = {"lpips-vgg", {"vgg16-397923af.pth", "vgg16-397923af.safetensors"}};
+
+/// `files`: the network's trunk and its own layers.
+template <typename Network>
+MakeMeter distance_meter(const std::string& name, std::shared_ptr<Network> network,
+                         const std::vector<std::filesystem::path>& files, std::int64_t border,
+                         c10::Device device) {
+  network->load(checkpoint::load_weights(files[0]), checkpoint::load_weights(files[1]),
+                files[0].string());
+  return mean_over_frames(name, [=](const FramePair& pair) {
+    return network
+        ->forward(network_input(pair.output, border, device),
+                  network_input(pair.reference, border, device))
+        .template item<double>();
+  });
+}
+
 }  // namespace
 
 /// `lpips` (AlexNet) and `lpips_vgg`.
@@ -35,7 +52,7 @@ Metric lpips_metric(const std::string& name, const Protocol& protocol) {
   metric.needs_reference = true;
   if (vgg) {
     metric.files = {
-        {"lpips-vgg", {"vgg16-397923af.pth", "vgg16-397923af.safetensors"}},
+        kVggFile,
         {"lpips-vgg",
          {"LPIPS_v0.1_vgg-a78928a0.pth", "vgg.pth", "LPIPS_v0.1_vgg-a78928a0.safetensors"}}};
   } else {
@@ -45,16 +62,22 @@ Metric lpips_metric(const std::string& name, const Protocol& protocol) {
          {"LPIPS_v0.1_alex-df73285e.pth", "alex.pth", "LPIPS_v0.1_alex-df73285e.safetensors"}}};
   }
   metric.load = [=, border = protocol.border](const auto& files, c10::Device device) {
-    auto network = std::make_shared<losses::Lpips>(
-        vgg ? losses::LpipsNet::vgg : losses::LpipsNet::alex, device);
-    network->load(checkpoint::load_weights(files[0]), checkpoint::load_weights(files[1]),
-                  files[0].string());
-    return mean_over_frames(name, [=](const FramePair& pair) {
-      return network
-          ->forward(network_input(pair.output, border, device),
-                    network_input(pair.reference, border, device))
-          .template item<double>();
-    });
+    const auto net = vgg ? losses::LpipsNet::vgg : losses::LpipsNet::alex;
+    return distance_meter(name, std::make_shared<losses::Lpips>(net, device), files, border,
+                          device);
+  };
+  return metric;
+}
+
+Metric dists_metric(const std::string& name, const Protocol& protocol) {
+  Metric metric;
+  metric.columns = {{name, "DISTS", "", "VGG-16, at full resolution", false, 4}};
+  metric.usual = false;
+  metric.needs_reference = true;
+  metric.files = {kVggFile,
+                  {"dists", {"DISTS_weights-f5e65c96.pth", "DISTS_weights-f5e65c96.safetensors"}}};
+  metric.load = [=, border = protocol.border](const auto& files, c10::Device device) {
+    return distance_meter(name, std::make_shared<metrics::Dists>(device), files, border, device);
   };
   return metric;
 }

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <ATen/core/Tensor.h>
+#include <c10/core/Device.h>
+
+#include <string>
+
+#include "oasis/checkpoint/state_dict.h"
+#include "oasis/nn/named_tensors.h"
+
+namespace oasis::metrics {
+
+/// DISTS (Ding et al., "Image Quality Assessment: Unifying Structure and Texture Similarity",
+/// arXiv 2004.07728): compares the means and the covariances of VGG-16's features, with L2 pooling
+/// in place of max pooling. In float32.
+class Dists {
+ public:
+  /// Parameters are allocated without values: `load` them.
+  explicit Dists(c10::Device device);
+
+  /// `trunk`: torchvision's VGG-16. `head`: the authors' `alpha` and `beta`. Throws as
+  /// `checkpoint::load_strictly`.
+  void load(const checkpoint::StateDict& trunk, const checkpoint::StateDict& head,
+            const std::string& what);
+
+  /// Images `[N, 3, H, W]` of one size, in [-1, 1] -> distances `[N]`.
+  at::Tensor forward(const at::Tensor& output, const at::Tensor& reference) const;
+
+ private:
+  nn::NamedTensors trunk_;  ///< weight and bias of each convolution
+  nn::NamedTensors head_;   ///< the weights of the means, then those of the covariances
+};
+
+}  // namespace oasis::metrics
