@@ -32,7 +32,6 @@ batch:
   micro: 2
 
 data:
-  train: data/train
   # validation: data/val
   hdr: skip
   stills: motion

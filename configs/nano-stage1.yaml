@@ -12,7 +12,6 @@ precision: auto
 train: {parts: all, steps: 800, save_every: 200, keep_last: 2, validate_every: 400, validation_frames: 5}
 batch: {global: 2, micro: 2}
 data:
-  train: data/train
   stills: motion
   frames: 5
   width: 192

@@ -4,7 +4,7 @@
 # key, including those that only student.yaml and distil-decoder.yaml use.
 output: runs/stage1            # receives checkpoints, log.csv, TensorBoard events, validation
                                # images and the final model/
-start: models/oasis-wan-1.3b   # initial model, created by oasis-convert wan
+start: models/oasis-wan-1.3b   # initial model; converted from the installed Wan2.1 if missing
 projector_init: ridge          # ours: ridge or keep. If the start model's projector is still
                                # random, ridge fits it to the Wan encoder before training and saves
                                # it in that model's folder
@@ -44,13 +44,18 @@ train:
                                # gets no LQ frames, so that it has to use the latent
   validate_every: 1000         # ours: steps between validations
   validation_frames: 17        # ours: frames per validation clip
+  # best_metric: lpips         # ours: selects best/: psnr (default), ssim, lpips or dists
 
 batch:
   global: 8                    # samples per step, summed over all GPUs
   micro: 1                     # samples per forward pass on one GPU; gradients are accumulated
 
 data:
-  train: data/train            # folder of videos, list file, or output of oasis-data pack
+  # train: videos              # folder of videos or frames, list file, or output of oasis-data
+                               # pack; by default data/train if it exists, else videos
+  # train_lq: lq               # LQ partners, if they are not next to the HQ clips
+  # train_list: meta_info.txt  # the clips to take; validation_lq and validation_list likewise
+  # layout: auto               # or frames, photos, pairs, files (docs/datasets.md)
   # validation: data/val       # held-out videos
   hdr: skip                    # ours: PQ and HLG clips: skip, or pass (use the stored values)
   stills: skip                 # ours: photos: skip, still (repeat the image), or motion (simulate

@@ -6,7 +6,8 @@ output: runs/student
 network:                       # size of a new network; with `start`, that model's size is used
   channels: 48                 # channels of each convolution
   layers: 8                    # convolutions between the first and the last
-# start: runs/student/model    # fine-tune this model; the folder of realesr-animevideov3 works too
+  # scale: 4                   # 1, 2, 3 or 4
+# start: realesr-animevideov3  # fine-tune a Compact network: a name, a folder or a weight file
 # teacher: realesrgan-x4plus   # distil any model that oasis-infer accepts: oasis-data pack stores
                                # its outputs, which replace HQ as the targets
 teacher_frames: 17             # frames per sample when the teacher is a multi-frame model
@@ -20,7 +21,7 @@ precision: fp32                # bf16 is slower on most CPUs
 train: {steps: 12000, save_every: 500, keep_last: 2, validate_every: 2000, validation_frames: 5}
 batch: {global: 4, micro: 4}
 data:
-  train: data/train            # videos and photos, or output of oasis-data pack
+  # train: videos              # videos and photos, or output of oasis-data pack
   # validation: data/val
   stills: motion
   frames: 1

@@ -37,7 +37,7 @@ oasis_library(model TENSORS DEPS oasis_flow oasis_frame_ops oasis_nn oasis_check
 oasis_library_name(flashvsr model)
 oasis_library(catalogue TENSORS GLUE DEPS oasis_model oasis_checkpoint oasis_config oasis_core PRIVATE_DEPS CURL::libcurl)
 oasis_library(losses TENSORS GLUE DEPS oasis_flow oasis_nn oasis_checkpoint oasis_core)
-set(data_deps oasis_checkpoint oasis_core)
+set(data_deps oasis_checkpoint oasis_config oasis_core)
 if(OASIS_WITH_MEDIA)
   oasis_library(degrade TENSORS DEPS oasis_config oasis_media oasis_core opencv_core opencv_imgproc)
   list(APPEND data_deps oasis_degrade oasis_media)
@@ -45,7 +45,7 @@ endif()
 oasis_library(data TENSORS DEPS ${data_deps})
 set(routing_deps oasis_model oasis_nn oasis_core)
 if(OASIS_WITH_MEDIA)
-  list(APPEND routing_deps oasis_degrade oasis_media opencv_core opencv_imgproc)
+  list(APPEND routing_deps oasis_data oasis_degrade oasis_media opencv_core opencv_imgproc)
 endif()
 oasis_library(routing TENSORS DEPS ${routing_deps} PRIVATE_DEPS nlohmann_json::nlohmann_json
               GLUE EXCEPT budget_policy head_scores media/pictures)
@@ -74,7 +74,7 @@ if(OASIS_WITH_MEDIA)
   oasis_library(jobs TENSORS GLUE DEPS oasis_infer oasis_catalogue oasis_model oasis_media oasis_core PRIVATE_DEPS oasis_report
                 nlohmann_json::nlohmann_json)
   oasis_library(teach TENSORS GLUE DEPS oasis_jobs oasis_train oasis_infer oasis_core)
-  oasis_library(eval TENSORS DEPS oasis_jobs oasis_infer oasis_catalogue oasis_model oasis_metrics oasis_losses oasis_flow oasis_media oasis_config
+  oasis_library(eval TENSORS DEPS oasis_data oasis_jobs oasis_infer oasis_catalogue oasis_model oasis_metrics oasis_losses oasis_flow oasis_media oasis_config
                 oasis_report oasis_core PRIVATE_DEPS nlohmann_json::nlohmann_json opencv_core opencv_imgproc
                 GLUE EXCEPT frame_stream metrics/ewarp)
 endif()

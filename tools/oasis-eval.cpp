@@ -27,6 +27,7 @@
 #include "jobs/size_request.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 #include "oasis/core/version.h"
 #include "oasis/eval/evaluator.h"
 #include "oasis/eval/results_file.h"
@@ -39,6 +40,8 @@ namespace fs = std::filesystem;
 constexpr const char* kAbout =
     R"(Evaluates upscaled videos with the metrics of video super-resolution papers.
 
+  oasis-eval out.mp4 original.mp4
+      Score a video against its ground truth.
   oasis-eval --model MODEL --dataset UDM10 MVSR4x --output results/
       Upscale test sets, score them, and compare with the published results.
   oasis-eval --output upscaled/ --reference originals/ --html report.html
@@ -149,6 +152,9 @@ bool parse(int argc, char** argv, Options& options) {
   app.add_option("--reference", options.reference,
                  "Ground-truth (HQ) clips, for full-reference metrics")
       ->option_text("PATH");
+  app.add_option("OUTPUT", options.output, "The same as --output")->excludes("--output");
+  app.add_option("REFERENCE", options.reference, "The same as --reference")
+      ->excludes("--reference");
   app.add_option("--input", options.input,
                  "Low-quality (LQ) input clips, for the bicubic images in the HTML report")
       ->option_text("PATH");
@@ -168,7 +174,7 @@ bool parse(int argc, char** argv, Options& options) {
                  "Score only frames A (inclusive) to B (exclusive), counted from 0")
       ->option_text("A:B");
   add_model_options(app, options.sets, color_fix);
-  app.get_option("--model")->excludes("--reference", "--input", "--compare", "--bars");
+  app.get_option("--model")->excludes("--reference", "REFERENCE", "--input", "--compare", "--bars");
   begin_group(app, "Metrics");
   app.add_option("--metrics", metrics,
                  "Comma-separated list of metrics, or all (default: PSNR, SSIM, LPIPS, CLIP-IQA, "
@@ -249,7 +255,9 @@ bool parse(int argc, char** argv, Options& options) {
   }
 
   if (options.output.empty() == options.compare.empty()) {
-    throw Error(ExitCode::usage, "pass either --output or --compare; see oasis-eval --help");
+    throw Error(ExitCode::usage,
+                "pass either --output or --compare, or run oasis-eval OUTPUT REFERENCE; see "
+                "oasis-eval --help");
   }
   if (!upscales && !precision.empty() && precision != "fp32") {
     throw Error(
@@ -266,6 +274,9 @@ bool parse(int argc, char** argv, Options& options) {
   options.sets.model.loading = {evaluation.device, parse_precision(precision, evaluation.device)};
   evaluation.metrics = eval::select_metrics(metrics);
   evaluation.protocol = eval::load_protocol(protocol, changes);
+  if (metrics.empty() && options.bars.empty() && !options.output.empty()) {
+    log::info("protocol {}; default metrics: {}", protocol, fmt::join(evaluation.metrics, ", "));
+  }
   evaluation.deviations = eval::deviations(eval::load_protocol(protocol), evaluation.protocol);
   if (!frames.empty()) {
     evaluation.frames = media::parse_frame_range(frames);
@@ -397,8 +408,6 @@ int run(int argc, char** argv) {
 }  // namespace oasis::cli
 
 int main(int argc, char** argv) {
-  return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
-                            "omit the metrics that use neural networks, or lower --threads");
   return oasis::run_program([&] { return oasis::cli::run(argc, argv); },
                             "omit the metrics that use neural networks, or lower --threads; with "
                             "--model, choose a smaller --chunk or --tile");

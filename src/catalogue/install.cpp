@@ -243,6 +243,20 @@ model::ModelFolder find_model(const std::string& name, const FetchOptions& optio
                            : model::model_at(model_folder(name, options));
 }
 
+std::string describe_download(const std::set<std::string>& names) {
+  const auto catalogue = Catalogue::load();
+  std::int64_t bytes = 0;
+  bool complete = true;
+  for (const std::string& name : names) {
+    const Entry& entry = catalogue.at(name);
+    const std::int64_t size = entry.sources.empty() ? 0 : download_size(entry.sources.front());
+    complete = complete && size > 0;
+    bytes += size;
+  }
+  if (bytes == 0) return "files of unknown size";
+  return (complete ? "" : "at least ") + format_size(bytes);
+}
+
 bool has_denoise(const std::string& name) {
   std::error_code error;
   if (fs::exists(fs::path(name) / "model.yaml", error)) return false;

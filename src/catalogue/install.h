@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -61,6 +62,9 @@ std::vector<std::string> changed_files(const Entry& entry);
 /// Files in the cache of Hugging Face stay there, for other programs. `oasis::Error` (usage) if the
 /// entry was not fetched but ships with the program.
 void remove(const Entry& entry);
+
+/// What fetching these entries would download: "18.1 GB", or "at least 2 MB".
+std::string describe_download(const std::set<std::string>& names);
 
 /// Bytes that an installed entry takes.
 std::int64_t installed_size(const Entry& entry);

@@ -2,14 +2,16 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "data/layout.h"
 #include "media/decode/random_access.h"
 
 namespace oasis::data {
 
-/// One video or photo of a training set.
+/// One video, folder of frames or photo of a training set.
 struct Clip {
   std::filesystem::path path;
   int width = 0;  ///< upright
@@ -19,17 +21,20 @@ struct Clip {
   std::vector<std::int64_t> cuts;  ///< first frames of scenes after the first, ascending
   /// Where a long video can be read from, besides its start; none where a trial gave other frames.
   std::vector<media::KeyFrame> key_frames = {};
+  bool cuts_known = true;    ///< false for a short folder of frames: see `find_cuts`
+  bool deinterlace = false;  ///< it is flagged as interlaced, and its frames are counted afterwards
+  std::shared_ptr<const Clip> lq = {};  ///< the same frames, smaller by the scale or of equal size
 };
 
 /// A file that the index leaves out, and why.
 struct ClipProblem {
-  enum class Kind { unreadable, damaged, too_short, too_small, hdr };
+  enum class Kind { unreadable, damaged, too_short, too_small, hdr, unpaired, mismatched };
   std::filesystem::path path;
   Kind kind = Kind::unreadable;
   std::string detail;
 };
 
-/// "unreadable", "damaged", "too short", "too small" or "HDR".
+/// "unreadable", "damaged", "too short", "too small", "HDR", "unpaired" or "mismatched".
 std::string to_string(ClipProblem::Kind kind);
 
 /// What may be indexed.
@@ -41,6 +46,13 @@ struct IndexOptions {
   bool pass_hdr = false;          ///< take PQ and HLG clips with their values as stored
   int threads = 2;                ///< files looked at at the same time
   bool each_once = false;         ///< a file that a list names twice is one clip, not two
+  DatasetOptions dataset = {};
+  bool pairs = true;  ///< false: only the HQ clip of a pair
+};
+
+/// A sample's extent; 0: no limit.
+struct SampleLimits {
+  std::int64_t frames = 0, width = 0, height = 0;
 };
 
 /// All clips of a training set.
@@ -48,15 +60,22 @@ struct ClipIndex {
   std::vector<Clip> clips;  ///< in order of path, whatever the number of threads
   std::vector<ClipProblem> problems;
   std::int64_t hidden = 0;  ///< files and folders passed over because their names begin with a dot
+  std::string summary = {};         ///< `Dataset::summary`
+  std::int64_t skipped_photos = 0;  ///< without `IndexOptions::stills`
+  /// What at least half of the clips that are too short or too small would allow.
+  SampleLimits fitting = {};
 };
 
-/// Indexes a folder (`core/folder_search.h`), a list (`core/path_list.h`), or one file. Every frame
-/// is decoded once, for its count and the scene cuts, and progress is shown. `cache` is a JSON file
-/// that keeps what was found, after an interruption too; files of the same size and time of change
-/// are not looked at again. Damaged files are listed as problems, never fatal. Throws
-/// `oasis::Error` if `source` is not there.
+/// Indexes a dataset (`find_dataset`). Every frame is decoded once, for its count and the scene
+/// cuts, except in short folders of frames, and progress is shown. `cache` is a JSON file that
+/// keeps what was found, after an interruption too; files of the same size and time of change are
+/// not looked at again. Damaged files and mismatched pairs are listed as problems, never fatal.
+/// Throws as `find_dataset`.
 ClipIndex index_clips(const std::filesystem::path& source, const IndexOptions& options,
                       const std::filesystem::path& cache);
+
+/// Throws `oasis::Error` (usage) that names the pairs whose sizes or lengths do not match, if any.
+void require_matching_pairs(const ClipIndex& index);
 
 /// The scenes of a clip as (first frame, count).
 std::vector<std::pair<std::int64_t, std::int64_t>> scenes_of(const Clip& clip);

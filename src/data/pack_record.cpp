@@ -54,6 +54,11 @@ bool is_unmarked_pack(const fs::path& folder) {
   return !fs::exists(record_of(folder)) && holds_shards(folder);
 }
 
+bool predates_layouts(const fs::path& folder) {
+  return fs::exists(record_of(folder)) && holds_shards(folder) &&
+         !read_record(record_of(folder)).contains(kLayoutSetting);
+}
+
 void require_same_settings(const fs::path& folder, const PackSettings& settings) {
   const fs::path path = record_of(folder);
   if (is_unmarked_pack(folder)) {

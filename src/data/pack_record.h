@@ -15,6 +15,12 @@ using PackSettings = std::map<std::string, std::string>;
 /// that did not note it.
 void require_same_settings(const std::filesystem::path& folder, const PackSettings& settings);
 
+/// The key of a layout other than `files`.
+constexpr const char* kLayoutSetting = "data.layout";
+
+/// Whether the folder holds samples, and a record without `kLayoutSetting`.
+bool predates_layouts(const std::filesystem::path& folder);
+
 /// Whether the folder holds samples and does not say what they were made from.
 bool is_unmarked_pack(const std::filesystem::path& folder);
 

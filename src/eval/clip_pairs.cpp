@@ -4,14 +4,11 @@
 
 #include <algorithm>
 #include <map>
-#include <regex>
 #include <set>
 #include <utility>
 
-#include "core/files/folder_search.h"
-#include "core/files/path_list.h"
-#include "eval/image_sequence.h"
-#include "media/file_kind.h"
+#include "data/media/clip_search.h"
+#include "data/media/name_marks.h"
 #include "media/image/picture_folder.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -21,91 +18,59 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string folder_name(const fs::path& folder) {
-  const fs::path plain = fs::absolute(folder).lexically_normal();
-  return plain.has_filename() ? plain.filename().string() : plain.parent_path().filename().string();
-}
-
-ClipPath clip_at(const fs::path& path) {
-  return {fs::is_directory(path) ? folder_name(path) : path.stem().string(), path};
-}
-
-std::vector<ClipPath> clips_of_list(const fs::path& list) {
-  std::vector<ClipPath> clips;
-  std::set<fs::path> seen;
-  for (const ListedPath& file : read_path_list(list)) {
-    if (seen.insert(file.path.lexically_normal()).second) clips.push_back(clip_at(file.path));
-  }
-  return clips;
-}
-
-// The videos and the folders of images; without them the folder itself, if it holds images.
-std::vector<ClipPath> clips_in(const fs::path& folder) {
-  const FolderContent content = read_folder(folder);
-  for (const fs::path& path : content.unreadable) log::warn("{} cannot be read", path.string());
-  std::vector<ClipPath> clips;
-  for (const fs::path& file : content.files) {
-    if (media::is_video_file(file)) clips.push_back(clip_at(file));
-  }
-  for (const fs::path& inner : content.folders) {
-    if (!images_of(inner).empty()) clips.push_back({inner.filename().string(), inner});
-  }
-  if (clips.empty() && !images_of(folder).empty()) clips.push_back(clip_at(folder));
-  return clips;
-}
-
-std::vector<ClipPath> find_clips(const fs::path& path) {
+data::FoundClips find_clips(const fs::path& path) {
+  if (path.empty()) return {};
   std::error_code error;
   if (!fs::exists(path, error)) {
     throw Error(ExitCode::unreadable_input, fmt::format("{} does not exist", path.string()));
   }
-  const bool folder = fs::is_directory(path, error);
-  std::vector<ClipPath> clips = folder               ? clips_in(path)
-                                : is_path_list(path) ? clips_of_list(path)
-                                                     : std::vector{clip_at(path)};
-  if (clips.empty()) {
+  data::FoundClips found = data::search_clips(path);
+  for (const fs::path& each : found.unreadable) {
+    log::warn("{} cannot be read, or holds no clip", each.string());
+  }
+  std::set<fs::path> seen;
+  std::erase_if(found.clips, [&seen](const data::FoundClip& clip) {
+    return !seen.insert(clip.path.lexically_normal()).second;
+  });
+  if (found.clips.empty()) {
     throw Error(ExitCode::unreadable_input,
                 fmt::format("{} {} no videos, images or image sequences", path.string(),
-                            folder ? "contains" : "lists"));
+                            fs::is_directory(path, error) ? "contains" : "lists"));
   }
+  return found;
+}
+
+template <typename Clip>
+std::set<std::string> names_of(const std::vector<Clip>& clips) {
+  std::set<std::string> names;
+  for (const Clip& clip : clips) names.insert(clip.name);
+  return names;
+}
+
+// Images beside videos are mostly thumbnails: they count only if the other side has them too.
+void drop_loose_images(data::FoundClips& side, const data::FoundClips& other) {
+  const auto is_photo = [](const auto& clip) { return clip.kind == data::FoundClip::Kind::photo; };
+  if (std::ranges::none_of(side.clips, &data::FoundClip::loose) ||
+      (other.clips.empty() && std::ranges::all_of(side.clips, is_photo))) {
+    return;
+  }
+  const auto partners = data::match_names(names_of(side.clips), names_of(other.clips));
+  std::erase_if(side.clips, [&](const data::FoundClip& clip) {
+    const bool dropped = clip.loose && !partners.contains(clip.name);
+    if (dropped) side.other_files += std::max<std::int64_t>(clip.images, 1);
+    return dropped;
+  });
+}
+
+std::vector<ClipPath> in_natural_order(const data::FoundClips& found) {
+  std::vector<ClipPath> clips;
+  clips.reserve(found.clips.size());
+  for (const data::FoundClip& clip : found.clips) clips.push_back({clip.name, clip.path});
   std::sort(clips.begin(), clips.end(), [](const ClipPath& a, const ClipPath& b) {
     if (a.name != b.name) return media::natural_less(a.name, b.name);
     return a.path < b.path;
   });
   return clips;
-}
-
-// Puts the pictures of a folder in its place where they are single ones; if they are so on one
-// side, then on all, and where a side has a video they are frames.
-void take_single_pictures(const std::vector<std::vector<ClipPath>*>& sides) {
-  const bool one_each =
-      std::all_of(sides.begin(), sides.end(), [](const auto* clips) { return clips->size() <= 1; });
-  const auto place_of = [&](const ClipPath& clip) { return one_each ? "" : clip.name + "/"; };
-  std::set<std::string> single, moving;
-  for (const auto* clips : sides) {
-    for (const ClipPath& clip : *clips) {
-      if (!fs::is_directory(clip.path)) {
-        moving.insert(place_of(clip));
-      } else if (are_single_pictures(images_of(clip.path))) {
-        single.insert(place_of(clip));
-      }
-    }
-  }
-  for (const std::string& place : moving) single.erase(place);
-  if (single.empty()) return;
-  for (auto* clips : sides) {
-    std::vector<ClipPath> parts;
-    for (const ClipPath& clip : *clips) {
-      if (!fs::is_directory(clip.path) || !single.contains(place_of(clip))) {
-        parts.push_back(clip);
-        continue;
-      }
-      for (const fs::path& image : images_of(clip.path)) {
-        parts.push_back({place_of(clip) + image.stem().string(), image});
-      }
-    }
-    *clips = std::move(parts);
-  }
 }
 
 using PathsByName = std::map<std::string, fs::path>;
@@ -123,71 +88,37 @@ PathsByName by_name(const std::vector<ClipPath>& clips, std::map<std::string, st
   return result;
 }
 
-// Whether `longer` is `shorter` and an appendix: "_x4", ".gt", " (2)", or "x4" alone. Letters of
-// other alphabets than ours begin none.
-bool has_appendix(const std::string& longer, const std::string& shorter) {
-  static const std::regex appendix(R"([xX]\d+|([xX]\d+)?[^0-9A-Za-z\x80-\xff][\s\S]*)");
-  return longer.starts_with(shorter) && std::regex_match(longer.substr(shorter.size()), appendix);
-}
-
-// The longest name of `clips` to which `longer` adds an appendix; empty: there is none.
-std::string base_of(const std::string& longer, const PathsByName& clips) {
-  std::string base;
-  for (const auto& [name, path] : clips) {
-    if (name.size() > base.size() && has_appendix(longer, name)) base = name;
-  }
-  return base;
-}
-
-// The partner of each name of `ours` among `theirs`: the same name; else one that differs by an
-// appendix (clip1_x4 and clip1, 0801 and 0801x4), where no other name of either side fits too.
-std::map<std::string, std::string> match_names(const PathsByName& ours, const PathsByName& theirs) {
-  std::map<std::string, std::string> partners;
-  PathsByName our_rest = ours, their_rest = theirs;
-  for (const auto& [name, path] : ours) {
-    if (their_rest.erase(name) == 0) continue;
-    our_rest.erase(name);
-    partners[name] = name;
-  }
-  std::set<std::pair<std::string, std::string>> fits;
-  for (const auto& [name, path] : our_rest) fits.emplace(name, base_of(name, their_rest));
-  for (const auto& [name, path] : their_rest) fits.emplace(base_of(name, our_rest), name);
-  std::erase_if(fits, [](const auto& fit) { return fit.first.empty() || fit.second.empty(); });
-  std::map<std::string, int> our_uses, their_uses;
-  for (const auto& [our, their] : fits) {
-    ++our_uses[our];
-    ++their_uses[their];
-  }
-  for (const auto& [our, their] : fits) {
-    if (our_uses[our] == 1 && their_uses[their] == 1) partners[our] = their;
-  }
-  return partners;
-}
-
 }  // namespace
 
 std::vector<ClipPath> list_clips(const fs::path& path) {
-  std::vector<ClipPath> clips = find_clips(path);
-  take_single_pictures({&clips});
-  return clips;
+  data::FoundClips found = find_clips(path);
+  data::split_photo_folders({&found}, data::Layout::automatic, /*single_frames=*/true);
+  drop_loose_images(found, {});
+  return in_natural_order(found);
 }
 
 std::vector<ClipPair> pair_clips(const fs::path& output, const fs::path& reference,
                                  const fs::path& input) {
-  const auto clips_at = [](const fs::path& path) {
-    return path.empty() ? std::vector<ClipPath>() : find_clips(path);
-  };
-  auto outputs = clips_at(output), references = clips_at(reference), inputs = clips_at(input);
-  take_single_pictures({&outputs, &references, &inputs});
+  auto scored = find_clips(output), truth = find_clips(reference), given = find_clips(input);
+  data::split_photo_folders({&truth, &scored, &given}, data::Layout::automatic,
+                            /*single_frames=*/true);
+  drop_loose_images(scored, truth);
+  drop_loose_images(truth, scored);
+  drop_loose_images(given, scored);
+  log::info("found {} in {}{}", data::describe(scored), output.string(),
+            reference.empty()
+                ? ""
+                : fmt::format(", and {} in {}", data::describe(truth), reference.string()));
+  const auto outputs = in_natural_order(scored), references = in_natural_order(truth),
+             inputs = in_natural_order(given);
   std::map<std::string, std::string> twice, unused;
   const auto output_names = by_name(outputs, twice);
   const auto reference_names = by_name(references, twice);
   const auto input_names = by_name(inputs, unused);
-  const auto partners = match_names(output_names, reference_names);
+  const auto partners = data::match_names(names_of(outputs), names_of(references));
   const bool single = outputs.size() == 1 && references.size() <= 1;
   std::vector<ClipPair> pairs;
-  PathsByName paired;
-  std::set<std::string> used;
+  std::set<std::string> paired, used;
   for (const auto& clip : outputs) {
     if (output_names.at(clip.name) != clip.path) continue;  // the second of its name
     ClipPair pair{clip.name, clip.path, {}, {}, ""};
@@ -205,10 +136,10 @@ std::vector<ClipPair> pair_clips(const fs::path& output, const fs::path& referen
     for (const std::string& name : {clip.name, pair.name}) {
       if (twice.contains(name)) pair.problem = twice[name];
     }
-    paired.emplace(pair.name, pair.output);
+    paired.insert(pair.name);
     pairs.push_back(std::move(pair));
   }
-  const auto sources = match_names(paired, input_names);
+  const auto sources = data::match_names(paired, names_of(inputs));
   for (ClipPair& pair : pairs) {
     const auto source = sources.find(pair.name);
     if (source != sources.end()) pair.input = input_names.at(source->second);

@@ -10,6 +10,7 @@
 #include <opencv2/core/version.hpp>
 #include <utility>
 
+#include "catalogue/install.h"
 #include "eval/clip_evaluation.h"
 #include "eval/clip_store.h"
 #include "eval/frame_match.h"
@@ -140,8 +141,9 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
     used.metrics.push_back(name);
     metrics.push_back(std::move(metric));
   }
-  if (weights.absent().size() > 1) {
-    log::info("to download all of them: oasis-models get {}", fmt::join(weights.absent(), " "));
+  if (!weights.absent().empty()) {
+    log::info("to download all of them: oasis-models get {} ({})", fmt::join(weights.absent(), " "),
+              catalogue::describe_download(weights.absent()));
   }
   if (metrics.empty()) {
     throw Error(ExitCode::unreadable_input,

@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <numeric>
 
-#include "eval/image_sequence.h"
+#include "data/media/image_sequence.h"
 
 namespace oasis::eval {
 namespace {
@@ -30,8 +30,8 @@ struct Side {
 
 Side side_of(const fs::path& path) {
   if (!fs::is_directory(path)) return {path, {}, {}};
-  const auto images = images_of(path);
-  return {path, images, frame_numbers(images)};
+  const auto images = data::images_of(path);
+  return {path, images, data::frame_numbers(images)};
 }
 
 bool is_whole(const Numbers& numbers) {

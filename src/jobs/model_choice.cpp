@@ -15,6 +15,7 @@
 
 #include "catalogue/catalogue.h"
 #include "catalogue/install.h"
+#include "catalogue/usual_paths.h"
 #include "core/duration.h"
 #include "core/luma.h"
 #include "core/progress.h"
@@ -98,12 +99,15 @@ class ModelChooser {
       return {kX4Models.fast, "selected by --denoise", ""};
     }
     if (settled) return *settled;
-    if (const auto installed = installed_choice()) return *installed;
-    if (prefers_x2({first_.width, first_.height}, wishes_.output)) {
-      if (const auto x2 = choose_published(kX2Models, patience)) return *x2;
-    }
-    if (const auto x4 = choose_published(kX4Models, patience)) return *x4;
-    return {kShipped, "the bundled model", kForAnimation};
+    std::error_code error;
+    const auto trained = std::filesystem::absolute(catalogue::kFinalModel, error);
+    if (!std::filesystem::exists(trained / "model.yaml", error)) return choose_available(patience);
+    if (options_.device.is_cuda()) return {trained, "the result of stage 2", ""};
+    ModelChoice choice = choose_available(patience);
+    choice.other +=
+        fmt::format("{}--model {} runs the model that you trained, the default on a GPU",
+                    choice.other.empty() ? "" : "; ", catalogue::kFinalModel);
+    return choice;
   }
 
   /// Seconds for all frames. Each model is timed once.
@@ -119,6 +123,15 @@ class ModelChooser {
   }
 
  private:
+  ModelChoice choose_available(double patience) {
+    if (const auto installed = installed_choice()) return *installed;
+    if (prefers_x2({first_.width, first_.height}, wishes_.output)) {
+      if (const auto x2 = choose_published(kX2Models, patience)) return *x2;
+    }
+    if (const auto x4 = choose_published(kX4Models, patience)) return *x4;
+    return {kShipped, "the bundled model", kForAnimation};
+  }
+
   std::optional<ModelChoice> choose_published(const ModelTier& tier, double patience) {
     std::string sharper = fmt::format("--model {} is sharper", tier.sharpest);
     const auto try_sharpest = [&] {

@@ -27,11 +27,12 @@ struct ModelWishes {
 /// Whether an x2 model reaches the requested size.
 bool prefers_x2(Size source, std::optional<Size> output);
 
-/// In this order: what `oasis-models default` was told; a trained OASIS of full size, if one is
-/// installed; the sharpest published model, if it finishes the video `within` so many seconds
-/// (none: ten minutes); a fast general one, behind a denoiser if `first` is noisy; the bundled one.
-/// Published x2 models come before the x4 ones where `prefers_x2`. With `wishes.denoise` only
-/// models that `takes_denoise` are considered. `frames`: of the video, 0 if not known.
+/// In this order: what `oasis-models default` was told; on a GPU, `runs/stage2/model`; a trained
+/// OASIS of full size, if one is installed; the sharpest published model, if it finishes the video
+/// `within` so many seconds (none: ten minutes); a fast general one, behind a denoiser if `first`
+/// is noisy; the bundled one. Published x2 models come before the x4 ones where `prefers_x2`. With
+/// `wishes.denoise` only models that `takes_denoise` are considered. `frames`: of the video, 0 if
+/// not known.
 ///
 /// Downloads published models. After a server has not begun to send one within three seconds, it
 /// says which file to put where, and considers only what is installed. Warns if the chosen model

@@ -49,13 +49,13 @@ ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
            [models, scenes](const at::Tensor& lq) { return enlarge(*scenes, lq); }}};
 }
 
-train::Teacher open_teacher(const std::string& name, c10::Device device) {
+train::Teacher open_teacher(const std::string& name, c10::Device device, std::int64_t scale) {
   ClipTeacher teacher = open_clip_teacher(name, device);
-  if (teacher.scale() != model::kScale) {
+  if (teacher.scale() != scale) {
     throw Error(ExitCode::usage,
-                fmt::format("teacher: {} is an x{} model, but packed samples are x{}; oasis-infer "
-                            "--like distils models of any scale",
-                            name, teacher.scale(), model::kScale));
+                fmt::format("teacher: {} is an x{} model, but the network is x{}: set "
+                            "network.scale, or start from a network of that scale",
+                            name, teacher.scale(), scale));
   }
   return std::move(teacher.clips);
 }

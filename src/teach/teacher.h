@@ -25,8 +25,8 @@ struct ClipTeacher {
 ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
                               std::optional<double> denoise = {});
 
-/// The same for the targets of `oasis-data pack`, which are x4: `oasis::Error` (usage) for a model
+/// The same for the targets of `oasis-data pack`: `oasis::Error` (usage) for a model
 /// of another scale.
-train::Teacher open_teacher(const std::string& name, c10::Device device);
+train::Teacher open_teacher(const std::string& name, c10::Device device, std::int64_t scale = 4);
 
 }  // namespace oasis::teach

@@ -28,27 +28,28 @@ std::string describe_sample_clip(const at::Tensor& clip) {
 
 class CheckedSource : public data::SampleSource {
  public:
-  explicit CheckedSource(std::shared_ptr<const data::SampleSource> source)
-      : source_(std::move(source)) {}
+  CheckedSource(std::shared_ptr<const data::SampleSource> source, std::int64_t scale)
+      : source_(std::move(source)), scale_(scale) {}
 
   data::TrainingSample sample(std::uint64_t uid) const override {
     data::TrainingSample pair = source_->sample(uid);
     pair.uid = uid;
     const at::Tensor &hq = pair.hq, &lq = pair.lq;
     if (is_sample_clip(hq) && is_sample_clip(lq) && hq.size(1) == lq.size(1) &&
-        hq.size(2) == 4 * lq.size(2) && hq.size(3) == 4 * lq.size(3)) {
+        hq.size(2) == scale_ * lq.size(2) && hq.size(3) == scale_ * lq.size(3)) {
       return pair;
     }
     throw Error(
         fmt::format("sample {}: expected float32 CPU tensors hq [3, T, H, W] and lq "
-                    "[3, T, H/4, W/4], but hq is {} and lq is {}",
-                    uid, describe_sample_clip(hq), describe_sample_clip(lq)));
+                    "[3, T, H/{}, W/{}], but hq is {} and lq is {}",
+                    uid, scale_, scale_, describe_sample_clip(hq), describe_sample_clip(lq)));
   }
 
   std::size_t epoch_size() const override { return source_->epoch_size(); }
 
  private:
   std::shared_ptr<const data::SampleSource> source_;
+  std::int64_t scale_;
 };
 
 }  // namespace
@@ -80,11 +81,11 @@ LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& co
 }
 
 std::shared_ptr<const data::SampleSource> checked_source(
-    std::shared_ptr<const data::SampleSource> source) {
+    std::shared_ptr<const data::SampleSource> source, std::int64_t scale) {
   if (source->epoch_size() == 0) {
     throw Error(ExitCode::usage, "Extensions::samples is empty: its epoch_size() is 0");
   }
-  return std::make_shared<CheckedSource>(std::move(source));
+  return std::make_shared<CheckedSource>(std::move(source), scale);
 }
 
 nn::NamedTensors checked_parameters(nn::NamedTensors parameters, c10::Device device) {

@@ -24,7 +24,7 @@ LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& co
 /// The samples of `source` with their numbers filled in; one of another shape or type throws.
 /// Throws `oasis::Error` (usage) if the source is empty.
 std::shared_ptr<const data::SampleSource> checked_source(
-    std::shared_ptr<const data::SampleSource> source);
+    std::shared_ptr<const data::SampleSource> source, std::int64_t scale = 4);
 
 /// Returns `parameters`. Throws `oasis::Error` (usage) if one cannot be trained on `device`, or a
 /// name or tensor occurs twice.

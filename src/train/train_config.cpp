@@ -10,6 +10,7 @@
 #include <type_traits>
 
 #include "catalogue/install.h"
+#include "catalogue/usual_paths.h"
 #include "config/shipped_config.h"
 #include "config/words.h"
 #include "core/files/home_path.h"
@@ -17,6 +18,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/run/missing_files.h"
+#include "train/start_model.h"
 
 namespace oasis::train {
 namespace {
@@ -24,8 +26,6 @@ namespace {
 using config::ConfigNode;
 namespace fs = std::filesystem;
 using Missing = std::vector<MissingFile>;
-
-constexpr const char* kWan = "wan2.1-t2v-1.3b wan2.1-umt5";  // of the catalogue
 
 // `read` replaces a value, its default, by that of the file if there is one.
 
@@ -91,9 +91,30 @@ fs::path published_weights(const ConfigNode& node, const std::string& key, const
   return fetched;
 }
 
+/// `NAME_lq` and `NAME_list`.
+data::DatasetOptions read_dataset_options(const ConfigNode& node, const std::string& name,
+                                          const DataConfig& config) {
+  data::DatasetOptions options;
+  for (const auto& [key, path] :
+       {std::pair{name + "_lq", &options.lq}, {name + "_list", &options.list}}) {
+    if (!node.has(key)) continue;
+    *path = path_from(node.text(key));
+    if (!fs::exists(*path)) node.fail(key, fmt::format("{} does not exist", path->string()));
+    if (name == "validation" && config.validation.empty())
+      node.fail(key, "set data.validation too");
+    if (config.layout == data::Layout::files) node.fail(key, "it cannot go with layout: files");
+  }
+  return options;
+}
+
 DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing) {
   DataConfig data;
-  if (!has_samples) {
+  if (!has_samples && !node.has("train")) {
+    data.train = catalogue::usual_videos();
+    if (!fs::exists(data.train)) {
+      missing.push_back({data.train, "the training videos; or pass --set data.train=FOLDER"});
+    }
+  } else if (!has_samples) {
     data.train =
         existing(node, "train", "data.train: videos, a list of them, or packed samples", missing);
   } else if (!node.text("train", "").empty()) {
@@ -102,6 +123,9 @@ DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing)
   if (node.has("validation")) {
     data.validation = existing(node, "validation", "data.validation: held-out videos", missing);
   }
+  if (node.has("layout")) data.layout = node.choice("layout", data::layout_names());
+  data.train_options = read_dataset_options(node, "train", data);
+  data.validation_options = read_dataset_options(node, "validation", data);
   read(node, "hdr", data.pass_hdr, {{"skip", false}, {"pass", true}});
   read(node, "stills", data.stills,
        {{"skip", StillUse::skip}, {"still", StillUse::still}, {"motion", StillUse::motion}});
@@ -244,6 +268,7 @@ void read_train(const ConfigNode& node, TrainConfig& config) {
   read(node, "rank_timeout_seconds", config.rank_timeout_seconds, 1, 3600);
   read(node, "validate_every", config.validate_every, 1);
   read(node, "validation_frames", config.validation_frames, 1);
+  read(node, "best_metric", config.best.metric, best_metric_names());
   node.reject_unknown();
 }
 
@@ -281,19 +306,61 @@ DistilConfig read_distil(const ConfigNode& node, Missing& missing) {
   distil.teacher = path_from(node.text("teacher"));
   if (!fs::exists(distil.teacher / "vae_encoder.safetensors")) {
     missing.push_back({distil.teacher, "distil.teacher: a model with the Wan encoder",
-                       "oasis-convert wan " + distil.teacher.string(), kWan});
+                       "oasis-convert wan " + distil.teacher.string(), kWanEntries});
   }
   read(node, "share", distil.share, 0, 1);
   node.reject_unknown();
   return distil;
 }
 
-NetworkConfig read_network(const ConfigNode& node) {
+/// `scale`: that of `start`, or else the default, which the key replaces.
+NetworkConfig read_network(const ConfigNode& node, bool has_start, std::int64_t& scale) {
   NetworkConfig network;
+  const std::int64_t of_start = scale;
+  if (node.has("scale")) read(node, "scale", scale, 1, 4);
+  if (has_start && scale != of_start) {
+    node.fail("scale", fmt::format("scale is {}, but start is an x{} model", scale, of_start));
+  }
   read(node, "channels", network.channels, 1, 1024);
   read(node, "layers", network.layers, 0, 256);
   node.reject_unknown();
   return network;
+}
+
+/// Refuses a degradation file that states another scale, and fits the crop to whole LQ pixels.
+void apply_scale(const ConfigNode& root, TrainConfig& config) {
+  config.data.width -= config.data.width % config.scale;
+  config.data.height -= config.data.height % config.scale;
+  const std::string& name = config.degradation;
+  if (name == "stage1" || name == "stage2" || name == "bicubic") return;
+  const std::int64_t scale =
+      ConfigNode::load(name).child("degradation").integer("scale", config.scale);
+  if (scale == config.scale) return;
+  root.fail("degradation",
+            fmt::format("{} has scale {}, but the model is x{}: remove its key scale{}", name,
+                        scale, config.scale,
+                        config.network && config.start.empty() ? ", or set network.scale" : ""));
+}
+
+void find_best_metric_weights(const ConfigNode& root, TrainConfig& config, Missing& missing) {
+  BestConfig& best = config.best;
+  if (best.metric != BestMetric::psnr && config.data.validation.empty()) {
+    root.fail("train", "train.best_metric needs held-out clips: set data.validation");
+  }
+  const auto installed = [&missing](const char* name) {
+    fs::path file = catalogue::installed_file(name);
+    if (file.empty()) missing.push_back({name, "train.best_metric"});
+    return file;
+  };
+  if (best.metric == BestMetric::dists) {
+    best.trunk = installed("vgg16-397923af.pth");
+    best.head = installed("DISTS_weights-f5e65c96.pth");
+  } else if (best.metric == BestMetric::lpips && config.loss.lpips) {
+    best = {best.metric, *config.loss.lpips, config.loss.lpips_trunk, config.loss.lpips_linear};
+  } else if (best.metric == BestMetric::lpips) {
+    best.trunk = installed("alexnet-owt-7be5be79.pth");
+    best.head = installed("LPIPS_v0.1_alex-df73285e.pth");
+  }
 }
 
 /// What a network that sees single frames learns to make.
@@ -372,7 +439,7 @@ MissingFile missing_start(const TrainConfig& config) {
   }
   if (config.network) return {config.start, use};
   if (config.parts == TrainedParts::dit) {
-    return {config.start, use, "oasis-convert wan " + start, kWan};
+    return {config.start, use, "oasis-convert wan " + start, kWanEntries};
   }
   if (config.parts == TrainedParts::decoder) {
     return {config.start, use, "oasis-convert student --model runs/stage2/model " + start};
@@ -387,6 +454,14 @@ const config::Words<Recompute>& recompute_names() {
                                                  {"off", Recompute::off},
                                                  {"dit", Recompute::dit},
                                                  {"all", Recompute::all}};
+  return names;
+}
+
+const config::Words<BestMetric>& best_metric_names() {
+  static const config::Words<BestMetric> names = {{"psnr", BestMetric::psnr},
+                                                  {"ssim", BestMetric::ssim},
+                                                  {"lpips", BestMetric::lpips},
+                                                  {"dists", BestMetric::dists}};
   return names;
 }
 
@@ -410,20 +485,31 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
   read(root, "seed", seed, 0);
   config.stage = static_cast<int>(stage);
   config.seed = static_cast<std::uint64_t>(seed);
+  StartModel start;
   if (!supplied.model) {
-    if (root.has("start") || !root.has("network")) config.start = path_from(root.text("start"));
-    if (root.has("network")) config.network = read_network(root.child("network"));
+    if (root.has("start") || !root.has("network")) start = find_start(root);
+    config.start = start.path;
+    config.scale = start.scale;
+    if (root.has("network")) {
+      config.network = read_network(root.child("network"), start.known, config.scale);
+    }
   }
   if (config.trains_oasis()) read_heads(root, config, missing);
   config.precision = "bf16";
   read(root, "precision", config.precision, {{"auto", "auto"}, {"fp32", "fp32"}, {"bf16", "bf16"}});
   read_train(section("train"), config);
-  if (!config.start.empty() && !fs::exists(config.start)) missing.push_back(missing_start(config));
+  if (!start.entry.empty()) {
+    missing.push_back({config.start, "start: the initial model", "", start.entry});
+  } else if (!config.start.empty() && !fs::exists(config.start)) {
+    missing.push_back(missing_start(config));
+  }
   read_batch(section("batch"), config);
   config.data =
       read_data(supplied.samples ? section("data") : root.child("data"), supplied.samples, missing);
   if (!supplied.samples || root.has("degradation")) config.degradation = read_degradation(root);
   config.loss = read_loss(root.child("loss"), config.trains_oasis(), supplied.losses, missing);
+  apply_scale(root, config);
+  find_best_metric_weights(root, config, missing);
   config.optimizer = read_optimizer(section("optimizer"), config.steps);
   if (config.trains_oasis()) {
     read_variants(root, config, missing);
@@ -457,6 +543,16 @@ std::vector<std::string> weights_to_download(const fs::path& name,
   return {entries.begin(), entries.end()};
 }
 
+fs::path wan_start_to_convert(const fs::path& name, const std::vector<std::string>& overrides,
+                              const Supplied& supplied) {
+  Missing missing;
+  if (supplied.samples) return {};
+  read_config(find_config(name), overrides, supplied, missing);
+  const bool only_start = missing.size() == 1 && missing.front().entry == kWanEntries &&
+                          missing.front().path == catalogue::kWanStart;
+  return only_start && entries_for(missing).empty() ? missing.front().path : fs::path();
+}
+
 TrainConfig load_train_config(const fs::path& name, const std::vector<std::string>& overrides,
                               ConfigUse use, const Supplied& supplied) {
   const fs::path file = find_config(name);
@@ -464,6 +560,11 @@ TrainConfig load_train_config(const fs::path& name, const std::vector<std::strin
   TrainConfig config = read_config(file, overrides, supplied, missing);
   if (use == ConfigUse::data) {
     std::erase_if(missing, [&](const auto& absent) { return absent.path != config.data.train; });
+  }
+  // A published model is downloaded when it is needed, as for --model.
+  if (missing.size() == 1 && missing.front().entry == config.start && !config.start.empty()) {
+    config.start = catalogue::model_folder(config.start);
+    missing.clear();
   }
   if (!missing.empty()) throw Error(ExitCode::usage, describe_missing(file.string(), missing));
   return config;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "config/config_node.h"
+#include "data/layout.h"
 #include "data/sharpen.h"
 #include "losses/lpips.h"
 #include "losses/warp_loss.h"
@@ -47,10 +48,26 @@ enum class StillUse { skip, still, motion };
 struct DataConfig : data::CropOptions {
   std::filesystem::path train;       ///< folder, list file, or folder of packed samples
   std::filesystem::path validation;  ///< folder or file; empty: none
+  /// `train_lq` and `train_list`, and the same of `validation`; see `TrainConfig::dataset`.
+  data::DatasetOptions train_options, validation_options;
+  std::optional<data::Layout> layout;  ///< none: as the run or packed folder began, else `auto`
   bool pass_hdr = false;             ///< `hdr: pass`: take PQ and HLG clips as stored
   StillUse stills = StillUse::motion;
   std::int64_t threads = 2;  ///< that make samples
   std::int64_t ahead = 4;    ///< samples kept ready
+};
+
+/// What selects `best/`.
+enum class BestMetric { psnr, ssim, lpips, dists };
+
+/// In the order of the enumeration.
+const config::Words<BestMetric>& best_metric_names();
+
+/// `train.best_metric`, and the weights that it needs.
+struct BestConfig {
+  BestMetric metric = BestMetric::psnr;
+  losses::LpipsNet lpips = losses::LpipsNet::alex;  ///< that of the loss, if it has one
+  std::filesystem::path trunk, head;
 };
 
 /// The pixel term.
@@ -101,8 +118,8 @@ struct ProjectorInit {
 };
 
 /// `network:`, a network that sees each frame by itself: convolutions with a PReLU each, a last one
-/// that makes 4 x 4 pixels of each, added to the repeated pixel. That of the start folder, or, if
-/// there is none, a new one of these sizes.
+/// that makes scale x scale pixels of each, added to the repeated pixel. That of the start folder,
+/// or, if there is none, a new one of these sizes.
 struct NetworkConfig {
   std::int64_t channels = 48;  ///< of each convolution
   std::int64_t layers = 8;     ///< convolutions between the first and the last
@@ -124,7 +141,9 @@ struct Supplied {
 /// A training run, as its YAML file describes it (docs/configuration.md lists every key).
 struct TrainConfig {
   std::filesystem::path output;  ///< folder of checkpoints, log, pictures and the result
-  std::filesystem::path start;   ///< model folder to begin from; empty: a new `network`
+  std::filesystem::path
+      start;               ///< model folder or weight file to begin from; empty: a new `network`
+  std::int64_t scale = 4;  ///< of that model
   /// None: OASIS is trained.
   std::optional<NetworkConfig> network;
   /// Whose pictures such a network learns to make, as `oasis-infer --model` takes it; empty: the
@@ -157,6 +176,7 @@ struct TrainConfig {
   double condition_dropout = 0;
   std::int64_t validate_every = 500;
   std::int64_t validation_frames = 17;  ///< of each validation clip
+  BestConfig best;
 
   DataConfig data;
   std::string degradation = "stage1";  ///< makes LQ clips: also "stage2", "bicubic" or a file
@@ -175,6 +195,13 @@ struct TrainConfig {
   Supplied supplied;
 
   bool trains_oasis() const { return !network && !supplied.model; }
+
+  /// `data.train_options` or `data.validation_options`, with the layout and the scale.
+  data::DatasetOptions dataset(data::DatasetOptions options) const {
+    options.layout = data.layout.value_or(data::Layout::automatic);
+    options.scale = scale;
+    return options;
+  }
 
   /// Whether the start folder must have the Wan encoder.
   bool needs_encoder() const { return encodes_lq || (loss.latent > 0 && !loss.projected_target); }

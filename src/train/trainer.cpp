@@ -93,6 +93,7 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
   }
   if (oasis_plan_) prepare_oasis(*oasis_plan_);
   state_.config = config_.text;
+  state_.best_metric = best_metric_names()[static_cast<std::size_t>(config_.best.metric)].first;
 }
 
 AdamW Trainer::Loop::make_optimizer() const {
@@ -137,6 +138,11 @@ bool Trainer::Loop::resume() {
   optimizer_.restore(saved->shards, saved->step);
   saved->shards.clear();
   saved->config = config_.text;
+  if (saved->best_metric != state_.best_metric) {
+    log::info("train.best_metric was {}: the next validation replaces best/", saved->best_metric);
+    saved->best_metric = state_.best_metric;
+    saved->best_score = state_.best_score;
+  }
   state_ = std::move(*saved);
   begun_ = state_.step;
   unproved_ = {begun_};
@@ -150,6 +156,7 @@ bool Trainer::Loop::save() {
   const std::int64_t hold = begun_ > 0 ? begun_ : config_.stop_after_skipped;
   state_.best_gain = health_.best_gain();
   state_.precision = config_.precision;
+  state_.layout = to_string(config_.dataset({}).layout);
   if (log_) log_->flush();  // first: a run that goes on from here has the steps before it
   state_.shards = {optimizer_.shard()};
   const bool saved = checkpoints_.save(state_, config_.keep_last, *comm_, hold);

@@ -24,8 +24,8 @@
 
 namespace oasis::train {
 
-/// What a validation found: the score that decides the best model (PSNR in dB), and the numbers for
-/// the log.
+/// What a validation found: the score that decides the best model (higher is better), and the
+/// numbers for the log.
 struct ValidationResult {
   double score = 0;
   LogRow row;

@@ -76,6 +76,22 @@ TEST_F(EvalTest, SinglePicturesAreClipsForThemselves) {
   EXPECT_THAT(pairs[1].problem, HasSubstr("no output named baby"));
 }
 
+TEST_F(EvalTest, ClipsArePairedAtAnyDepth) {
+  for (const std::string side : {"out/", "gt/"}) {
+    write_file(side + "a.mp4", "");
+    write_file(side + "holiday/a.mp4", "");
+    make_clip(side + "00001/0266", 2, 4, 4, flat);
+    make_clip(side + "00002/0266", 2, 4, 4, flat);
+  }
+  write_file("out/thumbnail.jpg", "");
+  std::vector<std::string> names;
+  for (const auto& pair : pair_clips(folder_ / "out", folder_ / "gt")) {
+    EXPECT_EQ(pair.problem, "");
+    names.push_back(pair.name);
+  }
+  EXPECT_THAT(names, testing::ElementsAre("00001/0266", "00002/0266", "a", "holiday/a"));
+}
+
 TEST_F(EvalTest, AListNamesClipsOnce) {
   write_file("a/x.mp4", "");
   write_file("list.txt", "a/x.mp4\r\n./a/x.mp4\r\n");

@@ -187,6 +187,23 @@ TEST_F(TestSets, ResumingKeepsOnlyWhatIsStillValid) {
   EXPECT_THAT(said(), Not(HasSubstr("already")));
 }
 
+TEST_F(TestSets, PhotosPairByMarksOfRoleAndScale) {
+  make_clip("big", 1, 64, 64, colour_waves);
+  make_clip("small", 1, 16, 16, quarter_waves);
+  ASSERT_EQ(
+      shell("mkdir -p five/hq five/lq flat div/HR div/LR_bicubic/X4; for n in baby bird; do "
+            "for to in five/hq/${n}_HR flat/${n}_HR div/HR/$n; do cp big/0.png $to.png; done; "
+            "for to in five/lq/${n}_LR flat/${n}_LR div/LR_bicubic/X4/${n}x4; do "
+            "cp small/0.png $to.png; done; done"),
+      0);
+  ASSERT_EQ(run("--dataset five flat div"), 0) << said();
+  for (const char* set : {"five", "flat", "div"}) {
+    const auto results = nlohmann::json::parse(read_file(fmt::format("out/{}.json", set)));
+    EXPECT_EQ(results["clips"].size(), 2U) << set;
+    EXPECT_EQ(psnr_of(set), psnr_of("five")) << set;
+  }
+}
+
 TEST_F(TestSets, UnusableClipsAreNamedAndTheSummarySaysSo) {
   add_clip("set", "good", 16, quarter_waves);
   add_clip("set", "taken", 16, quarter_waves);

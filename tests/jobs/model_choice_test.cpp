@@ -124,6 +124,20 @@ TEST_F(ChooseModel, AFolderThatTheUserHasSettledWhileItIsThere) {
   EXPECT_NE(said.find(mine.string()), std::string::npos) << said;
 }
 
+TEST_F(ChooseModel, TheResultOfStage2OnAGpuUnlessAnotherIsSettled) {
+  write_file("runs/stage2/model/model.yaml");
+  const fs::path before = fs::current_path();
+  fs::current_path(folder_);
+  const model::LoadOptions gpu{c10::Device("cuda:0")};
+  EXPECT_EQ(choose_model(grey_frame(), 5, gpu).name, folder_ / "runs/stage2/model");
+  const ModelChoice on_cpu = choose_model(grey_frame(), 5, {});
+  EXPECT_EQ(on_cpu.name, "oasis-student");
+  EXPECT_NE(on_cpu.other.find("--model runs/stage2/model"), std::string::npos);
+  catalogue::set_default_model("oasis-tiny");
+  EXPECT_EQ(choose_model(grey_frame(), 5, gpu).name, "oasis-tiny");
+  fs::current_path(before);
+}
+
 TEST_F(ChooseModel, TheShippedOneIfNoOtherCanBeHad) {
   EXPECT_EQ(name_for(grey_frame(), 5), "oasis-student");
 }

@@ -74,6 +74,7 @@ TEST_F(Preview, ShowsAFilmByTheModelsThatAreHere) {
     EXPECT_FALSE(model.contains("like_seconds")) << "of four seconds nobody need learn";
   }
   const auto browser = page_browser::find();
+  if (!browser && page_browser::is_optional()) GTEST_SKIP() << page_browser::kNoBrowser;
   ASSERT_TRUE(browser) << "run scripts/setup --browser";
   std::ofstream(page, std::ios::app) << kPreviewProbe;
   const auto visit = page_browser::visit(*browser, page, {}, folder_);

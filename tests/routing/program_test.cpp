@@ -247,7 +247,7 @@ TEST_F(RouteProgram, RefusesWrongUse) {
   EXPECT_EQ(run("--videos {}/list.txt --out {}/out --on-base"), 2);
   EXPECT_EQ(run("--videos {}/list.txt --out {}/out --attention 0:2"), 2);  // of two heads
   EXPECT_EQ(run("--videos {}/list.txt --out {}/out --attention first"), 2);
-  EXPECT_EQ(run("--videos {}/list.txt"), 2);
+  EXPECT_EQ(run("--out {}/out"), 2);  // there is no folder "videos" to default to
   EXPECT_EQ(run("--videos {}/nowhere --out {}/out"), 3);
   EXPECT_EQ(run("--help"), 0);
 }

@@ -32,7 +32,7 @@ namespace fs = std::filesystem;
 /// Added to the documented line of each program, so that it takes seconds.
 const std::map<std::string, std::string> kSmall = {
     {"oasis-models", ""},
-    {"oasis-convert", "--quiet"},
+    {"oasis-route", "--frames 5 --crop 128x128 --device cpu"},
     {"oasis-train",
      "--device cpu --set train.steps=2 --set train.save_every=1 --set batch.global=1 "
      "--set data.frames=5 --set data.width=128 --set data.height=128 --set data.threads=2 "
@@ -40,7 +40,7 @@ const std::map<std::string, std::string> kSmall = {
      "--set projector_init_samples=2 --set data.validation=videos/sample.mp4 "
      "--set train.validation_frames=5"},
     {"oasis-infer", "--offline --frames 0:5"},
-    {"oasis-eval", "--quiet --frames 0:1"}};
+    {"oasis-eval", "--frames 0:1 --offline --flow dis"}};
 
 class Rehearsal : public ::testing::Test {
  protected:
@@ -158,7 +158,14 @@ TEST_F(Rehearsal, TheDocumentedWayWorksTheFirstTime) {
               0)
         << log();
   }
-  std::string said;  // by the program before
+  // What each of them says about the defaults that it took.
+  const std::map<std::string, std::string> defaults = {
+      {"oasis-models", ""},
+      {"oasis-train", "found 2 videos in videos"},
+      {"oasis-route", "defaults: --model runs/stage2/model --videos videos --out routing"},
+      {"oasis-infer", "--model runs/stage2/model runs the model that you trained"},
+      {"oasis-eval", "protocol plain; default metrics: psnr_rgb"}};
+  std::string trained_map;
   for (const std::string& line : lines) {
     const std::string program = line.substr(0, line.find(' '));
     ASSERT_TRUE(kSmall.contains(program)) << line;
@@ -173,23 +180,20 @@ TEST_F(Rehearsal, TheDocumentedWayWorksTheFirstTime) {
       ASSERT_EQ(run(command + " --resume auto"), 0) << log();
       continue;
     }
-    if (line.starts_with("oasis-models default")) {
-      ASSERT_NE(said.find(line + "\n  oasis-infer in.mp4 out.mp4\n"), std::string::npos) << said;
-    }
+    if (program == "oasis-route") trained_map = file_hash(here("runs/stage2/model/head_map.yaml"));
     ASSERT_EQ(run(command), 0) << line << "\n" << log();
-    said = log();
-    if (program == "oasis-infer") {  // nothing but the default names the model
-      EXPECT_EQ(line, "oasis-infer in.mp4 out.mp4");
-      EXPECT_NE(said.find("model: " + here("runs/stage2/model").string()), std::string::npos)
-          << said;
-    }
+    EXPECT_NE(log().find(defaults.at(program)), std::string::npos) << log();
   }
+  EXPECT_EQ(file_hash(here("runs/stage2/model/head_map.yaml")), trained_map);
+  ASSERT_EQ(run("oasis-models default runs/stage2/model"), 0) << log();
+  ASSERT_EQ(run("oasis-infer in.mp4 trained.mp4 --offline"), 0) << log();
+  EXPECT_NE(log().find("model: " + here("runs/stage2/model").string()), std::string::npos) << log();
   const auto about = model::read_model_description(here("runs/stage2/model"));
   ASSERT_TRUE(about.head_map.has_value());
   EXPECT_EQ(count_heads(*about.head_map, "global"), 2);  // of four heads: ceil(0.4 * 4)
   EXPECT_EQ(about.head_map->videos, 2);
   EXPECT_TRUE(fs::exists(here("runs/stage1/head_map.png")));
-  ASSERT_EQ(run("oasis-route --model models/oasis-wan-1.3b --videos videos --out routed --on-base "
+  ASSERT_EQ(run("oasis-route --model models/oasis-wan-1.3b --videos videos --out routed "
                 "--frames 5 --crop 128x128 --device cpu --precision fp32"),
             0)
       << log();

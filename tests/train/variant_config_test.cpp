@@ -19,9 +19,8 @@ class VariantConfig : public ::testing::Test {
  protected:
   void SetUp() override {
     fs::create_directories(scratch_ / "start");
-    for (const char* name : {"model.yaml", "vae_encoder.safetensors"}) {
-      std::ofstream(scratch_ / "start" / name) << "x";
-    }
+    fs::copy_file(OASIS_SOURCE_DIR "/models/oasis-tiny/model.yaml", scratch_ / "start/model.yaml");
+    std::ofstream(scratch_ / "start/vae_encoder.safetensors") << "x";
   }
 
   TrainConfig load(const std::string& parts, std::string lines,

@@ -12,7 +12,7 @@ namespace oasis::data {
 struct TrainingSample {
   std::uint64_t uid = 0;    ///< global number of the sample in the run
   at::Tensor hq;            ///< [3, T, H, W], float32 in [-1, 1]
-  at::Tensor lq;            ///< [3, T, H/4, W/4], float32 in [-1, 1]
+  at::Tensor lq;            ///< [3, T, H/4, W/4] for an x4 model, float32 in [-1, 1]
   std::string origin;       ///< file, first frame and place, for logs and contact sheets
   std::string degradation;  ///< what was drawn, one operator a line
 };

@@ -23,13 +23,15 @@ class VideoSource : public SampleSource {
     std::uint64_t seed = 0;
     int stage = 1;             ///< 1 or 2: sets the two stages' draws apart
     bool still_motion = true;  ///< photos are seen by a camera that moves and zooms, not held still
+    std::int64_t scale = 4;    ///< of HQ over LQ
   };
 
-  /// Indexes `videos`: a folder of videos and photos, a text file with one path per line, or one
-  /// file. That decodes every frame once, so the result is cached in the JSON file `index_cache`.
-  /// Files that are damaged, HDR or smaller than the crop are skipped with a warning. Without a
-  /// pipeline, LQ is the antialiased bicubic quarter, rounded to 8 bits. Throws `oasis::Error` if
-  /// the crop is invalid, the pipeline's scale is not 4, or no file is usable.
+  /// Indexes `videos`: a folder, a list or one file, in any layout of docs/datasets.md. That
+  /// decodes the frames once, so the result is cached in the JSON file `index_cache`. Files that
+  /// are damaged, HDR or smaller than the crop are skipped with a warning. Pairs have their own LQ.
+  /// Without a pipeline, the LQ of other clips is an antialiased bicubic downscale, rounded to 8
+  /// bits. Throws `oasis::Error` if the crop is invalid, the pipeline has another scale, a pair
+  /// does not match, or no file is usable.
   VideoSource(const std::filesystem::path& videos, const std::filesystem::path& index_cache,
               const Options& options, std::shared_ptr<const degrade::Pipeline> pipeline);
 
@@ -44,6 +46,7 @@ class VideoSource : public SampleSource {
 
  private:
   TrainingSample cut_from(const Clip& clip, std::uint64_t uid) const;
+  TrainingSample cut_pair(const Clip& clip, std::uint64_t uid) const;
 
   std::shared_ptr<const ClipIndex> index_;
   Options options_;

@@ -8,7 +8,7 @@ namespace oasis::eval {
 
 /// A video, a folder of images, or a single picture.
 struct ClipPath {
-  std::string name;  ///< of the file without extension, or of the folder
+  std::string name;  ///< the path below the searched folder, without extension
   std::filesystem::path path;
 };
 
@@ -21,14 +21,15 @@ struct ClipPair {
   std::string problem;              ///< not empty: it cannot be evaluated, and why
 };
 
-/// The clips of a path, in natural order of their names: a video, a folder of images, a folder of
-/// videos and of folders of images (of both, single images beside them are ignored), or a list of
-/// these with one a line, each taken once. Images that are no frames of a clip, because no numbers
-/// count them or their sizes differ, are clips for themselves. Throws `oasis::Error`
-/// (unreadable_input) if there is none.
+/// The clips of a path, in natural order of their names: a video, a folder of images, a folder with
+/// these at any depth (single images beside them are ignored), or a list of these with one a line,
+/// each taken once. Images that are no frames of a clip, because no numbers count them or their
+/// sizes or contents differ, are clips for themselves. Throws `oasis::Error` (unreadable_input) if
+/// there is none.
 std::vector<ClipPath> list_clips(const std::filesystem::path& path);
 
-/// Pairs by name: the same one, or where only one fits one with an appendix, as clip1_x4 for clip1;
+/// Pairs by name: the same one, or where only one fits one with an appendix, as clip1_x4 for clip1,
+/// or with other marks of role and scale, as a_SR for a_HR;
 /// the pair is then called as the reference is. One output and one reference belong together
 /// whatever their names. A clip without partner and a name that occurs twice become pairs with a
 /// `problem`. `reference` may be empty (no reference at all); from `input` those are taken whose

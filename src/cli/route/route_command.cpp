@@ -1,10 +1,13 @@
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
 #include <cstdio>
 #include <map>
 #include <sstream>
+#include <vector>
 
+#include "catalogue/usual_paths.h"
 #include "cli/common_options.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
@@ -13,6 +16,7 @@
 #include "oasis/cli/route.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 #include "oasis/core/version.h"
 #include "routing/media/report.h"
 
@@ -25,7 +29,9 @@ constexpr const char* kRouteAbout =
 The model runs on sample videos with global attention. Heads whose attention
 changes least under a sparse pattern get that pattern; the others stay global.
 
-  oasis-route --model oasis-wan --videos HQ-VSR --out routing --on-base
+  oasis-route
+      Route the newest stage's model on videos/, into routing/.
+  oasis-route --model oasis-wan --videos HQ-VSR --out routing
   cp routing/head_map.yaml oasis-wan/
 )";
 
@@ -61,11 +67,16 @@ struct RawOptions {
 
 void add_video_options(CLI::App& app, routing::RouteOptions& options, RawOptions& raw) {
   begin_group(app, "Model and videos");
-  add_model_option(app, options.model)->required();
+  add_model_option(app, options.model)
+      ->description(
+          "Model name (see oasis-models list) or model folder (default: that of the "
+          "newest training stage in runs/)");
   app.add_option("--videos", options.videos,
-                 "A folder of videos, a text file with one path per line, or one video")
-      ->required()
+                 "A folder of videos or frames, a list of them, or one video (default videos)")
       ->option_text("PATH");
+  app.add_flag_callback(
+      "--frame-folders", [&options] { options.dataset.layout = data::Layout::frames; },
+      "Take every folder of images for a video, also if they look like photos");
   app.add_option("--count", options.count, "Number of videos, sampled at random (default 50)")
       ->check(CLI::Range(1, 1000000));
   app.add_option("--seed", options.seed,
@@ -83,9 +94,11 @@ void add_video_options(CLI::App& app, routing::RouteOptions& options, RawOptions
                  "divided by 4 with --lq; bounds memory (default 640x320, as in training)")
       ->option_text("WxH");
   app.add_option("--frames", options.clip.frames, "Frames per clip, 4n+1 (default 17)");
-  app.add_flag("--on-base", options.on_base,
-               "The weights are not fine-tuned yet: take latents from the Wan encoder (of a "
-               "bicubic x4 upscale) or, without one, from the initialised projector");
+  app.add_flag(
+      "--on-base", options.on_base,
+      "The weights are not fine-tuned yet: take latents from the Wan encoder (of a "
+      "bicubic x4 upscale) or, without one, from the initialised projector. Implied for an "
+      "untrained model with an encoder");
   add_offline_option(app);
 }
 
@@ -122,7 +135,7 @@ void add_assignment_options(CLI::App& app, routing::RouteOptions& options) {
 
 void add_result_options(CLI::App& app, routing::RouteOptions& options, RawOptions& raw) {
   begin_group(app, "Output");
-  app.add_option("--out", options.out, "Output folder")->required()->option_text("FOLDER");
+  app.add_option("--out", options.out, "Output folder (default routing)")->option_text("FOLDER");
   app.add_option("--stability", options.stability,
                  "Compare the maps of this many random subsets, each of 50 videos or half of all")
       ->check(CLI::Range(2, 1000));
@@ -190,6 +203,29 @@ void interpret(const RawOptions& raw, routing::RouteOptions& options) {
   }
 }
 
+/// The paths of the manual's recipe, for those that were not given.
+void take_defaults(routing::RouteOptions& options) {
+  std::vector<std::string> taken;
+  const auto take = [&taken](const char* option, std::filesystem::path& path,
+                             const std::filesystem::path& usual) {
+    if (!path.empty()) return;
+    path = usual;
+    taken.push_back(fmt::format("{} {}", option, usual.string()));
+  };
+  take("--model", options.model, catalogue::newest_stage_model());
+  if (options.model.empty()) {
+    throw Error(ExitCode::usage,
+                "there is no model in runs/: pass --model, or train one with oasis-train --config "
+                "stage1.yaml, or without downloads with nano-stage1.yaml");
+  }
+  if (options.videos.empty() && !std::filesystem::exists(catalogue::usual_videos())) {
+    throw Error(ExitCode::usage, "there is no folder videos here: pass --videos");
+  }
+  take("--videos", options.videos, catalogue::usual_videos());
+  take("--out", options.out, "routing");
+  if (!taken.empty()) log::info("defaults: {}", fmt::join(taken, " "));
+}
+
 int run_route(int argc, char** argv, const routing::AssignmentPolicy& policy) {
   routing::RouteOptions options;
   options.policy = policy;
@@ -203,6 +239,7 @@ int run_route(int argc, char** argv, const routing::AssignmentPolicy& policy) {
   }
   options.attention_maps = app.count("--attention") > 0;
   interpret(raw, options);
+  take_defaults(options);
   install_interrupt_handlers();
   keep_freed_memory();
   set_threads(options.threads);

@@ -35,8 +35,10 @@ void add_pack_options(CLI::App& app, PackOptions& options) {
 
 int check_data(const train::TrainConfig& config, bool as_json) {
   const data::ClipIndex index = train::index_training_set(config);
-  std::int64_t frames = 0, photos = 0;
+  std::int64_t frames = 0, photos = 0, pairs = 0, deinterlaced = 0;
   for (const auto& clip : index.clips) {
+    pairs += clip.lq ? 1 : 0;
+    deinterlaced += clip.deinterlace ? 1 : 0;
     frames += clip.still ? 0 : clip.frames;
     photos += clip.still ? 1 : 0;
   }
@@ -54,18 +56,30 @@ int check_data(const train::TrainConfig& config, bool as_json) {
     const nlohmann::ordered_json json = {{"videos", videos},
                                          {"frames", frames},
                                          {"photos", photos},
+                                         {"pairs", pairs},
+                                         {"deinterlaced", deinterlaced},
+                                         {"skipped_photos", index.skipped_photos},
+                                         {"found", index.summary},
                                          {"hidden", index.hidden},
                                          {"problems", problems}};
     fmt::print("{}\n", json.dump(1, ' ', false, nlohmann::json::error_handler_t::replace));
   } else {
     if (index.hidden > 0) fmt::print("hidden, skipped: {}\n", index.hidden);
-    fmt::print("usable: {} videos with {} frames, {} photos\n", videos, frames, photos);
+    fmt::print("found: {}\n", index.summary);
+    if (index.skipped_photos > 0)
+      fmt::print("photos, skipped by data.stills: {}\n", index.skipped_photos);
+    fmt::print("usable: {} videos with {} frames, {} photos{}{}\n", videos, frames, photos,
+               pairs > 0 ? fmt::format("; {} pairs", pairs) : "",
+               deinterlaced > 0 ? fmt::format("; {} deinterlaced", deinterlaced) : "");
     for (const auto& [kind, count] : counts) fmt::print("{}: {}\n", kind, count);
   }
+  const std::string fitting = train::fitting_settings(index);
+  if (!index.clips.empty() && !fitting.empty()) log::info("{}", fitting);
   if (index.clips.empty()) {
     std::fflush(stdout);  // the list comes before the error
     std::string left_out;
     for (const auto& [kind, count] : counts) left_out += fmt::format(", {} {}", count, kind);
+    if (!fitting.empty()) left_out += "; " + fitting;
     throw Error(ExitCode::usage,
                 fmt::format("{}: nothing to train on{}", config.data.train.string(), left_out));
   }
@@ -82,7 +96,8 @@ int preview_data(const train::TrainConfig& config, int samples) {
 int pack_data(const train::TrainConfig& config, const PackOptions& options) {
   if (options.whole) return train::write_whole_clips(options.folder, config, options.clips);
   train::Teacher teacher;
-  if (!config.teacher.empty()) teacher = teach::open_teacher(config.teacher, parse_device(""));
+  if (!config.teacher.empty())
+    teacher = teach::open_teacher(config.teacher, parse_device(""), config.scale);
   train::write_packed(options.folder, config, options.samples, teacher);
   return 0;
 }

@@ -7,9 +7,11 @@
 #include <string>
 #include <vector>
 
+#include "catalogue/usual_paths.h"
 #include "cli/common_options.h"
 #include "cli/train/data_commands.h"
 #include "convert/download_weights.h"
+#include "convert/wan.h"
 #include "core/duration.h"
 #include "core/files/home_path.h"
 #include "core/interrupt.h"
@@ -215,6 +217,8 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
                train::describe_cards(model::read_model_description(config.start), config,
                                      placement.world));
   }
+  log::info("start: {}; output: {}", config.start.empty() ? "a new model" : config.start.string(),
+            config.output.string());
   train::Trainer trainer =
       make_trainer(config, ranks, placement, options.device, options.dry_run, extensions);
   if (options.dry_run) {
@@ -267,6 +271,20 @@ int launch_this_program(int processes) {
   return train::launch_ranks(processes, arguments.data());
 }
 
+/// With Wan2.1 installed, stage 1 needs no other command before it. Ranks of a launcher would race.
+void convert_wan_start(const TrainOptions& options, const train::Extensions& extensions) {
+  if (std::filesystem::exists(catalogue::kWanStart) ||
+      train::find_placement(train::process_environment).world > 1) {
+    return;
+  }
+  convert::WanOptions wan;
+  wan.out = train::wan_start_to_convert(options.config, options.overrides,
+                                        train::supplied_by(extensions));
+  if (wan.out.empty()) return;
+  log::info("{} is missing: converting the installed Wan2.1", wan.out.string());
+  convert::from_wan(wan);
+}
+
 int run_train(int argc, char** argv, const train::Extensions& extensions) {
   const auto options = parse_options(argc, argv);
   if (!options) return 0;
@@ -282,6 +300,7 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
     throw Error(ExitCode::usage,
                 "this program has its own samples: omit --check-data, --preview and --degrade-to");
   }
+  if (!makes_data) convert_wan_start(*options, extensions);
   const train::TrainConfig config =
       train::load_train_config(options->config, options->overrides,
                                makes_data ? train::ConfigUse::data : train::ConfigUse::training,

@@ -26,7 +26,10 @@ FolderContent read_folder(const fs::path& folder) {
        entry.increment(error)) {
     const fs::path& path = entry->path();
     std::error_code unknown;
-    const auto type = fs::status(path, unknown).type();
+    // The listing itself tells the usual types, which saves a request to the file system.
+    const auto type = entry->is_regular_file(unknown) ? fs::file_type::regular
+                      : entry->is_directory(unknown)  ? fs::file_type::directory
+                                                      : fs::status(path, unknown).type();
     if (path.filename().string().front() == '.') {
       content.hidden.push_back(path);
     } else if (type == fs::file_type::directory) {
@@ -44,9 +47,9 @@ FolderContent read_folder(const fs::path& folder) {
   return content;
 }
 
-FoundFiles find_files(const fs::path& folder, const std::function<bool(const fs::path&)>& wanted) {
-  FoundFiles found;
-  std::set<fs::path> searched;
+void walk_folders(const fs::path& folder,
+                  const std::function<void(const fs::path&, const FolderContent&)>& visit) {
+  std::set<std::string> searched;
   std::vector<fs::path> folders = {folder}, links;
   while (!folders.empty() || !links.empty()) {
     std::vector<fs::path>& next = folders.empty() ? links : folders;
@@ -55,18 +58,30 @@ FoundFiles find_files(const fs::path& folder, const std::function<bool(const fs:
     std::error_code error;
     if (!searched.insert(fs::weakly_canonical(here, error)).second) continue;
     const FolderContent content = read_folder(here);
-    std::copy_if(content.files.begin(), content.files.end(), std::back_inserter(found.files),
-                 wanted);
     for (const fs::path& path : content.folders) {
       (fs::is_symlink(path, error) ? links : folders).push_back(path);
     }
+    visit(here, content);
+  }
+}
+
+bool hides_wanted(const fs::path& hidden, const std::function<bool(const fs::path&)>& wanted) {
+  std::error_code error;
+  return fs::is_directory(hidden, error) || wanted(unhidden(hidden));
+}
+
+FoundFiles find_files(const fs::path& folder, const std::function<bool(const fs::path&)>& wanted) {
+  FoundFiles found;
+  walk_folders(folder, [&](const fs::path& here, const FolderContent& content) {
+    std::copy_if(content.files.begin(), content.files.end(), std::back_inserter(found.files),
+                 wanted);
     for (const fs::path& path : content.hidden) {
-      if (fs::is_directory(path, error) || wanted(unhidden(path))) found.hidden.push_back(path);
+      if (hides_wanted(path, wanted)) found.hidden.push_back(path);
     }
     for (const fs::path& path : content.unreadable) {
       if (path == here || wanted(path)) found.unreadable.push_back(path);
     }
-  }
+  });
   for (auto* paths : {&found.files, &found.hidden, &found.unreadable}) {
     std::sort(paths->begin(), paths->end());
   }

@@ -22,8 +22,17 @@ struct FoundFiles {
   std::vector<std::filesystem::path> unreadable;  ///< folders, and files that would be wanted
 };
 
-/// The files below a folder whose names are `wanted`. Linked folders are followed; one that can be
-/// reached in several ways is searched once, and as itself rather than as a link.
+/// Visits a folder and all below it that are not hidden. Linked folders are followed; one that can
+/// be reached in several ways is visited once, and as itself rather than as a link.
+void walk_folders(
+    const std::filesystem::path& folder,
+    const std::function<void(const std::filesystem::path&, const FolderContent&)>& visit);
+
+/// Whether an entry of `FolderContent::hidden` is a folder, or would be `wanted` without its dot.
+bool hides_wanted(const std::filesystem::path& hidden,
+                  const std::function<bool(const std::filesystem::path&)>& wanted);
+
+/// The files that `walk_folders` reaches whose names are `wanted`.
 FoundFiles find_files(const std::filesystem::path& folder,
                       const std::function<bool(const std::filesystem::path&)>& wanted);
 

@@ -27,6 +27,34 @@ double stay_inside(double centre, double half, int side) {
   return std::clamp(centre, half, std::max(half, side - half));
 }
 
+// CV_32FC3, neither rounded nor clamped.
+cv::Mat antialiased_bicubic(const cv::Mat& frame, int scale) {
+  const cv::Mat values = degrade::to_float(frame);
+  const cv::Size size = values.size() / scale;
+  const at::Tensor picture =
+      at::from_blob(values.data, {values.rows, values.cols, 3}, at::kFloat).permute({2, 0, 1});
+  const at::Tensor low =
+      at::_upsample_bicubic2d_aa(picture.unsqueeze(0).contiguous(), {size.height, size.width},
+                                 /*align_corners=*/false)[0]
+          .permute({1, 2, 0})
+          .contiguous();
+  return cv::Mat(size, CV_32FC3, low.data_ptr()).clone();
+}
+
+degrade::Frames read_either(OpenVideos& videos, const Clip& clip, std::int64_t first,
+                            std::int64_t count, const cv::Rect& block) {
+  if (!clip.still) return read_block(videos, clip, first, count, block);
+  const media::Image image = media::read_image(clip.path);
+  check_size(clip, image.frame);
+  degrade::Frames frames;
+  frames.assign(static_cast<std::size_t>(count), cut_picture(image.frame, block));
+  return frames;
+}
+
+cv::Rect scaled(const cv::Rect& block, int scale) {
+  return {block.tl() * scale, block.size() * scale};
+}
+
 }  // namespace
 
 cv::Mat cut_picture(const media::Frame& frame, const cv::Rect& part) {
@@ -48,7 +76,8 @@ degrade::Frames read_block(OpenVideos& videos, const Clip& clip, std::int64_t fi
     check_size(clip, frame);
     frames.push_back(cut_picture(frame, block));
   }
-  if (frames.empty()) {
+  // Behind an image that was skipped, the others have the wrong numbers.
+  if (frames.empty() || (reader->video().info().image_folder && reader->video().damaged())) {
     throw Error(ExitCode::unreadable_input,
                 fmt::format("{}: frame {} cannot be decoded", clip.path.string(), first));
   }
@@ -87,16 +116,29 @@ degrade::Frames glide_over(const Clip& photo, std::int64_t count, const cv::Rect
   return frames;
 }
 
-cv::Mat quarter(const cv::Mat& frame) {
-  const cv::Mat values = degrade::to_float(frame);
-  const at::Tensor picture =
-      at::from_blob(values.data, {values.rows, values.cols, 3}, at::kFloat).permute({2, 0, 1});
-  const at::Tensor low = at::_upsample_bicubic2d_aa(picture.unsqueeze(0).contiguous(),
-                                                    {values.rows / 4, values.cols / 4},
-                                                    /*align_corners=*/false)[0]
-                             .permute({1, 2, 0})
-                             .contiguous();
-  return degrade::quantise(cv::Mat(values.rows / 4, values.cols / 4, CV_32FC3, low.data_ptr()));
+cv::Mat downscale(const cv::Mat& frame, int scale) {
+  return degrade::quantise(antialiased_bicubic(frame, scale));
+}
+
+degrade::DegradedClip read_pair(OpenVideos& videos, const Clip& clip, std::int64_t first,
+                                std::int64_t count, const cv::Rect& block, int scale) {
+  degrade::DegradedClip pair;
+  pair.hq = read_either(videos, clip, first, count, scaled(block, scale));
+  if (scale == 1 || clip.lq->width != clip.width) {
+    pair.lq = read_either(videos, *clip.lq, first, count, block);
+    return pair;
+  }
+  constexpr int reach =
+      2;  // of the kernel: with this margin, the block is a part of the whole frame
+  const cv::Rect around = (block - cv::Point(reach, reach) + cv::Size(2 * reach, 2 * reach)) &
+                          cv::Rect(0, 0, clip.width / scale, clip.height / scale);
+  for (const cv::Mat& frame : read_either(videos, *clip.lq, first, count, scaled(around, scale))) {
+    cv::Mat small = antialiased_bicubic(frame, scale)(block - around.tl());
+    cv::max(small, cv::Scalar::all(0), small);
+    cv::min(small, cv::Scalar::all(255), small);
+    pair.lq.push_back(small);
+  }
+  return pair;
 }
 
 }  // namespace oasis::data

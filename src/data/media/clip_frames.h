@@ -6,6 +6,7 @@
 #include "data/clip_index.h"
 #include "data/media/open_videos.h"
 #include "degrade/frames.h"
+#include "degrade/pipeline.h"
 
 namespace oasis::data {
 
@@ -29,8 +30,13 @@ struct CameraPath {
 degrade::Frames glide_over(const Clip& photo, std::int64_t count, const cv::Rect& block,
                            const CameraPath& path);
 
-/// A frame of either kind (degrade/frames.h) at a quarter of the size, CV_8UC3: LQ without a
-/// pipeline, by antialiased bicubic (a = -0.5), as torch's interpolate has it.
-cv::Mat quarter(const cv::Mat& frame);
+/// A frame of either kind (degrade/frames.h), smaller by `scale`, CV_8UC3: LQ without a pipeline,
+/// by antialiased bicubic (a = -0.5), as torch's interpolate has it.
+cv::Mat downscale(const cv::Mat& frame, int scale);
+
+/// As `read_block`, of both clips of a pair; `block` is in pixels of LQ. An LQ clip of the size of
+/// HQ is downscaled as by `oasis-eval --dataset`. A pair of photos is held still.
+degrade::DegradedClip read_pair(OpenVideos& videos, const Clip& clip, std::int64_t first,
+                                std::int64_t count, const cv::Rect& block, int scale);
 
 }  // namespace oasis::data

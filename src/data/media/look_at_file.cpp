@@ -2,16 +2,19 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <fstream>
 #include <iterator>
 #include <string>
 
 #include "core/interrupt.h"
+#include "data/media/image_sequence.h"
 #include "data/media/open_videos.h"
 #include "data/media/seek_trial.h"
 #include "media/decode/random_access.h"
 #include "media/file_kind.h"
 #include "media/image/image_io.h"
+#include "media/image/picture_header.h"
 #include "media/scene_cut.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -45,9 +48,39 @@ Found look_at_photo(const fs::path& path) {
   return {Clip{path, image.frame.width, image.frame.height, 1, true, {}}, std::nullopt};
 }
 
-// Decodes every frame once.
-Found look_at_video(const fs::path& path, bool pass_hdr) {
-  media::RandomAccessReader reader(path, clip_reading());
+// Whether a PNG or JPEG ends as a whole one does.
+bool has_image_end(const fs::path& path) {
+  std::string end(8, '\0');
+  std::ifstream file(path, std::ios::binary);
+  file.seekg(-std::ssize(end), std::ios::end).read(end.data(), std::ssize(end));
+  return end.starts_with("IEND") || end.ends_with("\xff\xd9");
+}
+
+// Nothing if the folder is long, or its headers leave any doubt.
+std::optional<Clip> look_at_headers(const fs::path& folder) {
+  const std::vector<fs::path> images = images_of(folder);
+  if (images.empty() || std::ssize(images) > kShortSequence) return std::nullopt;
+  Clip clip{folder, 0, 0, std::ssize(images), false, {}};
+  clip.cuts_known = false;
+  for (const fs::path& image : images) {
+    const media::PictureHeader header = media::read_picture_header(image);
+    if (header.width == 0 || !header.orientation.identity() || !has_image_end(image)) {
+      return std::nullopt;
+    }
+    if (clip.width != 0 && (header.width != clip.width || header.height != clip.height)) {
+      return std::nullopt;
+    }
+    clip.width = header.width;
+    clip.height = header.height;
+  }
+  return clip;
+}
+
+// Decodes every frame once. Frames behind a deinterlacer cannot be sought, so there is one only if
+// `deinterlace` is `on`; `automatic` starts again that way at the first interlaced frame.
+Found look_at_video(const fs::path& path, bool pass_hdr, media::Deinterlace deinterlace) {
+  const bool deinterlaces = deinterlace == media::Deinterlace::on;
+  media::RandomAccessReader reader(path, clip_reading(/*allow_hdr=*/true, deinterlaces));
   const media::VideoReader& video = reader.video();
   const int transfer = video.info().color.transfer;
   if (!pass_hdr && (transfer == 16 || transfer == 18)) {
@@ -55,6 +88,7 @@ Found look_at_video(const fs::path& path, bool pass_hdr) {
             ClipProblem{path, ClipProblem::Kind::hdr, transfer == 16 ? "PQ" : "HLG"}};
   }
   Clip clip{path, video.info().width, video.info().height, 0, false, {}};
+  clip.deinterlace = deinterlaces;
   media::SceneCutDetector detector;
   SeekTrial trial;
   media::Frame frame;
@@ -66,6 +100,9 @@ Found look_at_video(const fs::path& path, bool pass_hdr) {
   };
   while (reader.next(frame)) {
     throw_if_interrupted();
+    if (deinterlace == media::Deinterlace::automatic && reader.met_interlacing()) {
+      return look_at_video(path, pass_hdr, media::Deinterlace::on);
+    }
     note(detector.push(frame));
     trial.add(frame);
     ++clip.frames;
@@ -76,20 +113,44 @@ Found look_at_video(const fs::path& path, bool pass_hdr) {
     return {clip, ClipProblem{path, ClipProblem::Kind::damaged,
                               fmt::format("only {} frames can be decoded", clip.frames)}};
   }
+  if (video.info().image_folder) return {clip, std::nullopt};
   if (clip.frames >= kSoughtFrames && trial.passes(reader)) {
     clip.key_frames = reader.key_frames();
   } else if (clip.frames >= kFilmFrames) {
-    log::info("{}: no keyframes to seek to, so samples from late in the video load slowly",
-              path.string());
+    log::info("{}: {}, so samples from late in the video load slowly", path.string(),
+              deinterlaces ? "it is deinterlaced from its start" : "no keyframes to seek to");
   }
   return {clip, std::nullopt};
 }
 
 }  // namespace
 
-Found look_at(const fs::path& path, bool pass_hdr) {
+std::vector<std::int64_t> find_cuts(const Clip& clip) {
+  const Found found = look_at_video(clip.path, /*pass_hdr=*/true, media::Deinterlace::off);
+  if (!found.problem) return found.clip.cuts;
+  throw Error(ExitCode::unreadable_input,
+              fmt::format("{}: {}", clip.path.string(), found.problem->detail));
+}
+
+bool is_flagged_interlaced(const fs::path& video) {
   try {
-    return media::is_image_file(path) ? look_at_photo(path) : look_at_video(path, pass_hdr);
+    media::RandomAccessReader reader(video, clip_reading());
+    media::Frame frame;
+    return reader.next(frame) && reader.met_interlacing();
+  } catch (const Error&) {
+    return false;  // the index reports it
+  }
+}
+
+Found look_at(const fs::path& path, bool pass_hdr, bool may_deinterlace) {
+  try {
+    if (std::error_code error; fs::is_directory(path, error)) {
+      if (const auto clip = look_at_headers(path)) return {*clip, std::nullopt};
+    } else if (media::is_image_file(path)) {
+      return look_at_photo(path);
+    }
+    return look_at_video(path, pass_hdr,
+                         may_deinterlace ? media::Deinterlace::automatic : media::Deinterlace::off);
   } catch (const Error& error) {
     if (error.code() != ExitCode::unreadable_input) throw;
     return {Clip{path, 0, 0, 0, false, {}},

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <optional>
+#include <vector>
 
 #include "data/clip_index.h"
 
@@ -19,8 +20,14 @@ struct Found {
   std::optional<ClipProblem> problem;
 };
 
-/// Decodes a video or photo once; one that cannot be read is a problem, no error. `pass_hdr`: as
-/// `IndexOptions`.
-Found look_at(const std::filesystem::path& path, bool pass_hdr);
+/// Decodes a video, folder of frames or photo once; one that cannot be read is a problem, no error.
+/// A short folder is judged by the headers of its images. `pass_hdr`: as `IndexOptions`.
+Found look_at(const std::filesystem::path& path, bool pass_hdr, bool may_deinterlace);
+
+/// The scene cuts of a clip without `cuts_known`. Throws `oasis::Error` (unreadable_input).
+std::vector<std::int64_t> find_cuts(const Clip& clip);
+
+/// Whether a video can be opened, and its header or first frame says that it is interlaced.
+bool is_flagged_interlaced(const std::filesystem::path& video);
 
 }  // namespace oasis::data

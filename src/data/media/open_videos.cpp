@@ -14,11 +14,12 @@ std::int64_t start_before(const Clip& clip, std::int64_t number) {
 
 }  // namespace
 
-media::ReaderOptions clip_reading(bool allow_hdr) {
+media::ReaderOptions clip_reading(bool allow_hdr, bool deinterlace) {
   media::ReaderOptions options;
   options.threads = 1;
   options.allow_hdr = allow_hdr;
   options.quiet = true;
+  if (deinterlace) options.deinterlace = media::Deinterlace::automatic;
   return options;
 }
 
@@ -43,8 +44,8 @@ OpenVideos::Reader OpenVideos::take_nearest(const Clip& clip, std::int64_t first
 OpenVideos::Reader OpenVideos::open_at(const Clip& clip, std::int64_t first) {
   Reader reader = take_nearest(clip, first);
   if (reader == nullptr) {
-    reader =
-        std::make_unique<media::RandomAccessReader>(clip.path, clip_reading(), clip.key_frames);
+    reader = std::make_unique<media::RandomAccessReader>(
+        clip.path, clip_reading(/*allow_hdr=*/true, clip.deinterlace), clip.key_frames);
   }
   reader->go_to(first);
   return reader;

@@ -11,7 +11,7 @@
 namespace oasis::data {
 
 /// How clips are read: each by one thread, and quietly, for the index says what there is to say.
-media::ReaderOptions clip_reading(bool allow_hdr = true);
+media::ReaderOptions clip_reading(bool allow_hdr = true, bool deinterlace = false);
 
 /// Readers of videos that take long to open, or cannot be sought near a frame, kept where they have
 /// ended: decoding goes on from there. For several threads.

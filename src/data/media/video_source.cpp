@@ -10,6 +10,7 @@
 #include <opencv2/imgproc.hpp>
 
 #include "data/media/clip_frames.h"
+#include "data/media/look_at_file.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -40,10 +41,11 @@ enum CropDraw : std::uint32_t {
 
 DrawPlace place(CropDraw draw) { return {draw, 0, 0, Purpose::crop}; }
 
-// The side of the block that is degraded: a multiple of 16, at most the picture's multiple of 4.
-int block_side(int crop, double margin, int picture) {
-  const int wanted = static_cast<int>(std::ceil(margin * crop / 16.0)) * 16;
-  return std::max(crop, std::min(wanted, picture / 4 * 4));
+// The side of the block that is degraded: a multiple of 4 LQ pixels, or all whole ones of the
+// picture.
+int block_side(int crop, double margin, int picture, int scale) {
+  const int wanted = static_cast<int>(std::ceil(margin * crop / (4.0 * scale))) * 4 * scale;
+  return std::max(crop, std::min(wanted, picture / scale * scale));
 }
 
 // By how much a clip's frames are reduced before the block is cut: 2 or 1.
@@ -71,7 +73,9 @@ degrade::Frames read_reduced(OpenVideos& videos, const Clip& clip, std::int64_t 
 std::pair<std::int64_t, std::int64_t> draw_stretch(const Clip& clip, std::int64_t wanted,
                                                    std::int64_t least, const RandomSource& random) {
   // Scenes long enough for all; else those that hold the sample itself; else the longest.
-  const auto scenes = scenes_of(clip);
+  Clip whole{{}, 0, 0, clip.frames, false, clip.cuts};
+  if (!clip.cuts_known && wanted > 1) whole.cuts = find_cuts(clip);
+  const auto scenes = scenes_of(whole);
   for (const std::int64_t need : {wanted, least}) {
     std::int64_t starts = 0;
     for (const auto& [first, count] : scenes) starts += std::max<std::int64_t>(count - need + 1, 0);
@@ -107,29 +111,31 @@ Orientation draw_orientation(const CropOptions& crop, const RandomSource& random
 // With what was drawn.
 std::pair<degrade::DegradedClip, std::string> degrade_block(const degrade::Pipeline* pipeline,
                                                             const degrade::Frames& frames,
-                                                            const degrade::SampleKey& key) {
+                                                            const degrade::SampleKey& key,
+                                                            int scale) {
   if (pipeline == nullptr) {
     degrade::Frames small;
-    for (const cv::Mat& frame : frames) small.push_back(quarter(frame));
-    return {{frames, small}, "bicubic / 4, antialiased"};
+    for (const cv::Mat& frame : frames) small.push_back(downscale(frame, scale));
+    return {{frames, small}, fmt::format("bicubic / {}, antialiased", scale)};
   }
   const degrade::Plan plan = pipeline->plan(key, static_cast<int>(frames.size()));
   return {pipeline->run(frames, plan), degrade::describe(plan)};
 }
 
 ClipIndex index_for_crop(const std::filesystem::path& videos, const std::filesystem::path& cache,
-                         const CropOptions& crop) {
-  if (crop.frames < 1 || crop.extra_frames < 0 || crop.width < 4 || crop.height < 4 ||
-      crop.width % 4 != 0 || crop.height % 4 != 0) {
+                         const CropOptions& crop, std::int64_t scale) {
+  if (crop.frames < 1 || crop.extra_frames < 0 || scale < 1 || crop.width < scale ||
+      crop.height < scale || crop.width % scale != 0 || crop.height % scale != 0) {
     throw Error(ExitCode::usage,
                 fmt::format("a crop of {}x{} with {} + {} frames: sides must be positive multiples "
-                            "of 4, with at least one frame",
-                            crop.width, crop.height, crop.frames, crop.extra_frames));
+                            "of {}, with at least one frame",
+                            crop.width, crop.height, crop.frames, crop.extra_frames, scale));
   }
   IndexOptions options;
   options.least_width = static_cast<int>(crop.width);
   options.least_height = static_cast<int>(crop.height);
   options.least_frames = std::max(options.least_frames, crop.frames);
+  options.dataset.scale = scale;
   ClipIndex index = index_clips(videos, options, cache);
   for (const ClipProblem& problem : index.problems) {
     log::warn("skipped: {}: {} ({})", problem.path.string(), to_string(problem.kind),
@@ -143,13 +149,8 @@ ClipIndex index_for_crop(const std::filesystem::path& videos, const std::filesys
 VideoSource::VideoSource(const std::filesystem::path& videos,
                          const std::filesystem::path& index_cache, const Options& options,
                          std::shared_ptr<const degrade::Pipeline> pipeline)
-    : VideoSource(index_for_crop(videos, index_cache, options.crop), options, std::move(pipeline)) {
-  if (pipeline_ && pipeline_->options().scale != 4) {
-    throw Error(ExitCode::usage,
-                fmt::format("training samples need a degradation of scale 4, not {}",
-                            pipeline_->options().scale));
-  }
-}
+    : VideoSource(index_for_crop(videos, index_cache, options.crop, options.scale), options,
+                  std::move(pipeline)) {}
 
 VideoSource::VideoSource(ClipIndex index, const Options& options,
                          std::shared_ptr<const degrade::Pipeline> pipeline)
@@ -157,6 +158,12 @@ VideoSource::VideoSource(ClipIndex index, const Options& options,
       options_(options),
       pipeline_(std::move(pipeline)),
       videos_(std::make_shared<OpenVideos>()) {
+  if (pipeline_ && pipeline_->options().scale != options.scale) {
+    throw Error(ExitCode::usage,
+                fmt::format("training samples need a degradation of scale {}, not {}",
+                            options.scale, pipeline_->options().scale));
+  }
+  require_matching_pairs(*index_);
   if (index_->clips.empty()) {
     throw Error(ExitCode::usage, fmt::format("no clip can be used for training ({} files were "
                                              "skipped; oasis-data check lists the reasons)",
@@ -172,7 +179,7 @@ TrainingSample VideoSource::sample(std::uint64_t uid) const {
     const std::uint64_t position = uid / count * count + (uid % count + attempt) % count;
     const Clip& clip = index_->clips[clip_of_sample(position, count, options_.seed)];
     try {
-      return cut_from(clip, uid);
+      return clip.lq ? cut_pair(clip, uid) : cut_from(clip, uid);
     } catch (const Error& error) {
       if (error.code() != ExitCode::unreadable_input) throw;
       log::warn("sample {}: {}; using the next clip instead", uid, error.what());
@@ -181,15 +188,39 @@ TrainingSample VideoSource::sample(std::uint64_t uid) const {
   throw Error(ExitCode::unreadable_input, "none of the training clips is readable any longer");
 }
 
+TrainingSample VideoSource::cut_pair(const Clip& clip, std::uint64_t uid) const {
+  const CropOptions& crop = options_.crop;
+  const auto scale = static_cast<int>(options_.scale);
+  const RandomSource random({options_.seed, static_cast<std::uint32_t>(options_.stage), uid});
+  const cv::Size size(static_cast<int>(crop.width), static_cast<int>(crop.height));
+  const cv::Size room = cv::Size(clip.width, clip.height) / scale - size / scale;
+  const cv::Point corner(static_cast<int>(random.integer(place(kBlockX), 0, room.width)),
+                         static_cast<int>(random.integer(place(kBlockY), 0, room.height)));
+  const auto [first, count] = draw_stretch(clip, crop.frames, crop.frames, random);
+  degrade::DegradedClip pair =
+      read_pair(*videos_, clip, first, count, {corner, size / scale}, scale);
+  const Orientation orientation = draw_orientation(crop, random);
+  const auto cut = [&](degrade::Frames& frames) {
+    while (std::ssize(frames) < crop.frames) frames.push_back(frames.back());
+    return orient(to_tensor(frames, 0, crop.frames, {{}, frames[0].size()}), orientation)
+        .contiguous();
+  };
+  return {uid, cut(pair.hq), cut(pair.lq),
+          fmt::format("{} frame {} at {},{}", clip.path.filename().string(), first,
+                      corner.x * scale, corner.y * scale),
+          "paired with " + clip.lq->path.string()};
+}
+
 TrainingSample VideoSource::cut_from(const Clip& clip, std::uint64_t uid) const {
   const CropOptions& crop = options_.crop;
   const degrade::SampleKey key{options_.seed, static_cast<std::uint32_t>(options_.stage), uid};
   const RandomSource random(key);
+  const auto scale = static_cast<int>(options_.scale);
   const int reduction = draw_reduction(clip, crop, random);
   const cv::Size picture(clip.width / reduction, clip.height / reduction);
   const cv::Size size(static_cast<int>(crop.width), static_cast<int>(crop.height));
-  const int width = block_side(size.width, crop.margin, picture.width);
-  const int height = block_side(size.height, crop.margin, picture.height);
+  const int width = block_side(size.width, crop.margin, picture.width, scale);
+  const int height = block_side(size.height, crop.margin, picture.height, scale);
   const cv::Rect block(static_cast<int>(random.integer(place(kBlockX), 0, picture.width - width)),
                        static_cast<int>(random.integer(place(kBlockY), 0, picture.height - height)),
                        width, height);
@@ -208,13 +239,13 @@ TrainingSample VideoSource::cut_from(const Clip& clip, std::uint64_t uid) const 
     while (static_cast<std::int64_t>(frames.size()) < wanted) frames.push_back(frames.back());
   }
 
-  const auto [degraded, description] = degrade_block(pipeline_.get(), frames, key);
+  const auto [degraded, description] = degrade_block(pipeline_.get(), frames, key, scale);
   const std::int64_t inner = random.integer(place(kInnerStart), 0, crop.extra_frames);
   const cv::Rect low(
-      static_cast<int>(random.integer(place(kInnerX), 0, (width - size.width) / 4)),
-      static_cast<int>(random.integer(place(kInnerY), 0, (height - size.height) / 4)),
-      size.width / 4, size.height / 4);
-  const cv::Rect high(low.tl() * 4, size);
+      static_cast<int>(random.integer(place(kInnerX), 0, (width - size.width) / scale)),
+      static_cast<int>(random.integer(place(kInnerY), 0, (height - size.height) / scale)),
+      size.width / scale, size.height / scale);
+  const cv::Rect high(low.tl() * scale, size);
 
   TrainingSample sample;
   sample.uid = uid;

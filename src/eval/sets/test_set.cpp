@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/files/folder_search.h"
+#include "data/media/dataset.h"
 #include "media/image/picture_folder.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -28,9 +29,9 @@ fs::path first_subfolder(const fs::path& parent, std::initializer_list<const cha
   return {};
 }
 
-/// The folders `seedN` in `lq`, or `lq` itself if it has none.
+/// The folders `seedN` and `XN` in `lq`, or `lq` itself if it has none.
 std::vector<fs::path> lq_variants(const fs::path& lq) {
-  static const std::regex seed(R"(seed\d+)");
+  static const std::regex seed(R"(seed\d+|[xX]\d)");
   const auto name_of = [](const fs::path& folder) { return folder.filename().string(); };
   std::vector<fs::path> variants = read_folder(lq).folders;
   std::erase_if(variants,
@@ -50,6 +51,33 @@ std::vector<ClipPair> pair_inputs(const fs::path& lq, const fs::path& gt) {
   return clips;
 }
 
+/// One set for each version of the LQ clips, in any paired layout of docs/datasets.md.
+std::vector<TestSet> sets_of_pairs(const fs::path& folder, const std::string& name) {
+  const data::Dataset dataset = data::find_dataset(folder, {.scale = 0});
+  std::map<std::string, std::vector<ClipPair>> variants;
+  for (const auto& [hq, lq, variant] : dataset.clips) {
+    if (!lq) continue;
+    std::string label = variant;
+    std::ranges::replace(label, '/', '-');
+    variants[label].push_back({hq.name, {}, hq.path, lq->path, ""});
+  }
+  if (variants.empty()) return {};
+  log::info("found {} in {}", dataset.summary, folder.string());
+  std::vector<TestSet> sets;
+  for (auto& [label, clips] : variants) {
+    for (const data::ClipProblem& problem : dataset.problems) {
+      clips.push_back({problem.path.lexically_relative(folder),
+                       {},
+                       {},
+                       {},
+                       fmt::format("{}: {}", problem.path.string(), problem.detail)});
+    }
+    sets.push_back({variants.size() == 1 ? name : fmt::format("{}-{}", name, label), folder, folder,
+                    std::move(clips)});
+  }
+  return sets;
+}
+
 std::vector<TestSet> sets_in_folder(const fs::path& folder) {
   std::error_code error;
   if (!fs::exists(folder, error)) {
@@ -58,19 +86,24 @@ std::vector<TestSet> sets_in_folder(const fs::path& folder) {
   }
   const fs::path lq = first_subfolder(folder, {"LQ-Video", "LQ", "lq"});
   const fs::path gt = first_subfolder(folder, {"GT", "GT-Video", "hq"});
+  // The trailing separator makes "set", "set/" and "set/." alike.
+  const std::string name =
+      (fs::absolute(folder) / "").lexically_normal().parent_path().filename().string();
+  if (lq.empty() || gt.empty()) {
+    if (auto sets = sets_of_pairs(folder, name); !sets.empty()) return sets;
+  }
   if (lq.empty()) {
-    throw Error(ExitCode::unreadable_input,
-                fmt::format("--dataset: {} has no folder LQ-Video, LQ or lq. Name the folder of "
-                            "one test set, or create a set with oasis-data pack --whole",
-                            folder.string()));
+    throw Error(
+        ExitCode::unreadable_input,
+        fmt::format(
+            "--dataset: {} has no folder LQ-Video, LQ or lq, and no pairs. Name the folder of "
+            "one test set, or create a set with oasis-data pack --whole",
+            folder.string()));
   }
   if (gt.empty()) {
     log::warn("{} has no folder GT, GT-Video or hq: only no-reference metrics can be computed",
               folder.string());
   }
-  // The trailing separator makes "set", "set/" and "set/." alike.
-  const std::string name =
-      (fs::absolute(folder) / "").lexically_normal().parent_path().filename().string();
   const std::vector<fs::path> variants = lq_variants(lq);
   std::vector<TestSet> sets;
   sets.reserve(variants.size());

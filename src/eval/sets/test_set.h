@@ -20,7 +20,7 @@ struct TestSet {
 ///
 /// - DOVE's: `LQ-Video` or else `LQ`, and `GT` or else `GT-Video`;
 /// - that of `oasis-data pack --whole`: `hq`, and `lq/seedN`, each of which is a set;
-/// - `hq` and `lq`.
+/// - `hq` and `lq`, or any other layout of pairs that `data::find_dataset` reads.
 ///
 /// Throws `oasis::Error`: `unreadable_input` for any other folder, `usage` if two sets have the
 /// same name.

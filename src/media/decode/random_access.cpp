@@ -21,6 +21,10 @@ RandomAccessReader::RandomAccessReader(const std::filesystem::path& path,
 
 RandomAccessReader::~RandomAccessReader() = default;
 
+bool RandomAccessReader::met_interlacing() const {
+  return stream_ != nullptr && stream_->met_interlacing();
+}
+
 void RandomAccessReader::open() {
   reader_ = VideoReader::open(path_, options_);
   stream_ = dynamic_cast<StreamReader*>(reader_.get());

@@ -32,6 +32,8 @@ class RandomAccessReader {
   ~RandomAccessReader();
 
   const VideoReader& video() const { return *reader_; }
+  /// See `StreamReader::met_interlacing`.
+  bool met_interlacing() const;
   /// Ascending, at least 12 frames apart: those given, and those met in reading from the start.
   const std::vector<KeyFrame>& key_frames() const { return key_frames_; }
 

@@ -30,6 +30,9 @@ class StreamReader final : public VideoReader {
   /// rotated or resized.
   const std::optional<YuvImage>& last_yuv() const { return yuv_; }
 
+  /// Whether the file, or a frame so far, was flagged as interlaced.
+  bool met_interlacing() const { return told_of_fields_; }
+
   /// From now on, `next` fills in only the timestamps and captions of frames that have `last_yuv`.
   void leave_yuv_unconverted() { converts_yuv_ = false; }
 

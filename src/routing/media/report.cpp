@@ -173,10 +173,12 @@ void log_report(const RouteReport& report, const std::filesystem::path& folder) 
   log::info("scored {} videos ({} from an earlier run, {} skipped) in {}", report.used.size(),
             report.from_earlier_run, report.skipped.size(), format_duration(report.seconds));
   for (const auto& line : sentences(report)) log::info("{}", line);
-  log::info(
-      "wrote head_map.yaml, scores.csv and head_map.png to {}; copy head_map.yaml into the model "
-      "folder to use it",
-      folder.string());
+  log::info("wrote head_map.yaml, scores.csv and head_map.png to {}; {}", folder.string(),
+            report.model_is_trained
+                ? fmt::format("the trained model is unchanged: to train with this map, pass --set "
+                              "head_map={} to oasis-train",
+                              (folder / "head_map.yaml").string())
+                : "copy head_map.yaml into the model folder to use it");
 }
 
 void write_json_report(const RouteReport& report, const RouteOptions& options,

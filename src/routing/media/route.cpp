@@ -165,17 +165,36 @@ double flops_fraction(const nn::HeadPatterns& heads, const Router& router) {
   return at::tensor(cost, at::kDouble).take(codes_of(heads, router.patterns)).mean().item<double>();
 }
 
+/// An untrained DiT has seen only the encoder's latents, and its projector may be random.
+RouteOptions fitted_to_model(RouteOptions options, const model::ModelDescription& about) {
+  if (std::error_code error;
+      about.trained && std::filesystem::equivalent(options.out, options.model, error)) {
+    throw Error(ExitCode::usage,
+                fmt::format("--out: {} was trained with its own head map, which routing would "
+                            "replace; choose another folder",
+                            options.model.string()));
+  }
+  if (about.trained || options.on_base) return options;
+  options.on_base = std::filesystem::exists(options.model / "vae_encoder.safetensors");
+  if (options.on_base) {
+    log::info("{} is untrained, which implies --on-base", about.name);
+  } else {
+    log::warn(
+        "{} is marked as untrained and has no vae_encoder.safetensors for --on-base, so its head "
+        "map will say little about a trained model: train it first",
+        about.name);
+  }
+  return options;
+}
+
 }  // namespace
 
-RouteReport route(const RouteOptions& options) {
+RouteReport route(const RouteOptions& requested) {
   const auto start = std::chrono::steady_clock::now();
-  const auto devices = parse_devices(options.device, gpu_count());
-  const auto precision = parse_precision(options.precision, devices.front());
-  const auto about = model::read_model_description(options.model);
-  if (!about.trained && !options.on_base) {
-    log::warn("{} is marked as untrained: its head map will say little about a trained model",
-              about.name);
-  }
+  const auto devices = parse_devices(requested.device, gpu_count());
+  const auto precision = parse_precision(requested.precision, devices.front());
+  const auto about = model::read_model_description(requested.model);
+  const RouteOptions options = fitted_to_model(requested, about);
   require_heads(about, options.heads);
   const auto policies = policies_of(options);
   std::vector<std::string> patterns = options.patterns;
@@ -183,7 +202,7 @@ RouteReport route(const RouteOptions& options) {
   const RoutingModelOptions model_options{
       devices.front(), precision, options.on_base, {about.window, options.eps, patterns}};
   check_score_options(model_options.scores);
-  const auto videos = list_videos(options.videos);
+  const auto videos = list_videos(options.videos, options.dataset, options.clip);
   const auto weights = file_hash(part_file(options, "dit"));
   const StatisticsStore store(options.out / "statistics",
                               fingerprint(options, model_options, about, weights));
@@ -192,6 +211,7 @@ RouteReport route(const RouteOptions& options) {
   RouteReport report;
   report.patterns = patterns;
   report.model_name = about.name;
+  report.model_is_trained = about.trained;
   report.latent = starts_from_encoder(options.model, options.on_base) ? "encoder" : "projector";
   report.device = devices.front().is_cuda() ? "cuda" : "cpu";
   report.precision = precision_name(precision);

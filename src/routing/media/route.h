@@ -35,6 +35,7 @@ struct RouteOptions {
   std::string device;     ///< empty: all GPUs, or the CPU
   std::string precision;  ///< as `parse_precision` takes it
   int threads = 0;
+  data::DatasetOptions dataset = {};  ///< how `videos` is read
 };
 
 struct SkippedVideo {
@@ -57,6 +58,7 @@ struct RouteReport {
   ScoreComparison comparison;
   std::optional<Stability> stability;
   std::string model_name;
+  bool model_is_trained = false;
   std::string latent;  ///< what the transformer started from: "encoder" or "projector"
   std::string device;
   std::string precision;

@@ -9,8 +9,7 @@
 #include <system_error>
 #include <utility>
 
-#include "core/files/folder_search.h"
-#include "core/files/path_list.h"
+#include "data/media/dataset.h"
 #include "degrade/named_sample.h"
 #include "media/file_kind.h"
 #include "oasis/core/error.h"
@@ -33,27 +32,23 @@ std::uint64_t size_of(const fs::path& path) {
   return failure ? 0 : bytes;
 }
 
-std::vector<RouteVideo> below(const fs::path& folder) {
-  const FoundFiles files = find_files(folder, media::is_video_file);
-  if (!files.hidden.empty() || !files.unreadable.empty()) {
-    log::info("{}: skipped {} hidden and {} unreadable files and folders", folder.string(),
-              files.hidden.size(), files.unreadable.size());
-  }
-  std::vector<RouteVideo> found;
-  for (const fs::path& path : files.files) {
-    found.push_back({path.lexically_relative(folder).generic_string(), path, size_of(path)});
-  }
-  return found;
+RouteVideo route_video(const data::FoundClip& clip) {
+  return {clip.relative.empty() ? clip.name : clip.relative, clip.path.lexically_normal(),
+          size_of(clip.path), clip.images};
 }
 
-std::vector<RouteVideo> listed(const fs::path& list) {
-  std::vector<RouteVideo> found;
-  std::set<fs::path> seen;
-  for (const ListedPath& file : read_path_list(list)) {
-    const fs::path path = file.path.lexically_normal();
-    if (seen.insert(path).second) found.push_back({file.name, path, size_of(path)});
-  }
-  return found;
+media::ReaderOptions route_reading(const ClipSettings& settings) {
+  media::ReaderOptions options;
+  options.allow_hdr = settings.allow_hdr;
+  if (settings.deinterlace) options.deinterlace = media::Deinterlace::automatic;
+  return options;
+}
+
+/// For the error about a clip of so few frames.
+std::string shortage(std::int64_t frames, std::int64_t needed) {
+  return fmt::format(
+      "only {} frames; {} are needed{}", frames, needed,
+      frames < 1 ? "" : fmt::format(" (--frames {} fits)", (frames - 1) / 4 * 4 + 1));
 }
 
 [[noreturn]] void refuse(const RouteVideo& video, const std::string& reason) {
@@ -81,9 +76,8 @@ Crop centre_crop(const RouteVideo& video, const media::VideoInfo& info,
 /// `[settings.frames, 3, h, w]` in [0, 1], fewer frames if the video ends.
 at::Tensor read_frames(const RouteVideo& video, const ClipSettings& settings, int threads,
                        bool from_middle) {
-  media::ReaderOptions options;
+  media::ReaderOptions options = route_reading(settings);
   options.threads = threads;
-  options.allow_hdr = settings.allow_hdr;
   const auto reader = media::VideoReader::open(video.path, options);
   const auto& info = reader->info();
   const Crop crop = centre_crop(video, info, settings);
@@ -125,23 +119,37 @@ at::Tensor degraded(const at::Tensor& frames, const std::string& name,
 
 }  // namespace
 
-std::vector<RouteVideo> list_videos(const fs::path& path) {
-  std::vector<RouteVideo> videos;
-  if (fs::is_directory(path)) {
-    videos = below(path);
-  } else if (!fs::exists(path)) {
+std::vector<RouteVideo> list_videos(const fs::path& path, data::DatasetOptions options,
+                                    const ClipSettings& settings) {
+  if (!fs::exists(path)) {
     throw Error(ExitCode::unreadable_input, fmt::format("{} does not exist", path.string()));
-  } else if (media::is_video_file(path)) {
-    videos.push_back({path.filename().string(), path, size_of(path)});
-  } else {
-    videos = listed(path);
+  }
+  const bool is_list = !fs::is_directory(path) && !media::is_video_file(path);
+  if (is_list && options.layout != data::Layout::files) options.list = path;  // by any name
+  const data::Dataset dataset = data::find_dataset(options.list == path ? "" : path, options);
+  std::vector<RouteVideo> videos;
+  std::set<fs::path> seen;
+  for (const auto& [hq, lq, variant] : dataset.clips) {
+    const data::FoundClip& clip = settings.lq && lq ? *lq : hq;
+    if (clip.kind == data::FoundClip::Kind::photo && !clip.listed) continue;
+    if (seen.insert(clip.path.lexically_normal()).second) videos.push_back(route_video(clip));
+  }
+  for (const data::ClipProblem& problem : dataset.problems) {
+    log::warn("skipped: {}: {}", problem.path.string(), problem.detail);
   }
   if (videos.empty()) {
-    throw Error(ExitCode::unreadable_input, fmt::format("no videos found in {}", path.string()));
+    throw Error(ExitCode::unreadable_input,
+                fmt::format("no videos found in {}, which has {}", path.string(), dataset.summary));
+  }
+  log::info("found {} in {}; {} can be routed on", dataset.summary, path.string(), videos.size());
+  const std::int64_t longest = std::ranges::max(videos, {}, &RouteVideo::images).images;
+  if (longest < settings.frames &&
+      std::ranges::all_of(videos, [](const RouteVideo& video) { return video.images > 0; })) {
+    throw Error(ExitCode::unreadable_input,
+                fmt::format("{}: the longest clip has {}", path.string(),
+                            shortage(longest, settings.frames)));
   }
   std::ranges::sort(videos, {}, &RouteVideo::name);
-  const auto repeated = std::ranges::unique(videos, {}, &RouteVideo::name);
-  videos.erase(repeated.begin(), repeated.end());
   return videos;
 }
 
@@ -151,7 +159,7 @@ at::Tensor read_clip(const RouteVideo& video, const ClipSettings& settings, int 
     frames = read_frames(video, settings, threads, /*from_middle=*/false);
   }
   if (frames.size(0) < settings.frames) {
-    refuse(video, fmt::format("only {} frames; {} are needed", frames.size(0), settings.frames));
+    refuse(video, shortage(frames.size(0), settings.frames));
   }
   if (!settings.lq && settings.pipeline) {
     frames = degraded(frames, video.name, settings);
@@ -164,9 +172,7 @@ at::Tensor read_clip(const RouteVideo& video, const ClipSettings& settings, int 
 }
 
 TokenGrid clip_grid(const RouteVideo& video, const ClipSettings& settings) {
-  media::ReaderOptions options;
-  options.allow_hdr = settings.allow_hdr;
-  const auto reader = media::VideoReader::open(video.path, options);
+  const auto reader = media::VideoReader::open(video.path, route_reading(settings));
   const Crop crop = centre_crop(video, reader->info(), settings);
   const std::int64_t token = settings.lq ? kLqStep : kLqStep * kScale;  // pixels a side
   return {(settings.frames - 1) / 4 + 1, crop.height / token, crop.width / token};

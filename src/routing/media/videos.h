@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "data/layout.h"
 #include "degrade/pipeline.h"
 #include "oasis/core/token_grid.h"
 
@@ -17,12 +18,8 @@ struct RouteVideo {
   std::string name;  ///< its path below the folder, or as the list has it
   std::filesystem::path path;
   std::uint64_t bytes = 0;  ///< size of the file; 0 for a folder of images
+  std::int64_t images = 0;  ///< of such a folder
 };
-
-/// The videos that `--videos` names, each once, sorted by name: all files below a folder that are
-/// videos by their extension (`core/folder_search.h`); or those of a list (`core/path_list.h`); or
-/// a single video. Throws `oasis::Error` (unreadable_input) if there are none.
-std::vector<RouteVideo> list_videos(const std::filesystem::path& path);
 
 /// The part of a video that is looked at: frames from its middle, the centre of the picture.
 struct ClipSettings {
@@ -35,7 +32,14 @@ struct ClipSettings {
   std::shared_ptr<const degrade::Pipeline> pipeline;
   std::uint64_t seed = 0;   ///< of the pipeline's draws
   std::uint32_t stage = 1;  ///< the same
+  bool deinterlace = true;  ///< as `oasis-infer` does
 };
+
+/// The videos and folders of frames that `--videos` names (`data::find_dataset`), each once, sorted
+/// by name; of a pair the half that `settings.lq` says. Throws `oasis::Error` (unreadable_input) if
+/// there are none, or all are folders with too few frames.
+std::vector<RouteVideo> list_videos(const std::filesystem::path& path, data::DatasetOptions options,
+                                    const ClipSettings& settings);
 
 /// Reads a clip: LQ `[1, 3, frames, h, w]` in [-1, 1], h and w multiples of 4. Unless the video is
 /// LQ already, it is degraded by the pipeline, or every frame is made smaller by 4 with antialiased

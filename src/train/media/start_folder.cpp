@@ -77,15 +77,18 @@ void prepare_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
       fit.all.deviation);
 }
 
-/// Photos and packed samples are no videos.
+/// Photos and packed samples are no videos, and pairs are routed on their own LQ.
 bool has_videos(const TrainConfig& config) {
   if (config.supplied.samples || !data::packed_shards(config.data.train).empty()) return false;
-  return !std::ranges::all_of(index_training_set(config).clips, &data::Clip::still);
+  return std::ranges::any_of(index_training_set(config).clips,
+                             [](const data::Clip& clip) { return !clip.still && !clip.lq; });
 }
 
 /// What `oasis-route` does with the videos that are trained on, and its files in `options.out`.
 nn::HeadMap route_training_videos(const TrainConfig& config, routing::RouteOptions options) {
   options.videos = config.data.train;
+  options.dataset = config.dataset(config.data.train_options);
+  options.clip.deinterlace = options.dataset.layout != data::Layout::files;
   options.clip.frames = config.data.frames;
   options.clip.crop_width = config.data.width;
   options.clip.crop_height = config.data.height;
@@ -158,11 +161,20 @@ std::string prepare_head_map(const TrainConfig& config,
   return file.string();
 }
 
+/// A run that read its data as earlier releases did keeps doing so.
+void resume_layout(TrainConfig& config) {
+  const auto layout = CheckpointFolder(config.output).newest_layout();
+  if (layout && (layout->empty() || *layout == to_string(data::Layout::files))) {
+    keep_released_layout(config, config.output);
+  }
+}
+
 }  // namespace
 
 std::shared_ptr<const data::SampleSource> source_of(const TrainConfig& config,
                                                     const Extensions& extensions) {
-  return extensions.samples ? checked_source(extensions.samples) : make_source(config);
+  return extensions.samples ? checked_source(extensions.samples, config.scale)
+                            : make_source(config);
 }
 
 Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placement& placement,
@@ -174,12 +186,15 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   }
   // The index is made once, and before a device is touched.
   std::shared_ptr<const data::SampleSource> source;
-  ranks.rank_0_first([&] { source = source_of(config, extensions); });
+  TrainConfig prepared = config;
+  ranks.rank_0_first([&] {
+    resume_layout(prepared);
+    source = source_of(prepared, extensions);
+  });
   c10::Device device = parse_device(device_name);
   if (placement.world > 1 && device.is_cuda() && !device_name.starts_with("cuda:")) {
     device = parse_device(fmt::format("cuda:{}", placement.local_rank));
   }
-  TrainConfig prepared = config;
   prepared.precision = training_precision(config, device);
   if (placement.rank == 0) describe_precision(config, prepared.precision, device);
   if (config.trains_oasis()) require_training_room(prepared, device, placement.world);

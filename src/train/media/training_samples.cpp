@@ -14,6 +14,7 @@
 #include "core/interrupt.h"
 #include "core/files/output_claim.h"
 #include "core/progress.h"
+#include "data/media/dataset.h"
 #include "data/pack_record.h"
 #include "data/packed_samples.h"
 #include "data/sample_loader.h"
@@ -40,16 +41,30 @@ cv::Mat text_panel(const data::TrainingSample& sample, int height) {
   return panel;
 }
 
-void log_index(const data::ClipIndex& index) {
+void log_index(const TrainConfig& config, const data::ClipIndex& index) {
   constexpr std::size_t shown = 10;
   for (std::size_t i = 0; i < std::min(shown, index.problems.size()); ++i) {
     const auto& problem = index.problems[i];
     log::warn("skipped: {}: {} ({})", problem.path.string(), data::to_string(problem.kind),
               problem.detail);
   }
-  const char* rest = index.problems.size() > shown ? "; oasis-data check lists them all" : "";
-  log::info("{} clips to train on, {} files skipped, {} hidden{}", index.clips.size(),
-            index.problems.size(), index.hidden, rest);
+  std::string rest;
+  const auto deinterlaced = std::ranges::count_if(index.clips, &data::Clip::deinterlace);
+  if (deinterlaced > 0) rest += fmt::format("; {} deinterlaced", deinterlaced);
+  if (index.skipped_photos > 0) rest += "; photos are skipped by data.stills: skip";
+  if (std::ranges::any_of(index.clips, [](const auto& clip) { return clip.lq != nullptr; })) {
+    rest += "; pairs are not degraded";
+  }
+  if (index.problems.size() > shown) rest += "; oasis-data check lists them all";
+  log::info("found {} in {}: {} clips to train on, {} skipped{}", index.summary,
+            config.data.train.string(), index.clips.size(), index.problems.size(), rest);
+  data::require_matching_pairs(index);
+  const std::string fitting = fitting_settings(index);
+  if (index.clips.empty() && !fitting.empty()) {
+    throw Error(ExitCode::usage, fmt::format("{}: no clip can be used for training; {}",
+                                             config.data.train.string(), fitting));
+  }
+  if (!fitting.empty()) log::info("{}", fitting);
 }
 
 /// The clips and photos in their order, which decides what a sample shows.
@@ -59,6 +74,7 @@ std::string describe_clips(const TrainConfig& config) {
   for (const data::Clip& clip : index.clips) {
     all += fmt::format("{} {} {} {} {}\n", clip.path.lexically_relative(config.data.train).string(),
                        clip.width, clip.height, clip.frames, fmt::join(clip.cuts, " "));
+    if (clip.lq) all += clip.lq->path.filename().string() + "\n";
   }
   return fmt::format("{} clips ({:08x})", index.clips.size(), crc32c(all));
 }
@@ -74,20 +90,26 @@ data::PackSettings sample_settings(const TrainConfig& config, const data::Sample
   const bool packed = !data::packed_shards(data.train).empty();
   const std::map<StillUse, std::string> stills = {
       {StillUse::skip, "skip"}, {StillUse::still, "still"}, {StillUse::motion, "motion"}};
-  return {{"seed", fmt::format("{}", config.seed)},
-          {"stage", fmt::format("{}", config.stage)},
-          {"degradation", describe_degradation(config.degradation)},
-          {"data.train",
-           packed ? fmt::format("{} packed samples", source.epoch_size()) : describe_clips(config)},
-          {"data.stills", stills.at(data.stills)},
-          {"data.frames", fmt::format("{}", data.frames)},
-          {"data.width", fmt::format("{}", data.width)},
-          {"data.height", fmt::format("{}", data.height)},
-          {"data.shrink", fmt::format("{}", data.shrink)},
-          {"data.margin", fmt::format("{}", data.margin)},
-          {"data.extra_frames", fmt::format("{}", data.extra_frames)},
-          {"data.flip", fmt::format("{}", data.flip)},
-          {"data.turn", fmt::format("{}", data.turn)}};
+  data::PackSettings settings = {
+      {"seed", fmt::format("{}", config.seed)},
+      {"stage", fmt::format("{}", config.stage)},
+      {"degradation", describe_degradation(config.degradation)},
+      {"data.train",
+       packed ? fmt::format("{} packed samples", source.epoch_size()) : describe_clips(config)},
+      {"data.stills", stills.at(data.stills)},
+      {"data.frames", fmt::format("{}", data.frames)},
+      {"data.width", fmt::format("{}", data.width)},
+      {"data.height", fmt::format("{}", data.height)},
+      {"data.shrink", fmt::format("{}", data.shrink)},
+      {"data.margin", fmt::format("{}", data.margin)},
+      {"data.extra_frames", fmt::format("{}", data.extra_frames)},
+      {"data.flip", fmt::format("{}", data.flip)},
+      {"data.turn", fmt::format("{}", data.turn)}};
+  // Absent from the records of earlier releases, which had only these values.
+  const data::Layout layout = config.dataset({}).layout;
+  if (layout != data::Layout::files) settings[data::kLayoutSetting] = to_string(layout);
+  if (config.scale != 4) settings["scale"] = fmt::format("{}", config.scale);
+  return settings;
 }
 
 std::shared_ptr<const data::SampleSource> as_learnt(
@@ -106,16 +128,50 @@ data::ClipIndex index_training_set(const TrainConfig& config) {
   options.stills = config.data.stills != StillUse::skip;
   options.pass_hdr = config.data.pass_hdr;
   options.threads = static_cast<int>(config.data.threads);
+  options.dataset = config.dataset(config.data.train_options);
   std::filesystem::create_directories(config.output);
   return data::index_clips(config.data.train, options, config.output / "index.json");
 }
 
-std::shared_ptr<const degrade::Pipeline> make_pipeline(const std::string& degradation) {
-  if (degradation == "bicubic") return nullptr;
-  const bool is_stage = degradation == "stage1" || degradation == "stage2";
-  return std::make_shared<degrade::Pipeline>(
-      is_stage ? degrade::stage_options(degradation == "stage1" ? 1 : 2)
-               : degrade::load_options(degradation));
+std::string fitting_settings(const data::ClipIndex& index) {
+  constexpr std::int64_t least_side = 64;
+  const auto [frames, width, height] = index.fitting;
+  std::string settings;
+  if (frames > 0) settings += fmt::format(" --set data.frames={}", (frames - 1) / 4 * 4 + 1);
+  if (width >= least_side) settings += fmt::format(" --set data.width={}", width / 16 * 16);
+  if (height >= least_side) settings += fmt::format(" --set data.height={}", height / 16 * 16);
+  if (!settings.empty()) return "the clips that are too short or too small would fit" + settings;
+  if (!index.clips.empty() || index.skipped_photos == 0) return {};
+  return "to use its photos, pass --set data.stills=motion, or --set data.layout=frames if they "
+         "are "
+         "the frames of videos";
+}
+
+void keep_released_layout(TrainConfig& config, const std::filesystem::path& what) {
+  DataConfig& data = config.data;
+  for (const auto* options : {&data.train_options, &data.validation_options}) {
+    if (data.layout || !options->lq.empty() || !options->list.empty()) return;
+  }
+  data.layout = data::Layout::files;
+  for (const auto& path : {data.train, data.validation}) {
+    if (path.empty() || !data::packed_shards(path).empty()) continue;
+    const std::string reading = data::describe_new_reading(path, config.dataset({}));
+    if (reading.empty()) continue;
+    log::warn(
+        "{} is now read differently: {}. {} was begun by an earlier release and keeps the old "
+        "reading (data.layout: files)",
+        path.string(), reading, what.string());
+  }
+}
+
+std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config) {
+  const std::string& name = config.degradation;
+  if (name == "bicubic") return nullptr;
+  const bool is_stage = name == "stage1" || name == "stage2";
+  degrade::DegradationOptions options =
+      is_stage ? degrade::stage_options(name == "stage1" ? 1 : 2) : degrade::load_options(name);
+  options.scale = config.scale;
+  return std::make_shared<degrade::Pipeline>(std::move(options));
 }
 
 std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config) {
@@ -123,20 +179,21 @@ std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config)
   if (!data::packed_shards(data.train).empty()) {
     auto packed = std::make_shared<data::PackedSource>(
         data.train, data::PackedOptions{data.frames, data.width, data.height, data.flip, data.turn,
-                                        config.seed, config.teacher});
+                                        config.seed, config.teacher, config.scale});
     log::info("{} packed samples", packed->epoch_size());
     return as_learnt(std::move(packed), config);
   }
   data::ClipIndex index = index_training_set(config);
-  log_index(index);
+  log_index(config, index);
   data::VideoSource::Options options;
   options.crop = data;
   options.seed = config.seed;
   options.stage = config.stage;
+  options.scale = config.scale;
   options.still_motion = data.stills == StillUse::motion;
-  return as_learnt(std::make_shared<data::VideoSource>(std::move(index), options,
-                                                       make_pipeline(config.degradation)),
-                   config);
+  return as_learnt(
+      std::make_shared<data::VideoSource>(std::move(index), options, make_pipeline(config)),
+      config);
 }
 
 void for_each_sample(std::shared_ptr<const data::SampleSource> source, std::int64_t first,
@@ -198,6 +255,7 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
               folder.string(), count);
     return;
   }
+  if (data::predates_layouts(folder)) keep_released_layout(config, folder);
   const auto source = make_source(config);
   data::PackSettings settings = sample_settings(config, *source);
   if (taught) settings["teacher"] = teacher.identity;

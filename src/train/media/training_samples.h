@@ -19,15 +19,23 @@ namespace oasis::train {
 struct Teacher {
   std::string identity;       ///< its name and the hashes of its files
   bool frames_alone = false;  ///< sees each frame by itself
-  /// lq `[3, T, h, w]` -> `[3, T, 4h, 4w]`, both in [-1, 1] on the CPU.
+  /// lq `[3, T, h, w]` -> `[3, T, sh, sw]` at the scale s, both in [-1, 1] on the CPU.
   std::function<at::Tensor(const at::Tensor& lq)> enlarge;
 };
 
 /// The index of `data.train`, kept in `<output>/index.json`.
 data::ClipIndex index_training_set(const TrainConfig& config);
 
+/// Which settings would fit the clips that are too short or too small; empty if there are none.
+std::string fitting_settings(const data::ClipIndex& index);
+
+/// What an earlier release began keeps `Layout::files`, unless `config` names a layout, so that its
+/// samples stay the same. Warns where today's detection would read the data differently. `what`:
+/// the run or folder, for that warning.
+void keep_released_layout(TrainConfig& config, const std::filesystem::path& what);
+
 /// The pipeline of `TrainConfig::degradation`; nothing for "bicubic".
-std::shared_ptr<const degrade::Pipeline> make_pipeline(const std::string& degradation);
+std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config);
 
 /// Packed samples if the folder holds them, else videos and photos degraded on the fly; HQ as the
 /// configuration wants it sharpened.

@@ -3,12 +3,17 @@
 #include <ATen/ATen.h>
 #include <fmt/format.h>
 
+#include <functional>
 #include <memory>
+#include <optional>
 
+#include "checkpoint/weights_file.h"
 #include "data/video_source.h"
 #include "flow/dis_flow.h"
 #include "media/image/picture_bytes.h"
+#include "metrics/dists.h"
 #include "metrics/pixel_scores.h"
+#include "model/bicubic_x4.h"
 #include "model/oasis/oasis_model.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -49,56 +54,103 @@ at::Tensor scores_of(const at::Tensor& video, const at::Tensor& truth) {
                     at::kDouble);
 }
 
+/// Frames `[N, 3, H, W]` in [-1, 1] of an output and its reference -> distances `[N]`.
+using Distance = std::function<at::Tensor(const at::Tensor&, const at::Tensor&)>;
+
+/// LPIPS or DISTS, if one of them selects the best model.
+Distance make_distance(const BestConfig& best, c10::Device device) {
+  if (best.trunk.empty()) return {};
+  const auto loaded = [&best](auto network) -> Distance {
+    network->load(checkpoint::load_weights(best.trunk), checkpoint::load_weights(best.head),
+                  "train.best_metric");
+    return [network](const at::Tensor& a, const at::Tensor& b) { return network->forward(a, b); };
+  };
+  return best.metric == BestMetric::dists
+             ? loaded(std::make_shared<metrics::Dists>(device))
+             : loaded(std::make_shared<losses::Lpips>(best.lpips, device));
+}
+
+/// Photos count only in a set without videos.
+data::ClipIndex index_validation_set(const TrainConfig& config) {
+  data::IndexOptions indexing;
+  indexing.least_width = static_cast<int>(config.data.width);
+  indexing.least_height = static_cast<int>(config.data.height);
+  indexing.stills = false;
+  indexing.each_once = true;
+  indexing.threads = static_cast<int>(config.data.threads);
+  indexing.dataset = config.dataset(config.data.validation_options);
+  const auto indexed = [&] {
+    return data::index_clips(config.data.validation, indexing, config.output / "validation.json");
+  };
+  data::ClipIndex index = indexed();
+  if (index.clips.empty() && index.skipped_photos > 0) {
+    indexing.stills = true;
+    index = indexed();
+  }
+  data::require_matching_pairs(index);
+  constexpr std::size_t shown = 10;
+  std::string problems;
+  for (std::size_t i = 0; i < std::min(shown, index.problems.size()); ++i) {
+    const auto& problem = index.problems[i];
+    problems += fmt::format("{}{}: {} ({})", problems.empty() ? "" : "; ", problem.path.string(),
+                            data::to_string(problem.kind), problem.detail);
+  }
+  if (index.problems.size() > shown) {
+    problems += fmt::format("; and {} more", index.problems.size() - shown);
+  }
+  if (index.clips.empty()) {
+    throw Error(ExitCode::usage,
+                fmt::format("data.validation: {} contains no usable clip: {}",
+                            config.data.validation.string(),
+                            problems.empty() ? "there are no videos in it" : problems));
+  }
+  if (!problems.empty()) log::warn("data.validation: skipped: {}", problems);
+  log::info("found {} in {}: {} validation clips", index.summary, config.data.validation.string(),
+            index.clips.size());
+  return index;
+}
+
+data::VideoSource::Options validation_options(const TrainConfig& config) {
+  data::VideoSource::Options options;
+  options.crop.frames = (config.validation_frames - 1) / 4 * 4 + 1;
+  options.crop.width = config.data.width;
+  options.crop.height = config.data.height;
+  options.crop.margin = 1.0;
+  options.crop.extra_frames = 0;
+  options.crop.flip = false;
+  options.scale = config.scale;
+  return options;
+}
+
 class Clips {
  public:
   Clips(const TrainConfig& config, c10::Device device)
-      : device_(device), folder_(config.output / "pictures") {
-    data::IndexOptions indexing;
-    indexing.least_width = static_cast<int>(config.data.width);
-    indexing.least_height = static_cast<int>(config.data.height);
-    indexing.stills = false;
-    indexing.each_once = true;
-    const data::ClipIndex index =
-        data::index_clips(config.data.validation, indexing, config.output / "validation.json");
-    std::string problems;
-    for (const auto& problem : index.problems) {
-      problems += fmt::format("{}{}: {} ({})", problems.empty() ? "" : "; ", problem.path.string(),
-                              data::to_string(problem.kind), problem.detail);
-    }
-    if (index.clips.empty()) {
-      throw Error(ExitCode::usage,
-                  fmt::format("data.validation: {} contains no usable clip: {}",
-                              config.data.validation.string(),
-                              problems.empty() ? "there are no videos in it" : problems));
-    }
-    if (!problems.empty()) log::warn("data.validation: skipped: {}", problems);
-    data::VideoSource::Options options;
-    options.crop.frames = (config.validation_frames - 1) / 4 * 4 + 1;
-    options.crop.width = config.data.width;
-    options.crop.height = config.data.height;
-    options.crop.margin = 1.0;
-    options.crop.extra_frames = 0;
-    options.crop.flip = false;
-    options.seed = 0;
-    const data::VideoSource source(index, options, make_pipeline(config.degradation));
-    for (std::size_t i = 0; i < index.clips.size(); ++i) {
-      samples_.push_back(source.sample(kFirstUid / index.clips.size() * index.clips.size() + i));
-      at::Tensor& hq = samples_.back().hq;
-      if (config.sharpen) hq = data::sharpen(hq, *config.sharpen);
+      : device_(device),
+        folder_(config.output / "pictures"),
+        source_(index_validation_set(config), validation_options(config), make_pipeline(config)),
+        sharpen_(config.sharpen),
+        metric_(config.best.metric),
+        distance_(make_distance(config.best, device)) {
+    for (std::size_t i = 0; i < std::min(kKept, source_.epoch_size()); ++i) {
+      samples_.push_back(make_sample(i));
     }
     fs::create_directories(folder_);
-    log::info("{} validation clips", samples_.size());
   }
 
   ValidationResult score(TrainableModel& model, std::int64_t step) const {
     at::Tensor sums = at::zeros({2, 4}, at::kDouble);  // of the model and of bicubic
-    for (std::size_t i = 0; i < samples_.size(); ++i) {
-      const data::TrainingSample& sample = samples_[i];
+    double distance = 0;
+    const auto count = static_cast<double>(source_.epoch_size());
+    for (std::size_t i = 0; i < source_.epoch_size(); ++i) {
+      const data::TrainingSample sample = i < kKept ? samples_[i] : make_sample(i);
       const at::Tensor lq = sample.lq.unsqueeze(0).to(device_);
       const TrainableModel::Output restored = model.forward(lq);
       const at::Tensor output = restored.video[0].cpu();
-      const at::Tensor bicubic = model::bicubic_x4(lq)[0].cpu();
+      const at::Tensor bicubic =
+          model::bicubic_upscale(lq, sample.hq.size(-1) / lq.size(-1))[0].cpu();
       sums += at::stack({scores_of(output, sample.hq), scores_of(bicubic, sample.hq)});
+      if (distance_) distance += distance_of(restored.video[0], sample.hq) / count;
+      if (i >= kKept) continue;
       const std::int64_t middle = sample.hq.size(1) / 2;
       cv::Mat row;
       cv::hconcat(std::vector<cv::Mat>{routing::picture_of(bicubic, middle),
@@ -114,7 +166,7 @@ class Clips {
       }
       media::write_png(folder_ / fmt::format("clip{:02}-step{:07}.png", i, step), row);
     }
-    const at::Tensor means = sums / static_cast<double>(samples_.size());
+    const at::Tensor means = sums / count;
     const auto mean = means.accessor<double, 2>();
     const auto ours = mean[0], plain = mean[1];
     log::info(
@@ -122,19 +174,51 @@ class Clips {
         "{:.2f} ({:+.2f}); sharpness {:.2f} ({:+.2f})",
         step, ours[0], plain[0], ours[0] - plain[0], ours[1], ours[1] - plain[1], ours[2],
         ours[2] - plain[2], ours[3], ours[3] - plain[3]);
-    return {ours[0],
-            {{"validation/psnr_y", ours[0]},
-             {"validation/gain_db", ours[0] - plain[0]},
-             {"validation/ssim_y", ours[1]},
-             {"validation/ewarp", ours[2]},
-             {"validation/ewarp_bicubic", plain[2]},
-             {"validation/sharpness", ours[3]},
-             {"validation/sharpness_bicubic", plain[3]}}};
+    ValidationResult result{metric_ == BestMetric::ssim ? ours[1] : ours[0],
+                            {{"validation/psnr_y", ours[0]},
+                             {"validation/gain_db", ours[0] - plain[0]},
+                             {"validation/ssim_y", ours[1]},
+                             {"validation/ewarp", ours[2]},
+                             {"validation/ewarp_bicubic", plain[2]},
+                             {"validation/sharpness", ours[3]},
+                             {"validation/sharpness_bicubic", plain[3]}}};
+    if (!distance_) return result;
+    const std::string& name = best_metric_names()[static_cast<std::size_t>(metric_)].first;
+    log::info("step {}: {} {:.4f}", step, name, distance);
+    result.row["validation/" + name] = distance;
+    result.score = -distance;
+    return result;
   }
 
  private:
+  /// So many clips stay in memory and get pictures; Vimeo-90K's test set has 7,824.
+  static constexpr std::size_t kKept = 100;
+
+  data::TrainingSample make_sample(std::size_t i) const {
+    const std::size_t count = source_.epoch_size();
+    data::TrainingSample sample = source_.sample(kFirstUid / count * count + i);
+    if (sharpen_) sample.hq = data::sharpen(sample.hq, *sharpen_);
+    return sample;
+  }
+
+  /// The mean over the frames, one at a time to bound the memory.
+  double distance_of(const at::Tensor& video, const at::Tensor& truth) const {
+    double sum = 0;
+    for (std::int64_t t = 0; t < video.size(1); ++t) {
+      const auto frame = [&](const at::Tensor& clip) {
+        return clip.select(1, t).unsqueeze(0).to(device_, at::kFloat).clamp(-1, 1);
+      };
+      sum += distance_(frame(video), frame(truth)).item<double>();
+    }
+    return sum / static_cast<double>(video.size(1));
+  }
+
   c10::Device device_;
   fs::path folder_;
+  data::VideoSource source_;
+  std::optional<data::SharpenOptions> sharpen_;
+  BestMetric metric_;
+  Distance distance_;
   std::vector<data::TrainingSample> samples_;
 };
 

@@ -24,6 +24,7 @@
 #include "oasis/media/video_reader.h"
 #include "oasis/media/video_writer.h"
 #include "train/media/training_samples.h"
+#include "train/run/failure_of.h"
 
 namespace oasis::train {
 namespace {
@@ -31,7 +32,6 @@ namespace {
 namespace fs = std::filesystem;
 using Json = nlohmann::ordered_json;
 
-constexpr int kScale = 4;
 constexpr int kLeastSide = 64;  // of HQ: 16 pixels of LQ
 
 /// What an evaluation set calls its clips: the file's stem, or the path below the set's folder
@@ -103,10 +103,7 @@ cv::Mat first_picture(const fs::path& path, cv::Size size, bool allow_hdr) {
 class EvaluationSet {
  public:
   EvaluationSet(const fs::path& folder, const TrainConfig& config, const WholeClipOptions& options)
-      : folder_(folder),
-        config_(config),
-        options_(options),
-        pipeline_(make_pipeline(config.degradation)) {
+      : folder_(folder), config_(config), options_(options), pipeline_(make_pipeline(config)) {
     if (!fs::exists(folder / "set.json")) {
       if (fs::exists(folder / "lq")) {
         log::warn(
@@ -136,7 +133,7 @@ class EvaluationSet {
                   {"height", size_of(clip).height}};
     for (int seed = 0; seed < options_.seeds; ++seed) {
       entry["variants"].push_back(pipeline_ ? degrade::describe(plan(clip, name, seed))
-                                            : std::string("bicubic / 4, antialiased"));
+                                            : fmt::format("bicubic / {}, antialiased", scale()));
     }
     require_same(entry, name);
     if (!listed_.contains(name)) require_files_of(clip, name);
@@ -146,11 +143,9 @@ class EvaluationSet {
   void write_list() const {
     Json clips = Json::array();
     for (const auto& [name, entry] : listed_) clips.push_back(entry);
-    const Json json = {{"program", version()},
-                       {"seed", config_.seed},
-                       {"stage", config_.stage},
-                       {"config", config_.text},
-                       {"clips", clips}};
+    const Json json = {{"program", version()},   {"seed", config_.seed},
+                       {"stage", config_.stage}, {"layout", to_string(config_.dataset({}).layout)},
+                       {"config", config_.text}, {"clips", clips}};
     write_file(folder_ / "set.json", json.dump(1) + "\n");
   }
 
@@ -162,9 +157,9 @@ class EvaluationSet {
     }
     const bool with_hq = !fs::exists(hq_path(name));
     if (missing.empty() && !with_hq) return;
-    const auto reader =
-        media::VideoReader::open(clip.path, data::clip_reading(config_.data.pass_hdr));
-    const cv::Size size = size_of(clip), small = size / kScale;
+    const auto reader = media::VideoReader::open(
+        clip.path, data::clip_reading(config_.data.pass_hdr, clip.deinterlace));
+    const cv::Size size = size_of(clip), small = size / scale();
     std::unique_ptr<LosslessVideo> hq, bicubic;
     if (with_hq) hq = std::make_unique<LosslessVideo>(hq_path(name), reader->info(), size);
     if (!pipeline_ && !missing.empty()) {
@@ -182,7 +177,7 @@ class EvaluationSet {
       }
       const cv::Mat picture = degrade::quantise(data::cut_picture(frame, {{0, 0}, size}));
       if (hq) hq->write(picture, frame);
-      if (bicubic) bicubic->write(data::quarter(picture), frame);
+      if (bicubic) bicubic->write(data::downscale(picture, scale()), frame);
       if (!pipeline_) continue;
       pictures.push_back(picture);
       times.push_back({0, 0, {}, frame.pts, frame.duration});
@@ -199,8 +194,9 @@ class EvaluationSet {
   }
 
  private:
-  static cv::Size size_of(const data::Clip& clip) {
-    return {clip.width / kScale * kScale, clip.height / kScale * kScale};
+  int scale() const { return static_cast<int>(config_.scale); }
+  cv::Size size_of(const data::Clip& clip) const {
+    return cv::Size(clip.width, clip.height) / scale() * scale();
   }
   std::int64_t count_of(const data::Clip& clip) const {
     return options_.frames > 0 ? std::min(options_.frames, clip.frames) : clip.frames;
@@ -249,7 +245,7 @@ class EvaluationSet {
     const cv::Size size = size_of(clip);
     for (int seed = 0; seed < options_.seeds; ++seed) {
       const fs::path lq = lq_path(name, seed);
-      if (fs::exists(lq)) require_extent(lq, size / kScale, count_of(clip));
+      if (fs::exists(lq)) require_extent(lq, size / scale(), count_of(clip));
     }
     if (!fs::exists(hq_path(name))) return;
     require_extent(hq_path(name), size, count_of(clip));
@@ -288,8 +284,19 @@ class EvaluationSet {
   std::map<std::string, Json> listed_;                 ///< entries of `set.json` by name
 };
 
-data::ClipIndex index_whole_clips(const fs::path& folder, const DataConfig& config) {
+/// Whether an earlier release began the set. `EvaluationSet` reports a damaged list.
+bool predates_layouts(const fs::path& folder) {
+  if (!fs::exists(folder / "set.json")) return fs::exists(folder / "lq");
+  std::string layout;
+  failure_of([&] { layout = read_json<Json>(folder / "set.json").value("layout", "files"); });
+  return layout == "files";
+}
+
+data::ClipIndex index_whole_clips(const fs::path& folder, const TrainConfig& training) {
+  const DataConfig& config = training.data;
   data::IndexOptions indexing;
+  indexing.dataset = training.dataset(config.train_options);
+  indexing.pairs = false;
   indexing.least_width = kLeastSide;
   indexing.least_height = kLeastSide;
   indexing.least_frames = 1;
@@ -303,6 +310,8 @@ data::ClipIndex index_whole_clips(const fs::path& folder, const DataConfig& conf
     log::warn("skipped: {}: {} ({})", problem.path.string(), data::to_string(problem.kind),
               problem.detail);
   }
+  log::info("found {} in {}: {} HQ videos to degrade", index.summary, config.train.string(),
+            index.clips.size());
   if (index.clips.empty()) {
     throw Error(ExitCode::unreadable_input,
                 fmt::format("{}: no video can be used", config.train.string()));
@@ -312,13 +321,15 @@ data::ClipIndex index_whole_clips(const fs::path& folder, const DataConfig& conf
 
 }  // namespace
 
-int write_whole_clips(const fs::path& folder, const TrainConfig& config,
+int write_whole_clips(const fs::path& folder, const TrainConfig& requested,
                       const WholeClipOptions& options) {
+  TrainConfig config = requested;
+  if (predates_layouts(folder)) keep_released_layout(config, folder);
   if (config.degradation == "bicubic" && options.seeds > 1) {
     throw Error(ExitCode::usage,
                 "--seeds must be 1 with degradation: bicubic, which is deterministic");
   }
-  const data::ClipIndex index = index_whole_clips(folder, config.data);
+  const data::ClipIndex index = index_whole_clips(folder, config);
   const auto& clips = index.clips;
   const std::vector<std::string> names = names_of(clips, config.data.train);
   EvaluationSet set(folder, config, options);

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "checkpoint/safetensors.h"
+#include "model/family.h"
 #include "model/parameters.h"
 #include "model/realesrgan/frame_network.h"
 #include "oasis/core/error.h"
@@ -16,14 +17,15 @@ using realesrgan::compact_shapes;
 
 constexpr const char* kNetworkPart = "network.";
 
-model::ModelCard card_of(const fs::path& start, const NetworkConfig& network) {
+model::ModelCard card_of(const fs::path& start, const NetworkConfig& network, std::int64_t scale) {
   model::ModelCard card;
   if (start.empty()) {
     card.name = fmt::format("compact-{}x{}", network.channels, network.layers);
     card.network = "compact";
+    card.scale = scale;
     return card;
   }
-  card = model::ModelFolder(start).card;
+  card = model::model_at(start).card;
   if (card.network == "compact") return card;
   throw Error(
       ExitCode::usage,
@@ -32,9 +34,10 @@ model::ModelCard card_of(const fs::path& start, const NetworkConfig& network) {
                   card.network.empty() ? "of the family " + card.family : card.network));
 }
 
-checkpoint::StateDict new_weights(const NetworkConfig& network, std::uint64_t seed) {
+checkpoint::StateDict new_weights(const NetworkConfig& network, std::int64_t scale,
+                                  std::uint64_t seed) {
   nn::NamedTensors parameters;
-  for (const auto& [name, shape] : compact_shapes(network.channels, network.layers + 2)) {
+  for (const auto& [name, shape] : compact_shapes(network.channels, network.layers + 2, scale)) {
     parameters.emplace_back(name, at::empty(shape.sizes(), at::kFloat));
   }
   const std::string last = fmt::format("body.{}.", 2 * (network.layers + 1));
@@ -49,12 +52,13 @@ checkpoint::StateDict new_weights(const NetworkConfig& network, std::uint64_t se
 
 TrainableCompact::TrainableCompact(const fs::path& start, const NetworkConfig& network,
                                    std::uint64_t seed, c10::Device device,
-                                   c10::ScalarType precision)
-    : card_(card_of(start, network)) {
+                                   c10::ScalarType precision, std::int64_t scale)
+    : card_(card_of(start, network, scale)) {
   const checkpoint::StateDict weights =
-      start.empty() ? new_weights(network, seed)
-                    : checkpoint::load_safetensors(start / "network.safetensors");
-  if (!start.empty()) realesrgan::load_frame_network(start, {});  // throws if something misfits
+      start.empty()                ? new_weights(network, scale, seed)
+      : fs::is_regular_file(start) ? realesrgan::read_network(start)
+                                   : checkpoint::load_safetensors(start / "network.safetensors");
+  if (!start.empty()) realesrgan::load_frame_network(model::model_at(start), {});  // may throw
   const auto add = [&](const std::string& name) {
     const auto found = weights.find(name);
     if (found == weights.end()) return at::Tensor();

@@ -15,10 +15,12 @@ namespace oasis::train {
 /// by itself, as training sees it. All of it learns, as "network.body.0.weight" and so on.
 class TrainableCompact final : public TrainableModel {
  public:
-  /// Of the model folder `start`, or without one new: random weights whose last layer is 0, so that
-  /// it begins with repeated pixels. `oasis::Error` (usage) for a folder with another network.
+  /// Of the model folder or weight file `start`, or without one new, at `scale`: random weights
+  /// whose last layer is 0, so that it begins with repeated pixels. `oasis::Error` (usage) for a
+  /// folder with another network.
   TrainableCompact(const std::filesystem::path& start, const NetworkConfig& network,
-                   std::uint64_t seed, c10::Device device, c10::ScalarType precision);
+                   std::uint64_t seed, c10::Device device, c10::ScalarType precision,
+                   std::int64_t scale = 4);
 
   /// lq `[B, 3, F, h, w]`, any F; `condition` is not looked at.
   Output forward(const at::Tensor& lq, const at::Tensor& condition = {}) override;

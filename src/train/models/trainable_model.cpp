@@ -21,7 +21,7 @@ std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config,
   const auto precision = parse_precision(config.precision, device);
   if (config.network) {
     return std::make_unique<TrainableCompact>(config.start, *config.network, config.seed, device,
-                                              precision);
+                                              precision, config.scale);
   }
   auto model = std::make_unique<TrainableOasis>(config.start, config.parts, config.needs_encoder(),
                                                 device, precision);

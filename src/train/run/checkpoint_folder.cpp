@@ -120,6 +120,8 @@ void CheckpointFolder::begin(const TrainingState& state, int world, const fs::pa
                      {"seconds", state.seconds},
                      {"shards", world},
                      {"precision", state.precision},
+                     {"layout", state.layout},
+                     {"best_metric", state.best_metric},
                      {"config", state.config}};
   write_file(part / "state.json", json.dump(1) + "\n");
 }
@@ -140,6 +142,18 @@ std::optional<std::string> CheckpointFolder::newest_precision() const {
     if (problem.empty() && (precision == "bf16" || precision == "fp32")) return precision;
   }
   return std::nullopt;  // `load_newest` reports the damaged ones
+}
+
+std::optional<std::string> CheckpointFolder::newest_layout() const {
+  const std::vector<std::int64_t> all = steps();
+  for (auto step = all.rbegin(); step != all.rend(); ++step) {
+    std::string layout;
+    const auto read = [&] {
+      layout = read_json<Json>(path_of(*step) / "state.json").value("layout", "");
+    };
+    if (failure_of(read).empty()) return layout;
+  }
+  return std::nullopt;
 }
 
 bool CheckpointFolder::save(const TrainingState& state, std::int64_t keep_last, Comm& comm,
@@ -340,6 +354,7 @@ TrainingState CheckpointFolder::load(std::int64_t step) const {
     state.skipped = json.at("skipped");
     state.best_score = number("best_score", state.best_score);
     state.best_gain = number("best_gain", state.best_gain);
+    state.best_metric = json.value("best_metric", state.best_metric);
     state.seconds = json.at("seconds");
     state.config = json.at("config");
     world = json.at("shards");

@@ -16,12 +16,14 @@ namespace oasis::train {
 struct TrainingState {
   std::int64_t step = 0;                      ///< optimizer steps done or skipped
   std::int64_t skipped = 0;                   ///< of them without a finite gradient
-  double best_score = -1e9;                   ///< validation PSNR of the best checkpoint so far
+  double best_score = -1e9;  ///< `ValidationResult::score` of the best model so far
   double best_gain = -1e9;                    ///< `RunHealth::best_gain`
   double seconds = 0;                         ///< of training so far
   std::string config;                         ///< the configuration as text
   std::vector<checkpoint::StateDict> shards;  ///< of the optimizer, by rank of the run that saved
   std::string precision = "bf16";             ///< in which the run computes
+  std::string layout = "auto";                ///< by which it reads its data
+  std::string best_metric = "psnr";           ///< of `best_score`
 };
 
 /// The checkpoints of a run: `<output>/checkpoints/step-00001200/` with `state.json` and one
@@ -58,6 +60,9 @@ class CheckpointFolder {
 
   /// The precision of the newest checkpoint that can be read; nothing without one.
   std::optional<std::string> newest_precision() const;
+
+  /// Its layout; empty if a release that had none wrote it.
+  std::optional<std::string> newest_layout() const;
 
   /// The checkpoint of a step. `oasis::Error` if it is not there, cannot be read, has other values
   /// than were written, or weights that are not finite.

@@ -9,6 +9,7 @@
 
 #include "catalogue/catalogue.h"
 #include "catalogue/download.h"
+#include "catalogue/install.h"
 
 namespace oasis::train {
 namespace {
@@ -35,7 +36,9 @@ std::set<std::string> entries_for(const std::vector<MissingFile>& missing) {
     const auto* entry = origin_of(known, file.path.filename().string()).first;
     if (entry != nullptr) entries.insert(entry->name);
     std::istringstream needed(file.entry);
-    for (std::string name; needed >> name;) entries.insert(name);
+    for (std::string name; needed >> name;) {
+      if (catalogue::installed(known.at(name)).empty()) entries.insert(name);
+    }
   }
   return entries;
 }
@@ -57,10 +60,16 @@ std::string describe_missing(const std::string& where, const std::vector<Missing
     text += '\n';
     if (!file.command.empty()) commands += fmt::format("  {}\n", file.command);
   }
-  if (const auto entries = entries_for(missing); !entries.empty()) {
+  const auto entries = entries_for(missing);
+  if (!entries.empty()) {
     commands = fmt::format("  oasis-models get {}\n", fmt::join(entries, " ")) + commands;
   }
   if (!commands.empty()) text += "To get them:\n" + commands;
+  if (!entries.empty()) {
+    text += fmt::format(
+        "That downloads {}. nano-stage1.yaml trains a small model without any download.\n",
+        catalogue::describe_download(entries));
+  }
   text.pop_back();
   return text;
 }

@@ -9,6 +9,9 @@ namespace oasis::train {
 
 struct Supplied;
 
+/// The entries of the catalogue that `oasis-convert wan` reads.
+constexpr const char* kWanEntries = "wan2.1-t2v-1.3b wan2.1-umt5";
+
 /// What a configuration names and is not there.
 struct MissingFile {
   std::filesystem::path path;
@@ -21,7 +24,8 @@ struct MissingFile {
 /// is the configuration.
 std::string describe_missing(const std::string& where, const std::vector<MissingFile>& missing);
 
-/// The entries of the catalogue that hold these files, or what their commands need.
+/// The entries of the catalogue that hold these files, or what their commands need, and are not
+/// installed.
 std::set<std::string> entries_for(const std::vector<MissingFile>& missing);
 
 /// The entries of the catalogue that training with a configuration would lack. The arguments are
@@ -29,5 +33,11 @@ std::set<std::string> entries_for(const std::vector<MissingFile>& missing);
 std::vector<std::string> weights_to_download(const std::filesystem::path& name,
                                              const std::vector<std::string>& overrides,
                                              const Supplied& supplied);
+
+/// The start folder of the paper's recipe, if it is all that a configuration lacks and the
+/// published files for it are installed; otherwise empty.
+std::filesystem::path wan_start_to_convert(const std::filesystem::path& name,
+                                           const std::vector<std::string>& overrides,
+                                           const Supplied& supplied);
 
 }  // namespace oasis::train

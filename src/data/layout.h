@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+
+#include "config/config_node.h"
+
+namespace oasis::data {
+
+/// How the files of a dataset make clips (docs/datasets.md).
+enum class Layout : std::uint8_t {
+  automatic,
+  frames,  ///< every folder of images is a video
+  photos,  ///< every image is a photo
+  pairs,   ///< as `automatic`, but an HQ clip without an LQ partner is left out
+  files,   ///< as releases up to 7251765f: every file is an HQ clip, and nothing is deinterlaced
+};
+
+inline const config::Words<Layout>& layout_names() {
+  static const config::Words<Layout> names = {{"auto", Layout::automatic},
+                                              {"frames", Layout::frames},
+                                              {"photos", Layout::photos},
+                                              {"pairs", Layout::pairs},
+                                              {"files", Layout::files}};
+  return names;
+}
+
+inline std::string to_string(Layout layout) {
+  return layout_names()[static_cast<std::size_t>(layout)].first;
+}
+
+/// What accompanies the path of a dataset.
+struct DatasetOptions {
+  std::filesystem::path lq = {};    ///< the LQ clips, if they are elsewhere
+  std::filesystem::path list = {};  ///< names the clips to take, relative to the dataset's folder
+  Layout layout = Layout::automatic;
+  std::int64_t scale = 4;  ///< chooses among the LQ versions of a clip; 0: all of them
+};
+
+}  // namespace oasis::data

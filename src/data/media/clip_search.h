@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "data/layout.h"
+
+/// Finds the videos, folders of frames and photos that a path names, for all programs.
+namespace oasis::data {
+
+struct FoundClip {
+  enum class Kind : std::uint8_t { video, frames, photo };
+
+  std::filesystem::path path;
+  Kind kind = Kind::video;
+  /// The path below the searched folder, or as the list has it. Empty for that folder itself.
+  std::string relative;
+  /// The same without extension; for a listed clip and for that folder, the last part of the path.
+  std::string name;
+  std::int64_t images = 0;   ///< in a folder
+  std::string pattern = {};  ///< of their names, "im#.png"; empty if no number counts them
+  bool loose = false;        ///< images beside videos, or in the searched folder beside other clips
+  bool listed = false;       ///< named itself, not found in a folder
+  std::filesystem::path lq = {};  ///< the partner that a list names
+
+  /// `relative` without extension.
+  std::string stem() const;
+};
+
+struct FoundClips {
+  std::vector<FoundClip> clips;  ///< in order of path
+  std::vector<std::filesystem::path> unreadable;
+  std::int64_t hidden = 0;       ///< files and folders whose names begin with a dot
+  std::int64_t other_files = 0;  ///< that are neither videos nor images
+};
+
+/// The clip at a path, by its kind of file; a folder counts as frames.
+FoundClip clip_at(const std::filesystem::path& path, const std::string& relative);
+
+/// What is in a folder at any depth, in a list (`core/files/path_list.h`), or one file. Every
+/// folder with images counts as frames until `split_photo_folders`. With `list`, only what that
+/// names in the folder `path`, or, if `path` is empty, in the list's own.
+FoundClips search_clips(const std::filesystem::path& path, const std::filesystem::path& list = {});
+
+/// Replaces each folder of photos by its photos. Folders of one name, marks apart, are decided
+/// together, over all `sides`; the content of the HQ one on the first side decides. A folder with a
+/// single image stays a clip if `single_frames`.
+void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, bool single_frames);
+
+/// "1 video", "2 videos".
+std::string counted(std::int64_t count, const std::string& one, const std::string& many = {});
+
+/// "2 videos, 240 folders of frames (ignored: 1 hidden)".
+std::string describe(const FoundClips& found);
+
+}  // namespace oasis::data

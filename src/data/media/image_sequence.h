@@ -1,0 +1,30 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <vector>
+
+/// Tells the frames of a video from photos.
+namespace oasis::data {
+
+/// A folder with so few frames is indexed from their headers. Vimeo-90K has 90,000 with 7 each.
+constexpr std::int64_t kShortSequence = 15;
+
+/// The images among `files`, in the order in which `media::VideoReader` reads them.
+std::vector<std::filesystem::path> images_among(std::vector<std::filesystem::path> files);
+
+/// The same of a folder.
+std::vector<std::filesystem::path> images_of(const std::filesystem::path& folder);
+
+/// The numbers that count images up, one for each: 7 for c01_0007_x4.png. Empty: no part of the
+/// names does.
+std::vector<std::int64_t> frame_numbers(const std::vector<std::filesystem::path>& images);
+
+/// Whether the headers of a few of the images state different sizes.
+bool differ_in_size(const std::vector<std::filesystem::path>& images);
+
+/// Whether consecutive images show different things. Decodes a few of them; blank, tiny and
+/// unreadable ones count as frames.
+bool differ_in_content(const std::vector<std::filesystem::path>& images);
+
+}  // namespace oasis::data

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+/// What the names of folders and files say about a clip: "LR_bicubic/X4/0801x4", "baby_HR".
+namespace oasis::data {
+
+enum class Role : std::uint8_t { none, hq, lq };
+
+struct MarkedName {
+  std::string key;      ///< the name without its marks; equal for all versions of a clip
+  std::string variant;  ///< the marks; equal for all clips of a version
+  Role role = Role::none;
+  /// Whether a folder states the role in a word that has no other meaning: "lq", but not "blur".
+  bool plain_role = false;
+  std::string home;         ///< the key of the folder that states the role, or holds the file
+  std::int64_t scale = 0;   ///< 4 for "X4"; 0: not stated
+  bool video_copy = false;  ///< in a folder such as DOVE's "GT-Video"
+};
+
+/// `name` is a relative path without extension.
+MarkedName read_marks(const std::string& name, bool is_folder);
+
+/// The partner of each of `ours` among `theirs`. That is the same name; else one that differs by an
+/// appendix (clip1_x4 and clip1); else one that differs by marks (a_LR and a_HR). The last two
+/// count only where no other name of either side fits too.
+std::map<std::string, std::string> match_names(std::set<std::string> ours,
+                                               std::set<std::string> theirs);
+
+}  // namespace oasis::data

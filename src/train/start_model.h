@@ -1,0 +1,23 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+
+#include "config/config_node.h"
+
+namespace oasis::train {
+
+/// What the key `start` names.
+struct StartModel {
+  std::filesystem::path path;  ///< a model folder or weight file, which may not exist
+  std::string entry;           ///< of the catalogue, if it has yet to be downloaded
+  bool known = false;          ///< `scale` is the model's own
+  std::int64_t scale = 4;
+};
+
+/// Resolves it as `--model` does, but downloads nothing. `oasis::Error` (usage) for a model that
+/// the configuration `root` cannot train.
+StartModel find_start(const config::ConfigNode& root);
+
+}  // namespace oasis::train

@@ -1,0 +1,214 @@
+// The programs on data and weights as other projects ship them.
+#ifdef OASIS_WITH_MEDIA
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+#include <nlohmann/json.hpp>
+#include <regex>
+
+#include "checkpoint/safetensors.h"
+#include "losses/lpips.h"
+#include "model/model_folder.h"
+#include "support/folder_test.h"
+#include "tiny_training.h"
+
+namespace oasis::train {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class DatasetPrograms : public test::FolderTest {
+ protected:
+  DatasetPrograms() {
+    model::initialise_model_folder(folder_ / "start", testing::smallest_model(), 3);
+    const std::string common =
+        "output: run\nprecision: fp32\ndegradation: bicubic\nbatch: {global: 1}\n"
+        "data: {train: set, frames: 5, width: 64, height: 64, threads: 1, stills: skip}\n";
+    write_file("oasis.yaml", common +
+                                 "start: start\nhead_map: all_global\n"
+                                 "train: {parts: all, steps: 2, validation_frames: 5}\n"
+                                 "loss: {latent: off, lpips: off, warp: off}\n");
+    write_file("compact.yaml", common +
+                                   "network: {channels: 4, layers: 1}\n"
+                                   "train: {steps: 2, validation_frames: 1}\n"
+                                   "loss: {lpips: off, warp: off}\n");
+  }
+
+  void add_clip(const std::string& name, const std::string& size = "96x72", int frames = 7) const {
+    make_clip(name, fmt::format("-i " OASIS_SOURCE_DIR "/samples/sample.mp4 -s {} -frames:v {} {}",
+                                size, frames, name.ends_with(".mkv") ? "-c:v ffv1" : ""));
+  }
+  void add_pair() const {
+    add_clip("set/hq/a.mkv");
+    add_clip("set/lq/a.mkv", "24x18");
+  }
+  int run(const std::string& command) const {
+    return shell("export OASIS_MODELS_DIR=$PWD/installed XDG_CONFIG_HOME=$PWD/config; " + command);
+  }
+  int train(const std::string& config, const std::string& options = "") const {
+    return run(fmt::format("oasis-train --threads 1 --config {}.yaml {}", config, options));
+  }
+  /// The values of a name in the run's log.
+  std::vector<double> logged(const std::string& name) const {
+    const std::string log = read_file("run/log.csv");
+    const std::regex row("," + name + ",(.*)");
+    std::vector<double> values;
+    for (std::sregex_iterator found(log.begin(), log.end(), row), end; found != end; ++found) {
+      values.push_back(std::stod((*found)[1]));
+    }
+    return values;
+  }
+  /// Makes a record look like one of a release before layouts.
+  void forget(const std::string& file, const std::string& pointer) const {
+    auto json = nlohmann::json::parse(read_file(file));
+    const nlohmann::json::json_pointer key(pointer);
+    json.at(key.parent_pointer()).erase(key.back());
+    write_file(file, json.dump());
+  }
+};
+
+TEST_F(DatasetPrograms, ShortFramesNameTheSettingsThatFitAndThenTrain) {
+  add_clip("set/00001/0266/im%d.png");
+  EXPECT_EQ(train("oasis", "--set data.frames=17 --set data.width=640 --set data.height=320"), 2);
+  EXPECT_THAT(said(), HasSubstr("--set data.frames=5 --set data.width=96 --set data.height=64"));
+  ASSERT_EQ(train("oasis", "--set data.validation=set"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("found 1 folder of frames in set: 1 clips to train on"));
+  EXPECT_THAT(said(), HasSubstr("found 1 folder of frames in set: 1 validation clips"));
+  const std::string route = "oasis-route --model run/model --videos set --threads 1";
+  EXPECT_EQ(run(route), 3);
+  EXPECT_THAT(said(), HasSubstr("--frames 5 fits"));
+  ASSERT_EQ(run(route + " --frames 5"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("found 1 folder of frames"));
+  EXPECT_EQ(run(route + " --frames 5 --out run/model"), 2) << "that would change a trained model";
+}
+
+TEST_F(DatasetPrograms, SkippedPhotosAreMentioned) {
+  add_clip("set/cat.png", "96x72", 1);
+  EXPECT_EQ(run("oasis-data check --config oasis.yaml"), 2);
+  EXPECT_THAT(said(), HasSubstr("--set data.stills=motion"));
+}
+
+TEST_F(DatasetPrograms, APairedRunThatIsKilledResumesToTheSameBits) {
+  add_pair();
+  ASSERT_EQ(run("oasis-data check --config oasis.yaml"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("1 pairs"));
+  const std::string command =
+      "oasis-train --threads 1 --config oasis.yaml --set data.validation=set --resume "
+      "--set train.steps=12 --set train.save_every=1 --set output=";
+  ASSERT_EQ(run(command + "whole"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("found 1 pair among 2 videos in set: 1 validation clips"));
+  ASSERT_EQ(run(command +
+                "run & until [ -d run/checkpoints/step-00000002 ] || ! kill -0 $!; do "
+                "sleep 0.01; done; kill -9 $!; wait; " +
+                command + "run"),
+            0)
+      << said();
+  EXPECT_THAT(said(), HasSubstr("resuming from step"));
+  for (const char* file : {"dit.safetensors", "decoder_ema.safetensors"}) {
+    const std::string resumed = read_file(fmt::format("run/model/{}", file));
+    EXPECT_TRUE(!resumed.empty() && resumed == read_file(fmt::format("whole/model/{}", file)))
+        << file;
+  }
+}
+
+TEST_F(DatasetPrograms, AMismatchedPairEndsTheRunBeforeItsFirstStep) {
+  add_pair();
+  add_clip("set/hq/b.mkv");
+  add_clip("set/lq/b.mkv", "24x18", 6);
+  EXPECT_EQ(train("oasis"), 2);
+  EXPECT_THAT(said(), HasSubstr("set/hq/b.mkv: it has 7 frames and its LQ set/lq/b.mkv has 6"));
+  EXPECT_FALSE(std::filesystem::exists(folder_ / "run/log.csv"));
+}
+
+TEST_F(DatasetPrograms, WhatAnEarlierReleaseBeganKeepsItsReadingAndSaysSo) {
+  add_clip("set/a/%d.png");
+  const std::string photos = "--set data.stills=motion --resume ";
+  ASSERT_EQ(train("oasis", photos + "--set data.layout=files"), 0) << said();
+  forget("run/checkpoints/step-00000002/state.json", "/layout");
+  for (const char* steps : {"--set train.steps=3", "--set train.steps=4"}) {
+    ASSERT_EQ(train("oasis", photos + steps), 0) << said();
+    EXPECT_THAT(said(), HasSubstr("now read differently: as 1 folder of frames, not as 7 photos"));
+    EXPECT_THAT(said(), HasSubstr("7 clips to train on"));
+  }
+  ASSERT_EQ(train("oasis", photos + "--set train.steps=5 --set data.layout=auto"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("1 clips to train on"));
+
+  const std::string pack = "oasis-data pack packed --config oasis.yaml --set data.stills=motion ";
+  ASSERT_EQ(run(pack + "--samples 1 --set data.layout=files"), 0) << said();
+  EXPECT_THAT(read_file("packed/samples.json"), Not(HasSubstr("layout"))) << "as released";
+  ASSERT_EQ(run(pack + "--samples 2"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("now read differently"));
+}
+
+TEST_F(DatasetPrograms, ANetworkTrainsAtItsOwnScale) {
+  add_clip("set/a.mkv", "96x72", 5);
+  for (const int scale : {1, 2, 3}) {
+    ASSERT_EQ(train("compact", fmt::format("--set network.scale={0} --set output=x{0} --set "
+                                           "degradation=stage1 --set data.validation=set",
+                                           scale)),
+              0)
+        << said();
+    EXPECT_EQ(model::ModelFolder(folder_ / fmt::format("x{}/model", scale)).card.scale, scale);
+  }
+  const std::string from_file = "--set start=x2/model/network.safetensors";
+  ASSERT_EQ(run("oasis-data pack packed --config compact.yaml --samples 1 " + from_file), 0)
+      << said();
+  ASSERT_EQ(train("compact", from_file + " --set data.train=packed"), 0) << said();
+  EXPECT_EQ(model::ModelFolder(folder_ / "run/model").card.scale, 2);
+
+  write_file("half.yaml", "degradation: {scale: 2, pipeline: [{op: resize_to_target}]}\n");
+  EXPECT_EQ(train("oasis", "--set degradation=half.yaml --set output=never"), 2);
+  EXPECT_THAT(said(), HasSubstr("half.yaml has scale 2, but the model is x4"));
+  EXPECT_FALSE(std::filesystem::exists(folder_ / "never"));
+}
+
+TEST_F(DatasetPrograms, StartTakesTheNameOfAModel) {
+  add_clip("set/a.mkv", "96x72", 5);
+  ASSERT_EQ(train("compact", "--set start=oasis-student"), 0) << said();
+  EXPECT_THAT(read_file("run/model/model.yaml"), HasSubstr("from oasis-student"));
+  EXPECT_EQ(train("oasis", "--set start=oasis-tiny --set output=tiny"), 0) << said();
+  EXPECT_EQ(train("oasis", "--set start=realesr-animevideov3"), 2);
+  EXPECT_THAT(said(), HasSubstr("use student.yaml"));
+  EXPECT_EQ(train("compact", "--set start=bicubic"), 2);
+  EXPECT_THAT(said(), HasSubstr("Compact networks can be trained"));
+}
+
+TEST_F(DatasetPrograms, LpipsCanSelectTheBestModel) {
+  add_pair();
+  torch::manual_seed(1);
+  checkpoint::StateDict trunk, linear;
+  for (const auto& [name, tensor] : losses::Lpips(losses::LpipsNet::alex).parameters()) {
+    if (name.starts_with("lin")) linear[name] = at::rand(tensor.sizes());
+    if (!name.starts_with("lin")) trunk[name] = 0.05 * at::randn(tensor.sizes());
+  }
+  checkpoint::write_safetensors(folder_ / "trunk.safetensors", trunk);
+  checkpoint::write_safetensors(folder_ / "linear.safetensors", linear);
+  const std::string options =
+      "--resume --set data.validation=set --set train.validate_every=1 --set optimizer.lr=0.01 "
+      "--set optimizer.warmup=0 --set optimizer.ema=off ";
+  ASSERT_EQ(train("compact", options + "--set train.steps=1"), 0) << said();
+  EXPECT_EQ(train("compact", options + "--set train.best_metric=dists"), 2);
+  EXPECT_THAT(said(), HasSubstr("oasis-models get dists lpips-vgg"));
+  ASSERT_EQ(train("compact", options + "--set train.steps=5 --set train.best_metric=lpips --set "
+                                       "loss.lpips=alex --set loss.lpips_trunk=trunk.safetensors "
+                                       "--set loss.lpips_linear=linear.safetensors"),
+            0)
+      << said();
+  const std::vector<double> distances = logged("validation/lpips");
+  ASSERT_EQ(distances.size(), 4U);
+  const auto best = std::ranges::min_element(distances) - distances.begin() + 2;
+  EXPECT_THAT(read_file("run/best/model.yaml"), HasSubstr(fmt::format(": {} steps", best)));
+}
+
+TEST_F(DatasetPrograms, WhatIsMissingComesWithItsSizeAndTheSmallAlternative) {
+  EXPECT_EQ(train("stage1"), 2);
+  EXPECT_THAT(said(), HasSubstr("--set data.train="));
+  EXPECT_THAT(said(), HasSubstr("That downloads 18.1 GB. nano-stage1.yaml"));
+  EXPECT_EQ(run("oasis-route"), 2);
+  EXPECT_THAT(said(), HasSubstr("nano-stage1.yaml"));
+}
+
+}  // namespace
+}  // namespace oasis::train
+#endif  // OASIS_WITH_MEDIA
