@@ -24,6 +24,11 @@ struct GpuProperties {
 /// A device without an index is the first GPU.
 std::optional<GpuProperties> try_gpu_properties(c10::Device device);
 
+/// Keeps a tensor that outlives a tile from taking part of a large cached block, whose rest could
+/// neither serve the next tile nor be freed. Call it before loading weights: it does nothing once
+/// the process holds much VRAM, or unless `device` is a GPU.
+void limit_gpu_fragmentation(c10::Device device);
+
 /// `claim_gpu_memory`.
 std::optional<GpuMemory> try_claim_gpu_memory(c10::Device device);
 

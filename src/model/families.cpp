@@ -7,6 +7,7 @@
 #include <system_error>
 #include <utility>
 
+#include "core/cuda_runtime.h"
 #include "model/family.h"
 #include "model/model_copies.h"
 #include "oasis/core/error.h"
@@ -99,6 +100,7 @@ std::unique_ptr<ClipModel> open_model(const ModelFolder& folder, const LoadOptio
   if (folder.card.scale != kScale && !family.any_scale) {
     folder.yaml->fail("scale", fmt::format("{} models support only scale 4", family.name));
   }
+  limit_gpu_fragmentation(options.device);
   auto model = family.open(folder, options);
   if (folder.yaml) folder.yaml->reject_unknown();
   if (options.others.empty()) return model;

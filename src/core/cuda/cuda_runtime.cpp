@@ -9,6 +9,7 @@
 #include <cuda_runtime_api.h>
 
 #include <algorithm>
+#include <string>
 
 #include "oasis/core/log.h"
 
@@ -24,6 +25,21 @@ std::optional<GpuProperties> try_gpu_properties(c10::Device device) {
                        static_cast<std::int64_t>(gpu->totalGlobalMem)};
 }
 
+void limit_gpu_fragmentation(c10::Device device) {
+  // A user's PYTORCH_ALLOC_CONF has priority.
+  if (!try_gpu_properties(device) || !c10::CachingAllocator::getAllocatorSettings().empty()) return;
+  constexpr std::int64_t largest_split_mib = 64;
+  at::globalContext().lazyInitDevice(c10::kCUDA);
+  // The allocator then assumes that no larger block is split. Given one that was split earlier, it
+  // would pass a pointer into its middle to cudaFree when memory runs short.
+  for (c10::DeviceIndex index = 0; index < c10::cuda::device_count(); ++index) {
+    const auto stats = c10::cuda::CUDACachingAllocator::getDeviceStats(index);
+    if (stats.reserved_bytes.front().current >= largest_split_mib << 20) return;
+  }
+  c10::CachingAllocator::setAllocatorSettings("max_split_size_mb:" +
+                                              std::to_string(largest_split_mib));
+}
+
 std::optional<GpuMemory> try_claim_gpu_memory(c10::Device device) {
   if (!device.is_cuda()) return std::nullopt;
   namespace allocator = c10::cuda::CUDACachingAllocator;
@@ -32,11 +48,6 @@ std::optional<GpuMemory> try_claim_gpu_memory(c10::Device device) {
   at::globalContext().lazyInitDevice(c10::kCUDA);
   const c10::cuda::CUDAGuard guard(device);
   const c10::DeviceIndex index = guard.current_device().index();
-  // A tensor that outlives a tile must not take part of a large cached block: the rest could
-  // neither serve the next tile nor be freed. A user's PYTORCH_ALLOC_CONF has priority.
-  if (c10::CachingAllocator::getAllocatorSettings().empty()) {
-    c10::CachingAllocator::setAllocatorSettings("max_split_size_mb:64");
-  }
   allocator::emptyCache();
   std::size_t free_bytes = 0, total_bytes = 0;
   C10_CUDA_CHECK(cudaMemGetInfo(&free_bytes, &total_bytes));
