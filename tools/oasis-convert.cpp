@@ -89,6 +89,10 @@ void add_init(CLI::App& command, convert::InitOptions& options) {
   command.add_flag("--local-heads", options.local_heads,
                    "Initialise three of every four heads to attend locally (in time, in space, or "
                    "both), for short training runs from scratch");
+  command
+      .add_option("--layers", options.layers, "Number of DiT blocks (default: the architecture's)")
+      ->check(CLI::Range(1, 256))
+      ->option_text("N");
   command.add_option("--seed", options.seed, "Random seed for the initial weights");
   add_out(command, options.out);
 }

@@ -90,7 +90,8 @@ model::ModelDescription common_description(const std::vector<fs::path>& models) 
 void initialise(const InitOptions& options) {
   StagedFolder folder(options.out);
   if (const auto version = flashvsr::version_in(options.size); !version.empty()) {
-    auto settings = flashvsr::published_settings(version);
+    auto settings = options.layers > 0 ? flashvsr::published_settings(version, options.layers)
+                                       : flashvsr::published_settings(version);
     settings.precision = options.precision;
     flashvsr::initialise_folder(folder.path(), settings, options.seed);
     folder.finish();
@@ -101,6 +102,10 @@ void initialise(const InitOptions& options) {
                                     : model::read_model_description(options.like);
   about.provenance = "initial weights; not trained";
   about.precision = options.precision;
+  if (options.layers > 0 && options.layers != about.dit.layers) {
+    about.dit.layers = options.layers;
+    about.head_map.reset();
+  }
   if (options.vae && options.like.empty() && options.size == "nano") {
     // A model folder describes its encoder together with the decoder, so both are of the VAE.
     about.decoder =

@@ -19,6 +19,7 @@ struct InitOptions {
   std::uint64_t seed = 0;          ///< of the initial weights
   bool local_heads = false;        ///< three of four heads begin by looking near
   bool vae = false;                ///< `nano` with a small Wan VAE in place of its light decoder
+  std::int64_t layers = 0;         ///< of the DiT; 0: as many as the architecture has
 };
 
 /// A model with initial weights, to be trained.

@@ -3,16 +3,19 @@
 #include <ATen/Parallel.h>
 #include <c10/core/DeviceGuard.h>
 #include <c10/core/InferenceMode.h>
+#include <c10/core/StreamGuard.h>
 #include <c10/core/impl/VirtualGuardImpl.h>
 
 #include <algorithm>
 #include <chrono>
 #include <exception>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "core/gpu_memory.h"
 #include "core/interrupt.h"
+#include "infer/stream_handover.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
 
@@ -40,6 +43,7 @@ ClipLine::ClipLine(model::ClipModel& model, const Tiling& tiling, bool ahead)
     if (!ahead || !device().is_cpu() || at::get_num_threads() == 1) return;
   }
   for (Copy& copy : copies_) {
+    wait_for(copy.upscaler.device());  // for its weights, which another stream will read
     workers_.emplace_back(
         [this, &copy, threads = at::get_num_threads()] { work_on(copy, threads); });
   }
@@ -49,10 +53,18 @@ void ClipLine::work_on(Copy& copy, int threads) {
   const c10::Device device = copy.upscaler.device();
   const c10::InferenceMode no_gradients;
   const c10::DeviceGuard guard(device);
+  // LibTorch queues a copy between GPUs in the caller's stream on both. With the models in streams
+  // of their own, no GPU waits for the other's clip.
+  c10::OptionalStreamGuard own_stream;
+  if (device.is_cuda()) {
+    own_stream.reset_stream(
+        c10::impl::VirtualGuardImpl(c10::kCUDA).getStreamFromGlobalPool(device));
+  }
   set_threads(threads);
   while (const auto next = jobs_.pop()) {
     Job& job = **next;
     try {
+      if (job.ready) job.ready->block(current_stream(device));
       ClipResult result = copy.upscaler.upscale_tiles(job.frames, job.padded);
       wait_for(device);
       job.promise.set_value(std::move(result));
@@ -85,6 +97,7 @@ ClipLine::Frames ClipLine::push(const Frames& frames, std::int64_t padded, Finis
   job->frames = frames;
   job->padded = padded;
   job->finish = std::move(finish);
+  if (device().is_cuda()) job->ready.emplace(c10::kCUDA).record(current_stream(device()));
   under_way_.push_back(job);
   frames.empty() ? job->promise.set_value(ClipResult()) : void(jobs_.push({job}));
   return collect(most_);
@@ -101,6 +114,7 @@ ClipLine::Frames ClipLine::collect(std::size_t most) {
     const std::shared_ptr<Job> job = std::move(under_way_.front());
     under_way_.pop_front();
     ClipResult result = job->result.get();
+    result.adopt();
     for (at::Tensor& frame : job->finish(result)) {
       finished.push_back(std::move(frame));
     }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <ATen/core/Tensor.h>
+#include <c10/core/Event.h>
 
 #include <atomic>
 #include <cstdint>
@@ -8,6 +9,7 @@
 #include <functional>
 #include <future>
 #include <memory>
+#include <optional>
 #include <thread>
 #include <vector>
 
@@ -54,6 +56,7 @@ class ClipLine {
   };
   struct Job {
     Frames frames;
+    std::optional<c10::Event> ready;  ///< follows the work that makes `frames` on a GPU
     std::int64_t padded = 0;
     Finish finish;
     std::promise<ClipResult> promise;

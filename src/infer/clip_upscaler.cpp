@@ -69,6 +69,12 @@ ClipResult ClipUpscaler::upscale_tiles(std::vector<at::Tensor> frames, std::int6
     for (const Span& cols : layout_.tiles.cols) {
       throw_if_interrupted();
       const at::Tensor tile = model_.upscale(cut_tile(frames, rows, cols, rules.reflects));
+      // After a recovery within a frame, its first tiles are still damaged.
+      const bool first =
+          &rows == &layout_.tiles.rows.front() && &cols == &layout_.tiles.cols.front();
+      if (first && model_.has_recovered() && !std::exchange(recovered_, true)) {
+        result.set_follows_damage();
+      }
       if (checks) require_finite_output(tile.sum().item<float>());
       // In place: nobody else holds the tile, which may be large.
       at::Tensor wanted = tile.detach().squeeze(0).narrow(1, 0, count);

@@ -46,6 +46,7 @@ class ClipUpscaler {
   Tiling tiling_;
   ClipResult::Layout layout_;  ///< of the last clip
   std::int64_t clips_ = 0;
+  bool recovered_ = false;
 };
 
 }  // namespace oasis::infer

@@ -20,10 +20,6 @@ namespace {
 
 constexpr float kWhite = 1 << 14;
 
-c10::Stream current_stream(c10::Device device) {
-  return c10::impl::VirtualGuardImpl(device.type()).getStream(device);
-}
-
 c10::Stream copy_stream(c10::Device device) {
   return c10::impl::VirtualGuardImpl(device.type())
       .getStreamFromGlobalPool(current_stream(device).device());

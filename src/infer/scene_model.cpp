@@ -216,6 +216,7 @@ class FramewiseModel : public SceneModel {
       const Area seen = area.with_margin(margin_, size);
       const bool last = &area == &areas.back();
       const auto finish = [=, this](ClipResult& result) {
+        if (result.follows_damage()) stabiliser_.reset();
         if (area.pixels() == size.width * size.height) {
           made_ = result.take(0);
         } else {

@@ -3,12 +3,18 @@
 #include <ATen/core/Tensor.h>
 #include <c10/core/Event.h>
 #include <c10/core/Stream.h>
+#include <c10/core/impl/VirtualGuardImpl.h>
 
 #include <deque>
 #include <functional>
 #include <memory>
 
 namespace oasis::infer {
+
+/// That of the calling thread.
+inline c10::Stream current_stream(c10::Device device) {
+  return c10::impl::VirtualGuardImpl(device.type()).getStream(device);
+}
 
 /// Passes buffers from one stream of a GPU to another, without a wait on the host.
 ///

@@ -21,6 +21,10 @@ class ModelCopies : public ClipModel {
                           std::int64_t width) const override {
     return first().peak_bytes(frames, height, width);
   }
+  std::int64_t largest_tensor(std::int64_t frames, std::int64_t height,
+                              std::int64_t width) const override {
+    return first().largest_tensor(frames, height, width);
+  }
   /// Throws `oasis::Error` (usage) for a model that has a way of its own: its clips need those
   /// before.
   std::unique_ptr<SceneModel> scenes(const SceneSettings& settings) override;

@@ -35,6 +35,9 @@ at::Tensor routing_cells(const at::Tensor& q, const at::Tensor& k, const TokenGr
 /// 1 to 8192, no gradient being recorded.
 bool fused_kernels_serve(const at::Tensor& x);
 
+/// The same for a kernel that treats each element by itself, so that rows may have any length.
+bool elementwise_kernels_serve(const at::Tensor& x);
+
 /// `layer_norm` with the result in `dtype`, rounded once; statistics in float32.
 at::Tensor fused_layer_norm(const at::Tensor& x, const at::Tensor& scale, const at::Tensor& shift,
                             double eps, at::ScalarType dtype);

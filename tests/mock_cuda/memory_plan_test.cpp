@@ -33,6 +33,8 @@ class InferenceMemory : public DryRun {
         << outcome.output;
     const double allocated = outcome.peak("allocated GB, cuda:0");
     EXPECT_NEAR(std::stod(found[1]), allocated, std::max(0.05, 0.15 * allocated)) << outcome.output;
+    constexpr double rounding = 0.005;  // of the printed plan
+    EXPECT_LE(allocated, 1.05 * (std::stod(found[1]) + rounding)) << outcome.output;
   }
 };
 

@@ -74,10 +74,12 @@ TEST_F(Programs, EvalRunsItsNetworksOnTheGpu) {
   EXPECT_THAT(read_file("scores.csv"), testing::HasSubstr("lpips"));
 }
 
-TEST_F(Programs, WanUsesTensorCoresAndTheVaeKernels) {
+TEST_F(Programs, WanUsesEveryKernelThatIsMeantForIt) {
   const Outcome outcome = run(kRunWan);
   ASSERT_TRUE(succeeded(outcome));
-  expect_launched(outcome, {"window_forward_kernel", "norm_silu_kernel", "biased_residual_kernel"});
+  expect_launched(outcome, {"modulated_norm_kernel", "norm_rope_kernel", "window_forward_kernel",
+                            "gated_residual_kernel", "gelu_kernel", "norm_silu_kernel",
+                            "biased_residual_kernel"});
 }
 
 TEST_F(Programs, FlashVsrUsesBlockAttention) {

@@ -169,6 +169,14 @@ TEST(WanVae, RecomputedFramesAreThoseThatGradientsBelongTo) {
   EXPECT_TRUE(at::equal(decoder.decode(latent), plain));
 }
 
+TEST(WanVae, WideAttentionKeepsItsLogitsInFloat32) {
+  torch::manual_seed(4);
+  const auto make = [] { return (4 * torch::randn({1, 200, 24})).to(at::kBFloat16); };
+  const at::Tensor q = make(), k = make(), v = make();
+  const at::Tensor exact = wide_attention(q.to(at::kDouble), k.to(at::kDouble), v.to(at::kDouble));
+  EXPECT_LT(((wide_attention(q, k, v) - exact).norm() / exact.norm()).item<double>(), 0.004);
+}
+
 TEST(WanVae, WideAttentionIsThatOfTheFramework) {
   torch::manual_seed(4);
   const auto make = [] { return torch::randn({2, 2100, 24}); };

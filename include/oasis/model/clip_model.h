@@ -75,6 +75,16 @@ class ClipModel {
   virtual std::int64_t peak_bytes(std::int64_t frames, std::int64_t height,
                                   std::int64_t width) const = 0;
 
+  /// Elements of the largest tensor of such a clip; 0: not stated. Plans for a GPU keep it below
+  /// 2^31, beyond which cuDNN and many CUDA kernels cannot index.
+  virtual std::int64_t largest_tensor(std::int64_t /*frames*/, std::int64_t /*height*/,
+                                      std::int64_t /*width*/) const {
+    return 0;
+  }
+
+  /// Whether earlier results were damaged, by an overflow in fp16, and those from now on are not.
+  virtual bool has_recovered() const { return false; }
+
   /// Works on scenes in a way of its own, as models do that remember the frames before; null: it is
   /// given clips by its `rules()`. The result needs this model as long as it lives.
   virtual std::unique_ptr<SceneModel> scenes(const SceneSettings& settings);

@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <utility>
 
+#include "infer/stream_handover.h"
+
 namespace oasis::infer {
 namespace {
 
@@ -34,6 +36,17 @@ void ClipResult::add(const at::Tensor& tile) {
     pieces.push_back(
         on_host_ ? piece.to(at::kCPU, at::kShort, /*non_blocking=*/false, /*copy=*/true) : piece);
   }
+}
+
+void ClipResult::adopt() const {
+  const auto record = [](const std::vector<at::Tensor>& tensors) {
+    for (const at::Tensor& tensor : tensors) {
+      if (!tensor.is_cuda()) continue;
+      tensor.record_stream(current_stream(tensor.device()));
+    }
+  };
+  record(layout_.weights);
+  for (const std::vector<at::Tensor>& pieces : pieces_) record(pieces);
 }
 
 at::Tensor ClipResult::unpacked(const at::Tensor& piece) const {

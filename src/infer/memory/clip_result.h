@@ -38,11 +38,19 @@ class ClipResult {
   /// Releases all but the last `count` frames, which are then numbered from 0.
   void keep_last(std::int64_t count);
 
+  /// Whether this is the first sound clip after damaged ones (`ClipModel::has_recovered`).
+  bool follows_damage() const { return follows_damage_; }
+  void set_follows_damage() { follows_damage_ = true; }
+
+  /// Tells the allocator that the calling thread's streams read what another stream has made.
+  void adopt() const;
+
  private:
   at::Tensor unpacked(const at::Tensor& piece) const;
 
   Layout layout_;
   bool on_host_ = false;
+  bool follows_damage_ = false;
   std::vector<std::vector<at::Tensor>> pieces_;  ///< by frame and tile
 };
 

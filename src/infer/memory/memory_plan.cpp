@@ -310,7 +310,9 @@ MemoryPlan plan_memory(const ModelChain& models, const SceneSettings& settings,
     log::warn("the tiles that this job began with do not fit here: continuing with {}",
               plan->layout);
   } else if (retiles) {
-    log::warn("--tile does not fit in memory: using {}", plan->layout);
+    log::warn("--tile does not fit in memory{}: using {}",
+              room.kind == MemoryRoom::Kind::gpu ? ", or needs a tensor of over 2^31 elements" : "",
+              plan->layout);
   }
   return *plan;
 }

@@ -3,6 +3,7 @@
 #include <ATen/Context.h>
 
 #include <algorithm>
+#include <limits>
 #include <memory>
 #include <utility>
 
@@ -87,6 +88,7 @@ class PlanList {
 
   void add_frames() {
     for (const TileGrid& grid : grids_) {
+      if (!can_index(grid, 1)) continue;
       const ModelPlan plan{1, 0, grid.tile(), grid.tiles.count(), false};
       plans_.push_back({plan, framewise_cost(plan), grid.work(), true, grid.as_requested});
     }
@@ -96,6 +98,8 @@ class PlanList {
     const double in_time = surcharge * static_cast<double>(chunk + kChunkStartFrames) /
                            static_cast<double>(std::max<std::int64_t>(1, chunk - overlap));
     for (const TileGrid& grid : grids_) {
+      if (!can_index(grid, video_.frames == 0 ? chunk : std::min(chunk, video_.frames + 3)))
+        continue;
       for (const bool on_host : {false, true}) {
         const ModelPlan plan{chunk, overlap, grid.tile(), grid.tiles.count(), on_host};
         plans_.push_back({plan, clip_cost(plan), in_time * grid.work() * (on_host ? kHostWork : 1),
@@ -108,6 +112,7 @@ class PlanList {
     for (const TileGrid& grid : grids_) {
       for (const bool on_host : {false, true}) {
         const model::StreamBytes bytes = streaming.stream_bytes(grid.tiles, on_host);
+        if (!can_index(grid, bytes.frames)) continue;
         const ModelCost cost{.held = bytes.held + source_bytes(video_, 2 * bytes.frames),
                              .working = bytes.working,
                              .delivering = bytes.frames * frame_bytes(video_.frame, rules_.scale),
@@ -129,6 +134,12 @@ class PlanList {
   }
 
  private:
+  bool can_index(const TileGrid& grid, std::int64_t frames) const {
+    return model_.device().is_cpu() ||
+           model_.largest_tensor(frames, grid.tile().height, grid.tile().width) <=
+               std::numeric_limits<std::int32_t>::max();
+  }
+
   bool works_ahead() const {
     return settings_.ahead && rules_.frames_alone && model_.device().is_cpu();
   }

@@ -83,6 +83,12 @@ class WanDecoderConfig final : public DecoderConfig {
     return (25 + (element == 2 ? 4 : 10) * frames) * vae_.dim * pixels * element + filters;
   }
 
+  /// The input of the last upsampling's convolution: a step's frames at twice the outer width.
+  std::int64_t largest_tensor(const ClipExtent& lq) const override {
+    const std::int64_t pixels = 16 * lq.height * lq.width;
+    return frames_per_latent * latents_per_step(vae_.dim, pixels) * 2 * vae_.dim * pixels;
+  }
+
   /// In frames of the outermost level: 25 that the layers remember. For each frame of a step, a
   /// block has its input, a convolution's result and the padded norm of that; LibTorch's operators
   /// add the biased input and three steps of the norm in float32.

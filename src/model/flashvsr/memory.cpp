@@ -120,8 +120,9 @@ model::StreamBytes stream_bytes(const Settings& settings, const model::LoadOptio
   // Convolutions put their weights in an order of their own; these are by far the largest.
   const std::int64_t projecting =
       36 * settings.projector.widths[0] * settings.projector.widths[1] * tile.element;
-  // The chunk's enlarged source, by itself and behind the lookahead.
-  bytes.working = (2 * tile.frames() + 4) * frame +
+  // The chunk's enlarged source, by itself and behind the lookahead; and the result of the chunk
+  // before it, since the end of a scene may take two.
+  bytes.working = (3 * tile.frames() + 4) * frame +
                   std::max({transformer_bytes(tile), decoder_bytes(tile), projecting});
   if (count > 1) {
     bytes.held += count * kFloat * tile.pixels;  // the blending weights

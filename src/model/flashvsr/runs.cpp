@@ -4,9 +4,20 @@
 #include <ATen/ops/empty.h>
 #include <c10/util/ScopeExit.h>
 
+#include <algorithm>
 #include <vector>
 
 namespace oasis::flashvsr {
+
+std::int64_t FlashVsrRuns::largest_tensor(std::int64_t frames, std::int64_t height,
+                                          std::int64_t width) const {
+  const DecoderSettings& decoder = model_.settings().decoder;
+  const std::int64_t pixels = model::kScale * model::kScale * height * width;
+  const std::int64_t decoding = decoder.wan_vae
+                                    ? decoder.wan_vae->largest_tensor({frames, height, width})
+                                    : pixels * std::max(decoder.widths[2], decoder.widths[3]);
+  return std::max(decoding, 3 * frames * pixels);
+}
 
 at::Tensor FlashVsrRuns::upscale(const at::Tensor& lq) {
   model_.keep_caches_small(false);

@@ -22,6 +22,8 @@ class FlashVsrRuns : public model::ClipModel {
                           std::int64_t width) const override {
     return model_.peak_bytes(frames, height, width);
   }
+  std::int64_t largest_tensor(std::int64_t frames, std::int64_t height,
+                              std::int64_t width) const override;
   model::StageTimes times() const override { return model_.times(); }
   std::string description() const override { return model_.description(); }
 

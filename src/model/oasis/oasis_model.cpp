@@ -99,6 +99,14 @@ std::int64_t OasisModel::peak_bytes(std::int64_t frames, std::int64_t height,
   return latent + std::max(dit_bytes(about().dit, element, latents * pixels / 16), decoding);
 }
 
+std::int64_t OasisModel::largest_tensor(std::int64_t frames, std::int64_t height,
+                                        std::int64_t width) const {
+  const ClipExtent clip{frames, height, width};
+  const std::int64_t tokens = ((frames + 2) / 4 + 1) * height * width / 16;
+  return std::max({about().decoder->largest_tensor(clip), result_bytes(clip) / fp32_bytes,
+                   tokens * about().dit.ffn_dim});
+}
+
 std::string OasisModel::description() const {
   if (about().trained) return about().name;
   return fmt::format("{} (untrained: the output is {})", about().name,

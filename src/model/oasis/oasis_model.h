@@ -24,6 +24,8 @@ class OasisModel : public ClipModel {
   ClipRules rules() const override;
   std::int64_t peak_bytes(std::int64_t frames, std::int64_t height,
                           std::int64_t width) const override;
+  std::int64_t largest_tensor(std::int64_t frames, std::int64_t height,
+                              std::int64_t width) const override;
   std::string description() const override;
 
   /// eq. 3: `[B, C, n+1, h/2, w/2]`.

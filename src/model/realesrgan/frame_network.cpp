@@ -80,6 +80,17 @@ std::int64_t FrameNetwork::peak_bytes(std::int64_t frames, std::int64_t height,
   return frame_bytes(height, width) + height * width * result * (frames + 1);
 }
 
+std::int64_t FrameNetwork::largest_tensor(std::int64_t frames, std::int64_t height,
+                                          std::int64_t width) const {
+  // SPAN concatenates four results, and a dense block its input and four growths. ESRGAN's
+  // upsampling runs in bands of rows.
+  const Architecture& net = architecture_;
+  const std::int64_t widest =
+      net.network == "span" ? 4 * net.channels : net.channels + 4 * net.growth;
+  return height * width *
+         std::max(widest / (net.unshuffle * net.unshuffle), 3 * scale() * scale() * frames);
+}
+
 std::unique_ptr<FrameNetwork> make_frame_network(const model::ModelCard& card,
                                                  const checkpoint::StateDict& weights,
                                                  const model::LoadOptions& options) {

@@ -21,6 +21,8 @@ class FrameNetwork : public model::ClipModel {
   model::ClipRules rules() const override;
   std::int64_t peak_bytes(std::int64_t frames, std::int64_t height,
                           std::int64_t width) const override;
+  std::int64_t largest_tensor(std::int64_t frames, std::int64_t height,
+                              std::int64_t width) const override;
   std::string description() const override { return card_.name; }
 
   /// Operations (two per multiply-add) for one LQ pixel.

@@ -41,6 +41,7 @@ class OverflowGuard final : public model::ClipModel {
     if (!switched_ && poll_overflow()) {
       warn_of_damage();
       switch_to_fp32();
+      recovered_ = true;
     }
     if (switched_) return fp32_->upscale(lq);
     at::Tensor result = fp16_->upscale(lq);
@@ -60,6 +61,11 @@ class OverflowGuard final : public model::ClipModel {
                           std::int64_t width) const override {
     return (switched_ ? fp32_ : fp16_)->peak_bytes(frames, height, width);
   }
+  std::int64_t largest_tensor(std::int64_t frames, std::int64_t height,
+                              std::int64_t width) const override {
+    return fp16_->largest_tensor(frames, height, width);
+  }
+  bool has_recovered() const override { return recovered_; }
 
  private:
   /// Reads the flag that was downloaded last, and queues its next download. Never waits.
@@ -88,6 +94,7 @@ class OverflowGuard final : public model::ClipModel {
   const std::function<std::unique_ptr<ClipModel>()> open_fp32_;
   std::unique_ptr<ClipModel> fp32_;
   std::atomic<bool> switched_ = false;  ///< other threads may ask for `peak_bytes`
+  bool recovered_ = false;              ///< switched after damaged clips were returned
   std::int64_t clips_ = 0;              ///< computed in fp16
   at::Tensor intact_;                   ///< 1, and 0 from the first overflow on
   at::Tensor intact_on_host_;

@@ -200,10 +200,12 @@ at::Tensor ResidualBlock::forward(const at::Tensor& x, CausalStream& stream) con
 
 at::Tensor wide_attention(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v) {
   constexpr std::int64_t queries_at_once = 2048;
-  const at::Tensor keys = k.transpose(1, 2) / std::sqrt(static_cast<double>(q.size(2)));
+  // A logit of 16 has steps of 1/8 in bf16, which the softmax turns into errors of 6%.
+  const auto wide = c10::promoteTypes(q.scalar_type(), at::kFloat);
+  const at::Tensor keys = k.to(wide).transpose(1, 2) / std::sqrt(static_cast<double>(q.size(2)));
   std::vector<at::Tensor> parts;
   for (const at::Tensor& some : q.split(queries_at_once, 1)) {
-    parts.push_back(at::matmul(at::matmul(some, keys).softmax(-1), v));
+    parts.push_back(at::matmul(at::matmul(some.to(wide), keys).softmax(-1).to(v.scalar_type()), v));
   }
   return at::cat(parts, 1);
 }

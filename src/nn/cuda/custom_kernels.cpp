@@ -65,7 +65,7 @@ std::optional<std::pair<at::Tensor, at::Tensor>> try_norm_rope(
 }
 
 bool try_gelu_tanh(const at::Tensor& x) {
-  if (!fused_kernels_serve(x) || !x.is_contiguous() ||
+  if (!elementwise_kernels_serve(x) || !x.is_contiguous() ||
       !kernel_enabled(CudaKernel::gelu, x.device())) {
     return false;
   }

@@ -35,9 +35,12 @@ kernels::NormRopeTensor in_place(const at::Tensor& x, const at::Tensor& weight) 
 
 }  // namespace
 
+bool elementwise_kernels_serve(const at::Tensor& x) {
+  return on_kernel_card(x) && !is_training() && kernel_dtype(x.scalar_type()) && x.numel() > 0;
+}
+
 bool fused_kernels_serve(const at::Tensor& x) {
-  return on_kernel_card(x) && !is_training() && kernel_dtype(x.scalar_type()) && x.dim() > 0 &&
-         x.numel() > 0 && x.size(-1) <= kMaxChannels;
+  return elementwise_kernels_serve(x) && x.dim() > 0 && x.size(-1) <= kMaxChannels;
 }
 
 at::Tensor fused_layer_norm(const at::Tensor& x, const at::Tensor& scale, const at::Tensor& shift,

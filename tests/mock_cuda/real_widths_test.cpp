@@ -1,0 +1,92 @@
+// Memory plans against allocations for the large models, at their real widths with two blocks.
+#include <regex>
+#include <string>
+
+#include "dry_run.h"
+
+namespace mock {
+namespace {
+
+using testing::HasSubstr;
+
+class RealWidths : public DryRun {
+ protected:
+  static constexpr double kMostExcess = 1.05;
+
+  /// Makes the folder `model`, and a video of noise.
+  void prepare(const std::string& architecture, const std::string& size, int frames) const {
+    ASSERT_EQ(shell("oasis-convert init --quiet --precision bf16 --layers 2 --size " +
+                    architecture + " model && ffmpeg -v error -f lavfi -i color=gray:size=" + size +
+                    ",format=yuv420p,noise=c0_strength=12:c0_flags=t -frames:v " +
+                    std::to_string(frames) + " noise.y4m"),
+              0);
+  }
+
+  Outcome upscale(int vram_mib, const std::string& options = "") const {
+    return run(
+        "oasis-infer noise.y4m out.mkv --offline --overwrite --model model --fit 160x90 "
+        "--codec ffv1 " +
+            options,
+        "MOCK_CUDA_VRAM_MIB=" + std::to_string(vram_mib));
+  }
+
+  /// `plan` finds the planned GB in the output. A plan must also be worth having.
+  static void expect_within(const char* plan, const Outcome& outcome) {
+    ASSERT_TRUE(succeeded(outcome));
+    EXPECT_EQ(outcome.peak("out-of-memory errors"), 0);
+    EXPECT_LT(outcome.peak("largest convolution tensor, 2^31 elements"), 1) << outcome.output;
+    std::smatch found;
+    ASSERT_TRUE(std::regex_search(outcome.output, found, std::regex(plan))) << outcome.output;
+    const double planned = std::stod(found[1]), allocated = outcome.peak("allocated GB, cuda:0");
+    EXPECT_LE(allocated, kMostExcess * planned) << outcome.output;
+    EXPECT_GE(allocated, 0.75 * planned) << outcome.output;
+  }
+};
+
+constexpr const char* kInferencePlan = R"(; VRAM ([\d.]+) GB)";
+
+TEST_F(RealWidths, WanStaysWithinItsPlan) {
+  prepare("wan-1.3b", "320x180", 58);
+  const Outcome whole = upscale(24000), tiled = upscale(6000);
+  expect_within(kInferencePlan, whole);
+  EXPECT_THAT(whole.output, HasSubstr("untiled"));
+  expect_within(kInferencePlan, tiled);
+  EXPECT_THAT(tiled.output, HasSubstr("tiles of"));
+}
+
+TEST_F(RealWidths, NoTensorExceedsWhatCudnnCanIndex) {
+  prepare("wan-1.3b", "720x408", 5);
+  const Outcome outcome = upscale(141000, "--tile 2880x1632");
+  expect_within(kInferencePlan, outcome);
+  EXPECT_THAT(outcome.output, HasSubstr("over 2^31 elements"));
+}
+
+TEST_F(RealWidths, FlashVsrStaysWithinItsPlan) {
+  prepare("flashvsr-plus-turbo", "320x180", 78);
+  const Outcome streamed = upscale(24000);
+  expect_within(kInferencePlan, streamed);
+  EXPECT_THAT(streamed.output, HasSubstr("streaming, untiled"));
+  expect_within(kInferencePlan, upscale(3800));
+}
+
+TEST_F(RealWidths, TrainingStaysWithinItsPlan) {
+  prepare("wan-1.3b", "640x320", 17);
+  ASSERT_EQ(shell("\"$SOURCE/tests/mock_cuda/zero_weights\" weights"), 0);
+  for (const char* plan : {"all --set train.offload=on", "off --set train.offload=off"}) {
+    expect_within(
+        R"(; about ([\d.]+) )",
+        run(std::string(
+                "oasis-train --config stage1.yaml --set start=model --set projector_init=keep "
+                "--set head_map=all_window --set data.train=noise.y4m --set batch.global=2 "
+                "--set data.threads=1 --set data.ahead=1 --set data.extra_frames=0 "
+                "--set degradation=bicubic --set loss.raft=weights/raft-things.safetensors "
+                "--set loss.lpips_trunk=weights/vgg16-397923af.safetensors "
+                "--set loss.lpips_linear=weights/LPIPS_v0.1_vgg-a78928a0.safetensors "
+                "--set train.recompute=") +
+                plan,
+            "MOCK_CUDA_STEPS=2 MOCK_CUDA_VRAM_MIB=141000"));
+  }
+}
+
+}  // namespace
+}  // namespace mock
