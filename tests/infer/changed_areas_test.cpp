@@ -7,7 +7,6 @@
 #include <cmath>
 #include <vector>
 
-#include "fake_device.h"
 #include "model/bicubic/bicubic_model.h"
 #include "nearest_model.h"
 #include "noise_video.h"
@@ -105,20 +104,6 @@ TEST(ChangedAreas, GiveTheFramesOfWholeOnes) {
     }
     EXPECT_LT(worst, 1e-4) << i;
   }
-}
-
-TEST(ChangedAreas, AreNotSoughtOnAGpu) {
-  const c10::InferenceMode no_gradients;
-  NearestModel network;
-  network.place = fake_device::device();
-  network.frames_alone = true;
-  const auto model = make_scene_model(network, {});
-  const at::Tensor frame = torch::rand({3, 18, 37}).to(model->device());
-  model->begin({});
-  const std::int64_t before = fake_device::waits;
-  for (int i = 0; i < 3; ++i) model->push(frame.clone());
-  EXPECT_EQ(fake_device::waits, before);
-  EXPECT_EQ(network.calls, 3);
 }
 
 }  // namespace

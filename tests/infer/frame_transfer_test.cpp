@@ -10,9 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "fake_device.h"
-#include "infer/frame_queues.h"
 #include "infer/native_upscaler.h"
+#include "last_device.h"
 #include "media/color/color_conversion.h"
 #include "nearest_model.h"
 #include "noise_video.h"
@@ -41,7 +40,7 @@ at::Tensor yuv_codes(const std::optional<media::YuvImage>& image) {
   return codes.to(at::kFloat) / (1 << layout.shift());
 }
 
-TEST(YuvTransfer, IsWithinOneCodeOfTheHostsConversion) {
+TEST(YuvTransfer, IsWithinOneCodeOfTheHostsConversionOnCpuAndGpu) {
   media::Frame frame = noise_video(1, 37, 33).front();
   for (float& value : frame.rgb) value = 2.4F * value - 0.7F;
   const at::Tensor rgb = at::from_blob(frame.rgb.data(), {3, 33, 37});
@@ -54,7 +53,7 @@ TEST(YuvTransfer, IsWithinOneCodeOfTheHostsConversion) {
         if (!image) FAIL();
         media::Frame back;
         media::ColorConverter().to_frame(*picture, back);
-        for (const c10::Device device : {c10::Device(at::kCPU), fake_device::device()}) {
+        for (const c10::Device device : {c10::Device(at::kCPU), last_device()}) {
           SCOPED_TRACE(testing::Message() << "format " << format << ", matrix " << matrix
                                           << ", full range " << full_range << ", " << device);
           FrameTransfer transfer(device, image->layout);
@@ -101,37 +100,6 @@ TEST(YuvTransfer, DuplicatesAreUpscaledOnceAndFormatsMayChange) {
   ASSERT_EQ(written.size(), frames.size());
   EXPECT_TRUE(written[0].equal(written[1]) && written[0].equal(written[7]));
   EXPECT_FALSE(written[3].equal(written[4]));
-}
-
-TEST(StreamHandover, FreesABufferOnlyAfterItsProducerWaitsForTheConsumer) {
-  const c10::Device device = fake_device::device();
-  const c10::Stream producer(c10::Stream::UNSAFE, device, 1);
-  const c10::Stream consumer(c10::Stream::UNSAFE, device, 2);
-  std::vector<std::string>& log = fake_device::stream_log;
-  log.clear();
-  const auto note = [&](const std::string& what) {
-    log.push_back(what + " on " + std::to_string(fake_device::Guard::stream));
-  };
-  const auto produce = [&] {
-    note("produce");
-    static float value = 0;
-    return at::from_blob(&value, {1}, [&](void*) { log.emplace_back("free"); });
-  };
-  const auto consume = [&](const at::Tensor&) { note("consume"); };
-  const std::int64_t waits = fake_device::waits;
-  {
-    StreamHandover handover(producer, consumer);
-    for (std::size_t i = 0; i < kStagedFrames; ++i) handover.pass(produce, consume);
-    EXPECT_EQ(std::ranges::count(log, "free"), 0);
-    log.clear();
-    handover.pass(produce, consume);
-    EXPECT_EQ(log, (std::vector<std::string>{"1 waits for 2", "free", "produce on 1",
-                                             "2 waits for 1", "consume on 2"}));
-    log.clear();
-  }
-  EXPECT_EQ(log, (std::vector<std::string>{"1 waits for 2", "free", "1 waits for 2", "free"}));
-  EXPECT_EQ(fake_device::waits, waits);
-  EXPECT_EQ(fake_device::Guard::stream, 0);
 }
 
 TEST(FrameChecksum, ThatIsNotFiniteStopsTheWriter) {

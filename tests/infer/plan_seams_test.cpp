@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "../flashvsr/published_folder.h"
-#include "fake_device.h"
 #include "infer/memory/planned_scenes.h"
 #include "infer/scene_driver.h"
+#include "last_device.h"
 #include "model/flashvsr/flashvsr.h"
 #include "model/model_copies.h"
 #include "nearest_model.h"
@@ -66,9 +66,9 @@ struct QuarrellingModel final : NearestModel {
   }
 };
 
-TEST(PlanSeams, TilesAndChunksThatDisagreeFadeIntoEachOther) {
+TEST(PlanSeams, TilesAndChunksThatDisagreeFadeIntoEachOtherOnCpuAndGpu) {
   const at::Tensor video = at::zeros({17, 3, 80, 80});
-  for (const c10::Device device : {c10::Device(c10::kCPU), fake_device::device()}) {
+  for (const c10::Device device : {c10::Device(c10::kCPU), last_device()}) {
     for (const bool on_host : {false, true}) {
       QuarrellingModel model;
       model.place = device;
@@ -123,14 +123,24 @@ TEST(PlanSeams, FlashVsrStepsNoMoreThanInOneStream) {
   }
 }
 
+TEST(PlanSeams, TilesStagedInRamAreThoseOfTheGpu) {
+  if (last_device().is_cpu()) GTEST_SKIP() << "no GPU; mock_values_test runs it";
+  const auto on = [](c10::Device device, bool on_host) {
+    const auto network = model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-tiny", {device});
+    return by_plan(*network, sample_crop(7, 40, 16), {5, 2, {32, 16}, 2, on_host});
+  };
+  EXPECT_TRUE(on(last_device(), true).equal(on(last_device(), false)));
+}
+
 TEST(PlanSeams, FlashVsrRunsAreTheSameBesideAGpu) {
+  if (last_device().is_cpu()) GTEST_SKIP() << "no GPU; mock_values_test runs it";
   const flashvsr::testing::PublishedFolder published;
   const auto folder = published.converted("plus-turbo");
   const at::Tensor video = sample_crop(5, 40, 20);
   const auto on = [&](c10::Device device) {
     return by_plan(*flashvsr::FlashVsr::load(folder, {device}), video, {13, 6, {}, 1, true});
   };
-  EXPECT_LT((on(fake_device::device()) - on(c10::kCPU)).abs().max().item<double>(), 1e-3);
+  EXPECT_LT((on(last_device()) - on(c10::kCPU)).abs().max().item<double>(), 1e-3);
 }
 
 /// Runs out of memory once.

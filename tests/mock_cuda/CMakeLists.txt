@@ -50,3 +50,5 @@ add_dependencies(mock_cuda mock_cuda_test mock_faulty_program oasis-infer oasis-
                  oasis-convert)
 oasis_gtest(mock_cuda_test SHARDS 2)
 set_tests_properties(mock_cuda_test.0 mock_cuda_test.1 PROPERTIES LABELS mock_cuda)
+
+add_subdirectory(values)

@@ -1,0 +1,243 @@
+#!/usr/bin/env python3
+"""Runs the cases of cases.txt on the CPU and on a GPU, and compares the results.
+
+The GPU is the mock that computes (../README.md), or with --real this machine's. Without names, the run also fails if
+no case launches one of the kernels.
+"""
+
+import argparse
+import dataclasses
+import fnmatch
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+from concurrent.futures import ProcessPoolExecutor
+from pathlib import Path
+from xml.etree import ElementTree
+
+sys.dont_write_bytecode = True
+import fixtures  # noqa: E402
+from results import Results, differences, read_results, report_rows  # noqa: E402
+
+HERE = Path(__file__).resolve().parent
+SOURCE = HERE.parents[2]
+# Other stream orders and other garbage in new memory, which must not change a single value.
+ORDERS = {
+    "prompt": {"MOCK_VALUES_LATE": "none", "MOCK_VALUES_POISON": "0", "PYTORCH_NO_CUDA_MEMORY_CACHING": "1"},
+    "late-default": {"MOCK_VALUES_LATE": "default", "MOCK_VALUES_POISON": "65"},
+    "late-side": {"MOCK_VALUES_LATE": "side"},
+}
+TRAIN = (
+    "oasis-train --set output=out --set data.train={in}/hq.mkv --set data.width=64 --set data.height=64 "
+    "--set data.threads=1 --set data.ahead=2 --set batch.global=2 --set batch.micro=1 --set train.steps=3 "
+    "--set optimizer.warmup=1 --set precision=fp32"
+)
+SHORTHANDS = {
+    "infer": "oasis-infer --offline --threads 1 --no-stabilise",
+    "stabilise": "oasis-infer --offline --threads 1",
+    "route": "oasis-route --offline --threads 1",
+    "eval": "oasis-eval --offline --threads 1 --output {in}/blurred.mkv --reference {in}/hq.mkv --csv out.csv "
+            "--weights {in}/weights --unchecked-weights",
+    "train": TRAIN + " --config nano-stage1.yaml --set start={in}/nano",
+    "train-student": TRAIN + " --config student.yaml --set start=oasis-student",
+    "fit": TRAIN + " --config nano-stage1.yaml --set start=start --set train.parts=dit --ridge",
+}
+VARIABLE = re.compile(r"\b([A-Z][A-Z_0-9]*)='([^']*)'")
+FAULTS = re.compile(r"\[mock\] problem|failed its self-check")
+
+
+@dataclasses.dataclass
+class Case:
+    name: str
+    flags: list[str]
+    gpu: str
+    limits: str
+    command: str
+
+    @property
+    def is_planted(self) -> bool:
+        return ">" in self.limits
+
+
+@dataclasses.dataclass
+class Outcome:
+    name: str
+    passed: bool
+    note: str
+    seconds: float = 0
+    kernels: set[str] = dataclasses.field(default_factory=set)
+
+
+def read_cases() -> list[Case]:
+    lines = [line for line in (HERE / "cases.txt").read_text().splitlines() if line and not line.startswith("#")]
+    rows = [[part.strip() for part in line.split("|", 3)] for line in lines]
+    return [Case(head.split()[0], head.split()[1:], gpu, limits, command) for head, gpu, limits, command in rows]
+
+
+def on_cpu(line: str) -> str:
+    line = re.sub(r"--precision \w+|--devices? \S+", "", line).replace("=bf16", "=fp32").replace("--gpus", "--processes")
+    return line + " --device cpu" + (" --precision fp32 --no-reuse" if line.startswith("oasis-infer") else "")
+
+
+class Comparison:
+    def __init__(self, options: argparse.Namespace, work: Path) -> None:
+        self.options = options
+        self.work = work
+        self.mock = options.build / "mock_cuda"
+
+    def run(self, lines: list[str], launcher: list[str], folder: Path, variables: dict[str, str]) -> Results:
+        shutil.rmtree(folder, ignore_errors=True)
+        folder.mkdir(parents=True)
+        if any("start=start" in line for line in lines):
+            shutil.copytree(self.work / "fixtures/untrained", folder / "start")
+        inherited = {name: value for name, value in os.environ.items() if not name.startswith(("OASIS_", "MOCK_CUDA_ARCH"))}
+        environment = inherited | {"XDG_CACHE_HOME": str(folder / "cache"), "XDG_CONFIG_HOME": str(folder / "config"),
+                                   "OMP_NUM_THREADS": "1"} | variables
+        for line in lines:
+            program, *arguments = (word.replace("{in}", str(self.work / "fixtures")) for word in shlex.split(line))
+            with (folder / "log.txt").open("a") as log:
+                status = subprocess.call([*launcher, self.options.build / "bin" / program, *arguments], cwd=folder,
+                                         env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            text = (folder / "log.txt").read_text(errors="replace")
+            if status != 0 or FAULTS.search(text):
+                raise RuntimeError(f"exit status {status} in {folder}:\n{text[-3000:]}")
+        return read_results(folder)
+
+    def same_flow(self) -> dict[str, str]:
+        """Also with a GPU, some flows are found on the CPU, such as those of validation."""
+        paths = [str(self.mock), *filter(None, [os.environ.get("LD_LIBRARY_PATH")])]
+        return {"LD_LIBRARY_PATH": ":".join(paths), "LD_PRELOAD": "libmock_same_flow.so"}
+
+    def on_gpu(self, case: Case, lines: list[str], folder: Path, more: dict[str, str]) -> Results:
+        if self.options.real:
+            # The mock's folder has a libcuda.so.1, so the loader must not search it.
+            real = {"LD_PRELOAD": f"{self.mock / 'libmock_same_flow.so'}:{os.environ.get('LD_PRELOAD', '')}",
+                    "NVIDIA_TF32_OVERRIDE": "0"}
+            return self.run(lines, [], folder, real)
+        variables = {"MOCK_CUDA_DIR": str(self.mock), "MOCK_CUDA_PRELOAD": "libmock_same_flow.so", "MOCK_CUDA_REPORTS": "reports"}
+        if case.gpu.startswith("rtx3060") and "MOCK_CUDA_ARCH" in os.environ:  # that which the build has kernels for
+            variables["MOCK_CUDA_ARCH"] = os.environ["MOCK_CUDA_ARCH"]
+        launcher = [str(HERE.parent / "run"), "--values", case.gpu]
+        return self.run(lines, launcher, folder, variables | dict(VARIABLE.findall(case.command)) | more)
+
+    def compare(self, case: Case) -> Outcome:
+        command, _, expected_text = VARIABLE.sub("", case.command).partition("=>")
+        steps = [step.split(maxsplit=1) for step in command.split("&&")]
+        lines = [f"{SHORTHANDS[program]} {rest}" for program, rest in steps]
+        folder = self.work / case.name
+        expected = self.run([on_cpu(line) for line in lines], [], folder / "cpu", self.same_flow())
+        found = self.on_gpu(case, lines, folder / "gpu", {})
+        measures = differences(expected, found)
+        faults = [
+            f"wanted {key}{side}{bound}" for key, side, bound in re.findall(r"(\w+)([<>])(\S+)", case.limits)
+            if not (measures[key] <= float(bound) if side == "<" else measures[key] > float(bound))
+        ]
+        kernels = {label for _, label in report_rows(folder / "gpu", "kernel")}
+        if not self.options.real:
+            if not kernels:
+                faults.append("nothing ran on the GPU")
+            if expected_text.strip() not in (folder / "gpu/log.txt").read_text(errors="replace"):
+                faults.append(f"the log lacks '{expected_text.strip()}'")
+            faults += [label for _, label in report_rows(folder / "gpu", "total") if label.endswith("behind a model")]
+            if not case.is_planted and ("orders" in case.flags or self.options.orders):
+                faults += [f"changed by the order {name}" for name, variables in ORDERS.items()
+                           if self.on_gpu(case, lines, folder / name, variables) != found]
+        note = "; ".join([" ".join(f"{key}={value:.2g}" for key, value in measures.items()), *faults])
+        return Outcome(case.name, not faults, note, kernels=set() if "self-check" in case.name else kernels)
+
+    def check(self, case: Case) -> Outcome:
+        start = time.monotonic()
+        try:
+            outcome = self.compare(case)
+        except RuntimeError as error:
+            outcome = Outcome(case.name, False, str(error))
+        outcome.seconds = time.monotonic() - start
+        print(f"{'ok  ' if outcome.passed else 'FAIL'} {case.name:20} {outcome.seconds:3.0f} s  {outcome.note}", flush=True)
+        return outcome
+
+
+def check_coverage(outcomes: list[Outcome]) -> Outcome:
+    """A mangled name holds the kernel's name behind its length."""
+    launched = " ".join(name for outcome in outcomes for name in outcome.kernels if "5oasis7kernels" in name)
+    sources = [path.read_text() for path in (SOURCE / "kernels").glob("*.cu") if path.name != "build_info.cu"]
+    kernels = [name for text in sources for name in re.findall(r"OASIS_KERNEL\w*\(.*\)\s+void (\w+)\(", text)]
+    missing = [name for name in kernels if f"{len(name)}{name}" not in launched]
+    all_found = len(kernels) == sum(text.count("OASIS_KERNEL") for text in sources)
+    note = f"{len(kernels) - len(missing)} of {len(kernels)} kernels launched"
+    note += f"; never: {', '.join(missing)}" * bool(missing) + "; a kernel's name was not found" * (not all_found)
+    print(note)
+    return Outcome("every-kernel", all_found and not missing, note)
+
+
+def write_junit(path: Path, outcomes: list[Outcome]) -> None:
+    suite = ElementTree.Element("testsuite")
+    for outcome in outcomes:
+        case = ElementTree.SubElement(suite, "testcase", classname="GpuValues", name=outcome.name, time=str(outcome.seconds))
+        if not outcome.passed:
+            ElementTree.SubElement(case, "failure")
+    path.parent.mkdir(exist_ok=True)
+    ElementTree.ElementTree(suite).write(path)
+
+
+def real_gpu_count() -> int:
+    return len(subprocess.check_output(["nvidia-smi", "--list-gpus"], text=True).splitlines())
+
+
+def select_cases(options: argparse.Namespace) -> list[Case]:
+    cases = [case for case in read_cases() if "quick" in case.flags or not options.quick]
+    cases = [case for case in cases if any(fnmatch.fnmatch(case.name, pattern) for pattern in options.names or ["*"])]
+    if not options.real:
+        return cases
+    gpus = real_gpu_count()
+    left_out = [case for case in cases if case.is_planted or int((case.gpu + ":1").split(":")[1]) > gpus]
+    if left_out:
+        print(f"left out, since they need the mock or more GPUs: {', '.join(case.name for case in left_out)}")
+    return [case for case in cases if case not in left_out]
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("names", nargs="*", help="cases, such as 'student*' (default: all)")
+    parser.add_argument("--quick", action="store_true", help="only the cases that scripts/test runs")
+    parser.add_argument("--orders", action="store_true", help="repeat every case in three other stream orders")
+    parser.add_argument("--real", action="store_true", help="use this machine's GPU instead of the mock")
+    parser.add_argument("--build", type=Path, default=SOURCE / "build-gpu", help="the CUDA build (default: build-gpu)")
+    parser.add_argument("--keep", type=Path, metavar="FOLDER", help="keep inputs, outputs and logs there")
+    parser.add_argument("--jobs", type=int, default=min(4, len(os.sched_getaffinity(0))), help="cases at a time")
+    parser.add_argument("--junit", type=Path, metavar="FILE", help="write a JUnit report")
+    options = parser.parse_intermixed_args()
+    options.build = options.build.resolve()
+    return options
+
+
+def main() -> int:
+    options = parse_options()
+    cases = select_cases(options)
+    with tempfile.TemporaryDirectory() as temporary:
+        work = (options.keep or Path(temporary)).resolve()
+        inputs = work / "fixtures"
+        shutil.rmtree(inputs, ignore_errors=True)
+        inputs.mkdir(parents=True)
+        with ProcessPoolExecutor(options.jobs) as pool:
+            commands = " ".join(case.command for case in cases)
+            for made in [pool.submit(fixtures.make_models, SOURCE, options.build / "bin", inputs),
+                         pool.submit(fixtures.make_videos, SOURCE, inputs),
+                         pool.submit(fixtures.make_metric_weights, SOURCE, inputs, commands)]:
+                made.result()
+            outcomes = list(pool.map(Comparison(options, work).check, cases))
+    if not options.names and not options.real:
+        outcomes.append(check_coverage(outcomes))
+    if options.junit:
+        write_junit(options.junit, outcomes)
+    failed = [outcome.name for outcome in outcomes if not outcome.passed]
+    print(f"{len(outcomes) - len(failed)} of {len(outcomes)} value checks passed" + f"; failed: {', '.join(failed)}" * bool(failed))
+    return 0 if outcomes and not failed else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())

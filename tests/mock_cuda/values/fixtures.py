@@ -1,0 +1,167 @@
+"""Small inputs and random models for compare.py. Needs only Python's standard library and FFmpeg."""
+
+import array
+import json
+import math
+import pathlib
+import random
+import re
+import runpy
+import shutil
+import subprocess
+
+from safetensors_io import Tensors, read_safetensors, read_tensors, write_tensors
+
+# name: frames, filters, pixel format. All are cut from samples/noisy.mp4.
+VIDEOS = {
+    "in8.mkv": (7, "scale=160:90,crop=64:48", "yuv420p"),
+    "in10.mkv": (5, "scale=160:90,crop=64:48", "yuv420p10le"),
+    "odd.mkv": (5, "format=yuv444p,scale=160:90,crop=53:37", "yuv420p"),
+    "wide.mkv": (9, "scale=256:144,crop=104:32", "yuv420p"),
+    "rgb.mkv": (5, "scale=160:90,crop=50:34", "bgr0"),
+    "long.mkv": (20, "scale=128:72,crop=48:32", "yuv420p"),
+    "cuts.mkv": (16, "scale=128:72,crop=48:32,negate=enable='between(n,3,5)',fps=2*source_fps", "yuv420p"),
+    "hq.mkv": (20, "crop=160:128", "yuv420p"),
+    "blurred.mkv": (20, "crop=160:128,gblur=1.5", "yuv420p"),
+}
+WAN = """format: 1
+name: small-wan
+trained: true
+licence: none
+provenance: random
+timestep: 799
+sigma: 0.799
+precision: fp32
+scale: 4
+dit: {dim: 384, layers: 2, num_heads: 3, ffn_dim: 256, freq_dim: 64, text_dim: 8, text_len: 8, in_channels: 16, out_channels: 16}
+latent: {channels: 16}
+projector: {mode: native_2x}
+decoder: {kind: wan_vae, dim: 8, num_res_blocks: 1}
+prompt: zeros
+"""
+HEADS = "format: 1\nwindow: [3, 5, 5]\nlayers:\n  - [global, intra, window]\n  - [window, window, global]\n"
+FLASHVSR = """family: flashvsr
+projector: {mode: flashvsr, past: previous_clip, widths: [3, 6]}
+decoder: {kind: flashvsr_tc, widths: [5, 5, 4, 4]}
+stream: {chunk_latents: [4, 4], topk_ratio: 2.5, threshold: chunk, empty_rows: first, local_range: 11, cached_groups: 3}
+color_fix: wavelet
+"""
+
+
+def noise(shape: list[int], deviation: float, mean: float = 0) -> tuple[list[int], array.array]:
+    count = math.prod(shape)
+    block = array.array("f", (random.gauss(mean, deviation) for _ in range(min(count, 50021))))
+    return shape, (block * (count // len(block) + 1))[:count]
+
+
+def random_network(shapes: dict[str, list[int]], gain: float) -> Tensors:
+    def draw(name: str, shape: list[int]) -> tuple[list[int], array.array]:
+        if name.startswith("lin"):  # LPIPS's weights are positive
+            return noise(shape, 0.01, 0.1)
+        if math.prod(shape[1:]) > 1:
+            return noise(shape, gain / math.sqrt(math.prod(shape[1:])))
+        return noise(shape, 0.05, 1 if name.endswith(("weight", "gamma", "running_var")) else 0)
+
+    return {name: draw(name, shape) for name, shape in shapes.items()}
+
+
+def enliven(model: pathlib.Path) -> None:
+    """New models have zeros in their last layers and biases, which would hide everything before them."""
+    for path in sorted(model.glob("*.safetensors")):
+        tensors = read_tensors(path)
+        zeros = {name: shape for name, (shape, values) in tensors.items() if not any(values)}
+        write_tensors(path, tensors | random_network(zeros, 0.3))
+    card = model / "model.yaml"
+    card.write_text(card.read_text().split("files:")[0].replace("trained: false", "trained: true"))
+
+
+def strengthen_attention(path: pathlib.Path) -> None:
+    """A new transformer's self-attention is nearly uniform and nearly gated off, so its faults would not show."""
+    tensors = read_tensors(path)
+    for name, (shape, values) in tensors.items():
+        if re.fullmatch(r"blocks\.\d+\.modulation", name):
+            values[2 * shape[-1] : 3 * shape[-1]] = noise([shape[-1]], 0.3, 3)[1]
+        if name.endswith("self_attn.norm_q.weight"):
+            values[:] = noise(shape, 0.3, 2)[1]
+    write_tensors(path, tensors)
+
+
+def make_wan64(folder: pathlib.Path) -> None:
+    """Window heads of 64 channels, for which a small GPU uses the rolling kernel."""
+    model = shutil.copytree(folder / "wan", folder / "wan64")
+    (model / "model.yaml").write_text((model / "model.yaml").read_text().replace("num_heads: 3", "num_heads: 6"))
+    (model / "head_map.yaml").write_text(re.sub(r"- \[.*\]", f"- {['window'] * 6}", HEADS))
+
+
+def make_flashvsr(oasis: pathlib.Path, folder: pathlib.Path) -> None:
+    """The transformer of the small Wan, between the projector and decoder of a golden case."""
+    golden = read_tensors(oasis / "tests/golden/flashvsr_pipeline/plus_turbo.safetensors")
+    model = folder / "flashvsr"
+    model.mkdir()
+    for part, prefix in (("projector", "weights.lq_proj."), ("decoder", "weights.tc_decoder.")):
+        tensors = {name.removeprefix(prefix): each for name, each in golden.items() if name.startswith(prefix)}
+        if part == "projector":
+            tensors |= random_network({"linear_layers.0.weight": [384, 6], "linear_layers.0.bias": [384]}, 1)
+        write_tensors(model / f"{part}.safetensors", tensors)
+    write_tensors(model / "prompt.safetensors", {"context": noise([8, 8], 1)})
+    (model / "dit.safetensors").write_bytes((folder / "wan/dit.safetensors").read_bytes())
+    (model / "model.yaml").write_text(re.sub(r"(?m)^(projector|decoder|prompt):.*\n", "", WAN) + FLASHVSR)
+
+
+def make_weight_files(oasis: pathlib.Path, folder: pathlib.Path) -> None:
+    """The ESRGAN, Compact and SPAN networks of tests/model/spandrel, by the formula of its make_fixtures.py."""
+    for path in (oasis / "tests/model/spandrel").glob("*.safetensors"):
+        tensors = {}
+        for index, (name, shape, gain, offset) in enumerate(json.loads(read_safetensors(path)[0]["__metadata__"]["tensors"]), 1):
+            places = range(1009 * index, 1009 * index + math.prod(shape))
+            tensors[name] = shape, array.array("f", ((i**3 % 65521 / 32760 - 1) * gain + offset for i in places))
+        write_tensors(folder / path.name, tensors)
+    # Overflows in fp16 wherever the input is not black.
+    first = [3e4] * (8 * 3 * 9)
+    write_tensors(folder / "overflow.safetensors", {
+        "body.0.weight": ([8, 3, 3, 3], array.array("f", first)), "body.0.bias": noise([8], 0),
+        "body.1.weight": noise([8], 0), "body.2.weight": noise([12, 8, 3, 3], 1e-8), "body.2.bias": noise([12], 0),
+    })
+
+
+def make_videos(oasis: pathlib.Path, folder: pathlib.Path) -> None:
+    ffmpeg: list[str | pathlib.Path] = ["ffmpeg", "-nostdin", "-v", "error", "-y", "-i", oasis / "samples/noisy.mp4", "-an"]
+    for name, (frames, filters, pixels) in VIDEOS.items():
+        options = ["-frames:v", str(frames), "-vf", filters, "-pix_fmt", pixels, "-c:v", "ffv1"]
+        subprocess.run([*ffmpeg, *options, folder / name], check=True)
+    hdr = "setparams=color_trc=smpte2084:color_primaries=bt2020:colorspace=bt2020nc"
+    subprocess.run([*ffmpeg, "-frames:v", "5", "-vf", f"scale=160:90,crop=64:48,format=yuv420p10le,{hdr}", "-c:v", "ffv1",
+                    folder / "hdr.mkv"], check=True)
+    subprocess.run([*ffmpeg, "-frames:v", "1", "-vf", "format=rgb24,crop=45:31", folder / "photo.png"], check=True)
+    alpha = "format=rgb24,crop=45:31,format=gbrap16le,geq=r='r(X,Y)':g='g(X,Y)':b='b(X,Y)':a='X*1400'"
+    subprocess.run([*ffmpeg, "-frames:v", "1", "-vf", alpha, "-pix_fmt", "rgba64be", folder / "alpha.png"], check=True)
+
+
+def make_models(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Path) -> None:
+    random.seed(0)
+    (folder / "like").mkdir()
+    (folder / "like/model.yaml").write_text(WAN)
+    (folder / "like/head_map.yaml").write_text(HEADS)
+    for name, options in (("nano", ["--size", "nano"]), ("wan", ["--like", str(folder / "like")])):
+        subprocess.run([programs / "oasis-convert", "init", *options, folder / name], check=True)
+        enliven(folder / name)
+    strengthen_attention(folder / "wan/dit.safetensors")
+    make_wan64(folder)
+    untrained = shutil.copytree(folder / "wan", folder / "untrained")
+    (untrained / "model.yaml").write_text((untrained / "model.yaml").read_text().replace("trained: true", "trained: false"))
+    make_flashvsr(oasis, folder)
+    make_weight_files(oasis, folder)
+
+
+def make_metric_weights(oasis: pathlib.Path, folder: pathlib.Path, commands: str) -> None:
+    """Random stand-ins, of the large ones only those that the commands need."""
+    unused = ["realesr", "vgg16", "LPIPS_v0.1_vgg"]
+    unused += [name for name, metric in (("DOVER", "dover"), ("clip", "clipiqa")) if metric not in commands]
+    random.seed(0)
+    (folder / "weights").mkdir()
+    for name, shapes in runpy.run_path(str(oasis / "tests/mock_cuda/zero_weights"))["networks"]().items():
+        if not name.startswith(tuple(unused)):
+            tensors = random_network(shapes, 1)
+            if name.startswith("raft"):  # it stores these norms under two names
+                tensors = {key: tensors.get(key.replace("downsample.1", "norm3"), each) for key, each in tensors.items()}
+            write_tensors(folder / f"weights/{name}.safetensors", tensors)

@@ -1,0 +1,44 @@
+// `--like` chooses its number of steps from measured speeds, so a case of the program cannot be
+// compared.
+#include <ATen/ATen.h>
+#include <gtest/gtest.h>
+
+#include "checkpoint/safetensors.h"
+#include "jobs/plan/job_plan.h"
+#include "model/realesrgan/convert.h"
+#include "support/folder_test.h"
+#include "teach/learn_film.h"
+
+namespace oasis::teach {
+namespace {
+
+using GpuDistillation = test::FolderTest;
+
+TEST_F(GpuDistillation, TrainsTheStudentOfTheCpu) {
+  const LikeOptions like{"bicubic", folder_ / "start", LearningPlan{20, 4}};
+  realesrgan::convert_realesrgan(OASIS_SOURCE_DIR "/tests/model/realesrgan/small_compact.param",
+                                 like.start);
+  const auto weights = [](const std::filesystem::path& model) {
+    std::vector<at::Tensor> all;
+    for (const auto& [name, tensor] : checkpoint::load_safetensors(model / "network.safetensors")) {
+      all.push_back(tensor.flatten().to(at::kFloat));
+    }
+    return at::cat(all);
+  };
+  const auto update_on = [&](const std::string& device) {
+    jobs::FileOptions video;
+    video.input = OASIS_SOURCE_DIR "/samples/sample.mp4";
+    video.output = folder_ / (device + ".mkv");
+    video.reading.filter = "scale=32:24";
+    video.range.end_frame = 5;
+    video.device = device;
+    video.precision = "fp32";
+    return weights(learn_film(jobs::distillation_job(video), like)) - weights(like.start);
+  };
+  const at::Tensor expected = update_on("cpu");
+  ASSERT_GT(expected.norm().item<double>(), 0);
+  EXPECT_LT(((update_on("cuda") - expected).norm() / expected.norm()).item<double>(), 0.01);
+}
+
+}  // namespace
+}  // namespace oasis::teach
