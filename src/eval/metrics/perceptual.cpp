@@ -27,7 +27,7 @@ const WeightFile kVggFile = {"lpips-vgg", {"vgg16-397923af.pth", "vgg16-397923af
 
 /// `files`: the network's trunk and its own layers.
 template <typename Network>
-MakeMeter distance_meter(const std::string& name, std::shared_ptr<Network> network,
+MakeMeter distance_meter(const std::string& name, const std::shared_ptr<Network>& network,
                          const std::vector<std::filesystem::path>& files, std::int64_t border,
                          c10::Device device) {
   network->load(checkpoint::load_weights(files[0]), checkpoint::load_weights(files[1]),

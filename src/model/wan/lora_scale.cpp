@@ -27,9 +27,9 @@ std::regex module_pattern(const std::string& key, const std::filesystem::path& f
     const auto flags = std::regex::ECMAScript | std::regex_constants::__polynomial;
     if (key.size() <= longest) return std::regex(R"((?:.*\.)?(?:)" + key + ")", flags);
   } catch (const std::regex_error&) {
-    // reported below
+    throw checkpoint::unreadable(file, "its alpha_pattern has a key that is no regular expression");
   }
-  throw checkpoint::unreadable(file, "its alpha_pattern has a key that is no regular expression");
+  throw checkpoint::unreadable(file, "its alpha_pattern has a key of more than 256 characters");
 }
 
 }  // namespace

@@ -59,7 +59,7 @@ def differences(cpu: Results, gpu: Results) -> dict[str, float]:
     """The measures that cases.txt describes."""
     if not cpu or {kind: len(cpu[kind]) for kind in cpu} != {kind: len(gpu[kind]) for kind in gpu}:
         raise RuntimeError("the results are missing or differ in size")
-    measures = {}
+    measures: dict[str, float] = {}
     for kind in cpu:
         errors = [0 if a == b else math.inf if math.isnan(a - b) else abs(a - b) for a, b in zip(cpu[kind], gpu[kind])]
         rms = math.sqrt(sum(error * error for error in errors) / len(errors))

@@ -5,6 +5,7 @@
 #include <elf.h>
 #include <sys/mman.h>
 
+#include <bit>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
@@ -102,9 +103,9 @@ void check_pointers(const void* words, std::size_t count) {
     const std::uintptr_t word = static_cast<const std::uintptr_t*>(words)[i];
     unsigned char resident;
     if (word >> 40 == 0 ||
-        mincore(reinterpret_cast<void*>(word & ~std::uintptr_t{4095}), 1, &resident) != 0)
+        mincore(std::bit_cast<void*>(word & ~std::uintptr_t{4095}), 1, &resident) != 0)
       continue;
-    const int owner = mock::owner_of(reinterpret_cast<void*>(word));
+    const int owner = mock::owner_of(std::bit_cast<void*>(word));
     if (owner != mock::current_device && owner != mock::kPinned) {
       fatal("a kernel was given a pointer to the host's memory or another GPU's");
     }
@@ -129,6 +130,7 @@ void mock::count_launch(const std::string& kernel) {
 
 extern "C" {
 
+// NOLINTNEXTLINE(bugprone-reserved-identifier): the name that nvcc's host code calls.
 void __cudaRegisterFunction(void** fat_binary, const char* stub, char* device_name,
                             const char* symbol) {
   static const auto mocked = MOCKED(__cudaRegisterFunction);
@@ -144,6 +146,7 @@ cudaError_t cudaLaunchKernel(const void* stub, dim3 grid, dim3 block, void** arg
   return status;
 }
 
+// NOLINTNEXTLINE(bugprone-reserved-identifier): the name that nvcc's host code calls.
 cudaError_t __cudaLaunchKernel(const void* stub, dim3 grid, dim3 block, void** arguments,
                                std::size_t shared_bytes, cudaStream_t stream) {
   return cudaLaunchKernel(stub, grid, block, arguments, shared_bytes, stream);

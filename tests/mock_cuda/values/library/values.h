@@ -8,7 +8,7 @@
 #include <string>
 
 /// The definition that this library hides: the mock's.
-#define MOCKED(function) reinterpret_cast<decltype(&function)>(dlsym(RTLD_NEXT, #function))
+#define MOCKED(function) reinterpret_cast<decltype(&(function))>(dlsym(RTLD_NEXT, #function))
 
 namespace values {
 
