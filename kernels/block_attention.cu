@@ -7,7 +7,7 @@
 
 #include <device_intrinsics.h>
 
-#include "kernels/mma_rows.cuh"
+#include "kernels/mma_products.cuh"
 
 namespace oasis::kernels {
 namespace {
@@ -32,55 +32,6 @@ OASIS_DEVICE void load_part(const SharedPtr<Half>& tile, const BlockAttention& c
   rows.first += (key_block * kBlockTokens + first) * rows.stride;
   load_rows<kDim, kKeys, kThreads>(tile, rows, kKeys);
   cp_async_commit();
-}
-
-/// s = the warp's queries times the keys of the tile.
-template <int kKeys, class Half>
-OASIS_DEVICE void multiply_keys(float (&s)[kQueryTiles][kKeys / 8][4],
-                                const SharedPtr<Half>& queries, const SharedPtr<Half>& keys) {
-  OASIS_UNROLL
-  for (int step = 0; step < kDim / 16; ++step) {
-    std::uint32_t a[kQueryTiles][4];
-    OASIS_UNROLL
-    for (int m = 0; m < kQueryTiles; ++m) {
-      left_fragment<kDim>(a[m], queries + 16 * m * kDim, step);
-    }
-    OASIS_UNROLL
-    for (int n = 0; n < kKeys / 8; n += 2) {
-      std::uint32_t b[4];
-      token_columns<kDim>(b, keys + 8 * n * kDim, step);
-      OASIS_UNROLL
-      for (int m = 0; m < kQueryTiles; ++m) {
-        mma_m16n8k16<Half>(s[m][n], a[m], b[0], b[1]);
-        mma_m16n8k16<Half>(s[m][n + 1], a[m], b[2], b[3]);
-      }
-    }
-  }
-}
-
-/// output += weights times the values of the tile.
-template <int kKeys, class Half>
-OASIS_DEVICE void multiply_values(float (&output)[kQueryTiles][kDim / 8][4],
-                                  const float (&weights)[kQueryTiles][kKeys / 8][4],
-                                  const SharedPtr<Half>& values) {
-  OASIS_UNROLL
-  for (int step = 0; step < kKeys / 16; ++step) {
-    std::uint32_t a[kQueryTiles][4];
-    OASIS_UNROLL
-    for (int m = 0; m < kQueryTiles; ++m) {
-      pack_weights<Half>(a[m], weights[m][2 * step], weights[m][2 * step + 1]);
-    }
-    OASIS_UNROLL
-    for (int n = 0; n < kDim / 8; n += 2) {
-      std::uint32_t b[4];
-      channel_columns<kDim>(b, values + 16 * step * kDim, n / 2);
-      OASIS_UNROLL
-      for (int m = 0; m < kQueryTiles; ++m) {
-        mma_m16n8k16<Half>(output[m][n], a[m], b[0], b[1]);
-        mma_m16n8k16<Half>(output[m][n + 1], a[m], b[2], b[3]);
-      }
-    }
-  }
 }
 
 template <class Half, int kKeys>
@@ -113,7 +64,7 @@ void block_attention_kernel(BlockAttention call) {
     syncthreads();  // the keys are there, nobody reads value_tile any more
     load_step(value_tile, &KeyPart::v, step);
     float s[kQueryTiles][kKeys / 8][4] = {};
-    multiply_keys<kKeys>(s, query_tile + warp_query * kDim, key_tile);
+    multiply_by_channels<kDim>(s, query_tile + warp_query * kDim, key_tile);
     cp_async_wait<0>();
     syncthreads();  // the values are there, nobody reads key_tile any more
     OASIS_UNROLL
@@ -121,7 +72,7 @@ void block_attention_kernel(BlockAttention call) {
       softmax[m].add(s[m], output[m], kLog2Scale, [](int, int, int) { return true; });
     }
     if (step + 1 < steps) load_step(key_tile, &KeyPart::k, step + 1);
-    multiply_values<kKeys>(output, s, value_tile);
+    multiply_by_tokens<kDim>(output, s, value_tile);
   }
 
   const Rows<Half> outputs = rows_of_block<Half>(call.o);

@@ -130,8 +130,9 @@ add_test(NAME golden COMMAND oasis_golden_test --gtest_output=xml:${PROJECT_BINA
 set_tests_properties(golden PROPERTIES TIMEOUT 900 COST 3)
 
 # The fuzzers' corpus, through the entry points that scripts/fuzz gives to libFuzzer.
-add_executable(fuzz_test fuzz/replay_test.cpp fuzz/harness.cpp fuzz/targets/config.cpp fuzz/targets/weights.cpp)
-target_link_libraries(fuzz_test PRIVATE oasis_checkpoint oasis_config oasis_test_support)
+add_executable(fuzz_test fuzz/replay_test.cpp fuzz/harness.cpp fuzz/targets/config.cpp fuzz/targets/weights.cpp
+               fuzz/targets/mask_expression.cpp)
+target_link_libraries(fuzz_test PRIVATE oasis_checkpoint oasis_config oasis_nn oasis_test_support)
 if(OASIS_WITH_MEDIA)
   target_sources(fuzz_test PRIVATE fuzz/targets/media.cpp)
   target_link_libraries(fuzz_test PRIVATE oasis_jobs)

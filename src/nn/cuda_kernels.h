@@ -9,6 +9,8 @@
 /// through custom_kernels.h.
 namespace oasis::nn {
 
+class TileMask;
+
 /// As `window_attention_forward` and `window_attention_backward`: tensor cores where they take the
 /// call, the plain kernels otherwise; the same bits every time. For float32, float16 and bfloat16
 /// with at most 256 channels of a head; others throw `oasis::Error`. `multiprocessors` replaces the
@@ -21,6 +23,14 @@ WindowAttentionGradients window_backward_cuda(const at::Tensor& grad, const at::
                                               const at::Tensor& k, const at::Tensor& v,
                                               const WindowAttentionResult& forward,
                                               const TokenGrid& grid, const AttentionWindow& window);
+
+/// The same under any mask, for heads of 128 channels in 16 bits. `by_key` is transposed.
+WindowAttentionResult masked_forward_cuda(const at::Tensor& q, const at::Tensor& k,
+                                          const at::Tensor& v, const TileMask& by_query);
+WindowAttentionGradients masked_backward_cuda(const at::Tensor& grad, const at::Tensor& q,
+                                              const at::Tensor& k, const at::Tensor& v,
+                                              const WindowAttentionResult& forward,
+                                              const TileMask& by_query, const TileMask& by_key);
 
 /// The routing statistics of every query by one kernel: for each of the four cells of keys (same
 /// frame and in the window; same frame only; in the window only; neither) the largest logit m, the

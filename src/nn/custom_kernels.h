@@ -15,6 +15,8 @@
 /// LibTorch's operators.
 namespace oasis::nn {
 
+class TileMask;
+
 /// Whether `kernel` may run on `device`: this build has code for that GPU, and the kernel has
 /// passed the self-check there (docs/gpus.md). The first call for a GPU checks this library's
 /// kernels or reads the cached result, and warns of those that are disabled. Thread-safe; it works
@@ -64,6 +66,16 @@ std::optional<WindowAttentionResult> try_window_forward(const at::Tensor& q, con
 std::optional<WindowAttentionGradients> try_window_backward(
     const at::Tensor& grad, const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
     const WindowAttentionResult& forward, const TokenGrid& grid, const AttentionWindow& window);
+
+/// `masked_forward_cuda`.
+std::optional<WindowAttentionResult> try_masked_forward(const at::Tensor& q, const at::Tensor& k,
+                                                        const at::Tensor& v,
+                                                        const TileMask& by_query);
+
+/// `masked_backward_cuda`.
+std::optional<WindowAttentionGradients> try_masked_backward(
+    const at::Tensor& grad, const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
+    const WindowAttentionResult& forward, const TileMask& by_query, const TileMask& by_key);
 
 /// `fused_conv_epilogue`.
 bool try_conv_epilogue(const EpilogueOperands& operands);

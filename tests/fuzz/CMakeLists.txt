@@ -53,6 +53,9 @@ target_compile_options(support PRIVATE -O0 -fno-sanitize=all) # parses nothing, 
 parsers(config tests/fuzz/targets/config.cpp src/config/*.cpp DEPS common yaml-cpp)
 fuzzers(config config)
 
+parsers(patterns tests/fuzz/targets/mask_expression.cpp src/nn/attention/mask_expression.cpp DEPS common)
+fuzzers(patterns mask_expression)
+
 parsers(media tests/fuzz/targets/media.cpp src/media/image/exif.cpp src/media/image/picture_header.cpp
         src/media/image/heif_reader.cpp src/media/image/result_image.cpp src/media/result_mark.cpp
         src/media/encode/packet_store.cpp src/media/encode/parameter_sets.cpp src/media/av_handles.cpp

@@ -26,6 +26,7 @@ TEST(FuzzCorpus, Zip) { replay("zip", fuzz_zip); }
 TEST(FuzzCorpus, Pickle) { replay("pickle", fuzz_pickle); }
 TEST(FuzzCorpus, Ncnn) { replay("ncnn", fuzz_ncnn); }
 TEST(FuzzCorpus, Config) { replay("config", fuzz_config); }
+TEST(FuzzCorpus, MaskExpression) { replay("mask_expression", fuzz_mask_expression); }
 #ifdef OASIS_WITH_MEDIA
 TEST(FuzzCorpus, ImageHeader) { replay("image_header", fuzz_image_header); }
 TEST(FuzzCorpus, Journal) { replay("journal", fuzz_journal); }

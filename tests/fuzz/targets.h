@@ -18,6 +18,8 @@ void fuzz_pickle(std::string_view input);
 void fuzz_ncnn(std::string_view input);
 /// A YAML file, its base and one `--set`, separated by form feeds.
 void fuzz_config(std::string_view input);
+/// The expression of an attention pattern.
+void fuzz_mask_expression(std::string_view input);
 /// An image file, also read as bare EXIF data.
 void fuzz_image_header(std::string_view input);
 /// The `journal.json` of `--resume`.

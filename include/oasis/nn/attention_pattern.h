@@ -9,10 +9,11 @@
 #include <string_view>
 #include <vector>
 
+#include "oasis/core/error.h"
 #include "oasis/core/token_grid.h"
 
 // Attention patterns decide which keys each query of a self-attention head attends to. They are
-// registered by name, and head maps refer to them by that name. See docs/attention-patterns.md.
+// defined by an expression or registered by name. See docs/attention-patterns.md.
 
 namespace oasis::nn {
 
@@ -44,10 +45,10 @@ class AttentionPattern {
   /// `[batch, tokens, heads, D]` of one floating-point type on one device, with `grid.count()`
   /// tokens in (frame, row, column) order; the inputs need not be contiguous.
   ///
-  /// The default runs LibTorch's attention on blocks of queries and the keys that each block
-  /// attends to, and never forms a tokens x tokens matrix. It is differentiable once; the pattern
-  /// must outlive the backward pass, as registered patterns do. Throws `oasis::Error` if the shapes
-  /// do not fit or the mask is invalid.
+  /// The default computes blocks of queries with the keys that each block attends to, on a GPU by
+  /// a fused kernel, and never forms a tokens x tokens matrix. It is differentiable once; the
+  /// pattern must outlive the backward pass, as registered patterns do. Throws `oasis::Error` if
+  /// the shapes do not fit or the mask is invalid.
   ///
   /// Override it to add a fast path, which must give the same result and support autograd if the
   /// pattern is trained. It may call `AttentionPattern::attend` for inputs it does not handle.
@@ -85,12 +86,17 @@ void register_pattern(const std::string& name, PatternFactory factory);
 /// The same for a pattern that is only a mask and has no parameters.
 void register_pattern(const std::string& name, MaskFunction mask);
 
-/// The pattern called `NAME` or `NAME:AxBx...`, where the parameters are non-negative integers.
-/// It is created on first use and lives until the process ends. Throws `oasis::Error` (usage) for
-/// an unknown name or invalid parameters. Thread-safe.
+/// The pattern called `NAME` or `NAME:AxBx...`, where the parameters are non-negative integers, or
+/// the one defined as `NAME=EXPRESSION`, such as "temporal=dy == 0 and dx == 0". A definition needs
+/// no registration and does not reserve its name. The pattern is created on first use and lives
+/// until the process ends. Throws `oasis::Error` (usage) for an unknown name, invalid parameters or
+/// an invalid expression. Thread-safe.
 ///
 /// "global", "intra" and "window" (3x5x5, or "window:FRAMESxROWSxCOLS") are always registered.
 const AttentionPattern& find_pattern(std::string_view name);
+
+/// `NAME` of a definition `NAME=EXPRESSION`; any other argument of `find_pattern` unchanged.
+std::string pattern_name(std::string_view entry);
 
 /// The registered names, sorted.
 std::vector<std::string> pattern_names();

@@ -22,7 +22,8 @@ struct AttentionWindow {
 };
 
 /// The name of every head's attention pattern, indexed `[layer][head]`: "global", "window:3x7x7",
-/// or any other name that `find_pattern` accepts (oasis/nn/attention_pattern.h).
+/// or anything else that `find_pattern` accepts (oasis/nn/attention_pattern.h). A pattern that the
+/// file defines under `patterns:` stands here as `NAME=EXPRESSION`.
 using HeadPatterns = std::vector<std::vector<std::string>>;
 
 /// The contents of a model's `head_map.yaml`. Only `window` and `layers` affect what the model
@@ -46,14 +47,18 @@ struct HeadMap {
 HeadMap read_head_map(const std::filesystem::path& path, std::int64_t layers, std::int64_t heads);
 
 /// Writes the file atomically. Throws `oasis::Error` if it cannot be written, or (usage) if the
-/// window is invalid or a pattern is not registered.
+/// window is invalid, a pattern is not registered, or a name has two meanings. The file has format
+/// 2 if a head's pattern is an expression, and format 1 otherwise.
 void write_head_map(const std::filesystem::path& path, const HeadMap& map);
 
 /// The map of an unrouted transformer: every head is "global".
 HeadMap all_global(std::int64_t layers, std::int64_t heads);
 
-/// The number of heads whose entry is exactly `pattern`.
+/// The number of heads whose entry, or the name that it defines, is exactly `pattern`.
 std::int64_t count_heads(const HeadMap& map, const std::string& pattern);
+
+/// The distinct entries of the form `NAME=EXPRESSION`, sorted.
+std::vector<std::string> defined_patterns(const HeadMap& map);
 
 /// The pattern that an entry of a map with this `window` stands for: `find_pattern(name)`, except
 /// that "window" without parameters has the extent `window`.

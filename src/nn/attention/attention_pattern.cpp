@@ -12,8 +12,10 @@
 
 #include "nn/attention/block_mask.h"
 #include "nn/attention/builtin_patterns.h"
+#include "nn/attention/expression_pattern.h"
 #include "nn/attention/masked_attention.h"
 #include "nn/attention/routed_attention.h"
+#include "nn/attention/tiled_attention.h"
 #include "oasis/core/error.h"
 
 namespace oasis::nn {
@@ -21,6 +23,7 @@ namespace oasis::nn {
 struct AttentionPattern::State {
   std::string name = "unnamed";
   BlockMaskCache masks;
+  TiledAttention tiled;
 };
 
 namespace {
@@ -51,6 +54,10 @@ PatternRegistry& pattern_registry() {
   return *registry;
 }
 
+constexpr const char* kNameRule =
+    "a name is a lowercase letter followed by lowercase letters, digits or underscores, and not "
+    "'null'";
+
 /// Names appear unquoted in YAML, CSV and command lines. YAML reads "null" as no value.
 bool is_pattern_name(const std::string& name) {
   const auto is_letter = [](char c) { return c >= 'a' && c <= 'z'; };
@@ -78,14 +85,27 @@ std::vector<std::int64_t> parse_pattern_parameters(std::string_view text) {
   return parameters;
 }
 
+std::unique_ptr<AttentionPattern> create_defined_pattern(std::string_view definition) {
+  const std::string name = pattern_name(definition);
+  try {
+    if (!is_pattern_name(name)) throw Error(kNameRule);
+    if (is_builtin_pattern(name)) throw Error("this name is built in; choose another");
+    return make_expression_pattern(definition.substr(name.size() + 1));
+  } catch (const Error& error) {
+    throw Error(ExitCode::usage, fmt::format("attention pattern '{}': {}", name, error.what()));
+  }
+}
+
 std::unique_ptr<AttentionPattern> create_pattern(const PatternRegistry& registry,
                                                  std::string_view name) {
+  if (is_definition(name)) return create_defined_pattern(name);
   const std::size_t colon = name.find(':');
   const auto factory = registry.factories.find(std::string(name.substr(0, colon)));
   if (factory == registry.factories.end()) {
     throw Error(ExitCode::usage,
-                fmt::format("unknown attention pattern '{}' (registered: {}); a custom pattern "
-                            "needs a program that registers it",
+                fmt::format("unknown attention pattern '{}' (registered: {}); define it by an "
+                            "expression (docs/attention-patterns.md), or use a program that "
+                            "registers it",
                             name, fmt::join(pattern_names(), ", ")));
   }
   try {
@@ -109,6 +129,7 @@ AttentionPattern::~AttentionPattern() = default;
 at::Tensor AttentionPattern::attend(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
                                     const TokenGrid& grid) const {
   check_attention_inputs(q, k, v, grid);
+  if (auto out = state_->tiled.attend(*this, q, k, v, grid)) return *out;
   return masked_attention(q, k, v, state_->masks.get(*this, grid, q.device()));
 }
 
@@ -123,11 +144,7 @@ void register_pattern(const std::string& name, PatternFactory factory) {
     return Error(ExitCode::usage,
                  fmt::format("cannot register attention pattern '{}': {}", name, reason));
   };
-  if (!is_pattern_name(name)) {
-    throw refusal(
-        "a name is a lowercase letter followed by lowercase letters, digits or underscores, and "
-        "not 'null'");
-  }
+  if (!is_pattern_name(name)) throw refusal(kNameRule);
   if (!factory) throw refusal("the function is empty");
   PatternRegistry& registry = pattern_registry();
   const std::lock_guard lock(registry.mutex);
@@ -157,6 +174,10 @@ const AttentionPattern& find_pattern(std::string_view name) {
     found = registry.instances.emplace(name, std::move(pattern)).first;
   }
   return *found->second;
+}
+
+std::string pattern_name(std::string_view entry) {
+  return std::string(entry.substr(0, entry.find('=')));
 }
 
 std::vector<std::string> pattern_names() {

@@ -110,6 +110,11 @@ std::map<std::string, PatternFactory> builtin_patterns() {
           {"window", make_window_pattern}};
 }
 
+bool is_builtin_pattern(const std::string& entry) {
+  static const auto builtin = builtin_patterns();
+  return builtin.contains(entry.substr(0, entry.find(':')));
+}
+
 std::optional<AttentionWindow> window_of(const AttentionPattern& pattern) {
   const auto* window = dynamic_cast<const WindowPattern*>(&pattern);
   if (window == nullptr) return std::nullopt;

@@ -15,6 +15,9 @@ namespace oasis::nn {
 /// (eq. 6, 7). Each has a fast path and a closed-form pair count.
 std::map<std::string, PatternFactory> builtin_patterns();
 
+/// Whether an entry of a head map names one of those, with or without parameters.
+bool is_builtin_pattern(const std::string& entry);
+
 /// The extent of `pattern` if it is a built-in window.
 std::optional<AttentionWindow> window_of(const AttentionPattern& pattern);
 

@@ -4,9 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 
 #include "config/config_node.h"
 #include "core/files/write_file.h"
+#include "nn/attention/expression_pattern.h"
 #include "nn/attention/read_window.h"
 #include "nn/attention/routed_attention.h"
 #include "oasis/core/error.h"
@@ -16,18 +19,71 @@ namespace {
 
 using config::ConfigNode;
 
-constexpr std::int64_t kFormat = 1;
+/// Each caches its masks, so their number bounds that memory.
+constexpr std::size_t kMostDefinitions = 16;
+
+/// Entries `NAME=EXPRESSION` by name.
+using Definitions = std::map<std::string, std::string>;
+
+Definitions read_definitions(const ConfigNode& root, std::int64_t format) {
+  Definitions definitions;
+  if (!root.has("patterns")) return definitions;
+  if (format < 2) root.fail("patterns", "'patterns' needs format: 2");
+  const ConfigNode node = root.child("patterns");
+  if (node.keys().size() > kMostDefinitions) {
+    root.fail("patterns", fmt::format("a head map may define {} patterns", kMostDefinitions));
+  }
+  for (const std::string& name : node.keys()) {
+    const std::string entry = name + "=" + node.text(name);
+    if (is_definition(name)) node.fail(name, "the name of a pattern cannot contain '='");
+    try {
+      definitions[name] = find_pattern(entry).name();
+    } catch (const Error& error) {
+      node.fail(name, error.what());
+    }
+  }
+  return definitions;
+}
+
+/// The section `patterns:`, or nothing.
+std::string definitions_text(const HeadMap& map) {
+  Definitions meanings;
+  for (const auto& row : map.layers) {
+    for (const std::string& entry : row) {
+      find_pattern(entry);  // never write what cannot be read back
+      const std::string& other = meanings.try_emplace(pattern_name(entry), entry).first->second;
+      if (other == entry) continue;
+      throw Error(ExitCode::usage,
+                  fmt::format("the head map has both '{}' and '{}'; rename one", other, entry));
+    }
+  }
+  const std::vector<std::string> defined = defined_patterns(map);
+  if (defined.size() > kMostDefinitions) {
+    throw Error(ExitCode::usage, fmt::format("a head map may define {} patterns, not {}",
+                                             kMostDefinitions, defined.size()));
+  }
+  std::string text = defined.empty() ? "" : "patterns:\n";
+  for (const std::string& entry : defined) {
+    const std::string name = pattern_name(entry);
+    text += fmt::format("  {}: {:?}\n", name, entry.substr(name.size() + 1));
+  }
+  return text;
+}
 
 std::vector<std::string> read_row(const ConfigNode& node, const config::WordRow& row,
-                                  std::size_t layer, std::int64_t heads) {
+                                  std::size_t layer, std::int64_t heads,
+                                  const Definitions& definitions) {
   if (static_cast<std::int64_t>(row.words.size()) != heads) {
     node.fail_at(row.line, fmt::format("layer {} of the head map has {} heads, the model {}", layer,
                                        row.words.size(), heads));
   }
   std::vector<std::string> patterns;
   for (const auto& word : row.words) {
+    if (is_definition(word.text)) node.fail_at(word.line, "define patterns under 'patterns:'");
+    const auto defined = definitions.find(word.text);
     try {
-      patterns.push_back(find_pattern(word.text).name());
+      patterns.push_back(defined != definitions.end() ? defined->second
+                                                      : find_pattern(word.text).name());
     } catch (const Error& error) {
       node.fail_at(word.line, error.what());
     }
@@ -35,7 +91,8 @@ std::vector<std::string> read_row(const ConfigNode& node, const config::WordRow&
   return patterns;
 }
 
-HeadPatterns read_layers(const ConfigNode& node, std::int64_t layers, std::int64_t heads) {
+HeadPatterns read_layers(const ConfigNode& node, std::int64_t layers, std::int64_t heads,
+                         const Definitions& definitions) {
   const auto rows = node.word_rows("layers");
   const auto expected = static_cast<std::size_t>(layers);
   if (rows.size() != expected) {
@@ -46,7 +103,7 @@ HeadPatterns read_layers(const ConfigNode& node, std::int64_t layers, std::int64
   }
   HeadPatterns patterns;
   for (std::size_t i = 0; i < rows.size(); ++i)
-    patterns.push_back(read_row(node, rows[i], i, heads));
+    patterns.push_back(read_row(node, rows[i], i, heads, definitions));
   return patterns;
 }
 
@@ -86,7 +143,8 @@ AttentionWindow read_window(const ConfigNode& node) {
 
 HeadMap read_head_map(const std::filesystem::path& path, std::int64_t layers, std::int64_t heads) {
   const ConfigNode node = ConfigNode::load(path);
-  if (node.integer("format") != kFormat) node.fail("format", "this program reads format 1 only");
+  const std::int64_t format = node.integer("format");
+  if (format != 1 && format != 2) node.fail("format", "this program reads formats 1 and 2 only");
   HeadMap map;
   map.window = read_window(node);
   map.rho = read_fraction(node, "rho");
@@ -95,15 +153,16 @@ HeadMap read_head_map(const std::filesystem::path& path, std::int64_t layers, st
   if (node.has("videos")) read_videos(node.child("videos"), map);
   map.model = node.text("model", "");
   map.note = node.text("note", "");
-  map.layers = read_layers(node, layers, heads);
+  map.layers = read_layers(node, layers, heads, read_definitions(node, format));
   node.reject_unknown();
   return map;
 }
 
 void write_head_map(const std::filesystem::path& path, const HeadMap& map) {
   check_window(map.window);
-  std::string text = fmt::format("format: {}\nwindow: [{}, {}, {}]\n", kFormat, map.window.frames,
-                                 map.window.rows, map.window.cols);
+  const std::string definitions = definitions_text(map);
+  std::string text = fmt::format("format: {}\nwindow: [{}, {}, {}]\n", definitions.empty() ? 1 : 2,
+                                 map.window.frames, map.window.rows, map.window.cols);
   if (map.rho) text += fmt::format("rho: {}\n", *map.rho);
   if (map.budget) text += fmt::format("budget: {}\n", *map.budget);
   if (!map.score.empty()) text += fmt::format("score: {}\n", map.score);
@@ -114,9 +173,9 @@ void write_head_map(const std::filesystem::path& path, const HeadMap& map) {
   }
   if (!map.model.empty()) text += fmt::format("model: {:?}\n", map.model);
   if (!map.note.empty()) text += fmt::format("note: {}\n", quoted(map.note));
-  text += "layers:\n";
-  for (const auto& row : map.layers) {
-    for (const auto& name : row) find_pattern(name);  // never write what cannot be read back
+  text += definitions + "layers:\n";
+  for (std::vector<std::string> row : map.layers) {
+    for (std::string& entry : row) entry = pattern_name(entry);
     text += fmt::format("  - [{}]\n", fmt::join(row, ", "));
   }
   write_file(path, text);
@@ -131,8 +190,18 @@ HeadMap all_global(std::int64_t layers, std::int64_t heads) {
 
 std::int64_t count_heads(const HeadMap& map, const std::string& pattern) {
   std::int64_t count = 0;
-  for (const auto& row : map.layers) count += std::ranges::count(row, pattern);
+  for (const auto& row : map.layers) {
+    for (const std::string& entry : row)
+      count += entry == pattern || pattern_name(entry) == pattern;
+  }
   return count;
+}
+
+std::vector<std::string> defined_patterns(const HeadMap& map) {
+  std::set<std::string> entries;
+  for (const auto& row : map.layers) entries.insert(row.begin(), row.end());
+  std::erase_if(entries, [](const std::string& entry) { return !is_definition(entry); });
+  return {entries.begin(), entries.end()};
 }
 
 const AttentionPattern& resolve_pattern(std::string_view name, AttentionWindow window) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/work_step.h"
+#include "nn/attention/sparse_block.h"
 #include "oasis/core/error.h"
 
 namespace oasis::nn {
@@ -39,10 +40,17 @@ at::Tensor attend_block(const MaskedOperands& in, const BlockMask::Block& block)
 
 at::Tensor masked_forward(const MaskedOperands& in, const BlockMask& mask) {
   at::Tensor out = at::empty_like(in.q);
+  std::optional<MaskedOperands> floats;
   for (std::size_t i = 0; i < mask.size(); ++i) {
     work_step();
     const BlockMask::Block block = mask.block(i);
-    out.index_copy_(1, block.queries, attend_block(in.of(block), block));
+    if (!is_sparse_block(block, in.q.scalar_type(), in.q.size(3))) {
+      out.index_copy_(1, block.queries, attend_block(in.of(block), block));
+      continue;
+    }
+    if (!floats) floats.emplace(in.q.to(at::kFloat), in.k.to(at::kFloat), in.v.to(at::kFloat));
+    const at::Tensor part = attend_sparse_block(floats->q, floats->k, floats->v, block);
+    out.index_copy_(1, block.queries, part.to(out.scalar_type()));
   }
   return out;
 }

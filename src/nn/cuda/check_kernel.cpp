@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "nn/attention/block_finder.h"
+#include "nn/attention/tile_mask.h"
 #include "nn/cuda/block_attention_cuda.h"
 #include "nn/cuda/check_conv_kernels.h"
 #include "nn/cuda/trial.h"
@@ -163,6 +165,29 @@ void check_block_attention(Trial& trial) {
   trial.expect("output", found, reference.output().reshape(q.exact.sizes()));
 }
 
+void check_masked_attention(Trial& trial) {
+  if (!trial.is_16_bit()) return;
+  // Not symmetric, with several steps per tile, and with keys that no query attends to.
+  const AttentionPattern& pattern = find_pattern("check=kx < 8 and (dx + 2 * dy + dt) % 5 < 3");
+  const Operand packed = trial.random({2, kGrid.count(), 3, 2, 128});
+  const Operand q = part_of(packed, 0), k = part_of(packed, 1), v = part_of(packed, 2);
+  const ReferenceAttention reference(
+      q.exact, k.exact, v.exact, mask_rows(pattern, kGrid, at::arange(kGrid.count(), at::kLong)));
+  const TileMask by_query(pattern, kGrid, q.on_device.device());
+  const TransposedTileMask by_key(pattern, kGrid, q.on_device.device());
+  const WindowAttentionResult result =
+      masked_forward_cuda(q.on_device, k.on_device, v.on_device, by_query);
+  trial.expect("output", result.out, reference.output());
+  trial.expect("log-sum-exp", result.lse, reference.log_sum_exp());
+  const Operand gradient = trial.random(q.exact.sizes());
+  const WindowAttentionGradients found = masked_backward_cuda(
+      gradient.on_device, q.on_device, k.on_device, v.on_device, result, by_query, by_key);
+  const ReferenceAttention::Gradients expected = reference.gradients(gradient.exact);
+  trial.expect("dq", found.dq, expected.dq);
+  trial.expect("dk", found.dk, expected.dk);
+  trial.expect("dv", found.dv, expected.dv);
+}
+
 void check_routing_cells(Trial& trial) {
   constexpr const char* statistics[] = {"maximum", "sum", "weighted sum"};
   const AttentionWindow window;
@@ -196,6 +221,8 @@ void run_trial(CudaKernel kernel, Trial& trial) {
       return check_window_attention(trial);
     case CudaKernel::block_attention:
       return check_block_attention(trial);
+    case CudaKernel::masked_attention:
+      return check_masked_attention(trial);
     case CudaKernel::routing_cells:
       return check_routing_cells(trial);
     case CudaKernel::conv_epilogue:

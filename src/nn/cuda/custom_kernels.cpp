@@ -96,6 +96,20 @@ std::optional<WindowAttentionGradients> try_window_backward(
   return window_backward_cuda(grad, q, k, v, forward, grid, window);
 }
 
+std::optional<WindowAttentionResult> try_masked_forward(const at::Tensor& q, const at::Tensor& k,
+                                                        const at::Tensor& v,
+                                                        const TileMask& by_query) {
+  if (!kernel_enabled(CudaKernel::masked_attention, q.device())) return std::nullopt;
+  return masked_forward_cuda(q, k, v, by_query);
+}
+
+std::optional<WindowAttentionGradients> try_masked_backward(
+    const at::Tensor& grad, const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
+    const WindowAttentionResult& forward, const TileMask& by_query, const TileMask& by_key) {
+  if (!kernel_enabled(CudaKernel::masked_attention, q.device())) return std::nullopt;
+  return masked_backward_cuda(grad, q, k, v, forward, by_query, by_key);
+}
+
 bool try_conv_epilogue(const EpilogueOperands& operands) {
   if (!kernel_enabled(CudaKernel::conv_epilogue, operands.sums.device()) ||
       !epilogue_kernel_takes(operands)) {

@@ -1,7 +1,9 @@
 #include <ATen/ops/empty.h>
 #include <c10/core/DeviceGuard.h>
 
+#include "kernels/masked_attention.h"
 #include "kernels/window_attention.h"
+#include "nn/attention/tile_mask.h"
 #include "nn/cuda/kernel_call.h"
 #include "nn/cuda_kernels.h"
 
@@ -32,12 +34,28 @@ kernels::WindowPath path_for(const Call& call) {
                                              : kernels::WindowPath::plain;
 }
 
-}  // namespace
+/// `x`, or a copy of it whose tokens begin on 16-byte boundaries.
+at::Tensor with_aligned_tokens(const at::Tensor& x) {
+  const bool aligned = reinterpret_cast<std::uintptr_t>(x.const_data_ptr()) % 16 == 0 &&
+                       x.stride(0) % 8 == 0 && x.stride(1) % 8 == 0 && x.stride(2) % 8 == 0;
+  return aligned ? x : x.clone(at::MemoryFormat::Contiguous);
+}
 
-WindowAttentionResult window_forward_cuda(const at::Tensor& q, const at::Tensor& k,
-                                          const at::Tensor& v, const TokenGrid& grid,
-                                          const AttentionWindow& window,
-                                          std::optional<int> multiprocessors) {
+kernels::MaskTiles tiles_of(const TileMask& mask) {
+  const TileMask::Tables& tables = mask.tables();
+  return {static_cast<int>(tables.first_step.numel() - 1),
+          tables.own.const_data_ptr<int>(),
+          tables.first_step.const_data_ptr<int>(),
+          tables.steps.const_data_ptr<int>(),
+          tables.offsets.const_data_ptr<int>(),
+          static_cast<const std::uint32_t*>(tables.bits.const_data_ptr())};
+}
+
+/// Allocates the results, and gives the operands to `launch`.
+template <class Launch>
+WindowAttentionResult launch_forward(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
+                                     const TokenGrid& grid, const AttentionWindow& window,
+                                     const Launch& launch) {
   require_attention_operand(q, k, grid);
   require_attention_operand(q, v, grid);
   const WindowAttentionResult result{contiguous_like(q), query_floats(q)};
@@ -52,18 +70,16 @@ WindowAttentionResult window_forward_cuda(const at::Tensor& q, const at::Tensor&
   call.v = view(values);
   call.o = mutable_view(result.out);
   call.lse = result.lse.mutable_data_ptr<float>();
-  const GpuLimits limits = gpu_limits(q);
-  call.multiprocessors = multiprocessors.value_or(limits.multiprocessors);
-  call.shared_bytes = limits.shared_bytes;
-  kernels::window_attention_forward(call, path_for(call), kernel_stream(q));
+  launch(call);
   return result;
 }
 
-WindowAttentionGradients window_backward_cuda(const at::Tensor& grad, const at::Tensor& q,
-                                              const at::Tensor& k, const at::Tensor& v,
-                                              const WindowAttentionResult& forward,
-                                              const TokenGrid& grid,
-                                              const AttentionWindow& window) {
+template <class Launch>
+WindowAttentionGradients launch_backward(const at::Tensor& grad, const at::Tensor& q,
+                                         const at::Tensor& k, const at::Tensor& v,
+                                         const WindowAttentionResult& forward,
+                                         const TokenGrid& grid, const AttentionWindow& window,
+                                         const Launch& launch) {
   require_attention_operand(q, k, grid);
   require_attention_operand(q, v, grid);
   WindowAttentionGradients gradients{contiguous_like(q), contiguous_like(q), contiguous_like(q)};
@@ -87,8 +103,53 @@ WindowAttentionGradients window_backward_cuda(const at::Tensor& grad, const at::
   call.dq = mutable_view(gradients.dq);
   call.dk = mutable_view(gradients.dk);
   call.dv = mutable_view(gradients.dv);
-  kernels::window_attention_backward(call, path_for(call), kernel_stream(q));
+  launch(call);
   return gradients;
+}
+
+}  // namespace
+
+WindowAttentionResult window_forward_cuda(const at::Tensor& q, const at::Tensor& k,
+                                          const at::Tensor& v, const TokenGrid& grid,
+                                          const AttentionWindow& window,
+                                          std::optional<int> multiprocessors) {
+  return launch_forward(q, k, v, grid, window, [&](kernels::WindowForward& call) {
+    const GpuLimits limits = gpu_limits(q);
+    call.multiprocessors = multiprocessors.value_or(limits.multiprocessors);
+    call.shared_bytes = limits.shared_bytes;
+    kernels::window_attention_forward(call, path_for(call), kernel_stream(q));
+  });
+}
+
+WindowAttentionGradients window_backward_cuda(const at::Tensor& grad, const at::Tensor& q,
+                                              const at::Tensor& k, const at::Tensor& v,
+                                              const WindowAttentionResult& forward,
+                                              const TokenGrid& grid,
+                                              const AttentionWindow& window) {
+  return launch_backward(grad, q, k, v, forward, grid, window, [&](const auto& call) {
+    kernels::window_attention_backward(call, path_for(call), kernel_stream(q));
+  });
+}
+
+WindowAttentionResult masked_forward_cuda(const at::Tensor& q, const at::Tensor& k,
+                                          const at::Tensor& v, const TileMask& by_query) {
+  return launch_forward(with_aligned_tokens(q), with_aligned_tokens(k), with_aligned_tokens(v),
+                        by_query.grid(), {}, [&](const auto& call) {
+                          kernels::masked_attention_forward(call, tiles_of(by_query),
+                                                            kernel_stream(q));
+                        });
+}
+
+WindowAttentionGradients masked_backward_cuda(const at::Tensor& grad, const at::Tensor& q,
+                                              const at::Tensor& k, const at::Tensor& v,
+                                              const WindowAttentionResult& forward,
+                                              const TileMask& by_query, const TileMask& by_key) {
+  return launch_backward(with_aligned_tokens(grad), with_aligned_tokens(q), with_aligned_tokens(k),
+                         with_aligned_tokens(v), forward, by_query.grid(), {},
+                         [&](const auto& call) {
+                           kernels::masked_attention_backward(call, tiles_of(by_query),
+                                                              tiles_of(by_key), kernel_stream(q));
+                         });
 }
 
 }  // namespace oasis::nn

@@ -49,6 +49,18 @@ std::optional<WindowAttentionGradients> try_window_backward(const at::Tensor&, c
   return std::nullopt;
 }
 
+std::optional<WindowAttentionResult> try_masked_forward(const at::Tensor&, const at::Tensor&,
+                                                        const at::Tensor&, const TileMask&) {
+  return std::nullopt;
+}
+
+std::optional<WindowAttentionGradients> try_masked_backward(const at::Tensor&, const at::Tensor&,
+                                                            const at::Tensor&, const at::Tensor&,
+                                                            const WindowAttentionResult&,
+                                                            const TileMask&, const TileMask&) {
+  return std::nullopt;
+}
+
 bool try_conv_epilogue(const EpilogueOperands&) { return false; }
 
 bool try_pixel_shuffle(const at::Tensor&, const at::Tensor&, const at::Tensor&, float, float) {

@@ -76,8 +76,8 @@ TEST(HeadMap, RefusesUnknownWordsWithTheLine) {
               testing::StartsWith("head_map.yaml:7: attention pattern 'window:3x4x5': "));
   EXPECT_EQ(refusal(kHeader + "ro: 1\n" + kRows),
             "head_map.yaml:5: unknown key 'ro'; did you mean 'rho'?");
-  EXPECT_EQ(refusal("format: 2\nwindow: [3, 5, 5]\n" + kRows),
-            "head_map.yaml:1: this program reads format 1 only");
+  EXPECT_EQ(refusal("format: 3\nwindow: [3, 5, 5]\n" + kRows),
+            "head_map.yaml:1: this program reads formats 1 and 2 only");
   EXPECT_NE(refusal("format: 1\nwindow: [3, 4, 5]\n" + kRows).find("head_map.yaml:2: "),
             std::string::npos);
   EXPECT_NE(refusal("format: 1\nwindow: [3, 5]\n" + kRows).find("head_map.yaml:2: "),

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <ATen/core/Tensor.h>
+
+#include <cstdint>
+
+#include "nn/attention/block_finder.h"
+
+// Attention on the CPU pair by pair, for blocks whose mask is mostly empty.
+namespace oasis::nn {
+
+/// Whether `attend_sparse_block` takes such heads, and is faster on this block than a dense kernel.
+bool is_sparse_block(const MaskBlock& block, at::ScalarType dtype, std::int64_t head_dim);
+
+/// The result `[B, Q, heads, D]` of the block's queries. q, k and v are `[B, N, heads, D]`,
+/// contiguous and in float32. It does not depend on the number of threads.
+at::Tensor attend_sparse_block(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
+                               const MaskBlock& block);
+
+}  // namespace oasis::nn
