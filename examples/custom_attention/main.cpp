@@ -1,12 +1,14 @@
-// Adds a temporal attention pattern to OASIS, and routes, trains and upscales with it:
+// Adds a temporal attention pattern to OASIS, and routes, trains, upscales and scores with it:
 //
 //   custom_attention route --model MODEL --videos VIDEOS --out routing --patterns temporal
 //   custom_attention train --config train.yaml --set start=MODEL --set data.train=VIDEOS
 //   custom_attention infer in.mp4 out.mp4 --model run/model
+//   custom_attention eval --model run/model --dataset SET --output results
 //
 // MODEL is a model folder, such as share/oasis/models/oasis-tiny of the installation. The command
 // `route-own` is `route` with an assignment policy of this program.
 #include <ATen/TensorOperators.h>
+#include <oasis/cli/eval.h>
 #include <oasis/cli/infer.h>
 #include <oasis/cli/route.h>
 #include <oasis/cli/train.h>
@@ -41,6 +43,7 @@ int main(int argc, char** argv) {
   if (command == "route-own") return oasis::cli::route_main(argc - 1, argv + 1, first_layer_global);
   if (command == "train") return oasis::cli::train_main(argc - 1, argv + 1);
   if (command == "infer") return oasis::cli::infer_main(argc - 1, argv + 1);
-  std::cerr << "usage: custom_attention route|route-own|train|infer [--help | OPTIONS]\n";
+  if (command == "eval") return oasis::cli::eval_main(argc - 1, argv + 1);
+  std::cerr << "usage: custom_attention route|route-own|train|infer|eval [--help | OPTIONS]\n";
   return 2;
 }

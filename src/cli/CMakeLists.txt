@@ -11,6 +11,7 @@ function(oasis_command name)
   endif()
 endfunction()
 
+oasis_command(eval oasis_eval oasis_convert)
 oasis_command(infer oasis_jobs)
 oasis_command(like oasis_cli_infer oasis_teach)
 oasis_command(route oasis_routing oasis_catalogue)
@@ -18,7 +19,7 @@ oasis_command(train oasis_teach oasis_convert)
 
 # What other programs link.
 add_library(oasis_cli INTERFACE)
-target_link_libraries(oasis_cli INTERFACE oasis_cli_like oasis_cli_route oasis_cli_train)
+target_link_libraries(oasis_cli INTERFACE oasis_cli_eval oasis_cli_like oasis_cli_route oasis_cli_train)
 set_target_properties(oasis_cli PROPERTIES EXPORT_NAME cli)
 add_library(oasis::cli ALIAS oasis_cli)
 if(PROJECT_IS_TOP_LEVEL)

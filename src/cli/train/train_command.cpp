@@ -18,6 +18,9 @@
 #include "core/memory.h"
 #include "core/program.h"
 #include "core/progress.h"
+#include "model/oasis/model_description.h"
+#include "nn/attention/builtin_patterns.h"
+#include "nn/attention/expression_pattern.h"
 #include "oasis/cli/train.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
@@ -199,6 +202,33 @@ void refuse_endless_run(const train::TrainConfig& config) {
                                            time));
 }
 
+/// A pattern of the trained model that only this program knows, or an empty string.
+std::string registered_pattern(const train::TrainConfig& config) {
+  if (!config.trains_oasis()) return "";
+  const auto map = model::read_model_description(config.output / "model").head_map;
+  if (!map) return "";
+  for (const auto& row : map->layers) {
+    for (const std::string& entry : row) {
+      if (!nn::is_builtin_pattern(entry) && !nn::is_definition(entry)) return entry;
+    }
+  }
+  return "";
+}
+
+void suggest_inference(const train::TrainConfig& config) {
+  const std::string model = as_typed(config.output / "model");
+  if (const std::string pattern = registered_pattern(config); !pattern.empty()) {
+    log::info(
+        "only a program that registers the pattern '{}' can load this model: call cli::infer_main "
+        "or cli::eval_main with --model {}",
+        pattern, model);
+    return;
+  }
+  log::info("to make this model the default of oasis-infer and try it:");
+  log::info("  oasis-models default {}", model);
+  log::info("  oasis-infer in.mp4 out.mp4");
+}
+
 int train_model(const TrainOptions& options, const train::TrainConfig& config,
                 train::RankGroup& ranks, const train::Placement& placement,
                 const train::Extensions& extensions) {
@@ -238,11 +268,7 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   }
   if (result.signal == SIGTERM) return static_cast<int>(ExitCode::terminated);
   if (result.signal == SIGINT) return static_cast<int>(ExitCode::interrupted);
-  if (!config.supplied.model) {
-    log::info("to make this model the default of oasis-infer and try it:");
-    log::info("  oasis-models default {}", as_typed(config.output / "model"));
-    log::info("  oasis-infer in.mp4 out.mp4");
-  }
+  if (!config.supplied.model && leads) suggest_inference(config);
   log::info("done: {} steps, {} skipped; the model is in {}", result.step, result.skipped,
             (config.output / "model").string());
   return 0;

@@ -1,0 +1,416 @@
+// Scores clips or compares methods: options in, evaluator run, results written, errors to exit
+// codes.
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cmath>
+#include <filesystem>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cli/common_options.h"
+#include "convert/download_weights.h"
+#include "core/files/write_file.h"
+#include "core/interrupt.h"
+#include "core/memory.h"
+#include "core/program.h"
+#include "eval/bars.h"
+#include "eval/comparison.h"
+#include "eval/metric.h"
+#include "eval/published.h"
+#include "eval/sets/model_evaluation.h"
+#include "eval/weights.h"
+#include "jobs/size_request.h"
+#include "oasis/cli/eval.h"
+#include "oasis/core/device.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+#include "oasis/core/version.h"
+#include "oasis/eval/evaluator.h"
+#include "oasis/eval/results_file.h"
+
+namespace oasis::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* kAbout =
+    R"(Evaluates upscaled videos with the metrics of video super-resolution papers.
+
+  oasis-eval out.mp4 original.mp4
+      Score a video against its ground truth.
+  oasis-eval --model MODEL --dataset UDM10 MVSR4x --output results/
+      Upscale test sets, score them, and compare with the published results.
+  oasis-eval --output upscaled/ --reference originals/ --html report.html
+      Score every clip and write an HTML report.
+  oasis-eval --output upscaled/ --metrics dover
+      Compute a no-reference metric.
+  oasis-eval --compare a.json b.json c.json
+      Compare b and c with a, clip by clip.
+)";
+
+constexpr const char* kExamples = R"(More examples:
+  oasis-eval --output up.mp4 --reference gt.mp4 --metrics psnr_rgb,ssim_y \
+      --protocol dove
+      Compute two metrics for one video, as DOVE's scripts do.
+  oasis-eval --output upscaled/ --reference originals/ --input small/ \
+      --protocol dove --published UDM10 --json r.json --html r.html
+      Report the default metrics next to the published results.
+
+Clips are videos or image sequences. Clips are paired by name and frames by
+number; images of different sizes are scored separately. An interrupted run
+resumes with the unfinished clips (finished ones are cached in the folder
+FILE.clips next to the results).
+
+Exit status: 0 success, 1 failure, 2 usage error, 3 nothing could be scored,
+4 out of memory, 6 some clips or weight files were invalid and the rest was
+scored, 130 interrupted, 143 terminated.)";
+
+struct Options {
+  eval::EvaluationOptions evaluation;
+  eval::ModelEvaluation sets;  ///< used if it has datasets
+  fs::path output, reference, input;
+  std::vector<std::string> compare;  ///< results or outputs, the first is compared with
+  std::string published;             ///< test set whose published rows are shown
+  bool json = false;
+  std::string json_file;  ///< empty: standard output
+  fs::path csv, html;
+  fs::path bars, markdown;  ///< what `compare`, then folders of results, is judged by, and told in
+  bool fresh = false;       ///< nothing is taken from an earlier run
+
+  bool prints_tables() const { return !json || !json_file.empty(); }
+};
+
+/// `--model` with `--dataset`, and the options that only they take.
+void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& color_fix) {
+  begin_group(app, "Upscale and score test sets");
+  infer::SceneSettings& scene = sets.model.scene;
+  auto* model = app.add_option("--model", sets.model.name,
+                               "Model to evaluate: a name (see oasis-models list), a model folder "
+                               "or bicubic");
+  app.add_option("--dataset", sets.datasets,
+                 "Test sets as DOVE distributes them (GT, GT-Video, LQ, LQ-Video) or as oasis-data "
+                 "pack --whole writes them")
+      ->option_text("DIR...")
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
+      ->needs(model);
+  model->needs("--dataset");
+  app.add_option("--color-fix", color_fix,
+                 "Colour correction against the input (default none, which scores the network's "
+                 "own output; auto is the default of oasis-infer)")
+      ->check(CLI::IsMember({"none", "auto", "adain", "wavelet"}))
+      ->needs(model);
+  app.add_option_function<std::string>(
+         "--tile",
+         [&sets](const std::string& text) {
+           sets.model.tile = text == "0" ? infer::Size{} : jobs::parse_size("--tile", text);
+         },
+         "Tile size as in oasis-infer (default: chosen from the model and the available memory)")
+      ->option_text("WxH")
+      ->needs(model);
+  app.add_option_function<int>(
+         "--chunk",
+         [&scene](const int& frames) {
+           if (frames < 1 || frames % 4 != 1) {
+             throw Error(ExitCode::usage,
+                         fmt::format("--chunk: {} is not of the form 4n+1, such as 33", frames));
+           }
+           scene.chunk = frames;
+           scene.overlap = std::min(scene.overlap, scene.chunk / 2);
+         },
+         "Frames the model processes at a time, of the form 4n+1 (default 33)")
+      ->option_text("N")
+      ->needs(model);
+  add_offline_option(app);
+}
+
+/// False when the command line only asked for something to read, which is then on standard output.
+/// Throws `oasis::Error` (usage).
+bool parse(int argc, char** argv, Options& options) {
+  eval::EvaluationOptions& evaluation = options.evaluation;
+  std::string metrics, frames, device, precision, protocol, color_fix = "none";
+  std::vector<std::string> changes;  // of the protocol
+  bool weights_help = false, download = false, unchecked = false;
+  CLI::App app(kAbout, "oasis-eval");
+  const auto add_change = [&](const char* option, const char* key, const char* what) {
+    return app.add_option_function<std::string>(
+        option,
+        [&changes, key](const std::string& value) {
+          changes.push_back(fmt::format("{}={}", key, value));
+        },
+        what);
+  };
+  begin_group(app, "Clips");
+  app.add_option(
+         "--output", options.output,
+         "Clips to score: a video, a folder of clips, or a text file with one path per line. With "
+         "--model: the folder for the upscaled clips and their scores")
+      ->option_text("PATH");
+  app.add_option("--reference", options.reference,
+                 "Ground-truth (HQ) clips, for full-reference metrics")
+      ->option_text("PATH");
+  app.add_option("OUTPUT", options.output, "The same as --output")->excludes("--output");
+  app.add_option("REFERENCE", options.reference, "The same as --reference")
+      ->excludes("--reference");
+  app.add_option("--input", options.input,
+                 "Low-quality (LQ) input clips, for the bicubic images in the HTML report")
+      ->option_text("PATH");
+  app.add_option(
+         "--compare", options.compare,
+         "Compare methods with the first one; each is a results file (.json) or clips to score")
+      ->expected(2, 100)
+      ->option_text("PATH PATH...");
+  // What oasis-tiny was developed by: hidden, but it works.
+  auto* bars = app.add_option("--bars", options.bars,
+                              "Check the results against the thresholds in this file")
+                   ->group("");
+  app.add_option("--markdown", options.markdown, "Write the --bars report to this file")
+      ->group("")
+      ->needs(bars);
+  app.add_option("--frames", frames,
+                 "Score only frames A (inclusive) to B (exclusive), counted from 0")
+      ->option_text("A:B");
+  add_model_options(app, options.sets, color_fix);
+  app.get_option("--model")->excludes("--reference", "REFERENCE", "--input", "--compare", "--bars");
+  begin_group(app, "Metrics");
+  app.add_option("--metrics", metrics,
+                 "Comma-separated list of metrics, or all (default: PSNR, SSIM, LPIPS, CLIP-IQA, "
+                 "DOVER, E_warp, luma pulse and colour drift)")
+      ->option_text("LIST");
+  app.add_option("--protocol", protocol,
+                 "Evaluation protocol: plain, dove, or a YAML file (default: dove with "
+                 "--dataset, otherwise plain)");
+  add_change("--align", "frames.align",
+             "How to handle an output and a reference that differ in size or length")
+      ->check(CLI::IsMember({"refuse", "crop", "resize"}, CLI::ignore_case));
+  add_change("--border", "frames.border",
+             "Pixels to crop from each side for full-reference metrics")
+      ->check(CLI::NonNegativeNumber)
+      ->option_text("N");
+  add_change("--flow", "ewarp.flow",
+             "Optical flow for E_warp: raft, or dis, which needs no weights")
+      ->check(CLI::IsMember({"raft", "dis"}, CLI::ignore_case));
+  add_change("--ewarp-mode", "ewarp.mode", "Definition of the warping error E_warp")
+      ->check(CLI::IsMember({"evalcrafter", "evalcrafter_255", "lai", "clean"}, CLI::ignore_case));
+  add_change("--dover-repeats", "dover.repeats", "Number of random DOVER samplings to average")
+      ->check(CLI::Range(1, 1000))
+      ->option_text("N");
+  app.add_option_function<std::vector<double>>(
+         "--pulse-periods",
+         [&](const std::vector<double>& periods) {
+           changes.push_back(fmt::format("luma_pulse.periods=[{}]", fmt::join(periods, ",")));
+         },
+         "Periods at which to measure the luma pulse, in frames, such as 4,25")
+      ->delimiter(',')
+      ->check(CLI::Range(2.0, 1e6));
+  app.add_option("--weights", evaluation.weights,
+                 "Folder with the metrics' weight files (default: those installed by oasis-models)")
+      ->option_text("FOLDER");
+  app.add_flag("--weights-help", weights_help,
+               "List the weight files that each metric needs, and exit");
+  app.add_flag("--download-weights", download,
+               "Download the weights that --metrics and --protocol need, and exit");
+  app.add_flag("--unchecked-weights", unchecked,
+               "Accept weight files whose hash differs from the published one");
+  begin_group(app, "Results");
+  add_json_option(app, options.json_file, "Results");
+  app.add_option("--published", options.published,
+                 "Also show the published results for this test set, such as UDM10 (default with "
+                 "--dataset: the name of its folder)")
+      ->option_text("SET");
+  app.add_option("--name", evaluation.method,
+                 "Name of the method (default: --model, or the base name of --output)");
+  app.add_option("--csv", options.csv,
+                 "Write the per-clip scores as CSV; with --dataset, the summary")
+      ->option_text("FILE");
+  app.add_option("--html", options.html, "Write a self-contained HTML report with plots and images")
+      ->option_text("FILE");
+  app.add_flag("--fresh", options.fresh,
+               "Upscale and score every clip again, ignoring cached results");
+  begin_group(app, "General");
+  add_device_option(app, device);
+  app.add_option(
+         "--precision", precision,
+         "Compute precision of --model (default: as in oasis-infer); the metrics always use fp32")
+      ->transform(CLI::IsMember({"fp32", "bf16", "fp16"}, CLI::ignore_case));
+  add_threads_option(app, evaluation.threads);
+  add_verbosity_options(app);
+  app.set_version_flag("--version", "oasis-eval " + version());
+  app.footer(kExamples);
+  if (!parse_command_line(app, "oasis-eval", argc, argv)) return false;
+  if (weights_help) {
+    fmt::print("{}", eval::weights_help());
+    return false;
+  }
+  const bool upscales = !options.sets.datasets.empty();
+  if (protocol.empty()) protocol = upscales ? "dove" : "plain";
+  if (download) {
+    install_interrupt_handlers();
+    convert::download_weights(
+        eval::weights_of(eval::select_metrics(metrics), eval::load_protocol(protocol, changes)));
+    return false;
+  }
+
+  if (options.output.empty() == options.compare.empty()) {
+    throw Error(ExitCode::usage,
+                "pass either --output or --compare, or run oasis-eval OUTPUT REFERENCE; see "
+                "oasis-eval --help");
+  }
+  if (!upscales && !precision.empty() && precision != "fp32") {
+    throw Error(
+        ExitCode::usage,
+        fmt::format("--precision {} needs --model: the metrics always use fp32", precision));
+  }
+  options.sets.model.scene.color_fix = color_fix == "auto" ? "" : color_fix;
+  options.sets.output = options.output;
+  options.sets.published = options.published;
+  options.sets.resume = !options.fresh;
+  options.json = app.count("--json") > 0;
+  evaluation.pictures = !options.html.empty();
+  evaluation.device = parse_device(device);
+  options.sets.model.loading = {evaluation.device, parse_precision(precision, evaluation.device)};
+  evaluation.metrics = eval::select_metrics(metrics);
+  evaluation.protocol = eval::load_protocol(protocol, changes);
+  if (metrics.empty() && options.bars.empty() && !options.output.empty()) {
+    log::info("protocol {}; default metrics: {}", protocol, fmt::join(evaluation.metrics, ", "));
+  }
+  evaluation.deviations = eval::deviations(eval::load_protocol(protocol), evaluation.protocol);
+  if (!frames.empty()) {
+    evaluation.frames = media::parse_frame_range(frames);
+    evaluation.deviations.push_back(fmt::format("frames {} only", frames));
+  }
+  evaluation.checked_weights = !unchecked;
+  if (unchecked) evaluation.deviations.push_back("weight files not checked by hash");
+  return true;
+}
+
+/// The number of clips that have no score.
+std::size_t failed_clips(const eval::EvaluationResult& result) {
+  return static_cast<std::size_t>(std::ranges::count_if(result.clips, [](const auto& clip) {
+    return !clip.error.empty() ||
+           std::all_of(clip.scores.begin(), clip.scores.end(),
+                       [](const auto& score) { return std::isnan(score.second); });
+  }));
+}
+
+/// Scores the clips of one method. Worsens `code` if not all of them could be scored.
+eval::EvaluationResult evaluate(const Options& options, const fs::path& output, ExitCode& code) {
+  const auto pairs = eval::pair_clips(output, options.reference, options.input);
+  eval::EvaluationOptions evaluation = options.evaluation;
+  fs::path folder = fs::absolute(output).lexically_normal();
+  if (!folder.has_filename()) folder = folder.parent_path();
+  if (evaluation.method.empty()) evaluation.method = folder.stem().string();
+  // Finished clips are kept beside the results, else beside the outputs.
+  for (const fs::path& beside : {fs::path(options.json_file), options.csv, options.html, folder}) {
+    if (beside.empty() || options.fresh) continue;
+    evaluation.clips = beside.string() + ".clips";
+    break;
+  }
+  auto done = eval::evaluate(pairs, evaluation);
+  const std::size_t failed = failed_clips(done.result);
+  if (failed == done.result.clips.size()) {
+    code = ExitCode::unreadable_input;
+  } else if ((failed > 0 || done.wrong_weights) && code == ExitCode::done) {
+    code = ExitCode::batch_partly_failed;
+  }
+  return std::move(done.result);
+}
+
+/// An evaluation, a comparison, or the summary of test sets.
+template <typename Result>
+void write(const Result& result, const Options& options) {
+  if (options.json && options.json_file.empty()) fmt::print("{}", eval::to_json(result));
+  if (!options.json_file.empty()) write_file(options.json_file, eval::to_json(result));
+  if (!options.csv.empty()) write_file(options.csv, eval::to_csv(result));
+  if (options.prints_tables()) fmt::print("{}", eval::to_text(result));
+}
+
+/// `--model` on each `--dataset`.
+ExitCode evaluate_sets(const Options& options) {
+  std::size_t clips = 0, failed = 0;
+  bool wrong_weights = false;
+  const auto sets = eval::evaluate_model(
+      options.sets, options.evaluation, [&](const eval::SetResult& set, bool wrong) {
+        clips += set.result.clips.size();
+        failed += failed_clips(set.result);
+        wrong_weights = wrong_weights || wrong;
+        if (options.prints_tables()) {
+          fmt::print("Set {}\n{}\n", set.name, eval::to_text(set.result));
+        }
+      });
+  for (const eval::SetResult& set : sets) {
+    if (options.html.empty()) break;
+    fs::path page = options.html;
+    if (sets.size() > 1) {
+      page.replace_filename(
+          fmt::format("{}-{}{}", page.stem().string(), set.name, page.extension().string()));
+    }
+    eval::write_page(set.result, page);
+  }
+  write(sets, options);
+  if (failed == clips) return ExitCode::unreadable_input;
+  return failed > 0 || wrong_weights ? ExitCode::batch_partly_failed : ExitCode::done;
+}
+
+void judge(const Options& options) {
+  if (options.compare.empty()) {
+    throw Error(ExitCode::usage, "--bars: give --compare BASE METHOD..., folders SET/*.json");
+  }
+  const std::vector<fs::path> methods(options.compare.begin() + 1, options.compare.end());
+  const auto report = eval::judge_bars(options.bars, options.compare.front(), methods);
+  if (options.json && options.json_file.empty()) fmt::print("{}", report.json);
+  if (!options.json_file.empty()) write_file(options.json_file, report.json);
+  if (!options.markdown.empty()) write_file(options.markdown, report.text);
+  if (options.prints_tables()) fmt::print("{}", report.text);
+}
+
+int run(int argc, char** argv) {
+  Options options;
+  if (!parse(argc, argv, options)) return 0;
+  install_interrupt_handlers();
+  keep_freed_memory();
+  set_threads(options.evaluation.threads);
+  if (!options.sets.datasets.empty()) {
+    survive_failed_writes();
+    return static_cast<int>(evaluate_sets(options));
+  }
+  if (!options.bars.empty()) {
+    judge(options);
+    return 0;
+  }
+  auto code = ExitCode::done;
+  if (options.compare.empty()) {
+    std::vector<eval::PublishedRow> published;
+    if (!options.published.empty()) {
+      published = eval::published_rows(eval::configs_folder("published"), options.published);
+    }
+    auto result = evaluate(options, options.output, code);
+    result.published = std::move(published);
+    write(result, options);
+    if (!options.html.empty()) eval::write_page(result, options.html);
+    return static_cast<int>(code);
+  }
+  std::vector<eval::EvaluationResult> methods;
+  for (const fs::path what : options.compare) {
+    const bool done = fs::is_regular_file(what) && what.extension() == ".json";
+    methods.push_back(done ? eval::read_results(what) : evaluate(options, what, code));
+  }
+  const eval::Comparison comparison = eval::compare(std::move(methods));
+  write(comparison, options);
+  if (!options.html.empty()) eval::write_page(comparison, options.html);
+  return static_cast<int>(comparison.empty ? ExitCode::unreadable_input : code);
+}
+
+}  // namespace
+
+int eval_main(int argc, char** argv) {
+  return run_program([&] { return run(argc, argv); },
+                     "omit the metrics that use neural networks, or lower --threads; with "
+                     "--model, choose a smaller --chunk or --tile");
+}
+
+}  // namespace oasis::cli
