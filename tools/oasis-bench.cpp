@@ -159,6 +159,7 @@ Measure add_attention_command(CLI::App& command, RunOptions& run) {
   add_number(command, "--dense-seconds", options->dense_seconds,
              "Approximate time limit in seconds for global attention, and again for intra-frame "
              "attention");
+  add_define_option(command, options->definitions);
   command.add_flag("--backward", options->backward, "Also time the backward pass");
   command.add_flag("--masked", options->masked,
                    "Also time the window through its mask alone, as a custom pattern runs");
@@ -305,7 +306,7 @@ int run(int argc, char** argv) {
     add_json_option(*command, json, "Results");
   };
   add("model", "Time each stage of a model: projector, DiT, decoder", &add_model_command);
-  add("attention", "Time global, intra-frame and window attention", &add_attention_command);
+  add("attention", "Time global, intra-frame, window and custom attention", &add_attention_command);
   add("convolutions", "Time several implementations of the Wan decoder's convolutions",
       &add_convolutions_command);
   add("train-step", "Measure the time and memory of each phase of a training step",

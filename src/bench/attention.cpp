@@ -7,6 +7,7 @@
 
 #include "bench/benchmarks.h"
 #include "nn/attention/dense_attention.h"
+#include "nn/attention/pattern_cost.h"
 
 namespace oasis::bench {
 namespace {
@@ -103,32 +104,34 @@ void measure_kind(const AttentionBench& options, const Machine& machine, const s
   measure_passes(options, machine, "LibTorch global", by_libtorch, in, flops, share, rows);
 }
 
-/// The window through its mask alone, as a custom pattern without a fast path runs.
-void measure_masked_window(const AttentionBench& options, const Machine& machine, const Inputs& in,
-                           Json& rows) {
-  const nn::AttentionPattern& window = nn::resolve_pattern("window", options.window);
-  const double flops = 4 * window.pairs(options.grid) *
-                       static_cast<double>(options.batch * options.head_dim * options.heads);
+/// A pattern through its mask alone, without a fast path of its own.
+void measure_masked(const AttentionBench& options, const Machine& machine, const std::string& name,
+                    const nn::AttentionPattern& pattern, const Inputs& in, Json& rows) {
   const Attend attend = [&](const Inputs& x) {
-    return window.AttentionPattern::attend(x.q, x.k, x.v, options.grid);
+    return pattern.AttentionPattern::attend(x.q, x.k, x.v, options.grid);
   };
   const auto first_call = [&] { attend(in); };  // also builds the block mask
   double seconds = 0;
   const double start = user_cpu_seconds();
   const auto bytes =
       peak_bytes(machine.device, [&] { seconds = time_once(machine.device, first_call); });
-  Json row = timed_row("masked window, first call", {seconds}, flops);
+  const double cpu_seconds = user_cpu_seconds() - start;
+  // Only now, since counting the pairs may build the block mask.
+  const double flops = 4 * pattern.pairs(options.grid) *
+                       static_cast<double>(options.batch * options.head_dim * options.heads);
+  Json row = timed_row(name + ", first call", {seconds}, flops);
   row["share_of_queries"] = 1.0;
-  row["user_cpu_seconds"] = user_cpu_seconds() - start;
+  row["user_cpu_seconds"] = cpu_seconds;
   row["peak_bytes"] = bytes;
   rows.push_back(row);
-  measure_passes(options, machine, "masked window", attend, in, flops, 1, rows);
+  measure_passes(options, machine, name, attend, in, flops, 1, rows);
 }
 
 }  // namespace
 
 Json measure_attention(const AttentionBench& options, const Machine& machine) {
   nn::check_window(options.window);
+  for (const std::string& definition : options.definitions) nn::find_pattern(definition);
   torch::manual_seed(0);
   const auto random = [&] {
     return at::randn({options.batch, options.grid.count(), options.heads, options.head_dim},
@@ -139,7 +142,19 @@ Json measure_attention(const AttentionBench& options, const Machine& machine) {
   for (const char* kind : {"global", "intra", "window"}) {
     measure_kind(options, machine, kind, inputs, rows);
   }
-  if (options.masked) measure_masked_window(options, machine, inputs, rows);
+  if (options.masked) {
+    measure_masked(options, machine, "masked window", nn::resolve_pattern("window", options.window),
+                   inputs, rows);
+  }
+  Json computed = Json::object();
+  for (const std::string& definition : options.definitions) {
+    const nn::AttentionPattern& pattern = nn::find_pattern(definition);
+    const std::string name = nn::pattern_name(definition);
+    measure_masked(options, machine, name, pattern, inputs, rows);
+    computed[name] = nn::computed_pairs(pattern, options.grid, machine.device, machine.precision,
+                                        options.head_dim) /
+                     nn::find_pattern("global").pairs(options.grid);
+  }
   Json report = describe(machine);
   const auto& [frames, height, width] = options.grid;
   report["grid"] = {frames, height, width};
@@ -147,6 +162,7 @@ Json measure_attention(const AttentionBench& options, const Machine& machine) {
   report["batch"] = options.batch;
   report["heads"] = options.heads;
   report["head_dim"] = options.head_dim;
+  if (!computed.empty()) report["computed_pairs_fraction"] = computed;
   report["kinds"] = rows;
   return report;
 }

@@ -55,6 +55,7 @@ struct AttentionBench {
   /// For the calls of a dense kind: where all queries would take longer, the first ones are timed
   /// with all their keys, and the row says what share they are of.
   double dense_seconds = 20;
+  std::vector<std::string> definitions;  ///< further patterns, as NAME=EXPRESSION
   bool backward = false;  ///< time the gradients too
   bool masked = false;    ///< also time the window through its mask, without its kernel
   bool libtorch = false;  ///< also time global attention by `at::scaled_dot_product_attention`

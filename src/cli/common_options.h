@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 #include <string>
+#include <vector>
 
 #include "catalogue/install.h"
 #include "cli/command_line.h"
@@ -81,6 +82,17 @@ inline void write_json(const std::string& text, const std::string& file) {
   } else if (std::ofstream stream(file); !(stream << text << std::flush)) {
     throw Error(fmt::format("--json: cannot write {}", file));
   }
+}
+
+inline void add_define_option(CLI::App& app, std::vector<std::string>& definitions) {
+  app.add_option("--define", definitions,
+                 "Define an attention pattern by its mask, as in 'temporal=dy == 0 and dx == 0' "
+                 "(docs/attention-patterns.md); may be repeated")
+      ->allow_extra_args(false)
+      ->check([](const std::string& text) {
+        return text.find('=') == std::string::npos ? "expected NAME=EXPRESSION" : "";
+      })
+      ->option_text("NAME=EXPRESSION");
 }
 
 }  // namespace oasis::cli

@@ -70,6 +70,14 @@ checkpoint::WriteOptions writing_of(const ExportOptions& options) {
   return writing;
 }
 
+/// Other programs ignore the file, so the user has to know. `folder` is empty for a single file.
+void export_head_map(const nn::HeadMap& map, const fs::path& folder) {
+  if (!folder.empty()) nn::write_head_map(folder / "head_map.yaml", map);
+  log::warn("the DiT's output depends on its head map, {}",
+            folder.empty() ? "which a single file does not hold; export to a folder to keep it"
+                           : "which is in head_map.yaml; other programs do not apply it");
+}
+
 /// The folder has the names of BasicSR's .pth files, which other programs look for.
 void export_network(const ExportOptions& options) {
   if (options.out.extension() != ".safetensors" || options.lora || options.weights != "auto") {
@@ -114,7 +122,8 @@ void export_weights(const ExportOptions& options) {
                                   {{"format", "pt"}}, writing_of(options));
   };
   if (!options.lora) {
-    const model::WanDitConfig dit = model::read_model_description(options.model).dit;
+    const model::ModelDescription about = model::read_model_description(options.model);
+    const model::WanDitConfig& dit = about.dit;
     checkpoint::StateDict tensors = checkpoint::load_safetensors(source);
     checkpoint::require_fit(model::dit_targets(dit), tensors, source.string());
     if (diffusers) tensors = model::to_diffusers_dit(tensors);
@@ -126,6 +135,7 @@ void export_weights(const ExportOptions& options) {
     }
     log::info("{}: {} tensors of {} with {} names", options.out.string(), tensors.size(),
               source.string(), options.to);
+    if (about.head_map) export_head_map(*about.head_map, folder ? folder->path() : fs::path());
   }
   if (has_adapter && (options.lora || folder)) {
     const auto naming = diffusers ? model::DitNaming::diffusers : model::DitNaming::official;

@@ -10,6 +10,7 @@
 #include <set>
 
 #include "oasis/core/error.h"
+#include "oasis/nn/attention_pattern.h"
 #include "routing/assignment_problem.h"
 
 namespace oasis::routing {
@@ -39,9 +40,10 @@ void check_candidates(const std::vector<std::string>& patterns) {
   }
   std::set<std::string> seen = {"global"};
   for (const std::string& name : patterns) {
-    if (seen.insert(name).second) continue;
+    if (seen.insert(nn::pattern_name(name)).second) continue;
     throw Error(ExitCode::usage,
-                fmt::format("attention pattern '{}' is already a candidate; list it once", name));
+                fmt::format("attention pattern '{}' is already a candidate; list it once",
+                            nn::pattern_name(name)));
   }
 }
 

@@ -7,6 +7,8 @@
 
 #include <algorithm>
 
+#include "nn/attention/pattern_cost.h"
+
 namespace oasis::routing {
 
 nn::HeadPatterns Router::assign(const at::Tensor& scores) const {
@@ -14,17 +16,17 @@ nn::HeadPatterns Router::assign(const at::Tensor& scores) const {
 }
 
 nn::HeadMap make_head_map(const at::Tensor& scores, const nn::AttentionWindow& window, Score score,
-                          double rho) {
+                          double rho, const std::vector<std::string>& patterns) {
   nn::HeadMap map;
   map.window = window;
   map.rho = rho;
   map.score = to_string(score);
-  map.layers = Router{score, rho_policy(rho)}.assign(scores);
+  map.layers = Router{score, rho_policy(rho), patterns}.assign(scores);
   return map;
 }
 
 std::string pattern_label(const std::string& name) {
-  return name == "intra" ? "intra-frame" : name;
+  return name == "intra" ? "intra-frame" : nn::pattern_name(name);
 }
 
 std::string describe_origin(const std::string& model, const std::vector<std::string>& clips) {
@@ -43,6 +45,24 @@ std::vector<double> pattern_costs(const ScoreOptions& options,
   costs.reserve(options.patterns.size());
   for (const std::string& name : options.patterns) costs.push_back(pairs(name) / pairs("global"));
   return costs;
+}
+
+std::vector<double> computed_shares(const RoutingModelOptions& options, std::int64_t head_dim,
+                                    const std::vector<TokenGrid>& grids) {
+  std::vector<double> shares;
+  for (const std::string& name : options.scores.patterns) {
+    const nn::AttentionPattern& pattern = nn::resolve_pattern(name, options.scores.window);
+    double computed = 0, all = 0;
+    for (auto grid = grids.begin(); grid != grids.end(); ++grid) {
+      if (std::find(grids.begin(), grid, *grid) != grid) continue;
+      const auto clips = static_cast<double>(std::ranges::count(grids, *grid));
+      computed +=
+          clips * nn::computed_pairs(pattern, *grid, options.device, options.precision, head_dim);
+      all += clips * nn::find_pattern("global").pairs(*grid);
+    }
+    shares.push_back(computed / all);
+  }
+  return shares;
 }
 
 at::Tensor codes_of(const nn::HeadPatterns& heads, const std::vector<std::string>& patterns) {

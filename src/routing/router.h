@@ -7,6 +7,7 @@
 
 #include "oasis/routing/assignment.h"
 #include "routing/head_scores.h"
+#include "routing/routing_model.h"
 
 // Scores below are those of every head of a transformer, averaged over queries and videos:
 // `[layers, heads, scores, patterns]` in float64 on the CPU.
@@ -30,11 +31,12 @@ struct Router {
   nn::HeadPatterns assign(const at::Tensor& scores) const;
 };
 
-/// The paper's Algorithm 1 on the default patterns, as a head map that says what decided.
+/// The paper's Algorithm 1, as a head map that says what decided.
 nn::HeadMap make_head_map(const at::Tensor& scores, const nn::AttentionWindow& window, Score score,
-                          double rho);
+                          double rho,
+                          const std::vector<std::string>& patterns = default_patterns());
 
-/// A pattern's name in sentences and plots: "intra-frame" for "intra", otherwise itself.
+/// A pattern's name in sentences and plots: "intra-frame" for "intra", otherwise its name.
 std::string pattern_label(const std::string& name);
 
 /// The note of a head map: which model and clips were scored.
@@ -43,6 +45,10 @@ std::string describe_origin(const std::string& model, const std::vector<std::str
 /// The FLOPs of each of `options.patterns` as a fraction of those of global attention, both summed
 /// over clips with these grids.
 std::vector<double> pattern_costs(const ScoreOptions& options, const std::vector<TokenGrid>& grids);
+
+/// The same for the pairs that each pattern's executor computes (`nn::computed_pairs`).
+std::vector<double> computed_shares(const RoutingModelOptions& options, std::int64_t head_dim,
+                                    const std::vector<TokenGrid>& grids);
 
 /// The heads' patterns as numbers, `[layers, heads]`: 0 for global, p + 1 for `patterns[p]`.
 at::Tensor codes_of(const nn::HeadPatterns& heads,

@@ -10,6 +10,7 @@
 #include <random>
 
 #include "oasis/core/error.h"
+#include "oasis/nn/attention_pattern.h"
 
 namespace oasis::routing {
 namespace {
@@ -104,8 +105,8 @@ Stability measure_stability(const std::vector<std::vector<std::int64_t>>& subset
   result.disjoint_agreement = result.agreement[0][1].item<double>();
   double sum = 0;
   for (std::size_t code = 0; code <= router.patterns.size(); ++code) {
-    result.jaccard_by_pattern.emplace_back(code == 0 ? "global" : router.patterns[code - 1],
-                                           jaccard(flat, code));
+    result.jaccard_by_pattern.emplace_back(
+        code == 0 ? "global" : nn::pattern_name(router.patterns[code - 1]), jaccard(flat, code));
     sum += result.jaccard_by_pattern.back().second;
   }
   result.jaccard = sum / static_cast<double>(result.jaccard_by_pattern.size());

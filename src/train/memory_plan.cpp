@@ -7,6 +7,7 @@
 #include "model/oasis/flop_count.h"
 #include "model/wan/dit_keys.h"
 #include "model/wan/wan_dit_config.h"
+#include "nn/attention/pattern_cost.h"
 #include "oasis/core/device.h"
 #include "train/models/lora.h"
 #include "train/training_plan.h"
@@ -89,6 +90,15 @@ constexpr std::int64_t kVggTrunk = 14714688;
 constexpr std::int64_t kAlexTrunk = 2469696;
 constexpr std::int64_t kRaft = 5257536;
 
+std::int64_t mask_bytes(const model::ModelDescription& about, const TrainConfig& config) {
+  const auto map = std::filesystem::is_regular_file(config.head_map)
+                       ? nn::read_head_map(config.head_map, about.dit.layers, about.dit.num_heads)
+                       : about.head_map;
+  const DataConfig& data = config.data;
+  const std::int64_t tokens = (data.height / 16) * (data.width / 16) * ((data.frames - 1) / 4 + 1);
+  return map ? nn::mask_cache_bytes(map->layers, tokens) : 0;
+}
+
 std::int64_t helper_bytes(const model::ModelDescription& about, const TrainConfig& config) {
   std::int64_t bytes = 0;
   if (config.loss.lpips) {
@@ -96,6 +106,7 @@ std::int64_t helper_bytes(const model::ModelDescription& about, const TrainConfi
              (*config.loss.lpips == losses::LpipsNet::vgg ? kVggTrunk : kAlexTrunk);
   }
   if (uses_raft(config)) bytes += 4 * kRaft;
+  bytes += mask_bytes(about, config);
   if (config.needs_encoder()) {
     const model::WanVaeEncoder encoder(about.vae, at::TensorOptions(c10::kMeta));
     bytes += element_bytes(config) * element_count(encoder.parameters());

@@ -82,6 +82,31 @@ TEST_F(Programs, WanUsesEveryKernelThatIsMeantForIt) {
                             "biased_residual_kernel"});
 }
 
+TEST_F(Programs, AMaskedHeadTakesTheSameLaunchesOnAnyGrid) {
+  ASSERT_EQ(
+      shell("oasis-convert init --quiet --size nano like && rm like/head_map.yaml && sed -i -E "
+            "'s/^dit: .dim: [0-9]+, layers: [0-9]+, num_heads: [0-9]+/dit: {dim: 128, layers: 1, "
+            "num_heads: 1/' "
+            "like/model.yaml && oasis-convert init --quiet --like like wide"),
+      0);
+  write_file("map.yaml",
+             "format: 2\nwindow: [3, 5, 5]\nlayers: [[w]]\n"
+             "patterns: {w: abs(dt) <= 1 and abs(dy) <= 2 and abs(dx) <= 2}\n");
+  const std::string command =
+      "sh -c '" + kTrain +
+      " --set start=wide --set head_map=map.yaml --set train.steps=1 --set batch.global=1 "
+      "--set train.recompute=off --set output=run$SIDE --set data.width=$SIDE --set "
+      "data.height=$SIDE'";
+  for (const std::string side : {"64", "128"}) {  // one tile of queries, and two
+    const Outcome outcome = run(command, "SIDE=" + side);
+    ASSERT_TRUE(succeeded(outcome));
+    EXPECT_EQ(outcome.launches("masked_forward_kernel"), 1) << side;
+    EXPECT_EQ(outcome.launches("window_delta_kernel") + outcome.launches("masked_backward_kernel"),
+              3)
+        << side;
+  }
+}
+
 TEST_F(Programs, FlashVsrUsesBlockAttention) {
   const Outcome outcome = run(kRunFlashVsr);
   ASSERT_TRUE(succeeded(outcome));

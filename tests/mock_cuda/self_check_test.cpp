@@ -27,7 +27,7 @@ TEST_F(SelfCheck, WrongKernelsAreNamedAndReplaced) {
   ASSERT_TRUE(succeeded(first));
   for (const char* kernel :
        {"modulated_norm", "norm_rope", "gated_residual", "gelu", "norm_silu", "biased_residual",
-        "window_attention", "block_attention", "routing_cells"}) {
+        "window_attention", "block_attention", "masked_attention", "routing_cells"}) {
     EXPECT_THAT(first.output, HasSubstr(std::string("warning: CUDA kernel ") + kernel +
                                         " failed its self-check on cuda:0"));
   }

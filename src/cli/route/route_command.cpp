@@ -2,6 +2,7 @@
 #include <fmt/ranges.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <map>
 #include <sstream>
@@ -18,6 +19,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
+#include "oasis/nn/attention_pattern.h"
 #include "routing/media/report.h"
 
 namespace oasis::cli {
@@ -43,6 +45,8 @@ constexpr const char* kRouteExamples = R"(Examples:
   oasis-route --model oasis-wan --videos HQ-VSR --out routing --budget 0.25 \
       --patterns intra,window,window:5x9x9
       Choose among three patterns, within 25% of the all-global attention FLOPs.
+  oasis-route --model oasis-wan --define 'temporal=dy == 0 and dx == 0'
+      Let a pattern of your own compete with intra and window.
   oasis-route --model oasis-wan --videos clips.txt --out routing --stability 20
       Check whether 20 random subsets of the listed videos give the same map.
   oasis-route --model oasis-wan --videos HQ-VSR --out maps --attention 0:3,12:7
@@ -63,6 +67,7 @@ struct RawOptions {
   std::string crop = "640x320";
   std::string heads;  ///< "0:3,2:1"
   std::string json;
+  std::vector<std::string> definitions;  ///< NAME=EXPRESSION
 };
 
 void add_video_options(CLI::App& app, routing::RouteOptions& options, RawOptions& raw) {
@@ -102,13 +107,15 @@ void add_video_options(CLI::App& app, routing::RouteOptions& options, RawOptions
   add_offline_option(app);
 }
 
-void add_assignment_options(CLI::App& app, routing::RouteOptions& options) {
+void add_assignment_options(CLI::App& app, routing::RouteOptions& options, RawOptions& raw) {
   begin_group(app, "Assignment");
   app.add_option("--patterns", options.patterns,
-                 "Attention patterns to score besides global: intra, window (the model's size) or "
-                 "window:FRAMESxROWSxCOLS in tokens (default intra,window)")
+                 "Attention patterns to score besides global: intra, window (the model's size), "
+                 "window:FRAMESxROWSxCOLS in tokens, or a name that --define or the model defines "
+                 "(default intra,window and those of --define)")
       ->delimiter(',')
       ->option_text("NAME,...");
+  add_define_option(app, raw.definitions);
   auto* rho = app.add_option("--rho", options.rho,
                              "Fraction of heads that stay global (default 0.4). Further values, as "
                              "in 0.4,0.2,0.6, write additional maps")
@@ -148,7 +155,7 @@ void add_result_options(CLI::App& app, routing::RouteOptions& options, RawOption
 
 void add_options(CLI::App& app, routing::RouteOptions& options, RawOptions& raw) {
   add_video_options(app, options, raw);
-  add_assignment_options(app, options);
+  add_assignment_options(app, options, raw);
   add_result_options(app, options, raw);
   begin_group(app, "Program");
   app.add_option("--device", options.device,
@@ -203,6 +210,23 @@ void interpret(const RawOptions& raw, routing::RouteOptions& options) {
   }
 }
 
+/// Puts each definition in the place of its name, or after the default patterns.
+void add_definitions(const std::vector<std::string>& definitions, bool patterns_given,
+                     std::vector<std::string>& patterns) {
+  for (const std::string& definition : definitions) {
+    nn::find_pattern(definition);
+    const std::string name = nn::pattern_name(definition);
+    if (const auto listed = std::ranges::find(patterns, name); listed != patterns.end()) {
+      *listed = definition;
+    } else if (!patterns_given) {
+      patterns.push_back(definition);
+    } else {
+      throw Error(ExitCode::usage,
+                  fmt::format("--define: '{}' is not among --patterns, or is defined twice", name));
+    }
+  }
+}
+
 /// The paths of the manual's recipe, for those that were not given.
 void take_defaults(routing::RouteOptions& options) {
   std::vector<std::string> taken;
@@ -239,6 +263,7 @@ int run_route(int argc, char** argv, const routing::AssignmentPolicy& policy) {
   }
   options.attention_maps = app.count("--attention") > 0;
   interpret(raw, options);
+  add_definitions(raw.definitions, app.count("--patterns") > 0, options.patterns);
   take_defaults(options);
   install_interrupt_handlers();
   keep_freed_memory();

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/card.h"
+#include "nn/attention/pattern_cost.h"
 #include "oasis/core/error.h"
 
 namespace oasis::model {
@@ -96,7 +97,10 @@ std::int64_t OasisModel::peak_bytes(std::int64_t frames, std::int64_t height,
           ? decoder.gpu_bytes(clip, element, card_use(options_.device) == CardUse::kernels)
           : result + std::max(decoder.step_bytes(clip, element), result);
   const std::int64_t latent = 4 * latents * (pixels / 4) * about().vae.z_dim * fp32_bytes;
-  return latent + std::max(dit_bytes(about().dit, element, latents * pixels / 16), decoding);
+  const std::int64_t tokens = latents * pixels / 16;
+  const auto& map = about().head_map;
+  const std::int64_t masks = map ? nn::mask_cache_bytes(map->layers, tokens) : 0;
+  return latent + masks + std::max(dit_bytes(about().dit, element, tokens), decoding);
 }
 
 std::int64_t OasisModel::largest_tensor(std::int64_t frames, std::int64_t height,

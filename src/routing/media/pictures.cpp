@@ -10,6 +10,7 @@
 #include <string>
 
 #include "media/image/picture_bytes.h"
+#include "oasis/nn/attention_pattern.h"
 
 namespace oasis::routing {
 namespace {
@@ -187,7 +188,8 @@ void draw_head_map(const std::filesystem::path& path, const nn::HeadPatterns& ki
   panels.front().legend.push_back({"global", pattern_color("global", patterns)});
   const at::Tensor shown = select(scores, score);
   for (std::size_t i = 0; i < patterns.size(); ++i) {
-    panels.front().legend.push_back({patterns[i], pattern_color(patterns[i], patterns)});
+    panels.front().legend.push_back(
+        {nn::pattern_name(patterns[i]), pattern_color(patterns[i], patterns)});
     panels.push_back({fmt::format("{} of {}", to_string(score), pattern_label(patterns[i])),
                       "layer", "head", shown.select(2, static_cast<std::int64_t>(i)), 0,
                       shown.max().item<double>()});

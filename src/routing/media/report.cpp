@@ -13,14 +13,20 @@
 #include "core/files/write_file.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
+#include "oasis/nn/attention_pattern.h"
 #include "routing/media/pictures.h"
 
 namespace oasis::routing {
 namespace {
 
-const std::string& pattern_at(const nn::HeadPatterns& heads, std::int64_t layer,
-                              std::int64_t head) {
-  return heads[static_cast<std::size_t>(layer)][static_cast<std::size_t>(head)];
+std::string pattern_at(const nn::HeadPatterns& heads, std::int64_t layer, std::int64_t head) {
+  return nn::pattern_name(heads[static_cast<std::size_t>(layer)][static_cast<std::size_t>(head)]);
+}
+
+/// Without the expressions of those that have one.
+std::vector<std::string> names_of(std::vector<std::string> patterns) {
+  for (std::string& entry : patterns) entry = nn::pattern_name(entry);
+  return patterns;
 }
 
 std::size_t head_count(const nn::HeadMap& map) {
@@ -30,14 +36,16 @@ std::size_t head_count(const nn::HeadMap& map) {
 /// The order in which heads are counted. Released files list window before intra.
 std::vector<std::string> counting_order(std::vector<std::string> patterns) {
   if (patterns == default_patterns()) std::ranges::reverse(patterns);
-  return patterns;
+  return names_of(patterns);
 }
 
 std::string scores_csv(const RouteReport& report) {
   std::string text = "layer,head,kind";
   for (const auto score : kScores) {
     const auto name = to_string(score);
-    for (const auto& pattern : report.patterns) text += fmt::format(",{}_{}", name, pattern);
+    for (const auto& pattern : names_of(report.patterns)) {
+      text += fmt::format(",{}_{}", name, pattern);
+    }
     text += fmt::format(",kind_by_{}", name);
   }
   text += "\n";
@@ -94,6 +102,17 @@ std::string stability_sentence(const Stability& s) {
       100 * s.disjoint_agreement, s.video_overlap, s.jaccard, fmt::join(overlaps, ", "));
 }
 
+std::string computed_pairs_sentence(const RouteReport& report) {
+  std::vector<std::string> shares;
+  shares.reserve(report.computed_pairs.size());
+  for (std::size_t i = 0; i < report.computed_pairs.size(); ++i) {
+    shares.push_back(fmt::format("{} {:.2f}%", pattern_label(report.patterns[i]),
+                                 100 * report.computed_pairs[i]));
+  }
+  return fmt::format("on {} in {}, a head computes this share of all pairs: {}", report.device,
+                     report.precision, fmt::join(shares, ", "));
+}
+
 std::vector<std::string> sentences(const RouteReport& report) {
   std::vector<std::string> lines = {summary_sentence(report.maps.front(), report.patterns)};
   if (report.flops_fraction) {
@@ -102,6 +121,7 @@ std::vector<std::string> sentences(const RouteReport& report) {
   }
   lines.push_back(comparison_sentence(report));
   if (report.stability) lines.push_back(stability_sentence(*report.stability));
+  lines.push_back(computed_pairs_sentence(report));
   return lines;
 }
 
@@ -135,7 +155,7 @@ nlohmann::ordered_json heads_json(const RouteReport& report) {
   const nn::HeadMap& map = report.maps.front();
   nlohmann::ordered_json json;
   for (const char* name : {"global", "window", "intra"}) json[name] = count_heads(map, name);
-  for (const std::string& name : report.patterns) json[name] = count_heads(map, name);
+  for (const std::string& name : names_of(report.patterns)) json[name] = count_heads(map, name);
   return json;
 }
 
@@ -209,8 +229,12 @@ void write_json_report(const RouteReport& report, const RouteOptions& options,
   }
   if (map.budget) json["budget"] = *map.budget;
   if (report.flops_fraction) {
-    json["patterns"] = report.patterns;
+    json["patterns"] = names_of(report.patterns);
     json["flops_fraction"] = *report.flops_fraction;
+  }
+  for (std::size_t i = 0; i < report.computed_pairs.size(); ++i) {
+    json["computed_pairs_fraction"][nn::pattern_name(report.patterns[i])] =
+        report.computed_pairs[i];
   }
   if (report.stability) json["stability"] = stability_json(*report.stability);
   const auto replace = nlohmann::ordered_json::error_handler_t::replace;

@@ -17,6 +17,7 @@
 #include "core/progress.h"
 #include "degrade/named_sample.h"
 #include "nn/attention/block_mask.h"
+#include "nn/attention/expression_pattern.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -76,7 +77,9 @@ std::string fingerprint(const RouteOptions& options, const RoutingModelOptions& 
   }
   if (model.scores.patterns != default_patterns()) {
     for (const std::string& name : model.scores.patterns) {
-      json["patterns"][name] = mask_hash(nn::resolve_pattern(name, window));
+      // An expression is part of its entry.
+      json["patterns"][name] =
+          nn::is_definition(name) ? 0 : mask_hash(nn::resolve_pattern(name, window));
     }
   }
   return json.dump();
@@ -199,6 +202,9 @@ RouteReport route(const RouteOptions& requested) {
   const auto policies = policies_of(options);
   std::vector<std::string> patterns = options.patterns;
   std::erase(patterns, "global");
+  for (const std::string& entry : nn::defined_patterns(about.head_map.value_or(nn::HeadMap()))) {
+    std::ranges::replace(patterns, nn::pattern_name(entry), entry);
+  }
   const RoutingModelOptions model_options{
       devices.front(), precision, options.on_base, {about.window, options.eps, patterns}};
   check_score_options(model_options.scores);
@@ -243,6 +249,8 @@ RouteReport route(const RouteOptions& requested) {
   if (!policies.front().rho || patterns != default_patterns()) {
     router.cost = pattern_costs(model_options.scores, grids_of(report.used, options.clip));
   }
+  report.computed_pairs =
+      computed_shares(model_options, about.dit.head_dim(), grids_of(report.used, options.clip));
   report.comparison = compare_scores(report.scores, router);
   std::vector<std::string> names;
   for (const auto& video : report.used) names.push_back(video.name);

@@ -18,6 +18,7 @@ struct RouteOptions {
   std::filesystem::path out;     ///< folder for the results
   std::int64_t count = 50;       ///< videos
   /// The attention patterns to score. "global" is always a choice and may be listed or not.
+  /// A name that the model's head map defines stands for that definition.
   std::vector<std::string> patterns = default_patterns();
   /// Fraction of heads that stay global, 0 to 1: that of the map, then others to compare with it.
   std::vector<double> rho = {0.4};
@@ -53,6 +54,8 @@ struct RouteReport {
   /// The first map's attention FLOPs on these clips, as a fraction of all-global. Not computed for
   /// Algorithm 1 on the default patterns.
   std::optional<double> flops_fraction;
+  /// For each of `patterns`, the fraction of all pairs that its executor computes on this device.
+  std::vector<double> computed_pairs;
   std::vector<nn::HeadMap> maps;      ///< one for each `rho`, or that of the other policy
   at::Tensor attention_maps;          ///< `[layers, heads, side, side]`, if asked for
   ScoreComparison comparison;

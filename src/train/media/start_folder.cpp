@@ -103,10 +103,11 @@ nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions
   const routing::RoutingModel model(config.start, {device,
                                                    parse_precision(config.precision, device),
                                                    options.on_base,
-                                                   {about.window, options.eps}});
+                                                   {about.window, options.eps, options.patterns}});
   const auto count =
       std::min(options.count, static_cast<std::int64_t>(source->epoch_size()));  // each once
-  at::Tensor scores = at::zeros({about.dit.layers, about.dit.num_heads, 3, 2}, at::kDouble);
+  at::Tensor scores = at::zeros(
+      {about.dit.layers, about.dit.num_heads, 3, std::ssize(options.patterns)}, at::kDouble);
   std::vector<std::string> clips;
   for_each_sample(std::move(source), 0, count, config.data.threads, "routing",
                   [&](const data::TrainingSample& sample) {
@@ -114,14 +115,15 @@ nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions
                     clips.push_back(sample.origin);
                   });
   scores /= count;
-  nn::HeadMap map = make_head_map(scores, about.window, options.score, options.rho.front());
+  nn::HeadMap map =
+      make_head_map(scores, about.window, options.score, options.rho.front(), options.patterns);
   std::filesystem::create_directories(options.out);
   write_file(options.out / "videos.txt", fmt::format("{}\n", fmt::join(clips, "\n")));
   map.videos = count;
   map.videos_hash = file_hash(options.out / "videos.txt");
   map.model = file_hash(model::raw_weights_file(config.start, "dit"));
   map.note = routing::describe_origin(about.name, clips);
-  draw_head_map(options.out / "head_map.png", map.layers, scores, options.score);
+  draw_head_map(options.out / "head_map.png", map.layers, scores, options.score, options.patterns);
   write_head_map(options.out / "head_map.yaml", map);
   return map;
 }
@@ -144,6 +146,9 @@ std::string prepare_head_map(const TrainConfig& config,
       nn::read_head_map(file, about.dit.layers, about.dit.num_heads).rho == options.rho.front()) {
     return file.string();
   }
+  for (const std::string& entry : nn::defined_patterns(about.head_map.value_or(nn::HeadMap()))) {
+    options.patterns.push_back(entry);
+  }
   options.model = config.start;
   options.out = config.output / "routing";
   options.on_base = !about.trained;
@@ -156,8 +161,8 @@ std::string prepare_head_map(const TrainConfig& config,
     std::filesystem::copy_file(options.out / name, config.output / name,
                                std::filesystem::copy_options::overwrite_existing);
   }
-  log::info("{}; saved in {}, with a plot next to it", routing::summary_sentence(map),
-            file.string());
+  log::info("{}; saved in {}, with a plot next to it",
+            routing::summary_sentence(map, options.patterns), file.string());
   return file.string();
 }
 

@@ -93,6 +93,14 @@ def make_wan64(folder: pathlib.Path) -> None:
     (model / "head_map.yaml").write_text(re.sub(r"- \[.*\]", f"- {['window'] * 6}", HEADS))
 
 
+def make_wan_masked(folder: pathlib.Path) -> None:
+    """Heads whose masks are expressions: one of offsets, and one of coordinates."""
+    model = shutil.copytree(folder / "wan", folder / "masked")
+    heads = HEADS.replace("format: 1", "format: 2").replace("intra", "strided").replace("global]", "sink]")
+    patterns = "patterns: {strided: dx % 2 == 0 and dy <= 1, sink: kt == 0 or dy == dx == 0}\n"
+    (model / "head_map.yaml").write_text(heads + patterns)
+
+
 def make_flashvsr(oasis: pathlib.Path, folder: pathlib.Path) -> None:
     """The transformer of the small Wan, between the projector and decoder of a golden case."""
     golden = read_tensors(oasis / "tests/golden/flashvsr_pipeline/plus_turbo.safetensors")
@@ -147,6 +155,7 @@ def make_models(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Pat
         enliven(folder / name)
     strengthen_attention(folder / "wan/dit.safetensors")
     make_wan64(folder)
+    make_wan_masked(folder)
     untrained = shutil.copytree(folder / "wan", folder / "untrained")
     (untrained / "model.yaml").write_text((untrained / "model.yaml").read_text().replace("trained: true", "trained: false"))
     make_flashvsr(oasis, folder)
