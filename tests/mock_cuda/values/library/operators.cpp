@@ -50,7 +50,7 @@ struct PlainDispatch {
 /// A CUDA tensor's memory as a CPU tensor. What is on the host already is read at the launch.
 Tensor on_host(const Tensor& x) {
   const PlainDispatch plain;
-  const Tensor view =
+  Tensor view =
       at::from_blob(const_cast<void*>(x.const_data_ptr()), x.sizes(), x.strides(), x.scalar_type());
   view._set_conj(x.is_conj());  // lazy, as in the backward pass of a complex product
   view._set_neg(x.is_neg());
