@@ -133,6 +133,7 @@ TEST_F(ClipLines, AFailingDeviceHandsItsClipToTheOthers) {
   for (const int lasts : {0, 2}) {
     Devices devices(3);
     devices.models[0]->lasts = lasts;
+    devices.models[1]->pause = std::chrono::milliseconds(100);  // or it may take all clips
     devices.models[2]->lasts = 1;
     testing::internal::CaptureStderr();
     expect_equal(upscale_video(*devices.together, video, scene), wanted);
