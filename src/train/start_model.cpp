@@ -5,11 +5,14 @@
 #include <system_error>
 
 #include "catalogue/install.h"
+#include "config/shipped_config.h"
 #include "core/files/home_path.h"
 #include "model/family.h"
 
 namespace oasis::train {
 namespace {
+
+namespace fs = std::filesystem;
 
 void require_trainable(const config::ConfigNode& root, const std::string& name,
                        const std::string& family) {
@@ -33,9 +36,8 @@ StartModel find_start(const config::ConfigNode& root) {
   StartModel start;
   start.path = path_from(name);
   std::error_code error;
-  const auto is_model = [&error](const std::filesystem::path& path) {
-    return std::filesystem::is_regular_file(path, error) ||
-           std::filesystem::exists(path / "model.yaml", error);
+  const auto is_model = [&error](const fs::path& path) {
+    return fs::is_regular_file(path, error) || fs::exists(path / "model.yaml", error);
   };
   if (!is_model(start.path)) {
     if (const model::Family* family = model::family_without_files(name)) {
@@ -55,6 +57,39 @@ StartModel find_start(const config::ConfigNode& root) {
   start.known = true;
   start.scale = card.scale;
   return start;
+}
+
+MissingFile missing_start(const TrainConfig& config) {
+  const std::string start = config.start.string();
+  const std::string use = "start: the initial model";
+  if (config.start.filename() == "model") {  // of an earlier run; those that ship write runs/NAME
+    const fs::path run = config.start.parent_path().lexically_relative("runs");
+    const fs::path name = run.string() + ".yaml";
+    const bool ships = fs::exists(name) || !config::find_shipped_config(name).empty();
+    return {config.start, use, ships ? "oasis-train --config " + name.string() : ""};
+  }
+  if (config.network) return {config.start, use};
+  if (config.parts == TrainedParts::dit) {
+    return {config.start, use, "oasis-convert wan " + start, kWanEntries};
+  }
+  if (config.parts == TrainedParts::decoder) {
+    return {config.start, use, "oasis-convert student --model runs/stage2/model " + start};
+  }
+  return {config.start, use, "oasis-convert init " + start};
+}
+
+void apply_scale(const config::ConfigNode& root, TrainConfig& config) {
+  config.data.width -= config.data.width % config.scale;
+  config.data.height -= config.data.height % config.scale;
+  const std::string& name = config.degradation;
+  if (name == "stage1" || name == "stage2" || name == "bicubic") return;
+  const std::int64_t scale =
+      config::ConfigNode::load(name).child("degradation").integer("scale", config.scale);
+  if (scale == config.scale) return;
+  root.fail("degradation",
+            fmt::format("{} has scale {}, but the model is x{}: remove its key scale{}", name,
+                        scale, config.scale,
+                        config.network && config.start.empty() ? ", or set network.scale" : ""));
 }
 
 }  // namespace oasis::train

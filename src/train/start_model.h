@@ -5,6 +5,8 @@
 #include <string>
 
 #include "config/config_node.h"
+#include "train/run/missing_files.h"
+#include "train/train_config.h"
 
 namespace oasis::train {
 
@@ -19,5 +21,11 @@ struct StartModel {
 /// Resolves it as `--model` does, but downloads nothing. `oasis::Error` (usage) for a model that
 /// the configuration `root` cannot train.
 StartModel find_start(const config::ConfigNode& root);
+
+/// Says what makes `config.start`, which does not exist.
+MissingFile missing_start(const TrainConfig& config);
+
+/// Refuses a degradation file that states another scale, and fits the crop to whole LQ pixels.
+void apply_scale(const config::ConfigNode& root, TrainConfig& config);
 
 }  // namespace oasis::train

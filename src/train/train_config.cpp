@@ -7,6 +7,7 @@
 #include <limits>
 #include <set>
 #include <sstream>
+#include <string_view>
 #include <type_traits>
 
 #include "catalogue/install.h"
@@ -91,22 +92,6 @@ fs::path published_weights(const ConfigNode& node, const std::string& key, const
   return fetched;
 }
 
-/// `NAME_lq` and `NAME_list`.
-data::DatasetOptions read_dataset_options(const ConfigNode& node, const std::string& name,
-                                          const DataConfig& config) {
-  data::DatasetOptions options;
-  for (const auto& [key, path] :
-       {std::pair{name + "_lq", &options.lq}, {name + "_list", &options.list}}) {
-    if (!node.has(key)) continue;
-    *path = path_from(node.text(key));
-    if (!fs::exists(*path)) node.fail(key, fmt::format("{} does not exist", path->string()));
-    if (name == "validation" && config.validation.empty())
-      node.fail(key, "set data.validation too");
-    if (config.layout == data::Layout::files) node.fail(key, "it cannot go with layout: files");
-  }
-  return options;
-}
-
 DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing) {
   DataConfig data;
   if (!has_samples && !node.has("train")) {
@@ -124,8 +109,18 @@ DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing)
     data.validation = existing(node, "validation", "data.validation: held-out videos", missing);
   }
   if (node.has("layout")) data.layout = node.choice("layout", data::layout_names());
-  data.train_options = read_dataset_options(node, "train", data);
-  data.validation_options = read_dataset_options(node, "validation", data);
+  for (const auto& [key, path] : {std::pair{"train_lq", &data.train_options.lq},
+                                  {"train_list", &data.train_options.list},
+                                  {"validation_lq", &data.validation_options.lq},
+                                  {"validation_list", &data.validation_options.list}}) {
+    if (!node.has(key)) continue;
+    *path = path_from(node.text(key));
+    if (!fs::exists(*path)) node.fail(key, fmt::format("{} does not exist", path->string()));
+    if (std::string_view(key).starts_with("validation") && data.validation.empty()) {
+      node.fail(key, "set data.validation too");
+    }
+    if (data.layout == data::Layout::files) node.fail(key, "it cannot go with layout: files");
+  }
   read(node, "hdr", data.pass_hdr, {{"skip", false}, {"pass", true}});
   read(node, "stills", data.stills,
        {{"skip", StillUse::skip}, {"still", StillUse::still}, {"motion", StillUse::motion}});
@@ -327,21 +322,6 @@ NetworkConfig read_network(const ConfigNode& node, bool has_start, std::int64_t&
   return network;
 }
 
-/// Refuses a degradation file that states another scale, and fits the crop to whole LQ pixels.
-void apply_scale(const ConfigNode& root, TrainConfig& config) {
-  config.data.width -= config.data.width % config.scale;
-  config.data.height -= config.data.height % config.scale;
-  const std::string& name = config.degradation;
-  if (name == "stage1" || name == "stage2" || name == "bicubic") return;
-  const std::int64_t scale =
-      ConfigNode::load(name).child("degradation").integer("scale", config.scale);
-  if (scale == config.scale) return;
-  root.fail("degradation",
-            fmt::format("{} has scale {}, but the model is x{}: remove its key scale{}", name,
-                        scale, config.scale,
-                        config.network && config.start.empty() ? ", or set network.scale" : ""));
-}
-
 void find_best_metric_weights(const ConfigNode& root, TrainConfig& config, Missing& missing) {
   BestConfig& best = config.best;
   if (best.metric != BestMetric::psnr && config.data.validation.empty()) {
@@ -425,26 +405,6 @@ void read_variants(const ConfigNode& root, TrainConfig& config, Missing& missing
 fs::path find_config(const fs::path& name) {
   const fs::path shipped = fs::exists(name) ? fs::path() : config::find_shipped_config(name);
   return shipped.empty() ? name : shipped;
-}
-
-/// The model that training begins from, and what makes it.
-MissingFile missing_start(const TrainConfig& config) {
-  const std::string start = config.start.string();
-  const std::string use = "start: the initial model";
-  if (config.start.filename() == "model") {  // of an earlier run; those that ship write runs/NAME
-    const fs::path run = config.start.parent_path().lexically_relative("runs");
-    const fs::path name = run.string() + ".yaml";
-    const bool ships = fs::exists(find_config(name));
-    return {config.start, use, ships ? "oasis-train --config " + name.string() : ""};
-  }
-  if (config.network) return {config.start, use};
-  if (config.parts == TrainedParts::dit) {
-    return {config.start, use, "oasis-convert wan " + start, kWanEntries};
-  }
-  if (config.parts == TrainedParts::decoder) {
-    return {config.start, use, "oasis-convert student --model runs/stage2/model " + start};
-  }
-  return {config.start, use, "oasis-convert init " + start};
 }
 
 }  // namespace

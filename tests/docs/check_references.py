@@ -90,8 +90,6 @@ class References(unittest.TestCase):
         documented = Page(ROOT / "docs/configuration.md").table_names(1)
         sections = {key.partition(".")[0] for key in documented if "." in key}
         read = keys_read_by(ROOT / "src/train/train_config.cpp", sections)
-        read |= {f"data.{name}_{part}" for name in ("train", "validation") for part in ("lq", "list")}  # composed names
-        read.remove("scale")  # of a degradation file
         self.assertEqual(read, documented)
 
     def test_degradation_keys_are_documented(self) -> None:
