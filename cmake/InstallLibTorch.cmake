@@ -58,6 +58,8 @@ else()
   set(optional EXCLUDE_FROM_ALL)
   string(APPEND system_names "|stdc[+][+]|gcc_s")
 endif()
+# Without this, newer CMake warns of every library whose RPATH is not normalised, as those of conda-forge are not.
+install(CODE "if(POLICY CMP0207)\n  cmake_policy(SET CMP0207 NEW)\nendif()" ALL_COMPONENTS)
 install(RUNTIME_DEPENDENCY_SET oasis_programs DESTINATION lib/oasis COMPONENT system ${optional}
         PRE_EXCLUDE_REGEXES ${bundled} "^(ld-linux|lib(${system_names})[.])" ${search_folders})
 
