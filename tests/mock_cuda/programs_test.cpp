@@ -80,6 +80,8 @@ TEST_F(Programs, WanUsesEveryKernelThatIsMeantForIt) {
   expect_launched(outcome, {"modulated_norm_kernel", "norm_rope_kernel", "window_forward_kernel",
                             "gated_residual_kernel", "gelu_kernel", "norm_silu_kernel",
                             "biased_residual_kernel"});
+  // The prompt's narrow GELU takes the kernel even if those of the blocks do not.
+  EXPECT_EQ(outcome.launches("GeluCUDAKernelImpl"), 0);
 }
 
 TEST_F(Programs, AMaskedHeadTakesTheSameLaunchesOnAnyGrid) {
