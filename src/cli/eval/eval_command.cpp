@@ -38,7 +38,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kAbout =
+constexpr const char* kEvalAbout =
     R"(Evaluates upscaled videos with the metrics of video super-resolution papers.
 
   oasis-eval out.mp4 original.mp4
@@ -53,7 +53,7 @@ constexpr const char* kAbout =
       Compare b and c with a, clip by clip.
 )";
 
-constexpr const char* kExamples = R"(More examples:
+constexpr const char* kEvalExamples = R"(More examples:
   oasis-eval --output up.mp4 --reference gt.mp4 --metrics psnr_rgb,ssim_y \
       --protocol dove
       Compute two metrics for one video, as DOVE's scripts do.
@@ -135,7 +135,7 @@ bool parse(int argc, char** argv, Options& options) {
   std::string metrics, frames, device, precision, protocol, color_fix = "none";
   std::vector<std::string> changes;  // of the protocol
   bool weights_help = false, download = false, unchecked = false;
-  CLI::App app(kAbout, "oasis-eval");
+  CLI::App app(kEvalAbout, "oasis-eval");
   const auto add_change = [&](const char* option, const char* key, const char* what) {
     return app.add_option_function<std::string>(
         option,
@@ -240,7 +240,7 @@ bool parse(int argc, char** argv, Options& options) {
   add_threads_option(app, evaluation.threads);
   add_verbosity_options(app);
   app.set_version_flag("--version", "oasis-eval " + version());
-  app.footer(kExamples);
+  app.footer(kEvalExamples);
   if (!parse_command_line(app, "oasis-eval", argc, argv)) return false;
   if (weights_help) {
     fmt::print("{}", eval::weights_help());
