@@ -119,13 +119,13 @@ OASIS_DEVICE float centre(float (&values)[kSide]) {
   return mean;
 }
 
-struct PatchPlace {
+struct PatchIndex {
   int pair, row, column;
   bool stores;  ///< one lane of each patch
 };
 
 /// Lanes beyond the last patch repeat it, since they take part in the shuffles.
-OASIS_DEVICE PatchPlace own_patch(const Level& level) {
+OASIS_DEVICE PatchIndex own_patch(const Level& level) {
   const Index3 block = block_index();
   const int count = level.rows * level.columns;
   const int wanted = block.x * kPatchesPerBlock + thread_index() / kSide;
@@ -137,11 +137,11 @@ OASIS_DEVICE PatchPlace own_patch(const Level& level) {
 /// A lane's column of a patch, in registers.
 class Patch {
  public:
-  OASIS_DEVICE Patch(const Level& level, const PatchPlace& place)
-      : here_(level.here.of_pair(place.pair)),
-        there_(level.there.of_pair(place.pair)),
-        top_(kStride * place.row),
-        x_(kStride * place.column + thread_index() % kSide) {
+  OASIS_DEVICE Patch(const Level& level, const PatchIndex& site)
+      : here_(level.here.of_pair(site.pair)),
+        there_(level.there.of_pair(site.pair)),
+        top_(kStride * site.row),
+        x_(kStride * site.column + thread_index() % kSide) {
     OASIS_UNROLL for (int i = 0; i < kSide; ++i) pixels_[i] = here_.at(top_ + i, x_);
   }
 
@@ -204,57 +204,55 @@ OASIS_DEVICE Motion upscaled(const float* flow, int scale, int height, int width
   return {factor * pixel.of(flow, 2 * pair), factor * pixel.of(flow, 2 * pair + 1)};
 }
 
-OASIS_DEVICE Motion start_of(const Level& level, const PatchPlace& place) {
+OASIS_DEVICE Motion start_of(const Level& level, const PatchIndex& site) {
   if (level.coarser_flow == nullptr) return {0, 0};
-  return upscaled(level.coarser_flow, 2, level.here.height / 2, level.here.width / 2, place.pair,
-                  kStride * place.row + kSide / 2, kStride * place.column + kSide / 2);
+  return upscaled(level.coarser_flow, 2, level.here.height / 2, level.here.width / 2, site.pair,
+                  kStride * site.row + kSide / 2, kStride * site.column + kSide / 2);
 }
 
 /// The patch `rows` down and `columns` to the right, by at most one; the grid wraps around.
-OASIS_DEVICE PatchPlace beside(const Level& level, const PatchPlace& place, int rows, int columns) {
-  return {place.pair, (place.row + rows + level.rows) % level.rows,
-          (place.column + columns + level.columns) % level.columns, false};
+OASIS_DEVICE PatchIndex beside(const Level& level, const PatchIndex& site, int rows, int columns) {
+  return {site.pair, (site.row + rows + level.rows) % level.rows,
+          (site.column + columns + level.columns) % level.columns, false};
 }
 
 /// Two rounds along an axis: each patch adopts the motion of the next one if that fits it better,
 /// and then likewise that of the one before. Repeating the first round of the patch before spares a
 /// launch.
 OASIS_DEVICE Motion exchanged(const Level& level, const Motion* motions, const Patch& patch,
-                              const PatchPlace& place, int rows, int columns) {
-  const auto motion_of = [&](const PatchPlace& p) {
+                              const PatchIndex& site, int rows, int columns) {
+  const auto motion_of = [&](const PatchIndex& p) {
     return motions[level.patch_index(p.pair, p.row, p.column)];
   };
-  const PatchPlace before = beside(level, place, -rows, -columns);
-  const Motion own = motion_of(place);
+  const PatchIndex before = beside(level, site, -rows, -columns);
+  const Motion own = motion_of(site);
   const Motion offered = Patch(level, before).better_of(motion_of(before), own);
-  return patch.better_of(patch.better_of(own, motion_of(beside(level, place, rows, columns))),
+  return patch.better_of(patch.better_of(own, motion_of(beside(level, site, rows, columns))),
                          offered);
 }
 
 OASIS_KERNEL(kPatchThreads) void descend_kernel(Level level) {
-  const PatchPlace place = own_patch(level);
-  const Motion motion = Patch(level, place).descend(start_of(level, place));
-  if (place.stores)
-    level.descended[level.patch_index(place.pair, place.row, place.column)] = motion;
+  const PatchIndex site = own_patch(level);
+  const Motion motion = Patch(level, site).descend(start_of(level, site));
+  if (site.stores) level.descended[level.patch_index(site.pair, site.row, site.column)] = motion;
 }
 
 OASIS_KERNEL(kPatchThreads) void exchange_kernel(Level level) {
-  const PatchPlace place = own_patch(level);
-  const Motion motion = exchanged(level, level.descended, Patch(level, place), place, 1, 0);
-  if (place.stores)
-    level.exchanged[level.patch_index(place.pair, place.row, place.column)] = motion;
+  const PatchIndex site = own_patch(level);
+  const Motion motion = exchanged(level, level.descended, Patch(level, site), site, 1, 0);
+  if (site.stores) level.exchanged[level.patch_index(site.pair, site.row, site.column)] = motion;
 }
 
 /// The exchange between columns and the other half of the steps. A patch that ends up further than
 /// its side from its start is lost, and goes back there.
 OASIS_KERNEL(kPatchThreads) void settle_kernel(Level level) {
-  const PatchPlace place = own_patch(level);
-  const Patch patch(level, place);
-  const Motion found = patch.descend(exchanged(level, level.exchanged, patch, place, 0, 1));
-  const Motion start = start_of(level, place);
+  const PatchIndex site = own_patch(level);
+  const Patch patch(level, site);
+  const Motion found = patch.descend(exchanged(level, level.exchanged, patch, site, 0, 1));
+  const Motion start = start_of(level, site);
   const float dx = found.x - start.x, dy = found.y - start.y;
   const Match match = patch.match(dx * dx + dy * dy > kArea ? start : found);
-  if (place.stores) level.matches[level.patch_index(place.pair, place.row, place.column)] = match;
+  if (site.stores) level.matches[level.patch_index(site.pair, site.row, site.column)] = match;
 }
 
 OASIS_DEVICE void store_motion(float* flow, int height, int width, const Pixel& p,

@@ -16,7 +16,7 @@
 #include "oasis/core/device.h"
 #include "oasis/core/version.h"
 #ifdef OASIS_WITH_MEDIA
-#include "bench/media/film.h"
+#include "bench/media/video.h"
 #endif
 
 namespace oasis::cli {
@@ -34,7 +34,7 @@ constexpr const char* kExamples = R"(Examples:
       Time a stage 1 step: 8 samples of 17 frames of 640x320.
   oasis-bench degrade --stage 2 --threads 4 --input clip.mp4
       Time the stage 2 degradation pipeline on a clip of your own.
-  oasis-bench film small.mp4 --frames 0:150 --model realesr-animevideov3
+  oasis-bench video small.mp4 --frames 0:150 --model realesr-animevideov3
       Show the CPU time of decoding, inference and encoding, and the idle time.
 
 Exit status: 0 success, 1 failure, 2 usage error, 3 unreadable model or input,
@@ -313,7 +313,8 @@ int run(int argc, char** argv) {
       &add_train_step_command);
 #ifdef OASIS_WITH_MEDIA
   add("degrade", "Time each operator of the degradation pipeline", &add_degrade_command);
-  add("film", "Measure the CPU time of each stage of upscaling a video", &add_film_command);
+  add("video", "Measure the CPU time of each stage of upscaling a video", &add_film_command);
+  app.get_subcommand("video")->alias("film");
 #endif
   if (!parse_command_line(app, "oasis-bench", argc, argv)) return 0;
   install_interrupt_handlers();

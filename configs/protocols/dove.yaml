@@ -25,7 +25,7 @@ clipiqa:
 
 dover:
   antialias: true          # as in torchvision 0.17 and later
-  places: drawn            # patch and frame sampling: drawn (random) or centre (deterministic)
+  sampling: drawn          # of patches and frames: drawn (random) or centre (deterministic)
   seed: 0
   repeats: 1               # random samplings to average
 

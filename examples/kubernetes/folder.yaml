@@ -35,14 +35,14 @@ spec:
         - name: oasis-infer
           image: registry.example/oasis:latest
           # The shard index comes from JOB_COMPLETION_INDEX; the 8 must equal `completions`.
-          command: [oasis-infer, /films/clips, /films/large, --shard, auto/8, --resume, --model, realesrgan-x4plus]
+          command: [oasis-infer, /videos/clips, /videos/large, --shard, auto/8, --resume, --model, realesrgan-x4plus]
           resources:
             requests: {cpu: "8", memory: 16Gi}
             # The number of threads follows the CPU limit, not the request. For a GPU, add nvidia.com/gpu: 1.
             limits: {cpu: "8", memory: 16Gi}
           volumeMounts:
-            - {name: films, mountPath: /films}
+            - {name: videos, mountPath: /videos}
       volumes:
-        - name: films
+        - name: videos
           persistentVolumeClaim:
-            claimName: films
+            claimName: videos

@@ -4,7 +4,7 @@
 #   sbatch folder.sbatch clips/ large/ --model realesrgan-x4plus
 #
 # After a failure the same command makes what is missing. Partition, account, GPU and the number of
-# shares are set here or on the command line of sbatch; the time is to suit the longest film.
+# shares are set here or on the command line of sbatch; the time is to suit the longest video.
 # To retry only shards 3 and 7 of eight:
 #
 #   SHARDS=8 sbatch --array=3,7 folder.sbatch clips/ large/ --model realesrgan-x4plus

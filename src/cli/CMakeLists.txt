@@ -13,9 +13,9 @@ endfunction()
 
 oasis_command(eval oasis_eval oasis_convert)
 oasis_command(infer oasis_jobs)
-oasis_command(like oasis_cli_infer oasis_teach)
+oasis_command(like oasis_cli_infer oasis_distill)
 oasis_command(route oasis_routing oasis_catalogue)
-oasis_command(train oasis_teach oasis_convert)
+oasis_command(train oasis_distill oasis_convert)
 
 # What other programs link.
 add_library(oasis_cli INTERFACE)

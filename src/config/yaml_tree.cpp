@@ -69,8 +69,8 @@ class YamlWriter {
 }  // namespace
 
 void YamlOrigin::fail(const std::string& message) const {
-  const std::string place = line > 0 ? fmt::format("{}:{}", *source, line) : *source;
-  throw Error(ExitCode::usage, fmt::format("{}: {}", place, message));
+  const std::string position = line > 0 ? fmt::format("{}:{}", *source, line) : *source;
+  throw Error(ExitCode::usage, fmt::format("{}: {}", position, message));
 }
 
 const YamlEntry* YamlMapping::find(const std::string& key) const {

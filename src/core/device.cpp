@@ -12,7 +12,7 @@
 #include <cstdlib>
 #include <mutex>
 
-#include "core/card.h"
+#include "core/gpu_generation.h"
 #include "core/cuda_runtime.h"
 #include "core/gpu_inventory.h"
 #include "core/threads.h"

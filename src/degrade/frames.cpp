@@ -4,7 +4,7 @@
 #include <cmath>
 #include <opencv2/imgproc.hpp>
 
-#include "media/image/picture_bytes.h"
+#include "media/image/image_bytes.h"
 
 namespace oasis::degrade {
 

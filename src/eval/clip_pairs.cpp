@@ -9,7 +9,7 @@
 
 #include "data/media/clip_search.h"
 #include "data/media/name_marks.h"
-#include "media/image/picture_folder.h"
+#include "media/image/photo_folder.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 

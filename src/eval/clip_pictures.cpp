@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "media/image/picture_bytes.h"
+#include "media/image/image_bytes.h"
 #include "oasis/core/error.h"
 #include "report/page.h"
 

@@ -39,26 +39,26 @@ bool is_whole(const Numbers& numbers) {
 }
 
 // The places of a side's frames that have a partner of their number, and of those that have none.
-struct Places {
+struct MatchIndices {
   Numbers common, lonely;
 };
 
 // `shift`: what the others count ahead; `range` counts from the first number of either side.
-Places places_of(const Numbers& own, const Numbers& others, std::int64_t shift,
-                 const media::FrameRange& range) {
+MatchIndices indices_of(const Numbers& own, const Numbers& others, std::int64_t shift,
+                        const media::FrameRange& range) {
   const std::int64_t first = std::min(own.front() + shift, others.front());
-  Places places;
+  MatchIndices indices;
   for (std::size_t i = 0; i < own.size(); ++i) {
     const std::int64_t number = own[i] + shift, time = number - first;
     if (time < range.first_frame || time >= range.end_frame) continue;
     const bool both = std::binary_search(others.begin(), others.end(), number);
-    (both ? places.common : places.lonely).push_back(static_cast<std::int64_t>(i));
+    (both ? indices.common : indices.lonely).push_back(static_cast<std::int64_t>(i));
   }
-  return places;
+  return indices;
 }
 
 std::size_t common_count(const Numbers& output, const Numbers& reference) {
-  return places_of(output, reference, 0, {}).common.size();
+  return indices_of(output, reference, 0, {}).common.size();
 }
 
 // What the reference's count is ahead of the output's, where both have one beginning and one end.
@@ -134,8 +134,8 @@ FrameMatch match_frames(const ClipPair& pair, const StreamOptions& reading) {
   if (reference.images.empty()) number_video(reference, output.numbers, reading);
   if (output.numbers.empty() || reference.numbers.empty()) return match_in_order(pair, reading);
   const std::int64_t shift = shift_between(output.numbers, reference.numbers);
-  const Places ours = places_of(output.numbers, reference.numbers, shift, reading.frames);
-  const Places theirs = places_of(reference.numbers, output.numbers, -shift, reading.frames);
+  const MatchIndices ours = indices_of(output.numbers, reference.numbers, shift, reading.frames);
+  const MatchIndices theirs = indices_of(reference.numbers, output.numbers, -shift, reading.frames);
   if (ours.common.empty()) return match_in_order(pair, reading);
 
   FrameMatch match{static_cast<std::int64_t>(ours.common.size()), ours.common, theirs.common, ""};

@@ -14,14 +14,14 @@ namespace oasis::flow {
 namespace {
 
 #ifdef OASIS_WITH_MEDIA
-/// The flows from pictures `[N, 1, H, W]` to others by OpenCV, on the CPU.
+/// The flows from images `[N, 1, H, W]` to others by OpenCV, on the CPU.
 at::Tensor opencv_search(const at::Tensor& here, const at::Tensor& there, bool fine) {
-  // OpenCV's threads each search a part of the picture, which changes what is found at its edges.
+  // OpenCV's threads each search a part of the image, which changes what is found at its edges.
   cv::setNumThreads(1);
   const auto rows = static_cast<int>(here.size(2)), cols = static_cast<int>(here.size(3));
   const at::Tensor from = here.to(at::kByte).contiguous(), to = there.to(at::kByte).contiguous();
   at::Tensor flows = at::empty({here.size(0), rows, cols, 2}, at::kFloat);
-  const auto picture = [&](const at::Tensor& all, std::int64_t i) {
+  const auto image = [&](const at::Tensor& all, std::int64_t i) {
     return cv::Mat(rows, cols, CV_8UC1, all.mutable_data_ptr<std::uint8_t>() + i * rows * cols);
   };
   at::parallel_for(0, here.size(0), 1, [&](std::int64_t begin, std::int64_t end) {
@@ -34,7 +34,7 @@ at::Tensor opencv_search(const at::Tensor& here, const at::Tensor& there, bool f
     }
     for (std::int64_t i = begin; i < end; ++i) {
       cv::Mat field;  // a new one: what is in it would be taken for a first guess
-      dis->calc(picture(from, i), picture(to, i), field);
+      dis->calc(image(from, i), image(to, i), field);
       field.copyTo(
           cv::Mat(rows, cols, CV_32FC2, flows.mutable_data_ptr<float>() + 2 * i * rows * cols));
     }

@@ -33,8 +33,8 @@ Span grown(const Span& span, std::int64_t margin, std::int64_t size) {
 }
 
 /// Means of cells, `[1, C, h, w]` -> `[1, C, rows, columns]`.
-at::Tensor means_of_cells(const at::Tensor& picture) {
-  return at::avg_pool2d(picture, kCell, kCell, 0, /*ceil_mode=*/true);
+at::Tensor means_of_cells(const at::Tensor& image) {
+  return at::avg_pool2d(image, kCell, kCell, 0, /*ceil_mode=*/true);
 }
 
 /// Means of 3x3 pixels with zeros beyond the edges, in a fraction of the time of `avg_pool2d`.
@@ -79,9 +79,9 @@ at::Tensor changed_cells(const at::Tensor& change, const at::Tensor& means,
 /// each with a margin, are smaller than it.
 void cover(const cv::Mat& cells, const cv::Rect& part, int margin, std::vector<cv::Rect>& found) {
   const auto box_of = [&cells](const cv::Rect& rect) {
-    std::vector<cv::Point> places;  // of a mask OpenCV 4.6 misses columns
-    cv::findNonZero(cells(rect), places);
-    return cv::boundingRect(places) + rect.tl();
+    std::vector<cv::Point> positions;  // of a mask OpenCV 4.6 misses columns
+    cv::findNonZero(cells(rect), positions);
+    return cv::boundingRect(positions) + rect.tl();
   };
   const auto cost = [margin](const cv::Rect& box) {
     return box.empty() ? 0 : (box.width + 2 * margin) * (box.height + 2 * margin);

@@ -14,9 +14,9 @@ struct Area {
   Span rows, cols;
 
   std::int64_t pixels() const { return rows.count * cols.count; }
-  /// Of a picture `[..., h, w]` that is `scale` times as large as the frame.
-  at::Tensor of(const at::Tensor& picture, std::int64_t scale = 1) const {
-    return picture.narrow(-2, scale * rows.first, scale * rows.count)
+  /// Of an image `[..., h, w]` that is `scale` times as large as the frame.
+  at::Tensor of(const at::Tensor& image, std::int64_t scale = 1) const {
+    return image.narrow(-2, scale * rows.first, scale * rows.count)
         .narrow(-1, scale * cols.first, scale * cols.count);
   }
   /// With `margin` more pixels on each side, as far as a frame of this size goes.
@@ -29,7 +29,7 @@ struct Changes {
   at::Tensor light;  ///< `[3, h, w]`: how much brighter all else is; undefined if nobody can see it
 };
 
-/// Finds what of a film's frames has to be made anew, for models that see each by itself.
+/// Finds what of a video's frames has to be made anew, for models that see each by itself.
 ///
 /// A static area may become brighter or darker by up to 8 of 255 code values. Apart from that it
 /// may differ only as the noise measured in the frame does: a pixel by 2.5 code values without

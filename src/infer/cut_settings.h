@@ -5,7 +5,7 @@
 
 namespace oasis::infer {
 
-/// What makes a scene cut in pictures of these colours: PQ shows the same contrast in less of its
+/// What makes a scene cut in images of these colours: PQ shows the same contrast in less of its
 /// range.
 inline media::SceneCutSettings cut_settings(const media::ColorInfo& color) {
   constexpr double pq_contrast = 0.6;

@@ -27,38 +27,37 @@ double paleness(const media::ColorInfo& color) {
 }
 
 /// What the smallest component lacks to the largest one, as a share of that, `[1, h, w]`.
-at::Tensor purity(const at::Tensor& picture, const at::Tensor& largest) {
-  return (largest - picture.amin(0, /*keepdim=*/true)).div_(largest.clamp_min(kDarkest));
+at::Tensor purity(const at::Tensor& image, const at::Tensor& largest) {
+  return (largest - image.amin(0, /*keepdim=*/true)).div_(largest.clamp_min(kDarkest));
 }
 
 /// Multiplies the distances of the components from the largest one.
-at::Tensor spread(const at::Tensor& picture, const at::Tensor& largest, const at::Tensor& factor) {
-  return (picture - largest).mul_(factor).add_(largest);
+at::Tensor spread(const at::Tensor& image, const at::Tensor& largest, const at::Tensor& factor) {
+  return (image - largest).mul_(factor).add_(largest);
 }
 
 }  // namespace
 
 at::Tensor to_ordinary(const at::Tensor& signal, const media::ColorInfo& color) {
-  at::Tensor picture = signal;
+  at::Tensor image = signal;
   if (color.transfer == kPq) {
     const at::Tensor from = signal - kMiddle;
-    picture = (from * kContrast).div_(bend(from).mul_(from).add_(1)).add_(kShown);
+    image = (from * kContrast).div_(bend(from).mul_(from).add_(1)).add_(kShown);
   }
   const double pale = paleness(color);
-  if (pale == 0) return picture;
-  const at::Tensor largest = picture.amax(0, /*keepdim=*/true);
-  const at::Tensor factor =
-      purity(picture, largest).mul_(pale).add_(1).reciprocal_().mul_(1 + pale);
-  return spread(picture, largest, factor);
+  if (pale == 0) return image;
+  const at::Tensor largest = image.amax(0, /*keepdim=*/true);
+  const at::Tensor factor = purity(image, largest).mul_(pale).add_(1).reciprocal_().mul_(1 + pale);
+  return spread(image, largest, factor);
 }
 
-at::Tensor from_ordinary(const at::Tensor& picture, const media::ColorInfo& color) {
-  at::Tensor signal = picture;
+at::Tensor from_ordinary(const at::Tensor& image, const media::ColorInfo& color) {
+  at::Tensor signal = image;
   const double pale = paleness(color);
   if (pale != 0) {
-    const at::Tensor largest = picture.amax(0, /*keepdim=*/true);
-    const at::Tensor factor = purity(picture, largest).mul_(-pale).add_(1 + pale).reciprocal_();
-    signal = spread(picture, largest, factor);
+    const at::Tensor largest = image.amax(0, /*keepdim=*/true);
+    const at::Tensor factor = purity(image, largest).mul_(-pale).add_(1 + pale).reciprocal_();
+    signal = spread(image, largest, factor);
   }
   if (color.transfer != kPq) return signal;
   const at::Tensor from = signal - kShown;
@@ -67,8 +66,8 @@ at::Tensor from_ordinary(const at::Tensor& picture, const media::ColorInfo& colo
 
 media::Frame as_ordinary(media::Frame frame, const media::ColorInfo& color) {
   if (!color.is_hdr()) return frame;
-  const at::Tensor picture = at::from_blob(frame.rgb.data(), {3, frame.height, frame.width});
-  picture.copy_(to_ordinary(picture.clamp(0, 1), color));
+  const at::Tensor image = at::from_blob(frame.rgb.data(), {3, frame.height, frame.width});
+  image.copy_(to_ordinary(image.clamp(0, 1), color));
   return frame;
 }
 

@@ -23,7 +23,7 @@ namespace oasis::infer {
 at::Tensor to_ordinary(const at::Tensor& signal, const media::ColorInfo& color);
 
 /// The inverse.
-at::Tensor from_ordinary(const at::Tensor& picture, const media::ColorInfo& color);
+at::Tensor from_ordinary(const at::Tensor& image, const media::ColorInfo& color);
 
 /// The same for a frame that is looked at on the host; one that is not HDR stays as it is.
 media::Frame as_ordinary(media::Frame frame, const media::ColorInfo& color);

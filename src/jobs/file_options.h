@@ -20,11 +20,11 @@ struct DistillationJob;
 /// Of an image sequence without `--fps`, as in `media::ReaderOptions`.
 inline constexpr media::Rational kDefaultFrameRate{25, 1};
 
-/// What a run does that is one of several, on one film.
-struct FilmShare {
+/// What a run does that is one of several, on one video.
+struct VideoShard {
   int plan = 0;       ///< nothing yet: divide it into this many parts
   int part = 0;       ///< this part, from 1
-  bool join = false;  ///< the film, of its finished parts
+  bool join = false;  ///< the video, of its finished parts
 
   bool is_whole() const { return plan == 0 && part == 0 && !join; }
 };
@@ -47,7 +47,7 @@ struct FileOptions {
   int threads = 0;                                   ///< 0: one per processor
   media::ReaderOptions reading;
   media::FrameRange range;
-  /// Whether a folder's pictures are photos, each by itself, or a film's frames; none: by what they
+  /// Whether a folder's images are photos, each by itself, or a video's frames; none: by what they
   /// look like, see `media::are_photos`.
   std::optional<bool> photos;
   infer::SceneSettings scene;
@@ -59,7 +59,7 @@ struct FileOptions {
   media::WriterOptions writing;
   std::optional<int> encoder_threads;  ///< see `resolve_encoder_threads`
   Shard shard;                         ///< of many files, the ones to make
-  FilmShare film;                      ///< of one film; needs `resume`
+  VideoShard video_shard;              ///< of one video; needs `resume`
   bool resume = false;  ///< keep finished parts, and go on from them if they are there
 
   FileOptions() {

@@ -11,32 +11,33 @@
 namespace oasis::jobs {
 
 double duration_of(const LearningPlan& plan, const LearningSpeeds& speeds) {
-  return static_cast<double>(plan.places) * speeds.place +
-         static_cast<double>(plan.steps) * speeds.step + speeds.film;
+  return static_cast<double>(plan.patches) * speeds.patch +
+         static_cast<double>(plan.steps) * speeds.step + speeds.video;
 }
 
 LearningPlan plan_learning(const LearningSpeeds& speeds, std::optional<double> within,
                            double taken) {
-  constexpr double least_places = kLeastPlaces, most_places = 1000, least_steps = 200,
+  constexpr double min_patches = kMinPatches, max_patches = 1000, least_steps = 200,
                    most_steps = 12000;
-  constexpr double teaching_share = 1.0 / 3;  // of the time before the film
+  constexpr double teaching_share = 1.0 / 3;  // of the time before the video
   LearningPlan plan;
   plan.teacher_itself =
-      speeds.film_by_teacher <= (within ? *within - taken : duration_of(plan, speeds));
+      speeds.video_by_teacher <= (within ? *within - taken : duration_of(plan, speeds));
   if (plan.teacher_itself || !within) return plan;
-  const double room = *within - taken - speeds.film;
-  const double least = least_places * speeds.place + least_steps * speeds.step;
-  if (room < least) {
+  const double available = *within - taken - speeds.video;
+  const double least = min_patches * speeds.patch + least_steps * speeds.step;
+  if (available < least) {
     throw Error(ExitCode::usage,
                 fmt::format("--within: {} is too short: this video takes {} with a small network, "
                             "which needs at least {} of training; allow {:.0f}min or more",
-                            format_duration(*within), format_duration(speeds.film),
-                            format_duration(least), std::ceil((*within - room + least) / 60)));
+                            format_duration(*within), format_duration(speeds.video),
+                            format_duration(least), std::ceil((*within - available + least) / 60)));
   }
-  const double places = std::clamp(teaching_share * room / speeds.place, least_places, most_places);
-  plan.places = static_cast<std::size_t>(places);
+  const double patches =
+      std::clamp(teaching_share * available / speeds.patch, min_patches, max_patches);
+  plan.patches = static_cast<std::size_t>(patches);
   plan.steps = static_cast<std::int64_t>(
-      std::clamp((room - places * speeds.place) / speeds.step, least_steps, most_steps));
+      std::clamp((available - patches * speeds.patch) / speeds.step, least_steps, most_steps));
   return plan;
 }
 

@@ -15,8 +15,8 @@
 #include "core/progress.h"
 #include "jobs/frame_format.h"
 #include "jobs/learning_plan.h"
+#include "jobs/model_choice/speed_trial.h"
 #include "jobs/plan/job_plan.h"
-#include "jobs/speed_trial.h"
 #include "media/decode/spread_frames.h"
 #include "media/image/image_io.h"
 #include "media/stream_address.h"
@@ -33,8 +33,8 @@ using Clip = std::vector<media::Frame>;
 
 constexpr int kMoments = 3;
 constexpr int kClipFrames = 12;
-constexpr Size kView{240, 136};          // source pixels in the middle of the picture
-constexpr double kMovingSeconds = 30;    // that a model may take for moving pictures
+constexpr Size kView{240, 136};          // source pixels in the middle of the image
+constexpr double kMovingSeconds = 30;    // that a model may take for moving images
 constexpr double kPreparingSeconds = 3;  // that a first frame may take, so that a second tells more
 constexpr int kJpegQuality = 92;
 
@@ -97,19 +97,19 @@ nlohmann::ordered_json addresses_of(const Clip& clip, const fs::path& folder) {
   return addresses;
 }
 
-/// A film's moments by one model.
+/// A video's moments by one model.
 class ModelView {
  public:
-  ModelView(const FileOptions& options, const std::string& name, const media::VideoInfo& film)
+  ModelView(const FileOptions& options, const std::string& name, const media::VideoInfo& video)
       : models_(open_models(find_models(name, takes_denoise(name) ? options.denoise : std::nullopt),
                             loading_of(options))),
         scene_(scene_of(options, scale())),
         scenes_(on_scenes(models_, scene_, {.frames = kClipFrames, .quiet = true})),
         settings_(settle_frames(options.frames, scene_, models_)),
-        source_{film.width, film.height} {
-    settings_.color = film.color;
-    settings_.to_sdr = film.color.is_hdr();
-    const auto output = requested_output(source_, options.size, film.sample_aspect.value());
+        source_{video.width, video.height} {
+    settings_.color = video.color;
+    settings_.to_sdr = video.color.is_hdr();
+    const auto output = requested_output(source_, options.size, video.sample_aspect.value());
     input_ = output ? network_input(source_, *output, options.size, scale()) : source_;
   }
 
@@ -154,7 +154,7 @@ class ModelView {
 
 /// Says of each model how long `--like` would take with it, if that is less.
 void estimate_learning(nlohmann::ordered_json& models, double part_pixels, double parts) {
-  constexpr double place = 224 * 224, step = 4 * 64 * 64;  // source pixels
+  constexpr double patch = 224 * 224, step = 4 * 64 * 64;  // source pixels
   constexpr double learning = 12;                          // times what it takes to enlarge them
   const auto student = std::find_if(models.begin(), models.end(), [](const auto& model) {
     return model["name"] == "oasis-student";
@@ -163,7 +163,7 @@ void estimate_learning(nlohmann::ordered_json& models, double part_pixels, doubl
   const double by_student = student->at("seconds").template get<double>();
   for (auto& model : models) {
     const double by_teacher = model["seconds"];
-    const LearningSpeeds speeds{by_teacher / parts * place / part_pixels,
+    const LearningSpeeds speeds{by_teacher / parts * patch / part_pixels,
                                 learning * by_student / parts * step / part_pixels, by_student,
                                 by_teacher};
     const LearningPlan plan = plan_learning(speeds, {});
@@ -194,7 +194,7 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
   const fs::path page = page_for(options);
   set_threads(options.threads);
   const auto reader = media::VideoReader::open(options.input, options.reading);
-  const media::VideoInfo& film = reader->info();
+  const media::VideoInfo& video = reader->info();
   std::vector<Clip> moments =
       media::spread_clips(options.input, kMoments, kClipFrames, options.reading);
   if (moments.empty()) moments.push_back({media::RangedReader(*reader, {}).first()});
@@ -202,8 +202,8 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
     std::transform(moment.begin(), moment.end(), moment.begin(), middle_of);
   }
   const media::Frame& part = moments.front().front();
-  const double fraction = static_cast<double>(part.plane_size()) / film.width / film.height;
-  const auto frames = static_cast<double>(film.frame_count);
+  const double fraction = static_cast<double>(part.plane_size()) / video.width / video.height;
+  const auto frames = static_cast<double>(video.frame_count);
 
   const auto catalogue = catalogue::Catalogue::load();
   const auto names = models_here(catalogue, options.model);
@@ -215,7 +215,7 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
   for (const std::string& name : names) {
     progress.note(name);
     try {
-      ModelView model(options, name, film);
+      ModelView model(options, name, video);
       // The first time prepares the weights.
       Clip first = model.enlarge({moments.front().front()});
       if (model.frame_seconds() < kPreparingSeconds) {
@@ -223,15 +223,15 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
       }
       const bool moves = model.frame_seconds() * kClipFrames * static_cast<double>(moments.size()) <
                          kMovingSeconds;
-      auto pictures = nlohmann::ordered_json::array();
+      auto images = nlohmann::ordered_json::array();
       for (const Clip& moment : moments) {
-        const bool done = !moves && pictures.empty();
-        pictures.push_back(addresses_of(
+        const bool done = !moves && images.empty();
+        images.push_back(addresses_of(
             done ? first : model.enlarge(moves ? moment : Clip{moment.front()}), scratch.path()));
       }
       models.push_back({{"name", name},
                         {"seconds", model.whole_frame_seconds(fraction) * frames},
-                        {"pictures", std::move(pictures)}});
+                        {"pictures", std::move(images)}});
       if (options.denoise && takes_denoise(name)) {
         models.back()["options"] =
             std::vector<std::string>{"--denoise", fmt::format("{}", *options.denoise)};
@@ -248,7 +248,7 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
   report::write_page({{"film", options.input.string()},
                       {"upscaled", suggested_output(options)},
                       {"options", arguments},
-                      {"fps", film.frame_rate.value()},
+                      {"fps", video.frame_rate.value()},
                       {"width", width},
                       {"models", std::move(models)},
                       {"elsewhere", models_elsewhere(catalogue)}},

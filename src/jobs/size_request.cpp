@@ -45,11 +45,11 @@ std::optional<Size> requested_size(Size source, const SizeRequest& request, doub
                 require_even(request.size->height, "--size")};
   }
   if (request.fit) {
-    const auto room_width = static_cast<double>(require_even(request.fit->width, "--fit"));
-    const auto room_height = static_cast<double>(require_even(request.fit->height, "--fit"));
+    const auto fit_width = static_cast<double>(require_even(request.fit->width, "--fit"));
+    const auto fit_height = static_cast<double>(require_even(request.fit->height, "--fit"));
     const double shape = width * pixel_aspect / height;
-    return Size{nearest_even(std::min(room_width, room_height * shape)),
-                nearest_even(std::min(room_height, room_width / shape))};
+    return Size{nearest_even(std::min(fit_width, fit_height * shape)),
+                nearest_even(std::min(fit_height, fit_width / shape))};
   }
   if (request.short_side) {
     const auto side = static_cast<double>(require_even(*request.short_side, "--short-side"));

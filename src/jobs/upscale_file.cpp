@@ -16,7 +16,7 @@
 #include "infer/resources.h"
 #include "jobs/batch/file_plan.h"
 #include "jobs/batch/find_inputs.h"
-#include "jobs/photo_maker.h"
+#include "jobs/photos/photo_maker.h"
 #include "jobs/resume/journal.h"
 #include "jobs/upscale_video.h"
 #include "media/file_kind.h"
@@ -213,8 +213,8 @@ class FileRun {
     const auto read = [&] { return media::read_photo(job.input).picture; };
     Size source = job.source;
     if (source == Size{}) {
-      const media::Frame picture = read();
-      source = {picture.width, picture.height};
+      const media::Frame image = read();
+      source = {image.width, image.height};
     }
     return automatic_model(options_, loading_, source, requested_output(source, options_.size), 1,
                            read, shared_);
@@ -365,7 +365,7 @@ FileReport upscale_files(const FileOptions& options, const FoundInputs& found) {
 
 FileReport upscale_file(const FileOptions& options) {
   const FoundInputs found = find_inputs(options);
-  if (found.kind != Kind::video && !options.film.is_whole()) {
+  if (found.kind != Kind::video && !options.video_shard.is_whole()) {
     throw Error(
         ExitCode::usage,
         fmt::format(

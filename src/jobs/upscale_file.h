@@ -41,7 +41,7 @@ struct FileReport {
   std::vector<std::string> warnings = {};
   std::vector<FileResult> files = {};  ///< of a run of photos or of several files
   bool several = false;                ///< files of any kind, not photos alone
-  int parts = 0;                       ///< that a film was planned as
+  int parts = 0;                       ///< that a video was planned as
 
   /// What the program's exit status says of it.
   ExitCode exit_code() const;

@@ -17,8 +17,8 @@
 #include "jobs/frame_format.h"
 #include "jobs/plan/encoder_threads.h"
 #include "jobs/plan/plan_fields.h"
-#include "jobs/resume/film_parts.h"
 #include "jobs/resume/journal.h"
+#include "jobs/resume/video_parts.h"
 #include "jobs/separate_frames.h"
 #include "media/encode/output_codec.h"
 #include "media/encode/size_limits.h"
@@ -41,12 +41,13 @@ media::WriterOptions claim_output(const FileOptions& options) {
   }
   fs::path target = options.output;
   if (options.resume) writing.parts = Journal::folder_of(options.output);
-  if ((options.film.part > 0 || options.film.join) && !Journal::is_in(writing.parts)) {
+  if ((options.video_shard.part > 0 || options.video_shard.join) &&
+      !Journal::is_in(writing.parts)) {
     throw Error(ExitCode::usage,
                 fmt::format("{} is not planned yet: run --plan N first", options.output.string()));
   }
-  if (options.film.part > 0) {  // of which several are made at the same time
-    writing.parts = part_folder(writing.parts, options.film.part);
+  if (options.video_shard.part > 0) {  // of which several are made at the same time
+    writing.parts = part_folder(writing.parts, options.video_shard.part);
     fs::create_directories(writing.parts);
     target = writing.parts / ("video" + options.output.extension().string());
   }
@@ -92,17 +93,17 @@ std::optional<Journal> open_journal(const FileOptions& options, const PlannedVid
     return std::nullopt;
   }
   Journal::Record record = journal_record(options, video.plan);
-  record.settled[kFilmParts] = plan_film(options, video);
+  record.settled[kVideoParts] = plan_video_parts(options, video);
   return Journal(folder, record.work, record.settled);
 }
 
 std::unique_ptr<media::VideoWriter> open_writer(const FileOptions& options, const JobPlan& plan,
-                                                const FilmSpan& span,
+                                                const PartSpan& span,
                                                 std::optional<Journal>& journal) {
   media::WriterOptions writing = plan.writing;
   writing.first_frame = span.first;
-  for (int part = 1; options.film.part > 0 && part <= span.parts; ++part) {
-    if (part == options.film.part) continue;
+  for (int part = 1; options.video_shard.part > 0 && part <= span.parts; ++part) {
+    if (part == options.video_shard.part) continue;
     writing.peer_parts.push_back(part_folder(Journal::folder_of(options.output), part));
   }
   const Size size = plan.frames.output;
@@ -116,11 +117,11 @@ std::unique_ptr<media::VideoWriter> open_writer(const FileOptions& options, cons
   }
 }
 
-void log_start(const FilmShare& film, const std::optional<Journal>& journal, const FilmSpan& span,
-               std::int64_t first) {
-  if (film.part > 0) {
-    log::info("part {}: frames {} to {}, starting at {}", film.part, span.first, span.end - 1,
-              first);
+void log_start(const VideoShard& video_shard, const std::optional<Journal>& journal,
+               const PartSpan& span, std::int64_t first) {
+  if (video_shard.part > 0) {
+    log::info("part {}: frames {} to {}, starting at {}", video_shard.part, span.first,
+              span.end - 1, first);
   } else if (journal && journal->continues()) {
     log::info("resuming after {} finished frames", first);
   } else if (journal) {
@@ -230,7 +231,7 @@ infer::UpscaleReport run_frames(infer::SceneModel& model, const PlannedVideo& vi
     throw;
   }
   const auto start = std::chrono::steady_clock::now();
-  end == FilmSpan{}.end ? writer.finish() : writer.finish_parts();
+  end == PartSpan{}.end ? writer.finish() : writer.finish_parts();
   const double finishing = seconds_since(start);
   run.times.write += finishing;
   run.times.wall += finishing;
@@ -247,8 +248,8 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
   const JobPlan& plan = video.plan;
   const std::string size_warning = announce_size(options.output, plan);
   auto journal = open_journal(options, video);
-  const FilmSpan span = journal ? frames_to_make(options, *journal) : FilmSpan{};
-  if (options.film.plan > 0) {
+  const PartSpan span = journal ? frames_to_make(options, *journal) : PartSpan{};
+  if (options.video_shard.plan > 0) {
     FileReport planned;
     planned.input = options.input;
     planned.output = options.output;
@@ -258,9 +259,9 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
   }
   const auto writer = open_writer(options, plan, span, journal);
   const std::int64_t first = span.first + writer->frames_kept();
-  log_start(options.film, journal, span, first);
+  log_start(options.video_shard, journal, span, first);
   FileReport report = announce_plan(options, video, writer->codec());
-  if (options.film.join) {
+  if (options.video_shard.join) {
     report.run.skipped = writer->frames_kept();
     report.run.output = plan.frames.output;
     writer->finish();
@@ -269,7 +270,7 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
                             first, span.end, shared.share_done);
     report.run.skipped -= span.first;  // which are other parts
   }
-  if (options.film.part > 0) {
+  if (options.video_shard.part > 0) {
     if (first + report.run.frames < span.end) {
       throw Error(ExitCode::unreadable_input,
                   fmt::format("{} ends earlier than when it was planned", report.input));

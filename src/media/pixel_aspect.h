@@ -4,7 +4,7 @@
 
 namespace oasis::media {
 
-/// The pixel aspect with which a picture of another size has the input's shape on a screen: the
+/// The pixel aspect with which an image of another size has the input's shape on a screen: the
 /// input's own, or square, where that is right to a pixel.
 Rational pixel_aspect(const VideoInfo& input, int width, int height);
 

@@ -51,7 +51,7 @@ std::string void_element(const std::string& text) {
 std::string bare_text(const std::string& text) { return text; }
 
 /// What a mark is written as, and the end that a file has behind it.
-struct Place {
+struct MarkFormat {
   std::string (*wrap)(const std::string& text);
   std::string_view end;
 };
@@ -65,7 +65,7 @@ void lengthen_segment(std::fstream& file, const std::string& head, std::uintmax_
   file.seekp(static_cast<std::streamoff>(length)) << '\x01' << big_endian(inside, 7);
 }
 
-Place place_in(const fs::path& file) {
+MarkFormat mark_format_of(const fs::path& file) {
   if (is_complete_png(file)) return {png_text, kPngEnd};
   const std::string begin = first_bytes(file, 8);
   if (begin.find("ftyp") == 4) return {free_box, {}};
@@ -90,16 +90,16 @@ bool is_complete_png(const fs::path& path) { return last_bytes(path, kPngEnd.siz
 void mark_result(const fs::path& result, const std::string& work) {
   const fs::path path = marked_file(result);
   const std::uintmax_t size = fs::file_size(path);
-  const Place place = place_in(path);
+  const MarkFormat mark_format = mark_format_of(path);
   const auto marked = [&](std::uintmax_t length) {
-    return place.wrap(fmt::format("{}{} {:0{}}", kMark, work, length, kLengthDigits));
+    return mark_format.wrap(fmt::format("{}{} {:0{}}", kMark, work, length, kLengthDigits));
   };
   const std::string head = first_bytes(path, 128);
   std::fstream file(path, std::ios::binary | std::ios::in | std::ios::out);
-  file.seekp(static_cast<std::streamoff>(size - place.end.size()));
+  file.seekp(static_cast<std::streamoff>(size - mark_format.end.size()));
   const std::uintmax_t length = size + marked(0).size();
-  file << marked(length) << place.end;
-  if (place.wrap == void_element) lengthen_segment(file, head, length);
+  file << marked(length) << mark_format.end;
+  if (mark_format.wrap == void_element) lengthen_segment(file, head, length);
   file.flush();
   if (!file) throw Error(fmt::format("cannot write {}; is the disk full?", path.string()));
 }

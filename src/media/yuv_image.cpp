@@ -21,16 +21,16 @@ AVPixelFormat pixel_format_of(const YuvLayout& layout) {
 
 }  // namespace
 
-std::optional<YuvLayout> yuv_layout_of(const AVFrame& picture) {
+std::optional<YuvLayout> yuv_layout_of(const AVFrame& frame) {
   constexpr int shortest_side = 32;
-  const int format = picture.format == AV_PIX_FMT_YUVJ420P ? AV_PIX_FMT_YUV420P : picture.format;
+  const int format = frame.format == AV_PIX_FMT_YUVJ420P ? AV_PIX_FMT_YUV420P : frame.format;
   const YuvLayout layout{
-      .width = picture.width,
-      .height = picture.height,
+      .width = frame.width,
+      .height = frame.height,
       .depth = format == AV_PIX_FMT_YUV420P10 || format == AV_PIX_FMT_P010 ? 10 : 8,
-      .matrix = picture.colorspace,
-      .full_range = picture.color_range == AVCOL_RANGE_JPEG,
-      .chroma_location = picture.chroma_location,
+      .matrix = frame.colorspace,
+      .full_range = frame.color_range == AVCOL_RANGE_JPEG,
+      .chroma_location = frame.chroma_location,
       .semi_planar = format == AV_PIX_FMT_NV12 || format == AV_PIX_FMT_P010};
   if (format != pixel_format_of(layout) || !luma_weights(layout.matrix) ||
       std::min(layout.width, layout.height) < shortest_side) {
@@ -39,10 +39,10 @@ std::optional<YuvLayout> yuv_layout_of(const AVFrame& picture) {
   return layout;
 }
 
-std::optional<YuvImage> yuv_image_of(const AVFrame& picture) {
-  const auto layout = yuv_layout_of(picture);
+std::optional<YuvImage> yuv_image_of(const AVFrame& frame) {
+  const auto layout = yuv_layout_of(frame);
   if (!layout) return std::nullopt;
-  FrameHandle reference(av_frame_clone(&picture));
+  FrameHandle reference(av_frame_clone(&frame));
   if (!reference) throw std::bad_alloc();
   YuvImage image{*layout};
   std::copy_n(reference->data, image.planes.size(), image.planes.begin());
@@ -73,21 +73,21 @@ YuvImage packed_image(const YuvLayout& layout, const void* packed,
           std::move(owner)};
 }
 
-void lend_planes(const YuvImage& image, AVFrame& picture) {
+void lend_planes(const YuvImage& image, AVFrame& frame) {
   using Owner = std::shared_ptr<const void>;
   for (std::size_t i = 0; i < image.planes.size(); ++i) {
-    picture.data[i] = const_cast<std::uint8_t*>(image.planes[i]);
-    picture.linesize[i] = image.strides[i];
+    frame.data[i] = const_cast<std::uint8_t*>(image.planes[i]);
+    frame.linesize[i] = image.strides[i];
   }
-  picture.format = pixel_format_of(image.layout);
-  picture.width = image.layout.width;
-  picture.height = image.layout.height;
+  frame.format = pixel_format_of(image.layout);
+  frame.width = image.layout.width;
+  frame.height = image.layout.height;
   auto* const owner = new Owner(image.owner);
-  picture.buf[0] = av_buffer_create(
-      picture.data[0], static_cast<std::size_t>(image.layout.bytes() + kYuvPadding),
+  frame.buf[0] = av_buffer_create(
+      frame.data[0], static_cast<std::size_t>(image.layout.bytes() + kYuvPadding),
       [](void* held, std::uint8_t*) { delete static_cast<Owner*>(held); }, owner,
       AV_BUFFER_FLAG_READONLY);
-  if (picture.buf[0] != nullptr) return;
+  if (frame.buf[0] != nullptr) return;
   delete owner;
   throw std::bad_alloc();
 }

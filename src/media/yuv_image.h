@@ -45,12 +45,12 @@ struct YuvImage {
   std::shared_ptr<const void> owner = {};
 };
 
-/// The layout of a picture with complete colour tags. None for other pixel formats and matrices,
-/// and below 32 pixels a side: such pictures are converted by `ColorConverter`.
-std::optional<YuvLayout> yuv_layout_of(const AVFrame& picture);
+/// The layout of a frame with complete colour tags. None for other pixel formats and matrices,
+/// and below 32 pixels a side: such frames are converted by `ColorConverter`.
+std::optional<YuvLayout> yuv_layout_of(const AVFrame& frame);
 
-/// A reference to the planes of `picture`, if it has a `yuv_layout_of`.
-std::optional<YuvImage> yuv_image_of(const AVFrame& picture);
+/// A reference to the planes of `frame`, if it has a `yuv_layout_of`.
+std::optional<YuvImage> yuv_image_of(const AVFrame& frame);
 
 /// Copies the planes to `layout.bytes()` bytes, one after another and without padding.
 void pack_planes(const YuvImage& image, void* packed);
@@ -59,8 +59,8 @@ void pack_planes(const YuvImage& image, void* packed);
 YuvImage packed_image(const YuvLayout& layout, const void* packed,
                       std::shared_ptr<const void> owner);
 
-/// Makes the empty `picture` a read-only reference to a `packed_image`, which must be followed by
+/// Makes the empty `frame` a read-only reference to a `packed_image`, which must be followed by
 /// `kYuvPadding` bytes. The image's memory lives until FFmpeg drops its last reference.
-void lend_planes(const YuvImage& image, AVFrame& picture);
+void lend_planes(const YuvImage& image, AVFrame& frame);
 
 }  // namespace oasis::media

@@ -15,7 +15,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/extensions.h"
-#include "train/run/disk_room.h"
+#include "train/run/disk_space.h"
 #include "train/run/failure_of.h"
 
 namespace oasis::train {

@@ -27,13 +27,14 @@ double in_gb(std::int64_t bytes) { return static_cast<double>(bytes) / 1e9; }
 
 /// The offloaded state, the prefetched samples, and the copies from which rank 0 writes a model.
 std::int64_t host_need(std::int64_t trained, const TrainConfig& config, bool offload,
-                       const TrainingRoom& room) {
+                       const TrainingRoom& budget) {
   const DataConfig& data = config.data;
   const std::int64_t sample = 16 * data.frames * data.height * data.width;
-  const std::int64_t state = offload ? optimizer_bytes(trained, config, room.world) : 0;
+  const std::int64_t state = offload ? optimizer_bytes(trained, config, budget.world) : 0;
   const std::int64_t sets = config.optimizer.ema_decay ? 2 : 1;
-  const std::int64_t gathered = offload && room.world == 1 ? 0 : 4 * sets * trained;
-  return room.local_ranks * (state + (data.ahead + data.threads) * sample) + gathered + 2 * trained;
+  const std::int64_t gathered = offload && budget.world == 1 ? 0 : 4 * sets * trained;
+  return budget.local_ranks * (state + (data.ahead + data.threads) * sample) + gathered +
+         2 * trained;
 }
 
 /// What a plan adds to a step.
@@ -92,7 +93,7 @@ std::vector<std::vector<SettingChange>> memory_savings(const TrainConfig& config
   return ways;
 }
 
-TrainingRoom room_of_this_rank(c10::Device device, int world) {
+TrainingRoom budget_of_this_rank(c10::Device device, int world) {
   c10::DeviceAllocator* allocator = at::getDeviceAllocator(device.type());
   allocator->emptyCache();
   const auto [free, total] =
@@ -104,35 +105,35 @@ TrainingRoom room_of_this_rank(c10::Device device, int world) {
 
 /// The least of all ranks, so that they choose the same plan. No rank returns, and allocates,
 /// before all have measured.
-TrainingRoom room_of_all_ranks(c10::Device device, Comm& comm) {
-  TrainingRoom room = room_of_this_rank(device, comm.world());
-  room.vram = std::ranges::min(comm.all_gather(room.vram));
-  room.host = std::ranges::min(comm.all_gather(room.host));
-  return room;
+TrainingRoom budget_of_all_ranks(c10::Device device, Comm& comm) {
+  TrainingRoom budget = budget_of_this_rank(device, comm.world());
+  budget.vram = std::ranges::min(comm.all_gather(budget.vram));
+  budget.host = std::ranges::min(comm.all_gather(budget.host));
+  return budget;
 }
 
-std::string plan_shortage(const TrainingPlan& plan, const TrainingRoom& room) {
-  if (plan.vram > room.vram) {
+std::string plan_shortage(const TrainingPlan& plan, const TrainingRoom& budget) {
+  if (plan.vram > budget.vram) {
     return fmt::format("training needs about {:.1f} GB of VRAM, but {:.1f} GB are usable",
-                       in_gb(plan.vram), in_gb(std::max<std::int64_t>(room.vram, 0)));
+                       in_gb(plan.vram), in_gb(std::max<std::int64_t>(budget.vram, 0)));
   }
   return fmt::format(
       "training with the optimizer state in host RAM needs about {:.1f} GB there, but {:.1f} GB "
       "are available",
-      in_gb(plan.host), in_gb(room.host));
+      in_gb(plan.host), in_gb(budget.host));
 }
 
 bool fixes_plan(const TrainConfig& config) {
   return config.recompute != Recompute::automatic && config.offload != Offload::automatic;
 }
 
-TrainingPlan fitting_plan(const TrainConfig& config, const TrainingRoom& room) {
+TrainingPlan fitting_plan(const TrainConfig& config, const TrainingRoom& budget) {
   const auto about = model::read_model_description(config.start);
-  const TrainingPlan plan = fastest_plan(about, config, room);
-  if (plan.fits(room) || fixes_plan(config)) return plan;
-  const std::string settings = settings_that_fit(about, config, room);
+  const TrainingPlan plan = fastest_plan(about, config, budget);
+  if (plan.fits(budget) || fixes_plan(config)) return plan;
+  const std::string settings = settings_that_fit(about, config, budget);
   throw Error(ExitCode::out_of_memory,
-              fmt::format("{}: {}", plan_shortage(plan, room),
+              fmt::format("{}: {}", plan_shortage(plan, budget),
                           settings.empty() ? "no setting makes this model fit; free some memory or "
                                              "use a larger GPU"
                                            : "it would fit with " + settings));
@@ -145,14 +146,14 @@ TrainingPlan plan_for_cpu(const TrainConfig& config) {
   return plan;
 }
 
-const char* place_of_state(const TrainingPlan& plan) {
+const char* state_location(const TrainingPlan& plan) {
   return plan.offload ? "in host RAM" : "on the GPU";
 }
 
 }  // namespace
 
 TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfig& config,
-                          const TrainingRoom& room) {
+                          const TrainingRoom& budget) {
   const DataConfig& data = config.data;
   const model::StageMacs macs =
       model::stage_macs(about, model::latent_of(data.frames, data.height / 4, data.width / 4));
@@ -167,39 +168,39 @@ TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfi
       fixed.recompute = recompute;
       const bool in_host = offload == Offload::on;
       // LoRA's base weights: merged in float32 when saving, and pinned by each rank if offloaded.
-      const std::int64_t lora = counts.adapted * (4 + (in_host ? 3 * room.local_ranks : 0));
-      plans.push_back({recompute, in_host, plan_memory(about, fixed, room.world).reserved(),
-                       host_need(counts.trained, config, in_host, room) + lora});
+      const std::int64_t lora = counts.adapted * (4 + (in_host ? 3 * budget.local_ranks : 0));
+      plans.push_back({recompute, in_host, plan_memory(about, fixed, budget.world).reserved(),
+                       host_need(counts.trained, config, in_host, budget) + lora});
     }
   }
   return std::ranges::min(plans, {}, [&](const TrainingPlan& plan) {
-    return plan.fits(room) ? std::pair(0, added_seconds(plan, macs, counts, config, room.world))
-                           : std::pair(1, in_gb(plan.vram));
+    return plan.fits(budget) ? std::pair(0, added_seconds(plan, macs, counts, config, budget.world))
+                             : std::pair(1, in_gb(plan.vram));
   });
 }
 
 TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& config,
-                          const TrainingRoom& room) {
+                          const TrainingRoom& budget) {
   const std::int64_t count = element_count(trained), gradients = 4 * count;
-  const std::int64_t state = optimizer_bytes(count, config, room.world);
+  const std::int64_t state = optimizer_bytes(count, config, budget.world);
   const TrainingPlan resident{Recompute::off, false, gradients + state,
-                              host_need(count, config, false, room)};
+                              host_need(count, config, false, budget)};
   const TrainingPlan offloaded{Recompute::off, true, gradients,
-                               host_need(count, config, true, room)};
+                               host_need(count, config, true, budget)};
   if (config.offload != Offload::automatic) {
     return config.offload == Offload::on ? offloaded : resident;
   }
-  const bool crowded = 2 * state > room.vram - gradients;
-  return !resident.fits(room) || (crowded && offloaded.fits(room)) ? offloaded : resident;
+  const bool crowded = 2 * state > budget.vram - gradients;
+  return !resident.fits(budget) || (crowded && offloaded.fits(budget)) ? offloaded : resident;
 }
 
 std::string settings_that_fit(const model::ModelDescription& about, const TrainConfig& config,
-                              const TrainingRoom& room) {
+                              const TrainingRoom& budget) {
   // Applies the mildest degree that fits, or else the strongest.
   const auto try_way = [&](const std::vector<SettingChange>& way, TrainConfig& changed) {
     for (const SettingChange& change : way) {
       change.apply(changed);
-      if (fastest_plan(about, changed, room).fits(room)) return std::pair(true, change.text);
+      if (fastest_plan(about, changed, budget).fits(budget)) return std::pair(true, change.text);
     }
     return std::pair(false, way.back().text);
   };
@@ -223,17 +224,17 @@ std::string settings_that_fit(const model::ModelDescription& about, const TrainC
 
 TrainingPlan plan_training(const TrainConfig& config, c10::Device device, Comm& comm) {
   if (device.is_cpu()) return plan_for_cpu(config);
-  const TrainingRoom room = room_of_all_ranks(device, comm);
-  const TrainingPlan plan = fitting_plan(config, room);
+  const TrainingRoom budget = budget_of_all_ranks(device, comm);
+  const TrainingPlan plan = fitting_plan(config, budget);
   if (comm.rank() != 0) return plan;
   log::info(
       "memory plan: gradient checkpointing {}, optimizer state {}; about {:.1f} of {:.1f} GB of "
       "usable VRAM, {:.1f} GB of host RAM",
-      to_string(plan.recompute), place_of_state(plan), in_gb(plan.vram), in_gb(room.vram),
+      to_string(plan.recompute), state_location(plan), in_gb(plan.vram), in_gb(budget.vram),
       in_gb(plan.host));
-  if (!plan.fits(room)) {
+  if (!plan.fits(budget)) {
     log::warn("{}; starting anyway, because train.recompute and train.offload are both set",
-              plan_shortage(plan, room));
+              plan_shortage(plan, budget));
   }
   return plan;
 }
@@ -241,12 +242,12 @@ TrainingPlan plan_training(const TrainConfig& config, c10::Device device, Comm& 
 TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& config,
                            c10::Device device, Comm& comm) {
   if (device.is_cpu()) return plan_for_cpu(config);
-  const TrainingRoom room = room_of_all_ranks(device, comm);
-  const TrainingPlan plan = fastest_plan(trained, config, room);
-  if (!plan.fits(room)) {
+  const TrainingRoom budget = budget_of_all_ranks(device, comm);
+  const TrainingPlan plan = fastest_plan(trained, config, budget);
+  if (!plan.fits(budget)) {
     throw Error(
         ExitCode::out_of_memory,
-        fmt::format("{}, even before the model's activations: {}", plan_shortage(plan, room),
+        fmt::format("{}, even before the model's activations: {}", plan_shortage(plan, budget),
                     config.offload == Offload::automatic
                         ? "train fewer parameters, or free some memory"
                         : "try --set train.offload=auto"));
@@ -255,12 +256,12 @@ TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& 
   log::info(
       "memory plan: optimizer state {}; {:.1f} of {:.1f} GB of usable VRAM plus the model's "
       "activations, {:.1f} GB of host RAM",
-      place_of_state(plan), in_gb(plan.vram), in_gb(room.vram), in_gb(plan.host));
+      state_location(plan), in_gb(plan.vram), in_gb(budget.vram), in_gb(plan.host));
   return plan;
 }
 
 void require_training_room(const TrainConfig& config, c10::Device device, int world) {
-  if (!device.is_cpu()) fitting_plan(config, room_of_this_rank(device, world));
+  if (!device.is_cpu()) fitting_plan(config, budget_of_this_rank(device, world));
 }
 
 }  // namespace oasis::train

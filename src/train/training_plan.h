@@ -35,23 +35,23 @@ struct TrainingPlan {
   std::int64_t host = 0;                 ///< per machine, while a model is saved
 
   /// Host RAM rules out offloading only: the other plans need it briefly, and can swap.
-  bool fits(const TrainingRoom& room) const {
-    return vram <= room.vram && (!offload || room.host == 0 || host <= room.host);
+  bool fits(const TrainingRoom& budget) const {
+    return vram <= budget.vram && (!offload || budget.host == 0 || host <= budget.host);
   }
 };
 
 /// The fastest plan for OASIS that `config` allows and that fits; if none does, the smallest.
 TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfig& config,
-                          const TrainingRoom& room);
+                          const TrainingRoom& budget);
 
 /// The same for any other model, which is already on the GPU. Its activations are unknown, so the
 /// optimizer state is offloaded if it would take more than half of the VRAM that is left for them.
 TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& config,
-                          const TrainingRoom& room);
+                          const TrainingRoom& budget);
 
 /// `--set` options with which an OASIS run fits, as alternatives; empty if there are none.
 std::string settings_that_fit(const model::ModelDescription& about, const TrainConfig& config,
-                              const TrainingRoom& room);
+                              const TrainingRoom& budget);
 
 /// `fastest_plan` for the memory that is free now, before `config.start` is loaded; rank 0 logs it.
 /// On the CPU `automatic` means off. `oasis::Error` (out_of_memory) if it does not fit, unless the

@@ -12,7 +12,7 @@
 #include <limits>
 #include <sstream>
 
-#include "core/card.h"
+#include "core/gpu_generation.h"
 #include "core/duration.h"
 #include "core/interrupt.h"
 #include "core/memory.h"

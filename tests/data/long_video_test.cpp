@@ -61,7 +61,7 @@ TEST_F(LongVideos, TheIndexKeepsTheirKeyFrames) {
   EXPECT_EQ(again.key_frames.back().pts, clip.key_frames.back().pts);
 }
 
-// An index of an earlier version has no key frames: films are looked at again.
+// An index of an earlier version has no key frames: videos are looked at again.
 TEST_F(LongVideos, AnOlderIndexLearnsOfKeyFrames) {
   indexed("-g 25 -bf 3", kFilm);
   std::string text = test::read_file(at("index.json"));
@@ -104,8 +104,8 @@ TEST_F(LongVideos, WithoutKeyFramesReadingGoesOn) {
   EXPECT_EQ(reader->number(), 320);
 }
 
-// Opening a film takes longer than seeking in it.
-TEST_F(LongVideos, AFilmIsOpenedOnce) {
+// Opening a video takes longer than seeking in it.
+TEST_F(LongVideos, AVideoIsOpenedOnce) {
   const Clip clip = indexed("-g 25 -bf 3", kFilm);
   OpenVideos videos;
   OpenVideos::Reader reader = videos.open_at(clip, 310);

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "infer/image_bands.h"
 #include "infer/memory/planned_scenes.h"
 #include "infer/output_frame.h"
-#include "infer/picture_bands.h"
 #include "model/bicubic_x4.h"
 #include "noise_video.h"
 #include "oasis/core/error.h"
@@ -121,7 +121,7 @@ TEST(ColorFix, WorksForEveryModelInVideosAndImages) {
       EXPECT_NEAR((frame - bicubic[0]).mean().item<double>(), name == "none" ? 0.1 : 0, 0.005);
 
       const auto scenes = make_scene_model(network, scene);
-      PictureBands bands(*scenes, network.rules(), source, {.output = {80, 48}});
+      ImageBands bands(*scenes, network.rules(), source, {.output = {80, 48}});
       EXPECT_LT(largest_gap(bands.next(), frame), 1e-6) << name;
     }
     SceneSettings unknown;

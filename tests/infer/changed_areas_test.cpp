@@ -21,7 +21,7 @@ bool holds(const Area& area, std::int64_t row, std::int64_t column) {
          column < area.cols.end();
 }
 
-/// A smooth picture with a camera's noise of 1.5 code values, another one each time.
+/// A smooth image with a camera's noise of 1.5 code values, another one each time.
 class NoisyScene : public ::testing::Test {
  protected:
   NoisyScene() { torch::manual_seed(4); }

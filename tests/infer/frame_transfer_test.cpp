@@ -21,14 +21,14 @@ namespace oasis::infer {
 namespace {
 
 /// What `ColorConverter` makes of an RGB frame.
-media::FrameHandle converted_picture(const media::Frame& frame, AVPixelFormat format, int matrix,
-                                     bool full_range) {
-  media::FrameHandle picture = media::new_picture(format, frame.width, frame.height);
-  picture->colorspace = static_cast<AVColorSpace>(matrix);
-  picture->color_range = full_range ? AVCOL_RANGE_JPEG : AVCOL_RANGE_MPEG;
-  picture->chroma_location = matrix == 9 ? AVCHROMA_LOC_TOPLEFT : AVCHROMA_LOC_LEFT;
-  media::ColorConverter().to_picture(frame, *picture);
-  return picture;
+media::FrameHandle converted_frame(const media::Frame& frame, AVPixelFormat format, int matrix,
+                                   bool full_range) {
+  media::FrameHandle raster = media::new_picture(format, frame.width, frame.height);
+  raster->colorspace = static_cast<AVColorSpace>(matrix);
+  raster->color_range = full_range ? AVCOL_RANGE_JPEG : AVCOL_RANGE_MPEG;
+  raster->chroma_location = matrix == 9 ? AVCHROMA_LOC_TOPLEFT : AVCHROMA_LOC_LEFT;
+  media::ColorConverter().to_picture(frame, *raster);
+  return raster;
 }
 
 at::Tensor yuv_codes(const std::optional<media::YuvImage>& image) {
@@ -48,11 +48,11 @@ TEST(YuvTransfer, IsWithinOneCodeOfTheHostsConversionOnCpuAndGpu) {
        {AV_PIX_FMT_YUV420P, AV_PIX_FMT_NV12, AV_PIX_FMT_YUV420P10, AV_PIX_FMT_P010}) {
     for (const int matrix : {1, 4, 5, 6, 7, 9}) {
       for (const bool full_range : {false, true}) {
-        const auto picture = converted_picture(frame, format, matrix, full_range);
-        const auto image = media::yuv_image_of(*picture);
+        const auto raster = converted_frame(frame, format, matrix, full_range);
+        const auto image = media::yuv_image_of(*raster);
         if (!image) FAIL();
         media::Frame back;
-        media::ColorConverter().to_frame(*picture, back);
+        media::ColorConverter().to_frame(*raster, back);
         for (const c10::Device device : {c10::Device(at::kCPU), last_device()}) {
           SCOPED_TRACE(testing::Message() << "format " << format << ", matrix " << matrix
                                           << ", full range " << full_range << ", " << device);
@@ -71,7 +71,7 @@ TEST(YuvTransfer, IsWithinOneCodeOfTheHostsConversionOnCpuAndGpu) {
 TEST(YuvTransfer, DuplicatesAreUpscaledOnceAndFormatsMayChange) {
   const auto video = noise_video(2, 40, 32);
   const auto yuv = [&](std::size_t i, int matrix) {
-    auto image = media::yuv_image_of(*converted_picture(video[i], AV_PIX_FMT_YUV420P, 1, false));
+    auto image = media::yuv_image_of(*converted_frame(video[i], AV_PIX_FMT_YUV420P, 1, false));
     if (image) image->layout.matrix = matrix;
     return media::NativeFrame{{}, image};
   };

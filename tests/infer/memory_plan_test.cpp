@@ -37,8 +37,8 @@ struct StatedCostModel final : model::ClipModel {
   std::int64_t per_pixel = 120'000;
 };
 
-MemoryRoom gpu_with(double free_gb, std::int64_t host_gb = 64) {
-  return {MemoryRoom::Kind::gpu, static_cast<std::int64_t>(free_gb * kPlanGB), host_gb * kPlanGB};
+MemoryBudget gpu_with(double free_gb, std::int64_t host_gb = 64) {
+  return {MemoryBudget::Kind::gpu, static_cast<std::int64_t>(free_gb * kPlanGB), host_gb * kPlanGB};
 }
 
 double computed_over_frame(const ModelPlan& plan, Size frame) {
@@ -48,9 +48,9 @@ double computed_over_frame(const ModelPlan& plan, Size frame) {
 
 /// The message with which `request` is refused; empty if it is not.
 std::string refusal_of(model::ClipModel& model, const SceneSettings& settings,
-                       const PlanRequest& request, const MemoryRoom& room) {
+                       const PlanRequest& request, const MemoryBudget& budget) {
   try {
-    plan_memory({&model}, settings, request, room);
+    plan_memory({&model}, settings, request, budget);
     return {};
   } catch (const Error& error) {
     EXPECT_EQ(error.code(), ExitCode::out_of_memory);
@@ -62,13 +62,13 @@ TEST(MemoryPlanner, FitsEveryGpuWithItsMargin) {
   StatedCostModel model;
   for (const Size frame : {Size{176, 144}, Size{720, 576}, Size{1080, 1920}, Size{2560, 1080}}) {
     for (const double free_gb : {4.5, 9.0, 45.0}) {
-      const MemoryRoom room = gpu_with(free_gb, 16);
-      const MemoryPlan plan = plan_memory({&model}, {}, {.frame = frame}, room);
+      const MemoryBudget budget = gpu_with(free_gb, 16);
+      const MemoryPlan plan = plan_memory({&model}, {}, {.frame = frame}, budget);
       const ModelPlan& chosen = plan.models.front();
       SCOPED_TRACE(describe(plan));
       EXPECT_GE(plan.need.device,
                 model.peak_bytes(chosen.chunk, chosen.tile.height, chosen.tile.width));
-      EXPECT_LT(plan.need.device + room.margin(plan.need), room.device);
+      EXPECT_LT(plan.need.device + budget.margin(plan.need), budget.device);
       EXPECT_LE(plan.need.host, 12 * kPlanGB);
     }
   }
@@ -107,7 +107,7 @@ TEST(MemoryPlanner, CountsBothModelsOfAChain) {
   const MemoryPlan alone = plan_memory({&first}, {}, request, gpu_with(7.5));
   EXPECT_LT(frame_bytes(both.models.front().tile), frame_bytes(alone.models.front().tile));
   EXPECT_EQ(both.models.back().chunk, 1);
-  EXPECT_TRUE(both.room.holds(both.need));
+  EXPECT_TRUE(both.budget.holds(both.need));
 }
 
 TEST(MemoryPlanner, AShortVideoNeedsNoRoomForAWholeChunk) {
@@ -123,24 +123,24 @@ TEST(MemoryPlanner, AShortVideoNeedsNoRoomForAWholeChunk) {
 TEST(MemoryPlanner, RefusesWithAdviceThatWorks) {
   StatedCostModel model;
   const PlanRequest request{.frame = {1920, 1080}, .keep_chunk = true};
-  MemoryRoom room = gpu_with(4, 6);
-  std::string message = refusal_of(model, {}, request, room);
+  MemoryBudget budget = gpu_with(4, 6);
+  std::string message = refusal_of(model, {}, request, budget);
   std::smatch found;
   ASSERT_TRUE(std::regex_search(message, found, std::regex(R"(--chunk (\d+) --overlap (\d+))")))
       << message;
   SceneSettings shorter;
   shorter.chunk = std::stoll(found[1]);
   shorter.overlap = std::stoll(found[2]);
-  EXPECT_EQ(refusal_of(model, shorter, request, room), "");
+  EXPECT_EQ(refusal_of(model, shorter, request, budget), "");
   ASSERT_TRUE(std::regex_search(message, found, std::regex(R"(scale=(\d+):(\d+))"))) << message;
   PlanRequest smaller = request;
   smaller.frame = {std::stoll(found[1]), std::stoll(found[2])};
-  EXPECT_EQ(refusal_of(model, {}, smaller, room), "");
+  EXPECT_EQ(refusal_of(model, {}, smaller, budget), "");
   EXPECT_THAT(message, ::testing::Not(HasSubstr("other programs")));
 
-  room = gpu_with(0.5);
-  room.others = 7 * kPlanGB;
-  message = refusal_of(model, {}, request, room);
+  budget = gpu_with(0.5);
+  budget.others = 7 * kPlanGB;
+  message = refusal_of(model, {}, request, budget);
   EXPECT_THAT(message, HasSubstr("close the other programs"));
   EXPECT_THAT(message, ::testing::Not(HasSubstr("--chunk")));
 }

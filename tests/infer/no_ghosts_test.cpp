@@ -146,20 +146,20 @@ TEST_F(NoGhosts, RandomOverlaysOnFootage) {
 }
 
 TEST_F(NoGhosts, ASubtitleReplacesTheLastOne) {
-  const at::Tensor room = 0.6 * footage(1)[0], first = text(36, 1), second = text(36, 1);
+  const at::Tensor available = 0.6 * footage(1)[0], first = text(36, 1), second = text(36, 1);
   expect_faithful(
-      upscaled([&](std::int64_t t) { return painted(room, t < 3 ? first : second, 1); }, 5));
+      upscaled([&](std::int64_t t) { return painted(available, t < 3 ? first : second, 1); }, 5));
 }
 
 TEST_F(NoGhosts, CreditsLeaveTheBackgroundInPlace) {
-  const at::Tensor room = 0.6 * footage(1)[0], credits = text(0, 4);
+  const at::Tensor available = 0.6 * footage(1)[0], credits = text(0, 4);
   expect_faithful(
-      upscaled([&](std::int64_t t) { return painted(room, credits.roll(-2 * t, 1), 1); }, 10));
+      upscaled([&](std::int64_t t) { return painted(available, credits.roll(-2 * t, 1), 1); }, 10));
 }
 
 TEST_F(NoGhosts, RainStaysRain) {
-  const at::Tensor room = 0.6 * footage(1)[0];
-  expect_faithful(upscaled([&](std::int64_t) { return room + 0.2 * particles(15, 8); }, 8));
+  const at::Tensor available = 0.6 * footage(1)[0];
+  expect_faithful(upscaled([&](std::int64_t) { return available + 0.2 * particles(15, 8); }, 8));
 }
 
 TEST_F(NoGhosts, ASlideShowsNothingOfTheLastOne) {

@@ -27,7 +27,7 @@ class EncoderThreads : public media::MediaTest {
     make("in.mkv", "-f lavfi -i testsrc2=size=48x64 -frames:v 6 -pix_fmt yuv420p -c:v ffv1");
   }
 
-  void upscale(const std::string& output, std::optional<int> threads, FilmShare share = {}) const {
+  void upscale(const std::string& output, std::optional<int> threads, VideoShard share = {}) const {
     FileOptions options;
     options.input = at("in.mkv");
     options.output = at(output);
@@ -36,7 +36,7 @@ class EncoderThreads : public media::MediaTest {
     options.threads = 1;
     options.writing.encoder_options = "preset=ultrafast";
     options.encoder_threads = threads;
-    options.film = share;
+    options.video_shard = share;
     options.resume = !share.is_whole();
     upscale_file(options);
   }

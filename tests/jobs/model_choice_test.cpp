@@ -1,4 +1,4 @@
-#include "jobs/model_choice.h"
+#include "jobs/model_choice/model_choice.h"
 
 #include <gtest/gtest.h>
 #include <stdlib.h>

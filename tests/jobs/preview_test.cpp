@@ -48,12 +48,12 @@ class Preview : public ::testing::Test {
   void SetUp() override {
     // Only what ships is here.
     setenv("OASIS_MODELS_DIR", (folder_ / "models").c_str(), 1);
-    test::make_clip(film(), "-f lavfi -i testsrc2=s=64x48:r=25:d=4 -c:v ffv1 -g 25");
-    options_.input = film();
+    test::make_clip(video(), "-f lavfi -i testsrc2=s=64x48:r=25:d=4 -c:v ffv1 -g 25");
+    options_.input = video();
   }
   void TearDown() override { unsetenv("OASIS_MODELS_DIR"); }
 
-  std::filesystem::path film() const { return folder_ / "a film.mkv"; }
+  std::filesystem::path video() const { return folder_ / "a film.mkv"; }
 
   const page_demo::Folder folder_;
   FileOptions options_;

@@ -15,7 +15,7 @@
 #include "../model/tiny_weights.h"
 #include "catalogue/install.h"
 #include "core/files/file_hash.h"
-#include "jobs/model_choice.h"
+#include "jobs/model_choice/model_choice.h"
 #include "jobs/upscale_file.h"
 #include "media/image/image_io.h"
 #include "support/folder_test.h"
@@ -137,11 +137,11 @@ TEST_F(PublishedChoice, AJobKeepsTheModelThatItBeganWith) {
   FileOptions options = job("out.mkv");
   options.size.scale = 2;
   options.resume = true;
-  options.film.plan = 1;
+  options.video_shard.plan = 1;
   options.model = "realesr-animevideov3";  // which earlier releases chose
   upscale_file(options);
   options.model.clear();
-  options.film = {.part = 1};
+  options.video_shard = {.part = 1};
   EXPECT_THAT(upscale_file(options).model, HasSubstr("realesr-animevideov3"));
 }
 

@@ -1,4 +1,4 @@
-#include "jobs/speed_trial.h"
+#include "jobs/model_choice/speed_trial.h"
 
 #include <gtest/gtest.h>
 

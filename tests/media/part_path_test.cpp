@@ -36,7 +36,7 @@ class PartPathTest : public MediaTest {
     return all;
   }
 
-  void picture(const std::string& name, float brightness = 0.5F) const {
+  void image(const std::string& name, float brightness = 0.5F) const {
     Frame frame;
     frame.resize(32, 32);
     std::fill(frame.rgb.begin(), frame.rgb.end(), brightness);
@@ -70,8 +70,8 @@ class PartPathTest : public MediaTest {
 };
 
 TEST_F(PartPathTest, NeverHoldsAnInput) {
-  picture("pictures/000001.png");
-  picture("pictures/more/000002.png");
+  image("pictures/000001.png");
+  image("pictures/more/000002.png");
   fs::create_symlink(at("pictures"), at("link"));
   fs::create_symlink(at("pictures/000001.png"), at("one.png"));
   for (const char* in : {"pictures/000001.png", "pictures/more/000002.png", "pictures/more",
@@ -84,9 +84,9 @@ TEST_F(PartPathTest, NeverHoldsAnInput) {
 }
 
 TEST_F(PartPathTest, LeavesFilesOfOthersAlone) {
-  picture("album/000001.png");
-  picture("album/holiday.png");
-  picture("notes/000001.png");
+  image("album/000001.png");
+  image("album/holiday.png");
+  image("notes/000001.png");
   std::ofstream(at("notes/000002.png")) << "no picture";
   run("ffmpeg -v error -i " + in_ + " " + at("album/%06d.png") + " -y");
   expect_refused(in_, at("album"), "is a folder with other files (");
@@ -99,7 +99,7 @@ TEST_F(PartPathTest, LeavesFilesOfOthersAlone) {
 }
 
 TEST_F(PartPathTest, ReplacesAnEarlierResultWhole) {
-  for (int i = 1; i <= 5; ++i) picture("out/00000" + std::to_string(i) + ".png");
+  for (int i = 1; i <= 5; ++i) image("out/00000" + std::to_string(i) + ".png");
   // As the versions wrote them that signed nothing.
   std::string old = files()["out/000001.png"];
   old.erase(33, 26);
@@ -120,7 +120,7 @@ TEST_F(PartPathTest, FillsTheFolderThatTheUserIsIn) {
   const fs::path before = fs::current_path();
   fs::current_path(at("out"));
   const std::string first = write(in_, ".", false);
-  for (int i = 4; i < 7; ++i) picture("out/00000" + std::to_string(i) + ".png");
+  for (int i = 4; i < 7; ++i) image("out/00000" + std::to_string(i) + ".png");
   const std::string second = write(in_, ".", true);
   fs::current_path(before);
   EXPECT_EQ(first, "");
@@ -131,7 +131,7 @@ TEST_F(PartPathTest, FillsTheFolderThatTheUserIsIn) {
 
 TEST_F(PartPathTest, UnfinishedWorkOfOthersStays) {
   std::ofstream(at("out.mkv.part")) << "a download";
-  picture("frames.part/1.png");
+  image("frames.part/1.png");
   const auto before = files();
   EXPECT_EQ(write(in_, at("out.mkv"), false), "");
   EXPECT_EQ(write(in_, at("frames"), false), "");
@@ -142,7 +142,7 @@ TEST_F(PartPathTest, UnfinishedWorkOfOthersStays) {
 
 TEST_F(PartPathTest, AFullDiskLeavesTheOldResult) {
   std::ofstream(at("out.mkv")) << "precious";
-  picture("frames/000001.png");
+  image("frames/000001.png");
   const auto before = files();
   for (const char* out : {"out.mkv", "frames", "new.mkv", "new"}) {
     const pid_t child = fork();
@@ -160,7 +160,7 @@ TEST_F(PartPathTest, AFullDiskLeavesTheOldResult) {
 }
 
 TEST_F(PartPathTest, AFolderThatCannotBeWrittenToIsToldAtOnce) {
-  picture("closed/frames/000001.png");
+  image("closed/frames/000001.png");
   std::ofstream(at("closed/out.mkv")) << "precious";
   fs::permissions(at("closed"), fs::perms::owner_read | fs::perms::owner_exec |
                                     fs::perms::others_read | fs::perms::others_exec);

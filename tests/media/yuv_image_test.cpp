@@ -57,13 +57,13 @@ TEST_F(YuvFrames, CellMeansAreThoseOfTheRgbFrame) {
         state = state * 1664525 + 1013904223;
         value = static_cast<float>(state >> 8) / (1 << 24);
       }
-      const FrameHandle picture = new_picture(format, noise.width, noise.height);
-      picture->colorspace = static_cast<AVColorSpace>(matrix);
-      picture->color_range = variant % 2 == 0 ? AVCOL_RANGE_JPEG : AVCOL_RANGE_MPEG;
-      picture->chroma_location = static_cast<AVChromaLocation>(variant % 7);
-      ColorConverter().to_picture(noise, *picture);
-      ColorConverter().to_frame(*picture, rgb);
-      const auto image = yuv_image_of(*picture);
+      const FrameHandle av_frame = new_picture(format, noise.width, noise.height);
+      av_frame->colorspace = static_cast<AVColorSpace>(matrix);
+      av_frame->color_range = variant % 2 == 0 ? AVCOL_RANGE_JPEG : AVCOL_RANGE_MPEG;
+      av_frame->chroma_location = static_cast<AVChromaLocation>(variant % 7);
+      ColorConverter().to_picture(noise, *av_frame);
+      ColorConverter().to_frame(*av_frame, rgb);
+      const auto image = yuv_image_of(*av_frame);
       if (!image) FAIL() << "variant " << variant;
       const auto means = cell_means(*image, 32, 18), expected = cell_means(rgb, 32, 18);
       ASSERT_EQ(means.size(), expected.size());
@@ -157,12 +157,12 @@ TEST_F(YuvFrames, LentPlanesAreNotCopiedAndOutliveTheImage) {
   const YuvLayout layout{.width = 32, .height = 32};
   auto bytes = std::make_shared<std::vector<std::uint8_t>>(layout.bytes() + kYuvPadding);
   const std::weak_ptr<const void> buffer = bytes;
-  FrameHandle picture = new_frame();
-  lend_planes(packed_image(layout, bytes->data(), bytes), *picture);
-  FrameHandle in_encoder(av_frame_clone(picture.get()));
+  FrameHandle av_frame = new_frame();
+  lend_planes(packed_image(layout, bytes->data(), bytes), *av_frame);
+  FrameHandle in_encoder(av_frame_clone(av_frame.get()));
   EXPECT_EQ(in_encoder->data[0], bytes->data());
   bytes.reset();
-  picture.reset();
+  av_frame.reset();
   EXPECT_FALSE(buffer.expired());
   in_encoder.reset();
   EXPECT_TRUE(buffer.expired());

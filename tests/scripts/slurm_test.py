@@ -43,7 +43,7 @@ class SlurmExamples(unittest.TestCase):
             ["srun oasis-infer in out --shard auto --resume", "scontrol requeue 70_7"],
         )
         self.assertEqual(
-            calls_when_time_runs_out("film.sbatch", STEP="part", **LAST_TASK),
+            calls_when_time_runs_out("video.sbatch", STEP="part", **LAST_TASK),
             ["srun oasis-infer in out --part 7", "scontrol requeue 70_7"],
         )
 

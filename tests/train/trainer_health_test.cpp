@@ -6,7 +6,7 @@
 #include "file_size_limit.h"
 #include "oasis/core/error.h"
 #include "tiny_training.h"
-#include "train/run/disk_room.h"
+#include "train/run/disk_space.h"
 #include "train/trainer.h"
 
 namespace oasis::train {

@@ -26,8 +26,8 @@ TrainingRoom machine_with(std::int64_t vram_gb, std::int64_t host_gb = 60, int g
   return {TrainingRoom::usable_vram(total - kBillion / 2, total), host_gb * kBillion, gpus, gpus};
 }
 
-TrainingPlan plan_at_full_size(const TrainConfig& config, const TrainingRoom& room) {
-  return fastest_plan(model::wan_1_3b_description(), config, room);
+TrainingPlan plan_at_full_size(const TrainConfig& config, const TrainingRoom& budget) {
+  return fastest_plan(model::wan_1_3b_description(), config, budget);
 }
 
 TEST(TrainingPlan, SavesOnlyAsMuchAsTheGpuNeeds) {
@@ -52,9 +52,9 @@ TEST(TrainingPlan, KeepsWhatTheConfigurationFixes) {
 }
 
 TEST(TrainingPlan, NamesSettingsThatFit) {
-  const auto advice = [](const TrainConfig& config, const TrainingRoom& room) {
-    EXPECT_FALSE(plan_at_full_size(config, room).fits(room));
-    return settings_that_fit(model::wan_1_3b_description(), config, room);
+  const auto advice = [](const TrainConfig& config, const TrainingRoom& budget) {
+    EXPECT_FALSE(plan_at_full_size(config, budget).fits(budget));
+    return settings_that_fit(model::wan_1_3b_description(), config, budget);
   };
   TrainConfig config = papers_recipe();
   EXPECT_TRUE(advice(config, machine_with(16)).starts_with("--set lora.rank=32"));
@@ -70,8 +70,8 @@ TEST(TrainingPlan, NamesSettingsThatFit) {
 
 TEST(TrainingPlan, OffloadsAnotherModelThatWouldCrowdTheGpu) {
   const AdamW::Parameters trained = {{"w", at::empty({kBillion}, at::TensorOptions(at::kMeta))}};
-  const auto plan_on = [&](const TrainingRoom& room) {
-    return fastest_plan(trained, papers_recipe(), room);
+  const auto plan_on = [&](const TrainingRoom& budget) {
+    return fastest_plan(trained, papers_recipe(), budget);
   };
   EXPECT_FALSE(plan_on(machine_with(80)).offload);
   EXPECT_TRUE(plan_on(machine_with(24)).offload);

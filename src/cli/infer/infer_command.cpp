@@ -217,17 +217,17 @@ void add_output_options(CLI::App& app, jobs::FileOptions& options) {
       ->check(CLI::Range(1, 100000));
 }
 
-/// One film on several machines.
-void add_film_options(CLI::App& app, jobs::FileOptions& options) {
+/// One video on several machines.
+void add_part_options(CLI::App& app, jobs::FileOptions& options) {
   app.add_option(
-         "--plan", options.film.plan,
+         "--plan", options.video_shard.plan,
          "Split the video into up to N parts, preferably at scene cuts, for several machines")
       ->check(CLI::Range(1, 10000))
       ->option_text("N");
-  app.add_option("--part", options.film.part, "Process part K of that plan, counted from 1")
+  app.add_option("--part", options.video_shard.part, "Process part K of that plan, counted from 1")
       ->check(CLI::Range(1, 10000))
       ->option_text("K");
-  app.add_flag("--join", options.film.join, "Concatenate the finished parts into OUT");
+  app.add_flag("--join", options.video_shard.join, "Concatenate the finished parts into OUT");
 }
 
 void add_machine_options(CLI::App& app, jobs::FileOptions& options) {
@@ -266,7 +266,7 @@ void add_machine_options(CLI::App& app, jobs::FileOptions& options) {
          "Process shard I of N of a folder, for several machines. Use auto in a Slurm job array "
          "and auto/N in a Kubernetes Indexed Job")
       ->option_text("I/N");
-  add_film_options(app, options);
+  add_part_options(app, options);
   app.add_option("--chunk", options.scene.chunk,
                  "Frames the model processes at a time, of the form 4n+1 (default 33)");
   app.add_option("--overlap", options.scene.overlap,
@@ -380,9 +380,9 @@ int run_infer(int argc, char** argv, const LearnLike& learn_like) {
   }
   if (verify) return static_cast<int>(jobs::verify_files(options));
   keep_freed_memory();
-  options.resume |= !options.film.is_whole();
+  options.resume |= !options.video_shard.is_whole();
   const auto report = jobs::upscale_file(options);
-  if (options.film.plan == 0) jobs::log_report(report);
+  if (options.video_shard.plan == 0) jobs::log_report(report);
   if (app.count("--json") > 0) write_json(jobs::json_report(report), json);
   if (report.damaged) jobs::log_damage(report);
   return static_cast<int>(report.exit_code());

@@ -172,14 +172,15 @@ std::vector<routing::HeadPlace> read_heads(const std::string& text) {
   std::vector<routing::HeadPlace> heads;
   std::istringstream words(text);
   for (std::string word; std::getline(words, word, ',');) {
-    routing::HeadPlace place;
+    routing::HeadPlace position;
     int length = 0;
-    if (std::sscanf(word.c_str(), "%5ld:%5ld%n", &place.layer, &place.head, &length) != 2 ||
-        static_cast<std::size_t>(length) != word.size() || place.layer < 0 || place.head < 0) {
+    if (std::sscanf(word.c_str(), "%5ld:%5ld%n", &position.layer, &position.head, &length) != 2 ||
+        static_cast<std::size_t>(length) != word.size() || position.layer < 0 ||
+        position.head < 0) {
       throw Error(ExitCode::usage,
                   fmt::format("--attention: \"{}\" is not layer:head, for example 0:3", word));
     }
-    heads.push_back(place);
+    heads.push_back(position);
   }
   return heads;
 }

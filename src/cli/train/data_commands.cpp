@@ -8,10 +8,10 @@
 #include <string>
 
 #include "cli/common_options.h"
+#include "distill/teacher.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
-#include "teach/teacher.h"
 #include "train/media/training_samples.h"
 
 namespace oasis::cli {
@@ -97,7 +97,7 @@ int pack_data(const train::TrainConfig& config, const PackOptions& options) {
   if (options.whole) return train::write_whole_clips(options.folder, config, options.clips);
   train::Teacher teacher;
   if (!config.teacher.empty())
-    teacher = teach::open_teacher(config.teacher, parse_device(""), config.scale);
+    teacher = distill::open_teacher(config.teacher, parse_device(""), config.scale);
   train::write_packed(options.folder, config, options.samples, teacher);
   return 0;
 }

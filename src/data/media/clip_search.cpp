@@ -18,7 +18,7 @@
 #include "data/media/dataset_list.h"
 #include "data/media/image_sequence.h"
 #include "media/file_kind.h"
-#include "media/image/picture_folder.h"
+#include "media/image/photo_folder.h"
 
 namespace oasis::data {
 namespace {

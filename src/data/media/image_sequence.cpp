@@ -10,9 +10,9 @@
 #include "core/files/folder_search.h"
 #include "data/media/clip_frames.h"
 #include "media/file_kind.h"
+#include "media/image/image_header.h"
 #include "media/image/image_io.h"
-#include "media/image/picture_folder.h"
-#include "media/image/picture_header.h"
+#include "media/image/photo_folder.h"
 #include "media/image/unrelated_images.h"
 #include "oasis/core/error.h"
 
@@ -111,10 +111,10 @@ std::vector<std::int64_t> frame_numbers(const std::vector<fs::path>& images) {
     names.push_back(numbers_in(image));
     common = std::min(common, names.back().size());
   }
-  for (std::size_t place = 0; place < common; ++place) {
+  for (std::size_t position = 0; position < common; ++position) {
     std::vector<std::int64_t> numbers;
     numbers.reserve(names.size());
-    for (const auto& name : names) numbers.push_back(name[place]);
+    for (const auto& name : names) numbers.push_back(name[position]);
     const auto falls = std::adjacent_find(numbers.begin(), numbers.end(), std::greater_equal<>());
     if (falls == numbers.end() && numbers.front() >= 0) return numbers;
   }

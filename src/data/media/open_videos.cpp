@@ -53,7 +53,7 @@ OpenVideos::Reader OpenVideos::open_at(const Clip& clip, std::int64_t first) {
 
 void OpenVideos::give_back(const Clip& clip, Reader reader) {
   constexpr std::int64_t far = 300;  // frames; opening most files costs less than decoding so many
-  constexpr std::size_t most = 4;    // a decoder of large pictures takes 100 MB and more
+  constexpr std::size_t most = 4;    // a decoder of large images takes 100 MB and more
   const std::int64_t number = reader->number();
   if (clip.frames < kFilmFrames && number - start_before(clip, number) < far) return;
   const std::lock_guard lock(mutex_);

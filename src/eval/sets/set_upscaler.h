@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "eval/sets/test_set.h"
-#include "jobs/model_choice.h"
+#include "jobs/model_choice/model_choice.h"
 #include "oasis/eval/evaluator.h"
 
 namespace oasis::eval {

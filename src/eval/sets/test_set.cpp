@@ -11,7 +11,7 @@
 
 #include "core/files/folder_search.h"
 #include "data/media/dataset.h"
-#include "media/image/picture_folder.h"
+#include "media/image/photo_folder.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 

@@ -92,8 +92,9 @@ OASIS_CLONES void warp_part(const math::Planes& rgb, int y, int first_x, int cou
     const int x = first_x + i, left = x + dx[i], top = y + dy[i];
     // Pixels whose taps lie within the row, and whose vectors lie within the plane.
     const std::int64_t before_end = rgb.values + plane_size - rgb.row(0, top + 3);
-    const std::int64_t room = std::min<std::int64_t>(rgb.width, before_end - kWarpLanes) - 3 - left;
-    if (left < 0 || room <= 0) {
+    const std::int64_t available =
+        std::min<std::int64_t>(rgb.width, before_end - kWarpLanes) - 3 - left;
+    if (left < 0 || available <= 0) {
       const auto at = static_cast<std::size_t>(i++);
       int c = 0;
       for (PartValues& channel : out)
@@ -102,7 +103,7 @@ OASIS_CLONES void warp_part(const math::Planes& rgb, int y, int first_x, int cou
     }
     const auto* last = static_cast<const unsigned char*>(
         std::memchr(ends + i, 1, static_cast<std::size_t>(count - i)));
-    const int end = i + static_cast<int>(std::min<std::int64_t>(room, last + 1 - (ends + i)));
+    const int end = i + static_cast<int>(std::min<std::int64_t>(available, last + 1 - (ends + i)));
     std::array rows = {rgb.row(0, top) + left, rgb.row(0, top + 1) + left,
                        rgb.row(0, top + 2) + left, rgb.row(0, top + 3) + left};
     const std::int64_t to_next = rgb.row(0, top + 4) - rgb.row(0, top + 3);

@@ -58,8 +58,8 @@ bool is_step_down(const ModelPlan& plan, const ModelPlan& failed) {
 class PlanSearch {
  public:
   PlanSearch(const ModelChain& models, const SceneSettings& settings, const PlanRequest& request,
-             const MemoryRoom& room)
-      : models_(models), settings_(settings), request_(request), room_(room) {
+             const MemoryBudget& budget)
+      : models_(models), settings_(settings), request_(request), budget_(budget) {
     for (std::size_t i = 0; i < models.size(); ++i) {
       plans_.push_back(possible_plans(*models[i], settings_in_chain(models, i, settings),
                                       {request.frame, request.frames, request.hdr}));
@@ -68,7 +68,7 @@ class PlanSearch {
 
   /// Least work for the last model, then for the one before it.
   std::optional<MemoryPlan> least_work(const PlanFilter& accepts, const PlanFit& fits) const {
-    std::int64_t tried = MemoryRoom::kUnlimited;
+    std::int64_t tried = MemoryBudget::kUnlimited;
     for (const CostedPlan& last : plans_.back()) {
       if (!accepts(plans_.size() - 1, last)) continue;
       const MemoryNeed alone = need_of(nullptr, last);
@@ -85,7 +85,7 @@ class PlanSearch {
 
   std::optional<MemoryPlan> least_work(const PlanFilter& accepts, double of_margin = 1) const {
     return least_work(accepts,
-                      [&](const MemoryNeed& need) { return room_.holds(need, of_margin); });
+                      [&](const MemoryNeed& need) { return budget_.holds(need, of_margin); });
   }
 
   /// Of the plans that the host can hold, if there are any.
@@ -93,8 +93,8 @@ class PlanSearch {
     const auto least = [&](std::size_t index, const auto& need_with) {
       const auto rank = [&](const CostedPlan& plan) {
         const MemoryNeed need = need_with(plan);
-        const bool held = room_.host_holds(need);
-        return std::pair(!held, held ? room_.on_device(need) : need.host);
+        const bool held = budget_.host_holds(need);
+        return std::pair(!held, held ? budget_.on_device(need) : need.host);
       };
       const CostedPlan* best = nullptr;
       for (const CostedPlan& plan : plans_[index]) {
@@ -159,7 +159,7 @@ class PlanSearch {
   }
 
   MemoryPlan plan_of(const CostedPlan* first, const CostedPlan& last) const {
-    MemoryPlan plan{{last.plan}, need_of(first, last), room_, {}, !last.keeps_chunk};
+    MemoryPlan plan{{last.plan}, need_of(first, last), budget_, {}, !last.keeps_chunk};
     if (first != nullptr) {
       plan.models.insert(plan.models.begin(), first->plan);
       plan.shortened = plan.shortened || !first->keeps_chunk;
@@ -172,7 +172,7 @@ class PlanSearch {
   const ModelChain& models_;
   const SceneSettings& settings_;
   const PlanRequest& request_;
-  const MemoryRoom& room_;
+  const MemoryBudget& budget_;
   const bool on_gpu_ = !models_.back()->device().is_cpu();
   const std::int64_t post_processing_ = post_processing_bytes();
   std::vector<std::vector<CostedPlan>> plans_;  ///< by model
@@ -186,24 +186,24 @@ PlanFilter chunk_filter(const PlanRequest& request) {
 
 /// With the whole margin if possible. The CPU's margin is a courtesy, and can be given up.
 std::optional<MemoryPlan> fitting_plan(const PlanSearch& search, const PlanFilter& accepts,
-                                       const MemoryRoom& room) {
+                                       const MemoryBudget& budget) {
   if (auto plan = search.least_work(accepts)) return plan;
-  if (room.kind == MemoryRoom::Kind::gpu) return std::nullopt;
+  if (budget.kind == MemoryBudget::Kind::gpu) return std::nullopt;
   auto plan = search.least_memory(accepts);
-  if (plan && room.kind == MemoryRoom::Kind::cpu && !room.holds(plan->need, 0)) plan.reset();
+  if (plan && budget.kind == MemoryBudget::Kind::cpu && !budget.holds(plan->need, 0)) plan.reset();
   return plan;
 }
 
 /// Remedies for a request that does not fit; those that depend on the plan are tried first.
 std::vector<std::string> remedies(const ModelChain& models, const SceneSettings& settings,
-                                  const PlanRequest& request, const MemoryRoom& room) {
-  const auto fits = [&](const PlanRequest& other, const MemoryRoom& within) {
+                                  const PlanRequest& request, const MemoryBudget& budget) {
+  const auto fits = [&](const PlanRequest& other, const MemoryBudget& within) {
     return fitting_plan(PlanSearch(models, settings, other, within), chunk_filter(other), within);
   };
   std::vector<std::string> advice;
   PlanRequest changed = request;
   changed.keep_chunk = false;
-  if (const auto plan = request.keep_chunk ? fits(changed, room) : std::nullopt) {
+  if (const auto plan = request.keep_chunk ? fits(changed, budget) : std::nullopt) {
     std::int64_t chunk = settings.chunk;
     for (const ModelPlan& each : plan->models) {
       if (each.chunk > 1) chunk = std::min(chunk, each.chunk);
@@ -212,11 +212,11 @@ std::vector<std::string> remedies(const ModelChain& models, const SceneSettings&
         fmt::format("use --chunk {} --overlap {}", chunk, std::min(settings.overlap, chunk / 2)));
   }
   constexpr std::int64_t context = 600'000'000;  // of this process, which `others` includes
-  MemoryRoom emptied = room;
-  emptied.device += room.others - context;
-  if (room.others > context && fits(request, emptied)) {
+  MemoryBudget emptied = budget;
+  emptied.device += budget.others - context;
+  if (budget.others > context && fits(request, emptied)) {
     advice.push_back(fmt::format("close the other programs that hold {} of VRAM",
-                                 gigabytes(room.others - context)));
+                                 gigabytes(budget.others - context)));
   }
   changed = request;
   const std::int64_t scale = models.back()->scale();
@@ -229,12 +229,12 @@ std::vector<std::string> remedies(const ModelChain& models, const SceneSettings&
                         scale * reduced(changed.frame).height};
     }
     changed.frame = reduced(changed.frame);
-    if (!fits(changed, room)) continue;
+    if (!fits(changed, budget)) continue;
     advice.push_back(fmt::format("downscale the input with --filter scale={}:{}",
                                  changed.frame.width, changed.frame.height));
     break;
   }
-  if (room.kind == MemoryRoom::Kind::gpu) {
+  if (budget.kind == MemoryBudget::Kind::gpu) {
     advice.emplace_back("choose a smaller --model or --device cpu");
   } else {
     advice.emplace_back("free some RAM or raise --max-memory");
@@ -243,28 +243,28 @@ std::vector<std::string> remedies(const ModelChain& models, const SceneSettings&
 }
 
 std::string shortage(const MemoryPlan& least) {
-  const MemoryRoom& room = least.room;
-  if (!room.host_holds(least.need)) {
+  const MemoryBudget& budget = least.budget;
+  if (!budget.host_holds(least.need)) {
     return fmt::format("needs {} of RAM, too much of the {} that are free",
-                       gigabytes(least.need.host), gigabytes(room.host));
+                       gigabytes(least.need.host), gigabytes(budget.host));
   }
-  if (room.kind == MemoryRoom::Kind::cpu) {
-    return fmt::format("needs {} of RAM, and {} are free", gigabytes(room.on_device(least.need)),
-                       gigabytes(room.device));
+  if (budget.kind == MemoryBudget::Kind::cpu) {
+    return fmt::format("needs {} of RAM, and {} are free", gigabytes(budget.on_device(least.need)),
+                       gigabytes(budget.device));
   }
   return fmt::format("needs {} of VRAM in addition to {} of weights, and {} are free",
-                     gigabytes(least.need.device + room.margin(least.need)),
-                     gigabytes(room.weights), gigabytes(room.device));
+                     gigabytes(least.need.device + budget.margin(least.need)),
+                     gigabytes(budget.weights), gigabytes(budget.device));
 }
 
 /// The recorded plan, or else one with its chunks.
 std::optional<MemoryPlan> recorded_plan(const PlanSearch& search, const std::string& record,
-                                        const MemoryRoom& room) {
+                                        const MemoryBudget& budget) {
   const PlanFilter same = [&](std::size_t index, const CostedPlan& plan) {
     return record_of(plan.plan) == recorded_part(record, index);
   };
   // Less margin, so that a little more memory in use does not change the result.
-  if (auto plan = search.least_work(same, room.kind == MemoryRoom::Kind::gpu ? 0.5 : 0.0)) {
+  if (auto plan = search.least_work(same, budget.kind == MemoryBudget::Kind::gpu ? 0.5 : 0.0)) {
     return plan;
   }
   const PlanFilter same_chunks = [&](std::size_t index, const CostedPlan& plan) {
@@ -286,46 +286,47 @@ std::string MemoryPlan::record() const {
 }
 
 MemoryPlan plan_memory(const ModelChain& models, const SceneSettings& settings,
-                       const PlanRequest& request, const MemoryRoom& room) {
-  const PlanSearch search(models, settings, request, room);
+                       const PlanRequest& request, const MemoryBudget& budget) {
+  const PlanSearch search(models, settings, request, budget);
   const PlanFilter chunks = chunk_filter(request);
   const PlanFilter requested = [&](std::size_t index, const CostedPlan& plan) {
     return plan.keeps_tile && chunks(index, plan);
   };
   const bool names_tile = settings.tiles.tile != Size{};
   std::optional<MemoryPlan> plan;
-  if (!request.recorded.empty()) plan = recorded_plan(search, request.recorded, room);
-  if (!plan) plan = fitting_plan(search, requested, room);
+  if (!request.recorded.empty()) plan = recorded_plan(search, request.recorded, budget);
+  if (!plan) plan = fitting_plan(search, requested, budget);
   const bool retiles = !plan && names_tile;
-  if (retiles) plan = fitting_plan(search, chunks, room);
+  if (retiles) plan = fitting_plan(search, chunks, budget);
   if (!plan) {
     const auto least = search.least_memory(chunks);
     throw Error(ExitCode::out_of_memory,
                 fmt::format("not enough memory for frames of {}x{}: the smallest plan {}; {}",
                             request.frame.width, request.frame.height,
                             least ? shortage(*least) : "does not fit",
-                            fmt::join(remedies(models, settings, request, room), ", or ")));
+                            fmt::join(remedies(models, settings, request, budget), ", or ")));
   }
   if (!request.recorded.empty() && plan->record() != request.recorded) {
     log::warn("the tiles that this job began with do not fit here: continuing with {}",
               plan->layout);
   } else if (retiles) {
-    log::warn("--tile does not fit in memory{}: using {}",
-              room.kind == MemoryRoom::Kind::gpu ? ", or needs a tensor of over 2^31 elements" : "",
-              plan->layout);
+    log::warn(
+        "--tile does not fit in memory{}: using {}",
+        budget.kind == MemoryBudget::Kind::gpu ? ", or needs a tensor of over 2^31 elements" : "",
+        plan->layout);
   }
   return *plan;
 }
 
 MemoryPlan plan_memory(const ModelChain& models, const SceneSettings& settings,
                        const PlanRequest& request) {
-  return plan_memory(models, settings, request, measure_room_of(models));
+  return plan_memory(models, settings, request, measure_budget_of(models));
 }
 
 std::optional<MemoryPlan> smaller_plan(const ModelChain& models, const SceneSettings& settings,
-                                       const PlanRequest& request, const MemoryRoom& room,
+                                       const PlanRequest& request, const MemoryBudget& budget,
                                        const MemoryPlan& failed) {
-  const PlanSearch search(models, settings, request, room);
+  const PlanSearch search(models, settings, request, budget);
   std::vector<bool> shrinks;
   shrinks.reserve(models.size());
   for (std::size_t i = 0; i < models.size(); ++i) {
@@ -339,7 +340,7 @@ std::optional<MemoryPlan> smaller_plan(const ModelChain& models, const SceneSett
     return shrinks[index] ? is_step_down(plan.plan, before) : plan.plan == before;
   };
   const PlanFit clearly_less = [&](const MemoryNeed& need) {
-    return room.holds(need) && need.device <= failed.need.device / 5 * 4;
+    return budget.holds(need) && need.device <= failed.need.device / 5 * 4;
   };
   if (auto plan = search.least_work(smaller, clearly_less)) return plan;
   if (auto plan = search.least_work(smaller)) return plan;
@@ -347,28 +348,28 @@ std::optional<MemoryPlan> smaller_plan(const ModelChain& models, const SceneSett
 }
 
 std::string describe(const MemoryPlan& plan) {
-  const MemoryRoom& room = plan.room;
-  const std::int64_t bytes = room.on_device(plan.need);
-  if (room.kind != MemoryRoom::Kind::gpu) {
+  const MemoryBudget& budget = plan.budget;
+  const std::int64_t bytes = budget.on_device(plan.need);
+  if (budget.kind != MemoryBudget::Kind::gpu) {
     return fmt::format("{}; about {}", plan.layout, gigabytes(bytes));
   }
   return fmt::format("{}; VRAM {} (weights {}) + margin {}, of {} free; RAM {} ({} pinned)",
-                     plan.layout, gigabytes(room.weights + bytes), gigabytes(room.weights),
-                     gigabytes(room.margin(plan.need)), gigabytes(room.weights + room.device),
+                     plan.layout, gigabytes(budget.weights + bytes), gigabytes(budget.weights),
+                     gigabytes(budget.margin(plan.need)), gigabytes(budget.weights + budget.device),
                      gigabytes(plan.need.host), gigabytes(plan.need.pinned));
 }
 
 bool is_notable(const MemoryPlan& plan) {
-  return plan.room.kind == MemoryRoom::Kind::gpu ||
+  return plan.budget.kind == MemoryBudget::Kind::gpu ||
          std::ranges::any_of(
              plan.models, [](const ModelPlan& each) { return each.tiles > 1 || each.on_host; }) ||
          plan.shortened;
 }
 
-MemoryRoom measure_room_of(const ModelChain& models) {
+MemoryBudget measure_budget_of(const ModelChain& models) {
   std::vector<c10::Device> devices;
   for (const model::ClipModel* copy : models.back()->copies()) devices.push_back(copy->device());
-  return measure_room(devices);
+  return measure_budget(devices);
 }
 
 SceneSettings settings_in_chain(const ModelChain& models, std::size_t index,

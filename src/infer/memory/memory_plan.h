@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "infer/memory/memory_room.h"
+#include "infer/memory/memory_budget.h"
 #include "infer/memory/model_plans.h"
 
 /// The memory planner of inference. For every model family it chooses the chunk length, the tiles
@@ -30,7 +30,7 @@ struct PlanRequest {
 struct MemoryPlan {
   std::vector<ModelPlan> models;  ///< one for each model of the chain
   MemoryNeed need;
-  MemoryRoom room;
+  MemoryBudget budget;
   std::string layout;      ///< "33 frames at a time in 4 tiles of 1744x992"
   bool shortened = false;  ///< a chunk is shorter than the settings say
 
@@ -38,11 +38,11 @@ struct MemoryPlan {
   std::string record() const;
 };
 
-/// The plan of least work that fits `room`. The recorded plan and a requested tile are kept if they
-/// fit; otherwise a warning says what replaces them. Throws `oasis::Error` (out_of_memory), with
-/// advice, if nothing fits.
+/// The plan of least work that fits `budget`. The recorded plan and a requested tile are kept if
+/// they fit; otherwise a warning says what replaces them. Throws `oasis::Error` (out_of_memory),
+/// with advice, if nothing fits.
 MemoryPlan plan_memory(const ModelChain& models, const SceneSettings& settings,
-                       const PlanRequest& request, const MemoryRoom& room);
+                       const PlanRequest& request, const MemoryBudget& budget);
 
 /// The same for what is free now.
 MemoryPlan plan_memory(const ModelChain& models, const SceneSettings& settings,
@@ -50,7 +50,7 @@ MemoryPlan plan_memory(const ModelChain& models, const SceneSettings& settings,
 
 /// What to try after `failed` has run out of memory; nothing if no plan is smaller.
 std::optional<MemoryPlan> smaller_plan(const ModelChain& models, const SceneSettings& settings,
-                                       const PlanRequest& request, const MemoryRoom& room,
+                                       const PlanRequest& request, const MemoryBudget& budget,
                                        const MemoryPlan& failed);
 
 /// The layout, the planned bytes, and apart from them the margin.
@@ -59,8 +59,8 @@ std::string describe(const MemoryPlan& plan);
 /// Whether users want to see the plan: on a GPU, or if memory has shaped it.
 bool is_notable(const MemoryPlan& plan);
 
-/// `measure_room` for the devices of all copies of the models.
-MemoryRoom measure_room_of(const ModelChain& models);
+/// `measure_budget` for the devices of all copies of the models.
+MemoryBudget measure_budget_of(const ModelChain& models);
 
 /// The settings with which model `index` of a chain runs.
 SceneSettings settings_in_chain(const ModelChain& models, std::size_t index,

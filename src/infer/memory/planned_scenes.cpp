@@ -51,11 +51,11 @@ bool has_memory_for(const Step& step) {
 
 class PlannedScenes final : public SceneModel {
  public:
-  PlannedScenes(ModelChain models, SceneSettings settings, PlanRequest request, RoomSource room)
+  PlannedScenes(ModelChain models, SceneSettings settings, PlanRequest request, BudgetSource budget)
       : models_(std::move(models)),
         settings_(std::move(settings)),
         request_(std::move(request)),
-        measure_(std::move(room)),
+        measure_(std::move(budget)),
         context_(models_.back()->rules().frames_alone ? 0 : settings_.overlap) {
     request_.frame = {};
     std::vector<ModelPlan> plans;
@@ -146,10 +146,10 @@ class PlannedScenes final : public SceneModel {
     retire();
     held_.clear();
     settled_ = 0;
-    const bool is_first = !room_;
-    if (!room_) room_ = measure_();
+    const bool is_first = !budget_;
+    if (!budget_) budget_ = measure_();
     request_.frame = size;
-    plan_ = plan_memory(models_, settings_, request_, *room_);
+    plan_ = plan_memory(models_, settings_, request_, *budget_);
     request_.recorded.clear();
     if (is_first && !request_.quiet && is_notable(plan_)) log::info("plan: {}", describe(plan_));
     follow(plan_.models);
@@ -199,8 +199,8 @@ class PlannedScenes final : public SceneModel {
   void recover() {
     do {
       retire();
-      room_ = measure_();
-      const auto smaller = smaller_plan(models_, settings_, request_, *room_, plan_);
+      budget_ = measure_();
+      const auto smaller = smaller_plan(models_, settings_, request_, *budget_, plan_);
       if (!smaller) {
         throw Error(ExitCode::out_of_memory,
                     fmt::format("not enough memory even for {}: close other programs, or downscale "
@@ -236,13 +236,13 @@ class PlannedScenes final : public SceneModel {
   const ModelChain models_;
   const SceneSettings settings_;
   PlanRequest request_;
-  const RoomSource measure_;
+  const BudgetSource measure_;
   const std::int64_t context_;  ///< finished frames that a new driver sees again
   c10::Device device_ = c10::kCPU;
   std::int64_t scale_ = 0;
   std::string color_fix_;
 
-  std::optional<MemoryRoom> room_;
+  std::optional<MemoryBudget> budget_;
   MemoryPlan plan_;
   ModelWork retired_;  ///< of earlier drivers
   std::int64_t clips_at_start_ = 0;
@@ -262,22 +262,22 @@ class PlannedScenes final : public SceneModel {
 
 std::unique_ptr<SceneModel> make_planned_scenes(const ModelChain& models,
                                                 const SceneSettings& settings,
-                                                const PlanRequest& request, RoomSource room) {
-  return std::make_unique<PlannedScenes>(models, settings, request, std::move(room));
+                                                const PlanRequest& request, BudgetSource budget) {
+  return std::make_unique<PlannedScenes>(models, settings, request, std::move(budget));
 }
 
 std::unique_ptr<SceneModel> make_planned_scenes(const ModelChain& models,
                                                 const SceneSettings& settings,
                                                 const PlanRequest& request) {
   return make_planned_scenes(models, settings, request,
-                             [models] { return measure_room_of(models); });
+                             [models] { return measure_budget_of(models); });
 }
 
 std::unique_ptr<SceneModel> make_budgeted_scenes(const ModelChain& models,
                                                  const SceneSettings& settings) {
   return make_planned_scenes(
       models, settings, {.keep_chunk = true},
-      [bytes = settings.tiles.memory_budget] { return room_of_budget(bytes); });
+      [bytes = settings.tiles.memory_budget] { return fixed_budget(bytes); });
 }
 
 }  // namespace oasis::infer

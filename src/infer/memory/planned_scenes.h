@@ -8,7 +8,7 @@
 namespace oasis::infer {
 
 /// Asked before the first frame, and again after memory has run out.
-using RoomSource = std::function<MemoryRoom()>;
+using BudgetSource = std::function<MemoryBudget()>;
 
 /// Runs a chain of models by a memory plan, which is made when the size of the frames is known
 /// (`request.frame` is ignored). If memory runs out all the same, in a model or in the receiver of
@@ -18,7 +18,7 @@ using RoomSource = std::function<MemoryRoom()>;
 /// them; `push` throws what `plan_memory` throws.
 std::unique_ptr<SceneModel> make_planned_scenes(const ModelChain& models,
                                                 const SceneSettings& settings,
-                                                const PlanRequest& request, RoomSource room);
+                                                const PlanRequest& request, BudgetSource budget);
 
 /// The same within the memory that is free.
 std::unique_ptr<SceneModel> make_planned_scenes(const ModelChain& models,

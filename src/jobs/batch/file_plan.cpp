@@ -14,8 +14,8 @@
 #include "jobs/plan/plan_fields.h"
 #include "media/encode/output_codec.h"
 #include "media/file_kind.h"
+#include "media/image/image_header.h"
 #include "media/image/photo_writer.h"
-#include "media/image/picture_header.h"
 #include "media/result_mark.h"
 #include "oasis/core/error.h"
 

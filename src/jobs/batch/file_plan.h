@@ -16,7 +16,7 @@ struct FileJob {
   std::filesystem::path input;
   std::filesystem::path name;  ///< below the folder that the run is about
   std::filesystem::path output;
-  bool photo = true;      ///< else a video, or a film's frames
+  bool photo = true;      ///< else a video, or a video's frames
   Size source;            ///< of a photo, by the file's header; 0x0: not known yet
   std::int64_t cost = 1;  ///< in a run of photos megapixels, else kilobytes
   Fingerprint work;       ///< of all requested values that the result depends on

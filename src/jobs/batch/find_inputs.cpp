@@ -13,7 +13,7 @@
 #include "core/files/folder_search.h"
 #include "jobs/resume/journal.h"
 #include "media/file_kind.h"
-#include "media/image/picture_folder.h"
+#include "media/image/photo_folder.h"
 #include "media/stream_address.h"
 #include "media/video_probe.h"
 #include "oasis/core/error.h"
@@ -39,7 +39,7 @@ fs::path real_path(const fs::path& path) {
   return fs::weakly_canonical(fs::absolute(path.has_filename() ? path : path.parent_path()));
 }
 
-/// HDR pictures go the way of videos, which keeps HDR.
+/// HDR images go the way of videos, which keeps HDR.
 bool is_hdr(const fs::path& photo) {
   media::ReaderOptions reading;
   reading.allow_hdr = reading.quiet = true;
@@ -69,26 +69,28 @@ class Search {
 
   void add_folder(const fs::path& folder) {
     const FoundFiles files = find_files(folder, [](const fs::path&) { return true; });
-    std::map<fs::path, std::vector<fs::path>> pictures;  // by folder
-    std::set<fs::path> with_videos;                      // folders, at any depth
+    std::map<fs::path, std::vector<fs::path>> images;  // by folder
+    std::set<fs::path> with_videos;                    // folders, at any depth
     for (const fs::path& path : files.files) {
       if (is_below(path, output_)) continue;
       if (media::is_image_file(path)) {
-        pictures[path.parent_path()].push_back(path);
+        images[path.parent_path()].push_back(path);
         continue;
       }
       if (!add_file(path)) continue;
-      for (fs::path place = path.parent_path(); with_videos.insert(place).second && place != folder;
-           place = place.parent_path()) {
+      for (fs::path directory = path.parent_path();
+           with_videos.insert(directory).second && directory != folder;
+           directory = directory.parent_path()) {
       }
     }
-    fs::path film;  // a folder comes before those in it
-    for (const auto& [place, paths] : pictures) {
-      if (!film.empty() && is_below(place, film)) {
+    fs::path source_video;  // a folder comes before those in it
+    for (const auto& [directory, paths] : images) {
+      if (!source_video.empty() && is_below(directory, source_video)) {
         found_.others.insert(found_.others.end(), paths.begin(), paths.end());
-      } else if (photos_ ? !*photos_ : !with_videos.contains(place) && !media::are_photos(paths)) {
-        film = place;
-        add(place);
+      } else if (photos_ ? !*photos_
+                         : !with_videos.contains(directory) && !media::are_photos(paths)) {
+        source_video = directory;
+        add(directory);
       } else {
         std::for_each(paths.begin(), paths.end(), [this](const fs::path& path) { add(path); });
       }

@@ -7,7 +7,7 @@
 
 namespace oasis::jobs {
 
-/// A video, a photo, or a folder of a film's frames.
+/// A video, a photo, or a folder of a video's frames.
 struct FoundInput {
   std::filesystem::path path;
   std::filesystem::path name;  ///< below the folder that was searched, and so below the output
@@ -15,7 +15,7 @@ struct FoundInput {
 
 struct FoundInputs {
   enum class Kind {
-    video,   ///< one, or a film's frames
+    video,   ///< one, or a video's frames
     photo,   ///< one to another
     photos,  ///< a folder of nothing else, each by itself
     files,   ///< all that lies below a folder, or fits a pattern
@@ -25,7 +25,7 @@ struct FoundInputs {
   std::vector<std::filesystem::path> others;  ///< files below the folder that are none of these
 };
 
-/// What a command is about. A folder whose pictures are a film's frames (`media::are_photos`) is
+/// What a command is about. A folder whose images are a video's frames (`media::are_photos`) is
 /// one video, unless it holds videos too. The output may lie in the folder: nothing is found there.
 /// Throws `oasis::Error` (unreadable_input) if nothing can be found.
 FoundInputs find_inputs(const FileOptions& options);

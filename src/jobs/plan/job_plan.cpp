@@ -9,18 +9,18 @@
 #include "infer/resources.h"
 #include "jobs/device_list.h"
 #include "jobs/frame_format.h"
-#include "jobs/model_choice.h"
+#include "jobs/model_choice/model_choice.h"
+#include "jobs/model_choice/typical_frame.h"
 #include "jobs/plan/default_precision.h"
 #include "jobs/plan/encoder_threads.h"
 #include "jobs/plan/plan_fields.h"
 #include "jobs/resume/journal.h"
 #include "jobs/resume/older_journals.h"
-#include "jobs/typical_frame.h"
 #include "media/decode/copied_range.h"
 #include "media/decode/older_reading.h"
 #include "media/encode/output_codec.h"
 #include "media/file_kind.h"
-#include "media/image/picture_folder.h"
+#include "media/image/photo_folder.h"
 #include "media/image/unrelated_images.h"
 #include "model/family.h"
 #include "oasis/core/device.h"
@@ -130,7 +130,7 @@ infer::PlanRequest resolve_memory(const FileOptions& options, const EarlierChoic
                              .keep_chunk = options.keep_chunk || released,
                              .recorded = earlier.memory_plan,
                              .quiet = true};
-  if (options.film.join) return request;  // which runs no model
+  if (options.video_shard.join) return request;  // which runs no model
   const Size output = plan.frames.output;
   const auto layout = media::output_yuv_layout(
       options.output, plan.writing, output_info(plan.source, output, plan.frames.to_sdr),

@@ -8,7 +8,7 @@
 
 namespace oasis::jobs {
 
-/// Goes up when the same options give other pictures: what was begun before is then not gone on
+/// Goes up when the same options give other images: what was begun before is then not gone on
 /// with.
 inline constexpr const char* kPictures = "1";
 

@@ -34,7 +34,7 @@ bool is_newer(const std::string& model, const fs::path& journal) {
   return false;
 }
 
-/// The kind of the device that `--device` meant, of which each makes the same pictures.
+/// The kind of the device that `--device` meant, of which each makes the same images.
 std::string device_of(const std::string& option) {
   const std::string device = option.empty() ? parse_device("").str() : option;
   return device.substr(0, device.find(':'));

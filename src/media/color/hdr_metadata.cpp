@@ -24,8 +24,8 @@ int in_units(AVRational value, int units) {
 }
 
 template <typename T>
-const T* data_of(const AVFrame& picture, AVFrameSideDataType kind) {
-  const AVFrameSideData* data = av_frame_get_side_data(&picture, kind);
+const T* data_of(const AVFrame& frame, AVFrameSideDataType kind) {
+  const AVFrameSideData* data = av_frame_get_side_data(&frame, kind);
   return data != nullptr ? reinterpret_cast<const T*>(data->data) : nullptr;
 }
 
@@ -38,33 +38,33 @@ T& new_data(AVStream& stream, AVPacketSideDataType kind) {
 
 }  // namespace
 
-void read_hdr_metadata(const AVFrame& picture, ColorInfo& color) {
+void read_hdr_metadata(const AVFrame& frame, ColorInfo& color) {
   const auto* screen =
-      data_of<AVMasteringDisplayMetadata>(picture, AV_FRAME_DATA_MASTERING_DISPLAY_METADATA);
+      data_of<AVMasteringDisplayMetadata>(frame, AV_FRAME_DATA_MASTERING_DISPLAY_METADATA);
   if (screen != nullptr && screen->has_primaries != 0 && screen->has_luminance != 0) {
     MasteringDisplay& mastering = color.mastering.emplace();
     for (std::size_t i = 0; i < 8; ++i) {
-      const AVRational* place = i < 6 ? screen->display_primaries[i / 2] : screen->white_point;
-      mastering.chromaticities[i] = in_units(place[i % 2], kChromaticityUnits);
+      const AVRational* position = i < 6 ? screen->display_primaries[i / 2] : screen->white_point;
+      mastering.chromaticities[i] = in_units(position[i % 2], kChromaticityUnits);
     }
     mastering.min_luminance = in_units(screen->min_luminance, kLuminanceUnits);
     mastering.max_luminance = in_units(screen->max_luminance, kLuminanceUnits);
   }
-  const auto* light = data_of<AVContentLightMetadata>(picture, AV_FRAME_DATA_CONTENT_LIGHT_LEVEL);
+  const auto* light = data_of<AVContentLightMetadata>(frame, AV_FRAME_DATA_CONTENT_LIGHT_LEVEL);
   if (light != nullptr) {
     color.light_level = {static_cast<int>(light->MaxCLL), static_cast<int>(light->MaxFALL)};
   }
-  if (av_frame_get_side_data(&picture, AV_FRAME_DATA_DOVI_RPU_BUFFER) != nullptr ||
-      av_frame_get_side_data(&picture, AV_FRAME_DATA_DOVI_METADATA) != nullptr) {
+  if (av_frame_get_side_data(&frame, AV_FRAME_DATA_DOVI_RPU_BUFFER) != nullptr ||
+      av_frame_get_side_data(&frame, AV_FRAME_DATA_DOVI_METADATA) != nullptr) {
     color.scene_data = "Dolby Vision";
-  } else if (av_frame_get_side_data(&picture, AV_FRAME_DATA_DYNAMIC_HDR_PLUS) != nullptr) {
+  } else if (av_frame_get_side_data(&frame, AV_FRAME_DATA_DYNAMIC_HDR_PLUS) != nullptr) {
     color.scene_data = "HDR10+";
   }
 }
 
-bool has_dolby_colors(const AVFrame& picture) {
+bool has_dolby_colors(const AVFrame& frame) {
   constexpr int ipt = 2;  // of signal_color_space
-  const auto* data = data_of<AVDOVIMetadata>(picture, AV_FRAME_DATA_DOVI_METADATA);
+  const auto* data = data_of<AVDOVIMetadata>(frame, AV_FRAME_DATA_DOVI_METADATA);
   return data != nullptr && av_dovi_get_color(data)->signal_color_space == ipt;
 }
 
@@ -73,8 +73,8 @@ void write_hdr_metadata(const ColorInfo& color, AVStream& stream) {
     auto& screen =
         new_data<AVMasteringDisplayMetadata>(stream, AV_PKT_DATA_MASTERING_DISPLAY_METADATA);
     for (std::size_t i = 0; i < 8; ++i) {
-      AVRational* place = i < 6 ? screen.display_primaries[i / 2] : screen.white_point;
-      place[i % 2] = {color.mastering->chromaticities[i], kChromaticityUnits};
+      AVRational* position = i < 6 ? screen.display_primaries[i / 2] : screen.white_point;
+      position[i % 2] = {color.mastering->chromaticities[i], kChromaticityUnits};
     }
     screen.min_luminance = {color.mastering->min_luminance, kLuminanceUnits};
     screen.max_luminance = {color.mastering->max_luminance, kLuminanceUnits};
@@ -96,7 +96,7 @@ void write_hdr_metadata(const ColorInfo& color, PngChunks& chunks) {
   }
   if (color.mastering) {
     std::string& screen = chunks.emplace_back("mDCV", "").second;
-    for (const int place : color.mastering->chromaticities) screen += big_endian(place, 2);
+    for (const int position : color.mastering->chromaticities) screen += big_endian(position, 2);
     screen += big_endian(color.mastering->max_luminance, 4);
     screen += big_endian(color.mastering->min_luminance, 4);
   }

@@ -8,15 +8,15 @@
 
 namespace oasis::media {
 
-/// Matrix of Dolby Vision without a plain picture in it (profile 5): IPT, as H.273 numbers it.
+/// Matrix of Dolby Vision without a plain frame in it (profile 5): IPT, as H.273 numbers it.
 inline constexpr int kDolbyMatrix = 15;
 
-/// What a decoded picture states beside its colour tags: the screen it was graded on, light levels,
+/// What a decoded frame states beside its colour tags: the screen it was graded on, light levels,
 /// data for each scene.
-void read_hdr_metadata(const AVFrame& picture, ColorInfo& color);
+void read_hdr_metadata(const AVFrame& frame, ColorInfo& color);
 
-/// Whether Dolby Vision's data says that the picture is no ordinary Y'CbCr.
-bool has_dolby_colors(const AVFrame& picture);
+/// Whether Dolby Vision's data says that the frame is no ordinary Y'CbCr.
+bool has_dolby_colors(const AVFrame& frame);
 
 /// States screen and light levels in the container.
 void write_hdr_metadata(const ColorInfo& color, AVStream& stream);

@@ -68,17 +68,17 @@ OASIS_CLONES void convert_row(const std::uint8_t* luma, const float* cb, const f
   }
 }
 
-void convert_picture(const AVFrame& picture, const CodeMatrix& matrix, std::uint8_t* rgb) {
-  const int width = picture.width, columns = width / 2, rows = picture.height / 2;
-  const std::ptrdiff_t plane = static_cast<std::ptrdiff_t>(width) * picture.height;
+void convert_frame(const AVFrame& frame, const CodeMatrix& matrix, std::uint8_t* rgb) {
+  const int width = frame.width, columns = width / 2, rows = frame.height / 2;
+  const std::ptrdiff_t plane = static_cast<std::ptrdiff_t>(width) * frame.height;
   std::vector<float> samples(static_cast<std::size_t>(columns) + 3);
   std::array<std::vector<float>, 2> colours;
-  for (int y = 0; y < picture.height; ++y) {
+  for (int y = 0; y < frame.height; ++y) {
     const int towards = y % 2 == 0 ? -1 : 1;
     for (std::size_t c = 0; c < 2; ++c) {
       const auto row = [&](int i) {  // mirrored at the edges
         const int inside = i < 0 ? -1 - i : i < rows ? i : 2 * rows - 1 - i;
-        return picture.data[c + 1] + static_cast<std::ptrdiff_t>(inside) * picture.linesize[c + 1];
+        return frame.data[c + 1] + static_cast<std::ptrdiff_t>(inside) * frame.linesize[c + 1];
       };
       const int near = y / 2;
       between_rows({row(near - towards), row(near), row(near + towards), row(near + 2 * towards)},
@@ -86,7 +86,7 @@ void convert_picture(const AVFrame& picture, const CodeMatrix& matrix, std::uint
       colours[c].resize(static_cast<std::size_t>(width));
       between_columns(samples.data() + 1, columns, colours[c].data());
     }
-    const auto* luma = picture.data[0] + static_cast<std::ptrdiff_t>(y) * picture.linesize[0];
+    const auto* luma = frame.data[0] + static_cast<std::ptrdiff_t>(y) * frame.linesize[0];
     std::uint8_t* const out = rgb + static_cast<std::ptrdiff_t>(y) * width;
     convert_row(luma, colours[0].data(), colours[1].data(), matrix, width, out, out + plane,
                 out + 2 * plane);
@@ -95,19 +95,19 @@ void convert_picture(const AVFrame& picture, const CodeMatrix& matrix, std::uint
 
 }  // namespace
 
-bool video_to_bytes(const AVFrame& picture, std::uint8_t* rgb) {
-  const bool planes = picture.format == AV_PIX_FMT_YUV420P || picture.format == AV_PIX_FMT_YUVJ420P;
-  const bool whole = picture.width % 2 == 0 && picture.height % 2 == 0 &&
-                     std::min(picture.width, picture.height) >= 8;
-  if (!planes || !whole || picture.chroma_location > AVCHROMA_LOC_LEFT) return false;
-  const bool full_range = picture.color_range == AVCOL_RANGE_JPEG;
-  switch (picture.colorspace) {
+bool video_to_bytes(const AVFrame& frame, std::uint8_t* rgb) {
+  const bool planes = frame.format == AV_PIX_FMT_YUV420P || frame.format == AV_PIX_FMT_YUVJ420P;
+  const bool whole =
+      frame.width % 2 == 0 && frame.height % 2 == 0 && std::min(frame.width, frame.height) >= 8;
+  if (!planes || !whole || frame.chroma_location > AVCHROMA_LOC_LEFT) return false;
+  const bool full_range = frame.color_range == AVCOL_RANGE_JPEG;
+  switch (frame.colorspace) {
     case AVCOL_SPC_BT709:
-      convert_picture(picture, code_matrix(0.2126, 0.0722, full_range), rgb);
+      convert_frame(frame, code_matrix(0.2126, 0.0722, full_range), rgb);
       return true;
     case AVCOL_SPC_BT470BG:
     case AVCOL_SPC_SMPTE170M:
-      convert_picture(picture, code_matrix(kLumaRed, kLumaBlue, full_range), rgb);
+      convert_frame(frame, code_matrix(kLumaRed, kLumaBlue, full_range), rgb);
       return true;
     default:
       return false;

@@ -6,9 +6,9 @@
 
 namespace oasis::media {
 
-/// Writes the commonest pictures, Y'CbCr of 8 bits with 4:2:0 chroma that lies left, as R, G and B
+/// Writes the commonest frames, Y'CbCr of 8 bits with 4:2:0 chroma that lies left, as R, G and B
 /// in codes of 8 bits, `[3, height, width]`: what zimg makes of them, several times as fast.
-/// False, with `rgb` as it was, for other pictures.
-bool video_to_bytes(const AVFrame& picture, std::uint8_t* rgb);
+/// False, with `rgb` as it was, for other frames.
+bool video_to_bytes(const AVFrame& frame, std::uint8_t* rgb);
 
 }  // namespace oasis::media

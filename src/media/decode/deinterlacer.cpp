@@ -64,27 +64,27 @@ struct Deinterlacer::Evidence {
 
 Deinterlacer::Deinterlacer(Settings settings) : settings_(std::move(settings)) {}
 
-void Deinterlacer::set_times(AVFrame& picture) {
+void Deinterlacer::set_times(AVFrame& av_frame) {
   const AVRational from = settings_.source.time_base, to = settings_.time_base;
-  const std::int64_t stated = picture.best_effort_timestamp;
-  const std::int64_t duration = duration_of(picture) > 0
-                                    ? av_rescale_q(duration_of(picture), from, to)
+  const std::int64_t stated = av_frame.best_effort_timestamp;
+  const std::int64_t duration = duration_of(av_frame) > 0
+                                    ? av_rescale_q(duration_of(av_frame), from, to)
                                     : av_rescale_q(1, av_inv_q(settings_.source.frame_rate), to);
-  picture.pts = stated == AV_NOPTS_VALUE ? next_pts_ : av_rescale_q(stated, from, to);
-  picture.best_effort_timestamp = picture.pts;
-  set_duration(picture, duration);
-  next_pts_ = picture.pts + duration;
+  av_frame.pts = stated == AV_NOPTS_VALUE ? next_pts_ : av_rescale_q(stated, from, to);
+  av_frame.best_effort_timestamp = av_frame.pts;
+  set_duration(av_frame, duration);
+  next_pts_ = av_frame.pts + duration;
 }
 
-bool Deinterlacer::may_be_interlaced(const AVFrame& picture) const {
-  return picture.repeat_pict == 0 && (!settings_.marked || is_interlaced(picture));
+bool Deinterlacer::may_be_interlaced(const AVFrame& av_frame) const {
+  return av_frame.repeat_pict == 0 && (!settings_.marked || is_interlaced(av_frame));
 }
 
-void Deinterlacer::push(AVFrame* picture) {
+void Deinterlacer::push(AVFrame* av_frame) {
   FrameHandle frame;
-  if (picture != nullptr) {
+  if (av_frame != nullptr) {
     frame = new_frame();
-    av_frame_move_ref(frame.get(), picture);
+    av_frame_move_ref(frame.get(), av_frame);
     set_times(*frame);
     if (!analysis_ && !may_be_interlaced(*frame)) {
       ready_.push_back(std::move(frame));
@@ -93,13 +93,13 @@ void Deinterlacer::push(AVFrame* picture) {
     if (!analysis_) analysis_.emplace(settings_.source, kSensitiveRepeatRatio);
   }
   if (analysis_) analysis_->push(std::move(frame), ahead_);
-  while (ahead_.size() >= (picture != nullptr ? kLookAhead : 1)) take_first();
+  while (ahead_.size() >= (av_frame != nullptr ? kLookAhead : 1)) take_first();
 }
 
-bool Deinterlacer::pull(AVFrame& picture) {
+bool Deinterlacer::pull(AVFrame& av_frame) {
   if (ready_.empty()) return false;
-  av_frame_unref(&picture);
-  av_frame_move_ref(&picture, ready_.front().get());
+  av_frame_unref(&av_frame);
+  av_frame_move_ref(&av_frame, ready_.front().get());
   ready_.pop_front();
   return true;
 }
@@ -115,27 +115,27 @@ void Deinterlacer::restart() {
 // Some encoders flag the uncombed frames within hard pulldown as progressive: these are no run.
 bool Deinterlacer::starts_progressive_run(std::size_t index) const {
   for (std::size_t i = index; i < std::min(index + kCycle, ahead_.size()); ++i) {
-    if (ahead_[i].picture->repeat_pict != 0) return true;
-    if (may_be_interlaced(*ahead_[i].picture)) return false;
+    if (ahead_[i].frame->repeat_pict != 0) return true;
+    if (may_be_interlaced(*ahead_[i].frame)) return false;
   }
   return true;
 }
 
 Deinterlacer::Evidence Deinterlacer::gather_evidence() const {
   Evidence seen;
-  const AVFrame& first = *ahead_.front().picture;
+  const AVFrame& first = *ahead_.front().frame;
   for (std::size_t i = 0; i < ahead_.size(); ++i) {
     const AnalysedFrame& frame = ahead_[i];
-    const AVFrame& picture = *frame.picture;
-    const bool other_order = is_interlaced(first) && is_interlaced(picture) &&
-                             is_top_first(first) != is_top_first(picture);
-    if (other_order || starts_progressive_run(i) || !have_one_format(first, picture)) break;
+    const AVFrame& av_frame = *frame.frame;
+    const bool other_order = is_interlaced(first) && is_interlaced(av_frame) &&
+                             is_top_first(first) != is_top_first(av_frame);
+    if (other_order || starts_progressive_run(i) || !have_one_format(first, av_frame)) break;
     ++seen.frames;
     seen.whole += frame.fields == FieldKind::whole;
     seen.top_first += frame.fields == FieldKind::top_first;
     seen.bottom_first += frame.fields == FieldKind::bottom_first;
     const std::int64_t step =
-        i + 1 < ahead_.size() ? ahead_[i + 1].picture->pts - picture.pts : duration_of(picture);
+        i + 1 < ahead_.size() ? ahead_[i + 1].frame->pts - av_frame.pts : duration_of(av_frame);
     seen.pulldown_steps +=
         is_pulldown_step(static_cast<double>(step) * av_q2d(settings_.time_base));
     if (frame.repeated == 'n') continue;
@@ -169,39 +169,39 @@ FieldKind Deinterlacer::choose_kind() const {
 }
 
 void Deinterlacer::take_first() {
-  AVFrame& picture = *ahead_.front().picture;
-  if (is_interlaced(picture)) {
-    if (flagged_top_first_ && *flagged_top_first_ != is_top_first(picture)) {
+  AVFrame& av_frame = *ahead_.front().frame;
+  if (is_interlaced(av_frame)) {
+    if (flagged_top_first_ && *flagged_top_first_ != is_top_first(av_frame)) {
       order_changed_ = true;
       kind_.reset();
     }
-    flagged_top_first_ = is_top_first(picture);
+    flagged_top_first_ = is_top_first(av_frame);
   }
-  const bool progressive = section_ ? starts_progressive_run(0) : !may_be_interlaced(picture);
+  const bool progressive = section_ ? starts_progressive_run(0) : !may_be_interlaced(av_frame);
   const FieldKind kind = progressive ? FieldKind::whole : choose_kind();
   kind_ = progressive ? std::nullopt : std::optional(kind);
   if (section_ && section_->kind() != kind) end_section();
   if (kind == FieldKind::whole) {
-    ready_.push_back(std::move(ahead_.front().picture));
+    ready_.push_back(std::move(ahead_.front().frame));
     ahead_.pop_front();
     return;
   }
   if (!section_) {
     FrameFilter::Source source = settings_.source;
     source.time_base = settings_.time_base;
-    section_.emplace(kind, settings_.marked, source, picture);
+    section_.emplace(kind, settings_.marked, source, av_frame);
     if (settings_.on_section) settings_.on_section(kind);
   }
-  const AVFrame* next = ahead_.size() > 1 ? ahead_[1].picture.get() : nullptr;
-  const std::int64_t step = next != nullptr ? next->pts - picture.pts : 0;
+  const AVFrame* next = ahead_.size() > 1 ? ahead_[1].frame.get() : nullptr;
+  const std::int64_t step = next != nullptr ? next->pts - av_frame.pts : 0;
   // Containers state one duration for all frames, which may be that of another section.
   const double seconds = static_cast<double>(step) * av_q2d(settings_.time_base);
   constexpr double kLongestFrame = 0.05;
-  const bool gap = step <= 0 || (seconds > kLongestFrame && 2 * step > 3 * duration_of(picture));
+  const bool gap = step <= 0 || (seconds > kLongestFrame && 2 * step > 3 * duration_of(av_frame));
   // The cadence of pulldown starts again after a gap.
   const bool last =
-      next == nullptr || !have_one_format(picture, *next) || (gap && kind == FieldKind::film);
-  section_->push(&picture, gap ? duration_of(picture) : step, ready_);
+      next == nullptr || !have_one_format(av_frame, *next) || (gap && kind == FieldKind::film);
+  section_->push(&av_frame, gap ? duration_of(av_frame) : step, ready_);
   ahead_.pop_front();
   if (last) end_section();
 }

@@ -30,10 +30,10 @@ class Deinterlacer {
   explicit Deinterlacer(Settings settings);
 
   /// Takes a decoded frame and leaves it empty; null after the last one.
-  void push(AVFrame* picture);
+  void push(AVFrame* frame);
 
   /// The next progressive frame; false when there is none before another `push`.
-  bool pull(AVFrame& picture);
+  bool pull(AVFrame& frame);
 
   /// Whether the latest frames were telecined film.
   bool is_in_film() const { return kind_ == FieldKind::film; }
@@ -45,8 +45,8 @@ class Deinterlacer {
   struct Evidence;
 
   /// Moves the times of a frame to the output's time base, and fills in those that are missing.
-  void set_times(AVFrame& picture);
-  bool may_be_interlaced(const AVFrame& picture) const;
+  void set_times(AVFrame& frame);
+  bool may_be_interlaced(const AVFrame& frame) const;
   /// Whether frame `index` of `ahead_` starts a run of frames that are flagged as progressive.
   bool starts_progressive_run(std::size_t index) const;
   /// What the frames in `ahead_` show, up to the next change of flags or format.

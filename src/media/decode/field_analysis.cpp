@@ -15,11 +15,11 @@ namespace oasis::media {
 FieldAnalysis::FieldAnalysis(const FrameFilter::Source& source, double repeat_ratio)
     : idet_(fmt::format("idet=rep_thres={}", repeat_ratio), source) {}
 
-void FieldAnalysis::push(FrameHandle picture, std::deque<AnalysedFrame>& out) {
-  if (picture) {
-    const FrameHandle copy(av_frame_clone(picture.get()));
+void FieldAnalysis::push(FrameHandle frame, std::deque<AnalysedFrame>& out) {
+  if (frame) {
+    const FrameHandle copy(av_frame_clone(frame.get()));
     if (!copy) throw std::bad_alloc();
-    waiting_.push_back(std::move(picture));
+    waiting_.push_back(std::move(frame));
     idet_.push(copy.get());
   } else {
     idet_.push(nullptr);

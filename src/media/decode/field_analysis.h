@@ -17,7 +17,7 @@ enum class FieldKind {
 
 /// A decoded frame, and what FFmpeg's `idet` filter sees in it.
 struct AnalysedFrame {
-  FrameHandle picture;
+  FrameHandle frame;
   FieldKind fields = FieldKind::still;  ///< never `film`, which takes several frames to tell
   /// 't' or 'b' if the top or bottom field repeats that of the frame before, else 'n'.
   char repeated = 'n';
@@ -35,7 +35,7 @@ class FieldAnalysis {
 
   /// Takes a frame, or null after the last one, and appends the finished frames to `out`. They lag
   /// by one.
-  void push(FrameHandle picture, std::deque<AnalysedFrame>& out);
+  void push(FrameHandle frame, std::deque<AnalysedFrame>& out);
 
  private:
   FrameFilter idet_;

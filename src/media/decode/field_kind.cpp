@@ -16,7 +16,7 @@ namespace oasis::media {
 namespace {
 
 constexpr int kPlaces = 5;
-constexpr std::size_t kFramesOfPlace = 25;
+constexpr std::size_t kFramesPerSample = 25;
 
 /// What FFmpeg's filter `idet` has found of a number of frames.
 struct Findings {
@@ -42,18 +42,18 @@ struct Findings {
 };
 
 /// The frames that follow in `reader`.
-std::deque<AnalysedFrame> analyse_place(StreamReader& reader) {
+std::deque<AnalysedFrame> analyse_sample(StreamReader& reader) {
   constexpr double kRepeatRatio = 3;  // the default of idet
   const VideoInfo& info = reader.info();
   FieldAnalysis analysis({to_av(info.time_base), to_av(info.frame_rate), {1, 1}}, kRepeatRatio);
   std::deque<AnalysedFrame> frames;
-  while (frames.size() < kFramesOfPlace) {
-    const AVFrame* picture = reader.next_picture();
-    if (picture == nullptr) {
+  while (frames.size() < kFramesPerSample) {
+    const AVFrame* av_frame = reader.next_picture();
+    if (av_frame == nullptr) {
       analysis.push(nullptr, frames);
       break;
     }
-    FrameHandle copy(av_frame_clone(picture));
+    FrameHandle copy(av_frame_clone(av_frame));
     if (!copy) throw std::bad_alloc();
     analysis.push(std::move(copy), frames);
   }
@@ -72,12 +72,12 @@ FieldSample sample_fields(const std::string& path, bool marked) {
   const VideoInfo& info = reader.info();
   Findings findings;
   std::vector<double> steps;
-  for (int place = 0; place < kPlaces; ++place) {
-    if (!reader.seek(info.duration_seconds * place / kPlaces)) break;
+  for (int position = 0; position < kPlaces; ++position) {
+    if (!reader.seek(info.duration_seconds * position / kPlaces)) break;
     std::int64_t before = AV_NOPTS_VALUE;
-    for (const AnalysedFrame& frame : analyse_place(reader)) {
-      const bool counts = !marked || is_interlaced(*frame.picture);
-      const std::int64_t pts = counts ? frame.picture->best_effort_timestamp : AV_NOPTS_VALUE;
+    for (const AnalysedFrame& frame : analyse_sample(reader)) {
+      const bool counts = !marked || is_interlaced(*frame.frame);
+      const std::int64_t pts = counts ? frame.frame->best_effort_timestamp : AV_NOPTS_VALUE;
       if (counts) findings.add(frame);
       sample.mixed |= !counts;
       if (before != AV_NOPTS_VALUE && pts > before) {

@@ -23,7 +23,7 @@ bool has_field_filter(const std::string& filters);
 /// For the user: what becomes of such fields.
 const char* describe_deinterlacing(FieldKind kind);
 
-/// FFmpeg's filters that make whole pictures of such fields: one a field, or the film's own frames.
+/// FFmpeg's filters that make whole frames of such fields: one a field, or the film's own frames.
 /// `marked`: frames state whether they are interlaced.
 std::string field_filters(FieldKind kind, bool marked);
 

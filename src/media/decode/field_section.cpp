@@ -33,13 +33,12 @@ FieldSection::FieldSection(FieldKind kind, bool marked, const FrameFilter::Sourc
       time_base_(source.time_base),
       filter_(section_filters(kind, marked, first), counting_frames(source, kind)) {}
 
-void FieldSection::push(AVFrame* picture, std::int64_t duration, std::deque<FrameHandle>& out) {
-  if (picture != nullptr) {
-    shown_.push_back(
-        {picture->best_effort_timestamp, duration, !marked_ || is_interlaced(*picture)});
-    picture->best_effort_timestamp = taken_++;
+void FieldSection::push(AVFrame* frame, std::int64_t duration, std::deque<FrameHandle>& out) {
+  if (frame != nullptr) {
+    shown_.push_back({frame->best_effort_timestamp, duration, !marked_ || is_interlaced(*frame)});
+    frame->best_effort_timestamp = taken_++;
   }
-  filter_.push(picture);
+  filter_.push(frame);
   for (FrameHandle made = new_frame(); filter_.pull(*made); made = new_frame()) {
     if (kind_ == FieldKind::film) {
       time_film_frame(*made);
@@ -56,7 +55,7 @@ FieldSection::Shown FieldSection::source_frame(std::int64_t number) {
   return shown_.front();
 }
 
-void FieldSection::time_film_frame(AVFrame& picture) {
+void FieldSection::time_film_frame(AVFrame& frame) {
   // Four frames of film take the time of five frames of video.
   const Shown source = source_frame(made_ * 5 / 4);
   const double due =
@@ -68,18 +67,18 @@ void FieldSection::time_film_frame(AVFrame& picture) {
   if (made_ == 0 || std::abs(film_start_ + elapsed - due) * tick > kRounding) {
     film_start_ = due - elapsed;
   }
-  picture.pts = std::llround(film_start_ + elapsed);
-  set_duration(picture, std::llround(step));
+  frame.pts = std::llround(film_start_ + elapsed);
+  set_duration(frame, std::llround(step));
   ++made_;
 }
 
-bool FieldSection::time_field(AVFrame& picture) {
-  const std::int64_t number = picture.pts / 2;  // bwdif halves the time base
+bool FieldSection::time_field(AVFrame& frame) {
+  const std::int64_t number = frame.pts / 2;  // bwdif halves the time base
   const bool second = number == std::exchange(last_number_, number);
   const Shown source = source_frame(number);
   const std::int64_t half = source.split ? source.duration / 2 : 0;
-  picture.pts = source.pts + (second ? half : 0);
-  set_duration(picture, second || half == 0 ? source.duration - half : half);
+  frame.pts = source.pts + (second ? half : 0);
+  set_duration(frame, second || half == 0 ? source.duration - half : half);
   return !second || half > 0;
 }
 

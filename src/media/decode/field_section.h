@@ -22,7 +22,7 @@ class FieldSection {
 
   /// Takes a frame that is shown for `duration` ticks, or null after the last one, and appends the
   /// finished frames to `out`.
-  void push(AVFrame* picture, std::int64_t duration, std::deque<FrameHandle>& out);
+  void push(AVFrame* frame, std::int64_t duration, std::deque<FrameHandle>& out);
 
  private:
   struct Shown {
@@ -33,9 +33,9 @@ class FieldSection {
 
   /// The times of the source frame with this number, which never decreases.
   Shown source_frame(std::int64_t number);
-  void time_film_frame(AVFrame& picture);
+  void time_film_frame(AVFrame& frame);
   /// False if the time base has no tick left for this field.
-  bool time_field(AVFrame& picture);
+  bool time_field(AVFrame& frame);
 
   FieldKind kind_;
   bool marked_;

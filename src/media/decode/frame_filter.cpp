@@ -33,20 +33,20 @@ AVFilterContext* new_filter(AVFilterGraph& graph, const char* name) {
   return filter;
 }
 
-void describe_pictures(AVFilterContext& buffer, const AVFrame& picture,
+void describe_pictures(AVFilterContext& buffer, const AVFrame& frame,
                        const FrameFilter::Source& source) {
   const std::unique_ptr<AVBufferSrcParameters, decltype(&av_free)> parameters(
       av_buffersrc_parameters_alloc(), av_free);
   if (!parameters) throw std::bad_alloc();
-  parameters->format = picture.format;
-  parameters->width = picture.width;
-  parameters->height = picture.height;
+  parameters->format = frame.format;
+  parameters->width = frame.width;
+  parameters->height = frame.height;
   parameters->time_base = source.time_base;
   parameters->frame_rate = source.frame_rate;
   parameters->sample_aspect_ratio = source.sample_aspect;
 #if LIBAVFILTER_VERSION_INT >= AV_VERSION_INT(9, 16, 100)
-  parameters->color_space = picture.colorspace;
-  parameters->color_range = picture.color_range;
+  parameters->color_space = frame.colorspace;
+  parameters->color_range = frame.color_range;
 #endif
   av_buffersrc_parameters_set(&buffer, parameters.get());
 }
@@ -66,14 +66,14 @@ FrameFilter::FrameFilter(std::string filters, const Source& source)
   route_av_log();
 }
 
-void FrameFilter::build(const AVFrame& picture) {
+void FrameFilter::build(const AVFrame& frame) {
   graph_.reset(avfilter_graph_alloc());
   if (!graph_) throw std::bad_alloc();
   graph_->nb_threads = source_.threads;
   take_av_message();  // of something else
   in_ = new_filter(*graph_, "buffer");
   out_ = new_filter(*graph_, "buffersink");
-  describe_pictures(*in_, picture, source_);
+  describe_pictures(*in_, frame, source_);
   int error = avfilter_init_str(in_, nullptr);
   if (error >= 0) error = avfilter_init_str(out_, nullptr);
   AVFilterInOut* inputs = new_end("out", out_);
@@ -101,20 +101,20 @@ void FrameFilter::build(const AVFrame& picture) {
   }
 }
 
-void FrameFilter::feed(AVFrame* picture) {
-  const int error = av_buffersrc_add_frame(in_, picture);
+void FrameFilter::feed(AVFrame* frame) {
+  const int error = av_buffersrc_add_frame(in_, frame);
   if (error < 0 && error != AVERROR_EOF) {
     throw Error(fmt::format("a filter failed: {}", av_message(error)));
   }
 }
 
-void FrameFilter::push(AVFrame* picture) {
-  if (picture == nullptr) {
+void FrameFilter::push(AVFrame* frame) {
+  if (frame == nullptr) {
     if (graph_) feed(nullptr);
     return;
   }
-  const std::tuple kind(picture->format, picture->width, picture->height, picture->colorspace,
-                        picture->color_range);
+  const std::tuple kind(frame->format, frame->width, frame->height, frame->colorspace,
+                        frame->color_range);
   if (graph_ && kind != kind_) {
     feed(nullptr);
     for (FrameHandle last = new_frame(); receive(*last); last = new_frame()) {
@@ -122,34 +122,34 @@ void FrameFilter::push(AVFrame* picture) {
     }
     graph_.reset();
   }
-  if (!graph_) build(*picture);
+  if (!graph_) build(*frame);
   kind_ = kind;
-  take_captions(*picture);
-  picture->pts = picture->best_effort_timestamp;
-  feed(picture);
+  take_captions(*frame);
+  frame->pts = frame->best_effort_timestamp;
+  feed(frame);
 }
 
-bool FrameFilter::pull(AVFrame& picture) {
-  if (earlier_.empty()) return graph_ && receive(picture);
-  av_frame_move_ref(&picture, earlier_.front().get());
+bool FrameFilter::pull(AVFrame& frame) {
+  if (earlier_.empty()) return graph_ && receive(frame);
+  av_frame_move_ref(&frame, earlier_.front().get());
   earlier_.pop_front();
   return true;
 }
 
-bool FrameFilter::receive(AVFrame& picture) {
-  av_frame_unref(&picture);
-  const int error = av_buffersink_get_frame(out_, &picture);
+bool FrameFilter::receive(AVFrame& frame) {
+  av_frame_unref(&frame);
+  const int error = av_buffersink_get_frame(out_, &frame);
   if (error == AVERROR(EAGAIN) || error == AVERROR_EOF) return false;
   if (error < 0) throw Error(fmt::format("a filter failed: {}", av_message(error)));
-  if (picture.pts != AV_NOPTS_VALUE) {
-    picture.pts = av_rescale_q(picture.pts, av_buffersink_get_time_base(out_), time_base_);
+  if (frame.pts != AV_NOPTS_VALUE) {
+    frame.pts = av_rescale_q(frame.pts, av_buffersink_get_time_base(out_), time_base_);
   }
-  picture.best_effort_timestamp = picture.pts;
-  // Filters of FFmpeg 5 leave the time of the picture that came in.
+  frame.best_effort_timestamp = frame.pts;
+  // Filters of FFmpeg 5 leave the time of the frame that came in.
   const bool same_times = av_cmp_q(time_base_, source_.time_base) == 0 &&
                           av_cmp_q(frame_rate_, source_.frame_rate) == 0;
-  if (!same_times) set_duration(picture, 0);
-  give_captions(picture);
+  if (!same_times) set_duration(frame, 0);
+  give_captions(frame);
   return true;
 }
 
@@ -159,14 +159,14 @@ void FrameFilter::restart() {
   captions_.clear();
 }
 
-void FrameFilter::take_captions(AVFrame& picture) {
-  const AVFrameSideData* data = av_frame_get_side_data(&picture, AV_FRAME_DATA_A53_CC);
+void FrameFilter::take_captions(AVFrame& frame) {
+  const AVFrameSideData* data = av_frame_get_side_data(&frame, AV_FRAME_DATA_A53_CC);
   if (data == nullptr) return;
   captions_.insert(captions_.end(), data->data, data->data + data->size);
-  av_frame_remove_side_data(&picture, AV_FRAME_DATA_A53_CC);
+  av_frame_remove_side_data(&frame, AV_FRAME_DATA_A53_CC);
 }
 
-void FrameFilter::give_captions(AVFrame& picture) {
+void FrameFilter::give_captions(AVFrame& frame) {
   // CTA-708 sends 600 groups of three bytes a second, whatever the frame rate.
   constexpr std::size_t kGroup = 3;
   constexpr double kGroupsPerSecond = 600;
@@ -176,7 +176,7 @@ void FrameFilter::give_captions(AVFrame& picture) {
     share = std::min(share, kGroup * static_cast<std::size_t>(groups));
   }
   if (share == 0) return;
-  AVFrameSideData* data = av_frame_new_side_data(&picture, AV_FRAME_DATA_A53_CC, share);
+  AVFrameSideData* data = av_frame_new_side_data(&frame, AV_FRAME_DATA_A53_CC, share);
   if (data == nullptr) throw std::bad_alloc();
   const auto end = captions_.begin() + static_cast<std::ptrdiff_t>(share);
   std::copy(captions_.begin(), end, data->data);

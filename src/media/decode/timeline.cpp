@@ -16,7 +16,7 @@ constexpr std::int64_t kNear = kSecond;
 
 bool is_sound(const AVStream& stream) { return stream.codecpar->codec_type == AVMEDIA_TYPE_AUDIO; }
 
-/// Sound and pictures, whose packets follow each other without gaps.
+/// Sound and frames, whose packets follow each other without gaps.
 bool is_continuous(const AVStream& stream) {
   return is_sound(stream) ||
          (stream.codecpar->codec_type == AVMEDIA_TYPE_VIDEO && !is_cover(stream));
@@ -57,7 +57,7 @@ bool Timeline::goes_on(const Track& track, std::int64_t time) const {
   const std::int64_t back = may_jump() ? kSecond / 10 : kSecond;
   if (track.last != AV_NOPTS_VALUE && time < track.last - back) return false;
   if (!may_jump()) return true;
-  // A picture that stands while the sound goes on is no gap.
+  // A frame that stands while the sound goes on is no gap.
   const std::int64_t there = std::max(track.next, reached_);
   return time <= there + kLargestPause &&
          (track.last != AV_NOPTS_VALUE || time >= there - kLargestPause);

@@ -12,7 +12,7 @@ namespace oasis::media {
 ///
 /// Broadcasts begin at any hour, their clock wraps after 26.5 hours, and it jumps where recordings
 /// were joined. Between two jumps stored times differ from the clock by a shift that all streams
-/// share, so sound and picture keep their distance; every stream crosses a jump at a packet of its
+/// share, so sound and frame keep their distance; every stream crosses a jump at a packet of its
 /// own, and goes on there where its last packet ended. Thresholds are those of the ffmpeg program.
 class Timeline {
  public:

@@ -25,21 +25,21 @@ cv::Mat fill_gaps(const cv::Mat& values, const cv::Mat& weights) {
 
 }  // namespace
 
-std::vector<float> read_alpha(const AVFrame& picture) {
-  const AVPixFmtDescriptor& descriptor = descriptor_of(picture);
+std::vector<float> read_alpha(const AVFrame& image) {
+  const AVPixFmtDescriptor& descriptor = descriptor_of(image);
   const bool palette = is_palette(descriptor);
   const int component = palette ? 0 : descriptor.nb_components - 1;
   const int depth = palette ? 8 : descriptor.comp[component].depth;
   if (!palette && ((descriptor.flags & AV_PIX_FMT_FLAG_ALPHA) == 0 || depth > 16)) return {};
-  const auto width = static_cast<std::size_t>(picture.width);
+  const auto width = static_cast<std::size_t>(image.width);
   const std::uint32_t opaque = (1U << depth) - 1;
-  std::vector<float> alpha(width * static_cast<std::size_t>(picture.height));
+  std::vector<float> alpha(width * static_cast<std::size_t>(image.height));
   std::vector<std::uint16_t> codes(width);
   auto next = alpha.begin();
-  for (int y = 0; y < picture.height; ++y) {
-    av_read_image_line2(codes.data(), const_cast<const std::uint8_t**>(picture.data),
-                        picture.linesize, &descriptor, 0, y, component, picture.width, 0, 2);
-    const auto* colours = reinterpret_cast<const std::uint32_t*>(picture.data[1]);
+  for (int y = 0; y < image.height; ++y) {
+    av_read_image_line2(codes.data(), const_cast<const std::uint8_t**>(image.data), image.linesize,
+                        &descriptor, 0, y, component, image.width, 0, 2);
+    const auto* colours = reinterpret_cast<const std::uint32_t*>(image.data[1]);
     next = std::transform(codes.begin(), codes.end(), next, [&](std::uint32_t code) {
       return static_cast<float>(palette ? colours[code] >> 24 : code) / static_cast<float>(opaque);
     });
@@ -48,12 +48,12 @@ std::vector<float> read_alpha(const AVFrame& picture) {
   return alpha;
 }
 
-void spread_colors(Frame& picture, const std::vector<float>& alpha) {
-  const cv::Mat visible(picture.height, picture.width, CV_32F, const_cast<float*>(alpha.data()));
+void spread_colors(Frame& image, const std::vector<float>& alpha) {
+  const cv::Mat visible(image.height, image.width, CV_32F, const_cast<float*>(alpha.data()));
   // Colours of pixels that are almost invisible are stored badly.
   const cv::Mat weights = cv::min(8 * visible, 1);
   for (int channel = 0; channel < 3; ++channel) {
-    cv::Mat plane(picture.height, picture.width, CV_32F, picture.plane(channel));
+    cv::Mat plane(image.height, image.width, CV_32F, image.plane(channel));
     fill_gaps(plane, weights).copyTo(plane);
   }
 }

@@ -68,7 +68,7 @@ std::string upright_exif(std::string exif, int width, int height) {
   const std::size_t first = number(exif, 4, 4);
   const std::size_t next = first + 2 + kEntryBytes * number(exif, first, 2);
   if (first == 0 || next + 4 > exif.size()) return {};
-  put_number(exif, next, 4, 0);  // the small picture's directory
+  put_number(exif, next, 4, 0);  // the small image's directory
   const auto wide = static_cast<std::uint32_t>(width), high = static_cast<std::uint32_t>(height);
   set_value(exif, find_entry(exif, first, kOrientation), kShort, 1);
   set_value(exif, find_entry(exif, first, kWidth), kLong, wide);

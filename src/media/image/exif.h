@@ -14,11 +14,11 @@ namespace oasis::media {
 /// (https://www.cipa.jp/std/documents/download_e.html?DC-008-Translation-2023-E); 0: it has none.
 std::uint32_t exif_number(std::string_view exif, std::uint32_t tag);
 
-/// How the picture is to be turned.
+/// How the image is to be turned.
 Orientation exif_orientation(std::string_view exif);
 
-/// The same data for a picture that has been turned upright and has another size: without the small
-/// picture of the old one, and all else as it was.
+/// The same data for an image that has been turned upright and has another size: without the small
+/// image of the old one, and all else as it was.
 std::string upright_exif(std::string exif, int width, int height);
 
 }  // namespace oasis::media

@@ -25,10 +25,10 @@ ExrImages::ExrImages(const WriterOptions& options) {
 
 void ExrImages::write(const std::filesystem::path& path, const Frame& frame,
                       const ColorInfo& color) const {
-  const FrameHandle picture = new_picture(AV_PIX_FMT_GBRPF32LE, frame.width, frame.height);
-  picture->color_trc = AVCOL_TRC_LINEAR;
+  const FrameHandle image = new_picture(AV_PIX_FMT_GBRPF32LE, frame.width, frame.height);
+  image->color_trc = AVCOL_TRC_LINEAR;
   constexpr int unstated = 2;
-  ColorConverter().to_picture(frame, *picture,
+  ColorConverter().to_picture(frame, *image,
                               color.transfer == unstated ? AVCOL_TRC_BT709 : color.transfer);
   const CodecHandle encoder(avcodec_alloc_context3(choice_.encoder));
   encoder->width = frame.width;
@@ -36,10 +36,10 @@ void ExrImages::write(const std::filesystem::path& path, const Frame& frame,
   encoder->pix_fmt = AV_PIX_FMT_GBRPF32LE;
   encoder->time_base = {1, 25};
   set_encoder_options(*encoder, choice_);
-  encoder->thread_count = 1;  // there is one picture
+  encoder->thread_count = 1;  // there is one image
   const PacketHandle packet = new_packet();
   int error = avcodec_open2(encoder.get(), choice_.encoder, nullptr);
-  if (error >= 0) error = avcodec_send_frame(encoder.get(), picture.get());
+  if (error >= 0) error = avcodec_send_frame(encoder.get(), image.get());
   if (error >= 0) error = avcodec_receive_packet(encoder.get(), packet.get());
   if (error < 0) throw Error(fmt::format("cannot encode {}: {}", path.string(), av_message(error)));
   std::string bytes(reinterpret_cast<const char*>(packet->data),

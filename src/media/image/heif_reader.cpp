@@ -85,17 +85,17 @@ FrameHandle copy_planes(const heif_image& image, const std::filesystem::path& pa
                             path.string(), planes.format));
   }
   const heif_channel first = planes.channels.front();
-  FrameHandle picture = new_picture(format, heif_image_get_width(&image, first),
-                                    heif_image_get_height(&image, first));
+  FrameHandle frame = new_picture(format, heif_image_get_width(&image, first),
+                                  heif_image_get_height(&image, first));
   for (int i = 0; i < static_cast<int>(planes.channels.size()); ++i) {
     const heif_channel channel = planes.channels[static_cast<std::size_t>(i)];
     int stride = 0;
     const std::uint8_t* data = heif_image_get_plane_readonly(&image, channel, &stride);
-    av_image_copy_plane(picture->data[i], picture->linesize[i], data, stride,
-                        av_image_get_linesize(format, picture->width, i),
+    av_image_copy_plane(frame->data[i], frame->linesize[i], data, stride,
+                        av_image_get_linesize(format, frame->width, i),
                         heif_image_get_height(&image, channel));
   }
-  return picture;
+  return frame;
 }
 
 /// RGB from libheif has full range, whatever the file states; monochrome is left as it is stored.
@@ -108,19 +108,18 @@ bool has_limited_range(const heif_image& image, const heif_color_profile_nclx* o
   return colors != nullptr && colors->full_range_flag == 0;
 }
 
-void set_colors(const heif_image_handle& handle, const heif_image& image, AVFrame& picture) {
+void set_colors(const heif_image_handle& handle, const heif_image& image, AVFrame& frame) {
   heif_color_profile_nclx* stated = nullptr;
   heif_image_handle_get_nclx_color_profile(&handle, &stated);
   const HeifObject<heif_color_profile_nclx> colors(stated);
-  picture.color_range = has_limited_range(image, stated) ? AVCOL_RANGE_MPEG : AVCOL_RANGE_JPEG;
+  frame.color_range = has_limited_range(image, stated) ? AVCOL_RANGE_MPEG : AVCOL_RANGE_JPEG;
   if (colors) {
-    picture.color_primaries = static_cast<AVColorPrimaries>(colors->color_primaries);
-    picture.color_trc =
-        static_cast<AVColorTransferCharacteristic>(colors->transfer_characteristics);
+    frame.color_primaries = static_cast<AVColorPrimaries>(colors->color_primaries);
+    frame.color_trc = static_cast<AVColorTransferCharacteristic>(colors->transfer_characteristics);
   }
   const std::size_t size = heif_image_handle_get_raw_color_profile_size(&handle);
   if (size == 0) return;
-  AVFrameSideData* profile = av_frame_new_side_data(&picture, AV_FRAME_DATA_ICC_PROFILE, size);
+  AVFrameSideData* profile = av_frame_new_side_data(&frame, AV_FRAME_DATA_ICC_PROFILE, size);
   if (profile != nullptr) heif_image_handle_get_raw_color_profile(&handle, profile->data);
 }
 
@@ -160,15 +159,15 @@ void read_heif_header(const std::filesystem::path& path, PictureHeader& header) 
   header.has_exif = !read_notes(*handle).empty();
 }
 
-HeifPicture read_heif(const std::filesystem::path& path) {
+HeifImage read_heif(const std::filesystem::path& path) {
   const HeifObject<heif_context> file(heif_context_alloc());
   check(heif_context_read_from_file(file.get(), path.c_str(), nullptr), path);
   heif_image_handle* first = nullptr;
   check(heif_context_get_primary_image_handle(file.get(), &first), path);
   const HeifObject<heif_image_handle> handle(first);
   const HeifObject<heif_image> image = decode_heif(*handle, path);
-  HeifPicture result{copy_planes(*image, path), read_notes(*handle)};
-  set_colors(*handle, *image, *result.picture);
+  HeifImage result{copy_planes(*image, path), read_notes(*handle)};
+  set_colors(*handle, *image, *result.image);
   return result;
 }
 

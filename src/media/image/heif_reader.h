@@ -4,11 +4,11 @@
 #include <string>
 
 #include "media/av_handles.h"
-#include "media/image/picture_header.h"
+#include "media/image/image_header.h"
 
 namespace oasis::media {
 
-/// "HEIC" or "AVIF", if a file is such a picture by its first bytes; else empty.
+/// "HEIC" or "AVIF", if a file is such an image by its first bytes; else empty.
 std::string heif_kind(const std::filesystem::path& path);
 
 /// What `read_picture_header` tells of one; nothing of a broken one.
@@ -16,12 +16,12 @@ void read_heif_header(const std::filesystem::path& path, PictureHeader& header);
 
 /// A HEIC or AVIF image as RGB or grayscale, with tiles, crops and rotations applied. Its color
 /// tags are set, and its ICC profile is side data.
-struct HeifPicture {
-  FrameHandle picture;
+struct HeifImage {
+  FrameHandle image;
   std::string exif;  ///< as in `PictureHeader`
 };
 
 /// Throws `Error` (`unreadable_input`).
-HeifPicture read_heif(const std::filesystem::path& path);
+HeifImage read_heif(const std::filesystem::path& path);
 
 }  // namespace oasis::media

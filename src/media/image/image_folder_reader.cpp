@@ -4,7 +4,7 @@
 
 #include "media/image/image_io.h"
 #include "oasis/core/error.h"
-#include "media/image/picture_folder.h"
+#include "media/image/photo_folder.h"
 
 namespace oasis::media {
 namespace {

@@ -10,8 +10,8 @@
 #include "media/color/icc_profile.h"
 #include "media/image/photo_reader.h"
 #include "media/image/photo_writer.h"
-#include "media/image/picture_bytes.h"
-#include "media/image/picture_header.h"
+#include "media/image/image_bytes.h"
+#include "media/image/image_header.h"
 #include "media/image/result_image.h"
 #include "oasis/core/error.h"
 

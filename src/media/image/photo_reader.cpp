@@ -10,15 +10,15 @@
 #include "media/color/picture_kind.h"
 #include "media/image/alpha.h"
 #include "media/image/heif_reader.h"
-#include "media/image/picture_header.h"
+#include "media/image/image_header.h"
 #include "oasis/core/error.h"
 
 namespace oasis::media {
 namespace {
 
-/// A decoded picture and what its file says of it.
+/// A decoded image and what its file says of it.
 struct Stored {
-  FrameHandle picture;
+  FrameHandle image;
   PictureKind kind;
   Orientation orientation = {};  ///< to be applied
   std::string exif = {};
@@ -30,12 +30,12 @@ Stored decode_file(const std::filesystem::path& path, bool strict) {
   const int index = default_video_stream(*file);
   if (index < 0) return {};
   const AVStream& stream = *file->streams[index];
-  FrameHandle picture = decode_first(*file, stream, strict);
-  if (!picture) return {};
+  FrameHandle image = decode_first(*file, stream, strict);
+  if (!image) return {};
   PictureHeader header = read_picture_header(path);
   if (header.tiled) return {};
-  const PictureKind kind = picture_kind(*picture, *stream.codecpar);
-  return {std::move(picture), kind, header.orientation, std::move(header.exif), header.resolution};
+  const PictureKind kind = picture_kind(*image, *stream.codecpar);
+  return {std::move(image), kind, header.orientation, std::move(header.exif), header.resolution};
 }
 
 /// Throws what is known of why a file cannot be read.
@@ -48,19 +48,19 @@ Stored decode(const std::filesystem::path& path, bool& damaged) {
   const std::string oversized = explain_oversized(path, read_picture_header(path));
   if (!oversized.empty()) throw Error(ExitCode::unreadable_input, oversized);
   if (!heif_kind(path).empty()) {
-    HeifPicture heif = read_heif(path);
-    const PictureKind kind = picture_kind(*heif.picture, AVCodecParameters{});
-    return {std::move(heif.picture), kind, {}, std::move(heif.exif)};
+    HeifImage heif = read_heif(path);
+    const PictureKind kind = picture_kind(*heif.image, AVCodecParameters{});
+    return {std::move(heif.image), kind, {}, std::move(heif.exif)};
   }
   Stored stored;
   try {
     stored = decode_file(path, true);
-    damaged = !stored.picture;
+    damaged = !stored.image;
     if (damaged) stored = decode_file(path, false);
   } catch (const Error& error) {
     fail(path, error.what());
   }
-  if (!stored.picture) {
+  if (!stored.image) {
     fail(path, fmt::format("{} has no decodable image; it is damaged or empty", path.string()));
   }
   return stored;
@@ -78,9 +78,9 @@ void refuse_hdr(const std::filesystem::path& path, const ColorInfo& color) {
 
 /// The embedded ICC profile, if it is one for the decoded values; else one for the stated
 /// primaries.
-std::string read_profile(const AVFrame& picture, const PictureKind& kind) {
+std::string read_profile(const AVFrame& image, const PictureKind& kind) {
   const bool gray = kind.layout == PixelLayout::gray;
-  const AVFrameSideData* data = av_frame_get_side_data(&picture, AV_FRAME_DATA_ICC_PROFILE);
+  const AVFrameSideData* data = av_frame_get_side_data(&image, AV_FRAME_DATA_ICC_PROFILE);
   if (data == nullptr) {
     return gray ? std::string() : make_icc_profile(kind.color.primaries, kind.color.transfer);
   }
@@ -88,34 +88,34 @@ std::string read_profile(const AVFrame& picture, const PictureKind& kind) {
   return (gray ? is_gray_profile(profile) : is_rgb_profile(profile)) ? profile : std::string();
 }
 
-void set_tags(const PictureKind& kind, AVFrame& picture) {
-  // Pictures that do not state their matrix have that of JPEG, whatever their size.
-  picture.colorspace =
+void set_tags(const PictureKind& kind, AVFrame& image) {
+  // Images that do not state their matrix have that of JPEG, whatever their size.
+  image.colorspace =
       kind.matrix_guessed ? AVCOL_SPC_SMPTE170M : static_cast<AVColorSpace>(kind.color.matrix);
-  picture.color_range = kind.color.full_range ? AVCOL_RANGE_JPEG : AVCOL_RANGE_MPEG;
-  picture.chroma_location = static_cast<AVChromaLocation>(kind.chroma_location);
+  image.color_range = kind.color.full_range ? AVCOL_RANGE_JPEG : AVCOL_RANGE_MPEG;
+  image.chroma_location = static_cast<AVChromaLocation>(kind.chroma_location);
 }
 
 }  // namespace
 
 Photo read_photo(const std::filesystem::path& path, bool as_frame) {
   Photo photo;
-  auto [picture, kind, orientation, exif, resolution] = decode(path, photo.damaged);
+  auto [image, kind, orientation, exif, resolution] = decode(path, photo.damaged);
   if (!as_frame) refuse_hdr(path, kind.color);
   photo.bit_depth = kind.bit_depth > 8 ? 16 : 8;
   photo.gray = kind.layout == PixelLayout::gray;
-  photo.chroma_width = 1 << descriptor_of(*picture).log2_chroma_w;
-  photo.chroma_height = 1 << descriptor_of(*picture).log2_chroma_h;
-  photo.icc = read_profile(*picture, kind);
+  photo.chroma_width = 1 << descriptor_of(*image).log2_chroma_w;
+  photo.chroma_height = 1 << descriptor_of(*image).log2_chroma_h;
+  photo.icc = read_profile(*image, kind);
   photo.exif = std::move(exif);
   if (orientation.transposed) std::swap(resolution.x, resolution.y);
   photo.resolution = resolution;
-  set_tags(kind, *picture);
-  ColorConverter().to_frame(*picture, photo.picture);
-  const std::vector<float> alpha = read_alpha(*picture);
+  set_tags(kind, *image);
+  ColorConverter().to_frame(*image, photo.picture);
+  const std::vector<float> alpha = read_alpha(*image);
   if (!alpha.empty()) {
     if (!as_frame) spread_colors(photo.picture, alpha);
-    photo.alpha.resize(picture->width, picture->height);
+    photo.alpha.resize(image->width, image->height);
     for (int i = 0; i < 3; ++i) std::copy(alpha.begin(), alpha.end(), photo.alpha.plane(i));
   }
   Frame scratch;
@@ -127,7 +127,7 @@ Photo read_photo(const std::filesystem::path& path, bool as_frame) {
 std::string read_icc_profile(const std::filesystem::path& path) {
   bool damaged = false;
   const Stored stored = decode(path, damaged);
-  return read_profile(*stored.picture, stored.kind);
+  return read_profile(*stored.image, stored.kind);
 }
 
 std::string explain_unread(const std::filesystem::path& path) {

@@ -10,7 +10,7 @@
 
 namespace oasis::media {
 
-/// Pixels along a side of a JPEG picture, as the library writes them.
+/// Pixels along a side of a JPEG image, as the library writes them.
 inline constexpr int kLargestJpeg = 65500;
 
 /// The type and contents of each.

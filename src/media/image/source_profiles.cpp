@@ -4,8 +4,8 @@
 
 #include "media/color/icc_profile.h"
 #include "media/file_kind.h"
+#include "media/image/photo_folder.h"
 #include "media/image/photo_reader.h"
-#include "media/image/picture_folder.h"
 #include "oasis/core/error.h"
 
 namespace oasis::media {

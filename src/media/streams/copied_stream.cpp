@@ -16,12 +16,12 @@ bool is_taken_for_experimental(AVCodecID codec) {
 
 /// Matroska keeps a cover as an attached file.
 void describe_cover_file(const AVStream& source, AVStream& target) {
-  const AVPacket& picture = source.attached_pic;
+  const AVPacket& frame = source.attached_pic;
   AVCodecParameters& parameters = *target.codecpar;
   parameters.codec_type = AVMEDIA_TYPE_ATTACHMENT;
   parameters.codec_id = source.codecpar->codec_id;
-  parameters.extradata = padded_copy(picture.data, picture.size);
-  parameters.extradata_size = picture.size;
+  parameters.extradata = padded_copy(frame.data, frame.size);
+  parameters.extradata_size = frame.size;
   const bool png = parameters.codec_id == AV_CODEC_ID_PNG;
   av_dict_set(&target.metadata, "filename", png ? "cover.png" : "cover.jpg",
               AV_DICT_DONT_OVERWRITE);

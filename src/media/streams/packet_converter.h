@@ -27,7 +27,7 @@ std::unique_ptr<PacketConverter> make_sound_converter(const AVStream& source,
                                                       const AVCodecParameters& wanted,
                                                       const AVOutputFormat& container);
 
-/// From one text format to that of the container. Null for pictures, and if this FFmpeg lacks a
+/// From one text format to that of the container. Null for frames, and if this FFmpeg lacks a
 /// codec.
 std::unique_ptr<PacketConverter> make_subtitle_converter(const AVStream& source,
                                                          const AVOutputFormat& container);

@@ -141,12 +141,12 @@ class SoundConverter final : public PacketConverter {
       const std::int64_t time = av_rescale_q(frame->pts, decoder_->pkt_timebase, unit);
       swr_next_pts(resampler_.get(), time * encoder_->sample_rate);
     }
-    const int room =
+    const int available =
         swr_get_out_samples(resampler_.get(), frame == nullptr ? 0 : frame->nb_samples);
-    if (room <= 0) return;
-    const FrameHandle block = new_block(room);
+    if (available <= 0) return;
+    const FrameHandle block = new_block(available);
     const int count = swr_convert(
-        resampler_.get(), block->extended_data, room,
+        resampler_.get(), block->extended_data, available,
         frame == nullptr ? nullptr : const_cast<const std::uint8_t**>(frame->extended_data),
         frame == nullptr ? 0 : frame->nb_samples);
     if (count > 0) {

@@ -69,18 +69,18 @@ void StreamReader::read_orientation() {
   }
 }
 
-void StreamReader::describe_pictures(const AVFrame& picture, const PictureKind& kind) {
-  info_.width = orientation_.transposed ? picture.height : picture.width;
-  info_.height = orientation_.transposed ? picture.width : picture.height;
+void StreamReader::describe_pictures(const AVFrame& frame, const PictureKind& kind) {
+  info_.width = orientation_.transposed ? frame.height : frame.width;
+  info_.height = orientation_.transposed ? frame.width : frame.height;
   info_.bit_depth = kind.bit_depth;
   info_.layout = kind.layout;
   info_.chroma_location = kind.chroma_location;
   info_.color = kind.color;
   const AVCodecID codec = stream_->codecpar->codec_id;
-  info_.has_alpha = kind.has_alpha && (!is_still_codec(codec) || !read_alpha(picture).empty());
+  info_.has_alpha = kind.has_alpha && (!is_still_codec(codec) || !read_alpha(frame).empty());
   // PNG's interlacing is an order of storage.
-  info_.interlaced = is_interlaced(picture) && codec != AV_CODEC_ID_PNG;
-  const char* format = av_get_pix_fmt_name(static_cast<AVPixelFormat>(picture.format));
+  info_.interlaced = is_interlaced(frame) && codec != AV_CODEC_ID_PNG;
+  const char* format = av_get_pix_fmt_name(static_cast<AVPixelFormat>(frame.format));
   info_.pixel_format = format != nullptr ? format : "unknown";
 }
 

@@ -71,7 +71,7 @@ std::unique_ptr<PacketConverter> make_subtitle_converter(const AVStream& source,
   CodecHandle encoder(avcodec_alloc_context3(to));
   encoder->time_base = {1, 1000};
   if (decoder->subtitle_header != nullptr) {
-    // Styles and picture size, as ASS.
+    // Styles and frame size, as ASS.
     encoder->subtitle_header = padded_copy(decoder->subtitle_header, decoder->subtitle_header_size);
     encoder->subtitle_header_size = decoder->subtitle_header_size;
   }

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <bit>
 
-#include "core/card.h"
+#include "core/gpu_generation.h"
 
 namespace oasis::flashvsr {
 namespace {

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/card.h"
+#include "core/gpu_generation.h"
 #include "nn/attention/pattern_cost.h"
 #include "oasis/core/error.h"
 

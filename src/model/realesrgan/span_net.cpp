@@ -56,7 +56,7 @@ class SpanNet final : public FrameNetwork {
   double flops_per_pixel() const override { return flops_; }
 
  private:
-  void enlarge(const at::Tensor& picture, const at::Tensor& result) const override;
+  void enlarge(const at::Tensor& image, const at::Tensor& result) const override;
   std::int64_t frame_bytes(std::int64_t height, std::int64_t width) const override;
   std::int64_t fused_frame_bytes(std::int64_t height, std::int64_t width) const override;
 
@@ -112,10 +112,10 @@ SpanNet::SpanNet(const model::ModelCard& card, const Architecture& architecture,
   mixers_ = {mixer(parts[0]), mixer(parts[2]), mixer(parts[3])};
 }
 
-void SpanNet::enlarge(const at::Tensor& picture, const at::Tensor& result) const {
+void SpanNet::enlarge(const at::Tensor& image, const at::Tensor& result) const {
   const auto rows = [&](const at::Tensor& features) { return features.view({-1, channels_}); };
   auto conv = convs_.begin();
-  at::Tensor x = (*conv++)(mean_.defined() ? picture - mean_ : picture);
+  at::Tensor x = (*conv++)(mean_.defined() ? image - mean_ : image);
   const at::Tensor mixed = rows(x).mm(mixers_[0]).view(x.sizes());
   {
     const at::Tensor first = at::empty_like(x), second = at::empty_like(x);
@@ -131,13 +131,13 @@ void SpanNet::enlarge(const at::Tensor& picture, const at::Tensor& result) const
   (*conv++)(x, mixed, mixed);
   x.reset();
   const at::Tensor out =
-      at::empty({picture.size(0), picture.size(1), details_}, picture.options().dtype(at::kFloat));
+      at::empty({image.size(0), image.size(1), details_}, image.options().dtype(at::kFloat));
   (*conv)(mixed, out);
   nn::spread_pixels(out, {}, result, kSignedGain, kSignedOffset);
 }
 
 std::int64_t SpanNet::frame_bytes(std::int64_t height, std::int64_t width) const {
-  // Four pictures of features and, on a GPU, two within a convolution; or one, and the result in
+  // Four images of features and, on a GPU, two within a convolution; or one, and the result in
   // two orders.
   const std::int64_t features =
       channels_ * static_cast<std::int64_t>(c10::elementSize(precision()));

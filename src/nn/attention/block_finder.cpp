@@ -140,21 +140,21 @@ at::Tensor BlockFinder::keys_from_table(const at::Tensor& queries) const {
 }
 
 at::Tensor BlockFinder::mask_from_table(const at::Tensor& queries, const at::Tensor& keys) const {
-  const auto places_in_table = [this](const at::Tensor& tokens) {
-    std::vector<std::int64_t> places;
-    places.reserve(static_cast<std::size_t>(tokens.numel()));
+  const auto table_offsets = [this](const at::Tensor& tokens) {
+    std::vector<std::int64_t> positions;
+    positions.reserve(static_cast<std::size_t>(tokens.numel()));
     for (const std::int64_t token : indices_of(tokens)) {
       const auto [t, y, x] = position(token);
-      places.push_back((t * (2 * grid_.rows - 1) + y) * (2 * grid_.cols - 1) + x);
+      positions.push_back((t * (2 * grid_.rows - 1) + y) * (2 * grid_.cols - 1) + x);
     }
-    return places;
+    return positions;
   };
-  const std::vector<std::int64_t> key_places = places_in_table(keys);
+  const std::vector<std::int64_t> key_offsets = table_offsets(keys);
   at::Tensor mask = at::empty({queries.size(0), keys.size(0)}, at::kBool);
   bool* next = mask.mutable_data_ptr<bool>();
   const bool* const centre = table_.const_data_ptr<bool>() + table_.numel() / 2;
-  for (const std::int64_t query : places_in_table(queries)) {
-    for (const std::int64_t key : key_places) *next++ = centre[key - query];
+  for (const std::int64_t query : table_offsets(queries)) {
+    for (const std::int64_t key : key_offsets) *next++ = centre[key - query];
   }
   return mask;
 }

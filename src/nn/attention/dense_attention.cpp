@@ -8,7 +8,7 @@
 #include <cmath>
 #include <tuple>
 
-#include "core/card.h"
+#include "core/gpu_generation.h"
 #include "core/work_step.h"
 #include "nn/attention/dense_attention_kernel.h"
 #include "nn/recompute.h"

@@ -18,7 +18,7 @@ struct LaneTypes {
   typedef std::uint16_t Halves __attribute__((vector_size(2 * count)));
 };
 
-constexpr std::int64_t lane_count = 16;  ///< channels of a picture are a multiple of this
+constexpr std::int64_t lane_count = 16;  ///< channels of an image are a multiple of this
 
 using Lanes = LaneTypes<lane_count>::Floats;
 using HalfLanes = LaneTypes<lane_count / 2>::Floats;  ///< for steps that need many registers

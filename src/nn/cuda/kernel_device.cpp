@@ -3,7 +3,7 @@
 #include <ATen/cuda/CUDAContextLight.h>
 #include <c10/cuda/CUDAStream.h>
 
-#include "core/card.h"
+#include "core/gpu_generation.h"
 
 namespace oasis::nn {
 

@@ -14,9 +14,9 @@
 #include <string_view>
 #include <vector>
 
-#include "core/card.h"
 #include "core/clock.h"
 #include "core/gpu_driver.h"
+#include "core/gpu_generation.h"
 #include "core/gpu_inventory.h"
 #include "kernels/build_info.h"
 #include "nn/self_check/run_checks.h"

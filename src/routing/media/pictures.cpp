@@ -9,7 +9,7 @@
 #include <opencv2/imgproc.hpp>
 #include <string>
 
-#include "media/image/picture_bytes.h"
+#include "media/image/image_bytes.h"
 #include "oasis/nn/attention_pattern.h"
 
 namespace oasis::routing {

@@ -21,7 +21,7 @@
 #include "data/sharpen.h"
 #include "data/video_source.h"
 #include "degrade/read_options.h"
-#include "media/image/picture_bytes.h"
+#include "media/image/image_bytes.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "routing/media/pictures.h"

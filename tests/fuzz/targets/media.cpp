@@ -8,7 +8,7 @@
 #include "media/encode/parameter_sets.h"
 #include "media/image/exif.h"
 #include "media/image/heif_reader.h"
-#include "media/image/picture_header.h"
+#include "media/image/image_header.h"
 #include "media/image/result_image.h"
 #include "media/result_mark.h"
 

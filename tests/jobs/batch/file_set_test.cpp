@@ -32,7 +32,7 @@ class FileSet : public test::FolderTest {
  protected:
   void SetUp() override { fs::create_directory(folder_ / "in"); }
 
-  /// A clip or picture of a test pattern, in the test's folder.
+  /// A clip or image of a test pattern, in the test's folder.
   void put(const std::string& name, int frames = 3, const std::string& size = "32x24") const {
     fs::create_directories((folder_ / name).parent_path());
     make_clip(name, fmt::format("-f lavfi -i testsrc=s={} -frames:v {}", size, frames));

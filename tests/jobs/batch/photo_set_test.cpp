@@ -17,9 +17,9 @@
 #include <thread>
 #include <vector>
 
+#include "media/image/image_header.h"
 #include "media/image/image_io.h"
 #include "media/image/photo_writer.h"
-#include "media/image/picture_header.h"
 #include "support/folder_test.h"
 
 namespace oasis::jobs {
@@ -31,7 +31,7 @@ class PhotoSet : public test::FolderTest {
  protected:
   void SetUp() override { fs::create_directory(folder_ / "in"); }
 
-  /// A picture of one gray, in the set or beside it.
+  /// An image of one gray, in the set or beside it.
   void put(const std::string& name, int width, int height, float gray = 0.5F) const {
     media::Frame frame;
     frame.resize(width, height);
@@ -105,7 +105,7 @@ TEST_F(PhotoSet, GrayPhotosOfSixteenBitsKeepTheirLevel) {
   EXPECT_TRUE(result.gray);
   EXPECT_EQ(result.bit_depth, 16);
   EXPECT_NEAR(result.frame.rgb[100] * 65535, 12345, 1);
-  // A film of one frame, where a film is asked for.
+  // A video of one frame, where a video is asked for.
   ASSERT_EQ(run("in.png out.mp4"), 0) << log();
   EXPECT_EQ(run("in.png out.mp4 --verify"), 0) << log();
 }

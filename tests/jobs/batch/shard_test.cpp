@@ -78,7 +78,7 @@ TEST(Shard, CostsAboutAsMuchAsTheOthers) {
   std::vector<FileJob> jobs(9);
   for (std::size_t i = 0; i < jobs.size(); ++i) {
     jobs[i].name = std::to_string(i);
-    jobs[i].cost = i == 4 ? 8 : 1;  // a film among clips
+    jobs[i].cost = i == 4 ? 8 : 1;  // a video among clips
   }
   std::map<std::string, int> seen;
   for (int number = 1; number <= 2; ++number) {

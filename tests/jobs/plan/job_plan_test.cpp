@@ -97,9 +97,9 @@ class PlannedJob : public test::FolderTest {
     return most;
   }
 
-  static FileReport step(FileOptions options, FilmShare share) {
+  static FileReport step(FileOptions options, VideoShard share) {
     options.resume = true;
-    options.film = share;
+    options.video_shard = share;
     return upscale_file(options);
   }
 };

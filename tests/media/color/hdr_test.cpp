@@ -120,21 +120,21 @@ TEST_F(Hdr, WithoutAMatrixIsTakenForBt2020) {
   EXPECT_EQ(color.primaries, 9);
 }
 
-FrameHandle dolby_picture(int colour_space) {
-  FrameHandle picture = new_picture(AV_PIX_FMT_YUV420P10LE, 64, 64);
-  picture->color_trc = AVCOL_TRC_ARIB_STD_B67;
-  picture->colorspace = AVCOL_SPC_BT2020_NCL;
+FrameHandle dolby_frame(int colour_space) {
+  FrameHandle av_frame = new_picture(AV_PIX_FMT_YUV420P10LE, 64, 64);
+  av_frame->color_trc = AVCOL_TRC_ARIB_STD_B67;
+  av_frame->colorspace = AVCOL_SPC_BT2020_NCL;
   std::size_t size = 0;
   AVDOVIMetadata* data = av_dovi_metadata_alloc(&size);
   av_dovi_get_color(data)->signal_color_space = static_cast<std::uint8_t>(colour_space);
   av_frame_new_side_data_from_buf(
-      picture.get(), AV_FRAME_DATA_DOVI_METADATA,
+      av_frame.get(), AV_FRAME_DATA_DOVI_METADATA,
       av_buffer_create(reinterpret_cast<std::uint8_t*>(data), size, nullptr, nullptr, 0));
-  return picture;
+  return av_frame;
 }
 
 TEST_F(Hdr, TellsOfDolbyVisionThatIsLost) {
-  const ColorInfo color = picture_kind(*dolby_picture(0), {}).color;
+  const ColorInfo color = picture_kind(*dolby_frame(0), {}).color;
   EXPECT_EQ(color.matrix, 9);
   EXPECT_EQ(color.scene_data, "Dolby Vision");
   VideoInfo info;
@@ -146,11 +146,11 @@ TEST_F(Hdr, TellsOfDolbyVisionThatIsLost) {
 
 /// Profile 5 has colours of its own, which would come out green and violet.
 TEST_F(Hdr, RefusesDolbyVisionWithoutAPlainPicture) {
-  const FrameHandle picture = dolby_picture(2);
-  picture->colorspace = static_cast<AVColorSpace>(picture_kind(*picture, {}).color.matrix);
+  const FrameHandle av_frame = dolby_frame(2);
+  av_frame->colorspace = static_cast<AVColorSpace>(picture_kind(*av_frame, {}).color.matrix);
   Frame frame;
   try {
-    ColorConverter().to_frame(*picture, frame);
+    ColorConverter().to_frame(*av_frame, frame);
     ADD_FAILURE() << "no error";
   } catch (const Error& error) {
     EXPECT_EQ(error.code(), ExitCode::unreadable_input);

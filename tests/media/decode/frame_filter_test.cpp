@@ -26,7 +26,7 @@ class FrameFilterTest : public MediaTest {
     return sum / static_cast<double>(a.rgb.size());
   }
 
-  /// A lossless clip of whole pictures, and the same in fields, with marks as cameras set them.
+  /// A lossless clip of whole frames, and the same in fields, with marks as cameras set them.
   std::vector<Frame> make_fields(const std::string& rate, const std::string& seconds,
                                  const std::string& filters) {
     const std::string source = kMoving + rate + ":d=" + seconds;

@@ -7,7 +7,7 @@
 #include "oasis/core/error.h"
 #include "support/files.h"
 
-// Times of broadcasts, of joined recordings and of pictures that stand still.
+// Times of broadcasts, of joined recordings and of frames that stand still.
 
 namespace oasis::media {
 namespace {
@@ -45,10 +45,10 @@ class TimelineTest : public MediaTest {
     return result;
   }
 
-  /// Both streams show `seconds` without a hole, and the picture starts `late` behind the sound.
-  static void expect_one_clock(const std::string& path, double seconds, std::size_t pictures) {
+  /// Both streams show `seconds` without a hole, and the frame starts `late` behind the sound.
+  static void expect_one_clock(const std::string& path, double seconds, std::size_t av_frames) {
     const auto video = times(path, "v:0"), sound = times(path, "a:0");
-    ASSERT_EQ(video.size(), pictures) << path;
+    ASSERT_EQ(video.size(), av_frames) << path;
     ASSERT_FALSE(sound.empty()) << path;
     EXPECT_NEAR(std::min(video.front(), sound.front()), 0, 0.03) << path;
     for (const auto* track : {&video, &sound}) {
@@ -111,16 +111,16 @@ TEST_F(TimelineTest, APictureThatStandsUnderSoundIsWhole) {
       "-f lavfi -i testsrc2=s=64x48:r=25:d=0.2 -f lavfi -i sine=d=14 "
       "-vf \"setpts='if(eq(N,4),12/TB,N/25/TB)'\" -fps_mode vfr -bf 0 ";
   for (const std::string name : {"in.mkv", "in.ts", "in.mp4"}) {
-    // FFmpeg 7 cuts the last picture off by an edit list, which only AAC needs.
+    // FFmpeg 7 cuts the last frame off by an edit list, which only AAC needs.
     const char* const sound = name == "in.mp4" ? "alac -use_editlist 0" : "aac";
     const std::string in =
         make(name, fmt::format("{}-c:v libx264 -pix_fmt yuv420p -c:a {}", slides, sound));
     const auto reader = copy(in, at("out.mkv"));
     EXPECT_FALSE(reader->damaged()) << name;
     EXPECT_TRUE(reader->warnings().empty()) << name;
-    const auto pictures = times(at("out.mkv"), "v:0");
-    ASSERT_EQ(pictures.size(), 5u) << name;
-    EXPECT_NEAR(pictures.back() - pictures.front(), 12, 0.01) << name;
+    const auto av_frames = times(at("out.mkv"), "v:0");
+    ASSERT_EQ(av_frames.size(), 5u) << name;
+    EXPECT_NEAR(av_frames.back() - av_frames.front(), 12, 0.01) << name;
     EXPECT_NEAR(times(at("out.mkv"), "a:0").back(), 14, 0.1) << name;
     std::filesystem::remove(at("out.mkv"));
   }

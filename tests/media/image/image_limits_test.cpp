@@ -5,9 +5,9 @@
 #include <filesystem>
 #include <string>
 
+#include "media/image/image_header.h"
 #include "media/image/image_io.h"
 #include "media/image/photo_reader.h"
-#include "media/image/picture_header.h"
 #include "oasis/media/video_reader.h"
 #include "support/folder_test.h"
 #include "support/resource_cap.h"

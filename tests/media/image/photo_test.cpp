@@ -11,11 +11,11 @@
 #include "../media_fixture.h"
 #include "media/image/alpha.h"
 #include "media/image/exif.h"
+#include "media/image/image_header.h"
 #include "media/image/image_io.h"
+#include "media/image/photo_folder.h"
 #include "media/image/photo_reader.h"
 #include "media/image/photo_writer.h"
-#include "media/image/picture_folder.h"
-#include "media/image/picture_header.h"
 #include "media/result_mark.h"
 #include "media/stored_bytes.h"
 #include "oasis/core/error.h"
@@ -112,7 +112,7 @@ TEST_F(PhotoTest, CamerasNotesTurnEveryFormatUpright) {
 TEST_F(PhotoTest, ATurnedTiffIsTurnedOnce) {
   const std::string path = make("a.tif", "-f lavfi -i testsrc2=s=52x38,format=rgb24 -frames:v 1");
   std::string bytes = test::read_file(path);
-  // That it is a picture of its own may be left out, and gives room for a turn.
+  // That it is an image of its own may be left out, and gives room for a turn.
   const std::size_t own = bytes.find("\xFE\0\x04\0\x01\0\0\0\0"s);
   const std::size_t strips = bytes.find("\x11\x01\x04\0"s, own);
   ASSERT_NE(strips, std::string::npos);
@@ -151,15 +151,15 @@ TEST_F(PhotoTest, KeepsProfileAndChroma) {
 }
 
 TEST_F(PhotoTest, KnowsSizesWithoutDecoding) {
-  const std::string picture = "-f lavfi -i testsrc2=s=52x38 -frames:v 1 ";
+  const std::string raster = "-f lavfi -i testsrc2=s=52x38 -frames:v 1 ";
   for (const char* name : {"a.png", "a.jpg", "a.bmp", "a.tif", "a.ppm", "a.pgm", "a.webp"}) {
-    const PictureHeader header = read_picture_header(make(name, picture));
+    const PictureHeader header = read_picture_header(make(name, raster));
     EXPECT_EQ(header.width, 52) << name;
     EXPECT_EQ(header.height, 38) << name;
     EXPECT_FALSE(header.has_exif) << name;
     EXPECT_FALSE(header.animated) << name;
   }
-  const auto lossless = read_picture_header(make("b.webp", picture + "-lossless 1"));
+  const auto lossless = read_picture_header(make("b.webp", raster + "-lossless 1"));
   EXPECT_EQ(lossless.width, 52);
   EXPECT_EQ(lossless.height, 38);
   std::ofstream(at("short.webp")) << "RIFF";
@@ -167,9 +167,9 @@ TEST_F(PhotoTest, KnowsSizesWithoutDecoding) {
 }
 
 TEST_F(PhotoTest, OpaquePicturesAreNotTransparent) {
-  const std::string picture = "-f lavfi -i testsrc2=s=32x24,format=";
+  const std::string raster = "-f lavfi -i testsrc2=s=32x24,format=";
   const auto has_alpha = [&](const std::string& name, const std::string& format) {
-    const std::string path = make(name, picture + format + " -frames:v 1");
+    const std::string path = make(name, raster + format + " -frames:v 1");
     const bool transparent = VideoReader::open(path)->info().has_alpha;
     EXPECT_EQ(read_image(path).has_alpha, transparent) << name;
     EXPECT_EQ(read_photo(path).alpha.width > 0, transparent) << name;

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "../media_fixture.h"
-#include "media/image/picture_folder.h"
+#include "media/image/photo_folder.h"
 
 namespace oasis::media {
 namespace {

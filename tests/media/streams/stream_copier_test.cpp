@@ -22,7 +22,7 @@ class StreamCopierTest : public MediaTest {
                           codec);
   }
 
-  /// When the sound of a file becomes loud after the first picture, in seconds.
+  /// When the sound of a file becomes loud after the first frame, in seconds.
   static double onset(const std::string& path) {
     const std::string text =
         run("ffmpeg -nostdin -v error -copyts -i " + path +
@@ -133,7 +133,7 @@ TEST_F(StreamCopierTest, CoverPicturesStayCovers) {
                         " -map 0 -map 1 -c:v:0 mpeg4 -c:v:1 copy -disposition:v:1 attached_pic"),
       make("a.mkv", std::string(kPicture) + "-c:v mpeg4 -attach " + cover +
                         " -metadata:s:t mimetype=image/jpeg -metadata:s:t filename=cover.jpg")};
-  const auto picture = [](const std::string& path) {
+  const auto av_frame = [](const std::string& path) {
     return run("ffmpeg -nostdin -v error -i " + path + " -map 0:v:1 -c copy -f md5 -");
   };
   for (const std::string& in : inputs) {
@@ -143,7 +143,7 @@ TEST_F(StreamCopierTest, CoverPicturesStayCovers) {
       copy(in, out, options);
       EXPECT_TRUE(writer_warnings_.empty());
       EXPECT_EQ(probe(out, "stream_disposition=attached_pic", "-select_streams v"), "0\n1\n");
-      EXPECT_EQ(picture(out), picture(in)) << in << " " << out;
+      EXPECT_EQ(av_frame(out), av_frame(in)) << in << " " << out;
       EXPECT_EQ(count_frames(out), 25);
     }
   }
@@ -173,7 +173,7 @@ TEST_F(StreamCopierTest, ClosedCaptionsStayOnTheirPictures) {
     frame.pts = i;
     frame.duration = 1;
     frame.captions.clear();
-    // A pair of letters of line 21 on every second picture.
+    // A pair of letters of line 21 on every second frame.
     if (i % 2 == 1) frame.captions = {0xfc, static_cast<std::uint8_t>(0x41 + i), 0x80};
     writer->write(frame);
   }

@@ -32,7 +32,7 @@ set_target_properties(mock_values mock_same_flow PROPERTIES LIBRARY_OUTPUT_DIREC
 # Parts of the library on a mocked GPU. The two files of infer_test have cases that take a GPU where there is one.
 file(GLOB tests CONFIGURE_DEPENDS *_test.cpp)
 add_executable(mock_values_test ${tests} ../../infer/frame_transfer_test.cpp ../../infer/plan_seams_test.cpp)
-target_link_libraries(mock_values_test PRIVATE oasis_teach oasis_test_support ${CMAKE_DL_LIBS})
+target_link_libraries(mock_values_test PRIVATE oasis_distill oasis_test_support ${CMAKE_DL_LIBS})
 target_precompile_headers(mock_values_test REUSE_FROM oasis_test_precompiled)
 add_dependencies(mock_cuda mock_values mock_same_flow mock_values_test oasis-infer-like)
 

@@ -4,12 +4,12 @@
 #include <gtest/gtest.h>
 
 #include "checkpoint/safetensors.h"
+#include "distill/distill_video.h"
 #include "jobs/plan/job_plan.h"
 #include "model/realesrgan/convert.h"
 #include "support/folder_test.h"
-#include "teach/learn_film.h"
 
-namespace oasis::teach {
+namespace oasis::distill {
 namespace {
 
 using GpuDistillation = test::FolderTest;
@@ -33,7 +33,7 @@ TEST_F(GpuDistillation, TrainsTheStudentOfTheCpu) {
     video.range.end_frame = 5;
     video.device = device;
     video.precision = "fp32";
-    return weights(learn_film(jobs::distillation_job(video), like)) - weights(like.start);
+    return weights(distill_video(jobs::distillation_job(video), like)) - weights(like.start);
   };
   const at::Tensor expected = update_on("cpu");
   ASSERT_GT(expected.norm().item<double>(), 0);
@@ -41,4 +41,4 @@ TEST_F(GpuDistillation, TrainsTheStudentOfTheCpu) {
 }
 
 }  // namespace
-}  // namespace oasis::teach
+}  // namespace oasis::distill

@@ -23,10 +23,10 @@ void expect_convolution_of_any_size(const std::vector<ConvMethod>& methods) {
   for (const Size& size : {Size{7, 9, 3, 64}, {4, 135, 64, 32}, {1, 1, 40, 3}, {6, 5, 96, 48}}) {
     const at::Tensor weight = noise({size.out, size.in, 3, 3}) / 4;
     const at::Tensor bias = torch::randn({size.out}), slope = torch::rand({size.out});
-    // A picture inside of a wider one, as dense blocks use them.
-    const at::Tensor picture = noise({size.height, size.width, size.in + 32}).narrow(2, 0, size.in);
-    for (const ConvInput input : {ConvInput::picture, ConvInput::doubled}) {
-      at::Tensor seen = picture.permute({2, 0, 1}).unsqueeze(0).to(at::kDouble);
+    // An image inside of a wider one, as dense blocks use them.
+    const at::Tensor image = noise({size.height, size.width, size.in + 32}).narrow(2, 0, size.in);
+    for (const ConvInput input : {ConvInput::image, ConvInput::doubled}) {
+      at::Tensor seen = image.permute({2, 0, 1}).unsqueeze(0).to(at::kDouble);
       if (input == ConvInput::doubled) {
         seen = at::upsample_nearest2d(seen, {2 * size.height, 2 * size.width});
       }
@@ -36,7 +36,7 @@ void expect_convolution_of_any_size(const std::vector<ConvMethod>& methods) {
       for (const ConvMethod method : methods) {
         const auto precision = method == ConvMethod::direct ? at::kBFloat16 : at::kFloat;
         const PictureConv conv(weight, bias, slope, precision, at::kCPU, method, input);
-        const at::Tensor in = picture.to(precision);
+        const at::Tensor in = image.to(precision);
         at::Tensor out = torch::empty(expected.sizes());
         conv(in, out);
         EXPECT_LE((out - expected).abs().max().item<double>(), 1e-4);

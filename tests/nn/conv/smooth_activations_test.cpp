@@ -33,19 +33,19 @@ TEST(SmoothActivations, AreAppliedByEveryMethodAtAnyWidth) {
   if (has_matrix_units()) methods.push_back(ConvMethod::direct);
   for (const std::int64_t channels : {5, 48}) {
     const at::Tensor weight = noise({channels, 16, 3, 3}) / 4, bias = noise({channels});
-    const at::Tensor picture = noise({7, 9, 16}), residual = noise({7, 9, channels});
+    const at::Tensor image = noise({7, 9, 16}), residual = noise({7, 9, channels});
     const at::Tensor sum =
-        at::conv2d(picture.permute({2, 0, 1}), weight, bias, 1, 1).permute({1, 2, 0});
+        at::conv2d(image.permute({2, 0, 1}), weight, bias, 1, 1).permute({1, 2, 0});
     for (const ConvActivation activation : {ConvActivation::silu, ConvActivation::gate}) {
       const at::Tensor expected = activation == ConvActivation::silu
                                       ? at::silu(sum) + residual
                                       : (sum + residual) * (sum.sigmoid() - 0.5);
       for (const ConvMethod method : methods) {
         const auto precision = method == ConvMethod::direct ? at::kBFloat16 : at::kFloat;
-        const PictureConv conv(weight, bias, {}, precision, at::kCPU, method, ConvInput::picture,
+        const PictureConv conv(weight, bias, {}, precision, at::kCPU, method, ConvInput::image,
                                activation);
         const at::Tensor out = residual.clone();
-        conv(picture.to(precision), out, out);
+        conv(image.to(precision), out, out);
         EXPECT_LE((out - expected).abs().max().item<double>(), 1e-4);
       }
     }

@@ -8,16 +8,15 @@
 namespace oasis::nn {
 namespace {
 
-/// What the tiles of one row make of `picture` `[m + 2, m * tiles + 2, C]`, `columns` pixels wide.
-at::Tensor convolve_tiles(const at::Tensor& picture, const at::Tensor& weight,
-                          std::int64_t columns) {
-  const c10::ScalarType precision = picture.scalar_type();
+/// What the tiles of one row make of `image` `[m + 2, m * tiles + 2, C]`, `columns` pixels wide.
+at::Tensor convolve_tiles(const at::Tensor& image, const at::Tensor& weight, std::int64_t columns) {
+  const c10::ScalarType precision = image.scalar_type();
   const std::int64_t side = winograd_side(precision), points = (side + 2) * (side + 2);
-  const TileRow read{(picture.size(1) - 2) / side, picture.size(2)};
+  const TileRow read{(image.size(1) - 2) / side, image.size(2)};
   const TileRow made{read.tiles, weight.size(0)};
   std::vector<const void*> pixels;
-  for (std::int64_t y = 0; y < picture.size(0); ++y) {
-    for (std::int64_t x = 0; x < picture.size(1); ++x) pixels.push_back(picture[y][x].data_ptr());
+  for (std::int64_t y = 0; y < image.size(0); ++y) {
+    for (std::int64_t x = 0; x < image.size(1); ++x) pixels.push_back(image[y][x].data_ptr());
   }
   const at::Tensor inputs = torch::zeros({points, read.stride()}, precision);
   winograd_inputs(pixels.data(), read, precision, inputs.data_ptr());
@@ -52,12 +51,12 @@ TEST(Winograd, TilesAreAConvolution) {
   };
   for (const Case& with : {Case{at::kFloat, 1e-6}, Case{at::kBFloat16, 4e-3}}) {
     const std::int64_t side = winograd_side(with.precision), columns = 5 * side - 1;
-    const at::Tensor picture = torch::randn({side + 2, 5 * side + 2, 32}).to(with.precision);
+    const at::Tensor image = torch::randn({side + 2, 5 * side + 2, 32}).to(with.precision);
     const at::Tensor weight = torch::randn({16, 32, 3, 3});
-    const at::Tensor seen = picture.to(at::kDouble).permute({2, 0, 1}).unsqueeze(0);
+    const at::Tensor seen = image.to(at::kDouble).permute({2, 0, 1}).unsqueeze(0);
     const at::Tensor expected = at::conv2d(seen, weight.to(at::kDouble))[0].permute({1, 2, 0});
     const at::Tensor error =
-        convolve_tiles(picture, weight, columns) - expected.narrow(1, 0, columns);
+        convolve_tiles(image, weight, columns) - expected.narrow(1, 0, columns);
     EXPECT_LE((error.norm() / expected.norm()).item<double>(), with.error) << with.precision;
   }
 }

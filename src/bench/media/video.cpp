@@ -1,0 +1,240 @@
+#include "bench/media/video.h"
+
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <functional>
+#include <optional>
+#include <utility>
+
+#include "bench/media/part_timer.h"
+#include "core/clock.h"
+#include "core/files/staged_folder.h"
+#include "core/memory.h"
+#include "core/progress.h"
+#include "core/threads.h"
+#include "infer/native_upscaler.h"
+#include "infer/resources.h"
+#include "jobs/models.h"
+#include "jobs/plan/encoder_threads.h"
+#include "jobs/size_request.h"
+#include "media/pixel_aspect.h"
+#include "media/stream_address.h"
+#include "model/family.h"
+#include "oasis/core/device.h"
+
+namespace oasis::bench {
+namespace {
+
+using Seconds = std::atomic<double>;
+
+/// Times a model that runs on scenes.
+class TimedScenes : public infer::SceneModel {
+ public:
+  TimedScenes(std::unique_ptr<SceneModel> model, Seconds& seconds)
+      : model_(std::move(model)), seconds_(seconds) {}
+
+  c10::Device device() const override { return model_->device(); }
+  std::int64_t scale() const override { return model_->scale(); }
+  std::string color_fix() const override { return model_->color_fix(); }
+  void begin(const infer::Scene& scene) override { model_->begin(scene); }
+  std::vector<at::Tensor> push(const at::Tensor& frame) override {
+    const PartTimer timer(seconds_);
+    return model_->push(frame);
+  }
+  std::vector<at::Tensor> end() override {
+    const PartTimer timer(seconds_);
+    return model_->end();
+  }
+  std::vector<at::Tensor> finish() override {
+    const PartTimer timer(seconds_);
+    return model_->finish();
+  }
+  infer::ModelWork work() const override { return model_->work(); }
+
+ private:
+  std::unique_ptr<SceneModel> model_;
+  Seconds& seconds_;
+};
+
+/// Times a network.
+class TimedNetwork : public model::ClipModel {
+ public:
+  TimedNetwork(std::unique_ptr<ClipModel> model, Seconds& seconds)
+      : model_(std::move(model)), seconds_(seconds) {}
+
+  at::Tensor upscale(const at::Tensor& lq) override {
+    const PartTimer timer(seconds_);
+    return model_->upscale(lq);
+  }
+  std::unique_ptr<infer::SceneModel> scenes(const infer::SceneSettings& settings) override {
+    auto scenes = model_->scenes(settings);
+    return scenes ? std::make_unique<TimedScenes>(std::move(scenes), seconds_) : nullptr;
+  }
+  c10::Device device() const override { return model_->device(); }
+  model::ClipRules rules() const override { return model_->rules(); }
+  std::int64_t peak_bytes(std::int64_t frames, std::int64_t height,
+                          std::int64_t width) const override {
+    return model_->peak_bytes(frames, height, width);
+  }
+  std::string description() const override { return model_->description(); }
+
+ private:
+  std::unique_ptr<ClipModel> model_;
+  Seconds& seconds_;
+};
+
+/// The CPU time of one of the pipeline's threads, inside and outside its calls of a codec. It
+/// starts with the first step, which leaves out the model's warm-up.
+class StageThread {
+ public:
+  /// The thread has done its own work on `frames` more frames.
+  void step(std::int64_t frames) {
+    const double now = thread_seconds();
+    if (last_) {
+      own_ += now - *last_;
+      frames_ += frames;
+    }
+    last_ = now;
+  }
+
+  /// A step of one frame, followed by the codec's work.
+  void call(const std::function<void()>& codec) {
+    step(1);
+    const double begin = thread_seconds();
+    codec();
+    const double end = thread_seconds();
+    in_codec_ += end - begin;
+    last_ = end;
+  }
+
+  double codec_seconds() const { return in_codec_; }
+  double own_seconds() const { return own_; }
+  double own_ms_per_frame() const {
+    return frames_ > 0 ? 1000 * own_ / static_cast<double>(frames_) : 0;
+  }
+
+ private:
+  std::optional<double> last_;
+  std::int64_t frames_ = 0;
+  double own_ = 0, in_codec_ = 0;
+};
+
+double percent(double part, double whole) { return std::round(1000 * part / whole) / 10; }
+
+}  // namespace
+
+Json measure_film(const FilmOptions& options) {
+  const c10::Device device = parse_device(options.device);
+  const model::LoadOptions loading{device, parse_precision(options.precision, device)};
+  const auto devices = jobs::devices_of(loading);
+  const auto shares =
+      infer::share_threads(options.threads, !model::family_without_files(options.model), devices);
+  set_threads(shares.model);
+  media::ReaderOptions reading;
+  reading.threads = shares.reader;
+  reading.allow_hdr = reading.largest_size = true;
+  reading.deinterlace = media::Deinterlace::automatic;
+  infer::SceneSettings scene;
+  scene.ahead = true;
+
+  std::unique_ptr<media::VideoReader> reader;
+  const auto decoders =
+      threads_begun_by([&] { reader = media::VideoReader::open(options.input, reading); });
+  media::VideoInfo info = reader->info();
+  media::RangedReader frames(*reader, options.range);
+
+  Seconds network = 0, scenes = 0, colors = 0;
+  jobs::Models models = jobs::open_models(jobs::find_models(options.model), loading);
+  for (auto& model : models) model = std::make_unique<TimedNetwork>(std::move(model), network);
+  TimedScenes on_scenes(jobs::on_scenes(models, scene), scenes);
+
+  infer::UpscaleSettings settings;
+  settings.source_colors = true;
+  settings.color = info.color;
+  settings.output = jobs::output_size({info.width, info.height}, {}, models.back()->scale());
+  const int width = static_cast<int>(settings.output.width);
+  const int height = static_cast<int>(settings.output.height);
+  info.sample_aspect = media::pixel_aspect(info, width, height);
+  const StagedFolder scratch(std::filesystem::temp_directory_path() /
+                             fmt::format("oasis-bench-film-{}", ::getpid()));
+  media::WriterOptions writing;
+  if (!media::is_pipe(options.input)) writing.source = options.input;
+  writing.threads = jobs::resolve_encoder_threads(std::nullopt, 0, device);
+  writing.range = frames.pts_range();
+  std::unique_ptr<media::VideoWriter> writer;
+  const auto encoders = threads_begun_by([&] {
+    writer = media::VideoWriter::create(scratch.path() / "film.mkv", writing, info, width, height);
+  });
+
+  Progress progress("measuring", "frames", frames.expected_frames());
+  const media::NativeSource source = media::native_source(*reader, frames);
+  const media::NativeSink sink = media::native_sink(*writer);
+  StageThread reader_thread, model_thread, writer_thread;
+  const double decoded_before = seconds_of(decoders);
+  const double before = process_seconds();
+  const auto start = std::chrono::steady_clock::now();
+  infer::UpscaleReport run;
+  std::int64_t delivered = 0;
+  {
+    const PartTimer timer(colors);
+    run = infer::upscale_native_frames(
+        on_scenes,
+        [&](media::NativeFrame& frame) {
+          bool more = false;
+          reader_thread.call([&] { more = source(frame); });
+          return more;
+        },
+        {sink.layout,
+         [&](const media::NativeFrame& frame) { writer_thread.call([&] { sink.write(frame); }); }},
+        jobs::settle_frames(settings, scene, models),
+        [&](std::int64_t done) {
+          progress.update(done);
+          model_thread.step(done - std::exchange(delivered, done));
+        });
+  }
+  colors += reader_thread.own_seconds() + writer_thread.own_seconds();
+  const double decoding = reader_thread.codec_seconds() + seconds_of(decoders) - decoded_before;
+  double encoding = writer_thread.codec_seconds() + seconds_of(encoders);
+  const double before_end = process_seconds();
+  writer->finish();
+  const double all = process_seconds() - before;
+  encoding += process_seconds() - before_end;
+  const double wall = seconds_since(start);
+  progress.finish();
+
+  Json parts = Json::array();
+  const auto add = [&](const char* name, double seconds) {
+    parts.push_back(
+        {{"name", name}, {"processor_seconds", seconds}, {"percent", percent(seconds, all)}});
+  };
+  add("decoding", decoding);
+  add("network", network);
+  add("tiles and steadying", scenes);
+  add("colours and size", colors);
+  add("encoding", encoding);
+  add("other", all - decoding - network - scenes - colors - encoding);
+  const double reader_ms = reader_thread.own_ms_per_frame();
+  const double model_ms = model_thread.own_ms_per_frame();
+  const double writer_ms = writer_thread.own_ms_per_frame();
+  const int cores = thread_count(0);
+  return {{"model", jobs::describe(models)},
+          {"frames", run.frames},
+          {"output_size", {width, height}},
+          {"wall_seconds", wall},
+          {"processor_seconds", all},
+          {"cores", cores},
+          {"idle_percent_of_cores", percent(cores * wall - all, cores * wall)},
+          {"overhead_percent", percent(all - network - decoding - encoding, all)},
+          {"reader_thread_ms_per_frame", reader_ms},
+          {"model_thread_ms_per_frame", model_ms},
+          {"writer_thread_ms_per_frame", writer_ms},
+          {"busiest_thread_ms_per_frame", std::max({reader_ms, model_ms, writer_ms})},
+          {"peak_bytes", process_memory("VmHWM")},
+          {"parts", parts}};
+}
+
+}  // namespace oasis::bench

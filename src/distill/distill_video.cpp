@@ -1,0 +1,127 @@
+#include "distill/distill_video.h"
+
+#include <fmt/format.h>
+
+#include <fstream>
+#include <iterator>
+
+#include "core/files/exchange_folders.h"
+#include "core/files/name_beside.h"
+#include "core/files/staged_folder.h"
+#include "core/files/write_file.h"
+#include "core/interrupt.h"
+#include "distill/distillation_run.h"
+#include "jobs/models.h"
+#include "jobs/resume/journal.h"
+#include "media/stream_address.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+
+namespace oasis::distill {
+namespace fs = std::filesystem;
+namespace {
+
+/// What a folder's network learns from, and how much: kept in it.
+struct Record {
+  LearningPlan plan;
+  std::string facts;  ///< empty: there is none
+};
+
+fs::path record_in(const fs::path& folder) { return folder / "learned-from.txt"; }
+
+Record read_record(const fs::path& folder) {
+  Record record;
+  std::ifstream stream(record_in(folder));
+  stream >> record.plan.patches >> record.plan.steps >> std::ws;
+  record.facts.assign(std::istreambuf_iterator<char>(stream), {});
+  return record;
+}
+
+void write_record(const fs::path& folder, const Record& record) {
+  write_file(record_in(folder),
+             fmt::format("{} {}\n{}", record.plan.patches, record.plan.steps, record.facts));
+}
+
+/// Of all that a student depends on, except the time that it had.
+jobs::Fingerprint student_fingerprint(const jobs::DistillationJob& job, const LikeOptions& like) {
+  const std::string teacher = fmt::format(
+      "teacher {}\n", jobs::model_identity(jobs::find_models(like.teacher, job.denoise)));
+  const auto& [text, released] = job.fingerprint;
+  return {teacher + text, released.empty() ? "" : teacher + released};
+}
+
+/// An empty work folder with its record. It appears atomically: one without a record would be taken
+/// for the user's.
+void start_work(const fs::path& work, const std::string& facts) {
+  fs::remove_all(work);
+  StagedFolder staged(work);
+  write_record(staged.path(), {{0, 0}, facts});
+  staged.finish();
+}
+
+/// Whether a video that is gone on with was begun with the teacher itself.
+bool is_teachers_work(const jobs::DistillationJob& job, const std::string& teacher) {
+  const fs::path journal = jobs::Journal::folder_of(job.output);
+  return job.resume && jobs::Journal::is_in(journal) &&
+         jobs::Journal::read(journal).settled["model"] == teacher;
+}
+
+/// Whether the network is there already. Nobody else's folder is replaced.
+bool has_learned(const fs::path& student, const jobs::Fingerprint& facts, bool overwrite) {
+  if (!fs::exists(student)) return false;
+  const std::string before = read_record(student).facts;
+  if (facts.matches(before)) return true;
+  if (overwrite && !before.empty()) return false;
+  throw Error(
+      ExitCode::usage,
+      fmt::format("{} already exists, and was not distilled from this model on this video: {}",
+                  student.string(),
+                  before.empty() ? "move or delete it" : "--overwrite replaces it"));
+}
+
+}  // namespace
+
+std::string distill_video(const jobs::DistillationJob& job, const LikeOptions& like) {
+  if (media::is_pipe(job.input)) {
+    throw Error(ExitCode::usage, "--like: a pipe cannot be read twice; pass a file");
+  }
+  if (is_teachers_work(job, like.teacher)) return like.teacher;
+  const jobs::Fingerprint facts = student_fingerprint(job, like);
+  const fs::path student = name_beside(job.output, ".student");
+  if (has_learned(student, facts, job.writing.overwrite)) {
+    log::info("reusing {}, already distilled on this video from {}", student.string(),
+              like.teacher);
+    return student.string();
+  }
+  const fs::path work = name_beside(student, ".part");
+  if (!has_learned(work, facts, true)) start_work(work, facts.text);
+  try {
+    DistillationRun distillation(job, like, work);
+    Record record = read_record(work);
+    if (record.plan.steps == 0) {
+      record.plan = distillation.plan();
+      if (record.plan.teacher_itself) {
+        fs::remove_all(work);
+        return like.teacher;
+      }
+      write_record(work, record);
+    } else {
+      distillation.resume();
+    }
+    if (!fs::exists(work / "run")) distillation.make_targets(record.plan.patches);
+    const fs::path best = distillation.learn(record.plan);
+    write_record(best, record);
+    replace_folder(best, student);
+    fs::remove_all(work);
+  } catch (const Error&) {
+    if (read_record(work).plan.steps == 0) {
+      fs::remove_all(work);
+    } else if (pending_signal() != 0) {
+      log::info("progress is saved in {}: run the same command to resume", work.string());
+    }
+    throw;
+  }
+  return student.string();
+}
+
+}  // namespace oasis::distill

@@ -1,0 +1,63 @@
+#include "distill/teacher.h"
+
+#include <ATen/ATen.h>
+#include <fmt/format.h>
+#include <torch/utils.h>
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "oasis/core/device.h"
+#include "oasis/core/error.h"
+
+namespace oasis::distill {
+namespace {
+
+/// `[3, T, h, w]` in [-1, 1], as one scene -> `[3, T, H, W]` on the CPU.
+at::Tensor enlarge(infer::SceneModel& scenes, const at::Tensor& lq) {
+  const torch::NoGradGuard no_grad;
+  std::vector<at::Tensor> frames;
+  const auto take = [&frames](const std::vector<at::Tensor>& finished) {
+    for (const at::Tensor& frame : finished) frames.push_back(frame.cpu());
+  };
+  const at::Tensor scene = (lq + 1) / 2;
+  scenes.begin({});
+  for (const at::Tensor& frame : scene.unbind(1)) {
+    take(scenes.push(frame.contiguous().to(scenes.device())));
+  }
+  take(scenes.end());
+  take(scenes.finish());
+  return at::stack(frames, 1).clamp_(0, 1).mul_(2).sub_(1);
+}
+
+}  // namespace
+
+ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
+                              std::optional<double> denoise) {
+  const auto folders = jobs::find_models(name, denoise);
+  const auto models = std::make_shared<jobs::Models>(
+      jobs::open_models(folders, {device, parse_precision("", device)}));
+  infer::SceneSettings settings;
+  settings.stabilise = false;
+  const std::shared_ptr<infer::SceneModel> scenes =
+      jobs::on_scenes(*models, settings, {.quiet = true});
+  const bool frames_alone =
+      models->front()->rules().frames_alone && models->back()->rules().frames_alone;
+  return {models,
+          {jobs::model_identity(folders), frames_alone,
+           [models, scenes](const at::Tensor& lq) { return enlarge(*scenes, lq); }}};
+}
+
+train::Teacher open_teacher(const std::string& name, c10::Device device, std::int64_t scale) {
+  ClipTeacher teacher = open_clip_teacher(name, device);
+  if (teacher.scale() != scale) {
+    throw Error(ExitCode::usage,
+                fmt::format("teacher: {} is an x{} model, but the network is x{}: set "
+                            "network.scale, or start from a network of that scale",
+                            name, teacher.scale(), scale));
+  }
+  return std::move(teacher.clips);
+}
+
+}  // namespace oasis::distill

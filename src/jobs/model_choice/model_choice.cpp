@@ -1,0 +1,222 @@
+#include "jobs/model_choice/model_choice.h"
+
+#include <ATen/Functions.h>
+#include <ATen/TensorOperators.h>
+#include <c10/core/InferenceMode.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <numbers>
+#include <optional>
+
+#include "catalogue/catalogue.h"
+#include "catalogue/install.h"
+#include "catalogue/usual_paths.h"
+#include "core/duration.h"
+#include "core/luma.h"
+#include "core/progress.h"
+#include "jobs/model_choice/speed_trial.h"
+#include "model/family.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+
+namespace oasis::jobs {
+namespace {
+
+constexpr double kPatience = 600;   // seconds that the sharpest model may take, unless told
+constexpr double kStrongNoise = 2;  // code values, which the fast published models leave
+
+/// Published models of one scale.
+struct ModelTier {
+  const char* sharpest;
+  const char* fast;
+};
+
+constexpr ModelTier kX2Models{"realesrgan-x2plus", "2xNomosUni_span_multijpg"};
+constexpr ModelTier kX4Models{"realesrgan-x4plus", "realesr-general-x4v3"};
+constexpr const char* kForAnimation = "--model realesr-animevideov3 is for animation";
+constexpr const char* kShipped = "oasis-student";
+constexpr const char* kCleaner = "oasis-tiny";  // also ships
+
+/// For models that nobody has asked for by name: without a network another one is soon at work. A
+/// download that has begun may take its time.
+catalogue::FetchOptions without_waiting() {
+  catalogue::FetchOptions options;
+  options.patience.begin_seconds = 3;
+  options.patience.stall_seconds = 5;
+  options.patience.tries = 1;
+  options.patience.pause_seconds = 0;
+  return options;
+}
+
+/// The first installed model that has a merit (`model::Family`), if any.
+std::optional<ModelChoice> installed_choice() {
+  const auto catalogue = catalogue::Catalogue::load();
+  for (const auto& entry : catalogue.entries()) {
+    const auto folder = entry.upscales ? catalogue::installed(entry) : std::filesystem::path();
+    if (folder.empty()) continue;
+    const model::ModelFolder model(folder);
+    const model::Family* family = model::find_family(model.card.family);
+    if (family == nullptr || family->merit == nullptr) continue;
+    const std::string reason = family->merit(model);
+    if (!reason.empty()) return ModelChoice{entry.name, reason, ""};
+  }
+  return std::nullopt;
+}
+
+/// What `oasis-models default` was told. A folder or weight file may have gone since.
+std::optional<ModelChoice> settled_choice() {
+  const std::string name = catalogue::default_model();
+  std::error_code none;
+  if (name.empty()) return std::nullopt;
+  if (std::filesystem::path(name).is_absolute() && !std::filesystem::is_regular_file(name, none) &&
+      !std::filesystem::exists(std::filesystem::path(name) / "model.yaml", none)) {
+    log::warn("{}, your default, is no longer a model: oasis-models default chooses another", name);
+    return std::nullopt;
+  }
+  return ModelChoice{name, "set with oasis-models default", ""};
+}
+
+/// The choice for one video.
+class ModelChooser {
+ public:
+  ModelChooser(const media::Frame& first, std::int64_t frames, const model::LoadOptions& options,
+               const ModelWishes& wishes)
+      : first_(first),
+        frames_(frames),
+        options_{options.device, options.precision, {}, options.others},
+        wishes_(wishes) {}
+
+  /// `patience`: seconds that the sharpest model may take.
+  ModelChoice choose(double patience) {
+    auto settled = settled_choice();
+    if (wishes_.denoise) {
+      if (settled && takes_denoise(settled->name)) return *settled;
+      return {kX4Models.fast, "selected by --denoise", ""};
+    }
+    if (settled) return *settled;
+    std::error_code error;
+    const auto trained = std::filesystem::absolute(catalogue::kFinalModel, error);
+    if (!std::filesystem::exists(trained / "model.yaml", error)) return choose_available(patience);
+    if (options_.device.is_cuda()) return {trained, "the result of stage 2", ""};
+    ModelChoice choice = choose_available(patience);
+    choice.other +=
+        fmt::format("{}--model {} runs the model that you trained, the default on a GPU",
+                    choice.other.empty() ? "" : "; ", catalogue::kFinalModel);
+    return choice;
+  }
+
+  /// Seconds for all frames. Each model is timed once.
+  double estimate(const std::string& name) {
+    if (const auto known = seconds_.find(name); known != seconds_.end()) return known->second;
+    const Models models = open_models(find_models(name), options_);
+    const Size source{first_.width, first_.height};
+    SizeRequest size;
+    size.prescale = wishes_.prescale && wishes_.output;
+    const Size input =
+        network_input(source, wishes_.output.value_or(source), size, models.back()->scale());
+    return seconds_[name] = seconds_per_frame(models, {}, input) * static_cast<double>(frames_);
+  }
+
+ private:
+  ModelChoice choose_available(double patience) {
+    if (const auto installed = installed_choice()) return *installed;
+    if (prefers_x2({first_.width, first_.height}, wishes_.output)) {
+      if (const auto x2 = choose_published(kX2Models, patience)) return *x2;
+    }
+    if (const auto x4 = choose_published(kX4Models, patience)) return *x4;
+    return {kShipped, "the bundled model", kForAnimation};
+  }
+
+  std::optional<ModelChoice> choose_published(const ModelTier& tier, double patience) {
+    std::string sharper = fmt::format("--model {} is sharper", tier.sharpest);
+    const auto try_sharpest = [&] {
+      catalogue::model_folder(tier.sharpest, fetching_);
+      estimate(tier.sharpest);
+    };
+    if (frames_ > 0 && succeeds(try_sharpest)) {
+      const double seconds = estimate(tier.sharpest);
+      if (seconds <= patience) {
+        return ModelChoice{tier.sharpest,
+                           fmt::format("the sharpest model, about {}", format_duration(seconds)),
+                           fmt::format("--model {} is much faster", tier.fast)};
+      }
+      sharper += fmt::format(", about {}", format_duration(seconds));
+    }
+    if (!succeeds([&] { catalogue::model_folder(tier.fast, fetching_); })) return std::nullopt;
+    const std::string others = fmt::format("{}; {}", sharper, kForAnimation);
+    if (noise_level(first_) > kStrongNoise) {
+      return ModelChoice{fmt::format("{}+{}", kCleaner, tier.fast), "fast, and removes noise",
+                         others};
+    }
+    return ModelChoice{tier.fast, "fast, for any footage", others};
+  }
+
+  /// The first failure is reported, and ends all downloading.
+  bool succeeds(const std::function<void()>& attempt) {
+    try {
+      attempt();
+      return true;
+    } catch (const Error& error) {
+      if (error.code() == ExitCode::interrupted || error.code() == ExitCode::terminated) throw;
+      if (fetching_.download) log::warn("{}", error.what());
+      fetching_.download = fetching_.download && error.code() == ExitCode::out_of_memory;
+      return false;
+    }
+  }
+
+  const media::Frame& first_;
+  const std::int64_t frames_;
+  const model::LoadOptions options_;
+  const ModelWishes& wishes_;
+  catalogue::FetchOptions fetching_ = without_waiting();
+  std::map<std::string, double> seconds_;
+};
+
+}  // namespace
+
+bool prefers_x2(Size source, std::optional<Size> output) {
+  return output && output->width <= 2 * source.width && output->height <= 2 * source.height;
+}
+
+ModelChoice choose_model(const media::Frame& first, std::int64_t frames,
+                         const model::LoadOptions& options, std::optional<double> within,
+                         const ModelWishes& wishes) {
+  ModelChooser chooser(first, frames, options, wishes);
+  ModelChoice choice = chooser.choose(within.value_or(kPatience));
+  if (!within) return choice;
+  if (frames == 0) {
+    log::warn("--within: the input does not state its length, so its time cannot be estimated");
+  } else if (const double seconds = chooser.estimate(choice.name); seconds > *within) {
+    log::warn(
+        "--within: {} cannot be met: {} needs about {}. A smaller output with --prescale is faster",
+        format_duration(*within), choice.name, format_duration(seconds));
+  }
+  return choice;
+}
+
+double noise_level(const media::Frame& frame) {
+  constexpr std::int64_t block = 16;
+  if (std::min(frame.width, frame.height) < block + 2) return 0;
+  const c10::InferenceMode no_gradients;
+  const at::Tensor rgb =
+      at::from_blob(const_cast<float*>(frame.rgb.data()), {3, frame.height, frame.width});
+  const at::Tensor luma = bt601_luma(rgb, 0);
+  // Blind to flat areas and to edges along either axis.
+  const at::Tensor response = luma.diff(2, 0).diff(2, 1).abs().unsqueeze(0);
+  const at::Tensor levels = at::avg_pool2d(response, {block, block}).flatten();
+  const double quartile = std::get<0>(levels.kthvalue(levels.numel() / 4 + 1)).item<double>();
+  return 255 * quartile * std::sqrt(std::numbers::pi / 2) / 6;
+}
+
+std::string tell(const ModelChoice& choice) {
+  log::info("model: {} ({}){}", choice.name, choice.reason,
+            choice.other.empty() ? "" : "; " + choice.other);
+  return choice.name;
+}
+
+}  // namespace oasis::jobs

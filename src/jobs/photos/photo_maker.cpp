@@ -1,0 +1,106 @@
+#include "jobs/photos/photo_maker.h"
+
+#include <c10/core/InferenceMode.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "core/clock.h"
+#include "jobs/frame_format.h"
+#include "jobs/photos/upscale_photo.h"
+#include "media/file_kind.h"
+#include "media/image/exif.h"
+#include "media/image/image_io.h"
+#include "media/part_path.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+
+namespace oasis::jobs {
+namespace {
+
+media::PhotoFormat format_of(const media::Photo& photo, const std::filesystem::path& output,
+                             Size size, const media::WriterOptions& writing) {
+  media::PhotoFormat format;
+  format.jpeg = media::is_jpeg_name(output);
+  format.width = static_cast<int>(size.width);
+  format.height = static_cast<int>(size.height);
+  format.gray = photo.gray;
+  format.alpha = !format.jpeg && photo.alpha.width > 0;
+  format.bit_depth = format.jpeg ? 8 : writing.codec == "png16" ? 16 : photo.bit_depth;
+  format.quality = media::jpeg_quality(writing.crf);
+  format.chroma_width = photo.chroma_width;
+  format.chroma_height = photo.chroma_height;
+  format.icc = photo.icc;
+  format.resolution = photo.resolution;
+  if (!photo.exif.empty())
+    format.exif = media::upright_exif(photo.exif, format.width, format.height);
+  return format;
+}
+
+void warn(const std::string& text, FileReport& report) {
+  log::warn("{}", text);
+  report.warnings.push_back(text);
+}
+
+}  // namespace
+
+PhotoMaker::PhotoMaker(const FileOptions& options, infer::SceneSettings scene,
+                       std::shared_ptr<const Models> models)
+    : options_(options),
+      models_(std::move(models)),
+      settings_(settle_frames(options.frames, scene, *models_)),
+      rules_(models_->back()->rules()) {
+  scene.stabilise = false;  // nothing moves
+  model_ = on_scenes(*models_, scene, {.frames = 1});
+  rules_.tile_overlap = std::max(rules_.tile_overlap, models_->front()->rules().tile_overlap);
+}
+
+void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& claim,
+                      const ShareDone& share_done, FileResult& made, FileReport& report) {
+  const c10::InferenceMode no_gradients;
+  auto& times = report.run.times;
+  const auto start = std::chrono::steady_clock::now();
+  media::Photo photo = media::read_photo(job.input);
+  times.read += seconds_since(start);
+  if (photo.damaged) {
+    const std::string text = fmt::format("{} is damaged", job.input.string());
+    if (!claim) throw Error(ExitCode::unreadable_input, text);
+    report.damaged = true;
+    warn(text + "; the decodable part is kept", report);
+  }
+  made.source = {photo.picture.width, photo.picture.height};
+  made.result = settings_.output = photo_size(made.source, options_.size, rules_.scale);
+  const Size input = network_input(made.source, made.result, options_.size, rules_.scale);
+  resize_frame(photo.picture, input);
+  if (photo.alpha.width > 0) resize_frame(photo.alpha, input);
+  const media::PhotoFormat format = format_of(photo, job.output, made.result, options_.writing);
+  if (photo.alpha.width > 0 && !format.alpha) {
+    warn(fmt::format("{}: JPEG has no transparency, so the image gets a white background; a name "
+                     "that ends in .png keeps it",
+                     job.output.string()),
+         report);
+  }
+  media::WriterOptions writing;
+  writing.source = job.input;
+  writing.overwrite = job.replace;
+  writing.claim = claim;
+  writing.mark = job.work.text;
+  media::PartPath part(job.output, writing, media::OutputKind::file);
+  const auto writer = media::PhotoWriter::create(part.part(), format);
+  const auto upscaling = std::chrono::steady_clock::now();
+  times.write += upscale_photo(
+      *model_, rules_, photo, settings_, format, *writer,
+      [&](std::int64_t rows) { share_done(static_cast<double>(rows) / format.height); });
+  times.model += seconds_since(upscaling);
+  const auto finishing = std::chrono::steady_clock::now();
+  writer->finish();
+  part.commit();
+  times.write += seconds_since(finishing);
+  report.run.output = made.result;
+  report.source = made.source;
+}
+
+}  // namespace oasis::jobs

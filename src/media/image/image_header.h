@@ -1,0 +1,30 @@
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "media/image/print_resolution.h"
+#include "media/orientation.h"
+
+namespace oasis::media {
+
+/// What the file of an image says of it, found without decoding it.
+struct PictureHeader {
+  int width = 0;  ///< as stored; 0: not known
+  int height = 0;
+  Orientation orientation;  ///< to be applied
+  bool has_exif = false;    ///< a camera's notes
+  std::string
+      exif;  ///< these notes, a TIFF structure; those of TIFF, HEIC and AVIF files are left out
+  bool animated = false;       ///< holds several images, as APNG and WebP can
+  bool tiled = false;          ///< a TIFF in tiles, of which FFmpeg makes wrong pixels
+  PrintResolution resolution;  ///< as stored; of JFIF, PNG, TIFF and BMP
+};
+
+/// Of PNG, JPEG, WebP, TIFF, BMP, PNM, HEIC and AVIF.
+PictureHeader read_picture_header(const std::filesystem::path& path);
+
+/// Why the image is refused if its header states more pixels than the limit; otherwise empty.
+std::string explain_oversized(const std::filesystem::path& path, const PictureHeader& header);
+
+}  // namespace oasis::media

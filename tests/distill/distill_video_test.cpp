@@ -1,0 +1,236 @@
+#include "distill/distill_video.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <torch/torch.h>
+
+#include <chrono>
+#include <csignal>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <thread>
+
+#include "../model/tiny_weights.h"
+#include "core/interrupt.h"
+#include "distill/student_scale.h"
+#include "distill/teacher.h"
+#include "jobs/plan/job_plan.h"
+#include "jobs/upscale_file.h"
+#include "model/realesrgan/convert.h"
+#include "oasis/core/error.h"
+#include "oasis/media/video_reader.h"
+#include "support/files.h"
+#include "support/programs.h"
+
+namespace oasis::distill {
+namespace {
+
+namespace fs = std::filesystem;
+using ::testing::EndsWith;
+using ::testing::HasSubstr;
+
+/// The teacher is bicubic interpolation, and the student a network of random weights.
+class DistillVideo : public ::testing::Test {
+ protected:
+  DistillVideo() {
+    if (!fs::exists(like_.start)) {  // else this is the process that a test has stopped
+      realesrgan::convert_realesrgan(OASIS_SOURCE_DIR "/tests/model/realesrgan/small_compact.param",
+                                     like_.start);
+    }
+    job_.input = OASIS_SOURCE_DIR "/samples/sample.mp4";
+    job_.output = folder_ / "large/";
+    job_.reading.filter = "scale=32:24";
+    job_.range.end_frame = 5;
+  }
+  void TearDown() override { fs::remove_all(folder_); }
+
+  std::string learn() { return distill_video(jobs::distillation_job(job_), like_); }
+
+  /// What `learn` says.
+  std::string said() {
+    ::testing::internal::CaptureStderr();
+    learn();
+    return ::testing::internal::GetCapturedStderr();
+  }
+
+  /// Learns in this process until a file is there, and then as after Ctrl-C.
+  [[noreturn]] void learn_until(const fs::path& file) {
+    install_interrupt_handlers();
+    std::jthread watch([&](const std::stop_token& over) {
+      while (!over.stop_requested() && !fs::exists(file)) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(1));
+      }
+      std::raise(SIGINT);
+    });
+    try {
+      learn();
+    } catch (const Error& error) {
+      std::_Exit(static_cast<int>(error.code()));
+    }
+    std::_Exit(0);
+  }
+
+  // The same name in the processes of death tests.
+  const fs::path folder_ = fs::path(::testing::TempDir()) / "oasis-learn-film";
+  jobs::FileOptions job_;
+  LikeOptions like_{"bicubic", folder_ / "start", LearningPlan{20, 40}};
+};
+
+TEST_F(DistillVideo, TheStudentComesNearerAndEnlargesTheFilm) {
+  jobs::FileOptions video = job_;
+  video.make_model = [this](const jobs::DistillationJob& job) { return distill_video(job, like_); };
+  jobs::upscale_file(video);
+  const fs::path student = folder_ / "large.student";
+  const at::Tensor lq = at::rand({3, 1, 9, 16}).repeat_interleave(4, 2).repeat_interleave(4, 3);
+  const auto error = [&](const fs::path& model) {
+    const at::Tensor wanted = open_teacher("bicubic", c10::kCPU).enlarge(lq);
+    return (open_teacher(model, c10::kCPU).enlarge(lq) - wanted).square().mean().item<double>();
+  };
+  EXPECT_LT(error(student), 0.5 * error(like_.start));
+  EXPECT_FALSE(fs::exists(folder_ / "large.student.part"));
+  EXPECT_NE(said().find("already distilled on this video"), std::string::npos);
+
+  job_.output = folder_ / "same/";
+  job_.model = student;
+  jobs::upscale_file(job_);
+  int frames = 0;
+  for (const auto& entry : fs::directory_iterator(folder_ / "large")) {
+    EXPECT_EQ(test::read_file(entry.path()),
+              test::read_file(folder_ / "same" / entry.path().filename()));
+    ++frames;
+  }
+  EXPECT_EQ(frames, 5);
+}
+
+TEST_F(DistillVideo, AStoppedOneGoesOn) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const fs::path work = folder_ / "large.student.part";
+  const auto interrupted = ::testing::ExitedWithCode(static_cast<int>(ExitCode::interrupted));
+  EXPECT_EXIT(learn_until(work / "places/samples-000011.safetensors"), interrupted, "to resume");
+  const auto taught = fs::last_write_time(work / "places/samples-000011.safetensors");
+  EXPECT_EXIT(learn_until(work / "run/log.csv"), interrupted, "to resume");
+  EXPECT_EQ(fs::last_write_time(work / "places/samples-000011.safetensors"), taught);
+  const std::string rest = said();
+  EXPECT_NE(rest.find("resuming from step"), std::string::npos) << rest;
+  EXPECT_EQ(rest.find("teacher targets"), std::string::npos) << rest;
+}
+
+TEST_F(DistillVideo, OneThatLearnedNothingIsNotUsed) {
+  like_.teacher = like_.start;
+  like_.plan = LearningPlan{20, 2};
+  EXPECT_NE(said().find("before training, so the initial weights are used"), std::string::npos);
+  const at::Tensor lq = at::rand({3, 1, 16, 16});
+  const auto image = [&](const fs::path& model) {
+    return open_teacher(model, c10::kCPU).enlarge(lq);
+  };
+  EXPECT_TRUE(at::equal(image(folder_ / "large.student"), image(like_.start)));
+}
+
+TEST_F(DistillVideo, ASlowTeacherIsNotWorthItForAShortFilm) {
+  like_.plan.reset();
+  EXPECT_EQ(learn(), "bicubic");
+  EXPECT_FALSE(fs::exists(folder_ / "large.student.part"));
+}
+
+TEST_F(DistillVideo, TheStudentHasTheScaleOfItsTeacher) {
+  for (const std::int64_t scale : {1, 2}) {
+    const std::string name = std::to_string(scale);
+    like_.teacher = test::write_tiny_compact(folder_ / (name + ".safetensors"), scale).string();
+    like_.plan = LearningPlan{20, 10};
+    jobs::FileOptions video = job_;
+    video.output = folder_ / (name + ".mkv");
+    video.make_model = [this](const jobs::DistillationJob& job) {
+      return distill_video(job, like_);
+    };
+    ::testing::internal::CaptureStderr();
+    const jobs::FileReport report = jobs::upscale_file(video);
+    EXPECT_THAT(::testing::internal::GetCapturedStderr(),
+                ::testing::Not(HasSubstr("the initial weights are used")));
+    EXPECT_EQ(report.run.output, (jobs::Size{32 * scale, 24 * scale}));
+    EXPECT_EQ(open_clip_teacher(folder_ / (name + ".mkv.student"), c10::kCPU).scale(), scale);
+    EXPECT_THROW(open_teacher(like_.teacher, c10::kCPU), Error) << "packed samples are x4";
+  }
+}
+
+TEST_F(DistillVideo, AStudentOfAnotherScaleStartsFromTheResampledNetwork) {
+  const fs::path x2 = folder_ / "x2";
+  fs::copy(shipped_student(), x2);
+  set_student_scale(x2, 2);
+  const at::Tensor lq = at::rand({3, 1, 12, 12}) / 4;
+  const auto image = [&](const fs::path& folder) {
+    const auto models = jobs::open_models({folder}, {});
+    return models.back()->upscale(lq.unsqueeze(0))[0];
+  };
+  EXPECT_TRUE(at::allclose(image(x2), at::avg_pool2d(image(shipped_student()), 2), 0, 1e-3));
+}
+
+TEST_F(DistillVideo, PatchesAndTrainingEndAtTheDeadline) {
+  like_.plan = LearningPlan{60, 1'000'000};  // as if the estimates had been far too low
+  job_.within = 0.001;
+  const std::string log = said();
+  EXPECT_THAT(log, HasSubstr("using 20 of 60 patches"));
+  EXPECT_THAT(log, HasSubstr("training ended after 1 of 1000000 steps"));
+  EXPECT_TRUE(fs::exists(folder_ / "large.student/model.yaml"));
+}
+
+TEST_F(DistillVideo, TrainingIsCompleteIfTheDeadlineAllows) {
+  like_.plan = LearningPlan{30, 3};
+  job_.within = 3600;
+  EXPECT_THAT(said(), ::testing::Not(HasSubstr("--within")));
+}
+
+TEST_F(DistillVideo, ADeadlineThatCannotBeMetIsRefusedBeforeTheWork) {
+  like_.plan.reset();
+  job_.within = 0.001;
+  EXPECT_THAT([&] { learn(); }, ::testing::ThrowsMessage<Error>(HasSubstr("is too short")));
+  EXPECT_FALSE(fs::exists(folder_ / "large.student.part"));
+}
+
+/// `oasis-infer --like bicubic`, as users start it.
+class LikeOption : public DistillVideo {
+ protected:
+  /// What it says, and its exit code at the end: "... = 0".
+  std::string answer(const std::string& arguments,
+                     const std::string& program = OASIS_BIN_DIR "/oasis-infer") const {
+    return test::run_shell(program + " " + arguments + " --like bicubic; echo = $?", folder_)
+        .output;
+  }
+
+  const std::string film_name_ = job_.input.string();
+};
+
+TEST_F(LikeOption, EnlargesTheFilm) {
+  const std::string said = answer(film_name_ + " large.mkv --filter scale=32:24 --frames 0:5");
+  EXPECT_THAT(said, HasSubstr("so it is used directly"));  // the trainer has measured that
+  EXPECT_THAT(said, EndsWith("= 0\n"));
+  EXPECT_EQ(media::VideoReader::open(folder_ / "large.mkv")->info().width, 128);
+}
+
+TEST_F(LikeOption, SaysWhichProgramIsMissing) {
+  const fs::path alone = folder_ / "oasis-infer";
+  fs::copy_file(OASIS_BIN_DIR "/oasis-infer", alone);
+  const std::string said = answer(film_name_ + " large.mkv", alone.string());
+  EXPECT_THAT(said, HasSubstr(alone.string() + "-like cannot be started"));
+  EXPECT_THAT(said, HasSubstr("scripts/setup oasis-infer-like"));
+  EXPECT_THAT(said, EndsWith("= 1\n"));
+}
+
+TEST_F(LikeOption, WhatItCannotDoIsToldAtOnce) {
+  std::ofstream(folder_ / "photo.png") << "by its name";
+  EXPECT_THAT(answer(film_name_ + " large.mkv --model bicubic"), HasSubstr("omit it"));
+  EXPECT_THAT(answer("photo.png large.png"), HasSubstr("--model for photos"));
+  EXPECT_THAT(answer(film_name_ + " large.mkv --within 10"), HasSubstr("1h30m"));
+}
+
+TEST_F(DistillVideo, NobodysFolderIsReplaced) {
+  fs::create_directories(folder_ / "large.student");
+  std::ofstream(folder_ / "large.student/essay.txt") << "mine";
+  job_.writing.overwrite = true;
+  EXPECT_THROW(learn(), Error);
+  EXPECT_TRUE(fs::exists(folder_ / "large.student/essay.txt"));
+}
+
+}  // namespace
+}  // namespace oasis::distill

@@ -1,0 +1,74 @@
+#include "distill/teacher.h"
+
+#include <gtest/gtest.h>
+#include <stdlib.h>
+#include <torch/torch.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+
+#include "checkpoint/safetensors.h"
+#include "model/bicubic_x4.h"
+#include "model/oasis/oasis_model.h"
+#include "model/realesrgan/convert.h"
+#include "oasis/core/device.h"
+#include "support/folder_test.h"
+
+namespace oasis::distill {
+namespace {
+
+namespace fs = std::filesystem;
+
+class Teaching : public test::FolderTest {};
+
+TEST_F(Teaching, APictureIsThatOfTheModel) {
+  const at::Tensor lq = torch::rand({3, 2, 12, 16}) * 2 - 1;
+  const train::Teacher bicubic = open_teacher("bicubic", c10::kCPU);
+  EXPECT_TRUE(bicubic.frames_alone);
+  const at::Tensor expected = model::bicubic_x4(lq.unsqueeze(0))[0].clamp(-1, 1);
+  EXPECT_LE((bicubic.enlarge(lq) - expected).abs().max().item<double>(), 1e-5);
+}
+
+TEST_F(Teaching, AModelThatSeesSeveralFramesGetsThemTogether) {
+  model::initialise_model_folder(folder_ / "nano", model::nano_description(), 3);
+  const train::Teacher nano = open_teacher((folder_ / "nano").string(), c10::kCPU);
+  EXPECT_FALSE(nano.frames_alone);
+  const at::Tensor lq = torch::rand({3, 5, 16, 16}) * 2 - 1;
+  const auto model = model::load_clip_model(folder_ / "nano", {});
+  const at::Tensor expected = model->upscale(lq.unsqueeze(0))[0].clamp(-1, 1);
+  EXPECT_LE((nano.enlarge(lq) - expected).abs().max().item<double>(), 1e-4);
+}
+
+// The whole way of a student: samples with a teacher's images, training, a model for oasis-infer.
+TEST_F(Teaching, AStudentLearnsFromSamplesOfItsTeacher) {
+  const fs::path teacher = folder_ / "teacher";
+  realesrgan::convert_realesrgan(
+      fs::path(OASIS_SOURCE_DIR) / "tests/model/realesrgan/small_compact.param", teacher);
+  const std::string settings =
+      " --config student.yaml --set data.width=64 --set data.height=64 --set network.channels=8"
+      " --set train.steps=3 --set output=" +
+      (folder_ / "run").string() + " --set teacher=" + teacher.string();
+  const std::string videos = " --set data.train=" OASIS_SOURCE_DIR "/samples";
+  const std::string samples = " --set data.train=" + (folder_ / "packed").string();
+  ASSERT_EQ(shell("oasis-data pack " + (folder_ / "packed").string() + " --samples 4" + settings +
+                  videos),
+            0)
+      << said();
+  const auto packed = checkpoint::load_safetensors(folder_ / "packed/samples-000000.safetensors");
+  const at::Tensor lq = packed.at("lq.00000001").to(at::kFloat).unsqueeze(0) / 127.5 - 1;
+  const auto network = model::load_clip_model(teacher, {c10::kCPU, parse_precision("", c10::kCPU)});
+  const at::Tensor expected = (network->upscale(lq)[0].to(at::kFloat) + 1) * 127.5;
+  const at::Tensor error = packed.at("hq.00000001").to(at::kFloat) - expected.clamp(0, 255);
+  EXPECT_LE(error.abs().max().item<double>(), 0.6);  // rounding
+
+  EXPECT_NE(shell("oasis-train" + settings + videos), 0);
+  EXPECT_NE(said().find("oasis-data pack"), std::string::npos) << said();
+  ASSERT_EQ(shell("oasis-train" + settings + samples), 0) << said();
+  const model::ModelFolder student(folder_ / "run/model");
+  EXPECT_NE(student.card.provenance.find("taught by " + teacher.string()), std::string::npos);
+  EXPECT_EQ(model::load_clip_model(student.path, {})->upscale(lq).size(3), 64);
+}
+
+}  // namespace
+}  // namespace oasis::distill

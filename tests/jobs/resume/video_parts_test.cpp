@@ -1,0 +1,176 @@
+#include "jobs/resume/video_parts.h"
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "support/folder_test.h"
+
+namespace oasis::jobs {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Where a video of 100 frames is divided whose scenes begin at `cuts`.
+std::vector<std::int64_t> divided(const std::vector<int>& cuts, int count, bool anywhere) {
+  int number = 0, scene = 0;
+  const auto next = [&](media::Frame& frame) {
+    if (number == 100) return false;
+    if (std::find(cuts.begin(), cuts.end(), number) != cuts.end()) ++scene;
+    frame.resize(32, 18);
+    std::fill(frame.rgb.begin(), frame.rgb.end(), scene % 2 == 0 ? 0.1F : 0.9F);
+    ++number;
+    return true;
+  };
+  return divide_video(media::rgb_source(next), {}, count, anywhere);
+}
+
+TEST(VideoParts, BeginAtCutsWhereThereAreAny) {
+  using Bounds = std::vector<std::int64_t>;
+  EXPECT_EQ(divided({20, 45, 80}, 2, true), (Bounds{0, 45, 100}));
+  EXPECT_EQ(divided({20, 45, 80}, 4, false), (Bounds{0, 20, 45, 80, 100}));
+  EXPECT_EQ(divided({10}, 2, true), (Bounds{0, 50, 100}));
+  EXPECT_EQ(divided({10}, 3, false), (Bounds{0, 10, 100}));
+  EXPECT_EQ(divided({}, 3, false), (Bounds{0, 100}));
+}
+
+class FilmProgram : public test::FolderTest {
+ protected:
+  int run(const std::string& arguments) const {
+    return shell(OASIS_BIN_DIR "/oasis-infer " + arguments);
+  }
+
+  /// Hashes and times of what a file holds.
+  std::string content(const std::string& name) const {
+    EXPECT_EQ(shell("ffmpeg -v error -i " + name + " -map 0 -c:s copy -f framehash -"), 0);
+    return said();
+  }
+};
+
+TEST_F(FilmProgram, PartsGiveTheFilmOfOneRun) {
+  std::ofstream(folder_ / "a.srt") << "1\n00:00:01,000 --> 00:00:03,000\nHello\n";
+  ASSERT_EQ(
+      shell("ffmpeg -v error -f lavfi -i 'testsrc=s=64x48:d=1.6[a];color=white:s=64x48:d=2[b];"
+            "testsrc2=s=64x48:d=1.4[c];[a][b][c]concat=3' -f lavfi -i sine=d=5 -i a.srt "
+            "-pix_fmt yuv420p film.mkv"),
+      0)
+      << said();
+  const std::string options = " --model bicubic --codec ffv1 --part-frames 8";
+  ASSERT_EQ(run("film.mkv whole.mkv" + options), 0) << said();
+  EXPECT_EQ(run("film.mkv large.mkv --part 1" + options), 2) << "nothing is planned";
+  ASSERT_EQ(run("film.mkv large.mkv --plan 3" + options + " --json plan.json"), 0) << said();
+  EXPECT_NE(said().find("3 parts"), std::string::npos) << said();
+  EXPECT_EQ(shell("grep '\"parts\": 3' plan.json"), 0);
+  EXPECT_EQ(run("film.mkv large.mkv --part 4" + options), 2);
+  EXPECT_EQ(run("film.mkv large.mkv --resume" + options), 2);
+  ASSERT_EQ(run("film.mkv large.mkv --part 3" + options), 0) << said();
+  EXPECT_EQ(run("film.mkv large.mkv --join" + options), 1);
+  EXPECT_NE(said().find("not finished: 1 2"), std::string::npos) << said();
+  // Two at the same time.
+  const std::string part = OASIS_BIN_DIR "/oasis-infer film.mkv large.mkv" + options + " --part ";
+  ASSERT_EQ(shell("( " + part + "1 & " + part + "2 && wait $! )"), 0) << said();
+  ASSERT_EQ(run("film.mkv large.mkv --join" + options), 0) << said();
+  EXPECT_EQ(content("large.mkv"), content("whole.mkv"));
+  EXPECT_EQ(run("film.mkv large.mkv --verify"), 0) << said();
+  EXPECT_FALSE(fs::exists(folder_ / "large.mkv.part.d"));
+}
+
+TEST_F(FilmProgram, TheExampleForSlurmMakesAFilm) {
+  // In place of Slurm's programs: jobs run at once, those of an array one after the other.
+  std::ofstream(folder_ / "srun") << "#!/bin/sh\nexec \"$@\"\n";
+  std::ofstream(folder_ / "sbatch") << R"(#!/bin/bash
+last=0
+while [[ $1 == --* ]]; do [[ $1 != --array=1-* ]] || last=${1#--array=1-}; shift; done
+for ((task = last > 0; task <= last; ++task)); do SLURM_ARRAY_TASK_ID=$task bash "$@" >&2; done
+echo 7
+)";
+  ASSERT_EQ(shell("chmod +x srun sbatch && ffmpeg -v error -f lavfi -i testsrc=s=32x24:d=1 "
+                  "'a film.mkv'"),
+            0);
+  EXPECT_EQ(shell("PATH=.:" OASIS_BIN_DIR ":$PATH PARTS=2 sbatch " OASIS_SOURCE_DIR
+                  "/examples/slurm/film.sbatch 'a film.mkv' large.mkv --model bicubic"),
+            0);
+  EXPECT_NE(said().find("planned as 2 parts"), std::string::npos) << said();
+  EXPECT_EQ(run("'a film.mkv' large.mkv --verify"), 0) << said();
+}
+
+TEST_F(FilmProgram, AFilmOfOneFrameIsOnePart) {
+  ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i testsrc=s=32x24 -frames:v 1 film.mkv"), 0);
+  const std::string options = " --model bicubic --codec ffv1";
+  for (const char* step : {" --plan 3", " --part 1", " --join"}) {
+    ASSERT_EQ(run("film.mkv large.mkv" + options + step), 0) << said();
+  }
+  EXPECT_EQ(run("film.mkv large.mkv --verify"), 0) << said();
+}
+
+TEST_F(FilmProgram, AKilledPartGoesOnInTheMiddleOfAScene) {
+  ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i testsrc=s=32x24 -frames:v 48 film.mkv"), 0);
+  const std::string options =
+      " --model oasis-tiny --precision fp32 --codec ffv1 --part-frames 4 --chunk 9 --overlap 3";
+  ASSERT_EQ(run("film.mkv whole.mkv" + options), 0) << said();
+  ASSERT_EQ(run("film.mkv large.mkv --plan 2" + options), 0) << said();
+  ASSERT_EQ(run("film.mkv large.mkv --part 1" + options), 0) << said();
+  const pid_t child =
+      test::start_shell("exec oasis-infer film.mkv large.mkv --quiet --part 2" + options, folder_);
+  const fs::path begun = folder_ / "large.mkv.part.d/part-2/000002.packets";
+  for (int i = 0; i < 6000 && !fs::exists(begun); ++i) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  }
+  kill(child, SIGKILL);
+  int status = 0;
+  waitpid(child, &status, 0);
+  ASSERT_TRUE(WIFSIGNALED(status)) << "the part was done before it could be killed";
+  EXPECT_EQ(run("film.mkv large.mkv --join" + options), 1);
+  ASSERT_EQ(run("film.mkv large.mkv --part 2" + options), 0) << said();
+  ASSERT_EQ(run("film.mkv large.mkv --join" + options), 0) << said();
+  EXPECT_EQ(content("large.mkv"), content("whole.mkv"));
+}
+
+TEST_F(FilmProgram, DevicesMakeTheFilmOfOne) {
+  ASSERT_EQ(
+      shell("ffmpeg -v error -f lavfi -i 'testsrc=s=32x24:d=0.6[a];color=white:s=32x24:d=0.2[b];"
+            "testsrc2=s=32x24:d=0.4[c];[a][b][c]concat=3' -pix_fmt yuv420p film.mkv && "
+            "mkdir in && cp film.mkv in/1.mkv && ffmpeg -v error -i film.mkv -frames:v 1 in/2.png"),
+      0)
+      << said();
+  const std::string options = " --codec ffv1 --precision fp32 --threads 2 --part-frames 8";
+  for (const std::string model :
+       {" --model " OASIS_SOURCE_DIR "/tests/compat/ec361b7/models/compact", " --model bicubic"}) {
+    ASSERT_EQ(run(fmt::format("film.mkv one.mkv --overwrite --device cpu{}{}", model, options)), 0)
+        << said();
+    ASSERT_EQ(run(fmt::format("film.mkv two.mkv --overwrite --devices cpu,cpu --json two.json{}{}",
+                              model, options)),
+              0)
+        << said();
+    EXPECT_EQ(shell("grep '\"device\": \"cpu,cpu\"' two.json"), 0);
+    EXPECT_EQ(content("two.mkv"), content("one.mkv"));
+  }
+  const std::string two = " --devices cpu,cpu --model bicubic" + options;
+  ASSERT_EQ(run("film.mkv resumed.mkv --resume" + two), 0) << said();
+  EXPECT_EQ(content("resumed.mkv"), content("one.mkv"));
+  for (const char* step : {" --plan 2", " --part 1", " --part 2", " --join"}) {
+    ASSERT_EQ(run("film.mkv joined.mkv" + two + step), 0) << said();
+  }
+  EXPECT_EQ(content("joined.mkv"), content("one.mkv"));
+  ASSERT_EQ(run("in out" + two), 0) << said();
+  EXPECT_EQ(content("out/1.mkv"), content("one.mkv"));
+  EXPECT_TRUE(fs::exists(folder_ / "out/2.png"));
+  EXPECT_EQ(run("film.mkv no.mkv --model bicubic --devices cpu,99"), 2);
+  EXPECT_NE(said().find("\"99\" is not available"), std::string::npos) << said();
+  EXPECT_EQ(run("film.mkv no.mkv --model bicubic --devices cpu,cpu --device cpu"), 2);
+}
+
+}  // namespace
+}  // namespace oasis::jobs
