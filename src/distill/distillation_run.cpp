@@ -140,7 +140,8 @@ std::shared_ptr<const data::SampleSource> DistillationRun::samples(const fs::pat
 
 double DistillationRun::model_seconds(const jobs::Models& models) const {
   try {
-    return jobs::seconds_per_frame(models, job_.scene, size_) * static_cast<double>(frames_);
+    return jobs::seconds_per_frame(models, job_.request.scene, size_) *
+           static_cast<double>(frames_);
   } catch (const Error& error) {
     if (error.code() != ExitCode::out_of_memory) throw;
     return std::numeric_limits<double>::infinity();
@@ -164,7 +165,7 @@ LearningPlan DistillationRun::plan() {
   const train::TrainConfig config = settings(LearningPlan(), start_folder());
   const std::int64_t side = patches_.side + 2 * patches_.margin;
   const jobs::Size patch{std::min(side, size_.width), std::min(side, size_.height)};
-  infer::SceneSettings plain = job_.scene;
+  infer::SceneSettings plain = job_.request.scene;
   plain.stabilise = false;
 
   jobs::LearningSpeeds speeds;

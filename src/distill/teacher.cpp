@@ -6,8 +6,9 @@
 
 #include <memory>
 #include <utility>
-#include <vector>
 
+#include "infer/scene_driver.h"
+#include "jobs/upscale_run.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 
@@ -17,17 +18,7 @@ namespace {
 /// `[3, T, h, w]` in [-1, 1], as one scene -> `[3, T, H, W]` on the CPU.
 at::Tensor enlarge(infer::SceneModel& scenes, const at::Tensor& lq) {
   const torch::NoGradGuard no_grad;
-  std::vector<at::Tensor> frames;
-  const auto take = [&frames](const std::vector<at::Tensor>& finished) {
-    for (const at::Tensor& frame : finished) frames.push_back(frame.cpu());
-  };
-  const at::Tensor scene = (lq + 1) / 2;
-  scenes.begin({});
-  for (const at::Tensor& frame : scene.unbind(1)) {
-    take(scenes.push(frame.contiguous().to(scenes.device())));
-  }
-  take(scenes.end());
-  take(scenes.finish());
+  const auto frames = infer::upscale_scene(scenes, ((lq + 1) / 2).unbind(1), c10::kCPU);
   return at::stack(frames, 1).clamp_(0, 1).mul_(2).sub_(1);
 }
 
@@ -38,15 +29,15 @@ ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
   const auto folders = jobs::find_models(name, denoise);
   const auto models = std::make_shared<jobs::Models>(
       jobs::open_models(folders, {device, parse_precision("", device)}));
-  infer::SceneSettings settings;
-  settings.stabilise = false;
-  const std::shared_ptr<infer::SceneModel> scenes =
-      jobs::on_scenes(*models, settings, {.quiet = true});
+  jobs::UpscaleRequest request;
+  request.scene.stabilise = false;
+  const auto run =
+      std::make_shared<jobs::UpscaleRun>(*models, request, infer::PlanRequest{.quiet = true});
   const bool frames_alone =
       models->front()->rules().frames_alone && models->back()->rules().frames_alone;
   return {models,
           {jobs::model_identity(folders), frames_alone,
-           [models, scenes](const at::Tensor& lq) { return enlarge(*scenes, lq); }}};
+           [models, run](const at::Tensor& lq) { return enlarge(run->scenes(), lq); }}};
 }
 
 train::Teacher open_teacher(const std::string& name, c10::Device device, std::int64_t scale) {

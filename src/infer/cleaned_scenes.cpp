@@ -7,15 +7,14 @@
 
 namespace oasis::infer {
 
-CleanedScenes::CleanedScenes(std::unique_ptr<SceneModel> cleaning,
-                             std::unique_ptr<SceneModel> enlarging, std::int64_t context)
-    : cleaning_(std::move(cleaning)), enlarging_(std::move(enlarging)), context_(context) {}
-
-void CleanedScenes::deliver_to(const Receiver& receiver) {
-  receiver_ = receiver;
-  enlarging_->deliver_to(receiver);
-  const Receiver enlarges = [this](const at::Tensor& frame) { enlarge({frame}); };
-  cleaning_->deliver_to(receiver ? enlarges : Receiver());
+CleanedScenes::CleanedScenes(std::unique_ptr<SceneDriver> cleaning,
+                             std::unique_ptr<SceneDriver> enlarging, std::int64_t context)
+    : cleaning_(std::move(cleaning)), enlarging_(std::move(enlarging)), context_(context) {
+  cleaning_->deliver_to([this, factor = cleaning_->scale()](const at::Tensor& frame) {
+    // A new tensor at scale 1 too: a resumed run could not tell the second model of a repeat.
+    enlarging_->add_frame(at::avg_pool2d(frame, {factor, factor}).clamp_(0, 1));
+  });
+  enlarging_->deliver_to([this](const at::Tensor& frame) { emit(frame); });
 }
 
 void CleanedScenes::begin(const Scene& scene) {
@@ -24,32 +23,18 @@ void CleanedScenes::begin(const Scene& scene) {
   enlarging_->begin(scene);
 }
 
-std::vector<at::Tensor> CleanedScenes::push(const at::Tensor& frame) {
+void CleanedScenes::add_frame(const at::Tensor& frame) {
   if (done_ > 0) {
     --done_;
-    enlarging_->push(frame);
+    enlarging_->add_frame(frame);
   }
-  return enlarge(cleaning_->push(frame));
+  cleaning_->add_frame(frame);
 }
 
-std::vector<at::Tensor> CleanedScenes::end() {
-  std::vector<at::Tensor> results = enlarge(cleaning_->end());
-  for (const at::Tensor& result : enlarge(cleaning_->finish())) results.push_back(result);
-  for (const at::Tensor& result : enlarging_->end()) results.push_back(result);
-  return results;
-}
-
-std::vector<at::Tensor> CleanedScenes::enlarge(const std::vector<at::Tensor>& cleaned) {
-  std::vector<at::Tensor> results;
-  const std::int64_t factor = cleaning_->scale();
-  for (const at::Tensor& frame : cleaned) {
-    // A new tensor at scale 1 too: a resumed run could not tell the second model of a repeat.
-    const auto small = at::avg_pool2d(frame, {factor, factor}).clamp_(0, 1);
-    for (const at::Tensor& result : enlarging_->push(small)) {
-      receiver_ ? receiver_(result) : results.push_back(result);
-    }
-  }
-  return results;
+void CleanedScenes::end_scene() {
+  cleaning_->end_scene();
+  cleaning_->flush();
+  enlarging_->end_scene();
 }
 
 ModelWork CleanedScenes::work() const {

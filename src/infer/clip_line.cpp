@@ -87,11 +87,12 @@ void ClipLine::work_on(Copy& copy, int threads) {
   }
 }
 
-ClipLine::Frames ClipLine::push(const Frames& frames, std::int64_t padded, Finish finish) {
+void ClipLine::push(const Frames& frames, std::int64_t padded, Finish finish) {
   if (workers_.empty()) {
     ClipResult result;
     if (!frames.empty()) result = copies_.front().upscaler.upscale_tiles(frames, padded);
-    return finish(result);
+    finish(result);
+    return;
   }
   const auto job = std::make_shared<Job>();
   job->frames = frames;
@@ -100,26 +101,22 @@ ClipLine::Frames ClipLine::push(const Frames& frames, std::int64_t padded, Finis
   if (device().is_cuda()) job->ready.emplace(c10::kCUDA).record(current_stream(device()));
   under_way_.push_back(job);
   frames.empty() ? job->promise.set_value(ClipResult()) : void(jobs_.push({job}));
-  return collect(most_);
+  collect(most_);
 }
 
-ClipLine::Frames ClipLine::finish() { return collect(0); }
+void ClipLine::finish() { collect(0); }
 
-ClipLine::Frames ClipLine::collect(std::size_t most) {
+void ClipLine::collect(std::size_t most) {
   const auto is_ready = [](const Job& job) {
     return job.result.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
   };
-  Frames finished;
   while (!under_way_.empty() && (under_way_.size() > most || is_ready(*under_way_.front()))) {
     const std::shared_ptr<Job> job = std::move(under_way_.front());
     under_way_.pop_front();
     ClipResult result = job->result.get();
     result.adopt();
-    for (at::Tensor& frame : job->finish(result)) {
-      finished.push_back(std::move(frame));
-    }
+    job->finish(result);
   }
-  return finished;
 }
 
 ModelWork ClipLine::work() const {

@@ -27,7 +27,7 @@ class ClipLine {
  public:
   using Frames = std::vector<at::Tensor>;
   /// Makes frames of a clip's result, after those of all clips before.
-  using Finish = std::function<Frames(ClipResult& result)>;
+  using Finish = std::function<void(ClipResult& result)>;
 
   /// `ahead`: a model on a processor works beside the caller as well, up to two clips ahead.
   ClipLine(model::ClipModel& model, const Tiling& tiling, bool ahead = false);
@@ -35,13 +35,14 @@ class ClipLine {
   ClipLine(const ClipLine&) = delete;
   ClipLine& operator=(const ClipLine&) = delete;
 
-  /// Gives a clip to `ClipUpscaler::upscale_tiles` -> what `finish` has made of this and earlier
-  /// ones by now. No `frames`: `finish` needs no result and only waits for its turn. What a model
-  /// on a single device throws, or the last of several, reaches the caller; so does lack of memory.
-  Frames push(const Frames& frames, std::int64_t padded, Finish finish);
+  /// Gives a clip to `ClipUpscaler::upscale_tiles` and calls `finish` for this and earlier
+  /// ones as far as they are ready. No `frames`: `finish` needs no result and only waits for its
+  /// turn. What a model on a single device throws, or the last of several, reaches the caller; so
+  /// does lack of memory.
+  void push(const Frames& frames, std::int64_t padded, Finish finish);
 
-  /// Waits for all clips -> the rest.
-  Frames finish();
+  /// Waits for all clips, and finishes them.
+  void finish();
 
   /// Where frames go in and come out: the first copy's.
   c10::Device device() const { return copies_.front().upscaler.device(); }
@@ -65,7 +66,7 @@ class ClipLine {
 
   void work_on(Copy& copy, int threads);
   /// Finishes what is ready, and waits until no more than `most` clips are under way.
-  Frames collect(std::size_t most);
+  void collect(std::size_t most);
 
   std::vector<Copy> copies_;
   std::size_t most_;  ///< clips under way: also the fastest device has work while one is awaited

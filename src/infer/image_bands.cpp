@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "infer/scene_driver.h"
+
 namespace oasis::infer {
 namespace {
 
@@ -53,10 +55,7 @@ at::Tensor ImageBands::next() {
 at::Tensor ImageBands::enlarge(const Span& rows) {
   const at::Tensor source =
       image_.narrow(1, rows.first, rows.count).contiguous().to(model_.device());
-  model_.begin({});
-  std::vector<at::Tensor> results = model_.push(source);
-  for (at::Tensor& late : model_.end()) results.push_back(std::move(late));
-  for (at::Tensor& late : model_.finish()) results.push_back(std::move(late));
+  std::vector<at::Tensor> results = upscale_scene(model_, {source}, model_.device());
   return chain_.apply(source, std::move(results.front())).cpu();
 }
 

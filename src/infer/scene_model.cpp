@@ -8,9 +8,10 @@
 #include <utility>
 
 #include "checkpoint/safetensors.h"
+#include "core/interrupt.h"
 #include "infer/changed_areas.h"
 #include "infer/clip_line.h"
-#include "infer/memory/planned_scenes.h"
+#include "infer/planned_scenes.h"
 #include "infer/scene_driver.h"
 #include "infer/stabiliser.h"
 #include "model/streaming_model.h"
@@ -37,7 +38,7 @@ std::string requested_color_fix(const SceneSettings& settings) {
 /// Upscales a scene in chunks, each of which starts `chunk - overlap` frames after the one before.
 /// The frames that two chunks share are cross-faded with `fade_in_weight`. The last chunk takes
 /// what is left, its last frame repeated up to a length that suits the model.
-class ChunkedModel : public SceneModel {
+class ChunkedModel : public SceneDriver {
  public:
   ChunkedModel(std::unique_ptr<model::ClipModel> model, const SceneSettings& settings,
                const ModelPlan& plan)
@@ -67,7 +68,6 @@ class ChunkedModel : public SceneModel {
   c10::Device device() const override { return line_.device(); }
   std::int64_t scale() const override { return scale_; }
   std::string color_fix() const override { return color_fix_; }
-  void deliver_to(const Receiver& receiver) override { receiver_ = receiver; }
 
   void begin(const Scene& scene) override {
     done_ = scene.done;
@@ -76,57 +76,52 @@ class ChunkedModel : public SceneModel {
     has_tail_ = false;
   }
 
-  std::vector<at::Tensor> push(const at::Tensor& frame) override {
+  void add_frame(const at::Tensor& frame) override {
     frames_.push_back(frame);
-    if (static_cast<std::int64_t>(frames_.size()) < length_) return {};
-    return close_chunk(overlap_);
+    if (static_cast<std::int64_t>(frames_.size()) >= length_) close_chunk(overlap_);
   }
 
-  std::vector<at::Tensor> end() override {
+  void end_scene() override {
     const std::int64_t shared = first_ > 0 ? overlap_ : 0;
-    if (static_cast<std::int64_t>(frames_.size()) > shared) return close_chunk(0);
-    if (!has_tail_) return {};
-    // The last chunk ended with the scene.
-    return line_.push({}, 0, [this, shared, from = unwanted()](ClipResult&) {
-      ClipResult tail = std::exchange(tail_, {});
-      return deliver(tail, from, shared, 0);
-    });
+    if (static_cast<std::int64_t>(frames_.size()) > shared) {
+      close_chunk(0);
+    } else if (has_tail_) {  // the last chunk ended with the scene
+      line_.push({}, 0, [this, shared, from = unwanted()](ClipResult&) {
+        ClipResult tail = std::exchange(tail_, {});
+        deliver(tail, from, shared, 0);
+      });
+    }
   }
 
-  std::vector<at::Tensor> finish() override { return line_.finish(); }
+  void flush() override { line_.finish(); }
   ModelWork work() const override { return line_.work(); }
 
  private:
   /// Gives the open chunk to the model. Keeps the last `held` frames, which the next chunk shares,
-  /// and returns those before them that are wanted.
-  std::vector<at::Tensor> close_chunk(std::int64_t held) {
+  /// and emits those before them that are wanted.
+  void close_chunk(std::int64_t held) {
     const auto count = static_cast<std::int64_t>(frames_.size());
     const std::int64_t finished = count - held;
-    std::vector<at::Tensor> ready;
     if (first_ + count > done_) {
       // Without a tail the chunk before was done already, and with it the frames that both cover.
       const auto finish = [this, faded = has_tail_ ? overlap_ : 0, from = unwanted(), finished,
                            held](ClipResult& result) {
-        std::vector<at::Tensor> frames = deliver(result, from, finished, faded);
+        deliver(result, from, finished, faded);
         tail_ = std::move(result);
         tail_.keep_last(held);
-        return frames;
       };
-      ready = line_.push(frames_, padded_length(count, frame_step_), finish);
+      line_.push(frames_, padded_length(count, frame_step_), finish);
       has_tail_ = held > 0;
     }
     frames_.erase(frames_.begin(), frames_.begin() + finished);
     first_ += finished;
-    return ready;
   }
 
   /// Leading frames of the open chunk that nobody needs.
   std::int64_t unwanted() const { return std::max<std::int64_t>(0, done_ - first_); }
 
   /// Passes on frames `[from, end)` of a chunk, whose first `faded` ones fade in from the tail.
-  std::vector<at::Tensor> deliver(ClipResult& result, std::int64_t from, std::int64_t end,
-                                  std::int64_t faded) {
-    std::vector<at::Tensor> frames;
+  void deliver(ClipResult& result, std::int64_t from, std::int64_t end, std::int64_t faded) {
     for (std::int64_t i = from; i < end; ++i) {
       const at::Tensor frame = result.take(i);
       if (i < faded) {
@@ -134,9 +129,8 @@ class ChunkedModel : public SceneModel {
         // a + w (b - a): exact where both agree.
         frame.sub_(old).mul_(fade_in_weight(i, faded)).add_(old);
       }
-      receiver_ ? receiver_(frame) : frames.push_back(frame);
+      emit(frame);
     }
-    return frames;
   }
 
   std::unique_ptr<model::ClipModel> owned_;  ///< the model, unless the caller keeps it
@@ -150,13 +144,12 @@ class ChunkedModel : public SceneModel {
   std::vector<at::Tensor> frames_;  ///< of the open chunk, `[3, h, w]` each
   bool has_tail_ = false;  ///< the chunk before was needed, and shares frames with this one
   ClipResult tail_;        ///< the last `overlap` frames of the chunk that was finished last
-  Receiver receiver_;
   ClipLine line_;  ///< the last member: it uses the others
 };
 
 /// Upscales frame by frame. What a network invents anew in each frame is held still. A frame that
 /// repeats the one before has its result, and areas that stand still have theirs.
-class FramewiseModel : public SceneModel {
+class FramewiseModel : public SceneDriver {
  public:
   FramewiseModel(model::ClipModel& model, const SceneSettings& settings, const ModelPlan& plan)
       : stabilises_(settings.stabilise && !model.rules().per_pixel_local),
@@ -180,11 +173,11 @@ class FramewiseModel : public SceneModel {
     source_.reset();
   }
 
-  std::vector<at::Tensor> push(const at::Tensor& frame) override {
+  void add_frame(const at::Tensor& frame) override {
     const std::int64_t number = next_++;
     const bool repeats = frame.is_same(source_);
     source_ = frame;
-    if (number < scene_.done) return {};
+    if (number < scene_.done) return;
     const bool begins = number == scene_.done;
     const std::int64_t place = scene_.first + number;
     const Stabiliser::History resumed =
@@ -207,11 +200,10 @@ class FramewiseModel : public SceneModel {
         result_ = stabilises_ ? stabiliser_.push(frame.clamp(0, 1), made) : made;
       }
       if (stabilises_) keep_state(place + 1);
-      return ClipLine::Frames{result_};
+      emit(result_);
     };
-    if (areas.empty()) return line_.push({}, 0, [=](ClipResult&) { return complete(); });
+    if (areas.empty()) line_.push({}, 0, [=](ClipResult&) { complete(); });
     const Size size{frame.size(2), frame.size(1)};
-    std::vector<at::Tensor> ready;
     for (const Area& area : areas) {
       const Area seen = area.with_margin(margin_, size);
       const bool last = &area == &areas.back();
@@ -222,16 +214,13 @@ class FramewiseModel : public SceneModel {
         } else {
           put(area, seen, result.take(0));
         }
-        return last ? complete() : ClipLine::Frames();
+        if (last) complete();
       };
-      const auto done = line_.push({seen.of(frame)}, 1, finish);
-      ready.insert(ready.end(), done.begin(), done.end());
+      line_.push({seen.of(frame)}, 1, finish);
     }
-    return ready;
   }
 
-  std::vector<at::Tensor> end() override { return {}; }
-  std::vector<at::Tensor> finish() override { return line_.finish(); }
+  void flush() override { line_.finish(); }
   ModelWork work() const override { return line_.work(); }
 
  private:
@@ -303,10 +292,34 @@ class FramewiseModel : public SceneModel {
   ClipLine line_;          ///< the last member: it uses the others
 };
 
+/// Drives a model that works on scenes in its own way.
+class OwnScenes : public SceneDriver {
+ public:
+  explicit OwnScenes(std::unique_ptr<SceneModel> model) : model_(std::move(model)) {
+    model_->deliver_to([this](const at::Tensor& frame) { emit(frame); });
+  }
+
+  c10::Device device() const override { return model_->device(); }
+  std::int64_t scale() const override { return model_->scale(); }
+  std::string color_fix() const override { return model_->color_fix(); }
+  void begin(const Scene& scene) override { model_->begin(scene); }
+  void add_frame(const at::Tensor& frame) override { emit_all(model_->push(frame)); }
+  void end_scene() override { emit_all(model_->end()); }
+  void flush() override { emit_all(model_->finish()); }
+  ModelWork work() const override { return model_->work(); }
+
+ private:
+  void emit_all(const std::vector<at::Tensor>& frames) {
+    for (const at::Tensor& frame : frames) emit(frame);
+  }
+
+  std::unique_ptr<SceneModel> model_;
+};
+
 }  // namespace
 
-std::unique_ptr<SceneModel> drive_scenes(model::ClipModel& model, const SceneSettings& settings,
-                                         const ModelPlan& plan) {
+std::unique_ptr<SceneDriver> drive_scenes(model::ClipModel& model, const SceneSettings& settings,
+                                          const ModelPlan& plan) {
   if (auto* streaming = dynamic_cast<model::StreamingModel*>(&model)) {
     if (plan.chunk > 0) {
       SceneSettings corrected = settings;
@@ -315,15 +328,29 @@ std::unique_ptr<SceneModel> drive_scenes(model::ClipModel& model, const SceneSet
     }
     SceneSettings tiled = settings;
     tiled.tiles.tile = plan.tile;
-    return streaming->stream(tiled, plan.on_host);
+    return std::make_unique<OwnScenes>(streaming->stream(tiled, plan.on_host));
   }
-  if (auto scenes = model.scenes(settings)) return scenes;
+  if (auto scenes = model.scenes(settings)) return std::make_unique<OwnScenes>(std::move(scenes));
   if (settings.repeats != 1) {
     throw Error(ExitCode::usage,
                 fmt::format("{} does not support --repeat-frames; omit it", model.description()));
   }
   if (model.rules().frames_alone) return std::make_unique<FramewiseModel>(model, settings, plan);
   return std::make_unique<ChunkedModel>(model, settings, plan);
+}
+
+std::vector<at::Tensor> upscale_scene(SceneModel& model, const std::vector<at::Tensor>& frames,
+                                      c10::Device destination) {
+  std::vector<at::Tensor> results;
+  const auto keep = [&](const std::vector<at::Tensor>& finished) {
+    for (const at::Tensor& frame : finished) results.push_back(frame.to(destination));
+    throw_if_interrupted();
+  };
+  model.begin({});
+  for (const at::Tensor& frame : frames) keep(model.push(frame.contiguous().to(model.device())));
+  keep(model.end());
+  keep(model.finish());
+  return results;
 }
 
 std::unique_ptr<SceneModel> make_scene_model(model::ClipModel& model,

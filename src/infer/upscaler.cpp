@@ -153,7 +153,8 @@ class Pipeline {
     for (std::int64_t number = 0; auto next = input_.pop(throw_if_interrupted); ++number) {
       throw_if_interrupted();
       require_one_size(next->packed.size());
-      if (number == 0 || next->after_cut) begin_scene(number);
+      if (number > 0 && next->after_cut) ++report_.scene_cuts;
+      if (number == 0 || next->after_cut || settings_.separate_frames) begin_scene(number);
       const at::Tensor lq = take(next->packed);
       if (number < settings_.skip) {
         ++report_.skipped;
@@ -196,10 +197,7 @@ class Pipeline {
 
   /// `number`: of the first frame.
   void begin_scene(std::int64_t number) {
-    if (number > 0) {
-      deliver([&] { return model_.end(); });
-      ++report_.scene_cuts;
-    }
+    if (number > 0) deliver([&] { return model_.end(); });
     model_.begin({number, std::max<std::int64_t>(0, settings_.skip - number)});
   }
 

@@ -6,7 +6,7 @@
 #include "jobs/deadline.h"
 #include "jobs/plan/fingerprint.h"
 #include "jobs/size_request.h"
-#include "oasis/infer/upscaler.h"
+#include "jobs/upscale_request.h"
 #include "oasis/media/frame_range.h"
 
 namespace oasis::jobs {
@@ -20,8 +20,7 @@ struct DistillationJob {
   SizeRequest size;
   model::LoadOptions loading;
   std::optional<double> denoise;  ///< of the teacher
-  infer::SceneSettings scene;
-  infer::UpscaleSettings frames;
+  UpscaleRequest request;
   media::WriterOptions writing;
   bool resume = false;
   Deadline deadline;

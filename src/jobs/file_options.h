@@ -8,6 +8,7 @@
 
 #include "jobs/batch/shard.h"
 #include "jobs/size_request.h"
+#include "jobs/upscale_request.h"
 #include "oasis/infer/upscaler.h"
 #include "oasis/media/frame_range.h"
 #include "oasis/media/video_reader.h"
@@ -31,7 +32,7 @@ struct VideoShard {
 
 /// What the user requested. No job changes it: `plan_video` resolves what it leaves open into a
 /// `JobPlan`. An option that affects the output needs a row in plan/plan_fields.cpp.
-struct FileOptions {
+struct FileOptions : UpscaleRequest {
   std::filesystem::path input;
   std::filesystem::path output;
   std::string model;  ///< see `find_models`; empty: `choose_model`
@@ -50,11 +51,6 @@ struct FileOptions {
   /// Whether a folder's images are photos, each by itself, or a video's frames; none: by what they
   /// look like, see `media::are_photos`.
   std::optional<bool> photos;
-  infer::SceneSettings scene;
-  bool keep_chunk = false;  ///< the chunk or overlap of `scene` was requested, and is no default
-  Size tile;                ///< in pixels of the model's output; 0: as in `scene`
-  /// `scene.color_fix` takes the place of the source's colours.
-  infer::UpscaleSettings frames;
   SizeRequest size;
   media::WriterOptions writing;
   std::optional<int> encoder_threads;  ///< see `resolve_encoder_threads`
@@ -66,7 +62,6 @@ struct FileOptions {
     reading.allow_hdr = true;
     reading.largest_size = true;
     reading.deinterlace = media::Deinterlace::automatic;
-    frames.source_colors = true;
   }
 };
 

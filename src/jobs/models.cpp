@@ -8,7 +8,6 @@
 
 #include "catalogue/install.h"
 #include "core/files/file_hash.h"
-#include "infer/memory/planned_scenes.h"
 #include "model/family.h"
 #include "oasis/core/error.h"
 
@@ -103,27 +102,6 @@ std::shared_ptr<const Models> OpenModels::open(const std::string& name,
   identity_ = model_identity(folders);
   models_ = std::make_shared<const Models>(open_models(folders, options));
   return models_;
-}
-
-infer::ModelChain chain_of(const Models& models) {
-  infer::ModelChain chain;
-  for (const auto& each : models) chain.push_back(each.get());
-  return chain;
-}
-
-std::unique_ptr<infer::SceneModel> on_scenes(const Models& models,
-                                             const infer::SceneSettings& scene,
-                                             const infer::PlanRequest& memory) {
-  return infer::make_planned_scenes(chain_of(models), scene, memory);
-}
-
-infer::UpscaleSettings settle_frames(infer::UpscaleSettings frames,
-                                     const infer::SceneSettings& scene, const Models& models) {
-  const model::ClipRules rules = models.back()->rules();
-  if (rules.per_pixel_local) frames.strength = 1;  // no detail of its own to turn down
-  frames.source_colors &=
-      scene.color_fix.empty() && !rules.per_pixel_local && !rules.corrects_colors;
-  return frames;
 }
 
 }  // namespace oasis::jobs

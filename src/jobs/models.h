@@ -62,15 +62,4 @@ class OpenModels {
   std::shared_ptr<const Models> models_;
 };
 
-infer::ModelChain chain_of(const Models& models);
-
-/// Runs them on frames by a memory plan. The models must outlive the result.
-std::unique_ptr<infer::SceneModel> on_scenes(const Models& models,
-                                             const infer::SceneSettings& scene,
-                                             const infer::PlanRequest& memory = {});
-
-/// `frames`, as far as the models and `scene.color_fix` leave a choice.
-infer::UpscaleSettings settle_frames(infer::UpscaleSettings frames,
-                                     const infer::SceneSettings& scene, const Models& models);
-
 }  // namespace oasis::jobs

@@ -103,12 +103,8 @@ class ModelView {
   ModelView(const FileOptions& options, const std::string& name, const media::VideoInfo& video)
       : models_(open_models(find_models(name, takes_denoise(name) ? options.denoise : std::nullopt),
                             loading_of(options))),
-        scene_(scene_of(options, scale())),
-        scenes_(on_scenes(models_, scene_, {.frames = kClipFrames, .quiet = true})),
-        settings_(settle_frames(options.frames, scene_, models_)),
+        run_(models_, request_for(options, video), {.frames = kClipFrames, .quiet = true}),
         source_{video.width, video.height} {
-    settings_.color = video.color;
-    settings_.to_sdr = video.color.is_hdr();
     const auto output = requested_output(source_, options.size, video.sample_aspect.value());
     input_ = output ? network_input(source_, *output, options.size, scale()) : source_;
   }
@@ -118,8 +114,8 @@ class ModelView {
 
   /// Seconds for a whole frame of the video, where the last call had `fraction` of one.
   double whole_frame_seconds(double fraction) const {
-    if (scenes_->device().is_cpu()) return frame_seconds_ / fraction;
-    return seconds_per_frame(models_, scene_, input_);
+    if (models_.back()->device().is_cpu()) return frame_seconds_ / fraction;
+    return seconds_per_frame(models_, run_.scene(), input_);
   }
 
   Clip enlarge(const Clip& clip) {
@@ -131,22 +127,27 @@ class ModelView {
       resize_frame(frame,
                    {std::max<std::int64_t>(1, frame.width * input_.width / source_.width),
                     std::max<std::int64_t>(1, frame.height * input_.height / source_.height)},
-                   settings_.color);
+                   run_.frames().color);
       return true;
     };
-    const auto report = infer::upscale_frames(
-        *scenes_, read, [&](const media::Frame& frame) { results.push_back(frame); }, settings_);
+    const auto report =
+        run_.run(media::rgb_source(read),
+                 media::rgb_sink([&](const media::Frame& frame) { results.push_back(frame); }));
     frame_seconds_ = report.times.model / static_cast<double>(clip.size());
     return results;
   }
 
  private:
+  static UpscaleRequest request_for(UpscaleRequest request, const media::VideoInfo& video) {
+    request.frames.color = video.color;
+    request.frames.to_sdr = video.color.is_hdr();
+    return request;
+  }
+
   std::int64_t scale() const { return models_.back()->scale(); }
 
   const Models models_;
-  const infer::SceneSettings scene_;
-  const std::unique_ptr<infer::SceneModel> scenes_;
-  infer::UpscaleSettings settings_;
+  UpscaleRun run_;
   const Size source_;
   Size input_;  ///< of the model, for a whole frame
   double frame_seconds_ = 0;

@@ -226,7 +226,7 @@ class FileRun {
       photos_.reset();
       const auto models = shared_.models.open(model, loading_, options_.denoise);
       report_.model = describe(*models);
-      photos_.emplace(options_, scene_of(options_, models->back()->scale()), models);
+      photos_.emplace(options_, models);
       photo_model_ = model;
       if (kind_ != Kind::files) {
         log::info("{} -> {} with {} on {}", report_.input, report_.output, report_.model,

@@ -13,13 +13,11 @@
 #include "core/interrupt.h"
 #include "core/progress.h"
 #include "core/threads.h"
-#include "infer/native_upscaler.h"
 #include "jobs/frame_format.h"
 #include "jobs/plan/encoder_threads.h"
 #include "jobs/plan/plan_fields.h"
 #include "jobs/resume/journal.h"
 #include "jobs/resume/video_parts.h"
-#include "jobs/separate_frames.h"
 #include "media/encode/output_codec.h"
 #include "media/encode/size_limits.h"
 #include "media/file_kind.h"
@@ -69,17 +67,6 @@ std::string announce_size(const fs::path& output, const JobPlan& plan) {
   warning.insert(0, output.string().append(": "));
   log::warn("{}", warning);
   return warning;
-}
-
-std::unique_ptr<infer::SceneModel> scene_model_for(const fs::path& input,
-                                                   const PlannedVideo& video) {
-  auto model = on_scenes(*video.models, video.plan.scene, video.plan.memory);
-  if (!video.plan.separate_frames) return model;
-  log::info(
-      "{}: the images are unrelated, so each is upscaled on its own; --photos also keeps their "
-      "names, --no-photos treats them as a video",
-      input.string());
-  return on_separate_frames(std::move(model));
 }
 
 /// Starts or takes up the journal of `--resume`; without the option, tells of one that is there.
@@ -147,6 +134,12 @@ FileReport announce_plan(const FileOptions& options, const PlannedVideo& video,
             source.height,
             input == source ? "" : fmt::format(", prescaled to {}x{}", input.width, input.height),
             report.output, output.width, output.height, codec, report.model, report.device);
+  if (plan.frames.separate_frames && !options.video_shard.join) {
+    log::info(
+        "{}: the images are unrelated, so each is upscaled on its own; --photos also keeps their "
+        "names, --no-photos treats them as a video",
+        report.input);
+  }
   return report;
 }
 
@@ -188,11 +181,9 @@ media::NativeSink with_encoder_advice(const media::NativeSink& sink, const fs::p
 }
 
 /// Reads, upscales and writes the frames from `first` to `end`.
-infer::UpscaleReport run_frames(infer::SceneModel& model, const PlannedVideo& video,
-                                const fs::path& output, media::VideoWriter& writer,
-                                std::int64_t first, std::int64_t end, const ShareDone& share_done) {
-  infer::UpscaleSettings settings = video.plan.frames;
-  settings.skip = first;
+infer::UpscaleReport run_frames(const PlannedVideo& video, const fs::path& output,
+                                media::VideoWriter& writer, std::int64_t first, std::int64_t end,
+                                const ShareDone& share_done) {
   const media::NativeSource frames = video.frames();
   const media::NativeSink sink =
       with_encoder_advice(media::native_sink(writer), output, video.plan);
@@ -202,11 +193,10 @@ infer::UpscaleReport run_frames(infer::SceneModel& model, const PlannedVideo& vi
   std::optional<Progress> progress;
   if (!share_done) progress.emplace("upscaling", "frames", expected);
   if (share_done) share_done(0);
-  std::atomic<std::int64_t> next = settings.skip;
+  std::atomic<std::int64_t> next = first;
   infer::UpscaleReport run;
   try {
-    run = infer::upscale_native_frames(
-        model,
+    run = video.run->run(
         // The last frames before the end may need some behind it.
         [&](media::NativeFrame& frame) { return next < end && frames(frame); },
         {sink.layout,
@@ -214,15 +204,15 @@ infer::UpscaleReport run_frames(infer::SceneModel& model, const PlannedVideo& vi
            if (next < end) sink.write(frame);
            ++next;
          }},
-        settings,
         [&](std::int64_t all) {
-          const std::int64_t done = std::min(all, end) - settings.skip;
+          const std::int64_t done = std::min(all, end) - first;
           if (progress) {
             progress->update(done);
           } else if (expected > 0) {
             share_done(std::min(1.0, static_cast<double>(done) / static_cast<double>(expected)));
           }
-        });
+        },
+        first);
     throw_if_interrupted();
   } catch (const Error& error) {
     const bool stopped =
@@ -235,8 +225,8 @@ infer::UpscaleReport run_frames(infer::SceneModel& model, const PlannedVideo& vi
   const double finishing = seconds_since(start);
   run.times.write += finishing;
   run.times.wall += finishing;
-  run.output = settings.output;
-  run.frames = std::min(run.frames, end - settings.skip);
+  run.output = video.plan.frames.output;
+  run.frames = std::min(run.frames, end - first);
   if (progress) progress->finish();
   return run;
 }
@@ -266,8 +256,7 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
     report.run.output = plan.frames.output;
     writer->finish();
   } else {
-    report.run = run_frames(*scene_model_for(options.input, video), video, options.output, *writer,
-                            first, span.end, shared.share_done);
+    report.run = run_frames(video, options.output, *writer, first, span.end, shared.share_done);
     report.run.skipped -= span.first;  // which are other parts
   }
   if (options.video_shard.part > 0) {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "infer/image_bands.h"
-#include "infer/memory/planned_scenes.h"
 #include "infer/output_frame.h"
+#include "infer/planned_scenes.h"
 #include "model/bicubic_x4.h"
 #include "noise_video.h"
 #include "oasis/core/error.h"

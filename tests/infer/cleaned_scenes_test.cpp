@@ -16,7 +16,8 @@ TEST(CleanedScenes, GivesEveryFrameOnceFromAnyPlaceOn) {
   settings.chunk = 9;
   settings.overlap = 3;
   settings.stabilise = false;
-  CleanedScenes model(make_scene_model(cleaning, settings), make_scene_model(enlarging, settings));
+  CleanedScenes model(drive_scenes(cleaning, settings, {.chunk = 9, .overlap = 3}),
+                      drive_scenes(enlarging, settings, {.chunk = 1}));
   const auto frames = torch::rand({23, 3, 16, 24}).unbind(0);
   for (std::int64_t done = 0; done <= 23; ++done) {
     const int before = enlarging.calls;

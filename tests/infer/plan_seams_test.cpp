@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "../flashvsr/published_folder.h"
-#include "infer/memory/planned_scenes.h"
+#include "infer/planned_scenes.h"
 #include "infer/scene_driver.h"
 #include "last_device.h"
 #include "model/flashvsr/flashvsr.h"

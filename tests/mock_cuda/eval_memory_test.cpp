@@ -1,4 +1,7 @@
 // Evaluation fits an 8 GB GPU at 4K.
+#include <regex>
+#include <string>
+
 #include "dry_run.h"
 
 namespace mock {
@@ -29,6 +32,29 @@ TEST_F(EvalMemory, AModelAndTheMetricsShareOneGpu) {
   ASSERT_TRUE(succeeded(outcome));
   EXPECT_GT(outcome.launches("modulated_norm_kernel"), 0);
   EXPECT_THAT(read_file("out/summary.csv"), testing::HasSubstr("psnr_rgb,lpips"));
+}
+
+TEST_F(EvalMemory, PlansAsInferDoesFromTheSameOptions) {
+  ASSERT_EQ(shell("mkdir -p set/lq && ffmpeg -nostdin -v error -f lavfi -i color=size=320x180 "
+                  "-frames:v 2 -c:v ffv1 -pix_fmt bgr0 set/lq/a.mkv && mkdir set/hq && ffmpeg "
+                  "-nostdin -v error -i set/lq/a.mkv -s 1280x720 -c:v ffv1 set/hq/a.mkv"),
+            0);
+  const auto plan_of = [&](const std::string& command) {
+    const Outcome outcome = run(command + " --model oasis-tiny --offline --color-fix none",
+                                "MOCK_CUDA_VRAM_MIB=8192 MOCK_CUDA_TAKEN_MIB=7500");
+    EXPECT_TRUE(succeeded(outcome));
+    std::smatch found;
+    EXPECT_TRUE(std::regex_search(outcome.output, found, std::regex("plan: [^\n]*?; VRAM [^ ]*")))
+        << outcome.output;
+    return found.str();
+  };
+  const std::string infer = "oasis-infer set/lq/a.mkv out.mkv --overwrite --codec ffv1";
+  const std::string eval = "oasis-eval --dataset set --output out --fresh --metrics psnr";
+  const std::string shortened = plan_of(infer), fixed = plan_of(infer + " --chunk 33");
+  EXPECT_THAT(shortened, testing::Not(testing::HasSubstr("33 frames")));
+  EXPECT_THAT(fixed, testing::HasSubstr("33 frames"));
+  EXPECT_EQ(plan_of(eval), shortened);
+  EXPECT_EQ(plan_of(eval + " --chunk 33"), fixed);
 }
 
 }  // namespace

@@ -20,6 +20,7 @@ struct UpscaleSettings {
   /// out as they went in, unclamped.
   media::ColorInfo color = {};
   bool to_sdr = false;  ///< PQ and HLG come out as ordinary video of BT.709 (`infer/hdr_to_sdr.h`)
+  bool separate_frames = false;  ///< the frames are unrelated images: none affects another
 };
 
 /// Time that each stage worked, without waiting for the others, in seconds. The stages run at the

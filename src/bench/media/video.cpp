@@ -18,9 +18,10 @@
 #include "core/threads.h"
 #include "infer/native_upscaler.h"
 #include "infer/resources.h"
-#include "jobs/models.h"
+#include "jobs/plan/default_precision.h"
 #include "jobs/plan/encoder_threads.h"
 #include "jobs/size_request.h"
+#include "jobs/upscale_run.h"
 #include "media/pixel_aspect.h"
 #include "media/stream_address.h"
 #include "model/family.h"
@@ -34,8 +35,9 @@ using Seconds = std::atomic<double>;
 /// Times a model that runs on scenes.
 class TimedScenes : public infer::SceneModel {
  public:
+  TimedScenes(SceneModel& model, Seconds& seconds) : model_(&model), seconds_(seconds) {}
   TimedScenes(std::unique_ptr<SceneModel> model, Seconds& seconds)
-      : model_(std::move(model)), seconds_(seconds) {}
+      : owned_(std::move(model)), model_(owned_.get()), seconds_(seconds) {}
 
   c10::Device device() const override { return model_->device(); }
   std::int64_t scale() const override { return model_->scale(); }
@@ -56,7 +58,8 @@ class TimedScenes : public infer::SceneModel {
   infer::ModelWork work() const override { return model_->work(); }
 
  private:
-  std::unique_ptr<SceneModel> model_;
+  std::unique_ptr<SceneModel> owned_;
+  SceneModel* model_;
   Seconds& seconds_;
 };
 
@@ -129,7 +132,9 @@ double percent(double part, double whole) { return std::round(1000 * part / whol
 
 Json measure_film(const FilmOptions& options) {
   const c10::Device device = parse_device(options.device);
-  const model::LoadOptions loading{device, parse_precision(options.precision, device)};
+  const model::LoadOptions loading{device, options.precision.empty()
+                                               ? jobs::default_precision(options.model, {}, device)
+                                               : parse_precision(options.precision, device)};
   const auto devices = jobs::devices_of(loading);
   const auto shares =
       infer::share_threads(options.threads, !model::family_without_files(options.model), devices);
@@ -138,8 +143,6 @@ Json measure_film(const FilmOptions& options) {
   reading.threads = shares.reader;
   reading.allow_hdr = reading.largest_size = true;
   reading.deinterlace = media::Deinterlace::automatic;
-  infer::SceneSettings scene;
-  scene.ahead = true;
 
   std::unique_ptr<media::VideoReader> reader;
   const auto decoders =
@@ -150,10 +153,10 @@ Json measure_film(const FilmOptions& options) {
   Seconds network = 0, scenes = 0, colors = 0;
   jobs::Models models = jobs::open_models(jobs::find_models(options.model), loading);
   for (auto& model : models) model = std::make_unique<TimedNetwork>(std::move(model), network);
-  TimedScenes on_scenes(jobs::on_scenes(models, scene), scenes);
 
-  infer::UpscaleSettings settings;
-  settings.source_colors = true;
+  jobs::UpscaleRequest request;
+  request.scene.ahead = true;
+  infer::UpscaleSettings& settings = request.frames;
   settings.color = info.color;
   settings.output = jobs::output_size({info.width, info.height}, {}, models.back()->scale());
   const int width = static_cast<int>(settings.output.width);
@@ -173,6 +176,8 @@ Json measure_film(const FilmOptions& options) {
   Progress progress("measuring", "frames", frames.expected_frames());
   const media::NativeSource source = media::native_source(*reader, frames);
   const media::NativeSink sink = media::native_sink(*writer);
+  jobs::UpscaleRun job(models, request, {.yuv_bytes = sink.layout ? sink.layout->bytes() : 0});
+  TimedScenes timed(job.scenes(), scenes);
   StageThread reader_thread, model_thread, writer_thread;
   const double decoded_before = seconds_of(decoders);
   const double before = process_seconds();
@@ -182,7 +187,7 @@ Json measure_film(const FilmOptions& options) {
   {
     const PartTimer timer(colors);
     run = infer::upscale_native_frames(
-        on_scenes,
+        timed,
         [&](media::NativeFrame& frame) {
           bool more = false;
           reader_thread.call([&] { more = source(frame); });
@@ -190,7 +195,7 @@ Json measure_film(const FilmOptions& options) {
         },
         {sink.layout,
          [&](const media::NativeFrame& frame) { writer_thread.call([&] { sink.write(frame); }); }},
-        jobs::settle_frames(settings, scene, models),
+        job.frames(),
         [&](std::int64_t done) {
           progress.update(done);
           model_thread.step(done - std::exchange(delivered, done));

@@ -266,6 +266,7 @@ bool parse(int argc, char** argv, Options& options) {
         fmt::format("--precision {} needs --model: the metrics always use fp32", precision));
   }
   options.sets.model.scene.color_fix = color_fix == "auto" ? "" : color_fix;
+  options.sets.model.keep_chunk = app.count("--chunk") > 0;
   options.sets.output = options.output;
   options.sets.published = options.published;
   options.sets.resume = !options.fresh;

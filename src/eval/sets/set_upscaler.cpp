@@ -14,6 +14,7 @@
 #include "eval/frame_stream.h"
 #include "infer/output_frame.h"
 #include "jobs/size_request.h"
+#include "jobs/upscale_run.h"
 #include "media/result_mark.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
@@ -99,10 +100,9 @@ SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
     : model_(std::move(settings)), evaluation_(std::move(evaluation)) {
   const model::LoadOptions& loading = model_.loading;
   const auto folders = jobs::find_models(model_.name);
-  infer::SceneSettings& scene = model_.scene;
+  const infer::SceneSettings& scene = model_.scene;
   models_ = jobs::open_models(folders, loading);
-  scale_ = jobs::on_scenes(models_, scene)->scale();
-  scene.tiles.tile = jobs::divided_up(model_.tile, scale_);
+  scale_ = jobs::UpscaleRun(models_, model_).scenes().scale();
   identity_ = fmt::format("{}; {}, color-fix {}, chunk {}, overlap {}, tile {}x{}",
                           jobs::model_identity(folders), precision_name(loading.precision),
                           scene.color_fix.empty() ? "auto" : scene.color_fix, scene.chunk,
@@ -175,9 +175,12 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,
   const auto writer = media::VideoWriter::create(clip.output, writing, lossless_format(lq.info()),
                                                  static_cast<int>(sizes.output.width),
                                                  static_cast<int>(sizes.output.height));
-  infer::UpscaleSettings settings =
-      jobs::settle_frames({.output = {}, .source_colors = true}, model_.scene, models_);
-  settings.output = sizes.output;
+  jobs::UpscaleRequest request = model_;
+  request.scene.ahead = true;
+  request.frames.output = sizes.output;
+  jobs::UpscaleRun run(
+      models_, request,
+      {.frame = sizes.network, .frames = jobs::frame_limit(lq.info(), reading.frames)});
   Progress progress("upscaling", "frames",
                     std::min(lq.info().frame_count, reading.frames.end_frame));
   std::int64_t frames = 0;
@@ -191,11 +194,9 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,
     frame.duration = 1;
     return true;
   };
-  infer::upscale_frames(
-      *jobs::on_scenes(models_, model_.scene,
-                       {.keep_chunk = model_.scene.chunk != infer::SceneSettings().chunk}),
-      read, [&](const media::Frame& frame) { writer->write(frame); }, settings,
-      [&](std::int64_t done) { progress.update(done); });
+  run.run(media::rgb_source(read),
+          media::rgb_sink([&](const media::Frame& frame) { writer->write(frame); }),
+          [&](std::int64_t done) { progress.update(done); });
   throw_if_interrupted();
   if (frames == 0) {
     throw Error(ExitCode::unreadable_input, fmt::format("{} has no frames", clip.input.string()));

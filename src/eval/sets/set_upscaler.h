@@ -7,6 +7,7 @@
 
 #include "eval/sets/test_set.h"
 #include "jobs/model_choice/model_choice.h"
+#include "jobs/upscale_request.h"
 #include "oasis/eval/evaluator.h"
 
 namespace oasis::eval {
@@ -24,11 +25,9 @@ struct ClipSizes {
 ClipSizes plan_clip_sizes(infer::Size lq, infer::Size gt, std::int64_t scale);
 
 /// Which model runs, where, and how.
-struct ModelSettings {
+struct ModelSettings : jobs::UpscaleRequest {
   std::string name;  ///< see `jobs::find_models`
   model::LoadOptions loading;
-  infer::SceneSettings scene;
-  infer::Size tile;  ///< in pixels of the model's output; 0x0: automatic
 };
 
 /// The outputs of a model for one set.

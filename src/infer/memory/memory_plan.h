@@ -23,7 +23,7 @@ struct PlanRequest {
   bool hdr = false;
   bool keep_chunk = false;     ///< otherwise `SceneSettings::chunk` is an upper limit
   std::string recorded = {};   ///< `MemoryPlan::record` of a job that is resumed or split
-  bool quiet = false;          ///< `make_planned_scenes` leaves it to the caller to print the plan
+  bool quiet = false;          ///< the plan is not logged
   std::int64_t yuv_bytes = 0;  ///< of an output frame that is queued as YUV; 0: it is RGB
 };
 

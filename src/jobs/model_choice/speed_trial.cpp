@@ -15,9 +15,9 @@
 
 #include "core/clock.h"
 #include "core/files/staged_folder.h"
-#include "core/interrupt.h"
-#include "infer/native_upscaler.h"
+#include "infer/scene_driver.h"
 #include "jobs/frame_format.h"
+#include "jobs/upscale_run.h"
 #include "media/decode/spread_frames.h"
 #include "media/file_kind.h"
 
@@ -31,17 +31,9 @@ double pixels_of(Size size) {
 /// Seconds for one scene of noise, until the device has finished it.
 double time_noise_scene(infer::SceneModel& scenes, Size size, std::int64_t frames) {
   const at::Tensor noise = at::rand({frames, 3, size.height, size.width}).to(scenes.device());
-  at::Tensor last;
-  const auto keep_last = [&last](const std::vector<at::Tensor>& results) {
-    if (!results.empty()) last = results.back();
-    throw_if_interrupted();
-  };
   const auto start = std::chrono::steady_clock::now();
-  scenes.begin({});
-  for (const at::Tensor& frame : noise.unbind(0)) keep_last(scenes.push(frame));
-  keep_last(scenes.end());
-  keep_last(scenes.finish());
-  last.select(0, 0).select(0, 0).cpu();  // waits for a GPU
+  const auto results = infer::upscale_scene(scenes, noise.unbind(0), scenes.device());
+  results.back().select(0, 0).select(0, 0).cpu();  // waits for a GPU
   return seconds_since(start);
 }
 
@@ -96,8 +88,8 @@ double seconds_per_frame(const Models& models, infer::SceneSettings scene, Size 
   const auto copies = device.is_cpu() ? 1 : models.back()->copies().size();
   scene.parts.clear();
   scene.reuse = false;
-  const infer::PlanRequest memory{.quiet = true};
-  return seconds_per_frame(*on_scenes(models, scene, memory), frame, trial_size(device, frame),
+  UpscaleRun run(models, {.scene = scene}, {.quiet = true});
+  return seconds_per_frame(run.scenes(), frame, trial_size(device, frame),
                            alone ? frames * static_cast<std::int64_t>(copies) : frames);
 }
 
@@ -110,10 +102,10 @@ double rehearse(const DistillationJob& job, const Models& models, std::int64_t f
 
   const Size source{info.width, info.height};
   const std::int64_t scale = models.back()->scale();
-  infer::SceneSettings scene = job.scene;
-  scene.reuse = false;  // the excerpts may be the only static scenes
-  scene.ahead = true;
-  infer::UpscaleSettings settings = settle_frames(job.frames, scene, models);
+  UpscaleRequest request = job.request;
+  request.scene.reuse = false;  // the excerpts may be the only static scenes
+  request.scene.ahead = true;
+  infer::UpscaleSettings& settings = request.frames;
   settings.color = info.color;
   settings.output = output_size(source, job.size, scale, info.sample_aspect.value());
   const Size input = network_input(source, settings.output, job.size, scale);
@@ -140,11 +132,8 @@ double rehearse(const DistillationJob& job, const Models& models, std::int64_t f
   };
   const auto start = std::chrono::steady_clock::now();
   const media::NativeSink sink = media::native_sink(*writer);
-  const infer::PlanRequest memory{.output = settings.output,
-                                  .quiet = true,
-                                  .yuv_bytes = sink.layout ? sink.layout->bytes() : 0};
-  infer::upscale_native_frames(*on_scenes(models, scene, memory), media::rgb_source(read), sink,
-                               settings);
+  UpscaleRun(models, request, {.quiet = true, .yuv_bytes = sink.layout ? sink.layout->bytes() : 0})
+      .run(media::rgb_source(read), sink);
   writer->finish();
   return seconds_since(start) / static_cast<double>(excerpts.size());
 }

@@ -40,6 +40,13 @@ media::PhotoFormat format_of(const media::Photo& photo, const std::filesystem::p
   return format;
 }
 
+UpscaleRequest request_for_photos(UpscaleRequest request) {
+  request.scene.stabilise = false;  // nothing moves
+  request.keep_chunk = false;
+  request.frames.output = {};
+  return request;
+}
+
 void warn(const std::string& text, FileReport& report) {
   log::warn("{}", text);
   report.warnings.push_back(text);
@@ -47,14 +54,12 @@ void warn(const std::string& text, FileReport& report) {
 
 }  // namespace
 
-PhotoMaker::PhotoMaker(const FileOptions& options, infer::SceneSettings scene,
-                       std::shared_ptr<const Models> models)
+PhotoMaker::PhotoMaker(const FileOptions& options, std::shared_ptr<const Models> models)
     : options_(options),
       models_(std::move(models)),
-      settings_(settle_frames(options.frames, scene, *models_)),
+      run_(*models_, request_for_photos(options), {.frames = 1}),
       rules_(models_->back()->rules()) {
-  scene.stabilise = false;  // nothing moves
-  model_ = on_scenes(*models_, scene, {.frames = 1});
+  run_.scenes();  // checks the request before the first photo
   rules_.tile_overlap = std::max(rules_.tile_overlap, models_->front()->rules().tile_overlap);
 }
 
@@ -72,7 +77,8 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
     warn(text + "; the decodable part is kept", report);
   }
   made.source = {photo.picture.width, photo.picture.height};
-  made.result = settings_.output = photo_size(made.source, options_.size, rules_.scale);
+  infer::UpscaleSettings settings = run_.frames();
+  made.result = settings.output = photo_size(made.source, options_.size, rules_.scale);
   const Size input = network_input(made.source, made.result, options_.size, rules_.scale);
   resize_frame(photo.picture, input);
   if (photo.alpha.width > 0) resize_frame(photo.alpha, input);
@@ -92,7 +98,7 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
   const auto writer = media::PhotoWriter::create(part.part(), format);
   const auto upscaling = std::chrono::steady_clock::now();
   times.write += upscale_photo(
-      *model_, rules_, photo, settings_, format, *writer,
+      run_.scenes(), rules_, photo, settings, format, *writer,
       [&](std::int64_t rows) { share_done(static_cast<double>(rows) / format.height); });
   times.model += seconds_since(upscaling);
   const auto finishing = std::chrono::steady_clock::now();

@@ -10,8 +10,7 @@ namespace oasis::jobs {
 /// Upscales photos one after the other, with the same models.
 class PhotoMaker {
  public:
-  PhotoMaker(const FileOptions& options, infer::SceneSettings scene,
-             std::shared_ptr<const Models> models);
+  PhotoMaker(const FileOptions& options, std::shared_ptr<const Models> models);
 
   /// A photo gets its name when it is whole. One that is damaged throws `oasis::Error`
   /// (unreadable_input), unless `claim`, which is to the output, says that it is the only one.
@@ -22,9 +21,8 @@ class PhotoMaker {
  private:
   const FileOptions& options_;
   std::shared_ptr<const Models> models_;
-  infer::UpscaleSettings settings_;
+  UpscaleRun run_;
   model::ClipRules rules_;
-  std::unique_ptr<infer::SceneModel> model_;
 };
 
 }  // namespace oasis::jobs

@@ -111,41 +111,32 @@ bool has_separate_frames(const FileOptions& options, const EarlierChoices& earli
                        : media::are_unrelated(media::pictures_in(options.input));
 }
 
-/// An upper bound of the job's frames; 0 if there is none, since a container's count may be wrong.
-std::int64_t most_frames(const FileOptions& options, const media::VideoInfo& source) {
-  const media::FrameRange& range = options.range;
-  if (source.image_folder && options.reading.filter.empty()) return source.frame_count;
-  return range.end_frame == media::FrameRange().end_frame ? 0 : range.end_frame - range.first_frame;
-}
-
 /// Chooses chunk and tiles, or adopts those of `earlier` if they fit. Throws if nothing does.
-infer::PlanRequest resolve_memory(const FileOptions& options, const EarlierChoices& earlier,
-                                  const JobPlan& plan, const Models& models) {
+std::unique_ptr<UpscaleRun> plan_run(const FileOptions& options, const EarlierChoices& earlier,
+                                     const JobPlan& plan, const Models& models,
+                                     UpscaleRequest request) {
+  if (options.video_shard.join) return std::make_unique<UpscaleRun>(models, request);  // never runs
   // Releases up to 2a1c1b8 always used the whole chunk, and did not record their tiles.
   const bool released = earlier.exist && earlier.memory_plan.empty();
-  infer::PlanRequest request{.frame = plan.network_input,
-                             .output = plan.frames.output,
-                             .frames = most_frames(options, plan.source),
-                             .hdr = plan.source.color.is_hdr(),
-                             .keep_chunk = options.keep_chunk || released,
-                             .recorded = earlier.memory_plan,
-                             .quiet = true};
-  if (options.video_shard.join) return request;  // which runs no model
-  const Size output = plan.frames.output;
+  request.keep_chunk |= released;
+  const Size output = request.frames.output;
   const auto layout = media::output_yuv_layout(
-      options.output, plan.writing, output_info(plan.source, output, plan.frames.to_sdr),
+      options.output, plan.writing, output_info(plan.source, output, request.frames.to_sdr),
       static_cast<int>(output.width), static_cast<int>(output.height));
-  request.yuv_bytes = layout ? layout->bytes() : 0;
-  const infer::MemoryPlan memory = infer::plan_memory(chain_of(models), plan.scene, request);
-  if (infer::is_notable(memory)) log::info("plan: {}", infer::describe(memory));
+  auto run = std::make_unique<UpscaleRun>(
+      models, request,
+      infer::PlanRequest{
+          .frame = plan.network_input,
+          .frames = frame_limit(plan.source, options.range, !options.reading.filter.empty()),
+          .recorded = earlier.memory_plan,
+          .yuv_bytes = layout ? layout->bytes() : 0});
   const bool tiled = std::ranges::any_of(
-      memory.models, [](const infer::ModelPlan& each) { return each.tiles > 1; });
-  if (released && tiled && plan.tile == Size{}) {
+      run->plan()->models, [](const infer::ModelPlan& each) { return each.tiles > 1; });
+  if (released && tiled && run->scene().tiles.tile == Size{}) {
     log::warn("the finished frames are kept as an earlier version tiled them; later frames use {}",
-              memory.layout);
+              run->plan()->layout);
   }
-  request.recorded = memory.record();
-  return request;
+  return run;
 }
 
 }  // namespace
@@ -188,34 +179,27 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   const Size source{plan.source.width, plan.source.height};
   const Size output = output_size(source, options.size, scale, plan.source.sample_aspect.value());
   plan.network_input = network_input(source, output, options.size, scale);
-  plan.separate_frames = has_separate_frames(options, earlier, plan.source);
 
-  plan.scene = scene_of(options, scale);
-  plan.scene.parts = claimed.parts;
-  plan.scene.ahead = true;
-  plan.tile = plan.scene.tiles.tile;
-
-  infer::UpscaleSettings frames = options.frames;
-  frames.color = plan.source.color;
-  frames.output = output;
-  frames.source_colors &= earlier.source_colors && plan.scene.color_fix.empty();
-  plan.color_correction = frames.source_colors ? kSourceColors : plan.scene.color_fix;
-  plan.frames = settle_frames(frames, plan.scene, *models);
+  UpscaleRequest request = options;
+  request.scene.parts = claimed.parts;
+  request.scene.ahead = true;
+  request.frames.color = plan.source.color;
+  request.frames.output = output;
+  request.frames.separate_frames = has_separate_frames(options, earlier, plan.source);
+  request.frames.source_colors &= earlier.source_colors && request.scene.color_fix.empty();
+  plan.color_correction = request.frames.source_colors ? kSourceColors : request.scene.color_fix;
 
   plan.writing.codec = resolve_codec(options, earlier, plan.source, output);
   plan.writing.range =
       media::copied_range(options.input, plan.reading, options.range, *range, plan.source);
-  plan.memory = resolve_memory(options, earlier, plan, *models);
-  return {std::move(plan), std::move(reader), std::move(range), std::move(models)};
+  auto run = plan_run(options, earlier, plan, *models, request);
+  plan.scene = run->scene();
+  plan.frames = run->frames();
+  plan.memory_plan = run->plan() ? run->plan()->record() : earlier.memory_plan;
+  return {std::move(plan), std::move(reader), std::move(range), std::move(models), std::move(run)};
 }
 
 model::LoadOptions loading_of(const FileOptions& options) { return resolve_loading(options, {}); }
-
-infer::SceneSettings scene_of(const FileOptions& options, std::int64_t scale) {
-  infer::SceneSettings scene = options.scene;
-  if (options.tile != Size{}) scene.tiles.tile = divided_up(options.tile, scale);
-  return scene;
-}
 
 std::string automatic_model(const FileOptions& options, const model::LoadOptions& loading,
                             Size source, std::optional<Size> output, std::int64_t frames,
@@ -237,8 +221,7 @@ DistillationJob distillation_job(const FileOptions& options) {
           .size = options.size,
           .loading = loading_of(options),
           .denoise = options.denoise,
-          .scene = options.scene,
-          .frames = options.frames,
+          .request = options,
           .writing = options.writing,
           .resume = options.resume,
           .deadline = {options.within},

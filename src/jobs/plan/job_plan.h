@@ -10,7 +10,7 @@
 #include "jobs/deadline.h"
 #include "jobs/distillation_job.h"
 #include "jobs/file_options.h"
-#include "jobs/models.h"
+#include "jobs/upscale_run.h"
 #include "media/native_frames.h"
 
 namespace oasis::jobs {
@@ -23,10 +23,8 @@ struct JobPlan {
   media::ReaderOptions reading;
   media::VideoInfo source;
   Size network_input;  ///< the source's size, unless it is prescaled
-  Size tile;           ///< as requested, in input pixels; 0: automatic
   infer::SceneSettings scene;
-  infer::PlanRequest memory;     ///< with the chosen chunk and tiles in `recorded`
-  bool separate_frames = false;  ///< the frames are unrelated images
+  std::string memory_plan;       ///< `infer::MemoryPlan::record`
   std::string color_correction;  ///< `kSourceColors`, or as `--color-fix` names it
   infer::UpscaleSettings frames;
   media::WriterOptions writing;  ///< with the codec and its threads
@@ -53,6 +51,7 @@ struct PlannedVideo {
   std::unique_ptr<media::VideoReader> reader;
   std::unique_ptr<media::RangedReader> range;
   std::shared_ptr<const Models> models;
+  std::unique_ptr<UpscaleRun> run;
 
   /// The frames of `range` as the model gets them.
   media::NativeSource frames() const;
@@ -66,9 +65,6 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
 
 /// The devices, precision and model options that `options` ask for.
 model::LoadOptions loading_of(const FileOptions& options);
-
-/// `options.scene` for a model of this scale.
-infer::SceneSettings scene_of(const FileOptions& options, std::int64_t scale);
 
 /// The model for a file of a run that names none. It is chosen once for all files that need the
 /// same scale; only then is `sample` called. `output`: the requested size, if any.

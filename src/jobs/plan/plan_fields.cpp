@@ -103,7 +103,7 @@ const std::vector<PlanField>& plan_fields() {
      .requested = [](Asked a) -> Text {
        return !a.options.photos.value_or(true) && is_sequence(a) ? "no" : "";
      },
-     .resolved = [](Asked, Planned p) -> Text { return p.separate_frames ? "yes" : ""; },
+     .resolved = [](Asked, Planned p) -> Text { return p.frames.separate_frames ? "yes" : ""; },
      .adopt = [](const Text& text, EarlierChoices& to) { to.separate_frames = !text.empty(); }},
     {.key = "prescaling", .affects = kOfOutput | kOfStudent,
      .requested = [](Asked a) -> Text {
@@ -143,9 +143,9 @@ const std::vector<PlanField>& plan_fields() {
      .requested = [](Asked a) {
        return fmt::format("{} {}", size_text(a.options.tile), size_text(a.options.scene.tiles.tile));
      },
-     .resolved = [](Asked, Planned p) { return size_text(p.tile); }},
+     .resolved = [](Asked, Planned p) { return size_text(p.scene.tiles.tile); }},
     {.key = "memory plan",
-     .recorded = [](Planned p) { return p.memory.recorded; },
+     .recorded = [](Planned p) { return p.memory_plan; },
      .adopt = [](const Text& text, EarlierChoices& to) { to.memory_plan = text; }},
 
     // Post-processing.

@@ -258,7 +258,8 @@ TEST_P(PlannedJobAtScale, AResumedJobGivesTheFramesOfOneRun) {
 TEST_P(PlannedJobAtScale, TheTileIsInPixelsOfTheModelsOutput) {
   FileOptions options;
   options.tile = {96, 49};
-  EXPECT_EQ(scene_of(options, GetParam()).tiles.tile,
+  const Models models = open_models(find_models(model_of(GetParam())), {});
+  EXPECT_EQ(UpscaleRun(models, options).scene().tiles.tile,
             GetParam() == 1 ? (Size{96, 49}) : (Size{48, 25}));
 }
 

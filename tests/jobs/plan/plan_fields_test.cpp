@@ -137,7 +137,7 @@ TEST(PlanFields, AutomaticChoicesComeBackFromTheJournal) {
   plan.model = "oasis-tiny";
   plan.loading.precision = c10::kBFloat16;
   plan.writing.codec = "hevc";
-  plan.memory.recorded = "9/2/64x64/device";
+  plan.memory_plan = "9/2/64x64/device";
   plan.color_correction = kSourceColors;
   const EarlierChoices choices = adopt_choices(journal_record(options, plan));
   EXPECT_EQ(choices.model, "oasis-tiny");

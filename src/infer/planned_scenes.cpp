@@ -1,10 +1,11 @@
-#include "infer/memory/planned_scenes.h"
+#include "infer/planned_scenes.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <deque>
 #include <exception>
+#include <functional>
 #include <limits>
 #include <optional>
 #include <string>
@@ -20,8 +21,11 @@
 namespace oasis::infer {
 namespace {
 
-std::unique_ptr<SceneModel> drive_chain(const ModelChain& models, const SceneSettings& settings,
-                                        const std::vector<ModelPlan>& plans) {
+/// Asked before the first plan, and again after memory has run out.
+using BudgetSource = std::function<MemoryBudget()>;
+
+std::unique_ptr<SceneDriver> drive_chain(const ModelChain& models, const SceneSettings& settings,
+                                         const std::vector<ModelPlan>& plans) {
   auto last = drive_scenes(*models.back(), settings, plans.back());
   if (models.size() == 1) return last;
   if (models.back()->scale() == 1 && models.front()->scale() > 1) {
@@ -49,15 +53,16 @@ bool has_memory_for(const Step& step) {
   }
 }
 
-class PlannedScenes final : public SceneModel {
+class PlannedScenes final : public SceneDriver {
  public:
-  PlannedScenes(ModelChain models, SceneSettings settings, PlanRequest request, BudgetSource budget)
+  PlannedScenes(ModelChain models, SceneSettings settings, PlanRequest request, BudgetSource budget,
+                std::optional<MemoryPlan> plan)
       : models_(std::move(models)),
         settings_(std::move(settings)),
         request_(std::move(request)),
         measure_(std::move(budget)),
-        context_(models_.back()->rules().frames_alone ? 0 : settings_.overlap) {
-    request_.frame = {};
+        context_(models_.back()->rules().frames_alone ? 0 : settings_.overlap),
+        given_(std::move(plan)) {
     std::vector<ModelPlan> plans;
     plans.reserve(models_.size());
     for (std::size_t i = 0; i < models_.size(); ++i) {
@@ -72,7 +77,6 @@ class PlannedScenes final : public SceneModel {
   c10::Device device() const override { return device_; }
   std::int64_t scale() const override { return scale_; }
   std::string color_fix() const override { return color_fix_; }
-  void deliver_to(const Receiver& receiver) override { receiver_ = receiver; }
 
   void begin(const Scene& scene) override {
     // Frames of a scene that was not ended are abandoned.
@@ -86,26 +90,20 @@ class PlannedScenes final : public SceneModel {
     if (driver_) driver_->begin(scene);
   }
 
-  std::vector<at::Tensor> push(const at::Tensor& frame) override {
-    ready_.clear();
+  void add_frame(const at::Tensor& frame) override {
     const Size size{frame.size(2), frame.size(1)};
-    if (size != request_.frame || !driver_) plan_for(size);
+    if (!budget_ || size != request_.frame || !driver_) plan_for(size);
     hold(frame);
-    attempt([&] { pass_on(driver_->push(frame)); });
-    return std::exchange(ready_, {});
+    attempt([&] { driver_->add_frame(frame); });
   }
 
-  std::vector<at::Tensor> end() override {
-    ready_.clear();
+  void end_scene() override {
     is_open_ = false;
-    if (driver_) attempt([&] { pass_on(driver_->end()); });
-    return std::exchange(ready_, {});
+    if (driver_) attempt([&] { driver_->end_scene(); });
   }
 
-  std::vector<at::Tensor> finish() override {
-    ready_.clear();
-    if (driver_) drain();
-    return std::exchange(ready_, {});
+  void flush() override {
+    while (driver_ && !has_memory_for([&] { driver_->flush(); })) recover();
   }
 
   ModelWork work() const override {
@@ -131,7 +129,10 @@ class PlannedScenes final : public SceneModel {
 
   void follow(const std::vector<ModelPlan>& plans) {
     driver_ = drive_chain(models_, settings_, plans);
-    driver_->deliver_to([this](const at::Tensor& frame) { pass_on(frame); });
+    driver_->deliver_to([this](const at::Tensor& frame) {
+      emit(frame);
+      settle_one();
+    });
     clips_at_start_ = driver_->work().clips;
   }
 
@@ -139,19 +140,22 @@ class PlannedScenes final : public SceneModel {
   void plan_for(Size size) {
     if (driver_ && settled_ < held_.size()) {
       const bool was_open = std::exchange(is_open_, false);
-      if (held_.back().scene == scene_) attempt([&] { pass_on(driver_->end()); });
-      drain();
+      if (held_.back().scene == scene_) attempt([&] { driver_->end_scene(); });
+      flush();
       is_open_ = was_open;
     }
     retire();
     held_.clear();
     settled_ = 0;
     const bool is_first = !budget_;
-    if (!budget_) budget_ = measure_();
-    request_.frame = size;
-    plan_ = plan_memory(models_, settings_, request_, *budget_);
+    if (is_first) budget_ = given_ ? given_->budget : measure_();
+    if (std::exchange(request_.frame, size) == size && is_first && given_) {
+      plan_ = *given_;
+    } else {
+      plan_ = plan_memory(models_, settings_, request_, *budget_);
+      if (is_first && !request_.quiet && is_notable(plan_)) log::info("plan: {}", describe(plan_));
+    }
     request_.recorded.clear();
-    if (is_first && !request_.quiet && is_notable(plan_)) log::info("plan: {}", describe(plan_));
     follow(plan_.models);
     driver_->begin(rest_);
   }
@@ -175,19 +179,6 @@ class PlannedScenes final : public SceneModel {
     } else {
       held_.pop_front();
     }
-  }
-
-  void pass_on(const at::Tensor& frame) {
-    receiver_ ? receiver_(frame) : ready_.push_back(frame);
-    settle_one();
-  }
-
-  void pass_on(const std::vector<at::Tensor>& frames) {
-    for (const at::Tensor& frame : frames) pass_on(frame);
-  }
-
-  void drain() {
-    while (!has_memory_for([&] { pass_on(driver_->finish()); })) recover();
   }
 
   template <typename Step>
@@ -223,13 +214,13 @@ class PlannedScenes final : public SceneModel {
     std::int64_t scene = 0;  // none
     for (const HeldFrame& held : frames) {
       if (held.scene != scene) {
-        if (scene != 0) pass_on(driver_->end());
+        if (scene != 0) driver_->end_scene();
         scene = held.scene;
         driver_->begin({held.number, std::exchange(done, 0) + (scene == scene_ ? rest_.done : 0)});
       }
-      pass_on(driver_->push(held.frame));
+      driver_->add_frame(held.frame);
     }
-    if (scene != 0 && (scene != scene_ || !is_open_)) pass_on(driver_->end());
+    if (scene != 0 && (scene != scene_ || !is_open_)) driver_->end_scene();
     if (scene != scene_ && is_open_) driver_->begin(rest_);
   }
 
@@ -238,6 +229,7 @@ class PlannedScenes final : public SceneModel {
   PlanRequest request_;
   const BudgetSource measure_;
   const std::int64_t context_;  ///< finished frames that a new driver sees again
+  const std::optional<MemoryPlan> given_;
   c10::Device device_ = c10::kCPU;
   std::int64_t scale_ = 0;
   std::string color_fix_;
@@ -253,31 +245,24 @@ class PlannedScenes final : public SceneModel {
   std::deque<HeldFrame> held_;
   std::size_t settled_ = 0;  ///< leading frames of `held_` that are finished or not wanted
 
-  Receiver receiver_;
-  std::vector<at::Tensor> ready_;       ///< finished in this call, if there is no receiver
-  std::unique_ptr<SceneModel> driver_;  ///< null after an error; the last member: it uses others
+  std::unique_ptr<SceneDriver> driver_;  ///< null after an error; the last member: it uses others
 };
 
 }  // namespace
 
 std::unique_ptr<SceneModel> make_planned_scenes(const ModelChain& models,
                                                 const SceneSettings& settings,
-                                                const PlanRequest& request, BudgetSource budget) {
-  return std::make_unique<PlannedScenes>(models, settings, request, std::move(budget));
-}
-
-std::unique_ptr<SceneModel> make_planned_scenes(const ModelChain& models,
-                                                const SceneSettings& settings,
-                                                const PlanRequest& request) {
-  return make_planned_scenes(models, settings, request,
-                             [models] { return measure_budget_of(models); });
+                                                const PlanRequest& request,
+                                                std::optional<MemoryPlan> plan) {
+  return std::make_unique<PlannedScenes>(
+      models, settings, request, [models] { return measure_budget_of(models); }, std::move(plan));
 }
 
 std::unique_ptr<SceneModel> make_budgeted_scenes(const ModelChain& models,
                                                  const SceneSettings& settings) {
-  return make_planned_scenes(
-      models, settings, {.keep_chunk = true},
-      [bytes = settings.tiles.memory_budget] { return fixed_budget(bytes); });
+  return std::make_unique<PlannedScenes>(
+      models, settings, PlanRequest{.keep_chunk = true},
+      [bytes = settings.tiles.memory_budget] { return fixed_budget(bytes); }, std::nullopt);
 }
 
 }  // namespace oasis::infer

@@ -1,0 +1,49 @@
+#include "jobs/upscale_run.h"
+
+#include <utility>
+
+#include "infer/native_upscaler.h"
+#include "infer/planned_scenes.h"
+#include "jobs/size_request.h"
+#include "oasis/core/log.h"
+
+namespace oasis::jobs {
+
+UpscaleRun::UpscaleRun(const Models& models, const UpscaleRequest& request,
+                       infer::PlanRequest source)
+    : scene_(request.scene), frames_(request.frames), source_(std::move(source)) {
+  for (const auto& each : models) models_.push_back(each.get());
+  const model::ClipRules rules = models.back()->rules();
+  if (request.tile != Size{}) scene_.tiles.tile = divided_up(request.tile, rules.scale);
+  if (rules.per_pixel_local) frames_.strength = 1;  // no detail of its own to turn down
+  frames_.source_colors &=
+      scene_.color_fix.empty() && !rules.per_pixel_local && !rules.corrects_colors;
+
+  source_.output = frames_.output;
+  source_.hdr = frames_.color.is_hdr();
+  source_.keep_chunk = request.keep_chunk;
+  if (source_.frame == Size{}) return;
+  plan_ = infer::plan_memory(models_, scene_, source_);
+  if (!source_.quiet && infer::is_notable(*plan_)) log::info("plan: {}", infer::describe(*plan_));
+}
+
+infer::UpscaleReport UpscaleRun::run(const media::NativeSource& source,
+                                     const media::NativeSink& sink,
+                                     const infer::FrameProgress& progress, std::int64_t skip) {
+  infer::UpscaleSettings settings = frames_;
+  settings.skip = skip;
+  return infer::upscale_native_frames(scenes(), source, sink, settings, progress);
+}
+
+infer::SceneModel& UpscaleRun::scenes() {
+  if (!scenes_) scenes_ = infer::make_planned_scenes(models_, scene_, source_, plan_);
+  return *scenes_;
+}
+
+std::int64_t frame_limit(const media::VideoInfo& source, const media::FrameRange& range,
+                         bool filtered) {
+  if (source.image_folder && !filtered) return source.frame_count;
+  return range.end_frame == media::FrameRange().end_frame ? 0 : range.end_frame - range.first_frame;
+}
+
+}  // namespace oasis::jobs
