@@ -4,6 +4,8 @@
 #include <ATen/ops/pad.h>
 #include <ATen/ops/scalar_tensor.h>
 #include <ATen/ops/stack.h>
+#include <ATen/ops/zeros.h>
+#include <c10/core/GradMode.h>
 
 #include <algorithm>
 #include <cstddef>
@@ -11,6 +13,7 @@
 
 #include "core/interrupt.h"
 #include "infer/finite_output.h"
+#include "model/latent_model.h"
 #include "model/reflection_pad.h"
 #include "model/tiles.h"
 
@@ -36,6 +39,13 @@ at::Tensor cut_tile(const std::vector<at::Tensor>& frames, const Span& rows, con
   return clip.unsqueeze(0);
 }
 
+/// The part of a latent `[..., h, w]` that a tile of the source covers.
+at::Tensor latent_tile(const at::Tensor& latent, const Span& rows, const Span& cols) {
+  constexpr std::int64_t stride = model::LatentModel::kStride;
+  return latent.narrow(-2, rows.first / stride, rows.count / stride)
+      .narrow(-1, cols.first / stride, cols.count / stride);
+}
+
 }  // namespace
 
 std::int64_t padded_length(std::int64_t count, std::int64_t frame_step) {
@@ -55,7 +65,35 @@ void ClipUpscaler::lay_out(Size frame, c10::Device home) {
   layout_ = {std::move(tiles), rules.scale, home, std::move(weights)};
 }
 
+at::Tensor ClipUpscaler::whole_latent(const std::vector<at::Tensor>& frames) {
+  constexpr std::int64_t stride = model::LatentModel::kStride;
+  const model::ClipRules rules = model_.rules();
+  const TilePlan tiles =
+      model::tiles_for(rules, layout_.tiles.frame, tiling_.dit_tile, tiling_.overlap);
+  const std::vector<at::Tensor> weights = model::tile_weights(tiles, device(), 1);
+  auto weight = weights.begin();
+  at::Tensor whole;
+  for (const Span& rows : tiles.rows) {
+    for (const Span& cols : tiles.cols) {
+      throw_if_interrupted();
+      at::Tensor part = dynamic_cast<model::LatentModel&>(model_).latent_of(
+          cut_tile(frames, rows, cols, rules.reflects));
+      if (tiles.count() == 1) return part;
+      if (!whole.defined()) {
+        whole = at::zeros({1, part.size(1), part.size(2), tiles.padded.height / stride,
+                           tiles.padded.width / stride},
+                          part.options());
+      }
+      latent_tile(whole, rows, cols)
+          .addcmul_(part, weight->slice(0, 0, {}, stride).slice(1, 0, {}, stride));
+      ++weight;
+    }
+  }
+  return whole;
+}
+
 ClipResult ClipUpscaler::upscale_tiles(std::vector<at::Tensor> frames, std::int64_t padded) {
+  const c10::NoGradGuard no_grad;
   lay_out({frames.front().size(2), frames.front().size(1)}, frames.front().device());
   for (at::Tensor& frame : frames) frame = frame.to(device());
   const auto count = static_cast<std::int64_t>(frames.size());
@@ -64,11 +102,18 @@ ClipResult ClipUpscaler::upscale_tiles(std::vector<at::Tensor> frames, std::int6
   const model::ClipRules rules = model_.rules();
   // The stabiliser would clamp infinity. NaN passes it, and `Download` finds that without a wait.
   const bool checks = device().is_cpu() && rules.frames_alone && !rules.per_pixel_local;
+  const at::Tensor latent = tiling_.dit_tile == Size{} ? at::Tensor() : whole_latent(frames);
+  const auto upscaled = [&](const Span& rows, const Span& cols) {
+    const at::Tensor lq = cut_tile(frames, rows, cols, rules.reflects);
+    if (!latent.defined()) return model_.upscale(lq);
+    return dynamic_cast<model::LatentModel&>(model_).decode(
+        latent_tile(latent, rows, cols).contiguous(), lq);
+  };
   ClipResult result(layout_, tiling_.on_host);
   for (const Span& rows : layout_.tiles.rows) {
     for (const Span& cols : layout_.tiles.cols) {
       throw_if_interrupted();
-      const at::Tensor tile = model_.upscale(cut_tile(frames, rows, cols, rules.reflects));
+      const at::Tensor tile = upscaled(rows, cols);
       // After a recovery within a frame, its first tiles are still damaged.
       const bool first =
           &rows == &layout_.tiles.rows.front() && &cols == &layout_.tiles.cols.front();

@@ -17,6 +17,7 @@ struct Tiling {
   std::int64_t overlap = 0;  ///< the model's rules may ask for more
   bool shrinks = false;      ///< tiles are no larger than their number requires
   bool on_host = false;      ///< upscaled tiles wait in host RAM
+  Size dit_tile = {};        ///< see `ModelPlan::dit_tile`
 };
 
 /// Smallest `frame_step * n + 1` that holds `count` frames, `count` >= 1.
@@ -41,6 +42,8 @@ class ClipUpscaler {
 
  private:
   void lay_out(Size frame, c10::Device home);
+  /// The latent of the whole padded clip, blended from tiles of `Tiling::dit_tile`.
+  at::Tensor whole_latent(const std::vector<at::Tensor>& frames);
 
   model::ClipModel& model_;
   Tiling tiling_;

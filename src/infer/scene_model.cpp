@@ -24,7 +24,8 @@ namespace oasis::infer {
 namespace {
 
 Tiling tiling_of(const SceneSettings& settings, const ModelPlan& plan) {
-  return {plan.tile, settings.tiles.overlap, settings.tiles.tile == Size{}, plan.on_host};
+  return {plan.tile, settings.tiles.overlap, settings.tiles.tile == Size{}, plan.on_host,
+          plan.dit_tile};
 }
 
 /// The colour correction that a model without its own leaves to `OutputChain`. Throws for an

@@ -100,6 +100,19 @@ TEST(PlanSeams, OasisTinyLooksAsInOnePiece) {
   }
 }
 
+TEST(PlanSeams, LargerTilesOfTheDitAreNearerToTheUntiledResult) {
+  const auto model = model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-tiny", {});
+  const at::Tensor video = sample_crop(5, 110, 46);
+  const at::Tensor whole = by_plan(*model, video, {5, 0, {}, 1, false});
+  const auto error_with = [&](Size dit_tile, std::int64_t dit_tiles) {
+    const ModelPlan plan{5, 0, {40, 32}, 8, false, dit_tile, dit_tiles};
+    return (by_plan(*model, video, plan) - whole).square().mean().sqrt().item<double>();
+  };
+  const double untiled = error_with({112, 48}, 1), halves = error_with({64, 48}, 2);
+  EXPECT_LT(untiled, halves);
+  EXPECT_LT(halves, error_with({}, 0));
+}
+
 TEST(PlanSeams, FlashVsrStepsNoMoreThanInOneStream) {
   const flashvsr::testing::PublishedFolder published;
   const auto model = flashvsr::FlashVsr::load(published.converted("plus-turbo"), {});

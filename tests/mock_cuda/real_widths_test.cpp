@@ -47,11 +47,12 @@ constexpr const char* kInferencePlan = R"(; VRAM ([\d.]+) GB)";
 
 TEST_F(RealWidths, WanStaysWithinItsPlan) {
   prepare("wan-1.3b", "320x180", 58);
-  const Outcome whole = upscale(24000), tiled = upscale(6000);
+  // An 8 GB GPU, less the 28 blocks that this model lacks.
+  const Outcome whole = upscale(24000), tiled = upscale(8192 - 2500);
   expect_within(kInferencePlan, whole);
-  EXPECT_THAT(whole.output, HasSubstr("untiled"));
+  EXPECT_THAT(whole.output, HasSubstr("at a time, untiled"));
   expect_within(kInferencePlan, tiled);
-  EXPECT_THAT(tiled.output, HasSubstr("tiles of"));
+  EXPECT_THAT(tiled.output, HasSubstr("33 frames at a time, the DiT untiled, the decoder in"));
 }
 
 TEST_F(RealWidths, NoTensorExceedsWhatCudnnCanIndex) {

@@ -25,8 +25,10 @@ std::string gigabytes(std::int64_t bytes) {
 }
 
 std::string record_of(const ModelPlan& plan) {
-  return fmt::format("{}/{}/{}x{}/{}", plan.chunk, plan.overlap, plan.tile.width, plan.tile.height,
-                     plan.on_host ? "host" : "device");
+  std::string text = fmt::format("{}/{}/{}x{}/{}", plan.chunk, plan.overlap, plan.tile.width,
+                                 plan.tile.height, plan.on_host ? "host" : "device");
+  if (plan.dit_tiles > 0) text += fmt::format("/{}x{}", plan.dit_tile.width, plan.dit_tile.height);
+  return text;
 }
 
 /// The part of `MemoryPlan::record` for one model; empty if there is none.
@@ -40,9 +42,15 @@ std::string layout_of(const ModelPlan& plan, std::int64_t scale) {
   std::string text = plan.chunk == 0   ? "streaming"
                      : plan.chunk == 1 ? "frame by frame"
                                        : fmt::format("{} frames at a time", plan.chunk);
-  text += plan.tiles == 1 ? ", untiled"
-                          : fmt::format(" in {} tiles of {}x{}", plan.tiles,
-                                        scale * plan.tile.width, scale * plan.tile.height);
+  const auto tiles = [scale](std::int64_t count, Size tile) {
+    return fmt::format(" in {} tiles of {}x{}", count, scale * tile.width, scale * tile.height);
+  };
+  if (plan.dit_tiles > 0) {
+    text += ", the DiT" +
+            (plan.dit_tiles == 1 ? " untiled" : tiles(plan.dit_tiles, plan.dit_tile)) +
+            ", the decoder";
+  }
+  text += plan.tiles == 1 ? ", untiled" : tiles(plan.tiles, plan.tile);
   if (plan.on_host) text += plan.chunk == 0 ? ", caches in RAM" : ", staged in RAM";
   return text;
 }
@@ -50,8 +58,11 @@ std::string layout_of(const ModelPlan& plan, std::int64_t scale) {
 /// Whether `plan` is a clear step down from `failed`, whatever the models state of their cost.
 bool is_step_down(const ModelPlan& plan, const ModelPlan& failed) {
   if (failed.chunk == 0) return plan.chunk > 0 || (plan.on_host && !failed.on_host);
-  const auto volume = [](const ModelPlan& of) { return of.chunk * frame_bytes(of.tile); };
-  return plan.chunk > 0 && volume(plan) <= volume(failed) / 5 * 3;
+  const auto volume = [](const ModelPlan& of) {
+    return of.chunk * frame_bytes(of.dit_tiles > 0 ? of.dit_tile : of.tile);
+  };
+  return plan.chunk > 0 && volume(plan) <= volume(failed) / 5 * 3 &&
+         plan.chunk * frame_bytes(plan.tile) <= failed.chunk * frame_bytes(failed.tile);
 }
 
 /// Combines the possible plans of a chain's models.

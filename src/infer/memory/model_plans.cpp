@@ -9,6 +9,7 @@
 
 #include "frame_ops/temporal/stabilise.h"
 #include "infer/clip_upscaler.h"
+#include "model/latent_model.h"
 #include "model/streaming_model.h"
 #include "model/tiles.h"
 
@@ -21,6 +22,7 @@ constexpr std::int64_t kShortestChunk = 5;
 constexpr double kHostWork = 1.1;   // results or caches cross the bus twice
 constexpr double kRunWork = 1.25;   // a streaming model forgets its past with every run
 constexpr double kTileWork = 1e-4;  // for each tile, so that of equal grids the coarser one wins
+constexpr double kDitWork = 0.4;    // the DiT's part of the arithmetic; the rest is the decoder's
 constexpr std::int64_t kChunkStartFrames = 4;  // a causal model pads the start of a clip
 
 /// A way to cut the frame.
@@ -108,6 +110,35 @@ class PlanList {
     }
   }
 
+  /// Repeats the plans of `add_chunks` with the DiT on its largest tiles, where that saves work.
+  void add_dit_tiles(const model::LatentModel& stages) {
+    if (!stages.has_latent() || settings_.tiles.tile != Size{}) return;
+    const TileGrid* coarse = nullptr;
+    for (const TileGrid& grid : grids_) {
+      if (grid.tile().width * grid.tile().height > model::kMostDitPixels) continue;
+      if (coarse == nullptr || grid.work() < coarse->work()) coarse = &grid;
+    }
+    if (coarse == nullptr) return;
+    const Size tile = coarse->tile(), whole = coarse->tiles.padded;
+    for (CostedPlan each : std::vector(plans_)) {
+      if (each.plan.tiles <= coarse->tiles.count()) continue;
+      const std::int64_t frames = each.cost.burst;
+      const model::LatentCost dit = stages.latent_cost(frames, tile.height, tile.width);
+      if (!is_indexable(dit.largest_tensor)) continue;
+      const double fine =
+          TileGrid{model::tiles_for(rules_, video_.frame, each.plan.tile, settings_.tiles.overlap)}
+              .work();
+      each.work *= 1 - kDitWork + kDitWork * coarse->work() / fine;
+      each.plan.dit_tile = tile;
+      each.plan.dit_tiles = coarse->tiles.count();
+      each.cost.held += dit.cached_bytes;
+      each.cost.working =
+          stages.latent_cost(frames, whole.height, whole.width).latent_bytes +
+          std::max(each.cost.working, frames * frame_bytes(tile) + dit.working_bytes);
+      plans_.push_back(each);
+    }
+  }
+
   void add_streams(const model::StreamingModel& streaming) {
     for (const TileGrid& grid : grids_) {
       for (const bool on_host : {false, true}) {
@@ -134,10 +165,12 @@ class PlanList {
   }
 
  private:
+  bool is_indexable(std::int64_t elements) const {
+    return model_.device().is_cpu() || elements <= std::numeric_limits<std::int32_t>::max();
+  }
+
   bool can_index(const TileGrid& grid, std::int64_t frames) const {
-    return model_.device().is_cpu() ||
-           model_.largest_tensor(frames, grid.tile().height, grid.tile().width) <=
-               std::numeric_limits<std::int32_t>::max();
+    return is_indexable(model_.largest_tensor(frames, grid.tile().height, grid.tile().width));
   }
 
   bool works_ahead() const {
@@ -238,6 +271,9 @@ std::vector<CostedPlan> possible_plans(model::ClipModel& model, const SceneSetti
   } else {
     for (const std::int64_t chunk : chunk_lengths(settings.chunk, model.rules().frame_step)) {
       list.add_chunks(chunk, std::min(settings.overlap, chunk / 2), 1, chunk == settings.chunk);
+    }
+    if (const auto* stages = dynamic_cast<const model::LatentModel*>(model.copies().front())) {
+      list.add_dit_tiles(*stages);
     }
   }
   return std::move(list).sorted();

@@ -75,7 +75,7 @@ ClipRules OasisModel::rules() const {
   // Global heads take time by the square of the tokens: on a GPU, where memory would allow it, a
   // 720p input in one piece is 500,000 of them. The paper's test sets, up to 1080p output, are not
   // tiled, since a tile is all that a global head sees.
-  if (options_.device.is_cuda()) rules.most_pixels = 480 * 272;
+  if (options_.device.is_cuda()) rules.most_pixels = kMostDitPixels;
   return rules;
 }
 
@@ -85,8 +85,6 @@ ClipRules OasisModel::rules() const {
 std::int64_t OasisModel::peak_bytes(std::int64_t frames, std::int64_t height,
                                     std::int64_t width) const {
   const auto element = static_cast<std::int64_t>(c10::elementSize(options_.precision));
-  const std::int64_t pixels = height * width;
-  const std::int64_t latents = (frames + 2) / 4 + 1;
   const ClipExtent clip{frames, height, width};
   const DecoderConfig& decoder = *about().decoder;
   const std::int64_t result = result_bytes(clip);
@@ -96,19 +94,25 @@ std::int64_t OasisModel::peak_bytes(std::int64_t frames, std::int64_t height,
       options_.device.is_cuda()
           ? decoder.gpu_bytes(clip, element, card_use(options_.device) == CardUse::kernels)
           : result + std::max(decoder.step_bytes(clip, element), result);
-  const std::int64_t latent = 4 * latents * (pixels / 4) * about().vae.z_dim * fp32_bytes;
-  const std::int64_t tokens = latents * pixels / 16;
+  const LatentCost dit = latent_cost(frames, height, width);
+  return dit.cached_bytes + std::max(dit.working_bytes, 4 * dit.latent_bytes + decoding);
+}
+
+LatentCost OasisModel::latent_cost(std::int64_t frames, std::int64_t height,
+                                   std::int64_t width) const {
+  const auto element = static_cast<std::int64_t>(c10::elementSize(options_.precision));
+  const std::int64_t tokens = ((frames + 2) / 4 + 1) * height * width / 16;
+  const std::int64_t latent = 4 * tokens * about().vae.z_dim * fp32_bytes;
   const auto& map = about().head_map;
-  const std::int64_t masks = map ? nn::mask_cache_bytes(map->layers, tokens) : 0;
-  return latent + masks + std::max(dit_bytes(about().dit, element, tokens), decoding);
+  return {latent, map ? nn::mask_cache_bytes(map->layers, tokens) : 0,
+          4 * latent + dit_bytes(about().dit, element, tokens), tokens * about().dit.ffn_dim};
 }
 
 std::int64_t OasisModel::largest_tensor(std::int64_t frames, std::int64_t height,
                                         std::int64_t width) const {
   const ClipExtent clip{frames, height, width};
-  const std::int64_t tokens = ((frames + 2) / 4 + 1) * height * width / 16;
   return std::max({about().decoder->largest_tensor(clip), result_bytes(clip) / fp32_bytes,
-                   tokens * about().dit.ffn_dim});
+                   latent_cost(frames, height, width).largest_tensor});
 }
 
 std::string OasisModel::description() const {

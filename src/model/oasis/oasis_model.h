@@ -4,6 +4,7 @@
 #include <string>
 
 #include "model/bicubic_x4.h"
+#include "model/latent_model.h"
 #include "model/oasis/initialise_model.h"
 #include "model/oasis/network.h"
 #include "model/stage_timer.h"
@@ -12,7 +13,7 @@
 namespace oasis::model {
 
 /// OASIS: projector (eq. 3), one step of the DiT at a constant time (eq. 4), decoder.
-class OasisModel : public ClipModel {
+class OasisModel : public ClipModel, public LatentModel {
  public:
   /// Loads a model folder; every file is loaded strictly, with the memory of one copy of the
   /// weights. `oasis::Error` names what does not fit.
@@ -33,7 +34,12 @@ class OasisModel : public ClipModel {
   /// eq. 4: z_H = z_L - sigma * DN(z_L, T); same shape.
   at::Tensor restore(const at::Tensor& z_l);
   /// z_H and the LQ frames it comes from to frames.
-  at::Tensor decode(const at::Tensor& z_h, const at::Tensor& lq);
+  at::Tensor decode(const at::Tensor& z_h, const at::Tensor& lq) override;
+
+  bool has_latent() const override { return about().decoder->uses_latent(); }
+  at::Tensor latent_of(const at::Tensor& lq) override { return restore(project(lq)); }
+  LatentCost latent_cost(std::int64_t frames, std::int64_t height,
+                         std::int64_t width) const override;
 
   const ModelDescription& about() const { return network_.about; }
   StageTimes times() const override { return times_.seconds(); }
