@@ -67,7 +67,7 @@ TEST(ConvEpilogue, EqualsTheCpuConvolution) {
         const at::Tensor out = at::randn({height, width, 40}).narrow(2, 8, channels);
         const at::Tensor expected = out.contiguous().clone();
         const PictureConv conv(weight, bias, slopes, at::kFloat, at::kCPU,
-                               fastest_conv(at::kFloat, at::kCPU), ConvInput::image, activation);
+                               fastest_conv(at::kFloat, at::kCPU), ConvInput::picture, activation);
         conv(in, expected, expected);
         const at::Tensor sums =
             conv_same(in.permute({2, 0, 1}), weight).permute({1, 2, 0}).contiguous();

@@ -25,7 +25,7 @@ void expect_convolution_of_any_size(const std::vector<ConvMethod>& methods) {
     const at::Tensor bias = torch::randn({size.out}), slope = torch::rand({size.out});
     // An image inside of a wider one, as dense blocks use them.
     const at::Tensor image = noise({size.height, size.width, size.in + 32}).narrow(2, 0, size.in);
-    for (const ConvInput input : {ConvInput::image, ConvInput::doubled}) {
+    for (const ConvInput input : {ConvInput::picture, ConvInput::doubled}) {
       at::Tensor seen = image.permute({2, 0, 1}).unsqueeze(0).to(at::kDouble);
       if (input == ConvInput::doubled) {
         seen = at::upsample_nearest2d(seen, {2 * size.height, 2 * size.width});

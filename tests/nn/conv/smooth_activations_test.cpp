@@ -42,7 +42,7 @@ TEST(SmoothActivations, AreAppliedByEveryMethodAtAnyWidth) {
                                       : (sum + residual) * (sum.sigmoid() - 0.5);
       for (const ConvMethod method : methods) {
         const auto precision = method == ConvMethod::direct ? at::kBFloat16 : at::kFloat;
-        const PictureConv conv(weight, bias, {}, precision, at::kCPU, method, ConvInput::image,
+        const PictureConv conv(weight, bias, {}, precision, at::kCPU, method, ConvInput::picture,
                                activation);
         const at::Tensor out = residual.clone();
         conv(image.to(precision), out, out);
