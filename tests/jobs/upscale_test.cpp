@@ -22,7 +22,8 @@ TEST_F(PublicUpscale, WritesTheFramesOfTheProgramAndKeepsAnExistingFile) {
   const infer::UpscaleReport report = call();
   EXPECT_EQ(report.frames, 3);
   EXPECT_EQ(report.output, (infer::Size{96, 64}));
-  EXPECT_EQ(shell("for f in library program; do ffmpeg -nostdin -v error -i $f.mkv $f.framemd5; "
+  EXPECT_EQ(shell("for f in library program; do ffmpeg -nostdin -v error -i $f.mkv -f framemd5 "
+                  "$f.framemd5; "
                   "done && cmp library.framemd5 program.framemd5"),
             0)
       << said();
