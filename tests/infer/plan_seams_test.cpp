@@ -100,17 +100,41 @@ TEST(PlanSeams, OasisTinyLooksAsInOnePiece) {
   }
 }
 
-TEST(PlanSeams, LargerTilesOfTheDitAreNearerToTheUntiledResult) {
+TEST(PlanSeams, TilingOneStageIsNearerToTheUntiledResultThanTilingBoth) {
   const auto model = model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-tiny", {});
-  const at::Tensor video = sample_crop(5, 110, 46);
+  const at::Tensor video = sample_crop(5, 62, 30);
   const at::Tensor whole = by_plan(*model, video, {5, 0, {}, 1, false});
-  const auto error_with = [&](Size dit_tile, std::int64_t dit_tiles) {
-    const ModelPlan plan{5, 0, {40, 32}, 8, false, dit_tile, dit_tiles};
+  const auto error_with = [&](Size decoder_tile, Size dit_tile) {
+    const ModelPlan plan{.chunk = 5, .tile = decoder_tile, .dit_tile = dit_tile};
     return (by_plan(*model, video, plan) - whole).square().mean().sqrt().item<double>();
   };
-  const double untiled = error_with({112, 48}, 1), halves = error_with({64, 48}, 2);
-  EXPECT_LT(untiled, halves);
-  EXPECT_LT(halves, error_with({}, 0));
+  const Size frame{64, 32}, half{40, 32};
+  const double both = error_with(half, {});
+  EXPECT_EQ(error_with(frame, frame), 0);
+  EXPECT_LT(error_with(half, frame), both);
+  const double blended_latent = error_with(frame, half);
+  EXPECT_GT(blended_latent, 0);
+  EXPECT_LT(blended_latent, both);
+}
+
+TEST(PlanSeams, OnlyAutomaticTilesSpareTheDitAndRecordedPlansStay) {
+  const auto model = model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-tiny", {});
+  const MemoryBudget budget = fixed_budget(model->peak_bytes(33, 180, 320));
+  PlanRequest request{.frame = {320, 180}, .keep_chunk = true};
+  const auto plan_with = [&](const SceneSettings& settings) {
+    return plan_memory({model.get()}, settings, request, budget);
+  };
+  const MemoryPlan automatic = plan_with({});
+  EXPECT_GT(automatic.models[0].tiles, 1);
+  EXPECT_EQ(automatic.models[0].dit_tile, request.frame);
+  SceneSettings named;
+  named.tiles.tile = automatic.models[0].tile;
+  const MemoryPlan both = plan_with(named);
+  EXPECT_EQ(both.models[0].dit_tiles, 0);
+  for (const MemoryPlan& plan : {automatic, both}) {
+    request.recorded = plan.record();
+    EXPECT_EQ(plan_with({}).models, plan.models);
+  }
 }
 
 TEST(PlanSeams, FlashVsrStepsNoMoreThanInOneStream) {
