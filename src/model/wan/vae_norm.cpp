@@ -20,7 +20,10 @@ constexpr std::int64_t lanes = 16;
 
 /// e^x by 2^n * p(f), relative error below 2e-7 for x in [-87, 87]; clamped outside.
 inline float fast_exp(float x) {
-  const float clamped = std::min(std::max(x, -87.0F), 87.0F);
+  // On the bits: GCC turns a clamp of floats into branches, which it cannot vectorise for AVX2.
+  const std::int32_t magnitude =
+      std::min(std::bit_cast<std::int32_t>(std::abs(x)), std::bit_cast<std::int32_t>(87.0F));
+  const float clamped = std::copysign(std::bit_cast<float>(magnitude), x);
   constexpr float round_magic = 12582912.0F;  // 1.5 * 2^23: adding it rounds to a whole number
   const float shifted = clamped * 1.44269504F + round_magic;
   const float n = shifted - round_magic;
