@@ -49,20 +49,51 @@ TEST_F(WanVaeWinograd, MatchesFloat64InStepsOfAnyLength) {
   }
 }
 
-TEST_F(WanVaeWinograd, ComputesEverySpatialConvolutionUnlessGradientsAreNeeded) {
-  static int calls = 0;
+TEST_F(WanVaeWinograd, ComputesEverySpatialConvolutionUnlessItsWeightsLearn) {
+  static int calls = 0, gradient_calls = 0;
   const WanVaeDecoder decoder = make(at::kFloat);
   const auto handle = at::addThreadLocalCallback(at::RecordFunctionCallback(
       [](const at::RecordFunction& call) -> std::unique_ptr<at::ObserverContext> {
-        if (std::string_view(call.name()) == "oasis::video_conv") ++calls;
+        const std::string_view name = call.name();
+        if (name == "oasis::video_conv") ++calls;
+        if (name == "oasis::video_conv_input_gradients") ++gradient_calls;
         return nullptr;
       }));
-  calls = 0;
-  decoder.decode(latent_.clone().requires_grad_());
-  EXPECT_EQ(calls, 0);
+  constexpr int layers = 2 + 10 * 2 + 3;  // first and last layer, residual blocks, upsampling
+  calls = gradient_calls = 0;
   decoder.decode(latent_);
-  EXPECT_EQ(calls, 2 + 10 * 2 + 3);  // first and last layer, residual blocks, upsampling
+  EXPECT_EQ(calls, layers);
+  const at::Tensor two = latent_.narrow(2, 0, 2).clone().requires_grad_();
+  calls = 0;
+  decoder.decode(two).sum().backward();
+  EXPECT_EQ(calls, 2 * layers);
+  EXPECT_EQ(gradient_calls, 2 * layers);
+  for (const auto& [name, parameter] : decoder.parameters()) parameter.requires_grad_();
+  calls = 0;
+  decoder.decode(two);
+  EXPECT_EQ(calls, 0);
   at::removeCallback(handle);
+}
+
+TEST_F(WanVaeWinograd, TheLatentGradientMatchesFloat64) {
+  const auto gradient = [this](at::ScalarType dtype) {
+    const at::Tensor latent = latent_.narrow(0, 0, 1).narrow(2, 0, 3).clone().requires_grad_();
+    make(dtype).decode(latent).square().sum().backward();
+    return latent.grad();
+  };
+  const at::Tensor exact = gradient(at::kDouble);
+  EXPECT_LT(((gradient(at::kFloat) - exact).norm() / exact.norm()).item<double>(), 1e-5);
+}
+
+TEST_F(WanVaeWinograd, GroupsTheFramesOfALatentFrameAlongTime) {
+  const WanVaeDecoder decoder = make(at::kFloat);
+  const at::Tensor grouped = decoder.decode(latent_);
+  nn::set_video_conv_temporal_winograd(false);
+  const at::Tensor direct = decoder.decode(latent_);
+  nn::set_video_conv_temporal_winograd(true);
+  EXPECT_TRUE(at::equal(grouped.select(2, 0), direct.select(2, 0)));
+  EXPECT_FALSE(at::equal(grouped, direct));
+  EXPECT_LT((grouped - direct).abs().max().item<double>(), 2e-5);
 }
 
 TEST_F(WanVaeWinograd, SeesWeightsThatChangeBetweenCalls) {
@@ -77,7 +108,7 @@ TEST_F(WanVaeWinograd, SeesWeightsThatChangeBetweenCalls) {
 TEST(WanVaeMemory, TheEstimateIncludesTheTransformedFilters) {
   WanVaeConfig vae = WanVaeConfig::wan21();
   const auto config = decoder_from_text("{kind: wan_vae}", vae);
-  EXPECT_GT(config->step_bytes({5, 4, 4}, 4), std::int64_t{36} * 3 * 384 * 384 * 4);
+  EXPECT_GT(config->step_bytes({5, 4, 4}, 4), std::int64_t{36} * 6 * 384 * 384 * 4);
 }
 
 }  // namespace

@@ -79,7 +79,7 @@ class WanDecoderConfig final : public DecoderConfig {
     const std::int64_t pixels = 16 * lq.height * lq.width;
     const std::int64_t frames = frames_per_latent * latents_per_step(vae_.dim, pixels);
     const std::int64_t widest = vae_.dim * std::ranges::max(vae_.dim_mult);
-    const std::int64_t filters = element == 2 ? 0 : nn::video_conv_filter_bytes(widest, widest, 3);
+    const std::int64_t filters = element == 2 ? 0 : nn::video_conv_filter_bytes(widest, widest);
     return (25 + (element == 2 ? 4 : 10) * frames) * vae_.dim * pixels * element + filters;
   }
 

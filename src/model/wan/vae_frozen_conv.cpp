@@ -1,6 +1,7 @@
 #include <ATen/ATen.h>
 #include <torch/csrc/autograd/custom_function.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <tuple>
@@ -44,7 +45,47 @@ class FrozenConv : public torch::autograd::Function<FrozenConv> {
   }
 };
 
+/// The tensors are the parts of `input`, then the residual if there is one.
+class FrozenVideoConv : public torch::autograd::Function<FrozenVideoConv> {
+ public:
+  static at::Tensor forward(torch::autograd::AutogradContext* ctx, at::TensorList tensors,
+                            const nn::VideoFrames* input, const at::Tensor& weight,
+                            const at::Tensor& bias) {
+    const bool has_residual = tensors.size() > input->parts.size();
+    const nn::VideoFramesLayout layout = nn::layout_of(*input);
+    ctx->saved_data["part_frames"] = layout.part_frames;
+    ctx->saved_data["context"] = layout.context;
+    ctx->saved_data["upsample"] = layout.upsample;
+    ctx->saved_data["group"] = layout.group;
+    ctx->saved_data["has_residual"] = has_residual;
+    ctx->save_for_backward({weight});
+    return nn::video_conv(*input, weight, bias, has_residual ? tensors.back() : at::Tensor());
+  }
+
+  static torch::autograd::variable_list backward(torch::autograd::AutogradContext* ctx,
+                                                 const torch::autograd::variable_list& gradients) {
+    auto& saved = ctx->saved_data;
+    const nn::VideoFramesLayout layout{saved["part_frames"].toIntVector(), saved["context"].toInt(),
+                                       saved["upsample"].toBool(), saved["group"].toInt()};
+    torch::autograd::variable_list result =
+        nn::video_conv_input_gradients(gradients[0], layout, ctx->get_saved_variables().front());
+    if (saved["has_residual"].toBool()) result.push_back(gradients[0]);
+    result.resize(result.size() + 3);  // input, weight and bias
+    return result;
+  }
+};
+
 }  // namespace
+
+at::Tensor frozen_video_conv(const nn::VideoFrames& input, const at::Tensor& weight,
+                             const at::Tensor& bias, const at::Tensor& residual) {
+  std::vector<at::Tensor> tensors = input.parts;
+  if (residual.defined()) tensors.push_back(residual);
+  if (!at::GradMode::is_enabled() || std::ranges::none_of(tensors, &at::Tensor::requires_grad)) {
+    return nn::video_conv(input, weight, bias, residual);
+  }
+  return FrozenVideoConv::apply(at::TensorList(tensors), &input, weight, bias);
+}
 
 at::Tensor frozen_conv(const at::Tensor& x, const at::Tensor& weight, const at::Tensor& bias,
                        at::IntArrayRef padding) {

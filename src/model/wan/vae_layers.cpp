@@ -58,9 +58,10 @@ at::Tensor interleaved(const at::Tensor& phases) {
   return out;
 }
 
-/// Whether the 3x3 convolutions of x go through `nn::video_conv`.
-bool winograd_path(const at::Tensor& x) {
-  return nn::supports_video_conv(x) && without_gradients(x);
+/// Whether this 3x3 convolution of x goes through `nn::video_conv`.
+bool winograd_path(const at::Tensor& x, const at::Tensor& weight, const at::Tensor& bias) {
+  const bool frozen = !weight.requires_grad() && !bias.requires_grad();
+  return nn::supports_video_conv(x) && (frozen || without_gradients(x));
 }
 
 }  // namespace
@@ -114,7 +115,9 @@ CausalConv3d::CausalConv3d(nn::ParameterStore& store, const std::string& name, s
 
 at::Tensor CausalConv3d::forward(at::Tensor x, CausalStream& stream, const NormSilu* norm,
                                  const at::Tensor& residual) const {
-  if (kernel_s_ == 3 && winograd_path(x)) return run_winograd(std::move(x), norm, residual, stream);
+  if (kernel_s_ == 3 && winograd_path(x, weight_, bias_)) {
+    return run_winograd(std::move(x), norm, residual, stream);
+  }
   at::Tensor y = run(std::move(x), {}, norm, bias_, stream);
   if (!residual.defined()) return y;
   return y.requires_grad() ? y + residual : y.add_(residual);
@@ -147,6 +150,7 @@ at::Tensor CausalConv3d::run_winograd(at::Tensor x, const NormSilu* norm,
   work_step();
   at::Tensor& slot = stream.next_slot();
   nn::VideoFrames input;
+  input.group = stream.frames_per_latent;
   if (slot.defined()) {
     input.parts.push_back(slot);
     input.context = slot.size(2);
@@ -155,14 +159,15 @@ at::Tensor CausalConv3d::run_winograd(at::Tensor x, const NormSilu* norm,
   const std::int64_t before = kernel_t_ - 1;
   const std::int64_t kept = std::min(before, x.size(2)), others = x.size(2) - kept;
   if (others > 0) {
-    input.parts.push_back(x.narrow(2, 0, others));
-    if (norm != nullptr) input.parts.back() = norm->forward(input.parts.back());
+    // Unlike two slices, a split keeps the gradient in channels_last_3d.
+    const std::vector<at::Tensor> split = x.split_with_sizes({others, kept}, 2);
+    input.parts.push_back(norm != nullptr ? norm->forward(split.front()) : split.front());
+    x = split.back();
   }
-  const at::Tensor newest =
-      norm != nullptr ? norm->forward(x.narrow(2, others, kept)) : kept_frames(x, kept);
+  const at::Tensor newest = norm != nullptr ? norm->forward(x) : kept_frames(x, kept);
   input.parts.push_back(newest);
   x.reset();
-  at::Tensor out = nn::video_conv(input, weight_, bias_, residual);
+  at::Tensor out = frozen_video_conv(input, weight_, bias_, residual);
   const std::int64_t older = std::min(before - kept, input.context);
   slot = older == 0 ? newest
                     : frames_behind(slot.narrow(2, input.context - older, older), older, newest);
@@ -268,8 +273,8 @@ at::Tensor Upsample::double_time(const at::Tensor& x, CausalStream& stream) cons
 
 at::Tensor Upsample::forward(const at::Tensor& x, CausalStream& stream) const {
   at::Tensor clip = time_conv_.empty() ? x : double_time(x, stream);
-  if (winograd_path(clip)) {
-    return nn::video_conv({.parts = {clip}, .upsample = true}, weight_.unsqueeze(2), bias_);
+  if (winograd_path(clip, weight_, bias_)) {
+    return frozen_video_conv({.parts = {clip}, .upsample = true}, weight_.unsqueeze(2), bias_);
   }
   const at::Tensor frames = to_frames(std::exchange(clip, {}));
   const at::Tensor large = without_gradients(frames) ? upsampled_conv_folded(frames, weight_, bias_)

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "nn/conv/video_conv.h"
 #include "nn/parameter_store.h"
 
 namespace oasis::model {
@@ -18,6 +19,9 @@ struct CausalStream {
   std::vector<at::Tensor> slots;
   std::size_t cursor = 0;  ///< the slot that the next causal layer takes
   bool at_start = true;    ///< the next part holds frame 0
+  /// At the layer that runs. Winograd along time groups no more frames, so that a later latent
+  /// frame cannot change the rounding of earlier frames.
+  std::int64_t frames_per_latent = 1;
 
   at::Tensor& next_slot();
 };
@@ -169,6 +173,11 @@ at::Tensor from_frames(const at::Tensor& frames, std::int64_t batch);
 /// keep x for the backward pass, as LibTorch's operator would.
 at::Tensor frozen_conv(const at::Tensor& x, const at::Tensor& weight, const at::Tensor& bias,
                        at::IntArrayRef padding);
+
+/// `nn::video_conv` with gradients for the frames and the residual, of which it keeps nothing for
+/// the backward pass. `weight` and `bias` get no gradient.
+at::Tensor frozen_video_conv(const nn::VideoFrames& input, const at::Tensor& weight,
+                             const at::Tensor& bias, const at::Tensor& residual = {});
 
 /// The last `count` frames of x (all, if it has fewer) for a stream: a copy, so as not to hold all
 /// of x alive.

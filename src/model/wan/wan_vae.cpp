@@ -121,16 +121,23 @@ struct WanVaeHalf {
     add<ResidualBlock>(name + ".2", width, width);
   }
 
-  at::Tensor run(const at::Tensor& input, CausalStream& stream) const {
+  /// `input` has `input_frames_per_latent` frames for each latent frame but the video's first.
+  at::Tensor run(const at::Tensor& input, std::int64_t input_frames_per_latent,
+                 CausalStream& stream) const {
     stream.cursor = 0;
+    const std::int64_t first = stream.at_start ? 1 : 0;
+    const std::int64_t latents = (input.size(2) - first) / input_frames_per_latent;
     at::Tensor x = input.to(store.items().front().second.scalar_type());
-    for (const Layer& layer : layers) x = layer(x, stream);
+    for (const Layer& layer : layers) {
+      stream.frames_per_latent = latents > 0 ? (x.size(2) - first) / latents : 1;
+      x = layer(x, stream);
+    }
     stream.at_start = false;
     return x;
   }
 
   at::Tensor decode(const at::Tensor& latent, CausalStream& stream) const {
-    return run(statistics.denormalised(latent), stream).to(latent.scalar_type());
+    return run(statistics.denormalised(latent), 1, stream).to(latent.scalar_type());
   }
 
   /// The same, keeping only `latent` and the stream for the backward pass. The stream is an input
@@ -138,7 +145,7 @@ struct WanVaeHalf {
   at::Tensor decode_checkpointed(const at::Tensor& latent, CausalStream& stream) const;
 
   at::Tensor encode(const at::Tensor& video, CausalStream& stream) const {
-    const at::Tensor means = run(video, stream).chunk(2, 1).front();  // the others are variances
+    const at::Tensor means = run(video, 4, stream).chunk(2, 1).front();  // the rest are variances
     return statistics.normalised(means).to(video.scalar_type());
   }
 

@@ -6,11 +6,16 @@
 #include <ATen/record_function.h>
 
 #include <algorithm>
-#include <array>
+#include <atomic>
 #include <cstddef>
+#include <numeric>
+#include <utility>
 #include <vector>
 
 #include "nn/conv/onednn.h"
+#include "nn/conv/video_conv_filters.h"
+#include "nn/conv/video_conv_plan.h"
+#include "nn/conv/weighted_sum.h"
 #include "nn/conv/winograd.h"
 
 namespace oasis::nn {
@@ -18,114 +23,75 @@ namespace {
 
 constexpr std::int64_t kTileSide = winograd_side(at::kFloat);  ///< output pixels
 constexpr std::int64_t kTileSpan = kTileSide + 2;              ///< input pixels
-constexpr std::int64_t kTilePoints = kTileSpan * kTileSpan;
-constexpr std::int64_t kFilterPixels = 9;
 constexpr std::int64_t kFloatBytes = sizeof(float);
 
-// A panel of filters stays in the L1 cache while all rows of a block are multiplied by it.
+/// A panel of filters stays in the L1 cache while all rows of a block are multiplied by it.
 constexpr std::int64_t kPanelInputs = 96;
-constexpr std::int64_t kPanelOutputs = 48;
 
-/// Tiles times output frames of a block. Every block reads all filters from memory.
+/// Tiles times product planes per filter of a block. Every block reads all filters from memory.
 constexpr std::int64_t kBlockRows = 256;
+/// The same with Winograd along time, whose filters share no planes, so that blocks are larger.
+constexpr std::int64_t kWinogradBlockRows = 128;
 
-std::int64_t whole_lanes(std::int64_t channels) { return at::round_up(channels, lane_count); }
+/// Tiles times channels of a strip whose frames are summed, which then stay in the L2 cache.
+constexpr std::int64_t kSummedStripChannels = 768;
 
-/// `[B, C, T, H, W]` -> `[B, T, H, W, C]` with adjacent channels, zero-padded to whole lanes.
+std::atomic<bool> video_conv_groups_enabled{true};
+
+/// `[B, C, T, H, W]` -> `[B, T, H, W, C]` with contiguous rows, zero-padded to whole lanes.
 at::Tensor in_whole_lanes(const at::Tensor& clip) {
   const at::Tensor pixels = clip.movedim(1, -1);
   const std::int64_t missing = whole_lanes(clip.size(1)) - clip.size(1);
   if (missing > 0) return at::constant_pad_nd(pixels, {0, missing}).contiguous();
-  return pixels.stride(-1) == 1 ? pixels : pixels.contiguous();
+  return pixels.stride(-1) == 1 && pixels.stride(-2) == clip.size(1) ? pixels : pixels.contiguous();
 }
 
-/// G g G^T as a matrix `[points, 9]` that multiplies the flattened filter g.
-const float* filter_transform() {
-  static const auto matrix = [] {
-    const at::Tensor units = at::eye(kFilterPixels, at::kDouble).view({kFilterPixels, 1, 3, 3});
-    const at::Tensor points = winograd_filters(units, kTileSide).to(at::kFloat).contiguous();
-    std::array<float, kTilePoints * kFilterPixels> values{};
-    std::copy_n(points.const_data_ptr<float>(), values.size(), values.begin());
-    return values;
-  }();
-  return matrix.data();
+/// The reverse, in channels_last_3d.
+at::Tensor from_whole_lanes(const at::Tensor& pixels, std::int64_t channels) {
+  return pixels.narrow(-1, 0, channels).contiguous().movedim(-1, 1);
 }
 
-/// The transformed filters of one call. Keeping them would take four times the memory of the
-/// weights, and transforming them again costs little beside the tiles of a whole frame.
-class FilterPanels {
+/// The frames of `[B, T, H, W, C]` tensors with contiguous rows.
+class FrameList {
  public:
-  /// weight `[O, C, taps, 3, 3]`.
-  explicit FilterPanels(const at::Tensor& weight)
-      : inputs_(whole_lanes(weight.size(1))),
-        outputs_(whole_lanes(weight.size(0))),
-        taps_(weight.size(2)),
-        values_(at::empty({kTilePoints, outputs_ * taps_ * inputs_ + lane_count}, at::kFloat)) {
-    RECORD_FUNCTION("oasis::video_conv_filters", std::vector<c10::IValue>());
-    const std::int64_t panels = at::ceil_div(outputs_, kPanelOutputs);
-    const float* transform = filter_transform();
-    at::parallel_for(0, panels * taps_, 1, [&](std::int64_t begin, std::int64_t end) {
-      for (std::int64_t i = begin; i < end; ++i) {
-        fill(weight, transform, i / taps_ * kPanelOutputs, i % taps_);
-      }
-      onednn::release();
-    });
+  void append(const at::Tensor& part) {
+    for (const at::Tensor& frame : part.unbind(1)) frames_.push_back(frame);
   }
-
-  std::int64_t inputs() const { return inputs_; }
-  std::int64_t outputs() const { return outputs_; }
-  std::int64_t taps() const { return taps_; }
-
-  /// Of the panel that starts at output channel `first`.
-  std::int64_t width(std::int64_t first) const { return std::min(kPanelOutputs, outputs_ - first); }
-
-  /// `[inputs, width(first)]`.
-  float* panel(std::int64_t point, std::int64_t first, std::int64_t tap) const {
-    return values_.data_ptr<float>() + point * values_.stride(0) +
-           (first * taps_ + tap * width(first)) * inputs_;
+  bool empty() const { return frames_.empty(); }
+  /// `[B, H, W, C]`.
+  const at::Tensor& operator[](std::int64_t frame) const {
+    return frames_[static_cast<std::size_t>(frame)];
+  }
+  float* pixel(std::int64_t frame, std::int64_t clip, std::int64_t y, std::int64_t x) const {
+    const at::Tensor& of = (*this)[frame];
+    const at::IntArrayRef strides = of.strides();
+    return const_cast<float*>(of.const_data_ptr<float>()) + clip * strides[0] + y * strides[1] +
+           x * strides[2];
   }
 
  private:
-  void fill(const at::Tensor& weight, const float* transform, std::int64_t first,
-            std::int64_t tap) const;
-
-  std::int64_t inputs_, outputs_, taps_;
-  at::Tensor values_;
+  std::vector<at::Tensor> frames_;
 };
 
-void FilterPanels::fill(const at::Tensor& weight, const float* transform, std::int64_t first,
-                        std::int64_t tap) const {
-  const auto from = weight.accessor<const float, 5>();
-  const std::int64_t columns = width(first), size = lane_count * columns;
-  const std::int64_t present_outputs = std::min(columns, weight.size(0) - first);
-  std::vector<float> transposed;  // [9, lane_count, columns]
-  for (std::int64_t input = 0; input < inputs_; input += lane_count) {
-    const std::int64_t present_inputs = std::min(lane_count, weight.size(1) - input);
-    transposed.assign(static_cast<std::size_t>(kFilterPixels * size), 0.0F);
-    for (std::int64_t o = 0; o < present_outputs; ++o) {
-      for (std::int64_t pixel = 0; pixel < kFilterPixels; ++pixel) {
-        const float* values = &from[first + o][input][tap][pixel / 3][pixel % 3];
-        float* to = transposed.data() + pixel * size + o;
-        for (std::int64_t c = 0; c < present_inputs; ++c) {
-          to[c * columns] = values[c * from.stride(1)];
-        }
-      }
-    }
-    onednn::multiply({kTilePoints, size, kFilterPixels}, {transform, kFilterPixels},
-                     transposed.data(), {panel(0, first, tap) + input * columns, values_.stride(0)},
-                     /*accumulate=*/false);
-  }
+struct VideoConvOperands {
+  FrameList input, output;
+  FrameList residual;  ///< empty, or like the output
+  at::Tensor bias;     ///< in whole lanes
+  bool upsample = false;
+};
+
+bool is_single_term(const VideoConvPlan::Sum& sum) {
+  return sum.size() == 1 && sum.front().factor == 1;
 }
 
-/// One call of `video_conv`. Tiles are numbered by clip, row and column. A block is a range of them
-/// in all frames; at each Winograd point it is a matrix `[frames * tiles, channels]`.
+/// Executes a plan. Tiles are numbered by clip, row and column. A block is a range of them in all
+/// planes; at each Winograd point it is a matrix `[planes * tiles, channels]`.
 class VideoConvRun {
  public:
-  VideoConvRun(const VideoFrames& input, std::int64_t frames, const at::Tensor& weight,
-               const at::Tensor& bias, const at::Tensor& residual);
+  VideoConvRun(const VideoConvPlan& plan, const VideoConvFilters& filters,
+               const VideoConvOperands& operands);
 
-  /// `[B, T, H, W, O]`, with O in whole lanes.
-  at::Tensor run() const;
+  void run() const;
 
  private:
   /// Tiles of a block that are adjacent in one row.
@@ -135,44 +101,49 @@ class VideoConvRun {
     std::int64_t offset;  ///< tiles of the block before it
   };
 
-  std::vector<Strip> strips(std::int64_t first, std::int64_t tiles) const;
-  void point_to_pixels(const at::Tensor& frame, const Strip& strip,
-                       std::vector<const void*>& pixels) const;
-  void multiply(std::int64_t point, std::int64_t tiles, const float* inputs, float* products) const;
-  PixelRows target(std::int64_t frame, const Strip& strip) const;
-  void run_block(std::int64_t first, std::int64_t tiles, float* buffer) const;
+  /// The memory of one thread.
+  struct Workspace {
+    at::Tensor points;  ///< a `PointBuffer`
+    at::Tensor planes;  ///< pixels of one strip: an input plane, or all product planes
+    std::vector<const void*> pixels;
+    std::vector<WeightedArray> terms;
+  };
 
-  FilterPanels filters_;
-  std::int64_t in_frames_, out_frames_;
-  int halvings_;                    ///< 1: every input pixel is seen twice in both directions
-  std::vector<at::Tensor> frames_;  ///< each `[B, H, W, C]`
-  at::Tensor bias_, slope_, zero_pixel_;
-  at::Tensor out_, residual_;
-  std::int64_t tile_rows_ = 0, tile_columns_ = 0;
+  std::vector<Strip> strips(std::int64_t first, std::int64_t tiles) const;
+  void point_to_pixels(const VideoConvPlan::Sum& plane, const Strip& strip, Workspace& work) const;
+  void multiply(std::int64_t point, std::int64_t tiles, const float* inputs, float* products) const;
+  PixelRows pixel_rows(const Strip& strip, float* out, std::int64_t row_stride) const;
+  void write_frames(const float* products, std::int64_t tiles, const Strip& strip) const;
+  void write_sums(const float* products, std::int64_t tiles, const Strip& strip,
+                  Workspace& work) const;
+  void run_block(std::int64_t first, std::int64_t tiles, Workspace& work) const;
+
+  const VideoConvPlan& plan_;
+  const VideoConvFilters& filters_;
+  const VideoConvOperands& operands_;
+  std::int64_t height_, width_;  ///< of the output
+  std::int64_t tile_rows_, tile_columns_;
+  bool sums_;  ///< planes are not simply frames
+  std::int64_t strip_tiles_;
+  at::Tensor bias_row_, zeros_, ones_;
 };
 
-VideoConvRun::VideoConvRun(const VideoFrames& input, std::int64_t frames, const at::Tensor& weight,
-                           const at::Tensor& bias, const at::Tensor& residual)
-    : filters_(weight),
-      in_frames_(frames),
-      out_frames_(frames - input.context),
-      halvings_(input.upsample ? 1 : 0),
-      bias_(at::constant_pad_nd(bias, {0, filters_.outputs() - bias.size(0)})),
-      slope_(at::ones_like(bias_)),
-      zero_pixel_(at::zeros({filters_.inputs()}, at::kFloat)) {
-  for (const at::Tensor& part : input.parts) {
-    for (const at::Tensor& frame : in_whole_lanes(part).unbind(1)) frames_.push_back(frame);
-  }
-  const at::Tensor& first = frames_.front();
-  const std::int64_t height = first.size(1) << halvings_, width = first.size(2) << halvings_;
-  out_ = at::empty({first.size(0), out_frames_, height, width, filters_.outputs()}, at::kFloat);
-  if (residual.defined()) {
-    residual_ = in_whole_lanes(residual);
-    TORCH_CHECK(residual_.sizes() == out_.sizes(), "video_conv: the residual has the wrong shape");
-  }
-  tile_rows_ = at::ceil_div(height, kTileSide);
-  tile_columns_ = at::ceil_div(width, kTileSide);
-}
+VideoConvRun::VideoConvRun(const VideoConvPlan& plan, const VideoConvFilters& filters,
+                           const VideoConvOperands& operands)
+    : plan_(plan),
+      filters_(filters),
+      operands_(operands),
+      height_(operands.output[0].size(1)),
+      width_(operands.output[0].size(2)),
+      tile_rows_(at::ceil_div(height_, kTileSide)),
+      tile_columns_(at::ceil_div(width_, kTileSide)),
+      sums_(!std::ranges::all_of(plan.inputs, is_single_term) ||
+            !std::ranges::all_of(plan.outputs, is_single_term)),
+      strip_tiles_(sums_ ? std::max<std::int64_t>(2, kSummedStripChannels / filters.inputs())
+                         : tile_columns_),
+      bias_row_(operands.bias.repeat(sums_ ? kTileSide * strip_tiles_ : 1)),
+      zeros_(at::zeros({std::max(filters.inputs(), filters.outputs())}, at::kFloat)),
+      ones_(at::ones({filters.outputs()}, at::kFloat)) {}
 
 std::vector<VideoConvRun::Strip> VideoConvRun::strips(std::int64_t first,
                                                       std::int64_t tiles) const {
@@ -181,25 +152,38 @@ std::vector<VideoConvRun::Strip> VideoConvRun::strips(std::int64_t first,
     const std::int64_t row = (first + done) / tile_columns_;
     const std::int64_t column = (first + done) % tile_columns_;
     all.push_back({row / tile_rows_, row % tile_rows_ * kTileSide, column * kTileSide,
-                   std::min(tiles - done, tile_columns_ - column), done});
+                   std::min({tiles - done, tile_columns_ - column, strip_tiles_}), done});
   }
   return all;
 }
 
-/// Fills `pixels` as `winograd_inputs` takes them.
-void VideoConvRun::point_to_pixels(const at::Tensor& frame, const Strip& strip,
-                                   std::vector<const void*>& pixels) const {
-  const auto from = frame.accessor<const float, 4>()[strip.clip];
+/// Fills `work.pixels` as `winograd_inputs` takes them.
+void VideoConvRun::point_to_pixels(const VideoConvPlan::Sum& plane, const Strip& strip,
+                                   Workspace& work) const {
+  const int halvings = operands_.upsample ? 1 : 0;
+  const std::int64_t channels = filters_.inputs();
   const std::int64_t columns = kTileSide * strip.tiles + 2, left = strip.x - 1;
-  const std::int64_t end = std::min(columns, out_.size(3) - left);
-  pixels.assign(static_cast<std::size_t>(kTileSpan * columns), zero_pixel_.const_data_ptr());
+  const std::int64_t begin = std::max<std::int64_t>(left, 0);
+  const std::int64_t end = std::min(left + columns, width_);
+  const std::int64_t first = begin >> halvings, count = ((end - 1) >> halvings) - first + 1;
+  work.pixels.assign(static_cast<std::size_t>(kTileSpan * columns), zeros_.const_data_ptr());
   for (std::int64_t i = 0; i < kTileSpan; ++i) {
     const std::int64_t y = strip.y - 1 + i;
-    if (y < 0 || y >= out_.size(2)) continue;
-    const auto line = from[y >> halvings_];
-    const void** to = pixels.data() + i * columns;
-    for (std::int64_t j = left < 0 ? 1 : 0; j < end; ++j) {
-      to[j] = line[(left + j) >> halvings_].data();
+    if (y < 0 || y >= height_) continue;
+    work.terms.clear();
+    for (const auto& [frame, factor] : plane) {
+      work.terms.push_back(
+          {operands_.input.pixel(frame, strip.clip, y >> halvings, first), factor});
+    }
+    const float* line = work.terms.front().values;
+    if (!is_single_term(plane)) {
+      float* sum = work.planes.mutable_data_ptr<float>() + i * columns * channels;
+      weighted_sum(work.terms, count * channels, sum);
+      line = sum;
+    }
+    const void** to = work.pixels.data() + i * columns;
+    for (std::int64_t x = begin; x < end; ++x) {
+      to[x - left] = line + ((x >> halvings) - first) * channels;
     }
   }
 }
@@ -207,86 +191,140 @@ void VideoConvRun::point_to_pixels(const at::Tensor& frame, const Strip& strip,
 void VideoConvRun::multiply(std::int64_t point, std::int64_t tiles, const float* inputs,
                             float* products) const {
   const std::int64_t in = filters_.inputs(), out = filters_.outputs();
-  const std::int64_t context = in_frames_ - out_frames_;
-  for (std::int64_t first = 0; first < out; first += kPanelOutputs) {
-    const std::int64_t width = filters_.width(first);
-    // The newest tap comes first, since only it is sure to reach every output frame.
-    for (std::int64_t age = 0; age < filters_.taps(); ++age) {
-      const std::int64_t skipped = std::max<std::int64_t>(0, age - context);
-      const float* from = inputs + (context + skipped - age) * tiles * in;
-      const float* panel = filters_.panel(point, first, filters_.taps() - 1 - age);
-      float* to = products + skipped * tiles * out + first;
+  for (const VideoConvPlan::Product& product : plan_.products) {
+    const float* from = inputs + product.input * tiles * in;
+    for (std::int64_t first = 0; first < out; first += VideoConvFilters::kPanelOutputs) {
+      const std::int64_t width = filters_.width(first);
+      const float* panel = filters_.panel(point, product.filter, first);
+      float* to = products + product.output * tiles * out + first;
       for (std::int64_t c = 0; c < in; c += kPanelInputs) {
-        onednn::multiply({(out_frames_ - skipped) * tiles, width, std::min(kPanelInputs, in - c)},
-                         {from + c, in}, panel + c * width, {to, out}, age > 0 || c > 0);
+        onednn::multiply({product.count * tiles, width, std::min(kPanelInputs, in - c)},
+                         {from + c, in}, panel + c * width, {to, out}, product.accumulate || c > 0);
       }
     }
   }
 }
 
-PixelRows VideoConvRun::target(std::int64_t frame, const Strip& strip) const {
+/// A target for `winograd_outputs` that adds nothing.
+PixelRows VideoConvRun::pixel_rows(const Strip& strip, float* out, std::int64_t row_stride) const {
   PixelRows to;
-  to.out = out_.accessor<float, 5>()[strip.clip][frame][strip.y][strip.x].data();
-  to.row_stride = out_.stride(2);
-  to.column_stride = out_.stride(3);
-  if (residual_.defined()) {
-    to.residual = residual_.accessor<const float, 5>()[strip.clip][frame][strip.y][strip.x].data();
-    to.residual_row_stride = residual_.stride(2);
-    to.residual_column_stride = residual_.stride(3);
-  }
-  to.rows = std::min(kTileSide, out_.size(2) - strip.y);
-  to.columns = std::min(kTileSide * strip.tiles, out_.size(3) - strip.x);
+  to.out = out;
+  to.row_stride = row_stride;
+  to.column_stride = filters_.outputs();
+  to.rows = std::min(kTileSide, height_ - strip.y);
+  to.columns = std::min(kTileSide * strip.tiles, width_ - strip.x);
   to.channels = filters_.outputs();
-  to.bias = bias_.const_data_ptr<float>();
-  to.slope = slope_.const_data_ptr<float>();
+  to.bias = zeros_.const_data_ptr<float>();
+  to.slope = ones_.const_data_ptr<float>();
   return to;
 }
 
-void VideoConvRun::run_block(std::int64_t first, std::int64_t tiles, float* buffer) const {
-  const std::vector<Strip> block = strips(first, tiles);
-  TileRow read{0, filters_.inputs(), in_frames_ * tiles};
-  TileRow made{0, filters_.outputs(), out_frames_ * tiles};
-  float* products = buffer;
-  float* inputs = buffer + PointBuffer(read, made, at::kFloat).inputs_offset / kFloatBytes;
-  std::vector<const void*> pixels;
-  for (std::int64_t frame = 0; frame < in_frames_; ++frame) {
-    for (const Strip& strip : block) {
-      point_to_pixels(frames_[static_cast<std::size_t>(frame)], strip, pixels);
-      read.tiles = strip.tiles;
-      winograd_inputs(pixels.data(), read, at::kFloat,
-                      inputs + (frame * tiles + strip.offset) * read.channels);
+/// The output of a strip, where each frame is a product plane.
+void VideoConvRun::write_frames(const float* products, std::int64_t tiles,
+                                const Strip& strip) const {
+  const TileRow made{strip.tiles, filters_.outputs(), plan_.product_planes * tiles,
+                     /*prefetch=*/true};
+  std::int64_t frame = 0;
+  for (const VideoConvPlan::Sum& sum : plan_.outputs) {
+    PixelRows to = pixel_rows(strip, operands_.output.pixel(frame, strip.clip, strip.y, strip.x),
+                              operands_.output[frame].stride(1));
+    to.bias = bias_row_.const_data_ptr<float>();
+    if (!operands_.residual.empty()) {
+      to.residual = operands_.residual.pixel(frame, strip.clip, strip.y, strip.x);
+      to.residual_row_stride = operands_.residual[frame].stride(1);
+      to.residual_column_stride = made.channels;
     }
+    winograd_outputs(products + (sum.front().index * tiles + strip.offset) * made.channels,
+                     kTileSide, made, to, at::kFloat);
+    ++frame;
   }
-  for (std::int64_t point = 0; point < kTilePoints; ++point) {
-    multiply(point, tiles, inputs + point * read.stride(), products + point * made.stride());
+}
+
+/// The same, where frames are sums of product planes.
+void VideoConvRun::write_sums(const float* products, std::int64_t tiles, const Strip& strip,
+                              Workspace& work) const {
+  const TileRow made{strip.tiles, filters_.outputs(), plan_.product_planes * tiles,
+                     /*prefetch=*/true};
+  const std::int64_t row_stride = kTileSide * strip.tiles * made.channels + lane_count;
+  float* const planes = work.planes.mutable_data_ptr<float>();
+  PixelRows to = pixel_rows(strip, planes, row_stride);
+  for (std::int64_t plane = 0; plane < plan_.product_planes; ++plane) {
+    to.out = planes + plane * kTileSide * row_stride;
+    winograd_outputs(products + (plane * tiles + strip.offset) * made.channels, kTileSide, made, to,
+                     at::kFloat);
   }
-  for (std::int64_t frame = 0; frame < out_frames_; ++frame) {
-    for (const Strip& strip : block) {
-      made.tiles = strip.tiles;
-      winograd_outputs(products + (frame * tiles + strip.offset) * made.channels, kTileSide, made,
-                       target(frame, strip), at::kFloat);
+  for (std::int64_t row = 0; row < to.rows; ++row) {
+    const std::int64_t y = strip.y + row;
+    std::int64_t frame = 0;
+    for (const VideoConvPlan::Sum& sum : plan_.outputs) {
+      work.terms.clear();
+      for (const auto& [plane, factor] : sum) {
+        work.terms.push_back({planes + (plane * kTileSide + row) * row_stride, factor});
+      }
+      work.terms.push_back({bias_row_.const_data_ptr<float>(), 1});
+      if (!operands_.residual.empty()) {
+        work.terms.push_back({operands_.residual.pixel(frame, strip.clip, y, strip.x), 1});
+      }
+      weighted_sum(work.terms, to.columns * made.channels,
+                   operands_.output.pixel(frame++, strip.clip, y, strip.x));
     }
   }
 }
 
-at::Tensor VideoConvRun::run() const {
-  const std::int64_t tiles = out_.size(0) * tile_rows_ * tile_columns_;
+void VideoConvRun::run_block(std::int64_t first, std::int64_t tiles, Workspace& work) const {
+  const std::vector<Strip> block = strips(first, tiles);
+  TileRow read{0, filters_.inputs(), std::ssize(plan_.inputs) * tiles, /*prefetch=*/true};
+  const TileRow made{0, filters_.outputs(), plan_.product_planes * tiles};
+  float* products = work.points.mutable_data_ptr<float>();
+  float* inputs = products + PointBuffer(read, made, at::kFloat).inputs_offset / kFloatBytes;
+  for (const Strip& strip : block) {
+    read.tiles = strip.tiles;
+    float* to = inputs + strip.offset * read.channels;
+    for (const VideoConvPlan::Sum& plane : plan_.inputs) {
+      point_to_pixels(plane, strip, work);
+      winograd_inputs(work.pixels.data(), read, at::kFloat, to);
+      to += tiles * read.channels;
+    }
+  }
+  for (std::int64_t point = 0; point < VideoConvFilters::kPoints; ++point) {
+    multiply(point, tiles, inputs + point * read.stride(), products + point * made.stride());
+  }
+  for (const Strip& strip : block) {
+    sums_ ? write_sums(products, tiles, strip, work) : write_frames(products, tiles, strip);
+  }
+}
+
+void VideoConvRun::run() const {
+  const std::int64_t tiles = operands_.output[0].size(0) * tile_rows_ * tile_columns_;
+  const std::int64_t planes =
+      std::ranges::max(plan_.products, {}, &VideoConvPlan::Product::count).count;
   // Every thread gets the same number of blocks, which differ by at most one tile.
-  const std::int64_t wanted = at::ceil_div(tiles * out_frames_, kBlockRows);
+  const std::int64_t wanted = at::ceil_div(tiles * planes, sums_ ? kWinogradBlockRows : kBlockRows);
   const std::int64_t blocks =
       std::min(tiles, at::round_up<std::int64_t>(wanted, at::get_num_threads()));
-  const std::int64_t most = at::ceil_div(tiles, blocks);
-  const PointBuffer largest({most * in_frames_, filters_.inputs()},
-                            {most * out_frames_, filters_.outputs()}, at::kFloat);
+  const std::int64_t most = at::ceil_div(tiles, blocks), columns = kTileSide * strip_tiles_;
+  const PointBuffer largest({most * std::ssize(plan_.inputs), filters_.inputs()},
+                            {most * plan_.product_planes, filters_.outputs()}, at::kFloat);
+  const std::int64_t strip_values =
+      std::max(kTileSpan * (columns + 2) * filters_.inputs(),
+               plan_.product_planes * kTileSide * (columns * filters_.outputs() + lane_count));
   at::parallel_for(0, blocks, 1, [&](std::int64_t begin, std::int64_t end) {
-    const at::Tensor buffer = at::empty({largest.bytes / kFloatBytes}, at::kFloat);
+    Workspace work;
+    work.points = at::empty({largest.bytes / kFloatBytes}, at::kFloat);
+    if (sums_) work.planes = at::empty({strip_values}, at::kFloat);
     for (std::int64_t block = begin; block < end; ++block) {
       const std::int64_t first = block * tiles / blocks;
-      run_block(first, (block + 1) * tiles / blocks - first, buffer.mutable_data_ptr<float>());
+      run_block(first, (block + 1) * tiles / blocks - first, work);
     }
     onednn::release();
   });
-  return out_;
+}
+
+VideoConvPlan plan_video_conv(const VideoFramesLayout& input, const at::Tensor& weight) {
+  const std::int64_t frames = std::reduce(input.part_frames.begin(), input.part_frames.end());
+  TORCH_CHECK(input.context < frames, "video_conv: there is no frame after the context");
+  return causal_conv_plan(frames, input.context, weight.size(2),
+                          video_conv_groups_enabled ? input.group : 1);
 }
 
 }  // namespace
@@ -295,28 +333,74 @@ bool supports_video_conv(const at::Tensor& x) {
   return x.is_cpu() && x.scalar_type() == at::kFloat && onednn::multiplies(at::kFloat);
 }
 
+void set_video_conv_temporal_winograd(bool enabled) { video_conv_groups_enabled = enabled; }
+
+VideoFramesLayout layout_of(const VideoFrames& input) {
+  VideoFramesLayout layout{{}, input.context, input.upsample, input.group};
+  for (const at::Tensor& part : input.parts) layout.part_frames.push_back(part.size(2));
+  return layout;
+}
+
 at::Tensor video_conv(const VideoFrames& input, const at::Tensor& weight, const at::Tensor& bias,
                       const at::Tensor& residual) {
   RECORD_FUNCTION("oasis::video_conv", std::vector<c10::IValue>({input.parts.back(), weight}));
-  std::int64_t frames = 0;
+  const at::Tensor& first = input.parts.front();
+  VideoConvOperands operands;
   for (const at::Tensor& part : input.parts) {
-    const at::Tensor& first = input.parts.front();
     TORCH_CHECK(part.size(0) == first.size(0) && part.size(1) == weight.size(1) &&
                     part.sizes().slice(3) == first.sizes().slice(3),
                 "video_conv: frames ", part.sizes(), " do not match the first frames ",
                 first.sizes(), " and the weight ", weight.sizes());
-    frames += part.size(2);
+    operands.input.append(in_whole_lanes(part));
   }
-  TORCH_CHECK(input.context < frames, "video_conv: there is no frame after the context");
-  // Older taps would see nothing but zeros.
-  const std::int64_t taps = std::min(weight.size(2), frames);
-  const VideoConvRun conv(input, frames, weight.narrow(2, weight.size(2) - taps, taps), bias,
-                          residual);
-  return conv.run().narrow(-1, 0, weight.size(0)).contiguous().movedim(-1, 1);
+  const VideoConvPlan plan = plan_video_conv(layout_of(input), weight);
+  const VideoConvFilters filters(weight, plan.filters, /*transposed=*/false);
+  const std::int64_t scale = input.upsample ? 2 : 1;
+  const at::Tensor out = at::empty({first.size(0), std::ssize(plan.outputs), scale * first.size(3),
+                                    scale * first.size(4), filters.outputs()},
+                                   at::kFloat);
+  operands.output.append(out);
+  if (residual.defined()) {
+    const at::Tensor added = in_whole_lanes(residual);
+    TORCH_CHECK(added.sizes() == out.sizes(), "video_conv: the residual has the wrong shape");
+    operands.residual.append(added);
+  }
+  operands.bias = at::constant_pad_nd(bias, {0, filters.outputs() - bias.size(0)});
+  operands.upsample = input.upsample;
+  VideoConvRun(plan, filters, operands).run();
+  return from_whole_lanes(out, weight.size(0));
 }
 
-std::int64_t video_conv_filter_bytes(std::int64_t in, std::int64_t out, std::int64_t taps) {
-  return kTilePoints * taps * whole_lanes(in) * whole_lanes(out) * kFloatBytes;
+std::vector<at::Tensor> video_conv_input_gradients(const at::Tensor& gradient,
+                                                   const VideoFramesLayout& input,
+                                                   const at::Tensor& weight) {
+  RECORD_FUNCTION("oasis::video_conv_input_gradients",
+                  std::vector<c10::IValue>({gradient, weight}));
+  const VideoConvPlan plan = transposed_plan(plan_video_conv(input, weight));
+  TORCH_CHECK(gradient.size(1) == weight.size(0) && gradient.size(2) == plan.input_frames,
+              "video_conv: the gradient ", gradient.sizes(), " should have ", weight.size(0),
+              " channels and ", plan.input_frames, " frames");
+  const VideoConvFilters filters(weight, plan.filters, /*transposed=*/true);
+  VideoConvOperands operands;
+  operands.input.append(in_whole_lanes(gradient));
+  std::vector<at::Tensor> parts;
+  for (const std::int64_t frames : input.part_frames) {
+    parts.push_back(
+        at::empty({gradient.size(0), frames, gradient.size(3), gradient.size(4), filters.outputs()},
+                  at::kFloat));
+    operands.output.append(parts.back());
+  }
+  operands.bias = at::zeros({filters.outputs()}, at::kFloat);
+  VideoConvRun(plan, filters, operands).run();
+  for (at::Tensor& part : parts) {
+    if (input.upsample) part = part.unflatten(3, {-1, 2}).unflatten(2, {-1, 2}).sum({3, 5});
+    part = from_whole_lanes(part, weight.size(1));
+  }
+  return parts;
+}
+
+std::int64_t video_conv_filter_bytes(std::int64_t in, std::int64_t out) {
+  return VideoConvFilters::kPoints * kTileSpan * whole_lanes(in) * whole_lanes(out) * kFloatBytes;
 }
 
 }  // namespace oasis::nn

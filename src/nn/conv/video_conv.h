@@ -14,26 +14,49 @@ struct VideoFrames {
   std::vector<at::Tensor> parts;
   std::int64_t context = 0;  ///< leading frames that are only read, and get no output frame
   bool upsample = false;     ///< convolve their nearest-neighbour x2 upsampling instead
+  /// With 2 or 4, Winograd F(`group`, 3) along time computes that many output frames together,
+  /// counted from the last. A frame's rounding then depends on the later frames of its group.
+  std::int64_t group = 1;
 };
 
 /// Whether `video_conv` supports the device and dtype of x: float32 on a CPU with AVX2.
 bool supports_video_conv(const at::Tensor& x);
 
+/// With false, `video_conv` ignores `VideoFrames::group` in the whole process. The default is true.
+void set_video_conv_temporal_winograd(bool enabled);
+
 /// A convolution that is 3x3 with zero padding in space and causal in time, by Winograd F(4x4,
-/// 3x3). Output frame t sees input frames t - K + 1 to t; those before the first are zero and cost
-/// nothing. Each input frame is transformed once for its K taps, which are summed before the
-/// inverse transform. Not differentiable. The result does not depend on the number of threads.
+/// 3x3). Output frame t sees input frames t - K + 1 to t; those before the first are zero. Not
+/// differentiable. The result depends neither on the number of threads nor on how a video is split
+/// between groups.
 ///
 /// weight `[O, C, K, 3, 3]`, bias `[O]`. `residual` is undefined or is added to the result, which
 /// is `[B, O, frames - context, H, W]` in channels_last_3d.
 ///
 /// Memory, all freed on return: `video_conv_filter_bytes`, and one block of transformed tiles per
 /// thread. Together the blocks take at most about 9/4 of the (upsampled) input or the result,
-/// whichever is larger.
+/// whichever is larger; 27/8 in groups of 4, and 9/2 in groups of 2.
 at::Tensor video_conv(const VideoFrames& input, const at::Tensor& weight, const at::Tensor& bias,
                       const at::Tensor& residual = {});
 
-/// Bytes of the transformed filters of one call: four times the weight.
-std::int64_t video_conv_filter_bytes(std::int64_t in, std::int64_t out, std::int64_t taps);
+/// `VideoFrames` without its values.
+struct VideoFramesLayout {
+  std::vector<std::int64_t> part_frames;
+  std::int64_t context = 0;
+  bool upsample = false;
+  std::int64_t group = 1;
+};
+
+VideoFramesLayout layout_of(const VideoFrames& input);
+
+/// The gradient of each part of `video_conv`'s input, given that of its result, with the same
+/// number of multiplications.
+std::vector<at::Tensor> video_conv_input_gradients(const at::Tensor& gradient,
+                                                   const VideoFramesLayout& input,
+                                                   const at::Tensor& weight);
+
+/// Bytes of the transformed filters of a call with 3 taps and whole groups: at most eight times the
+/// weight.
+std::int64_t video_conv_filter_bytes(std::int64_t in, std::int64_t out);
 
 }  // namespace oasis::nn

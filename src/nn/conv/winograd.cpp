@@ -81,6 +81,13 @@ using PairBits = LaneTypes<lane_count>::Bits;
       ((reinterpret_cast<PairBits>(from.odd) + 0x8000U) & 0xFFFF0000U);
 }
 
+/// Asks for what follows in each point's matrix. The hardware does not follow so many streams.
+template <int points, typename T>
+[[gnu::always_inline]] inline void prefetch_points(const T* first, std::int64_t stride) {
+#pragma GCC unroll 36
+  for (int i = 0; i < points; ++i) __builtin_prefetch(first + i * stride + 2 * lane_count);
+}
+
 // Both transforms copy their descriptions and are unrolled, so that the compiler keeps
 // strides and points in registers: a store of lanes may alias anything that it can reach.
 
@@ -102,6 +109,7 @@ OASIS_CLONES void inputs_of(const void* const* pixels, const TileRow row, T* to)
         to_points(d, columns_done[x]);
       }
       T* point = to + tile * row.channels + c;
+      if (row.prefetch && c % lane_count == 0) prefetch_points<points * points>(point, stride);
 #pragma GCC unroll 6
       for (int y = 0; y < points; ++y) {
         // What only the next tile sees is fetched from memory while this one is worked on.
@@ -130,6 +138,7 @@ OASIS_CLONES void outputs_of(const float* products, const TileRow row, const Pix
     const std::int64_t columns = std::min<std::int64_t>(side, to.columns - side * tile);
     for (std::int64_t c = 0; c < row.channels; c += width_of<V>) {
       const float* point = products + tile * row.channels + c;
+      if (row.prefetch && c % lane_count == 0) prefetch_points<points * points>(point, stride);
       V columns_done[points][side];
 #pragma GCC unroll 6
       for (int x = 0; x < points; ++x, point += stride) {

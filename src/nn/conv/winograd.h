@@ -148,6 +148,7 @@ struct TileRow {
   std::int64_t tiles = 0;
   std::int64_t channels = 0;
   std::int64_t matrix_rows = tiles;  ///< more, if other tiles share the matrices
+  bool prefetch = false;             ///< the matrices are larger than the L2 cache
   /// Values from a point's matrix `[tiles, channels]` to the next one's: a little more than it
   /// holds, or all points would want the same few lines of the cache.
   std::int64_t stride() const { return matrix_rows * channels + lane_count; }

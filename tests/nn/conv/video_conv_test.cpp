@@ -4,8 +4,12 @@
 #include <gtest/gtest.h>
 #include <torch/torch.h>
 
+#include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
+
+#include "nn/conv/video_conv_plan.h"
 
 namespace oasis::nn {
 namespace {
@@ -30,6 +34,20 @@ class VideoConv : public testing::Test {
     ASSERT_EQ(found.sizes(), expected.sizes());
     EXPECT_TRUE(found.is_contiguous(at::MemoryFormat::ChannelsLast3d));
     EXPECT_LT(((found - expected).abs().max() / expected.abs().max()).item<double>(), 1e-5);
+  }
+
+  /// The result with a residual, and the gradient of each part.
+  static void expect_both_passes(const VideoFrames& input, const at::Tensor& weight,
+                                 const at::Tensor& bias) {
+    VideoFrames leaves = input;
+    for (at::Tensor& part : leaves.parts) part = part.to(at::kDouble).requires_grad_();
+    const at::Tensor exact = reference(leaves, weight, bias);
+    const at::Tensor noise = torch::randn(exact.sizes());
+    expect_close(video_conv(input, weight, bias, noise), exact + noise);
+    const auto expected = torch::autograd::grad({exact}, leaves.parts, {noise.to(at::kDouble)});
+    const auto found = video_conv_input_gradients(noise, layout_of(input), weight);
+    ASSERT_EQ(found.size(), expected.size());
+    for (std::size_t i = 0; i < found.size(); ++i) expect_close(found[i], expected[i]);
   }
 };
 
@@ -80,12 +98,87 @@ TEST_F(VideoConv, GivesTheSameBitsForAnyNumberOfThreadsAndAnySplitInTime) {
   EXPECT_TRUE(at::equal(last, whole.narrow(2, 4, 1)));
 }
 
+TEST_F(VideoConv, GroupsAndInputGradientsMatchTheDefinition) {
+  const at::Tensor weight = torch::randn({5, 16, 3, 3, 3}), bias = torch::randn({5});
+  for (const std::int64_t group : {1, 2, 4}) {
+    for (const std::int64_t context : {0, 1, 2, 3}) {
+      for (const std::int64_t frames : {1, 4, 11}) {
+        SCOPED_TRACE(testing::Message() << context << " + " << frames << " frames by " << group);
+        const at::Tensor clip = torch::randn({2, 16, context + frames, 3, 5});
+        expect_both_passes({clip.split(3, 2), context, false, group}, weight, bias);
+      }
+    }
+  }
+}
+
+TEST_F(VideoConv, GroupsAndInputGradientsHandlePartialStripsPanelsAndBlocks) {
+  struct Case {
+    std::int64_t in, out, height, width;
+    bool upsample;
+  };
+  for (const Case& with : {Case{100, 50, 2, 31, false}, Case{3, 5, 37, 54, false},
+                           Case{16, 3, 3, 5, true}, Case{3, 112, 1, 1, false}}) {
+    SCOPED_TRACE(testing::Message() << with.in << " to " << with.out << " channels");
+    const auto layout = at::MemoryFormat::ChannelsLast3d;
+    const at::Tensor weight = torch::randn({with.out, with.in, 3, 3, 3}).contiguous(layout);
+    const at::Tensor clip = torch::randn({1, with.in, 5, with.height, with.width});
+    expect_both_passes({{clip.contiguous(layout)}, 1, with.upsample, 4}, weight,
+                       torch::randn({with.out}));
+  }
+}
+
+TEST_F(VideoConv, GroupsGiveTheSameBitsForAnyNumberOfThreadsAndAnySplitBetweenThem) {
+  const at::Tensor weight = torch::randn({64, 112, 3, 3, 3}), bias = torch::randn({64});
+  const at::Tensor clip = torch::randn({1, 112, 9, 9, 14});
+  const int threads = at::get_num_threads();
+  for (const std::int64_t group : {2, 4}) {
+    const VideoFrames input{{clip}, 0, false, group};
+    at::set_num_threads(1);
+    const at::Tensor whole = video_conv(input, weight, bias);
+    const at::Tensor gradient = video_conv_input_gradients(whole, layout_of(input), weight).front();
+    at::set_num_threads(5);
+    const at::Tensor first = video_conv({{clip.narrow(2, 0, 1)}, 0, false, group}, weight, bias);
+    const at::Tensor rest = video_conv({{clip}, 1, false, group}, weight, bias);
+    const at::Tensor last = video_conv({{clip.narrow(2, 3, 6)}, 2, false, group}, weight, bias);
+    EXPECT_TRUE(at::equal(at::cat({first, rest}, 2), whole));
+    EXPECT_TRUE(at::equal(last, whole.narrow(2, 5, 4)));
+    EXPECT_TRUE(
+        at::equal(video_conv_input_gradients(whole, layout_of(input), weight)[0], gradient));
+  }
+  at::set_num_threads(threads);
+}
+
+TEST_F(VideoConv, IgnoresGroupsWithoutTemporalWinograd) {
+  const at::Tensor weight = torch::randn({16, 16, 3, 3, 3}), bias = torch::randn({16});
+  const VideoFrames grouped{{torch::randn({1, 16, 4, 4, 4})}, 0, false, 4};
+  const at::Tensor direct = video_conv({grouped.parts}, weight, bias);
+  set_video_conv_temporal_winograd(false);
+  EXPECT_TRUE(at::equal(video_conv(grouped, weight, bias), direct));
+  set_video_conv_temporal_winograd(true);
+  EXPECT_FALSE(at::equal(video_conv(grouped, weight, bias), direct));
+}
+
+TEST(VideoConvPlan, GroupsSaveConvolutionsInBothPasses) {
+  const auto convolutions = [](const VideoConvPlan& plan) {
+    std::int64_t count = 0;
+    for (const VideoConvPlan::Product& product : plan.products) count += product.count;
+    return count;
+  };
+  for (const auto& [group, expected] : {std::pair{1, 24}, {2, 16}, {4, 12}}) {
+    const VideoConvPlan plan = causal_conv_plan(10, 2, 3, group);
+    EXPECT_EQ(convolutions(plan), expected);
+    EXPECT_EQ(convolutions(transposed_plan(plan)), expected);
+  }
+  EXPECT_EQ(convolutions(causal_conv_plan(5, 0, 3, 4)), 1 + 6);  // frame 0 sees one tap
+}
+
 TEST_F(VideoConv, RejectsShapesThatDoNotMatch) {
   const at::Tensor weight = torch::randn({16, 16, 3, 3, 3}), bias = torch::randn({16});
   const at::Tensor clip = torch::randn({1, 16, 2, 8, 8}), narrow = clip.narrow(4, 0, 4);
   EXPECT_THROW(video_conv({{narrow, clip}, 2}, weight, bias), c10::Error);
   EXPECT_THROW(video_conv({{clip}, 2}, weight, bias), c10::Error);
   EXPECT_THROW(video_conv({{clip}}, weight, bias, narrow), c10::Error);
+  EXPECT_THROW(video_conv_input_gradients(clip, {{3}}, weight), c10::Error);
 }
 
 }  // namespace

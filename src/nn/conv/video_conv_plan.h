@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+namespace oasis::nn {
+
+/// A convolution along time as 2-D convolutions of planes. A plane is a frame or, with Winograd's
+/// algorithm, a weighted sum of frames.
+struct VideoConvPlan {
+  struct Term {
+    std::int64_t index;
+    float factor;
+  };
+  using Sum = std::vector<Term>;
+
+  /// The convolution of `count` consecutive input planes with one filter.
+  struct Product {
+    std::int64_t filter;
+    std::int64_t input, output;  ///< the first input plane and the first product plane
+    std::int64_t count;
+    bool accumulate;  ///< an earlier product has written these planes
+  };
+
+  std::vector<Sum> inputs;   ///< each input plane, from input frames
+  std::vector<Sum> filters;  ///< each 2-D filter, from the weight's taps along time
+  std::vector<Product> products;
+  std::vector<Sum> outputs;  ///< each output frame, from product planes
+  std::int64_t input_frames = 0;
+  std::int64_t product_planes = 0;
+};
+
+/// The causal convolution of `frames` frames, of which the first `context` get no output. With 3
+/// taps and a `group` of 2 or 4, each group of output frames takes `group` + 2 convolutions by
+/// Winograd F(`group`, 3). Groups are counted from the last frame; the frames before the first
+/// whole group take one convolution per tap that sees a frame.
+VideoConvPlan causal_conv_plan(std::int64_t frames, std::int64_t context, std::int64_t taps,
+                               std::int64_t group);
+
+/// The adjoint: from gradients of the output frames to those of the input frames, with the same
+/// number of convolutions.
+VideoConvPlan transposed_plan(const VideoConvPlan& plan);
+
+}  // namespace oasis::nn
