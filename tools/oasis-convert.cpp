@@ -41,6 +41,7 @@ constexpr const char* kConvertExamples = R"(Examples:
   oasis-convert realesrgan RealESRGAN_x4plus.pth realesrgan-x4plus
   oasis-convert flashvsr FlashVSR_plus/turbo flashvsr-plus-turbo
   oasis-convert export --to diffusers --model oasis-wan --out transformer
+  oasis-convert import --model oasis-wan --dit fine-tuned oasis-tuned
   oasis-convert merge --model oasis-wan --lora dit_lora.safetensors oasis-merged
   oasis-convert student --model runs/stage2/model models/oasis-light
   oasis-convert average runs/seed1/model runs/seed2/model --out my-mean
@@ -157,9 +158,9 @@ void add_export(CLI::App& command, convert::ExportOptions& options) {
       ->check(CLI::IsMember({"diffusers", "official"}));
   add_model_option(command, options.model)->required();
   command
-      .add_option(
-          "--out", options.out,
-          "Output file (NAME.safetensors), or a folder to create, which also gets a config.json")
+      .add_option("--out", options.out,
+                  "Output file (NAME.safetensors), or a folder to create, which also gets a "
+                  "config.json, the head map and, in oasis/, the rest of the model")
       ->option_text("PATH")
       ->required();
   command
@@ -171,6 +172,21 @@ void add_export(CLI::App& command, convert::ExportOptions& options) {
       "--lora", options.lora,
       "Export only the LoRA adapter, for diffusers' load_lora_weights on the base model. Without "
       "this option, an output folder gets the merged weights and the adapter in lora/");
+}
+
+void add_import(CLI::App& command, convert::ImportOptions& options) {
+  add_model_option(command, options.model)
+      ->description(
+          "Model that supplies the projector, head map and decoder: a name, a model folder, or "
+          "the folder oasis/ of its export")
+      ->required();
+  command
+      .add_option("--dit", options.dit,
+                  "DiT weights with diffusers' or the official names: safetensors file, index or "
+                  "folder. Merge any LoRA into them first")
+      ->option_text("PATH")
+      ->required();
+  add_out(command, options.out);
 }
 
 void add_merge(CLI::App& command, convert::MergeOptions& options) {
@@ -238,6 +254,7 @@ int run(int argc, char** argv) {
   convert::InitOptions init;
   convert::WanOptions wan;
   convert::ExportOptions exported;
+  convert::ImportOptions imported;
   convert::MergeOptions merge;
   convert::StudentOptions student;
   convert::PackOptions pack;
@@ -272,6 +289,8 @@ int run(int argc, char** argv) {
       *app.add_subcommand(
           "export", "Export a model's transformer or per-frame network for use in other programs"),
       exported);
+  add_import(*app.add_subcommand("import", "Copy a model with a DiT that was fine-tuned elsewhere"),
+             imported);
   add_merge(*app.add_subcommand("merge", "Merge a LoRA into a model's transformer"), merge);
   add_student(*app.add_subcommand("student", "Copy a model with a new, untrained light decoder"),
               student);
@@ -308,6 +327,7 @@ int run(int argc, char** argv) {
   }
   if (command == "flashvsr") flashvsr::convert_flashvsr(source, out, flashvsr);
   if (command == "export") convert::export_weights(exported);
+  if (command == "import") convert::import_dit(imported);
   if (command == "merge") convert::merge(merge);
   if (command == "student") convert::replace_decoder(student);
   if (command == "average") convert::average(trained, out);

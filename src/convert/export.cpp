@@ -1,11 +1,14 @@
 #include "convert/export.h"
 
+#include <ATen/ATen.h>
 #include <fmt/format.h>
 
 #include <nlohmann/json.hpp>
 #include <optional>
 
 #include "checkpoint/safetensors.h"
+#include "checkpoint/strict_json.h"
+#include "convert/model_folders.h"
 #include "core/files/staged_folder.h"
 #include "core/files/write_file.h"
 #include "model/oasis/model_description.h"
@@ -70,12 +73,41 @@ checkpoint::WriteOptions writing_of(const ExportOptions& options) {
   return writing;
 }
 
-/// Other programs ignore the file, so the user has to know. `folder` is empty for a single file.
+/// Other programs ignore the file, so the user has to know.
 void export_head_map(const nn::HeadMap& map, const fs::path& folder) {
-  if (!folder.empty()) nn::write_head_map(folder / "head_map.yaml", map);
-  log::warn("the DiT's output depends on its head map, {}",
-            folder.empty() ? "which a single file does not hold; export to a folder to keep it"
-                           : "which is in head_map.yaml; other programs do not apply it");
+  nn::write_head_map(folder / "head_map.yaml", map);
+  log::warn(
+      "the DiT's output depends on its head map, which is in head_map.yaml; in diffusers, apply "
+      "it with oasis_vsr.diffusers.apply_head_map (docs/python.md)");
+}
+
+/// The prompt is padded with zeros to its full length, as Wan's pipelines do.
+checkpoint::StateDict conditioning_of(const fs::path& folder,
+                                      const model::ModelDescription& about) {
+  const at::Tensor prompt = at::zeros({1, about.dit.text_len, about.dit.text_dim}, at::kFloat);
+  if (about.prompt != "zeros") {
+    const auto file = folder / "empty_prompt.safetensors";
+    const at::Tensor rows = checkpoint::read_safetensors(file).tensor("context");
+    if (rows.dim() != 2 || rows.size(0) > prompt.size(1) || rows.size(1) != prompt.size(2)) {
+      throw checkpoint::unreadable(file, "expected a tensor 'context' of at most {} rows of {}",
+                                   prompt.size(1), prompt.size(2));
+    }
+    prompt[0].narrow(0, 0, rows.size(0)).copy_(rows);
+  }
+  return {{"encoder_hidden_states", prompt},
+          {"timestep", at::full({1}, about.timestep, at::kFloat)},
+          {"sigma", at::full({1}, about.sigma, at::kFloat)}};
+}
+
+void export_parts(const ExportOptions& options, const model::ModelDescription& about,
+                  const fs::path& folder) {
+  fs::create_directory(folder);
+  copy_all_but_dit(options.model, folder, /*raw=*/options.weights == "raw");
+  checkpoint::write_safetensors(folder / kExportedConditioning,
+                                conditioning_of(options.model, about));
+  model::write_model_description(folder, about);
+  log::info("{}: projector, decoder, prompt, timestep and sigma",
+            (options.out / kExportedParts).string());
 }
 
 /// The folder has the names of BasicSR's .pth files, which other programs look for.
@@ -135,7 +167,14 @@ void export_weights(const ExportOptions& options) {
     }
     log::info("{}: {} tensors of {} with {} names", options.out.string(), tensors.size(),
               source.string(), options.to);
-    if (about.head_map) export_head_map(*about.head_map, folder ? folder->path() : fs::path());
+    if (folder) {
+      export_parts(options, about, folder->path() / kExportedParts);
+      if (about.head_map) export_head_map(*about.head_map, folder->path());
+    } else {
+      log::warn("a single file holds only the DiT; export to a folder to keep {}",
+                about.head_map ? "its head map, on which its output depends, and the projector"
+                               : "the projector");
+    }
   }
   if (has_adapter && (options.lora || folder)) {
     const auto naming = diffusers ? model::DitNaming::diffusers : model::DitNaming::official;

@@ -5,6 +5,12 @@
 
 namespace oasis::convert {
 
+/// The subfolder of an export with the rest of the model: a model folder without the transformer.
+/// Other programs expect a single safetensors file at the top.
+inline constexpr const char* kExportedParts = "oasis";
+/// In that subfolder: `encoder_hidden_states` and `timestep` as diffusers takes them, and `sigma`.
+inline constexpr const char* kExportedConditioning = "conditioning.safetensors";
+
 struct ExportOptions {
   std::filesystem::path model;
   std::filesystem::path out;     ///< a file (name.safetensors), or a folder, with a config.json
@@ -14,9 +20,9 @@ struct ExportOptions {
   bool lora = false;             ///< only the low-rank adapter that training has left
 };
 
-/// The transformer of a model folder as other programs read it; a folder gets its adapter too,
-/// where there is one. Of a network that sees single frames the file that its published program
-/// reads. `oasis::Error` (usage) if `out` is there already.
+/// The transformer of a model folder as other programs read it; a folder gets its adapter, its head
+/// map and `kExportedParts` too. Of a network that sees single frames the file that its published
+/// program reads. `oasis::Error` (usage) if `out` is there already.
 void export_weights(const ExportOptions& options);
 
 }  // namespace oasis::convert

@@ -188,6 +188,17 @@ void pack(const PackOptions& options) {
   log::info("{}: {} in {}", options.out.string(), about.name, about.precision);
 }
 
+void copy_all_but_dit(const fs::path& from, const fs::path& to, bool raw) {
+  for (const std::string part : {"projector", "decoder"}) {
+    const fs::path plain = model::raw_weights_file(from, part);
+    checkpoint::write_safetensors(
+        model::raw_weights_file(to, part),
+        checkpoint::load_safetensors(raw ? plain : model::weights_file(from, part)),
+        checkpoint::read_safetensors(plain).metadata());
+  }
+  model::copy_fixed_weights(from, to);
+}
+
 void update_hashes(const fs::path& folder) {
   const model::ModelCard card = model::ModelFolder(folder).card;
   if (card.network.empty()) {

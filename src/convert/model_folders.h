@@ -59,6 +59,10 @@ struct PackOptions {
 /// A trained model without what only training needs: raw weights, adapters, the encoder.
 void pack(const PackOptions& options);
 
+/// Copies the projector, the decoder, the encoder and the prompt into the existing folder `to`.
+/// Of projector and decoder it takes the weights in use, or the `raw` ones, under plain names.
+void copy_all_but_dit(const std::filesystem::path& from, const std::filesystem::path& to, bool raw);
+
 /// Puts the hashes of a model folder's files as they are into its model.yaml.
 void update_hashes(const std::filesystem::path& folder);
 

@@ -15,6 +15,7 @@
 #include "checkpoint/strict_json.h"
 #include "checkpoint/weights_file.h"
 #include "convert/credit.h"
+#include "convert/model_folders.h"
 #include "core/files/staged_folder.h"
 #include "model/decoders/taehv_net.h"
 #include "model/oasis/network.h"
@@ -285,6 +286,28 @@ void from_wan(WanOptions options) {
   folder.finish();
   warn_of_licence(options.out, about);
   log::info("{}: done; train it before use (the projector is random)", options.out.string());
+}
+
+void import_dit(const ImportOptions& options) {
+  const at::NoGradGuard no_grad;
+  model::ModelDescription about = model::read_model_description(options.model);
+  model::check_files(options.model, about);
+  const fs::path path = transformer_path(options.dit);
+  const StateDict tensors = model::to_official_dit(
+      checkpoint::ScaledWeights(open_source("DiT", path).tensors, path).values());
+  checkpoint::require_fit(model::dit_targets(about.dit), tensors, path);
+  if (const auto heads = heads_beside(path); heads && *heads != about.dit.num_heads) {
+    throw unreadable(path, "its config.json has {} attention heads, but {} has {}", *heads,
+                     options.model.string(), about.dit.num_heads);
+  }
+  StagedFolder folder(options.out);
+  write_weights(folder.path() / "dit.safetensors", tensors, {});
+  copy_all_but_dit(options.model, folder.path(), /*raw=*/false);
+  about.precision = precision_name(stored_precision(tensors, {}));
+  about.provenance += "; DiT imported from another program";
+  model::write_model_description(folder.path(), about);
+  folder.finish();
+  log::info("{}: {} with the DiT of {}", options.out.string(), about.name, path.string());
 }
 
 }  // namespace oasis::convert

@@ -29,4 +29,15 @@ struct WanOptions {
 /// untrained. `oasis::Error` names what does not fit; the folder appears only when it is complete.
 void from_wan(WanOptions options);
 
+struct ImportOptions {
+  std::filesystem::path model;  ///< a model folder, or the `kExportedParts` of its export
+  std::filesystem::path dit;    ///< as in `WanOptions`
+  std::filesystem::path out;
+};
+
+/// Writes the model folder `out`: `model` with another transformer of the same shape, such as one
+/// that was fine-tuned in diffusers. The old one's EMA and adapter are left behind. `oasis::Error`
+/// names what does not fit.
+void import_dit(const ImportOptions& options);
+
 }  // namespace oasis::convert
