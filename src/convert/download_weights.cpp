@@ -10,8 +10,7 @@
 
 namespace oasis::convert {
 
-void download_weights(const std::vector<std::string>& names) {
-  if (names.empty()) log::info("there is nothing to download");
+std::vector<std::filesystem::path> install_weights(const std::vector<std::string>& names) {
   catalogue::FetchOptions options;
   options.converters["clip_iqa"] = [](const auto& archive, const auto& folder, const auto&) {
     std::filesystem::create_directory(folder);
@@ -21,7 +20,15 @@ void download_weights(const std::vector<std::string>& names) {
   std::vector<const catalogue::Entry*> entries;
   entries.reserve(names.size());
   for (const std::string& name : names) entries.push_back(&known.at(name));
-  for (const auto* entry : entries) fmt::print("{}\n", catalogue::ensure(*entry, options).string());
+  std::vector<std::filesystem::path> folders;
+  folders.reserve(entries.size());
+  for (const auto* entry : entries) folders.push_back(catalogue::ensure(*entry, options));
+  return folders;
+}
+
+void download_weights(const std::vector<std::string>& names) {
+  if (names.empty()) log::info("there is nothing to download");
+  for (const auto& folder : install_weights(names)) fmt::print("{}\n", folder.string());
 }
 
 }  // namespace oasis::convert

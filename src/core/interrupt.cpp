@@ -1,5 +1,6 @@
 #include "core/interrupt.h"
 
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/interrupt_scope.h"
 #include "oasis/core/error.h"
 
 namespace oasis {
@@ -44,7 +46,35 @@ volatile std::sig_atomic_t save_request = 0;
 
 void remember_save(int) { save_request = 1; }
 
+struct sigaction host_action {};  // what an `InterruptScope` has replaced
+
+void pass_on_to_host(int signal, siginfo_t* details, void* context) {
+  arrived = signal;
+  if ((host_action.sa_flags & SA_SIGINFO) != 0) {
+    host_action.sa_sigaction(signal, details, context);
+  } else {
+    host_action.sa_handler(signal);
+  }
+}
+
 }  // namespace
+
+InterruptScope::InterruptScope() {
+  struct sigaction action {};
+  if (::syscall(SYS_gettid) != ::getpid() || ::sigaction(SIGINT, nullptr, &action) != 0) return;
+  const bool handled = action.sa_handler != SIG_DFL && action.sa_handler != SIG_IGN;
+  if (!handled || action.sa_sigaction == pass_on_to_host) return;
+  host_action = action;
+  action.sa_sigaction = pass_on_to_host;
+  action.sa_flags |= SA_SIGINFO;
+  installed_ = ::sigaction(SIGINT, &action, nullptr) == 0;
+}
+
+InterruptScope::~InterruptScope() {
+  if (!installed_) return;
+  ::sigaction(SIGINT, &host_action, nullptr);
+  arrived = 0;
+}
 
 void install_save_handler() { std::signal(SIGUSR1, remember_save); }
 

@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <vector>
 
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -24,18 +25,34 @@ int fail(ExitCode code, const std::string& message) {
   return static_cast<int>(code);
 }
 
-/// `share/oasis` of the installation whose LibTorch this process has loaded, or an empty path. A
-/// user's program lies elsewhere, but links that copy.
-std::filesystem::path installed_data() {
-  std::filesystem::path folder;
-  const auto visit = [](dl_phdr_info* library, std::size_t /*size*/, void* result) {
-    if (!std::string_view(library->dlpi_name).ends_with("/lib/oasis/libc10.so")) return 0;
-    *static_cast<std::filesystem::path*>(result) =
-        std::filesystem::path(library->dlpi_name).parent_path() / "../../share/oasis";
+/// The folder of the loaded shared library whose path ends in `ending`, or an empty path.
+std::filesystem::path library_folder(std::string_view ending) {
+  struct Search {
+    std::string_view ending;
+    std::filesystem::path folder;
+  } search{ending, {}};
+  const auto visit = [](dl_phdr_info* library, std::size_t /*size*/, void* data) {
+    Search& wanted = *static_cast<Search*>(data);
+    if (!std::string_view(library->dlpi_name).ends_with(wanted.ending)) return 0;
+    wanted.folder = std::filesystem::path(library->dlpi_name).parent_path();
     return 1;
   };
-  dl_iterate_phdr(visit, &folder);
-  return folder;
+  dl_iterate_phdr(visit, &search);
+  return search.folder;
+}
+
+/// Where shipped files may lie, in the order of preference.
+std::vector<std::filesystem::path> shipped_folders() {
+  const auto package = library_folder("/oasis_vsr/lib/liboasis_vsr.so");
+  if (!package.empty()) return {package / "../share"};  // the program is Python
+  std::error_code error;
+  const auto folder = std::filesystem::read_symlink("/proc/self/exe", error).parent_path();
+  if (error) return {};
+  std::vector folders = {folder / "../..", folder / "../share/oasis"};
+  // A user's program lies elsewhere, but links an installation's LibTorch.
+  const auto libtorch = library_folder("/lib/oasis/libc10.so");
+  if (!libtorch.empty()) folders.push_back(libtorch / "../../share/oasis");
+  return folders;
 }
 
 }  // namespace
@@ -69,11 +86,7 @@ int run_program(const std::function<int()>& body, const char* memory_hint) {
 
 std::filesystem::path shipped_path(const std::filesystem::path& name) {
   std::error_code error;
-  const auto program = std::filesystem::read_symlink("/proc/self/exe", error);
-  if (error) return {};
-  const auto folder = program.parent_path();
-  for (const auto& place : {folder / "../..", folder / "../share/oasis", installed_data()}) {
-    if (place.empty()) continue;
+  for (const auto& place : shipped_folders()) {
     const auto path = (place / name).lexically_normal();
     if (std::filesystem::exists(path, error)) return path;
   }

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/clock.h"
+#include "core/work_step.h"
 #include "degrade/blur.h"
 #include "degrade/operator_names.h"
 #include "degrade/read_options.h"
@@ -112,6 +113,7 @@ class Run {
     }
     if (operators.empty()) return;
     for (std::size_t index = 0; index < frames.size(); ++index) {
+      work_step();
       frames[index] = to_float(frames[index]);
       for (std::size_t i = 0; i < operators.size(); ++i) {
         frames[index] = timed(instances[i], [&] { return operators[i](frames[index], index); });

@@ -27,13 +27,16 @@ class LatentStatistics {
 
   /// `[B, z_dim, n, h, w]` as the VAE has it -> as the DiT sees it.
   at::Tensor normalised(const at::Tensor& latent) const {
-    return mean_.defined() ? (latent.to(at::kFloat) - mean_) * std_.reciprocal() : latent;
+    if (!mean_.defined()) return latent;
+    const c10::Device device = latent.device();  // Python can move a loaded network
+    return (latent.to(at::kFloat) - mean_.to(device)) * std_.to(device).reciprocal();
   }
 
   /// The way back, in the dtype of the latent.
   at::Tensor denormalised(const at::Tensor& latent) const {
     if (!mean_.defined()) return latent;
-    return (latent.to(at::kFloat) * std_ + mean_).to(latent.scalar_type());
+    const c10::Device device = latent.device();
+    return (latent.to(at::kFloat) * std_.to(device) + mean_.to(device)).to(latent.scalar_type());
   }
 
  private:

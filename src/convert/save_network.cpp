@@ -1,0 +1,51 @@
+#include "convert/save_network.h"
+
+#include <ATen/ATen.h>
+
+#include <map>
+#include <string>
+
+#include "checkpoint/safetensors.h"
+#include "core/files/staged_folder.h"
+#include "model/oasis/network.h"
+#include "oasis/core/device.h"
+#include "oasis/core/log.h"
+
+namespace oasis::convert {
+
+void save_network(const model::Network& network, const std::filesystem::path& source,
+                  const std::filesystem::path& out) {
+  const at::NoGradGuard no_grad;
+  StagedFolder folder(out);
+  std::map<std::string, checkpoint::StateDict> parts;
+  for (const auto& [name, tensor] : network.parameters()) {
+    const std::size_t dot = name.find('.');
+    parts[name.substr(0, dot)].emplace(name.substr(dot + 1), tensor);
+  }
+  for (const auto& [part, tensors] : parts) {
+    // The projector's metadata says whether it has been fitted.
+    const auto original = model::raw_weights_file(source, part);
+    checkpoint::write_safetensors(model::raw_weights_file(folder.path(), part), tensors,
+                                  std::filesystem::exists(original)
+                                      ? checkpoint::read_safetensors(original).metadata()
+                                      : checkpoint::SafetensorsMetadata{{"format", "pt"}});
+  }
+
+  // Training may have removed `source` since, and the weights must not be lost over that.
+  model::ModelDescription about = network.about;
+  model::copy_fixed_weights(source, folder.path());
+  if (about.prompt != "zeros") {
+    checkpoint::write_safetensors(folder.path() / "empty_prompt.safetensors",
+                                  {{"context", network.prompt}});
+  }
+  const char* const encoder = "vae_encoder.safetensors";
+  if (about.files.contains(encoder) && !std::filesystem::exists(folder.path() / encoder)) {
+    log::warn("{}: not found, so {} has no VAE encoder", (source / encoder).string(), out.string());
+  }
+  about.precision = precision_name(parts.at("dit").begin()->second.scalar_type());
+  about.provenance += "; loaded and saved again by a user's program";
+  model::write_model_description(folder.path(), about);
+  folder.finish();
+}
+
+}  // namespace oasis::convert
