@@ -9,7 +9,7 @@ from pathlib import Path
 
 from manual import ROOT, Page, pages
 
-CITING_FOLDERS = ["src", "include", "kernels", "tools", "scripts", "configs", "examples", "cmake"]
+CITING_FOLDERS = ["src", "include", "kernels", "tools", "scripts", "configs", "examples", "cmake", "python"]
 
 # A key is read as `node.number("key"...)` or through a helper, as `read(node, "key"...)`.
 KEY_READ = re.compile(

@@ -20,7 +20,7 @@ from pathlib import Path
 import miniatures
 from manual import Page, pages
 
-OTHER_LANGUAGES = {"cmake", "cpp", "json", "text", "yaml"}
+OTHER_LANGUAGES = {"cmake", "cpp", "json", "python", "text", "yaml"}  # tests/python runs Python
 
 
 def dvd_is_1080p(folder: Path) -> bool:

@@ -21,6 +21,22 @@ class Suites(MachineTest):
         self.assertIn("CUDA build is not tested", self.script("test", OASIS_TEST_CUDA="OFF").stdout)
         self.assertEqual(self.suites(), ["--test-dir build"])
 
+    def test_torch_for_python_is_installed_once_unless_left_out(self) -> None:
+        self.assertIn("Python package is not tested", self.script("test", OASIS_TEST_CUDA="OFF", OASIS_TEST_PYTHON="OFF").stdout)
+        self.assertEqual(self.calls("install"), [])
+        self.script("test", 1, OASIS_TEST_CUDA="OFF", FAKE_UNREACHABLE="pytest")
+        self.script("test", OASIS_TEST_CUDA="OFF")
+        self.assertLess({"torch", "pytest", "nvidia-cudnn-cu13"}, set(self.calls("install")))
+        self.script("test", OASIS_TEST_CUDA="OFF")
+        self.assertEqual(self.calls("install"), [])
+
+    def test_torch_for_python_shares_the_cuda_tree_of_an_earlier_setup(self) -> None:
+        self.cache_tree("cuda")
+        self.script("test")
+        self.assertEqual([name for name in self.calls("install") if name.startswith(("torch", "nvidia"))], ["torch"])
+        (shared,) = self.deps.glob("python-*/nvidia")
+        self.assertEqual(shared.resolve(), self.deps / "libtorch-2.11.0-cuda/nvidia")
+
     def test_with_a_gpu_there_is_one_build(self) -> None:
         self.cache_tree("cuda")
         self.install_driver("580.65.06")

@@ -1,0 +1,42 @@
+# The operators of the Python package. They use LibTorch only, so no Python is needed to compile them.
+# The package is assembled in build/python/oasis_vsr, as pip installs it.
+set(package ${CMAKE_CURRENT_BINARY_DIR}/oasis_vsr)
+
+file(GLOB sources CONFIGURE_DEPENDS csrc/*.cpp)
+add_library(oasis_python MODULE ${sources})
+oasis_compile_library(oasis_python)
+target_link_libraries(oasis_python PRIVATE oasis_eval oasis_jobs oasis_convert oasis_degrade)
+target_precompile_headers(oasis_python REUSE_FROM oasis_precompiled)
+target_compile_options(oasis_python PRIVATE $<$<CONFIG:Release>:-O1>)
+# Hidden symbols cannot clash with those of other packages.
+target_link_options(oasis_python PRIVATE LINKER:--exclude-libs,ALL LINKER:--no-undefined)
+# torch's libraries are loaded before this one. The RPATH finds the others, and has no empty entries (oasis_program).
+set_target_properties(oasis_python PROPERTIES OUTPUT_NAME oasis_vsr LIBRARY_OUTPUT_DIRECTORY ${package}/lib
+                      BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH_USE_LINK_PATH ON INSTALL_RPATH "${CMAKE_BUILD_RPATH}")
+
+file(READ ${torch_root}/include/torch/headeronly/version.h header)
+string(REGEX MATCH "\"([0-9]+\\.[0-9]+\\.[0-9]+)" quoted "${header}")
+set(cuda false)
+if(OASIS_WITH_CUDA)
+  set(cuda true)
+endif()
+file(CONFIGURE OUTPUT ${package}/lib/build.json
+     CONTENT "{\"version\": \"${PROJECT_VERSION}\", \"torch\": \"${CMAKE_MATCH_1}\", \"cuda\": ${cuda}}\n")
+
+file(GLOB modules CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/oasis_vsr oasis_vsr/*.py)
+foreach(module ${modules})
+  file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR}/oasis_vsr/${module} ${package}/${module} SYMBOLIC)
+endforeach()
+file(MAKE_DIRECTORY ${package}/share)
+foreach(folder configs models)
+  file(CREATE_LINK ${PROJECT_SOURCE_DIR}/${folder} ${package}/share/${folder} SYMBOLIC)
+endforeach()
+
+if(pip_build)
+  install(TARGETS oasis_python DESTINATION oasis_vsr/lib COMPONENT python)
+  install(FILES ${package}/lib/build.json DESTINATION oasis_vsr/lib COMPONENT python)
+  install(DIRECTORY ../configs DESTINATION oasis_vsr/share COMPONENT python)
+  # By name: a checkout's models/ also holds the user's own.
+  install(DIRECTORY ../models/oasis-student ../models/oasis-tiny DESTINATION oasis_vsr/share/models COMPONENT python)
+  install(FILES ../models/catalogue.yaml DESTINATION oasis_vsr/share/models COMPONENT python)
+endif()

@@ -1,0 +1,35 @@
+#include "arguments.h"
+
+#include <ATen/ATen.h>
+
+#include "core/cuda_runtime.h"
+
+namespace oasis::python {
+
+void check_device(const char* name, c10::Device device) {
+  TORCH_CHECK_VALUE(device.is_cpu() || device.is_cuda(), name, " must be on the CPU or a CUDA GPU",
+                    ", not on ", device);
+  TORCH_CHECK_VALUE(device.is_cpu() || built_with_cuda(), name, " is on ", device,
+                    ", but oasis-vsr was built for the CPU: reinstall it with OASIS_WITH_CUDA=ON");
+}
+
+void check_clip(const char* name, const at::Tensor& clip) {
+  TORCH_CHECK_VALUE(clip.dim() == 4 && clip.size(1) == 3 && clip.numel() > 0, name,
+                    " must have the shape [frames, 3, H, W] and not be empty, but has ",
+                    clip.sizes());
+  TORCH_CHECK_TYPE(clip.is_floating_point() || clip.scalar_type() == at::kByte, name,
+                   " must be uint8 or floating point, not ", clip.scalar_type());
+  check_device(name, clip.device());
+}
+
+at::Tensor unit_range_on_cpu(const at::Tensor& frames) {
+  const at::Tensor values = frames.detach().cpu().to(at::kFloat).contiguous();
+  return frames.scalar_type() == at::kByte ? values / 255.0 : values.clamp(0, 1);
+}
+
+at::Tensor converted_like(const at::Tensor& frames, const at::Tensor& like) {
+  const at::Tensor values = like.scalar_type() == at::kByte ? (frames * 255.0).round() : frames;
+  return values.to(like.device(), like.scalar_type()).contiguous();
+}
+
+}  // namespace oasis::python

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <ATen/Context.h>
+#include <c10/core/impl/LocalDispatchKeySet.h>
+
+#include <vector>
+
+#include "core/interrupt_scope.h"
+
+namespace oasis::python {
+
+/// One call from Python: it stops on Ctrl-C, and autocast does not change its precisions.
+class CallScope {
+ private:
+  InterruptScope interrupt_;
+  c10::impl::ExcludeDispatchKeyGuard no_autocast_{c10::autocast_dispatch_keyset};
+};
+
+/// Turns TF32 off for the process, as the programs do for fp32, and restores the user's settings.
+class FullFloat32 {
+ public:
+  explicit FullFloat32(bool needed) {
+    for (const auto op : {at::Float32Op::CONV, at::Float32Op::MATMUL}) {
+      if (!needed || at::globalContext().float32Precision(kCuda, op) != Precision::TF32) continue;
+      at::globalContext().setFloat32Precision(kCuda, op, Precision::IEEE);
+      changed_.push_back(op);
+    }
+  }
+  FullFloat32(const FullFloat32&) = delete;
+  FullFloat32& operator=(const FullFloat32&) = delete;
+  ~FullFloat32() {
+    for (const auto op : changed_) {
+      at::globalContext().setFloat32Precision(kCuda, op, Precision::TF32);
+    }
+  }
+
+ private:
+  using Precision = at::Float32Precision;
+  static constexpr at::Float32Backend kCuda = at::Float32Backend::CUDA;
+
+  std::vector<at::Float32Op> changed_;
+};
+
+}  // namespace oasis::python

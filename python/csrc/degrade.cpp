@@ -1,0 +1,44 @@
+// oasis::degrade.
+#include <ATen/ATen.h>
+#include <torch/library.h>
+
+#include <filesystem>
+#include <string>
+
+#include "arguments.h"
+#include "call_scope.h"
+#include "config/shipped_config.h"
+#include "degrade/options.h"
+#include "oasis/degrade/pipeline.h"
+
+namespace oasis::python {
+namespace {
+
+degrade::Pipeline find_pipeline(const std::string& name) {
+  if (std::filesystem::is_regular_file(name)) return degrade::Pipeline::from_file(name);
+  const auto shipped = config::find_shipped_config("degrade/" + name);
+  TORCH_CHECK_VALUE(!shipped.empty(), "pipeline must be stage1, stage2, realbasicvsr, light or a ",
+                    "YAML file, but is '", name, "'");
+  return degrade::Pipeline::from_file(shipped);
+}
+
+at::Tensor degrade_clip(const at::Tensor& hq, const std::string& name, std::int64_t seed) {
+  check_clip("hq", hq);
+  const CallScope scope;
+  const auto pipeline = read_argument("pipeline", [&] { return find_pipeline(name); });
+  const std::int64_t scale = pipeline.options().scale;
+  TORCH_CHECK_VALUE(hq.size(2) % scale == 0 && hq.size(3) % scale == 0,
+                    "hq must have a height and width that are multiples of ", scale, ", but has ",
+                    hq.sizes());
+  const at::Tensor clip = unit_range_on_cpu(hq).transpose(0, 1) * 2.0 - 1.0;
+  const at::Tensor lq = pipeline.apply(clip, {static_cast<std::uint64_t>(seed)}).lq;
+  return converted_like(((lq.transpose(0, 1) + 1.0) * 127.5).round() / 255.0, hq);
+}
+
+}  // namespace
+
+TORCH_LIBRARY_FRAGMENT(oasis, library) {
+  library.def("degrade(Tensor hq, str pipeline, int seed) -> Tensor", &degrade_clip);
+}
+
+}  // namespace oasis::python

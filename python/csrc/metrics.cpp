@@ -1,0 +1,109 @@
+// The metrics of oasis-eval on tensors.
+#include <ATen/ATen.h>
+#include <c10/core/InferenceMode.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <torch/custom_class.h>
+#include <torch/library.h>
+
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "arguments.h"
+#include "call_scope.h"
+#include "convert/download_weights.h"
+#include "core/interrupt.h"
+#include "eval/metric.h"
+
+namespace oasis::python {
+namespace {
+
+/// A metric under a protocol, with its network loaded on a device.
+class LoadedMetric : public torch::CustomClassHolder {
+ public:
+  /// An empty `weights` stands for the model cache, into which missing files are downloaded.
+  LoadedMetric(const std::string& name, const std::string& protocol,
+               const std::vector<std::string>& settings, const std::string& weights,
+               c10::Device device)
+      : protocol_(
+            read_argument("protocol", [&] { return eval::load_protocol(protocol, settings); })),
+        metric_(eval::metric_named(eval::select_metrics(name).front(), protocol_)) {
+    check_device("output", device);
+    const CallScope scope;
+    const c10::InferenceMode frozen;
+    if (weights.empty()) convert::install_weights(eval::weights_of({metric_.name}, protocol_));
+    eval::WeightFolder folder(weights, /*checked=*/true);
+    std::vector<std::filesystem::path> files;
+    for (const eval::WeightFile& file : metric_.files) {
+      const auto found = folder.find(file);
+      TORCH_CHECK_VALUE(found.problem.empty(), "weights: ", name, ": ", found.problem);
+      files.push_back(found.path);
+    }
+    if (metric_.load) metric_.make = metric_.load(files, device);
+  }
+
+  /// The key of the main score.
+  std::string key() const { return metric_.columns.front().key; }
+
+  c10::Dict<std::string, double> scores(const at::Tensor& output,
+                                        const std::optional<at::Tensor>& reference) {
+    check_clips(output, reference);
+    const std::lock_guard lock(mutex_);
+    const CallScope scope;
+    const c10::InferenceMode frozen;
+    const FullFloat32 precision(output.is_cuda());
+    eval::ClipResult result;
+    const auto meter = metric_.make(output.size(0));
+    for (std::int64_t index = 0; index < output.size(0); ++index) {
+      throw_if_interrupted();
+      meter->add(
+          {index, as_read(output[index]), reference ? as_read((*reference)[index]) : at::Tensor()},
+          result);
+    }
+    meter->finish(result);
+    TORCH_CHECK_VALUE(!result.scores.empty(),
+                      "output: ", fmt::to_string(fmt::join(result.notes, "; ")));
+    c10::Dict<std::string, double> scores;
+    for (const auto& [name, score] : result.scores) scores.insert(name, score);
+    return scores;
+  }
+
+ private:
+  /// A frame as oasis-eval reads it from a file.
+  static at::Tensor as_read(const at::Tensor& frame) {
+    return frame.scalar_type() == at::kByte ? frame.cpu().contiguous() : unit_range_on_cpu(frame);
+  }
+
+  void check_clips(const at::Tensor& output, const std::optional<at::Tensor>& reference) const {
+    check_clip("output", output);
+    TORCH_CHECK_VALUE(reference || !metric_.needs_reference, "reference is required by ",
+                      metric_.name);
+    if (!reference) return;
+    check_clip("reference", *reference);
+    TORCH_CHECK_VALUE(reference->sizes() == output.sizes(),
+                      "reference must have the shape of output, ", output.sizes(), ", but has ",
+                      reference->sizes());
+    TORCH_CHECK_VALUE(reference->device() == output.device(),
+                      "reference must be on the device of output, ", output.device(),
+                      ", but is on ", reference->device());
+  }
+
+  eval::Protocol protocol_;
+  eval::Metric metric_;
+  std::mutex mutex_;  ///< the networks serve one thread at a time
+};
+
+}  // namespace
+
+TORCH_LIBRARY_FRAGMENT(oasis, library) {
+  library.def("metric_names() -> str[]", &eval::known_metrics);
+  library.class_<LoadedMetric>("Metric")
+      .def(torch::init<std::string, std::string, std::vector<std::string>, std::string,
+                       c10::Device>())
+      .def("key", &LoadedMetric::key)
+      .def("scores", &LoadedMetric::scores);
+}
+
+}  // namespace oasis::python

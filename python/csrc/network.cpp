@@ -1,0 +1,115 @@
+// model::Network, whose parameters a torch.nn.Module shares.
+#include "model/oasis/network.h"
+
+#include <ATen/ATen.h>
+#include <ATen/autocast_mode.h>
+#include <c10/core/InferenceMode.h>
+#include <torch/custom_class.h>
+#include <torch/library.h>
+
+#include <filesystem>
+#include <mutex>
+#include <string>
+
+#include "call_scope.h"
+#include "catalogue/install.h"
+#include "convert/save_network.h"
+#include "network_inputs.h"
+
+namespace oasis::python {
+namespace {
+
+class SharedNetwork : public torch::CustomClassHolder {
+ public:
+  SharedNetwork(const std::string& name, c10::Device device, at::ScalarType dtype)
+      : folder_(find_folder(name)), network_(load(folder_, device, dtype)) {}
+
+  std::string folder() const { return folder_.string(); }
+  bool has_vae() const { return network_.about.decoder->is_vae(); }
+
+  c10::Dict<std::string, at::Tensor> parameters() const {
+    c10::Dict<std::string, at::Tensor> all;
+    for (const auto& [name, tensor] : network_.parameters()) all.insert(name, tensor);
+    return all;
+  }
+
+  at::Tensor project(const at::Tensor& lq) {
+    check_lq(lq, device());
+    return run([&] { return network_.project(lq.to(network_.prompt.options())); });
+  }
+
+  at::Tensor restore(const at::Tensor& latent) {
+    check_latent(latent, network_.about.vae.z_dim, device());
+    return run([&] { return network_.restore(latent); });
+  }
+
+  at::Tensor decode(const at::Tensor& latent, const at::Tensor& lq) {
+    check_latent_of(latent, lq, network_.about.vae.z_dim, device());
+    return run([&] { return network_.decode(latent, lq.to(network_.prompt.options())); });
+  }
+
+  void save(const std::string& out) {
+    const std::lock_guard lock(mutex_);
+    read_argument("folder", [&] { convert::save_network(network_, folder_, out); });
+  }
+
+ private:
+  static std::filesystem::path find_folder(const std::string& name) {
+    const CallScope scope;
+    return std::filesystem::absolute(
+        read_argument("model", [&] { return catalogue::model_folder(name); }));
+  }
+
+  static model::Network load(const std::filesystem::path& folder, c10::Device device,
+                             at::ScalarType dtype) {
+    check_network_options(device, dtype);
+    const c10::InferenceMode ordinary_tensors(false);
+    return read_argument("model", [&] { return model::Network::load(folder, {device, dtype}); });
+  }
+
+  c10::Device device() const { return first_weight_.device(); }
+
+  /// `Module.to` changes the parameters in place. This brings the rest of the network along.
+  void follow_parameters() {
+    check_device("the network", device());
+    const at::ScalarType dtype = first_weight_.scalar_type();
+    const c10::DeviceType type = device().type();
+    const bool mixed = dtype == at::kFloat && at::autocast::is_autocast_enabled(type);
+    network_.dit->set_compute_dtype(mixed ? at::autocast::get_autocast_dtype(type) : dtype);
+    const c10::InferenceMode ordinary_tensors(false);
+    network_.prompt = network_.prompt.to(device(), dtype == at::kDouble ? dtype : at::kFloat);
+    if (!network_.encoder) return;
+    for (const auto& [name, tensor] : network_.encoder->parameters()) {
+      tensor.set_data(tensor.to(device(), dtype));
+    }
+  }
+
+  template <class Step>
+  at::Tensor run(const Step& step) {
+    const std::lock_guard lock(mutex_);
+    follow_parameters();
+    const CallScope scope;
+    return step();
+  }
+
+  std::filesystem::path folder_;
+  model::Network network_;
+  at::Tensor first_weight_ = network_.dit->parameters().front();
+  std::mutex mutex_;
+};
+
+}  // namespace
+
+TORCH_LIBRARY_FRAGMENT(oasis, library) {
+  library.class_<SharedNetwork>("Network")
+      .def(torch::init<std::string, c10::Device, at::ScalarType>())
+      .def("folder", &SharedNetwork::folder)
+      .def("has_vae", &SharedNetwork::has_vae)
+      .def("parameters", &SharedNetwork::parameters)
+      .def("project", &SharedNetwork::project)
+      .def("restore", &SharedNetwork::restore)
+      .def("decode", &SharedNetwork::decode)
+      .def("save", &SharedNetwork::save);
+}
+
+}  // namespace oasis::python

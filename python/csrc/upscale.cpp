@@ -1,0 +1,107 @@
+// The pipeline of oasis-infer on a clip in memory.
+#include <ATen/ATen.h>
+#include <c10/core/DeviceGuard.h>
+#include <c10/core/InferenceMode.h>
+#include <torch/custom_class.h>
+#include <torch/library.h>
+
+#include <algorithm>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "arguments.h"
+#include "call_scope.h"
+#include "jobs/plan/default_precision.h"
+#include "jobs/upscale_run.h"
+
+namespace oasis::python {
+namespace {
+
+jobs::UpscaleRequest request_of(std::optional<std::int64_t> chunk,
+                                const std::vector<std::int64_t>& tile) {
+  jobs::UpscaleRequest request;
+  request.scene.ahead = true;
+  if (chunk) {
+    TORCH_CHECK_VALUE(*chunk % 4 == 1, "chunk must be of the form 4n+1, such as 33, not ", *chunk);
+    request.scene.chunk = *chunk;
+    request.scene.overlap = std::min(request.scene.overlap, *chunk / 2);
+    request.keep_chunk = true;
+  }
+  if (!tile.empty()) {
+    TORCH_CHECK_VALUE(tile.size() == 2 && std::ranges::min(tile) > 0,
+                      "tile must be a positive (height, width), not ", at::IntArrayRef(tile));
+    request.tile = {.width = tile[1], .height = tile[0]};
+  }
+  return request;
+}
+
+class LoadedUpscaler : public torch::CustomClassHolder {
+ public:
+  LoadedUpscaler(const std::string& name, c10::Device device, std::optional<at::ScalarType> dtype) {
+    check_device("device", device);
+    TORCH_CHECK_TYPE(!dtype || dtype == at::kFloat || dtype == at::kBFloat16 || dtype == at::kHalf,
+                     "dtype must be float32, bfloat16 or float16");
+    const CallScope scope;
+    const c10::InferenceMode ordinary_tensors(false);
+    read_argument("model", [&] {
+      options_ = {device, dtype ? *dtype : jobs::default_precision(name, {}, device)};
+      models_ = jobs::open_models(jobs::find_models(name), options_);
+    });
+  }
+
+  at::Tensor upscale(const at::Tensor& lq, std::optional<std::int64_t> chunk,
+                     const std::vector<std::int64_t>& tile) {
+    check_clip("lq", lq);
+    TORCH_CHECK_VALUE(lq.device() == options_.device, "lq must be on the model's device, ",
+                      options_.device, ", but is on ", lq.device());
+    const std::lock_guard lock(mutex_);
+    const CallScope scope;
+    const c10::InferenceMode ordinary_tensors(false);
+    const at::NoGradGuard no_grad;
+    const c10::DeviceGuard on_device(options_.device);
+    const FullFloat32 precision(lq.is_cuda() && options_.precision == at::kFloat);
+    const at::Tensor frames = unit_range_on_cpu(lq);
+    TORCH_CHECK_VALUE(!frames.isnan().any().item<bool>(), "lq contains NaN");
+    return converted_like(run(frames, request_of(chunk, tile)), lq);
+  }
+
+ private:
+  at::Tensor run(const at::Tensor& frames, jobs::UpscaleRequest request) const {
+    const std::int64_t count = frames.size(0), height = frames.size(2), width = frames.size(3);
+    const std::int64_t scale = jobs::UpscaleRun(models_, request).scenes().scale();
+    request.frames.output = {.width = scale * width, .height = scale * height};
+    const at::Tensor result = at::empty({count, 3, scale * height, scale * width}, at::kFloat);
+
+    std::int64_t read = 0;
+    const auto next = [&](media::Frame& frame) {
+      if (read == count) return false;
+      frame.resize(static_cast<int>(width), static_cast<int>(height));
+      std::copy_n(frames[read].const_data_ptr<float>(), frame.rgb.size(), frame.rgb.begin());
+      frame.pts = read++;
+      return true;
+    };
+    float* end = result.mutable_data_ptr<float>();
+    const auto write = [&](const media::Frame& frame) {
+      end = std::ranges::copy(frame.rgb, end).out;
+    };
+    jobs::UpscaleRun(models_, request, {.frame = {width, height}, .frames = count})
+        .run(media::rgb_source(next), media::rgb_sink(write));
+    return result;
+  }
+
+  model::LoadOptions options_;
+  jobs::Models models_;
+  std::mutex mutex_;  ///< the models serve one run at a time
+};
+
+}  // namespace
+
+TORCH_LIBRARY_FRAGMENT(oasis, library) {
+  library.class_<LoadedUpscaler>("Upscaler")
+      .def(torch::init<std::string, c10::Device, std::optional<at::ScalarType>>())
+      .def("upscale", &LoadedUpscaler::upscale);
+}
+
+}  // namespace oasis::python

@@ -1,0 +1,63 @@
+"""Loads the compiled operators, `torch.ops.oasis`, and calls them."""
+
+import json
+import os
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import torch
+
+StrPath = str | os.PathLike[str]
+
+_FOLDER = Path(__file__).parent / "lib"
+_REINSTALL = "reinstall oasis-vsr with pip install --no-build-isolation --no-cache-dir --force-reinstall --no-deps"
+
+
+def _load() -> str:
+    """Returns the version of OASIS. LibTorch has no stable ABI, so another torch could crash the library."""
+    try:
+        build = json.loads((_FOLDER / "build.json").read_text())
+    except FileNotFoundError:
+        raise ImportError(f"{_FOLDER.parent} holds only the sources of oasis-vsr: install it with pip") from None
+    same_cuda = not build["cuda"] or (torch.version.cuda or "").startswith("13.")
+    if torch.__version__.partition("+")[0] != build["torch"] or not same_cuda:
+        built_for = build["torch"] + (" with CUDA 13" if build["cuda"] else "")
+        raise ImportError(f"oasis-vsr was built for torch {built_for}, but found {torch.__version__}: {_REINSTALL}")
+    try:
+        torch.ops.load_library(_FOLDER / "liboasis_vsr.so")  # type: ignore[no-untyped-call]
+    except OSError as error:
+        raise ImportError(f"{error.__cause__ or error}: install what is missing, or {_REINSTALL}") from None
+    return str(build["version"])
+
+
+VERSION = _load()
+
+
+def call(operator: Callable[..., Any], *arguments: object) -> Any:
+    """Calls an operator that stops on SIGINT.
+
+    Python's handler then runs, and usually raises KeyboardInterrupt. If it returns instead, the call starts again.
+    """
+    while True:
+        try:
+            return operator(*arguments)
+        except RuntimeError as error:
+            if error.args != ("interrupted",):
+                raise
+
+
+def tied_to(network: object, result: torch.Tensor) -> torch.Tensor:
+    """Makes the graph of `result` keep a C++ network alive: its backward pass runs some layers again."""
+    node = (result if result._base is None else result._base).grad_fn  # that of a view can be replaced
+    if node is not None:
+        node.metadata["oasis_vsr"] = network  # type: ignore[index]
+    return result
+
+
+def check_tensors(**tensors: object) -> None:
+    """Raises TypeError, with the argument's name, for anything but dense tensors."""
+    for name, value in tensors.items():
+        if not isinstance(value, torch.Tensor) or value.layout != torch.strided:
+            kind = value.layout if isinstance(value, torch.Tensor) else type(value).__name__
+            raise TypeError(f"{name} must be a dense torch.Tensor, not {kind}")

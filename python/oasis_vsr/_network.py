@@ -1,0 +1,96 @@
+"""The network of an OASIS model folder as a `torch.nn.Module`."""
+
+import os
+from typing import Any
+
+import torch
+from torch import Tensor, nn
+
+from ._library import StrPath, call, check_tensors, tied_to
+
+
+class Network(nn.Module):
+    """The projector, DiT and decoder of a model, with its head map, timestep and prompt. `load` makes one.
+
+    It runs whole clips, without tiles. All parameters are trainable, except those of a Wan VAE decoder. Under
+    autocast, the DiT computes in the lower precision. The submodules `projector`, `dit` and `decoder` only hold
+    parameters, which C++ shares: change them in place, as optimizers, `load_state_dict` and `to` do.
+    """
+
+    projector: nn.Module
+    dit: nn.Module
+    decoder: nn.Module
+
+    def __init__(self, model: StrPath, device: torch.device | str = "cpu", dtype: torch.dtype = torch.float32) -> None:
+        super().__init__()
+        self._native = call(torch.classes.oasis.Network, os.fspath(model), torch.device(device), dtype)
+        self._shared: dict[str, Tensor] = self._native.parameters()
+        for name, tensor in self._shared.items():
+            self._share(name, tensor)
+        self.requires_grad_(True)
+        self.decoder.requires_grad_(not self._native.has_vae())
+
+    def forward(self, lq: Tensor) -> Tensor:
+        """`[batch, 3, 4n+1, h, w]` in [-1, 1], h and w multiples of 4, to `[batch, 3, 4n+1, 4h, 4w]`, not clamped."""
+        return self.decode(self.restore(self.project(lq)), lq)
+
+    def project(self, lq: Tensor) -> Tensor:
+        """The latent `[batch, 16, n+1, h/2, w/2]` of the low-quality frames."""
+        return self._run("project", lq=lq)
+
+    def restore(self, latent: Tensor) -> Tensor:
+        """One diffusion step: `latent - sigma * dit(latent)`."""
+        return self._run("restore", latent=latent)
+
+    def decode(self, latent: Tensor, lq: Tensor) -> Tensor:
+        """The frames of a restored latent. A conditional decoder also reads `lq`."""
+        return self._run("decode", latent=latent, lq=lq)
+
+    def save(self, folder: StrPath) -> None:
+        """Writes a new model folder, which `load`, `upscale` and all programs read."""
+        self._check_sharing()
+        self._native.save(os.fspath(folder))
+
+    def __getstate__(self) -> dict[str, Any]:
+        """For `copy.deepcopy` and pickle. The copy reads the model folder again, so that must still exist."""
+        return {"folder": self._native.folder(), "parameters": dict(self.named_parameters()), "training": self.training}
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        Network.__init__(self, state["folder"])
+        for name, value in state["parameters"].items():
+            self._shared[name].data = value.data
+            self._shared[name].requires_grad_(value.requires_grad)
+        self.train(state["training"])
+
+    def _share(self, name: str, tensor: Tensor) -> None:
+        *path, leaf = name.split(".")
+        module: nn.Module = self
+        for part in path:
+            if part not in module._modules:
+                module.add_module(part, nn.Module())
+            module = module.get_submodule(part)
+        tensor.__class__ = nn.Parameter  # nn.Parameter(tensor) would be a new leaf, which C++ does not compute with
+        assert isinstance(tensor, nn.Parameter)
+        module.register_parameter(leaf, tensor)
+
+    def _check_sharing(self) -> None:
+        parameters = dict(self.named_parameters(remove_duplicate=False))
+        for name, tensor in self._shared.items():
+            if parameters.get(name) is not tensor:
+                raise RuntimeError(f"the parameter {name} was replaced; change it in place, for example with copy_")
+
+    def _run(self, step: str, **tensors: Tensor) -> Tensor:
+        check_tensors(**tensors)
+        self._check_sharing()
+        return tied_to(self._native, call(getattr(self._native, step), *tensors.values()))
+
+
+def load(model: StrPath, *, device: torch.device | str = "cpu", dtype: torch.dtype = torch.float32) -> Network:
+    """Loads an OASIS model for training or inspection, with its EMA weights if it has them.
+
+    Args:
+        model: A model folder, or a name such as `"oasis-tiny"`. Other families of models only `upscale`.
+        device: Where the parameters are.
+        dtype: Of the DiT's and the decoder's parameters.
+    """
+    return Network(model, device, dtype)

@@ -1,0 +1,66 @@
+"""The pipeline of oasis-infer: scene cuts, chunks, tiles, colour correction and deflickering."""
+
+import contextlib
+import os
+from collections.abc import Iterator
+
+import torch
+from torch import Tensor
+
+from ._library import StrPath, call, check_tensors
+
+
+@contextlib.contextmanager
+def _keeping_memory_limit(device: torch.device) -> Iterator[None]:
+    """The memory planner limits the process to the VRAM that is free at the time."""
+    if device.type != "cuda":
+        yield
+        return
+    fraction = torch.cuda.get_per_process_memory_fraction(device)
+    try:
+        yield
+    finally:
+        torch.cuda.set_per_process_memory_fraction(fraction, device)
+
+
+class Upscaler:
+    """A model that stays loaded for many clips. `upscale` describes the arguments."""
+
+    def __init__(self, model: StrPath, *, device: torch.device | str = "cpu", dtype: torch.dtype | None = None) -> None:
+        self.device = torch.empty(0, device=device).device  # with its index
+        with _keeping_memory_limit(self.device):
+            self._native = call(torch.classes.oasis.Upscaler, os.fspath(model), self.device, dtype)
+
+    def __call__(self, lq: Tensor, *, chunk: int | None = None, tile: tuple[int, int] | None = None) -> Tensor:
+        """Upscales a clip that is on the model's device."""
+        check_tensors(lq=lq)
+        with _keeping_memory_limit(self.device):
+            sr: Tensor = call(self._native.upscale, lq, chunk, list(tile or ()))
+        return sr
+
+
+def upscale(
+    lq: Tensor,
+    model: StrPath,
+    *,
+    dtype: torch.dtype | None = None,
+    chunk: int | None = None,
+    tile: tuple[int, int] | None = None,
+) -> Tensor:
+    """Loads a model on the device of `lq` and upscales the clip as oasis-infer does, without gradients.
+
+    Args:
+        lq: RGB frames `[frames, 3, h, w]` of any size, uint8 or floating point in [0, 1].
+        model: What `oasis-infer --model` takes: a name, a model folder or a weight file. Weights that are not
+            installed are downloaded.
+        dtype: The model's precision. By default that of oasis-infer on this device.
+        chunk: Frames that the model sees at once, 4n+1. By default up to 33, as memory allows.
+        tile: `(height, width)` of a tile in output pixels. By default as large as memory allows.
+
+    Returns:
+        `[frames, 3, scale * h, scale * w]`, with the range, dtype and device of `lq`.
+    """
+    check_tensors(lq=lq)
+    if lq.device.type not in ("cpu", "cuda"):
+        raise ValueError(f"lq must be on the CPU or a CUDA GPU, not on {lq.device}")
+    return Upscaler(model, device=lq.device, dtype=dtype)(lq, chunk=chunk, tile=tile)

@@ -1,0 +1,37 @@
+# shellcheck shell=bash
+# torch for Python, and pytest: what the tests and the type check of the Python package import. Needs libtorch.sh.
+#
+# It is a folder of its own because torch's wheel differs with the version of Python, and the LibTorch trees hold only
+# a part of one. It shares NVIDIA's libraries, without which torch cannot be imported, with the CUDA tree if there is one.
+
+python_packages() {
+  echo "$(deps_dir)/python-$({ requirements python cuda-runtime cuda-libraries; "$(python_with_pip)" --version; } | sha256sum | cut -c1-12)"
+}
+
+# A deleted CUDA tree leaves the link to it dangling.
+has_python_packages() { [ -e "$(python_packages)/nvidia" ]; }
+
+provide_python_packages() {
+  local folder lock sections=(python) download=0.6 disk=2; folder=$(python_packages)
+  if ! has_python_packages; then
+    lock_dependencies lock "$folder.lock"
+    if ! has_python_packages; then
+      has_tree cuda || { sections+=(cuda-runtime cuda-libraries); download=2.6 disk=7; }
+      require_disk_space $disk "torch for Python needs"
+      say "torch for Python, and pytest: downloading $download GB into $folder"
+      rm -rf "$folder" "$folder.partial"
+      mkdir -p "$folder.partial/downloads" # /tmp may be too small for them
+      TMPDIR=$folder.partial/downloads "$(python_with_pip)" -m pip install -q --disable-pip-version-check --no-cache-dir \
+        --root-user-action=ignore --no-warn-conflicts --no-deps --only-binary=:all: --no-compile --require-hashes \
+        --target "$folder.partial" -r /dev/stdin <<< "$(requirements "${sections[@]}")" \
+        || die "could not install torch for $("$(python_with_pip)" --version); the pinned wheels are for Python 3.11 to 3.14." \
+          "OASIS_TEST_PYTHON=OFF leaves the Python package out of scripts/test."
+      rm -rf "$folder.partial/downloads"
+      # shellcheck disable=SC2154 # of libtorch.sh
+      [ -e "$folder.partial/nvidia" ] || ln -s "../${libtorch##*/}-cuda/nvidia" "$folder.partial/nvidia"
+      mv -T "$folder.partial" "$folder"
+    fi
+    exec {lock}>&-
+  fi
+  say "torch for Python: in $folder"
+}

@@ -1,0 +1,16 @@
+# The Python package, with pytest. With CUDA, its operators also run on a mocked GPU that computes.
+set(run ${CMAKE_CURRENT_SOURCE_DIR}/run)
+set(results ${PROJECT_BINARY_DIR}/test-results)
+set(offline "http_proxy=http://127.0.0.1:9;https_proxy=http://127.0.0.1:9")
+
+add_test(NAME python COMMAND ${run} ${PROJECT_BINARY_DIR} tests/python --junit-xml=${results}/python.xml)
+set_tests_properties(python PROPERTIES TIMEOUT 900 COST 3 SKIP_RETURN_CODE 77 ENVIRONMENT "${offline}")
+
+if(TARGET mock_values)
+  add_dependencies(mock_cuda oasis_python)
+  get_directory_property(architecture DIRECTORY ../mock_cuda DEFINITION oldest_architecture)
+  add_test(NAME python_cuda COMMAND ${run} --mock rtx3060:2 ${PROJECT_BINARY_DIR} tests/python/on_cuda.py
+           --junit-xml=${results}/python_cuda.xml)
+  set_tests_properties(python_cuda PROPERTIES LABELS mock_cuda TIMEOUT 900 SKIP_RETURN_CODE 77 ENVIRONMENT
+                       "MOCK_CUDA_DIR=${PROJECT_BINARY_DIR}/mock_cuda;MOCK_CUDA_ARCH=${architecture};${offline}")
+endif()

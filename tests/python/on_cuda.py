@@ -1,0 +1,55 @@
+"""The operators on CUDA against the CPU. CTest runs this file in the CUDA build, under the mock that computes."""
+
+import pytest
+import torch
+from torch.testing import assert_close
+
+import oasis_vsr as ov
+from support import make_clip, run
+from test_attention import GRID, masked, operands, routed, with_gradients
+
+GPU = torch.device("cuda", torch.cuda.device_count() - 1)  # not the current one, where there are two
+
+
+@pytest.mark.parametrize(("dtype", "dim", "tolerance"), [(torch.float32, 8, 1e-5), (torch.bfloat16, 128, 2e-2)])
+def test_attention_on_the_current_stream(dtype: torch.dtype, dim: int, tolerance: float) -> None:
+    qkv = operands(dim=dim)
+    with torch.cuda.stream(torch.cuda.Stream(GPU)):  # type: ignore[no-untyped-call]
+        # The mock runs streams late, so a kernel on another one would read these before they are computed.
+        inputs = [(x.detach().to(GPU) * 1).requires_grad_() for x in qkv]
+        with torch.autocast("cuda", torch.bfloat16, enabled=dtype == torch.bfloat16):
+            out = routed(*inputs)
+        assert (out.device, out.dtype) == (GPU, dtype)
+        found = [x.float().cpu() for x in with_gradients(out, inputs)]
+    for ours, expected in zip(found, with_gradients(masked(*qkv), qkv), strict=True):
+        assert (ours - expected).norm() < tolerance * expected.norm()
+
+
+def test_a_moved_network_gives_the_frames_of_the_cpu() -> None:
+    run("oasis-convert", "init", "--size", "nano", "--vae", "nano")
+    lq = 2 * torch.rand(1, 3, 5, 8, 8) - 1
+    for name in ("oasis-tiny", "nano"):
+        network = ov.load(name)
+        expected = network(lq)
+        assert_close(network.to(GPU)(lq.to(GPU)).cpu(), expected, rtol=1e-3, atol=1e-3)
+
+
+def test_clips_stay_on_their_device_and_the_settings_of_torch_are_kept() -> None:
+    hq = make_clip(1, 64, 64) / 255
+    lq = ov.degrade(hq, seed=0)
+    sr = ov.upscale(lq, "oasis-tiny", dtype=torch.float32)
+    torch.cuda.set_per_process_memory_fraction(0.75, GPU)
+    with torch.cuda.stream(torch.cuda.Stream(GPU)):  # type: ignore[no-untyped-call]
+        assert_close(ov.degrade(hq.to(GPU), seed=0).cpu(), lq, rtol=0, atol=0)
+        on_gpu = ov.upscale(lq.to(GPU), "oasis-tiny", dtype=torch.float32)
+        assert on_gpu.device == GPU
+        assert_close(on_gpu.cpu(), sr, rtol=0, atol=1e-3)
+        assert ov.metrics.psnr(sr.to(GPU), hq.to(GPU)) == ov.metrics.psnr(sr, hq)
+    assert torch.cuda.get_per_process_memory_fraction(GPU) == pytest.approx(0.75)
+    assert torch.backends.cudnn.allow_tf32
+
+
+def test_a_wrong_device_is_named() -> None:
+    q = torch.zeros(1, 60, 1, 8)
+    with pytest.raises(ValueError, match=r"^k must be on the device"):
+        ov.attention(q.to(GPU), q, q, grid=GRID, patterns="window")

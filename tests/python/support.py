@@ -1,0 +1,72 @@
+"""Clips, files and programs for the tests."""
+
+import json
+import subprocess
+import sys
+from pathlib import Path
+
+import torch
+from torch import Tensor
+
+ROOT = Path(__file__).resolve().parents[2]
+
+
+def run(*command: object) -> str:
+    result = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=600)
+    assert result.returncode == 0, result.stdout + result.stderr
+    return result.stdout
+
+
+def ffmpeg(*arguments: object, data: bytes = b"") -> bytes:
+    return subprocess.check_output(["ffmpeg", "-v", "error", *map(str, arguments)], input=data)
+
+
+def read_clip(*source: object, height: int, width: int) -> Tensor:
+    data = ffmpeg(*source, "-f", "rawvideo", "-pix_fmt", "rgb24", "-")
+    return torch.frombuffer(bytearray(data), dtype=torch.uint8).view(-1, height, width, 3).permute(0, 3, 1, 2)
+
+
+def make_clip(frames: int, height: int, width: int) -> Tensor:
+    """A moving test pattern, uint8."""
+    pattern = f"testsrc2=size={width}x{height}:rate=25"
+    return read_clip("-f", "lavfi", "-i", pattern, "-frames:v", frames, height=height, width=width)
+
+
+def write_clip(path: Path, clip: Tensor) -> Path:
+    """As lossless RGB."""
+    raw = ["-f", "rawvideo", "-pix_fmt", "rgb24", "-s", f"{clip.size(3)}x{clip.size(2)}", "-i", "-"]
+    ffmpeg(*raw, "-c:v", "ffv1", "-pix_fmt", "bgr0", path, data=clip.permute(0, 2, 3, 1).numpy().tobytes())
+    return path
+
+
+def read_safetensors(path: Path) -> dict[str, Tensor]:
+    data = path.read_bytes()
+    start = 8 + int.from_bytes(data[:8], "little")
+    header = json.loads(data[8:start])
+    header.pop("__metadata__", None)
+    dtypes = {"F32": torch.float32, "BF16": torch.bfloat16}
+    return {
+        name: torch.frombuffer(
+            bytearray(data[start + entry["data_offsets"][0] : start + entry["data_offsets"][1]]),
+            dtype=dtypes[entry["dtype"]],
+        ).view(entry["shape"])
+        for name, entry in header.items()
+    }
+
+
+def run_examples(*, with_diffusers: bool) -> dict[str, object]:
+    """Runs the blocks of docs/python.md in the working directory, and returns their variables."""
+    sys.path.append(str(ROOT / "tests/docs"))
+    from manual import Page
+
+    (Path.cwd() / "runs/stage2").mkdir(parents=True)
+    (Path.cwd() / "runs/stage2/model").symlink_to(ROOT / "models/oasis-tiny")
+    variables: dict[str, object] = {}
+    for block in Page(ROOT / "docs/python.md").blocks:
+        if block.not_run and not (with_diffusers and "diffusers" in block.not_run):
+            continue
+        if block.language == "python":
+            exec(compile("\n" * block.line + block.code, "docs/python.md", "exec"), variables)
+        else:
+            run("bash", "-ec", block.code)
+    return variables
