@@ -120,6 +120,12 @@ CLI::Option* add_size(CLI::App& command, const std::string& name, std::int64_t& 
       });
 }
 
+void add_count_option(CLI::App& command, bool& count) {
+  command.add_flag("--count", count,
+                   "Under tests/mock_cuda/run: count the FLOPs and bytes that a GPU would execute, "
+                   "instead of timing");
+}
+
 using Measure = std::function<bench::Json()>;
 
 Measure add_model_command(CLI::App& command, RunOptions& run) {
@@ -136,6 +142,7 @@ Measure add_model_command(CLI::App& command, RunOptions& run) {
       .add_flag("--once", options->once,
                 "Time a single run, without warm-up or memory measurement (for large sizes)")
       ->excludes("--repeat");
+  add_count_option(command, options->count);
   return [=, &run] { return measure_model(*options, run.machine()); };
 }
 
@@ -223,6 +230,7 @@ Measure add_train_step_command(CLI::App& command, RunOptions& run) {
   add_loss_options(command, config.loss);
   auto plan = std::make_shared<bool>(false);
   command.add_flag("--plan", *plan, "Print the VRAM estimates for common GPUs and exit");
+  add_count_option(command, options->count);
   add_run_options(command, run);
   return [=, &run] {
     if (*plan) return bench::Json{{"planned_memory", plan_train_step(*options, run.machine())}};

@@ -39,6 +39,7 @@ struct ModelBench {
   bool profile = false;      ///< one more call, operator by operator
   std::string last_stage;    ///< the stages after it are not run; empty: all are
   bool once = false;         ///< time the first call only, and do not measure memory
+  bool count = false;        ///< `count_work` instead of times
 };
 
 /// Each stage of a model (projector, DiT, decoder), or all of a network for single frames. Of
@@ -77,6 +78,7 @@ struct TrainStepBench {
   /// Of it count: frames, size, batches, losses, recomputation. Weights of LPIPS and RAFT are
   /// random; their cost is that of the published ones.
   train::TrainConfig config;
+  bool count = false;  ///< `count_work` of a micro-batch and the optimizer, instead of times
 };
 
 /// One training step, part by part, with the optimizer of one process.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "bench/benchmarks.h"
+#include "bench/work_count.h"
 #include "core/interrupt.h"
 #include "model/family.h"
 #include "model/stages.h"
@@ -76,6 +77,7 @@ std::vector<model::Stage> stages_up_to(const std::vector<model::Stage>& all,
 }  // namespace
 
 Json measure_model(const ModelBench& options, const Machine& machine) {
+  if (options.count) require_mocked_gpu(machine);
   const c10::InferenceMode no_gradients;
   torch::manual_seed(0);
   auto files = make_folder(options.model, machine.precision);
@@ -84,6 +86,10 @@ Json measure_model(const ModelBench& options, const Machine& machine) {
                                                  {options.frames, options.height, options.width});
   files.reset();
   const std::vector<model::Stage> stages = stages_up_to(model.stages, options.last_stage);
+  if (options.count) {
+    for (const auto& stage : stages) stage.run();  // fills the caches of tables and masks
+    return count_work(stages);
+  }
   const Json rows = time_stages(stages, machine, options.once);
   Json report = describe(machine);
   report.update(model.about);

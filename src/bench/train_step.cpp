@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "bench/benchmarks.h"
+#include "bench/work_count.h"
 #include "catalogue/install.h"
 #include "core/interrupt.h"
 #include "flow/raft.h"
@@ -202,6 +203,7 @@ std::string plan_train_step(TrainStepBench options, const Machine& machine) {
 }
 
 Json measure_train_step(TrainStepBench options, const Machine& machine) {
+  if (options.count) require_mocked_gpu(machine);
   torch::manual_seed(0);
   std::unique_ptr<CutStep> step;
   const std::int64_t peak = peak_bytes(machine.device, [&] {
@@ -210,6 +212,12 @@ Json measure_train_step(TrainStepBench options, const Machine& machine) {
     for (const auto& part : step->parts()) part.run();
   });
   const auto parts = step->parts();
+  if (options.count) {
+    step->begin();
+    Json report = {{"recompute", to_string(options.config.recompute)}};
+    report.update(count_work(parts));
+    return report;
+  }
   std::vector<std::vector<double>> seconds(parts.size());
   for (int call = 0; call < machine.repeat; ++call) {
     step->begin();

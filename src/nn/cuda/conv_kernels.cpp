@@ -48,6 +48,7 @@ bool epilogue_kernel_takes(const EpilogueOperands& operands) {
 void fused_conv_epilogue(const EpilogueOperands& operands) {
   const at::Tensor& sums = operands.sums;
   const c10::DeviceGuard device(sums.device());
+  OASIS_RECORD_KERNEL("conv_epilogue", sums, operands.out, operands.residual, operands.again);
   kernels::conv_epilogue({.element = kernel_element(sums.scalar_type()),
                           .pixels = sums.size(0) * sums.size(1),
                           .channels = int_size(sums, 2),
@@ -71,6 +72,7 @@ void fused_pixel_shuffle(const at::Tensor& details, const at::Tensor& pixels,
   const c10::DeviceGuard device(details.device());
   const at::Tensor from = details.contiguous();
   const at::Tensor base = pixels.defined() ? pixels.contiguous() : pixels;
+  OASIS_RECORD_KERNEL("pixel_shuffle", from, base, result);
   kernels::pixel_shuffle(
       {.height = int_size(from, 0),
        .width = int_size(from, 1),

@@ -51,6 +51,7 @@ at::Tensor fused_layer_norm(const at::Tensor& x, const at::Tensor& scale, const 
   const auto offset = kernel_weights(shift);
   auto out = at::empty(x.sizes(), x.options().dtype(dtype));
   const auto channels = x.size(-1);
+  OASIS_RECORD_KERNEL("modulated_norm", rows, out);
   kernels::modulated_norm(
       {kernel_element(x.scalar_type()), rows.const_data_ptr(), channels}, x.numel() / channels,
       static_cast<int>(channels), gain.const_data_ptr<float>(), offset.const_data_ptr<float>(),
@@ -72,6 +73,7 @@ std::pair<at::Tensor, at::Tensor> fused_norm_rope(const at::Tensor& q, const at:
   const kernels::NormRopeShape shape{q.size(0) * q.size(1), q.size(1), static_cast<int>(q.size(2)),
                                      static_cast<int>(2 * rotations.size(-1)),
                                      static_cast<float>(eps)};
+  OASIS_RECORD_KERNEL("norm_rope", queries, queries, keys, keys, turns);
   kernels::norm_rope(kernel_element(q.scalar_type()), tensors, 2, shape,
                      static_cast<const float*>(turns.const_data_ptr()), kernel_stream(q));
   return {queries, keys};
@@ -84,6 +86,7 @@ void fused_add_gated(const at::Tensor& x, const at::Tensor& y, const at::Tensor&
   const auto branch = y.to(dtype).contiguous();
   const auto gates = kernel_weights(gate);
   const auto channels = x.size(-1);
+  OASIS_RECORD_KERNEL("gated_residual", x, x, branch);
   kernels::gated_residual(kernel_element(x.scalar_type()), x.mutable_data_ptr(),
                           kernel_element(dtype), branch.const_data_ptr(),
                           gates.const_data_ptr<float>(), x.numel() / channels,
@@ -98,6 +101,7 @@ bool pixel_kernels_serve(const at::Tensor& x) {
 void fused_norm_silu(const at::Tensor& x, const at::Tensor& bias, const at::Tensor& gain,
                      const at::Tensor& out) {
   const c10::DeviceGuard device(x.device());
+  OASIS_RECORD_KERNEL("norm_silu", x, out);
   kernels::norm_silu(kernel_element(x.scalar_type()), x.const_data_ptr(),
                      bias.defined() ? bias.const_data_ptr() : nullptr, gain.const_data_ptr(),
                      x.numel() / x.size(1), static_cast<int>(x.size(1)), out.mutable_data_ptr(),
@@ -106,6 +110,7 @@ void fused_norm_silu(const at::Tensor& x, const at::Tensor& bias, const at::Tens
 
 void fused_add_biased(const at::Tensor& x, const at::Tensor& bias, const at::Tensor& y) {
   const c10::DeviceGuard device(x.device());
+  OASIS_RECORD_KERNEL("biased_residual", x, x, y);
   kernels::biased_residual(kernel_element(x.scalar_type()), x.mutable_data_ptr(),
                            bias.const_data_ptr(), y.const_data_ptr(), x.numel() / x.size(1),
                            static_cast<int>(x.size(1)), kernel_stream(x));
@@ -114,6 +119,7 @@ void fused_add_biased(const at::Tensor& x, const at::Tensor& bias, const at::Ten
 void fused_gelu_tanh(const at::Tensor& x) {
   const c10::DeviceGuard device(x.device());
   void* values = x.mutable_data_ptr();
+  OASIS_RECORD_KERNEL("gelu", x, x);
   kernels::gelu_tanh(kernel_element(x.scalar_type()), values, values, x.numel(), kernel_stream(x));
 }
 

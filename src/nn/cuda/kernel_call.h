@@ -1,15 +1,22 @@
 #pragma once
 
 #include <ATen/core/Tensor.h>
+#include <ATen/record_function.h>
 #include <fmt/format.h>
 
 #include <cmath>
+#include <vector>
 
 #include "kernels/element.h"
 #include "nn/attention/routed_attention.h"
 #include "nn/cuda/kernel_device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/token_grid.h"
+
+/// Names the launches in the rest of the scope for profiles and for `oasis-bench --count`, with the
+/// tensors that they move. One that is both read and written is listed twice.
+#define OASIS_RECORD_KERNEL(name, ...) \
+  RECORD_FUNCTION("oasis::" name, (std::vector<c10::IValue>{__VA_ARGS__}))
 
 /// What calls of kernels on tensors have in common.
 namespace oasis::nn {

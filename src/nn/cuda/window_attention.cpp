@@ -51,6 +51,11 @@ kernels::MaskTiles tiles_of(const TileMask& mask) {
           static_cast<const std::uint32_t*>(tables.bits.const_data_ptr())};
 }
 
+/// Of one of attention's matrix products, for keys within the window only.
+double window_product_flops(const at::Tensor& q, const AttentionWindow& window) {
+  return 2.0 * static_cast<double>(q.numel() * window.frames * window.rows * window.cols);
+}
+
 /// Allocates the results, and gives the operands to `launch`.
 template <class Launch>
 WindowAttentionResult launch_forward(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
@@ -117,6 +122,8 @@ WindowAttentionResult window_forward_cuda(const at::Tensor& q, const at::Tensor&
     const GpuLimits limits = gpu_limits(q);
     call.multiprocessors = multiprocessors.value_or(limits.multiprocessors);
     call.shared_bytes = limits.shared_bytes;
+    const at::Tensor& out = q;  // of the same size
+    OASIS_RECORD_KERNEL("window_forward", q, k, v, out, 2 * window_product_flops(q, window));
     kernels::window_attention_forward(call, path_for(call), kernel_stream(q));
   });
 }
@@ -127,6 +134,9 @@ WindowAttentionGradients window_backward_cuda(const at::Tensor& grad, const at::
                                               const TokenGrid& grid,
                                               const AttentionWindow& window) {
   return launch_backward(grad, q, k, v, forward, grid, window, [&](const auto& call) {
+    // The second q, k and v stand for their gradients.
+    OASIS_RECORD_KERNEL("window_backward", grad, forward.out, q, k, v, q, k, v,
+                        5 * window_product_flops(q, window));
     kernels::window_attention_backward(call, path_for(call), kernel_stream(q));
   });
 }

@@ -133,3 +133,10 @@ void write_report() {
 }
 
 }  // namespace mock
+
+/// For `oasis-bench --count`: a figure of the table "total" so far.
+extern "C" double mock_cuda_total(const char* label) {
+  const auto held = mock::lock();
+  const auto found = mock::tables().total.find(label);
+  return found == mock::tables().total.end() ? 0 : found->second;
+}
