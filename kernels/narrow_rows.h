@@ -44,4 +44,10 @@ OASIS_DEVICE int narrow_row_channel(int item, int log2_lanes) {
   return ((item << log2_lanes) + lane) * 8;
 }
 
+/// The sum over the lanes of a row. All threads must call it, also those beyond the last row.
+OASIS_DEVICE float narrow_row_sum(float value, int log2_lanes) {
+  for (int mask = (1 << log2_lanes) / 2; mask > 0; mask /= 2) value += shfl_xor(value, mask);
+  return value;
+}
+
 }  // namespace oasis::kernels

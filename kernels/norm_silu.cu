@@ -3,14 +3,10 @@
 #include <device_intrinsics.h>
 
 #include "kernels/narrow_rows.h"
+#include "kernels/silu.h"
 
 namespace oasis::kernels {
 namespace {
-
-OASIS_DEVICE float silu(float x) {
-  constexpr float kMinusLog2E = -1.4426950408889634f;
-  return divide_approx(x, 1.0f + exp2_approx(kMinusLog2E * x));
-}
 
 template <class T>
 OASIS_KERNEL(kNarrowRowThreads)
@@ -33,9 +29,8 @@ void norm_silu_kernel(const T* x, const T* bias, const T* gain, std::int64_t row
       squares += values[item][i] * values[item][i];
     }
   }
-  for (int mask = (1 << log2_lanes) / 2; mask > 0; mask /= 2) squares += shfl_xor(squares, mask);
+  const float scale = pixel_norm_scale(narrow_row_sum(squares, log2_lanes), channels);
   if (row >= rows) return;
-  const float scale = sqrtf(static_cast<float>(channels)) / fmaxf(sqrtf(squares), 1e-12f);
   OASIS_UNROLL for (int item = 0; item < kNarrowRowItems; ++item) {
     const int channel = narrow_row_channel(item, log2_lanes);
     if (channel >= channels) continue;

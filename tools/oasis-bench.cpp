@@ -135,6 +135,7 @@ Measure add_model_command(CLI::App& command, RunOptions& run) {
   add_size(command, "--height", options->height, "LQ height", 4, 16);
   add_size(command, "--frames", options->frames, "Number of frames, of the form 4n+1", 4, 1);
   add_run_options(command, run);
+  add_decoder_conv_option(command, options->decoder_conv);
   command.add_flag("--profile", options->profile, "Also list the slowest operators of each stage");
   command.add_option("--last-stage", options->last_stage,
                      "Skip the stages after this one, for example dit");

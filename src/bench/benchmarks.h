@@ -40,6 +40,7 @@ struct ModelBench {
   std::string last_stage;    ///< the stages after it are not run; empty: all are
   bool once = false;         ///< time the first call only, and do not measure memory
   bool count = false;        ///< `count_work` instead of times
+  std::string decoder_conv;  ///< "direct" sets `LoadOptions::direct_convolution`
 };
 
 /// Each stage of a model (projector, DiT, decoder), or all of a network for single frames. Of

@@ -82,8 +82,11 @@ Json measure_model(const ModelBench& options, const Machine& machine) {
   torch::manual_seed(0);
   auto files = make_folder(options.model, machine.precision);
   const model::ModelFolder folder = model::model_at(*files);
-  const model::Stages model = model::open_stages(folder, {machine.device, machine.precision},
-                                                 {options.frames, options.height, options.width});
+  const model::LoadOptions loading{.device = machine.device,
+                                   .precision = machine.precision,
+                                   .direct_convolution = options.decoder_conv == "direct"};
+  const model::Stages model =
+      model::open_stages(folder, loading, {options.frames, options.height, options.width});
   files.reset();
   const std::vector<model::Stage> stages = stages_up_to(model.stages, options.last_stage);
   if (options.count) {

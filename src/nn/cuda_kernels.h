@@ -67,6 +67,9 @@ void fused_add_gated(const at::Tensor& x, const at::Tensor& y, const at::Tensor&
 /// 32 or 16 bits in channels_last_3d, C a multiple of 8 up to 768.
 bool pixel_kernels_serve(const at::Tensor& x);
 
+/// The same whatever the layout and the number of dimensions.
+bool pixel_kernels_take_channels(const at::Tensor& x);
+
 /// SiLU(y / max(|y|, 1e-12) * sqrt(C) * gain) along the channels with y = x + bias into `out`, a
 /// tensor like `x`. `gain` and `bias` hold C values in the dtype of `x`; `bias` may be undefined.
 void fused_norm_silu(const at::Tensor& x, const at::Tensor& bias, const at::Tensor& gain,

@@ -2,12 +2,14 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <array>
 #include <optional>
 #include <utility>
 
 #include "nn/attention/routed_attention.h"
 #include "nn/attention/window_attention.h"
 #include "nn/conv/epilogue_operands.h"
+#include "nn/conv/fp16_winograd_layer.h"
 #include "nn/self_check/cuda_kernel.h"
 
 /// The custom CUDA kernels, for code that is compiled alike with and without CUDA: cuda/ and
@@ -22,6 +24,17 @@ class TileMask;
 /// kernels or reads the cached result, and warns of those that are disabled. Thread-safe; it works
 /// in any autograd mode and draws from no global random generator. Not for `KernelGroup::frame`.
 bool kernel_enabled(CudaKernel kernel, c10::Device device);
+
+/// Whether `kernel`, one of the Wan VAE's, is enabled on the device of `x` `[N, C, ...]` and takes
+/// its dtype and C channels.
+bool pixel_kernel_enabled(CudaKernel kernel, const at::Tensor& x);
+
+/// `residual` + both `layers` of x `[B, C, 4n, H, W]` in 16 bits. `contexts` are the two activated
+/// frames before each layer's input, in channels_last_3d, and are updated in place. Only where
+/// `pixel_kernel_enabled` allows `temporal_winograd`; not differentiable.
+at::Tensor winograd_block(const at::Tensor& x, const at::Tensor& residual,
+                          const std::array<Fp16WinogradLayer, 2>& layers,
+                          const std::array<at::Tensor, 2>& contexts);
 
 // Each of these runs a kernel if it is enabled and takes such tensors, and
 // otherwise returns false or nothing.

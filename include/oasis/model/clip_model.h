@@ -24,6 +24,8 @@ struct LoadOptions {
   std::map<std::string, std::string> options = {};
   /// More devices, each of which gets a copy of the model: see `ClipModel::copies`.
   std::vector<c10::Device> others = {};
+  /// On a GPU in 16 bits, the Wan decoder convolves directly instead of by Winograd along time.
+  bool direct_convolution = false;
 };
 
 /// What the driver must respect when it cuts a video into clips for a model.

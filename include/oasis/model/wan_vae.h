@@ -57,6 +57,11 @@ class WanVaeDecoder {
   /// is what the layers remember of the frames before.
   at::Tensor decode_next(const at::Tensor& latent, CausalStream& stream) const;
 
+  /// From now on, passes without gradients use Winograd F(4,3) along time in fp16 where they can:
+  /// on a GPU, with 16-bit weights, for parts of 4n frames. Transforms the weights as they are now.
+  /// A block that could overflow keeps the direct convolution, with a warning.
+  void use_temporal_winograd();
+
  private:
   std::shared_ptr<WanVaeHalf> half_;
   bool recompute_ = false;

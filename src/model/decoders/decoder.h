@@ -66,6 +66,9 @@ class Decoder {
   /// the decoder can do so.
   virtual void set_recompute(bool) {}
 
+  /// `WanVaeDecoder::use_temporal_winograd`, once the weights are loaded.
+  virtual void use_temporal_winograd() {}
+
   virtual const nn::NamedTensors& parameters() const = 0;
 };
 

@@ -35,6 +35,7 @@ class WanDecoder final : public Decoder {
     return network_.decode_streamed(latent, latents_per_step(width_, output_pixels));
   }
   void set_recompute(bool on) override { network_.set_recompute(on); }
+  void use_temporal_winograd() override { network_.use_temporal_winograd(); }
   const nn::NamedTensors& parameters() const override { return network_.parameters(); }
 
  private:

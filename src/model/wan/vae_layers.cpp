@@ -192,6 +192,10 @@ ResidualBlock::ResidualBlock(nn::ParameterStore& store, const std::string& name,
 
 at::Tensor ResidualBlock::forward(const at::Tensor& x, CausalStream& stream) const {
   const auto shortcut = [&] { return shortcut_ ? shortcut_->forward(x, stream) : x; };
+  if (temporal_winograd_ && !stream.at_start && x.size(2) % nn::Fp16WinogradLayer::kFrames == 0 &&
+      without_gradients(x)) {
+    return forward_by_planes(x, shortcut(), stream);
+  }
   // Convolutions on the CPU add their biases as they go; elsewhere that is a pass of its own, which
   // the norm and the sum save.
   if (without_gradients(x) && !fused_cpu_path(x)) {

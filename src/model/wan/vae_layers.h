@@ -2,11 +2,13 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "nn/conv/fp16_winograd_layer.h"
 #include "nn/conv/video_conv.h"
 #include "nn/parameter_store.h"
 
@@ -39,6 +41,8 @@ class NormSilu {
   at::Tensor forward_behind(const at::Tensor& slot, std::int64_t before, const at::Tensor& x,
                             const at::Tensor& bias) const;
 
+  const at::Tensor& gamma() const { return gamma_; }
+
  private:
   at::Tensor gamma_;
 };
@@ -60,6 +64,7 @@ class CausalConv3d {
   at::Tensor forward_unbiased(at::Tensor x, const at::Tensor& x_bias, const NormSilu& norm,
                               CausalStream& stream) const;
 
+  const at::Tensor& weight() const { return weight_; }
   const at::Tensor& bias() const { return bias_; }
 
  private:
@@ -96,12 +101,20 @@ class ResidualBlock {
                 std::int64_t out);
   at::Tensor forward(const at::Tensor& x, CausalStream& stream) const;
 
+  /// `WanVaeDecoder::use_temporal_winograd` for this block. False if it could overflow.
+  bool use_temporal_winograd();
+
  private:
+  /// `forward` of 4n frames behind the start of a video.
+  at::Tensor forward_by_planes(const at::Tensor& x, const at::Tensor& shortcut,
+                               CausalStream& stream) const;
+
   NormSilu norm_a_;
   CausalConv3d conv_a_;
   NormSilu norm_b_;
   CausalConv3d conv_b_;
   std::optional<Pointwise> shortcut_;  ///< none where the widths agree
+  std::optional<std::array<nn::Fp16WinogradLayer, 2>> temporal_winograd_;
 };
 
 /// softmax(q kᵀ / sqrt(C)) v of `[frames, N, C]` for heads wider than the 256 channels that fused

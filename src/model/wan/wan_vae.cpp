@@ -8,6 +8,7 @@
 #include "model/wan/vae_layers.h"
 #include "nn/recompute.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 
 namespace oasis::model {
 namespace {
@@ -112,10 +113,11 @@ struct WanVaeHalf {
       : statistics(config, options.device()), store(options) {}
 
   template <class Kind, typename... Sizes>
-  void add(const std::string& name, Sizes... sizes) {
-    const Kind layer(store, name, sizes...);
+  std::shared_ptr<Kind> add(const std::string& name, Sizes... sizes) {
+    auto layer = std::make_shared<Kind>(store, name, sizes...);
     layers.emplace_back(
-        [layer](const at::Tensor& x, CausalStream& stream) { return layer.forward(x, stream); });
+        [layer](const at::Tensor& x, CausalStream& stream) { return layer->forward(x, stream); });
+    return layer;
   }
 
   void add_middle(const std::string& name, std::int64_t width) {
@@ -155,6 +157,8 @@ struct WanVaeHalf {
   LatentStatistics statistics;
   nn::ParameterStore store;
   std::vector<Layer> layers;
+  /// The decoder's blocks behind an upsampling in time. The others get too few frames at once.
+  std::vector<std::shared_ptr<ResidualBlock>> upsampled_blocks;
 };
 
 at::Tensor WanVaeHalf::decode_checkpointed(const at::Tensor& latent, CausalStream& stream) const {
@@ -179,12 +183,15 @@ WanVaeDecoder::WanVaeDecoder(const WanVaeConfig& config, c10::TensorOptions opti
   half_->add_middle("decoder.middle", width);
   int number = 0;
   const auto name = [&number] { return "decoder.upsamples." + std::to_string(number++); };
+  bool upsampled_in_time = false;
   for (std::size_t level = config.dim_mult.size(); level-- > 0;) {
     const std::int64_t out = config.dim * config.dim_mult[level];
     for (std::int64_t block = 0; block <= config.num_res_blocks; ++block, width = out) {
-      half_->add<ResidualBlock>(name(), width, out);
+      const auto added = half_->add<ResidualBlock>(name(), width, out);
+      if (upsampled_in_time) half_->upsampled_blocks.push_back(added);
     }
     if (level == 0) break;
+    upsampled_in_time = upsampled_in_time || config.temporal_downsample[level - 1];
     half_->add<Upsample>(name(), width, config.temporal_downsample[level - 1]);
     width /= 2;
   }
@@ -205,6 +212,18 @@ at::Tensor WanVaeDecoder::decode(const at::Tensor& latent) const {
 
 at::Tensor WanVaeDecoder::decode_next(const at::Tensor& latent, CausalStream& stream) const {
   return half_->decode(latent, stream);
+}
+
+void WanVaeDecoder::use_temporal_winograd() {
+  int overflowing = 0;
+  for (const auto& block : half_->upsampled_blocks) {
+    if (!block->use_temporal_winograd()) ++overflowing;
+  }
+  if (overflowing == 0) return;
+  log::warn(
+      "{} of the Wan decoder's blocks could overflow in fp16, and use the slower direct "
+      "convolution instead of Winograd",
+      overflowing);
 }
 
 at::Tensor WanVaeDecoder::decode_streamed(const at::Tensor& latent,

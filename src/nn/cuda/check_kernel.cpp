@@ -12,6 +12,7 @@
 #include "nn/attention/tile_mask.h"
 #include "nn/cuda/block_attention_cuda.h"
 #include "nn/cuda/check_conv_kernels.h"
+#include "nn/cuda/check_winograd_kernels.h"
 #include "nn/cuda/trial.h"
 #include "nn/cuda_kernels.h"
 #include "nn/self_check/references.h"
@@ -217,6 +218,8 @@ void run_trial(CudaKernel kernel, Trial& trial) {
       return check_norm_silu(trial);
     case CudaKernel::biased_residual:
       return check_biased_residual(trial);
+    case CudaKernel::temporal_winograd:
+      return check_temporal_winograd(trial);
     case CudaKernel::window_attention:
       return check_window_attention(trial);
     case CudaKernel::block_attention:

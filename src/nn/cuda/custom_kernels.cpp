@@ -4,6 +4,7 @@
 #include "nn/cuda/check_kernel.h"
 #include "nn/cuda/conv_kernels.h"
 #include "nn/cuda/kernel_gate.h"
+#include "nn/cuda/winograd_kernels.h"
 #include "nn/cuda_kernels.h"
 
 namespace oasis::nn {
@@ -11,6 +12,16 @@ namespace oasis::nn {
 bool kernel_enabled(CudaKernel kernel, c10::Device device) {
   return kernel_enabled(kernel, device,
                         {self_check::check_kernel, /*include_frame_kernels=*/false});
+}
+
+bool pixel_kernel_enabled(CudaKernel kernel, const at::Tensor& x) {
+  return pixel_kernels_take_channels(x) && kernel_enabled(kernel, x.device());
+}
+
+at::Tensor winograd_block(const at::Tensor& x, const at::Tensor& residual,
+                          const std::array<Fp16WinogradLayer, 2>& layers,
+                          const std::array<at::Tensor, 2>& contexts) {
+  return fused_winograd_block(x, residual, layers, contexts);
 }
 
 bool try_norm_silu(const at::Tensor& x, const at::Tensor& bias, const at::Tensor& gain,

@@ -93,9 +93,14 @@ void fused_add_gated(const at::Tensor& x, const at::Tensor& y, const at::Tensor&
                           static_cast<int>(channels), nullptr, kernel_stream(x));
 }
 
+bool pixel_kernels_take_channels(const at::Tensor& x) {
+  return on_kernel_card(x) && kernel_dtype(x.scalar_type()) && x.size(1) % 8 == 0 &&
+         x.size(1) <= kMaxPixelChannels;
+}
+
 bool pixel_kernels_serve(const at::Tensor& x) {
-  return on_kernel_card(x) && kernel_dtype(x.scalar_type()) && x.dim() == 5 && x.size(1) % 8 == 0 &&
-         x.size(1) <= kMaxPixelChannels && x.is_contiguous(at::MemoryFormat::ChannelsLast3d);
+  return x.dim() == 5 && pixel_kernels_take_channels(x) &&
+         x.is_contiguous(at::MemoryFormat::ChannelsLast3d);
 }
 
 void fused_norm_silu(const at::Tensor& x, const at::Tensor& bias, const at::Tensor& gain,

@@ -4,6 +4,14 @@ namespace oasis::nn {
 
 bool kernel_enabled(CudaKernel, c10::Device) { return false; }
 
+bool pixel_kernel_enabled(CudaKernel, const at::Tensor&) { return false; }
+
+at::Tensor winograd_block(const at::Tensor&, const at::Tensor&,
+                          const std::array<Fp16WinogradLayer, 2>&,
+                          const std::array<at::Tensor, 2>&) {
+  TORCH_CHECK(false, "winograd_block needs a build with CUDA");
+}
+
 bool try_norm_silu(const at::Tensor&, const at::Tensor&, const at::Tensor&, const at::Tensor&) {
   return false;
 }
