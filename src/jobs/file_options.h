@@ -45,6 +45,7 @@ struct FileOptions : UpscaleRequest {
   std::string device;                                ///< empty: a GPU if there is one
   std::string devices;                               ///< several instead: `parse_device_list`
   std::string precision;                             ///< empty: what the device multiplies fastest
+  std::string decoder_conv;                          ///< winograd or direct; empty: winograd
   int threads = 0;                                   ///< 0: one per processor
   media::ReaderOptions reading;
   media::FrameRange range;

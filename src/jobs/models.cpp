@@ -66,10 +66,9 @@ Models open_models(const std::vector<model::ModelFolder>& folders,
                    const model::LoadOptions& options) {
   Models models;
   for (const auto& folder : folders) {
-    const bool last = &folder == &folders.back();
-    models.push_back(open_model(
-        folder, last ? options
-                     : model::LoadOptions{options.device, options.precision, {}, options.others}));
+    model::LoadOptions own = options;
+    if (&folder != &folders.back()) own.options.clear();
+    models.push_back(open_model(folder, own));
   }
   if (models.size() < 2 || models[0]->scale() == 1) return models;
   if (models[0]->rules().frames_alone || !models[1]->rules().frames_alone) {
@@ -92,7 +91,8 @@ std::shared_ptr<const Models> OpenModels::open(const std::string& name,
                                                const model::LoadOptions& options,
                                                std::optional<double> denoise) {
   const bool same = name == name_ && denoise == denoise_ && options.device == options_.device &&
-                    options.precision == options_.precision;
+                    options.precision == options_.precision &&
+                    options.direct_convolution == options_.direct_convolution;
   if (same && models_) return models_;
   name_ = name;
   denoise_ = denoise;

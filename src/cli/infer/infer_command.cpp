@@ -238,6 +238,7 @@ void add_machine_options(CLI::App& app, jobs::FileOptions& options) {
                  "cpu,cpu runs two copies of the model on the CPU")
       ->excludes(app.get_option("--device"));
   add_precision_option(app, options.precision);
+  add_decoder_conv_option(app, options.decoder_conv);
   add_threads_option(app, options.threads);
   app.add_option_function<std::string>(
          "--encoder-threads",

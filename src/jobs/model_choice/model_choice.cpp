@@ -88,7 +88,7 @@ class ModelChooser {
                const ModelWishes& wishes)
       : first_(first),
         frames_(frames),
-        options_{options.device, options.precision, {}, options.others},
+        options_{options.device, options.precision, {}, options.others, options.direct_convolution},
         wishes_(wishes) {}
 
   /// `patience`: seconds that the sharpest model may take.

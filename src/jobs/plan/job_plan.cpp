@@ -46,7 +46,8 @@ model::LoadOptions resolve_loading(const FileOptions& options, const EarlierChoi
   return {devices.front(),
           parse_precision(given_or(options.precision, earlier.precision), devices.front()),
           options.model_options,
-          {devices.begin() + 1, devices.end()}};
+          {devices.begin() + 1, devices.end()},
+          given_or(options.decoder_conv, earlier.decoder_conv) == "direct"};
 }
 
 /// Also sets the number of threads for tensor work.

@@ -135,6 +135,14 @@ const std::vector<PlanField>& plan_fields() {
      .requested = [](Asked a) { return a.options.precision; },
      .resolved = [](Asked, Planned p) { return precision_name(p.loading.precision); },
      .adopt = [](const Text& text, EarlierChoices& to) { to.precision = text; }},
+    {.key = "decoder convolution", .affects = kOfOutput,
+     .requested = [](Asked a) -> Text { return a.options.decoder_conv == "direct" ? "direct" : ""; },
+     .resolved = [](Asked, Planned p) -> Text {
+       if (!p.loading.device.is_cuda()) return "";
+       return p.loading.direct_convolution || p.loading.precision == c10::kFloat ? "direct"
+                                                                                 : "winograd";
+     },
+     .adopt = [](const Text& text, EarlierChoices& to) { to.decoder_conv = text; }},
     {.key = "chunk", .affects = kOfVideo,
      .requested = [](Asked a) { return std::to_string(a.options.scene.chunk); }},
     {.key = "overlap", .affects = kOfVideo,

@@ -36,6 +36,7 @@ struct EarlierChoices {
   std::string model;
   std::string device;
   std::string precision;
+  std::string decoder_conv;
   std::string codec;
   int encoder_threads = 0;
   std::string memory_plan;

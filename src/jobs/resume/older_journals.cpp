@@ -54,7 +54,8 @@ void complete_journal(const fs::path& folder, Journal::Facts& work, Journal::Fac
                                                              : model_identity(find_models(model));
   }
   work["device"] = device_of(work["device"]);
-  if (const auto repeats = work.find("repeated frames"); repeats != work.end()) {  // ec361b7
+  if (work["device"] == "cuda") work.try_emplace("decoder convolution", "direct");  // to 7251765f
+  if (const auto repeats = work.find("repeated frames"); repeats != work.end()) {   // ec361b7
     if (repeats->second != "1") work["model options"] = "repeat-frames=" + repeats->second;
   }
   settled.try_emplace("reader", "1");  // up to 2a1c1b8, the first frame described the video

@@ -22,7 +22,8 @@ std::set<std::string> released_mark_keys(bool photo, bool overwrite) {
                                 "stabilised", "strength", "dynamic range", "codec",
                                 "bit depth",  "crf"};
   if (!photo || !overwrite) keys.insert("model options");
-  if (!overwrite) keys.insert({"precision", "still areas", "separate frames"});
+  if (!overwrite)
+    keys.insert({"precision", "still areas", "separate frames", "decoder convolution"});
   return keys;
 }
 
