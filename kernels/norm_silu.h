@@ -15,4 +15,8 @@ namespace oasis::kernels {
 void norm_silu(Element element, const void* x, const void* bias, const void* gain,
                std::int64_t rows, int channels, void* out, Stream stream);
 
+/// The gradient `dx` of `norm_silu` without a bias, from that of its result, `dy`. The same limits.
+void norm_silu_backward(Element element, const void* dy, const void* x, const void* gain,
+                        std::int64_t rows, int channels, void* dx, Stream stream);
+
 }  // namespace oasis::kernels

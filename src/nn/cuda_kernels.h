@@ -63,7 +63,7 @@ std::pair<at::Tensor, at::Tensor> fused_norm_rope(const at::Tensor& q, const at:
 /// x += gate * y with x contiguous; `gate` `[channels]`.
 void fused_add_gated(const at::Tensor& x, const at::Tensor& y, const at::Tensor& gate);
 
-/// Whether the two kernels below take pixels like those of `x` `[B, C, T, H, W]`: a CUDA tensor of
+/// Whether the kernels below take pixels like those of `x` `[B, C, T, H, W]`: a CUDA tensor of
 /// 32 or 16 bits in channels_last_3d, C a multiple of 8 up to 768.
 bool pixel_kernels_serve(const at::Tensor& x);
 
@@ -74,6 +74,10 @@ bool pixel_kernels_take_channels(const at::Tensor& x);
 /// tensor like `x`. `gain` and `bias` hold C values in the dtype of `x`; `bias` may be undefined.
 void fused_norm_silu(const at::Tensor& x, const at::Tensor& bias, const at::Tensor& gain,
                      const at::Tensor& out);
+
+/// The gradient of `x` in `fused_norm_silu` without a bias, from that of `out`; in any layout.
+at::Tensor fused_norm_silu_backward(const at::Tensor& gradient, const at::Tensor& x,
+                                    const at::Tensor& gain);
 
 /// x += bias + y with y like `x`.
 void fused_add_biased(const at::Tensor& x, const at::Tensor& bias, const at::Tensor& y);

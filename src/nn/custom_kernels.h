@@ -36,6 +36,10 @@ at::Tensor winograd_block(const at::Tensor& x, const at::Tensor& residual,
                           const std::array<Fp16WinogradLayer, 2>& layers,
                           const std::array<at::Tensor, 2>& contexts);
 
+/// `fused_norm_silu_backward`, only where `pixel_kernel_enabled` allows `norm_silu`.
+at::Tensor norm_silu_backward(const at::Tensor& gradient, const at::Tensor& x,
+                              const at::Tensor& gain);
+
 // Each of these runs a kernel if it is enabled and takes such tensors, and
 // otherwise returns false or nothing.
 

@@ -134,14 +134,20 @@ at::Tensor CausalConv3d::run(at::Tensor x, const at::Tensor& x_bias, const NormS
   at::Tensor& slot = stream.next_slot();
   const bool alone = !slot.defined() && x.size(2) == 1;
   const std::int64_t before = alone ? 0 : kernel_t_ - 1, side = kernel_s_ / 2;
+  const auto convolve = [&](const at::Tensor& frames) {
+    return alone ? last_tap(frames, bias) : frozen_conv(frames, weight_, bias, {0, side, side});
+  };
+  const std::int64_t kept = alone ? 1 : before;
+  if (norm != nullptr && !x_bias.defined() && norm->has_fused_gradient(x)) {
+    return convolve(norm->forward_fused(slot, before, kept, x));
+  }
   const at::Tensor padded = norm != nullptr ? norm->forward_behind(slot, before, x, x_bias)
                                             : frames_behind(slot, before, x);
   // Neither is needed any more, and together they are as large as what follows.
   x.reset();
   slot.reset();
-  const at::Tensor out =
-      alone ? last_tap(padded, bias) : frozen_conv(padded, weight_, bias, {0, side, side});
-  slot = kept_frames(padded, alone ? 1 : before);
+  const at::Tensor out = convolve(padded);
+  slot = kept_frames(padded, kept);
   return out;
 }
 

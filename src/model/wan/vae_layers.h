@@ -41,6 +41,13 @@ class NormSilu {
   at::Tensor forward_behind(const at::Tensor& slot, std::int64_t before, const at::Tensor& x,
                             const at::Tensor& bias) const;
 
+  /// Whether gradients will pass through `x`, and a kernel computes them.
+  bool has_fused_gradient(const at::Tensor& x) const;
+  /// For such an x: `forward_behind` without a bias. `slot` then becomes the last `kept` frames of
+  /// the result, which only one convolution may read.
+  at::Tensor forward_fused(at::Tensor& slot, std::int64_t before, std::int64_t kept,
+                           const at::Tensor& x) const;
+
   const at::Tensor& gamma() const { return gamma_; }
 
  private:
@@ -201,6 +208,10 @@ at::Tensor frames_behind(const at::Tensor& slot, std::int64_t before, const at::
 
 /// x / max(|x|, 1e-12) * sqrt(C) * gamma along axis 1, in float32, rounded to the dtype of x.
 at::Tensor rms_norm_channels(const at::Tensor& x, const at::Tensor& gamma);
+
+/// `NormSilu::forward_behind` by one pass over memory; not differentiable.
+at::Tensor norm_silu_behind(const at::Tensor& slot, std::int64_t before, const at::Tensor& x,
+                            const at::Tensor& bias, const at::Tensor& gamma);
 
 /// x += `bias` `[C]` + y, in one pass on GPUs.
 at::Tensor& add_biased(at::Tensor& x, const at::Tensor& bias, const at::Tensor& y);

@@ -160,6 +160,11 @@ at::Tensor NormSilu::forward(const at::Tensor& x) const {
 at::Tensor NormSilu::forward_behind(const at::Tensor& slot, std::int64_t before,
                                     const at::Tensor& x, const at::Tensor& bias) const {
   if (!without_gradients(x)) return frames_behind(slot, before, forward(x));
+  return norm_silu_behind(slot, before, x, bias, gamma_);
+}
+
+at::Tensor norm_silu_behind(const at::Tensor& slot, std::int64_t before, const at::Tensor& x,
+                            const at::Tensor& bias, const at::Tensor& gamma) {
   const at::Tensor in = x.contiguous(at::MemoryFormat::ChannelsLast3d);
   at::Tensor out = at::empty({in.size(0), in.size(1), before + in.size(2), in.size(3), in.size(4)},
                              in.options().memory_format(at::MemoryFormat::ChannelsLast3d));
@@ -167,7 +172,7 @@ at::Tensor NormSilu::forward_behind(const at::Tensor& slot, std::int64_t before,
   out.narrow(2, 0, before - known).zero_();
   if (known > 0) out.narrow(2, before - known, known).copy_(slot);
   for (std::int64_t clip = 0; clip < in.size(0); ++clip) {
-    norm_silu_into(in.narrow(0, clip, 1), bias, gamma_,
+    norm_silu_into(in.narrow(0, clip, 1), bias, gamma,
                    out.narrow(0, clip, 1).narrow(2, before, in.size(2)));
   }
   return out;

@@ -100,6 +100,14 @@ void check_norm_silu(Trial& trial) {
     trial.expect("output", out,
                  reference_norm_silu(with_bias ? x.exact + bias.exact : x.exact, gain.exact));
   }
+  const Operand x = trial.random({2, 1, 3, 7, kPixelChannels}), dy = trial.random(x.exact.sizes());
+  const Operand gain = trial.random({kPixelChannels});
+  const at::Tensor normed = x.exact * x.exact.square().mean(-1, true).rsqrt() * gain.exact;
+  const at::Tensor dx =
+      reference_rms_norm_gradient(at::silu_backward(dy.exact, normed) * gain.exact, x.exact, 0);
+  trial.expect(
+      "dx", fused_norm_silu_backward(as_video(dy.on_device), as_video(x.on_device), gain.on_device),
+      as_video(dx));
 }
 
 void check_biased_residual(Trial& trial) {

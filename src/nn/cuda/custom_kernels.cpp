@@ -24,6 +24,11 @@ at::Tensor winograd_block(const at::Tensor& x, const at::Tensor& residual,
   return fused_winograd_block(x, residual, layers, contexts);
 }
 
+at::Tensor norm_silu_backward(const at::Tensor& gradient, const at::Tensor& x,
+                              const at::Tensor& gain) {
+  return fused_norm_silu_backward(gradient, x, gain);
+}
+
 bool try_norm_silu(const at::Tensor& x, const at::Tensor& bias, const at::Tensor& gain,
                    const at::Tensor& out) {
   if (!pixel_kernels_serve(x) || !kernel_enabled(CudaKernel::norm_silu, x.device())) return false;

@@ -1,6 +1,7 @@
 #include "nn/cuda_kernels.h"
 
 #include <ATen/ops/empty.h>
+#include <ATen/ops/empty_like.h>
 #include <c10/core/DeviceGuard.h>
 
 #include "kernels/biased_residual.h"
@@ -111,6 +112,19 @@ void fused_norm_silu(const at::Tensor& x, const at::Tensor& bias, const at::Tens
                      bias.defined() ? bias.const_data_ptr() : nullptr, gain.const_data_ptr(),
                      x.numel() / x.size(1), static_cast<int>(x.size(1)), out.mutable_data_ptr(),
                      kernel_stream(x));
+}
+
+at::Tensor fused_norm_silu_backward(const at::Tensor& gradient, const at::Tensor& x,
+                                    const at::Tensor& gain) {
+  const c10::DeviceGuard device(x.device());
+  const at::Tensor dy = gradient.contiguous(at::MemoryFormat::ChannelsLast3d);
+  const at::Tensor in = x.contiguous(at::MemoryFormat::ChannelsLast3d);
+  at::Tensor dx = at::empty_like(in, at::MemoryFormat::ChannelsLast3d);
+  OASIS_RECORD_KERNEL("norm_silu_backward", dy, in, dx);
+  kernels::norm_silu_backward(kernel_element(x.scalar_type()), dy.const_data_ptr(),
+                              in.const_data_ptr(), gain.const_data_ptr(), x.numel() / x.size(1),
+                              static_cast<int>(x.size(1)), dx.mutable_data_ptr(), kernel_stream(x));
+  return dx;
 }
 
 void fused_add_biased(const at::Tensor& x, const at::Tensor& bias, const at::Tensor& y) {

@@ -12,6 +12,10 @@ at::Tensor winograd_block(const at::Tensor&, const at::Tensor&,
   TORCH_CHECK(false, "winograd_block needs a build with CUDA");
 }
 
+at::Tensor norm_silu_backward(const at::Tensor&, const at::Tensor&, const at::Tensor&) {
+  TORCH_CHECK(false, "norm_silu_backward needs a build with CUDA");
+}
+
 bool try_norm_silu(const at::Tensor&, const at::Tensor&, const at::Tensor&, const at::Tensor&) {
   return false;
 }

@@ -35,6 +35,12 @@ at::Tensor reference_norm_silu(const at::Tensor& x, const at::Tensor& gain) {
   return at::silu(x * x.square().mean(-1, true).rsqrt() * gain);
 }
 
+at::Tensor reference_rms_norm_gradient(const at::Tensor& gradient, const at::Tensor& x,
+                                       double eps) {
+  const auto inverse = (x.square().mean(-1, true) + eps).rsqrt();
+  return inverse * (gradient - x * inverse.square() * (gradient * x).mean(-1, true));
+}
+
 at::Tensor window_mask(const TokenGrid& grid, const AttentionWindow& window) {
   const auto token = at::arange(grid.count(), at::kLong);
   const auto within = [](const at::Tensor& position, std::int64_t extent) {

@@ -15,6 +15,9 @@ at::Tensor reference_norm_rope(const at::Tensor& x, const at::Tensor& weight,
 /// Along the last dimension.
 at::Tensor reference_norm_silu(const at::Tensor& x, const at::Tensor& gain);
 
+/// The gradient of x in x / sqrt(mean(x²) + eps) along the last dimension, from that of the result.
+at::Tensor reference_rms_norm_gradient(const at::Tensor& gradient, const at::Tensor& x, double eps);
+
 /// `[N, N]` of bool: whether the key (column) is in the window of the query (row).
 at::Tensor window_mask(const TokenGrid& grid, const AttentionWindow& window);
 

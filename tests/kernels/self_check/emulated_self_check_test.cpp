@@ -37,6 +37,7 @@ const std::map<std::string, CudaKernel> kLaunches = {
     {"gated_residual", CudaKernel::gated_residual},
     {"gelu", CudaKernel::gelu},
     {"norm_silu", CudaKernel::norm_silu},
+    {"norm_silu_backward", CudaKernel::norm_silu},
     {"biased_residual", CudaKernel::biased_residual},
     {"winograd_input", CudaKernel::temporal_winograd},
     {"winograd_between", CudaKernel::temporal_winograd},

@@ -1,0 +1,65 @@
+// The norm and SiLU of the Wan VAE in training on a GPU: one kernel forward, and one backward.
+#include <ATen/ATen.h>
+#include <torch/csrc/autograd/custom_function.h>
+
+#include <cstdint>
+#include <optional>
+
+#include "model/wan/vae_layers.h"
+#include "nn/custom_kernels.h"
+
+namespace oasis::model {
+namespace {
+
+/// The padded input of a causal convolution, and its last frames for the next part. As two results
+/// of one node, their gradients are joined without a zero-filled tensor of all frames.
+class PaddedNormSilu : public torch::autograd::Function<PaddedNormSilu> {
+ public:
+  static torch::autograd::variable_list forward(torch::autograd::AutogradContext* ctx,
+                                                const at::Tensor& x, const at::Tensor& gamma,
+                                                const std::optional<at::Tensor>& slot,
+                                                std::int64_t before, std::int64_t kept) {
+    ctx->set_materialize_grads(false);
+    ctx->save_for_backward({x, gamma});
+    ctx->saved_data["before"] = before;
+    ctx->saved_data["known"] = slot ? slot->size(2) : std::int64_t{0};
+    const at::Tensor padded = norm_silu_behind(slot.value_or(at::Tensor()), before, x, {}, gamma);
+    return {padded, kept_frames(padded, kept)};
+  }
+
+  static torch::autograd::variable_list backward(torch::autograd::AutogradContext* ctx,
+                                                 const torch::autograd::variable_list& gradients) {
+    const auto saved = ctx->get_saved_variables();
+    const at::Tensor& x = saved[0];
+    const std::int64_t before = ctx->saved_data["before"].toInt(), frames = x.size(2);
+    const std::int64_t known = ctx->saved_data["known"].toInt();
+    const at::Tensor all =
+        gradients[0].defined()
+            ? gradients[0]
+            : at::zeros({x.size(0), x.size(1), before + frames, x.size(3), x.size(4)}, x.options());
+    // In place: the convolution made this gradient for no other node.
+    if (gradients[1].defined()) all.slice(2, -gradients[1].size(2)).add_(gradients[1]);
+    // A copy, since a view would hold the gradient of all frames alive.
+    const at::Tensor of_slot =
+        known > 0 ? kept_frames(all.narrow(2, 0, before), known) : at::Tensor();
+    return {
+        nn::norm_silu_backward(all.narrow(2, before, frames), x, saved[1]), {}, of_slot, {}, {}};
+  }
+};
+
+}  // namespace
+
+bool NormSilu::has_fused_gradient(const at::Tensor& x) const {
+  return !without_gradients(x) && !gamma_.requires_grad() &&
+         nn::pixel_kernel_enabled(nn::CudaKernel::norm_silu, x);
+}
+
+at::Tensor NormSilu::forward_fused(at::Tensor& slot, std::int64_t before, std::int64_t kept,
+                                   const at::Tensor& x) const {
+  const auto results = PaddedNormSilu::apply(
+      x, gamma_, slot.defined() ? std::optional(slot) : std::nullopt, before, kept);
+  slot = results[1];
+  return results[0];
+}
+
+}  // namespace oasis::model
