@@ -13,7 +13,7 @@ set_target_properties(oasis_kernels PROPERTIES POSITION_INDEPENDENT_CODE ON UNIT
 # cannot be compiled for.
 set(turing_sources ${kernel_sources})
 list(FILTER turing_sources EXCLUDE REGEX
-     "/(build_info|modulated_norm|norm_[a-z]+|[a-z]+_residual|gelu|temporal_winograd|[a-z]+_attention[a-z_]*|routing_cells[a-z_]*)\\.cu$")
+     "/(build_info|modulated_norm|norm_[a-z]+|[a-z]+_residual|gelu|row_gradients|temporal_winograd|[a-z]+_attention[a-z_]*|routing_cells[a-z_]*)\\.cu$")
 set_source_files_properties(${turing_sources} PROPERTIES COMPILE_OPTIONS --generate-code=arch=compute_75,code=sm_75)
 
 # Results of the self-check are cached per build: the id changes with anything that could change them.

@@ -48,6 +48,10 @@ bool fused_kernels_serve(const at::Tensor& x);
 /// The same for a kernel that treats each element by itself, so that rows may have any length.
 bool elementwise_kernels_serve(const at::Tensor& x);
 
+/// Whether autograd records, or will, and the kernels of cuda/row_gradients.h take rows like those
+/// of `x`: a CUDA tensor `[B, N, channels]` of 32 or 16 bits, channels a multiple of 8 up to 8192.
+bool backward_kernels_serve(const at::Tensor& x);
+
 /// `layer_norm` with the result in `dtype`, rounded once; statistics in float32.
 at::Tensor fused_layer_norm(const at::Tensor& x, const at::Tensor& scale, const at::Tensor& shift,
                             double eps, at::ScalarType dtype);
@@ -59,6 +63,10 @@ std::pair<at::Tensor, at::Tensor> fused_norm_rope(const at::Tensor& q, const at:
                                                   const at::Tensor& q_weight,
                                                   const at::Tensor& k_weight, double eps,
                                                   const at::Tensor& rotations);
+
+/// The same of one tensor, which stays as it is.
+at::Tensor fused_norm_rope_copy(const at::Tensor& x, const at::Tensor& weight, double eps,
+                                const at::Tensor& rotations);
 
 /// x += gate * y with x contiguous; `gate` `[channels]`.
 void fused_add_gated(const at::Tensor& x, const at::Tensor& y, const at::Tensor& gate);

@@ -59,11 +59,11 @@ std::optional<at::Tensor> try_block_attention(const at::Tensor& q, at::TensorLis
 std::optional<at::Tensor> try_routing_cells(const at::Tensor& q, const at::Tensor& k,
                                             const TokenGrid& grid, const AttentionWindow& window);
 
-/// `fused_layer_norm`.
+/// `fused_layer_norm`, or in training `differentiable_layer_norm`.
 std::optional<at::Tensor> try_layer_norm(const at::Tensor& x, const at::Tensor& scale,
                                          const at::Tensor& shift, double eps, at::ScalarType dtype);
 
-/// `fused_norm_rope`.
+/// `fused_norm_rope`, or in training `differentiable_norm_rope`.
 std::optional<std::pair<at::Tensor, at::Tensor>> try_norm_rope(
     const at::Tensor& q, const at::Tensor& k, const at::Tensor& q_weight,
     const at::Tensor& k_weight, double eps, const at::Tensor& rotations);
@@ -71,8 +71,9 @@ std::optional<std::pair<at::Tensor, at::Tensor>> try_norm_rope(
 /// `fused_gelu_tanh`.
 bool try_gelu_tanh(const at::Tensor& x);
 
-/// `fused_add_gated`.
-bool try_add_gated(const at::Tensor& x, const at::Tensor& y, const at::Tensor& gate);
+/// `fused_add_gated`, or in training `differentiable_add_gated`.
+std::optional<at::Tensor> try_add_gated(const at::Tensor& x, const at::Tensor& y,
+                                        const at::Tensor& gate);
 
 /// `window_forward_cuda`.
 std::optional<WindowAttentionResult> try_window_forward(const at::Tensor& q, const at::Tensor& k,

@@ -110,7 +110,7 @@ at::Tensor gelu_tanh(at::Tensor x) {
 }
 
 at::Tensor add_gated(at::Tensor x, const at::Tensor& y, const at::Tensor& gate) {
-  if (try_add_gated(x, y, gate)) return x;
+  if (auto fused = try_add_gated(x, y, gate)) return *fused;
   if (at::GradMode::is_enabled()) return at::addcmul(x, y.to(x.scalar_type()), gate);
   return x.addcmul_(y.to(x.scalar_type()), gate);
 }

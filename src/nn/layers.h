@@ -35,7 +35,7 @@ TORCH_MODULE(Linear);
 /// (x - mean) / sqrt(variance + eps) * scale + shift over the last dimension; biased variance.
 /// `scale` and `shift` are `[channels]` in the dtype of `x`: modulation rows serve as well as
 /// weights, at no more cost than the plain norm. The result has `dtype`, or that of `x`. CUDA
-/// tensors whose gradient is not recorded take one kernel that rounds once; statistics are float32
+/// tensors take one kernel that rounds once, and one for the gradients; statistics are float32
 /// there.
 at::Tensor layer_norm(const at::Tensor& x, const at::Tensor& scale, const at::Tensor& shift,
                       double eps, std::optional<at::ScalarType> dtype = std::nullopt);

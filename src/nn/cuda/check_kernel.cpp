@@ -12,6 +12,7 @@
 #include "nn/attention/tile_mask.h"
 #include "nn/cuda/block_attention_cuda.h"
 #include "nn/cuda/check_conv_kernels.h"
+#include "nn/cuda/check_row_gradients.h"
 #include "nn/cuda/check_winograd_kernels.h"
 #include "nn/cuda/trial.h"
 #include "nn/cuda_kernels.h"
@@ -215,11 +216,14 @@ void check_routing_cells(Trial& trial) {
 void run_trial(CudaKernel kernel, Trial& trial) {
   switch (kernel) {
     case CudaKernel::modulated_norm:
-      return check_modulated_norm(trial);
+      check_modulated_norm(trial);
+      return check_modulated_norm_backward(trial);
     case CudaKernel::norm_rope:
-      return check_norm_rope(trial);
+      check_norm_rope(trial);
+      return check_norm_rope_backward(trial);
     case CudaKernel::gated_residual:
-      return check_gated_residual(trial);
+      check_gated_residual(trial);
+      return check_gated_residual_backward(trial);
     case CudaKernel::gelu:
       return check_gelu(trial);
     case CudaKernel::norm_silu:

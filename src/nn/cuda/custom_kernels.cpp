@@ -3,6 +3,7 @@
 #include "nn/cuda/block_attention_cuda.h"
 #include "nn/cuda/check_kernel.h"
 #include "nn/cuda/conv_kernels.h"
+#include "nn/cuda/differentiable_rows.h"
 #include "nn/cuda/kernel_gate.h"
 #include "nn/cuda/winograd_kernels.h"
 #include "nn/cuda_kernels.h"
@@ -63,21 +64,26 @@ std::optional<at::Tensor> try_routing_cells(const at::Tensor& q, const at::Tenso
 std::optional<at::Tensor> try_layer_norm(const at::Tensor& x, const at::Tensor& scale,
                                          const at::Tensor& shift, double eps,
                                          at::ScalarType dtype) {
-  if (!fused_kernels_serve(x) || dtype == at::kDouble ||
+  const bool trains = backward_kernels_serve(x) && x.scalar_type() == at::kFloat;
+  if (!(trains || fused_kernels_serve(x)) || dtype == at::kDouble ||
       !kernel_enabled(CudaKernel::modulated_norm, x.device())) {
     return std::nullopt;
   }
+  if (trains) return differentiable_layer_norm(x, scale, shift, eps, dtype);
   return fused_layer_norm(x, scale, shift, eps, dtype);
 }
 
 std::optional<std::pair<at::Tensor, at::Tensor>> try_norm_rope(
     const at::Tensor& q, const at::Tensor& k, const at::Tensor& q_weight,
     const at::Tensor& k_weight, double eps, const at::Tensor& rotations) {
-  if (!fused_kernels_serve(q) || rotations.scalar_type() != at::kComplexFloat ||
+  const bool trains = backward_kernels_serve(q) && 2 * rotations.size(-1) % 8 == 0;
+  if (!(trains || fused_kernels_serve(q)) || rotations.scalar_type() != at::kComplexFloat ||
       !kernel_enabled(CudaKernel::norm_rope, q.device())) {
     return std::nullopt;
   }
-  return fused_norm_rope(q, k, q_weight, k_weight, eps, rotations);
+  if (!trains) return fused_norm_rope(q, k, q_weight, k_weight, eps, rotations);
+  return std::pair(differentiable_norm_rope(q, q_weight, eps, rotations),
+                   differentiable_norm_rope(k, k_weight, eps, rotations));
 }
 
 bool try_gelu_tanh(const at::Tensor& x) {
@@ -89,13 +95,16 @@ bool try_gelu_tanh(const at::Tensor& x) {
   return true;
 }
 
-bool try_add_gated(const at::Tensor& x, const at::Tensor& y, const at::Tensor& gate) {
-  if (!fused_kernels_serve(x) || !x.is_contiguous() ||
+std::optional<at::Tensor> try_add_gated(const at::Tensor& x, const at::Tensor& y,
+                                        const at::Tensor& gate) {
+  const bool trains = backward_kernels_serve(y) && x.scalar_type() == at::kFloat;
+  if (!(trains || (fused_kernels_serve(x) && x.is_contiguous())) ||
       !kernel_enabled(CudaKernel::gated_residual, x.device())) {
-    return false;
+    return std::nullopt;
   }
+  if (trains) return differentiable_add_gated(x, y, gate);
   fused_add_gated(x, y, gate);
-  return true;
+  return x;
 }
 
 std::optional<WindowAttentionResult> try_window_forward(const at::Tensor& q, const at::Tensor& k,

@@ -44,6 +44,11 @@ bool fused_kernels_serve(const at::Tensor& x) {
   return elementwise_kernels_serve(x) && x.dim() > 0 && x.size(-1) <= kMaxChannels;
 }
 
+bool backward_kernels_serve(const at::Tensor& x) {
+  return on_kernel_card(x) && is_training() && kernel_dtype(x.scalar_type()) && x.dim() == 3 &&
+         x.numel() > 0 && x.size(2) % 8 == 0 && x.size(2) <= kMaxChannels;
+}
+
 at::Tensor fused_layer_norm(const at::Tensor& x, const at::Tensor& scale, const at::Tensor& shift,
                             double eps, at::ScalarType dtype) {
   const c10::DeviceGuard device(x.device());
@@ -71,13 +76,26 @@ std::pair<at::Tensor, at::Tensor> fused_norm_rope(const at::Tensor& q, const at:
   const auto gain_k = kernel_weights(k_weight);
   const auto turns = rotations.contiguous();
   const kernels::NormRopeTensor tensors[] = {in_place(queries, gain_q), in_place(keys, gain_k)};
-  const kernels::NormRopeShape shape{q.size(0) * q.size(1), q.size(1), static_cast<int>(q.size(2)),
-                                     static_cast<int>(2 * rotations.size(-1)),
-                                     static_cast<float>(eps)};
+  const kernels::NormRopeShape shape = norm_rope_shape(q, rotations, eps);
   OASIS_RECORD_KERNEL("norm_rope", queries, queries, keys, keys, turns);
   kernels::norm_rope(kernel_element(q.scalar_type()), tensors, 2, shape,
                      static_cast<const float*>(turns.const_data_ptr()), kernel_stream(q));
   return {queries, keys};
+}
+
+at::Tensor fused_norm_rope_copy(const at::Tensor& x, const at::Tensor& weight, double eps,
+                                const at::Tensor& rotations) {
+  const c10::DeviceGuard device(x.device());
+  const auto rows = evenly_spaced(x), gain = kernel_weights(weight), turns = rotations.contiguous();
+  auto out = at::empty(x.sizes(), x.options());
+  const kernels::NormRopeTensor tensor{rows.const_data_ptr(), rows.stride(1),
+                                       out.mutable_data_ptr(), x.size(2),
+                                       gain.const_data_ptr<float>()};
+  OASIS_RECORD_KERNEL("norm_rope", rows, out, turns);
+  kernels::norm_rope(kernel_element(x.scalar_type()), &tensor, 1,
+                     norm_rope_shape(x, rotations, eps),
+                     static_cast<const float*>(turns.const_data_ptr()), kernel_stream(x));
+  return out;
 }
 
 void fused_add_gated(const at::Tensor& x, const at::Tensor& y, const at::Tensor& gate) {

@@ -5,9 +5,11 @@
 #include <fmt/format.h>
 
 #include <cmath>
+#include <cstdint>
 #include <vector>
 
 #include "kernels/element.h"
+#include "kernels/norm_rope.h"
 #include "nn/attention/routed_attention.h"
 #include "nn/cuda/kernel_device.h"
 #include "oasis/core/error.h"
@@ -31,6 +33,19 @@ inline kernels::Element kernel_element(at::ScalarType dtype) {
 
 /// The values as contiguous float32 on the same device: what kernels take as weights.
 inline at::Tensor kernel_weights(const at::Tensor& x) { return x.to(at::kFloat).contiguous(); }
+
+/// `x`, or a copy of it that is contiguous and begins on a 16-byte boundary.
+inline at::Tensor with_aligned_rows(const at::Tensor& x) {
+  const bool aligned = reinterpret_cast<std::uintptr_t>(x.const_data_ptr()) % 16 == 0;
+  return aligned && x.is_contiguous() ? x : x.clone(at::MemoryFormat::Contiguous);
+}
+
+/// Of x `[B, N, channels]` and rotations `[N, 1, head_dim / 2]`.
+inline kernels::NormRopeShape norm_rope_shape(const at::Tensor& x, const at::Tensor& rotations,
+                                              double eps) {
+  return {x.size(0) * x.size(1), x.size(1), static_cast<int>(x.size(2)),
+          static_cast<int>(2 * rotations.size(-1)), static_cast<float>(eps)};
+}
 
 /// Kernels read neighbouring channels together.
 inline at::Tensor with_unit_stride(const at::Tensor& x) {

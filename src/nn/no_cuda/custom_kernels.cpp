@@ -45,7 +45,9 @@ std::optional<std::pair<at::Tensor, at::Tensor>> try_norm_rope(const at::Tensor&
 
 bool try_gelu_tanh(const at::Tensor&) { return false; }
 
-bool try_add_gated(const at::Tensor&, const at::Tensor&, const at::Tensor&) { return false; }
+std::optional<at::Tensor> try_add_gated(const at::Tensor&, const at::Tensor&, const at::Tensor&) {
+  return std::nullopt;
+}
 
 std::optional<WindowAttentionResult> try_window_forward(const at::Tensor&, const at::Tensor&,
                                                         const at::Tensor&, const TokenGrid&,

@@ -33,8 +33,11 @@ GpuLimits emulated_gpu = kH200;
 /// Every launch in kernels/, and the kernel whose check must cover it.
 const std::map<std::string, CudaKernel> kLaunches = {
     {"modulated_norm", CudaKernel::modulated_norm},
+    {"modulated_norm_backward", CudaKernel::modulated_norm},
     {"norm_rope", CudaKernel::norm_rope},
+    {"norm_rope_backward", CudaKernel::norm_rope},
     {"gated_residual", CudaKernel::gated_residual},
+    {"gated_residual_backward", CudaKernel::gated_residual},
     {"gelu", CudaKernel::gelu},
     {"norm_silu", CudaKernel::norm_silu},
     {"norm_silu_backward", CudaKernel::norm_silu},

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstdint>
+
+#include "kernels/element.h"
+#include "kernels/norm_rope.h"
+
+/// The backward passes of `modulated_norm`, `norm_rope` and `gated_residual`, in fp32 and rounded
+/// once. Rows are contiguous. All throw std::runtime_error unless channels are a multiple of 8 up
+/// to 8192 and all arrays begin at multiples of 16 bytes.
+///
+/// The gradient of a weight `[channels]` is a sum over all rows. So that it has the same bits every
+/// time, each block writes the sum of its own rows, and the caller adds these `parts`:
+/// `[gradient_parts(rows), channels]`.
+namespace oasis::kernels {
+
+constexpr int kRowsPerGradientPart = 8;
+
+constexpr std::int64_t gradient_parts(std::int64_t rows) {
+  return (rows + kRowsPerGradientPart - 1) / kRowsPerGradientPart;
+}
+
+/// For an fp32 `x`; `dy` has the type `element`.
+void modulated_norm_backward(Element element, const void* dy, const float* x, const float* gain,
+                             std::int64_t rows, int channels, float eps, float* dx,
+                             float* gain_parts, float* shift_parts, Stream stream);
+
+/// For one tensor, whose head dim is a multiple of 8; `dy`, `x` and `dx` have the type `element`.
+void norm_rope_backward(Element element, const void* dy, const void* x, const float* weight,
+                        const NormRopeShape& shape, const float* rotations, void* dx,
+                        float* weight_parts, Stream stream);
+
+/// For an fp32 stream, whose gradient `d_sum` passes unchanged; `y` and `dy` have the type
+/// `element`.
+void gated_residual_backward(const float* d_sum, Element element, const void* y, const float* gate,
+                             std::int64_t rows, int channels, void* dy, float* gate_parts,
+                             Stream stream);
+
+}  // namespace oasis::kernels

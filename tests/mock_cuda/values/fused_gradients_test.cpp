@@ -1,0 +1,121 @@
+// Each backward kernel against autograd of LibTorch's operators on the CPU.
+#include <ATen/ATen.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <torch/csrc/autograd/autograd.h>
+#include <torch/csrc/autograd/function.h>
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "mocked_gpu.h"
+#include "model/wan/vae_layers.h"
+#include "nn/layers.h"
+#include "nn/rope.h"
+#include "small_wan_decoder.h"
+
+namespace oasis::nn {
+namespace {
+
+using Tensors = std::vector<at::Tensor>;
+
+/// The result of `layer`, then the gradients of its inputs for a fixed gradient of that result.
+Tensors result_and_gradients(const std::function<at::Tensor(const Tensors&)>& layer,
+                             const Tensors& inputs) {
+  for (const at::Tensor& input : inputs) input.set_requires_grad(true);
+  const at::Tensor out = layer(inputs);
+  const at::Tensor incoming = at::arange(out.numel(), at::kFloat).cos().to(at::kBFloat16);
+  Tensors all =
+      torch::autograd::grad({out}, inputs, {incoming.view(out.sizes()).to(out.options())});
+  all.insert(all.begin(), out);
+  return all;
+}
+
+class GpuGradients : public testing::TestWithParam<at::ScalarType> {
+ protected:
+  void SetUp() override { at::manual_seed(4); }
+
+  /// 11 tokens fill no block evenly, and 264 channels no warp.
+  static at::Tensor rows(at::ScalarType dtype) { return (at::randn({2, 11, 264}) + 1).to(dtype); }
+
+  /// `node`: a part of the name of the node that must make the result on the GPU.
+  static void expect_as_autograd(const std::string& node, const Tensors& inputs,
+                                 const std::function<at::Tensor(const Tensors&)>& layer) {
+    Tensors on_cpu, on_gpu;
+    for (const at::Tensor& input : inputs) {
+      on_cpu.push_back(input.to(at::kDouble));
+      on_gpu.push_back(input.to(test::mocked_gpu()));
+    }
+    const Tensors expected = result_and_gradients(layer, on_cpu);
+    const Tensors found = result_and_gradients(layer, on_gpu);
+    const auto& last = found.front().grad_fn();
+    const auto& maker = last->name() == "ViewBackward0" ? last->next_edge(0).function : last;
+    EXPECT_THAT(maker->name(), testing::HasSubstr(node));
+    for (std::size_t i = 0; i < found.size(); ++i) {
+      const double rounding = found[i].scalar_type() == at::kFloat ? 1e-6 : 0x1p-8;
+      EXPECT_LT(test::relative_error(found[i], expected[i]), rounding) << "tensor " << i;
+    }
+  }
+};
+
+TEST_P(GpuGradients, LayerNorm) {
+  expect_as_autograd("FusedLayerNorm", {rows(at::kFloat), at::randn({264}), at::randn({264})},
+                     [](const Tensors& in) {
+                       return layer_norm(in[0], in[1], in[2], 1e-6,
+                                         in[0].is_cuda() ? GetParam() : at::kDouble);
+                     });
+}
+
+TEST_P(GpuGradients, AddGated) {
+  expect_as_autograd("FusedAddGated", {rows(at::kFloat), rows(GetParam()), at::randn({264})},
+                     [](const Tensors& in) { return add_gated(in[0], in[1], in[2]); });
+}
+
+TEST_P(GpuGradients, NormRope) {
+  const auto keys = [](const Tensors& in) {
+    RmsNorm norm(264, 1e-6, in[1].options().requires_grad(false));
+    norm->weight = in[1];
+    const at::Tensor rotations =
+        rope_rotations({1, 1, 11}, 88, in[0].is_cuda() ? at::kFloat : at::kDouble, at::kCPU, 3);
+    return norm_rope(in[0], in[0], norm, norm, 3, rotations.to(in[0].device())).k;
+  };
+  expect_as_autograd("FusedNormRope", {rows(GetParam()), at::randn({264}).to(GetParam())}, keys);
+}
+
+TEST_P(GpuGradients, NormSiluBehindEarlierFrames) {
+  const at::Tensor gamma = at::randn({88, 1, 1, 1}).to(GetParam());
+  const auto padded = [&](const Tensors& in) {
+    at::Tensor slot = in[1];
+    if (in[0].is_cpu()) {
+      return model::frames_behind(slot, 2, at::silu(model::rms_norm_channels(in[0], gamma)));
+    }
+    ParameterStore store(at::TensorOptions(in[0].device()).dtype(GetParam()));
+    const model::NormSilu norm(store, "gamma", 88);
+    norm.gamma().copy_(gamma);
+    EXPECT_TRUE(norm.has_fused_gradient(in[0]));
+    return norm.forward_fused(slot, 2, 2, in[0]);
+  };
+  const at::Tensor x = at::randn({2, 88, 4, 3, 5}), slot = at::randn({2, 88, 1, 3, 5});
+  expect_as_autograd("PaddedNormSilu", {x.to(GetParam()), slot.to(GetParam())}, padded);
+}
+
+INSTANTIATE_TEST_SUITE_P(Dtypes, GpuGradients, testing::Values(at::kFloat, at::kBFloat16));
+
+TEST(GpuDecoderGradient, PassesThroughTheKeptFramesAsOnTheCpu) {
+  const auto on_cpu = test::small_wan_decoder(c10::kCPU, at::kFloat);
+  auto on_gpu = test::small_wan_decoder(test::mocked_gpu(), at::kFloat);
+  const at::Tensor latent = at::randn({1, 16, 3, 2, 2});
+  const Tensors expected = result_and_gradients(
+      [&](const Tensors& in) { return on_cpu.decode(in[0]); }, {latent.clone()});
+  for (const bool checkpointed : {false, true}) {
+    on_gpu.set_recompute(checkpointed);
+    const Tensors found = result_and_gradients(
+        [&](const Tensors& in) { return on_gpu.decode(in[0]); }, {latent.to(test::mocked_gpu())});
+    EXPECT_LT(test::relative_error(found[1], expected[1]), 1e-4) << checkpointed;
+  }
+}
+
+}  // namespace
+}  // namespace oasis::nn

@@ -1,0 +1,60 @@
+// What the 1.3B model executes, by `oasis-bench --count`. The DiT has 5 of its 30 blocks, the
+// fewest whose heads divide into 40/20/40, and counts six times.
+#include <nlohmann/json.hpp>
+#include <string>
+
+#include "dry_run.h"
+
+namespace mock {
+namespace {
+
+class WorkCount : public DryRun {
+ protected:
+  struct Work {
+    double tflop = 0;
+    double gigabytes = 0;
+  };
+
+  /// Without the optimizer, which runs once for a whole batch.
+  Work count(const std::string& command) const {
+    EXPECT_TRUE(succeeded(run("oasis-bench " + command +
+                                  " --model wan-1.3b --random --layers 5 --routed 40/20/40 --count "
+                                  "--json count.json",
+                              "MOCK_CUDA_VRAM_MIB=81920")));
+    const auto report = nlohmann::json::parse(read_file("count.json"));
+    Work work;
+    for (const auto& row : report.at("counts")) {
+      const auto name = row.at("name").get<std::string>();
+      EXPECT_EQ(row.at("uncounted_launches"), 0) << name;
+      if (name == "optimizer") continue;
+      const double copies = name == "dit" || name.starts_with("DiT") ? 6 : 1;
+      for (const char* kind : {"convolution_gflop", "matmul_gflop", "attention_gflop"}) {
+        work.tflop += copies * row.at(kind).get<double>() / 1e3;
+      }
+      work.gigabytes += copies * row.at("bytes").get<double>() / 1e9;
+    }
+    return work;
+  }
+};
+
+TEST_F(WorkCount, ThirtyThreeFramesOf720pTakeAtMost310Tflop) {
+  // By hand: 72 in the DiT's linear layers, 82 in its attention and 244 in the decoder.
+  EXPECT_NEAR(count("model --decoder-conv direct").tflop, 398, 2);
+  EXPECT_LE(count("model").tflop, 310);
+}
+
+TEST_F(WorkCount, ATrainingSampleMovesAtMost60PercentOfTheUnfusedBytes) {
+  constexpr double unfused_gigabytes = 1585;  // with LibTorch's operators in both passes
+  const Work work = count("train-step --recompute off");
+  EXPECT_LE(work.gigabytes, 0.6 * unfused_gigabytes);
+  EXPECT_GE(work.gigabytes, 0.4 * unfused_gigabytes) << "the count has lost operators";
+}
+
+TEST_F(WorkCount, IsRefusedWithoutAMockedGpu) {
+  const Outcome outcome = run("oasis-bench model --count --device cpu");
+  EXPECT_EQ(outcome.status, 2);
+  EXPECT_THAT(outcome.output, testing::HasSubstr("--count needs a mocked GPU"));
+}
+
+}  // namespace
+}  // namespace mock
