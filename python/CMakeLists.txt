@@ -8,6 +8,9 @@ oasis_compile_library(oasis_python)
 target_link_libraries(oasis_python PRIVATE oasis_eval oasis_jobs oasis_convert oasis_degrade)
 target_precompile_headers(oasis_python REUSE_FROM oasis_precompiled)
 target_compile_options(oasis_python PRIVATE $<$<CONFIG:Release>:-O1>)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+  target_compile_options(oasis_python PRIVATE -Wno-maybe-uninitialized) # in LibTorch's Future, which torch::class_ uses
+endif()
 # Hidden symbols cannot clash with those of other packages.
 target_link_options(oasis_python PRIVATE LINKER:--exclude-libs,ALL LINKER:--no-undefined)
 # torch's libraries are loaded before this one. The RPATH finds the others, and has no empty entries (oasis_program).
