@@ -27,7 +27,11 @@ def _load() -> str:
     try:
         torch.ops.load_library(_FOLDER / "liboasis_vsr.so")  # type: ignore[no-untyped-call]
     except OSError as error:
-        raise ImportError(f"{error.__cause__ or error}: install what is missing, or {_REINSTALL}") from None
+        reason = str(error.__cause__ or error)
+        advice = f"install what is missing, or {_REINSTALL}"
+        if "libstdc++" in reason:
+            advice = "set LD_PRELOAD to the libstdc++.so.6 of the compiler that built oasis-vsr (docs/python.md)"
+        raise ImportError(f"{reason}: {advice}") from None
     return str(build["version"])
 
 
