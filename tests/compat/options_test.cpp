@@ -51,11 +51,14 @@ class Options : public Released {
       help->second = said();
       EXPECT_EQ(help->second.find("ENUM:"), std::string::npos) << command;
       EXPECT_EQ(help->second.find(" TEXT"), std::string::npos) << command;
+      // A command that is called by an alias shows its main name.
+      std::smatch usage;
+      EXPECT_TRUE(std::regex_search(help->second, usage, std::regex("Usage: ([a-z -]*[a-z])")));
       std::istringstream lines(help->second);
       for (std::string line; std::getline(lines, line);) {
         EXPECT_LE(line.size(), 80U) << command << ": " << line;
         if (line.starts_with("  oasis-")) {
-          EXPECT_EQ(line.find(command), 2U) << "an example of another command: " << line;
+          EXPECT_EQ(line.find(usage.str(1)), 2U) << "an example of another command: " << line;
         }
       }
     }
