@@ -39,9 +39,11 @@ TEST_F(EvalMemory, PlansAsInferDoesFromTheSameOptions) {
                   "-frames:v 2 -c:v ffv1 -pix_fmt bgr0 set/lq/a.mkv && mkdir set/hq && ffmpeg "
                   "-nostdin -v error -i set/lq/a.mkv -s 1280x720 -c:v ffv1 set/hq/a.mkv"),
             0);
-  const auto plan_of = [&](const std::string& command) {
-    const Outcome outcome = run(command + " --model oasis-tiny --offline --color-fix none",
-                                "MOCK_CUDA_VRAM_MIB=8192 MOCK_CUDA_TAKEN_MIB=7500");
+  const auto run_with = [&](const std::string& command, int taken_mib) {
+    return run(command + " --model oasis-tiny --offline --color-fix none",
+               "MOCK_CUDA_VRAM_MIB=8192 MOCK_CUDA_TAKEN_MIB=" + std::to_string(taken_mib));
+  };
+  const auto plan_of = [](const Outcome& outcome) {
     EXPECT_TRUE(succeeded(outcome));
     std::smatch found;
     EXPECT_TRUE(std::regex_search(outcome.output, found, std::regex("plan: [^\n]*?; VRAM [^ ]*")))
@@ -50,11 +52,20 @@ TEST_F(EvalMemory, PlansAsInferDoesFromTheSameOptions) {
   };
   const std::string infer = "oasis-infer set/lq/a.mkv out.mkv --overwrite --codec ffv1";
   const std::string eval = "oasis-eval --dataset set --output out --fresh --metrics psnr";
-  const std::string shortened = plan_of(infer), fixed = plan_of(infer + " --chunk 33");
+
+  const std::string tiled = plan_of(run_with(infer + " --chunk 33", 7500));
+  EXPECT_THAT(tiled, testing::ContainsRegex("33 frames .* tiles"));
+  EXPECT_EQ(plan_of(run_with(eval + " --chunk 33", 7500)), tiled);
+
+  // Too little for 33 frames: the default is shortened, and a requested length is refused.
+  const std::string shortened = plan_of(run_with(infer, 7645));
   EXPECT_THAT(shortened, testing::Not(testing::HasSubstr("33 frames")));
-  EXPECT_THAT(fixed, testing::HasSubstr("33 frames"));
-  EXPECT_EQ(plan_of(eval), shortened);
-  EXPECT_EQ(plan_of(eval + " --chunk 33"), fixed);
+  EXPECT_EQ(plan_of(run_with(eval, 7645)), shortened);
+  for (const std::string& command : {infer, eval}) {
+    const Outcome refused = run_with(command + " --chunk 33", 7645);
+    EXPECT_EQ(refused.status, 4) << refused.output;
+    EXPECT_THAT(refused.output, testing::HasSubstr("use --chunk"));
+  }
 }
 
 }  // namespace
