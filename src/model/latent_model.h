@@ -7,7 +7,7 @@
 namespace oasis::model {
 
 /// Input pixels of an automatic tile of the DiT, whose global heads take time by their square.
-inline constexpr std::int64_t kMostDitPixels = 480 * 272;
+inline constexpr std::int64_t kMostDitPixels = std::int64_t{480} * 272;
 
 /// What `LatentModel::latent_of` needs for one clip.
 struct LatentCost {

@@ -10,9 +10,9 @@ namespace oasis {
 
 /// Options of `oasis-infer`, under the same names and with the same defaults.
 struct UpscaleOptions {
-  std::string model = {};      ///< a name, folder or weight file; empty: chosen for the input
-  std::string device = {};     ///< "cpu" or "cuda:N"; empty: a GPU if there is one
-  std::string precision = {};  ///< "fp32", "bf16" or "fp16"; empty: the device's fastest
+  std::string model = {};            ///< a name, folder or weight file; empty: chosen for the input
+  std::string device = {};           ///< "cpu" or "cuda:N"; empty: a GPU if there is one
+  std::string precision = {};        ///< "fp32", "bf16" or "fp16"; empty: the device's fastest
   std::optional<double> scale = {};  ///< of the output; none: the model's
   std::string codec = {};            ///< empty: by the output's extension
   bool overwrite = false;
