@@ -31,10 +31,12 @@ inline void add_precision_option(CLI::App& app, std::string& precision) {
                  "models use fp16)");
 }
 
-inline void add_decoder_conv_option(CLI::App& app, std::string& algorithm) {
-  app.add_option("--decoder-conv", algorithm,
-                 "Convolutions of the OASIS model's Wan decoder on a GPU in bf16 or fp16: winograd "
-                 "(default; half the multiplications, in fp16) or direct")
+inline CLI::Option* add_decoder_conv_option(CLI::App& app, std::string& algorithm) {
+  return app
+      .add_option(
+          "--decoder-conv", algorithm,
+          "Convolutions of the OASIS model's Wan decoder on a GPU in bf16 or fp16: winograd "
+          "(default; half the multiplications, in fp16) or direct")
       ->check(CLI::IsMember({"winograd", "direct"}))
       ->option_text("NAME");
 }

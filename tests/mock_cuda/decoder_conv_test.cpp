@@ -36,6 +36,18 @@ TEST_F(DecoderConv, IsWinogradUnlessDirectOrFp32IsRequested) {
   EXPECT_FALSE(uses_winograd("--decoder-conv winograd --precision fp32"));
 }
 
+TEST_F(DecoderConv, EvalUpscalesAgainWhenItChanges) {
+  ASSERT_EQ(shell("mkdir -p set/lq set/hq && cp in.mp4 set/lq && cp in.mp4 set/hq"), 0);
+  const std::string eval =
+      "oasis-eval --model wan --offline --dataset set --output out --metrics psnr";
+  const Outcome usual = run(eval), direct = run(eval + " --decoder-conv direct");
+  ASSERT_TRUE(succeeded(usual));
+  ASSERT_TRUE(succeeded(direct));
+  EXPECT_GT(usual.launches("winograd_between_kernel"), 0);
+  EXPECT_GT(direct.launches("norm_silu_kernel"), 0) << "the earlier output was kept";
+  EXPECT_EQ(direct.launches("winograd_between_kernel"), 0);
+}
+
 TEST_F(DecoderConv, ThePartsOfAJobUseThatOfItsPlan) {
   ASSERT_TRUE(succeeded(upscale("--plan 1 --decoder-conv direct")));
   const Outcome refused = upscale("--part 1 --decoder-conv winograd");

@@ -39,6 +39,14 @@ TEST_F(SmallNetworks, UseGuardedFp16OnTuring) {
   EXPECT_EQ(run_on("t4", kUpscaleByStudent + " --precision fp32").launches("16 bit"), 0);
 }
 
+TEST_F(SmallNetworks, AreEvaluatedInFp16OnTuringToo) {
+  ASSERT_EQ(shell("mkdir -p set/lq set/hq && cp in.mp4 set/lq && cp in.mp4 set/hq"), 0);
+  expect_fused_in_16_bits(
+      run_on("t4",
+             "oasis-eval --model oasis-student --offline --dataset set --output out --metrics psnr "
+             "--color-fix auto"));
+}
+
 TEST_F(SmallNetworks, FinishInFp32AfterAnOverflow) {
   const Outcome outcome = run_on("t4", kUpscaleByStudent, "MOCK_CUDA_REAL=0");
   ASSERT_TRUE(succeeded(outcome));

@@ -24,6 +24,7 @@
 #include "eval/published.h"
 #include "eval/sets/model_evaluation.h"
 #include "eval/weights.h"
+#include "jobs/plan/default_precision.h"
 #include "jobs/size_request.h"
 #include "oasis/cli/eval.h"
 #include "oasis/core/device.h"
@@ -86,7 +87,8 @@ struct Options {
 };
 
 /// `--model` with `--dataset`, and the options that only they take.
-void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& color_fix) {
+void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& color_fix,
+                       std::string& decoder_conv) {
   begin_group(app, "Upscale and score test sets");
   infer::SceneSettings& scene = sets.model.scene;
   auto* model = app.add_option("--model", sets.model.name,
@@ -125,6 +127,7 @@ void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& 
          "Frames the model processes at a time, of the form 4n+1 (default 33)")
       ->option_text("N")
       ->needs(model);
+  add_decoder_conv_option(app, decoder_conv)->needs(model);
   add_offline_option(app);
 }
 
@@ -132,7 +135,7 @@ void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& 
 /// Throws `oasis::Error` (usage).
 bool parse(int argc, char** argv, Options& options) {
   eval::EvaluationOptions& evaluation = options.evaluation;
-  std::string metrics, frames, device, precision, protocol, color_fix = "none";
+  std::string metrics, frames, device, precision, protocol, decoder_conv, color_fix = "none";
   std::vector<std::string> changes;  // of the protocol
   bool weights_help = false, download = false, unchecked = false;
   CLI::App app(kEvalAbout, "oasis-eval");
@@ -174,7 +177,7 @@ bool parse(int argc, char** argv, Options& options) {
   app.add_option("--frames", frames,
                  "Score only frames A (inclusive) to B (exclusive), counted from 0")
       ->option_text("A:B");
-  add_model_options(app, options.sets, color_fix);
+  add_model_options(app, options.sets, color_fix, decoder_conv);
   app.get_option("--model")->excludes("--reference", "REFERENCE", "--input", "--compare", "--bars");
   begin_group(app, "Metrics");
   app.add_option("--metrics", metrics,
@@ -273,7 +276,12 @@ bool parse(int argc, char** argv, Options& options) {
   options.json = app.count("--json") > 0;
   evaluation.pictures = !options.html.empty();
   evaluation.device = parse_device(device);
-  options.sets.model.loading = {evaluation.device, parse_precision(precision, evaluation.device)};
+  options.sets.model.loading = {
+      .device = evaluation.device,
+      .precision = upscales && precision.empty()
+                       ? jobs::default_precision(options.sets.model.name, {}, evaluation.device)
+                       : parse_precision(precision, evaluation.device),
+      .direct_convolution = decoder_conv == "direct"};
   evaluation.metrics = eval::select_metrics(metrics);
   evaluation.protocol = eval::load_protocol(protocol, changes);
   if (metrics.empty() && options.bars.empty() && !options.output.empty()) {

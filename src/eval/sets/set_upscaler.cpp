@@ -107,6 +107,7 @@ SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
                           jobs::model_identity(folders), precision_name(loading.precision),
                           scene.color_fix.empty() ? "auto" : scene.color_fix, scene.chunk,
                           scene.overlap, model_.tile.width, model_.tile.height);
+  if (loading.direct_convolution) identity_ += ", decoder-conv direct";
   log::info("upscaling with {} on {}", jobs::describe(models_), jobs::device_names(loading));
 }
 
