@@ -51,9 +51,10 @@ class Options : public Released {
       help->second = said();
       EXPECT_EQ(help->second.find("ENUM:"), std::string::npos) << command;
       EXPECT_EQ(help->second.find(" TEXT"), std::string::npos) << command;
-      // A command that is called by an alias shows its main name.
+      // A command that is called by an alias shows its main name. Newer CLI11 prints no label.
+      const std::regex usage_line("\n(?:Usage: )?(oasis-[a-z -]*[a-z])");
       std::smatch usage;
-      EXPECT_TRUE(std::regex_search(help->second, usage, std::regex("Usage: ([a-z -]*[a-z])")));
+      EXPECT_TRUE(std::regex_search(help->second, usage, usage_line)) << command;
       std::istringstream lines(help->second);
       for (std::string line; std::getline(lines, line);) {
         EXPECT_LE(line.size(), 80U) << command << ": " << line;
