@@ -33,7 +33,7 @@ class FramePath : public DryRun {
         "oasis-infer moving.y4m out.mkv --offline --overwrite --model oasis-student "
         "--frames 0:" +
             std::to_string(frames) + " " + options,
-        "", gpus);
+        "MOCK_CUDA_BUSY_GPUS=" + std::to_string(gpus), gpus);
   }
 };
 

@@ -1,9 +1,12 @@
 // The CUDA runtime: streams and events. All work is complete as soon as it is queued.
 #include <chrono>
+#include <set>
+#include <thread>
 #include <utility>
 
 #include "main_thread.h"
 #include "runtime_status.h"
+#include "settings.h"
 #include "state.h"
 
 using mock::answer;
@@ -32,12 +35,31 @@ int device_of(cudaStream_t stream) {
   return is_default ? mock::current_device : stream->device;
 }
 
+/// Work takes no time here, so one GPU's thread could empty a queue that all GPUs share. This holds
+/// it until `MOCK_CUDA_BUSY_GPUS` have work. False if they do not within a minute.
+bool wait_for_other_gpus(int device) {
+  static const auto wanted = static_cast<std::size_t>(mock::setting("MOCK_CUDA_BUSY_GPUS", 1));
+  if (wanted <= 1 || mock::on_main_thread()) return true;
+  struct BusyGpus : std::set<int> {};
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+  for (; std::chrono::steady_clock::now() < deadline;
+       std::this_thread::sleep_for(std::chrono::milliseconds(1))) {
+    const auto lock = mock::lock();
+    auto& busy = mock::immortal<BusyGpus>();
+    busy.insert(device);
+    if (busy.size() >= wanted) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 extern "C" {
 
 cudaError_t cudaDeviceSynchronize() { return synchronised(); }
-cudaError_t cudaStreamSynchronize(cudaStream_t) { return synchronised(); }
+cudaError_t cudaStreamSynchronize(cudaStream_t stream) {
+  return wait_for_other_gpus(device_of(stream)) ? synchronised() : cudaErrorLaunchTimeout;
+}
 cudaError_t cudaStreamQuery(cudaStream_t) { return cudaSuccess; }
 cudaError_t cudaStreamWaitEvent(cudaStream_t, cudaEvent_t, unsigned) { return cudaSuccess; }
 cudaError_t cudaStreamDestroy(cudaStream_t) { return cudaSuccess; }
