@@ -86,25 +86,7 @@ TEST_P(Files, ATrainingGoesOnAsItWouldHave) {
                   "--threads 1 --quiet"),
             0)
       << said();
-  // "step,name,value"
-  const auto losses = [](const std::string& csv) {
-    std::map<std::string, double> values;
-    std::istringstream lines(csv);
-    for (std::string line; std::getline(lines, line);) {
-      const auto comma = line.rfind(',');
-      if (line.find(",loss,") != std::string::npos) {
-        values[line.substr(0, comma)] = std::stod(line.substr(comma + 1));
-      }
-    }
-    return values;
-  };
-  const auto now = losses(read_file(folder_ / "run/log.csv"));
-  const auto then = losses(read_file(kept("log_of_4_steps.csv")));
-  ASSERT_EQ(then.size(), 4U);
-  for (const auto& [step, loss] : then) {
-    ASSERT_TRUE(now.contains(step)) << step;
-    EXPECT_NEAR(now.at(step), loss, 1e-5 * std::abs(loss)) << step;
-  }
+  expect_losses_of_4_steps(folder_ / "run/log.csv", kept("log_of_4_steps.csv"));
 }
 
 TEST_P(Files, AnEvaluationSetIsGoneOnWith) {

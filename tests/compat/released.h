@@ -9,6 +9,8 @@
 #include <filesystem>
 #include <fstream>
 #include <limits>
+#include <map>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -95,7 +97,31 @@ class Released : public test::FolderTest, public testing::WithParamInterface<std
     return second->next(other) ? all : found;
   }
 
+  /// Two training logs have the same loss at each of the released log's four steps.
+  void expect_losses_of_4_steps(const fs::path& log, const fs::path& released_log) const {
+    const auto now = losses(read_file(log));
+    const auto then = losses(read_file(released_log));
+    ASSERT_EQ(then.size(), 4U);
+    for (const auto& [step, loss] : then) {
+      ASSERT_TRUE(now.contains(step)) << step;
+      EXPECT_NEAR(now.at(step), loss, 1e-5 * std::abs(loss)) << step;
+    }
+  }
+
  private:
+  /// Of lines "step,name,value".
+  static std::map<std::string, double> losses(const std::string& csv) {
+    std::map<std::string, double> values;
+    std::istringstream lines(csv);
+    for (std::string line; std::getline(lines, line);) {
+      const auto comma = line.rfind(',');
+      if (line.find(",loss,") != std::string::npos) {
+        values[line.substr(0, comma)] = std::stod(line.substr(comma + 1));
+      }
+    }
+    return values;
+  }
+
   static media::ReaderOptions quiet() {
     media::ReaderOptions options;
     options.quiet = true;

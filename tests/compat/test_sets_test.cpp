@@ -31,7 +31,7 @@ TEST_P(TestSets, KeepTheirUpscaledClipsAndTheFieldsOfTheirSummaries) {
   EXPECT_GE(scores, 2);
 }
 
-INSTANTIATE_TEST_SUITE_P(, TestSets, testing::Values("7251765f"),
+INSTANTIATE_TEST_SUITE_P(, TestSets, testing::Values("7251765f", "309a23f0"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace
