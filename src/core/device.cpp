@@ -11,6 +11,7 @@
 #include <charconv>
 #include <cstdlib>
 #include <mutex>
+#include <string_view>
 
 #include "core/gpu_generation.h"
 #include "core/cuda_runtime.h"
@@ -47,6 +48,16 @@ void warn_of_unused_gpu() {
     const std::string note = missing_gpu_note();
     if (!note.empty()) log::warn("{} The CPU is used until then.", note);
   });
+}
+
+/// Whether bf16 is the default on the CPU. Kernels never ask this: they detect their instructions.
+bool cpu_defaults_to_bf16() {
+  const char* variable = std::getenv("OASIS_ASSUME_CPU_BF16");
+  const std::string_view value = variable == nullptr ? "" : variable;
+  if (value.empty()) return processor_multiplies_bf16();
+  if (value == "1" || value == "0") return value == "1";
+  throw Error(ExitCode::usage,
+              fmt::format("OASIS_ASSUME_CPU_BF16 is '{}': set it to 1 or 0, or unset it", value));
 }
 
 }  // namespace
@@ -109,9 +120,10 @@ bool has_matrix_units() {
 }
 
 c10::ScalarType parse_precision(const std::string& name, c10::Device device) {
+  const bool bf16_on_cpu = cpu_defaults_to_bf16();  // a bad value is an error even where unused
   if (name.empty()) {
     const bool multiplies_bf16 =
-        device.is_cuda() ? card_use(device) == CardUse::kernels : processor_multiplies_bf16();
+        device.is_cuda() ? card_use(device) == CardUse::kernels : bf16_on_cpu;
     return multiplies_bf16 ? c10::kBFloat16 : c10::kFloat;
   }
   if (name == "fp32") {

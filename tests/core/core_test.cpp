@@ -52,8 +52,6 @@ TEST(Device, SharedWorkTakesAllGpusUnlessOneIsNamed) {
 }
 
 TEST(Device, PrecisionDefaultsByDevice) {
-  EXPECT_EQ(parse_precision("", c10::Device(c10::kCPU)),
-            processor_multiplies_bf16() ? c10::kBFloat16 : c10::kFloat);
   EXPECT_EQ(parse_precision("", c10::Device(c10::kCUDA, 0)), c10::kBFloat16);
   for (const char* name : {"fp32", "bf16", "fp16"}) {
     EXPECT_EQ(precision_name(parse_precision(name, c10::Device(c10::kCPU))), name);

@@ -57,7 +57,7 @@ def run_page(page: Page, scratch: Path) -> str | None:
     """Returns the first failure, if any."""
     folder = scratch / page.name.replace("/", "-")
     own_places = ("OASIS_", "XDG_", "HF_")  # the user's installed models must play no part
-    environment = {k: v for k, v in os.environ.items() if not k.startswith(own_places)}
+    environment = {k: v for k, v in os.environ.items() if k == "OASIS_ASSUME_CPU_BF16" or not k.startswith(own_places)}
     environment.update(
         HOME=str(folder), PATH=f"{scratch / 'bin'}:{os.environ['PATH']}", OMP_NUM_THREADS="1")
     for block in page.blocks:

@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "oasis/core/device.h"
+#include "core/assumed_cpu_bf16.h"
 #include "support/files.h"
 #include "train_program.h"
 
@@ -20,17 +20,23 @@ class AutoPrecision : public TrainProgram {
     EXPECT_EQ(run("run", arguments), 0) << log("run");
     return CheckpointFolder(folder_ / "run").newest_precision().value_or("none");
   }
-
-  const std::string native_ = processor_multiplies_bf16() ? "bf16" : "fp32";
-  const std::string other_ = processor_multiplies_bf16() ? "fp32" : "bf16";
 };
 
 TEST_F(AutoPrecision, FollowsTheDeviceThenTheCheckpointAndAnExplicitValueWins) {
-  EXPECT_EQ(train(1, "auto"), native_);
+  const test::AssumedCpuBf16 without_bf16("0");
+  EXPECT_EQ(train(1, "auto"), "fp32");
   EXPECT_THAT(log("run"), ::testing::Not(::testing::HasSubstr("emulated")));
-  EXPECT_EQ(train(2, other_), other_);
-  EXPECT_EQ(log("run").find("this CPU has no bf16") != std::string::npos, other_ == "bf16");
-  EXPECT_EQ(train(3, "auto"), other_);
+  EXPECT_EQ(train(2, "bf16"), "bf16");
+  EXPECT_THAT(log("run"), ::testing::HasSubstr("this CPU has no bf16"));
+  EXPECT_EQ(train(3, "auto"), "bf16");
+}
+
+TEST_F(AutoPrecision, IsBf16OnACpuThatHasIt) {
+  const test::AssumedCpuBf16 with_bf16("1");
+  EXPECT_EQ(train(1, "auto"), "bf16");
+  EXPECT_THAT(log("run"), ::testing::Not(::testing::HasSubstr("emulated")));
+  EXPECT_EQ(train(2, "fp32"), "fp32");
+  EXPECT_EQ(train(3, "auto"), "fp32");
 }
 
 TEST_F(AutoPrecision, OfAReleasedCheckpointIsThatOfItsConfigurationOrBf16) {
