@@ -9,10 +9,10 @@
 #include <fstream>
 
 #include "checkpoint/safetensors.h"
+#include "core/assumed_cpu_bf16.h"
 #include "model/bicubic_x4.h"
 #include "model/oasis/oasis_model.h"
 #include "model/realesrgan/convert.h"
-#include "oasis/core/device.h"
 #include "support/folder_test.h"
 
 namespace oasis::distill {
@@ -20,7 +20,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-class Teaching : public test::FolderTest {};
+class Teaching : public test::FolderTest {
+  const test::AssumedCpuBf16 fp32_{"0"};  // a teacher runs in the default precision
+};
 
 TEST_F(Teaching, APictureIsThatOfTheModel) {
   const at::Tensor lq = torch::rand({3, 2, 12, 16}) * 2 - 1;
@@ -57,7 +59,7 @@ TEST_F(Teaching, AStudentLearnsFromSamplesOfItsTeacher) {
       << said();
   const auto packed = checkpoint::load_safetensors(folder_ / "packed/samples-000000.safetensors");
   const at::Tensor lq = packed.at("lq.00000001").to(at::kFloat).unsqueeze(0) / 127.5 - 1;
-  const auto network = model::load_clip_model(teacher, {c10::kCPU, parse_precision("", c10::kCPU)});
+  const auto network = model::load_clip_model(teacher, {c10::kCPU, c10::kFloat});
   const at::Tensor expected = (network->upscale(lq)[0].to(at::kFloat) + 1) * 127.5;
   const at::Tensor error = packed.at("hq.00000001").to(at::kFloat) - expected.clamp(0, 255);
   EXPECT_LE(error.abs().max().item<double>(), 0.6);  // rounding

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "../model/tiny_weights.h"
+#include "core/assumed_cpu_bf16.h"
 #include "eval/sets/set_upscaler.h"
 #include "eval_fixture.h"
 #include "support/programs.h"
@@ -107,6 +108,8 @@ class TestSets : public EvalTest {
                              model, arguments));
   }
   std::string said() const { return read_file("said"); }
+
+  const test::AssumedCpuBf16 fp32_{"0"};  // also for scripts/rho_curve, which has no such option
 
   /// One clip of DOVE's layout, as frames.
   void add_clip(const std::string& set, const std::string& clip, int side, const Paint& lq) const {

@@ -296,8 +296,8 @@ INSTANTIATE_TEST_SUITE_P(Clips, OddClips, testing::ValuesIn(names_in("odd")), te
 class ShippedModel : public OddClips {};
 
 TEST_P(ShippedModel, UpscalesFiveFrames) {
-  ASSERT_EQ(upscale("odd", "--model oasis-tiny --frames 0:5 --codec ffv1", ".mkv"), 0)
-      << (messages().empty() ? "" : messages().back());
+  const char* options = "--model oasis-tiny --precision fp32 --frames 0:5 --codec ffv1";
+  ASSERT_EQ(upscale("odd", options, ".mkv"), 0) << (messages().empty() ? "" : messages().back());
   Clip source, result;
   ASSERT_NO_FATAL_FAILURE(read_clip(input_, source));
   ASSERT_NO_FATAL_FAILURE(read_clip(output_, result));

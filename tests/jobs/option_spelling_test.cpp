@@ -33,7 +33,7 @@ class OptionSpelling : public oasis::test::FolderTest {
   std::string upscaled_with(const std::string& option) const {
     const std::string command =
         "oasis-infer in out.mkv --model oasis-student --device cpu --codec ffv1 --overwrite "
-        "--offline ";
+        "--offline --precision fp32 ";
     EXPECT_EQ(shell(command + option), 0) << said();
     return read_file("out.mkv");
   }

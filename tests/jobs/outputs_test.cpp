@@ -167,9 +167,9 @@ TEST_F(Outputs, NumberedPagesDoNotAffectEachOther) {
   put("in/page_%d.png",
       "-vf \"scale=48:8,format=gray,geq=lum='255*gt(mod(abs(sin(X*12.99+Y*78.23+N*3.7))*43758,1),"
       "0.3)',scale=96:16:flags=neighbor,pad=96:32:0:8:white\"");
-  ASSERT_EQ(run("in all", "oasis-tiny"), 0) << said();
+  ASSERT_EQ(run("in all --precision fp32", "oasis-tiny"), 0) << said();
   EXPECT_THAT(said(), HasSubstr("--photos"));
-  ASSERT_EQ(run("in last --frames 2:3", "oasis-tiny"), 0) << said();
+  ASSERT_EQ(run("in last --frames 2:3 --precision fp32", "oasis-tiny"), 0) << said();
   EXPECT_TRUE(read_file("all/000003.png") == read_file("last/000001.png"));
   ASSERT_EQ(run("in video --no-photos", "oasis-tiny"), 0) << said();
   EXPECT_THAT(said(), Not(HasSubstr("unrelated")));

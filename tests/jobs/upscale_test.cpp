@@ -12,12 +12,12 @@ using PublicUpscale = test::FolderTest;
 
 TEST_F(PublicUpscale, WritesTheFramesOfTheProgramAndKeepsAnExistingFile) {
   ASSERT_EQ(shell("ffmpeg -nostdin -v error -f lavfi -i testsrc2=size=48x32 -frames:v 3 in.mkv && "
-                  "oasis-infer in.mkv "
+                  "oasis-infer in.mkv --precision fp32 "
                   "program.mkv --model oasis-student --scale 2 --codec ffv1 --device cpu"),
             0)
       << said();
   const UpscaleOptions options{
-      .model = "oasis-student", .device = "cpu", .scale = 2, .codec = "ffv1"};
+      .model = "oasis-student", .device = "cpu", .precision = "fp32", .scale = 2, .codec = "ffv1"};
   const auto call = [&] { return upscale(folder_ / "in.mkv", folder_ / "library.mkv", options); };
   const infer::UpscaleReport report = call();
   EXPECT_EQ(report.frames, 3);

@@ -66,6 +66,7 @@ class PlannedJob : public test::FolderTest {
     options.output = folder_ / output;
     options.model = model;
     options.device = "cpu";
+    options.precision = "fp32";
     options.threads = 1;
     if (output.ends_with(".mkv")) options.writing.codec = "ffv1";
     options.scene.part_frames = 2;

@@ -47,6 +47,12 @@ SHORTHANDS = {
     "train-student": TRAIN + " --config student.yaml --set start=oasis-student",
     "fit": TRAIN + " --config nano-stage1.yaml --set start=start --set train.parts=dit --ridge",
 }
+REFERENCE_OPTIONS = {
+    "oasis-infer": "--precision fp32 --no-reuse",
+    "oasis-route": "--precision fp32",
+    "oasis-eval": "--precision fp32",
+    "oasis-train": "--set precision=fp32",
+}
 VARIABLE = re.compile(r"\b([A-Z][A-Z_0-9]*)='([^']*)'")
 FAULTS = re.compile(r"\[mock\] problem|failed its self-check")
 
@@ -80,8 +86,9 @@ def read_cases() -> list[Case]:
 
 
 def on_cpu(line: str) -> str:
-    line = re.sub(r"--precision \w+|--devices? \S+", "", line).replace("=bf16", "=fp32").replace("--gpus", "--processes")
-    return line + " --device cpu" + (" --precision fp32 --no-reuse" if line.startswith("oasis-infer") else "")
+    """The reference is computed in fp32, whatever this CPU's default is."""
+    line = re.sub(r"--precision \w+|--devices? \S+", "", line).replace("--gpus", "--processes")
+    return f"{line} --device cpu {REFERENCE_OPTIONS[line.split()[0]]}"
 
 
 class Comparison:
@@ -95,7 +102,8 @@ class Comparison:
         folder.mkdir(parents=True)
         if any("start=start" in line for line in lines):
             shutil.copytree(self.work / "fixtures/untrained", folder / "start")
-        inherited = {name: value for name, value in os.environ.items() if not name.startswith(("OASIS_", "MOCK_CUDA_ARCH"))}
+        inherited = {name: value for name, value in os.environ.items()
+                     if name == "OASIS_ASSUME_CPU_BF16" or not name.startswith(("OASIS_", "MOCK_CUDA_ARCH"))}
         environment = inherited | {"XDG_CACHE_HOME": str(folder / "cache"), "XDG_CONFIG_HOME": str(folder / "config"),
                                    "OMP_NUM_THREADS": "1"} | variables
         for line in lines:
