@@ -111,6 +111,9 @@ function(oasis_program name)
   endif()
 endfunction()
 
+# The environment in which whatever a test tries to fetch from beyond this machine ends at once.
+set(OASIS_OFFLINE "http_proxy=http://127.0.0.1:9;https_proxy=http://127.0.0.1:9;no_proxy=127.0.0.1,localhost")
+
 # oasis_gtest(nn_test SHARDS 2 LONG A.b C.d) has ctest run a program as 2 processes that share out its cases: to start
 # LibTorch takes longer than most of them. Those named after LONG run by themselves, with the label "long".
 function(oasis_gtest program)
@@ -118,8 +121,6 @@ function(oasis_gtest program)
   if(NOT arg_SHARDS)
     set(arg_SHARDS 1)
   endif()
-  # Whatever a test tries to fetch from beyond this machine ends at once.
-  set(offline "http_proxy=http://127.0.0.1:9;https_proxy=http://127.0.0.1:9;no_proxy=127.0.0.1,localhost")
   set(results ${PROJECT_BINARY_DIR}/test-results) # scripts/test counts the cases in them
   string(REPLACE ";" ":" long "${arg_LONG}")
   math(EXPR last "${arg_SHARDS} - 1")
@@ -127,12 +128,12 @@ function(oasis_gtest program)
     add_test(NAME ${program}.${shard} COMMAND ${program} --gtest_brief=1 --gtest_filter=-${long}
              --gtest_output=xml:${results}/${program}.${shard}.xml)
     set_tests_properties(${program}.${shard} PROPERTIES TIMEOUT 900 COST 2 # the highest are started first
-      ENVIRONMENT "GTEST_TOTAL_SHARDS=${arg_SHARDS};GTEST_SHARD_INDEX=${shard};${offline}")
+      ENVIRONMENT "GTEST_TOTAL_SHARDS=${arg_SHARDS};GTEST_SHARD_INDEX=${shard};${OASIS_OFFLINE}")
   endforeach()
   foreach(case ${arg_LONG})
     add_test(NAME ${program}.${case} COMMAND ${program} --gtest_brief=1 --gtest_filter=${case}
              --gtest_output=xml:${results}/${program}.${case}.xml)
-    set_tests_properties(${program}.${case} PROPERTIES TIMEOUT 900 COST 3 LABELS long ENVIRONMENT "${offline}")
+    set_tests_properties(${program}.${case} PROPERTIES TIMEOUT 900 COST 3 LABELS long ENVIRONMENT "${OASIS_OFFLINE}")
   endforeach()
 endfunction()
 

@@ -182,12 +182,16 @@ if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
   endforeach()
 endif()
 
-# The scripts, the manual's commands, the CUDA build under a mock of the GPU, the kernels' self-check.
-foreach(folder scripts docs mock_cuda kernels/self_check)
+# The module that holds programs for the kill tests, the scripts, the manual's commands, the CUDA build under a mock of
+# the GPU, the kernels' self-check.
+foreach(folder support/preload scripts docs mock_cuda kernels/self_check)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()
 endforeach()
+if(OASIS_WITH_MEDIA)
+  include(quick.cmake)
+endif()
 if(TARGET oasis_python)
   add_subdirectory(python)
 endif()

@@ -6,6 +6,14 @@ foreach(subject setup dependencies upscale suites tidy slurm gpu_check)
   set_tests_properties(scripts.${subject} PROPERTIES TIMEOUT 300)
 endforeach()
 
+add_test(NAME scripts.compile_alone COMMAND ${OASIS_PYTHON} -B -m unittest compile_alone_test
+         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(scripts.compile_alone PROPERTIES TIMEOUT 300 ENVIRONMENT CXX=${CMAKE_CXX_COMPILER})
+if(OASIS_WITH_MEDIA)
+  add_test(NAME scripts.quick_list COMMAND ${OASIS_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/check_quick_list.py
+                                           ${PROJECT_BINARY_DIR}/bin)
+endif()
+
 add_test(NAME rpath COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/rpath.cmake)
 if(OASIS_WITH_CUDA AND OASIS_WITH_MEDIA)
   add_test(NAME install_cuda COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}

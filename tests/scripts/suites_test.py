@@ -1,5 +1,7 @@
 """Which builds scripts/test makes, and which tests it runs."""
 
+import shutil
+
 from machine import MachineTest
 
 
@@ -54,6 +56,44 @@ class Suites(MachineTest):
         self.script("test -R golden", FAKE_MATCHES="build")
         self.assertEqual(self.suites(), ["--test-dir build"])
         self.assertIn("no test matches", self.script("test -R nothing", 1).stderr)
+
+    def test_quick_needs_only_the_default_downloads_and_says_what_it_left_out(self) -> None:
+        self.script("setup", FAKE_BARE="1")
+        default = self.calls("download"), self.calls("apt-get")
+        shutil.rmtree(self.deps)
+        shutil.rmtree(self.checkout / "build")
+        said = self.script("test --quick", FAKE_BARE="1", CUDA_HOME=self.install_toolkit("13.0"), OASIS_TEST_CUDA="ON").stdout
+        self.assertEqual((self.calls("download"), self.calls("apt-get")), default)
+        self.assertEqual(self.calls("install"), [])
+        self.assertEqual(self.suites(), ["--test-dir build -C quick -L quick"])
+        self.assertEqual(self.option("OASIS_WITH_CUDA"), "OFF")
+        self.assertFalse((self.checkout / "build-gpu").exists())
+        self.assertIn("left out the installation, mock GPU, browser, Python and kill tests", said.splitlines()[-1])
+
+    def test_quick_leaves_a_gpu_build_as_it_is(self) -> None:
+        self.cache_tree("cuda")
+        self.install_driver("580.65.06")
+        self.script("setup")
+        self.script("test --quick")
+        self.assertEqual(self.suites(), ["--test-dir build-cpu -C quick -L quick"])
+        self.assertEqual([self.option("OASIS_WITH_CUDA", build) for build in ("build", "build-cpu")], ["ON", "OFF"])
+
+    def test_quick_does_not_decline_a_later_gpu_build(self) -> None:
+        self.install_driver("580.65.06")
+        self.script("test --quick")
+        self.assertEqual(self.option("OASIS_WITH_CUDA"), "OFF")
+        self.assertFalse((self.checkout / "build/cuda-declined").exists())
+
+    def test_quick_passes_on_arguments_and_failures(self) -> None:
+        self.script("test -R golden --quick", FAKE_MATCHES="build")
+        self.assertTrue(self.calls("ctest")[-1].endswith(" -R golden"))
+        self.script("test --quick", 1, FAKE_FAILING_SUITE="build")
+        self.script("test --quick", 1, FAKE_BUILD_FAILS="1")
+        self.assertEqual(self.suites(), [])
+
+    def test_help_builds_nothing(self) -> None:
+        self.assertIn("scripts/test --quick", self.script("test --help").stdout)
+        self.assertEqual(self.calls("cmake"), [])
 
     def test_it_ends_with_the_counts_and_the_reasons_for_skipping(self) -> None:
         skipped = '<testcase classname="Gpu" name="{}"><skipped message="/a b/x.cpp:23&#x0A;no GPU here"/></testcase>'
