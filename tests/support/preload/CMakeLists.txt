@@ -1,0 +1,5 @@
+# The library that support/file_steps.h preloads into programs. Without oasis_flags, which may add a sanitizer.
+add_library(oasis_file_hooks MODULE file_hooks.cpp)
+target_link_libraries(oasis_file_hooks PRIVATE ${CMAKE_DL_LIBS})
+target_compile_definitions(oasis_test_support PRIVATE OASIS_FILE_HOOKS="$<TARGET_FILE:oasis_file_hooks>")
+add_dependencies(oasis_test_support oasis_file_hooks)
