@@ -56,7 +56,14 @@ TEST(Gelu, InPlaceAndInEveryOrder) {
   EXPECT_EQ(in, expected);
 }
 
-TEST(Gelu, NothingToDo) { gelu_tanh(Element::f32, nullptr, nullptr, 0, nullptr); }
+TEST(Gelu, NothingToDo) {
+  EXPECT_NO_THROW(gelu_tanh(Element::f32, nullptr, nullptr, 0, nullptr));
+  ElementArray in(Element::f32, 8), out(Element::f32, 8);
+  in.fill_normal(7);
+  gelu_tanh(Element::f32, in.data(), out.data(), 0, nullptr);
+  finish();
+  for (std::size_t i = 0; i < out.size(); ++i) EXPECT_TRUE(std::isnan(out.get(i))) << i;
+}
 
 }  // namespace
 }  // namespace oasis::kernels

@@ -199,9 +199,14 @@ TEST(CodecRoundtrip, RepeatsItselfInEveryThread) {
   }
 }
 
-/// Only meant to be run by the test below: prints a hash.
+/// The test below compares the hashes that this one prints.
 TEST(CodecRoundtrip, PrintsAHash) {
-  const auto result = codec_roundtrip(wave_clip(240, 120, 6), coded("libx264", 20000));
+  const auto clip = wave_clip(240, 120, 6);
+  const auto result = codec_roundtrip(clip, coded("libx264", 20000));
+  ASSERT_EQ(result.frames.size(), clip.size());
+  EXPECT_GT(psnr(clip, result.frames), 20);
+  EXPECT_NE(hash_of(result), hash_of(codec_roundtrip(clip, coded("libx264", 200000))))
+      << "the hash must depend on the result";
   fmt::print("hash {:016x}\n", hash_of(result));
 }
 
