@@ -43,7 +43,7 @@ constexpr const char* kSample = OASIS_SOURCE_DIR "/samples/sample.mp4";
 
 TEST(Film, PartsAddUpToTheWhole) {
   const auto [status, text] =
-      run_video(std::string(kSample) + " --quiet --frames 2:8 --offline --json");
+      run_video(std::string(kSample) + " --quiet --frames 2:8 --offline --threads 2 --json");
   ASSERT_EQ(status, 0) << text;
   const Json report = Json::parse(text);
   EXPECT_EQ(report.at("frames"), 6);

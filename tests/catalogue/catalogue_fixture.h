@@ -65,8 +65,8 @@ inline std::string some_bytes(std::size_t count, std::uint32_t seed = 1) {
   return bytes;
 }
 
-/// Gives up early and does not pause.
-inline Patience test_patience() { return {5, 1, 2, 0}; }
+/// Two tries without a pause, and time limits that a busy machine does not reach.
+inline Patience test_patience() { return {300, 300, 2, 0}; }
 
 using test::error_of;
 

@@ -1,12 +1,17 @@
 #include "catalogue/download.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
-#include <sys/wait.h>
 
+#include <chrono>
 #include <csignal>
+#include <functional>
+#include <optional>
+#include <regex>
 
 #include "catalogue_fixture.h"
 #include "core/clock.h"
+#include "support/waiting.h"
 
 namespace oasis::catalogue {
 namespace {
@@ -128,6 +133,7 @@ TEST_F(DownloadTest, GivesUpOnSilence) {
     return reply;
   });
   Patience patience = test_patience();
+  patience.stall_seconds = 1;
   patience.tries = 1;
   EXPECT_THAT(error_of([&] { download(file_at(server.address()), patience); }),
               HasSubstr("try again"));
@@ -141,24 +147,40 @@ TEST_F(DownloadTest, DoesNotWaitWhereNobodyAnswers) {
               HasSubstr("no connection within 0.5 s: check the network"));
 }
 
+/// Whether `attempt` succeeds with a limit on the time to the first byte. The limit grows only on a
+/// machine that is too busy to keep it.
+bool succeeds_with_a_begin_limit(const std::function<bool(const Patience&)>& attempt) {
+  Patience patience = test_patience();
+  for (const double seconds : {0.3, 3.0, 30.0}) {
+    patience.begin_seconds = seconds;
+    if (attempt(patience)) return true;
+  }
+  return false;
+}
+
 TEST_F(DownloadTest, LimitsTheTimeToTheFirstByteOnly) {
-  Patience patience;
-  patience.begin_seconds = 0.3;
   const HttpServer silent([](const Request&) { return Reply{"", true}; });
   const HttpServer server([&](const Request&) {
     return status_reply("302 Found", "Location: " + silent.address() + "\r\n");
   });
-  EXPECT_THAT(error_of([&] { download(file_at(server.address()), patience); }),
-              HasSubstr("no response within 0.3 s"));
+  std::string error;
+  EXPECT_TRUE(succeeds_with_a_begin_limit([&](const Patience& patience) {
+    error = error_of([&] { download(file_at(server.address()), patience); });
+    return error.find(fmt::format("no response within {} s", patience.begin_seconds)) !=
+           std::string::npos;
+  })) << error;
 
-  const HttpServer slow([&](const Request& request) {
-    Reply reply = good_reply(body_, request);
-    reply.pause = std::chrono::milliseconds(600);
-    return reply;
-  });
-  download(file_at(slow.address()), patience);
+  EXPECT_TRUE(succeeds_with_a_begin_limit([&](const Patience& patience) {
+    const HttpServer slow([&](const Request& request) {
+      Reply reply = good_reply(body_, request);
+      reply.pause = std::chrono::milliseconds(static_cast<int>(2000 * patience.begin_seconds));
+      return reply;
+    });
+    std::filesystem::remove(folder_ / "weights.pth.part");
+    error = error_of([&] { download(file_at(slow.address()), patience); });
+    return error.empty() && slow.requests().size() == 1;
+  })) << error;
   EXPECT_EQ(read_file(folder_ / "weights.pth"), body_);
-  EXPECT_THAT(slow.requests(), SizeIs(1));
 }
 
 TEST_F(DownloadTest, FollowsRedirectionsWithoutTheToken) {
@@ -241,10 +263,11 @@ TEST_F(DownloadTest, TriesTwiceToReachAServer) {
 }
 
 TEST_F(DownloadTest, WaitsAsLongAsTheServerAsks) {
-  const auto start = std::chrono::steady_clock::now();
+  std::optional<std::chrono::steady_clock::time_point> start;
   const HttpServer server([&](const Request& request) {
-    return seconds_since(start) < 1 ? status_reply("429 Too Many", "Retry-After: 1\r\n")
-                                    : good_reply(body_, request);
+    if (!start) start = std::chrono::steady_clock::now();
+    return seconds_since(*start) < 1 ? status_reply("429 Too Many", "Retry-After: 1\r\n")
+                                     : good_reply(body_, request);
   });
   expect_arrival(server);
 }
@@ -265,11 +288,16 @@ TEST_F(DownloadTest, TrustsTheCertificatesOfTheEnvironment) {
       << said();
   write_file("reply", good_reply(body_, {}).bytes);
   const pid_t server = test::start_shell(
-      "exec timeout 120 openssl s_server -HTTP -accept 127.0.0.1:0 -cert trusted/own.pem -key key "
+      "exec timeout 600 openssl s_server -HTTP -accept 127.0.0.1:0 -cert trusted/own.pem -key key "
       "> log 2>&1",
       folder_);
-  EXPECT_EQ(shell("timeout 60 sh -c 'until grep -so 127.0.0.1:.* log; do sleep 0.05; done'"), 0);
-  const std::string url = "https://" + said().substr(0, said().find('\n')) + "/reply";
+  std::string output;
+  std::smatch address;
+  ASSERT_TRUE(test::eventually([&] {
+    output = read_file("log");
+    return std::regex_search(output, address, std::regex("(127.0.0.1:[0-9]+)\n"));
+  })) << output;
+  const std::string url = "https://" + address.str(1) + "/reply";
   expect_refusal(url, "set SSL_CERT_FILE");
   for (const auto& [variable, path] : {std::pair{"SSL_CERT_FILE", "trusted/own.pem"},
                                        {"REQUESTS_CA_BUNDLE", "trusted/own.pem"},
@@ -279,8 +307,7 @@ TEST_F(DownloadTest, TrustsTheCertificatesOfTheEnvironment) {
     EXPECT_EQ(error_of([&] { download(file_at(url), test_patience()); }), "") << variable;
     ::unsetenv(variable);
   }
-  ::kill(server, SIGTERM);
-  ::waitpid(server, nullptr, 0);
+  test::exit_status_after(SIGTERM, server);
 }
 
 TEST_F(DownloadTest, SaysThatTheDiskIsFull) {

@@ -1,8 +1,9 @@
 #include "catalogue/install.h"
 
+#include <fcntl.h>
 #include <gmock/gmock.h>
+#include <unistd.h>
 
-#include <chrono>
 #include <memory>
 #include <thread>
 
@@ -10,6 +11,8 @@
 #include "catalogue/places.h"
 #include "catalogue_fixture.h"
 #include "deflated_zip.h"
+#include "oasis/core/log.h"
+#include "support/waiting.h"
 
 namespace oasis::catalogue {
 namespace {
@@ -97,15 +100,21 @@ TEST_F(InstallTest, SaysWhichFileToPutWhere) {
 TEST_F(InstallTest, ManyProcessesDoNotWaitInTurn) {
   const Entry entry = entry_of({{published("a.pth", server_.address())}});
   FetchOptions hurried = options();
-  hurried.patience.begin_seconds = 3;
+  hurried.patience.begin_seconds = 300;
   auto other = std::make_unique<PatientLock>(models_folder() / ".thing.lock", "thing");
+  const int terminal = ::dup(STDERR_FILENO), file = ::creat((folder_ / "log").c_str(), 0600);
+  ::dup2(file, STDERR_FILENO);
+  log::set_level(log::Level::info);
   std::thread failing([&] {
-    std::this_thread::sleep_for(std::chrono::milliseconds(300));
+    EXPECT_TRUE(test::eventually([&] { return read_file("log").ends_with("; waiting\n"); }));
     other.reset();
   });
   EXPECT_THAT(error_of([&] { ensure(entry, hurried); }),
               HasSubstr("another process has just failed"));
   failing.join();
+  log::set_level(log::Level::off);
+  ::dup2(terminal, STDERR_FILENO);
+  for (const int descriptor : {terminal, file}) ::close(descriptor);
   EXPECT_THAT(server_.requests(), IsEmpty());
   EXPECT_EQ(error_of([&] { ensure(entry, hurried); }), "");
 }

@@ -5,13 +5,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 #include <nlohmann/json.hpp>
 #include <sstream>
-#include <thread>
 
 #include "catalogue/places.h"
 #include "catalogue_fixture.h"
+#include "support/waiting.h"
 
 namespace oasis::catalogue {
 namespace {
@@ -36,14 +35,12 @@ class ModelsProgramTest : public CatalogueTest {
       ::execl(OASIS_BIN_DIR "/oasis-models", "oasis-models", "--quiet", "get", "mine", nullptr);
       ::_exit(1);
     }
-    std::error_code not_yet;
-    for (int waits = 0; waits < 6000; ++waits) {
+    EXPECT_TRUE(test::eventually([&] {
+      std::error_code not_yet;
       const auto there = std::filesystem::file_size(part, not_yet);
-      if (!not_yet && there >= size) break;
-      std::this_thread::sleep_for(std::chrono::milliseconds(10));
-    }
-    ::kill(program, SIGKILL);
-    ::waitpid(program, nullptr, 0);
+      return !not_yet && there >= size;
+    })) << part;
+    EXPECT_EQ(test::exit_status_after(SIGKILL, program), -SIGKILL);
   }
 
   std::string output_;

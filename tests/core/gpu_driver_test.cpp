@@ -11,6 +11,7 @@
 
 #include "core/clock.h"
 #include "support/folder_test.h"
+#include "support/waiting.h"
 
 namespace oasis {
 namespace {
@@ -36,25 +37,25 @@ class GpuDriver : public test::FolderTest {
 
 TEST_F(GpuDriver, VersionIsThatOfTheFirstGpu) {
   nvidia_smi_runs("echo 550.163.01; echo 550.163.01");
-  EXPECT_EQ(nvidia_driver_version(), "550.163.01");
+  EXPECT_EQ(nvidia_driver_version(test::kLongestWait), "550.163.01");
 }
 
 TEST_F(GpuDriver, IsFoundOutsideThePathAsInWsl) {
   nvidia_smi_runs("echo 999.2");
   setenv("PATH", (folder_ / "empty").c_str(), 1);
-  EXPECT_EQ(nvidia_driver_version(std::chrono::seconds(60), folder_ / "nvidia-smi"), "999.2");
+  EXPECT_EQ(nvidia_driver_version(test::kLongestWait, folder_ / "nvidia-smi"), "999.2");
 }
 
 TEST_F(GpuDriver, OutputOfAFailedQueryIsIgnored) {
   nvidia_smi_runs("echo 'Failed to initialize NVML. NVML library version: 999.1'; exit 18");
-  EXPECT_NE(nvidia_driver_version(), "999.1");
+  EXPECT_NE(nvidia_driver_version(test::kLongestWait), "999.1");
 }
 
 TEST_F(GpuDriver, AQueryThatHangsIsGivenUp) {
-  nvidia_smi_runs("echo 999.1; exec sleep 60");
+  nvidia_smi_runs("echo 999.1; exec sleep 600");
   const auto start = std::chrono::steady_clock::now();
   EXPECT_NE(nvidia_driver_version(std::chrono::milliseconds(100)), "999.1");
-  EXPECT_LT(seconds_since(start), 30);
+  EXPECT_LT(seconds_since(start), test::kLongestWait.count());
 }
 
 TEST(MissingGpu, AnOldDriverIsNamedWithTheWayToUpgrade) {

@@ -4,13 +4,10 @@
 #include <gtest/gtest.h>
 #include <torch/torch.h>
 
-#include <chrono>
-#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
-#include <thread>
 
 #include "../model/tiny_weights.h"
 #include "core/interrupt.h"
@@ -21,6 +18,7 @@
 #include "model/realesrgan/convert.h"
 #include "oasis/core/error.h"
 #include "oasis/media/video_reader.h"
+#include "support/file_steps.h"
 #include "support/files.h"
 #include "support/programs.h"
 
@@ -55,21 +53,22 @@ class DistillVideo : public ::testing::Test {
     return ::testing::internal::GetCapturedStderr();
   }
 
-  /// Learns in this process until a file is there, and then as after Ctrl-C.
-  [[noreturn]] void learn_until(const fs::path& file) {
+  /// Learns as the program does, and exits with its code.
+  [[noreturn]] void learn_and_exit() {
     install_interrupt_handlers();
-    std::jthread watch([&](const std::stop_token& over) {
-      while (!over.stop_requested() && !fs::exists(file)) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(1));
-      }
-      std::raise(SIGINT);
-    });
     try {
       learn();
     } catch (const Error& error) {
       std::_Exit(static_cast<int>(error.code()));
     }
     std::_Exit(0);
+  }
+
+  /// Learns in another process, which gets Ctrl-C as it creates `file`.
+  void learn_until(const fs::path& file) {
+    const auto hooks = test::FileHooks::interrupt_after(file);
+    EXPECT_EXIT(learn_and_exit(),
+                ::testing::ExitedWithCode(static_cast<int>(ExitCode::interrupted)), "to resume");
   }
 
   // The same name in the processes of death tests.
@@ -107,10 +106,9 @@ TEST_F(DistillVideo, TheStudentComesNearerAndEnlargesTheFilm) {
 TEST_F(DistillVideo, AStoppedOneGoesOn) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const fs::path work = folder_ / "large.student.part";
-  const auto interrupted = ::testing::ExitedWithCode(static_cast<int>(ExitCode::interrupted));
-  EXPECT_EXIT(learn_until(work / "places/samples-000011.safetensors"), interrupted, "to resume");
+  learn_until(work / "places/samples-000011.safetensors");
   const auto taught = fs::last_write_time(work / "places/samples-000011.safetensors");
-  EXPECT_EXIT(learn_until(work / "run/log.csv"), interrupted, "to resume");
+  learn_until(work / "run/log.csv");
   EXPECT_EQ(fs::last_write_time(work / "places/samples-000011.safetensors"), taught);
   const std::string rest = said();
   EXPECT_NE(rest.find("resuming from step"), std::string::npos) << rest;

@@ -73,7 +73,7 @@ inline Visit visit(const std::string& browser, const fs::path& page, const Windo
   Visit result;
   result.screenshot = folder / "screenshot.png";
   const std::string command =
-      "timeout 60 " + quoted(browser) +
+      "timeout 300 " + quoted(browser) +
       " --headless --no-sandbox --disable-gpu --disable-dev-shm-usage --hide-scrollbars"
       " --enable-logging=stderr --virtual-time-budget=2000 --user-data-dir=" +
       quoted((folder / "profile").string()) + " --window-size=" + std::to_string(window.width) +

@@ -6,8 +6,8 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <cmath>
+#include <ctime>
 #include <fstream>
 #include <limits>
 #include <nlohmann/json.hpp>
@@ -160,7 +160,7 @@ std::string name_in_message(const fs::path& path) {
 
 void check_bad(const fs::path& path, const json& expected) {
   const bool must_reject = expected.at("expect") == "reject";
-  const auto start = std::chrono::steady_clock::now();
+  const std::clock_t start = std::clock();  // CPU time, which other processes do not add to
   StateDict tensors;
   std::string message;
   try {
@@ -173,8 +173,7 @@ void check_bad(const fs::path& path, const json& expected) {
     EXPECT_EQ(error.code(), ExitCode::unreadable_input);
     message = error.what();
   }
-  const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - start;
-  EXPECT_LT(elapsed.count(), slowest_refusal_s);
+  EXPECT_LT(static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC, slowest_refusal_s);
   if (message.empty()) {
     EXPECT_FALSE(must_reject) << "accepted: " << expected.at("why");
     if (expected.contains("if_accepted")) expect_values(tensors, expected.at("if_accepted"));

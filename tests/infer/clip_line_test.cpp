@@ -3,7 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <chrono>
+#include <atomic>
+#include <functional>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -13,20 +14,28 @@
 #include "model/model_copies.h"
 #include "nearest_model.h"
 #include "noise_video.h"
+#include "support/waiting.h"
 
 namespace oasis::infer {
 namespace {
 
-/// A device that may be slow, and may fail for good.
+/// A device that may wait for others, and may fail for good.
 struct SharedNearestModel final : NearestModel {
   at::Tensor upscale(const at::Tensor& lq) override {
-    std::this_thread::sleep_for(pause);
     thread = std::this_thread::get_id();
-    if (calls >= lasts) throw std::runtime_error("fell off the bus\nframe #0: ...");
+    ++begun;
+    if (may_work && !test::eventually(may_work)) {
+      ADD_FAILURE() << "the other devices get no work while this one is busy";
+      may_work = nullptr;
+    }
+    failed = calls >= lasts;
+    if (failed) throw std::runtime_error("fell off the bus\nframe #0: ...");
     return NearestModel::upscale(lq);
   }
 
-  std::chrono::milliseconds pause{1};
+  std::function<bool()> may_work;  ///< each clip takes until this holds
+  std::atomic<int> begun = 0;      ///< clips
+  std::atomic<bool> failed = false;
   int lasts = 1'000'000;   ///< clips that it makes before it fails
   std::thread::id thread;  ///< that it works on
 };
@@ -96,6 +105,11 @@ TEST_F(ClipLines, DevicesMakeTheFramesOfOne) {
       EXPECT_EQ(alone.scene_cuts, 2);
       for (const int count : {2, 3}) {
         Devices devices(count, frames_alone);
+        for (auto* model : devices.models) {  // or one may take all clips
+          model->may_work = [&] {
+            return std::ranges::all_of(devices.models, [](auto* each) { return each->begun > 0; });
+          };
+        }
         expect_equal(upscale_video(*devices.together, video, scene, &shared, settings), wanted);
         EXPECT_EQ(shared.chunks, alone.chunks);
         for (const auto* model : devices.models) EXPECT_GT(model->calls, 0);
@@ -120,7 +134,8 @@ TEST_F(ClipLines, AModelAheadOfItsCallerMakesTheSameFrames) {
 
 TEST_F(ClipLines, AFastDeviceMakesMore) {
   Devices devices(2, true);
-  devices.models[0]->pause = std::chrono::milliseconds(60);
+  const std::atomic<int>&slow = devices.models[0]->begun, &fast = devices.models[1]->begun;
+  devices.models[0]->may_work = [&] { return fast >= 3 * slow || fast + slow == 40; };
   upscale_video(*devices.together, noise_video(40, 16, 16), settings_of(1, 0, {0, 0}));
   EXPECT_EQ(devices.models[0]->calls + devices.models[1]->calls, 40);
   EXPECT_GT(devices.models[1]->calls, 2 * devices.models[0]->calls);
@@ -133,7 +148,9 @@ TEST_F(ClipLines, AFailingDeviceHandsItsClipToTheOthers) {
   for (const int lasts : {0, 2}) {
     Devices devices(3);
     devices.models[0]->lasts = lasts;
-    devices.models[1]->pause = std::chrono::milliseconds(100);  // or it may take all clips
+    devices.models[1]->may_work = [&] {  // or it may take all clips
+      return devices.models[0]->failed && devices.models[2]->failed;
+    };
     devices.models[2]->lasts = 1;
     testing::internal::CaptureStderr();
     expect_equal(upscale_video(*devices.together, video, scene), wanted);

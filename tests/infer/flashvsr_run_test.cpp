@@ -2,6 +2,7 @@
 #include <sys/wait.h>
 
 #include <cmath>
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -17,6 +18,8 @@
 #include "model/flashvsr/initialise.h"
 #include "noise_video.h"
 #include "oasis/media/video_reader.h"
+#include "support/file_steps.h"
+#include "support/waiting.h"
 
 namespace oasis::infer {
 namespace {
@@ -113,9 +116,9 @@ TEST_F(FlashVsrRun, KilledAndGoneOnWithItGivesTheSameFile) {
                        published_->converted("v1.1").string() + " ";
   ASSERT_EQ(shell(command + whole), 0);
   // Killed in the middle of the second scene.
-  ASSERT_EQ(shell(command + out + " & until [ -e " + out +
-                  ".part.d/000005.packets ]; do sleep 0.01; done; kill -9 $!; wait $!"),
-            128 + 9);
+  const pid_t child = test::start_stepping("exec " + command + out + " --quiet");
+  ASSERT_TRUE(test::step_until_exists(child, out + ".part.d/000005.packets"));
+  ASSERT_EQ(test::exit_status_after(SIGKILL, child), -SIGKILL);
   ASSERT_FALSE(std::filesystem::exists(out));
   ASSERT_EQ(shell(command + out + " --json " + out + ".json"), 0);
   const auto report = nlohmann::json::parse(contents(out + ".json"));

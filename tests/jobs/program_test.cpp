@@ -5,7 +5,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -14,16 +13,18 @@
 #include <ostream>
 #include <set>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "media/image/image_io.h"
 #include "oasis/media/video_reader.h"
+#include "support/file_steps.h"
+#include "support/waiting.h"
 
 namespace {
 
 namespace fs = std::filesystem;
 namespace media = oasis::media;
+namespace test = oasis::test;
 
 class InferProgram : public testing::Test {
  protected:
@@ -57,8 +58,9 @@ class InferProgram : public testing::Test {
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   }
 
-  /// Starts the program on the input without waiting for it.
+  /// Starts the program on the input, for `test::step_until`.
   pid_t start(const std::string& output, const std::vector<std::string>& more) const {
+    const auto hooks = test::FileHooks::stepping();
     const pid_t child = fork();
     if (child != 0) return child;
     std::vector<std::string> arguments = {"oasis-infer", (folder_ / "in").string(), output,
@@ -148,25 +150,20 @@ TEST_F(InferProgram, BicubicGivesTheSameFileForEverySetting) {
 TEST_F(InferProgram, GoesOnAfterBeingKilled) {
   make_input(60);
   for (const std::string name : {"out.mkv", "frames"}) {
-    const std::string common = " --model bicubic --scale 20 --chunk 5 --resume --part-frames 4";
+    const std::string common = " --model bicubic --scale 6 --chunk 5 --resume --part-frames 4";
     const std::string codec = name == "frames" ? "" : " --codec ffv1";
     ASSERT_EQ(run("{}/in {}/whole-" + name + common + codec), 0);
     const fs::path output = folder_ / name;
     const fs::path parts = output.string() + ".part.d";
     const auto sixth = name == "frames" ? fs::path(output.string() + ".part") / "000021.png"
                                         : parts / "000005.packets";
-    std::vector<std::string> arguments = {"--model", "bicubic",  "--scale",       "20", "--chunk",
+    std::vector<std::string> arguments = {"--model", "bicubic",  "--scale",       "6", "--chunk",
                                           "5",       "--resume", "--part-frames", "4"};
     if (!codec.empty()) arguments.insert(arguments.end(), {"--codec", "ffv1"});
     const pid_t child = start(output, arguments);
     ASSERT_GT(child, 0);
-    for (int i = 0; i < 1000 && !fs::exists(sixth); ++i) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    }
-    kill(child, SIGKILL);
-    int status = 0;
-    waitpid(child, &status, 0);
-    ASSERT_TRUE(WIFSIGNALED(status)) << "the work was done before it could be killed";
+    ASSERT_TRUE(test::step_until_exists(child, sixth));
+    ASSERT_EQ(test::exit_status_after(SIGKILL, child), -SIGKILL);
     EXPECT_FALSE(fs::exists(output));
     EXPECT_TRUE(fs::exists(sixth));
 
@@ -201,23 +198,16 @@ std::set<std::string> names_in(const fs::path& folder) {
 }
 
 TEST_F(InferProgram, ASecondRunToTheSameOutputIsRefused) {
-  make_input(100);
+  make_input(10);
   for (const std::string name : {"out.mkv", "frames"}) {
     for (const std::string resume : {"--resume", "--quiet"}) {
       const fs::path out = folder_ / "results" / name;
       fs::create_directories(out.parent_path());
-      const pid_t first = start(out, {"--model", "bicubic", "--scale", "30", resume});
-      for (int i = 0; i < 1000 && !fs::exists(out.string() + ".part"); ++i) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(5));
-      }
-      kill(first, SIGSTOP);
+      const pid_t first = start(out, {"--model", "bicubic", resume});
+      ASSERT_TRUE(test::step_until_exists(first, out.string() + ".part"));
       EXPECT_EQ(run("{}/in {}/results/" + name + " --model bicubic --overwrite"), 2);
       EXPECT_EQ(run("{}/in {}/results/" + name + " --model bicubic --resume"), 2);
-      kill(first, SIGINT);
-      kill(first, SIGCONT);
-      int status = 0;
-      waitpid(first, &status, 0);
-      EXPECT_EQ(WEXITSTATUS(status), 130);
+      EXPECT_EQ(test::exit_status_after(SIGINT, first), 130);
       if (resume != "--resume") {
         fs::remove(folder_ / "results" / "out.unfinished.mkv");
         EXPECT_EQ(names_in(folder_ / "results"), std::set<std::string>());
@@ -228,20 +218,15 @@ TEST_F(InferProgram, ASecondRunToTheSameOutputIsRefused) {
 }
 
 TEST_F(InferProgram, NothingIsLeftOfAKilledRun) {
-  make_input(100);
+  make_input(10);
   for (const std::string name : {"out.mkv", "frames"}) {
     const fs::path out = folder_ / "results" / name;
     fs::create_directories(out.parent_path());
     ASSERT_EQ(run("{}/in {}/results/" + name + " --model bicubic --frames 0:2"), 0);
     const auto before = names_in(folder_ / "results");
-    const pid_t child = start(out, {"--model", "bicubic", "--scale", "30", "--overwrite"});
-    for (int i = 0; i < 1000 && !fs::exists(out.string() + ".part"); ++i) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    }
-    kill(child, SIGKILL);
-    int status = 0;
-    waitpid(child, &status, 0);
-    ASSERT_TRUE(WIFSIGNALED(status));
+    const pid_t child = start(out, {"--model", "bicubic", "--overwrite"});
+    ASSERT_TRUE(test::step_until_exists(child, out.string() + ".part"));
+    ASSERT_EQ(test::exit_status_after(SIGKILL, child), -SIGKILL);
     const auto after = names_in(folder_ / "results");
     EXPECT_GT(after.size(), before.size());
     EXPECT_TRUE(std::includes(after.begin(), after.end(), before.begin(), before.end()));
@@ -303,22 +288,17 @@ TEST_F(InferProgram, AnInterruptLeavesWhatIsFinished) {
   for (const auto& [signal, code] : {std::pair{SIGINT, 130}, std::pair{SIGTERM, 143}}) {
     for (const bool again : {false, true}) {
       fs::create_directories(results);
-      const pid_t child = start(results / "out.mkv", {"--model", "bicubic", "--scale", "20",
+      const pid_t child = start(results / "out.mkv", {"--model", "bicubic", "--scale", "6",
                                                       "--chunk", "1", "--codec", "ffv1"});
-      for (int i = 0; i < 1000 && (!fs::exists(part) || fs::file_size(part) < 100000); ++i) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(10));
-      }
-      if (again) ::kill(child, SIGSTOP);  // both are there when it goes on
-      ::kill(child, signal);
-      if (again) ::kill(child, signal == SIGINT ? SIGTERM : SIGINT);
-      ::kill(child, SIGCONT);
-      int status = 0;
-      waitpid(child, &status, 0);
+      ASSERT_TRUE(test::step_until_exists(child, part));
+      ASSERT_TRUE(test::step_over(child, 50));  // it opens more images than its queues hold
+      if (again) ::kill(child, signal == SIGINT ? SIGTERM : SIGINT);  // pending with the other
+      const int status = test::exit_status_after(signal, child);
       if (again) {
-        EXPECT_TRUE(WIFSIGNALED(status));
+        EXPECT_LT(status, 0) << "a signal ends it";
         EXPECT_EQ(names_in(results), std::set<std::string>());
       } else {
-        EXPECT_EQ(WEXITSTATUS(status), code);
+        EXPECT_EQ(status, code);
         EXPECT_EQ(names_in(results), std::set<std::string>{"out.unfinished.mkv"});
         const auto video = media::VideoReader::open(results / "out.unfinished.mkv");
         media::Frame frame;

@@ -6,6 +6,8 @@
 #include <thread>
 #include <vector>
 
+#include "core/clock.h"
+
 namespace oasis::jobs {
 namespace {
 
@@ -27,10 +29,11 @@ class LaunchBoundScenes : public infer::SceneModel {
 TEST(SpeedTrial, AGpuIsTimedOnWholeFrames) {
   const Size frame{1280, 720};
   LaunchBoundScenes scenes;
+  const auto start = std::chrono::steady_clock::now();
   const double seconds = seconds_per_frame(scenes, frame, trial_size(c10::kCUDA, frame), 2);
   EXPECT_EQ(scenes.seen, frame);
   EXPECT_GE(seconds, 0.02);
-  EXPECT_LT(seconds, 1) << "scaled up from 96x96 it would be 2 s";
+  EXPECT_LT(seconds, seconds_since(start)) << "it was scaled up, as if from 96x96";
 }
 
 TEST(SpeedTrial, ACpuIsTimedOnACrop) {

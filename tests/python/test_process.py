@@ -56,7 +56,10 @@ def interrupter(monkeypatch: pytest.MonkeyPatch) -> Iterator[Interrupter]:
         monkeypatch.setattr(f"oasis_vsr.{module}.call", stand_in)
     previous = signal.signal(signal.SIGINT, signal.default_int_handler)  # background jobs ignore SIGINT
     gc.disable()  # a collection would count as the operator's time
+    threads = torch.get_num_threads()
+    torch.set_num_threads(2)  # with many, the calling thread's share could end before the signal
     yield stand_in
+    torch.set_num_threads(threads)
     gc.enable()
     stand_in.over.set()
     signal.signal(signal.SIGINT, previous)

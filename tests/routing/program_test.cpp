@@ -5,7 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <chrono>
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -13,10 +13,11 @@
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string>
-#include <thread>
 
 #include "model/oasis/oasis_model.h"
 #include "oasis/nn/head_map.h"
+#include "support/file_steps.h"
+#include "support/waiting.h"
 
 namespace {
 
@@ -206,18 +207,14 @@ TEST_F(RouteProgram, GoesOnAfterKill) {
   make_five();
   ASSERT_EQ(run("--videos {}/list.txt --out {}/a --stability 3"), 0);
   const auto line = command("--videos {}/list.txt --out {}/b --stability 3");
-  const pid_t child = fork();
-  if (child == 0) {
-    execl("/bin/sh", "sh", "-c", ("exec " + line + " >/dev/null 2>&1").c_str(), nullptr);
-    _exit(127);
-  }
-  const auto statistics = folder_ / "b/statistics";
-  for (int i = 0; i < 2000; ++i) {  // until the first video is finished
-    if (fs::exists(statistics) && !fs::is_empty(statistics)) break;
-    std::this_thread::sleep_for(std::chrono::milliseconds(2));
-  }
-  kill(child, SIGKILL);
-  waitpid(child, nullptr, 0);
+  const pid_t child = oasis::test::start_stepping("exec " + line + " >/dev/null 2>&1");
+  const auto a_video_is_finished = [&] {
+    std::error_code none;
+    return std::ranges::any_of(fs::directory_iterator(folder_ / "b/statistics", none),
+                               [](const auto& file) { return file.path().extension() == ".json"; });
+  };
+  ASSERT_TRUE(oasis::test::step_until(child, a_video_is_finished));
+  ASSERT_EQ(oasis::test::exit_status_after(SIGKILL, child), -SIGKILL);
   ASSERT_EQ(run("--videos {}/list.txt --out {}/b --stability 3"), 0);
   expect_same_results("a", "b");
 }

@@ -3,13 +3,16 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include <csignal>
 #include <nlohmann/json.hpp>
 #include <regex>
 
 #include "checkpoint/safetensors.h"
 #include "losses/lpips.h"
 #include "model/model_folder.h"
+#include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/waiting.h"
 #include "tiny_training.h"
 
 namespace oasis::train {
@@ -43,9 +46,10 @@ class DatasetPrograms : public test::FolderTest {
     add_clip("set/hq/a.mkv");
     add_clip("set/lq/a.mkv", "24x18");
   }
-  int run(const std::string& command) const {
-    return shell("export OASIS_MODELS_DIR=$PWD/installed XDG_CONFIG_HOME=$PWD/config; " + command);
+  static std::string isolated(const std::string& command) {
+    return "export OASIS_MODELS_DIR=$PWD/installed XDG_CONFIG_HOME=$PWD/config; " + command;
   }
+  int run(const std::string& command) const { return shell(isolated(command)); }
   int train(const std::string& config, const std::string& options = "") const {
     return run(fmt::format("oasis-train --threads 1 --config {}.yaml {}", config, options));
   }
@@ -98,12 +102,10 @@ TEST_F(DatasetPrograms, APairedRunThatIsKilledResumesToTheSameBits) {
       "--set train.steps=12 --set train.save_every=1 --set output=";
   ASSERT_EQ(run(command + "whole"), 0) << said();
   EXPECT_THAT(said(), HasSubstr("found 1 pair among 2 videos in set: 1 validation clips"));
-  ASSERT_EQ(run(command +
-                "run & until [ -d run/checkpoints/step-00000002 ] || ! kill -0 $!; do "
-                "sleep 0.01; done; kill -9 $!; wait; " +
-                command + "run"),
-            0)
-      << said();
+  const pid_t child = test::start_stepping(isolated("exec " + command + "run --quiet"), folder_);
+  ASSERT_TRUE(test::step_until_exists(child, folder_ / "run/checkpoints/step-00000002"));
+  ASSERT_EQ(test::exit_status_after(SIGKILL, child), -SIGKILL);
+  ASSERT_EQ(run(command + "run"), 0) << said();
   EXPECT_THAT(said(), HasSubstr("resuming from step"));
   for (const char* file : {"dit.safetensors", "decoder_ema.safetensors"}) {
     const std::string resumed = read_file(fmt::format("run/model/{}", file));

@@ -2,7 +2,6 @@
 #include <sys/resource.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdlib>
 #include <map>
 #include <random>
@@ -74,30 +73,27 @@ class DisturbedRun : public TrainProgram {
 };
 
 TEST_F(DisturbedRun, EndsWithTheBitsOfOneThatWasLeftAlone) {
-  const auto begin = std::chrono::steady_clock::now();
   ASSERT_EQ(run("straight", arguments()), 0) << log("straight");
-  const auto a_step = (std::chrono::steady_clock::now() - begin) / kSteps;
 
   enum Kind { kTerminate, kHangUp, kKill, kFullDisk };
   std::mt19937 random(7);
-  const auto wait_some_steps = [&] {
-    std::this_thread::sleep_for(a_step * static_cast<int>(random() % 400) / 100);
-  };
+  const auto some_operations = [&] { return static_cast<int>(random() % 8); };
   const int count = disturbances();
   for (int round = 0; round < count; ++round) {
     const std::int64_t before = newest("run");
-    const pid_t process = start("run", arguments());
+    const pid_t process = start_stepping("run", arguments());
     // The disturbances are spread over the first three quarters.
     const std::int64_t until = std::max(before + 1, kSteps * 3 / 4 * (round + 1) / count);
-    ASSERT_TRUE(reaches("run", until)) << log("run");
-    wait_some_steps();
+    ASSERT_TRUE(test::step_until(process, [&] { return newest("run") >= until; })) << log("run");
+    ASSERT_TRUE(test::step_over(process, some_operations())) << log("run");
     const Kind kind = static_cast<Kind>(round % 4);
     if (kind == kFullDisk) {
       const auto refusals = refused_checkpoints();
       fill_disk(process, true);
-      ASSERT_TRUE(within(60, [&] { return refused_checkpoints() > refusals; })) << log("run");
+      ASSERT_TRUE(test::step_until(process, [&] { return refused_checkpoints() > refusals; }))
+          << log("run");
       fill_disk(process, false);
-      wait_some_steps();
+      ASSERT_TRUE(test::step_over(process, some_operations())) << log("run");
     }
     const int signal = kind == kTerminate ? SIGTERM : kind == kHangUp ? SIGHUP : SIGKILL;
     kill(process, signal);

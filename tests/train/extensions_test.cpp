@@ -148,7 +148,7 @@ TEST_F(ExtensionsTest, TwoProcessesTrainAsOneAndStopTogether) {
     for (const auto& [name, value] : torchrun(rank, 2, port)) {
       command.append(" ").append(name).append("=").append(value);
     }
-    command += " timeout 120 '" + std::filesystem::read_symlink("/proc/self/exe").string() +
+    command += " timeout 300 '" + std::filesystem::read_symlink("/proc/self/exe").string() +
                "' --gtest_brief=1 --gtest_filter=ExtensionsTest.TwoProcessesTrainAsOne*";
     const auto [status, output] = test::run_shell(command);
     EXPECT_EQ(status, 0) << output;

@@ -20,12 +20,13 @@ class Resume : public TrainProgram {
 };
 
 TEST_F(Resume, AKilledRunEndsWithTheBitsOfAStraightOne) {
-  const pid_t first = start("killed", steps(100000, {"--set", "train.save_every=10"}));
-  ASSERT_TRUE(reaches("killed", 10)) << log("killed");
-  std::this_thread::sleep_for(std::chrono::milliseconds(250));  // a few steps
+  const pid_t first = start_stepping("killed", steps(20, {"--set", "train.save_every=10"}));
+  ASSERT_TRUE(test::step_until_exists(first, folder_ / "killed/checkpoints/step-00000020.part"))
+      << log("killed");
   kill(first, SIGKILL);
   ASSERT_EQ(wait_for(first), -SIGKILL);
-  const std::int64_t end = newest("killed") + 10;  // however late the signal came
+  ASSERT_EQ(newest("killed"), 10);
+  constexpr std::int64_t end = 20;
   ASSERT_EQ(run("straight", steps(end)), 0) << log("straight");
   ASSERT_EQ(run("killed", steps(end, {"--resume", "auto", "--set", "data.threads=3", "--set",
                                       "data.ahead=7"})),
@@ -37,12 +38,12 @@ TEST_F(Resume, AKilledRunEndsWithTheBitsOfAStraightOne) {
 TEST_F(Resume, TwentyKillsLoseNothing) {
   constexpr std::size_t keep = 3;
   std::mt19937 random(20);
-  std::uniform_int_distribution<int> delay(0, 450);  // ms, some four steps
+  std::uniform_int_distribution<int> operations(0, 30);  // on files: some two checkpoints
   std::vector<std::int64_t> before;
   for (int round = 0; round < 20; ++round) {
-    const pid_t process =
-        start("run", steps(100000, {"--resume", "auto", "--set", "train.save_every=2", "--set",
-                                    "data.threads=" + std::to_string(1 + round % 3)}));
+    const pid_t process = start_stepping(
+        "run", steps(100000, {"--resume", "auto", "--set", "train.save_every=2", "--set",
+                              "data.threads=" + std::to_string(1 + round % 3)}));
     // From when it has begun to work: loading the program takes longer than the rest.
     const fs::path events = folder_ / "run" / "tensorboard";
     const auto files = [&] {
@@ -50,12 +51,11 @@ TEST_F(Resume, TwentyKillsLoseNothing) {
       return std::distance(fs::directory_iterator(events, none), fs::directory_iterator());
     };
     const auto there = files();
-    ASSERT_TRUE(within(60, [&] { return files() > there; })) << log("run");
-    // Every other round saves first, so that the run gets on however busy the machine is.
-    if (round % 2 == 1) {
-      ASSERT_TRUE(reaches("run", newest("run") + 2)) << log("run");
-    }
-    std::this_thread::sleep_for(std::chrono::milliseconds(delay(random)));
+    ASSERT_TRUE(test::step_until(process, [&] { return files() > there; })) << log("run");
+    // Every other round saves first, so that the run gets on.
+    const std::int64_t wanted = newest("run") + (round % 2 == 1 ? 2 : 0);
+    ASSERT_TRUE(test::step_until(process, [&] { return newest("run") >= wanted; })) << log("run");
+    ASSERT_TRUE(test::step_over(process, operations(random))) << log("run");
     kill(process, SIGKILL);
     ASSERT_EQ(wait_for(process), -SIGKILL) << log("run");
 
@@ -86,7 +86,7 @@ TEST_F(Resume, TwentyKillsLoseNothing) {
 
 TEST_F(Resume, SignalsSave) {
   const pid_t process = start("run", steps(100000));
-  ASSERT_TRUE(within(60, [&] { return fs::exists(folder_ / "run" / "log.csv"); }));
+  ASSERT_TRUE(test::eventually([&] { return fs::exists(folder_ / "run" / "log.csv"); }));
   kill(process, SIGUSR1);
   ASSERT_TRUE(reaches("run", 1)) << log("run");
   const std::int64_t first = newest("run");

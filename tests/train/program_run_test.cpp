@@ -20,7 +20,7 @@ class Run : public TrainProgram {
   }
   pid_t start_endless(const std::string& output, const Arguments& settings = {}) {
     const pid_t process = start(output, steps(100000, settings));
-    EXPECT_TRUE(within(60, [&] { return fs::exists(folder_ / output / "log.csv"); }))
+    EXPECT_TRUE(test::eventually([&] { return fs::exists(folder_ / output / "log.csv"); }))
         << log(output);
     return process;
   }
@@ -67,7 +67,8 @@ TEST_F(Run, SavesWhenTheTerminalIsClosed) {
   Arguments two = steps(100000);
   two.insert(two.end(), {"--processes", "2"});
   const pid_t launcher = start("ranks", two);
-  ASSERT_TRUE(within(60, [&] { return fs::exists(folder_ / "ranks/log.csv"); })) << log("ranks");
+  ASSERT_TRUE(test::eventually([&] { return fs::exists(folder_ / "ranks/log.csv"); }))
+      << log("ranks");
   kill(launcher, SIGHUP);
   EXPECT_EQ(wait_for(launcher), 143) << log("ranks");
   EXPECT_EQ(checkpoints("ranks").size(), 1U);

@@ -7,6 +7,7 @@
 #include <torch/torch.h>
 
 #include <cmath>
+#include <csignal>
 #include <cstdlib>
 #include <fstream>
 #include <map>
@@ -22,6 +23,8 @@
 #include "media/image/image_io.h"
 #include "model/oasis/model_description.h"
 #include "oasis/nn/head_map.h"
+#include "support/file_steps.h"
+#include "support/waiting.h"
 #include "tiny_training.h"
 
 namespace oasis::train {
@@ -76,13 +79,14 @@ class Rehearsal : public ::testing::Test {
     }
   }
 
+  std::string in_scratch(const std::string& line) const {
+    return "cd '" + here("").string() +
+           "' && export PATH=" OASIS_BIN_DIR
+           ":$PATH HOME=$PWD XDG_CACHE_HOME=$PWD/cache XDG_CONFIG_HOME=$PWD/config && " +
+           line + " > log.txt 2>&1";
+  }
   int run(const std::string& line) const {
-    const std::string command =
-        "cd '" + here("").string() +
-        "' && export PATH=" OASIS_BIN_DIR
-        ":$PATH HOME=$PWD XDG_CACHE_HOME=$PWD/cache XDG_CONFIG_HOME=$PWD/config && " +
-        line + " > log.txt 2>&1";
-    const int status = std::system(command.c_str());
+    const int status = std::system(in_scratch(line).c_str());
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   }
   std::string log() const {
@@ -171,12 +175,10 @@ TEST_F(Rehearsal, TheDocumentedWayWorksTheFirstTime) {
     ASSERT_TRUE(kSmall.contains(program)) << line;
     const std::string command = line + " " + kSmall.at(program);
     if (line.find("stage1") != std::string::npos) {  // killed after its first checkpoint
-      ASSERT_EQ(run("{ " + command +
-                    " & p=$!; for i in $(seq 900); do "
-                    "[ -d runs/stage1/checkpoints/step-00000001 ] && break; sleep 0.1; done; "
-                    "kill -9 $p; wait $p; [ -d runs/stage1/checkpoints/step-00000001 ]; }"),
-                0)
+      const pid_t child = test::start_stepping(in_scratch("exec " + command));
+      ASSERT_TRUE(test::step_until_exists(child, here("runs/stage1/checkpoints/step-00000001")))
           << log();
+      ASSERT_EQ(test::exit_status_after(SIGKILL, child), -SIGKILL);
       ASSERT_EQ(run(command + " --resume auto"), 0) << log();
       continue;
     }

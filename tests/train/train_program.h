@@ -10,22 +10,21 @@
 #include <torch/torch.h>
 #include <unistd.h>
 
-#include <chrono>
 #include <cmath>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <functional>
 #include <iterator>
 #include <map>
 #include <set>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "checkpoint/safetensors.h"
 #include "data/packed_samples.h"
 #include "model/oasis/oasis_model.h"
+#include "support/file_steps.h"
+#include "support/waiting.h"
 #include "tiny_training.h"
 #include "train/run/checkpoint_folder.h"
 
@@ -81,28 +80,19 @@ class TrainProgram : public ::testing::Test {
     _exit(99);
   }
 
-  /// The exit code of a process that was started, minus the number of the signal that ended it, or
-  /// 1000 if it is still running after `seconds`.
-  int wait_for(pid_t process, double seconds = 60) {
-    int status = 0;
-    const bool ended =
-        within(seconds, [&] { return waitpid(process, &status, WNOHANG) == process; });
-    if (!ended) return 1000;
+  /// The same, for `test::step_until`.
+  pid_t start_stepping(const std::string& output, const Arguments& more) {
+    const auto hooks = test::FileHooks::stepping();
+    return start(output, more);
+  }
+
+  /// The `test::exit_status` of a process that was started.
+  int wait_for(pid_t process) {
     started_.erase(process);
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -WTERMSIG(status);
+    return test::exit_status(process);
   }
   int run(const std::string& output, const Arguments& more) {
     return wait_for(start(output, more));
-  }
-
-  static bool within(double seconds, const std::function<bool()>& condition) {
-    const auto start = std::chrono::steady_clock::now();
-    while (!condition()) {
-      const auto passed = std::chrono::steady_clock::now() - start;
-      if (std::chrono::duration<double>(passed).count() > seconds) return false;
-      std::this_thread::sleep_for(std::chrono::milliseconds(2));
-    }
-    return true;
   }
 
   std::vector<std::int64_t> checkpoints(const std::string& output) const {
@@ -113,8 +103,8 @@ class TrainProgram : public ::testing::Test {
     return steps.empty() ? 0 : steps.back();
   }
   /// Waits for a checkpoint of `step` or a later one.
-  bool reaches(const std::string& output, std::int64_t step) const {
-    return within(60, [&] { return newest(output) >= step; });
+  ::testing::AssertionResult reaches(const std::string& output, std::int64_t step) const {
+    return test::eventually([&] { return newest(output) >= step; });
   }
 
   std::string log(const std::string& output, const Variables& variables = {}) const {

@@ -1,11 +1,9 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -14,11 +12,12 @@
 #include <nlohmann/json.hpp>
 #include <set>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "oasis/media/video_reader.h"
+#include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/waiting.h"
 
 // Folders of videos and photos through the whole program.
 
@@ -57,12 +56,6 @@ class FileSet : public test::FolderTest {
 
   pid_t start(const std::string& arguments) const {
     return test::start_shell(command(arguments) + " --quiet 2>/dev/null", folder_);
-  }
-
-  static int end_of(pid_t child) {
-    int status = 0;
-    waitpid(child, &status, 0);
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   }
 
   std::string log() const { return read_file("log"); }
@@ -173,7 +166,7 @@ TEST_F(FileSet, TwoRunsShareAFolder) {
     put(fmt::format("in/{}.mkv", i), 20, "96x64");
   }
   const pid_t one = start("in out --json 1.json"), two = start("in out --json 2.json");
-  const int codes[] = {end_of(one), end_of(two)};
+  const int codes[] = {test::exit_status(one), test::exit_status(two)};
   std::map<std::string, int> made;
   for (const char* name : {"1.json", "2.json"}) {
     const auto report = nlohmann::json::parse(read_file(name));
@@ -191,14 +184,11 @@ TEST_F(FileSet, AnInterruptKeepsWhatIsDoneAndTheNextRunGoesOn) {
   Names names;
   for (int i = 0; i < 8; ++i) {
     names.insert(fmt::format("{}.mkv", i));
-    put(fmt::format("in/{}.mkv", i), 30, "160x120");
+    put(fmt::format("in/{}.mkv", i), 30, "48x36");
   }
-  const pid_t child = start("in out --resume");
-  for (int i = 0; i < 2000 && !fs::exists(folder_ / "out/1.mkv"); ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  }
-  kill(child, SIGINT);
-  EXPECT_EQ(end_of(child), 130);
+  const pid_t child = test::start_stepping(command("in out --resume --quiet"), folder_);
+  ASSERT_TRUE(test::step_until_exists(child, folder_ / "out/1.mkv"));
+  EXPECT_EQ(test::exit_status_after(SIGINT, child), 130);
   const auto states = states_after("in out --resume", 0);
   EXPECT_GE(states.at("done before"), 2);
   EXPECT_GE(states.at("done"), 1);

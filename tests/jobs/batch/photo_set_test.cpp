@@ -1,10 +1,8 @@
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
@@ -14,13 +12,14 @@
 #include <nlohmann/json.hpp>
 #include <set>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "media/image/image_header.h"
 #include "media/image/image_io.h"
 #include "media/image/photo_writer.h"
+#include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/waiting.h"
 
 namespace oasis::jobs {
 namespace {
@@ -198,26 +197,19 @@ TEST_F(PhotoSet, GoesOnWithWhatIsMissing) {
 }
 
 TEST_F(PhotoSet, AnInterruptLeavesWholePhotos) {
-  for (int i = 0; i < 40; ++i) put("in/" + std::to_string(i) + ".png", 300, 200 + 2 * i);
+  for (int i = 0; i < 40; ++i) put("in/" + std::to_string(i) + ".png", 60, 40 + 2 * i);
   for (const int signal : {SIGINT, SIGKILL}) {
     const pid_t child =
-        test::start_shell("exec oasis-infer in out --model bicubic --resume --quiet", folder_);
+        test::start_stepping("exec oasis-infer in out --model bicubic --resume --quiet", folder_);
     const fs::path sign = folder_ / "out" / (signal == SIGINT ? "1.png" : "12.png");
-    for (int i = 0; i < 8000 && !fs::exists(sign); ++i) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    }
-    kill(child, SIGSTOP);
+    ASSERT_TRUE(test::step_until_exists(child, sign));
     EXPECT_EQ(run("in out --resume"), 2) << "a second run";
-    kill(child, signal);
-    kill(child, SIGCONT);
-    int status = 0;
-    waitpid(child, &status, 0);
-    ASSERT_TRUE(signal == SIGINT ? WEXITSTATUS(status) == 130 : WIFSIGNALED(status));
+    ASSERT_EQ(test::exit_status_after(signal, child), signal == SIGINT ? 130 : -SIGKILL);
     std::size_t photos = 0;
     for (const std::string& name : names_of("out")) {
       if (!name.ends_with(".png")) continue;
       ++photos;
-      EXPECT_EQ(media::read_image(folder_ / "out" / name).frame.width, 1200) << name;
+      EXPECT_EQ(media::read_image(folder_ / "out" / name).frame.width, 240) << name;
     }
     EXPECT_GE(photos, 1);
     EXPECT_LT(photos, 40);

@@ -1,23 +1,20 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <sys/resource.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <nlohmann/json.hpp>
 #include <random>
 #include <string>
-#include <thread>
+#include <vector>
 
+#include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/waiting.h"
 
-// `--resume` against kill -9 at random moments and a disk that is full for a while.
+// `--resume` against kill -9 in each phase of a run, and a disk that is full for a while.
 // OASIS_KILLS=20 does it longer than the tests do by themselves.
 
 namespace oasis::jobs {
@@ -26,10 +23,12 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr int kFrames = 400, kPart = 8, kChunk = 9;
+constexpr int kReadAhead = 200;  ///< more frames than fit between the reader and the encoder
 
 struct KilledModel {
   const char* name;
   const char* model;  ///< and more options
+  int chunks;         ///< that the model may have begun and not handed on
 };
 
 class KilledRuns : public test::FolderTest, public testing::WithParamInterface<KilledModel> {
@@ -37,9 +36,13 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
   void SetUp() override {
     options_ = fmt::format("--model {} --resume --part-frames {} --chunk {} --overlap 3",
                            GetParam().model, kPart, kChunk);
+    // Uncompressed, so that the program cannot buffer much of it.
+    constexpr double seconds = kFrames / 25.0;
     make_clip("film.mkv",
-              "-f lavfi -i 'testsrc=s=48x32:d=4[a];testsrc2=s=48x32:d=12[b];[a][b]concat' "
-              "-f lavfi -i sine=d=16 -pix_fmt yuv420p");
+              fmt::format("-f lavfi -i 'testsrc=s=48x32:d={}[a];testsrc2=s=48x32:d={}[b];[a][b]"
+                          "concat' -f lavfi -i sine=d={} -pix_fmt yuv420p -c:v rawvideo",
+                          seconds / 4, seconds * 3 / 4, seconds));
+    ASSERT_EQ(test::exit_status(start("whole.mkv")), 0) << read_file("said");
   }
 
   static int kills() {
@@ -49,7 +52,8 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
 
   /// Starts to make `output`. On a full disk, for which the limit of its files stands, no part
   /// fits.
-  pid_t start(const std::string& output, bool full) const {
+  pid_t start(const std::string& output, bool full = false) const {
+    fs::remove(folder_ / "said");
     return test::start_shell(
         fmt::format("exec {} oasis-infer film.mkv {} --progress json --json report.json {} 2>said",
                     full ? "prlimit --fsize=4000:" : "", output, options_),
@@ -66,15 +70,74 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
     return parts * kPart;
   }
 
-  /// Frames that the last run had made when it last told; 0: it had not told yet.
-  double made() const {
+  fs::path part(int number) const {
+    return folder_ / fmt::format("out.mkv.part.d/{:06d}.packets", number);
+  }
+
+  /// The frames that the last run had made, at each of its progress reports.
+  std::vector<double> reported() const {
     std::ifstream lines(folder_ / "said");
-    double done = 0;
+    std::vector<double> done;
     for (std::string line; std::getline(lines, line);) {
       const auto told = nlohmann::json::parse(line, nullptr, /*allow_exceptions=*/false);
-      if (told.is_object() && told["progress"] == "upscaling") done = told["done"];
+      if (told.is_object() && told.at("progress") == "upscaling") done.push_back(told.at("done"));
     }
     return done;
+  }
+
+  pid_t start_stepping() const {
+    const auto hooks = test::FileHooks::stepping();
+    return start("out.mkv");
+  }
+
+  /// Kills a run `operations` file operations after it has created `file`.
+  void kill_after(const fs::path& file, int operations = 0) const {
+    const int before = kept();
+    const pid_t child = start_stepping();
+    EXPECT_TRUE(test::step_until_exists(child, file) && test::step_over(child, operations))
+        << file << "\n"
+        << read_file("said");
+    EXPECT_EQ(test::exit_status_after(SIGKILL, child), -SIGKILL);
+    EXPECT_GE(kept(), before) << "finished parts are lost";
+  }
+
+  /// Stalls a run's input after a part. What it has made must then reach the disk.
+  void kill_when_stalled_after(int number) const {
+    const auto hooks = test::FileHooks::stall_reads_after(part(number));
+    const int before = kept();
+    const pid_t child = start("out.mkv");
+    EXPECT_TRUE(test::eventually([&] { return fs::exists(part(number)); })) << read_file("said");
+    const std::size_t reports = reported().size();
+    EXPECT_TRUE(test::eventually([&] {
+      const int on_disk = kept();
+      const std::vector<double> done = reported();
+      return done.size() > reports &&
+             before + done.back() - on_disk <= kPart + GetParam().chunks * kChunk;
+    })) << kept()
+        << " frames are kept\n"
+        << read_file("said");
+    EXPECT_EQ(test::exit_status_after(SIGKILL, child), -SIGKILL);
+    EXPECT_GE(kept(), number * kPart) << "finished parts are lost";
+    EXPECT_LE(kept(), number * kPart + kReadAhead) << "the part was written late";
+  }
+
+  void run_on_a_full_disk() const {
+    const int before = kept();
+    EXPECT_EQ(test::exit_status(start("out.mkv", /*full=*/true)), 1) << read_file("said");
+    EXPECT_FALSE(fs::exists(folder_ / "out.mkv"));
+    EXPECT_GE(kept(), before) << "finished parts are lost";
+  }
+
+  /// Resumes to the end, checks the result and removes it.
+  void finish() const {
+    const int before = kept();
+    ASSERT_EQ(test::exit_status(start("out.mkv")), 0) << read_file("said");
+    EXPECT_TRUE(read_file("out.mkv") == read_file("whole.mkv"));
+    const auto report = nlohmann::json::parse(read_file("report.json"));
+    EXPECT_EQ(report["frames_done_before"], before);
+    EXPECT_EQ(report["frames"], kFrames - before);
+    EXPECT_FALSE(fs::exists(folder_ / "out.mkv.part.d"));
+    fs::remove(folder_ / "out.mkv");
   }
 
   std::string options_;
@@ -82,72 +145,40 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
 
 TEST_P(KilledRuns, GiveTheSameFileAndLoseAPartAtMost) {
   std::mt19937 random(42);
-  int status = 0;
-  waitpid(start("whole.mkv", false), &status, 0);
-  ASSERT_EQ(status, 0) << read_file("said");
-  const std::string whole = read_file("whole.mkv");
-  int killed = 0, full_ends = 0, finished = 0, told = 0;
-  while (killed < kills() || finished == 0) {
-    const bool last = killed >= kills();
-    const bool full = !last && random() % 4 == 0;
-    const int before = kept();
-    fs::remove(folder_ / "said");
-    const pid_t child = start("out.mkv", full);
-    // From when it has begun to work: loading the program takes longer than the rest. Every other
-    // run gets a part further, however busy the machine is.
-    const bool further = !full && killed % 2 == 0;
-    for (int i = 0; !last && i < 6000 && !fs::exists(folder_ / "out.mkv"); ++i) {
-      const std::string said = read_file("said");
-      if (said.find("error: ") != std::string::npos) break;
-      if (said.find(" -> ") != std::string::npos && (!further || kept() > before)) break;
-      std::this_thread::sleep_for(std::chrono::milliseconds(5));
-    }
-    if (!last) {
-      const auto delay = random() % 1500;
-      // Progress is told after two seconds.
-      std::this_thread::sleep_for(std::chrono::milliseconds(killed % 3 == 1 ? 2200 : delay));
-      kill(child, SIGKILL);
-    }
-    waitpid(child, &status, 0);
-    if (fs::exists(folder_ / "out.mkv")) {
-      EXPECT_FALSE(full);
-      EXPECT_TRUE(read_file("out.mkv") == whole) << "after " << killed << " kills";
-      if (WIFEXITED(status)) {  // else it was killed on its last metres
-        EXPECT_EQ(WEXITSTATUS(status), 0) << read_file("said");
-        const auto report = nlohmann::json::parse(read_file("report.json"));
-        EXPECT_EQ(report["frames_done_before"], before);
-        EXPECT_EQ(report["frames"], kFrames - before);
-        EXPECT_FALSE(fs::exists(folder_ / "out.mkv.part.d"));
-      }
-      fs::remove(folder_ / "out.mkv");
-      fs::remove_all(folder_ / "out.mkv.part.d");
-      ++finished;
-      continue;
-    }
-    if (WIFEXITED(status)) {  // it said that nothing can be written, and ended
-      EXPECT_TRUE(full) << read_file("said");
-      EXPECT_EQ(WEXITSTATUS(status), 1) << read_file("said");
-      ++full_ends;
+  kill_after(folder_ / "out.mkv.part.d/journal.json");
+  for (int killed = 0; killed < kills() && !HasFailure(); ++killed) {
+    const int left = (kFrames - kept()) / kPart;
+    if (left < 3) finish();
+    const int number = kept() / kPart + 1 + static_cast<int>(random() % 2) * (left > 8 ? 6 : 0);
+    if (killed % 3 == 1) {
+      kill_when_stalled_after(number);
+    } else if (killed % 3 == 0) {
+      kill_after(part(number), 1);  // in the next part
+      run_on_a_full_disk();
     } else {
-      EXPECT_EQ(WTERMSIG(status), SIGKILL);
-      ++killed;
+      kill_after(part(number));
     }
-    EXPECT_GE(kept(), before) << "finished parts are lost";
-    EXPECT_LE(before + made() - kept(), kPart + kChunk) << read_file("said");
-    told += made() > 0 ? 1 : 0;
+    EXPECT_FALSE(fs::exists(folder_ / "out.mkv"));
   }
-  RecordProperty("ends on a full disk", full_ends);
-  RecordProperty("finished", finished);
-  RecordProperty("told", told);
+  finish();
+}
+
+TEST_P(KilledRuns, GiveTheSameFileWhenKilledAtTheEnd) {
+  kill_after(part(kFrames / kPart), 3);  // while it joins the parts
+  EXPECT_FALSE(fs::exists(folder_ / "out.mkv"));
+  kill_after(folder_ / "out.mkv");
+  EXPECT_TRUE(read_file("out.mkv") == read_file("whole.mkv"));
 }
 
 INSTANTIATE_TEST_SUITE_P(
     Models, KilledRuns,
-    testing::Values(KilledModel{"SingleFrames", OASIS_SOURCE_DIR
-                                "/tests/compat/ec361b7/models/compact --threads 1"},
-                    KilledModel{
-                        "Chunks", OASIS_SOURCE_DIR
-                        "/tests/compat/ec361b7/models/taehv --threads 2 --devices cpu,cpu"}),
+    testing::Values(KilledModel{"SingleFrames",
+                                OASIS_SOURCE_DIR "/tests/compat/ec361b7/models/compact --threads 1",
+                                1},
+                    KilledModel{"Chunks",
+                                OASIS_SOURCE_DIR
+                                "/tests/compat/ec361b7/models/taehv --threads 2 --devices cpu,cpu",
+                                4}),
     [](const auto& each) { return std::string(each.param.name); });
 
 }  // namespace

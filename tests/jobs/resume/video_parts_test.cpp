@@ -3,20 +3,19 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <string>
-#include <thread>
 #include <vector>
 
+#include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/waiting.h"
 
 namespace oasis::jobs {
 namespace {
@@ -122,16 +121,10 @@ TEST_F(FilmProgram, AKilledPartGoesOnInTheMiddleOfAScene) {
   ASSERT_EQ(run("film.mkv whole.mkv" + options), 0) << said();
   ASSERT_EQ(run("film.mkv large.mkv --plan 2" + options), 0) << said();
   ASSERT_EQ(run("film.mkv large.mkv --part 1" + options), 0) << said();
-  const pid_t child =
-      test::start_shell("exec oasis-infer film.mkv large.mkv --quiet --part 2" + options, folder_);
-  const fs::path begun = folder_ / "large.mkv.part.d/part-2/000002.packets";
-  for (int i = 0; i < 6000 && !fs::exists(begun); ++i) {
-    std::this_thread::sleep_for(std::chrono::milliseconds(5));
-  }
-  kill(child, SIGKILL);
-  int status = 0;
-  waitpid(child, &status, 0);
-  ASSERT_TRUE(WIFSIGNALED(status)) << "the part was done before it could be killed";
+  const pid_t child = test::start_stepping(
+      "exec oasis-infer film.mkv large.mkv --quiet --part 2" + options, folder_);
+  ASSERT_TRUE(test::step_until_exists(child, folder_ / "large.mkv.part.d/part-2/000002.packets"));
+  ASSERT_EQ(test::exit_status_after(SIGKILL, child), -SIGKILL);
   EXPECT_EQ(run("film.mkv large.mkv --join" + options), 1);
   ASSERT_EQ(run("film.mkv large.mkv --part 2" + options), 0) << said();
   ASSERT_EQ(run("film.mkv large.mkv --join" + options), 0) << said();

@@ -109,8 +109,13 @@ void fill_frame(void* host, std::size_t bytes) {
   write_report();
   const char* folder = std::getenv("MOCK_CUDA_REPORTS");
   const auto world = static_cast<std::ptrdiff_t>(setting("WORLD_SIZE", 1));
+  int waits = 0;
   while (folder != nullptr &&
          std::distance(std::filesystem::directory_iterator(folder), {}) < world) {
+    if (++waits > 180'000) {
+      std::fputs("mock: the other ranks did not finish within an hour\n", stderr);
+      _exit(1);
+    }
     usleep(20'000);
   }
   _exit(0);

@@ -40,7 +40,7 @@ TEST_F(Cluster, RanksMeetAgainWhateverTheirRestartCounts) {
   // An attempt that ends while one rank is still waiting for the other.
   const std::int64_t keys = agent->getNumKeys();
   const pid_t alone = start_worker(1, options.port, 0, 1);
-  ASSERT_TRUE(within(60, [&] { return agent->getNumKeys() >= keys + 2; }));
+  ASSERT_TRUE(test::eventually([&] { return agent->getNumKeys() >= keys + 2; }));
   kill(alone, SIGKILL);
   ASSERT_EQ(wait_for(alone), -SIGKILL);
 
@@ -67,24 +67,15 @@ TEST_F(Cluster, GlooTakesAListOfInterfaces) {
 
 // torchrun and Slurm follow SIGTERM with SIGKILL, whether or not the save has ended.
 TEST_F(Cluster, AKillDuringTheSaveLeavesThePreviousCheckpoint) {
-  const pid_t process = start("run", {"--set", "train.steps=100000", "--set", "train.keep_last=1",
-                                      "--set", "train.save_every=1"});
-  ASSERT_TRUE(reaches("run", 1)) << log("run");
-  const auto stopped_while_saving = [&] {
-    kill(process, SIGSTOP);
-    waitpid(process, nullptr, WUNTRACED);
-    const std::string next = fmt::format("step-{:08}", newest("run") + 1);
-    for (const auto& entry : std::filesystem::directory_iterator(folder_ / "run/checkpoints")) {
-      if (entry.path().stem() == next) return true;
-    }
-    kill(process, SIGCONT);
-    return false;
-  };
-  ASSERT_TRUE(within(60, stopped_while_saving));
+  const pid_t process =
+      start_stepping("run", {"--set", "train.keep_last=1", "--set", "train.save_every=1"});
+  ASSERT_TRUE(
+      test::step_until_exists(process, folder_ / "run/checkpoints/step-00000002.part/state.json"))
+      << log("run");
   kill(process, SIGKILL);
   ASSERT_EQ(wait_for(process), -SIGKILL);
   const std::int64_t saved = newest("run");
-  ASSERT_GT(saved, 0);
+  ASSERT_EQ(saved, 1);
   EXPECT_EQ(CheckpointFolder(folder_ / "run").load(saved).step, saved);
 }
 

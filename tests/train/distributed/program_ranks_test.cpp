@@ -1,3 +1,4 @@
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <string>
@@ -8,6 +9,9 @@ namespace oasis::train {
 namespace {
 
 namespace fs = std::filesystem;
+
+/// Longer than a test waits: the ranks must notice by other means.
+constexpr const char* kNoRankTimeout = "train.rank_timeout_seconds=3600";
 
 class Ranks : public TrainProgram {
  protected:
@@ -72,13 +76,13 @@ TEST_F(Ranks, AnotherNumberOfThemGoesOn) {
 TEST_F(Ranks, AKilledOneEndsTheOthersWithItsName) {
   for (const int victim : {1, 0}) {
     const auto processes = start_three(
-        endless({"--set", "train.save_every=1", "--set", "train.rank_timeout_seconds=2"}));
+        endless({"--set", "train.save_every=1", "--set", "train.rank_timeout_seconds=20"}));
     ASSERT_TRUE(reaches("run", 2)) << log_of(0);
     kill(processes[static_cast<std::size_t>(victim)], SIGKILL);
     ASSERT_EQ(wait_for(processes[static_cast<std::size_t>(victim)]), -SIGKILL);
     for (int rank = 0; rank < 3; ++rank) {
       if (rank == victim) continue;
-      EXPECT_EQ(wait_for(processes[static_cast<std::size_t>(rank)], 15), 1) << "rank " << rank;
+      EXPECT_EQ(wait_for(processes[static_cast<std::size_t>(rank)]), 1) << "rank " << rank;
       EXPECT_NE(log_of(rank).find("rank " + std::to_string(victim)), std::string::npos)
           << log_of(rank);
     }
@@ -88,10 +92,10 @@ TEST_F(Ranks, AKilledOneEndsTheOthersWithItsName) {
 
 TEST_F(Ranks, AFailedOneEndsTheOthersWithItsMessage) {
   // Only rank 1 cannot share its batch out among three.
-  const auto processes =
-      start_three(endless(), {"--set", "batch.global=12", "--set", "batch.micro=12"});
+  const auto processes = start_three(endless({"--set", kNoRankTimeout}),
+                                     {"--set", "batch.global=12", "--set", "batch.micro=12"});
   for (int rank = 0; rank < 3; ++rank) {
-    EXPECT_EQ(wait_for(processes[static_cast<std::size_t>(rank)], 30), 2) << log_of(rank);
+    EXPECT_EQ(wait_for(processes[static_cast<std::size_t>(rank)]), 2) << log_of(rank);
     EXPECT_NE(log_of(rank).find(rank == 1 ? "rank 1: batch.global" : "rank 1 has failed"),
               std::string::npos)
         << log_of(rank);
@@ -99,12 +103,13 @@ TEST_F(Ranks, AFailedOneEndsTheOthersWithItsMessage) {
 }
 
 TEST_F(Ranks, TheLauncherNamesAKilledOne) {
-  const pid_t launcher = start("run", endless({"--processes", "3", "--set", "train.save_every=1"}));
+  const pid_t launcher = start(
+      "run", endless({"--processes", "3", "--set", "train.save_every=1", "--set", kNoRankTimeout}));
   ASSERT_TRUE(reaches("run", 2)) << log("run");
   const auto children = children_of(launcher);
   ASSERT_EQ(children.size(), 3U);
   kill(children[2], SIGKILL);
-  EXPECT_EQ(wait_for(launcher, 15), 1);
+  EXPECT_EQ(wait_for(launcher), 1);
   EXPECT_NE(log("run").find("rank 2 (process " + std::to_string(children[2]) +
                             ") was killed by signal 9"),
             std::string::npos)
@@ -115,15 +120,19 @@ TEST_F(Ranks, TheLauncherNamesAKilledOne) {
 TEST_F(Ranks, KillingThemAllLeavesWholeCheckpoints) {
   std::int64_t last = 0;
   for (int round = 0; round < 4; ++round) {
-    const pid_t launcher = start(
-        "run", endless({"--processes", "2", "--resume", "auto", "--set", "train.save_every=1"}));
+    const pid_t launcher = start("run", endless({"--processes", "2", "--resume", "auto", "--set",
+                                                 "train.save_every=1", "--set", kNoRankTimeout}));
     ASSERT_TRUE(reaches("run", last + 1)) << log("run");
     const auto children = children_of(launcher);
-    std::this_thread::sleep_for(std::chrono::milliseconds(17 * round));
+    if (round % 2 == 1) {  // during the next save, or else just after it
+      const std::int64_t next = newest("run") + 1;
+      const fs::path part = folder_ / fmt::format("run/checkpoints/step-{:08}.part", next);
+      ASSERT_TRUE(test::eventually([&] { return fs::exists(part) || newest("run") >= next; }));
+    }
     kill(launcher, SIGKILL);
     ASSERT_EQ(wait_for(launcher), -SIGKILL) << log("run");
     for (const pid_t child : children) {
-      EXPECT_TRUE(within(10, [&] { return !runs(child); })) << "a rank outlives them all";
+      EXPECT_TRUE(test::eventually([&] { return !runs(child); })) << "a rank outlives them all";
     }
     EXPECT_GE(newest("run"), last);
     last = newest("run");
@@ -135,7 +144,8 @@ TEST_F(Ranks, KillingThemAllLeavesWholeCheckpoints) {
 
 TEST_F(Ranks, TheLauncherHandsSignalsOn) {
   const pid_t launcher = start("run", endless({"--processes", "2"}));
-  ASSERT_TRUE(within(60, [&] { return fs::exists(folder_ / "run" / "log.csv"); })) << log("run");
+  ASSERT_TRUE(test::eventually([&] { return fs::exists(folder_ / "run" / "log.csv"); }))
+      << log("run");
   kill(launcher, SIGUSR1);
   ASSERT_TRUE(reaches("run", 1)) << log("run");
   const std::int64_t first = newest("run");

@@ -11,12 +11,16 @@
 #include <vector>
 
 #include "../rank_threads.h"
+#include "support/waiting.h"
 #include "train/distributed/comm.h"
 
 namespace oasis::train {
 namespace {
 
 using std::chrono::milliseconds;
+
+/// Ten heartbeats, so that a busy machine does not make a rank look dead.
+constexpr std::chrono::seconds kRankTimeout{3};
 
 /// Ranks as threads of one process on one store.
 class RankWatchTest : public ::testing::Test {
@@ -37,7 +41,8 @@ class RankWatchTest : public ::testing::Test {
 
   std::unique_ptr<RankWatch> watch(int rank) {
     const auto index = static_cast<std::size_t>(rank);
-    return std::make_unique<RankWatch>(std::move(groups_[index]), store_, rank == 0, 0.5,
+    return std::make_unique<RankWatch>(std::move(groups_[index]), store_, rank == 0,
+                                       kRankTimeout.count(),
                                        [this, index](ExitCode code, const std::string& message) {
                                          losses_[index].set_value({code, message});
                                        });
@@ -53,7 +58,7 @@ class RankWatchTest : public ::testing::Test {
 TEST_F(RankWatchTest, ThoseThatAreAliveAndThoseThatHaveFinishedAreNotMissed) {
   auto lost = loss(0);
   auto rank_0 = watch(0), rank_1 = watch(1), rank_2 = watch(2);
-  EXPECT_EQ(lost.wait_for(milliseconds(1200)), std::future_status::timeout);
+  EXPECT_EQ(lost.wait_for(kRankTimeout * 1.5), std::future_status::timeout);
   std::thread first([&] { rank_1.reset(); });
   std::thread second([&] { rank_2.reset(); });
   EXPECT_EQ(lost.wait_for(milliseconds(300)), std::future_status::timeout);
@@ -68,7 +73,7 @@ TEST_F(RankWatchTest, ASilentOneIsNamedToAll) {
   auto second = loss(2);
   const auto rank_0 = watch(0), rank_2 = watch(2);
   for (auto* lost : {&first, &second}) {
-    ASSERT_EQ(lost->wait_for(milliseconds(9000)), std::future_status::ready);
+    ASSERT_EQ(lost->wait_for(test::kLongestWait), std::future_status::ready);
     EXPECT_EQ(lost->get().message, "rank 1 has died or cannot be reached");
   }
 }
@@ -79,7 +84,7 @@ TEST_F(RankWatchTest, AFailureIsToldToAll) {
   const auto rank_0 = watch(0), rank_1 = watch(1), rank_2 = watch(2);
   rank_1->tell_failure(ExitCode::unreadable_input, "no such file");
   for (auto* lost : {&first, &second}) {
-    ASSERT_EQ(lost->wait_for(milliseconds(5000)), std::future_status::ready);
+    ASSERT_EQ(lost->wait_for(test::kLongestWait), std::future_status::ready);
     const Loss what = lost->get();
     EXPECT_EQ(what.code, ExitCode::unreadable_input);
     EXPECT_EQ(what.message, "rank 1 has failed: no such file");
