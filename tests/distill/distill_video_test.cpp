@@ -41,6 +41,7 @@ class DistillVideo : public ::testing::Test {
     job_.output = folder_ / "large/";
     job_.reading.filter = "scale=32:24";
     job_.range.end_frame = 5;
+    job_.precision = "fp32";
   }
   void TearDown() override { fs::remove_all(folder_); }
 

@@ -112,7 +112,8 @@ TEST_F(FlashVsrRun, WorksThroughTheProgram) {
 TEST_F(FlashVsrRun, KilledAndGoneOnWithItGivesTheSameFile) {
   const auto out = (published_->path() / "killed.mkv").string(), whole = out + ".whole.mkv";
   const auto command = OASIS_BIN_DIR "/oasis-infer " + images("long", video_with_cut(20, 60)) +
-                       " --codec ffv1 --resume --part-frames 8 --threads 1 --model " +
+                       " --codec ffv1 --resume --part-frames 8 --threads 1 --precision fp32"
+                       " --model " +
                        published_->converted("v1.1").string() + " ";
   ASSERT_EQ(shell(command + whole), 0);
   // Killed in the middle of the second scene.

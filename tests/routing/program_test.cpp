@@ -72,8 +72,8 @@ class RouteProgram : public testing::Test {
     for (size_t at; (at = arguments.find("{}")) != std::string::npos;) {
       arguments.replace(at, 2, folder_.string());
     }
-    return std::string(OASIS_BIN_DIR "/oasis-route --model ") + (folder_ / "model").string() + " " +
-           arguments;
+    return std::string(OASIS_BIN_DIR "/oasis-route --precision fp32 --model ") +
+           (folder_ / "model").string() + " " + arguments;
   }
 
   /// Runs the program; `{}` in arguments stands for the test's folder.

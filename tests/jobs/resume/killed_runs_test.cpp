@@ -34,8 +34,9 @@ struct KilledModel {
 class KilledRuns : public test::FolderTest, public testing::WithParamInterface<KilledModel> {
  protected:
   void SetUp() override {
-    options_ = fmt::format("--model {} --resume --part-frames {} --chunk {} --overlap 3",
-                           GetParam().model, kPart, kChunk);
+    options_ =
+        fmt::format("--model {} --precision fp32 --resume --part-frames {} --chunk {} --overlap 3",
+                    GetParam().model, kPart, kChunk);
     // Uncompressed, so that the program cannot buffer much of it.
     constexpr double seconds = kFrames / 25.0;
     make_clip("film.mkv",
