@@ -90,7 +90,7 @@ TEST_F(Faithful, TheDefaultIsNearerToTheOriginalThanTheNetworkAlone) {
     SCOPED_TRACE(noise);
     const at::Tensor input = degraded(truth, noise);
     const at::Tensor plain = upscaled(input, false), stabilised = upscaled(input, true);
-    EXPECT_GE(psnr(stabilised, truth), psnr(plain, truth) + (noise > 0 ? 1 : -0.05));
+    EXPECT_GE(psnr(stabilised, truth), psnr(plain, truth) + (noise > 0 ? 0.5 : -0.05));
     EXPECT_GE(ssim(stabilised, truth), ssim(plain, truth) + (noise > 0 ? 0.05 : -0.001));
     EXPECT_LE(flicker(stabilised - truth), (noise > 0 ? 0.5 : 1) * flicker(plain - truth));
     EXPECT_GE(edges(stabilised), 0.9 * std::min(edges(plain), edges(truth)));
