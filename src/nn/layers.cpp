@@ -61,6 +61,9 @@ void LinearImpl::reset_parameters(at::Generator& generator) {
 at::Tensor layer_norm(const at::Tensor& x, const at::Tensor& scale, const at::Tensor& shift,
                       double eps, std::optional<at::ScalarType> dtype) {
   const auto wanted = dtype.value_or(x.scalar_type());
+  if (scale.dim() > 1) {  // one for each sample
+    return at::addcmul(shift, at::layer_norm(x, {x.size(-1)}, {}, {}, eps), scale).to(wanted);
+  }
   if (auto fused = try_layer_norm(x, scale, shift, eps, wanted)) return *fused;
   return at::layer_norm(x, {x.size(-1)}, scale, shift, eps).to(wanted);
 }
@@ -110,7 +113,7 @@ at::Tensor gelu_tanh(at::Tensor x) {
 }
 
 at::Tensor add_gated(at::Tensor x, const at::Tensor& y, const at::Tensor& gate) {
-  if (auto fused = try_add_gated(x, y, gate)) return *fused;
+  if (auto fused = gate.dim() == 1 ? try_add_gated(x, y, gate) : std::nullopt) return *fused;
   if (at::GradMode::is_enabled()) return at::addcmul(x, y.to(x.scalar_type()), gate);
   return x.addcmul_(y.to(x.scalar_type()), gate);
 }

@@ -70,6 +70,10 @@ class WanDit : public torch::nn::Module {
   /// Differentiable. Throws `oasis::Error` for other shapes.
   at::Tensor forward(const at::Tensor& latent, double t, const at::Tensor& context);
 
+  /// As `forward`, with a time for each sample, as flow matching draws them: `times` `[B]`.
+  at::Tensor forward_per_sample(const at::Tensor& latent, const at::Tensor& times,
+                                const at::Tensor& context);
+
   /// Initial values for training from scratch. The head's weight is zero, hence the velocity too.
   void reset_parameters(std::uint64_t seed);
 
@@ -95,14 +99,17 @@ class WanDit : public torch::nn::Module {
  private:
   /// The time path's two results.
   struct TimeRows {
-    at::Tensor embedding;   ///< [dim], for the head
-    at::Tensor projection;  ///< [6, dim], for the blocks
+    at::Tensor embedding;   ///< [dim], for the head; with a time per sample [B, 1, dim]
+    at::Tensor projection;  ///< [6, dim], for the blocks; with a time per sample [B, 1, 6, dim]
   };
 
   struct Folded;
 
   at::ScalarType stream_dtype() const;
   TimeRows time_rows(double t) const;
+  /// sinusoids `[B, freq_dim]` on the CPU.
+  TimeRows time_rows(const at::Tensor& sinusoids) const;
+  at::Tensor velocity(const at::Tensor& latent, const TimeRows& time, const at::Tensor& context);
   at::Tensor embed_patches(const at::Tensor& latent, const TokenGrid& grid) const;
   at::Tensor project_head(const at::Tensor& x, const at::Tensor& time_embedding,
                           const TokenGrid& grid) const;

@@ -102,12 +102,15 @@ at::ScalarType WanDit::stream_dtype() const {
 }
 
 WanDit::TimeRows WanDit::time_rows(double t) const {
-  const auto sinusoid = time_sinusoid(t, config_.freq_dim)
-                            .to(stream_dtype())
-                            .to(patch_bias_.device(), /*non_blocking=*/true);
-  const auto embedding = time_embedding_->forward(sinusoid.unsqueeze(0));
+  const TimeRows rows = time_rows(time_sinusoid(t, config_.freq_dim).unsqueeze(0));
+  return {rows.embedding.view({config_.dim}), rows.projection.view({6, config_.dim})};
+}
+
+WanDit::TimeRows WanDit::time_rows(const at::Tensor& sinusoids) const {
+  const auto embedding = time_embedding_->forward(
+      sinusoids.to(stream_dtype()).to(patch_bias_.device(), /*non_blocking=*/true));
   const auto projection = time_projection_->forward(at::silu(embedding));
-  return {embedding.view({config_.dim}), projection.view({6, config_.dim})};
+  return {embedding.unsqueeze(1), projection.view({-1, 1, 6, config_.dim})};
 }
 
 BlockInputs WanDit::block_inputs(const at::Tensor& latent, const at::Tensor& rotations) {
@@ -140,7 +143,8 @@ at::Tensor WanDit::embed_patches(const at::Tensor& latent, const TokenGrid& grid
 /// Norm, modulation, projection and unpatchify: in the result of a token the channel is fastest.
 at::Tensor WanDit::project_head(const at::Tensor& x, const at::Tensor& time_embedding,
                                 const TokenGrid& grid) const {
-  const auto m = (head_modulation_[0].to(x.scalar_type()) + time_embedding).unbind(0);
+  const auto m =
+      (head_modulation_[0].to(x.scalar_type()) + time_embedding.unsqueeze(-2)).unbind(-2);
   const auto y = head_->forward(nn::layer_norm(x, m[1] + 1.0, m[0], config_.eps));
   return y.view({x.size(0), grid.frames, grid.rows, grid.cols, 2, 2, config_.out_channels})
       .permute({0, 6, 1, 2, 4, 3, 5})
@@ -159,8 +163,24 @@ at::Tensor WanDit::recomputed(const WanDitBlock& block, const at::Tensor& x,
 }
 
 at::Tensor WanDit::forward(const at::Tensor& latent, double t, const at::Tensor& context) {
+  return velocity(latent, time_rows(t), context);
+}
+
+at::Tensor WanDit::forward_per_sample(const at::Tensor& latent, const at::Tensor& times,
+                                      const at::Tensor& context) {
+  if (times.dim() != 1 || times.numel() == 0 || latent.dim() == 0 ||
+      times.size(0) != latent.size(0)) {
+    throw Error(fmt::format("the transformer needs one time for each latent of [{}], not [{}]",
+                            fmt::join(latent.sizes(), ", "), fmt::join(times.sizes(), ", ")));
+  }
+  std::vector<at::Tensor> sinusoids = times.cpu().unbind();
+  for (at::Tensor& each : sinusoids) each = time_sinusoid(each.item<double>(), config_.freq_dim);
+  return velocity(latent, time_rows(at::stack(sinusoids)), context);
+}
+
+at::Tensor WanDit::velocity(const at::Tensor& latent, const TimeRows& time,
+                            const at::Tensor& context) {
   const auto inputs = block_inputs(latent);
-  const auto time = time_rows(t);
   const auto rows = embed_context(*text_embedding_, context, config_, compute_dtype_);
   auto x = embed_patches(latent, inputs.grid);
   for (const auto& block : blocks_) {

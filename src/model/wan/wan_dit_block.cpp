@@ -45,7 +45,7 @@ at::Tensor WanDitBlock::add_feed_forward(at::Tensor x, const std::vector<at::Ten
 
 at::Tensor WanDitBlock::forward(at::Tensor x, const at::Tensor& time_rows, const ContextRows& rows,
                                 const BlockInputs& inputs) const {
-  const auto m = (modulation[0].to(x.scalar_type()) + time_rows).unbind(0);
+  const auto m = (modulation[0].to(x.scalar_type()) + time_rows).unbind(-2);
   x = add_self_attention(std::move(x), m, inputs);
   const auto n = norm3_->forward(x, inputs.compute_dtype);
   const auto added = cross_attn_->forward(n, cross_attn_->context(rows)).to(x.scalar_type());

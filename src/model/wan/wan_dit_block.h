@@ -34,8 +34,8 @@ class WanDitBlock : public torch::nn::Module {
  public:
   WanDitBlock(const WanDitConfig& config, const at::TensorOptions& options);
 
-  /// x `[B, N, dim]` -> the same. `time_rows` `[6, dim]` is the time projection; `rows` the
-  /// embedded prompt. Without gradients `x` itself is updated.
+  /// x `[B, N, dim]` -> the same. `time_rows` `[6, dim]` or `[B, 1, 6, dim]` is the time
+  /// projection; `rows` the embedded prompt. Without gradients `x` itself is updated.
   at::Tensor forward(at::Tensor x, const at::Tensor& time_rows, const ContextRows& rows,
                      const BlockInputs& inputs) const;
 
