@@ -12,6 +12,7 @@
 
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/muon.h"
 #include "train/pinned_buffer.h"
 
 namespace oasis::train {
@@ -84,6 +85,14 @@ AdamW::AdamW(Parameters parameters, const AdamWOptions& options, std::shared_ptr
       shard_((count_ + comm_->world() - 1) / comm_->world()) {
   if (count_ == 0) throw Error(ExitCode::failed, "the optimizer was given no parameters");
   device_ = parameters_.front().second.device();
+  if (!options_.muon.empty()) {
+    if (comm_->world() > 1) {
+      throw Error(ExitCode::usage,
+                  "optimizer.muon needs whole matrices, which several processes split among "
+                  "them: use one process, or --set optimizer.muon=off");
+    }
+    placement_.window = shard_;
+  }
   std::int64_t end = 0;
   for (const auto& [name, tensor] : parameters_) ends_.push_back(end += tensor.numel());
   std::vector<std::string> kept = {"master", "exp_avg", "exp_avg_sq"};
@@ -189,7 +198,8 @@ void AdamW::update(const Window& window, const at::Tensor& gradient, const at::T
     const auto group = [&](const at::Tensor& values) {
       std::vector<at::Tensor> views;
       for (const Overlap& part : parts) {
-        if (options_.no_decay.contains(parameters_[part.tensor].first) == decays) continue;
+        const std::string& name = parameters_[part.tensor].first;
+        if (options_.no_decay.contains(name) == decays || options_.muon.contains(name)) continue;
         views.push_back(part.of_range(values));
       }
       return views;
@@ -201,6 +211,15 @@ void AdamW::update(const Window& window, const at::Tensor& gradient, const at::T
                       std::vector<at::Tensor>(weights.size(), updates), rate, options_.beta1,
                       options_.beta2, decays ? options_.weight_decay : 0.0, options_.eps,
                       /*amsgrad=*/false, /*maximize=*/false);
+  }
+  for (const Overlap& part : parts) {
+    const auto& [name, parameter] = parameters_[part.tensor];
+    if (!options_.muon.contains(name)) continue;
+    muon_step(part.of_range(master).view(parameter.sizes()),
+              part.of_range(exp_avg).view(parameter.sizes()),
+              part.of_range(gradient).view(parameter.sizes()),
+              {rate * options_.muon_rate / options_.rate.base, options_.weight_decay,
+               parameter.scalar_type()});
   }
   store("master", window, master);
   store("exp_avg", window, exp_avg);

@@ -39,6 +39,8 @@ struct AdamWOptions {
   std::optional<double> max_grad_norm;  ///< clips the norm over all parameters
   std::optional<double> ema_decay;      ///< keeps an exponential moving average
   RateSchedule rate;
+  double muon_rate = 0;        ///< replaces `rate.base` for `muon`
+  std::set<std::string> muon;  ///< names of matrices that `muon_step` updates; needs a single rank
 };
 
 /// Where the master weights, moments and EMA are kept. It does not change the results.

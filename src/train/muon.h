@@ -1,0 +1,19 @@
+#pragma once
+
+#include <ATen/core/Tensor.h>
+
+namespace oasis::train {
+
+struct MuonOptions {
+  double rate = 0;
+  double weight_decay = 0;                  ///< decoupled, as in AdamW
+  c10::ScalarType precision = c10::kFloat;  ///< of the orthogonalisation's matmuls
+};
+
+/// One step of Muon (Jordan et al. 2024) on a float32 matrix, in place: Nesterov momentum of 0.95,
+/// orthogonalised by five Newton-Schulz iterations. The update is scaled to the RMS of AdamW's
+/// (Liu et al. 2025), as in `torch.optim.Muon` with `adjust_lr_fn="match_rms_adamw"`.
+void muon_step(const at::Tensor& weight, const at::Tensor& momentum, const at::Tensor& gradient,
+               const MuonOptions& options);
+
+}  // namespace oasis::train
