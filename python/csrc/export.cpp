@@ -66,7 +66,7 @@ class ExportedParts : public torch::CustomClassHolder {
                               checkpoint::load_safetensors(file), file.string());
     const model::LoadOptions options{device, dtype};
     decoder_ = model::load_decoder(folder, about_, options, model::WeightsChoice::averaged);
-    if (about_.encodes_lq) encoder_.emplace(model::load_encoder(folder, about_, options));
+    if (about_.encodes_lq) encoder_ = model::load_encoder(folder, about_, options);
     prompt_ = checkpoint::read_safetensors(folder / convert::kExportedConditioning)
                   .tensor("encoder_hidden_states")
                   .to(device, dtype, /*non_blocking=*/false, /*copy=*/true);
@@ -81,8 +81,7 @@ class ExportedParts : public torch::CustomClassHolder {
     check_lq(lq, prompt_.device());
     const CallScope scope;
     if (!encoder_) return projector_->forward(lq);
-    const at::NoGradGuard no_grad;
-    return encoder_->encode_streamed(model::bicubic_x4(lq.to(wide_)), 1);
+    return encoder_->encode_streamed(model::bicubic_x4(lq.to(wide_)));
   }
 
   at::Tensor decode(const at::Tensor& latent, const at::Tensor& lq) const {
@@ -95,7 +94,7 @@ class ExportedParts : public torch::CustomClassHolder {
   model::ModelDescription about_;
   at::TensorOptions wide_;  ///< of frames and latents
   std::shared_ptr<model::Projector> projector_;
-  std::optional<model::WanVaeEncoder> encoder_;
+  std::unique_ptr<model::Encoder> encoder_;
   std::unique_ptr<model::Decoder> decoder_;
   at::Tensor prompt_;
 };

@@ -1,5 +1,6 @@
 #include "jobs/upscale_run.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "infer/native_upscaler.h"
@@ -13,6 +14,12 @@ UpscaleRun::UpscaleRun(const Models& models, const UpscaleRequest& request,
                        infer::PlanRequest source)
     : scene_(request.scene), frames_(request.frames), source_(std::move(source)) {
   for (const auto& each : models) models_.push_back(each.get());
+  for (const model::ClipModel* each : models_) {
+    const std::int64_t most_frames = each->rules().most_frames;
+    if (request.keep_chunk || most_frames == 0 || most_frames >= scene_.chunk) continue;
+    scene_.chunk = most_frames;
+    scene_.overlap = std::min(scene_.overlap, most_frames / 4);
+  }
   const model::ClipRules rules = models.back()->rules();
   if (request.tile != Size{}) scene_.tiles.tile = divided_up(request.tile, rules.scale);
   if (rules.per_pixel_local) frames_.strength = 1;  // no detail of its own to turn down

@@ -50,4 +50,11 @@ at::Tensor bicubic_upscale(const at::Tensor& lq, std::int64_t scale) {
 
 at::Tensor bicubic_x4(const at::Tensor& lq) { return bicubic_upscale(lq, kScale); }
 
+at::Tensor bicubic_downscale(const at::Tensor& video, std::int64_t scale) {
+  return at::_upsample_bicubic2d_aa(video.flatten(0, 1),
+                                    {video.size(3) / scale, video.size(4) / scale},
+                                    /*align_corners=*/false)
+      .unflatten(0, {video.size(0), video.size(1)});
+}
+
 }  // namespace oasis::model

@@ -46,10 +46,9 @@ RoutingModel::RoutingModel(const std::filesystem::path& folder, const RoutingMod
   const torch::NoGradGuard no_grad;
   if (starts_from_encoder(folder, options.on_base)) {
     network_.about.encodes_lq = true;
-    network_.encoder = std::make_unique<model::WanVaeEncoder>(
-        model::load_encoder(folder, network_.about, {options.device}));
+    network_.encoder = model::load_encoder(folder, network_.about, {options.device});
   }
-  network_.dit->fold_conditioning(network_.about.timestep, network_.prompt);
+  network_.fold_conditioning();
 }
 
 at::Tensor RoutingModel::latent(const at::Tensor& lq) const {
@@ -61,7 +60,7 @@ at::Tensor RoutingModel::observe(const at::Tensor& latent, const OfLayer& of_lay
   network_.dit->set_attention_observer([&](std::int64_t, const at::Tensor& q, const at::Tensor& k) {
     layers.push_back(of_layer(q, k)[0].cpu());
   });
-  network_.dit->forward_folded(latent);
+  network_.restore(latent);
   network_.dit->set_attention_observer({});
   return at::stack(layers);
 }

@@ -20,7 +20,7 @@ Distiller::Distiller(const DistilConfig& config, const model::ModelDescription& 
                                              "the start model (see latent in their model.yaml)",
                                              config.teacher.string()));
   }
-  encoder_.emplace(model::load_encoder(config.teacher, about, {device, precision}));
+  encoder_ = model::load_encoder(config.teacher, about, {device, precision});
   if (share_ == 0) return;
   if (!about.decoder->is_vae()) {
     throw Error(ExitCode::usage,
@@ -33,18 +33,17 @@ Distiller::Distiller(const DistilConfig& config, const model::ModelDescription& 
 }
 
 std::pair<at::Tensor, at::Tensor> Distiller::teach(const at::Tensor& hq) const {
-  constexpr std::int64_t groups_at_once = 1;  // of four frames, that the encoder takes
   const torch::NoGradGuard no_grad;
-  const at::Tensor latent = encoder_->encode_streamed(hq, groups_at_once);
+  const at::Tensor latent = encoder_->encode_streamed(hq);
   if (!decoder_) return {latent, {}};
   return {latent, decoder_->decode_streamed(latent, {}).clamp(-1, 1)};
 }
 
-std::pair<at::Tensor, LossParts> Distiller::loss(TrainableOasis& student, const TrainingLoss& terms,
-                                                 const at::Tensor& lq, const at::Tensor& hq,
-                                                 const Shifts& shifts) const {
+std::pair<at::Tensor, LossParts> Distiller::loss(const TrainableModel& student,
+                                                 const TrainingLoss& terms, const at::Tensor& lq,
+                                                 const at::Tensor& hq, const Shifts& shifts) const {
   const auto [latent, frames] = teach(hq);
-  const TrainableModel::Output output{latent, student.decode(latent, lq)};
+  const TrainableModel::Output output{latent, student.decode_latent(latent, lq)};
   at::Tensor total = at::zeros({}, at::TensorOptions().dtype(at::kFloat).device(hq.device()));
   LossParts parts;
   const auto compare = [&](double weight, const at::Tensor& target, const std::string& prefix) {

@@ -5,7 +5,6 @@
 #include <c10/core/ScalarType.h>
 
 #include <memory>
-#include <optional>
 #include <utility>
 
 #include "model/oasis/model_description.h"
@@ -29,13 +28,13 @@ class Distiller {
 
   /// (1 - share) * loss(student, HQ) + share * loss(student, teacher); the parts of the second are
   /// called "teacher_...". What is differentiated is the student's decoder.
-  std::pair<at::Tensor, LossParts> loss(TrainableOasis& student, const TrainingLoss& terms,
+  std::pair<at::Tensor, LossParts> loss(const TrainableModel& student, const TrainingLoss& terms,
                                         const at::Tensor& lq, const at::Tensor& hq,
                                         const Shifts& shifts = {}) const;
 
  private:
   double share_;
-  std::optional<model::WanVaeEncoder> encoder_;
+  std::unique_ptr<model::Encoder> encoder_;
   std::unique_ptr<model::Decoder> decoder_;
 };
 

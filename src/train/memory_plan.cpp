@@ -108,8 +108,8 @@ std::int64_t helper_bytes(const model::ModelDescription& about, const TrainConfi
   if (uses_raft(config)) bytes += 4 * kRaft;
   bytes += mask_bytes(about, config);
   if (config.needs_encoder()) {
-    const model::WanVaeEncoder encoder(about.vae, at::TensorOptions(c10::kMeta));
-    bytes += element_bytes(config) * element_count(encoder.parameters());
+    const auto encoder = about.decoder->make_encoder(about.vae, at::TensorOptions(c10::kMeta));
+    bytes += element_bytes(config) * element_count(encoder->parameters());
   }
   return bytes;
 }

@@ -69,6 +69,9 @@ MissingFile missing_start(const TrainConfig& config) {
     return {config.start, use, ships ? "oasis-train --config " + name.string() : ""};
   }
   if (config.network) return {config.start, use};
+  if (config.pretrain != Pretraining::off) {
+    return {config.start, use, "oasis-convert init --size mini " + start};
+  }
   if (config.parts == TrainedParts::dit) {
     return {config.start, use, "oasis-convert wan " + start, kWanEntries};
   }

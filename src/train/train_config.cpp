@@ -225,6 +225,10 @@ AdamWOptions read_optimizer(const ConfigNode& node, std::int64_t steps) {
     node.fail("lr", "'optimizer.lr' is another spelling of 'optimizer.rate'; keep one of them");
   }
   read(node, has_lr ? "lr" : "rate", options.rate.base, 0, 1);
+  read_or_off(node, "muon", options.muon_rate, 1);
+  if (options.muon_rate > 0 && options.rate.base == 0) {
+    node.fail("muon", "muon follows the schedule of optimizer.rate, which must be above 0");
+  }
   read(node, "warmup", options.rate.warmup_steps, 0);
   read(node, "schedule", options.rate.shape,
        {{"constant", RateShape::constant},
@@ -256,6 +260,7 @@ void read_train(const ConfigNode& node, TrainConfig& config) {
   }
   read(node, "offload", config.offload,
        {{"auto", Offload::automatic}, {"off", Offload::off}, {"on", Offload::on}});
+  read(node, "clean_fraction", config.clean_fraction, 0, 1);
   read(node, "steps", config.steps, 1);
   read(node, "save_every", config.save_every, 1);
   read(node, "keep_last", config.keep_last, 1);
@@ -401,6 +406,20 @@ void read_variants(const ConfigNode& root, TrainConfig& config, Missing& missing
   }
 }
 
+void check_pretraining(const ConfigNode& root, const TrainConfig& config) {
+  if (!config.data.validation.empty()) {
+    root.fail("data", "pretrain does not upscale, so it cannot be validated: remove data.validation");
+  }
+  if (config.loss.projected_target) {
+    root.fail("loss", "pretrain does not use the projector: remove loss.latent_target");
+  }
+  if (config.pretrain == Pretraining::dit && config.loss.needs_video()) {
+    root.fail("loss",
+              "pretrain: dit decodes no frames, and loss.latent weights its flow matching loss: "
+              "set pixel, gradient, lpips, adversarial and warp to off");
+  }
+}
+
 /// As it is, or a configuration that ships with the program.
 fs::path find_config(const fs::path& name) {
   const fs::path shipped = fs::exists(name) ? fs::path() : config::find_shipped_config(name);
@@ -452,6 +471,11 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
     config.scale = start.scale;
     if (root.has("network")) {
       config.network = read_network(root.child("network"), start.known, config.scale);
+    } else {
+      read(root, "pretrain", config.pretrain,
+           {{"off", Pretraining::off},
+            {"autoencoder", Pretraining::autoencoder},
+            {"dit", Pretraining::dit}});
     }
   }
   if (config.trains_oasis()) read_heads(root, config, missing);
@@ -467,14 +491,24 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
   config.data =
       read_data(supplied.samples ? section("data") : root.child("data"), supplied.samples, missing);
   if (!supplied.samples || root.has("degradation")) config.degradation = read_degradation(root);
-  config.loss = read_loss(root.child("loss"), config.trains_oasis(), supplied.losses, missing);
+  const bool pretrains = config.pretrain != Pretraining::off;
+  config.loss =
+      read_loss(root.child("loss"), config.trains_oasis() || pretrains, supplied.losses, missing);
   apply_scale(root, config);
   find_best_metric_weights(root, config, missing);
   config.optimizer = read_optimizer(section("optimizer"), config.steps);
   if (config.trains_oasis()) {
     read_variants(root, config, missing);
+  } else if (pretrains) {
+    check_pretraining(root, config);
   } else if (!supplied.samples) {
     read_target(root, config);
+  }
+  if (config.optimizer.muon_rate > 0 && config.pretrain != Pretraining::dit) {
+    root.fail("optimizer", "optimizer.muon is only for pretrain: dit; remove the key");
+  }
+  if (config.clean_fraction > 0 && (!config.teacher.empty() || config.sharpen)) {
+    root.fail("train", "train.clean_fraction needs plain HQ targets: remove teacher and sharpen");
   }
   root.reject_unknown();
   if (config.needs_encoder() && fs::exists(config.start) &&

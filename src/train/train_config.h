@@ -22,6 +22,13 @@ enum class TrainedParts {
   all,      ///< projector, DiT and light decoder
 };
 
+/// `pretrain:`, the part of a base model that is trained on HQ clips alone.
+enum class Pretraining {
+  off,
+  autoencoder,  ///< encoder and decoder, by reconstruction
+  dit,          ///< the DiT, by flow matching on the frozen encoder's latents
+};
+
 /// What is computed again in the backward pass instead of being kept in memory.
 enum class Recompute {
   automatic,  ///< the least that the device's memory allows; off on the CPU
@@ -102,6 +109,11 @@ struct LossConfig {
   FlowKind flow = FlowKind::raft;
   std::filesystem::path raft;  ///< raft-things.pth or torchvision's
   losses::WarpLossOptions warp_options;
+
+  /// Whether any term that is on compares frames.
+  bool needs_video() const {
+    return pixel != PixelLoss::off || gradient > 0 || lpips || adversarial > 0 || warp > 0;
+  }
 };
 
 /// `lora:`, instead of training every weight of the transformer.
@@ -161,6 +173,7 @@ struct TrainConfig {
   int stage = 1;  ///< 1 or 2: sets the two stages' random draws apart
   std::string precision = "fp32";  ///< or "bf16"; "auto" until `training_precision` replaces it
 
+  Pretraining pretrain = Pretraining::off;
   TrainedParts parts = TrainedParts::dit;
   std::int64_t steps = 25000;
   std::int64_t save_every = 500;
@@ -174,6 +187,7 @@ struct TrainConfig {
   /// Share of the samples, drawn at random, whose light conditional decoder sees no LQ frames: it
   /// then has to learn to use the latent, hence the transformer, beside them.
   double condition_dropout = 0;
+  double clean_fraction = 0;  ///< of the samples, whose LQ is HQ downscaled by bicubic instead
   std::int64_t validate_every = 500;
   std::int64_t validation_frames = 17;  ///< of each validation clip
   BestConfig best;
@@ -194,7 +208,9 @@ struct TrainConfig {
 
   Supplied supplied;
 
-  bool trains_oasis() const { return !network && !supplied.model; }
+  bool trains_oasis() const {
+    return !network && !supplied.model && pretrain == Pretraining::off;
+  }
 
   /// `data.train_options` or `data.validation_options`, with the layout and the scale.
   data::DatasetOptions dataset(data::DatasetOptions options) const {

@@ -23,11 +23,16 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// No decay on one-dimensional tensors and modulation tables.
+// No decay on one-dimensional tensors and modulation tables. Muon, if it is on, takes the
+// matrices of self-attention and feed-forward layers.
 AdamWOptions with_exemptions(AdamWOptions options, const AdamW::Parameters& parameters) {
   for (const auto& [name, tensor] : parameters) {
     if (tensor.dim() < 2 || name.find("modulation") != std::string::npos) {
       options.no_decay.insert(name);
+    } else if (options.muon_rate > 0 &&
+               (name.find(".self_attn.") != std::string::npos ||
+                name.find(".ffn.") != std::string::npos)) {
+      options.muon.insert(name);
     }
   }
   return options;
@@ -78,7 +83,6 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
             make_custom_losses(extensions, config_, device)),
       model_(extensions.model ? make_custom_model(extensions, config_, device)
                               : make_trainable_model(config_, device)),
-      oasis_(dynamic_cast<TrainableOasis*>(model_.get())),
       learning_(checked_parameters(joined(model_->trained(), loss_.trained()), device)),
       optimizer_(make_optimizer()),
       gradients_(learning_, comm_),
@@ -106,7 +110,8 @@ AdamW Trainer::Loop::make_optimizer() const {
 }
 
 void Trainer::Loop::prepare_oasis(const TrainingPlan& plan) {
-  const auto& decoder = *oasis_->about().decoder;
+  const model::ModelDescription about = model::read_model_description(config_.start);
+  const auto& decoder = *about.decoder;
   if (config_.condition_dropout > 0 && !decoder.sees_lq()) {
     throw Error(ExitCode::usage,
                 fmt::format("train.condition_dropout needs a decoder conditioned on the LQ frames, "
@@ -114,12 +119,13 @@ void Trainer::Loop::prepare_oasis(const TrainingPlan& plan) {
                             decoder.kind(), config_.start.string()));
   }
   if (config_.distil) {
-    distiller_ = std::make_unique<Distiller>(*config_.distil, oasis_->about(), device_,
+    distiller_ = std::make_unique<Distiller>(*config_.distil, about, device_,
                                              parse_precision(config_.precision, device_));
   }
-  oasis_->set_recompute(plan.recompute != Recompute::off, plan.recompute == Recompute::all);
+  model_->apply_memory_savings({.checkpoint_dit = plan.recompute != Recompute::off,
+                                .checkpoint_decoder = plan.recompute == Recompute::all,
+                                .offload = plan.offload});
   loss_.set_recompute(plan.recompute == Recompute::all);
-  if (plan.offload) oasis_->offload_adapted_weights();
 }
 
 void Trainer::Loop::start_loader() {

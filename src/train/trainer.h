@@ -116,7 +116,6 @@ class Trainer::Loop {
   std::optional<TrainingPlan> oasis_plan_;
   TrainingLoss loss_;
   std::unique_ptr<TrainableModel> model_;
-  TrainableOasis* oasis_;                 ///< the same, or null for another network
   AdamW::Parameters learning_;            ///< the model's, then those of `loss_`
   std::unique_ptr<Distiller> distiller_;  ///< none: the decoder learns in the whole model
   AdamW optimizer_;

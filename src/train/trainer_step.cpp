@@ -73,7 +73,18 @@ at::Tensor draw_conditions(const TrainConfig& config, const std::vector<std::uin
   return keep;
 }
 
-/// For what a program's own model or losses draw, such as dropout.
+/// `train.clean_fraction` of the samples are not degraded.
+bool is_drawn_clean(const TrainConfig& config, std::uint64_t sample) {
+  constexpr std::uint32_t purpose = 0x636c6561U;
+  return draw(config, sample, purpose)[0] / 4294967296.0 < config.clean_fraction;
+}
+
+at::Tensor clean_lq(const data::TrainingSample& sample) {
+  const std::int64_t scale = sample.hq.size(-1) / sample.lq.size(-1);
+  return model::bicubic_downscale(sample.hq.unsqueeze(0), scale)[0].clamp(-1, 1);
+}
+
+/// For what pretraining draws, or a program's own model or losses, such as noise and dropout.
 void seed_default_generator(const TrainConfig& config, std::uint64_t sample) {
   constexpr std::uint32_t purpose = 0x75736572U;
   const PhiloxCounter words = draw(config, sample, purpose);
@@ -96,18 +107,18 @@ std::int64_t peak_memory(c10::Device device) {
 
 std::pair<at::Tensor, LossParts> Trainer::Loop::forward_loss(
     const at::Tensor& lq, const at::Tensor& hq, const std::vector<std::uint64_t>& samples) {
-  if (config_.supplied.model || config_.supplied.losses)
+  if (config_.supplied.model || config_.supplied.losses || config_.pretrain != Pretraining::off)
     seed_default_generator(config_, samples.front());
   loss_.set_step(state_.step);
   const Shifts shifts = draw_shifts(config_, samples);
-  if (distiller_) return distiller_->loss(*oasis_, loss_, lq, hq, shifts);
-  at::Tensor latent;
-  if (config_.loss.latent > 0) {
-    latent = config_.loss.projected_target ? oasis_->project_target(hq) : oasis_->encode(hq);
-  }
+  if (distiller_) return distiller_->loss(*model_, loss_, lq, hq, shifts);
   at::Tensor condition = draw_conditions(config_, samples);
   if (condition.defined()) condition = condition.to(device_, /*non_blocking=*/true);
-  const TrainableModel::Output output = model_->forward(lq, condition);
+  const auto [output, latent] =
+      model_->predict_for_loss(lq, hq, condition, config_.loss.latent > 0);
+  if (!output.video.defined() && output.latent.defined() && !config_.loss.needs_video()) {
+    return loss_.forward(output, hq, latent, shifts, lq);
+  }
   if (!output.video.defined() || output.video.sizes() != hq.sizes()) {
     throw Error(fmt::format("the model's output is [{}], but its target is [{}]",
                             fmt::join(output.video.sizes(), ", "), fmt::join(hq.sizes(), ", ")));
@@ -124,7 +135,7 @@ void Trainer::Loop::accumulate(DeviceValues& values, std::int64_t micro_batches)
   for (std::int64_t i = 0; i < config_.micro_batch; ++i) {
     const data::TrainingSample sample = loader_->next();
     hq.push_back(sample.hq);
-    lq.push_back(sample.lq);
+    lq.push_back(is_drawn_clean(config_, sample.uid) ? clean_lq(sample) : sample.lq);
     numbers.push_back(sample.uid);
   }
   const auto [total, parts] =

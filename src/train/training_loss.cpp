@@ -57,7 +57,7 @@ class FunctionTerm final : public LossTerm {
 
 /// Eq. 8.
 LossValue latent_value(const LossConfig& config, const LossInputs& in) {
-  const auto wide = in.video.scalar_type();
+  const auto wide = in.latent.scalar_type() == at::kDouble ? at::kDouble : at::kFloat;
   return {"latent", losses::mean_squared_error(in.latent.to(wide), in.target_latent.to(wide)),
           config.latent * sum_factor(config.sums, in.latent)};
 }
@@ -254,9 +254,11 @@ std::pair<at::Tensor, LossParts> TrainingLoss::forward(const TrainableModel::Out
                                                        const at::Tensor& z_target,
                                                        const Shifts& shifts,
                                                        const at::Tensor& lq) const {
-  const auto wide = output.video.scalar_type() == at::kDouble ? at::kDouble : at::kFloat;
-  const LossInputs inputs{output.video.to(wide), hq, lq, output.latent, z_target, shifts, step_};
-  at::Tensor total = at::zeros({}, inputs.video.options());
+  const at::Tensor& predicted = output.video.defined() ? output.video : output.latent;
+  const auto wide = predicted.scalar_type() == at::kDouble ? at::kDouble : at::kFloat;
+  const at::Tensor video = output.video.defined() ? output.video.to(wide) : at::Tensor();
+  const LossInputs inputs{video, hq, lq, output.latent, z_target, shifts, step_};
+  at::Tensor total = at::zeros({}, predicted.options().dtype(wide));
   LossParts parts;
   for (const auto& term : terms_) {
     for (const LossValue& part : term->forward(inputs)) {

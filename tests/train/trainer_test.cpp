@@ -120,7 +120,7 @@ TEST_F(TrainerTest, TheEncoderTakesTheProjectorsPlaceInTheResultToo) {
   const auto model = model::OasisModel::load(run.output / "model", {});
   const at::Tensor lq = WavesSource().sample(5).lq.unsqueeze(0);
   const at::Tensor expected =
-      model::load_encoder(run.start, model->about(), {}).encode(model::bicubic_x4(lq));
+      model::load_encoder(run.start, model->about(), {})->encode(model::bicubic_x4(lq));
   EXPECT_TRUE(at::allclose(model->project(lq), expected, 1e-4, 1e-5));
   const auto unused = [](const fs::path& folder) {
     return checkpoint::load_safetensors(folder / "projector.safetensors").at("proj.weight");

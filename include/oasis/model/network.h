@@ -15,6 +15,7 @@
 namespace oasis::model {
 
 class Decoder;
+class Encoder;
 struct ModelDescription;
 struct ModelFolder;
 enum class WeightsChoice : std::uint8_t;
@@ -39,7 +40,8 @@ struct Network {
   /// Eq. 3: the latent z_L `[B, C, n+1, h/2, w/2]` of lq, in float32. Not differentiable in models
   /// that use the VAE's encoder instead of the projector (`encodes_lq`).
   at::Tensor project(const at::Tensor& lq) const;
-  /// One diffusion step: z_H = z_L - sigma * dit(z_L).
+  /// Eq. 4, one diffusion step: z_H = z_L - sigma * dit(z_L). Training, routing and inference all
+  /// call this function; LibTorch's profiler shows it as "oasis::restore".
   at::Tensor restore(const at::Tensor& z_l) const;
   /// The frames of z_H. A conditional decoder also looks at lq.
   at::Tensor decode(const at::Tensor& z_h, const at::Tensor& lq) const;
@@ -57,15 +59,20 @@ struct Network {
   static Network load(const ModelFolder& model, const LoadOptions& options, WeightsChoice choice,
                       bool with_decoder = true);
 
+  /// Precomputes all that depends only on timestep and prompt. `restore` is then faster, but no
+  /// longer differentiable, and the weights must not change.
+  void fold_conditioning();
+
   std::unique_ptr<Decoder> decoder;  ///< null if it was not asked for
   /// Null unless the model `encodes_lq` or somebody else needs it.
-  std::unique_ptr<WanVaeEncoder> encoder;
+  std::unique_ptr<Encoder> encoder;
   ModelDescription& about;
 
  private:
   explicit Network(std::unique_ptr<ModelDescription> description);
 
   std::unique_ptr<ModelDescription> description_;  ///< owns `about`
+  bool folded_ = false;
 };
 
 }  // namespace oasis::model

@@ -18,7 +18,8 @@ using Shifts = std::vector<std::array<std::int64_t, 2>>;
 
 /// One micro-batch, on the training device.
 struct LossInputs {
-  at::Tensor video;          ///< the prediction `[B, 3, T, H, W]`, float32, not clamped
+  /// The prediction `[B, 3, T, H, W]`, float32, not clamped; undefined if the model has none.
+  at::Tensor video;
   at::Tensor hq;             ///< its target, in [-1, 1]
   at::Tensor lq;             ///< the model's input `[B, 3, T, H/4, W/4]`, in [-1, 1]
   at::Tensor latent;         ///< the predicted latent; undefined if the model has none

@@ -31,6 +31,31 @@ class TrainableModel {
   /// its LQ frames.
   virtual Output forward(const at::Tensor& lq, const at::Tensor& condition = {}) = 0;
 
+  /// What the losses of a training step compare. Without `output.video`, only the latent loss and
+  /// custom terms apply.
+  struct Prediction {
+    Output output;
+    at::Tensor target_latent;  ///< of `output.latent`; defined if `with_latent` was set
+  };
+
+  /// The forward pass of a training step, for models that also need the HQ clip
+  /// `[B, 3, F, 4h, 4w]`. `with_latent`: `loss.latent` is on. By default `forward(lq, condition)`.
+  virtual Prediction predict_for_loss(const at::Tensor& lq, const at::Tensor& hq,
+                                      const at::Tensor& condition, bool with_latent);
+
+  /// The frames of a latent, to distil a decoder. By default throws `oasis::Error`.
+  virtual at::Tensor decode_latent(const at::Tensor& latent, const at::Tensor& lq) const;
+
+  /// What the memory plan asks of a model.
+  struct MemorySavings {
+    bool checkpoint_dit = false;      ///< gradient checkpointing
+    bool checkpoint_decoder = false;  ///< likewise
+    bool offload = false;             ///< keep in host RAM what a step can do without
+  };
+
+  /// Called once before the first step. By default does nothing.
+  virtual void apply_memory_savings(const MemorySavings& /*savings*/) {}
+
   /// What learns: leaf tensors on the model's device that require gradients, with unique names. The
   /// log has a gradient norm for each name up to its first dot.
   const nn::NamedTensors& trained() const { return trained_; }

@@ -103,7 +103,7 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
                "Download the published weights that the configuration needs, and exit");
   auto* ridge =
       app.add_option("--ridge", options.ridge,
-                     "Fit the start model's projector to its Wan encoder by ridge regression on N "
+                     "Fit the start model's projector to its VAE encoder by ridge regression on N "
                      "training samples, print the quality of the fit, and exit")
           ->expected(0, 1)
           ->option_text("[N]")
@@ -268,7 +268,9 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   }
   if (result.signal == SIGTERM) return static_cast<int>(ExitCode::terminated);
   if (result.signal == SIGINT) return static_cast<int>(ExitCode::interrupted);
-  if (!config.supplied.model && leads) suggest_inference(config);
+  if (!config.supplied.model && config.pretrain == train::Pretraining::off && leads) {
+    suggest_inference(config);
+  }
   log::info("done: {} steps, {} skipped; the model is in {}", result.step, result.skipped,
             (config.output / "model").string());
   return 0;

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "model/decoders/encoder.h"
 #include "model/wan/wan_vae.h"
 
 namespace oasis::config {
@@ -83,14 +84,26 @@ class DecoderConfig {
   /// Parameters are allocated, not initialised.
   virtual std::unique_ptr<Decoder> make(const at::TensorOptions& weights) const = 0;
 
-  /// Whether it is the published VAE's: it stays frozen, and its encoder gives the latent targets.
+  /// The encoder of this decoder's latent space, with uninitialised parameters. By default Wan's,
+  /// whose latents the light decoders read too.
+  virtual std::unique_ptr<Encoder> make_encoder(const WanVaeConfig& latent,
+                                                const at::TensorOptions& weights) const;
+  /// Whether `pretrain: autoencoder` can train it with its encoder, which then adds a learned
+  /// residual to a fixed transform, `untrained_latent`.
+  virtual bool is_pretrainable() const { return false; }
+  virtual at::Tensor untrained_latent(const at::Tensor& /*video*/) const { return {}; }
+
+  /// Whether it is half of a base model's autoencoder: it stays frozen, and its encoder gives the
+  /// latent targets.
   virtual bool is_vae() const { return false; }
   /// Whether the restored latent matters to it; else projector and transformer do not either.
   virtual bool uses_latent() const { return true; }
   /// Whether it looks at the LQ frames beside the latent.
   virtual bool sees_lq() const { return false; }
-  /// Whether its output is added to bicubic x4; its last layer, `head`, then begins as zero.
+  /// Whether its output is added to bicubic x4 of the LQ frames.
   virtual bool adds_to_bicubic() const { return false; }
+  /// The prefix of the parameters that are initialised to zero; empty: none.
+  virtual std::string zero_layer() const { return adds_to_bicubic() ? "head." : ""; }
 
   /// Multiply-adds for a latent (see `StageMacs`).
   virtual double macs(const LatentSize& latent) const = 0;

@@ -5,7 +5,7 @@ namespace oasis::model {
 
 /// What reads the settings of each decoder, defined in model/decoders/.
 using ReadDecoder = std::shared_ptr<const DecoderConfig>(const config::ConfigNode&, WanVaeConfig&);
-ReadDecoder read_wan_vae, read_taehv, read_light_conditional, read_frame_cnn;
+ReadDecoder read_wan_vae, read_taehv, read_light_conditional, read_frame_cnn, read_rescaler;
 
 std::shared_ptr<const DecoderConfig> read_decoder(const config::ConfigNode& node,
                                                   WanVaeConfig& vae) {
@@ -13,7 +13,8 @@ std::shared_ptr<const DecoderConfig> read_decoder(const config::ConfigNode& node
       node.choice<ReadDecoder*>("kind", {{"wan_vae", read_wan_vae},
                                          {"taehv", read_taehv},
                                          {"light_conditional", read_light_conditional},
-                                         {"frame_cnn", read_frame_cnn}});
+                                         {"frame_cnn", read_frame_cnn},
+                                         {"rescaler", read_rescaler}});
   auto config = read(node, vae);
   node.reject_unknown();
   return config;

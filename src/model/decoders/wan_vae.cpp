@@ -1,5 +1,6 @@
 #include "model/wan/wan_vae.h"
 
+#include <ATen/core/grad_mode.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -41,6 +42,21 @@ class WanDecoder final : public Decoder {
  private:
   WanVaeDecoder network_;
   std::int64_t width_;
+};
+
+class WanEncoder final : public Encoder {
+ public:
+  WanEncoder(const WanVaeConfig& vae, const at::TensorOptions& weights) : network_(vae, weights) {}
+
+  at::Tensor encode(const at::Tensor& video) const override { return network_.encode(video); }
+  at::Tensor encode_streamed(const at::Tensor& video) const override {
+    const at::NoGradGuard no_grad;
+    return network_.encode_streamed(video, /*groups_per_step=*/1);
+  }
+  const nn::NamedTensors& parameters() const override { return network_.parameters(); }
+
+ private:
+  WanVaeEncoder network_;
 };
 
 /// A residual block of two 3x3x3 convolutions, with a 1x1x1 shortcut where the width changes.
@@ -153,6 +169,11 @@ double WanDecoderConfig::macs(const LatentSize& latent) const {
 }
 
 }  // namespace
+
+std::unique_ptr<Encoder> DecoderConfig::make_encoder(const WanVaeConfig& latent,
+                                                     const at::TensorOptions& weights) const {
+  return std::make_unique<WanEncoder>(latent, weights);
+}
 
 std::shared_ptr<const DecoderConfig> read_wan_vae(const config::ConfigNode& node,
                                                   WanVaeConfig& vae) {

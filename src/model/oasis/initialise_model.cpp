@@ -8,6 +8,7 @@
 #include <cmath>
 
 #include "checkpoint/safetensors.h"
+#include "model/decoders/rescaler.h"
 #include "model/oasis/network.h"
 #include "nn/layers.h"
 #include "oasis/core/device.h"
@@ -104,6 +105,24 @@ ModelDescription tiny_description() {
   return about;
 }
 
+ModelDescription mini_description() {
+  ModelDescription about = nano_description();
+  about.name = "oasis-mini";
+  about.vae.latents_std = rescaler_latent_std();
+  about.vae.latents_mean.assign(about.vae.latents_std.size(), 0);
+  about.vae.z_dim = std::ssize(about.vae.latents_std);
+  about.dit.dim = 192;
+  about.dit.layers = 4;
+  about.dit.num_heads = 6;
+  about.dit.ffn_dim = 768;
+  about.dit.in_channels = about.dit.out_channels = about.vae.z_dim;
+  about.decoder = decoder_from_text("{kind: rescaler, width: 32, layers: 3}", about.vae);
+  about.head_map.reset();
+  about.tile = 64;
+  about.chunk = 9;
+  return about;
+}
+
 ModelDescription wan_1_3b_description() {
   ModelDescription about;
   about.name = "oasis-wan-1.3b";
@@ -117,13 +136,14 @@ ModelDescription wan_1_3b_description() {
 }
 
 const std::vector<std::string>& model_sizes() {
-  static const std::vector<std::string> names = {"nano", "tiny", "wan-1.3b"};
+  static const std::vector<std::string> names = {"nano", "tiny", "mini", "wan-1.3b"};
   return names;
 }
 
 ModelDescription description_of_size(const std::string& size) {
   if (size == "nano") return nano_description();
   if (size == "tiny") return tiny_description();
+  if (size == "mini") return mini_description();
   if (size == "wan-1.3b") return wan_1_3b_description();
   throw Error(ExitCode::usage,
               fmt::format("unknown size '{}': use {}", size, fmt::join(model_sizes(), ", ")));
@@ -175,9 +195,10 @@ void initialise_model_folder(const std::filesystem::path& folder, ModelDescripti
   }
   initialise_decoder(folder, about, seed + 2);
   if (about.decoder->is_vae()) {
-    const WanVaeEncoder encoder(about.vae, options);
-    checkpoint::write_safetensors(folder / "vae_encoder.safetensors",
-                                  initialised(encoder.parameters(), seed + 3));
+    const auto encoder = about.decoder->make_encoder(about.vae, options);
+    checkpoint::write_safetensors(
+        folder / "vae_encoder.safetensors",
+        initialised(encoder->parameters(), seed + 3, about.decoder->zero_layer()));
   }
   write_model_description(folder, about);
 }
@@ -193,10 +214,9 @@ void initialise_decoder(const std::filesystem::path& folder, const ModelDescript
                         std::uint64_t seed) {
   const at::NoGradGuard no_grad;
   const auto options = at::TensorOptions().dtype(parse_precision(about.precision, at::kCPU));
-  const std::string zero = about.decoder->adds_to_bicubic() ? "head." : "";
   checkpoint::write_safetensors(
       folder / "decoder.safetensors",
-      initialised(about.decoder->make(options)->parameters(), seed, zero));
+      initialised(about.decoder->make(options)->parameters(), seed, about.decoder->zero_layer()));
 }
 
 }  // namespace oasis::model

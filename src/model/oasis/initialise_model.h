@@ -28,7 +28,7 @@ void give_heads_places(WanDit& dit);
 
 /// Writes a folder of random weights (head and light decoder's last layer zero, as training
 /// begins) with `description`'s shapes; `trained` becomes false. Deterministic in `seed`.
-/// With a Wan decoder the folder gets the VAE's encoder too.
+/// With an autoencoder's decoder the folder gets its encoder too.
 void initialise_model_folder(const std::filesystem::path& folder, ModelDescription description,
                              std::uint64_t seed, HeadStart heads = HeadStart::plain);
 
@@ -45,10 +45,13 @@ ModelDescription nano_description();
 /// routed.
 ModelDescription tiny_description();
 
+/// `wan-mini` before pretraining: a rescaler, and a DiT of 2.8 million parameters.
+ModelDescription mini_description();
+
 /// Full-size OASIS on Wan2.1-1.3B with the Wan decoder.
 ModelDescription wan_1_3b_description();
 
-/// What `oasis-convert init --size` knows, from small to large: "nano", "tiny", "wan-1.3b".
+/// What `oasis-convert init --size` knows, from small to large: "nano", "tiny", "mini", "wan-1.3b".
 const std::vector<std::string>& model_sizes();
 
 /// The description of one of them. `oasis::Error` (usage) for another name.

@@ -6,6 +6,7 @@
 
 #include "checkpoint/safetensors.h"
 #include "core/files/special_file.h"
+#include "model/tiles.h"
 #include "nn/attention/read_window.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -58,6 +59,14 @@ ModelDescription read_model_description(const ModelFolder& folder) {
   if (node.has("window")) about.window = nn::read_window(node);
   about.prompt =
       node.choice("prompt", {{"t5_empty", "t5_empty"}, {"zeros", "zeros"}}, about.prompt);
+  about.tile = node.integer("tile", 0);
+  if (about.tile != 0 && (about.tile < kSmallestAutomaticTile || about.tile > 16384)) {
+    node.fail("tile", fmt::format("'tile' must be from {} to 16384", kSmallestAutomaticTile));
+  }
+  about.chunk = node.integer("chunk", 0);
+  if (about.chunk != 0 && about.chunk % 4 != 1) {
+    node.fail("chunk", "'chunk' must be of the form 4n+1, such as 17");
+  }
   node.reject_unknown();
   read_head_map(folder.path, about);
   return about;
@@ -79,7 +88,10 @@ void write_model_description(const std::filesystem::path& folder, ModelDescripti
     require_fit(*about.head_map, about.dit);
     nn::write_head_map(folder / "head_map.yaml", *about.head_map);
   }
-  write_model_card(folder, about, architecture_text(about));
+  std::string text = architecture_text(about);
+  if (about.tile > 0) text += fmt::format("tile: {}\n", about.tile);
+  if (about.chunk > 0) text += fmt::format("chunk: {}\n", about.chunk);
+  write_model_card(folder, about, text);
 }
 
 void copy_fixed_weights(const std::filesystem::path& from, const std::filesystem::path& to) {

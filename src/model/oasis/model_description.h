@@ -19,7 +19,7 @@ struct ModelDescription : ModelCard {
   WanDitConfig dit;
   WanVaeConfig vae;  ///< its z_dim and statistics are the latent's, whatever the decoder
   ProjectorMode projector = ProjectorMode::native_2x;
-  /// z_L is what the Wan encoder makes of the bicubic x4 frames, not the projector (Table 3b).
+  /// z_L is what the encoder makes of the bicubic x4 frames, not the projector (Table 3b).
   bool encodes_lq = false;
   std::shared_ptr<const DecoderConfig> decoder;
   double timestep = 799;
@@ -27,6 +27,10 @@ struct ModelDescription : ModelCard {
   nn::AttentionWindow window;           ///< of the window heads; that of `head_map` if given
   std::optional<nn::HeadMap> head_map;  ///< none: all heads are global
   std::string prompt = "t5_empty";      ///< or "zeros"
+  /// Defaults of inference, for a model that was trained on small crops; 0: none. Automatic tiles
+  /// have at most `tile` x `tile` LQ pixels, and chunks at most `chunk` frames.
+  std::int64_t tile = 0;
+  std::int64_t chunk = 0;
 };
 
 /// Reads and checks `folder/model.yaml` and, if it is there, `folder/head_map.yaml`, whose window

@@ -1,6 +1,7 @@
 #include "model/oasis/network.h"
 
 #include <ATen/ATen.h>
+#include <ATen/record_function.h>
 #include <fmt/format.h>
 
 #include "checkpoint/safetensors.h"
@@ -71,21 +72,24 @@ Network Network::load(const ModelFolder& model, const LoadOptions& options, Weig
   load_weights(file_of(folder, "dit", choice), frozen_parameters(*network.dit));
   if (with_decoder) network.decoder = load_decoder(folder, about, options, choice);
   network.prompt = load_prompt(folder, about, wide);
-  if (about.encodes_lq) {
-    network.encoder = std::make_unique<WanVaeEncoder>(load_encoder(folder, about, options));
-  }
+  if (about.encodes_lq) network.encoder = load_encoder(folder, about, options);
   return network;
 }
 
 at::Tensor Network::project(const at::Tensor& lq) const {
-  if (!about.encodes_lq) return projector->forward(lq);
-  constexpr std::int64_t groups_at_once = 1;  // of four frames
-  const at::NoGradGuard no_grad;
-  return encoder->encode_streamed(bicubic_x4(lq), groups_at_once);
+  return about.encodes_lq ? encoder->encode_streamed(bicubic_x4(lq)) : projector->forward(lq);
 }
 
 at::Tensor Network::restore(const at::Tensor& z_l) const {
-  return z_l - about.sigma * dit->forward(z_l, about.timestep, prompt);
+  RECORD_USER_SCOPE("oasis::restore");
+  const at::Tensor velocity =
+      folded_ ? dit->forward_folded(z_l) : dit->forward(z_l, about.timestep, prompt);
+  return z_l - about.sigma * velocity;
+}
+
+void Network::fold_conditioning() {
+  dit->fold_conditioning(about.timestep, prompt);
+  folded_ = true;
 }
 
 at::Tensor Network::decode(const at::Tensor& z_h, const at::Tensor& lq) const {
@@ -108,16 +112,16 @@ nn::NamedTensors Network::parameters() const {
   return all;
 }
 
-WanVaeEncoder load_encoder(const std::filesystem::path& folder, const ModelDescription& about,
-                           const LoadOptions& options) {
+std::unique_ptr<Encoder> load_encoder(const std::filesystem::path& folder,
+                                      const ModelDescription& about, const LoadOptions& options) {
   const auto path = folder / "vae_encoder.safetensors";
   if (!std::filesystem::exists(path)) {
     throw Error(ExitCode::usage, fmt::format("{}: the Wan encoder is required but missing: convert "
                                              "the model with oasis-convert wan --vae",
                                              path.string()));
   }
-  WanVaeEncoder encoder(about.vae, weights_options(options));
-  load_weights(path, encoder.parameters());
+  auto encoder = about.decoder->make_encoder(about.vae, weights_options(options));
+  load_weights(path, encoder->parameters());
   return encoder;
 }
 

@@ -20,10 +20,10 @@ enum class WeightsChoice : std::uint8_t {
   raw,       ///< what training goes on from
 };
 
-/// The encoder of the Wan VAE that training and routing may use, from its model folder.
+/// The base's encoder that training and routing may use, from its model folder.
 /// `oasis::Error` (usage) if the folder has none.
-WanVaeEncoder load_encoder(const std::filesystem::path& folder, const ModelDescription& about,
-                           const LoadOptions& options);
+std::unique_ptr<Encoder> load_encoder(const std::filesystem::path& folder,
+                                      const ModelDescription& about, const LoadOptions& options);
 
 /// The decoder alone.
 std::unique_ptr<Decoder> load_decoder(const std::filesystem::path& folder,

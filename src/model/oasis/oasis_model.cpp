@@ -38,7 +38,7 @@ std::unique_ptr<OasisModel> OasisModel::load(const ModelFolder& folder,
     network.dit->set_head_patterns(about.head_map->layers, about.window);
     network.dit->sort_heads();
   }
-  network.dit->fold_conditioning(about.timestep, network.prompt);
+  network.fold_conditioning();
   if (!options.direct_convolution) network.decoder->use_temporal_winograd();
   return std::unique_ptr<OasisModel>(new OasisModel(std::move(network), options));
 }
@@ -50,7 +50,7 @@ at::Tensor OasisModel::project(const at::Tensor& lq) {
 
 at::Tensor OasisModel::restore(const at::Tensor& z_l) {
   const StageTimer timer(times_.dit, options_.device);
-  return z_l - network_.about.sigma * network_.dit->forward_folded(z_l);
+  return network_.restore(z_l);
 }
 
 at::Tensor OasisModel::decode(const at::Tensor& z_h, const at::Tensor& lq) {
@@ -77,6 +77,8 @@ ClipRules OasisModel::rules() const {
   // 720p input in one piece is 500,000 of them. The paper's test sets, up to 1080p output, are not
   // tiled, since a tile is all that a global head sees.
   if (options_.device.is_cuda()) rules.most_pixels = kMostDitPixels;
+  if (about().tile > 0) rules.most_pixels = about().tile * about().tile;
+  rules.most_frames = about().chunk;
   return rules;
 }
 

@@ -20,6 +20,7 @@
 #include "routing/media/pictures.h"
 #include "routing/media/report.h"
 #include "routing/routing_model.h"
+#include "train/bundled_start.h"
 #include "train/extensions.h"
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
@@ -31,10 +32,15 @@ namespace oasis::train {
 
 RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
                        std::int64_t samples, c10::Device device) {
-  constexpr std::int64_t groups_at_once = 1;  // of four frames, that the encoder takes
+  if (is_bundled_model(config.start)) {
+    throw Error(ExitCode::usage,
+                fmt::format("{} is a bundled model and is never changed: copy the folder, and set "
+                            "start to the copy",
+                            config.start.string()));
+  }
   const at::NoGradGuard no_grad;
   const auto about = model::read_model_description(config.start);
-  const model::WanVaeEncoder encoder = model::load_encoder(
+  const auto encoder = model::load_encoder(
       config.start, about, {device, parse_precision(training_precision(config, device), device)});
   // Only its view of the frames is used, not its weights.
   const model::Projector projector(about.projector, about.vae.z_dim,
@@ -43,8 +49,7 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
   for_each_sample(std::move(source), 0, samples, config.data.threads, "fitting the projector",
                   [&](const data::TrainingSample& sample) {
                     const at::Tensor lq = sample.lq.unsqueeze(0).to(device);
-                    const at::Tensor latent =
-                        encoder.encode_streamed(model::bicubic_x4(lq), groups_at_once);
+                    const at::Tensor latent = encoder->encode_streamed(model::bicubic_x4(lq));
                     regression.add(projector.unshuffle(lq).flatten(0, 3),
                                    latent.permute({0, 2, 3, 4, 1}).flatten(0, 3));
                   });
@@ -63,11 +68,16 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
 namespace {
 
 /// `fit_projector` as the first step of a run whose configuration says `projector_init: ridge`, if
-/// the projector was never initialised nor trained; otherwise nothing.
-void prepare_projector(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
+/// the projector was never initialised nor trained; otherwise nothing. A bundled model is copied to
+/// `<output>/start` first, which becomes `config.start`.
+void prepare_projector(TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
                        c10::Device device) {
   if (!config.projector_init.ridge || config.encodes_lq) return;
   if (model::projector_is_fit(config.start)) return;
+  if (is_bundled_model(config.start)) {
+    config.start = working_copy(config.start, config.output / "start");
+    if (model::projector_is_fit(config.start)) return;
+  }
   const RidgeFit fit =
       fit_projector(config, std::move(source), config.projector_init.samples, device);
   log::info(

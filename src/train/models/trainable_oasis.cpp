@@ -34,7 +34,7 @@ void require_fit(const model::DecoderConfig& decoder, TrainedParts parts, const 
   if (!decoder.is_vae() || parts == TrainedParts::dit) return;
   throw Error(
       ExitCode::usage,
-      fmt::format("{}: the Wan decoder stays frozen; train.parts must be dit", folder.string()));
+      fmt::format("{}: the VAE decoder stays frozen; train.parts must be dit", folder.string()));
 }
 
 /// What does not fit is said before gigabytes are read.
@@ -52,8 +52,7 @@ TrainableOasis::TrainableOasis(const fs::path& folder, TrainedParts parts, bool 
       network_(load_network(folder, parts, {device, precision})),
       dit_learns_(parts != TrainedParts::decoder) {
   if (with_encoder && !has_encoder()) {
-    network_.encoder = std::make_unique<model::WanVaeEncoder>(
-        model::load_encoder(folder, about(), {device, precision}));
+    network_.encoder = model::load_encoder(folder, about(), {device, precision});
   }
   const bool decoder_learns = parts != TrainedParts::dit;
   Named& like_dit = dit_learns_ ? trained_ : frozen_;
@@ -107,15 +106,31 @@ TrainableModel::Output TrainableOasis::forward(const at::Tensor& lq, const at::T
   return {z_h, decode(z_h, lq, condition)};
 }
 
+TrainableModel::Prediction TrainableOasis::predict_for_loss(const at::Tensor& lq,
+                                                            const at::Tensor& hq,
+                                                            const at::Tensor& condition,
+                                                            bool with_latent) {
+  at::Tensor target;
+  if (with_latent) {
+    const torch::NoGradGuard no_grad;
+    target = projected_target_ ? network_.projector->project_full_size(hq) : encode(hq);
+  }
+  return {forward(lq, condition), target};
+}
+
 at::Tensor TrainableOasis::restore(const at::Tensor& lq) {
   if (lora_) lora_->apply();
-  const at::Tensor z_l = project(lq);
-  return z_l - about().sigma * network_.dit->forward(z_l, about().timestep, network_.prompt);
+  return network_.restore(project(lq));
 }
 
 void TrainableOasis::set_recompute(bool dit, bool decoder) {
   network_.dit->set_recompute(dit);
   network_.decoder->set_recompute(decoder);
+}
+
+void TrainableOasis::apply_memory_savings(const MemorySavings& savings) {
+  set_recompute(savings.checkpoint_dit, savings.checkpoint_decoder);
+  if (savings.offload) offload_adapted_weights();
 }
 
 at::Tensor TrainableOasis::decode(const at::Tensor& z_h, const at::Tensor& lq,
@@ -129,15 +144,8 @@ void TrainableOasis::add_lora(const LoraOptions& options, std::uint64_t seed) {
   for (const auto& [name, tensor] : lora_->factors()) trained_.emplace_back("lora." + name, tensor);
 }
 
-at::Tensor TrainableOasis::project_target(const at::Tensor& hq) const {
-  const torch::NoGradGuard no_grad;
-  return network_.projector->project_full_size(hq);
-}
-
 at::Tensor TrainableOasis::encode(const at::Tensor& hq) const {
-  const torch::NoGradGuard no_grad;
-  constexpr std::int64_t groups_at_once = 1;  // of four frames
-  return network_.encoder->encode_streamed(hq, groups_at_once);
+  return network_.encoder->encode_streamed(hq);
 }
 
 checkpoint::StateDict TrainableOasis::as_stored(const Named& parameters) const {

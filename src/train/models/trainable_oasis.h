@@ -28,12 +28,19 @@ class TrainableOasis final : public TrainableModel {
 
   /// lq `[B, 3, 4n+1, h, w]`.
   Output forward(const at::Tensor& lq, const at::Tensor& condition = {}) override;
+  Prediction predict_for_loss(const at::Tensor& lq, const at::Tensor& hq,
+                              const at::Tensor& condition, bool with_latent) override;
   /// Its parts: z_L (eq. 3), z_H, and the frames of z_H; lq is what the conditional decoder also
   /// sees.
   at::Tensor project(const at::Tensor& lq) const { return network_.project(lq); }
   at::Tensor restore(const at::Tensor& lq);
   at::Tensor decode(const at::Tensor& z_h, const at::Tensor& lq,
                     const at::Tensor& condition = {}) const;
+  at::Tensor decode_latent(const at::Tensor& latent, const at::Tensor& lq) const override {
+    return decode(latent, lq);
+  }
+
+  void apply_memory_savings(const MemorySavings& savings) override;
 
   /// What is computed again in the backward pass instead of being kept: `WanDit::set_recompute` and
   /// `Decoder::set_recompute`.
@@ -58,8 +65,8 @@ class TrainableOasis final : public TrainableModel {
 
   /// The latent of an HQ clip (eq. 8's target), without gradients: the encoder's normalised mean.
   at::Tensor encode(const at::Tensor& hq) const;
-  /// The projector's (`Projector::project_full_size`), likewise.
-  at::Tensor project_target(const at::Tensor& hq) const;
+  /// From now on eq. 8's target is the projector's latent (`Projector::project_full_size`).
+  void use_projected_target() { projected_target_ = true; }
   bool has_encoder() const { return network_.encoder != nullptr; }
 
   const model::ModelDescription& about() const { return network_.about; }
@@ -76,6 +83,7 @@ class TrainableOasis final : public TrainableModel {
   std::filesystem::path folder_;
   model::Network network_;
   bool dit_learns_;
+  bool projected_target_ = false;
   std::unique_ptr<Lora> lora_;
 };
 

@@ -1,3 +1,4 @@
+#include "train/bundled_start.h"
 #include "train/run/output_lock.h"
 
 #include <fmt/format.h>
@@ -37,6 +38,11 @@ OutputLock::OutputLock(const fs::path& output) : lock_(output / "run.lock") {
 }
 
 void refuse_output_among_data(const TrainConfig& config) {
+  if (is_bundled_model(config.output)) {
+    throw Error(ExitCode::usage, fmt::format("output: {} is in a bundled model, which is never "
+                                             "changed: choose another output",
+                                             config.output.string()));
+  }
   if (!fs::is_directory(config.data.train)) return;
   const fs::path data = fs::canonical(config.data.train);
   const fs::path output = fs::weakly_canonical(fs::absolute(config.output));

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <ATen/core/Tensor.h>
+
+#include "oasis/nn/named_tensors.h"
+
+namespace oasis::model {
+
+/// The encoder of a base model's autoencoder. `DecoderConfig::make_encoder` creates the one that
+/// belongs to a decoder's latent space.
+class Encoder {
+ public:
+  virtual ~Encoder() = default;
+
+  /// video `[B, 3, 4n+1, H, W]` in [-1, 1] -> the normalised latent `[B, C, n+1, H/8, W/8]`.
+  /// Differentiable.
+  virtual at::Tensor encode(const at::Tensor& video) const = 0;
+
+  /// The same without gradients, a few frames at a time to bound the memory.
+  virtual at::Tensor encode_streamed(const at::Tensor& video) const = 0;
+
+  virtual const nn::NamedTensors& parameters() const = 0;
+};
+
+}  // namespace oasis::model

@@ -1,0 +1,148 @@
+#include "train/models/pretraining.h"
+
+#include <ATen/ATen.h>
+#include <fmt/format.h>
+
+#include <string>
+#include <vector>
+
+#include "checkpoint/safetensors.h"
+#include "model/oasis/initialise_model.h"
+#include "model/oasis/network.h"
+#include "oasis/core/device.h"
+#include "oasis/core/error.h"
+
+namespace oasis::train {
+namespace {
+
+/// Gaussian noise like `latent`, drawn on the CPU so that every device gets the same.
+at::Tensor noise_like(const at::Tensor& latent) {
+  return at::randn(latent.sizes()).to(latent.device(), /*non_blocking=*/true);
+}
+
+/// A base model of which some weight files are trained. Parameters are named "FILE.NAME".
+class PretrainedBase : public TrainableModel {
+ public:
+  PretrainedBase(const std::filesystem::path& folder, const model::LoadOptions& options)
+      : folder_(folder),
+        network_(model::Network::load(folder, options, model::WeightsChoice::raw)) {
+    network_.encoder = model::load_encoder(folder, network_.about, options);
+  }
+
+  Output forward(const at::Tensor& /*lq*/, const at::Tensor& /*condition*/) override {
+    throw Error(ExitCode::usage, "a base model cannot upscale: train stage 1 from it first");
+  }
+
+  std::string origin() const override { return network_.about.name; }
+
+  checkpoint::StateDict unrounded() const override {
+    checkpoint::StateDict values;
+    for (const std::string& file : files_) {
+      for (const auto& [name, tensor] : stored(file)) {
+        values.emplace(fmt::format("{}.{}", file, name), tensor);
+      }
+    }
+    return values;
+  }
+
+  void save(const std::filesystem::path& folder, const checkpoint::StateDict& master,
+            const checkpoint::StateDict& ema, const std::string& provenance) const override {
+    model::ModelDescription about = network_.about;
+    std::filesystem::create_directories(folder);
+    model::copy_fixed_weights(folder_, folder);
+    const auto precision = parse_precision(about.precision, at::kCPU);
+    for (const std::string file : {"dit", "decoder", "vae_encoder"}) {
+      checkpoint::StateDict weights =
+          checkpoint::below_prefix(ema.empty() ? master : ema, file + ".");
+      if (weights.empty()) weights = stored(file);
+      for (auto& [name, tensor] : weights) tensor = tensor.to(precision);
+      checkpoint::write_safetensors(model::raw_weights_file(folder, file), weights);
+    }
+    // An earlier projector and head map belong to the earlier weights.
+    model::initialise_projector(folder, about, /*seed=*/0);
+    about.head_map.reset();
+    about.trained = false;
+    about.provenance = provenance;
+    model::write_model_description(folder, about);
+  }
+
+ protected:
+  const model::Network& network() const { return network_; }
+
+  void train_file(const std::string& file, const nn::NamedTensors& parameters) {
+    files_.push_back(file);
+    for (const auto& [name, tensor] : parameters) {
+      trained_.emplace_back(fmt::format("{}.{}", file, name), tensor.set_requires_grad(true));
+    }
+  }
+
+ private:
+  checkpoint::StateDict stored(const std::string& file) const {
+    return checkpoint::load_safetensors(model::raw_weights_file(folder_, file));
+  }
+
+  std::filesystem::path folder_;
+  model::Network network_;
+  std::vector<std::string> files_;
+};
+
+/// Reconstructs HQ clips. The latent loss keeps the latent near that of the untrained encoder, and
+/// noise keeps the decoder from relying on differences that a DiT could not reproduce.
+class PretrainedAutoencoder final : public PretrainedBase {
+ public:
+  PretrainedAutoencoder(const std::filesystem::path& folder, const model::LoadOptions& options)
+      : PretrainedBase(folder, options) {
+    train_file("vae_encoder", network().encoder->parameters());
+    train_file("decoder", network().decoder->parameters());
+  }
+
+  Prediction predict_for_loss(const at::Tensor& /*lq*/, const at::Tensor& hq,
+                              const at::Tensor& /*condition*/, bool with_latent) override {
+    constexpr double noise = 0.03;  // of latents with a deviation near 1
+    const at::Tensor latent = network().encoder->encode(hq);
+    const at::Tensor video = network().decoder->decode(latent + noise * noise_like(latent), {}, {});
+    return {{latent, video},
+            with_latent ? network().about.decoder->untrained_latent(hq) : at::Tensor()};
+  }
+};
+
+/// Flow matching, as Wan2.1 is trained: from (1 - sigma) z + sigma noise, with a logit-normal sigma
+/// for each sample, the DiT predicts the velocity, noise - z. All heads are global.
+class PretrainedDit final : public PretrainedBase {
+ public:
+  PretrainedDit(const std::filesystem::path& folder, const model::LoadOptions& options)
+      : PretrainedBase(folder, options) {
+    train_file("dit", model::frozen_parameters(*network().dit));
+  }
+
+  Prediction predict_for_loss(const at::Tensor& /*lq*/, const at::Tensor& hq,
+                              const at::Tensor& /*condition*/, bool /*with_latent*/) override {
+    constexpr double timesteps = 1000;
+    const at::Tensor latent = network().encoder->encode_streamed(hq).to(at::kFloat);
+    const at::Tensor noise = noise_like(latent);
+    const at::Tensor sigma = at::randn({latent.size(0)}).sigmoid();
+    const at::Tensor noisy =
+        latent.lerp(noise, sigma.view({-1, 1, 1, 1, 1}).to(latent.device(), /*non_blocking=*/true));
+    const at::Tensor velocity =
+        network().dit->forward_per_sample(noisy, timesteps * sigma, network().prompt);
+    return {{velocity, {}}, noise - latent};
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<TrainableModel> make_pretrained_part(Pretraining part,
+                                                     const std::filesystem::path& folder,
+                                                     const model::LoadOptions& options) {
+  if (part == Pretraining::dit) return std::make_unique<PretrainedDit>(folder, options);
+  const auto decoder = model::read_model_description(folder).decoder;
+  if (!decoder->is_pretrainable()) {
+    throw Error(ExitCode::usage,
+                fmt::format("{}: pretrain: autoencoder cannot train a {} decoder; create a base "
+                            "with oasis-convert init --size mini",
+                            folder.string(), decoder->kind()));
+  }
+  return std::make_unique<PretrainedAutoencoder>(folder, options);
+}
+
+}  // namespace oasis::train

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <filesystem>
+#include <memory>
+
+#include "oasis/model/clip_model.h"
+#include "oasis/train/trainable_model.h"
+#include "train/train_config.h"
+
+namespace oasis::train {
+
+/// One part of the base model in `folder`, as `Trainer` pretrains it on HQ clips alone. It draws
+/// its noise from LibTorch's default generator. The result is a copy of the folder with the part's
+/// new weights (their EMA, if one is kept), and is marked as untrained, since it cannot upscale
+/// yet. Throws `oasis::Error` (usage) if the folder has no such part.
+std::unique_ptr<TrainableModel> make_pretrained_part(Pretraining part,
+                                                     const std::filesystem::path& folder,
+                                                     const model::LoadOptions& options);
+
+}  // namespace oasis::train

@@ -1,0 +1,57 @@
+// Eq. 4 stands once: training, routing and inference all pass through Network::restore.
+#include <ATen/record_function.h>
+#include <gtest/gtest.h>
+#include <torch/torch.h>
+
+#include <memory>
+#include <string_view>
+
+#include "oasis/routing/routing_model.h"
+#include "support/temporary_folder.h"
+#include "tiny_training.h"
+#include "train/models/trainable_oasis.h"
+
+namespace oasis::train {
+namespace {
+
+/// How often `action` calls `Network::restore`, by its scope in LibTorch's profiler.
+template <typename Action>
+int restore_calls(const Action& action) {
+  static int calls = 0;
+  const auto count = [](const at::RecordFunction& scope) -> std::unique_ptr<at::ObserverContext> {
+    calls += std::string_view(scope.name()) == "oasis::restore" ? 1 : 0;
+    return nullptr;
+  };
+  const auto handle = at::addThreadLocalCallback(
+      at::RecordFunctionCallback(count).scopes({at::RecordScope::USER_SCOPE}));
+  calls = 0;
+  action();
+  at::removeCallback(handle);
+  return calls;
+}
+
+TEST(OneStep, TrainingRoutingAndInferenceCallTheSameFunction) {
+  const test::TemporaryFolder temporary;
+  const auto folder = temporary.path() / "model";
+  model::initialise_model_folder(folder, testing::smallest_with_vae(), 1);
+  testing::wake_last_layer(folder, "dit.safetensors", "head.head");
+  const data::TrainingSample sample = testing::WavesSource().sample(0);
+  const at::Tensor lq = sample.lq.unsqueeze(0), hq = sample.hq.unsqueeze(0);
+  const at::Tensor expected = model::Network::load(folder).forward(lq);
+
+  at::Tensor video;
+  TrainableOasis trainable(folder, TrainedParts::dit, true, at::kCPU, at::kFloat);
+  EXPECT_EQ(
+      restore_calls([&] { video = trainable.predict_for_loss(lq, hq, {}, true).output.video; }), 1);
+  EXPECT_TRUE(at::allclose(video, expected, 1e-4, 1e-4));
+
+  const auto upscaler = model::load_clip_model(folder, {});
+  EXPECT_EQ(restore_calls([&] { video = upscaler->upscale(lq); }), 1);
+  EXPECT_TRUE(at::allclose(video, expected, 1e-4, 1e-4));
+
+  const routing::RoutingModel router(folder, {});
+  EXPECT_EQ(restore_calls([&] { router.score(lq); }), 1);
+}
+
+}  // namespace
+}  // namespace oasis::train
