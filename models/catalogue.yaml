@@ -17,6 +17,10 @@ models:                          # for --model
     summary: "Miniature OASIS. Denoises and deblocks; no hallucinated detail."
     author: "this project"
     licence: Apache-2.0
+  wan-mini:
+    summary: "Miniature base model, to train OASIS on a CPU. It cannot upscale as it is."
+    author: "this project"
+    licence: Apache-2.0
   realesrgan-x4plus:
     summary: "Sharpest results, with hallucinated detail. For photos and videos."
     needs: "a GPU, or seconds per frame"

@@ -12,7 +12,7 @@ from ._library import StrPath, call, check_tensors, tied_to
 class Network(nn.Module):
     """The projector, DiT and decoder of a model, with its head map, timestep and prompt. `load` makes one.
 
-    It runs whole clips, without tiles. All parameters are trainable, except those of a Wan VAE decoder. Under
+    It runs whole clips, without tiles. All parameters are trainable, except those of a frozen VAE decoder. Under
     autocast, the DiT computes in the lower precision. The submodules `projector`, `dit` and `decoder` only hold
     parameters, which C++ shares: change them in place, as optimizers, `load_state_dict` and `to` do.
     """
@@ -35,7 +35,7 @@ class Network(nn.Module):
         return self.decode(self.restore(self.project(lq)), lq)
 
     def project(self, lq: Tensor) -> Tensor:
-        """The latent `[batch, 16, n+1, h/2, w/2]` of the low-quality frames."""
+        """The latent `[batch, channels, n+1, h/2, w/2]` of the low-quality frames."""
         return self._run("project", lq=lq)
 
     def restore(self, latent: Tensor) -> Tensor:

@@ -49,7 +49,7 @@ def make_inputs(folder: Path) -> None:
         inputs += ["-f", "lavfi", "-i", f"testsrc2=size={size}:rate=25,trim=end_frame={frames}"]
         outputs += ["-map", str(number), *options.split(), "-threads", "1", name]
     subprocess.run(["ffmpeg", "-nostdin", "-v", "error", *inputs, *outputs], cwd=folder, check=True)
-    for pattern in ("configs/**/*.yaml", "samples/*.mp4", "models/oasis-tiny/*.*"):
+    for pattern in ("configs/**/*.yaml", "samples/**/*.mp4", "models/oasis-tiny/*.*"):
         for path in ROOT.glob(pattern):
             copy = folder / path.relative_to(ROOT)
             copy.parent.mkdir(parents=True, exist_ok=True)

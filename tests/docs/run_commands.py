@@ -30,9 +30,9 @@ def dvd_is_1080p(folder: Path) -> bool:
 
 
 def resumed_with_new_learning_rate(folder: Path) -> bool:
-    with open(folder / "runs/nano-stage2/log.csv", encoding="utf-8") as log:
+    with open(folder / "runs/mini-stage2/log.csv", encoding="utf-8") as log:
         rates = [float(value) for _, name, value in csv.reader(log) if name == "rate"]
-    expected = [0, 3e-4 * 1 / 50, 1e-4 * 2 / 50]  # the first steps of a warm-up of 50
+    expected = [0, 3e-4 * 1 / 20, 1e-4 * 2 / 20]  # the first steps of a warm-up of 20
     close = [math.isclose(a, b, rel_tol=1e-4) for a, b in zip(rates, expected)]
     return close == [True] * len(expected)
 

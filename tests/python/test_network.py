@@ -80,6 +80,21 @@ def test_a_vae_decoder_is_frozen_and_its_encoder_is_saved() -> None:
     assert Path("saved/vae_encoder.safetensors").read_bytes() == Path("nano/vae_encoder.safetensors").read_bytes()
 
 
+def test_the_bundled_base_trains_through_its_frozen_decoder() -> None:
+    network = ov.load("wan-mini")
+    target = torch.nn.functional.interpolate(LQ, scale_factor=(1, 4, 4))
+    optimizer = torch.optim.AdamW(network.parameters(), lr=1e-4)
+    losses = []
+    for _ in range(5):
+        optimizer.zero_grad()
+        loss = (network(LQ) - target).square().mean()
+        loss.backward()
+        optimizer.step()
+        losses.append(loss.item())
+    assert losses[-1] < 0.9 * losses[0]
+    assert {name.split(".")[0] for name, x in network.named_parameters() if x.grad is not None} == {"projector", "dit"}
+
+
 def test_a_graph_keeps_the_network_that_its_backward_pass_needs() -> None:
     run("oasis-convert", "init", "--size", "nano", "--vae", "nano")
     network = ov.load("nano")

@@ -44,6 +44,8 @@ SHORTHANDS = {
     "eval": "oasis-eval --offline --threads 1 --output {in}/blurred.mkv --reference {in}/hq.mkv --csv out.csv "
             "--weights {in}/weights --unchecked-weights",
     "train": TRAIN + " --config nano-stage1.yaml --set start={in}/nano",
+    "train-mini": TRAIN + " --config mini-stage1.yaml --set projector_init_samples=2",
+    "pretrain": TRAIN + " --set start=wan-mini --config",
     "train-student": TRAIN + " --config student.yaml --set start=oasis-student",
     "fit": TRAIN + " --config nano-stage1.yaml --set start=start --set train.parts=dit --ridge",
 }

@@ -1,0 +1,111 @@
+// Pretraining of a base model by oasis-train: its autoencoder, then its DiT by flow matching.
+#include "train/models/pretraining.h"
+
+#include <gmock/gmock.h>
+#include <torch/torch.h>
+
+#include <string>
+
+#include "model/bicubic_x4.h"
+#include "support/folder_test.h"
+#include "tiny_training.h"
+
+namespace oasis::train {
+namespace {
+
+using ::testing::HasSubstr;
+
+class PretrainingRun : public test::FolderTest {
+ protected:
+  void SetUp() override {
+    model::ModelDescription about = model::mini_description();
+    about.dit.dim = 32;
+    about.dit.layers = 1;
+    about.dit.num_heads = 2;
+    about.dit.ffn_dim = 32;
+    about.decoder = model::decoder_from_text("{kind: rescaler, width: 8, layers: 1}", about.vae);
+    model::initialise_model_folder(folder_ / "start", about, 1);
+    make_clip("clip.mkv", "-f lavfi -i testsrc2=size=64x64 -frames:v 9 -c:v ffv1");
+  }
+
+  int pretrain(const std::string& config, const std::string& options) {
+    return shell("oasis-train --threads 1 --config " + config +
+                 " --set start=start --set data.train=clip.mkv --set data.width=64"
+                 " --set data.height=64 --set batch.global=2 --set batch.micro=2"
+                 " --set optimizer.warmup=1 --set precision=fp32 " +
+                 options);
+  }
+
+  bool is_unchanged(const std::string& file) const {
+    const auto before = checkpoint::load_safetensors(folder_ / "start" / file);
+    const auto after = checkpoint::load_safetensors(folder_ / "out/model" / file);
+    return std::ranges::all_of(
+        before, [&](const auto& item) { return at::equal(item.second, after.at(item.first)); });
+  }
+
+  /// Of a model folder, on fixed noise and a clip that was not trained on.
+  TrainableModel::Prediction predict(Pretraining part, const std::string& model) const {
+    torch::manual_seed(1);
+    return make_pretrained_part(part, folder_ / model, {})->predict_for_loss({}, hq_, {}, true);
+  }
+
+  const at::Tensor hq_ = testing::WavesSource().sample(0).hq.expand({3, -1, -1, -1, -1}) / 4;
+};
+
+TEST_F(PretrainingRun, TrainsBothHalvesOfTheAutoencoderAndNothingElse) {
+  ASSERT_EQ(pretrain("mini-autoencoder.yaml", "--set output=out --set train.steps=4"), 0) << said();
+  EXPECT_FALSE(is_unchanged("vae_encoder.safetensors"));
+  EXPECT_FALSE(is_unchanged("decoder.safetensors"));
+  EXPECT_TRUE(is_unchanged("dit.safetensors"));
+  EXPECT_FALSE(model::projector_is_fit(folder_ / "out/model"));
+  EXPECT_EQ(shell("oasis-convert verify out/model"), 0) << said();
+}
+
+TEST_F(PretrainingRun, FlowMatchingPredictsNoiseMinusLatentAtATimePerSample) {
+  testing::wake_last_layer(folder_ / "start", "dit.safetensors", "head.head");
+  const auto [output, target] = predict(Pretraining::dit, "start");
+  EXPECT_FALSE(output.video.defined());
+
+  const auto network = model::Network::load(folder_ / "start");
+  const at::Tensor latent = network.about.decoder->untrained_latent(hq_);
+  torch::manual_seed(1);
+  const at::Tensor noise = at::randn(latent.sizes()), sigmas = at::randn({3}).sigmoid();
+  EXPECT_TRUE(at::allclose(target, noise - latent, 0, 1e-4));
+  for (std::int64_t i = 0; i < 3; ++i) {
+    const auto sigma = sigmas[i].item<double>();
+    const at::Tensor noisy = ((1 - sigma) * latent[i] + sigma * noise[i]).unsqueeze(0);
+    EXPECT_TRUE(at::allclose(
+        output.latent[i], network.dit->forward(noisy, 1000 * sigma, network.prompt)[0], 0, 1e-3));
+  }
+}
+
+TEST_F(PretrainingRun, FlowMatchingLowersItsLossAndResumesExactly) {
+  const std::string schedule = " --set optimizer.schedule=constant --set train.steps=";
+  ASSERT_EQ(pretrain("mini-pretrain.yaml", "--set output=out" + schedule + "30"), 0) << said();
+  EXPECT_TRUE(is_unchanged("vae_encoder.safetensors"));
+  EXPECT_TRUE(is_unchanged("decoder.safetensors"));
+  const auto loss = [this](const std::string& model) {
+    const auto [output, target] = predict(Pretraining::dit, model);
+    return (output.latent - target).square().mean().item<double>();
+  };
+  EXPECT_LT(loss("out/model"), loss("start"));
+
+  ASSERT_EQ(pretrain("mini-pretrain.yaml", "--set output=parts" + schedule + "11"), 0) << said();
+  ASSERT_EQ(pretrain("mini-pretrain.yaml", "--resume --set output=parts" + schedule + "30"), 0);
+  EXPECT_TRUE(read_file("parts/model/dit.safetensors") == read_file("out/model/dit.safetensors"));
+}
+
+TEST_F(PretrainingRun, RefusesWhatItCannotDo) {
+  EXPECT_EQ(pretrain("mini-pretrain.yaml", "--set loss.pixel=mse"), 2);
+  EXPECT_THAT(said(), HasSubstr("decodes no frames"));
+  EXPECT_EQ(pretrain("mini-pretrain.yaml", "--set data.validation=clip.mkv"), 2);
+  EXPECT_THAT(said(), HasSubstr("remove data.validation"));
+  EXPECT_EQ(pretrain("mini-autoencoder.yaml", "--set optimizer.muon=1e-3"), 2);
+  EXPECT_THAT(said(), HasSubstr("only for pretrain: dit"));
+  model::initialise_model_folder(folder_ / "wan", testing::smallest_with_vae(), 1);
+  EXPECT_EQ(pretrain("mini-autoencoder.yaml", "--set start=wan"), 2);
+  EXPECT_THAT(said(), HasSubstr("cannot train a wan_vae decoder"));
+}
+
+}  // namespace
+}  // namespace oasis::train
