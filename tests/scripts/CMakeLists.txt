@@ -14,6 +14,12 @@ if(OASIS_WITH_MEDIA)
                                            ${PROJECT_BINARY_DIR}/bin)
 endif()
 
+if(OASIS_WITH_MEDIA)
+  add_test(NAME scripts.ablate COMMAND ${OASIS_PYTHON} -B -m unittest ablate_test
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(scripts.ablate PROPERTIES TIMEOUT 900 ENVIRONMENT OASIS_BIN_DIR=${PROJECT_BINARY_DIR}/bin)
+endif()
+
 add_test(NAME rpath COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/rpath.cmake)
 if(OASIS_WITH_CUDA AND OASIS_WITH_MEDIA)
   add_test(NAME install_cuda COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
