@@ -4,12 +4,14 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
 #include <initializer_list>
 #include <optional>
 #include <string_view>
 #include <utility>
 
 #include "checkpoint/safetensors.h"
+#include "convert/merged_adapters.h"
 #include "core/files/staged_folder.h"
 #include "model/flashvsr/initialise.h"
 #include "model/flashvsr/versions.h"
@@ -39,6 +41,37 @@ void copy_weights(const fs::path& from, const fs::path& to,
   }
 }
 
+/// The LoRAs in the raw and the EMA weights of these models.
+MergedAdapters adapters_in(const std::vector<fs::path>& models) {
+  MergedAdapters adapters;
+  for (const fs::path& folder : models) {
+    adapters.read(model::raw_weights_file(folder, "dit"));
+    const fs::path averaged = model::averaged_weights_file(folder, "dit");
+    if (fs::exists(averaged)) adapters.read(averaged);
+  }
+  return adapters;
+}
+
+/// Writes `weights` with the LoRA added to them into `folder`, under the same name.
+void write_merged(const fs::path& weights, const model::DitLora& lora, const MergeOptions& options,
+                  const fs::path& folder) {
+  const auto file = checkpoint::read_safetensors(weights);
+  const checkpoint::StateDict before = file.tensors();
+  const checkpoint::StateDict merged = model::merge_lora(before, lora, options.strength);
+  for (const auto& [name, tensor] : merged) {
+    if (tensor.is_same(before.at(name)) || tensor.isfinite().all().item<bool>()) continue;
+    throw Error(ExitCode::unreadable_input,
+                fmt::format("{}: merging it makes {} not finite; check its alpha and --strength",
+                            options.lora.string(), name));
+  }
+  MergedAdapters adapters;
+  adapters.read(weights);
+  adapters.add(lora, options.strength);
+  checkpoint::SafetensorsMetadata metadata = file.metadata();
+  adapters.record_in(metadata);
+  checkpoint::write_safetensors(folder / weights.filename(), merged, metadata);
+}
+
 /// Writes the mean of the weights that the models are used with under their plain names. The
 /// projector is small and always computed in float32, so it keeps its precision, and the first
 /// one's note of where its values come from.
@@ -49,11 +82,13 @@ void write_mean(const std::vector<fs::path>& models, const fs::path& folder,
     for (const fs::path& model : models) {
       trained.push_back(checkpoint::load_safetensors(model::weights_file(model, part)));
     }
-    const auto first = checkpoint::read_safetensors(model::raw_weights_file(models.front(), part));
+    auto metadata =
+        checkpoint::read_safetensors(model::raw_weights_file(models.front(), part)).metadata();
+    if (part == "dit") adapters_in(models).record_in(metadata);
     checkpoint::write_safetensors(
         model::raw_weights_file(folder, part),
         trained.size() == 1 ? std::move(trained.front()) : model::average_weights(trained),
-        first.metadata(),
+        metadata,
         {part == "projector" ? std::nullopt : precision, checkpoint::SourcePages::release});
   }
 }
@@ -68,13 +103,6 @@ model::ModelDescription common_description(const std::vector<fs::path>& models) 
   for (const fs::path& folder : models) {
     const model::ModelDescription about = model::read_model_description(folder);
     model::check_files(folder, about);
-    // An adapter lies beside the weights that it belongs to, which training has left as they were.
-    if (fs::exists(folder / "dit_lora.safetensors")) {
-      throw Error(
-          ExitCode::usage,
-          fmt::format("{} has a LoRA: merge it into the transformer first (oasis-convert merge)",
-                      folder.string()));
-    }
     const bool same = model::architecture_text(about) == model::architecture_text(first);
     if (same && kinds_of(about) == kinds_of(first)) continue;
     throw Error(ExitCode::usage, fmt::format("{} and {} are different models (see {}): only "
@@ -122,7 +150,16 @@ void initialise(const InitOptions& options) {
 
 void merge(const MergeOptions& options) {
   model::ModelDescription about = model::read_model_description(options.model);
+  if (!std::isfinite(options.strength)) {
+    throw Error(ExitCode::usage, "--strength must be a finite number");
+  }
   const model::DitLora lora = model::read_lora(options.lora);
+  if (adapters_in({options.model}).contains(lora, options.strength)) {
+    throw Error(ExitCode::usage,
+                fmt::format("{} already contains the LoRA {}, which merging would apply twice: use "
+                            "that model as it is, or merge into its base model",
+                            options.model.string(), options.lora.string()));
+  }
   const auto known = about.files.find("dit.safetensors");
   if (!lora.base.empty() && known != about.files.end() && known->second != lora.base) {
     log::warn("{}: this LoRA was trained on different weights from those of {}",
@@ -132,9 +169,7 @@ void merge(const MergeOptions& options) {
   copy_weights(options.model, folder.path(), {"dit"});
   for (const char* file : {"dit.safetensors", "dit_ema.safetensors"}) {
     if (!fs::exists(options.model / file)) continue;
-    const auto weights = checkpoint::load_safetensors(options.model / file);
-    checkpoint::write_safetensors(folder.path() / file,
-                                  model::merge_lora(weights, lora, options.strength));
+    write_merged(options.model / file, lora, options, folder.path());
   }
   about.provenance += fmt::format("; LoRA {} merged", options.lora.filename().string());
   model::write_model_description(folder.path(), about);

@@ -32,7 +32,7 @@ struct MergeOptions {
   double strength = 1;  ///< times the adapter's own scale
 };
 
-/// A model with a LoRA added to its transformer.
+/// A model with a LoRA added to its transformer. Refuses one that the model contains already.
 void merge(const MergeOptions& options);
 
 struct StudentOptions {

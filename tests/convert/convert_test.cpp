@@ -413,9 +413,6 @@ TEST_F(Convert, AverageRefusesDifferentModels) {
   about.head_map->window = read_model_description(folder_ / "nano").window;
   initialise_model_folder(folder_ / "global", about, 5);
   EXPECT_TRUE(run("average {}/nano {}/global --out {}/mean").says("see head_map.yaml"));
-  fs::copy(folder_ / "nano", folder_ / "adapted");
-  write_text("adapted/dit_lora.safetensors", "");
-  EXPECT_TRUE(run("average {}/adapted {}/nano --out {}/mean").says("oasis-convert merge"));
   EXPECT_FALSE(fs::exists(folder_ / "mean"));
 }
 

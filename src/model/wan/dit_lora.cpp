@@ -2,10 +2,13 @@
 
 #include <ATen/Functions.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <set>
+#include <string_view>
 
 #include "checkpoint/safetensors.h"
 #include "checkpoint/weights_file.h"
@@ -20,6 +23,8 @@ using checkpoint::StateDict;
 constexpr const char* kA = ".lora_A.weight";
 constexpr const char* kB = ".lora_B.weight";
 constexpr const char* kAlpha = ".alpha";
+constexpr const char* kBiasOfB = ".lora_B.bias";
+constexpr const char* kModulation = ".modulation";
 
 [[noreturn]] void refuse_lora(const std::string& reason) {
   throw Error(ExitCode::unreadable_input, reason);
@@ -34,14 +39,27 @@ struct Ending {
 constexpr Ending kEndings[] = {
     {kA, kA},  // diffusers, PEFT
     {kB, kB},
-    {".lora_A.default.weight", kA},
-    {".lora_B.default.weight", kB},
+    {kBiasOfB, kBiasOfB},
     {".lora_down.weight", kA},  // musubi-tuner and sd-scripts (github.com/kohya-ss)
     {".lora_up.weight", kB},
     {kAlpha, kAlpha},
     {".diff", ".weight"},  // ComfyUI's extracted LoRAs
     {".diff_b", ".bias"},
+    {".diff_m", kModulation},  // LightX2V
 };
+
+/// Removes the name of a PEFT adapter, as in "lora_A.default.weight", and adds it to `adapters`.
+std::string without_adapter(std::string name, std::set<std::string>& adapters) {
+  for (const std::string_view factor : {".lora_A.", ".lora_B."}) {
+    const std::size_t found = name.find(factor);
+    if (found == std::string::npos) continue;
+    const std::size_t begin = found + factor.size(), end = name.rfind('.');
+    if (end <= begin) continue;
+    adapters.insert(name.substr(begin, end - begin));
+    name.erase(begin, end + 1 - begin);
+  }
+  return name;
+}
 
 /// The layer, as the file calls it, and the part of a tensor; an empty layer for others.
 std::pair<std::string, std::string_view> place_in_file(std::string_view name) {
@@ -64,16 +82,31 @@ std::string before(const std::string& name, const std::string& suffix) {
 /// The tensors of a file by their official layers, and its `.alpha` values.
 struct Found {
   StateDict factors, differences;
+  StateDict biases;  ///< of B, by layer: scaled like B
   std::map<std::string, double> alphas;
   std::map<std::string, std::string> modules;  ///< the file's own names of the layers
 };
 
+void add_once(StateDict& tensors, const std::string& name, const at::Tensor& tensor,
+              const std::string& path) {
+  if (tensors.emplace(name, tensor).second) return;
+  refuse_lora(fmt::format("{}: '{}' occurs under two names", path, name));
+}
+
 Found sort_tensors(const StateDict& tensors, const std::string& path) {
   Found found;
+  std::set<std::string> adapters;
   for (const auto& [name, tensor] : tensors) {
-    const auto [module, part] = place_in_file(name);
+    auto [module, part] = place_in_file(without_adapter(name, adapters));
+    if (adapters.size() > 1) {
+      refuse_lora(fmt::format("{}: holds several adapters ('{}'); save the one to merge by itself",
+                              path, fmt::join(adapters, "', '")));
+    }
+    // "blocks.0.diff_m" names the module, "blocks.0.modulation.diff" the parameter itself.
+    if (part == kModulation && !module.ends_with("modulation")) module += kModulation;
     const std::string layer = official_dit_layer(module);
-    found.modules[layer] = module;
+    if (layer.ends_with(kModulation) && (part == kModulation || part == ".weight")) part = "";
+    if (part == kA || part == kB) found.modules[layer] = module;
     if (layer.empty()) {
       refuse_lora(fmt::format(
           "{}: '{}' is not a LoRA factor of the Wan transformer (expected names such as "
@@ -81,15 +114,18 @@ Found sort_tensors(const StateDict& tensors, const std::string& path) {
           "lora_unet_blocks_0_self_attn_q.lora_down.weight; LoHa, LoKr and DoRA cannot be merged)",
           path, name));
     }
+    checkpoint::require_finite(name, tensor, path);
     const std::string official = fmt::format("{}{}", layer, part);
     if (part == kAlpha) {
       found.alphas[layer] = tensor.to(at::kDouble).sum().item<double>();
+    } else if (part == kBiasOfB) {
+      add_once(found.biases, layer, tensor, path);
     } else if (part != kA && part != kB) {
-      found.differences.emplace(official, tensor);
-    } else if (tensor.dim() != 2) {
+      add_once(found.differences, official, tensor, path);
+    } else if (tensor.dim() != 2 || tensor.numel() == 0) {
       refuse_lora(fmt::format("{}: '{}' is not a matrix", path, name));
-    } else if (!found.factors.emplace(official, tensor).second) {
-      refuse_lora(fmt::format("{}: '{}' occurs under two names", path, official));
+    } else {
+      add_once(found.factors, official, tensor, path);
     }
   }
   if (found.factors.empty()) refuse_lora(fmt::format("{}: contains no LoRA", path));
@@ -144,13 +180,15 @@ StateDict merge_lora(const StateDict& dit, const DitLora& lora, double strength)
   }
   for (const auto& [name, difference] : lora.differences) {
     const auto found = merged.find(name);
-    if (found == merged.end() || found->second.sizes() != difference.sizes()) {
+    // A modulation is stored with or without its leading dimension of one.
+    if (found == merged.end() || !found->second.squeeze().is_same_size(difference.squeeze())) {
       refuse_lora(fmt::format(
           "the LoRA changes '{}', which is missing from the transformer or has a different shape",
           name));
     }
     const at::Tensor& old = found->second;
-    found->second = (old.to(at::kFloat) + difference.to(at::kFloat) * strength).to(old.dtype());
+    found->second =
+        (old.to(at::kFloat) + difference.to(at::kFloat).reshape_as(old) * strength).to(old.dtype());
   }
   return merged;
 }
@@ -173,7 +211,6 @@ DitLora read_lora(const std::filesystem::path& path) {
   if (metadata.contains("base")) lora.base = metadata.at("base");
   const LoraScale declared(file, metadata);
   for (auto& [name, tensor] : found.factors) {
-    checkpoint::require_finite(name, tensor, path.string());
     const std::string layer = before(name, kB);
     lora.rank = std::max(lora.rank, layer.empty() ? tensor.size(0) : tensor.size(1));
     if (layer.empty() || ours) continue;
@@ -181,7 +218,10 @@ DitLora read_lora(const std::filesystem::path& path) {
     const double scale = alpha == found.alphas.end()
                              ? declared.of(found.modules.at(layer), tensor.size(1))
                              : alpha->second / static_cast<double>(tensor.size(1));
-    if (scale != 1) tensor = tensor.to(at::kFloat) * scale;
+    if (scale == 1) continue;
+    tensor = tensor.to(at::kFloat) * scale;
+    const auto bias = found.biases.find(layer);
+    if (bias != found.biases.end()) bias->second = bias->second.to(at::kFloat) * scale;
   }
   lora.alpha = static_cast<double>(lora.rank);
   if (ours) {
@@ -192,6 +232,12 @@ DitLora read_lora(const std::filesystem::path& path) {
       refuse_lora(fmt::format("{}: its alpha and rank are not numbers", path.string()));
     }
     if (lora.rank < 1) refuse_lora(fmt::format("{}: its rank is not positive", path.string()));
+    if (!std::isfinite(lora.alpha)) {
+      refuse_lora(fmt::format("{}: its alpha is not finite", path.string()));
+    }
+  }
+  for (const auto& [layer, bias] : found.biases) {
+    add_once(found.differences, layer + ".bias", bias.to(at::kFloat) * lora.scale(), path.string());
   }
   lora.factors = std::move(found.factors);
   lora.differences = std::move(found.differences);

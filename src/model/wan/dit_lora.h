@@ -48,8 +48,10 @@ void write_lora(const std::filesystem::path& path, const DitLora& lora);
 /// to_q.lora_A.weight"), with official names ("diffusion_model.blocks..."), and of musubi-tuner
 /// ("lora_unet_blocks_0_self_attn_q.lora_down.weight"). Their alpha stands in `<layer>.alpha` or in
 /// the metadata; a file without one has a scale of 1, as in diffusers.
-/// `oasis::Error` (unreadable_input) for names that are none of these and for layers of a part
-/// only.
+/// A PEFT adapter may have any name. `diff`, `diff_b`, `diff_m` and `lora_B.bias`, which is scaled
+/// like B, become `differences`.
+/// `oasis::Error` (unreadable_input) for names that are none of these, for layers of a part only,
+/// for several adapters in one file, and for values that are not finite.
 DitLora read_lora(const std::filesystem::path& path);
 
 /// The factors as other programs name them, the scale multiplied into B, so that no reader needs to

@@ -1,0 +1,116 @@
+#include "convert/merged_adapters.h"
+
+#include <ATen/ATen.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <numeric>
+#include <random>
+#include <sstream>
+#include <string>
+#include <string_view>
+
+namespace oasis::convert {
+namespace {
+
+using Projection = MergedAdapters::Projection;
+
+constexpr const char* kAdaptersKey = "merged_loras";
+constexpr std::int64_t kProjections = std::tuple_size_v<Projection>;
+
+/// The cosine from which two updates count as one. Unrelated ones have 0, with a deviation of 0.18.
+constexpr double kSameDirection = 0.95;
+
+/// `[rows, kProjections]` of 1 and -1. Projections are stored, so these must never change.
+at::Tensor random_signs(std::int64_t rows, std::mt19937& random) {
+  at::Tensor signs = at::empty({rows, kProjections}, at::kFloat);
+  float* sign = signs.mutable_data_ptr<float>();
+  for (std::int64_t row = 0; row < rows; ++row) {
+    const auto bits = random();
+    for (int bit = 0; bit < kProjections; ++bit) *sign++ = (bits >> bit & 1U) != 0 ? 1.0F : -1.0F;
+  }
+  return signs;
+}
+
+/// The sums over all layers of u^T (B A) v, for pairs of random vectors u and v.
+Projection project_update(const model::DitLora& lora, double strength) {
+  constexpr std::string_view kFactorA = "lora_A.weight";
+  at::Tensor sums = at::zeros({kProjections}, at::kDouble);
+  for (const auto& [name, a] : lora.factors) {
+    if (!name.ends_with(kFactorA)) continue;
+    const std::string layer = name.substr(0, name.size() - kFactorA.size());
+    const auto b = lora.factors.find(layer + "lora_B.weight");
+    if (b == lora.factors.end() || b->second.size(1) != a.size(0)) continue;  // merging refuses it
+    std::seed_seq seed(layer.begin(), layer.end());
+    std::mt19937 random(seed);
+    const at::Tensor right = a.to(at::kFloat).mm(random_signs(a.size(1), random));
+    const at::Tensor left =
+        b->second.to(at::kFloat).t().mm(random_signs(b->second.size(0), random));
+    sums += (left.to(at::kDouble) * right).sum(0);
+  }
+  sums *= lora.scale() * strength;
+  Projection projection{};
+  std::copy_n(sums.const_data_ptr<double>(), kProjections, projection.begin());
+  return projection;
+}
+
+double norm_of(const Projection& a) {
+  return std::sqrt(std::inner_product(a.begin(), a.end(), a.begin(), 0.0));
+}
+
+/// 0 if either is zero.
+double cosine_of(const Projection& a, const Projection& b) {
+  const double norms = norm_of(a) * norm_of(b);
+  return norms > 0 ? std::inner_product(a.begin(), a.end(), b.begin(), 0.0) / norms : 0;
+}
+
+}  // namespace
+
+void MergedAdapters::read(const std::filesystem::path& weights) {
+  const auto metadata = checkpoint::read_safetensors(weights).metadata();
+  if (const auto found = metadata.find(kAdaptersKey); found != metadata.end()) {
+    std::istringstream numbers(found->second);
+    for (Projection update{}; numbers;) {
+      for (double& value : update) numbers >> value;
+      if (numbers) updates_.push_back(update);
+    }
+  }
+  const char* name =
+      weights.stem() == "dit_ema" ? "dit_lora_ema.safetensors" : "dit_lora.safetensors";
+  const std::filesystem::path adapter = weights.parent_path() / name;
+  if (std::filesystem::exists(adapter)) add(model::read_lora(adapter), 1);
+}
+
+bool MergedAdapters::contains(const model::DitLora& lora, double strength) const {
+  if (updates_.empty()) return false;
+  const Projection update = project_update(lora, strength);
+  return std::ranges::any_of(
+      updates_, [&](const Projection& known) { return cosine_of(known, update) > kSameDirection; });
+}
+
+void MergedAdapters::add(const model::DitLora& lora, double strength) {
+  const Projection update = project_update(lora, strength);
+  const auto opposite = std::ranges::find_if(updates_, [&](const Projection& known) {
+    return cosine_of(known, update) < -kSameDirection;
+  });
+  if (opposite == updates_.end()) {
+    if (norm_of(update) > 0) updates_.push_back(update);
+    return;
+  }
+  for (std::size_t i = 0; i < update.size(); ++i) (*opposite)[i] += update[i];
+  constexpr double kRoundingError = 0.05;
+  if (norm_of(*opposite) < kRoundingError * norm_of(update)) updates_.erase(opposite);
+}
+
+void MergedAdapters::record_in(checkpoint::SafetensorsMetadata& metadata) const {
+  metadata.erase(kAdaptersKey);
+  for (const Projection& update : updates_) {
+    metadata[kAdaptersKey] += fmt::format("{:.4g} ", fmt::join(update, " "));
+  }
+}
+
+}  // namespace oasis::convert
