@@ -16,6 +16,7 @@
 #include "infer/resources.h"
 #include "jobs/batch/file_plan.h"
 #include "jobs/batch/find_inputs.h"
+#include "jobs/batch/split_titles.h"
 #include "jobs/photos/photo_maker.h"
 #include "jobs/resume/journal.h"
 #include "jobs/upscale_video.h"
@@ -384,9 +385,13 @@ FileReport upscale_file(const FileOptions& options) {
         fmt::format("--shard: {} is a single video or photo; sharding needs a folder or pattern",
                     options.input.string()));
   }
-  if (found.kind != Kind::video) return upscale_files(options, found);
+  const std::vector<std::string> warnings = split_title_warnings(found.inputs);
+  for (const std::string& warning : warnings) log::warn("{}", warning);
   SharedRun alone{{options.within}};
-  return upscale_video(options, alone);
+  FileReport report =
+      found.kind == Kind::video ? upscale_video(options, alone) : upscale_files(options, found);
+  report.warnings.insert(report.warnings.begin(), warnings.begin(), warnings.end());
+  return report;
 }
 
 }  // namespace oasis::jobs

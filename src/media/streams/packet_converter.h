@@ -21,8 +21,9 @@ class PacketConverter {
   virtual void convert(AVPacket* packet, std::deque<PacketHandle>& out) = 0;
 };
 
-/// To AAC, for WebM to Opus, with the channels and sample rate of `wanted` where the codec has
-/// them. Null if this FFmpeg cannot decode the source or code that.
+/// To AAC, for WebM to Opus, and lossless audio for Matroska to FLAC, with the channels and sample
+/// rate of `wanted` where the codec has them. Null if this FFmpeg cannot decode the source or code
+/// that.
 std::unique_ptr<PacketConverter> make_sound_converter(const AVStream& source,
                                                       const AVCodecParameters& wanted,
                                                       const AVOutputFormat& container);

@@ -51,6 +51,22 @@ CodecHandle open_sound_encoder(AVCodecID id, const AVCodecParameters& source) {
   return nullptr;
 }
 
+/// FLAC, if the source is lossless too and FLAC has its channels and rate; else null.
+CodecHandle open_lossless_encoder(const AVCodecParameters& source) {
+  const AVCodecDescriptor* about = avcodec_descriptor_get(source.codec_id);
+  const AVCodec* codec = avcodec_find_encoder(AV_CODEC_ID_FLAC);
+  if (about == nullptr || (about->props & AV_CODEC_PROP_LOSSLESS) == 0 || codec == nullptr) {
+    return nullptr;
+  }
+  AVChannelLayout layout = source.ch_layout;
+  if (layout.order != AV_CHANNEL_ORDER_NATIVE) {
+    av_channel_layout_default(&layout, source.ch_layout.nb_channels);
+  }
+  const bool is_short = av_get_bytes_per_sample(static_cast<AVSampleFormat>(source.format)) == 2;
+  return try_encoder(*codec, layout, source.sample_rate,
+                     is_short ? AV_SAMPLE_FMT_S16 : AV_SAMPLE_FMT_S32);
+}
+
 class SoundConverter final : public PacketConverter {
  public:
   SoundConverter(CodecHandle decoder, CodecHandle encoder)
@@ -199,9 +215,12 @@ class SoundConverter final : public PacketConverter {
 std::unique_ptr<PacketConverter> make_sound_converter(const AVStream& source,
                                                       const AVCodecParameters& wanted,
                                                       const AVOutputFormat& container) {
-  const bool webm = std::string(container.name) == "webm";
+  const std::string name = container.name;
   CodecHandle decoder = decoder_for(source);
-  CodecHandle encoder = open_sound_encoder(webm ? AV_CODEC_ID_OPUS : AV_CODEC_ID_AAC, wanted);
+  CodecHandle encoder = name == "matroska" ? open_lossless_encoder(wanted) : nullptr;
+  if (!encoder) {
+    encoder = open_sound_encoder(name == "webm" ? AV_CODEC_ID_OPUS : AV_CODEC_ID_AAC, wanted);
+  }
   if (!decoder || !encoder) return nullptr;
   return std::make_unique<SoundConverter>(std::move(decoder), std::move(encoder));
 }
