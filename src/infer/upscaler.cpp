@@ -67,11 +67,16 @@ class Pipeline {
     const auto start = std::chrono::steady_clock::now();
     const ModelWork before = model_.work();
     std::thread reader([&] { guarded([&] { read(source); }); });
-    std::thread writer([&] { guarded([&] { write(); }); });
+    std::thread writer([&] {
+      guarded([&] { write(); });
+      output_.cancel();
+    });
     guarded([&] {
       model_.deliver_to([this](const at::Tensor& result) { receive(result); });
       upscale();
     });
+    // Finished frames are written even after an error; only a signal does not wait for them.
+    failed() && pending_signal() != 0 ? output_.cancel() : output_.close();
     model_.deliver_to({});
     reader.join();
     writer.join();
@@ -101,7 +106,6 @@ class Pipeline {
         if (!failure_) failure_ = std::current_exception();
       }
       input_.cancel();
-      output_.cancel();
     }
   }
 
@@ -166,7 +170,6 @@ class Pipeline {
     if (failed()) return;
     if (source_ != Size{}) deliver([&] { return model_.end(); });
     deliver([&] { return model_.finish(); });
-    output_.close();
   }
 
   /// Brings a frame to the model's device. What the model is to see of it: the same tensor again

@@ -42,6 +42,7 @@ struct FileReport {
   std::vector<FileResult> files = {};  ///< of a run of photos or of several files
   bool several = false;                ///< files of any kind, not photos alone
   int parts = 0;                       ///< that a video was planned as
+  bool output_closed = false;          ///< the reader of a pipe has ended the run early
 
   /// What the program's exit status says of it.
   ExitCode exit_code() const;

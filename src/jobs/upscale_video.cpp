@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <exception>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -18,6 +19,7 @@
 #include "jobs/plan/plan_fields.h"
 #include "jobs/resume/journal.h"
 #include "jobs/resume/video_parts.h"
+#include "media/encode/output_closed.h"
 #include "media/encode/output_codec.h"
 #include "media/encode/size_limits.h"
 #include "media/file_kind.h"
@@ -37,8 +39,16 @@ media::WriterOptions claim_output(const FileOptions& options) {
   if (options.resume && writing.source.empty()) {
     throw Error(ExitCode::usage, "--resume: a pipe cannot be read again; pass a file");
   }
+  if (options.make_model && media::names_output_pipe(options.output)) {
+    throw Error(ExitCode::usage,
+                "--like saves its network next to OUT, which must not be a pipe: write a file");
+  }
   fs::path target = options.output;
   if (options.resume) writing.parts = Journal::folder_of(options.output);
+  if (media::names_y4m(target)) {  // which refuses parts, whether they are planned or not
+    writing.claim = media::VideoWriter::claim(target, writing);
+    return writing;
+  }
   if ((options.video_shard.part > 0 || options.video_shard.join) &&
       !Journal::is_in(writing.parts)) {
     throw Error(ExitCode::usage,
@@ -143,12 +153,12 @@ FileReport announce_plan(const FileOptions& options, const PlannedVideo& video,
   return report;
 }
 
-/// Keeps what an interrupted run has made, if it can be played.
+/// Keeps what an interrupted or failed run has made, if it can be played.
 void leave_unfinished(media::VideoWriter& writer) {
   try {
     const auto file = writer.leave_unfinished();
     if (!file.empty()) log::info("the finished frames are in {}", file.string());
-  } catch (const Error& error) {
+  } catch (const std::exception& error) {
     log::warn("the finished frames could not be saved: {}", error.what());
   }
 }
@@ -170,7 +180,7 @@ void advise_on_encoder(const fs::path& output, const JobPlan& plan) {
 /// `sink`, which also tells users once if the encoder limits the speed.
 media::NativeSink with_encoder_advice(const media::NativeSink& sink, const fs::path& output,
                                       const JobPlan& plan) {
-  if (media::names_images(output)) return sink;
+  if (media::names_images(output) || media::names_y4m(output)) return sink;
   return {sink.layout,
           [write = sink.write, output, &plan, load = EncoderLoad(),
            start = std::chrono::steady_clock::now()](const media::NativeFrame& frame) mutable {
@@ -194,32 +204,24 @@ infer::UpscaleReport run_frames(const PlannedVideo& video, const fs::path& outpu
   if (!share_done) progress.emplace("upscaling", "frames", expected);
   if (share_done) share_done(0);
   std::atomic<std::int64_t> next = first;
-  infer::UpscaleReport run;
-  try {
-    run = video.run->run(
-        // The last frames before the end may need some behind it.
-        [&](media::NativeFrame& frame) { return next < end && frames(frame); },
-        {sink.layout,
-         [&](const media::NativeFrame& frame) {
-           if (next < end) sink.write(frame);
-           ++next;
-         }},
-        [&](std::int64_t all) {
-          const std::int64_t done = std::min(all, end) - first;
-          if (progress) {
-            progress->update(done);
-          } else if (expected > 0) {
-            share_done(std::min(1.0, static_cast<double>(done) / static_cast<double>(expected)));
-          }
-        },
-        first);
-    throw_if_interrupted();
-  } catch (const Error& error) {
-    const bool stopped =
-        error.code() == ExitCode::interrupted || error.code() == ExitCode::terminated;
-    if (stopped) leave_unfinished(writer);
-    throw;
-  }
+  infer::UpscaleReport run = video.run->run(
+      // The last frames before the end may need some behind it.
+      [&](media::NativeFrame& frame) { return next < end && frames(frame); },
+      {sink.layout,
+       [&](const media::NativeFrame& frame) {
+         if (next < end) sink.write(frame);
+         ++next;
+       }},
+      [&](std::int64_t all) {
+        const std::int64_t done = std::min(all, end) - first;
+        if (progress) {
+          progress->update(done);
+        } else if (expected > 0) {
+          share_done(std::min(1.0, static_cast<double>(done) / static_cast<double>(expected)));
+        }
+      },
+      first);
+  throw_if_interrupted();
   const auto start = std::chrono::steady_clock::now();
   end == PartSpan{}.end ? writer.finish() : writer.finish_parts();
   const double finishing = seconds_since(start);
@@ -244,6 +246,7 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
     planned.input = options.input;
     planned.output = options.output;
     planned.parts = span.parts;
+    planned.warnings = plan.warnings;
     if (!size_warning.empty()) planned.warnings.push_back(size_warning);
     return planned;
   }
@@ -256,7 +259,16 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
     report.run.output = plan.frames.output;
     writer->finish();
   } else {
-    report.run = run_frames(video, options.output, *writer, first, span.end, shared.share_done);
+    try {
+      report.run = run_frames(video, options.output, *writer, first, span.end, shared.share_done);
+    } catch (const media::OutputClosed& closed) {
+      report.output_closed = true;
+      report.run.frames = closed.frames();
+      report.run.output = plan.frames.output;
+    } catch (...) {
+      leave_unfinished(*writer);
+      throw;
+    }
     report.run.skipped -= span.first;  // which are other parts
   }
   if (options.video_shard.part > 0) {
@@ -270,6 +282,7 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
   }
   report.damaged = video.reader->damaged();
   report.warnings = video.reader->warnings();
+  report.warnings.insert(report.warnings.end(), plan.warnings.begin(), plan.warnings.end());
   if (!size_warning.empty()) report.warnings.push_back(size_warning);
   report.warnings.insert(report.warnings.end(), writer->warnings().begin(),
                          writer->warnings().end());

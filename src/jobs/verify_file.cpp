@@ -10,6 +10,7 @@
 #include "jobs/batch/file_plan.h"
 #include "jobs/batch/find_inputs.h"
 #include "media/decode/copied_range.h"
+#include "media/encode/constant_rate.h"
 #include "media/file_kind.h"
 #include "media/stream_address.h"
 #include "media/streams/stream_check.h"
@@ -19,6 +20,23 @@
 namespace oasis::jobs {
 namespace {
 
+/// Y4M has no timestamps and no other streams, but repeats frames to keep their time.
+std::string find_fault_in_y4m(media::RangedReader& originals, const media::VideoInfo& source,
+                              media::VideoReader& result, std::int64_t& frames) {
+  media::ConstantRate expected(source);
+  media::Frame frame;
+  while (originals.next(frame)) {
+    throw_if_interrupted();
+    expected.add(frame);
+  }
+  expected.finish();
+  for (frames = 0; result.skip(frame); ++frames) throw_if_interrupted();
+  if (frames != expected.frames()) {
+    return fmt::format("it has {} instead of {} frames", frames, expected.frames());
+  }
+  return result.damaged() ? "it is damaged" : "";
+}
+
 /// What is wrong with a result; empty: nothing. `frames` gets their number.
 std::string find_fault(const FileOptions& options, std::int64_t& frames) {
   media::ReaderOptions reading = options.reading, plain;
@@ -26,6 +44,9 @@ std::string find_fault(const FileOptions& options, std::int64_t& frames) {
   const auto source = media::VideoReader::open(options.input, reading);
   const auto result = media::VideoReader::open(options.output, plain);
   media::RangedReader originals(*source, options.range);
+  if (media::names_y4m(options.output)) {
+    return find_fault_in_y4m(originals, source->info(), *result, frames);
+  }
   const bool timed = !source->info().image_folder && media::is_written_video(options.output);
   const double source_tick = source->info().time_base.value();
   const double result_tick = result->info().time_base.value();
@@ -78,6 +99,9 @@ bool verify(const FileOptions& options) {
 }  // namespace
 
 ExitCode verify_files(const FileOptions& options) {
+  if (media::names_output_pipe(options.output)) {
+    throw Error(ExitCode::usage, "--verify reads a finished OUT, which a pipe is not: name a file");
+  }
   const FoundInputs found = find_inputs(options);
   const bool several =
       found.kind == FoundInputs::Kind::files || found.kind == FoundInputs::Kind::photos;

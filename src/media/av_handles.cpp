@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <mutex>
 #include <new>
+#include <string_view>
 #include <utility>
 
 #include "av_versions.h"
@@ -19,8 +20,14 @@ namespace {
 
 thread_local std::optional<std::string> first_message;
 
+char premature_end;  ///< its address in `AVFormatContext::opaque` marks a truncated input
+
 void on_av_message(void* object, int level, const char* format, va_list arguments) {
   if (level > AV_LOG_WARNING) return;
+  if (object != nullptr && *static_cast<const AVClass**>(object) == avformat_get_class() &&
+      std::string_view(format).starts_with("File ended prematurely")) {
+    static_cast<AVFormatContext*>(object)->opaque = &premature_end;
+  }
   char line[512];
   int print_prefix = 1;
   av_log_format_line2(object, level, format, arguments, line, sizeof line, &print_prefix);
@@ -133,6 +140,8 @@ InputHandle open_input(const std::string& path) {
   }
   return input;
 }
+
+bool has_ended_prematurely(const AVFormatContext& input) { return input.opaque == &premature_end; }
 
 int default_video_stream(const AVFormatContext& input) {
   int first = -1;

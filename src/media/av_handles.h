@@ -70,6 +70,10 @@ inline constexpr int kMaxReadErrors = 1000;
 /// Opens a media file and reads its headers; throws `Error` (`unreadable_input`).
 InputHandle open_input(const std::string& path);
 
+/// Whether the demuxer has logged that the file ends prematurely, which is the only way in which
+/// that of Matroska reports it.
+bool has_ended_prematurely(const AVFormatContext& input);
+
 /// Whether a stream is the picture on the cover, and no video.
 inline bool is_cover(const AVStream& stream) {
   return (stream.disposition & AV_DISPOSITION_ATTACHED_PIC) != 0;

@@ -45,7 +45,24 @@ bool is_written_video(const std::filesystem::path& path) {
   return has_one_of(path, {".mp4", ".m4v", ".mkv", ".mov", ".webm"});
 }
 
+bool names_standard_output(const std::filesystem::path& path) {
+  return path == "-" || path == "/dev/stdout" || path == "/dev/fd/1";
+}
+
+bool names_output_pipe(const std::filesystem::path& path) {
+  std::error_code error;
+  return names_standard_output(path) ||
+         (std::filesystem::is_fifo(path, error) && !is_written_video(path) && !is_image_file(path));
+}
+
+bool names_y4m(const std::filesystem::path& path) {
+  std::error_code error;
+  return names_output_pipe(path) ||
+         (extension_of(path) == ".y4m" && !std::filesystem::is_directory(path, error));
+}
+
 bool names_picture_folder(const std::filesystem::path& path) {
+  if (names_output_pipe(path)) return false;
   std::error_code error;
   return !path.has_filename() || path.extension().empty() ||
          (!is_written_picture(path) && std::filesystem::is_directory(path, error));

@@ -20,6 +20,16 @@ bool is_written_picture(const std::filesystem::path& path);
 /// Whether a name is that of a video that can be written: MP4, Matroska, MOV or WebM.
 bool is_written_video(const std::filesystem::path& path);
 
+/// Whether an output is standard output: "-", or one of its names in /dev.
+bool names_standard_output(const std::filesystem::path& path);
+
+/// Whether an output is standard output, or a named pipe whose name promises no other format than
+/// Y4M.
+bool names_output_pipe(const std::filesystem::path& path);
+
+/// Whether an output is written as Y4M: such a pipe, or a file with that extension.
+bool names_y4m(const std::filesystem::path& path);
+
 /// Whether an output is a folder for pictures: a name without extension or with a slash at its end,
 /// or a folder that exists.
 bool names_picture_folder(const std::filesystem::path& path);

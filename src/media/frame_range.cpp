@@ -6,14 +6,18 @@
 #include <cmath>
 #include <regex>
 #include <sstream>
+#include <utility>
 
 #include "core/interrupt.h"
+#include "media/decode/stream_reader.h"
 #include "oasis/core/error.h"
 
 namespace oasis::media {
 namespace {
 
-constexpr double kEndless = 1e7;  ///< seconds; stands for "to the end" in a PtsRange
+constexpr double kEndless = 1e7;       ///< seconds; stands for "to the end" in a PtsRange
+constexpr double kShortestCut = 0.05;  ///< seconds by which a frame is shortened or lengthened
+constexpr double kRounding = 1e-6;
 
 /// "75", "1:15.5", "0:01:15" in seconds.
 double parse_seconds(const std::string& text) {
@@ -53,21 +57,50 @@ FrameRange parse_time_range(const std::string& text) {
 }
 
 RangedReader::RangedReader(VideoReader& reader, const FrameRange& range)
-    : reader_(reader), range_(range) {
-  while (index_ < range_.first_frame ? reader_.skip(pending_) : reader_.next(pending_)) {
+    : RangedReader(reader, range, Start::frame_on_screen) {}
+
+RangedReader::RangedReader(VideoReader& reader, const FrameRange& range, Start start)
+    : reader_(reader), range_(range), rounding_(start == Start::next_frame ? 0 : 1e-9) {
+  Decoded latest, before;
+  bool more = true, has_before = false;
+  for (;; ++index_) {
+    more = index_ < range_.first_frame ? reader_.skip(latest.frame) : decode(latest);
+    if (!more) break;
     throw_if_interrupted();
-    if (index_ == 0) zero_pts_ = pending_.pts;
-    const std::int64_t frame = index_++;
-    if (!in_range(frame, seconds_of(pending_))) continue;
-    has_pending_ = true;
-    first_pts_ = pending_.pts;
-    return;
+    if (index_ == 0) zero_pts_ = latest.frame.pts;
+    if (index_ < range_.first_frame) continue;
+    if (seconds_of(latest.frame.pts) >= range_.first_second) break;
+    std::swap(before, latest);
+    has_before = index_ < range_.end_frame;
   }
-  throw Error(ExitCode::unreadable_input,
-              index_ == 0 ? std::string("the input has no decodable frame")
-                          : fmt::format("the requested range is outside the input: it has {} "
-                                        "frames; choose another --frames or --time",
-                                        index_));
+  if (has_before) {
+    const std::int64_t until = more ? latest.frame.pts : end_of_video(before.frame);
+    const bool is_followed = more && in_range(index_, seconds_of(until));
+    const bool stands =
+        seconds_of(until) - range_.first_second >= (is_followed ? kShortestCut : kRounding);
+    starts_late_ = stands && start == Start::next_frame;
+    if (stands && !starts_late_) {
+      const double ticks = range_.first_second / reader_.info().time_base.value();
+      before.frame.pts =
+          std::max(before.frame.pts, zero_pts_ + static_cast<std::int64_t>(ticks + kRounding));
+      before.frame.duration = until - before.frame.pts;
+      // A rounding error may have put the next frame after the start.
+      if (before.frame.duration > 0) ahead_.push_back(std::move(before));
+    }
+  }
+  accept(std::move(latest), more);
+  if (ahead_.empty()) {
+    throw Error(ExitCode::unreadable_input,
+                index_ == 0 ? std::string("the input has no decodable frame")
+                            : fmt::format("the requested range is outside the input: it has {} "
+                                          "frames; choose another --frames or --time",
+                                          index_));
+  }
+  first_pts_ = first().pts;
+}
+
+bool RangedReader::is_timed() const {
+  return range_.first_second > 0 || std::isfinite(range_.end_second);
 }
 
 bool RangedReader::in_range(std::int64_t frame, double seconds) const {
@@ -75,24 +108,61 @@ bool RangedReader::in_range(std::int64_t frame, double seconds) const {
          seconds >= range_.first_second && seconds < range_.end_second;
 }
 
-double RangedReader::seconds_of(const Frame& frame) const {
-  return static_cast<double>(frame.pts - zero_pts_) * reader_.info().time_base.value();
+double RangedReader::seconds_of(std::int64_t pts) const {
+  return static_cast<double>(pts - zero_pts_) * reader_.info().time_base.value() + rounding_;
+}
+
+bool RangedReader::decode(Decoded& decoded) {
+  if (!reader_.next(decoded.frame)) return false;
+  const auto* stream = dynamic_cast<const StreamReader*>(&reader_);
+  const auto yuv = stream != nullptr ? stream->last_yuv() : std::nullopt;
+  decoded.yuv = yuv ? std::make_shared<const YuvImage>(*yuv) : nullptr;
+  return true;
+}
+
+std::int64_t RangedReader::end_of_video(const Frame& last) const {
+  constexpr double kUsualExcess = 0.25;  // seconds by which audio outlasts any video
+  const std::int64_t own = last.pts + last.duration;
+  const auto* stream = dynamic_cast<const StreamReader*>(&reader_);
+  if (stream == nullptr) return own;
+  const double tick = reader_.info().time_base.value();
+  const double end = stream->end_of_all_streams();
+  return end > static_cast<double>(own) * tick + kUsualExcess ? std::llround(end / tick) : own;
+}
+
+void RangedReader::accept(Decoded&& decoded, bool exists) {
+  if (exists && in_range(index_++, seconds_of(decoded.frame.pts))) {
+    ahead_.push_back(std::move(decoded));
+    return;
+  }
+  over_ = true;
+  if (!is_timed() || ahead_.empty()) return;
+  Frame& last = ahead_.back().frame;
+  const double tick = reader_.info().time_base.value();
+  std::int64_t until = exists ? decoded.frame.pts : end_of_video(last);
+  if (seconds_of(until) > range_.end_second) {
+    until = zero_pts_ + std::llround(range_.end_second / tick);
+  }
+  const std::int64_t duration = std::max<std::int64_t>(1, until - last.pts);
+  if (std::abs(static_cast<double>(duration - last.duration)) * tick >= kShortestCut) {
+    last.duration = duration;
+  }
 }
 
 bool RangedReader::next(Frame& frame) {
-  if (has_pending_) {
-    std::swap(frame, pending_);
-    pending_ = {};
-    has_pending_ = false;
-    return true;
-  }
+  // How long a frame lasts is known from the one after it.
+  const std::size_t needed = is_timed() ? 2 : 1;
   // The end is looked for before decoding where it can be: what lies behind it may be damaged.
-  if (over_ || index_ >= range_.end_frame || !reader_.next(frame)) {
-    over_ = true;
-    return false;
+  while (ahead_.size() < needed && !over_ && index_ < range_.end_frame) {
+    Decoded decoded{std::exchange(spare_, {})};
+    const bool exists = decode(decoded);
+    accept(std::move(decoded), exists);
   }
-  over_ = !in_range(index_++, seconds_of(frame));
-  return !over_;
+  if (ahead_.empty()) return false;
+  spare_ = std::exchange(frame, std::move(ahead_.front().frame));
+  yuv_ = std::move(ahead_.front().yuv);
+  ahead_.pop_front();
+  return true;
 }
 
 std::int64_t RangedReader::expected_frames() const {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "media/decode/stream_reader.h"
-#include "media/encode/file_writer.h"
+#include "media/encode/yuv_writer.h"
 
 namespace oasis::media {
 
@@ -11,15 +11,16 @@ NativeSource native_source(VideoReader& reader, RangedReader& range) {
   auto* const stream = dynamic_cast<StreamReader*>(&reader);
   if (stream == nullptr) return rgb_source([&range](Frame& frame) { return range.next(frame); });
   stream->leave_yuv_unconverted();
-  return [stream, &range](NativeFrame& native) {
+  return [&range](NativeFrame& native) {
     if (!range.next(native.frame)) return false;
-    native.yuv = stream->last_yuv();
+    native.yuv.reset();
+    if (const YuvImage* yuv = range.last_yuv()) native.yuv = *yuv;
     return true;
   };
 }
 
 NativeSink native_sink(VideoWriter& writer) {
-  auto* const file = dynamic_cast<FileWriter*>(&writer);
+  auto* const file = dynamic_cast<YuvWriter*>(&writer);
   if (file == nullptr) return rgb_sink([&writer](const Frame& frame) { writer.write(frame); });
   return {file->yuv_layout(), [file](const NativeFrame& native) {
             native.yuv ? file->write_yuv(native.frame, *native.yuv) : file->write(native.frame);

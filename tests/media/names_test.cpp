@@ -66,7 +66,7 @@ TEST_F(NamesTest, PipesAreReadOnce) {
   EXPECT_FALSE(is_pipe(at("in")));
   run("mkfifo " + at("fifo"));
   EXPECT_TRUE(is_pipe(at("fifo")));
-  EXPECT_THROW(VideoWriter::claim("-", {}), Error);
+  EXPECT_EQ(VideoWriter::claim(at("fifo"), {}), nullptr);
 }
 
 TEST_F(NamesTest, MistakesAreToldBeforeAnythingIsRead) {

@@ -70,6 +70,8 @@ struct VideoInfo {
   std::string codec_name;    ///< of the source, as FFmpeg names it
   std::string pixel_format;  ///< of the source, as FFmpeg names it
   std::string filters = {};  ///< of FFmpeg, that pictures went through
+  /// Of a variable frame rate: the constant one that has a place for every frame; 0: unknown.
+  Rational nominal_frame_rate = {};
 };
 
 }  // namespace oasis::media

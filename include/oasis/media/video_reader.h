@@ -36,6 +36,9 @@ struct ReaderOptions {
   /// All frames of a video whose resolution changes have one size: with this option the largest,
   /// which takes a pass over the packets of the file; without it, and from a pipe, the first.
   bool largest_size = false;
+  /// The display aspect ratio of all frames of a file, before rotation and filters; 0: as the file
+  /// states it at its start.
+  Rational display_aspect = {};
 };
 
 /// Frames of a video file (whatever FFmpeg reads), of one image, or of a folder of images in

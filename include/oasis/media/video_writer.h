@@ -65,10 +65,15 @@ struct WriterOptions {
 /// is always complete, and what it replaces stays until then; equal frames and options give equal
 /// bytes. The depth, matrix, range, sample
 /// aspect and times of the input are kept.
+///
+/// A `.y4m` file, a named pipe and `-`, which is standard output, get uncompressed Y4M: video only,
+/// at a constant frame rate, and without `codec`, `crf`, `encoder_options` or `parts`. If the
+/// reader of a pipe closes it and SIGPIPE is ignored, `write` throws `Error` (`failed`).
 class VideoWriter {
  public:
   /// Does what can be done before the size of the output is known: checks that `path` may be
-  /// written, as `create` does, and keeps other runs away from it while the result lives.
+  /// written, as `create` does, and keeps other runs away from it while the result lives. A pipe
+  /// needs no claim, and gives null.
   static std::shared_ptr<OutputClaim> claim(const std::filesystem::path& path,
                                             const WriterOptions& options);
 

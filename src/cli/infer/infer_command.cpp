@@ -25,6 +25,7 @@
 #include "jobs/upscale_file.h"
 #include "jobs/verify_file.h"
 #include "media/encode/codec_name.h"
+#include "media/file_kind.h"
 #include "media/frame_rate.h"
 #include "media/stream_address.h"
 #include "model/family.h"
@@ -51,6 +52,8 @@ constexpr const char* kExamples = R"(More examples:
       Write high-quality 1080p HEVC.
   oasis-infer frames/ upscaled/ --tile 1024x1024 --chunk 17
       Upscale an image sequence to PNG files, using less memory.
+  oasis-infer in.mp4 - | ffmpeg -i - -c:v libsvtav1 out.mkv
+      Send uncompressed frames to another encoder.
 
 Exit status: 0 success, 1 failure, 2 usage error, 3 unreadable input, 4 out of
 memory, 5 damaged input (the decodable part was processed), 6 some files of a
@@ -278,8 +281,10 @@ void add_options(CLI::App& app, jobs::FileOptions& options, std::string& like) {
   app.add_option("IN", options.input,
                  "Video, photo, image sequence folder, folder of videos and photos, quoted glob "
                  "such as '*.mkv', or - for standard input");
-  app.add_option("OUT", options.output,
-                 "Video (.mp4, .mkv, .mov, .webm), image (.png, .jpg) or folder");
+  app.add_option(
+      "OUT", options.output,
+      "Video (.mp4, .mkv, .mov, .webm, .y4m), image (.png, .jpg), folder, or - for Y4M on "
+      "standard output");
   add_model_options(app, options, like);
   add_size_options(app, options.size);
   add_input_options(app, options);
@@ -364,6 +369,10 @@ int run_infer(int argc, char** argv, const LearnLike& learn_like) {
                             "frame rate of a video, use --filter fps=RATE",
                             options.input.string()));
   }
+  if (app.count("--json") > 0 && media::names_standard_output(options.output) &&
+      (json.empty() || media::names_standard_output(json))) {
+    throw Error(ExitCode::usage, "--json: standard output carries the video; name a file");
+  }
   const bool learns = app.count("--like") > 0;
   if (!options.model.empty() && (learns || options.within)) {
     throw Error(
@@ -372,6 +381,7 @@ int run_infer(int argc, char** argv, const LearnLike& learn_like) {
   }
   if (learns) learn_like(like, options);
   install_interrupt_handlers();
+  install_hangup_handler();
   survive_failed_writes();
   leave_work_when_interrupted();
   if (preview) {

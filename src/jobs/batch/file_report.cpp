@@ -27,6 +27,7 @@ double megapixels_per_second(const FileReport& report) {
     return static_cast<double>(size.width) * static_cast<double>(size.height);
   };
   const infer::UpscaleReport& run = report.run;
+  if (report.output_closed) return 0;  // the run has no times
   double done = report.files.empty() ? static_cast<double>(run.frames) * pixels(run.output) : 0;
   for (const FileResult& file : report.files) {
     done += static_cast<double>(file.frames) * pixels(file.result);
@@ -78,6 +79,7 @@ ExitCode FileReport::exit_code() const {
 
 void log_report(const FileReport& report) {
   if (report.several) return log_files(report);
+  if (report.output_closed) return;
   const auto& run = report.run;
   const std::string made =
       report.files.size() > 1
@@ -100,7 +102,14 @@ void log_damage(const FileReport& report) {
   const std::int64_t left_out = count(report, FileResult::State::failed);
   const auto all = static_cast<std::int64_t>(report.files.size());
   if (report.several) {
-    log::error("{}: {} of {} files failed", report.input, left_out, all);
+    const std::int64_t damaged = count(report, FileResult::State::damaged);
+    std::string text = left_out > 0 ? fmt::format("{} of {} files failed", left_out, all) : "";
+    if (damaged > 0) {
+      text +=
+          fmt::format("{}{} of {} files {} damaged; what could be decoded was upscaled",
+                      text.empty() ? "" : ", and ", damaged, all, damaged == 1 ? "was" : "were");
+    }
+    log::error("{}: {}", report.input, text);
   } else if (left_out > 0) {
     log::error("{}: {} of {} photos were skipped; see the warnings", report.input, left_out,
                all + report.run.skipped);

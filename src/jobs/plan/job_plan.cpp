@@ -13,11 +13,13 @@
 #include "jobs/model_choice/typical_frame.h"
 #include "jobs/plan/default_precision.h"
 #include "jobs/plan/encoder_threads.h"
+#include "jobs/plan/pattern_trial.h"
 #include "jobs/plan/plan_fields.h"
 #include "jobs/resume/journal.h"
 #include "jobs/resume/older_journals.h"
 #include "media/decode/copied_range.h"
 #include "media/decode/older_reading.h"
+#include "media/decode/prevailing_aspect.h"
 #include "media/encode/output_codec.h"
 #include "media/file_kind.h"
 #include "media/image/photo_folder.h"
@@ -60,6 +62,33 @@ media::ReaderOptions resolve_reading(const FileOptions& options, const EarlierCh
   reading.threads = shares.reader;
   if (earlier.older_reader) media::read_as_before(earlier.filters, reading);
   return reading;
+}
+
+void add_warning(JobPlan& plan, const std::string& text) {
+  if (text.empty()) return;
+  log::warn("{}", text);
+  plan.warnings.push_back(text);
+}
+
+void resolve_aspect(const FileOptions& options, JobPlan& plan) {
+  const auto [aspect, warning] =
+      media::prevailing_aspect(options.input, plan.reading, options.range);
+  if (aspect.num > 0) plan.reading.display_aspect = aspect;
+  add_warning(plan, warning);
+}
+
+std::unique_ptr<media::RangedReader> open_range(const FileOptions& options,
+                                                const EarlierChoices& earlier,
+                                                media::VideoReader& reader, JobPlan& plan) {
+  using Start = media::RangedReader::Start;
+  auto range = std::make_unique<media::RangedReader>(
+      reader, options.range, earlier.older_selection ? Start::next_frame : Start::frame_on_screen);
+  if (range->starts_late()) {
+    add_warning(plan,
+                "an earlier version began this job without the frame that is on screen at the "
+                "start of --time, so it starts late; to include that frame, start from scratch");
+  }
+  return range;
 }
 
 /// Throws if the output cannot be written at this size.
@@ -162,9 +191,10 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   plan.writing = claimed;
   plan.writing.threads = resolve_encoder_threads(options.encoder_threads, earlier.encoder_threads,
                                                  plan.loading.device);
+  if (!earlier.older_selection) resolve_aspect(options, plan);
   auto reader = media::VideoReader::open(options.input, plan.reading);
   plan.source = reader->info();
-  auto range = std::make_unique<media::RangedReader>(*reader, options.range);
+  auto range = open_range(options, earlier, *reader, plan);
 
   plan.model = resolve_model(options, earlier, plan, *range, shared);
   // A distilled network has learnt the denoising of its teacher.
@@ -194,6 +224,7 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   plan.writing.range =
       media::copied_range(options.input, plan.reading, options.range, *range, plan.source);
   auto run = plan_run(options, earlier, plan, *models, request);
+  if (run->plan() && !earlier.exist) try_defined_patterns(*models, *run->plan());
   plan.scene = run->scene();
   plan.frames = run->frames();
   plan.memory_plan = run->plan() ? run->plan()->record() : earlier.memory_plan;

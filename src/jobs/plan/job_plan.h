@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "jobs/deadline.h"
 #include "jobs/distillation_job.h"
@@ -27,7 +28,8 @@ struct JobPlan {
   std::string memory_plan;       ///< `infer::MemoryPlan::record`
   std::string color_correction;  ///< `kSourceColors`, or as `--color-fix` names it
   infer::UpscaleSettings frames;
-  media::WriterOptions writing;  ///< with the codec and its threads
+  media::WriterOptions writing;       ///< with the codec and its threads
+  std::vector<std::string> warnings;  ///< logged already
 };
 
 /// The default colour correction. Jobs of releases without it have "".

@@ -66,8 +66,11 @@ const std::vector<PlanField>& plan_fields() {
     {.key = "photos", .affects = kOfPhoto,
      .requested = [](Asked) -> Text { return kPhotoVersion; }},
     {.key = "reader",
-     .recorded = [](Planned) -> Text { return "2"; },
-     .adopt = [](const Text& text, EarlierChoices& to) { to.older_reader = text == "1"; }},
+     .recorded = [](Planned) -> Text { return "3"; },
+     .adopt = [](const Text& text, EarlierChoices& to) {
+       to.older_reader = text == "1";
+       to.older_selection = text == "1" || text == "2";
+     }},
 
     // The input.
     {.key = "input", .affects = kOfOutput,

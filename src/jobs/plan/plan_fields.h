@@ -43,6 +43,9 @@ struct EarlierChoices {
   bool source_colors = true;
   bool separate_frames = false;
   bool older_reader = false;  ///< see `media::read_as_before`
+  /// Up to release 309a23f0, the first frame gave the aspect ratio, and a range of times began with
+  /// the next frame.
+  bool older_selection = false;
   std::string filters;
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <set>
@@ -29,9 +30,23 @@ class PacketReader {
   /// Reads to the end of the file, skipping what cannot be read.
   void for_each_packet(const std::function<void(const AVPacket&)>& take);
 
+  /// Once `read` has met the end: whether the input breaks off inside a packet. Most demuxers
+  /// report that as a regular end, and a pipe states no length to compare with.
+  bool is_truncated() const;
+
+  /// To be called after seeking in `file`.
+  void forget_last_packet() { last_ = {}; }
+
  private:
+  struct LastPacket {
+    std::int64_t position = -1;  ///< in bytes; below 0: unknown
+    int size = 0;
+    bool is_short = false;
+  };
+
   InputHandle input_;
   Timeline timeline_;
+  LastPacket last_;  ///< of any stream
   std::set<int> left_out_;
   std::map<int, AacClock> aac_clocks_;  ///< by stream
 };

@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <cmath>
 #include <opencv2/imgproc.hpp>
+#include <utility>
 
 #include "core/threads.h"
 #include "media/av_versions.h"
+#include "media/decode/display_aspect.h"
 #include "media/decode/survey.h"
 #include "media/stream_address.h"
 #include "oasis/core/error.h"
@@ -160,6 +162,7 @@ bool StreamReader::decode() {
         warn(fmt::format("{}: {} cannot decode this video; using the CPU", path_,
                          options_.hardware));
       }
+      check_aspect();
       return true;
     }
     if (error == AVERROR_EOF) {
@@ -172,6 +175,29 @@ bool StreamReader::decode() {
     }
   }
   return false;
+}
+
+void StreamReader::check_aspect() {
+  AVFrame& picture = *picture_;
+  if (options_.display_aspect.num > 0) {
+    picture.sample_aspect_ratio =
+        sample_aspect_for(to_av(options_.display_aspect), picture.width, picture.height);
+    return;
+  }
+  const AVRational aspect =
+      display_aspect_of(picture.sample_aspect_ratio, picture.width, picture.height);
+  if (first_aspect_.num == 0) {
+    first_aspect_ = aspect;
+    first_width_ = picture.width;
+    first_height_ = picture.height;
+  }
+  // Another size has a warning of its own.
+  if (picture.width != first_width_ || picture.height != first_height_) return;
+  if (is_same_aspect(aspect, first_aspect_) || std::exchange(aspect_warned_, true)) return;
+  warn(
+      fmt::format("{}: the aspect ratio changes from {} to {}, but all frames keep that of the "
+                  "start; --filter setdar={}/{} gives them the later one",
+                  path_, aspect_text(first_aspect_), aspect_text(aspect), aspect.num, aspect.den));
 }
 
 bool StreamReader::deinterlace() {
@@ -227,13 +253,26 @@ double StreamReader::missing_seconds() const {
   return expected - end - start / AV_TIME_BASE;
 }
 
+double StreamReader::end_of_all_streams() const {
+  if (damaged_ || filter_) return 0;
+  const AVFormatContext& file = source_.file();
+  const Timeline& timeline = source_.timeline();
+  const bool is_stated = file.duration_estimation_method == AVFMT_DURATION_FROM_STREAM;
+  const std::int64_t end = timeline.follows(stream_->index) ? timeline.reached()
+                           : is_stated                      ? file.duration
+                                                            : 0;
+  return static_cast<double>(std::max<std::int64_t>(end, 0)) / AV_TIME_BASE;
+}
+
 void StreamReader::check_for_missing_end() {
-  if (damaged_ || pictures_ == 0 || source_.timeline().has_jumped()) return;
-  const double missing = missing_seconds();
+  if (damaged_ || pictures_ == 0) return;
+  const double missing = source_.timeline().has_jumped() ? 0 : missing_seconds();
   const double frame_seconds = 1.0 / std::max(1.0, info_.frame_rate.value());
   if (missing > std::max(0.25, 4 * frame_seconds)) {
     note_damage(
         fmt::format("the video ends {:.2f} s early, the file seems to be truncated", missing));
+  } else if (source_.is_truncated()) {
+    note_damage("the input is truncated: it ends inside a frame or packet");
   }
 }
 
@@ -354,6 +393,7 @@ bool StreamReader::seek(double seconds, std::int64_t position) {
                          by_position ? AVSEEK_FLAG_BYTE : 0) < 0) {
     return false;
   }
+  source_.forget_last_packet();
   avcodec_flush_buffers(decoder_.get());
   if (deinterlacer_) deinterlacer_->restart();
   if (filter_) filter_->restart();

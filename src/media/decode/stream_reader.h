@@ -33,6 +33,10 @@ class StreamReader final : public VideoReader {
   /// Whether the file, or a frame so far, was flagged as interlaced.
   bool met_interlacing() const { return told_of_fields_; }
 
+  /// After the last frame: where the file ends, audio included, in seconds on the frames' clock. 0
+  /// if that is unknown, or if damage or filters may have ended the video early.
+  double end_of_all_streams() const;
+
   /// From now on, `next` fills in only the timestamps and captions of frames that have `last_yuv`.
   void leave_yuv_unconverted() { converts_yuv_ = false; }
 
@@ -55,6 +59,10 @@ class StreamReader final : public VideoReader {
   void open_decoder(int threads);
   /// Makes the largest size in the file that of all frames, if the options ask for it.
   void take_largest_size(PictureKind& kind);
+  /// Gives all frames `ReaderOptions::display_aspect`, or else warns if theirs changes.
+  void check_aspect();
+  /// The sample aspect ratio of `picture_` as it was decoded; 0: unknown.
+  AVRational stored_aspect();
   /// The filters that must come before the user's: one size for all frames, and upright.
   std::string preparing_filters();
   /// Returns the filters that the interlaced frames are expected to go through, if any.
@@ -115,6 +123,9 @@ class StreamReader final : public VideoReader {
   bool flushing_ = false;
   bool ended_ = false;
   bool size_warned_ = false;
+  bool aspect_warned_ = false;
+  AVRational first_aspect_{0, 1};  ///< the display aspect ratio of the first decoded frame
+  int first_width_ = 0, first_height_ = 0;
   bool grows_ = false;           ///< `info_` has the size of a later frame
   bool told_of_fields_ = false;  ///< that the video is interlaced
   bool told_of_pipe_ = false;    ///< that its other streams are lost

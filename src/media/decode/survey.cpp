@@ -215,11 +215,16 @@ Survey read_survey(const std::string& path) {
   const double seconds = static_cast<double>(std::max<std::int64_t>(file.duration, 0)) / 1e6;
   Survey survey;
   std::optional<KeyFrameWatch> key_frames;
+  std::optional<AspectWatch> aspects;
   std::map<int, AudioWatch> audio;
   reader.for_each_packet([&](const AVPacket& packet) {
     throw_if_interrupted();
     const AVStream& stream = *file.streams[packet.stream_index];
     if (video < 0) video = default_video_stream(file);
+    if (stream.index == video && AspectWatch::can_watch(stream.codecpar->codec_id)) {
+      if (!aspects) aspects.emplace(stream);
+      aspects->add(packet);
+    }
     if (stream.index == video && may_change_size(stream.codecpar->codec_id)) {
       if (!key_frames) key_frames.emplace(stream, seconds);
       key_frames->add(packet, survey);
@@ -227,6 +232,7 @@ Survey read_survey(const std::string& path) {
       audio[stream.index].add(stream, packet);
     }
   });
+  if (aspects) survey.aspects = aspects->sections();
   if (all_streams) survey.streams = describe_streams(file);
   for (const auto& [index, watch] : audio) {
     watch.complete(*survey.streams->streams[index]->codecpar);
@@ -257,8 +263,8 @@ bool can_survey(const std::string& path, const AVFormatContext& file) {
 
 std::shared_ptr<const Survey> survey_file(const std::string& path, const AVFormatContext& file) {
   const int video = default_video_stream(file);
-  const bool video_may_change =
-      video >= 0 && may_change_size(file.streams[video]->codecpar->codec_id);
+  const AVCodecID codec = video >= 0 ? file.streams[video]->codecpar->codec_id : AV_CODEC_ID_NONE;
+  const bool video_may_change = may_change_size(codec) || AspectWatch::can_watch(codec);
   if (!can_survey(path, file) || !(video_may_change || streams_may_change(file))) {
     return std::make_shared<const Survey>();
   }

@@ -3,8 +3,10 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "media/av_handles.h"
+#include "media/decode/aspect_watch.h"
 
 namespace oasis::media {
 
@@ -14,6 +16,8 @@ struct Survey {
   int width = 0;
   int height = 0;
   AVRational sample_aspect{0, 1};  ///< at that size; 0: unknown
+  /// The display aspect ratios of that stream; empty if it has one throughout.
+  std::vector<AspectSection> aspects;
   /// The fraction of the video's key frames that are flagged as interlaced.
   double interlaced = 0;
   /// Descriptions of all streams, including those that start late, at the indices that a demuxer

@@ -237,8 +237,8 @@ const AVOutputFormat* container_for(const std::string& path) {
                                                                 : nullptr;
   if (name == nullptr) {
     throw Error(ExitCode::usage,
-                fmt::format("{}: the output's name must end in .mp4, .mkv, .mov or "
-                            ".webm, or be a folder for PNG images",
+                fmt::format("{}: the output's name must end in .mp4, .mkv, .mov, .webm or "
+                            ".y4m, or be a folder for PNG images",
                             path));
   }
   return av_guess_format(name, nullptr, nullptr);
@@ -257,6 +257,28 @@ CodecChoice choose_codec(const WriterOptions& options, const VideoInfo& source, 
     return set_up_either("hevc", name, options, input, width, height, container);
   }
   return set_up_codec(name, options, input, width, height, container);
+}
+
+CodecChoice choose_y4m(const WriterOptions& options, const VideoInfo& source) {
+  CodecChoice choice;
+  choice.name = "y4m";
+  const char* unfit = !options.codec.empty() && options.codec != choice.name ? "--codec"
+                      : options.crf >= 0                                     ? "--crf"
+                      : !options.encoder_options.empty()                     ? "--encoder-options"
+                                                                             : nullptr;
+  if (unfit != nullptr) {
+    throw Error(ExitCode::usage,
+                fmt::format("{}: a pipe or .y4m file gets uncompressed Y4M; omit the option, or "
+                            "write a .mkv or .mp4 file",
+                            unfit));
+  }
+  VideoInfo input = source;
+  if (input.color.is_hdr()) input.bit_depth = std::max(kHdrDepth, input.bit_depth);
+  if (input.layout == PixelLayout::rgb) input.layout = PixelLayout::yuv444;
+  choice.pixel_format = ffv1_format(input);
+  choice.color = output_color(input, /*rgb=*/false);
+  choice.chroma_location = input.chroma_location != 0 ? input.chroma_location : AVCHROMA_LOC_LEFT;
+  return choice;
 }
 
 bool encoder_opens(const CodecChoice& choice, int width, int height) {

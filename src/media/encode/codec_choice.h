@@ -35,6 +35,10 @@ const AVOutputFormat* container_for(const std::string& path);
 CodecChoice choose_codec(const WriterOptions& options, const VideoInfo& input, int width,
                          int height, const AVOutputFormat& container);
 
+/// What Y4M holds of a source: the frames of `ffv1`, except that RGB becomes 4:4:4. It has no
+/// encoder, so a codec, quality or encoder option throws `Error` (`usage`).
+CodecChoice choose_y4m(const WriterOptions& options, const VideoInfo& input);
+
 /// Whether the encoder opens on this machine, which for NVENC takes a GPU and its driver.
 bool encoder_opens(const CodecChoice& choice, int width, int height);
 

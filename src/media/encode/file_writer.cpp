@@ -8,6 +8,7 @@ extern "C" {
 
 #include <algorithm>
 #include <new>
+#include <utility>
 
 #include "media/av_versions.h"
 #include "media/color/hdr_metadata.h"
@@ -58,6 +59,11 @@ FileWriter::FileWriter(const std::filesystem::path& path, const WriterOptions& o
   open_encoder();
   time_base_ = encoder_->time_base;
   open_output();
+  if (options.parts.empty()) {
+    space_ = std::make_unique<ReservedSpace>(part_.part(), avio_tell(output_->pb));
+    if (copier_) copier_->check_packets_with([this](int bytes) { space_->add_packet(bytes); });
+  }
+  if (copier_) copier_->write_covers(*output_);
   if (options.parts.empty()) return;
   store_ = std::make_unique<PacketStore>(options.parts);
   for (const auto& [header, file] : store_->headers()) require_joinable(header, file);
@@ -169,7 +175,6 @@ void FileWriter::open_output() {
   if (error < 0) {
     throw Error(fmt::format("cannot write the header of {}: {}", part, av_message(error)));
   }
-  if (copier_) copier_->write_covers(*output_);
 }
 
 void FileWriter::write(const Frame& frame) {
@@ -208,7 +213,9 @@ void FileWriter::write_picture(const Frame& frame, AVFrame& picture) {
   picture.pts = pts;
   set_duration(picture, frame.duration);
   durations_[pts] = frame.duration;
+  can_flush_ = false;
   encode(&picture);
+  can_flush_ = true;
   if (store_ && ++frames_in_part_ == part_length_) end_part();
 }
 
@@ -311,11 +318,13 @@ void FileWriter::write_waiting() {
   const double due = static_cast<double>(packet.dts) * av_q2d(time_base_);
   av_packet_rescale_ts(&packet, time_base_, stream_->time_base);
   if (copier_) copier_->copy_until(*output_, due);
+  if (space_) space_->add_packet(packet.size);
   const int error = av_interleaved_write_frame(output_.get(), &packet);
   if (error < 0) {
     throw Error(fmt::format("cannot write {}: {}; is the disk full?", part_.part().string(),
                             av_message(error)));
   }
+  has_video_ = true;
 }
 
 void FileWriter::finish_parts() {
@@ -323,6 +332,7 @@ void FileWriter::finish_parts() {
 }
 
 void FileWriter::finish() {
+  can_flush_ = false;
   if (store_) {
     finish_parts();
     store_->replay([this](AVPacket& packet) { mux(packet); });
@@ -345,27 +355,44 @@ void FileWriter::finish() {
   part_.commit();
 }
 
-std::filesystem::path FileWriter::leave_unfinished() {
-  if (store_ || !encoder_) return {};
+void FileWriter::flush_unfinished() {
   encode(nullptr);
-  if (!last_dts_) return {};
+  if (!last_dts_) return;
   stretch_last();
   write_waiting();
   if (copier_) {
     copier_->copy_until(*output_, static_cast<double>(shown_until_) * av_q2d(time_base_));
   }
-  close_output();
+}
+
+std::filesystem::path FileWriter::leave_unfinished() {
+  if (store_ || is_closed_) return {};
+  try {
+    if (std::exchange(can_flush_, false)) flush_unfinished();
+  } catch (const Error& error) {
+    warn(fmt::format("the last finished frames are lost: {}", error.what()));
+  }
+  if (!has_video_) return {};
+  try {
+    if (output_) close_output();
+  } catch (const Error& error) {
+    warn(error.what());
+  }
+  // Matroska can be played without its trailer.
+  if (!is_closed_ && is_mp4_family(*container_)) return {};
   return part_.commit_unfinished();
 }
 
 void FileWriter::close_output() {
-  int error = av_write_trailer(output_.get());
-  if (error >= 0) error = avio_closep(&output_->pb);
+  const auto space = std::move(space_);  // freed after the file is closed
+  const OutputHandle output = std::move(output_);
+  int error = av_write_trailer(output.get());
+  if (error >= 0) error = avio_closep(&output->pb);
   if (error < 0) {
     throw Error(fmt::format("cannot complete {}: {}; is the disk full?", part_.part().string(),
                             av_message(error)));
   }
-  output_.reset();
+  is_closed_ = true;
 }
 
 }  // namespace oasis::media

@@ -11,7 +11,9 @@
 #include "media/color/color_conversion.h"
 #include "media/encode/codec_choice.h"
 #include "media/encode/packet_store.h"
+#include "media/encode/reserved_space.h"
 #include "media/encode/spatial_metadata.h"
+#include "media/encode/yuv_writer.h"
 #include "media/part_path.h"
 #include "media/streams/stream_copier.h"
 #include "media/yuv_image.h"
@@ -20,7 +22,7 @@
 namespace oasis::media {
 
 /// Encodes frames into a container file and interleaves the source's other streams.
-class FileWriter final : public VideoWriter {
+class FileWriter final : public YuvWriter {
  public:
   FileWriter(const std::filesystem::path& path, const WriterOptions& options,
              const VideoInfo& input, int width, int height);
@@ -32,16 +34,14 @@ class FileWriter final : public VideoWriter {
   std::int64_t frames_kept() const override { return kept_; }
   const std::string& codec() const override { return choice_.name; }
 
-  /// What `write_yuv` takes; none: the encoder has another format.
-  std::optional<YuvLayout> yuv_layout() const { return yuv_layout_of(*template_); }
-
-  /// As `write`, with a `packed_image` in the place of the frame's RGB. The encoder reads it in
-  /// place, and may share its ownership for a while.
-  void write_yuv(const Frame& frame, const YuvImage& image);
+  std::optional<YuvLayout> yuv_layout() const override { return yuv_layout_of(*template_); }
+  void write_yuv(const Frame& frame, const YuvImage& image) override;
 
  private:
   /// Encodes `picture` with the timestamps and captions of `frame`.
   void write_picture(const Frame& frame, AVFrame& picture);
+  /// Writes the frames that the encoder still holds, and the other streams as far as they go.
+  void flush_unfinished();
   /// Writes the end of the file.
   void close_output();
   void open_encoder();
@@ -90,6 +90,10 @@ class FileWriter final : public VideoWriter {
   std::int64_t delay_ = 0;  ///< from decoding to showing the first packet
   std::int64_t shown_until_ = 0;  ///< the end of the last picture
   bool captions_lost_ = false;
+  bool can_flush_ = true;                 ///< nothing has failed between encoder and muxer
+  bool has_video_ = false;                ///< the muxer has got a frame
+  bool is_closed_ = false;                ///< the file has its trailer
+  std::unique_ptr<ReservedSpace> space_;  ///< null with `store_`, whose parts survive a full disk
   OutputHandle output_;  ///< closed before `part_` renames or removes the file
   AVStream* stream_ = nullptr;
   std::map<std::int64_t, std::int64_t> durations_;  ///< by time, of frames inside the encoder

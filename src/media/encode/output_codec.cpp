@@ -10,6 +10,7 @@ namespace oasis::media {
 std::string output_codec(const std::filesystem::path& path, const WriterOptions& options,
                          const VideoInfo& input, int width, int height) {
   if (names_images(path)) return image_codec(path, options);
+  if (names_y4m(path)) return choose_y4m(options, input).name;
   return choose_codec(options, input, width, height, *container_for(path.string())).name;
 }
 
@@ -18,7 +19,8 @@ std::optional<YuvLayout> output_yuv_layout(const std::filesystem::path& path,
                                            int width, int height) {
   if (names_images(path)) return std::nullopt;
   const CodecChoice choice =
-      choose_codec(options, input, width, height, *container_for(path.string()));
+      names_y4m(path) ? choose_y4m(options, input)
+                      : choose_codec(options, input, width, height, *container_for(path.string()));
   return yuv_layout_of(*picture_template(choice, width, height));
 }
 

@@ -4,6 +4,7 @@
 
 #include "media/encode/codec_choice.h"
 #include "media/encode/file_writer.h"
+#include "media/encode/y4m_writer.h"
 #include "media/file_kind.h"
 #include "media/image/image_writer.h"
 #include "media/part_path.h"
@@ -26,8 +27,10 @@ void check_format(const std::filesystem::path& path, const WriterOptions& option
 
 std::shared_ptr<OutputClaim> VideoWriter::claim(const std::filesystem::path& path,
                                                 const WriterOptions& options) {
-  if (path == "-") throw Error(ExitCode::usage, "the output cannot be a pipe; specify a file");
-  if (names_images(path)) {
+  if (names_y4m(path)) {
+    Y4mWriter::check(path, options);
+    if (names_output_pipe(path)) return nullptr;
+  } else if (names_images(path)) {
     image_codec(path, options);
   } else {
     check_format(path, options);
@@ -45,7 +48,9 @@ std::unique_ptr<VideoWriter> VideoWriter::create(const std::filesystem::path& pa
                                              out_height, path.string()));
   }
   std::unique_ptr<VideoWriter> writer;
-  if (names_images(path)) {
+  if (names_y4m(path)) {
+    writer = std::make_unique<Y4mWriter>(path, options, input, out_width, out_height);
+  } else if (names_images(path)) {
     writer = std::make_unique<ImageWriter>(path, options, input, out_width, out_height);
   } else {
     writer = std::make_unique<FileWriter>(path, options, input, out_width, out_height);

@@ -80,7 +80,7 @@ ImageWriter::ImageWriter(const std::filesystem::path& path, const WriterOptions&
   for (const std::string& loss : spatial.losses()) warn(fmt::format("{}: {}", path.string(), loss));
   const StreamCopier copier(options.source.string(), input.stream_index, options.range,
                             to_av(input.time_base));
-  const std::string losses = copier.losses_without_container();
+  const std::string losses = copier.losses_without_container("a PNG image");
   if (!losses.empty()) warn(fmt::format("{}: {}", path.string(), losses));
 }
 

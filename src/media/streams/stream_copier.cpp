@@ -176,7 +176,7 @@ std::string StreamCopier::describe_losses(const std::vector<const AVStream*>& lo
                      advice);
 }
 
-std::string StreamCopier::losses_without_container() const {
+std::string StreamCopier::losses_without_container(const std::string& output) const {
   std::vector<const AVStream*> lost;
   for (const Route& route : routes_) {
     const AVStream* stream = route.source;
@@ -185,7 +185,7 @@ std::string StreamCopier::losses_without_container() const {
       lost.push_back(stream);
     }
   }
-  return describe_losses(lost, "a PNG image");
+  return describe_losses(lost, output);
 }
 
 bool StreamCopier::add_stream(const AVStream& source, AVFormatContext& output) {
@@ -374,6 +374,7 @@ void StreamCopier::write_covers(AVFormatContext& output) const {
     if (!picture) throw std::bad_alloc();
     picture->stream_index = target->index;
     picture->pts = picture->dts = 0;
+    if (check_) check_(picture->size);
     const int error = av_write_frame(&output, picture.get());
     if (error < 0) {
       throw Error(fmt::format("cannot copy the cover art of {}: {}", path_, av_message(error)));
@@ -386,6 +387,7 @@ void StreamCopier::copy_until(AVFormatContext& output, double seconds) {
     const PacketHandle& packet = ready_.front();
     const AVStream& target = *output.streams[packet->stream_index];
     if (static_cast<double>(packet->dts) * av_q2d(target.time_base) > seconds) return;
+    if (check_) check_(packet->size);
     const int error = av_interleaved_write_frame(&output, packet.get());
     ready_.pop_front();
     if (error == AVERROR_INVALIDDATA) {

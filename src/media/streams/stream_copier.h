@@ -2,9 +2,11 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "media/av_handles.h"
@@ -28,6 +30,9 @@ class StreamCopier {
   /// `losses`, which is empty when nothing is.
   AVStream* add_streams(AVFormatContext& output, std::string& losses);
 
+  /// `check` gets the size of each packet before it is written, and may throw.
+  void check_packets_with(std::function<void(int)> check) { check_ = std::move(check); }
+
   /// Writes the cover pictures, right after the header.
   void write_covers(AVFormatContext& output) const;
 
@@ -38,8 +43,8 @@ class StreamCopier {
   /// Packets so far that were too damaged for the container, and were left out.
   int damaged_packets() const { return damaged_packets_; }
 
-  /// A line that names what a folder of images cannot hold; empty when there is nothing.
-  std::string losses_without_container() const;
+  /// A line that names what an `output` of frames alone cannot hold; empty when there is nothing.
+  std::string losses_without_container(const std::string& output) const;
 
   /// After `add_streams`: whether the source's stream with this index is in the output.
   bool keeps(int stream) const;
@@ -91,6 +96,7 @@ class StreamCopier {
   PacketHandle packet_;
   std::deque<PacketHandle> ahead_;  ///< read before it was known what is copied
   std::deque<PacketHandle> ready_;  ///< to write, with times in the target's time base
+  std::function<void(int)> check_;
   bool ended_ = false;
   bool keeps_hidden_sound_ = false;
   int damaged_packets_ = 0;

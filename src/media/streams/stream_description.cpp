@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "media/av_versions.h"
+#include "media/decode/display_aspect.h"
 #include "media/decode/field_kind.h"
 #include "media/decode/older_reading.h"
 #include "media/decode/stream_reader.h"
@@ -49,6 +50,7 @@ void describe_deinterlaced(const FieldSample& sample, double fraction, VideoInfo
                                   (share * av_q2d(rate) / stated + 1 - share));
   if (share >= 0.5) info.frame_rate = from_av(rate);
   info.variable_frame_rate |= sample.mixed || fraction < 1;
+  info.nominal_frame_rate = from_av(rate);
   constexpr AVRational kFilmAndVideo = {1, 120000};  // exact for 24000/1001 and 60000/1001
   info.time_base = from_av(film ? kFilmAndVideo : av_mul_q(to_av(info.time_base), {1, 2}));
 }
@@ -84,6 +86,11 @@ void StreamReader::describe_pictures(const AVFrame& frame, const PictureKind& ki
   info_.pixel_format = format != nullptr ? format : "unknown";
 }
 
+AVRational StreamReader::stored_aspect() {
+  if (options_.display_aspect.num > 0) return picture_->sample_aspect_ratio;
+  return av_guess_sample_aspect_ratio(&source_.file(), stream_, picture_.get());
+}
+
 void StreamReader::describe(const AVFrame& first) {
   PictureKind kind = picture_kind(first, *stream_->codecpar);
   if (kind.matrix_guessed && options_.untagged_matrix != 0) {
@@ -101,8 +108,10 @@ void StreamReader::describe(const AVFrame& first) {
   info_.frame_rate = from_av(rate);
   info_.variable_frame_rate = stream_->r_frame_rate.num > 0 &&
                               std::abs(av_q2d(stream_->r_frame_rate) / av_q2d(rate) - 1) > 0.01;
-  const AVRational aspect =
-      av_guess_sample_aspect_ratio(&source_.file(), stream_, const_cast<AVFrame*>(&first));
+  if (info_.variable_frame_rate) {
+    info_.nominal_frame_rate = from_av(av_guess_frame_rate(&source_.file(), stream_, nullptr));
+  }
+  const AVRational aspect = stored_aspect();
   if (aspect.num > 0 && aspect.den > 0) {
     info_.sample_aspect = from_av(orientation_.transposed ? av_inv_q(aspect) : aspect);
   }
@@ -138,8 +147,10 @@ void StreamReader::take_largest_size(PictureKind& kind) {
   kind = picture_kind(*largest, *stream_->codecpar);  // a matrix is guessed from the size
   info_.width = orientation_.transposed ? survey->height : survey->width;
   info_.height = orientation_.transposed ? survey->width : survey->height;
-  const AVRational aspect =
-      survey->sample_aspect.num > 0 ? survey->sample_aspect : AVRational{1, 1};
+  AVRational aspect = survey->sample_aspect.num > 0 ? survey->sample_aspect : AVRational{1, 1};
+  if (options_.display_aspect.num > 0) {
+    aspect = sample_aspect_for(to_av(options_.display_aspect), survey->width, survey->height);
+  }
   info_.sample_aspect = from_av(orientation_.transposed ? av_inv_q(aspect) : aspect);
   if (kind.matrix_guessed && options_.untagged_matrix == 0) {
     decoded_color_.matrix = info_.color.matrix = kind.color.matrix;
@@ -183,7 +194,7 @@ std::string StreamReader::set_up_deinterlacer() {
                 fmt::format("no frame of {} can be deinterlaced; try --deinterlace off", path_));
   }
   if (is_pipe(path_) && deinterlacer_->is_in_film()) {
-    info_.frame_rate = from_av(av_mul_q(stored_rate, {4, 5}));
+    info_.frame_rate = info_.nominal_frame_rate = from_av(av_mul_q(stored_rate, {4, 5}));
   }
   info_.interlaced = false;
   info_.start_pts = picture_->pts;
@@ -204,7 +215,7 @@ std::string StreamReader::preparing_filters() {
 }
 
 void StreamReader::set_up_filters() {
-  const AVRational aspect = av_guess_sample_aspect_ratio(&source_.file(), stream_, picture_.get());
+  const AVRational aspect = stored_aspect();
   info_.filters = set_up_deinterlacer();
   if (options_.filter.empty()) return;
   const VideoInfo decoded = info_;
@@ -228,6 +239,9 @@ void StreamReader::set_up_filters() {
   info_.time_base = from_av(filter_->time_base());
   info_.start_pts = picture_->pts;
   if (filter_->frame_rate().num > 0) info_.frame_rate = from_av(filter_->frame_rate());
+  if (info_.frame_rate != decoded.frame_rate || info_.time_base != decoded.time_base) {
+    info_.nominal_frame_rate = {};
+  }
   if (filter_->sample_aspect().num > 0) info_.sample_aspect = from_av(filter_->sample_aspect());
   info_.frame_count = std::llround(static_cast<double>(decoded.frame_count) *
                                    info_.frame_rate.value() / decoded.frame_rate.value());

@@ -1,0 +1,34 @@
+#include "media/encode/constant_rate.h"
+
+#include <cmath>
+
+namespace oasis::media {
+namespace {
+
+/// In frames. Above a half, so that jitter does not repeat and drop frames in turn.
+constexpr double kAllowedDrift = 0.75;
+
+}  // namespace
+
+ConstantRate::ConstantRate(const VideoInfo& input)
+    : rate_(input.nominal_frame_rate.num > 0 ? input.nominal_frame_rate : input.frame_rate),
+      frames_per_tick_(input.time_base.value() * rate_.value()) {}
+
+ConstantRate::Step ConstantRate::add(const Frame& frame) {
+  if (!first_pts_) first_pts_ = frame.pts;
+  const double place = static_cast<double>(frame.pts - *first_pts_) * frames_per_tick_;
+  end_ = place + static_cast<double>(frame.duration) * frames_per_tick_;
+  const std::int64_t repeats = fill_until(place);
+  const bool is_shown = static_cast<double>(frames_) <= place + kAllowedDrift;
+  if (is_shown) ++frames_;
+  return {repeats, is_shown};
+}
+
+std::int64_t ConstantRate::fill_until(double place) {
+  if (place <= static_cast<double>(frames_) + kAllowedDrift) return 0;
+  const std::int64_t missing = std::llround(place) - frames_;
+  frames_ += missing;
+  return missing;
+}
+
+}  // namespace oasis::media

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <cstdint>
+
+#include "oasis/core/error.h"
+
+namespace oasis::media {
+
+/// The reader of an output pipe wants no more frames.
+class OutputClosed : public Error {
+ public:
+  explicit OutputClosed(std::int64_t frames)
+      : Error("the reader has closed the output pipe"), frames_(frames) {}
+
+  /// Frames that the writer had taken before.
+  std::int64_t frames() const { return frames_; }
+
+ private:
+  std::int64_t frames_;
+};
+
+}  // namespace oasis::media

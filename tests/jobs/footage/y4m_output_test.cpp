@@ -1,0 +1,91 @@
+// Y4M on standard output, in a named pipe and in a file.
+#include <string>
+
+#include "footage_fixture.h"
+
+namespace oasis::jobs {
+namespace {
+
+using Y4mOutput = FootageTest;
+
+TEST_F(Y4mOutput, APipelineGivesTheFramesOfARunBetweenFiles) {
+  const std::string pipeline = kFfmpeg + "-i in.mkv -strict -1 -f yuv4mpegpipe - | " + kInfer +
+                               "- - | " + kFfmpeg + "-i - -c:v ffv1 piped.mkv";
+  for (const std::string format : {"yuv420p", "yuv420p10le", "yuv422p", "yuv444p12le", "gray"}) {
+    SCOPED_TRACE(format);
+    make_clip("in.mkv",
+              "-f lavfi -i testsrc2=s=64x48:r=24000/1001 -frames:v 5 -vf setsar=32/27 "
+              "-chroma_sample_location left -c:v ffv1 -pix_fmt " +
+                  format);
+    ASSERT_EQ(infer("in.mkv file.mkv --codec ffv1 --overwrite"), 0) << said();
+    ASSERT_EQ(shell(pipeline), 0) << said();
+    EXPECT_EQ(frame_count("piped.mkv"), 5);
+    EXPECT_EQ(frame_hashes("piped.mkv"), frame_hashes("file.mkv"));
+    EXPECT_EQ(stream_entry("piped.mkv", "pix_fmt"), format);
+  }
+  EXPECT_EQ(stream_entry("piped.mkv", "r_frame_rate"), "24000/1001");
+  EXPECT_EQ(stream_entry("piped.mkv", "sample_aspect_ratio"), "32:27");
+}
+
+TEST_F(Y4mOutput, PipesAndFilesGetTheSameBytesAndOneNoteOnAudio) {
+  make_clip("in.mp4", "-f lavfi -i testsrc2=s=64x48:d=0.2 -f lavfi -i sine=d=0.2");
+  ASSERT_EQ(infer("in.mp4 file.y4m"), 0) << said();
+  EXPECT_EQ(times_said("audio"), 1) << said();
+  EXPECT_EQ(frame_count("file.y4m"), 5);
+  EXPECT_EQ(infer("in.mp4 file.y4m --verify"), 0) << said();
+  EXPECT_EQ(infer("in.mp4 file.y4m --verify --frames 0:4"), 1) << said();
+  EXPECT_EQ(infer("in.mp4 file.y4m"), 2) << "it exists";
+
+  ASSERT_EQ(infer("in.mp4 - --json report.json > redirected"), 0) << said();
+  EXPECT_EQ(times_said("audio"), 1) << said();
+  EXPECT_EQ(shell("cmp redirected file.y4m"), 0) << said();
+  // The shell's own opening ends the reader if the program never opens the pipe.
+  ASSERT_EQ(shell("mkfifo pipe; cat pipe > piped & " + kInfer + "in.mp4 pipe 3> pipe; wait"), 0);
+  EXPECT_EQ(shell("cmp piped file.y4m"), 0) << said();
+  EXPECT_EQ(output_of("ls"), "file.y4m\nin.mp4\npipe\npiped\nredirected\nreport.json\n");
+}
+
+TEST_F(Y4mOutput, RgbImagesBecomeYuv) {
+  make_clip("in/%d.png", "-f lavfi -i testsrc2=s=32x32 -frames:v 3");
+  ASSERT_EQ(infer("in - --fps 12 > out"), 0) << said();
+  EXPECT_THAT(read_file("out"), testing::StartsWith("YUV4MPEG2 W128 H128 F12:1 Ip A1:1 C444 "));
+  EXPECT_THAT(said(), testing::HasSubstr("-colorspace bt709"));
+  EXPECT_EQ(frame_count("out"), 3);
+}
+
+TEST_F(Y4mOutput, AVariableFrameRateKeepsItsTime) {
+  make_screen_recording("in.mp4");
+  ASSERT_EQ(infer("in.mp4 out.y4m --scale 1"), 0) << said();
+  EXPECT_EQ(times_said("repeated or dropped"), 1) << said();
+  ASSERT_EQ(infer("in.mp4 file.mkv --scale 1 --codec ffv1"), 0) << said();
+  EXPECT_EQ(frame_count("out.y4m"), 120);
+  EXPECT_EQ(frame_hashes("out.y4m"),
+            frame_hashes("file.mkv", "-vf fps=10:eof_action=pass -frames:v 120"));
+  EXPECT_EQ(infer("in.mp4 out.y4m --verify"), 0) << said();
+  ASSERT_EQ(infer("in.mp4 part.y4m --scale 1 --time 3-6"), 0) << said();
+  EXPECT_EQ(frame_count("part.y4m"), 30);
+}
+
+TEST_F(Y4mOutput, AClosedPipeEndsTheRunQuietly) {
+  const std::string endless =
+      "ffmpeg -nostdin -v quiet -f lavfi -i testsrc2=s=64x48 -f yuv4mpegpipe -";
+  shell(endless + " | { " + kInfer + "- - --quiet; echo $? > code; } | head -c 200000 > start");
+  EXPECT_EQ(said(), "");
+  EXPECT_EQ(read_file("code"), "0\n");
+  EXPECT_EQ(read_file("start").size(), 200000U);
+}
+
+TEST_F(Y4mOutput, OptionsThatNeedAnotherOutputAreRefused) {
+  make_clip("in.mp4", "-f lavfi -i testsrc2=s=64x48:d=0.2");
+  for (const std::string option : {"--resume", "--plan 2", "--part 1", "--join", "--verify",
+                                   "--codec h264", "--crf 20", "--encoder-options g=1", "--json"}) {
+    EXPECT_EQ(infer("in.mp4 - " + option + " > out"), 2) << option;
+    EXPECT_THAT(said(), testing::HasSubstr(option.substr(0, option.find(' '))));
+    EXPECT_EQ(read_file("out"), "") << option;
+  }
+  EXPECT_EQ(infer("in.mp4 out.y4m --resume"), 2);
+  EXPECT_EQ(output_of("ls"), "in.mp4\nout\n");
+}
+
+}  // namespace
+}  // namespace oasis::jobs
