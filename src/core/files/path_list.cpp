@@ -75,7 +75,9 @@ std::vector<ListedPath> read_path_list(const fs::path& list) {
   const fs::path folder = list.parent_path();
   std::vector<ListedPath> files;
   std::istringstream lines(text_of(list));
+  std::size_t number = 0;
   for (std::string line; std::getline(lines, line);) {
+    ++number;
     line = trimmed(line);
     if (line.empty()) continue;
     if (line.size() > limits::kNameBytes) {
@@ -85,7 +87,7 @@ std::vector<ListedPath> read_path_list(const fs::path& list) {
                       list.string(), limits::kNameBytes));
     }
     const std::string name = unquoted(line).value_or(without_comment(line, folder));
-    if (!name.empty()) files.push_back({name, folder / path_from(name)});
+    if (!name.empty()) files.push_back({name, folder / path_from(name), number});
   }
   return files;
 }

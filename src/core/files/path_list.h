@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <filesystem>
 #include <string>
 #include <vector>
@@ -10,6 +11,7 @@ namespace oasis {
 struct ListedPath {
   std::string name;            ///< as the list has it
   std::filesystem::path path;  ///< relative ones begin at the list's folder
+  std::size_t line = 0;        ///< counted from 1
 };
 
 /// Whether a file is a list by its name: .txt, .lst, .list or .csv, in any case.
