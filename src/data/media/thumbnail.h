@@ -1,0 +1,49 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+#include "oasis/media/frame.h"
+
+/// Downscaled frames, and how alike they are whatever their size, colour and sharpness.
+namespace oasis::data {
+
+struct Thumbnail {
+  static constexpr int kSide = 24;
+
+  std::int32_t width = 0;  ///< of the frame; 0: the clip has no such frame
+  std::int32_t height = 0;
+  float contrast = 0;  ///< RMS of the coarse structure, in 8-bit code values
+  float detail = 0;    ///< deviation of the finest detail and noise, in 8-bit code values
+  /// Gray values, stretched to 0..255.
+  std::array<std::uint8_t, std::size_t{kSide}* kSide> cells = {};
+
+  /// False for a blank frame, and for one that holds only noise.
+  bool has_features() const;
+
+  friend bool operator==(const Thumbnail&, const Thumbnail&) = default;
+};
+
+Thumbnail make_thumbnail(const media::Frame& frame);
+
+struct Likeness {
+  int frames = 0;     ///< that have features to compare; without any, the rest says nothing
+  double mean = 0;    ///< correlation of those frames, each at its best small shift
+  double least = 1;   ///< the same of the worst frame
+  double motion = 0;  ///< of the calmer clip: its change over time, relative to its contrast
+  double step = 0;    ///< correlation of the two changes
+  int side = 0;       ///< the shortest of their sides, in pixels
+};
+
+/// Compares frame i of `first` with frame i of `second`, which may be its degraded copy. Black
+/// bars that both have are ignored.
+Likeness compare_thumbnails(std::span<const Thumbnail> first, std::span<const Thumbnail> second);
+
+/// 64 numbers that rule out most unrelated frames in a few nanoseconds.
+using Sketch = std::array<std::int8_t, 64>;
+Sketch make_sketch(const Thumbnail& thumbnail);
+double correlate_sketches(const Sketch& first, const Sketch& second);
+
+}  // namespace oasis::data
