@@ -56,6 +56,7 @@ data:
   # train_lq: lq               # LQ partners, if they are not next to the HQ clips
   # train_list: meta_info.txt  # the clips to take; validation_lq and validation_list likewise
   # layout: auto               # or frames, photos, pairs, files (docs/datasets.md)
+  # exclude: [000, 011]        # clips to leave out
   # validation: data/val       # held-out videos
   hdr: skip                    # ours: PQ and HLG clips: skip, or pass (use the stored values)
   stills: skip                 # ours: photos: skip, still (repeat the image), or motion (simulate

@@ -24,6 +24,14 @@ struct Clip {
   bool cuts_known = true;    ///< false for a short folder of frames: see `find_cuts`
   bool deinterlace = false;  ///< it is flagged as interlaced, and its frames are counted afterwards
   std::shared_ptr<const Clip> lq = {};  ///< the same frames, smaller by the scale or of equal size
+  /// The positions of its frames in the file or folder, if it takes only some; each skip is a cut.
+  std::vector<std::int64_t> places = {};
+  int untagged_matrix = 0;  ///< as in `media::ReaderOptions`: that of its pair
+};
+
+/// A clip that is not trained on, and the validation clip that it is.
+struct HeldOutClip {
+  std::filesystem::path path, validation;
 };
 
 /// A file that the index leaves out, and why.
@@ -48,6 +56,9 @@ struct IndexOptions {
   bool each_once = false;         ///< a file that a list names twice is one clip, not two
   DatasetOptions dataset = {};
   bool pairs = true;  ///< false: only the HQ clip of a pair
+  std::string key = "data.train";         ///< what names the dataset, for advice
+  std::filesystem::path validation = {};  ///< a dataset whose clips are left out
+  DatasetOptions validation_options = {};
 };
 
 /// A sample's extent; 0: no limit.
@@ -64,17 +75,20 @@ struct ClipIndex {
   std::int64_t skipped_photos = 0;  ///< without `IndexOptions::stills`
   /// What at least half of the clips that are too short or too small would allow.
   SampleLimits fitting = {};
+  std::vector<std::string> warnings = {};
+  std::vector<HeldOutClip> held_out = {};
+  bool sampled = false;  ///< the content of only some clips was checked
 };
 
 /// Indexes a dataset (`find_dataset`). Every frame is decoded once, for its count and the scene
 /// cuts, except in short folders of frames, and progress is shown. `cache` is a JSON file that
 /// keeps what was found, after an interruption too; files of the same size and time of change are
 /// not looked at again. Damaged files and mismatched pairs are listed as problems, never fatal.
-/// Throws as `find_dataset`.
+/// Signatures are kept beside `cache`. Throws as `read_checked_dataset`.
 ClipIndex index_clips(const std::filesystem::path& source, const IndexOptions& options,
                       const std::filesystem::path& cache);
 
-/// Throws `oasis::Error` (usage) that names the pairs whose sizes or lengths do not match, if any.
+/// Throws `oasis::Error` (usage) that names the pairs that do not match, if any.
 void require_matching_pairs(const ClipIndex& index);
 
 /// The scenes of a clip as (first frame, count).

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <string>
+#include <vector>
 
 #include "config/config_node.h"
 
@@ -30,12 +31,32 @@ inline std::string to_string(Layout layout) {
   return layout_names()[static_cast<std::size_t>(layout)].first;
 }
 
+/// The rules by which a dataset is read. Runs and packed folders record the number.
+enum class Reading : std::uint8_t {
+  by_names = 1,  ///< as releases up to 309a23f0: no content checks, and frames pair in order
+  checked = 2,
+};
+
+/// How many clips are decoded to check what their names suggest.
+enum class ContentCheck : std::uint8_t { off, sample, all };
+
+/// Ends every refusal that rests on the content of clips.
+inline constexpr const char* kContentCheckHint =
+    "data.check_content=false turns the content checks off";
+
 /// What accompanies the path of a dataset.
 struct DatasetOptions {
   std::filesystem::path lq = {};    ///< the LQ clips, if they are elsewhere
   std::filesystem::path list = {};  ///< names the clips to take, relative to the dataset's folder
   Layout layout = Layout::automatic;
   std::int64_t scale = 4;  ///< chooses among the LQ versions of a clip; 0: all of them
+  std::vector<std::string> exclude = {};  ///< names, paths or lists of clips to leave out
+  ContentCheck check = ContentCheck::sample;
+  Reading reading = Reading::checked;
+
+  ContentCheck content_check() const {
+    return reading == Reading::checked ? check : ContentCheck::off;
+  }
 };
 
 }  // namespace oasis::data

@@ -18,8 +18,11 @@ void require_same_settings(const std::filesystem::path& folder, const PackSettin
 /// The key of a layout other than `files`.
 constexpr const char* kLayoutSetting = "data.layout";
 
-/// Whether the folder holds samples, and a record without `kLayoutSetting`.
-bool predates_layouts(const std::filesystem::path& folder);
+/// The key of a `Reading` other than `by_names`.
+constexpr const char* kReadingSetting = "reading";
+
+/// Whether the folder holds samples, and a record without the setting `key`.
+bool predates_setting(const std::filesystem::path& folder, const std::string& key);
 
 /// Whether the folder holds samples and does not say what they were made from.
 bool is_unmarked_pack(const std::filesystem::path& folder);

@@ -11,6 +11,7 @@
 
 #include "core/interrupt.h"
 #include "core/threads.h"
+#include "data/media/pair_matrix.h"
 #include "eval/clip_pictures.h"
 #include "eval/frame_match.h"
 #include "eval/frame_stream.h"
@@ -125,6 +126,7 @@ ClipResult score_clip(const ClipPair& pair, const EvaluationOptions& options,
                       const std::vector<Metric>& metrics, bool count) {
   const Protocol& protocol = options.protocol;
   StreamOptions reading = stream_options(options);
+  reading.pair_matrix = shared_matrix(pair, reading);
   FrameStream output(pair.output, reading);
   std::optional<FrameStream> reference;
   if (!pair.reference.empty()) reference.emplace(pair.reference, reading);
@@ -173,6 +175,14 @@ ClipResult score_clip(const ClipPair& pair, const EvaluationOptions& options,
 StreamOptions stream_options(const EvaluationOptions& options) {
   return {options.frames, std::max(1, thread_count(options.threads) / 4),
           options.protocol.untagged_matrix == UntaggedMatrix::bt601};
+}
+
+int shared_matrix(const ClipPair& pair, const StreamOptions& reading) {
+  constexpr int bt601 = 6;
+  if (pair.input.empty() || data::read_matrix_tag(pair.output).matrix != 0) return 0;
+  const int untagged = reading.take_bt601 ? bt601 : 0;
+  return data::matrix_of_pair(data::read_matrix_tag(pair.reference, untagged),
+                              data::read_matrix_tag(pair.input, untagged));
 }
 
 bool can_align(const Protocol& protocol, std::int64_t pixels) {

@@ -13,6 +13,10 @@ namespace oasis::eval {
 /// How the clips of an evaluation are decoded.
 StreamOptions stream_options(const EvaluationOptions& options);
 
+/// The `StreamOptions::pair_matrix` that gives input and reference one matrix. 0 if they have one
+/// already, or if the output is a Y'CbCr video, which has a matrix of its own.
+int shared_matrix(const ClipPair& pair, const StreamOptions& reading);
+
 /// Whether the protocol scores a pair whose widths or heights differ by up to `pixels`.
 bool can_align(const Protocol& protocol, std::int64_t pixels);
 

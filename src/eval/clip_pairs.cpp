@@ -25,6 +25,7 @@ data::FoundClips find_clips(const fs::path& path) {
     throw Error(ExitCode::unreadable_input, fmt::format("{} does not exist", path.string()));
   }
   data::FoundClips found = data::search_clips(path);
+  for (const std::string& warning : found.warnings) log::warn("{}", warning);
   for (const fs::path& each : found.unreadable) {
     log::warn("{} cannot be read, or holds no clip", each.string());
   }

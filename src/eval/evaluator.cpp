@@ -53,7 +53,10 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
   try {
     if (problem.empty()) {
       std::string key = clip_key(pair, options, weights);
-      if (may_pair_by_number(pair)) key += "frames by number\n";
+      key += pairing_key(pair);
+      if (const int matrix = shared_matrix(pair, stream_options(options)); matrix != 0) {
+        key += fmt::format("matrix {}\n", matrix);
+      }
       if (auto kept = store.find(pair.name, key)) {
         log::info("{}: already done", pair.name);
         ++reused;

@@ -4,17 +4,19 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <numeric>
 
+#include "data/media/frame_pairing.h"
 #include "data/media/image_sequence.h"
 
 namespace oasis::eval {
 namespace {
 
 namespace fs = std::filesystem;
-using Numbers = std::vector<std::int64_t>;
+using Numbers = data::FrameNumbers;
+using data::has_gaps;
+using data::shift_between;
 
 // A clip or its reference.
 struct Side {
@@ -32,10 +34,6 @@ Side side_of(const fs::path& path) {
   if (!fs::is_directory(path)) return {path, {}, {}};
   const auto images = data::images_of(path);
   return {path, images, data::frame_numbers(images)};
-}
-
-bool is_whole(const Numbers& numbers) {
-  return numbers.back() - numbers.front() + 1 == static_cast<std::int64_t>(numbers.size());
 }
 
 // The places of a side's frames that have a partner of their number, and of those that have none.
@@ -61,21 +59,14 @@ std::size_t common_count(const Numbers& output, const Numbers& reference) {
   return indices_of(output, reference, 0, {}).common.size();
 }
 
-// What the reference's count is ahead of the output's, where both have one beginning and one end.
-std::int64_t shift_between(const Numbers& output, const Numbers& reference) {
-  const std::int64_t shift = reference.front() - output.front();
-  if (reference.back() - output.back() != shift) return 0;
-  const bool from_0_and_1 =
-      std::abs(shift) == 1 && std::min(output.front(), reference.front()) == 0;
-  const bool strangers =
-      2 * common_count(output, reference) < std::min(output.size(), reference.size());
-  return from_0_and_1 || strangers ? shift : 0;
+// Those of the folder from which an output video was made; empty if there is none.
+Numbers numbers_of_input(const ClipPair& pair) {
+  return fs::is_directory(pair.output) ? Numbers() : side_of(pair.input).numbers;
 }
 
 // Counts the frames of a video as the images of the other side are counted.
-void number_video(Side& video, const Numbers& images, StreamOptions reading) {
-  reading.frames = {};
-  Numbers numbers(static_cast<std::size_t>(count_frames(video.path, reading)));
+void number_video(Side& video, const Numbers& images, std::int64_t frames) {
+  Numbers numbers(static_cast<std::size_t>(frames));
   if (numbers.empty()) return;
   std::size_t most = 0;
   for (const std::int64_t first : {std::int64_t{1}, std::int64_t{0}, images.front()}) {
@@ -84,6 +75,38 @@ void number_video(Side& video, const Numbers& images, StreamOptions reading) {
     if (common > most) video.numbers = numbers;
     most = std::max(most, common);
   }
+  if (numbers.size() == images.size()) video.numbers = images;
+}
+
+void number_videos(const ClipPair& pair, const StreamOptions& reading, Side& output,
+                   Side& reference) {
+  StreamOptions whole = reading;
+  whole.frames = {};
+  if (output.images.empty()) {
+    const std::int64_t frames = count_frames(output.path, whole);
+    const Numbers input = numbers_of_input(pair);
+    // --dataset upscales nothing beyond the range.
+    if (frames == std::ssize(input) ||
+        (frames < std::ssize(input) && frames == reading.frames.end_frame)) {
+      output.numbers = input;
+    } else if (!reference.numbers.empty()) {
+      number_video(output, reference.numbers, frames);
+    }
+  }
+  if (reference.images.empty() && !output.numbers.empty()) {
+    number_video(reference, output.numbers, count_frames(reference.path, whole));
+  }
+}
+
+bool numbers_may_differ(const Side& output, const Side& reference) {
+  for (const auto& [video, folder] : {std::pair(&output, &reference), {&reference, &output}}) {
+    if (!video->images.empty()) continue;
+    return !folder->numbers.empty() && (has_gaps(folder->numbers) || folder->numbers.front() > 1);
+  }
+  if (output.numbers.empty() || reference.numbers.empty()) return false;
+  const bool both_whole = !has_gaps(output.numbers) && !has_gaps(reference.numbers);
+  return output.numbers != reference.numbers &&
+         !(both_whole && shift_between(output.numbers, reference.numbers) != 0);
 }
 
 std::string lengths(const ClipPair& pair, std::size_t output, std::size_t reference) {
@@ -116,22 +139,21 @@ std::string some_of(const std::vector<std::string>& names) {
 
 bool may_pair_by_number(const ClipPair& pair) {
   if (pair.reference.empty()) return false;
-  const Side output = side_of(pair.output), reference = side_of(pair.reference);
-  for (const auto& [video, folder] : {std::pair(&output, &reference), {&reference, &output}}) {
-    if (!video->images.empty()) continue;
-    return !folder->numbers.empty() && (!is_whole(folder->numbers) || folder->numbers.front() > 1);
-  }
-  if (output.numbers.empty() || reference.numbers.empty()) return false;
-  const bool both_whole = is_whole(output.numbers) && is_whole(reference.numbers);
-  return output.numbers != reference.numbers &&
-         !(both_whole && shift_between(output.numbers, reference.numbers) != 0);
+  const Side reference = side_of(pair.reference);
+  return numbers_may_differ(side_of(pair.output), reference) ||
+         (!numbers_of_input(pair).empty() && numbers_may_differ(side_of(pair.input), reference));
+}
+
+std::string pairing_key(const ClipPair& pair) {
+  if (!may_pair_by_number(pair)) return {};
+  const bool folders = fs::is_directory(pair.output) && fs::is_directory(pair.reference);
+  return folders ? "frames by number\n" : "frames of videos by number\n";
 }
 
 FrameMatch match_frames(const ClipPair& pair, const StreamOptions& reading) {
   if (!may_pair_by_number(pair)) return match_in_order(pair, reading);
   Side output = side_of(pair.output), reference = side_of(pair.reference);
-  if (output.images.empty()) number_video(output, reference.numbers, reading);
-  if (reference.images.empty()) number_video(reference, output.numbers, reading);
+  number_videos(pair, reading, output, reference);
   if (output.numbers.empty() || reference.numbers.empty()) return match_in_order(pair, reading);
   const std::int64_t shift = shift_between(output.numbers, reference.numbers);
   const MatchIndices ours = indices_of(output.numbers, reference.numbers, shift, reading.frames);

@@ -21,6 +21,7 @@ std::unique_ptr<media::VideoReader> open_reader(const std::filesystem::path& pat
   reading.threads = options.threads;
   reading.quiet = true;
   reading.untagged_matrix = options.take_bt601 ? bt601 : 0;
+  if (options.pair_matrix != 0) reading.untagged_matrix = options.pair_matrix;
   return media::VideoReader::open(path, reading);
 }
 

@@ -22,6 +22,7 @@ struct StreamOptions {
   bool take_bt601 = false;   ///< for files without a matrix
   /// Only these frames of the clip, counted from 0 and rising; empty: all of `frames`.
   std::vector<std::int64_t> places = {};
+  int pair_matrix = 0;  ///< for files without a matrix, before `take_bt601`; 0: none
 };
 
 /// The frames of a clip as tensors; while one is used the next is decoded.

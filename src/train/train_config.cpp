@@ -121,6 +121,11 @@ DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing)
     }
     if (data.layout == data::Layout::files) node.fail(key, "it cannot go with layout: files");
   }
+  if (node.has("check_content")) data.check_content = node.boolean("check_content");
+  if (node.has("exclude")) {
+    data.train_options.exclude =
+        node.is_list("exclude") ? node.texts("exclude") : std::vector{node.text("exclude")};
+  }
   read(node, "hdr", data.pass_hdr, {{"skip", false}, {"pass", true}});
   read(node, "stills", data.stills,
        {{"skip", StillUse::skip}, {"still", StillUse::still}, {"motion", StillUse::motion}});

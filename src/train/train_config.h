@@ -51,6 +51,8 @@ struct DataConfig : data::CropOptions {
   /// `train_lq` and `train_list`, and the same of `validation`; see `TrainConfig::dataset`.
   data::DatasetOptions train_options, validation_options;
   std::optional<data::Layout> layout;  ///< none: as the run or packed folder began, else `auto`
+  std::optional<bool> check_content;  ///< none: on, except in what an earlier release began
+  data::Reading reading = data::Reading::checked;  ///< no key; see `keep_released_reading`
   bool pass_hdr = false;             ///< `hdr: pass`: take PQ and HLG clips as stored
   StillUse stills = StillUse::motion;
   std::int64_t threads = 2;  ///< that make samples
@@ -196,10 +198,12 @@ struct TrainConfig {
 
   bool trains_oasis() const { return !network && !supplied.model; }
 
-  /// `data.train_options` or `data.validation_options`, with the layout and the scale.
+  /// `data.train_options` or `data.validation_options`, with what both have in common.
   data::DatasetOptions dataset(data::DatasetOptions options) const {
     options.layout = data.layout.value_or(data::Layout::automatic);
     options.scale = scale;
+    options.reading = data.reading;
+    if (data.check_content == false) options.check = data::ContentCheck::off;
     return options;
   }
 

@@ -157,6 +157,7 @@ bool Trainer::Loop::save() {
   state_.best_gain = health_.best_gain();
   state_.precision = config_.precision;
   state_.layout = to_string(config_.dataset({}).layout);
+  state_.reading = static_cast<int>(config_.data.reading);
   if (log_) log_->flush();  // first: a run that goes on from here has the steps before it
   state_.shards = {optimizer_.shard()};
   const bool saved = checkpoints_.save(state_, config_.keep_last, *comm_, hold);

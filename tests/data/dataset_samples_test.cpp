@@ -27,6 +27,7 @@ class DatasetSamples : public test::FolderTest {
     VideoSource::Options options;
     options.crop = {.frames = 3, .width = side, .height = side, .extra_frames = 2, .turn = true};
     options.scale = scale;
+    options.check_content = false;  // some HQ clips here are negatives of their LQ
     return {folder_ / path, folder_ / (path + ".json"), options, nullptr};
   }
 };
@@ -67,6 +68,7 @@ TEST_F(DatasetSamples, LqOfEqualSizeIsDownscaledAsAWholeFrameWouldBe) {
   make_video("s/LQ/a.png", 1);
   VideoSource::Options options;
   options.crop = {.frames = 1, .width = 96, .height = 72, .flip = false};
+  options.check_content = false;
   const TrainingSample whole =
       VideoSource(folder_ / "s", folder_ / "i.json", options, {}).sample(0);
   const at::Tensor expected = at::_upsample_bicubic2d_aa(-whole.hq, {18, 24}, false).clamp(-1, 1);

@@ -35,8 +35,8 @@ class Datasets : public test::FolderTest {
     };
     const Dataset dataset = find_dataset(folder_ / path, options);
     Lines lines;
-    for (const auto& [hq, lq, variant] : dataset.clips) {
-      lines.push_back(name(hq) + (lq ? " < " + name(*lq) : ""));
+    for (const DatasetClip& clip : dataset.clips) {
+      lines.push_back(name(clip.hq) + (clip.lq ? " < " + name(*clip.lq) : ""));
     }
     for (const auto& problem : dataset.problems) {
       lines.push_back("!" + problem.path.lexically_relative(folder_).string());
@@ -136,6 +136,56 @@ TEST_F(Datasets, OrdinaryWordsMakeNoPairs) {
                        "s/sharp/b.mp4"};
   files(names);
   EXPECT_EQ(read("s"), names);
+}
+
+TEST_F(Datasets, IdenticalNamesPairBeforeAnythingIsAMark) {
+  int number = 0;
+  for (const Lines& names :
+       {Lines{"box1", "box2", "box4"}, Lines{"x1", "x4"}, Lines{"a_2x", "a_4x"}, Lines{"a", "a_sr"},
+        Lines{"lr_cam", "rear_cam"}, Lines{"mild/a", "wild/a"}, Lines{"fox1/a", "fox4/a"},
+        Lines{"blur/a", "sharp/a"}}) {
+    for (const std::string lq : {"LQ", "LR_bicubic/X4"}) {
+      const std::string set = std::to_string(++number);
+      Lines pairs;
+      for (const std::string& name : names) {
+        files({fmt::format("{}/GT/{}.mp4", set, name), fmt::format("{}/{}/{}.mp4", set, lq, name)});
+        pairs.push_back(fmt::format("{0}/GT/{1}.mp4 < {0}/{2}/{1}.mp4", set, name, lq));
+      }
+      EXPECT_EQ(read(set), pairs);
+      EXPECT_EQ(read(set + "/GT", {.lq = folder_ / set / lq}), pairs);
+    }
+  }
+  frames({"scenes/mild/gt", "scenes/mild/lq", "scenes/wild/gt", "scenes/wild/lq"});
+  EXPECT_THAT(read("scenes"), ElementsAre("scenes/mild/gt/ < scenes/mild/lq/",
+                                          "scenes/wild/gt/ < scenes/wild/lq/"));
+}
+
+TEST_F(Datasets, AWordOfAnHqNameIsNoScale) {
+  files({"s/HR/box1.mp4", "s/HR/box2.mp4", "s/HR/box3.mp4", "s/LR/box1x4.mp4", "s/LR/box2_lr.mp4",
+         "s/LR/box5.mp4"});
+  EXPECT_THAT(read("s"),
+              ElementsAre("s/HR/box1.mp4 < s/LR/box1x4.mp4", "s/HR/box2.mp4 < s/LR/box2_lr.mp4",
+                          "!s/HR/box3.mp4", "!s/LR/box5.mp4"));
+  EXPECT_TRUE(match_names({"box1"}, {"box2"}).empty());
+}
+
+TEST_F(Datasets, ListsMayUseTabsAndNameTheirBadLines) {
+  frames({"big/000", "big/100", "small/000", "small/100"});
+  write_file("list.txt", "# HQ and LQ\nbig/000\tsmall/000\n\nbig/100\t2\t(72, 96, 3)\nbig/7\n");
+  EXPECT_THAT(read("list.txt"), ElementsAre("big/000/ < small/000/", "big/100/", "big/7"));
+  EXPECT_THAT(find_dataset(folder_ / "list.txt").warnings,
+              ElementsAre(HasSubstr("list.txt, line 5: ")));
+}
+
+TEST_F(Datasets, ExcludedClipsTakeTheirPartnersAlong) {
+  frames({"s/hq/000", "s/hq/001", "s/hq/old/002", "s/lq/000", "s/lq/001", "s/lq/old/002"});
+  const std::string list = write_file("out.txt", "000 100 (720,1280,3)\nold/002\n");
+  for (const Lines& exclude :
+       {Lines{"000", "old/"}, Lines{"hq/000", folder_ / "s/hq/old"}, Lines{list}}) {
+    EXPECT_THAT(read("s", {.exclude = exclude}), ElementsAre("s/hq/001/ < s/lq/001/"));
+  }
+  EXPECT_THAT(test::error_of([&] { read("s", {.exclude = {"0"}}); }),
+              HasSubstr("data.exclude: no clip or folder of the dataset is named '0'"));
 }
 
 TEST(MatchNames, MarksOfRoleAndScaleAreNoObstacleWhereOnlyOneFits) {

@@ -177,7 +177,8 @@ TEST_F(TestSets, ResumingKeepsOnlyWhatIsStillValid) {
   ASSERT_EQ(run("--dataset set"), 0) << said();
   const double first = psnr_of("set");
 
-  make_clip("set/LQ/b", kSetFrames, 16, 16, pattern_reference);
+  make_clip("set/LQ/b", kSetFrames, 16, 16,
+            [](int t, int c, int y, int x) { return quarter_waves(t, c, y, x) / 2; });
   ASSERT_EQ(run("--dataset set"), 0) << said();
   EXPECT_THAT(said(), HasSubstr("a: already upscaled"));
   EXPECT_THAT(said(), HasSubstr("a: already done"));
@@ -216,12 +217,68 @@ TEST_F(TestSets, UnusableClipsAreNamedAndTheSummarySaysSo) {
   make_clip("set/GT/lonely", kSetFrames, 64, 64, colour_waves);
   make_clip("set/GT/broken", kSetFrames, 64, 64, colour_waves);
   write_file("set/LQ/broken.mkv", "text");
-  EXPECT_EQ(run("--dataset set"), 6) << said();
+  EXPECT_EQ(run("--dataset set --no-check-content"), 6) << said();
   EXPECT_THAT(said(), HasSubstr("warning: set: only 1 of 5 clips were scored"));
   EXPECT_THAT(said(), HasSubstr("has no LQ clip named lonely"));
   EXPECT_THAT(said(), HasSubstr("set/LQ/wide is 32x16"));
   EXPECT_FALSE(std::filesystem::exists(folder_ / "out/set/wide.mkv"));
   EXPECT_EQ(read_file("out/set/taken.mkv"), "somebody's file");
+}
+
+TEST_F(TestSets, FramesKeepTheirNumbersThroughTheUpscaledVideo) {
+  const auto scores_without = [this](const std::string& set, const std::string& missing,
+                                     const std::string& options = "") {
+    make_clip(set + "/GT/a", 6, 64, 64, colour_waves);
+    make_clip(set + "/LQ/a", 6, 16, 16, quarter_waves);
+    EXPECT_EQ(shell(fmt::format("(cd {} && rm -f {})", set, missing)), 0);
+    EXPECT_EQ(run(fmt::format("--dataset {} {}", set, options)), 0) << said();
+    return psnr_of(set);
+  };
+  const double whole = scores_without("whole", "");
+  EXPECT_NEAR(scores_without("same", "GT/a/1.png LQ/a/1.png"), whole, 0.1);
+  EXPECT_NEAR(scores_without("input", "LQ/a/1.png"), whole, 0.1);
+  EXPECT_NEAR(scores_without("each", "GT/a/4.png LQ/a/1.png"), whole, 0.1);
+  EXPECT_NEAR(scores_without("range", "GT/a/4.png LQ/a/1.png", "--frames 0:4"), whole, 0.1);
+}
+
+TEST_F(TestSets, EqualNamesMakeOneSetAndSwappedInputsAreNotScored) {
+  for (const int n : {1, 2, 3, 4}) {
+    const std::string source = fmt::format(
+        "ffmpeg -nostdin -v error -f lavfi -i color=gray:s=12x12,noise=alls=100:all_seed={} "
+        "-frames:v 1 -c:v ffv1",
+        n);
+    ASSERT_EQ(shell(fmt::format("mkdir -p set/HR set/LR && {0} -s 96x96 set/HR/box{1}.mkv && "
+                                "{0} -s 24x24 set/LR/box{1}.mkv",
+                                source, n)),
+              0);
+  }
+  ASSERT_EQ(run("--dataset set"), 0) << said();
+  EXPECT_EQ(nlohmann::json::parse(read_file("out/set.json"))["clips"].size(), 4U);
+  ASSERT_EQ(shell("cp set/LR/box1.mkv set/LR/box2.mkv && cp -r set dove && mv dove/HR dove/GT && "
+                  "mv dove/LR dove/LQ"),
+            0);
+  for (const std::string set : {"set", "dove"}) {
+    EXPECT_EQ(run("--dataset " + set), 6);
+    EXPECT_THAT(said(), ContainsRegex("box2.mkv: it and its LQ [a-zA-Z/]*box2.mkv show different"));
+    EXPECT_EQ(run("--no-check-content --dataset " + set), 0) << said();
+  }
+}
+
+TEST_F(TestSets, InputAndGroundTruthGetOneColourMatrix) {
+  ASSERT_EQ(shell("F='ffmpeg -nostdin -v error'; mkdir -p none/GT none/LQ both/GT both/LQ && "
+                  "$F -f lavfi -i smptebars=s=1280x64 -frames:v 1 none/GT/a.y4m && "
+                  "$F -i none/GT/a.y4m -s 320x16 none/LQ/a.y4m && for s in GT LQ; do "
+                  "$F -i none/$s/a.y4m -vf setparams=colorspace=bt709 -c:v ffv1 both/$s/a.mkv; "
+                  "mkdir -p only$s && cp -r both/$s only$s; done && "
+                  "cp -r none/LQ onlyGT && cp -r none/GT onlyLQ"),
+            0)
+      << said();
+  ASSERT_EQ(run("--dataset both onlyGT onlyLQ"), 0) << said();
+  const double tagged = psnr_of("both");
+  EXPECT_NEAR(psnr_of("onlyGT"), tagged, 0.5);
+  EXPECT_NEAR(psnr_of("onlyLQ"), tagged, 0.5);
+  ASSERT_EQ(run("--dataset none --protocol plain"), 0) << said();
+  EXPECT_NEAR(psnr_of("none"), tagged, 0.5);
 }
 
 TEST_F(TestSets, MistakesStopTheRunBeforeAnyWork) {

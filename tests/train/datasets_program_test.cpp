@@ -46,6 +46,12 @@ class DatasetPrograms : public test::FolderTest {
     add_clip("set/hq/a.mkv");
     add_clip("set/lq/a.mkv", "24x18");
   }
+  /// Footage that differs for each `seed`.
+  void add_scene(const std::string& name, int seed, const std::string& size = "96x72") const {
+    make_clip(name, fmt::format("-f lavfi -i color=gray:s=16x12,noise=alls=100:all_seed={} -s {} "
+                                "-frames:v 5 -c:v ffv1",
+                                seed, size));
+  }
   static std::string isolated(const std::string& command) {
     return "export OASIS_MODELS_DIR=$PWD/installed XDG_CONFIG_HOME=$PWD/config; " + command;
   }
@@ -141,6 +147,53 @@ TEST_F(DatasetPrograms, WhatAnEarlierReleaseBeganKeepsItsReadingAndSaysSo) {
   EXPECT_THAT(read_file("packed/samples.json"), Not(HasSubstr("layout"))) << "as released";
   ASSERT_EQ(run(pack + "--samples 2"), 0) << said();
   EXPECT_THAT(said(), HasSubstr("now read differently"));
+}
+
+TEST_F(DatasetPrograms, ValidationClipsAndExcludedOnesAreNotTrainedOn) {
+  for (const int n : {0, 1, 2}) add_scene(fmt::format("set/00{}.mkv", n), n + 1);
+  add_scene("val/city.mkv", 2, "128x96");
+  const std::string options = "--set data.validation=val --set 'data.exclude=[000]' ";
+  ASSERT_EQ(train("compact", options), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("1 clip left out of training, since data.validation has them: "
+                                "set/001.mkv (as val/city.mkv)"));
+  EXPECT_THAT(said(), HasSubstr("1 excluded in set: 1 clips to train on"));
+  ASSERT_EQ(run("oasis-data check --config compact.yaml --json " + options), 0) << said();
+  EXPECT_THAT(said(), HasSubstr(R"("validation": "val/city.mkv")"));
+  EXPECT_EQ(train("compact", options + "--resume --set 'data.exclude=[000, 002]'"), 2);
+  EXPECT_THAT(said(), HasSubstr("data.check_content=false"));
+  ASSERT_EQ(train("compact", options + "--set output=off --set data.check_content=false"), 0);
+  EXPECT_THAT(said(), HasSubstr("2 clips to train on"));
+}
+
+TEST_F(DatasetPrograms, WhatWasBegunBeforeContentChecksKeepsItsPairsAndSaysSo) {
+  add_scene("set/high_tide/a.mkv", 1);
+  add_scene("set/low_tide/a.mkv", 2);
+  const std::string unchecked = "--set data.check_content=false";
+  const std::string change = "now read differently: as 2 videos, not as 1 pair among 2 videos";
+  ASSERT_EQ(train("compact", unchecked), 0) << said();
+  forget("run/checkpoints/step-00000002/state.json", "/reading");
+  for (const std::string steps : {"3", "4"}) {
+    ASSERT_EQ(train("compact", "--resume --set train.steps=" + steps), 0) << said();
+    EXPECT_THAT(said(), HasSubstr(change));
+    EXPECT_THAT(said(), HasSubstr("1 clips to train on"));
+  }
+  for (const std::string more : {"5 --set data.check_content=true", "6"}) {
+    ASSERT_EQ(train("compact", "--resume --set train.steps=" + more), 0) << said();
+    EXPECT_THAT(said(), HasSubstr("2 clips to train on"));
+  }
+
+  const std::string pack = "oasis-data pack packed --config compact.yaml --samples ";
+  ASSERT_EQ(run(pack + "1 " + unchecked), 0) << said();
+  forget("packed/samples.json", "/made_from/reading");
+  ASSERT_EQ(run(pack + "2"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr(change));
+
+  const std::string whole = "oasis-data pack whole --config compact.yaml --whole ";
+  ASSERT_EQ(run(whole + unchecked), 0) << said();
+  forget("whole/set.json", "/reading");
+  ASSERT_EQ(run(whole), 0) << said();
+  EXPECT_THAT(said(), HasSubstr(change));
+  EXPECT_THAT(said(), HasSubstr("1 HQ videos"));
 }
 
 TEST_F(DatasetPrograms, ANetworkTrainsAtItsOwnScale) {

@@ -40,7 +40,7 @@ const std::map<std::string, std::string> kSmall = {
      "--device cpu --set train.steps=2 --set train.save_every=1 --set batch.global=1 "
      "--set data.frames=5 --set data.width=128 --set data.height=128 --set data.threads=2 "
      "--set precision=fp32 --set data.ahead=2 --set data.extra_frames=0 --set data.margin=1 "
-     "--set projector_init_samples=2 --set data.validation=videos/sample.mp4 "
+     "--set projector_init_samples=2 --set data.validation=videos "
      "--set train.validation_frames=5"},
     {"oasis-infer", "--offline --frames 0:5"},
     {"oasis-eval", "--frames 0:1 --offline --flow dis"}};

@@ -24,6 +24,7 @@ class VideoSource : public SampleSource {
     int stage = 1;             ///< 1 or 2: sets the two stages' draws apart
     bool still_motion = true;  ///< photos are seen by a camera that moves and zooms, not held still
     std::int64_t scale = 4;    ///< of HQ over LQ
+    bool check_content = true;  ///< as `data.check_content`: pairs and copies are told by content
   };
 
   /// Indexes `videos`: a folder, a list or one file, in any layout of docs/datasets.md. That
@@ -31,7 +32,7 @@ class VideoSource : public SampleSource {
   /// are damaged, HDR or smaller than the crop are skipped with a warning. Pairs have their own LQ.
   /// Without a pipeline, the LQ of other clips is an antialiased bicubic downscale, rounded to 8
   /// bits. Throws `oasis::Error` if the crop is invalid, the pipeline has another scale, a pair
-  /// does not match, or no file is usable.
+  /// does not match, sibling folders hold degraded copies, or no file is usable.
   VideoSource(const std::filesystem::path& videos, const std::filesystem::path& index_cache,
               const Options& options, std::shared_ptr<const degrade::Pipeline> pipeline);
 

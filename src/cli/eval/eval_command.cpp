@@ -101,6 +101,10 @@ void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& 
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->needs(model);
   model->needs("--dataset");
+  app.add_flag_callback(
+         "--no-check-content", [&sets] { sets.check_content = false; },
+         "Score a clip even if its input and its ground truth seem to show different things")
+      ->needs(model);
   app.add_option("--color-fix", color_fix,
                  "Colour correction against the input (default none, which scores the network's "
                  "own output; auto is the default of oasis-infer)")

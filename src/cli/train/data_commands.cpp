@@ -34,7 +34,15 @@ void add_pack_options(CLI::App& app, PackOptions& options) {
 }
 
 int check_data(const train::TrainConfig& config, bool as_json) {
-  const data::ClipIndex index = train::index_training_set(config);
+  train::TrainConfig thorough = config;
+  thorough.data.train_options.check = data::ContentCheck::all;
+  const data::ClipIndex index = train::index_training_set(thorough);
+  for (const std::string& warning : index.warnings) log::warn("{}", warning);
+  auto held_out = nlohmann::ordered_json::array();
+  for (const auto& [path, twin] : index.held_out) {
+    if (!as_json) fmt::print("held out    {}  (validation has {})\n", path.string(), twin.string());
+    held_out.push_back({{"path", path.string()}, {"validation", twin.string()}});
+  }
   std::int64_t frames = 0, photos = 0, pairs = 0, deinterlaced = 0;
   for (const auto& clip : index.clips) {
     pairs += clip.lq ? 1 : 0;
@@ -61,6 +69,7 @@ int check_data(const train::TrainConfig& config, bool as_json) {
                                          {"skipped_photos", index.skipped_photos},
                                          {"found", index.summary},
                                          {"hidden", index.hidden},
+                                         {"held_out", held_out},
                                          {"problems", problems}};
     fmt::print("{}\n", json.dump(1, ' ', false, nlohmann::json::error_handler_t::replace));
   } else {
@@ -79,6 +88,10 @@ int check_data(const train::TrainConfig& config, bool as_json) {
     std::fflush(stdout);  // the list comes before the error
     std::string left_out;
     for (const auto& [kind, count] : counts) left_out += fmt::format(", {} {}", count, kind);
+    if (!index.held_out.empty()) {
+      left_out += fmt::format(", {} held out for validation; {}", index.held_out.size(),
+                              data::kContentCheckHint);
+    }
     if (!fitting.empty()) left_out += "; " + fitting;
     throw Error(ExitCode::usage,
                 fmt::format("{}: nothing to train on{}", config.data.train.string(), left_out));

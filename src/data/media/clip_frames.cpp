@@ -69,7 +69,9 @@ cv::Mat cut_picture(const media::Frame& frame, const cv::Rect& part) {
 
 degrade::Frames read_block(OpenVideos& videos, const Clip& clip, std::int64_t first,
                            std::int64_t count, const cv::Rect& block) {
-  OpenVideos::Reader reader = videos.open_at(clip, first);
+  const std::int64_t place =
+      clip.places.empty() ? first : clip.places.at(static_cast<std::size_t>(first));
+  OpenVideos::Reader reader = videos.open_at(clip, place);
   media::Frame frame;
   degrade::Frames frames;
   while (static_cast<std::int64_t>(frames.size()) < count && reader->next(frame)) {

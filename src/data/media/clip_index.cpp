@@ -19,7 +19,8 @@
 #include "core/files/write_file.h"
 #include "core/on_threads.h"
 #include "core/progress.h"
-#include "data/media/dataset.h"
+#include "data/media/checked_dataset.h"
+#include "data/media/frame_pairing.h"
 #include "data/media/image_sequence.h"
 #include "data/media/look_at_file.h"
 #include "oasis/core/error.h"
@@ -57,6 +58,9 @@ Known read_cache(const fs::path& path, const Json& settings) {
       }
       found.clip.cuts_known = item.value("cuts_known", true);
       found.clip.deinterlace = item.value("deinterlace", false);
+      if (item.contains("matrix")) {
+        found.matrix = MatrixTag{item.at("matrix"), item.at("matrix_guessed")};
+      }
       if (item.contains("problem")) {
         found.problem = {file, item.at("problem").get<ClipProblem::Kind>(), item.at("detail")};
       }
@@ -72,7 +76,7 @@ Known read_cache(const fs::path& path, const Json& settings) {
 void write_cache(const fs::path& path, const Json& settings, const Known& known) {
   Json clips = Json::array();
   for (const auto& [key, found] : known) {
-    const auto& [clip, problem] = found;
+    const auto& [clip, problem, tag] = found;
     if (key == clip.path.string()) continue;  // whether it changes cannot be seen
     Json item = {{"key", key},
                  {"path", clip.path.string()},
@@ -88,6 +92,7 @@ void write_cache(const fs::path& path, const Json& settings, const Known& known)
     for (const auto& [number, pts, position] : clip.key_frames) {
       item["key_frames"].push_back({number, pts, position});
     }
+    if (tag) item.update({{"matrix", tag->matrix}, {"matrix_guessed", tag->guessed}});
     if (problem) item.update({{"problem", problem->kind}, {"detail", problem->detail}});
     clips.push_back(std::move(item));
   }
@@ -177,19 +182,23 @@ std::string cache_key(const FoundClip& clip) {
                      fs::last_write_time(clip.path, error).time_since_epoch().count());
 }
 
-/// The cache keys of a clip and of its LQ partner, if any.
-using PairKeys = std::pair<std::string, std::string>;
+/// A clip of a dataset, with the cache keys of it and of its LQ partner, if that is used.
+struct Selected {
+  const DatasetClip* clip;
+  std::string hq_key, lq_key;
+};
 
-/// Those of the clips that `options` ask for; `files` gets their paths.
-std::vector<PairKeys> select_clips(const Dataset& dataset, const IndexOptions& options,
+/// The clips that `options` ask for; `files` gets their paths.
+std::vector<Selected> select_clips(const Dataset& dataset, const IndexOptions& options,
                                    std::map<std::string, fs::path>& files, ClipIndex& index) {
   const auto add = [&files](const FoundClip& clip) {
     return files.emplace(cache_key(clip), clip.path).first->first;
   };
-  std::vector<PairKeys> keys;
+  std::vector<Selected> selected;
   std::set<std::pair<std::string, std::string>> seen;
-  for (const auto& [hq, lq, variant] : dataset.clips) {
-    const FoundClip* partner = lq && options.pairs ? &*lq : nullptr;
+  for (const DatasetClip& clip : dataset.clips) {
+    const FoundClip& hq = clip.hq;
+    const FoundClip* partner = clip.lq && options.pairs ? &*clip.lq : nullptr;
     if (options.each_once && !seen.emplace(fs::absolute(hq.path).lexically_normal(),
                                            partner == nullptr ? "" : partner->path)
                                   .second) {
@@ -198,25 +207,91 @@ std::vector<PairKeys> select_clips(const Dataset& dataset, const IndexOptions& o
     if (hq.kind == FoundClip::Kind::photo && !options.stills && !hq.listed) {
       ++index.skipped_photos;
     } else {
-      keys.emplace_back(add(hq), partner == nullptr ? "" : add(*partner));
+      selected.push_back({&clip, add(hq), partner == nullptr ? "" : add(*partner)});
     }
   }
-  return keys;
+  return selected;
 }
 
-SampleLimits limits_of(std::vector<const Clip*> refused, const IndexOptions& options) {
+/// Reads the matrices that pairs of videos still lack; false if there were none.
+bool add_matrices(const std::vector<Selected>& selected, int threads, Known& known) {
+  std::set<Found*> lacking;
+  for (const auto& [clip, hq_key, lq_key] : selected) {
+    if (lq_key.empty() || !clip->lq || clip->hq.kind != FoundClip::Kind::video ||
+        clip->lq->kind != FoundClip::Kind::video) {
+      continue;
+    }
+    for (Found* found : {&known.at(hq_key), &known.at(lq_key)}) {
+      if (!found->matrix && !found->problem) lacking.insert(found);
+    }
+  }
+  const std::vector<Found*> videos(lacking.begin(), lacking.end());
+  on_threads(threads, videos.size(), [&](std::size_t i, std::size_t) {
+    videos[i]->matrix = read_matrix_tag(videos[i]->clip.path);
+  });
+  return !videos.empty();
+}
+
+/// Reduces a clip to the frames at `places`, unless those are none or all.
+void take_frames(Clip& clip, FrameNumbers places) {
+  std::erase_if(places, [&clip](std::int64_t place) { return place >= clip.frames; });
+  if (places.empty() || std::ssize(places) == clip.frames) return;
+  clip.frames = std::ssize(places);
+  clip.cuts = cuts_among(places, clip.cuts);
+  clip.places = std::move(places);
+}
+
+/// Gives both halves of a pair the frames that they share. Returns a warning if that is not all.
+std::string take_paired_frames(const FoundClip& found_hq, const FoundClip& found_lq, Clip& hq,
+                               Clip& lq) {
+  const PairedFrames paired = pair_frames(found_hq, hq.frames, found_lq, lq.frames);
+  const bool listed = !found_hq.places.empty() || !found_lq.places.empty();
+  const std::int64_t unpaired = hq.frames + lq.frames - 2 * std::ssize(paired.hq);
+  if (paired.hq.empty() || unpaired == 0) return {};
+  take_frames(hq, paired.hq);
+  take_frames(lq, paired.lq);
+  hq.cuts = unite(hq.cuts, cuts_among(paired.lq, {}));
+  if (hq.places.empty()) hq.places = paired.hq;  // so that `cuts` count beside those found later
+  if (listed) return {};
+  return fmt::format("{} and {}: skipped {} that the other has no number for", hq.path.string(),
+                     lq.path.string(), counted(unpaired, "frame"));
+}
+
+/// Completes `clip`, the HQ half, with its partner, or says what is wrong with the pair.
+std::optional<ClipProblem> add_partner(const DatasetClip& pair, const Found& hq, const Found& lq,
+                                       const DatasetOptions& options, Clip& clip,
+                                       std::vector<std::string>& warnings) {
+  if (lq.problem) return lq.problem;
+  Clip partner = lq.clip;
+  if (options.reading == Reading::checked && pair.lq) {
+    std::string warning = take_paired_frames(pair.hq, *pair.lq, clip, partner);
+    if (!warning.empty()) warnings.push_back(std::move(warning));
+    if (hq.matrix && lq.matrix) {
+      clip.untagged_matrix = partner.untagged_matrix = matrix_of_pair(*hq.matrix, *lq.matrix);
+    }
+  }
+  if (auto mismatch = find_mismatch(clip, partner, options.scale)) return mismatch;
+  if (!pair.mismatch.empty()) {
+    return ClipProblem{clip.path, ClipProblem::Kind::mismatched,
+                       fmt::format("{}; {}", pair.mismatch, kContentCheckHint)};
+  }
+  clip.lq = std::make_shared<const Clip>(std::move(partner));
+  return std::nullopt;
+}
+
+SampleLimits limits_of(std::vector<Clip> refused, const IndexOptions& options) {
   if (refused.empty()) return {};
   const auto limit = [&refused](const auto& value, std::int64_t needed) -> std::int64_t {
     const auto middle = refused.begin() + (std::ssize(refused) - 1) / 2;
     std::ranges::nth_element(refused, middle, {}, value);
     return value(*middle) < needed ? value(*middle) : 0;
   };
-  const auto frames = [&](const Clip* clip) {
-    return clip->still ? options.least_frames : clip->frames;
+  const auto frames = [&](const Clip& clip) {
+    return clip.still ? options.least_frames : clip.frames;
   };
   return {limit(frames, options.least_frames),
-          limit([](const Clip* clip) { return clip->width; }, options.least_width),
-          limit([](const Clip* clip) { return clip->height; }, options.least_height)};
+          limit([](const Clip& clip) { return clip.width; }, options.least_width),
+          limit([](const Clip& clip) { return clip.height; }, options.least_height)};
 }
 
 }  // namespace
@@ -230,14 +305,14 @@ std::string to_string(ClipProblem::Kind kind) {
 ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const fs::path& cache) {
   ClipIndex index;
   std::map<std::string, fs::path> unknown;
-  std::vector<PairKeys> keys;
-  {
-    Dataset dataset = find_dataset(source, options.dataset);
-    keys = select_clips(dataset, options, unknown, index);
-    index.problems = std::move(dataset.problems);
-    index.hidden = dataset.hidden;
-    index.summary = dataset.summary;
-  }
+  Dataset dataset = read_checked_dataset(source, options, cache.parent_path());
+  const std::vector<Selected> selected = select_clips(dataset, options, unknown, index);
+  index.problems = std::move(dataset.problems);
+  index.hidden = dataset.hidden;
+  index.summary = dataset.summary;
+  index.warnings = std::move(dataset.warnings);
+  index.held_out = std::move(dataset.held_out);
+  index.sampled = dataset.sampled;
   Json settings = {{"format", 2}, {"pass_hdr", options.pass_hdr}};
   if (options.dataset.layout != Layout::files) settings["deinterlace"] = true;
   Known known = read_cache(cache, settings);
@@ -245,25 +320,27 @@ ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const
   if (!unknown.empty()) {
     look_at_all({unknown.begin(), unknown.end()}, options, cache, settings, known);
   }
+  if (add_matrices(selected, options.threads, known)) write_cache(cache, settings, known);
 
-  std::vector<const Clip*> refused;
-  for (const auto& [hq_key, lq_key] : keys) {
+  std::vector<Clip> refused;
+  for (const auto& [found, hq_key, lq_key] : selected) {
     const Found& hq = known.at(hq_key);
-    const Found* lq = lq_key.empty() ? nullptr : &known.at(lq_key);
+    Clip clip = hq.clip;
     std::optional<ClipProblem> problem = hq.problem;
-    if (!problem && lq != nullptr) {
-      problem = lq->problem ? lq->problem : find_mismatch(hq.clip, lq->clip, options.dataset.scale);
+    if (!problem && lq_key.empty()) {
+      take_frames(clip, found->hq.places);
+    } else if (!problem) {
+      problem = add_partner(*found, hq, known.at(lq_key), options.dataset, clip, index.warnings);
     }
     if (!problem) {
-      problem = refuse(hq.clip, options);
-      if (problem) refused.push_back(&hq.clip);
+      problem = refuse(clip, options);
+      if (problem) refused.push_back(clip);
     }
     if (problem) {
       index.problems.push_back(*problem);
-      continue;
+    } else {
+      index.clips.push_back(std::move(clip));
     }
-    index.clips.push_back(hq.clip);
-    if (lq != nullptr) index.clips.back().lq = std::make_shared<const Clip>(lq->clip);
   }
   index.fitting = limits_of(std::move(refused), options);
   return index;

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <iterator>
 #include <map>
+#include <set>
 #include <system_error>
 #include <utility>
 
@@ -32,6 +33,23 @@ bool is_media_file(const fs::path& path) {
 std::string folder_name(const fs::path& folder) {
   const fs::path plain = fs::absolute(folder).lexically_normal();
   return plain.has_filename() ? plain.filename().string() : plain.parent_path().filename().string();
+}
+
+void note_images(FoundClip& folder, const std::vector<fs::path>& images) {
+  folder.numbers = frame_numbers(images);
+  if (!images.empty()) folder.middle_image = images[images.size() / 2].filename();
+}
+
+/// Empty if all that the line names is there.
+std::string describe_bad_line(const fs::path& list, const ListedClip& entry) {
+  for (const fs::path& path : {entry.path, entry.lq}) {
+    if (std::error_code error; path.empty() || fs::exists(path, error)) continue;
+    return fmt::format(
+        "{}, line {}: {} does not exist; a line names a clip, or HQ and LQ with a "
+        "comma or a tab between them",
+        list.string(), entry.line, path.string());
+  }
+  return {};
 }
 
 class ClipSearch {
@@ -84,7 +102,8 @@ class ClipSearch {
     if (!images.empty()) {
       FoundClip* clip = add(folder, FoundClip::Kind::frames, below);
       clip->images = std::ssize(images);
-      if (!frame_numbers(images).empty()) clip->pattern = media::split_name(images.front()).text;
+      note_images(*clip, images);
+      if (!clip->numbers.empty()) clip->pattern = media::split_name(images.front()).text;
       clip->loose = videos > 0;
     }
     for (const fs::path& file : content.files) {
@@ -129,23 +148,37 @@ std::string FoundClip::stem() const {
 
 FoundClip clip_at(const fs::path& path, const std::string& relative) {
   if (std::error_code error; fs::is_directory(path, error)) {
-    return {path, FoundClip::Kind::frames, relative, folder_name(path)};
+    FoundClip folder{path, FoundClip::Kind::frames, relative, folder_name(path)};
+    note_images(folder, images_of(path));
+    return folder;
   }
   const auto kind = media::is_image_file(path) ? FoundClip::Kind::photo : FoundClip::Kind::video;
   return {path, kind, relative, path.stem()};
 }
 
-FoundClips search_clips(const fs::path& path, const fs::path& list) {
+std::vector<fs::path> images_of(const FoundClip& folder) {
+  if (folder.members.empty()) return images_of(folder.path);
+  std::set<fs::path> images;
+  for (const FoundClip& member : folder.members) images.insert(member.path);
+  return images_among({images.begin(), images.end()});
+}
+
+FoundClips search_clips(const fs::path& path, const fs::path& list, Reading reading) {
   ClipSearch search;
   std::error_code error;
   if (list.empty() && (!is_path_list(path) || fs::is_directory(path, error))) {
     search.add_path(path, "");
     return search.finish();
   }
-  const auto entries = list.empty() ? read_dataset_list(path, {}) : read_dataset_list(list, path);
+  const fs::path& file = list.empty() ? path : list;
+  const auto entries = read_dataset_list(file, list.empty() ? fs::path() : path, reading);
   for (const ListedClip& entry : entries) search.add_path(entry.path, entry.name, entry.lq);
   FoundClips found = search.finish();
   tell_names_apart(found.clips);
+  for (const ListedClip& entry : entries) {
+    std::string warning = describe_bad_line(file, entry);
+    if (!warning.empty()) found.warnings.push_back(std::move(warning));
+  }
   return found;
 }
 

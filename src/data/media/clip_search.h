@@ -23,7 +23,11 @@ struct FoundClip {
   std::string pattern = {};  ///< of their names, "im#.png"; empty if no number counts them
   bool loose = false;        ///< images beside videos, or in the searched folder beside other clips
   bool listed = false;       ///< named itself, not found in a folder
-  std::filesystem::path lq = {};  ///< the partner that a list names
+  std::filesystem::path lq = {};           ///< the partner that a list names
+  std::vector<std::int64_t> numbers = {};  ///< `frame_numbers` of a folder's images
+  std::string middle_image = {};           ///< the name of one of them
+  std::vector<std::int64_t> places = {};   ///< of those that a list names; empty: all
+  std::vector<FoundClip> members = {};     ///< from `join_listed_frames` to `split_photo_folders`
 
   /// `relative` without extension.
   std::string stem() const;
@@ -32,8 +36,9 @@ struct FoundClip {
 struct FoundClips {
   std::vector<FoundClip> clips;  ///< in order of path
   std::vector<std::filesystem::path> unreadable;
-  std::int64_t hidden = 0;       ///< files and folders whose names begin with a dot
-  std::int64_t other_files = 0;  ///< that are neither videos nor images
+  std::int64_t hidden = 0;                 ///< files and folders whose names begin with a dot
+  std::int64_t other_files = 0;            ///< that are neither videos nor images
+  std::vector<std::string> warnings = {};  ///< about the lines of a list
 };
 
 /// The clip at a path, by its kind of file; a folder counts as frames.
@@ -42,12 +47,21 @@ FoundClip clip_at(const std::filesystem::path& path, const std::string& relative
 /// What is in a folder at any depth, in a list (`core/files/path_list.h`), or one file. Every
 /// folder with images counts as frames until `split_photo_folders`. With `list`, only what that
 /// names in the folder `path`, or, if `path` is empty, in the list's own.
-FoundClips search_clips(const std::filesystem::path& path, const std::filesystem::path& list = {});
+FoundClips search_clips(const std::filesystem::path& path, const std::filesystem::path& list = {},
+                        Reading reading = Reading::checked);
+
+/// Makes one clip of the listed images of a folder, if they are numbered and mostly consecutive.
+/// `split_photo_folders` undoes that for photos.
+void join_listed_frames(FoundClips& found);
+
+/// The images of a folder, or those of them that were joined.
+std::vector<std::filesystem::path> images_of(const FoundClip& folder);
 
 /// Replaces each folder of photos by its photos. Folders of one name, marks apart, are decided
 /// together, over all `sides`; the content of the HQ one on the first side decides. A folder with a
 /// single image stays a clip if `single_frames`.
-void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, bool single_frames);
+void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, bool single_frames,
+                         Reading reading = Reading::checked);
 
 /// "1 video", "2 videos".
 std::string counted(std::int64_t count, const std::string& one, const std::string& many = {});

@@ -9,13 +9,16 @@
 #include "data/clip_index.h"
 #include "data/layout.h"
 #include "data/media/clip_search.h"
+#include "data/media/signatures.h"
 
 namespace oasis::data {
 
 struct DatasetClip {
   FoundClip hq;
   std::optional<FoundClip> lq = {};
-  std::string variant = {};  ///< the marks in the name of `lq`: "lq/seed0"
+  std::string variant = {};   ///< the marks in the name of `lq`: "lq/seed0"
+  bool stated = false;        ///< the pair is no guess; see `check_stated_pairs`
+  std::string mismatch = {};  ///< why the content contradicts the pair, if it does
 };
 
 struct Dataset {
@@ -23,11 +26,18 @@ struct Dataset {
   std::vector<ClipProblem> problems;  ///< what is unreadable, or lacks its partner
   std::int64_t hidden = 0;            ///< files and folders whose names begin with a dot
   std::string summary;                ///< "240 pairs among 480 folders of frames"
+  std::vector<std::string> warnings = {};
+  std::vector<HeldOutClip> held_out = {};  ///< see `hold_out`
+  bool sampled = false;                    ///< a content check has read only some of the clips
 };
 
-/// The clips of a folder, a list or a file, paired by their names (docs/datasets.md). Decodes a few
-/// images to tell frames from photos, and no video. Throws `oasis::Error` (usage) if a path does
-/// not exist, or if pairs were asked for and there is none.
+/// The clips of a folder, a list or a file, and their pairs (docs/datasets.md). Decodes a few
+/// frames, to tell frames from photos and to confirm guessed pairs. Throws `oasis::Error` (usage)
+/// if a path does not exist, or if pairs were asked for and there is none.
+Dataset find_dataset(const std::filesystem::path& path, const DatasetOptions& options,
+                     Signatures& signatures);
+
+/// The same without a cache of signatures.
 Dataset find_dataset(const std::filesystem::path& path, const DatasetOptions& options = {});
 
 /// How today's detection would read a dataset, where that differs from `Layout::files`; otherwise

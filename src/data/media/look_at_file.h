@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "data/clip_index.h"
+#include "data/media/pair_matrix.h"
 
 namespace oasis::data {
 
@@ -18,6 +19,7 @@ constexpr std::int64_t kFilmFrames = 1000;
 struct Found {
   Clip clip;
   std::optional<ClipProblem> problem;
+  std::optional<MatrixTag> matrix = {};  ///< read only for pairs of videos
 };
 
 /// Decodes a video, folder of frames or photo once; one that cannot be read is a problem, no error.

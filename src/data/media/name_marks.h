@@ -4,6 +4,9 @@
 #include <map>
 #include <set>
 #include <string>
+#include <vector>
+
+#include "data/layout.h"
 
 /// What the names of folders and files say about a clip: "LR_bicubic/X4/0801x4", "baby_HR".
 namespace oasis::data {
@@ -16,13 +19,25 @@ struct MarkedName {
   Role role = Role::none;
   /// Whether a folder states the role in a word that has no other meaning: "lq", but not "blur".
   bool plain_role = false;
-  std::string home;         ///< the key of the folder that states the role, or holds the file
-  std::int64_t scale = 0;   ///< 4 for "X4"; 0: not stated
-  bool video_copy = false;  ///< in a folder such as DOVE's "GT-Video"
+  std::string home;             ///< the key of the folder that states the role, or holds the file
+  std::int64_t scale = 0;       ///< 4 for "X4"; 0: not stated
+  std::string role_folder;      ///< the name of the folder that states the role, if one does
+  bool other_format = false;    ///< in a folder such as "GT-Video" or "GT_YCbCr"
+  bool format_of_role = false;  ///< that folder states the role too
 };
 
 /// `name` is a relative path without extension.
-MarkedName read_marks(const std::string& name, bool is_folder);
+MarkedName read_marks(const std::string& name, bool is_folder, Reading reading = Reading::checked);
+
+struct ClipName {
+  std::string name;  ///< as for `read_marks`
+  bool is_folder = false;
+  Role role = Role::none;  ///< if it is known without the name
+};
+
+/// The marks of all clips of a dataset. What an HQ and an LQ name have in common is no mark:
+/// GT/box1 and LQ/box1 are the clip box1, not bo at scale 1.
+std::vector<MarkedName> read_all_marks(const std::vector<ClipName>& names, Reading reading);
 
 /// The partner of each of `ours` among `theirs`. That is the same name; else one that differs by an
 /// appendix (clip1_x4 and clip1); else one that differs by marks (a_LR and a_HR). The last two

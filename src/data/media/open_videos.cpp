@@ -44,8 +44,9 @@ OpenVideos::Reader OpenVideos::take_nearest(const Clip& clip, std::int64_t first
 OpenVideos::Reader OpenVideos::open_at(const Clip& clip, std::int64_t first) {
   Reader reader = take_nearest(clip, first);
   if (reader == nullptr) {
-    reader = std::make_unique<media::RandomAccessReader>(
-        clip.path, clip_reading(/*allow_hdr=*/true, clip.deinterlace), clip.key_frames);
+    media::ReaderOptions reading = clip_reading(/*allow_hdr=*/true, clip.deinterlace);
+    reading.untagged_matrix = clip.untagged_matrix;
+    reader = std::make_unique<media::RandomAccessReader>(clip.path, reading, clip.key_frames);
   }
   reader->go_to(first);
   return reader;

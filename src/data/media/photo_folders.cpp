@@ -23,11 +23,11 @@ struct FolderVersions {
 
   bool any_differs_in_size() const {
     return std::ranges::any_of(
-        folders, [](const FoundClip* folder) { return differ_in_size(images_of(folder->path)); });
+        folders, [](const FoundClip* folder) { return differ_in_size(images_of(*folder)); });
   }
   bool look_like_photos() const {
     throw_if_interrupted();
-    return any_differs_in_size() || differ_in_content(images_of(folders.front()->path));
+    return any_differs_in_size() || differ_in_content(images_of(*folders.front()));
   }
 };
 
@@ -85,6 +85,10 @@ void judge_all(std::map<std::string, FolderVersions>& all, Layout layout, bool s
 }
 
 void add_photos(const FoundClip& folder, const std::string& prefix, std::vector<FoundClip>& clips) {
+  if (!folder.members.empty()) {
+    clips.insert(clips.end(), folder.members.begin(), folder.members.end());
+    return;
+  }
   for (const std::filesystem::path& image : images_of(folder.path)) {
     FoundClip photo{image, FoundClip::Kind::photo, folder.relative / image.filename(),
                     prefix + image.stem().string()};
@@ -95,12 +99,13 @@ void add_photos(const FoundClip& folder, const std::string& prefix, std::vector<
 
 }  // namespace
 
-void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, bool single_frames) {
+void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, bool single_frames,
+                         Reading reading) {
   const bool one_each =
       std::ranges::all_of(sides, [](const FoundClips* side) { return side->clips.size() <= 1; });
-  const auto key_of = [one_each](const FoundClip& clip) -> std::string {
+  const auto key_of = [one_each, reading](const FoundClip& clip) -> std::string {
     if (one_each || clip.relative.empty()) return ".";
-    return read_marks(clip.stem(), clip.kind == FoundClip::Kind::frames).key;
+    return read_marks(clip.stem(), clip.kind == FoundClip::Kind::frames, reading).key;
   };
   std::map<std::string, FolderVersions> all;
   for (const FoundClips* side : sides) {
@@ -111,7 +116,8 @@ void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, b
         versions.has_video = true;
         continue;
       }
-      const bool decides = side == sides.front() && read_marks(clip.stem(), true).role != Role::lq;
+      const bool decides =
+          side == sides.front() && read_marks(clip.stem(), true, reading).role != Role::lq;
       versions.folders.insert(decides ? versions.folders.begin() : versions.folders.end(), &clip);
     }
   }
@@ -122,6 +128,7 @@ void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, b
       if (clip.images > 0 && all.at(key_of(clip)).photos) {
         add_photos(clip, one_each || clip.relative.empty() ? "" : clip.name + "/", clips);
       } else {
+        clip.members = std::vector<FoundClip>();
         clips.push_back(std::move(clip));
       }
     }

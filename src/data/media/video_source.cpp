@@ -10,6 +10,7 @@
 #include <opencv2/imgproc.hpp>
 
 #include "data/media/clip_frames.h"
+#include "data/media/frame_pairing.h"
 #include "data/media/look_at_file.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -74,7 +75,10 @@ std::pair<std::int64_t, std::int64_t> draw_stretch(const Clip& clip, std::int64_
                                                    std::int64_t least, const RandomSource& random) {
   // Scenes long enough for all; else those that hold the sample itself; else the longest.
   Clip whole{{}, 0, 0, clip.frames, false, clip.cuts};
-  if (!clip.cuts_known && wanted > 1) whole.cuts = find_cuts(clip);
+  if (!clip.cuts_known && wanted > 1) {
+    const FrameNumbers cuts = find_cuts(clip);
+    whole.cuts = clip.places.empty() ? cuts : unite(clip.cuts, cuts_among(clip.places, cuts));
+  }
   const auto scenes = scenes_of(whole);
   for (const std::int64_t need : {wanted, least}) {
     std::int64_t starts = 0;
@@ -123,7 +127,9 @@ std::pair<degrade::DegradedClip, std::string> degrade_block(const degrade::Pipel
 }
 
 ClipIndex index_for_crop(const std::filesystem::path& videos, const std::filesystem::path& cache,
-                         const CropOptions& crop, std::int64_t scale) {
+                         const VideoSource::Options& asked) {
+  const CropOptions& crop = asked.crop;
+  const std::int64_t scale = asked.scale;
   if (crop.frames < 1 || crop.extra_frames < 0 || scale < 1 || crop.width < scale ||
       crop.height < scale || crop.width % scale != 0 || crop.height % scale != 0) {
     throw Error(ExitCode::usage,
@@ -136,7 +142,9 @@ ClipIndex index_for_crop(const std::filesystem::path& videos, const std::filesys
   options.least_height = static_cast<int>(crop.height);
   options.least_frames = std::max(options.least_frames, crop.frames);
   options.dataset.scale = scale;
+  if (!asked.check_content) options.dataset.check = ContentCheck::off;
   ClipIndex index = index_clips(videos, options, cache);
+  for (const std::string& warning : index.warnings) log::warn("{}", warning);
   for (const ClipProblem& problem : index.problems) {
     log::warn("skipped: {}: {} ({})", problem.path.string(), to_string(problem.kind),
               problem.detail);
@@ -149,7 +157,7 @@ ClipIndex index_for_crop(const std::filesystem::path& videos, const std::filesys
 VideoSource::VideoSource(const std::filesystem::path& videos,
                          const std::filesystem::path& index_cache, const Options& options,
                          std::shared_ptr<const degrade::Pipeline> pipeline)
-    : VideoSource(index_for_crop(videos, index_cache, options.crop, options.scale), options,
+    : VideoSource(index_for_crop(videos, index_cache, options), options,
                   std::move(pipeline)) {}
 
 VideoSource::VideoSource(ClipIndex index, const Options& options,

@@ -40,7 +40,7 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
                 "--published applies to a single --dataset; with several, the folder names select "
                 "the published rows");
   }
-  const std::vector<TestSet> sets = find_test_sets(job.datasets);
+  const std::vector<TestSet> sets = find_test_sets(job.datasets, job.check_content);
   std::vector<std::vector<PublishedRow>> published;
   published.reserve(sets.size());
   for (const TestSet& set : sets) published.push_back(rows_to_show(job, set));

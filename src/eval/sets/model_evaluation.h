@@ -16,8 +16,9 @@ struct ModelEvaluation {
   ModelSettings model;
   std::vector<std::filesystem::path> datasets;  ///< see `find_test_sets`
   std::filesystem::path output;
-  std::string published;  ///< the published rows to show; empty: those of each set's name
-  bool resume = true;     ///< keep the outputs and scores of an earlier run
+  std::string published;      ///< the published rows to show; empty: those of each set's name
+  bool resume = true;         ///< keep the outputs and scores of an earlier run
+  bool check_content = true;  ///< that LQ and GT show the same
 };
 
 /// Gets each set when it has been scored, and whether a metric's weight file was invalid.

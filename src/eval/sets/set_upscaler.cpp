@@ -157,9 +157,12 @@ ClipSizes SetUpscaler::sizes_of(const ClipPair& clip) const {
 }
 
 std::string SetUpscaler::mark_of(const ClipPair& clip, const ClipSizes& sizes) const {
-  const std::string facts = fmt::format(
+  std::string facts = fmt::format(
       "{}\n{}\n{}\n{}x{} {} {}", version(), identity_, file_state(clip.input), sizes.output.width,
       sizes.output.height, stream_options(evaluation_).take_bt601, evaluation_.frames.end_frame);
+  if (const int matrix = shared_matrix(clip, stream_options(evaluation_)); matrix != 0) {
+    facts += fmt::format(" matrix {}", matrix);
+  }
   return fmt::format("{:016x}", hash_text(facts));
 }
 
@@ -167,6 +170,7 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,
                              const std::string& mark) const {
   StreamOptions reading = stream_options(evaluation_);
   reading.frames.first_frame = 0;  // frames keep their numbers
+  reading.pair_matrix = shared_matrix(clip, reading);
   FrameStream lq(clip.input, reading);
   media::WriterOptions writing;
   writing.codec = "ffv1";

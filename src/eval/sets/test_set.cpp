@@ -11,6 +11,8 @@
 
 #include "core/files/folder_search.h"
 #include "data/media/dataset.h"
+#include "data/media/pairing.h"
+#include "data/media/same_content.h"
 #include "media/image/photo_folder.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -40,7 +42,33 @@ std::vector<fs::path> lq_variants(const fs::path& lq) {
   return variants.empty() ? std::vector{lq} : variants;
 }
 
-std::vector<ClipPair> pair_inputs(const fs::path& lq, const fs::path& gt) {
+std::string mismatch_problem(const fs::path& gt, const std::string& mismatch) {
+  if (mismatch.empty()) return {};
+  return fmt::format("{}: {}. Correct the set, or pass --no-check-content to score it anyway",
+                     gt.string(), mismatch);
+}
+
+void mark_mismatches(std::vector<ClipPair>& clips, data::ContentCheck check) {
+  std::vector<std::pair<data::FoundClip, data::FoundClip>> found;
+  std::vector<data::ClipRefs> pairs;
+  found.reserve(clips.size());
+  pairs.reserve(clips.size());
+  for (const ClipPair& clip : clips) {
+    const auto& [gt, lq] =
+        found.emplace_back(data::clip_at(clip.reference, {}), data::clip_at(clip.input, {}));
+    pairs.emplace_back(&gt, &lq);
+  }
+  data::Signatures signatures;
+  const auto verdicts = data::judge_pairs(pairs, check, signatures);
+  for (std::size_t i = 0; i < clips.size(); ++i) {
+    if (!clips[i].problem.empty()) continue;
+    clips[i].problem =
+        mismatch_problem(clips[i].reference, data::describe_mismatch(verdicts[i], found[i].second));
+  }
+}
+
+std::vector<ClipPair> pair_inputs(const fs::path& lq, const fs::path& gt,
+                                  data::ContentCheck check) {
   std::vector<ClipPair> clips = pair_clips(lq, gt);
   for (ClipPair& clip : clips) {
     clip.input = std::exchange(clip.output, {});
@@ -48,18 +76,26 @@ std::vector<ClipPair> pair_inputs(const fs::path& lq, const fs::path& gt) {
     clip.problem = fmt::format("{} has no LQ clip named {} in {}", clip.reference.string(),
                                clip.name, lq.string());
   }
+  if (!gt.empty()) mark_mismatches(clips, check);
   return clips;
 }
 
 /// One set for each version of the LQ clips, in any paired layout of docs/datasets.md.
-std::vector<TestSet> sets_of_pairs(const fs::path& folder, const std::string& name) {
-  const data::Dataset dataset = data::find_dataset(folder, {.scale = 0});
+std::vector<TestSet> sets_of_pairs(const fs::path& folder, const std::string& name,
+                                   data::ContentCheck check) {
+  data::Signatures signatures;
+  data::Dataset dataset = data::find_dataset(folder, {.scale = 0, .check = check}, signatures);
+  data::check_stated_pairs(dataset, check, signatures);
+  for (const std::string& warning : dataset.warnings) {
+    log::warn("{}; --no-check-content pairs them anyway", warning);
+  }
   std::map<std::string, std::vector<ClipPair>> variants;
-  for (const auto& [hq, lq, variant] : dataset.clips) {
+  for (const auto& [hq, lq, variant, stated, mismatch] : dataset.clips) {
     if (!lq) continue;
     std::string label = variant;
     std::ranges::replace(label, '/', '-');
-    variants[label].push_back({hq.name, {}, hq.path, lq->path, ""});
+    variants[label].push_back(
+        {hq.name, {}, hq.path, lq->path, mismatch_problem(hq.path, mismatch)});
   }
   if (variants.empty()) return {};
   log::info("found {} in {}", dataset.summary, folder.string());
@@ -78,7 +114,7 @@ std::vector<TestSet> sets_of_pairs(const fs::path& folder, const std::string& na
   return sets;
 }
 
-std::vector<TestSet> sets_in_folder(const fs::path& folder) {
+std::vector<TestSet> sets_in_folder(const fs::path& folder, data::ContentCheck check) {
   std::error_code error;
   if (!fs::exists(folder, error)) {
     throw Error(ExitCode::unreadable_input,
@@ -90,7 +126,7 @@ std::vector<TestSet> sets_in_folder(const fs::path& folder) {
   const std::string name =
       (fs::absolute(folder) / "").lexically_normal().parent_path().filename().string();
   if (lq.empty() || gt.empty()) {
-    if (auto sets = sets_of_pairs(folder, name); !sets.empty()) return sets;
+    if (auto sets = sets_of_pairs(folder, name, check); !sets.empty()) return sets;
   }
   if (lq.empty()) {
     throw Error(
@@ -110,18 +146,19 @@ std::vector<TestSet> sets_in_folder(const fs::path& folder) {
   for (const fs::path& variant : variants) {
     sets.push_back(
         {variants.size() == 1 ? name : fmt::format("{}-{}", name, variant.filename().string()),
-         variant, gt, pair_inputs(variant, gt)});
+         variant, gt, pair_inputs(variant, gt, check)});
   }
   return sets;
 }
 
 }  // namespace
 
-std::vector<TestSet> find_test_sets(const std::vector<fs::path>& folders) {
+std::vector<TestSet> find_test_sets(const std::vector<fs::path>& folders, bool check_content) {
+  const auto check = check_content ? data::ContentCheck::all : data::ContentCheck::off;
   std::vector<TestSet> sets;
   std::map<std::string, fs::path> named;
   for (const fs::path& folder : folders) {
-    for (TestSet& set : sets_in_folder(folder)) {
+    for (TestSet& set : sets_in_folder(folder, check)) {
       const auto [earlier, is_new] = named.emplace(set.name, folder);
       if (!is_new) {
         throw Error(ExitCode::usage,

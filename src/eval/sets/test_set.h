@@ -22,8 +22,11 @@ struct TestSet {
 /// - that of `oasis-data pack --whole`: `hq`, and `lq/seedN`, each of which is a set;
 /// - `hq` and `lq`, or any other layout of pairs that `data::find_dataset` reads.
 ///
+/// With `check_content`, a clip whose LQ and GT show different things has a `problem`.
+///
 /// Throws `oasis::Error`: `unreadable_input` for any other folder, `usage` if two sets have the
 /// same name.
-std::vector<TestSet> find_test_sets(const std::vector<std::filesystem::path>& folders);
+std::vector<TestSet> find_test_sets(const std::vector<std::filesystem::path>& folders,
+                                    bool check_content);
 
 }  // namespace oasis::eval

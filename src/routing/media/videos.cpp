@@ -129,8 +129,9 @@ std::vector<RouteVideo> list_videos(const fs::path& path, data::DatasetOptions o
   const data::Dataset dataset = data::find_dataset(options.list == path ? "" : path, options);
   std::vector<RouteVideo> videos;
   std::set<fs::path> seen;
-  for (const auto& [hq, lq, variant] : dataset.clips) {
-    const data::FoundClip& clip = settings.lq && lq ? *lq : hq;
+  for (const std::string& warning : dataset.warnings) log::warn("{}", warning);
+  for (const data::DatasetClip& each : dataset.clips) {
+    const data::FoundClip& clip = settings.lq && each.lq ? *each.lq : each.hq;
     if (clip.kind == data::FoundClip::Kind::photo && !clip.listed) continue;
     if (seen.insert(clip.path.lexically_normal()).second) videos.push_back(route_video(clip));
   }

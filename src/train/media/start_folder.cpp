@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "checkpoint/safetensors.h"
 #include "core/files/file_hash.h"
@@ -78,16 +79,22 @@ void prepare_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
 }
 
 /// Photos and packed samples are no videos, and pairs are routed on their own LQ.
-bool has_videos(const TrainConfig& config) {
-  if (config.supplied.samples || !data::packed_shards(config.data.train).empty()) return false;
-  return std::ranges::any_of(index_training_set(config).clips,
-                             [](const data::Clip& clip) { return !clip.still && !clip.lq; });
+std::optional<data::ClipIndex> index_with_videos(const TrainConfig& config) {
+  if (config.supplied.samples || !data::packed_shards(config.data.train).empty()) return {};
+  data::ClipIndex index = index_training_set(config);
+  const auto is_video = [](const data::Clip& clip) { return !clip.still && !clip.lq; };
+  if (std::ranges::none_of(index.clips, is_video)) return {};
+  return index;
 }
 
 /// What `oasis-route` does with the videos that are trained on, and its files in `options.out`.
-nn::HeadMap route_training_videos(const TrainConfig& config, routing::RouteOptions options) {
+nn::HeadMap route_training_videos(const TrainConfig& config, const data::ClipIndex& index,
+                                  routing::RouteOptions options) {
   options.videos = config.data.train;
   options.dataset = config.dataset(config.data.train_options);
+  for (const data::HeldOutClip& clip : index.held_out) {
+    options.dataset.exclude.push_back(std::filesystem::absolute(clip.path));
+  }
   options.clip.deinterlace = options.dataset.layout != data::Layout::files;
   options.clip.frames = config.data.frames;
   options.clip.crop_width = config.data.width;
@@ -154,9 +161,9 @@ std::string prepare_head_map(const TrainConfig& config,
   options.on_base = !about.trained;
   options.device = device.str();
   options.precision = config.precision;
-  const nn::HeadMap map = has_videos(config)
-                              ? route_training_videos(config, options)
-                              : route_samples(config, options, std::move(source), device);
+  const auto videos = index_with_videos(config);
+  const nn::HeadMap map = videos ? route_training_videos(config, *videos, options)
+                                 : route_samples(config, options, std::move(source), device);
   for (const char* name : {"head_map.png", "head_map.yaml"}) {
     std::filesystem::copy_file(options.out / name, config.output / name,
                                std::filesystem::copy_options::overwrite_existing);
@@ -168,9 +175,14 @@ std::string prepare_head_map(const TrainConfig& config,
 
 /// A run that read its data as earlier releases did keeps doing so.
 void resume_layout(TrainConfig& config) {
-  const auto layout = CheckpointFolder(config.output).newest_layout();
-  if (layout && (layout->empty() || *layout == to_string(data::Layout::files))) {
+  const auto newest = CheckpointFolder(config.output).newest_layout();
+  if (!newest) return;
+  const auto& [layout, reading] = *newest;
+  if (layout.empty() || layout == to_string(data::Layout::files)) {
     keep_released_layout(config, config.output);
+  }
+  if (reading < static_cast<int>(data::Reading::checked)) {
+    keep_released_reading(config, config.output, /*whole_clips=*/false);
   }
 }
 

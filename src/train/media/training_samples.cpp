@@ -14,6 +14,7 @@
 #include "core/interrupt.h"
 #include "core/files/output_claim.h"
 #include "core/progress.h"
+#include "data/media/checked_dataset.h"
 #include "data/media/dataset.h"
 #include "data/pack_record.h"
 #include "data/packed_samples.h"
@@ -41,7 +42,43 @@ cv::Mat text_panel(const data::TrainingSample& sample, int height) {
   return panel;
 }
 
+data::IndexOptions training_indexing(const TrainConfig& config) {
+  data::IndexOptions options;
+  options.least_width = static_cast<int>(config.data.width);
+  options.least_height = static_cast<int>(config.data.height);
+  options.least_frames = std::max<std::int64_t>(options.least_frames, config.data.frames);
+  options.stills = config.data.stills != StillUse::skip;
+  options.pass_hdr = config.data.pass_hdr;
+  options.threads = static_cast<int>(config.data.threads);
+  options.dataset = config.dataset(config.data.train_options);
+  options.validation = config.data.validation;
+  options.validation_options = config.dataset(config.data.validation_options);
+  return options;
+}
+
+void log_held_out(const TrainConfig& config, const data::ClipIndex& index) {
+  if (index.held_out.empty()) return;
+  constexpr std::size_t shown = 10;
+  std::string names;
+  for (std::size_t i = 0; i < std::min(shown, index.held_out.size()); ++i) {
+    const auto& [path, twin] = index.held_out[i];
+    names += (i == 0 ? "" : ", ") + path.string();
+    if (twin != path) names += fmt::format(" (as {})", twin.string());
+  }
+  if (index.held_out.size() > shown) names += ", ...";
+  const std::string text = fmt::format("left out of training, since data.validation has them: {}",
+                                       names);
+  if (index.clips.empty() && index.problems.empty()) {
+    throw Error(ExitCode::usage,
+                fmt::format("{}: all clips are {}. Validate on other footage; {}",
+                            config.data.train.string(), text, data::kContentCheckHint));
+  }
+  log::warn("{} {}", data::counted(std::ssize(index.held_out), "clip"), text);
+}
+
 void log_index(const TrainConfig& config, const data::ClipIndex& index) {
+  log_warnings(index);
+  log_held_out(config, index);
   constexpr std::size_t shown = 10;
   for (std::size_t i = 0; i < std::min(shown, index.problems.size()); ++i) {
     const auto& problem = index.problems[i];
@@ -56,6 +93,7 @@ void log_index(const TrainConfig& config, const data::ClipIndex& index) {
     rest += "; pairs are not degraded";
   }
   if (index.problems.size() > shown) rest += "; oasis-data check lists them all";
+  if (index.sampled) rest += "; a sample was checked by content, and oasis-data check reads all";
   log::info("found {} in {}: {} clips to train on, {} skipped{}", index.summary,
             config.data.train.string(), index.clips.size(), index.problems.size(), rest);
   data::require_matching_pairs(index);
@@ -108,6 +146,9 @@ data::PackSettings sample_settings(const TrainConfig& config, const data::Sample
   // Absent from the records of earlier releases, which had only these values.
   const data::Layout layout = config.dataset({}).layout;
   if (layout != data::Layout::files) settings[data::kLayoutSetting] = to_string(layout);
+  if (data.reading != data::Reading::by_names) {
+    settings[data::kReadingSetting] = fmt::format("{}", static_cast<int>(data.reading));
+  }
   if (config.scale != 4) settings["scale"] = fmt::format("{}", config.scale);
   return settings;
 }
@@ -121,16 +162,9 @@ std::shared_ptr<const data::SampleSource> as_learnt(
 }  // namespace
 
 data::ClipIndex index_training_set(const TrainConfig& config) {
-  data::IndexOptions options;
-  options.least_width = static_cast<int>(config.data.width);
-  options.least_height = static_cast<int>(config.data.height);
-  options.least_frames = std::max<std::int64_t>(options.least_frames, config.data.frames);
-  options.stills = config.data.stills != StillUse::skip;
-  options.pass_hdr = config.data.pass_hdr;
-  options.threads = static_cast<int>(config.data.threads);
-  options.dataset = config.dataset(config.data.train_options);
   std::filesystem::create_directories(config.output);
-  return data::index_clips(config.data.train, options, config.output / "index.json");
+  return data::index_clips(config.data.train, training_indexing(config),
+                           config.output / "index.json");
 }
 
 std::string fitting_settings(const data::ClipIndex& index) {
@@ -162,6 +196,38 @@ void keep_released_layout(TrainConfig& config, const std::filesystem::path& what
         "reading (data.layout: files)",
         path.string(), reading, what.string());
   }
+}
+
+void keep_released_reading(TrainConfig& config, const std::filesystem::path& what,
+                           bool whole_clips) {
+  if (config.data.check_content == true) return;
+  config.data.reading = data::Reading::by_names;
+  data::IndexOptions training = training_indexing(config), validation;
+  validation.dataset = training.validation_options;
+  validation.key = "data.validation";
+  if (whole_clips) {
+    training.validation.clear();
+    training.pairs = false;
+  }
+  const std::filesystem::path& cache = whole_clips ? what : config.output;
+  std::filesystem::create_directories(cache);
+  for (const auto& [path, options] :
+       {std::pair(config.data.train, training), std::pair(training.validation, validation)}) {
+    if (path.empty() || !data::packed_shards(path).empty()) continue;
+    const std::string reading = data::describe_checked_reading(path, options, cache);
+    if (reading.empty()) continue;
+    log::warn(
+        "{} is now read differently: {}. {} was begun by an earlier release and keeps the old "
+        "reading, unless you set data.check_content=true",
+        path.string(), reading, what.string());
+  }
+}
+
+void log_warnings(const data::ClipIndex& index) {
+  constexpr std::size_t shown = 10;
+  const std::size_t count = index.warnings.size();
+  for (std::size_t i = 0; i < std::min(shown, count); ++i) log::warn("{}", index.warnings[i]);
+  if (count > shown) log::warn("{} more warnings, which oasis-data check lists", count - shown);
 }
 
 std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config) {
@@ -255,10 +321,15 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
               folder.string(), count);
     return;
   }
-  if (data::predates_layouts(folder)) keep_released_layout(config, folder);
+  if (data::predates_setting(folder, data::kLayoutSetting)) keep_released_layout(config, folder);
+  if (data::predates_setting(folder, data::kReadingSetting)) {
+    keep_released_reading(config, folder, /*whole_clips=*/false);
+  }
   const auto source = make_source(config);
   data::PackSettings settings = sample_settings(config, *source);
   if (taught) settings["teacher"] = teacher.identity;
+  // Whether the new reading continues an old folder is decided by its clips alone.
+  if (data::predates_setting(folder, data::kReadingSetting)) settings.erase(data::kReadingSetting);
   data::require_same_settings(folder, settings);
   for_each_sample(source, std::min(first, count), count, config.data.threads, "packing",
                   [&](data::TrainingSample sample) {

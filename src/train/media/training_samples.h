@@ -23,7 +23,7 @@ struct Teacher {
   std::function<at::Tensor(const at::Tensor& lq)> enlarge;
 };
 
-/// The index of `data.train`, kept in `<output>/index.json`.
+/// The index of `data.train` without the validation clips, kept in `<output>/index.json`.
 data::ClipIndex index_training_set(const TrainConfig& config);
 
 /// Which settings would fit the clips that are too short or too small; empty if there are none.
@@ -33,6 +33,14 @@ std::string fitting_settings(const data::ClipIndex& index);
 /// samples stay the same. Warns where today's detection would read the data differently. `what`:
 /// the run or folder, for that warning.
 void keep_released_layout(TrainConfig& config, const std::filesystem::path& what);
+
+/// Likewise it keeps `Reading::by_names`, unless `data.check_content` is set to true.
+/// `whole_clips`: only the HQ clips of `data.train` are used.
+void keep_released_reading(TrainConfig& config, const std::filesystem::path& what,
+                           bool whole_clips);
+
+/// Logs the first ten of `ClipIndex::warnings`, and counts the rest.
+void log_warnings(const data::ClipIndex& index);
 
 /// The pipeline of `TrainConfig::degradation`; nothing for "bicubic".
 std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config);

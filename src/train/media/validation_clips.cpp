@@ -79,6 +79,7 @@ data::ClipIndex index_validation_set(const TrainConfig& config) {
   indexing.each_once = true;
   indexing.threads = static_cast<int>(config.data.threads);
   indexing.dataset = config.dataset(config.data.validation_options);
+  indexing.key = "data.validation";
   const auto indexed = [&] {
     return data::index_clips(config.data.validation, indexing, config.output / "validation.json");
   };
@@ -87,6 +88,7 @@ data::ClipIndex index_validation_set(const TrainConfig& config) {
     indexing.stills = true;
     index = indexed();
   }
+  log_warnings(index);
   data::require_matching_pairs(index);
   constexpr std::size_t shown = 10;
   std::string problems;

@@ -145,6 +145,7 @@ class EvaluationSet {
     for (const auto& [name, entry] : listed_) clips.push_back(entry);
     const Json json = {{"program", version()},   {"seed", config_.seed},
                        {"stage", config_.stage}, {"layout", to_string(config_.dataset({}).layout)},
+                       {"reading", static_cast<int>(config_.data.reading)},
                        {"config", config_.text}, {"clips", clips}};
     write_file(folder_ / "set.json", json.dump(1) + "\n");
   }
@@ -168,8 +169,11 @@ class EvaluationSet {
     degrade::Frames pictures;
     std::vector<media::Frame> times;
     media::Frame frame;
+    std::int64_t place = 0;  // of the reader's next frame
     for (std::int64_t t = 0; t < count_of(clip); ++t) {
       throw_if_interrupted();
+      const auto wanted = clip.places.empty() ? t : clip.places[static_cast<std::size_t>(t)];
+      while (place++ < wanted) reader->skip(frame);
       if (!reader->next(frame) || frame.width != clip.width || frame.height != clip.height) {
         throw Error(
             ExitCode::unreadable_input,
@@ -292,6 +296,14 @@ bool predates_layouts(const fs::path& folder) {
   return layout == "files";
 }
 
+bool predates_content_checks(const fs::path& folder) {
+  if (!fs::exists(folder / "set.json")) return fs::exists(folder / "lq");
+  constexpr int by_names = static_cast<int>(data::Reading::by_names);
+  int reading = 0;
+  failure_of([&] { reading = read_json<Json>(folder / "set.json").value("reading", by_names); });
+  return reading == by_names;
+}
+
 data::ClipIndex index_whole_clips(const fs::path& folder, const TrainConfig& training) {
   const DataConfig& config = training.data;
   data::IndexOptions indexing;
@@ -306,6 +318,7 @@ data::ClipIndex index_whole_clips(const fs::path& folder, const TrainConfig& tra
   indexing.each_once = true;
   fs::create_directories(folder);
   data::ClipIndex index = data::index_clips(config.train, indexing, folder / "index.json");
+  log_warnings(index);
   for (const auto& problem : index.problems) {
     log::warn("skipped: {}: {} ({})", problem.path.string(), data::to_string(problem.kind),
               problem.detail);
@@ -325,6 +338,7 @@ int write_whole_clips(const fs::path& folder, const TrainConfig& requested,
                       const WholeClipOptions& options) {
   TrainConfig config = requested;
   if (predates_layouts(folder)) keep_released_layout(config, folder);
+  if (predates_content_checks(folder)) keep_released_reading(config, folder, /*whole_clips=*/true);
   if (config.degradation == "bicubic" && options.seeds > 1) {
     throw Error(ExitCode::usage,
                 "--seeds must be 1 with degradation: bicubic, which is deterministic");

@@ -121,6 +121,7 @@ void CheckpointFolder::begin(const TrainingState& state, int world, const fs::pa
                      {"shards", world},
                      {"precision", state.precision},
                      {"layout", state.layout},
+                     {"reading", state.reading},
                      {"best_metric", state.best_metric},
                      {"config", state.config}};
   write_file(part / "state.json", json.dump(1) + "\n");
@@ -144,12 +145,13 @@ std::optional<std::string> CheckpointFolder::newest_precision() const {
   return std::nullopt;  // `load_newest` reports the damaged ones
 }
 
-std::optional<std::string> CheckpointFolder::newest_layout() const {
+std::optional<std::pair<std::string, int>> CheckpointFolder::newest_layout() const {
   const std::vector<std::int64_t> all = steps();
   for (auto step = all.rbegin(); step != all.rend(); ++step) {
-    std::string layout;
+    std::pair<std::string, int> layout;
     const auto read = [&] {
-      layout = read_json<Json>(path_of(*step) / "state.json").value("layout", "");
+      const Json json = read_json<Json>(path_of(*step) / "state.json");
+      layout = {json.value("layout", ""), json.value("reading", 1)};
     };
     if (failure_of(read).empty()) return layout;
   }

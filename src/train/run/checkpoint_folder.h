@@ -5,6 +5,7 @@
 #include <limits>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "checkpoint/state_dict.h"
@@ -23,6 +24,7 @@ struct TrainingState {
   std::vector<checkpoint::StateDict> shards;  ///< of the optimizer, by rank of the run that saved
   std::string precision = "bf16";             ///< in which the run computes
   std::string layout = "auto";                ///< by which it reads its data
+  int reading = 1;                            ///< a `data::Reading`
   std::string best_metric = "psnr";           ///< of `best_score`
 };
 
@@ -61,8 +63,8 @@ class CheckpointFolder {
   /// The precision of the newest checkpoint that can be read; nothing without one.
   std::optional<std::string> newest_precision() const;
 
-  /// Its layout; empty if a release that had none wrote it.
-  std::optional<std::string> newest_layout() const;
+  /// Its layout and reading; empty and 1 if a release that had none wrote it.
+  std::optional<std::pair<std::string, int>> newest_layout() const;
 
   /// The checkpoint of a step. `oasis::Error` if it is not there, cannot be read, has other values
   /// than were written, or weights that are not finite.

@@ -1,0 +1,220 @@
+#include "data/media/held_out.h"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "core/files/file_hash.h"
+#include "core/interrupt.h"
+#include "data/media/frame_pairing.h"
+#include "data/media/same_content.h"
+
+namespace oasis::data {
+namespace {
+
+namespace fs = std::filesystem;
+using HqClips = std::vector<const FoundClip*>;
+
+/// Device and inode, which see through links.
+std::optional<std::pair<dev_t, ino_t>> identity_of(const FoundClip& clip) {
+  struct stat status = {};
+  if (stat(clip.path.c_str(), &status) != 0) return std::nullopt;
+  return {{status.st_dev, status.st_ino}};
+}
+
+/// Lists may take different frames of one folder.
+bool share_frames(const FoundClip& first, const FoundClip& second) {
+  return first.places.empty() || second.places.empty() ||
+         !pair_numbers(first.places, second.places, 0).hq.empty();
+}
+
+fs::path typical_file(const FoundClip& clip) {
+  return clip.kind == FoundClip::Kind::frames ? clip.path / clip.middle_image : clip.path;
+}
+
+/// 0 for what is no regular file.
+std::uintmax_t typical_size(const FoundClip& clip) {
+  std::error_code error;
+  const std::uintmax_t size = fs::file_size(typical_file(clip), error);
+  return error ? 0 : size;
+}
+
+std::size_t hash_of_middle(const FoundClip& clip, std::uintmax_t size) {
+  std::string bytes(4096, '\0');
+  std::ifstream file(typical_file(clip), std::ios::binary);
+  file.seekg(static_cast<std::streamoff>(size / 2)).read(bytes.data(), std::ssize(bytes));
+  return hash_text(bytes);
+}
+
+std::string last_names(const FoundClip& clip, bool with_folder) {
+  const fs::path name = clip.path.stem();
+  return with_folder ? clip.path.parent_path().filename() / name : name;
+}
+
+class LeakSearch {
+ public:
+  LeakSearch(HqClips training, HqClips validation, Signatures& signatures)
+      : training_(std::move(training)),
+        validation_(std::move(validation)),
+        signatures_(signatures),
+        twins_(training_.size()) {}
+
+  /// For each training clip the validation clip that it is, or null.
+  const HqClips& twins() const { return twins_; }
+
+  std::int64_t count() const { return std::ssize(twins_) - std::ranges::count(twins_, nullptr); }
+
+  void find_same_files() {
+    std::multimap<std::pair<dev_t, ino_t>, const FoundClip*> files;
+    for (const FoundClip* clip : validation_) {
+      if (const auto identity = identity_of(*clip)) files.emplace(*identity, clip);
+    }
+    for (std::size_t i = 0; i < training_.size(); ++i) {
+      const auto identity = identity_of(*training_[i]);
+      if (!identity) continue;
+      const auto [first, end] = files.equal_range(*identity);
+      for (auto file = first; file != end; ++file) {
+        if (share_frames(*training_[i], *file->second)) twins_[i] = file->second;
+      }
+    }
+  }
+
+  /// Returns whether only a sample was read.
+  bool find_same_footage(ContentCheck check) {
+    const auto ours = checked_items(training_.size(), check);
+    const auto theirs = checked_items(validation_.size(), check);
+    if (ours.size() == training_.size() && theirs.size() == validation_.size()) {
+      compare_all(ours, theirs);
+      return false;
+    }
+    confirm(find_byte_copies());
+    confirm(find_namesakes());
+    const std::int64_t before = count();
+    compare_all(ours, theirs);
+    return count() == before || find_same_footage(ContentCheck::all);
+  }
+
+ private:
+  /// A training clip by its index, and a validation clip that it may be.
+  using Suspects = std::vector<std::pair<std::size_t, const FoundClip*>>;
+
+  bool is_same(const FoundClip& first, const FoundClip& second) const {
+    // A poster image beside validation videos does not make a whole video a validation clip.
+    if (second.kind == FoundClip::Kind::photo && first.kind != second.kind) return false;
+    return compare_footage(first, second, /*thorough=*/true, signatures_) != Footage::different;
+  }
+
+  void confirm(const Suspects& suspects) {
+    signatures_.for_each(suspects.size(), [&](std::size_t i) {
+      const auto [index, twin] = suspects[i];
+      if (is_same(*training_[index], *twin)) twins_[index] = twin;
+    });
+  }
+
+  Suspects find_byte_copies() const {
+    std::set<std::uintmax_t> sizes;
+    std::map<std::pair<std::uintmax_t, std::size_t>, const FoundClip*> files;
+    for (const FoundClip* clip : validation_) {
+      throw_if_interrupted();
+      const std::uintmax_t size = typical_size(*clip);
+      if (size == 0) continue;
+      sizes.insert(size);
+      files[{size, hash_of_middle(*clip, size)}] = clip;
+    }
+    Suspects suspects;
+    for (std::size_t i = 0; i < training_.size(); ++i) {
+      throw_if_interrupted();
+      const std::uintmax_t size = twins_[i] == nullptr ? typical_size(*training_[i]) : 0;
+      if (!sizes.contains(size)) continue;
+      const auto file = files.find({size, hash_of_middle(*training_[i], size)});
+      if (file != files.end()) suspects.emplace_back(i, file->second);
+    }
+    return suspects;
+  }
+
+  /// Names that hundreds share are mere numbering; then the folder's name must be equal too.
+  Suspects find_namesakes() const {
+    for (const bool with_folder : {false, true}) {
+      std::map<std::string, const FoundClip*> names;
+      for (const FoundClip* clip : validation_) names[last_names(*clip, with_folder)] = clip;
+      Suspects suspects;
+      for (std::size_t i = 0; i < training_.size(); ++i) {
+        const auto name = names.find(last_names(*training_[i], with_folder));
+        if (name != names.end() && twins_[i] == nullptr) suspects.emplace_back(i, name->second);
+      }
+      const auto items = checked_items(suspects.size(), ContentCheck::sample);
+      if (items.size() == suspects.size()) return suspects;
+    }
+    return {};
+  }
+
+  void compare_all(std::vector<std::size_t> ours, const std::vector<std::size_t>& theirs) {
+    std::erase_if(ours, [this](std::size_t i) { return twins_[i] != nullptr; });
+    const auto leads_of = [this](const HqClips& all, const std::vector<std::size_t>& items) {
+      HqClips clips;
+      for (const std::size_t i : items) clips.push_back(all[i]);
+      return lead_frames(clips, signatures_);
+    };
+    const auto our_leads = leads_of(training_, ours), their_leads = leads_of(validation_, theirs);
+    signatures_.for_each(ours.size(), [&](std::size_t a) {
+      for (std::size_t b = 0; b < theirs.size(); ++b) {
+        const FoundClip* twin = validation_[theirs[b]];
+        if (!our_leads[a].resembles_in_place(their_leads[b]) ||
+            !is_same(*training_[ours[a]], *twin)) {
+          continue;
+        }
+        twins_[ours[a]] = twin;
+        return;
+      }
+    });
+  }
+
+  HqClips training_, validation_;
+  Signatures& signatures_;
+  HqClips twins_;
+};
+
+HqClips hq_clips_of(const Dataset& dataset) {
+  HqClips clips;
+  clips.reserve(dataset.clips.size());
+  for (const DatasetClip& clip : dataset.clips) clips.push_back(&clip.hq);
+  return clips;
+}
+
+}  // namespace
+
+void hold_out(Dataset& training, const Dataset& validation, ContentCheck check,
+              Signatures& signatures) {
+  HqClips validated = hq_clips_of(validation);
+  if (validated.empty() || training.clips.empty()) return;
+  LeakSearch search(hq_clips_of(training), std::move(validated), signatures);
+  search.find_same_files();
+  if (search.count() == std::ssize(training.clips)) {
+    training.warnings.emplace_back(
+        "data.validation names the training clips, so its scores say nothing about unseen video");
+    return;
+  }
+  if (check != ContentCheck::off && search.find_same_footage(check)) training.sampled = true;
+  std::vector<DatasetClip> kept;
+  for (std::size_t i = 0; i < training.clips.size(); ++i) {
+    const FoundClip* twin = search.twins()[i];
+    const fs::path& path = training.clips[i].hq.path;
+    if (twin == nullptr) {
+      kept.push_back(std::move(training.clips[i]));
+    } else if (training.held_out.empty() || training.held_out.back().path != path) {
+      training.held_out.push_back({path, twin->path});
+    }
+  }
+  training.clips = std::move(kept);
+}
+
+}  // namespace oasis::data

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <cstdint>
+
+#include "data/media/dataset.h"
+
+namespace oasis::data {
+
+/// What `pair_clips_into` has left out without a problem.
+struct LeftOut {
+  std::int64_t copies = 0;  ///< of a clip, at another scale or in another format
+  std::int64_t excluded = 0;
+};
+
+/// Adds the clips of `found` to `dataset`, each with its LQ partners among them or in `lq`. Names
+/// propose the pairs, and the content confirms those that are guessed.
+LeftOut pair_clips_into(Dataset& dataset, const FoundClips& found, const FoundClips& lq,
+                        const DatasetOptions& options, Signatures& signatures);
+
+/// Sets `DatasetClip::mismatch` of the stated pairs.
+void check_stated_pairs(Dataset& dataset, ContentCheck check, Signatures& signatures);
+
+}  // namespace oasis::data

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "data/layout.h"
+#include "data/media/clip_search.h"
+#include "data/media/signatures.h"
+
+/// What the signatures of two clips say about them.
+namespace oasis::data {
+
+/// The indices of the items that a check reads: all, or an even sample of more than 512.
+std::vector<std::size_t> checked_items(std::size_t count, ContentCheck check);
+
+enum class PairVerdict : std::uint8_t {
+  undecided,  ///< not read, unreadable, or without features
+  same,
+  out_of_step,  ///< the same content, but the frames fit better if paired otherwise
+  different,
+};
+
+using ClipRefs = std::pair<const FoundClip*, const FoundClip*>;
+
+/// For each HQ clip and LQ clip. They may differ in size, colour, sharpness and by some pixels.
+std::vector<PairVerdict> judge_pairs(const std::vector<ClipRefs>& pairs, ContentCheck check,
+                                     Signatures& signatures);
+
+/// What is wrong with a pair, to follow the path of its HQ clip; empty if nothing is.
+std::string describe_mismatch(PairVerdict verdict, const FoundClip& lq);
+
+/// The first frame of a clip's signature that has features.
+struct LeadFrame {
+  int probe = -1;  ///< which of them; -1: none has
+  Thumbnail thumbnail = {};
+  Sketch sketch = {};
+
+  /// Whether `compare_footage` is worth its decoding.
+  bool resembles(const LeadFrame& other) const;
+  /// The same, far faster among thousands of clips; misses shifts of over 3% of the frame.
+  bool resembles_in_place(const LeadFrame& other) const;
+};
+
+std::vector<LeadFrame> lead_frames(const std::vector<const FoundClip*>& clips,
+                                   Signatures& signatures);
+
+enum class Footage : std::uint8_t {
+  different,  ///< or without features
+  alike,      ///< one view without motion, of equal quality: perhaps two shots of a fixed camera
+  copy,       ///< the same frames in another size or quality
+  identical,
+};
+
+/// Stricter than `judge_pairs`, since no name suggests the answer. `thorough` reads far into clips
+/// that begin alike, as episodes do.
+Footage compare_footage(const FoundClip& first, const FoundClip& second, bool thorough,
+                        Signatures& signatures);
+
+}  // namespace oasis::data
