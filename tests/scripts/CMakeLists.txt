@@ -15,9 +15,12 @@ if(OASIS_WITH_MEDIA)
 endif()
 
 if(OASIS_WITH_MEDIA)
-  add_test(NAME scripts.ablate COMMAND ${OASIS_PYTHON} -B -m unittest ablate_test
-           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties(scripts.ablate PROPERTIES TIMEOUT 900 ENVIRONMENT OASIS_BIN_DIR=${PROJECT_BINARY_DIR}/bin)
+  foreach(subject ablate mini_recipe) # these run the real programs
+    add_test(NAME scripts.${subject} COMMAND ${OASIS_PYTHON} -B -m unittest ${subject}_test
+             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+    set_tests_properties(scripts.${subject} PROPERTIES TIMEOUT 900 COST 3
+                         ENVIRONMENT "OASIS_BIN_DIR=${PROJECT_BINARY_DIR}/bin;OMP_NUM_THREADS=1")
+  endforeach()
 endif()
 
 add_test(NAME rpath COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/rpath.cmake)

@@ -1,0 +1,85 @@
+"""The paper's recipe in miniature: mini-stage1.yaml trains from wan-mini, on small crops of the sample clips."""
+
+import csv
+import hashlib
+import os
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+BASE = ROOT / "models/wan-mini"
+PROGRAMS = Path(os.environ["OASIS_BIN_DIR"])
+PAIR = ROOT / "samples/test"
+RUN = ("train.steps=250", "data.train=packed")
+
+
+def settings(*assignments):
+    return [word for each in assignments for word in ("--set", each)]
+
+
+def fingerprint(folder):
+    return {path.name: hashlib.sha256(path.read_bytes()).hexdigest() for path in folder.iterdir()}
+
+
+class MiniRecipe(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def run_program(self, program, *arguments, status=0):
+        finished = subprocess.run([PROGRAMS / program, *map(str, arguments)], cwd=self.folder, text=True,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+        self.assertEqual(finished.returncode, status, finished.stdout)
+        return finished.stdout
+
+    def train(self, output, *more, status=0):
+        small = settings(f"output={output}", f"data.train={ROOT / 'samples/train'}", "data.width=64", "data.height=64",
+                         "data.frames=5", "precision=fp32", *more)
+        return self.run_program("oasis-train", "--config", "mini-stage1.yaml", "--threads", "1", *small, status=status)
+
+    def psnr(self, model):
+        """On the held-out pair, in dB."""
+        self.run_program("oasis-infer", PAIR / "lq/dogs.mp4", "out.mkv", "--model", model, "--frames", "0:9", "--codec", "ffv1",
+                         "--precision", "fp32", "--threads", "1", "--overwrite")
+        self.run_program("oasis-eval", "--output", "out.mkv", "--reference", PAIR / "hq/dogs.mp4", "--frames", "0:9",
+                         "--metrics", "psnr_y", "--threads", "1", "--fresh", "--csv", "scores.csv")
+        with (self.folder / "scores.csv").open() as scores:
+            return float(next(csv.DictReader(scores))["psnr_y"])
+
+    def test_the_transformer_beats_the_projector_alone(self):
+        self.run_program("oasis-data", "pack", "packed", "--config", "mini-stage1.yaml", "--samples", "96", *settings(
+            f"data.train={ROOT / 'samples/train'}", "data.width=96", "data.height=96", "data.frames=5"))
+        bundled = fingerprint(BASE)
+        said = self.train("run", *RUN)
+        self.assertEqual(fingerprint(BASE), bundled)
+        self.assertGreater(float(re.search(r"run/start: the projector .* fitted .*R2 ([\d.]+)", said)[1]), 0.9)
+        heads = re.findall(r"global|intra|window", (self.folder / "run/model/head_map.yaml").read_text().split("layers:")[1])
+        self.assertEqual((len(heads), heads.count("global")), (24, 10))
+
+        # With sigma 0, eq. 4 returns the projector's latent.
+        card = shutil.copytree(BASE, self.folder / "base") / "model.yaml"
+        card.write_text(card.read_text().replace("sigma: 0.799", "sigma: 0"))
+        self.train("control", *RUN, "start=base", "head_map=all_global")
+        trained, control, bicubic = map(self.psnr, ("run/model", "control/model", "bicubic"))
+        print(f"PSNR-Y {trained:.2f} dB; projector alone {control:.2f} dB; bicubic {bicubic:.2f} dB")
+        self.assertGreater(trained, max(control, bicubic) + 0.05)
+
+    def test_training_never_writes_into_a_bundled_model(self):
+        self.assertIn("bundled model", self.train(BASE / "run", status=2))
+        self.assertIn("bundled model", self.run_program(
+            "oasis-train", "--config", "mini-stage1.yaml", *settings(f"data.train={ROOT / 'samples/train'}"), "--ridge", "1",
+            status=2))
+
+    def test_the_models_chunk_and_tile_are_defaults(self):
+        def frames(name, *options):
+            self.run_program("oasis-infer", PAIR / "lq/dogs.mp4", name, "--model", "wan-mini", "--frames", "0:10",
+                             "--codec", "ffv1", "--precision", "fp32", "--threads", "1", *options)
+            return subprocess.check_output(["ffmpeg", "-v", "error", "-i", name, "-f", "md5", "-"], cwd=self.folder)
+
+        default = frames("default.mkv")
+        self.assertEqual(default, frames("named.mkv", "--chunk", "9", "--overlap", "2"))
+        self.assertNotEqual(default, frames("long.mkv", "--chunk", "13"))
+        self.assertNotEqual(default, frames("whole.mkv", "--tile", "512x384"))
