@@ -7,7 +7,7 @@ start: wan-mini                # copied to OUTPUT/start, where its projector is 
 projector_init_samples: 32     # enough for a projector of 2,352 parameters
 
 train:
-  steps: 800                   # minutes on a CPU
+  steps: 400                   # minutes on a CPU
   save_every: 200
   keep_last: 1
   validation_frames: 9

@@ -4,7 +4,7 @@
 base: stage2.yaml
 output: runs/mini-stage2
 start: runs/mini-stage1/model
-train: {steps: 200, save_every: 200, keep_last: 1, validation_frames: 9, clean_fraction: 0.15}
+train: {steps: 100, save_every: 200, keep_last: 1, validation_frames: 9, clean_fraction: 0.15}
 batch: {global: 4, micro: 4}
 data:
   train: samples/train
