@@ -12,12 +12,12 @@ SETTINGS = ["data.train=train.mkv", "data.width=64", "data.height=64", "data.fra
             "optimizer.warmup=0"]
 
 
-def patterns(head_map):
+def patterns(head_map: Path) -> list[str]:
     return re.findall(r"global|intra|window", head_map.read_text().split("layers:")[1].split("scores:")[0])[:24]
 
 
 class Ablate(unittest.TestCase):
-    def setUp(self):
+    def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name, source in (("train.mkv", "testsrc2=size=96x96"), ("hq/a.mkv", "testsrc=size=64x64"),
                              ("lq/a.mkv", "testsrc=size=64x64,scale=16:16")):
@@ -25,13 +25,13 @@ class Ablate(unittest.TestCase):
             subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-f", "lavfi", "-i", source, "-frames:v", "9",
                             "-c:v", "ffv1", name], cwd=self.folder, check=True)
 
-    def ablate(self, *arguments):
+    def ablate(self, *arguments: str) -> subprocess.CompletedProcess[str]:
         settings = [word for each in SETTINGS for word in ("--set", each)]
         return subprocess.run([ROOT / "scripts/ablate", "out", *arguments, "--hq", "hq", "--lq", "lq", "--seeds", "2",
                                "--time", "16x16x5", "--threads", "1", *settings],
                               cwd=self.folder, capture_output=True, text=True, check=False)
 
-    def test_trains_shuffles_chains_and_resumes(self):
+    def test_trains_shuffles_chains_and_resumes(self) -> None:
         variants = ["ablation/mini/routed", "ablation/mini/routed:shuffled",
                     "ablation/mini/both-stages-first+ablation/mini/both-stages"]
         first = self.ablate(*variants)
@@ -51,5 +51,5 @@ class Ablate(unittest.TestCase):
         other = self.ablate(*variants, "--set", "optimizer.lr=1e-5")
         self.assertIn("trained with other options", other.stderr)
 
-    def test_a_shuffled_variant_needs_its_original(self):
+    def test_a_shuffled_variant_needs_its_original(self) -> None:
         self.assertIn("needs an earlier variant", self.ablate("ablation/mini/routed:shuffled").stderr)

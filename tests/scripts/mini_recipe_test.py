@@ -14,33 +14,33 @@ ROOT = Path(__file__).resolve().parents[2]
 BASE = ROOT / "models/wan-mini"
 PROGRAMS = Path(os.environ["OASIS_BIN_DIR"])
 PAIR = ROOT / "samples/test"
-RUN = ("train.steps=250", "data.train=packed")
+RUN = ("train.steps=160", "data.train=packed")
 
 
-def settings(*assignments):
+def settings(*assignments: str) -> list[str]:
     return [word for each in assignments for word in ("--set", each)]
 
 
-def fingerprint(folder):
+def fingerprint(folder: Path) -> dict[str, str]:
     return {path.name: hashlib.sha256(path.read_bytes()).hexdigest() for path in folder.iterdir()}
 
 
 class MiniRecipe(unittest.TestCase):
-    def setUp(self):
+    def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def run_program(self, program, *arguments, status=0):
+    def run_program(self, program: str, *arguments: str | Path, status: int = 0) -> str:
         finished = subprocess.run([PROGRAMS / program, *map(str, arguments)], cwd=self.folder, text=True,
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         self.assertEqual(finished.returncode, status, finished.stdout)
         return finished.stdout
 
-    def train(self, output, *more, status=0):
+    def train(self, output: str | Path, *more: str, status: int = 0) -> str:
         small = settings(f"output={output}", f"data.train={ROOT / 'samples/train'}", "data.width=64", "data.height=64",
                          "data.frames=5", "precision=fp32", *more)
         return self.run_program("oasis-train", "--config", "mini-stage1.yaml", "--threads", "1", *small, status=status)
 
-    def psnr(self, model):
+    def psnr(self, model: str) -> float:
         """On the held-out pair, in dB."""
         self.run_program("oasis-infer", PAIR / "lq/dogs.mp4", "out.mkv", "--model", model, "--frames", "0:9", "--codec", "ffv1",
                          "--precision", "fp32", "--threads", "1", "--overwrite")
@@ -49,13 +49,13 @@ class MiniRecipe(unittest.TestCase):
         with (self.folder / "scores.csv").open() as scores:
             return float(next(csv.DictReader(scores))["psnr_y"])
 
-    def test_the_transformer_beats_the_projector_alone(self):
+    def test_the_transformer_beats_the_projector_alone(self) -> None:
         self.run_program("oasis-data", "pack", "packed", "--config", "mini-stage1.yaml", "--samples", "96", *settings(
             f"data.train={ROOT / 'samples/train'}", "data.width=96", "data.height=96", "data.frames=5"))
         bundled = fingerprint(BASE)
         said = self.train("run", *RUN)
         self.assertEqual(fingerprint(BASE), bundled)
-        self.assertGreater(float(re.search(r"run/start: the projector .* fitted .*R2 ([\d.]+)", said)[1]), 0.9)
+        self.assertGreater(float(re.findall(r"run/start: the projector .* fitted .*R2 ([\d.]+)", said)[0]), 0.9)
         heads = re.findall(r"global|intra|window", (self.folder / "run/model/head_map.yaml").read_text().split("layers:")[1])
         self.assertEqual((len(heads), heads.count("global")), (24, 10))
 
@@ -67,14 +67,14 @@ class MiniRecipe(unittest.TestCase):
         print(f"PSNR-Y {trained:.2f} dB; projector alone {control:.2f} dB; bicubic {bicubic:.2f} dB")
         self.assertGreater(trained, max(control, bicubic) + 0.05)
 
-    def test_training_never_writes_into_a_bundled_model(self):
+    def test_training_never_writes_into_a_bundled_model(self) -> None:
         self.assertIn("bundled model", self.train(BASE / "run", status=2))
         self.assertIn("bundled model", self.run_program(
             "oasis-train", "--config", "mini-stage1.yaml", *settings(f"data.train={ROOT / 'samples/train'}"), "--ridge", "1",
             status=2))
 
-    def test_the_models_chunk_and_tile_are_defaults(self):
-        def frames(name, *options):
+    def test_the_models_chunk_and_tile_are_defaults(self) -> None:
+        def frames(name: str, *options: str) -> bytes:
             self.run_program("oasis-infer", PAIR / "lq/dogs.mp4", name, "--model", "wan-mini", "--frames", "0:10",
                              "--codec", "ffv1", "--precision", "fp32", "--threads", "1", *options)
             return subprocess.check_output(["ffmpeg", "-v", "error", "-i", name, "-f", "md5", "-"], cwd=self.folder)

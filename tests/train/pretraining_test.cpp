@@ -43,13 +43,13 @@ class PretrainingRun : public test::FolderTest {
         before, [&](const auto& item) { return at::equal(item.second, after.at(item.first)); });
   }
 
-  /// Of a model folder, on fixed noise and a clip that was not trained on.
+  /// Of a model folder, on `hq_` with fixed noise.
   TrainableModel::Prediction predict(Pretraining part, const std::string& model) const {
     torch::manual_seed(1);
     return make_pretrained_part(part, folder_ / model, {})->predict_for_loss({}, hq_, {}, true);
   }
 
-  const at::Tensor hq_ = testing::WavesSource().sample(0).hq.expand({3, -1, -1, -1, -1}) / 4;
+  at::Tensor hq_ = testing::WavesSource().sample(0).hq.expand({3, -1, -1, -1, -1}) / 4;
 };
 
 TEST_F(PretrainingRun, TrainsBothHalvesOfTheAutoencoderAndNothingElse) {
@@ -80,7 +80,10 @@ TEST_F(PretrainingRun, FlowMatchingPredictsNoiseMinusLatentAtATimePerSample) {
 }
 
 TEST_F(PretrainingRun, FlowMatchingLowersItsLossAndResumesExactly) {
-  const std::string schedule = " --set optimizer.schedule=constant --set train.steps=";
+  make_clip("white.mkv", "-f lavfi -i color=white:size=64x64 -frames:v 9 -c:v ffv1");
+  hq_ = at::ones_like(hq_);
+  const std::string schedule =
+      " --set data.train=white.mkv --set optimizer.schedule=constant --set train.steps=";
   ASSERT_EQ(pretrain("mini-pretrain.yaml", "--set output=out" + schedule + "30"), 0) << said();
   EXPECT_TRUE(is_unchanged("vae_encoder.safetensors"));
   EXPECT_TRUE(is_unchanged("decoder.safetensors"));

@@ -139,8 +139,10 @@ TEST_F(ConfigFile, OfTheShippedOnesOnlyFilesAreMissing) {
   }
   EXPECT_GT(files.size(), 12U);
   for (const fs::path& file : files) {
-    EXPECT_TRUE(complaint(file).starts_with(file.string() + " names files that are missing:\n"))
-        << complaint(file);
+    const std::string said = complaint(file);
+    EXPECT_TRUE(said.starts_with(file.string() + " names files that are missing:\n") ||
+                said.starts_with(file.string() + " names a file that is missing:\n"))
+        << said;
   }
   const std::string latent_loss = complaint(source / "configs/ablation/latent-loss.yaml");
   EXPECT_EQ(latent_loss.find("LPIPS"), std::string::npos) << latent_loss;

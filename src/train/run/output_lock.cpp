@@ -1,4 +1,3 @@
-#include "train/bundled_start.h"
 #include "train/run/output_lock.h"
 
 #include <fmt/format.h>
@@ -10,6 +9,7 @@
 
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/bundled_start.h"
 #include "train/run/checkpoint_folder.h"
 
 namespace oasis::train {
