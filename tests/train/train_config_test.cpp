@@ -140,6 +140,10 @@ TEST_F(ConfigFile, OfTheShippedOnesOnlyFilesAreMissing) {
   EXPECT_GT(files.size(), 12U);
   for (const fs::path& file : files) {
     const std::string said = complaint(file);
+    if (file.filename() == "mini-stage1.yaml" && fs::exists("samples/train")) {
+      EXPECT_EQ(said, "");  // in the checkout it lacks nothing
+      continue;
+    }
     EXPECT_TRUE(said.starts_with(file.string() + " names files that are missing:\n") ||
                 said.starts_with(file.string() + " names a file that is missing:\n"))
         << said;
