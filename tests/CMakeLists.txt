@@ -141,9 +141,14 @@ oasis_gtest(fuzz_test)
 
 # What other programs get: headers, libraries and find_package(oasis).
 if(OASIS_WITH_MEDIA AND NOT OASIS_SANITIZE)
-  add_test(NAME install COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
-                                -P ${CMAKE_CURRENT_SOURCE_DIR}/install.cmake)
-  set_tests_properties(install PROPERTIES COST 4)
+  foreach(part setup public_headers upscale_frames custom_attention custom_loss cleanup)
+    add_test(NAME install.${part} COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
+                                          -DPART=${part} -P ${CMAKE_CURRENT_SOURCE_DIR}/install.cmake)
+  endforeach()
+  set_tests_properties(install.setup PROPERTIES FIXTURES_SETUP installed COST 4)
+  set_tests_properties(install.public_headers install.upscale_frames install.custom_attention install.custom_loss
+                       PROPERTIES FIXTURES_REQUIRED installed COST 4)
+  set_tests_properties(install.cleanup PROPERTIES FIXTURES_CLEANUP installed)
 endif()
 # OASIS as a part of another build, which compiles it as a release; another kind of build would not share its objects.
 if(OASIS_WITH_MEDIA AND CMAKE_BUILD_TYPE STREQUAL Release)
