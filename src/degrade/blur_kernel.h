@@ -4,7 +4,7 @@
 
 namespace oasis::degrade {
 
-/// The shapes of RealBasicVSR's and Real-ESRGAN's blur kernels (`degradations.md` section 2.1).
+/// The shapes of RealBasicVSR's and Real-ESRGAN's blur kernels (docs/degradations.md).
 enum class BlurType {
   iso,                ///< Gaussian with sigma_x both ways
   aniso,              ///< Gaussian with sigma_x, sigma_y, theta

@@ -15,7 +15,7 @@ cv::Mat quantise(const cv::Mat& frame);
 /// CV_32FC3 on the scale 0..255 of either kind of frame; a float frame is returned as it is.
 cv::Mat to_float(const cv::Mat& frame);
 
-/// OpenCV's interpolations, separable, with aligned pixel areas (`degradations.md` section 2.2).
+/// OpenCV's interpolations, separable, with aligned pixel areas, as in `cv::resize`.
 /// Only `area` averages when it shrinks; `cubic` has a = -0.75.
 enum class Interpolation { linear, area, cubic };
 
@@ -30,7 +30,7 @@ cv::Mat resize(const cv::Mat& frame, cv::Size size, Interpolation interpolation)
 /// `as_bgr` the codec takes R for B and B for R, as in the references, which hand RGB to OpenCV.
 cv::Mat jpeg_roundtrip(const cv::Mat& frame, int quality, bool as_bgr);
 
-/// Unsharp masking of the ground truth (`degradations.md` section 2.6).
+/// Unsharp masking of the ground truth, as in RealBasicVSR.
 struct UnsharpMask {
   bool enabled = false;
   int ksize = 51;         ///< taps of the Gaussian, odd

@@ -9,7 +9,7 @@ namespace oasis::degrade {
 
 enum class NoiseType { gaussian, poisson };
 
-/// How strong Poisson noise is (`degradations.md` section 2.3): `unit` as RealBasicVSR was trained,
+/// How strong Poisson noise is (docs/degradations.md): `unit` as RealBasicVSR was trained,
 /// `byte` as in the later rewrite of its code and in DOVE, 16 times weaker.
 enum class PoissonConvention { unit, byte };
 

@@ -26,7 +26,7 @@ struct Choice {
   std::vector<double> probabilities;  ///< sum 1
 };
 
-/// `degradations.md` section 2.1; defaults of the first blur.
+/// The `blur` operator (docs/degradations.md, "Operators"); defaults of the first blur.
 struct BlurOptions {
   std::vector<std::int64_t> kernel_sizes{7, 9, 11, 13, 15, 17, 19, 21};
   Choice<BlurType> types{
@@ -47,7 +47,7 @@ struct BlurOptions {
 
 enum class ResizeMode { up, down, keep };
 
-/// Section 2.2; defaults of the first resize.
+/// The `resize` and `resize_to_target` operators; defaults of the first resize.
 struct ResizeOptions {
   bool to_target = false;  ///< to HQ size / scale: only `interpolations` counts, once per clip
   Choice<ResizeMode> modes{{ResizeMode::up, ResizeMode::down, ResizeMode::keep}, {0.2, 0.7, 0.1}};
@@ -58,7 +58,7 @@ struct ResizeOptions {
   bool even = true;  ///< sizes are even numbers
 };
 
-/// Section 2.3; defaults of the first noise.
+/// The `noise` operator; defaults of the first noise.
 struct NoiseOptions {
   Choice<NoiseType> types{{NoiseType::gaussian, NoiseType::poisson}, {0.5, 0.5}};
   double gray_probability = 0.4;
@@ -66,14 +66,14 @@ struct NoiseOptions {
   Walk poisson_scale{0.05, 3.0, 0.005};  ///< factor of Poisson noise
 };
 
-/// Section 2.4.
+/// The `jpeg` operator.
 struct JpegOptions {
   Walk quality{30, 95, 3};  ///< rounded to a whole number
 };
 
 enum class VideoCodec { libx264, mpeg4 };
 
-/// Section 2.5.
+/// The `video` operator: a round trip through a video codec.
 struct VideoOptions {
   Choice<VideoCodec> codecs{{VideoCodec::libx264, VideoCodec::mpeg4}, {2.0 / 3, 1.0 / 3}};
   std::int64_t bitrate_low = 10000;    ///< bits per second
@@ -95,7 +95,7 @@ struct OperatorOptions {
 /// within a group the order is fixed. A plain operator is one group of one.
 using ShuffledGroups = std::vector<std::vector<std::size_t>>;
 
-/// How parameters change within a clip (section 4).
+/// How parameters change within a clip (docs/degradations.md, "Temporal variation").
 struct TemporalOptions {
   double p_type = 0;      ///< in each later frame: probability of redrawing the types
   double p_severity = 0;  ///< in each later frame: probability of moving the continuous parameters
@@ -121,7 +121,7 @@ struct DegradationOptions {
   std::vector<ShuffledGroups> steps;  ///< in order; every operator in exactly one
 };
 
-/// The pipeline of `degradations.md` section 4 with the `temporal` block of stage 1 or 2. Throws
+/// The pipeline of configs/degrade/stage1.yaml with the `temporal` block of stage 1 or 2. Throws
 /// `Error` (usage) for any other stage.
 DegradationOptions stage_options(int stage);
 

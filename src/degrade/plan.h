@@ -78,7 +78,7 @@ struct Plan {
 };
 
 /// Draws the degradation of a clip: frame 0 from the ranges, each later frame from the one before
-/// (`degradations.md` section 4). The same sample gives the same plan, and a shorter clip the
+/// (docs/degradations.md). The same sample gives the same plan, and a shorter clip the
 /// beginning of a longer one's. Throws `Error` unless `frames` is 1 or more.
 Plan draw_plan(const DegradationOptions& options, const SampleKey& sample, int frames);
 

@@ -23,7 +23,7 @@ struct DrawPlace {
   Purpose purpose = Purpose::parameters;
 };
 
-/// The random numbers of one sample, all of them addressable (`degradations.md` section 7).
+/// The random numbers of one sample, all of them addressable: the generator is counter-based.
 class RandomSource {
  public:
   explicit RandomSource(const SampleKey& sample);

@@ -31,8 +31,8 @@ class RidgeRegression {
   void add(const at::Tensor& x, const at::Tensor& y);
 
   /// Solves (X'X + lambda I) W = X'Y, X with a column of ones for the bias, lambda = `strength` *
-  /// trace(X'X) / (inputs + 1) (wan21-vae.md section 9). `oasis::Error` without a pair, and if the
-  /// pairs were not finite.
+  /// trace(X'X) / (inputs + 1), the mean of the Gram matrix's diagonal. Throws `oasis::Error`
+  /// without a pair, and if the pairs were not finite.
   RidgeFit solve(double strength = 1e-3) const;
 
  private:

@@ -37,7 +37,7 @@ KernelParameters random_parameters(std::uint32_t draw) {
           within(5, 0.7, 3.1)};
 }
 
-// The table of `degradations.md` section 9: sigmas 1.5 and 0.6, theta 0.7, size 7.
+// Known kernel values for sigmas 1.5 and 0.6, theta 0.7, size 7.
 TEST(BlurKernel, AgreesWithTheTable) {
   struct Row {
     BlurType type;

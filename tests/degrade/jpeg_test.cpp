@@ -7,7 +7,7 @@
 namespace oasis::degrade {
 namespace {
 
-// `degradations.md` section 9: frame 0 of the test clip at 128x256.
+// Known results for frame 0 of the test clip at 128x256.
 TEST(Jpeg, ReachesTheKnownQuality) {
   const cv::Mat frame = make_test_clip(1, 128, 256).front();
   struct Row {

@@ -21,7 +21,7 @@ cv::Mat formula_picture() {
   return picture;
 }
 
-// A row of the tables of `degradations.md` section 9.
+// Compares one row of a resized image with known values.
 void expect_row(const cv::Mat& picture, int row, const std::vector<float>& expected) {
   ASSERT_EQ(picture.cols, static_cast<int>(expected.size()));
   for (int x = 0; x < picture.cols; ++x) {

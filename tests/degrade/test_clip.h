@@ -8,7 +8,7 @@
 
 namespace oasis::degrade {
 
-/// The test clip of `degradations.md` section 9: sixteen drifting waves, CV_8UC3.
+/// A synthetic test clip: sixteen drifting waves, CV_8UC3.
 inline Frames make_test_clip(int frames, int height, int width) {
   Frames clip;
   for (int t = 0; t < frames; ++t) {

@@ -21,7 +21,7 @@ namespace oasis::eval {
 /// The code value of channel c at (y, x) of frame t.
 using Paint = std::function<int(int t, int c, int y, int x)>;
 
-/// The picture pair P(H, W) of metrics.md section 8: a reference and the same with noise.
+/// A synthetic image pair: a reference and the same with noise.
 inline int pattern_reference(int, int c, int y, int x) {
   return (7 * x + 5 * y + 31 * c + x * y / 16) % 256;
 }

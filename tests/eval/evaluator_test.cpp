@@ -36,7 +36,7 @@ TEST_F(EvalTest, EqualClipsScoreTheBest) {
   EXPECT_EQ(dove.scores.at("ssim_y"), 1);
 }
 
-// The numbers of metrics.md, T1, by IQA-PyTorch and BasicSR.
+// The expected scores are those of IQA-PyTorch and BasicSR for this image pair.
 TEST_F(EvalTest, KnownScoresOfBothConventions) {
   make_clip("out/a", 2, 64, 48, pattern_distorted(48, 64));
   make_clip("gt/a", 2, 64, 48, pattern_reference);
@@ -201,7 +201,7 @@ TEST_F(EvalTest, AFilmWithGapsHasTheFramesThatAreThere) {
   EXPECT_THAT(clip.per_frame.at("psnr_rgb"), SizeIs(6));
 }
 
-// metrics.md, T8: 5 against 7 frames, 64x48 against 60x40.
+// 5 against 7 frames, 64x48 against 60x40.
 TEST_F(EvalTest, CropTakesWhatBothHave) {
   make_clip("out/a", 5, 64, 48, pattern_reference);
   make_clip("gt/a", 7, 60, 40, pattern_reference);

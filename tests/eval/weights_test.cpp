@@ -18,7 +18,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::SizeIs;
 
-// `gen(key, a, b)` of metrics.md, section 8.
+// Deterministic values, uniform in [b - a/2, b + a/2), from a hash of the key and the index.
 at::Tensor generated(const std::string& key, double a, double b, at::IntArrayRef shape) {
   at::Tensor tensor = at::empty(shape, at::kFloat);
   const std::uint32_t h = fnv1a(key);
@@ -54,7 +54,7 @@ void write_lpips(const std::filesystem::path& folder) {
   checkpoint::write_safetensors(folder / "LPIPS_v0.1_alex-df73285e.safetensors", linear);
 }
 
-// metrics.md, T2.
+// The expected score is the reference LPIPS's (v0.1, AlexNet) with the same generated weights.
 TEST_F(EvalTest, LpipsOfTheReferenceImplementation) {
   make_clip("out/a", 1, 64, 64, pattern_distorted(64, 64));
   make_clip("gt/a", 1, 64, 64, pattern_reference);

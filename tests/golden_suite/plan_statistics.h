@@ -54,7 +54,7 @@ struct StatisticsRequest {
   std::vector<std::string> step_correlation;
 };
 
-/// The numbers of AREAS.md, `degrade_plan`, by their names; matrices row by row.
+/// The numbers of tests/golden/AREAS.md, `degrade_plan`, by their names; matrices row by row.
 class PlanStatistics {
  public:
   PlanStatistics(const PlanSample& first, const PlanSample& over_time,

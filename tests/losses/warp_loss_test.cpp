@@ -17,7 +17,7 @@ at::Tensor shift(double dx) {
       .view({1, 1, 2, 2, 4});
 }
 
-// The worked example of the specification: 2x4 frames, both rows equal.
+// A worked example: 2x4 frames, both rows equal.
 class WarpLossExample : public ::testing::Test {
  protected:
   at::Tensor clip = at::cat({row_frame({.1, .2, .3, .4}), row_frame({.06, .1, .2, .3})}, 2);

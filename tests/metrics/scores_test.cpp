@@ -9,7 +9,7 @@
 namespace oasis::metrics {
 namespace {
 
-// FNV-1a of a name, mixed with the index: the byte pattern of the specification's worked examples.
+// FNV-1a of a name, mixed with the index: the deterministic bytes of the test images.
 at::Tensor hashed_bytes(const std::string& name, at::IntArrayRef shape) {
   std::uint32_t hash = 2166136261U;
   for (const char letter : name) hash = (hash ^ static_cast<std::uint8_t>(letter)) * 16777619U;

@@ -18,7 +18,7 @@
 namespace oasis::model {
 namespace {
 
-/// The pseudo-random values of the specification's worked example, one series per name.
+/// Deterministic pseudo-random values, one series per name.
 std::vector<float> named_values(const std::string& name, std::int64_t count, double scale,
                                 double shift) {
   std::uint32_t state = 2166136261U;

@@ -15,7 +15,7 @@
 
 namespace oasis::train {
 
-/// Initialises the projector of the start folder (wan21-vae.md section 9): ridge regression of what
+/// Initialises the projector of the start folder (docs/method.md): ridge regression of what
 /// the Wan encoder makes of the bicubic x4 LQ, normalised, on the projector's inputs. It puts z_L
 /// close to the latents that the pretrained transformer knows, which random weights do not.
 ///

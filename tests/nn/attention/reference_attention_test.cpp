@@ -76,7 +76,7 @@ TEST(VisibleKeys, AreSymmetricAndCutAtTheBorder) {
   EXPECT_EQ(seen[middle].sum().item<std::int64_t>(), 3 * 5 * 5);
 }
 
-// attention-kernels.md 1.1: TFLOP of 30 layers of 12 heads of 128.
+// TFLOP of 30 layers of 12 heads of 128 channels, at 4 FLOP per query-key pair and channel.
 TEST(AttentionPairs, GiveThePublishedFlopTable) {
   struct Row {
     TokenGrid grid;
