@@ -6,13 +6,13 @@
 
 namespace oasis::data {
 
-/// What decides packed samples: settings by the names of their keys, and what the samples are cut
-/// from. `<folder>/samples.json` keeps it beside them.
+/// The settings that determine packed samples: configuration values by key, and the source data.
+/// They are stored in `<folder>/samples.json`.
 using PackSettings = std::map<std::string, std::string>;
 
-/// Lets samples be added to a folder: notes the settings where it holds none yet, and throws
-/// `oasis::Error` (usage) that names what differs where it was packed otherwise, or by a version
-/// that did not note it.
+/// Checks that samples may be added to `folder`, and records `settings` if it has no samples yet.
+/// Throws `oasis::Error` (usage), naming the difference, if it was packed with other settings or by
+/// a version that did not record them.
 void require_same_settings(const std::filesystem::path& folder, const PackSettings& settings);
 
 /// The key of a layout other than `files`.

@@ -19,8 +19,8 @@ struct SharpenOptions {
 /// clip `[3, T, H, W]` in [-1, 1] -> the same, sharpened, in [-1, 1].
 at::Tensor sharpen(const at::Tensor& clip, const SharpenOptions& options);
 
-/// The samples of another source with sharpened HQ frames. A network that learns from frames as
-/// they are averages what it cannot know, and looks soft.
+/// Wraps a `SampleSource` and sharpens its HQ frames. A network trained on unsharpened targets
+/// averages the detail that it cannot predict, so its output looks soft.
 class SharpenedSource : public SampleSource {
  public:
   SharpenedSource(std::shared_ptr<const SampleSource> source, const SharpenOptions& options)

@@ -18,36 +18,37 @@
 
 namespace oasis::infer {
 
-/// Takes clips through a model and hands on what becomes of them in their order.
+/// Runs a model on a sequence of clips and delivers the results in submission order. Callbacks run
+/// on the calling thread, inside `push` and `finish`.
 ///
-/// Copies of a model on several devices (`ClipModel::copies`) work at the same time: they take
-/// clips from one queue, each as soon as it is free, so that a fast device makes more of them. One
-/// that fails gives its clip back, and the others go on without it.
+/// With replicas on several devices (`ClipModel::copies`), each has a worker thread that takes
+/// clips from a shared queue, so faster devices process more clips. If a device fails, its clip is
+/// requeued and the remaining devices continue.
 class ClipLine {
  public:
   using Frames = std::vector<at::Tensor>;
-  /// Makes frames of a clip's result, after those of all clips before.
+  /// Receives the result of a clip, after the callbacks of all earlier clips have run.
   using Finish = std::function<void(ClipResult& result)>;
 
-  /// `ahead`: a model on a processor works beside the caller as well, up to two clips ahead.
+  /// With `ahead`, a single CPU model also runs on a worker thread, up to two clips ahead of the
+  /// caller, unless LibTorch has only one thread.
   ClipLine(model::ClipModel& model, const Tiling& tiling, bool ahead = false);
   ~ClipLine() { jobs_.cancel(); }
   ClipLine(const ClipLine&) = delete;
   ClipLine& operator=(const ClipLine&) = delete;
 
-  /// Gives a clip to `ClipUpscaler::upscale_tiles` and calls `finish` for this and earlier
-  /// ones as far as they are ready. No `frames`: `finish` needs no result and only waits for its
-  /// turn. What a model on a single device throws, or the last of several, reaches the caller; so
-  /// does lack of memory.
+  /// Submits a clip to `ClipUpscaler::upscale_tiles` and runs the callbacks of completed clips.
+  /// Blocks while more than two clips per replica are pending. With empty `frames`, only the
+  /// callback is queued. Rethrows out-of-memory errors and any error of the last working device.
   void push(const Frames& frames, std::int64_t padded, Finish finish);
 
-  /// Waits for all clips, and finishes them.
+  /// Waits for all pending clips and runs their callbacks.
   void finish();
 
-  /// Where frames go in and come out: the first copy's.
+  /// The device of input and output frames: that of the first replica.
   c10::Device device() const { return copies_.front().upscaler.device(); }
 
-  /// Of all copies together. Waits for the clips that are under way.
+  /// Statistics over all replicas that have not failed. Waits for pending clips.
   ModelWork work() const;
 
  private:
@@ -65,15 +66,15 @@ class ClipLine {
   };
 
   void work_on(Copy& copy, int threads);
-  /// Finishes what is ready, and waits until no more than `most` clips are under way.
+  /// Runs the callbacks of completed clips, and waits until at most `most` clips are pending.
   void collect(std::size_t most);
 
   std::vector<Copy> copies_;
-  std::size_t most_;  ///< clips under way: also the fastest device has work while one is awaited
+  std::size_t most_;  ///< limit on pending clips; keeps fast devices busy
   std::deque<std::shared_ptr<Job>> under_way_;
   BoundedQueue<std::shared_ptr<Job>> jobs_;
   std::atomic<int> working_;           ///< devices that have not failed
-  std::vector<std::jthread> workers_;  ///< one for each copy, if beside the caller; the last member
+  std::vector<std::jthread> workers_;  ///< one per replica, or none; must be the last member
 };
 
 }  // namespace oasis::infer

@@ -5,8 +5,8 @@
 
 namespace oasis::infer {
 
-/// What makes a scene cut in images of these colours: PQ shows the same contrast in less of its
-/// range.
+/// Scene cut thresholds for a video's transfer function. They are lower for PQ, which encodes the
+/// same contrast in a smaller part of the signal range.
 inline media::SceneCutSettings cut_settings(const media::ColorInfo& color) {
   constexpr double pq_contrast = 0.6;
   media::SceneCutSettings settings;

@@ -6,7 +6,8 @@
 
 namespace oasis::infer {
 
-/// `sum` is that of a model's output. NaN or infinity there would be written as black or white.
+/// Throws if `sum`, the sum of a model's output, is NaN or infinite. Such values would otherwise be
+/// written as black or white pixels.
 inline void require_finite_output(float sum) {
   if (std::isfinite(sum)) return;
   throw Error(

@@ -6,18 +6,16 @@
 
 namespace oasis::infer {
 
-/// Ordinary video of BT.709 from a PQ or HLG frame.
+/// Tone-maps a PQ or HLG frame to BT.709 SDR: `[3, h, w]` -> `[3, h, w]` in [0, 1].
 ///
-/// The tone curve is HLG's own (Recommendation ITU-R BT.2100), which was made to look right on
-/// ordinary screens: reference white comes to 75%, and highlights keep their detail above it. PQ is
-/// taken for what HLG's screen of 1000 cd/m2 shows; if it was graded on a brighter one, the curve
-/// of Report ITU-R BT.2390 brings its highlights down to that. Colours purer than BT.709 has become
-/// its purest: components below 0 are set to 0.
-///
-/// signal `[3, h, w]` -> `[3, h, w]` in [0, 1].
+/// The tone curve is that of HLG (Recommendation ITU-R BT.2100), which is compatible with SDR
+/// displays: reference white maps to 75%, and highlights keep their detail above it. PQ is
+/// interpreted as the output of a 1000 cd/m2 HLG display; brighter masters are first compressed to
+/// that peak with the curve of Report ITU-R BT.2390. Colours outside the BT.709 gamut are clipped
+/// by setting negative components to 0.
 at::Tensor to_sdr(const at::Tensor& signal, const media::ColorInfo& color);
 
-/// What `to_sdr` makes: limited BT.709 without HDR's data.
+/// The colour description of `to_sdr`'s output: limited-range BT.709 without HDR metadata.
 media::ColorInfo sdr_color();
 
 }  // namespace oasis::infer

@@ -12,9 +12,9 @@
 
 namespace oasis::infer {
 
-/// An image enlarged by a model, from the top down. The model sees bands of rows that overlap and
-/// are blended where they do, so that what is held at a time does not grow with the image's
-/// height. Only where the result has another size than the model's is it held as a whole.
+/// Upscales an image in overlapping horizontal bands, from top to bottom, and blends the overlaps.
+/// Working memory does not grow with the image's height, unless the output size differs from the
+/// model's: then the whole result is held for resizing.
 class ImageBands {
  public:
   /// image `[3, h, w]`, in [0, 1]. `rules` are those of the network in `model`, which must live

@@ -7,9 +7,10 @@
 
 namespace oasis::infer {
 
-/// Runs a chain of models by a memory plan: by `plan` for frames of `request.frame`, and otherwise
-/// by one that is made when their size is known. If memory runs out all the same, in a model or in
-/// the receiver of its frames, the unfinished frames are upscaled again by a smaller plan.
+/// Returns a `SceneModel` that runs a chain of models under a memory plan: `plan` for frames of
+/// size `request.frame`, otherwise a plan computed once the frame size is known. If a model or the
+/// receiver of its frames still runs out of memory, the unfinished frames are retried with a
+/// smaller plan.
 ///
 /// The models must outlive the result. Throws `oasis::Error` (usage) if the settings do not suit
 /// them; `push` throws what `plan_memory` throws.

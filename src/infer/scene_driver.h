@@ -8,8 +8,9 @@
 
 namespace oasis::infer {
 
-/// A `SceneModel` with one channel for finished frames: it passes each to `emit`. The released
-/// functions, which return frames unless a receiver takes them, are adapters.
+/// Base class for `SceneModel`s that output every finished frame through `emit`. It implements the
+/// public `push`, `end` and `finish`, which pass frames to the receiver if one is set, and
+/// otherwise return them.
 class SceneDriver : public SceneModel {
  public:
   /// `push`, `end` and `finish`, for a caller that has set a receiver.

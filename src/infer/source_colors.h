@@ -4,12 +4,12 @@
 
 namespace oasis::infer {
 
-/// Gives larger areas of an upscaler's result the source's brightness and colour back, which
-/// published networks shift by a few code values. Detail is the result's: what changes reaches over
-/// some 15 pixels of the source.
+/// Colour correction: restores the source's low-frequency brightness and colour, which published
+/// networks shift by a few code values, and keeps the detail of `result`. The correction is smooth
+/// over about 15 source pixels.
 ///
-/// lq `[3, h, w]` in [0, 1], result `[3, H, W]`, which is clamped to that as it is read ->
-/// `[3, H, W]`, clamped again if `clamps`.
+/// `lq` is `[3, h, w]` in [0, 1]; `result` is `[3, H, W]` and is clamped to [0, 1] on input.
+/// Returns `[3, H, W]`, clamped again if `clamps`.
 at::Tensor with_source_colors(const at::Tensor& lq, const at::Tensor& result, bool clamps = false);
 
 }  // namespace oasis::infer

@@ -11,7 +11,7 @@
 
 namespace oasis::infer {
 
-/// That of the calling thread.
+/// The calling thread's current stream on `device`.
 inline c10::Stream current_stream(c10::Device device) {
   return c10::impl::VirtualGuardImpl(device.type()).getStream(device);
 }

@@ -7,11 +7,12 @@
 
 namespace oasis::jobs {
 
-/// The processor, and the GPUs that serve.
+/// The CPU and all usable GPUs.
 std::vector<c10::Device> devices_here();
 
-/// "0,1" or "cuda:0,cuda:1"; "cpu,cpu"; "all": the GPUs of `here`, or the CPU without any. Throws
-/// `oasis::Error` (usage), which names those of `here`, for others, and for a CPU beside a GPU.
+/// Parses "0,1", "cuda:0,cuda:1", "cpu,cpu" or "all" (the GPUs in `here`, or the CPU if there are
+/// none). Throws `oasis::Error` (usage) for a device that is not in `here`, listing the available
+/// ones, and for a mix of CPU and GPU.
 std::vector<c10::Device> parse_device_list(const std::string& text,
                                            const std::vector<c10::Device>& here);
 

@@ -21,11 +21,11 @@ struct DistillationJob;
 /// Of an image sequence without `--fps`, as in `media::ReaderOptions`.
 inline constexpr media::Rational kDefaultFrameRate{25, 1};
 
-/// What a run does that is one of several, on one video.
+/// The role of this run when one video is split across several runs.
 struct VideoShard {
-  int plan = 0;       ///< nothing yet: divide it into this many parts
+  int plan = 0;       ///< only split the video into this many parts
   int part = 0;       ///< this part, from 1
-  bool join = false;  ///< the video, of its finished parts
+  bool join = false;  ///< join the finished parts
 
   bool is_whole() const { return plan == 0 && part == 0 && !join; }
 };
@@ -46,7 +46,7 @@ struct FileOptions : UpscaleRequest {
   std::string devices;                               ///< several instead: `parse_device_list`
   std::string precision;                             ///< empty: what the device multiplies fastest
   std::string decoder_conv;                          ///< winograd or direct; empty: winograd
-  int threads = 0;                                   ///< 0: one per processor
+  int threads = 0;                                   ///< 0: one per CPU
   media::ReaderOptions reading;
   media::FrameRange range;
   /// Whether a folder's images are photos, each by itself, or a video's frames; none: by what they
@@ -57,7 +57,7 @@ struct FileOptions : UpscaleRequest {
   std::optional<int> encoder_threads;  ///< see `resolve_encoder_threads`
   Shard shard;                         ///< of many files, the ones to make
   VideoShard video_shard;              ///< of one video; needs `resume`
-  bool resume = false;  ///< keep finished parts, and go on from them if they are there
+  bool resume = false;                 ///< keep finished parts, and resume from existing ones
 
   FileOptions() {
     reading.allow_hdr = true;

@@ -6,19 +6,19 @@
 
 namespace oasis::jobs {
 
-/// Measured on this machine, in seconds.
+/// Timings for planning distillation, measured on this machine, in seconds.
 struct LearningSpeeds {
-  double patch = 0;             ///< for the teacher, of a patch
-  double step = 0;              ///< of learning
-  double video = 0;             ///< for the student
-  double video_by_teacher = 0;  ///< without any student
+  double patch = 0;             ///< teacher inference on one patch
+  double step = 0;              ///< one training step
+  double video = 0;             ///< the whole video with the student
+  double video_by_teacher = 0;  ///< the whole video with the teacher
 };
 
-/// How much a small network learns before it enlarges a video.
+/// The budget for distilling a small student network before it upscales a video.
 struct LearningPlan {
-  std::size_t patches = 60;  ///< that the teacher enlarges, a tenth of them to measure with
+  std::size_t patches = 60;  ///< upscaled by the teacher; a tenth is for validation
   std::int64_t steps = 2000;
-  bool teacher_itself = false;  ///< is as quick, or quick enough: nobody need learn
+  bool teacher_itself = false;  ///< skip distillation: the teacher is fast enough
 };
 
 /// Seconds from the first patch to the end of the video.
@@ -27,9 +27,9 @@ double duration_of(const LearningPlan& plan, const LearningSpeeds& speeds);
 /// Fewer patches leave too few to validate on.
 inline constexpr std::size_t kMinPatches = 20;
 
-/// What fits `within` so many seconds, of which `taken` are used or reserved already; none: what
-/// minutes allow. Throws `oasis::Error` (usage), which says how long it takes, where that is too
-/// short.
+/// Returns a plan that fits in `within` seconds, of which `taken` are already used or reserved.
+/// Without `within`, the plan takes a few minutes. Throws `oasis::Error` (usage), stating the time
+/// required, if the limit is too short.
 LearningPlan plan_learning(const LearningSpeeds& speeds, std::optional<double> within,
                            double taken = 0);
 

@@ -10,7 +10,7 @@
 #include "oasis/infer/scene_model.h"
 #include "oasis/infer/upscaler.h"
 
-// From the name that `--model` takes to models that run on scenes.
+// Resolves the value of `--model` and loads the models that it names.
 namespace oasis::jobs {
 
 /// "A" or, for "A+B", "A" and "B": the models that a `--model` stands for.
@@ -27,23 +27,25 @@ std::vector<model::ModelFolder> find_models(const std::string& name,
 /// Their names and the hashes of their files as one text.
 std::string model_identity(const std::vector<model::ModelFolder>& folders);
 
-/// All that a model is loaded on.
+/// All devices on which a model is loaded.
 std::vector<c10::Device> devices_of(const model::LoadOptions& options);
 
 /// Their names as one text.
 std::string device_names(const model::LoadOptions& options);
 
-/// One model, or two of which the first cleans what the second enlarges.
+/// One model, or a chain of two in which the first restores the frames and the second upscales
+/// them.
 using Models = std::vector<std::unique_ptr<model::ClipModel>>;
 
-/// Of two, either the first is x1, or it sees several frames and the second single ones: else
-/// `oasis::Error` (usage). `LoadOptions::options` are the last one's. Throws what loading throws.
+/// Loads the models. In a chain of two, the first must be x1, or be multi-frame and followed by a
+/// per-frame model; otherwise throws `oasis::Error` (usage). `LoadOptions::options` apply to the
+/// last model. Loading errors propagate.
 Models open_models(const std::vector<model::ModelFolder>& folders,
                    const model::LoadOptions& options);
 
 std::string describe(const Models& models);
 
-/// The models that the files of a run share: opened when the first one needs them.
+/// Caches the models shared by the files of a batch. They are loaded on first use.
 class OpenModels {
  public:
   /// Opens what a `--model` stands for, unless that is open already. Throws what loading throws.
@@ -51,7 +53,7 @@ class OpenModels {
                                      std::optional<double> denoise);
   /// See `model_identity`.
   const std::string& identity() const { return identity_; }
-  /// Whether something could not be opened: that concerns each file.
+  /// Whether loading has failed, which affects every file of the batch.
   bool failed() const { return !models_ && !name_.empty(); }
 
  private:

@@ -8,13 +8,13 @@
 
 namespace oasis::jobs {
 
-/// Writes a page for choosing a model by looking: three moments of `options.input`, a part of the
-/// image each, by bicubic, every model that is here and `options.model`, with the time that the
-/// whole video would take and the command for it. Models that are slow for this machine show a
-/// still. Nothing is fetched; what could be is named.
+/// Writes an HTML page for comparing models visually. It shows crops from three positions in
+/// `options.input`, upscaled by bicubic interpolation, every installed model and `options.model`,
+/// each with the estimated time and the command for the whole video. Slow models show a single
+/// frame. Nothing is downloaded; models that could be are listed.
 ///
-/// The page is `options.output` (.html), by default FILM.preview.html beside the video; returns its
-/// path. `arguments` are the user's options, which each command on the page repeats. Throws
+/// Returns the page's path: `options.output` (.html), by default VIDEO.preview.html next to the
+/// video. `arguments` are the user's options, which each command on the page repeats. Throws
 /// `oasis::Error`.
 std::filesystem::path write_preview(const FileOptions& options,
                                     const std::vector<std::string>& arguments = {});

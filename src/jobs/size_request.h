@@ -10,7 +10,8 @@ namespace oasis::jobs {
 
 using infer::Size;
 
-/// What size is wanted; at most one of them. None: the model's scale.
+/// The requested output size. At most one size field may be set; with none, the model's scale
+/// applies.
 struct SizeRequest {
   std::optional<double> scale = {};             ///< times the source
   std::optional<Size> size = {};                ///< exactly this
@@ -45,8 +46,8 @@ Size network_input(Size source, Size output, const SizeRequest& request, std::in
 /// "640x360", by a small or capital x. `option` is named in errors, `oasis::Error` (usage).
 Size parse_size(const std::string& option, const std::string& text);
 
-/// Adds to `request` what people write for a size: "1920x1080", "1080p" (the shorter side), "2x" or
-/// "50%" (of the source). A number alone is what `option` asks for: `--scale` or `--short-side`.
+/// Parses a size into `request`: "1920x1080", "1080p" (the shorter side), "2x" or "50%" (of the
+/// source). A bare number is interpreted according to `option`: `--scale` or `--short-side`.
 void parse_size_request(const std::string& option, const std::string& text, SizeRequest& request);
 
 }  // namespace oasis::jobs

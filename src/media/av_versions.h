@@ -10,7 +10,7 @@ extern "C" {
 #include <algorithm>
 #include <cstdint>
 
-/// What FFmpeg 5.1 to 8 name differently.
+/// Compatibility wrappers for API differences between FFmpeg 5.1 and 8.
 namespace oasis::media {
 
 /// In the time base of the frame's stream; 0: unknown.
@@ -46,8 +46,8 @@ inline bool is_key(const AVFrame& frame) {
 #endif
 }
 
-/// Has `position_of` know of the frames of a decoder that is not open yet; `note_position` then
-/// goes before each packet.
+/// Enables `position_of` for a decoder's frames. Call it before opening the decoder, and call
+/// `note_position` on each packet before sending it.
 inline void keep_positions([[maybe_unused]] AVCodecContext& decoder) {
 #if LIBAVCODEC_VERSION_MAJOR >= 60
   decoder.flags |= AV_CODEC_FLAG_COPY_OPAQUE;
@@ -92,7 +92,7 @@ inline void copy_side_data([[maybe_unused]] const AVStream& source,
 #endif
 }
 
-/// Memory to fill in, which the stream owns; null: there is none left.
+/// Allocates side data owned by the stream, for the caller to fill in. Null if out of memory.
 inline std::uint8_t* add_side_data(AVStream& stream, AVPacketSideDataType kind, std::size_t size) {
 #if LIBAVCODEC_VERSION_INT >= AV_VERSION_INT(60, 31, 100)
   AVPacketSideData* data = av_packet_side_data_new(
@@ -103,7 +103,7 @@ inline std::uint8_t* add_side_data(AVStream& stream, AVPacketSideDataType kind, 
 #endif
 }
 
-/// Has decoders see what a container states of a stream, as they do by themselves since FFmpeg 6.1.
+/// Passes container-level side data to decoders, which is automatic since FFmpeg 6.1.
 inline void show_side_data_to_decoders([[maybe_unused]] AVFormatContext& input) {
 #if LIBAVCODEC_VERSION_INT < AV_VERSION_INT(60, 31, 100)
   av_format_inject_global_side_data(&input);

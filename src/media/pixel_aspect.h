@@ -4,8 +4,8 @@
 
 namespace oasis::media {
 
-/// The pixel aspect with which an image of another size has the input's shape on a screen: the
-/// input's own, or square, where that is right to a pixel.
+/// The sample aspect ratio that preserves the input's display aspect ratio at another size. It is
+/// the input's own, or 1:1, where that is accurate to one pixel.
 Rational pixel_aspect(const VideoInfo& input, int width, int height);
 
 }  // namespace oasis::media

@@ -56,8 +56,8 @@ struct MarkFormat {
   std::string_view end;
 };
 
-/// Has Matroska's outermost element, whose length stands in 8 bytes behind its name, reach to the
-/// end of the file. `head` is the start of the file before it was marked.
+/// Extends the Matroska Segment element to the end of the file by rewriting the 8-byte size field
+/// after its ID. `head` is the start of the file before it was marked.
 void lengthen_segment(std::fstream& file, const std::string& head, std::uintmax_t size) {
   const std::size_t length = head.find("\x18\x53\x80\x67\x01") + 4;
   if (length < 4 || length + 8 > head.size()) return;

@@ -8,9 +8,9 @@ namespace oasis::media {
 /// Whether a PNG file reaches its last chunk.
 bool is_complete_png(const std::filesystem::path& path);
 
-/// Notes at the end of a finished file (PNG, JPEG, OpenEXR, MP4, MOV, Matroska, WebM) that OASIS
-/// made it, for which `work`, a word of 16 letters, and how long the file is; of a folder of
-/// frames, in the last one. Players pass over it. Throws `Error` (`failed`).
+/// Appends a trailer to a finished file (PNG, JPEG, OpenEXR, MP4, MOV, Matroska, WebM) that marks
+/// it as OASIS's output and stores `work`, a 16-character fingerprint, and the file size. In an
+/// image sequence the last frame is marked. Players ignore the trailer. Throws `Error` (`failed`).
 void mark_result(const std::filesystem::path& result, const std::string& work);
 
 /// The `work` that a result was marked with; empty if it was not, or has been changed since. Reads

@@ -7,10 +7,11 @@
 #include <string>
 #include <string_view>
 
-/// For formats that are read or written byte by byte.
+/// Helpers for parsing and writing binary file formats.
 namespace oasis::media {
 
-/// A whole number of `count` bytes at `at`, the lowest byte first or last; 0 beyond the end.
+/// Reads an unsigned integer of `count` bytes at offset `at`, little-endian if `lowest_first` and
+/// otherwise big-endian. Returns 0 if it is out of bounds.
 inline std::uint32_t stored_number(std::string_view bytes, std::size_t at, std::size_t count,
                                    bool lowest_first) {
   if (at > bytes.size() || count > bytes.size() - at) return 0;

@@ -5,11 +5,11 @@
 
 namespace oasis::media {
 
-/// What FFmpeg opens for a name: "-" is standard input, and what is before a colon in the name of a
-/// file is no protocol.
+/// The FFmpeg URL for an input name. "-" is standard input, and a colon in a file name is not
+/// treated as a protocol separator.
 std::string stream_address(const std::string& name);
 
-/// As above, of a file that is to be written.
+/// The FFmpeg URL for an output file.
 std::string file_address(const std::filesystem::path& path);
 
 /// Whether an input can be read only once: "-", a named pipe, a socket.

@@ -8,9 +8,9 @@
 
 namespace oasis::data {
 
-/// `find_dataset` with all that training checks: validation clips are held out, stated pairs
-/// compared, and sibling folders of copies refused with an `oasis::Error` (usage). Signatures are
-/// cached in `cache_folder`.
+/// Calls `find_dataset` and runs the checks that training needs: removes validation clips, compares
+/// the content of declared pairs, and throws `oasis::Error` (usage) if sibling folders hold
+/// degraded copies. Signatures are cached in `cache_folder`.
 Dataset read_checked_dataset(const std::filesystem::path& source, const IndexOptions& options,
                              const std::filesystem::path& cache_folder);
 

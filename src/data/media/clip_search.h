@@ -57,9 +57,9 @@ void join_listed_frames(FoundClips& found);
 /// The images of a folder, or those of them that were joined.
 std::vector<std::filesystem::path> images_of(const FoundClip& folder);
 
-/// Replaces each folder of photos by its photos. Folders of one name, marks apart, are decided
-/// together, over all `sides`; the content of the HQ one on the first side decides. A folder with a
-/// single image stays a clip if `single_frames`.
+/// Replaces each folder of photos by its individual photos. Folders whose names differ only in
+/// marks (`name_marks.h`) are classified together across all `sides`, by the content of the HQ
+/// folder on the first side. A folder with a single image stays a clip if `single_frames`.
 void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, bool single_frames,
                          Reading reading = Reading::checked);
 

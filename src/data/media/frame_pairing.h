@@ -5,21 +5,21 @@
 
 #include "data/media/clip_search.h"
 
-/// Which frames of two clips belong together.
+/// Matches the frames of an HQ clip with those of its LQ clip.
 namespace oasis::data {
 
-/// Rising: the numbers in the names of images, or positions in a clip, counted from 0.
+/// Ascending frame numbers: taken from image file names, or zero-based positions in a clip.
 using FrameNumbers = std::vector<std::int64_t>;
 
 FrameNumbers count_from(std::int64_t first, std::int64_t count);
 
 bool has_gaps(const FrameNumbers& numbers);
 
-/// What `second` counts ahead of `first`. That is 0 unless both span the same range, and either
-/// start at 0 and 1 or share less than half of their numbers.
+/// The offset of the numbering of `second` from that of `first`. It is 0 unless both span ranges of
+/// equal length, and either start at 0 and 1 or share less than half of their numbers.
 std::int64_t shift_between(const FrameNumbers& first, const FrameNumbers& second);
 
-/// The positions of partners in the two clips.
+/// The indices of corresponding frames in the two clips.
 struct PairedFrames {
   FrameNumbers hq, lq;
 };
@@ -34,7 +34,7 @@ PairedFrames pair_frames(const FoundClip& hq, std::int64_t hq_frames, const Foun
 /// The scene cuts of the frames at `places` of a clip with `cuts`. A skipped frame is a cut too.
 FrameNumbers cuts_among(const FrameNumbers& places, const FrameNumbers& cuts);
 
-/// The numbers of both, each once.
+/// The union of both sets of numbers.
 FrameNumbers unite(const FrameNumbers& first, const FrameNumbers& second);
 
 }  // namespace oasis::data

@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <vector>
 
-/// Tells the frames of a video from photos.
+/// Distinguishes image sequences (the frames of a video) from collections of photos.
 namespace oasis::data {
 
 /// A folder with so few frames is indexed from their headers. Vimeo-90K has 90,000 with 7 each.
@@ -16,8 +16,7 @@ std::vector<std::filesystem::path> images_among(std::vector<std::filesystem::pat
 /// The same of a folder.
 std::vector<std::filesystem::path> images_of(const std::filesystem::path& folder);
 
-/// The numbers that count images up, one for each: 7 for c01_0007_x4.png. Empty: no part of the
-/// names does.
+/// The frame number in each file name: 7 for c01_0007_x4.png. Empty if the names have no counter.
 std::vector<std::int64_t> frame_numbers(const std::vector<std::filesystem::path>& images);
 
 /// Whether the headers of a few of the images state different sizes.

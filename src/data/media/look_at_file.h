@@ -10,20 +10,21 @@
 
 namespace oasis::data {
 
-/// Frames from which on a video's key frames are looked for.
+/// Minimum length, in frames, of a video whose key frames are indexed.
 constexpr std::int64_t kSoughtFrames = 100;
-/// Those from which on training starves if each sample is decoded from the start.
+/// Length, in frames, from which decoding every sample from the start of the video stalls training.
 constexpr std::int64_t kFilmFrames = 1000;
 
-/// What looking at a file gave.
+/// The result of `look_at`: the clip's index entry, or the reason why it is unusable.
 struct Found {
   Clip clip;
   std::optional<ClipProblem> problem;
   std::optional<MatrixTag> matrix = {};  ///< read only for pairs of videos
 };
 
-/// Decodes a video, folder of frames or photo once; one that cannot be read is a problem, no error.
-/// A short folder is judged by the headers of its images. `pass_hdr`: as `IndexOptions`.
+/// Indexes a video, image sequence or photo by decoding it once. An unreadable input is reported in
+/// `Found::problem` and does not throw. For a short sequence only the image headers are read.
+/// `pass_hdr`: as in `IndexOptions`.
 Found look_at(const std::filesystem::path& path, bool pass_hdr, bool may_deinterlace);
 
 /// The scene cuts of a clip without `cuts_known`. Throws `oasis::Error` (unreadable_input).

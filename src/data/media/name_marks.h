@@ -8,7 +8,8 @@
 
 #include "data/layout.h"
 
-/// What the names of folders and files say about a clip: "LR_bicubic/X4/0801x4", "baby_HR".
+/// Parses "marks": the parts of folder and file names that give a clip's role (HQ or LQ), scale or
+/// variant, as in "LR_bicubic/X4/0801x4" and "baby_HR".
 namespace oasis::data {
 
 enum class Role : std::uint8_t { none, hq, lq };

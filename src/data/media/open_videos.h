@@ -10,19 +10,20 @@
 
 namespace oasis::data {
 
-/// How clips are read: each by one thread, and quietly, for the index says what there is to say.
+/// Reader options for dataset clips: one decoder thread, and no warnings, since indexing has
+/// reported them already.
 media::ReaderOptions clip_reading(bool allow_hdr = true, bool deinterlace = false);
 
-/// Readers of videos that take long to open, or cannot be sought near a frame, kept where they have
-/// ended: decoding goes on from there. For several threads.
+/// A thread-safe pool of open readers, for videos that are slow to open or to seek in. A reader
+/// keeps its position, so a later sample can continue decoding from there.
 class OpenVideos {
  public:
   using Reader = std::unique_ptr<media::RandomAccessReader>;
 
-  /// A reader that gives frame `first` of a clip next, or nothing if the clip ends before. Throws
+  /// Returns a reader positioned at frame `first`, or null if the clip ends before it. Throws
   /// `oasis::Error` (unreadable_input) if the file cannot be opened.
   Reader open_at(const Clip& clip, std::int64_t first);
-  /// Keeps it if going on from it may be quicker than opening the clip.
+  /// Returns a reader to the pool. It is kept only if reusing it may be faster than reopening.
   void give_back(const Clip& clip, Reader reader);
 
  private:

@@ -6,7 +6,7 @@
 
 namespace oasis::data {
 
-/// What `pair_clips_into` has left out without a problem.
+/// Counts of the clips that `pair_clips_into` omitted on purpose.
 struct LeftOut {
   std::int64_t copies = 0;  ///< of a clip, at another scale or in another format
   std::int64_t excluded = 0;

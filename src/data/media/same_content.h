@@ -10,7 +10,7 @@
 #include "data/media/clip_search.h"
 #include "data/media/signatures.h"
 
-/// What the signatures of two clips say about them.
+/// Compares the content of clips by their signatures (thumbnails of a few frames).
 namespace oasis::data {
 
 /// The indices of the items that a check reads: all, or an even sample of more than 512.

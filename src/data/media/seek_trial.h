@@ -7,11 +7,11 @@
 
 namespace oasis::data {
 
-/// Tries whether a video gives the same frames when it is read from its key frames. Some are marked
-/// as such and need others before them, and some containers lead elsewhere.
+/// Tests whether seeking to a video's key frames yields the same frames as sequential decoding.
+/// Some frames flagged as key frames depend on earlier ones, and some containers seek inaccurately.
 class SeekTrial {
  public:
-  /// The frames in sequence, from the first.
+  /// Records a hash of the next frame. Call it for every frame in order, from the first.
   void add(const media::Frame& frame);
   /// Reads some frames at two of the reader's key frames; false if it has none.
   bool passes(media::RandomAccessReader& reader) const;

@@ -14,7 +14,7 @@
 
 namespace oasis::data {
 
-/// The signatures of clips: thumbnails of a few frames, each decoded when it is first needed.
+/// A cache of clip signatures: thumbnails of a few frames per clip, decoded on first use.
 class Signatures {
  public:
   /// The file `cache` keeps thumbnails until their source changes; empty: they are not kept.

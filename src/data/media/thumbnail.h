@@ -7,7 +7,7 @@
 
 #include "oasis/media/frame.h"
 
-/// Downscaled frames, and how alike they are whatever their size, colour and sharpness.
+/// Thumbnails of frames, and a similarity measure that is robust to size, colour and sharpness.
 namespace oasis::data {
 
 struct Thumbnail {

@@ -10,8 +10,8 @@
 
 namespace oasis::infer {
 
-/// Whether upscaled tiles wait in 16 bits instead of float32: on the host, and on a GPU where a
-/// clip has several frames and several tiles.
+/// Whether upscaled tiles are stored in 16 bits instead of float32: on the host, and on a GPU if
+/// the clip has several frames and several tiles.
 bool packs_tiles(c10::Device device, std::int64_t frames, std::int64_t tiles, bool on_host);
 
 /// The upscaled tiles of a clip. They are blended one frame at a time, on demand, so that the whole
@@ -38,11 +38,12 @@ class ClipResult {
   /// Releases all but the last `count` frames, which are then numbered from 0.
   void keep_last(std::int64_t count);
 
-  /// Whether this is the first sound clip after damaged ones (`ClipModel::has_recovered`).
+  /// Whether this is the first valid clip after corrupted ones (`ClipModel::has_recovered`).
   bool follows_damage() const { return follows_damage_; }
   void set_follows_damage() { follows_damage_ = true; }
 
-  /// Tells the allocator that the calling thread's streams read what another stream has made.
+  /// Tells the caching allocator that the calling thread's streams use these tiles, which were
+  /// allocated on another stream.
   void adopt() const;
 
  private:

@@ -8,7 +8,7 @@
 
 namespace oasis::infer {
 
-/// What a plan needs at its fullest besides the weights, in bytes.
+/// The peak memory use of a plan, excluding weights, in bytes.
 struct MemoryNeed {
   std::int64_t device = 0;
   std::int64_t host = 0;  ///< `pinned` included; a plan for the CPU needs this and `device`

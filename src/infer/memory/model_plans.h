@@ -7,7 +7,7 @@
 
 namespace oasis::infer {
 
-/// How one model takes a video.
+/// The chunking, tiling and offloading with which one model processes a video.
 struct ModelPlan {
   /// Frames at a time: 1 for a per-frame model, 0 for a model that streams.
   std::int64_t chunk = 0;
@@ -23,7 +23,8 @@ struct ModelPlan {
   bool operator==(const ModelPlan&) const = default;
 };
 
-/// What a `ModelPlan` needs besides the weights. The first three are bytes on the model's device.
+/// The memory use of a `ModelPlan`, excluding weights. The first three fields are bytes on the
+/// model's device.
 struct ModelCost {
   std::int64_t held = 0;        ///< all the time: source frames, caches, the last chunk's tail
   std::int64_t working = 0;     ///< while the model computes, in addition to `held`

@@ -25,9 +25,9 @@ struct FoundInputs {
   std::vector<std::filesystem::path> others;  ///< files below the folder that are none of these
 };
 
-/// What a command is about. A folder whose images are a video's frames (`media::are_photos`) is
-/// one video, unless it holds videos too. The output may lie in the folder: nothing is found there.
-/// Throws `oasis::Error` (unreadable_input) if nothing can be found.
+/// Resolves `options.input` to the files to process. A folder that holds an image sequence (see
+/// `media::are_photos`) is one video, unless it also holds videos. An output inside the folder is
+/// excluded from the search. Throws `oasis::Error` (unreadable_input) if nothing is found.
 FoundInputs find_inputs(const FileOptions& options);
 
 /// The folder that is searched: the input, or that of a pattern, before its first `*`.

@@ -7,8 +7,8 @@
 
 namespace oasis::jobs {
 
-/// Advice to join them, for each DVD title of several VOB files that has one among `inputs`. A disc
-/// splits a title at arbitrary bytes, so the frames around each split cannot be decoded.
+/// Returns a warning for each DVD title among `inputs` that spans several VOB files, with advice to
+/// join them. Discs split titles at arbitrary bytes, so frames near a split cannot be decoded.
 std::vector<std::string> split_title_warnings(const std::vector<FoundInput>& inputs);
 
 }  // namespace oasis::jobs

@@ -7,9 +7,8 @@
 
 namespace oasis::jobs {
 
-/// The frame whose noise is the median of several that are spread over a video: videos begin black,
-/// with a title, or with another video's logo. `first`, the video's first frame, where no other can
-/// be had without reading everything.
+/// Samples frames across a video and returns the one with the median noise level. The first frame
+/// is often black, a title or a logo, so `first` is returned only if the input is not seekable.
 media::Frame typical_frame(const std::filesystem::path& video, const media::Frame& first,
                            const media::ReaderOptions& reading = {});
 

@@ -12,9 +12,9 @@ class PhotoMaker {
  public:
   PhotoMaker(const FileOptions& options, std::shared_ptr<const Models> models);
 
-  /// A photo gets its name when it is whole. One that is damaged throws `oasis::Error`
-  /// (unreadable_input), unless `claim`, which is to the output, says that it is the only one.
-  /// Notes sizes in `made`, and times and warnings in `report`.
+  /// Upscales one photo and writes it atomically. A damaged input throws `oasis::Error`
+  /// (unreadable_input), unless `claim`, the claim on the output, shows that it is the only input.
+  /// Records sizes in `made`, and timings and warnings in `report`.
   void make(const FileJob& job, const std::shared_ptr<OutputClaim>& claim,
             const ShareDone& share_done, FileResult& made, FileReport& report);
 

@@ -9,10 +9,10 @@
 
 namespace oasis::jobs {
 
-/// Enlarges a photo and writes it, all but `writer.finish()`. Its opacity is enlarged by the same
-/// model; where `format` has none, the photo lies on white. `settings.output` is the size of
-/// `format`. `progress` gets the number of rows that are done. Returns the seconds that writing
-/// took, most of them beside the model's work.
+/// Upscales a photo and writes its rows; the caller calls `writer.finish()`. Alpha is upscaled by
+/// the same model, or composited over white if `format` has no alpha. `settings.output` must be the
+/// size of `format`. `progress` receives the number of finished rows. Returns the seconds spent
+/// writing, which mostly overlap with inference.
 double upscale_photo(infer::SceneModel& model, const model::ClipRules& rules, media::Photo& photo,
                      const infer::UpscaleSettings& settings, const media::PhotoFormat& format,
                      media::PhotoWriter& writer, const std::function<void(std::int64_t)>& progress);

@@ -21,7 +21,7 @@ int parse_encoder_threads(const std::string& text);
 /// because the encoded bytes depend on it.
 int resolve_encoder_threads(std::optional<int> requested, int recorded, c10::Device device);
 
-/// Finds out whether the thread that feeds the encoder is busy nearly all the time.
+/// Detects an encoder bottleneck: the thread that feeds the encoder is busy nearly all the time.
 class EncoderLoad {
  public:
   /// Adds a call of the encoder, from `begin` to `end` in seconds. True the first time that such

@@ -4,7 +4,7 @@
 
 namespace oasis::jobs {
 
-/// Tells whether earlier work was done for the same request.
+/// Identifies a request, to decide whether an existing output or journal can be reused.
 struct Fingerprint {
   std::string text;      ///< what this version stores
   std::string released;  ///< what release 2a1c1b8 stored instead; empty: nothing of it counts

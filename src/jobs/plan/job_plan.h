@@ -35,10 +35,10 @@ struct JobPlan {
 /// The default colour correction. Jobs of releases without it have "".
 inline constexpr const char* kSourceColors = "source";
 
-/// Gets the share of a file that is done, from 0 to 1.
+/// Progress callback: receives the completed fraction of a file, from 0 to 1.
 using ShareDone = std::function<void(double)>;
 
-/// What the files of a run have in common.
+/// State shared by all files of a batch.
 struct SharedRun {
   Deadline deadline = {};
   OpenModels models = {};
@@ -47,7 +47,7 @@ struct SharedRun {
   ShareDone share_done = {};  ///< none: a file shows its own progress
 };
 
-/// A plan, and what was opened to resolve it.
+/// A `JobPlan` with the reader and the models that were opened to resolve it.
 struct PlannedVideo {
   const JobPlan plan;
   std::unique_ptr<media::VideoReader> reader;

@@ -9,8 +9,8 @@
 #include "jobs/plan/job_plan.h"
 #include "jobs/resume/journal.h"
 
-// One table of a plan's fields decides whether earlier work still counts: in the journal of
-// `--resume`, in the marks of a batch's outputs, and in a distilled network's folder.
+// Fingerprints and journal records, derived from one table of plan fields. They decide whether a
+// `--resume` journal, a batch's outputs or a distilled network can be reused.
 namespace oasis::jobs {
 
 /// What the user requested for one file.
@@ -20,7 +20,7 @@ struct FileRequest {
   std::string model;  ///< `model_identity` of `options.model`; empty: automatic
 };
 
-/// What a fingerprint is stored with.
+/// The kind of output that a fingerprint belongs to.
 enum class Product : std::uint8_t { photo = 1, video = 2, student = 4 };
 
 /// Covers the requested values that `product` depends on, and no automatic choice: another machine
@@ -30,7 +30,7 @@ Fingerprint fingerprint_of(const FileRequest& request, Product product);
 /// What a journal says about a plan.
 Journal::Record journal_record(const FileOptions& options, const JobPlan& plan);
 
-/// The automatic choices of the run that began a job; as initialised, those of no run.
+/// The automatic choices of the run that started a resumed job. The defaults mean a new job.
 struct EarlierChoices {
   bool exist = false;
   std::string model;

@@ -6,9 +6,9 @@
 
 namespace oasis::jobs {
 
-/// Gives a journal of a released version the facts that later ones added, with the values by which
-/// that version worked, and today's form to those that were written otherwise. What a run decided
-/// is in `settled`. `folder`: of the journal.
+/// Migrates the journal of an earlier release, stored in `folder`: adds missing entries with the
+/// values that release used, and converts the others to the current format. `settled` holds the
+/// run's automatic choices.
 void complete_journal(const std::filesystem::path& folder, std::map<std::string, std::string>& work,
                       std::map<std::string, std::string>& settled);
 

@@ -12,36 +12,35 @@
 
 namespace oasis::jobs {
 
-/// Under which a video's journal keeps where its parts begin.
+/// The journal key that stores the first frame of each part of a video.
 inline constexpr const char* kVideoParts = "film parts";
 
-/// Frames `[first, end)` of a video that is planned as `parts`; 0: it is not.
+/// The frames `[first, end)` of a video that is split into `parts` parts (0: not split).
 struct PartSpan {
   std::int64_t first = 0;
   std::int64_t end = std::numeric_limits<std::int64_t>::max();
   int parts = 0;
 };
 
-/// Divides frames into `count` parts of about the same length: the number of each one's first
-/// frame, and the number of frames. Parts begin at scene cuts, over which no model remembers
-/// anything; `anywhere` allows other frames where no cut is near. Without it there may be fewer
-/// parts.
+/// Splits a video into `count` parts of similar length. Returns the first frame of each part,
+/// followed by the total number of frames. Parts start at scene cuts, where models reset their
+/// state. `anywhere` allows other frames if no cut is near; without it there may be fewer parts.
 std::vector<std::int64_t> divide_video(const media::NativeSource& frames,
                                        const media::ColorInfo& color, int count, bool anywhere);
 
-/// What `kVideoParts` is for a new journal: empty, unless a video is to be planned. Reads all
+/// The value of `kVideoParts` for a new journal: empty unless a split was requested. Reads all
 /// frames.
 std::string plan_video_parts(const FileOptions& options, const PlannedVideo& video);
 
-/// What this run makes of a video with a journal; to join it, what the parts have left is brought
-/// to where one run would have left it. Throws `oasis::Error`: `usage` if the video was begun in
-/// another way; `failed` if parts are missing, which it names.
+/// Returns the frames that this run must process. When joining, first moves the output of all parts
+/// to where a single run would have stored it. Throws `oasis::Error`: `usage` if the job was
+/// started in another mode; `failed`, naming them, if parts are missing.
 PartSpan frames_to_make(const FileOptions& options, const Journal& journal);
 
-/// Where a part is made: a folder in the journal's, like that of a video of its own.
+/// The working folder of a part: a subfolder of the journal's, laid out like that of a whole video.
 std::filesystem::path part_folder(const std::filesystem::path& journal, int part);
 
-/// Notes that the part in `folder` is whole.
+/// Marks the part in `folder` as complete.
 void finish_part(const std::filesystem::path& folder);
 
 }  // namespace oasis::jobs

@@ -8,25 +8,25 @@
 
 namespace oasis::media {
 
-/// Matrix of Dolby Vision without a plain frame in it (profile 5): IPT, as H.273 numbers it.
+/// The H.273 matrix code (IPT) of Dolby Vision profile 5, which has no compatible base layer.
 inline constexpr int kDolbyMatrix = 15;
 
-/// What a decoded frame states beside its colour tags: the screen it was graded on, light levels,
-/// data for each scene.
+/// Reads a decoded frame's HDR metadata: mastering display, content light levels and dynamic
+/// metadata.
 void read_hdr_metadata(const AVFrame& frame, ColorInfo& color);
 
-/// Whether Dolby Vision's data says that the frame is no ordinary Y'CbCr.
+/// Whether Dolby Vision metadata says that the frame is not standard Y'CbCr.
 bool has_dolby_colors(const AVFrame& frame);
 
-/// States screen and light levels in the container.
+/// Writes the mastering display and content light levels to the container.
 void write_hdr_metadata(const ColorInfo& color, AVStream& stream);
 
-/// States them and the colours in a PNG file (https://www.w3.org/TR/png-3/); nothing of what is no
-/// HDR.
+/// Writes them and the colour tags as PNG chunks (https://www.w3.org/TR/png-3/). Does nothing for
+/// SDR.
 void write_hdr_metadata(const ColorInfo& color, PngChunks& chunks);
 
-/// The same for the bitstream: options of x264 or x265, whose names for the two are given, each
-/// after a colon; empty if there is nothing.
+/// The same as x264 or x265 parameters, each preceded by a colon; empty if there are none. `screen`
+/// and `light` are the encoder's names for the two parameters.
 std::string encoder_metadata(const ColorInfo& color, const char* screen, const char* light);
 
 }  // namespace oasis::media

@@ -6,9 +6,9 @@
 
 namespace oasis::media {
 
-/// Writes the commonest frames, Y'CbCr of 8 bits with 4:2:0 chroma that lies left, as R, G and B
-/// in codes of 8 bits, `[3, height, width]`: what zimg makes of them, several times as fast.
-/// False, with `rgb` as it was, for other frames.
+/// Fast path that converts 8-bit Y'CbCr 4:2:0 with left-sited chroma to planar 8-bit RGB, `[3,
+/// height, width]`. It matches zimg and is several times as fast. For other formats, returns false
+/// and leaves `rgb` unchanged.
 bool video_to_bytes(const AVFrame& frame, std::uint8_t* rgb);
 
 }  // namespace oasis::media

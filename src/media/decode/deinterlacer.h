@@ -10,17 +10,17 @@
 
 namespace oasis::media {
 
-/// Makes progressive frames of a video that may switch between progressive frames, soft and hard
-/// pulldown, and interlacing of either field order. Every frame keeps its place in time.
+/// Converts video to progressive frames. The input may switch between progressive, soft or hard
+/// telecined, and interlaced content of either field order. Presentation times are preserved.
 ///
-/// The video is cut into sections of one kind as it is decoded, from the flags of the frames and a
-/// look at the next second. A video without interlaced frames passes through unexamined.
+/// Frames are grouped into sections of one `FieldKind` during decoding, based on their flags and
+/// one second of lookahead. A video without interlaced frames passes through without analysis.
 class Deinterlacer {
  public:
   struct Settings {
     FrameFilter::Source source;
     AVRational time_base;  ///< of the output
-    /// What interlaced frames are taken for unless they clearly show something else.
+    /// The kind assumed for interlaced frames unless the analysis clearly contradicts it.
     FieldKind usual = FieldKind::still;
     bool marked = true;  ///< only frames that are flagged as interlaced may be so
     /// Called when a section of other than progressive frames begins.

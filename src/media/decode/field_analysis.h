@@ -6,13 +6,13 @@
 
 namespace oasis::media {
 
-/// What the two fields (odd and even rows) of a video's frames are.
+/// The temporal relation between the two fields (odd and even rows) of a video's frames.
 enum class FieldKind {
-  still,         ///< nothing moves: cannot be told
-  whole,         ///< of one moment, whatever the file states
-  top_first,     ///< of two moments
-  bottom_first,  ///< of two moments
-  film,          ///< of a film of 24 frames a second, spread over 60 fields (3:2 pulldown)
+  still,         ///< no motion, so undetermined
+  whole,         ///< progressive, regardless of the flags
+  top_first,     ///< interlaced, top field first
+  bottom_first,  ///< interlaced, bottom field first
+  film,          ///< 24 fps film telecined to 60 fields per second (3:2 pulldown)
 };
 
 /// A decoded frame, and what FFmpeg's `idet` filter sees in it.
@@ -27,7 +27,7 @@ struct AnalysedFrame {
   }
 };
 
-/// Runs `idet` beside a sequence of frames, which stay as they are.
+/// Classifies a sequence of frames with FFmpeg's `idet` filter, without modifying them.
 class FieldAnalysis {
  public:
   /// A field is repeated if it changes `repeat_ratio` times less than the other one.

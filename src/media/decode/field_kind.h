@@ -6,25 +6,25 @@
 
 namespace oasis::media {
 
-/// What a sample of the frames of a video shows.
+/// The field structure detected in a sample of a video's frames.
 struct FieldSample {
   FieldKind kind = FieldKind::still;
   double frame_rate = 0;  ///< of those frames; 0: unknown
   bool mixed = false;     ///< progressive frames were skipped
 };
 
-/// Looks at frames spread over a video file, if `marked` only at those flagged as interlaced.
-/// Finds nothing where the file cannot be sought.
+/// Analyses frames sampled across a video file; with `marked`, only those flagged as interlaced.
+/// Detects nothing if the file is not seekable.
 FieldSample sample_fields(const std::string& path, bool marked);
 
-/// Whether one of FFmpeg's filters that take fields apart or together is among these.
+/// Whether `filters` contains an FFmpeg filter that separates or combines fields.
 bool has_field_filter(const std::string& filters);
 
-/// For the user: what becomes of such fields.
+/// A description, for the user, of how this kind of video is deinterlaced.
 const char* describe_deinterlacing(FieldKind kind);
 
-/// FFmpeg's filters that make whole frames of such fields: one a field, or the film's own frames.
-/// `marked`: frames state whether they are interlaced.
+/// The FFmpeg filter chain that yields progressive frames: one per field, or the original film
+/// frames by inverse telecine. `marked`: the frames carry interlacing flags.
 std::string field_filters(FieldKind kind, bool marked);
 
 }  // namespace oasis::media

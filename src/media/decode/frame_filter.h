@@ -19,10 +19,10 @@ namespace oasis::media {
 /// A filter graph that applies the chain `first` before `filters`. Either may be empty.
 std::string prepend_filters(const std::string& first, std::string filters);
 
-/// FFmpeg's filters, between the decoder and who takes its frames.
+/// An FFmpeg filter graph that is applied to decoded frames.
 class FrameFilter {
  public:
-  /// Of the frames that come in.
+  /// Properties of the input frames.
   struct Source {
     AVRational time_base;
     AVRational frame_rate;

@@ -12,7 +12,8 @@
 
 namespace oasis::media {
 
-/// The packets of a media file in its order, all on one clock (`Timeline`).
+/// Demuxes a media file. Packets are returned in file order, with their timestamps mapped to one
+/// continuous `Timeline`.
 class PacketReader {
  public:
   /// Throws `Error` (`unreadable_input`).
@@ -21,7 +22,7 @@ class PacketReader {
   AVFormatContext& file() const { return *input_; }
   const Timeline& timeline() const { return timeline_; }
 
-  /// Packets of this stream are not wanted. It may be one that has not started yet.
+  /// Discards the packets of this stream, which need not have started yet.
   void leave_out(int stream);
 
   /// The next packet of a wanted stream; a result below 0 is that of `av_read_frame`.

@@ -18,12 +18,12 @@ struct KeyFrame {
   std::int64_t position = 0;  ///< of its packet, in bytes: the frame is known again by it
 };
 
-/// Reads a video from any frame on; the frames are those that reading from the start gives.
+/// A video reader with frame-accurate seeking: it yields the same frames as sequential decoding.
 ///
-/// Files do not tell the number of a frame, so decoding begins at a key frame whose number an
-/// earlier pass has noted. It is known again by its place in the file, as times may be missing or
-/// occur twice. What an open group shows before its key frame needs the group before, and is passed
-/// over.
+/// Containers do not store frame numbers, so decoding starts at a key frame whose number was
+/// recorded in an earlier pass. Key frames are identified by byte position, because timestamps may
+/// be missing or duplicated. The leading frames of an open GOP depend on the previous GOP and are
+/// skipped.
 class RandomAccessReader {
  public:
   /// `key_frames`: what an earlier pass over the file has noted. Throws as `VideoReader::open`.
@@ -41,15 +41,15 @@ class RandomAccessReader {
   std::int64_t number() const { return number_; }
   /// False at the end.
   bool next(Frame& frame);
-  /// Makes `next` give frame `number`: reads on, or begins at a key frame nearer to it. False if
-  /// the video ends before.
+  /// Positions the reader at frame `number`, by decoding forward or by seeking to a closer key
+  /// frame. False if the video ends before it.
   bool go_to(std::int64_t number);
 
  private:
   void open();
-  /// Goes on at a key frame at or before `number`; false if none can be found.
+  /// Seeks to a key frame at or before `number`; false if none can be found.
   bool seek_before(std::int64_t number);
-  /// Reads on to a frame of `key_frames_` and takes its number; false at the end.
+  /// Decodes up to the next frame in `key_frames_` and adopts its number; false at the end.
   bool find_number();
 
   std::filesystem::path path_;

@@ -8,10 +8,9 @@
 
 namespace oasis::media {
 
-/// Clips of `length` frames from places spread evenly over a video or a folder of images. They
-/// begin at key frames near them, which are found without decoding what lies between. At most
-/// `positions`, fewer where the video is short; none of what cannot be sought, such as a pipe. HDR
-/// is taken as it is, and nothing is logged.
+/// Samples up to `positions` clips of `length` frames, evenly spaced over a video or an image
+/// sequence. Each starts at a nearby key frame, reached by seeking. A short video yields fewer
+/// clips, and an unseekable input such as a pipe none. HDR is not converted, and nothing is logged.
 std::vector<std::vector<Frame>> spread_clips(const std::filesystem::path& path, int positions,
                                              int length, ReaderOptions options = {});
 

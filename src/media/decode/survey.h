@@ -10,7 +10,7 @@
 
 namespace oasis::media {
 
-/// What the start of a file does not tell about the rest of it.
+/// Stream properties that the start of a file does not reveal, found by scanning its packets.
 struct Survey {
   /// The largest frame size of the default video stream; 0 if none is larger than the first.
   int width = 0;

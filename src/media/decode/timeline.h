@@ -8,12 +8,12 @@
 
 namespace oasis::media {
 
-/// Turns the stored times of an input's streams into one clock that starts at 0 and only grows.
+/// Maps the timestamps of an input's streams to one monotonic clock that starts at 0.
 ///
-/// Broadcasts begin at any hour, their clock wraps after 26.5 hours, and it jumps where recordings
-/// were joined. Between two jumps stored times differ from the clock by a shift that all streams
-/// share, so sound and frame keep their distance; every stream crosses a jump at a packet of its
-/// own, and goes on there where its last packet ended. Thresholds are those of the ffmpeg program.
+/// Broadcast timestamps start at an arbitrary value, wrap after 26.5 hours, and jump where
+/// recordings were concatenated. Between two discontinuities all streams share one offset, which
+/// keeps audio and video in sync. Each stream crosses a discontinuity at its own packet and
+/// continues where its previous packet ended. The thresholds are those of the ffmpeg program.
 class Timeline {
  public:
   /// `input` must outlive this.
@@ -22,9 +22,9 @@ class Timeline {
   /// Whether `place` must see all packets of a stream, wanted or not, to know of jumps.
   bool follows(int stream) const;
 
-  /// Moves a packet's times to the clock, in the time base of its stream. False for sound that
-  /// lies under the end of what was before a jump: it is to be left out. Packets come in the order
-  /// of the file.
+  /// Rewrites a packet's timestamps to the clock, in its stream's time base. Returns false for
+  /// audio that overlaps the end of the segment before a discontinuity; the caller must drop it.
+  /// Packets must be passed in file order.
   bool place(AVPacket& packet);
 
   /// The stored time that is 0 on the clock, in microseconds.

@@ -6,8 +6,8 @@
 
 namespace oasis::media {
 
-/// What `WriterOptions::codec` calls a codec that people name "H.265", "x264" or "libvpx-vp9";
-/// other names come back in small letters.
+/// Normalizes an alias such as "H.265", "x264" or "libvpx-vp9" to the name used by
+/// `WriterOptions::codec`. Other names are returned in lower case.
 std::string plain_codec_name(std::string name);
 
 /// The codec with the options of its encoder, to tell two results apart.

@@ -6,7 +6,7 @@
 
 namespace oasis::media {
 
-/// The reader of an output pipe wants no more frames.
+/// Thrown when the reader of an output pipe has closed it.
 class OutputClosed : public Error {
  public:
   explicit OutputClosed(std::int64_t frames)

@@ -7,7 +7,7 @@
 #include "media/yuv_image.h"
 #include "oasis/media/video_writer.h"
 
-// What a writer would do, asked before one is created.
+// Queries about the choices that a `VideoWriter` would make, without creating one.
 namespace oasis::media {
 
 /// The codec that `VideoWriter::create` chooses for these arguments. Throws `Error` (`usage`) for a

@@ -5,9 +5,9 @@
 
 namespace oasis::media {
 
-/// Allocates disk space ahead of a muxer. A full disk, a quota or a limit on file size then shows
-/// while the muxer can still write its buffers and its index, without which an MP4 file cannot be
-/// played. A file system that cannot allocate ahead gives no such promise.
+/// Preallocates disk space ahead of a muxer. A full disk, quota or file size limit is then detected
+/// while the muxer can still write its buffers and its index, without which an MP4 file is
+/// unplayable. There is no such guarantee on file systems without preallocation.
 class ReservedSpace {
  public:
   /// `file` exists, with a header of `header_bytes`.

@@ -14,7 +14,7 @@ extern "C" {
 
 namespace oasis::media {
 
-/// The 360-degree projection and stereo 3D packing of a video, on their way from source to output.
+/// Carries a video's 360-degree projection and stereo 3D packing from the source to the output.
 class SpatialMetadata {
  public:
   /// A flat video.
@@ -24,8 +24,8 @@ class SpatialMetadata {
   /// describe the frames of `input` any more once they are filtered and upscaled to `width`.
   SpatialMetadata(const std::string& source, const VideoInfo& input, int width);
 
-  /// States them on the output's video stream as far as the container can. Before the header is
-  /// written, and after the source's tags have been copied.
+  /// Writes both to the output's video stream, as far as the container supports them. Call it after
+  /// copying the source's tags and before writing the header.
   void describe(AVFormatContext& output, AVStream& stream, const AVCodec& encoder);
 
   /// Attaches the stereo packing to a frame, for encoders that write it into the bitstream.

@@ -7,12 +7,12 @@
 
 namespace oasis::media {
 
-/// How opaque each pixel is, 0 to 1, `[height, width]`. Empty if all are, whatever the format has
-/// room for.
+/// The alpha plane, `[height, width]` in [0, 1]. Empty if the image is fully opaque, even if its
+/// format has an alpha channel.
 std::vector<float> read_alpha(const AVFrame& image);
 
-/// Gives what cannot be seen the colours around it: files hold anything there, often black, which
-/// would show at the edges once the image is enlarged.
+/// Fills transparent pixels with the surrounding colours. Files store arbitrary values there, often
+/// black, which would bleed into visible edges during upscaling.
 void spread_colors(Frame& image, const std::vector<float>& alpha);
 
 }  // namespace oasis::media

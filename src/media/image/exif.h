@@ -10,15 +10,15 @@
 /// maker note and breaks the offsets in those of vendors that it does not know, such as Sony.
 namespace oasis::media {
 
-/// What a tag in the first directory of EXIF data says, a TIFF structure
-/// (https://www.cipa.jp/std/documents/download_e.html?DC-008-Translation-2023-E); 0: it has none.
+/// The numeric value of a tag in the first IFD of EXIF data, or 0 if it is absent. The data are a
+/// TIFF structure (https://www.cipa.jp/std/documents/download_e.html?DC-008-Translation-2023-E).
 std::uint32_t exif_number(std::string_view exif, std::uint32_t tag);
 
 /// How the image is to be turned.
 Orientation exif_orientation(std::string_view exif);
 
-/// The same data for an image that has been turned upright and has another size: without the small
-/// image of the old one, and all else as it was.
+/// Updates EXIF data for an image that was rotated upright and resized. Removes the thumbnail and
+/// keeps everything else.
 std::string upright_exif(std::string exif, int width, int height);
 
 }  // namespace oasis::media

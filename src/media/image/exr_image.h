@@ -8,15 +8,15 @@
 
 namespace oasis::media {
 
-/// Writes OpenEXR images in linear light, as compositing programs expect it: 1 is the white of
-/// ordinary video, and 100 cd/m2 of HDR; the primaries are the source's. Samples are half floats,
-/// unless the encoder's options say otherwise.
+/// Writes OpenEXR images in linear light, as compositing programs expect: 1.0 is SDR white, or 100
+/// cd/m2 for HDR, in the source's primaries. Samples are half floats unless the encoder options say
+/// otherwise.
 class ExrImages {
  public:
   /// Throws `Error` (`usage`) for an option that FFmpeg's encoder does not know, or without it.
   explicit ExrImages(const WriterOptions& options);
 
-  /// The file appears whole. `color` is the frame's. Throws `Error` (`failed`).
+  /// Writes the file atomically. `color` describes the frame. Throws `Error` (`failed`).
   void write(const std::filesystem::path& path, const Frame& frame, const ColorInfo& color) const;
 
  private:

@@ -11,7 +11,7 @@ namespace oasis::media {
 /// "HEIC" or "AVIF", if a file is such an image by its first bytes; else empty.
 std::string heif_kind(const std::filesystem::path& path);
 
-/// What `read_picture_header` tells of one; nothing of a broken one.
+/// Fills in `header` as `read_picture_header` does. A corrupt file yields no information.
 void read_heif_header(const std::filesystem::path& path, PictureHeader& header);
 
 /// A HEIC or AVIF image as RGB or grayscale, with tiles, crops and rotations applied. Its color

@@ -7,15 +7,15 @@
 
 namespace oasis::media {
 
-// Images in memory, 8 bits a sample and blue first (or gray), and the bytes of files.
+// PNG and JPEG encoding, and JPEG decoding, of 8-bit BGR or grayscale images in memory.
 
 /// Throws `Error` (`failed`) for sizes that the format cannot hold.
 std::vector<std::uint8_t> png_bytes(const cv::Mat& image);
 
-/// The same as JPEG of a quality from 1 to 100, with a sample of colour for 2x2 pixels.
+/// Encodes a JPEG with 4:2:0 chroma subsampling and a quality from 1 to 100.
 std::vector<std::uint8_t> jpeg_bytes(const cv::Mat& image, int quality);
 
-/// The image of a whole JPEG; empty for all else, damaged ones and those for print.
+/// Decodes a complete JPEG. Empty for other formats and for damaged or CMYK files.
 cv::Mat decode_jpeg(const std::vector<std::uint8_t>& bytes);
 
 /// Throws `Error` (`failed`) if the file cannot be written.

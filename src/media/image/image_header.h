@@ -8,14 +8,13 @@
 
 namespace oasis::media {
 
-/// What the file of an image says of it, found without decoding it.
+/// The properties of an image file, read from its header without decoding the pixels.
 struct PictureHeader {
   int width = 0;  ///< as stored; 0: not known
   int height = 0;
-  Orientation orientation;  ///< to be applied
-  bool has_exif = false;    ///< a camera's notes
-  std::string
-      exif;  ///< these notes, a TIFF structure; those of TIFF, HEIC and AVIF files are left out
+  Orientation orientation;     ///< to be applied
+  bool has_exif = false;       ///< camera metadata is present
+  std::string exif;            ///< a TIFF structure; empty for TIFF, HEIC and AVIF files
   bool animated = false;       ///< holds several images, as APNG and WebP can
   bool tiled = false;          ///< a TIFF in tiles, of which FFmpeg makes wrong pixels
   PrintResolution resolution;  ///< as stored; of JFIF, PNG, TIFF and BMP

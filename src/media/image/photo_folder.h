@@ -6,22 +6,23 @@
 
 namespace oasis::media {
 
-/// A name with "#" in the place of each number, and these numbers, extension apart.
+/// A file name without its extension, split into a pattern with "#" for each number, and the
+/// numbers.
 struct NumberedName {
   std::string text;
   std::vector<std::string> numbers;
 };
 NumberedName split_name(const std::filesystem::path& path);
 
-/// Orders names as people count: runs of digits compare as numbers, the rest by character.
+/// Natural sort order: runs of digits compare as numbers, the rest by character.
 bool natural_less(const std::string& left, const std::string& right);
 
 /// The images in a folder, not in those below it, in natural order. Throws `Error`
 /// (`unreadable_input`) if there is none.
 std::vector<std::filesystem::path> pictures_in(const std::filesystem::path& folder);
 
-/// Whether images are photos, each by itself, and not the frames of a video. Frames have one size,
-/// names that differ in one number alone, and no notes of a camera.
+/// Whether the images are independent photos rather than the frames of a video. Frames have one
+/// size, names that differ in one number only, and no camera metadata.
 bool are_photos(const std::vector<std::filesystem::path>& images);
 
 }  // namespace oasis::media

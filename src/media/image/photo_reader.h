@@ -8,10 +8,10 @@
 
 namespace oasis::media {
 
-/// An image that stands by itself, with what its file says of it.
+/// A decoded still image with its metadata.
 struct Photo {
-  Frame picture;  ///< upright; what cannot be seen continues the colours around it
-  Frame alpha;    ///< how opaque it is, 0 to 1, in three equal planes; 0x0: all of it
+  Frame picture;  ///< upright; transparent pixels take the surrounding colours
+  Frame alpha;    ///< in [0, 1], in three equal planes; 0x0: fully opaque
   int bit_depth = 8;
   bool gray = false;
   int chroma_width = 1;  ///< pixels that share a sample of colour
@@ -22,15 +22,15 @@ struct Photo {
   PrintResolution resolution = {};
 };
 
-/// Reads HEIC, AVIF, and whatever image FFmpeg reads. Of a video's frames what cannot be seen
-/// stays as it is, and HDR is taken as it comes. Throws `Error` (`unreadable_input`).
+/// Reads HEIC, AVIF and every image format that FFmpeg decodes. With `as_frame`, transparent pixels
+/// keep their colours and HDR is accepted unconverted. Throws `Error` (`unreadable_input`).
 Photo read_photo(const std::filesystem::path& path, bool as_frame = false);
 
 /// `Photo::icc` alone. Throws `Error` (`unreadable_input`).
 std::string read_icc_profile(const std::filesystem::path& path);
 
-/// Of a file that FFmpeg could not read: the kind of image it is, if that is the cause, and what
-/// to do, as a sentence; else empty.
+/// For a file that FFmpeg could not read: a sentence that names its unsupported image format and a
+/// remedy. Empty if the format is not the cause.
 std::string explain_unread(const std::filesystem::path& path);
 
 }  // namespace oasis::media

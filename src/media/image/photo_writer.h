@@ -10,13 +10,13 @@
 
 namespace oasis::media {
 
-/// Pixels along a side of a JPEG image, as the library writes them.
+/// The maximum width and height, in pixels, that the JPEG library writes.
 inline constexpr int kLargestJpeg = 65500;
 
-/// The type and contents of each.
+/// PNG chunks as (type, data) pairs.
 using PngChunks = std::vector<std::pair<std::string, std::string>>;
 
-/// What a photo is written as.
+/// The file format, pixel format and metadata of an output photo.
 struct PhotoFormat {
   bool jpeg = false;  ///< else PNG
   int width = 0;

@@ -6,14 +6,14 @@
 
 namespace oasis::media {
 
-/// Type and contents of the chunk, right behind a PNG file's header, that says that OASIS made it.
+/// The type and data of the PNG chunk, directly after the header, that marks OASIS's output.
 std::pair<std::string, std::string> png_signature();
 
-/// Says the same in an OpenEXR file of FFmpeg's, in the place of its own name.
+/// Marks an OpenEXR file encoded by FFmpeg in the same way, by replacing FFmpeg's name in it.
 void sign_exr(std::string& exr);
 
-/// Whether a file is an image of a result and nobody has changed it since: its name is a frame's
-/// number, and it is signed, or coded as the versions did that signed nothing.
+/// Whether a file is an unmodified output frame of OASIS: its name is a frame number, and it has
+/// the signature or is encoded as by the releases that wrote none.
 bool is_result_image(const std::filesystem::path& path);
 
 }  // namespace oasis::media

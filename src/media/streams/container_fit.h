@@ -6,9 +6,9 @@
 
 namespace oasis::media {
 
-/// Whether a container holds the stream that `add_stream` puts into it: its muxer writes a header
-/// and, if there is one, a packet into memory. `avformat_query_codec` knows neither sample rates
-/// nor what a muxer refuses in the end.
+/// Tests whether a container supports the stream that `add_stream` creates, by muxing a header and
+/// `packet`, if given, into memory. `avformat_query_codec` is not enough: it ignores sample rates
+/// and the muxer's own checks.
 bool muxer_takes(const AVOutputFormat& format,
                  const std::function<void(AVFormatContext&)>& add_stream,
                  const AVPacket* packet = nullptr);

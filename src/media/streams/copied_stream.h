@@ -2,7 +2,7 @@
 
 #include "media/av_handles.h"
 
-/// The output streams of what is copied without re-encoding.
+/// Creates the output streams for stream copy (no re-encoding).
 namespace oasis::media {
 
 /// Gives `target`, a stream of `output`, the codec parameters and the time base of `source`.

@@ -7,29 +7,28 @@
 
 namespace oasis::media {
 
-/// Codes the packets of a stream anew, for a container that does not hold them as they are.
+/// Transcodes an audio or subtitle stream whose codec the output container does not support.
 class PacketConverter {
  public:
   virtual ~PacketConverter() = default;
 
-  /// What comes out: codec and time base.
+  /// Sets the output codec parameters and time base on `target`.
   virtual void describe(AVStream& target) const = 0;
 
-  /// Takes a packet with times in the time base of the source, null at the end, and appends what
-  /// is finished to `out`, with times in the time base it was described with. What cannot be
-  /// decoded is left out.
+  /// Takes a packet in the source's time base, or null to flush, and appends finished packets to
+  /// `out` in the time base set by `describe`. Undecodable packets are dropped.
   virtual void convert(AVPacket* packet, std::deque<PacketHandle>& out) = 0;
 };
 
-/// To AAC, for WebM to Opus, and lossless audio for Matroska to FLAC, with the channels and sample
-/// rate of `wanted` where the codec has them. Null if this FFmpeg cannot decode the source or code
-/// that.
+/// Transcodes audio to AAC, to Opus for WebM, or to FLAC for lossless audio in Matroska. Uses the
+/// channels and sample rate of `wanted` if the codec supports them. Null if this FFmpeg build lacks
+/// the decoder or the encoder.
 std::unique_ptr<PacketConverter> make_sound_converter(const AVStream& source,
                                                       const AVCodecParameters& wanted,
                                                       const AVOutputFormat& container);
 
-/// From one text format to that of the container. Null for frames, and if this FFmpeg lacks a
-/// codec.
+/// Converts text subtitles to the container's format. Null for bitmap subtitles, and if this FFmpeg
+/// build lacks a codec.
 std::unique_ptr<PacketConverter> make_subtitle_converter(const AVStream& source,
                                                          const AVOutputFormat& container);
 

@@ -9,7 +9,7 @@
 
 namespace oasis::media {
 
-/// What comparing the frames of a result with those of its source has found.
+/// The timing of an output's video stream relative to its source, found by comparing their frames.
 struct VideoTimes {
   double source_start = 0;        ///< of the first frame, in seconds on the source's clock
   double result_start = 0;        ///< the same on the result's clock
