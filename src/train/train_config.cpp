@@ -215,7 +215,11 @@ LossConfig read_loss(const ConfigNode& node, bool has_latent, bool has_more, Mis
   node.reject_unknown();
   if (!has_more && loss.latent == 0 && loss.pixel == PixelLoss::off && loss.gradient == 0 &&
       !loss.lpips) {
-    node.fail("", "every term of the loss is off");
+    const bool auxiliary = loss.warp > 0 || loss.adversarial > 0;
+    node.fail("", fmt::format("{}; enable {}pixel, gradient or lpips",
+                              auxiliary ? "warp and adversarial need a reconstruction loss as well"
+                                        : "every term of the loss is off",
+                              has_latent ? "latent, " : ""));
   }
   return loss;
 }

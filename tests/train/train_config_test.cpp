@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 
 namespace oasis::train {
 namespace {
@@ -67,6 +68,15 @@ TEST_F(ConfigFile, ReadsWhatIsWrittenAndKeepsDefaults) {
   EXPECT_FALSE(config.loss.lpips.has_value());
   EXPECT_NEAR(config.optimizer.rate.base, 1e-3, 1e-12);
   EXPECT_EQ(config.optimizer.ema_decay.value_or(0), 0.999);
+}
+
+TEST_F(ConfigFile, WarpAloneAsksForAReconstructionLoss) {
+  const fs::path path = write(text("warp: off", "warp: off, pixel: off, gradient: off, flow: dis"));
+  const std::string none = test::error_of([&] { load_train_config(path); });
+  EXPECT_NE(none.find("every term of the loss is off; enable"), std::string::npos) << none;
+  const std::string warp = test::error_of([&] { load_train_config(path, {"loss.warp=0.1"}); });
+  EXPECT_NE(warp.find("need a reconstruction loss"), std::string::npos) << warp;
+  EXPECT_NE(warp.find("enable latent, pixel, gradient or lpips"), std::string::npos) << warp;
 }
 
 TEST_F(ConfigFile, OverridesReplaceAndAdd) {
