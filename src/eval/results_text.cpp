@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "eval/display_text.h"
@@ -33,11 +34,21 @@ std::string table(const std::vector<Row>& rows, std::size_t labels = 1) {
   return text;
 }
 
+/// Keeps the first column of each label: `ewarp` repeats the metric of the protocol's mode.
+std::vector<MetricInfo> distinct_columns(const std::vector<MetricInfo>& columns) {
+  std::set<std::string> labels;
+  std::vector<MetricInfo> distinct;
+  for (const MetricInfo& column : columns) {
+    if (labels.insert(column.label).second) distinct.push_back(column);
+  }
+  return distinct;
+}
+
 /// Metrics that one clip at least has.
 std::vector<MetricInfo> filled_columns(const EvaluationResult& result) {
   auto columns = result.metrics;
   std::erase_if(columns, [&](const auto& metric) { return !result.means.contains(metric.key); });
-  return columns;
+  return distinct_columns(columns);
 }
 
 Row header(const std::string& first, const std::vector<MetricInfo>& columns) {
@@ -93,7 +104,7 @@ std::vector<MetricInfo> summary_columns(const std::vector<SetResult>& sets) {
       });
     });
   });
-  return published.empty() ? measured : published;
+  return distinct_columns(published.empty() ? measured : published);
 }
 
 /// What a reader must know before comparing a set's means with the published ones.

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "core/files/write_file.h"
+#include "eval/metric.h"
 #include "eval/published.h"
 #include "eval_fixture.h"
 #include "oasis/core/error.h"
@@ -49,6 +50,23 @@ TEST_F(EvalTest, JsonComesBackAsItWas) {
   EXPECT_EQ(to_json(again), text);
   EXPECT_EQ(again.clips[0].per_frame, result.clips[0].per_frame);
   EXPECT_EQ(again.clips[1].error, "cannot be read");
+}
+
+TEST_F(EvalTest, AllMetricsPrintEachColumnOnce) {
+  EvaluationResult result;
+  for (const Metric& metric : all_metrics({})) {
+    for (const MetricInfo& column : metric.columns) {
+      result.metrics.push_back(column);
+      result.means[column.key] = 1;
+    }
+  }
+  const std::string text = to_text(result);
+  for (const MetricInfo& column : result.metrics) {
+    const std::string heading = "  " + column.label + (column.higher_is_better ? " +" : " -");
+    EXPECT_THAT(text, HasSubstr(heading));
+    EXPECT_EQ(text.find(heading), text.rfind(heading)) << heading;
+    EXPECT_THAT(to_json(result), HasSubstr('"' + column.key + '"'));
+  }
 }
 
 TEST_F(EvalTest, OtherJsonIsRefused) {
