@@ -10,7 +10,6 @@
 #include "core/files/write_file.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
-#include "oasis/core/version.h"
 #include "oasis/eval/results_file.h"
 
 namespace oasis::eval {
@@ -50,7 +49,8 @@ void ClipStore::save(const ClipResult& result, const std::string& key) {
 
 std::string clip_key(const ClipPair& pair, const EvaluationOptions& options,
                      const std::string& weights) {
-  std::string key = fmt::format("oasis-eval {}\n", version());
+  // Not the version of OASIS: change it only when the same clips get different scores.
+  std::string key = "oasis-eval 0.1.0\n";
   for (const fs::path& path : {pair.output, pair.reference, pair.input}) {
     key += fmt::format("{} {}\n", fs::weakly_canonical(path).string(), file_state(path));
   }

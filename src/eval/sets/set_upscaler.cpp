@@ -19,7 +19,6 @@
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
-#include "oasis/core/version.h"
 #include "oasis/infer/upscaler.h"
 #include "oasis/media/video_writer.h"
 
@@ -157,8 +156,9 @@ ClipSizes SetUpscaler::sizes_of(const ClipPair& clip) const {
 }
 
 std::string SetUpscaler::mark_of(const ClipPair& clip, const ClipSizes& sizes) const {
+  // 0.1.0 is not the version of OASIS: change it only to invalidate the clips of earlier runs.
   std::string facts = fmt::format(
-      "{}\n{}\n{}\n{}x{} {} {}", version(), identity_, file_state(clip.input), sizes.output.width,
+      "0.1.0\n{}\n{}\n{}x{} {} {}", identity_, file_state(clip.input), sizes.output.width,
       sizes.output.height, stream_options(evaluation_).take_bt601, evaluation_.frames.end_frame);
   if (const int matrix = shared_matrix(clip, stream_options(evaluation_)); matrix != 0) {
     facts += fmt::format(" matrix {}", matrix);
