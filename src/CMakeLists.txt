@@ -73,6 +73,14 @@ if(OASIS_WITH_MEDIA)
   oasis_library(infer TENSORS DEPS oasis_catalogue oasis_flow oasis_model oasis_media oasis_core PRIVATE_DEPS opencv_core opencv_imgproc)
   oasis_library(jobs TENSORS GLUE DEPS oasis_infer oasis_catalogue oasis_model oasis_media oasis_core PRIVATE_DEPS oasis_report
                 nlohmann_json::nlohmann_json)
+  # Checked by every build. A new commit recompiles only this file.
+  set(commit_source ${PROJECT_BINARY_DIR}/generated/jobs/source_commit.cpp)
+  add_custom_target(oasis_source_commit BYPRODUCTS ${commit_source} COMMENT "Checking the Git commit" VERBATIM
+                    COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUTPUT=${commit_source}
+                            -P ${PROJECT_SOURCE_DIR}/cmake/SourceCommit.cmake)
+  set_source_files_properties(${commit_source} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+  target_sources(oasis_jobs PRIVATE ${commit_source})
+  add_dependencies(oasis_jobs oasis_source_commit)
   oasis_library(distill TENSORS GLUE DEPS oasis_jobs oasis_train oasis_infer oasis_core)
   oasis_library_name(teach distill)
   oasis_library(eval TENSORS DEPS oasis_data oasis_jobs oasis_infer oasis_catalogue oasis_model oasis_metrics oasis_losses oasis_flow oasis_media oasis_config

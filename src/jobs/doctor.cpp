@@ -33,6 +33,7 @@ extern "C" {
 #include "infer/clip_upscaler.h"
 #include "jobs/models.h"
 #include "jobs/plan/default_precision.h"
+#include "jobs/source_commit.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/version.h"
@@ -162,6 +163,7 @@ bool report_model(const std::string& name) {
 bool check_installation(const std::string& model, const std::string& device,
                         const std::string& precision) {
   report("oasis", [] { return version(); });
+  report("commit", [] { return std::string(source_commit()); });
   report("LibTorch", [] { return torch_version(); });
   report("FFmpeg", describe_ffmpeg);
 #ifdef CV_VERSION

@@ -2,7 +2,7 @@
 # into a shared one (tests/install.cmake).
 cmake_minimum_required(VERSION 3.25)
 project(public_headers CXX)
-find_package(oasis REQUIRED)
+find_package(oasis 0.1 REQUIRED) # later releases satisfy a request for an earlier one
 cmake_path(SET include NORMALIZE ${oasis_DIR}/../../../include)
 
 # Sets ${external} to what a header includes in angle brackets, directly or through other public headers.
