@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <nlohmann/json.hpp>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "cli/common_options.h"
@@ -50,7 +51,7 @@ constexpr const char* kConvertExamples = R"(Examples:
   oasis-convert verify oasis-wan)";
 
 CLI::Option* add_out(CLI::App& command, fs::path& out) {
-  return command.add_option("OUT", out, "Model folder to create")->required();
+  return command.add_option("OUT,--out,--output", out, "Model folder to create")->required();
 }
 
 CLI::Option* add_stored_precision(CLI::App& command, std::string& precision) {
@@ -158,7 +159,7 @@ void add_export(CLI::App& command, convert::ExportOptions& options) {
       ->check(CLI::IsMember({"diffusers", "official"}));
   add_model_option(command, options.model)->required();
   command
-      .add_option("--out", options.out,
+      .add_option("--out,--output", options.out,
                   "Output file (NAME.safetensors), or a folder to create, which also gets a "
                   "config.json, the head map and, in oasis/, the rest of the model")
       ->option_text("PATH")
@@ -226,20 +227,20 @@ void add_pack(CLI::App& command, convert::PackOptions& options) {
 }
 
 /// Compares a model folder with the hashes in its model.yaml.
-void verify(const fs::path& folder, bool as_json) {
+void verify(const fs::path& folder, const JsonOutput& output) {
   constexpr std::array states = {"good", "changed", "missing", "unlisted"};
   nlohmann::ordered_json files = nlohmann::ordered_json::object();
   int bad = 0;
   for (const auto& [name, state] : model::verify_files(folder)) {
     files[name] = states.at(static_cast<std::size_t>(state));
     if (state == model::FileState::changed || state == model::FileState::missing) ++bad;
-    if (!as_json) fmt::print("{:<28} {}\n", name, files[name].get<std::string>());
+    if (output.prints_text()) fmt::print("{:<28} {}\n", name, files[name].get<std::string>());
     if (const auto other = stand_in(folder / name); !other.empty()) log::warn("{} {}", name, other);
   }
-  if (as_json) {
+  if (output.wanted) {
     const nlohmann::ordered_json result = {
         {"program", "oasis-convert"}, {"folder", folder.string()}, {"files", files}};
-    fmt::print("{}\n", result.dump(2));
+    write_json(result.dump(2) + "\n", output.file);
   }
   if (bad == 0) return;
   throw Error(ExitCode::unreadable_input,
@@ -249,7 +250,8 @@ void verify(const fs::path& folder, bool as_json) {
 }
 
 int run(int argc, char** argv) {
-  bool update = false, as_json = false;
+  bool update = false;
+  std::string json;
   int threads = 0;
   convert::InitOptions init;
   convert::WanOptions wan;
@@ -298,7 +300,9 @@ int run(int argc, char** argv) {
       "average", "Average the (EMA) weights of training runs that started from the same model");
   average->option_defaults()->always_capture_default(false);
   average->add_option("MODELS", trained, "Two or more model folders")->required()->expected(-2);
-  average->add_option("--out", out, "Model folder to create")->option_text("FOLDER")->required();
+  average->add_option("--out,--output", out, "Model folder to create")
+      ->option_text("FOLDER")
+      ->required();
   add_pack(
       *app.add_subcommand(
           "pack", "Package a model for distribution: EMA weights, without adapters or encoder"),
@@ -306,14 +310,20 @@ int run(int argc, char** argv) {
   auto* clip = app.add_subcommand(
       "clip", "Convert CLIP's RN50.pt to clip_iqa.safetensors, for oasis-eval's CLIP-IQA");
   clip->add_option("RN50", source, "OpenAI's RN50.pt; its hash is verified")->required();
-  clip->add_option("OUT", out, "Output file: clip_iqa.safetensors in the weights folder")
+  clip->add_option("OUT,--out,--output", out,
+                   "Output file: clip_iqa.safetensors in the weights folder")
       ->required();
   auto* check =
       app.add_subcommand("verify", "Check a model folder against the hashes in its model.yaml");
   check->add_flag("--update", update,
                   "First update model.yaml with the hashes of the current files");
-  check->add_flag("--json", as_json, "Print the result as JSON");
-  check->add_option("DIR", source, "Model folder")->required();
+  add_json_option(*check, json, "Result");
+  auto* verified = check->add_option("DIR", source, "Model folder (required)");
+  check->callback([&] {
+    if (verified->count() > 0) return;
+    if (json.empty()) throw CLI::RequiredError("DIR");
+    source = std::exchange(json, "");  // "verify --json DIR": the only path is the model folder
+  });
   if (!parse_command_line(app, "oasis-convert", argc, argv)) return 0;
   set_threads(threads);
 
@@ -335,7 +345,7 @@ int run(int argc, char** argv) {
   if (command == "clip") convert::clip_for_iqa(source, out);
   if (command == "verify") {
     if (update) convert::update_hashes(source);
-    verify(source, as_json);
+    verify(source, json_output(*check, json));
   }
   return 0;
 }

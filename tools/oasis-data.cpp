@@ -28,20 +28,20 @@ int run(int argc, char** argv) {
   std::vector<std::string> overrides;
   PackOptions packing;
   int samples = 8, threads = 0;
-  bool json = false;
+  std::string json;
   CLI::App app("Checks, previews and packs the training data of an oasis-train configuration.",
                "oasis-data");
   app.set_version_flag("--version", "oasis-data " + version());
   app.footer(kExamples);
   app.require_subcommand(1);
   auto* check = app.add_subcommand("check", "List the unusable files in the training set");
-  check->add_flag("--json", json, "Print the result as JSON");
+  add_json_option(*check, json, "Result");
   auto* preview = app.add_subcommand(
       "preview", "Write a contact sheet, preview.png, to the configuration's output folder");
   preview->add_option("--samples", samples, "Number of samples to show (default 8)")
       ->check(CLI::Range(1, 64));
   auto* pack = app.add_subcommand("pack", "Write degraded samples or clips");
-  pack->add_option("FOLDER", packing.folder, "Output folder")->required();
+  pack->add_option("FOLDER,--out,--output", packing.folder, "Output folder")->required();
   add_pack_options(*pack, packing);
   for (auto* command : {check, preview, pack}) {
     command
@@ -57,11 +57,12 @@ int run(int argc, char** argv) {
     add_threads_option(*command, threads);
     add_verbosity_options(*command);
   }
+  add_output_key_option(*preview, overrides);
   if (!parse_command_line(app, "oasis-data", argc, argv)) return 0;
   set_threads(threads);
   install_interrupt_handlers();
   const auto settings = train::load_train_config(config, overrides, train::ConfigUse::data);
-  if (*check) return check_data(settings, json);
+  if (*check) return check_data(settings, json_output(*check, json));
   return *preview ? preview_data(settings, samples) : pack_data(settings, packing);
 }
 

@@ -82,7 +82,35 @@ inline void add_json_option(CLI::App& app, std::string& json, const std::string&
          "--json", json,
          what + " in JSON format: to FILE, or to standard output if --json is the last argument")
       ->expected(0, 1)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeLast)
       ->option_text("[FILE]");
+}
+
+/// What `--json [FILE]` asks for.
+struct JsonOutput {
+  bool wanted = false;
+  std::string file;  ///< empty: standard output
+
+  bool prints_text() const { return !wanted || !file.empty(); }
+};
+
+/// For commands whose `--json` was released as a flag: `--json=true` and `--json=false` keep their
+/// meaning, and any other `value` is the file.
+inline JsonOutput json_output(const CLI::App& app, const std::string& value) {
+  const std::string word = CLI::detail::to_lower(value);
+  if (word == "false" || word == "off" || word == "no" || word == "0") return {};
+  if (word == "true" || word == "on" || word == "yes" || word == "1") return {true, ""};
+  return {app.count("--json") > 0, value};
+}
+
+/// `--out` for commands whose output folder is a configuration key. Add it after `--set`, which
+/// replaces `overrides`.
+inline void add_output_key_option(CLI::App& app, std::vector<std::string>& overrides) {
+  app.add_option_function<std::string>(
+         "--out,--output",
+         [&overrides](const std::string& folder) { overrides.push_back("output=" + folder); },
+         "Output folder; equivalent to --set output=FOLDER")
+      ->option_text("FOLDER");
 }
 
 /// Writes what `--json` asks for to `file` or, if that is empty, to standard output.

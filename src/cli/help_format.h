@@ -37,9 +37,16 @@ class HelpFormat : public CLI::Formatter {
   std::string make_option(const CLI::Option* option, bool is_positional) const override {
     std::string name = make_option_name(option, is_positional);
     name.resize(std::min(name.size(), name.find('{')));  // the value of a flag that says no
+    if (!is_positional && option->get_positional()) {
+      const std::string argument = make_option_name(option, true);
+      return in_columns("  " + name + " " + argument, "The same as the argument " + argument);
+    }
     if (!is_positional) name += value_of(*option);
     std::string text = option->get_description();
-    if (!option->get_default_str().empty()) text += " (default " + option->get_default_str() + ")";
+    // A description that states the default wins over a placeholder value such as 0.
+    if (!option->get_default_str().empty() && text.find("(default") == std::string::npos) {
+      text += " (default " + option->get_default_str() + ")";
+    }
     if (option->get_required() && !is_positional) text += " (required)";
     return in_columns("  " + name, text);
   }

@@ -3,10 +3,12 @@
 
 #include <map>
 #include <regex>
+#include <set>
 #include <sstream>
 #include <string>
 #include <vector>
 
+#include "eval/clip_store.h"
 #include "released.h"
 
 namespace oasis::compat {
@@ -127,6 +129,104 @@ TEST_P(Calls, ScriptsLeadToWhatDoesItNow) {
 }
 
 INSTANTIATE_TEST_SUITE_P(, Calls, testing::Values("ec361b7"),
+                         [](const auto& version) { return version.param; });
+
+/// The options that all programs share, on the commands and files of the latest release.
+class CommonOptions : public Released {
+ protected:
+  bool has_said(const std::string& text) const { return said().find(text) != std::string::npos; }
+  bool has_field(const std::string& file, const std::string& field) const {
+    return read_file(file).find(fmt::format("\"{}\":", field)) != std::string::npos;
+  }
+};
+
+TEST_P(CommonOptions, HelpHasOneDefaultAndBothSpellings) {
+  std::set<std::string> commands;
+  std::istringstream options(read_file(kept("options.txt")));
+  for (std::string line; std::getline(options, line);) {
+    commands.insert(line.substr(0, line.rfind(' ')));
+  }
+  const std::regex two_defaults(R"(\(default[^()]*\)\s+\(default)");
+  const std::regex one_spelling(R"(\n  --out(put)? )");
+  const std::regex json_flag(R"(\n  --json(?! \[FILE\]))");
+  for (const std::string& command : commands) {
+    ASSERT_EQ(shell(command + " --help"), 0) << command;
+    EXPECT_FALSE(std::regex_search(said(), two_defaults)) << said();
+    EXPECT_FALSE(std::regex_search(said(), one_spelling)) << said();
+    EXPECT_FALSE(std::regex_search(said(), json_flag)) << said();
+  }
+}
+
+TEST_P(CommonOptions, OutAndOutputNameTheOutput) {
+  for (const char* name : {"clips", "train.yaml"}) copied(name);
+  const std::string data = " --config train.yaml --set data.train=clips";
+  for (const char* name : {"out", "output"}) {
+    fs::create_directories(folder_ / name);
+    const auto writes = [&](const std::string& command, const char* output) {
+      EXPECT_EQ(shell(fmt::format("{0} --{1} {1}/{2}", command, name, output)), 0) << said();
+      EXPECT_TRUE(fs::exists(folder_ / name / output)) << command;
+    };
+    writes("oasis-infer clips/one.mkv --model bicubic --scale 2", "up.mkv");
+    writes("oasis-convert init --size nano", "model");
+    writes("oasis-data pack --samples 1" + data, "packed");
+    writes("oasis-data preview --samples 1" + data, "preview");
+    EXPECT_EQ(shell(fmt::format("oasis-eval --{0} {0}/up.mkv --reference {0}/up.mkv --metrics ssim",
+                                name)),
+              0)
+        << said();
+  }
+  EXPECT_EQ(shell("oasis-convert init --size nano one --out two"), 2) << said();
+  EXPECT_EQ(shell("oasis-convert init --size nano"), 2) << said();
+}
+
+TEST_P(CommonOptions, TrainAndDataWriteJsonToAFile) {
+  for (const char* name : {"clips", "samples", "start", "train.yaml"}) copied(name);
+  const std::string train = "oasis-train --config train.yaml --device cpu --threads 1 ";
+  ASSERT_EQ(shell(train + "--json trained.json --out elsewhere"), 0) << said();
+  EXPECT_TRUE(has_field("trained.json", "step"));
+  EXPECT_TRUE(fs::exists(folder_ / "elsewhere/model/model.yaml"));
+  ASSERT_EQ(shell(train + "--dry-run --json dry.json"), 0) << said();
+  EXPECT_TRUE(has_field("dry.json", "step_seconds"));
+  EXPECT_TRUE(has_said("seconds per step")) << said();
+
+  const std::string check = "oasis-data check --config train.yaml --set data.train=clips ";
+  ASSERT_EQ(shell(check + "--json checked.json"), 0) << said();
+  EXPECT_TRUE(has_field("checked.json", "videos"));
+  ASSERT_EQ(shell(check + "--json"), 0) << said();
+  EXPECT_TRUE(has_said("\"videos\":")) << said();
+}
+
+TEST_P(CommonOptions, VerifyTellsTheJsonFileFromTheModelFolder) {
+  ASSERT_EQ(shell("oasis-convert init --size nano model"), 0) << said();
+  for (const char* arguments : {"--json model", "--json model --quiet", "model --json",
+                                "--json=true model", "--json --json model"}) {
+    EXPECT_EQ(shell(fmt::format("oasis-convert verify {}", arguments)), 0) << said();
+    EXPECT_TRUE(has_said("\"files\":")) << arguments;
+  }
+  EXPECT_EQ(shell("oasis-convert verify --json=false model"), 0) << said();
+  EXPECT_FALSE(has_said("\"files\":") || fs::exists(folder_ / "false"));
+  EXPECT_EQ(shell("oasis-convert verify --json before.json model"), 0) << said();
+  EXPECT_TRUE(has_field("before.json", "files"));
+  EXPECT_EQ(shell("oasis-convert verify model --json after.json"), 0) << said();
+  EXPECT_TRUE(has_field("after.json", "files"));
+  EXPECT_EQ(shell("oasis-convert verify --json"), 2) << said();
+}
+
+TEST_P(CommonOptions, VersionKeepsItsFormatAndDoctorAddsTheCommit) {
+  ASSERT_EQ(shell("oasis-infer --version"), 0);
+  EXPECT_EQ(said(), "oasis-infer 0.2.0\n");
+  shell("oasis-infer --doctor --device cpu --offline");
+  EXPECT_TRUE(std::regex_search(said(), std::regex("\ncommit +([0-9a-f]{12,}|unknown)\n")))
+      << said();
+}
+
+TEST_P(CommonOptions, CachedScoresOutliveTheVersionNumber) {
+  eval::ClipPair pair;
+  pair.output = pair.reference = pair.input = kept("clips/one.mkv");
+  EXPECT_TRUE(eval::clip_key(pair, {}, "").starts_with("oasis-eval 0.1.0\n"));
+}
+
+INSTANTIATE_TEST_SUITE_P(, CommonOptions, testing::Values("309a23f0"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

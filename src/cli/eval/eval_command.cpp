@@ -153,7 +153,7 @@ bool parse(int argc, char** argv, Options& options) {
   };
   begin_group(app, "Clips");
   app.add_option(
-         "--output", options.output,
+         "--output,--out", options.output,
          "Clips to score: a video, a folder of clips, or a text file with one path per line. With "
          "--model: the folder for the upscaled clips and their scores")
       ->option_text("PATH");

@@ -282,7 +282,7 @@ void add_options(CLI::App& app, jobs::FileOptions& options, std::string& like) {
                  "Video, photo, image sequence folder, folder of videos and photos, quoted glob "
                  "such as '*.mkv', or - for standard input");
   app.add_option(
-      "OUT", options.output,
+      "OUT,--out,--output", options.output,
       "Video (.mp4, .mkv, .mov, .webm, .y4m), image (.png, .jpg), folder, or - for Y4M on "
       "standard output");
   add_model_options(app, options, like);
@@ -308,8 +308,8 @@ void check_chunks(infer::SceneSettings& scene, bool overlap_given) {
 
 /// The options on the command line that also belong in the commands that a preview suggests.
 std::vector<std::string> options_to_repeat(const CLI::App& app) {
-  const std::set<std::string> of_the_preview = {"--preview", "--overwrite", "--model",  "--like",
-                                                "--within",  "--json",      "--denoise"};
+  const std::set<std::string> of_the_preview = {"--preview", "--overwrite", "--model",   "--like",
+                                                "--within",  "--json",      "--denoise", "--out"};
   std::vector<std::string> words;
   for (const CLI::Option* option : app.get_options()) {
     if (option->count() == 0 || option->get_lnames().empty()) continue;

@@ -142,7 +142,8 @@ void add_assignment_options(CLI::App& app, routing::RouteOptions& options, RawOp
 
 void add_result_options(CLI::App& app, routing::RouteOptions& options, RawOptions& raw) {
   begin_group(app, "Output");
-  app.add_option("--out", options.out, "Output folder (default routing)")->option_text("FOLDER");
+  app.add_option("--out,--output", options.out, "Output folder (default routing)")
+      ->option_text("FOLDER");
   app.add_option("--stability", options.stability,
                  "Compare the maps of this many random subsets, each of 50 videos or half of all")
       ->check(CLI::Range(2, 1000));

@@ -33,14 +33,15 @@ void add_pack_options(CLI::App& app, PackOptions& options) {
       ->needs(whole);
 }
 
-int check_data(const train::TrainConfig& config, bool as_json) {
+int check_data(const train::TrainConfig& config, const JsonOutput& output) {
+  const bool as_text = output.prints_text();
   train::TrainConfig thorough = config;
   thorough.data.train_options.check = data::ContentCheck::all;
   const data::ClipIndex index = train::index_training_set(thorough);
   for (const std::string& warning : index.warnings) log::warn("{}", warning);
   auto held_out = nlohmann::ordered_json::array();
   for (const auto& [path, twin] : index.held_out) {
-    if (!as_json) fmt::print("held out    {}  (validation has {})\n", path.string(), twin.string());
+    if (as_text) fmt::print("held out    {}  (validation has {})\n", path.string(), twin.string());
     held_out.push_back({{"path", path.string()}, {"validation", twin.string()}});
   }
   std::int64_t frames = 0, photos = 0, pairs = 0, deinterlaced = 0;
@@ -56,11 +57,11 @@ int check_data(const train::TrainConfig& config, bool as_json) {
   for (const auto& problem : index.problems) {
     const std::string kind = data::to_string(problem.kind);
     const std::string path = problem.path.string();
-    if (!as_json) fmt::print("{:<10}  {}  ({})\n", kind, path, problem.detail);
+    if (as_text) fmt::print("{:<10}  {}  ({})\n", kind, path, problem.detail);
     problems.push_back({{"path", path}, {"kind", kind}, {"detail", problem.detail}});
     ++counts[kind];
   }
-  if (as_json) {
+  if (output.wanted) {
     const nlohmann::ordered_json json = {{"videos", videos},
                                          {"frames", frames},
                                          {"photos", photos},
@@ -71,8 +72,10 @@ int check_data(const train::TrainConfig& config, bool as_json) {
                                          {"hidden", index.hidden},
                                          {"held_out", held_out},
                                          {"problems", problems}};
-    fmt::print("{}\n", json.dump(1, ' ', false, nlohmann::json::error_handler_t::replace));
-  } else {
+    write_json(json.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n",
+               output.file);
+  }
+  if (as_text) {
     if (index.hidden > 0) fmt::print("hidden, skipped: {}\n", index.hidden);
     fmt::print("found: {}\n", index.summary);
     if (index.skipped_photos > 0)

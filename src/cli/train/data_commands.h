@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <filesystem>
 
+#include "cli/common_options.h"
 #include "train/media/whole_clips.h"
 #include "train/train_config.h"
 
@@ -22,7 +23,7 @@ struct PackOptions {
 void add_pack_options(CLI::App& app, PackOptions& options);
 
 /// Lists on standard output what of the training set cannot be used, and why.
-int check_data(const train::TrainConfig& config, bool as_json);
+int check_data(const train::TrainConfig& config, const JsonOutput& output);
 
 /// Writes `preview.png` into the configuration's output folder.
 int preview_data(const train::TrainConfig& config, int samples);

@@ -73,7 +73,7 @@ struct TrainOptions {
   int processes = 1;    ///< to start on this machine, one rank each
   std::string device;   ///< empty: a GPU if there is one
   int threads = 0;
-  bool json = false;
+  JsonOutput json;
 };
 
 /// Nothing after `--help` or `--version`. Throws `oasis::Error` (usage).
@@ -90,6 +90,7 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
                  "Override a configuration key, such as optimizer.lr=5e-5; repeatable")
       ->option_text("KEY=VALUE")
       ->allow_extra_args(false);
+  add_output_key_option(app, options.overrides);
   auto* resume =
       app.add_option("--resume", options.resume,
                      "Resume from the latest checkpoint, or start from scratch if there is none")
@@ -120,7 +121,8 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
           ->excludes(device);
   add_threads_option(app, options.threads);
   add_verbosity_options(app);
-  app.add_flag("--json", options.json, "Print the result as JSON");
+  std::string json;
+  add_json_option(app, json, "Result");
   begin_group(app, kMoved);  // oasis-data has these now
   auto* check = app.add_flag("--check-data", options.check_data, "Equivalent to oasis-data check");
   auto* preview =
@@ -135,6 +137,7 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
     for (auto* other : {check, preview, pack, ridge}) count->excludes(other);
   }
   if (!parse_command_line(app, "oasis-train", argc, argv)) return std::nullopt;
+  options.json = json_output(app, json);
   if (resume->count() > 0) options.resume = "auto";
   if (gpus->count() > 0) options.device = "cuda";
   if (options.processes > 1 && options.device.starts_with("cuda:")) {
@@ -144,16 +147,17 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
   return options;
 }
 
-void print_dry_run(const train::TrainConfig& config, const train::DryRun& run, bool json) {
-  if (json) {
-    fmt::print("{}\n", nlohmann::json{{"trained_parameters", run.trained},
-                                      {"frozen_parameters", run.frozen},
-                                      {"step_seconds", run.step_seconds},
-                                      {"total_seconds", run.total_seconds},
-                                      {"peak_bytes", run.peak_bytes}}
-                           .dump());
-    return;
+void print_dry_run(const train::TrainConfig& config, const train::DryRun& run,
+                   const JsonOutput& output) {
+  if (output.wanted) {
+    const nlohmann::json report = {{"trained_parameters", run.trained},
+                                   {"frozen_parameters", run.frozen},
+                                   {"step_seconds", run.step_seconds},
+                                   {"total_seconds", run.total_seconds},
+                                   {"peak_bytes", run.peak_bytes}};
+    write_json(report.dump() + "\n", output.file);
   }
+  if (!output.prints_text()) return;
   fmt::print("parameters trained  {:>14}\nparameters frozen   {:>14}\n", run.trained, run.frozen);
   fmt::print("steps               {:>14}\nsamples per step    {:>14}\n", config.steps,
              config.global_batch);
@@ -165,22 +169,22 @@ void print_dry_run(const train::TrainConfig& config, const train::DryRun& run, b
 }
 
 void print_fit(const train::TrainConfig& config, int samples, const train::RidgeFit& fit,
-               bool as_json) {
+               const JsonOutput& output) {
   const std::string file = (config.start / "projector.safetensors").string();
-  if (as_json) {
+  if (output.wanted) {
     const auto json = [](const train::FitQuality& quality) -> nlohmann::ordered_json {
       return {{"r2", quality.r2}, {"rmse", quality.rmse}, {"deviation", quality.deviation}};
     };
     auto channels = nlohmann::ordered_json::array();
     for (const auto& channel : fit.channels) channels.push_back(json(channel));
-    fmt::print("{}\n", nlohmann::ordered_json{{"projector", file},
-                                              {"samples", samples},
-                                              {"positions", fit.rows},
-                                              {"all", json(fit.all)},
-                                              {"channels", std::move(channels)}}
-                           .dump());
-    return;
+    const nlohmann::ordered_json report = {{"projector", file},
+                                           {"samples", samples},
+                                           {"positions", fit.rows},
+                                           {"all", json(fit.all)},
+                                           {"channels", std::move(channels)}};
+    write_json(report.dump() + "\n", output.file);
   }
+  if (!output.prints_text()) return;
   fmt::print("{}: fitted on {} positions of {} samples\n", file, fit.rows, samples);
   fmt::print("channel      R2     RMSE  latent std\n");
   const auto row = [](const std::string& name, const train::FitQuality& quality) {
@@ -242,7 +246,7 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
     train::refuse_to_overwrite(config.output, "resume with --resume auto");
   }
   if (options.device.empty() && !options.dry_run) refuse_endless_run(config);
-  if (options.dry_run && leads && !options.json && config.trains_oasis()) {
+  if (options.dry_run && leads && options.json.prints_text() && config.trains_oasis()) {
     fmt::print("estimated VRAM per GPU:\n{}\n",
                train::describe_cards(model::read_model_description(config.start), config,
                                      placement.world));
@@ -259,12 +263,12 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   if (!options.resume.empty()) trainer.resume();
   const train::TrainingResult result = trainer.run();
   if (leads) train::write_report_page(config.output);
-  if (leads && options.json) {
-    fmt::print("{}\n", nlohmann::json{{"step", result.step},
-                                      {"skipped", result.skipped},
-                                      {"loss", result.last_loss},
-                                      {"model", (config.output / "model").string()}}
-                           .dump());
+  if (leads && options.json.wanted) {
+    const nlohmann::json report = {{"step", result.step},
+                                   {"skipped", result.skipped},
+                                   {"loss", result.last_loss},
+                                   {"model", (config.output / "model").string()}};
+    write_json(report.dump() + "\n", options.json.file);
   }
   if (result.signal == SIGTERM) return static_cast<int>(ExitCode::terminated);
   if (result.signal == SIGINT) return static_cast<int>(ExitCode::interrupted);
