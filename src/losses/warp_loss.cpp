@@ -4,6 +4,8 @@
 #include <ATen/TensorOperators.h>
 #include <ATen/core/grad_mode.h>
 
+#include <vector>
+
 namespace oasis::losses {
 namespace {
 
@@ -31,10 +33,12 @@ at::Tensor warp_loss(const at::Tensor& pred, const at::Tensor& flow_forward,
                      const at::Tensor& flow_backward, const WarpLossOptions& options) {
   const std::int64_t pairs = pred.size(2) - 1;
   if (pairs < 1) return pred.sum() * 0.0;
+  // The gradient of each select() would be a tensor of the whole clip's size.
+  const std::vector<at::Tensor> frames = pred.unbind(2);
   at::Tensor total;
   for (std::int64_t t = 0; t < pairs; ++t) {
-    const at::Tensor earlier = pred.select(2, t);
-    const at::Tensor later = pred.select(2, t + 1);
+    const at::Tensor& earlier = frames[static_cast<std::size_t>(t)];
+    const at::Tensor& later = frames[static_cast<std::size_t>(t + 1)];
     const at::Tensor fw = flow_forward.select(1, t).detach();
     const at::Tensor bw = flow_backward.select(1, t).detach();
     const at::Tensor both = direction_loss(earlier, later, bw, fw, options) +
