@@ -13,7 +13,7 @@ train:
   validation_frames: 9
   clean_fraction: 0.15         # stage 1 degrades every clip, so a small model would blur clean input
 
-batch: {global: 4, micro: 4}   # more steps in the same time
+batch: {global: 2, micro: 2}   # more steps in the same time
 
 data:
   train: samples/train

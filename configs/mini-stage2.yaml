@@ -5,7 +5,7 @@ base: stage2.yaml
 output: runs/mini-stage2
 start: runs/mini-stage1/model
 train: {steps: 100, save_every: 200, keep_last: 1, validation_frames: 9, clean_fraction: 0.15}
-batch: {global: 4, micro: 4}
+batch: {global: 2, micro: 2}
 data:
   train: samples/train
   frames: 9

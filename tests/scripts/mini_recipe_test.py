@@ -14,7 +14,7 @@ ROOT = Path(__file__).resolve().parents[2]
 BASE = ROOT / "models/wan-mini"
 PROGRAMS = Path(os.environ["OASIS_BIN_DIR"])
 PAIR = ROOT / "samples/test"
-RUN = ("train.steps=160", "data.train=packed")
+RUN = ("train.steps=160", "batch.global=4", "batch.micro=4", "data.train=packed")
 
 
 def settings(*assignments: str) -> list[str]:
