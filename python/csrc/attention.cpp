@@ -163,8 +163,9 @@ Tensor attend_autocast(const Tensor& q, const Tensor& k, const Tensor& v, Grid g
 TORCH_LIBRARY_FRAGMENT(oasis, library) {
   using c10::DispatchKey;
   using torch::dispatch;
+  // Patterns cache tables between calls, and torch.compile's CUDA graphs reject such tensors.
   library.def("attention(Tensor q, Tensor k, Tensor v, SymInt[] grid, str[] patterns) -> Tensor",
-              {at::Tag::pt2_compliant_tag});
+              {at::Tag::pt2_compliant_tag, at::Tag::cudagraph_unsafe});
   library.impl("attention", dispatch(DispatchKey::CompositeExplicitAutograd, &attend));
   library.impl("attention", dispatch(DispatchKey::Meta, &attend_meta));
   library.impl("attention", dispatch(DispatchKey::Autograd, &attend_autograd));
@@ -174,7 +175,7 @@ TORCH_LIBRARY_FRAGMENT(oasis, library) {
   library.def(
       "attention_backward(Tensor grad, Tensor q, Tensor k, Tensor v, SymInt[] grid, "
       "str[] patterns) -> (Tensor, Tensor, Tensor)",
-      {at::Tag::pt2_compliant_tag});
+      {at::Tag::pt2_compliant_tag, at::Tag::cudagraph_unsafe});
   library.impl("attention_backward",
                dispatch(DispatchKey::CompositeExplicitAutograd, &attend_backward));
   library.impl("attention_backward", dispatch(DispatchKey::Meta, &attend_backward_meta));

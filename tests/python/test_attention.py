@@ -81,6 +81,16 @@ def test_one_compiled_graph_serves_all_grids() -> None:
         assert_close(with_gradients(out, qkv), with_gradients(masked(*qkv, grid=grid), qkv))
 
 
+@pytest.mark.parametrize("name", ["attention", "attention_backward"])
+def test_cuda_graphs_leave_the_operator_out(name: str) -> None:
+    from torch._inductor.utils import get_first_incompatible_cudagraph_node  # slow to import
+
+    graph = torch.fx.Graph()
+    node = graph.call_function(getattr(torch.ops.oasis, name).default)
+    graph.output(node)
+    assert get_first_incompatible_cudagraph_node(torch.fx.GraphModule({}, graph)) is node
+
+
 X = torch.zeros(1, 60, 2, 8)
 
 
