@@ -1,6 +1,8 @@
 """Runs the result of `oasis-convert export --to diffusers` with diffusers' `WanTransformer3DModel`."""
 
 import os
+import re
+import sys
 from collections.abc import Sequence
 from typing import Any
 
@@ -51,10 +53,21 @@ def _add_grid(rope: Any, inputs: tuple[Tensor], rotary: tuple[Tensor, ...]) -> R
     return rotary[0], rotary[1], (frames, rows, columns)
 
 
+def _check_diffusers() -> None:
+    """Before 0.35, the rotary embedding is one complex tensor instead of a cosine and a sine."""
+    version = getattr(sys.modules.get("diffusers"), "__version__", "")  # the one that the transformer came from
+    found = re.match(r"(\d+)\.(\d+)", version)
+    if found and (int(found[1]), int(found[2])) < (0, 35):
+        raise ImportError(
+            f"apply_head_map needs diffusers 0.35 or newer, but found {version}: run pip install 'diffusers>=0.35'"
+        )
+
+
 def apply_head_map(transformer: nn.Module, path: StrPath) -> None:
     """Gives a `WanTransformer3DModel` the routed attention that its weights were trained with.
 
     `save_pretrained` does not store it, so call this after every `from_pretrained`.
+    Needs diffusers 0.35 or newer.
 
     Args:
         transformer: Changed in place. It stays trainable.
@@ -63,6 +76,7 @@ def apply_head_map(transformer: nn.Module, path: StrPath) -> None:
     model: Any = transformer
     if not (hasattr(model, "rope") and hasattr(model, "blocks")):
         raise TypeError(f"transformer must be a WanTransformer3DModel, not {type(transformer).__name__}")
+    _check_diffusers()
     layers = torch.ops.oasis.head_patterns(os.fspath(path), len(model.blocks), model.config.num_attention_heads)
     for block, patterns in zip(model.blocks, layers, strict=True):
         block.attn1.set_processor(RoutedAttnProcessor(patterns))

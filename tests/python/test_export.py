@@ -2,7 +2,10 @@
 
 import shutil
 import subprocess
+import sys
 from pathlib import Path
+from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 import torch
@@ -34,6 +37,27 @@ def test_the_export_holds_the_rest_of_the_network() -> None:
         torch.ops.oasis.head_patterns("export", 3, 12)
     with pytest.raises(ValueError, match=r"^path\b"):
         ov.diffusers.Parts(TINY)
+
+
+def wan_of_diffusers(version: str, monkeypatch: pytest.MonkeyPatch) -> Mock:
+    """Stands in for a transformer with the layers and heads of TINY."""
+    monkeypatch.setitem(sys.modules, "diffusers", SimpleNamespace(__version__=version))
+    return Mock(blocks=[Mock() for _ in range(3)], config=Mock(num_attention_heads=4))
+
+
+@pytest.mark.parametrize("version", ["0.33.1", "0.34.0.dev0"])
+def test_an_old_diffusers_is_told_the_minimum_version(version: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    transformer = wan_of_diffusers(version, monkeypatch)
+    with pytest.raises(ImportError, match=rf"diffusers 0\.35 or newer, but found {version}"):
+        ov.diffusers.apply_head_map(transformer, TINY)
+    transformer.blocks[0].attn1.set_processor.assert_not_called()
+
+
+@pytest.mark.parametrize("version", ["0.35.0", "0.100.0.dev0", "1.0.0"])
+def test_a_newer_diffusers_gets_the_head_map(version: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    transformer = wan_of_diffusers(version, monkeypatch)
+    ov.diffusers.apply_head_map(transformer, TINY)
+    transformer.blocks[0].attn1.set_processor.assert_called_once()
 
 
 def test_import_takes_the_new_dit_and_keeps_the_rest() -> None:
