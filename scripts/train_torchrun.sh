@@ -20,6 +20,12 @@
 set -euo pipefail
 # Seconds from SIGTERM to SIGKILL, in which the ranks finish their step and save. torchrun's default is 30.
 export TORCH_ELASTIC_SHUTDOWN_TIMEOUT=${TORCH_ELASTIC_SHUTDOWN_TIMEOUT:-600}
+# The variable came with the option --shutdown-timeout. A torchrun that cannot start reports that itself, below.
+if usage=$(torchrun --help 2> /dev/null) && [[ $usage != *--shutdown-timeout* ]]; then
+  echo "warning: this torchrun kills the ranks 30 s after SIGTERM or Ctrl-C, even during a save." \
+    "Before stopping it, send SIGUSR1 to the ranks and wait for the checkpoint," \
+    "or use a torchrun that has --shutdown-timeout, such as that of PyTorch 2.16." >&2
+fi
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 nodes=${NODES:-1}
 exec torchrun --no-python \
