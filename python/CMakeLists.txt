@@ -17,14 +17,7 @@ target_link_options(oasis_python PRIVATE LINKER:--exclude-libs,ALL LINKER:--no-u
 set_target_properties(oasis_python PROPERTIES OUTPUT_NAME oasis_vsr LIBRARY_OUTPUT_DIRECTORY ${package}/lib
                       BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH_USE_LINK_PATH ON INSTALL_RPATH "${CMAKE_BUILD_RPATH}")
 
-file(READ ${torch_root}/include/torch/headeronly/version.h header)
-string(REGEX MATCH "\"([0-9]+\\.[0-9]+\\.[0-9]+)" quoted "${header}")
-set(cuda false)
-if(OASIS_WITH_CUDA)
-  set(cuda true)
-endif()
-file(CONFIGURE OUTPUT ${package}/lib/build.json
-     CONTENT "{\"version\": \"${PROJECT_VERSION}\", \"torch\": \"${CMAKE_MATCH_1}\", \"cuda\": ${cuda}}\n")
+include(${CMAKE_CURRENT_SOURCE_DIR}/BuildJson.cmake)
 
 file(GLOB modules CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/oasis_vsr oasis_vsr/*.py)
 foreach(module ${modules})

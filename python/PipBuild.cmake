@@ -4,6 +4,7 @@ execute_process(COMMAND ${Python_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/describe_
 if(NOT status EQUAL 0)
   message(FATAL_ERROR "${problem}")
 endif()
+string(JSON torch_version GET "${torch}" version)
 string(JSON OASIS_LIBTORCH_DIR GET "${torch}" folder)
 string(JSON OASIS_CUDA_ROOT GET "${torch}" toolkit)
 string(JSON OASIS_WITH_CUDA GET "${torch}" with_cuda)

@@ -64,6 +64,7 @@ def main() -> None:
             "Install PyPI's torch 2.11, or build for the CPU with OASIS_WITH_CUDA=OFF."
         )
     settings = {
+        "version": str(torch.__version__),
         "folder": str(Path(torch.__file__).parents[1]),
         "with_cuda": with_cuda,
         "toolkit": find_toolkit() if with_cuda else "",

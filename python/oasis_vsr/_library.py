@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -14,6 +15,12 @@ _FOLDER = Path(__file__).parent / "lib"
 _REINSTALL = "reinstall oasis-vsr with pip install --no-build-isolation --no-cache-dir --force-reinstall --no-deps"
 
 
+def _abi(version: str) -> str:
+    """The variants of a release (+cpu, +cu130) share an ABI. In 2.11.0a0+eb65b36914, the suffix names the commit."""
+    public = version.partition("+")[0]
+    return public if re.fullmatch(r"[\d.]+(post\d+)?", public) else str(version)
+
+
 def _load() -> str:
     """Returns the version of OASIS. LibTorch has no stable ABI, so another torch could crash the library."""
     try:
@@ -21,7 +28,7 @@ def _load() -> str:
     except FileNotFoundError:
         raise ImportError(f"{_FOLDER.parent} holds only the sources of oasis-vsr: install it with pip") from None
     same_cuda = not build["cuda"] or (torch.version.cuda or "").startswith("13.")
-    if torch.__version__.partition("+")[0] != build["torch"] or not same_cuda:
+    if _abi(torch.__version__) != _abi(build["torch"]) or not same_cuda:
         built_for = build["torch"] + (" with CUDA 13" if build["cuda"] else "")
         raise ImportError(f"oasis-vsr was built for torch {built_for}, but found {torch.__version__}: {_REINSTALL}")
     try:
