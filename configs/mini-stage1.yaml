@@ -29,9 +29,9 @@ data:
   ahead: 8
 
 loss:
-  latent: 0.05                 # the latent magnifies fine detail, so its MSE is the larger one
+  latent: 0.005                # the latent magnifies fine detail, so its MSE is the larger one
   lpips: off                   # needs a download
-  gradient: 0.2                # in its place: it keeps edges and penalises a grid
+  gradient: 0.1                # in its place: it keeps edges and penalises a grid
   flow: dis                    # RAFT needs a download
   warp_reduction: mean_pairs   # the sum over pairs would outweigh the pixel loss
 
@@ -40,3 +40,5 @@ optimizer:
   warmup: 20
   schedule: linear             # decaying to 0 does in a short run what the EMA does in a long one
   ema: off
+  beta2: 0.99                  # the first gradients are a thousand times the later ones; with the
+  clip: 0.01                   # paper's values they would damp AdamW for the whole run

@@ -18,9 +18,11 @@ data:
   turn: true
   threads: 1
   ahead: 8
-loss: {latent: 0.05, lpips: off, gradient: 0.2, flow: dis, warp_reduction: mean_pairs}
+loss: {latent: 0.005, lpips: off, gradient: 0.1, flow: dis, warp_reduction: mean_pairs}
 optimizer:
   rate: 3.0e-4                 # lower than in stage 1, whose result a short run could not regain
   warmup: 20
   schedule: linear
   ema: off
+  beta2: 0.99
+  clip: 0.01
