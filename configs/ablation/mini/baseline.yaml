@@ -3,6 +3,6 @@
 base: ../../mini-stage1.yaml
 output: runs/ablation/mini/baseline
 head_map: all_global
-train: {steps: 600}
-data: {train: runs/mini-samples/stage2}
+train: {steps: 300}
+data: {train: runs/mini-samples/stage2, width: 128, height: 128}
 degradation: stage2

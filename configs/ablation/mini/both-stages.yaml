@@ -4,4 +4,4 @@ output: runs/ablation/mini/both-stages
 start: runs/ablation/mini/both-stages-first/model
 projector_init: keep
 stage: 2
-train: {steps: 300}
+train: {steps: 150}
