@@ -20,6 +20,7 @@
 #include "media/decode/spread_frames.h"
 #include "media/image/image_io.h"
 #include "media/stream_address.h"
+#include "model/model_folder.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
 #include "oasis/media/frame_range.h"
@@ -73,12 +74,22 @@ media::Frame middle_of(const media::Frame& frame) {
   return part;
 }
 
+/// Whether `folder` holds a model that has yet to be trained, such as a base model.
+bool is_untrained(const fs::path& folder) {
+  try {
+    return !model::ModelFolder(folder).card.trained;
+  } catch (const Error&) {
+    return false;  // reported when the preview opens the model
+  }
+}
+
 /// What can be looked at without fetching anything, bicubic first.
 std::vector<std::string> models_here(const catalogue::Catalogue& catalogue,
                                      const std::string& wanted) {
   std::vector<std::string> names{"bicubic"};
   for (const auto& entry : catalogue.entries()) {
-    if (entry.upscales && !catalogue::installed(entry).empty()) names.push_back(entry.name);
+    const fs::path folder = entry.upscales ? catalogue::installed(entry) : fs::path();
+    if (!folder.empty() && !is_untrained(folder)) names.push_back(entry.name);
   }
   if (!wanted.empty() && std::find(names.begin(), names.end(), wanted) == names.end()) {
     names.push_back(wanted);
