@@ -17,6 +17,10 @@ models:                          # for --model
     summary: "Miniature OASIS. Denoises and deblocks; no hallucinated detail."
     author: "this project"
     licence: Apache-2.0
+  oasis-mini:
+    summary: "The paper's recipe in miniature. Denoises; no hallucinated detail."
+    author: "this project"
+    licence: Apache-2.0
   wan-mini:
     summary: "Miniature base model, to train OASIS on a CPU. It cannot upscale as it is."
     author: "this project"

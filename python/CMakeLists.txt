@@ -33,7 +33,7 @@ if(pip_build)
   install(FILES ${package}/lib/build.json DESTINATION oasis_vsr/lib COMPONENT python)
   install(DIRECTORY ../configs DESTINATION oasis_vsr/share COMPONENT python)
   # By name: a checkout's models/ also holds the user's own.
-  install(DIRECTORY ../models/oasis-student ../models/oasis-tiny ../models/wan-mini
+  install(DIRECTORY ../models/oasis-student ../models/oasis-tiny ../models/oasis-mini ../models/wan-mini
           DESTINATION oasis_vsr/share/models COMPONENT python)
   install(FILES ../models/catalogue.yaml DESTINATION oasis_vsr/share/models COMPONENT python)
 endif()

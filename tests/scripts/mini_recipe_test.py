@@ -9,6 +9,7 @@ import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 ROOT = Path(__file__).resolve().parents[2]
 BASE = ROOT / "models/wan-mini"
@@ -23,6 +24,12 @@ def settings(*assignments: str) -> list[str]:
 
 def fingerprint(folder: Path) -> dict[str, str]:
     return {path.name: hashlib.sha256(path.read_bytes()).hexdigest() for path in folder.iterdir()}
+
+
+def disable_dit(model: Path) -> None:
+    """With sigma 0, eq. 4 returns the projector's latent."""
+    card = model / "model.yaml"
+    card.write_text(card.read_text().replace("sigma: 0.799", "sigma: 0"))
 
 
 class MiniRecipe(unittest.TestCase):
@@ -59,13 +66,29 @@ class MiniRecipe(unittest.TestCase):
         heads = re.findall(r"global|intra|window", (self.folder / "run/model/head_map.yaml").read_text().split("layers:")[1])
         self.assertEqual((len(heads), heads.count("global")), (24, 10))
 
-        # With sigma 0, eq. 4 returns the projector's latent.
-        card = shutil.copytree(BASE, self.folder / "base") / "model.yaml"
-        card.write_text(card.read_text().replace("sigma: 0.799", "sigma: 0"))
+        disable_dit(shutil.copytree(BASE, self.folder / "base"))
         self.train("control", *RUN, "start=base", "head_map=all_global")
         trained, control, bicubic = map(self.psnr, ("run/model", "control/model", "bicubic"))
         print(f"PSNR-Y {trained:.2f} dB; projector alone {control:.2f} dB; bicubic {bicubic:.2f} dB")
         self.assertGreater(trained, max(control, bicubic) + 0.05)
+
+    def test_the_bundled_result_owes_its_gain_to_the_transformer(self) -> None:
+        self.run_program("oasis-convert", "verify", ROOT / "models/oasis-mini")
+        copy = shutil.copytree(ROOT / "models/oasis-mini", self.folder / "without-dit")
+        self.assertEqual(fingerprint(copy)["decoder.safetensors"], fingerprint(BASE)["decoder.safetensors"])
+        disable_dit(copy)
+        whole, without_dit, bicubic = map(self.psnr, ("oasis-mini", "without-dit", "bicubic"))
+        self.assertGreater(whole, bicubic + 0.4)
+        self.assertLess(without_dit - bicubic, (whole - bicubic) / 3)
+
+    def test_a_preview_leaves_out_the_untrained_base(self) -> None:
+        self.enterContext(mock.patch.dict(os.environ, OASIS_MODELS_DIR=str(self.folder / "none")))
+        subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-f", "lavfi", "-i", "testsrc2=size=32x24:duration=0.2", "in.mkv"],
+                       cwd=self.folder, check=True)
+        self.run_program("oasis-infer", "in.mkv", "--preview", "--threads", "1")
+        names = re.findall(r'"name": ?"([^"]+)"', (self.folder / "in.mkv.preview.html").read_text())
+        self.assertNotIn("wan-mini", names)
+        self.assertLessEqual({"bicubic", "oasis-student", "oasis-tiny", "oasis-mini"}, set(names))
 
     def test_training_never_writes_into_a_bundled_model(self) -> None:
         self.assertIn("bundled model", self.train(BASE / "run", status=2))

@@ -1,0 +1,22 @@
+format: 1
+name: "oasis-mini"
+trained: true
+licence: "Apache-2.0"
+provenance: "trained from wan-mini by models/oasis-mini/train on the videos and photos that its README.md lists"
+precision: bf16
+scale: 4
+dit: {dim: 192, layers: 4, num_heads: 6, ffn_dim: 768, freq_dim: 64, text_dim: 8, text_len: 8, in_channels: 48, out_channels: 48}
+latent: {channels: 48, mean: [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0], std: [0.7, 0.2, 0.2, 0.14, 0.2, 0.14, 0.14, 0.11, 0.2, 0.14, 0.14, 0.11, 0.2, 0.14, 0.14, 0.11, 0.35, 0.1, 0.1, 0.07, 0.1, 0.07, 0.07, 0.055, 0.1, 0.07, 0.07, 0.055, 0.1, 0.07, 0.07, 0.055, 0.27999999999999997, 0.08000000000000002, 0.08000000000000002, 0.05600000000000001, 0.08000000000000002, 0.05600000000000001, 0.05600000000000001, 0.044000000000000004, 0.08000000000000002, 0.05600000000000001, 0.05600000000000001, 0.044000000000000004, 0.08000000000000002, 0.05600000000000001, 0.05600000000000001, 0.044000000000000004]}
+projector: {mode: native_2x}
+decoder: {kind: rescaler, width: 32, layers: 3}
+timestep: 799
+sigma: 0.799
+window: [3, 5, 5]
+prompt: zeros
+tile: 64
+chunk: 9
+files:
+  decoder.safetensors: sha256:906db437d682363e0345d8b54c603691a5b41ac1458f3027402cb3c5b09a866b
+  dit.safetensors: sha256:f2be2bee216d69c74427765f918c1b0987034dd9aa67aeeb29c73fd99be760ff
+  projector.safetensors: sha256:f3e4f7d83b35d7ae2cf27d2794ff07a30c3016479836a4d62413d1bd1278b84c
+  vae_encoder.safetensors: sha256:ed85537ce8c6c8b063df6322ea5e265d44d9e22a85f34e86210d1a4aec3327a2
