@@ -4,6 +4,7 @@
 #include <device_intrinsics.h>
 
 #include <stdexcept>
+#include <type_traits>
 
 #include "kernels/mma_products.cuh"
 #include "kernels/window_attention_paths.h"
@@ -11,12 +12,8 @@
 namespace oasis::kernels {
 namespace {
 
-constexpr int kDim = kMaskedHeadDim;
 constexpr int kThreads = 32 * kMaskTile / 16;
-constexpr int kTileElements = kMaskTile * kDim;
-constexpr int kTileBytes = 2 * kTileElements;
 constexpr int kWordBits = 32;
-constexpr int kSumBytes = kMaskTile * static_cast<int>(sizeof(float));
 
 /// 64 token indices; a negative one stands for none.
 struct TokenList {
@@ -38,15 +35,17 @@ OASIS_DEVICE TokenList tokens_of_step(const MaskTiles& tiles, int step) {
 /// The place in the tile of one of the lane's two own tokens.
 OASIS_DEVICE int own_row(int half) { return warp_index() * 16 + half * 8 + lane_index() / 4; }
 
-/// Which of its products with 32 tokens of a step a lane keeps.
+/// Which of its products with the tokens of a step a lane keeps, from the token `first` to the next
+/// multiple of 32.
 struct LaneBits {
   std::uint32_t words[2];
 
-  OASIS_DEVICE LaneBits(const MaskTiles& tiles, int step, int part) {
-    const std::int64_t first = std::int64_t{tiles.steps[std::int64_t{step} * 3 + 2]} * kMaskTile;
+  OASIS_DEVICE LaneBits(const MaskTiles& tiles, int step, int first) {
+    const std::int64_t row = std::int64_t{tiles.steps[std::int64_t{step} * 3 + 2]} * kMaskTile;
     OASIS_UNROLL
     for (int half = 0; half < 2; ++half) {
-      words[half] = tiles.bits[(first + own_row(half)) * 2 + part] >> (lane_index() % 4 * 2);
+      words[half] = tiles.bits[(row + own_row(half)) * 2 + first / kWordBits] >>
+                    (first % kWordBits + lane_index() % 4 * 2);
     }
   }
 
@@ -55,14 +54,15 @@ struct LaneBits {
   }
 };
 
-/// Starts copying the tokens into a tile; missing ones become zeros.
-template <class Half>
+/// Starts copying the first tokens into a tile; missing ones become zeros.
+template <int kDim, int kTokens = kMaskTile, class Half>
 OASIS_DEVICE void gather(const SharedPtr<Half>& tile, const TokenView& view, TokenList tokens) {
   constexpr int kChunks = kDim / kChunk;
+  static_assert(kTokens * kChunks % kThreads == 0);
   const Rows<const Half> rows = rows_of_block<const Half>(view);
   const int chunk = thread_index() % kChunks;
   OASIS_UNROLL
-  for (int first = 0; first < kMaskTile; first += kThreads / kChunks) {
+  for (int first = 0; first < kTokens; first += kThreads / kChunks) {
     const int i = first + thread_index() / kChunks;
     const int token = tokens[i];
     cp_async_16(tile + swizzled_offset<kDim>(i, chunk),
@@ -72,7 +72,7 @@ OASIS_DEVICE void gather(const SharedPtr<Half>& tile, const TokenView& view, Tok
   cp_async_commit();
 }
 
-template <class Half>
+template <class Half, int kDim>
 OASIS_DEVICE void store_tile(const MutableTokenView& view, TokenList own,
                              const float (&sums)[kDim / 8][4], const float (&factor)[2]) {
   OASIS_UNROLL
@@ -83,38 +83,39 @@ OASIS_DEVICE void store_tile(const MutableTokenView& view, TokenList own,
 
 /// While the threads work on the scores the values arrive, while they work on the output the next
 /// keys.
-template <class Half>
+template <class Half, int kDim>
 OASIS_KERNEL(kThreads, 2)
 void masked_forward_kernel(WindowForward call, MaskTiles tiles, int tokens) {
+  constexpr int kTileElements = kMaskTile * kDim, kTileBytes = 2 * kTileElements;
   const SharedPtr<Half> query_tile = shared_array<Half>(0, kTileElements);
   const SharedPtr<Half> key_tile = shared_array<Half>(kTileBytes, kTileElements);
   const SharedPtr<Half> value_tile = shared_array<Half>(2 * kTileBytes, kTileElements);
   const TokenList own = own_tokens(tiles);
   const int first = tiles.first_step[block_index().x], end = tiles.first_step[block_index().x + 1];
-  gather(query_tile, call.q, own);
-  gather(key_tile, call.k, tokens_of_step(tiles, first));
+  gather<kDim>(query_tile, call.q, own);
+  gather<kDim>(key_tile, call.k, tokens_of_step(tiles, first));
 
   RunningSoftmax softmax;
   float output[1][kDim / 8][4] = {};
   for (int step = first; step < end; ++step) {
     cp_async_wait<0>();
     syncthreads();  // the keys are there, nobody reads value_tile any more
-    gather(value_tile, call.v, tokens_of_step(tiles, step));
+    gather<kDim>(value_tile, call.v, tokens_of_step(tiles, step));
     float s[1][kMaskTile / 8][4] = {};
     multiply_by_channels<kDim>(s, query_tile + warp_index() * 16 * kDim, key_tile);
     cp_async_wait<0>();
     syncthreads();  // the values are there, nobody reads key_tile any more
-    const LaneBits low(tiles, step, 0), high(tiles, step, 1);
+    const LaneBits low(tiles, step, 0), high(tiles, step, kWordBits);
     softmax.add(s[0], output[0], call.problem.scale * kLog2E, [=](int n, int half, int e) {
       return n < kWordBits / 8 ? low.keeps(n, half, e) : high.keeps(n - kWordBits / 8, half, e);
     });
-    if (step + 1 < end) gather(key_tile, call.k, tokens_of_step(tiles, step + 1));
+    if (step + 1 < end) gather<kDim>(key_tile, call.k, tokens_of_step(tiles, step + 1));
     multiply_by_tokens<kDim>(output, s, value_tile);
   }
 
   float factor[2];
   softmax.finish(factor);
-  store_tile<Half>(call.o, own, output[0], factor);
+  store_tile<Half, kDim>(call.o, own, output[0], factor);
   OASIS_UNROLL
   for (int half = 0; half < 2; ++half) {
     const int token = own[own_row(half)];
@@ -125,78 +126,119 @@ void masked_forward_kernel(WindowForward call, MaskTiles tiles, int tokens) {
   }
 }
 
+/// What the backward pass needs of a query beside its channels.
+struct QuerySums {
+  float lse, delta;
+};
+
+OASIS_DEVICE QuerySums sums_of(const WindowBackward& call, int tokens, int query) {
+  if (query < 0) return {0.0F, 0.0F};
+  return {values_of_block(call.lse, tokens)[query], values_of_block(call.delta, tokens)[query]};
+}
+
+/// Shared memory of the backward kernel: two operands of the own tokens, and two stages, each with
+/// two operands and the sums of one slice of a step.
+template <int kDim>
+struct BackwardLayout {
+  static constexpr int kSlice = kDim == 128 ? 16 : 32;  ///< tokens
+  static constexpr int kOwnElements = kMaskTile * kDim;
+  static constexpr int kSliceElements = kSlice * kDim;
+  static constexpr int kStagesAt = 2 * 2 * kOwnElements;
+  static constexpr int kSumsAt = kStagesAt + 2 * 4 * kSliceElements;
+  static constexpr int kBytes = kSumsAt + 2 * kSlice * static_cast<int>(sizeof(QuerySums));
+  // A GeForce multiprocessor has 100 KiB, of which CUDA takes 1 KiB for each block.
+  static_assert(2 * (kBytes + 1024) <= 100 * 1024, "two blocks must fit");
+};
+
 /// With P = exp(S - lse) and dS = P * (dO Vᵀ - delta): dQ = scale * dS K for tiles of queries, and
-/// with the roles exchanged dK = scale * dSᵀ Q and dV = Pᵀ dO for tiles of keys.
-template <class Half, bool kByKey>
+/// with the roles exchanged dK = scale * dSᵀ Q and dV = Pᵀ dO for tiles of keys. While the threads
+/// work on one slice of the other tokens, the next arrives in the second stage.
+template <class Half, int kDim, bool kByKey>
 OASIS_KERNEL(kThreads, 2)
 void masked_backward_kernel(WindowBackward call, MaskTiles tiles, int tokens) {
+  using Layout = BackwardLayout<kDim>;
+  constexpr int kSlice = Layout::kSlice, kSlices = kMaskTile / kSlice;
   // The factors of S, and those of dO Vᵀ.
-  const SharedPtr<Half> own_s = shared_array<Half>(0, kTileElements);
-  const SharedPtr<Half> own_dp = shared_array<Half>(kTileBytes, kTileElements);
-  const SharedPtr<Half> other_s = shared_array<Half>(2 * kTileBytes, kTileElements);
-  const SharedPtr<Half> other_dp = shared_array<Half>(3 * kTileBytes, kTileElements);
-  const SharedPtr<float> log2_sums = shared_array<float>(4 * kTileBytes, kMaskTile);
-  const SharedPtr<float> deltas = shared_array<float>(4 * kTileBytes + kSumBytes, kMaskTile);
+  const SharedPtr<Half> own_s = shared_array<Half>(0, 2 * Layout::kOwnElements);
+  const SharedPtr<Half> own_dp = own_s + Layout::kOwnElements;
+  const SharedPtr<Half> stages = shared_array<Half>(Layout::kStagesAt, 4 * Layout::kSliceElements);
+  const SharedPtr<QuerySums> staged_sums = shared_array<QuerySums>(Layout::kSumsAt, 2 * kSlice);
+  const auto other_s = [&](int slice) { return stages + slice % 2 * 2 * Layout::kSliceElements; };
+  const auto other_dp = [&](int slice) { return other_s(slice) + Layout::kSliceElements; };
+  const bool stages_sums = kByKey && thread_index() < kSlice;
+  QuerySums next_sums{};  // in registers until their slice begins, so that no thread waits for them
+  const auto prefetch = [&](int slice) {
+    TokenList others = tokens_of_step(tiles, slice / kSlices);
+    others.offsets += std::int64_t{slice % kSlices} * kSlice;
+    gather<kDim, kSlice>(other_s(slice), kByKey ? call.q : call.k, others);
+    gather<kDim, kSlice>(other_dp(slice), kByKey ? call.d_o : call.v, others);
+    if (stages_sums) next_sums = sums_of(call, tokens, others[thread_index()]);
+  };
+
   const TokenList own = own_tokens(tiles);
-  const int first = tiles.first_step[block_index().x], end = tiles.first_step[block_index().x + 1];
+  const int first = tiles.first_step[block_index().x] * kSlices;
+  const int end = tiles.first_step[block_index().x + 1] * kSlices;
   if (first < end) {
-    gather(own_s, kByKey ? call.k : call.q, own);
-    gather(own_dp, kByKey ? call.v : call.d_o, own);
+    gather<kDim>(own_s, kByKey ? call.k : call.q, own);
+    gather<kDim>(own_dp, kByKey ? call.v : call.d_o, own);
+    prefetch(first);
   }
+  const QuerySums own_sums[2] = {sums_of(call, tokens, kByKey ? -1 : own[own_row(0)]),
+                                 sums_of(call, tokens, kByKey ? -1 : own[own_row(1)])};
 
   const int warp_offset = warp_index() * 16 * kDim;
   const float log2_scale = call.problem.scale * kLog2E;
   float d_own[1][kDim / 8][4] = {};
   [[maybe_unused]] float d_values[1][kDim / 8][4] = {};
-  for (int step = first; step < end; ++step) {
-    const TokenList others = tokens_of_step(tiles, step);
-    syncthreads();  // nobody reads the last step's tokens any more
-    gather(other_s, kByKey ? call.q : call.k, others);
-    gather(other_dp, kByKey ? call.d_o : call.v, others);
-    if (thread_index() < kMaskTile && (kByKey || step == first)) {
-      const int query = (kByKey ? others : own)[thread_index()];
-      log2_sums[thread_index()] =
-          query < 0 ? 0.0F : values_of_block(call.lse, tokens)[query] * kLog2E;
-      deltas[thread_index()] = query < 0 ? 0.0F : values_of_block(call.delta, tokens)[query];
-    }
+  for (int slice = first; slice < end; ++slice) {
+    const SharedPtr<QuerySums> other_sums = staged_sums + slice % 2 * kSlice;
+    if (stages_sums) other_sums[thread_index()] = next_sums;
     cp_async_wait<0>();
-    syncthreads();
-    // 32 tokens at a time, or the registers would not hold two gradients.
-    for (int part = 0; part < kMaskTile / kWordBits; ++part) {
-      const int part_offset = part * kWordBits * kDim;
-      float p[1][kWordBits / 8][4] = {}, ds[1][kWordBits / 8][4] = {};
-      multiply_by_channels<kDim>(p, own_s + warp_offset, other_s + part_offset);
-      multiply_by_channels<kDim>(ds, own_dp + warp_offset, other_dp + part_offset);
-      const LaneBits bits(tiles, step, part);
+    syncthreads();  // this slice is there, nobody reads the last one any more
+    if (slice + 1 < end) prefetch(slice + 1);
+    const LaneBits bits(tiles, slice / kSlices, slice % kSlices * kSlice);
+    float p[1][kSlice / 8][4] = {}, ds[1][kSlice / 8][4] = {};
+    multiply_by_channels<kDim>(p, own_s + warp_offset, other_s(slice));
+    multiply_by_channels<kDim>(ds, own_dp + warp_offset, other_dp(slice));
+    OASIS_UNROLL
+    for (int n = 0; n < kSlice / 8; ++n) {
       OASIS_UNROLL
-      for (int n = 0; n < kWordBits / 8; ++n) {
-        OASIS_UNROLL
-        for (int x = 0; x < 4; ++x) {
-          const int query =
-              kByKey ? part * kWordBits + 8 * n + lane_index() % 4 * 2 + x % 2 : own_row(x / 2);
-          const float log2_sum = log2_sums[query], delta = deltas[query];
-          float& weight = p[0][n][x];
-          weight = bits.keeps(n, x / 2, x % 2) ? exp2_approx(weight * log2_scale - log2_sum) : 0.0F;
-          ds[0][n][x] = weight * (ds[0][n][x] - delta);
-        }
+      for (int x = 0; x < 4; ++x) {
+        QuerySums sums = own_sums[x / 2];
+        if constexpr (kByKey) sums = other_sums[8 * n + lane_index() % 4 * 2 + x % 2];
+        float& weight = p[0][n][x];
+        weight = bits.keeps(n, x / 2, x % 2) ? exp2_approx(weight * log2_scale - sums.lse * kLog2E)
+                                             : 0.0F;
+        ds[0][n][x] = weight * (ds[0][n][x] - sums.delta);
       }
-      multiply_by_tokens<kDim>(d_own, ds, other_s + part_offset);
-      if constexpr (kByKey) multiply_by_tokens<kDim>(d_values, p, other_dp + part_offset);
     }
+    multiply_by_tokens<kDim>(d_own, ds, other_s(slice));
+    if constexpr (kByKey) multiply_by_tokens<kDim>(d_values, p, other_dp(slice));
   }
 
   const float scale[2] = {call.problem.scale, call.problem.scale};
-  store_tile<Half>(kByKey ? call.dk : call.dq, own, d_own[0], scale);
+  store_tile<Half, kDim>(kByKey ? call.dk : call.dq, own, d_own[0], scale);
   if constexpr (kByKey) {
     const float one[2] = {1.0F, 1.0F};
-    store_tile<Half>(call.dv, own, d_values[0], one);
+    store_tile<Half, kDim>(call.dv, own, d_values[0], one);
   }
 }
 
 void require_operands(const WindowProblem& problem, bool aligned) {
-  if (problem.element == Element::f32 || problem.head_dim != kDim || !aligned) {
-    throw std::invalid_argument("masked attention: needs aligned heads of 128 16-bit channels");
+  if (problem.element == Element::f32 || !is_masked_head_dim(problem.head_dim) || !aligned) {
+    throw std::invalid_argument(
+        "masked attention: needs aligned 16-bit heads of 32, 64 or 128 channels");
   }
+}
+
+/// Calls `f` with tags of the element's type and of the head's channels.
+template <class F>
+void with_head(const WindowProblem& problem, const F& f) {
+  with_half(problem.element, [&](auto type) {
+    if (problem.head_dim == 32) return f(type, std::integral_constant<int, 32>{});
+    if (problem.head_dim == 64) return f(type, std::integral_constant<int, 64>{});
+    f(type, std::integral_constant<int, 128>{});
+  });
 }
 
 }  // namespace
@@ -204,10 +246,11 @@ void require_operands(const WindowProblem& problem, bool aligned) {
 void masked_attention_forward(const WindowForward& call, const MaskTiles& by_query, Stream stream) {
   const WindowProblem& problem = call.problem;
   require_operands(problem, rows_aligned(call.q, call.k, call.v, call.o));
-  with_half(problem.element, [&](auto type) {
+  with_head(problem, [&](auto type, auto dim) {
     using Half = typename decltype(type)::Type;
+    constexpr int kDim = decltype(dim)::value;
     launch("masked_forward", {by_query.count, problem.heads, problem.batch}, kThreads,
-           3 * kTileBytes, stream, masked_forward_kernel<Half>, call, by_query,
+           3 * 2 * kMaskTile * kDim, stream, masked_forward_kernel<Half, kDim>, call, by_query,
            static_cast<int>(problem.tokens()));
   });
 }
@@ -218,14 +261,15 @@ void masked_attention_backward(const WindowBackward& call, const MaskTiles& by_q
   require_operands(
       problem, rows_aligned(call.q, call.k, call.v, call.o, call.d_o, call.dq, call.dk, call.dv));
   window_paths::row_delta(call, stream);
-  with_half(problem.element, [&](auto type) {
+  with_head(problem, [&](auto type, auto dim) {
     using Half = typename decltype(type)::Type;
-    constexpr int kSharedBytes = 4 * kTileBytes + 2 * kSumBytes;
+    constexpr int kDim = decltype(dim)::value;
+    constexpr int kSharedBytes = BackwardLayout<kDim>::kBytes;
     const auto tokens = static_cast<int>(problem.tokens());
     launch("masked_dq", {by_query.count, problem.heads, problem.batch}, kThreads, kSharedBytes,
-           stream, masked_backward_kernel<Half, false>, call, by_query, tokens);
+           stream, masked_backward_kernel<Half, kDim, false>, call, by_query, tokens);
     launch("masked_dk_dv", {by_key.count, problem.heads, problem.batch}, kThreads, kSharedBytes,
-           stream, masked_backward_kernel<Half, true>, call, by_key, tokens);
+           stream, masked_backward_kernel<Half, kDim, true>, call, by_key, tokens);
   });
 }
 

@@ -7,7 +7,8 @@
 namespace oasis::kernels {
 
 constexpr int kMaskTile = 64;  ///< tokens of a tile, and of a step
-constexpr int kMaskedHeadDim = 128;
+
+constexpr bool is_masked_head_dim(std::int64_t dim) { return dim == 32 || dim == 64 || dim == 128; }
 
 /// Any mask, as tables on the device. Each tile of own tokens (queries, or keys if transposed)
 /// passes in steps over the other tokens that at least one of them is paired with. Tokens are
@@ -23,9 +24,9 @@ struct MaskTiles {
 };
 
 /// Attention under a mask, with the operands of window attention; their window is not read. Heads
-/// have 128 channels of 16 bits, every token begins on a 16-byte boundary, and every query has a
-/// key. Nothing is added atomically, so every run gives the same bits. Both queue their kernels on
-/// `stream`, and throw std::invalid_argument for other operands.
+/// have 32, 64 or 128 channels of 16 bits, every token begins on a 16-byte boundary, and every
+/// query has a key. Nothing is added atomically, so every run gives the same bits. Both queue their
+/// kernels on `stream`, and throw std::invalid_argument for other operands.
 void masked_attention_forward(const WindowForward& call, const MaskTiles& by_query, Stream stream);
 void masked_attention_backward(const WindowBackward& call, const MaskTiles& by_query,
                                const MaskTiles& by_key, Stream stream);

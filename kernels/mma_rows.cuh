@@ -15,10 +15,10 @@ constexpr int kChunk = 8;  ///< elements of 16 bits in the 16 bytes that one acc
 
 /// Offset in elements of a 16-byte chunk of a token in a tile. Chunks are exchanged within groups
 /// of eight so that the same chunk of eight neighbouring tokens falls into eight different bank
-/// groups, wherever the eight begin.
+/// groups, wherever the eight begin. With 32 channels, two tokens share the eight groups.
 template <int kDim>
 OASIS_DEVICE int swizzled_offset(int token, int chunk) {
-  return token * kDim + (chunk ^ (token & 7)) * kChunk;
+  return token * kDim + (chunk ^ (kDim == 32 ? (token >> 1) & 3 : token & 7)) * kChunk;
 }
 
 /// Starts copying kTokens tokens into a tile; those from `count` on become zeros.
