@@ -12,8 +12,8 @@
 #include <limits>
 #include <map>
 
-#include "nn/attention/block_mask.h"
 #include "nn/attention/builtin_patterns.h"
+#include "nn/attention/mask/block_mask.h"
 #include "nn/custom_kernels.h"
 #include "oasis/core/error.h"
 #include "routing/assignment_problem.h"

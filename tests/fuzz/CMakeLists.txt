@@ -53,7 +53,7 @@ target_compile_options(support PRIVATE -O0 -fno-sanitize=all) # parses nothing, 
 parsers(config tests/fuzz/targets/config.cpp src/config/*.cpp DEPS common yaml-cpp)
 fuzzers(config config)
 
-parsers(patterns tests/fuzz/targets/mask_expression.cpp src/nn/attention/mask_expression.cpp DEPS common)
+parsers(patterns tests/fuzz/targets/mask_expression.cpp src/nn/attention/mask/mask_expression.cpp DEPS common)
 fuzzers(patterns mask_expression)
 
 parsers(media tests/fuzz/targets/media.cpp src/media/image/exif.cpp src/media/image/image_header.cpp

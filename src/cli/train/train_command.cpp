@@ -20,7 +20,7 @@
 #include "core/progress.h"
 #include "model/oasis/model_description.h"
 #include "nn/attention/builtin_patterns.h"
-#include "nn/attention/expression_pattern.h"
+#include "nn/attention/mask/expression_pattern.h"
 #include "oasis/cli/train.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"

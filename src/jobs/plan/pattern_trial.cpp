@@ -7,7 +7,7 @@
 #include <string>
 
 #include "model/oasis/oasis_model.h"
-#include "nn/attention/block_finder.h"
+#include "nn/attention/mask/block_finder.h"
 #include "oasis/core/error.h"
 #include "oasis/nn/attention_pattern.h"
 #include "oasis/nn/head_map.h"

@@ -10,12 +10,12 @@
 #include <string_view>
 #include <utility>
 
-#include "nn/attention/block_mask.h"
 #include "nn/attention/builtin_patterns.h"
-#include "nn/attention/expression_pattern.h"
-#include "nn/attention/masked_attention.h"
+#include "nn/attention/mask/block_mask.h"
+#include "nn/attention/mask/expression_pattern.h"
+#include "nn/attention/mask/masked_attention.h"
+#include "nn/attention/mask/tiled_attention.h"
 #include "nn/attention/routed_attention.h"
-#include "nn/attention/tiled_attention.h"
 #include "oasis/core/error.h"
 
 namespace oasis::nn {

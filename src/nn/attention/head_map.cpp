@@ -9,7 +9,7 @@
 
 #include "config/config_node.h"
 #include "core/files/write_file.h"
-#include "nn/attention/expression_pattern.h"
+#include "nn/attention/mask/expression_pattern.h"
 #include "nn/attention/read_window.h"
 #include "nn/attention/routed_attention.h"
 #include "oasis/core/error.h"

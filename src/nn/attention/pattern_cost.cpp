@@ -5,10 +5,10 @@
 #include <string>
 
 #include "kernels/window_tile.h"
-#include "nn/attention/block_mask.h"
 #include "nn/attention/builtin_patterns.h"
-#include "nn/attention/sparse_block.h"
-#include "nn/attention/tiled_attention.h"
+#include "nn/attention/mask/block_mask.h"
+#include "nn/attention/mask/sparse_block.h"
+#include "nn/attention/mask/tiled_attention.h"
 #include "nn/attention/window_attention.h"
 #include "nn/attention/window_attention_kernel.h"
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "nn/attention/block_finder.h"
-#include "nn/attention/tile_mask.h"
+#include "nn/attention/mask/block_finder.h"
+#include "nn/attention/mask/tile_mask.h"
 #include "nn/cuda/block_attention_cuda.h"
 #include "nn/cuda/check_conv_kernels.h"
 #include "nn/cuda/check_row_gradients.h"

@@ -3,7 +3,7 @@
 
 #include "kernels/masked_attention.h"
 #include "kernels/window_attention.h"
-#include "nn/attention/tile_mask.h"
+#include "nn/attention/mask/tile_mask.h"
 #include "nn/cuda/kernel_call.h"
 #include "nn/cuda_kernels.h"
 

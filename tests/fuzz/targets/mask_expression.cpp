@@ -1,4 +1,4 @@
-#include "nn/attention/mask_expression.h"
+#include "nn/attention/mask/mask_expression.h"
 
 #include "../harness.h"
 #include "../targets.h"

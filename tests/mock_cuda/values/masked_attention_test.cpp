@@ -1,7 +1,7 @@
 #include "mocked_gpu.h"
+#include "nn/attention/mask/tiled_attention.h"
 #include "nn/attention/pattern_cost.h"
 #include "nn/attention/random_masks.h"
-#include "nn/attention/tiled_attention.h"
 
 namespace oasis::nn {
 namespace {

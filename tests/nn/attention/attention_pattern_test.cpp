@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "nn/attention/block_mask.h"
-#include "nn/attention/masked_attention.h"
+#include "nn/attention/mask/block_mask.h"
+#include "nn/attention/mask/masked_attention.h"
 #include "nn/attention/routed_attention.h"
 #include "oasis/core/error.h"
 

@@ -1,11 +1,11 @@
-#include "nn/attention/expression_pattern.h"
+#include "nn/attention/mask/expression_pattern.h"
 
 #include <gmock/gmock.h>
 
-#include "nn/attention/block_mask.h"
-#include "nn/attention/mask_expression.h"
+#include "nn/attention/mask/block_mask.h"
+#include "nn/attention/mask/mask_expression.h"
+#include "nn/attention/mask/tile_mask.h"
 #include "nn/attention/pattern_cost.h"
-#include "nn/attention/tile_mask.h"
 #include "random_masks.h"
 #include "support/folder_test.h"
 

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "nn/attention/block_finder.h"
+#include "nn/attention/mask/block_finder.h"
 
 // Attention on the CPU pair by pair, for blocks whose mask is mostly empty.
 namespace oasis::nn {

@@ -1,4 +1,4 @@
-#include "nn/attention/block_finder.h"
+#include "nn/attention/mask/block_finder.h"
 
 #include <ATen/ATen.h>
 #include <ATen/ExpandUtils.h>
@@ -11,7 +11,7 @@
 #include <span>
 
 #include "core/work_step.h"
-#include "nn/attention/expression_pattern.h"
+#include "nn/attention/mask/expression_pattern.h"
 #include "oasis/core/error.h"
 
 namespace oasis::nn {

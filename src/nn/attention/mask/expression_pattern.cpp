@@ -1,4 +1,4 @@
-#include "nn/attention/expression_pattern.h"
+#include "nn/attention/mask/expression_pattern.h"
 
 #include <ATen/ATen.h>
 #include <fmt/format.h>
@@ -6,8 +6,8 @@
 #include <array>
 #include <cstdint>
 
-#include "nn/attention/block_finder.h"
-#include "nn/attention/mask_expression.h"
+#include "nn/attention/mask/block_finder.h"
+#include "nn/attention/mask/mask_expression.h"
 #include "oasis/core/error.h"
 
 namespace oasis::nn {

@@ -1,4 +1,4 @@
-#include "nn/attention/block_mask.h"
+#include "nn/attention/mask/block_mask.h"
 
 #include <ATen/ATen.h>
 #include <c10/core/InferenceMode.h>

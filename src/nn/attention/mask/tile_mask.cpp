@@ -1,4 +1,4 @@
-#include "nn/attention/tile_mask.h"
+#include "nn/attention/mask/tile_mask.h"
 
 #include <ATen/ATen.h>
 #include <c10/core/InferenceMode.h>
@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "kernels/masked_attention.h"
-#include "nn/attention/block_finder.h"
+#include "nn/attention/mask/block_finder.h"
 #include "oasis/core/log.h"
 
 namespace oasis::nn {

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "nn/attention/mask_cache.h"
+#include "nn/attention/mask/mask_cache.h"
 
 namespace oasis::nn {
 

@@ -1,4 +1,4 @@
-#include "nn/attention/masked_attention.h"
+#include "nn/attention/mask/masked_attention.h"
 
 #include <ATen/ATen.h>
 #include <ATen/OpMathType.h>
@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/work_step.h"
-#include "nn/attention/sparse_block.h"
+#include "nn/attention/mask/sparse_block.h"
 #include "oasis/core/error.h"
 
 namespace oasis::nn {

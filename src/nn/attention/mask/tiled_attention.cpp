@@ -1,4 +1,4 @@
-#include "nn/attention/tiled_attention.h"
+#include "nn/attention/mask/tiled_attention.h"
 
 #include <torch/csrc/autograd/custom_function.h>
 

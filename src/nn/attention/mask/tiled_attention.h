@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "nn/attention/tile_mask.h"
+#include "nn/attention/mask/tile_mask.h"
 
 namespace oasis::nn {
 

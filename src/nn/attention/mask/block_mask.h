@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "nn/attention/block_finder.h"
-#include "nn/attention/mask_cache.h"
+#include "nn/attention/mask/block_finder.h"
+#include "nn/attention/mask/mask_cache.h"
 
 namespace oasis::nn {
 

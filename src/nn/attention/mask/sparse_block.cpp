@@ -1,4 +1,4 @@
-#include "nn/attention/sparse_block.h"
+#include "nn/attention/mask/sparse_block.h"
 
 #include <ATen/ATen.h>
 #include <ATen/Parallel.h>

@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "nn/attention/block_mask.h"
+#include "nn/attention/mask/block_mask.h"
 
 namespace oasis::nn {
 
