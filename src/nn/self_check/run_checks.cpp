@@ -22,6 +22,9 @@ std::string failure_of(const Subject& subject, CudaKernel kernel) {
   } catch (const std::bad_alloc&) {
     throw;
   } catch (const std::exception& error) {
+    const auto* ours = dynamic_cast<const Error*>(&error);
+    const ExitCode code = ours != nullptr ? ours->code() : ExitCode::failed;
+    if (code == ExitCode::interrupted || code == ExitCode::terminated) throw;
     const std::string message = error.what();
     // CUDA's own text, when there is no VRAM to load a kernel.
     if (message.find("out of memory") != std::string::npos) throw;

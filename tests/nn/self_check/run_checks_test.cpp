@@ -97,6 +97,14 @@ TEST_F(RunChecks, RunningOutOfMemoryIsNotHeldAgainstAKernel) {
   EXPECT_FALSE(cache_.load().contains(CudaKernel::gelu));
 }
 
+TEST_F(RunChecks, AnInterruptionIsNotHeldAgainstAKernel) {
+  for (const ExitCode code : {ExitCode::interrupted, ExitCode::terminated}) {
+    gelu_ = [code]() -> Deviation { throw Error(code, "stopped"); };
+    EXPECT_THAT([this] { start(); }, testing::Throws<Error>(testing::Property(&Error::code, code)));
+    EXPECT_FALSE(cache_.load().contains(CudaKernel::gelu));
+  }
+}
+
 TEST_F(RunChecks, AKernelThatRuinsTheContextIsAvoidedByTheNextProcess) {
   gelu_ = [this]() -> Deviation {
     context_lost_ = true;
