@@ -169,23 +169,6 @@ TEST(WanVae, RecomputedFramesAreThoseThatGradientsBelongTo) {
   EXPECT_TRUE(at::equal(decoder.decode(latent), plain));
 }
 
-TEST(WanVae, WideAttentionKeepsItsLogitsInFloat32) {
-  torch::manual_seed(4);
-  const auto make = [] { return (4 * torch::randn({1, 200, 24})).to(at::kBFloat16); };
-  const at::Tensor q = make(), k = make(), v = make();
-  const at::Tensor exact = wide_attention(q.to(at::kDouble), k.to(at::kDouble), v.to(at::kDouble));
-  EXPECT_LT(((wide_attention(q, k, v) - exact).norm() / exact.norm()).item<double>(), 0.004);
-}
-
-TEST(WanVae, WideAttentionIsThatOfTheFramework) {
-  torch::manual_seed(4);
-  const auto make = [] { return torch::randn({2, 2100, 24}); };
-  const at::Tensor q = make(), k = make(), v = make();
-  const at::Tensor expected =
-      at::scaled_dot_product_attention(q.unsqueeze(1), k.unsqueeze(1), v.unsqueeze(1)).squeeze(1);
-  EXPECT_TRUE(at::allclose(wide_attention(q, k, v), expected, 1e-5, 1e-6));
-}
-
 TEST(WanVae, EncodesTheSpecifiedExample) {
   const auto encoder = with_named_weights<WanVaeEncoder>(small_vae());
   const at::Tensor video = named_tensor("input.x", {1, 3, 9, 16, 24}, 1.0);

@@ -213,18 +213,6 @@ at::Tensor ResidualBlock::forward(const at::Tensor& x, CausalStream& stream) con
   return conv_b_.forward(std::move(y), stream, &norm_b_, shortcut());
 }
 
-at::Tensor wide_attention(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v) {
-  constexpr std::int64_t queries_at_once = 2048;
-  // A logit of 16 has steps of 1/8 in bf16, which the softmax turns into errors of 6%.
-  const auto wide = c10::promoteTypes(q.scalar_type(), at::kFloat);
-  const at::Tensor keys = k.to(wide).transpose(1, 2) / std::sqrt(static_cast<double>(q.size(2)));
-  std::vector<at::Tensor> parts;
-  for (const at::Tensor& some : q.split(queries_at_once, 1)) {
-    parts.push_back(at::matmul(at::matmul(some.to(wide), keys).softmax(-1).to(v.scalar_type()), v));
-  }
-  return at::cat(parts, 1);
-}
-
 FrameAttention::FrameAttention(nn::ParameterStore& store, const std::string& name,
                                std::int64_t channels)
     : gamma_(store.add(name + ".norm.gamma", {channels, 1, 1})),
@@ -238,12 +226,9 @@ at::Tensor FrameAttention::forward(const at::Tensor& x, CausalStream&) const {
   const at::Tensor frames = to_frames(x);
   const at::Tensor tokens = rms_norm_channels(frames, gamma_).flatten(2).transpose(1, 2);
   const at::Tensor qkv = at::linear(tokens, qkv_weight_.view({3 * channels, channels}), qkv_bias_);
-  const auto parts = qkv.chunk(3, -1);
+  const auto parts = qkv.unsqueeze(1).chunk(3, -1);
   const at::Tensor mixed =
-      x.is_cuda() ? wide_attention(parts[0], parts[1], parts[2])
-                  : at::scaled_dot_product_attention(parts[0].unsqueeze(1), parts[1].unsqueeze(1),
-                                                     parts[2].unsqueeze(1))
-                        .squeeze(1);
+      at::scaled_dot_product_attention(parts[0], parts[1], parts[2]).squeeze(1);
   const at::Tensor out = at::linear(mixed, proj_weight_.view({channels, channels}), proj_bias_);
   return x + from_frames(out.transpose(1, 2).reshape_as(frames), x.size(0));
 }

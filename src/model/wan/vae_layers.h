@@ -124,10 +124,6 @@ class ResidualBlock {
   std::optional<std::array<nn::Fp16WinogradLayer, 2>> temporal_winograd_;
 };
 
-/// softmax(q kᵀ / sqrt(C)) v of `[frames, N, C]` for heads wider than the 256 channels that fused
-/// kernels of GPUs take; some queries at a time, never N².
-at::Tensor wide_attention(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v);
-
 /// Self-attention over the pixels of each frame, one head as wide as the channels.
 class FrameAttention {
  public:
