@@ -6,7 +6,21 @@
 namespace mock {
 namespace {
 
-using Programs = DryRun;
+const std::string kTrainOneBlock = kTrain +
+                                   " --set start=block --set head_map=map.yaml --set train.steps=1 "
+                                   "--set batch.global=1 --set train.recompute=off";
+
+class Programs : public DryRun {
+ protected:
+  /// Writes the model `block`, and returns the exit status.
+  int init_one_block(int heads, int channels) {
+    return shell(
+        "rm -rf like block && oasis-convert init --quiet --size nano like && rm like/head_map.yaml "
+        "&& sed -i -E 's/^dit: .dim: [0-9]+, layers: [0-9]+, num_heads: [0-9]+/dit: {dim: " +
+        std::to_string(heads * channels) + ", layers: 1, num_heads: " + std::to_string(heads) +
+        "/' like/model.yaml && oasis-convert init --quiet --like like block");
+  }
+};
 
 void expect_launched(const Outcome& outcome, std::initializer_list<const char*> kernels) {
   for (const char* kernel : kernels) EXPECT_GT(outcome.launches(kernel), 0) << kernel;
@@ -16,7 +30,7 @@ TEST_F(Programs, InferUsesTheGpuByDefault) {
   const Outcome outcome = run(kUpscale);
   ASSERT_TRUE(succeeded(outcome));
   expect_launched(outcome, {"modulated_norm_kernel", "norm_rope_kernel", "gated_residual_kernel",
-                            "gelu_kernel", "window_forward_plain_kernel", "cudnn conv", "cublas"});
+                            "gelu_kernel", "masked_forward_kernel", "cudnn conv", "cublas"});
   EXPECT_GT(outcome.peak("allocated GB, cuda:0"), 0);
   ASSERT_EQ(shell("ffprobe -v error -count_frames -select_streams v -of csv=p=0 "
                   "-show_entries stream=width,height,nb_read_frames out.mp4 > probe.txt"),
@@ -36,15 +50,14 @@ TEST_F(Programs, InferRunsTheStudentOnTheChosenGpuOnly) {
 TEST_F(Programs, TrainSavesAndResumes) {
   const Outcome first = run(kTrain + " --set train.steps=3", "MOCK_CUDA_STEPS=3");
   ASSERT_TRUE(succeeded(first));
-  expect_launched(first, {"window_forward_plain_kernel", "window_dq_plain_kernel",
-                          "window_dk_dv_plain_kernel", "weight gradient"});
+  expect_launched(first, {"masked_forward_kernel", "masked_backward_kernel", "weight gradient"});
   ASSERT_TRUE(exists("run/checkpoints/step-00000002")) << first.output;
   ASSERT_FALSE(exists("run/model"));
 
   const Outcome resumed = run(kTrain + " --set train.steps=3 --resume auto");
   ASSERT_TRUE(succeeded(resumed));
   EXPECT_EQ(resumed.total("steps"), 1) << resumed.output;
-  expect_launched(resumed, {"window_dq_plain_kernel"});
+  expect_launched(resumed, {"masked_backward_kernel"});
   EXPECT_TRUE(exists("run/model/dit.safetensors"));
 }
 
@@ -80,25 +93,20 @@ TEST_F(Programs, WanUsesEveryKernelThatIsMeantForIt) {
   expect_launched(outcome, {"modulated_norm_kernel", "norm_rope_kernel", "window_forward_kernel",
                             "gated_residual_kernel", "gelu_kernel", "norm_silu_kernel",
                             "biased_residual_kernel"});
+  expect_launched(outcome, {"fmha_cutlassF"});  // the VAE's head, too wide for FlashAttention
+  EXPECT_EQ(outcome.launches("softmax"), 0);
   // The prompt's narrow GELU takes the kernel even if those of the blocks do not.
   EXPECT_EQ(outcome.launches("GeluCUDAKernelImpl"), 0);
 }
 
 TEST_F(Programs, AMaskedHeadTakesTheSameLaunchesOnAnyGrid) {
-  ASSERT_EQ(
-      shell("oasis-convert init --quiet --size nano like && rm like/head_map.yaml && sed -i -E "
-            "'s/^dit: .dim: [0-9]+, layers: [0-9]+, num_heads: [0-9]+/dit: {dim: 128, layers: 1, "
-            "num_heads: 1/' "
-            "like/model.yaml && oasis-convert init --quiet --like like wide"),
-      0);
+  ASSERT_EQ(init_one_block(1, 128), 0);
   write_file("map.yaml",
              "format: 2\nwindow: [3, 5, 5]\nlayers: [[w]]\n"
              "patterns: {w: abs(dt) <= 1 and abs(dy) <= 2 and abs(dx) <= 2}\n");
   const std::string command =
-      "sh -c '" + kTrain +
-      " --set start=wide --set head_map=map.yaml --set train.steps=1 --set batch.global=1 "
-      "--set train.recompute=off --set output=run$SIDE --set data.width=$SIDE --set "
-      "data.height=$SIDE'";
+      "sh -c '" + kTrainOneBlock +
+      " --set output=run$SIDE --set data.width=$SIDE --set data.height=$SIDE'";
   for (const std::string side : {"64", "128"}) {  // one tile of queries, and two
     const Outcome outcome = run(command, "SIDE=" + side);
     ASSERT_TRUE(succeeded(outcome));
@@ -106,6 +114,20 @@ TEST_F(Programs, AMaskedHeadTakesTheSameLaunchesOnAnyGrid) {
     EXPECT_EQ(outcome.launches("window_delta_kernel") + outcome.launches("masked_backward_kernel"),
               3)
         << side;
+  }
+}
+
+TEST_F(Programs, OtherWindowsAndNarrowHeadsUseTheMaskedKernel) {
+  write_file("map.yaml",
+             "format: 2\nwindow: [5, 9, 9]\npatterns: {column: dx == 0}\n"
+             "layers: [[window, 'window:9x15x15', column]]\n");
+  for (const int channels : {32, 64, 128}) {
+    ASSERT_EQ(init_one_block(3, channels), 0);
+    const Outcome outcome = run(kTrainOneBlock + " --set output=run" + std::to_string(channels));
+    ASSERT_TRUE(succeeded(outcome));
+    EXPECT_EQ(outcome.launches("masked_forward_kernel"), 3) << channels;
+    EXPECT_EQ(outcome.launches("masked_backward_kernel"), 6) << channels;
+    EXPECT_EQ(outcome.launches("_plain_kernel"), 0) << channels;
   }
 }
 

@@ -54,7 +54,7 @@ TEST_F(SelfCheck, OnlyTheFailedKernelIsReplacedUntilTheDriverChanges) {
   EXPECT_THAT(outcome.output, Not(HasSubstr("gelu failed")));
   EXPECT_EQ(outcome.launches("norm_rope_kernel"), 0);
   for (const char* kernel :
-       {"modulated_norm_kernel", "gated_residual_kernel", "gelu_kernel", "window_forward"}) {
+       {"modulated_norm_kernel", "gated_residual_kernel", "gelu_kernel", "masked_forward"}) {
     EXPECT_GT(outcome.launches(kernel), 0) << kernel;
   }
   EXPECT_THAT(run_checked(kUpscale, "MOCK_CUDA_DRIVER_CUDA=13010").output,

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "nn/attention/dense_attention.h"
+#include "nn/attention/mask/tiled_attention.h"
 #include "nn/attention/routed_attention.h"
 #include "nn/attention/window_attention.h"
 #include "oasis/core/error.h"
@@ -70,6 +71,11 @@ class WindowPattern final : public AttentionPattern {
                     const TokenGrid& grid) const override {
     if (!has_window_kernels(q.device())) return AttentionPattern::attend(q, k, v, grid);
     check_attention_inputs(q, k, v, grid);
+    // With other heads, 3x5x5 is small enough for the window kernels without tensor cores.
+    if (window_ != AttentionWindow{} ||
+        window_runs_as_mask(window_, q.device(), q.scalar_type(), q.size(3))) {
+      if (auto out = tiled_.attend(*this, q, k, v, grid)) return *out;
+    }
     return window_attention(q, k, v, grid, window_);
   }
 
@@ -86,6 +92,7 @@ class WindowPattern final : public AttentionPattern {
   }
 
   AttentionWindow window_;
+  mutable TiledAttention tiled_;
 };
 
 template <class Pattern>
@@ -119,6 +126,12 @@ std::optional<AttentionWindow> window_of(const AttentionPattern& pattern) {
   const auto* window = dynamic_cast<const WindowPattern*>(&pattern);
   if (window == nullptr) return std::nullopt;
   return window->window();
+}
+
+bool window_runs_as_mask(const AttentionWindow& window, c10::Device device, at::ScalarType dtype,
+                         std::int64_t head_dim) {
+  return (window != AttentionWindow{} || head_dim < 64) &&
+         has_tile_kernels(device, dtype, head_dim);
 }
 
 void require_no_parameters(const std::vector<std::int64_t>& parameters) {

@@ -21,6 +21,11 @@ bool is_builtin_pattern(const std::string& entry);
 /// The extent of `pattern` if it is a built-in window.
 std::optional<AttentionWindow> window_of(const AttentionPattern& pattern);
 
+/// Whether the masked kernel takes such heads. The window kernels use tensor cores only for 3x5x5
+/// with 64 or 128 channels.
+bool window_runs_as_mask(const AttentionWindow& window, c10::Device device, at::ScalarType dtype,
+                         std::int64_t head_dim);
+
 /// Throws `oasis::Error` (usage) unless `parameters` is empty.
 void require_no_parameters(const std::vector<std::int64_t>& parameters);
 

@@ -41,7 +41,7 @@ double window_kernel_pairs(const AttentionPattern& pattern, const AttentionWindo
 double computed_pairs(const AttentionPattern& pattern, const TokenGrid& grid, c10::Device device,
                       at::ScalarType dtype, std::int64_t head_dim) {
   if (const auto window = window_of(pattern)) {
-    if (has_window_kernels(device)) {
+    if (has_window_kernels(device) && !window_runs_as_mask(*window, device, dtype, head_dim)) {
       return window_kernel_pairs(pattern, *window, grid, device, dtype, head_dim);
     }
   } else if (is_builtin_pattern(pattern.name())) {

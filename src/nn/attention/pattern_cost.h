@@ -16,7 +16,8 @@ namespace oasis::nn {
 double computed_pairs(const AttentionPattern& pattern, const TokenGrid& grid, c10::Device device,
                       at::ScalarType dtype, std::int64_t head_dim);
 
-/// An upper bound of the memory in which a device caches the masks of these heads.
+/// An upper bound of the memory in which a device caches the masks of these heads, apart from
+/// the tables of windows, which take about 2 MB at 1080p.
 std::int64_t mask_cache_bytes(const HeadPatterns& heads, std::int64_t tokens);
 
 }  // namespace oasis::nn

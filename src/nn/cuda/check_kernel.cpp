@@ -175,11 +175,14 @@ void check_block_attention(Trial& trial) {
   trial.expect("output", found, reference.output().reshape(q.exact.sizes()));
 }
 
-void check_masked_attention(Trial& trial) {
-  if (!trial.is_16_bit()) return;
+void check_masked_variant(Trial& trial, std::int64_t head_dim) {
+  const auto label = [&](const char* what) {
+    return fmt::format("{} for head dim {}", what, head_dim);
+  };
   // Not symmetric, with several steps per tile, and with keys that no query attends to.
   const AttentionPattern& pattern = find_pattern("check=kx < 8 and (dx + 2 * dy + dt) % 5 < 3");
-  const Operand packed = trial.random({2, kGrid.count(), 3, 2, 128});
+  const std::int64_t batch = head_dim == 128 ? 2 : 1;
+  const Operand packed = trial.random({batch, kGrid.count(), 3, 2, head_dim});
   const Operand q = part_of(packed, 0), k = part_of(packed, 1), v = part_of(packed, 2);
   const ReferenceAttention reference(
       q.exact, k.exact, v.exact, mask_rows(pattern, kGrid, at::arange(kGrid.count(), at::kLong)));
@@ -187,15 +190,20 @@ void check_masked_attention(Trial& trial) {
   const TransposedTileMask by_key(pattern, kGrid, q.on_device.device());
   const WindowAttentionResult result =
       masked_forward_cuda(q.on_device, k.on_device, v.on_device, by_query);
-  trial.expect("output", result.out, reference.output());
-  trial.expect("log-sum-exp", result.lse, reference.log_sum_exp());
+  trial.expect(label("output"), result.out, reference.output());
+  trial.expect(label("log-sum-exp"), result.lse, reference.log_sum_exp());
   const Operand gradient = trial.random(q.exact.sizes());
   const WindowAttentionGradients found = masked_backward_cuda(
       gradient.on_device, q.on_device, k.on_device, v.on_device, result, by_query, by_key);
   const ReferenceAttention::Gradients expected = reference.gradients(gradient.exact);
-  trial.expect("dq", found.dq, expected.dq);
-  trial.expect("dk", found.dk, expected.dk);
-  trial.expect("dv", found.dv, expected.dv);
+  trial.expect(label("dq"), found.dq, expected.dq);
+  trial.expect(label("dk"), found.dk, expected.dk);
+  trial.expect(label("dv"), found.dv, expected.dv);
+}
+
+void check_masked_attention(Trial& trial) {
+  if (!trial.is_16_bit()) return;
+  for (const std::int64_t head_dim : head_dims(trial)) check_masked_variant(trial, head_dim);
 }
 
 void check_routing_cells(Trial& trial) {

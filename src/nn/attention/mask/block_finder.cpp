@@ -1,190 +1,74 @@
 #include "nn/attention/mask/block_finder.h"
 
 #include <ATen/ATen.h>
-#include <ATen/ExpandUtils.h>
-#include <fmt/format.h>
 
 #include <algorithm>
-#include <cstring>
+#include <bit>
+#include <iterator>
 #include <limits>
 #include <numeric>
-#include <span>
+#include <utility>
 
 #include "core/work_step.h"
-#include "nn/attention/mask/expression_pattern.h"
-#include "oasis/core/error.h"
 
 namespace oasis::nn {
 namespace {
-
-std::span<const std::int64_t> indices_of(const at::Tensor& tokens) {
-  return {tokens.const_data_ptr<std::int64_t>(), static_cast<std::size_t>(tokens.numel())};
-}
 
 std::int64_t pieces_of(std::int64_t whole, std::int64_t piece) {
   return (whole + piece - 1) / piece;
 }
 
-TokenCoordinates coordinates_of(const at::Tensor& tokens, const TokenGrid& grid) {
-  return {tokens.div(grid.per_frame(), "floor"),
-          tokens.div(grid.cols, "floor").remainder(grid.rows), tokens.remainder(grid.cols)};
-}
-
-/// `any` along an axis of a bool matrix; the reduction of bytes is vectorised, that of bools not.
-at::Tensor any_along(const at::Tensor& mask, std::int64_t axis) {
-  return mask.view(at::kByte).amax(axis);
-}
-
-/// The indices of the rows of a contiguous bool matrix that have an element set. LibTorch's
-/// reductions are slow along a short axis.
-std::vector<std::int64_t> occupied_rows(const at::Tensor& matrix) {
-  std::vector<std::int64_t> rows;
-  const std::int64_t width = matrix.size(1);
-  const bool* row = matrix.const_data_ptr<bool>();
-  for (std::int64_t i = 0, end = matrix.size(0); i < end; ++i, row += width) {
-    if (std::memchr(row, 1, static_cast<std::size_t>(width)) != nullptr) rows.push_back(i);
+/// The keys of any number of queries.
+struct KeysOfBlock {
+  KeysOfBlock(const KeyFinder& finder, const at::Tensor& queries) {
+    for (const at::Tensor& some : queries.split(KeyFinder::kMostQueries)) {
+      finder.find(indices_of(some), groups.emplace_back());
+      const auto known = std::ssize(tokens);
+      for (const AttendedKey& key : groups.back()) tokens.push_back(key.token);
+      std::inplace_merge(tokens.begin(), tokens.begin() + known, tokens.end());
+      tokens.erase(std::unique(tokens.begin(), tokens.end()), tokens.end());
+    }
   }
-  return rows;
-}
 
-/// `pattern.mask`, checked and expanded to `shape`.
-at::Tensor evaluate_mask(const AttentionPattern& pattern, const TokenCoordinates& query,
-                         const TokenCoordinates& key, const TokenGrid& grid,
-                         at::IntArrayRef shape) {
-  const at::Tensor mask = pattern.mask(query, key, grid);
-  if (!mask.defined() || mask.scalar_type() != at::kBool || !mask.is_cpu() ||
-      !at::is_expandable_to(mask.sizes(), shape)) {
-    throw Error(
-        fmt::format("attention pattern '{}': mask() must return a bool tensor on the CPU that "
-                    "broadcasts to the shape of the coordinates",
-                    pattern.name()));
+  std::vector<std::vector<AttendedKey>> groups;  ///< of each 64 queries
+  std::vector<std::int64_t> tokens;              ///< their union, ascending
+};
+
+/// Writes the rows of one group of queries into `mask`, whose columns are the keys `tokens`.
+void unpack_rows(const std::vector<AttendedKey>& group, TokenSpan tokens, const at::Tensor& mask) {
+  std::vector<std::uint64_t> columns(tokens.size());
+  std::size_t column = 0;
+  for (const AttendedKey& key : group) {
+    while (tokens[column] != key.token) ++column;
+    columns[column] = key.queries;
   }
-  return mask.expand(shape).contiguous();
-}
-
-/// Throws unless `has_key` `[Q]` is set for each of `queries`. An expression is the user's input,
-/// whereas a registered mask is part of the program.
-void require_keys(const AttentionPattern& pattern, const TokenGrid& grid, const at::Tensor& queries,
-                  const at::Tensor& has_key) {
-  if (has_key.min().item<bool>()) return;
-  const auto token = queries[has_key.argmin().item<std::int64_t>()].item<std::int64_t>();
-  throw Error(is_definition(pattern.name()) ? ExitCode::usage : ExitCode::failed,
-              fmt::format("attention pattern '{}': the query at frame {}, row {}, column {} of a "
-                          "{}x{}x{} grid attends to no key; let it attend to itself at least",
-                          pattern_name(pattern.name()), token / grid.per_frame(),
-                          token / grid.cols % grid.rows, token % grid.cols, grid.frames, grid.rows,
-                          grid.cols));
+  auto* next = static_cast<std::uint8_t*>(mask.mutable_data_ptr());
+  for (std::int64_t query = 0; query < mask.size(0); ++query) {
+    for (const std::uint64_t word : columns) *next++ = (word >> query) & 1U;
+  }
 }
 
 }  // namespace
 
-void require_tokens(const AttentionPattern& pattern, const TokenGrid& grid) {
-  if (std::min({grid.frames, grid.rows, grid.cols}) >= 1) return;
-  throw Error(fmt::format("attention pattern '{}': a grid of {}x{}x{} has no tokens",
-                          pattern_name(pattern.name()), grid.frames, grid.rows, grid.cols));
-}
-
-at::Tensor mask_rows(const AttentionPattern& pattern, const TokenGrid& grid,
-                     const at::Tensor& queries) {
-  // Each key coordinate has an axis of its own, so a mask's integer arithmetic runs on
-  // Q x extent values and only its last logical operators on Q x N.
-  const TokenCoordinates key{at::arange(grid.frames, at::kLong).view({1, -1, 1, 1}),
-                             at::arange(grid.rows, at::kLong).view({1, 1, -1, 1}),
-                             at::arange(grid.cols, at::kLong).view({1, 1, 1, -1})};
-  at::Tensor rows = evaluate_mask(pattern, coordinates_of(queries.view({-1, 1, 1, 1}), grid), key,
-                                  grid, {queries.size(0), grid.frames, grid.rows, grid.cols})
-                        .flatten(1);
-  require_keys(pattern, grid, queries, any_along(rows, 1));
-  return rows;
-}
-
 BlockFinder::BlockFinder(const AttentionPattern& pattern, const TokenGrid& grid, bool transposed)
-    : pattern_(pattern),
-      grid_(grid),
-      extent_{grid.frames, grid.rows, grid.cols},
-      transposed_(transposed) {
-  require_tokens(pattern, grid);
-  table_ = offset_table(pattern, grid);
-  if (!table_.defined()) return;
-  if (transposed) table_ = table_.flip({0, 1, 2}).contiguous();
-  table_rows_ = occupied_rows(table_.flatten(0, 1));
-}
-
-BlockFinder::Axes BlockFinder::position(std::int64_t token) const {
-  return {token / grid_.per_frame(), token / grid_.cols % grid_.rows, token % grid_.cols};
-}
-
-at::Tensor BlockFinder::evaluate(const TokenCoordinates& query, const TokenCoordinates& key,
-                                 at::IntArrayRef shape) const {
-  return evaluate_mask(pattern_, transposed_ ? key : query, transposed_ ? query : key, grid_,
-                       shape);
-}
-
-at::Tensor BlockFinder::keys_from_table(const at::Tensor& queries) const {
-  const auto [frames, rows, cols] = extent_;
-  const at::Tensor seen = at::zeros({grid_.count()}, at::kByte);
-  auto* const keys = seen.mutable_data_ptr<std::uint8_t>();
-  const auto* const table = static_cast<const std::uint8_t*>(table_.const_data_ptr());
-  for (const std::int64_t query : indices_of(queries)) {
-    const auto [t, y, x] = position(query);
-    for (const std::int64_t table_row : table_rows_) {
-      const std::int64_t frame = t + table_row / (2 * rows - 1) - (frames - 1);
-      const std::int64_t row = y + table_row % (2 * rows - 1) - (rows - 1);
-      if (frame < 0 || frame >= frames || row < 0 || row >= rows) continue;
-      const std::uint8_t* from = table + table_row * (2 * cols - 1) + (cols - 1 - x);
-      std::uint8_t* to = keys + (frame * rows + row) * cols;
-      std::transform(from, from + cols, to, to, std::bit_or<std::uint8_t>());
-    }
-  }
-  return seen.nonzero().flatten();
-}
-
-at::Tensor BlockFinder::mask_from_table(const at::Tensor& queries, const at::Tensor& keys) const {
-  const auto table_offsets = [this](const at::Tensor& tokens) {
-    std::vector<std::int64_t> positions;
-    positions.reserve(static_cast<std::size_t>(tokens.numel()));
-    for (const std::int64_t token : indices_of(tokens)) {
-      const auto [t, y, x] = position(token);
-      positions.push_back((t * (2 * grid_.rows - 1) + y) * (2 * grid_.cols - 1) + x);
-    }
-    return positions;
-  };
-  const std::vector<std::int64_t> key_offsets = table_offsets(keys);
-  at::Tensor mask = at::empty({queries.size(0), keys.size(0)}, at::kBool);
-  bool* next = mask.mutable_data_ptr<bool>();
-  const bool* const centre = table_.const_data_ptr<bool>() + table_.numel() / 2;
-  for (const std::int64_t query : table_offsets(queries)) {
-    for (const std::int64_t key : key_offsets) *next++ = centre[key - query];
-  }
-  return mask;
-}
+    : keys_(pattern, grid, transposed), grid_(grid), extent_{grid.frames, grid.rows, grid.cols} {}
 
 at::Tensor BlockFinder::attended_keys(const at::Tensor& queries) const {
-  if (table_.defined()) return keys_from_table(queries);
-  // As `mask_rows`, but with the queries along the last axis. Both operands of a mask's logical
-  // operators are then contiguous there, and LibTorch vectorises them: eight times as fast.
-  const TokenCoordinates key{at::arange(grid_.frames, at::kLong).view({-1, 1, 1, 1}),
-                             at::arange(grid_.rows, at::kLong).view({1, -1, 1, 1}),
-                             at::arange(grid_.cols, at::kLong).view({1, 1, -1, 1})};
-  const at::Tensor by_key = evaluate(coordinates_of(queries.view({1, 1, 1, -1}), grid_), key,
-                                     {grid_.frames, grid_.rows, grid_.cols, queries.size(0)});
-  return at::tensor(occupied_rows(by_key.flatten(0, 2)), at::kLong);
+  return at::tensor(KeysOfBlock(keys_, queries).tokens);
 }
 
 MaskBlock BlockFinder::block(const at::Tensor& queries) const {
   work_step();
-  const at::Tensor keys = attended_keys(queries);
-  if (keys.numel() == 0) {
-    if (!transposed_) require_keys(pattern_, grid_, queries, at::zeros_like(queries));
-    return {queries, keys, at::Tensor(), 0};
+  const KeysOfBlock found(keys_, queries);
+  MaskBlock block{queries, at::tensor(found.tokens), at::Tensor(), 0};
+  for (const auto& group : found.groups) {
+    for (const AttendedKey& key : group) block.pairs += std::popcount(key.queries);
   }
-  const at::Tensor mask = table_.defined() ? mask_from_table(queries, keys)
-                                           : evaluate(coordinates_of(queries.unsqueeze(1), grid_),
-                                                      coordinates_of(keys.unsqueeze(0), grid_),
-                                                      {queries.size(0), keys.size(0)});
-  if (!transposed_) require_keys(pattern_, grid_, queries, any_along(mask, 1));
-  const auto pairs = mask.count_nonzero().item<std::int64_t>();
-  return {queries, keys, pairs == mask.numel() ? at::Tensor() : mask, pairs};
+  if (block.pairs == queries.numel() * block.keys.numel()) return block;
+  block.mask = at::empty({queries.numel(), block.keys.numel()}, at::kBool);
+  const std::vector<at::Tensor> rows = block.mask.split(KeyFinder::kMostQueries);
+  for (std::size_t i = 0; i < rows.size(); ++i) unpack_rows(found.groups[i], found.tokens, rows[i]);
+  return block;
 }
 
 /// Every `stride`-th token from `origin` on, `box` of them per axis or up to the border.

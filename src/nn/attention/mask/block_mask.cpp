@@ -27,11 +27,11 @@ bool can_merge(const MaskBlock& a, const MaskBlock& b) {
 
 BlockMask::BlockMask(const AttentionPattern& pattern, const TokenGrid& grid, c10::Device device,
                      std::int64_t cache_bytes)
-    : finder_(pattern, grid), grid_(grid), device_(device) {
+    : finder_(std::make_unique<BlockFinder>(pattern, grid)), grid_(grid), device_(device) {
   const c10::InferenceMode usable_in_training(false);
   const std::int64_t wanted = device.is_cpu() ? kCpuBlockQueries : kGpuBlockQueries;
-  for (const at::Tensor& queries : finder_.split(wanted, 2 * wanted)) {
-    const MaskBlock next = finder_.block(queries);
+  for (const at::Tensor& queries : finder_->split(wanted, 2 * wanted)) {
+    const MaskBlock next = finder_->block(queries);
     pairs_ += next.pairs;
     const bool merges = !stored_.empty() && can_merge(stored_.back(), next);
     const auto size =
@@ -50,11 +50,12 @@ BlockMask::BlockMask(const AttentionPattern& pattern, const TokenGrid& grid, c10
     }
   }
   for (MaskBlock& stored : stored_) stored = block_on(device, stored);
+  if (unstored_.empty()) finder_.reset();
 }
 
 MaskBlock BlockMask::block(std::size_t index) const {
   if (index < stored_.size()) return stored_[index];
-  return block_on(device_, finder_.block(unstored_.at(index - stored_.size())));
+  return block_on(device_, finder_->block(unstored_.at(index - stored_.size())));
 }
 
 }  // namespace oasis::nn

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 #include "nn/attention/mask/block_finder.h"
@@ -34,7 +35,7 @@ class BlockMask {
   Block block(std::size_t index) const;
 
  private:
-  BlockFinder finder_;
+  std::unique_ptr<const BlockFinder> finder_;  ///< kept only for unstored blocks
   TokenGrid grid_;
   c10::Device device_;
   std::vector<Block> stored_;         ///< the first blocks

@@ -6,7 +6,8 @@
 #include <array>
 #include <cstdint>
 
-#include "nn/attention/mask/block_finder.h"
+#include "nn/attention/builtin_patterns.h"
+#include "nn/attention/mask/key_finder.h"
 #include "nn/attention/mask/mask_expression.h"
 #include "oasis/core/error.h"
 
@@ -178,9 +179,15 @@ std::unique_ptr<AttentionPattern> make_expression_pattern(std::string_view expre
   return std::make_unique<ExpressionPattern>(expression);
 }
 
-at::Tensor offset_table(const AttentionPattern& pattern, const TokenGrid& grid) {
+const MaskExpression* expression_of(const AttentionPattern& pattern) {
   const auto* defined = dynamic_cast<const ExpressionPattern*>(&pattern);
-  if (defined == nullptr || !depends_on_offsets_only(defined->expression())) return {};
+  return defined == nullptr ? nullptr : &defined->expression();
+}
+
+at::Tensor offset_table(const AttentionPattern& pattern, const TokenGrid& grid) {
+  const MaskExpression* expression = expression_of(pattern);
+  if (expression != nullptr ? !depends_on_offsets_only(*expression) : !window_of(pattern))
+    return {};
   require_tokens(pattern, grid);
   const at::Tensor zero = at::scalar_tensor(0, at::kLong);
   return pattern.mask({zero, zero, zero}, all_offsets(grid), grid)

@@ -1,87 +1,120 @@
 #include "nn/attention/mask/tile_mask.h"
 
 #include <ATen/ATen.h>
+#include <ATen/Parallel.h>
 #include <c10/core/InferenceMode.h>
 
 #include <algorithm>
 #include <array>
 #include <cstddef>
-#include <map>
+#include <memory>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
 #include <vector>
 
+#include "core/work_step.h"
 #include "kernels/masked_attention.h"
 #include "nn/attention/mask/block_finder.h"
-#include "oasis/core/log.h"
 
 namespace oasis::nn {
 namespace {
 
 using kernels::kMaskTile;
+static_assert(kMaskTile == KeyFinder::kMostQueries);
 
 /// A table of rows in which each distinct row is stored once. Most masks repeat a few.
-template <std::size_t kWidth>
+template <class Word>
 class RowPool {
  public:
-  using Row = std::array<std::uint32_t, kWidth>;
+  using Row = std::array<Word, kMaskTile>;
 
   int index_of(const Row& row) {
-    return rows_.try_emplace(row, static_cast<int>(rows_.size())).first->second;
+    if (last_ == nullptr || last_->first != row) {
+      last_ = &*rows_.try_emplace(row, static_cast<int>(rows_.size())).first;
+    }
+    return last_->second;
   }
 
-  std::size_t size() const { return rows_.size() * kWidth; }
+  std::size_t bytes() const { return rows_.size() * sizeof(Row); }
 
-  std::vector<int> values() const {
-    std::vector<int> table(size());
-    for (const auto& [row, index] : rows_) {
-      std::ranges::copy(row, table.begin() + index * static_cast<std::ptrdiff_t>(kWidth));
-    }
+  std::vector<Row> rows() const {
+    std::vector<Row> table(rows_.size());
+    for (const auto& [row, index] : rows_) table[static_cast<std::size_t>(index)] = row;
     return table;
   }
 
  private:
-  std::map<Row, int> rows_;
+  struct Hash {
+    std::size_t operator()(const Row& row) const {
+      return std::hash<std::string_view>()({reinterpret_cast<const char*>(row.data()), sizeof row});
+    }
+  };
+
+  std::unordered_map<Row, int, Hash> rows_;
+  const std::pair<const Row, int>* last_ = nullptr;
 };
+
+/// Transposes 64x64 bits by exchanging the off-diagonal quarters of ever smaller squares.
+void transpose_bits(std::array<std::uint64_t, kMaskTile>& words) {
+  std::uint64_t left = 0xFFFFFFFFU;
+  for (std::size_t half = 32; half > 0; half /= 2, left ^= left << half) {
+    for (std::size_t i = 0; i < words.size(); ++i) {
+      if ((i & half) != 0) continue;
+      const std::uint64_t differing = ((words[i] >> half) ^ words[i + half]) & left;
+      words[i] ^= differing << half;
+      words[i + half] ^= differing;
+    }
+  }
+}
 
 struct TileTables {
   std::vector<int> own, first_step = {0}, steps;
-  RowPool<kMaskTile> offsets;
-  RowPool<std::size_t{2} * kMaskTile> bits;
+  RowPool<int> offsets;
+  RowPool<std::uint64_t> bits;  ///< a word for each key; the kernels read one for each query
 
   std::int64_t bytes() const {
-    return static_cast<std::int64_t>(sizeof(int) * (own.size() + first_step.size() + steps.size() +
-                                                    offsets.size() + bits.size()));
+    return static_cast<std::int64_t>(sizeof(int) * (own.size() + first_step.size() + steps.size()) +
+                                     offsets.bytes() + bits.bytes());
   }
 
-  void add_tile(const MaskBlock& block) {
-    const auto* queries = block.queries.const_data_ptr<std::int64_t>();
-    for (std::int64_t i = 0; i < kMaskTile; ++i) {
-      own.push_back(i < block.queries.numel() ? static_cast<int>(queries[i]) : -1);
+  void add_tile(TokenSpan queries, const std::vector<AttendedKey>& keys) {
+    own.insert(own.end(), queries.begin(), queries.end());
+    own.resize(first_step.size() * kMaskTile, -1);
+    for (std::size_t first = 0; first < keys.size(); first += kMaskTile) {
+      decltype(offsets)::Row distances{};
+      decltype(bits)::Row words{};
+      for (std::size_t j = 0; j < std::min(words.size(), keys.size() - first); ++j) {
+        distances[j] = static_cast<int>(keys[first + j].token - keys[first].token);
+        words[j] = keys[first + j].queries;
+      }
+      steps.insert(steps.end(), {static_cast<int>(keys[first].token), offsets.index_of(distances),
+                                 bits.index_of(words)});
     }
-    for (std::int64_t key = 0; key < block.keys.numel(); key += kMaskTile) add_step(block, key);
     first_step.push_back(static_cast<int>(steps.size() / 3));
   }
-
-  void add_step(const MaskBlock& block, std::int64_t first_key) {
-    const auto width = static_cast<std::size_t>(block.keys.numel());
-    const auto first = static_cast<std::size_t>(first_key);
-    const std::size_t count = std::min<std::size_t>(kMaskTile, width - first);
-    const auto* keys = block.keys.const_data_ptr<std::int64_t>() + first;
-    const bool* mask = block.mask.defined() ? block.mask.const_data_ptr<bool>() + first : nullptr;
-    decltype(offsets)::Row distances{};
-    decltype(bits)::Row words{};
-    for (std::size_t j = 0; j < count; ++j) {
-      distances[j] = static_cast<std::uint32_t>(keys[j] - keys[0]);
-    }
-    for (std::size_t i = 0, end = static_cast<std::size_t>(block.queries.numel()); i < end; ++i) {
-      for (std::size_t j = 0; j < count; ++j) {
-        const bool kept = mask == nullptr || mask[i * width + j];
-        words[2 * i + j / 32] |= static_cast<std::uint32_t>(kept) << (j % 32);
-      }
-    }
-    steps.insert(steps.end(),
-                 {static_cast<int>(keys[0]), offsets.index_of(distances), bits.index_of(words)});
-  }
 };
+
+/// The queries of each tile.
+using QueryTiles = std::vector<at::Tensor>;
+
+/// Finds the tiles' keys on all threads, and calls `visit(queries, keys)` for each in order, while
+/// that returns true.
+template <class Visit>
+bool visit_tiles(const KeyFinder& finder, const QueryTiles& tiles, const Visit& visit) {
+  std::vector<std::vector<AttendedKey>> keys(static_cast<std::size_t>(2 * at::get_num_threads()));
+  for (std::size_t first = 0; first < tiles.size(); first += keys.size()) {
+    work_step();
+    keys.resize(std::min(keys.size(), tiles.size() - first));
+    at::parallel_for(0, std::ssize(keys), 1, [&](std::size_t begin, std::size_t end) {
+      for (std::size_t i = begin; i < end; ++i) finder.find(indices_of(tiles[first + i]), keys[i]);
+    });
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      if (!visit(indices_of(tiles[first + i]), keys[i])) return false;
+    }
+  }
+  return true;
+}
 
 }  // namespace
 
@@ -90,23 +123,31 @@ TileMask::TileMask(const AttentionPattern& pattern, const TokenGrid& grid, c10::
     : grid_(grid), device_(device) {
   const c10::InferenceMode usable_in_training(false);
   const BlockFinder finder(pattern, grid, transposed);
-  TileTables tiles;
-  for (const at::Tensor& queries : finder.split(kMaskTile, kMaskTile)) {
-    tiles.add_tile(finder.block(queries));
-    if (tiles.bytes() <= cache_bytes) continue;
-    log::warn(
-        "attention pattern '{}' is too irregular for the CUDA kernel on a {}x{}x{} grid: its tiles "
-        "exceed {} MiB, so it runs more slowly with LibTorch's operators",
-        pattern_name(pattern.name()), grid.frames, grid.rows, grid.cols, cache_bytes >> 20);
-    return;
+  // Boxes share the most keys, but may leave tiles part empty; runs through the boxes fill them.
+  // Runs through the grid never take more steps than a block-sparse kernel would.
+  const QueryTiles boxes = finder.split(kMaskTile, kMaskTile);
+  std::unique_ptr<TileTables> best;
+  for (const QueryTiles& tiles : {boxes, at::cat(boxes).split(kMaskTile),
+                                  at::arange(grid.count(), at::kLong).split(kMaskTile)}) {
+    auto tables = std::make_unique<TileTables>();
+    const bool better = visit_tiles(finder.keys(), tiles, [&](TokenSpan queries, const auto& keys) {
+      tables->add_tile(queries, keys);
+      return tables->bytes() <= cache_bytes && (!best || tables->steps.size() < best->steps.size());
+    });
+    if (better) best = std::move(tables);
   }
-  const auto upload = [device](const std::vector<int>& table) {
-    return at::tensor(table, at::kInt).to(device);
+  if (!best) return;
+  const auto upload = [device](const auto& table) {
+    const at::ArrayRef<int> words(reinterpret_cast<const int*>(table.data()),
+                                  std::span(table).size_bytes() / sizeof(int));
+    return at::tensor(words, at::kInt).to(device);
   };
-  tables_ = {upload(tiles.own), upload(tiles.first_step), upload(tiles.steps),
-             upload(tiles.offsets.values()), upload(tiles.bits.values())};
-  bytes_ = tiles.bytes();
-  computed_pairs_ = std::int64_t{tiles.first_step.back()} * kMaskTile * kMaskTile;
+  auto bits = best->bits.rows();
+  for (auto& words : bits) transpose_bits(words);
+  tables_ = {upload(best->own), upload(best->first_step), upload(best->steps),
+             upload(best->offsets.rows()), upload(bits)};
+  bytes_ = best->bytes();
+  computed_pairs_ = std::int64_t{best->first_step.back()} * kMaskTile * kMaskTile;
 }
 
 }  // namespace oasis::nn

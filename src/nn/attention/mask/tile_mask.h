@@ -18,7 +18,7 @@ class TileMask {
     at::Tensor own, first_step, steps, offsets, bits;
   };
 
-  /// Throws as `BlockMask`. If the tables would exceed `cache_bytes`, it warns and keeps none.
+  /// Throws as `BlockMask`. If the tables would exceed `cache_bytes`, it keeps none.
   TileMask(const AttentionPattern& pattern, const TokenGrid& grid, c10::Device device,
            std::int64_t cache_bytes = kMaskCacheBytes / 2, bool transposed = false);
 
