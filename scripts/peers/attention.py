@@ -1,0 +1,83 @@
+"""Attention patterns against compiled FlexAttention, which needs a C++ compiler."""
+import argparse
+import itertools
+import math
+
+import torch
+from torch.nn.attention.flex_attention import BlockMask, flex_attention
+
+from peers.timing import Grid, print_times, time_oasis, time_peer, torch_dtype
+
+HEAD_DIM = 128
+WINDOW_HEADS = 2
+WINDOW_REACH = (1, 2, 2)  # the paper's 3x5x5 window
+WINDOW_REPEATS = 3
+EXPRESSIONS = {
+    "masked": "abs(dt) <= {} and abs(dy) <= {} and abs(dx) <= {}".format(*WINDOW_REACH),
+    "dilated": "dy % 4 == 0 and dx % 4 == 0",
+}
+
+
+def window_block_mask(grid: Grid, block: int) -> BlockMask:
+    """What `create_block_mask` returns, without evaluating the mask for all pairs of tokens."""
+    _, rows, columns = grid
+
+    def position(token: torch.Tensor) -> tuple[torch.Tensor, ...]:
+        return token // (rows * columns), token // columns % rows, token % columns
+
+    def in_window(_batch: object, _head: object, query: torch.Tensor, key: torch.Tensor) -> torch.Tensor:
+        near = [(a - b).abs() <= reach for a, b, reach in zip(position(query), position(key), WINDOW_REACH)]
+        return near[0] & near[1] & near[2]
+
+    count = math.prod(grid)
+    blocks = math.ceil(count / block)
+    queries = torch.arange(count)
+    used = torch.zeros(1, 1, blocks, blocks, dtype=torch.int32)
+    for frame, row, column in itertools.product(*(range(-reach, reach + 1) for reach in WINDOW_REACH)):
+        keys = (queries + (frame * rows + row) * columns + column).clamp(0, count - 1)
+        seen = in_window(None, None, queries, keys)
+        used[0, 0, queries[seen] // block, keys[seen] // block] = 1
+    order = used.argsort(dim=-1, descending=True, stable=True)
+    return BlockMask.from_kv_blocks(
+        used.sum(-1).int(), order.int(), BLOCK_SIZE=block, mask_mod=in_window, seq_lengths=(count, count)
+    )
+
+
+def dilated_block_mask(grid: Grid, block: int) -> BlockMask:
+    """Two blocks meet if they hold tokens with the same row and column modulo 4."""
+    _, rows, columns = grid
+
+    def in_lattice(_batch: object, _head: object, query: torch.Tensor, key: torch.Tensor) -> torch.Tensor:
+        return (query // columns % rows % 4 == key // columns % rows % 4) & (query % columns % 4 == key % columns % 4)
+
+    tokens = torch.arange(math.prod(grid))
+    phases = torch.zeros(math.ceil(len(tokens) / block), 16)
+    phases[tokens // block, tokens // columns % rows % 4 * 4 + tokens % columns % 4] = 1
+    used = (phases @ phases.T > 0).int()[None, None]
+    order = used.argsort(dim=-1, descending=True, stable=True)
+    return BlockMask.from_kv_blocks(
+        used.sum(-1).int(), order.int(), BLOCK_SIZE=block, mask_mod=in_lattice, seq_lengths=(len(tokens), len(tokens))
+    )
+
+
+@torch.no_grad()
+def compare_attention(options: argparse.Namespace) -> None:
+    name, grid, dtype = options.name, options.grid or (9, 45, 80), torch_dtype(options)
+    count = math.prod(grid)
+    q, k, v = (torch.randn(1, WINDOW_HEADS, count, HEAD_DIM, dtype=dtype) for _ in range(3))
+    block_mask = dilated_block_mask if name == "dilated" else window_block_mask
+    mask, attend = block_mask(grid, options.block), torch.compile(flex_attention)
+    out = attend(q, k, v, block_mask=mask)  # compiles
+    some = torch.randint(count, (64,))
+    seen = mask.mask_mod(None, None, some[:, None], torch.arange(count))
+    expected = torch.nn.functional.scaled_dot_product_attention(q[:, :, some], k, v, seen)
+    torch.testing.assert_close(out[:, :, some], expected, atol=1e-4 if dtype == torch.float32 else 5e-2, rtol=0)
+
+    arguments: list[object] = ["attention", "--grid", *grid, "--heads", WINDOW_HEADS, "--head-dim", HEAD_DIM]
+    arguments += ["--repeat", WINDOW_REPEATS, "--dense-seconds", 0.01]
+    if name in EXPRESSIONS:
+        arguments += ["--define", f"{name}={EXPRESSIONS[name]}"]
+    ours = time_oasis(options, arguments, "kinds", name)
+    repeats = 1 if name == "dilated" else WINDOW_REPEATS  # FlexAttention then skips few blocks
+    theirs = time_peer(lambda: attend(q, k, v, block_mask=mask), repeats)
+    print_times(grid, ours, f"FlexAttention of torch {torch.__version__}", theirs)

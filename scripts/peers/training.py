@@ -1,0 +1,169 @@
+"""Times a training step through the frozen Wan2.1 VAE on one CPU thread: first oasis-train, then plain PyTorch.
+
+Both train the same two routed DiT blocks from the same random weights on the same sample, in fp32 with the latent
+and pixel losses of configs/stage1.yaml. The VAE has its published size. The first step is a warm-up. The script
+fails if the two disagree on a step's loss or gradient norm.
+"""
+import argparse
+import csv
+import math
+import os
+import re
+import statistics
+import subprocess
+import tempfile
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import diffusers
+import torch
+import torch.nn.functional as F
+import yaml  # type: ignore[import-untyped]
+from safetensors.torch import load_file
+
+from peers.timing import ROOT
+
+HEADS = [["global", "intra", "window", "window"], ["window", "global", "intra", "global"]]
+TEXT_DIM, TEXT_LENGTH, TIMESTEP, SIGMA = 16, 512, 799.0, 0.799
+RATE, WARMUP, EMA_DECAY = 1e-4, 4, 0.8
+
+
+class Step(NamedTuple):
+    loss: float
+    grad_norm: float
+    clock: float  # CPU seconds of the process at the end of the step, user and system
+
+
+def random_t5() -> dict[str, torch.Tensor]:
+    shapes: dict[str, tuple[int, ...]] = {"token_embedding": (4, TEXT_DIM), "norm": (TEXT_DIM,)}
+    for i in range(24):
+        shapes |= {f"blocks.{i}.{name}": (TEXT_DIM,) for name in ("norm1", "norm2")}
+        matrices = ("attn.v", "attn.o", "ffn.gate.0", "ffn.fc1", "ffn.fc2")
+        shapes |= {f"blocks.{i}.{name}": (TEXT_DIM, TEXT_DIM) for name in matrices}
+    return {f"{name}.weight": torch.randn(shape) * 0.1 + (len(shape) == 1) for name, shape in shapes.items()}
+
+
+def prepare(options: argparse.Namespace, work: Path, dit: Any, vae: Any) -> None:
+    """Writes the start model, one packed sample and the configuration."""
+    dit.save_pretrained(work / "transformer")
+    vae.save_pretrained(work / "vae")
+    torch.save(random_t5(), work / "t5.pth")
+    (work / "heads.yaml").write_text(yaml.safe_dump({"format": 1, "window": [3, 5, 5], "layers": HEADS}))
+    size = {"frames": options.frames, "width": options.size, "height": options.size}
+    config = {
+        "base": str(ROOT / "configs/stage1.yaml"),
+        "start": "start",
+        "output": "run",
+        "precision": "fp32",
+        "projector_init": "keep",
+        "head_map": "heads.yaml",
+        "train": {"steps": options.steps},
+        "batch": {"global": 1},
+        "data": {"train": "packed", "flip": False, "threads": 1, "ahead": 2, **size},
+        "loss": {"lpips": "off", "warp": "off"},
+        "optimizer": {"rate": RATE, "warmup": WARMUP, "ema": EMA_DECAY},
+    }
+    (work / "train.yaml").write_text(yaml.safe_dump(config))
+    convert = "wan --dit transformer --vae vae --t5 t5.pth --precision fp32 start".split()
+    subprocess.run([options.bin / "oasis-convert", *convert], cwd=work, check=True)
+    pack = [*"pack packed --config train.yaml --samples 1 --set".split(), f"data.train={options.videos}"]
+    subprocess.run([options.bin / "oasis-data", *pack], cwd=work, check=True)
+
+
+def cpu_seconds(pid: int) -> float:
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+
+def train_oasis(options: argparse.Namespace, work: Path) -> list[Step]:
+    command = [options.bin / "oasis-train", *"--config train.yaml --device cpu --threads 1 --verbose".split()]
+    clocks, log = [], ""
+    with subprocess.Popen(command, cwd=work, stderr=subprocess.PIPE, text=True) as process:
+        for line in process.stderr or ():
+            log += line
+            if re.search(r"step \d+: loss", line):
+                clocks.append(cpu_seconds(process.pid))
+    if process.returncode:
+        raise SystemExit(f"oasis-train failed:\n{log}")
+    rows = list(csv.DictReader((work / "run/log.csv").read_text().splitlines()))
+    losses, norms = ([float(row["value"]) for row in rows if row["name"] == name] for name in ("loss", "grad_norm"))
+    return [Step(*step) for step in zip(losses, norms, clocks, strict=True)]
+
+
+def route_heads(dit: Any, grid: tuple[int, int, int]) -> None:
+    """The paper's equations 5 to 7, as masks for diffusers' own attention."""
+    tokens = torch.cartesian_prod(*map(torch.arange, grid))
+    distance = (tokens[:, None] - tokens[None]).abs()
+    masks = {
+        "global": distance[..., 0] >= 0,
+        "intra": distance[..., 0] == 0,
+        "window": (distance <= torch.tensor([1, 2, 2])).all(-1),
+    }
+
+    def masked(plain: Callable[..., torch.Tensor], mask: torch.Tensor) -> Callable[..., torch.Tensor]:
+        return lambda attention, x, context, _, rope: plain(attention, x, context, mask, rope)
+
+    for block, patterns in zip(dit.blocks, HEADS):
+        block.attn1.processor = masked(block.attn1.processor, torch.stack([masks[name] for name in patterns])[None])
+
+
+def decode_unclamped(vae: Any, latent: torch.Tensor) -> torch.Tensor:
+    pieces: list[torch.Tensor] = []
+    with vae.decoder.register_forward_hook(lambda _module, _inputs, piece: pieces.append(piece)):
+        vae.decode(latent)
+    return torch.cat(pieces, 2)
+
+
+def train_pytorch(options: argparse.Namespace, work: Path, dit: Any, vae: Any) -> list[Step]:
+    route_heads(dit, (1 + options.frames // 4, options.size // 16, options.size // 16))
+    mean, std = (torch.tensor(v).view(1, -1, 1, 1, 1) for v in (vae.config.latents_mean, vae.config.latents_std))
+    projector = {k: v.clone().requires_grad_() for k, v in load_file(work / "start/projector.safetensors").items()}
+    prompt = F.pad(load_file(work / "start/empty_prompt.safetensors")["context"], (0, 0, 0, TEXT_LENGTH - 1))[None]
+    sample = {k[:2]: v[None] / 127.5 - 1 for k, v in load_file(work / "packed/samples-000000.safetensors").items()}
+    lq, hq = torch.cat([sample["lq"][:, :, :1]] * 3 + [sample["lq"]], 2), sample["hq"]
+    weights = [*dit.parameters(), *projector.values()]
+    ema = [weight.detach().clone() for weight in weights]
+    optimizer = torch.optim.AdamW(weights, lr=RATE)
+    schedule = torch.optim.lr_scheduler.LambdaLR(optimizer, lambda step: min(1, step / WARMUP))
+    steps = []
+    for _ in range(options.steps):
+        optimizer.zero_grad()
+        z = F.conv3d(lq, projector["proj.weight"].view(16, 3, 4, 2, 2), projector["proj.bias"], stride=(4, 2, 2))
+        z = z - SIGMA * dit(z, torch.tensor([TIMESTEP]), prompt).sample
+        loss = F.mse_loss(z, (vae.encode(hq).latent_dist.mean - mean) / std)
+        loss = loss + F.mse_loss(decode_unclamped(vae, z * std + mean), hq)
+        loss.backward()
+        norm = torch.nn.utils.clip_grad_norm_(weights, 1.0)
+        optimizer.step()
+        schedule.step()
+        for average, weight in zip(ema, weights):
+            average.lerp_(weight.detach(), 1 - EMA_DECAY)
+        steps.append(Step(loss.item(), norm.item(), time.process_time()))
+    return steps
+
+
+def seconds_per_step(steps: list[Step]) -> float:
+    return statistics.median(b.clock - a.clock for a, b in zip(steps, steps[1:]))
+
+
+def compare_training(options: argparse.Namespace) -> None:
+    torch.set_num_threads(1)
+    torch.manual_seed(0)
+    dit = diffusers.WanTransformer3DModel(
+        num_attention_heads=len(HEADS[0]), num_layers=len(HEADS), ffn_dim=2048, text_dim=TEXT_DIM, freq_dim=32
+    )
+    vae = diffusers.AutoencoderKLWan().requires_grad_(False)
+    with tempfile.TemporaryDirectory() as folder:
+        prepare(options, Path(folder), dit, vae)
+        ours, theirs = train_oasis(options, Path(folder)), train_pytorch(options, Path(folder), dit, vae)
+    for number, (a, b) in enumerate(zip(ours, theirs, strict=True), 1):
+        print(f"step {number}: loss {a.loss:.6f} and {b.loss:.6f}; gradient norm {a.grad_norm:.6f} and {b.grad_norm:.6f}")
+        if not (math.isclose(a.loss, b.loss, rel_tol=1e-2) and math.isclose(a.grad_norm, b.grad_norm, rel_tol=1e-2)):
+            raise SystemExit("OASIS and PyTorch differ by more than 1%, so their times are not comparable")
+    our_seconds, their_seconds = seconds_per_step(ours), seconds_per_step(theirs)
+    print(
+        f"CPU time per step: OASIS {our_seconds:.2f} s; diffusers {diffusers.__version__} on torch "
+        f"{torch.__version__} {their_seconds:.2f} s; speed-up {their_seconds / our_seconds:.2f}"
+    )

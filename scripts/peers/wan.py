@@ -1,0 +1,97 @@
+"""The 1.3B model and its parts against diffusers, with random weights.
+
+On a CPU each side runs once, since a run takes far longer than any warm-up would save.
+"""
+import argparse
+import json
+import statistics
+from collections.abc import Callable
+
+import diffusers
+import torch
+
+from peers.timing import Grid, Times, print_times, time_oasis, time_peer, torch_dtype
+
+PEER = f"diffusers {diffusers.__version__} on torch {torch.__version__}"
+Network = Callable[[torch.Tensor], torch.Tensor]
+
+
+def time_oasis_stage(options: argparse.Namespace, grid: Grid, stage: str, layers: int) -> Times:
+    """`stage` "all" is the sum of the stages."""
+    frames, rows, columns = grid
+    arguments: list[object] = ["model", "--model", "wan-1.3b", "--random", "--layers", layers]
+    arguments += ["--routed", "42/17/41", "--last-stage", "decode" if stage == "all" else stage, "--once"]
+    arguments += ["--frames", 4 * frames - 3, "--height", 4 * rows, "--width", 4 * columns]
+    return time_oasis(options, arguments, "stages", stage)
+
+
+def random_latent(grid: Grid, dtype: torch.dtype) -> torch.Tensor:
+    frames, rows, columns = grid
+    return torch.randn(1, 16, frames, 2 * rows, 2 * columns, dtype=dtype)
+
+
+def random_dit(layers: int, dtype: torch.dtype) -> Network:
+    dit = diffusers.WanTransformer3DModel(num_attention_heads=12, num_layers=layers, ffn_dim=8960).eval().to(dtype)
+    step, text = torch.tensor([749]), torch.randn(1, 512, 4096, dtype=dtype)
+    return lambda latent: dit(latent, step, text).sample
+
+
+def random_decoder(dtype: torch.dtype) -> Network:
+    vae = diffusers.AutoencoderKLWan().eval().to(dtype)
+    return lambda latent: vae.decode(latent).sample
+
+
+@torch.no_grad()
+def compare_decoder(options: argparse.Namespace) -> None:
+    grid, dtype = options.grid or (3, 16, 16), torch_dtype(options)
+    ours = time_oasis_stage(options, grid, "decode", 1)
+    decode, latent = random_decoder(dtype), random_latent(grid, dtype)
+    print_times(grid, ours, PEER, time_peer(lambda: decode(latent)))
+
+
+@torch.no_grad()
+def compare_dit(options: argparse.Namespace) -> None:
+    grid, layers, dtype = options.grid or (9, 45, 80), options.layers or 1, torch_dtype(options)
+    ours = time_oasis_stage(options, grid, "dit", layers)
+    dit, latent = random_dit(layers, dtype), random_latent(grid, dtype)
+    print_times(grid, ours, PEER, time_peer(lambda: dit(latent)))
+
+
+@torch.no_grad()
+def compare_model(options: argparse.Namespace) -> None:
+    grid, layers, dtype = options.grid or (5, 16, 16), options.layers or 30, torch_dtype(options)
+    ours = time_oasis_stage(options, grid, "all", layers)
+    frames, rows, columns = grid
+    lq = torch.rand(1, 3, 4 * frames - 3, 4 * rows, 4 * columns, dtype=dtype) * 2 - 1
+    projector = torch.nn.Conv3d(3, 16, (4, 2, 2), stride=(4, 2, 2), dtype=dtype)  # pixel unshuffle and a linear layer
+    dit, decode = random_dit(layers, dtype), random_decoder(dtype)
+
+    def upscale() -> object:
+        latent = projector(torch.cat([lq[:, :, :1]] * 3 + [lq], 2))
+        return decode(latent - 0.8 * dit(latent))
+
+    print_times(grid, ours, PEER, time_peer(upscale))
+
+
+@torch.inference_mode()
+def time_diffusers(options: argparse.Namespace) -> None:
+    on_cpu, dtype = options.device == "cpu", torch_dtype(options)
+
+    def timed(name: str, network: Network) -> dict[str, object]:
+        latent = random_latent(options.grid or ((1, 4, 4) if on_cpu else (9, 45, 80)), dtype)
+
+        def run() -> None:
+            network(latent)
+            if not on_cpu:
+                torch.cuda.synchronize(options.device)
+
+        run()
+        return {"name": name, "median_seconds": statistics.median(time_peer(run).wall for _ in range(3))}
+
+    with torch.device(options.device):  # drawing the weights takes a CPU minutes
+        rows = [timed("dit", random_dit(options.layers or 30, dtype)), timed("decode", random_decoder(dtype))]
+    report = json.dumps({"diffusers": diffusers.__version__, "torch": torch.__version__, "stages": rows}, indent=1)
+    if options.json:
+        options.json.write_text(report)
+    else:
+        print(report)

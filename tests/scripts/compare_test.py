@@ -1,0 +1,58 @@
+"""scripts/compare and its earlier names. The peers themselves are not installed for the tests."""
+import argparse
+import contextlib
+import io
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+from unittest import mock
+
+SCRIPTS = Path(__file__).resolve().parents[2] / "scripts"
+sys.path.append(str(SCRIPTS))
+from peers import timing  # noqa: E402
+
+
+def error_without_peers(script: str, *arguments: str) -> str:
+    with tempfile.TemporaryDirectory() as folder:
+        for module in ("torch", "diffusers", "spandrel", "ncnn"):
+            Path(folder, f"{module}.py").write_text("raise ModuleNotFoundError('absent')")
+        command = [sys.executable, str(SCRIPTS / script), *arguments]
+        result = subprocess.run(command, env={"PYTHONPATH": folder}, capture_output=True, text=True)
+    assert result.returncode != 0 and "Traceback" not in result.stderr, result.stderr
+    return result.stderr
+
+
+class Compare(unittest.TestCase):
+    def test_a_missing_peer_is_named_with_its_packages(self) -> None:
+        self.assertIn("pip install spandrel openvino onnx", error_without_peers("compare", "openvino"))
+
+    def test_earlier_names_take_their_arguments(self) -> None:
+        for command, expected in {
+            "compare_pytorch --threads 3 dit --grid 1 2 3 --layers 2 --block 64 --bench b": "dit: fp32, threads: 3",
+            "compare_spandrel --width 32 --height 32": "spandrel: fp32",
+            "compare_training --bin b --videos v --size 64 --frames 5 --steps 3": "training: fp32, threads: 1",
+            "time_diffusers cuda out.json": "diffusers: bf16",
+        }.items():
+            self.assertIn(expected, error_without_peers(*command.split()))
+
+    def test_options_that_would_mislead_are_refused(self) -> None:
+        self.assertIn("needs --precision fp32", error_without_peers("compare", "training", "--precision=bf16"))
+        self.assertIn("only to diffusers", error_without_peers("compare", "dit", "--device=cuda"))
+
+    def test_the_best_times_are_compared_in_the_chosen_precision(self) -> None:
+        options = argparse.Namespace(bench="bench", precision="bf16", threads=2, width=8, height=4)
+        reports = ['{"stages": [{"min_seconds": %d}]}' % seconds for seconds in (3, 2)]
+        with (
+            mock.patch("subprocess.check_output", side_effect=reports) as bench,
+            mock.patch.object(timing, "time_peer", side_effect=[timing.Times(wall, 0) for wall in (7, 5, 6, 8)]),
+            contextlib.redirect_stdout(io.StringIO()) as output,
+        ):
+            timing.compare_frame(options, "net", Path("net.pth"), {"peer": lambda: None})
+        self.assertEqual(output.getvalue(), "net, 8x4: OASIS 2.000 s; peer 5.000 s, speed-up 2.50\n")
+        self.assertIn("--precision bf16", " ".join(bench.call_args.args[0]))
+
+
+if __name__ == "__main__":
+    unittest.main()
