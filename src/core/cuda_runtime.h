@@ -7,8 +7,6 @@
 #include <optional>
 #include <string_view>
 
-#include "core/gpu_memory.h"
-
 /// All calls of the CUDA runtime outside the kernels; cuda/ and no_cuda/ each define them. A `try_`
 /// function returns false or nothing unless `device` is a GPU that this build and machine have.
 namespace oasis {
@@ -29,8 +27,8 @@ std::optional<GpuProperties> try_gpu_properties(c10::Device device);
 /// the process holds much VRAM, or unless `device` is a GPU.
 void limit_gpu_fragmentation(c10::Device device);
 
-/// `claim_gpu_memory`.
-std::optional<GpuMemory> try_claim_gpu_memory(c10::Device device);
+/// Keeps LibTorch's allocator within a fraction of a GPU's VRAM. Does nothing without CUDA.
+void limit_gpu_memory(c10::DeviceIndex index, double fraction);
 
 /// Pins host memory for copies to and from `device`, until `unpin_pages`. Warns if CUDA refuses.
 bool try_pin_pages(void* address, std::size_t bytes, c10::Device device);

@@ -1,8 +1,13 @@
 #include "core/gpu_generation.h"
 
+#include <ATen/detail/CUDAHooksInterface.h>
+#include <c10/core/DeviceGuard.h>
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "core/cuda_runtime.h"
+#include "core/gpu_inventory.h"
 
 namespace oasis {
 
@@ -12,8 +17,12 @@ CardUse card_use(int major, int minor) {
 }
 
 CardUse card_use(c10::Device device) {
-  const auto gpu = try_gpu_properties(device);
-  return gpu ? card_use(gpu->major, gpu->minor) : CardUse::kernels;
+  if (const auto gpu = try_gpu_properties(device)) return card_use(gpu->major, gpu->minor);
+  if (!device.is_cuda() || std::max<int>(device.index(), 0) >= gpu_count()) return CardUse::kernels;
+  // The Python package without CUDA kernels. This hook is true from compute capability 8.0 on.
+  const c10::DeviceGuard guard(device);
+  return at::detail::getCUDAHooks().supportsBFloat16ConvolutionWithCuDNNv8() ? CardUse::kernels
+                                                                             : CardUse::operations;
 }
 
 std::string card_note(const std::string& name, int major, int minor) {

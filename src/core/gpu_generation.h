@@ -15,7 +15,7 @@ enum class CardUse {
 
 CardUse card_use(int major, int minor);
 
-/// Of a CUDA device; one that this machine or build does not have counts as a new one.
+/// Of a CUDA device; one that this machine does not have counts as a new one.
 CardUse card_use(c10::Device device);
 
 /// One line on a GPU that does not serve for everything: what is done instead. Empty for others.

@@ -1,5 +1,8 @@
 #include "core/gpu_memory.h"
 
+#include <ATen/Context.h>
+#include <c10/core/CachingDeviceAllocator.h>
+#include <c10/core/DeviceGuard.h>
 #include <c10/util/Exception.h>
 #include <fmt/format.h>
 
@@ -15,8 +18,26 @@
 namespace oasis {
 
 GpuMemory claim_gpu_memory(c10::Device device) {
-  if (const auto memory = try_claim_gpu_memory(device)) return *memory;
-  throw Error(fmt::format("the memory of '{}' is not known", device.str()));
+  if (!device.is_cuda() || !at::hasCUDA()) {
+    throw Error(fmt::format("the memory of '{}' is not known", device.str()));
+  }
+  // Left to the driver, which loads the code of kernels when they are first launched.
+  constexpr std::int64_t for_driver = std::int64_t{128} << 20;
+  at::globalContext().lazyInitDevice(c10::kCUDA);
+  const c10::DeviceGuard guard(device);
+  const c10::DeviceIndex index = guard.current_device().index();
+  c10::DeviceAllocator& allocator = *c10::getDeviceAllocator(c10::kCUDA);
+  allocator.emptyCache();
+  const auto [free_bytes, total_bytes] = allocator.getMemoryInfo(index);
+  const auto unused = static_cast<std::int64_t>(free_bytes);
+  const auto total = static_cast<std::int64_t>(total_bytes);
+  const auto stats = allocator.getDeviceStats(index);
+  const std::int64_t reserved = stats.reserved_bytes.front().current;
+  const std::int64_t available = std::max<std::int64_t>(0, unused - for_driver);
+  limit_gpu_memory(
+      index, std::min(1.0, static_cast<double>(reserved + available) / static_cast<double>(total)));
+  return {stats.allocated_bytes.front().current, available,
+          std::max<std::int64_t>(0, total - unused - reserved)};
 }
 
 bool is_out_of_memory(const std::exception& error) {

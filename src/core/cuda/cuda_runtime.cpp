@@ -4,11 +4,9 @@
 #include <ATen/cuda/CUDAContextLight.h>
 #include <c10/core/AllocatorConfig.h>
 #include <c10/cuda/CUDACachingAllocator.h>
-#include <c10/cuda/CUDAException.h>
 #include <c10/cuda/CUDAGuard.h>
 #include <cuda_runtime_api.h>
 
-#include <algorithm>
 #include <string>
 
 #include "oasis/core/log.h"
@@ -40,26 +38,8 @@ void limit_gpu_fragmentation(c10::Device device) {
                                               std::to_string(largest_split_mib));
 }
 
-std::optional<GpuMemory> try_claim_gpu_memory(c10::Device device) {
-  if (!device.is_cuda()) return std::nullopt;
-  namespace allocator = c10::cuda::CUDACachingAllocator;
-  // Left to the driver, which loads the code of kernels when they are first launched.
-  constexpr std::int64_t for_driver = std::int64_t{128} << 20;
-  at::globalContext().lazyInitDevice(c10::kCUDA);
-  const c10::cuda::CUDAGuard guard(device);
-  const c10::DeviceIndex index = guard.current_device().index();
-  allocator::emptyCache();
-  std::size_t free_bytes = 0, total_bytes = 0;
-  C10_CUDA_CHECK(cudaMemGetInfo(&free_bytes, &total_bytes));
-  const auto unused = static_cast<std::int64_t>(free_bytes);
-  const auto total = static_cast<std::int64_t>(total_bytes);
-  const auto stats = allocator::getDeviceStats(index);
-  const std::int64_t reserved = stats.reserved_bytes.front().current;
-  const std::int64_t available = std::max<std::int64_t>(0, unused - for_driver);
-  allocator::setMemoryFraction(
-      std::min(1.0, static_cast<double>(reserved + available) / static_cast<double>(total)), index);
-  return GpuMemory{stats.allocated_bytes.front().current, available,
-                   std::max<std::int64_t>(0, total - unused - reserved)};
+void limit_gpu_memory(c10::DeviceIndex index, double fraction) {
+  c10::cuda::CUDACachingAllocator::setMemoryFraction(fraction, index);
 }
 
 bool try_pin_pages(void* address, std::size_t bytes, c10::Device device) {

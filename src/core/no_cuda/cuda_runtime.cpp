@@ -8,7 +8,7 @@ std::optional<GpuProperties> try_gpu_properties(c10::Device) { return std::nullo
 
 void limit_gpu_fragmentation(c10::Device) {}
 
-std::optional<GpuMemory> try_claim_gpu_memory(c10::Device) { return std::nullopt; }
+void limit_gpu_memory(c10::DeviceIndex, double) {}
 
 bool try_pin_pages(void*, std::size_t, c10::Device) { return false; }
 
