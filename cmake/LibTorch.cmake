@@ -25,13 +25,15 @@ set(torch_libraries torch_cpu c10)
 if(OASIS_WITH_CUDA)
   target_include_directories(oasis_torch SYSTEM INTERFACE
     $<BUILD_INTERFACE:$<$<NOT:$<BOOL:$<TARGET_PROPERTY:OASIS_HIDE_CUDA>>>:${OASIS_CUDA_ROOT}/include>>)
+  list(APPEND torch_libraries torch_cuda c10_cuda)
+  add_library(oasis_nccl INTERFACE)
+endif()
+if(OASIS_WITH_CUDA AND NOT pip_build) # only the trainer uses NCCL
   # LibTorch needs the NCCL that it was built with, so the wheel's goes before a toolkit's.
   find_path(nccl_headers nccl.h PATHS ${wheels_root}/nvidia/nccl/include ${OASIS_CUDA_ROOT}/include /usr/include
             NO_DEFAULT_PATH NO_CACHE REQUIRED)
   find_library(nccl_library libnccl.so.2 HINTS ${wheels_root}/nvidia/nccl/lib ${OASIS_CUDA_ROOT}/lib64 NO_CACHE REQUIRED)
-  add_library(oasis_nccl INTERFACE)
   target_link_libraries(oasis_nccl INTERFACE $<BUILD_INTERFACE:${nccl_library}> $<INSTALL_INTERFACE:$<INSTALL_PREFIX>/lib/oasis/libnccl.so.2>)
-  list(APPEND torch_libraries torch_cuda c10_cuda)
 endif()
 target_link_libraries(oasis_torch INTERFACE -Wl,--no-as-needed)
 foreach(library ${torch_libraries})

@@ -1,13 +1,28 @@
-# For `pip install`: checks the environment's torch before anything is compiled, and chooses the options that fit it.
-execute_process(COMMAND ${Python_EXECUTABLE} ${CMAKE_CURRENT_LIST_DIR}/describe_torch.py
-                OUTPUT_VARIABLE torch ERROR_VARIABLE problem RESULT_VARIABLE status)
-if(NOT status EQUAL 0)
-  message(FATAL_ERROR "${problem}")
+# For `pip install`: chooses the compiler and the options that fit the user's Python and torch, before anything is compiled.
+function(oasis_describe subject)
+  execute_process(COMMAND ${Python_EXECUTABLE} ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/describe_${subject}.py ${ARGN}
+                  OUTPUT_VARIABLE json ERROR_VARIABLE problem RESULT_VARIABLE status)
+  if(NOT status EQUAL 0)
+    message(FATAL_ERROR "${problem}")
+  endif()
+  set(${subject} "${json}" PARENT_SCOPE)
+endfunction()
+
+oasis_describe(toolchain)
+string(JSON oasis_install_command GET "${toolchain}" install)
+if(NOT CMAKE_CXX_COMPILER)
+  string(JSON CMAKE_CXX_COMPILER GET "${toolchain}" compiler)
 endif()
+
+oasis_describe(torch ${CMAKE_CXX_COMPILER})
 string(JSON torch_version GET "${torch}" version)
 string(JSON OASIS_LIBTORCH_DIR GET "${torch}" folder)
 string(JSON OASIS_CUDA_ROOT GET "${torch}" toolkit)
 string(JSON OASIS_WITH_CUDA GET "${torch}" with_cuda)
 string(JSON CMAKE_CUDA_ARCHITECTURES GET "${torch}" architectures)
+string(JSON obstacle GET "${torch}" obstacle)
 set(OASIS_WITH_TESTS OFF)
-message(STATUS "oasis-vsr: torch in ${OASIS_LIBTORCH_DIR}, CUDA kernels ${OASIS_WITH_CUDA}")
+message(STATUS "oasis-vsr: torch ${torch_version} in ${OASIS_LIBTORCH_DIR}, CUDA kernels ${OASIS_WITH_CUDA}")
+if(obstacle)
+  message(WARNING "oasis-vsr is built without its CUDA kernels, and will use torch's slower operators on a GPU. ${obstacle}")
+endif()

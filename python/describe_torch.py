@@ -1,19 +1,27 @@
-"""Prints, as JSON, what PipBuild.cmake needs to build for this environment's torch, or exits with what is missing."""
+"""Prints, as JSON, what PipBuild.cmake needs to build for the user's torch. The arguments are the C++ compiler."""
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 try:
     import torch
 except ImportError as error:
+    if not sys.flags.ignore_environment:  # pip's isolated build hides the user's packages through PYTHONPATH
+        os.execv(sys.executable, [sys.executable, "-E", *sys.argv])
     sys.exit(
-        f"oasis-vsr is compiled against your torch, which cannot be imported ({error}). "
-        "Run pip install 'torch==2.11.*' scikit-build-core, then install oasis-vsr with --no-build-isolation."
+        f"oasis-vsr is compiled against your torch, which {sys.executable} cannot import ({error}). Install torch "
+        "first. If you have it, install scikit-build-core beside it, and oasis-vsr with --no-build-isolation."
     )
+
+
+class NoKernelsError(Exception):
+    """Why the CUDA kernels cannot be built, and what would help."""
 
 
 def wants_cuda() -> bool:
@@ -26,8 +34,24 @@ def wants_cuda() -> bool:
     return choice in ("ON", "1")
 
 
-def find_toolkit() -> str:
-    """The first CUDA 13 toolkit among the user's, the system's and that of scripts/setup."""
+def toolkit_problem(root: Path, compiler: Path) -> str | None:
+    """Why the toolkit cannot compile the kernels, if it cannot."""
+    nvcc = root / "bin/nvcc"
+    if "release 13." not in subprocess.run([nvcc, "--version"], capture_output=True, text=True).stdout:
+        return f"{root} is not CUDA 13."
+    if not (root / "lib64/libcudart.so.13").exists():
+        return f"{root} has no lib64/libcudart.so.13."
+    host = [f"-ccbin={compiler}"] if (compiler.parent.parent / "conda-meta").is_dir() else []  # as Conda.cmake does
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "trial.cu").write_text("__global__ void trial() {}\n")
+        trial = subprocess.run([nvcc, *host, "-c", "trial.cu"], cwd=folder, capture_output=True, text=True)
+    return f"{nvcc} fails here: {trial.stderr.strip()[:500]}" if trial.returncode else None
+
+
+def find_toolkit(compiler: Path) -> str:
+    """CUDA_HOME, else the system's toolkit, else that of scripts/setup: the first that fits."""
+    if not (torch.version.cuda or "").startswith("13."):
+        raise NoKernelsError(f"The kernels need a torch for CUDA 13, but this is {torch.__version__}.")
     cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
     deps = Path(os.environ.get("OASIS_DEPS_DIR") or cache / "oasis/deps")
     roots = [Path("/usr/local/cuda"), deps / "libtorch-2.11.0/nvidia/cu13"]
@@ -35,14 +59,13 @@ def find_toolkit() -> str:
         roots.insert(0, Path(on_path).resolve().parents[1])
     if named := os.environ.get("CUDA_HOME"):
         roots.insert(0, Path(named))
-    for root in roots:
-        nvcc = root / "bin/nvcc"
-        if nvcc.exists() and "release 13." in subprocess.check_output([nvcc, "--version"], text=True):
+    problems = []
+    for root in dict.fromkeys(root.resolve() for root in roots if os.access(root / "bin/nvcc", os.X_OK)):
+        problem = toolkit_problem(root, compiler)
+        if problem is None:
             return str(root)
-    sys.exit(
-        "The CUDA kernels of oasis-vsr need a CUDA 13 toolkit. Set CUDA_HOME to one, or download one with "
-        "OASIS_WITH_CUDA=ON scripts/setup --no-build, or build for the CPU with OASIS_WITH_CUDA=OFF."
-    )
+        problems.append(problem)
+    raise NoKernelsError("\n".join(["The kernels need a CUDA 13 toolkit: set CUDA_HOME to one.", *problems]))
 
 
 def architectures() -> str:
@@ -55,20 +78,21 @@ def architectures() -> str:
 
 def main() -> None:
     """Checks the version first: other versions may lack what the rest asks of torch."""
-    if not torch.__version__.startswith("2.11."):
-        sys.exit(f"oasis-vsr needs torch 2.11, but found {torch.__version__}. Run pip install 'torch==2.11.*'.")
-    with_cuda = wants_cuda()
-    if with_cuda and not (torch.version.cuda or "").startswith("13."):
-        sys.exit(
-            f"The CUDA kernels of oasis-vsr need a torch for CUDA 13, but found {torch.__version__}. "
-            "Install PyPI's torch 2.11, or build for the CPU with OASIS_WITH_CUDA=OFF."
-        )
+    if [int(number) for number in re.findall(r"\d+", torch.__version__)[:2]] < [2, 11]:
+        sys.exit(f"oasis-vsr needs torch 2.11 or newer, but found {torch.__version__}. Run pip install -U torch.")
+    toolkit = obstacle = ""
+    if wants_cuda():
+        try:
+            toolkit = find_toolkit(Path(sys.argv[1]))
+        except NoKernelsError as error:
+            obstacle = str(error)
     settings = {
         "version": str(torch.__version__),
         "folder": str(Path(torch.__file__).parents[1]),
-        "with_cuda": with_cuda,
-        "toolkit": find_toolkit() if with_cuda else "",
-        "architectures": architectures() if with_cuda else "",
+        "with_cuda": bool(toolkit),
+        "toolkit": toolkit,
+        "architectures": architectures() if toolkit else "",
+        "obstacle": obstacle,
     }
     print(json.dumps(settings))
 

@@ -2,15 +2,24 @@
 
 #include <ATen/ATen.h>
 
+#include <mutex>
+
 #include "core/cuda_runtime.h"
+#include "oasis/core/log.h"
 
 namespace oasis::python {
 
 void check_device(const char* name, c10::Device device) {
   TORCH_CHECK_VALUE(device.is_cpu() || device.is_cuda(), name, " must be on the CPU or a CUDA GPU",
                     ", not on ", device);
-  TORCH_CHECK_VALUE(device.is_cpu() || built_with_cuda(), name, " is on ", device,
-                    ", but oasis-vsr was built for the CPU: reinstall it with OASIS_WITH_CUDA=ON");
+  if (device.is_cpu() || built_with_cuda()) return;
+  TORCH_CHECK_VALUE(at::hasCUDA(), name, " is on ", device, ", but torch finds no GPU");
+  static std::once_flag once;
+  std::call_once(once, [] {
+    log::warn(
+        "oasis-vsr was built without its CUDA kernels, and uses torch's slower operators on the "
+        "GPU. With a torch and a toolkit for CUDA 13, reinstall it with OASIS_WITH_CUDA=ON");
+  });
 }
 
 void check_clip(const char* name, const at::Tensor& clip) {

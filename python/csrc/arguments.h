@@ -8,7 +8,7 @@
 // Checks of what Python passes. They raise ValueError or TypeError, and name the argument.
 namespace oasis::python {
 
-/// The CPU, or a GPU if the package was built with CUDA.
+/// The CPU, or a GPU. Warns once if the package has no kernels for it.
 void check_device(const char* name, c10::Device device);
 
 /// `[frames, 3, H, W]`, not empty, uint8 or floating point, on such a device.

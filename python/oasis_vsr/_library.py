@@ -12,7 +12,7 @@ import torch
 StrPath = str | os.PathLike[str]
 
 _FOLDER = Path(__file__).parent / "lib"
-_REINSTALL = "reinstall oasis-vsr with pip install --no-build-isolation --no-cache-dir --force-reinstall --no-deps"
+_REINSTALL = "reinstall oasis-vsr with pip install --no-cache-dir --force-reinstall --no-deps"
 
 
 def _abi(version: str) -> str:
@@ -37,7 +37,7 @@ def _load() -> str:
         reason = str(error.__cause__ or error)
         advice = f"install what is missing, or {_REINSTALL}"
         if "libstdc++" in reason:
-            advice = "set LD_PRELOAD to the libstdc++.so.6 of the compiler that built oasis-vsr (docs/python.md)"
+            advice = f"the compiler was not that of this Python's environment; unset CXX, and {_REINSTALL}"
         raise ImportError(f"{reason}: {advice}") from None
     return str(build["version"])
 

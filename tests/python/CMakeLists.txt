@@ -7,10 +7,13 @@ add_test(NAME python COMMAND ${run} ${PROJECT_BINARY_DIR} tests/python --junit-x
 set_tests_properties(python PROPERTIES TIMEOUT 900 COST 3 SKIP_RETURN_CODE 77 ENVIRONMENT "${offline}")
 
 if(TARGET mock_values)
-  add_dependencies(mock_cuda oasis_python)
+  add_dependencies(mock_cuda oasis_python oasis_python_without_kernels)
   get_directory_property(architecture DIRECTORY ../mock_cuda DEFINITION oldest_architecture)
   add_test(NAME python_cuda COMMAND ${run} --mock rtx3060:2 ${PROJECT_BINARY_DIR} tests/python/on_cuda.py
            --junit-xml=${results}/python_cuda.xml)
-  set_tests_properties(python_cuda PROPERTIES LABELS mock_cuda TIMEOUT 900 SKIP_RETURN_CODE 77 ENVIRONMENT
+  add_test(NAME python_without_kernels COMMAND ${run} --mock rtx3060:2 ${PROJECT_BINARY_DIR} tests/python/on_cuda.py
+           tests/python/without_kernels.py -o "pythonpath='${PROJECT_BINARY_DIR}/python/without_kernels'"
+           --junit-xml=${results}/python_without_kernels.xml)
+  set_tests_properties(python_cuda python_without_kernels PROPERTIES LABELS mock_cuda TIMEOUT 900 SKIP_RETURN_CODE 77 ENVIRONMENT
                        "MOCK_CUDA_DIR=${PROJECT_BINARY_DIR}/mock_cuda;MOCK_CUDA_ARCH=${architecture};${offline}")
 endif()

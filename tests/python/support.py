@@ -17,6 +17,13 @@ def run(*command: object) -> str:
     return result.stdout
 
 
+def write_program(path: Path, script: str) -> Path:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text(f"#!/bin/sh\n{script}\n")
+    path.chmod(0o755)
+    return path
+
+
 def ffmpeg(*arguments: object, data: bytes = b"") -> bytes:
     return subprocess.check_output(["ffmpeg", "-v", "error", *map(str, arguments)], input=data)
 
@@ -67,6 +74,6 @@ def run_examples(*, with_diffusers: bool) -> dict[str, object]:
             continue
         if block.language == "python":
             exec(compile("\n" * block.line + block.code, "docs/python.md", "exec"), variables)
-        else:
+        elif block.language == "sh":
             run("bash", "-ec", block.code)
     return variables

@@ -1,7 +1,9 @@
 """Which versions of torch pip keeps, the build records and the import accepts. Nothing is compiled."""
 
+import json
 import runpy
 import shutil
+import subprocess
 import sys
 from pathlib import Path
 from unittest.mock import Mock
@@ -11,26 +13,29 @@ import tomllib
 import torch
 from packaging.requirements import Requirement
 
-from support import ROOT, run
+from support import ROOT, run, write_program
 
 NVIDIA = "2.11.0a0+eb65b36914.nv26.02"
 NIGHTLY = "2.11.0.dev20260115+cu130"
 
 
-@pytest.mark.parametrize("version", ["2.10.0", NIGHTLY, NVIDIA, "2.11.0+cpu", "2.11.1", "2.12.0a0+0123abc", "2.12.0"])
+@pytest.mark.parametrize("version", ["2.10.0", NIGHTLY, NVIDIA, "2.11.0+cpu", "2.11.1", "2.12.0a0+0123abc", "2.16.0"])
 def test_pip_keeps_every_torch_that_the_build_accepts(version: str) -> None:
     (dependency,) = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"]
     kept = Requirement(dependency).specifier.contains(version, prereleases=True)  # as pip asks of what is installed
-    assert kept == version.startswith("2.11.")
+    assert kept == (version != "2.10.0")
 
 
-def configure_for(version: str) -> str:
+def configure_for(version: str, cuda: str | None = None) -> str:
     """Runs the CMake scripts of `pip install` for a stand-in torch, and returns the module that checks their record."""
-    Path("torch.py").write_text(f"__version__ = {version!r}\n")
+    Path("torch.py").write_text(
+        f"from unittest.mock import Mock\n__version__ = {version!r}\n"
+        f"version, cuda = Mock(cuda={cuda!r}), Mock(device_count=lambda: 0)\n"
+    )
     Path("configure.cmake").write_text(
         f"""cmake_minimum_required(VERSION ${{CMAKE_VERSION}})
         set(ENV{{PYTHONPATH}} "{Path.cwd()}")
-        set(ENV{{OASIS_WITH_CUDA}} OFF)
+        set(ENV{{OASIS_WITH_CUDA}} {"ON" if cuda else "OFF"})
         set(Python_EXECUTABLE "{sys.executable}")
         set(pip_build ON)
         set(package "{Path.cwd()}")
@@ -38,7 +43,7 @@ def configure_for(version: str) -> str:
         include("{ROOT}/python/BuildJson.cmake")
         """
     )
-    run("cmake", "-P", "configure.cmake")
+    subprocess.run(["cmake", "-P", "configure.cmake"], check=True)
     return str(shutil.copy(ROOT / "python/oasis_vsr/_library.py", Path.cwd()))
 
 
@@ -49,7 +54,7 @@ def load_library(monkeypatch: pytest.MonkeyPatch) -> Mock:
     return stand_in
 
 
-@pytest.mark.parametrize(("built_for", "found"), [(NVIDIA, NVIDIA), (NIGHTLY, NIGHTLY), ("2.11.0+cpu", "2.11.0+cu130")])
+@pytest.mark.parametrize(("built_for", "found"), [(NVIDIA, NVIDIA), (NIGHTLY, NIGHTLY), ("2.16.0+cpu", "2.16.0+cu132")])
 def test_the_torch_of_the_build_is_accepted(
     built_for: str, found: str, load_library: Mock, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -70,3 +75,40 @@ def test_another_commit_of_torch_is_refused(
         runpy.run_path(configure_for(built_for))
     assert f"built for torch {built_for}, but found {found}:" in str(error.value)
     load_library.assert_not_called()
+
+
+@pytest.mark.parametrize(
+    ("cuda", "nvcc", "reason"),
+    [
+        ("13.2", "echo release 13.0", None),
+        ("12.8", "echo release 13.0", "need a torch for CUDA 13"),
+        ("13.0", "echo release 12.8", "is not CUDA 13"),
+        ("13.0", "echo release 13.0; echo unsupported GNU version >&2; exit 1", "unsupported GNU version"),
+    ],
+)
+def test_what_does_not_fit_the_kernels_builds_without_them(
+    cuda: str, nvcc: str, reason: str | None, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    write_program(Path("toolkit/bin/nvcc"), nvcc)
+    write_program(Path("toolkit/lib64/libcudart.so.13"), "")
+    monkeypatch.setenv("CUDA_HOME", str(Path("toolkit").absolute()))
+    # Hides this machine's own toolkits.
+    Path("sitecustomize.py").write_text(
+        "import os\naccess = os.access\n"
+        "os.access = lambda path, mode: access(path, mode) and ('nvcc' not in str(path) or os.getcwd() in str(path))\n"
+    )
+    configure_for("2.16.0", cuda)
+    warnings = " ".join(capfd.readouterr().err.split())
+    assert json.loads(Path("lib/build.json").read_text())["cuda"] == (reason is None)
+    assert ("without its CUDA kernels" in warnings) == (reason is not None)
+    assert reason is None or reason in warnings
+
+
+def test_an_isolated_build_finds_the_torch_of_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:
+    run(sys.executable, "-m", "venv", "--without-pip", "env")
+    (packages,) = Path.cwd().glob("env/lib/*/site-packages")
+    (packages / "torch.py").write_text("__version__ = '2.13.0'")
+    Path("sitecustomize.py").write_text("import sys\nsys.path = [p for p in sys.path if 'site-packages' not in p]")
+    monkeypatch.setenv("PYTHONPATH", str(Path.cwd()))  # as pip isolates
+    monkeypatch.setenv("OASIS_WITH_CUDA", "OFF")
+    assert json.loads(run("env/bin/python", ROOT / "python/describe_torch.py"))["version"] == "2.13.0"

@@ -100,13 +100,15 @@ def test_after_a_handler_that_returns_the_call_starts_again() -> None:
     assert signals == [signal.SIGINT]
 
 
-def test_another_torch_is_refused_at_import_and_before_compiling(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(torch, "__version__", "2.12.0+cu130")
-    with pytest.raises(ImportError, match=r"built for torch 2\.11\.0.*found 2\.12\.0"):
+def test_another_torch_is_refused_at_import_and_an_old_one_before_compiling(monkeypatch: pytest.MonkeyPatch) -> None:
+    built_for = torch.__version__.partition("+")[0]
+    monkeypatch.setattr(torch, "__version__", "2.9.1+cu130")
+    with pytest.raises(ImportError, match=rf"built for torch {built_for}.*found 2\.9\.1"):
         runpy.run_path(str(Path(ov.__file__).with_name("_library.py")))
-    with pytest.raises(SystemExit, match=r"needs torch 2\.11, but found 2\.12\.0"):
+    with pytest.raises(SystemExit, match=r"needs torch 2\.11 or newer, but found 2\.9\.1"):
         runpy.run_path(str(ROOT / "python/describe_torch.py"), run_name="__main__")
 
 
-def test_the_examples_of_the_manual() -> None:
+def test_the_examples_of_the_manual_print_what_it_shows(capsys: pytest.CaptureFixture[str]) -> None:
     assert {"out", "sr", "network"} <= set(run_examples(with_diffusers=False))
+    assert f"```text\n{capsys.readouterr().out}```" in (ROOT / "docs/python.md").read_text()

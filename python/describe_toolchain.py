@@ -1,0 +1,69 @@
+"""Prints, as JSON, the compiler that suits this Python, and the command that installs it with the libraries.
+
+A conda environment's Python loads that environment's libstdc++, whichever module asks first. So its compiler and
+libraries need no LD_PRELOAD, whereas those of any other conda environment would.
+"""
+
+import json
+import os
+import platform
+import re
+import shlex
+import shutil
+import sys
+import sysconfig
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[1]
+# The user has these, or only scripts/setup and the C++ tests need them.
+NOT_NEEDED = {"python", "pip", "unzip", "ccache", "gtest", "gmock", "libboost-devel"}
+
+
+def conda_prefix() -> Path | None:
+    """The conda environment of this Python, active or not, also below a virtual environment."""
+    prefix = Path(sys.base_prefix)
+    return prefix if (prefix / "conda-meta").is_dir() else None
+
+
+def apt_has_libraries() -> bool:
+    """Whether this is Debian 12 or a newer relative."""
+    glibc = [int(number) for number in re.findall(r"\d+", platform.libc_ver()[1])]
+    return Path("/etc/debian_version").exists() and glibc >= [2, 36]
+
+
+def install_command() -> str:
+    """Names every package, so that one run is enough."""
+    prefix = conda_prefix()
+    if prefix is None and apt_has_libraries():
+        packages = re.sub("#.*", "", (ROOT / "scripts/debian-packages.txt").read_text()).split()
+        return shlex.join([*(["sudo"] if os.geteuid() else []), "apt-get", "install", *packages])
+    listed = re.findall(r"^  - (.+)", (ROOT / "environment.yml").read_text().partition("dependencies:")[2], re.M)
+    packages = [package for package in listed if re.split("[<=>]", package)[0] not in NOT_NEEDED]
+    program = next(filter(shutil.which, ["conda", "mamba", "micromamba"]), "conda")
+    channel = ["--override-channels", "-c", "conda-forge"]
+    if prefix is None:
+        create = [program, "create", "-n", "oasis", *channel, "python", "pip", *packages]
+        return shlex.join(create) + "  # then install torch and oasis-vsr in that environment"
+    return shlex.join([program, "install", "-p", str(prefix), "--freeze-installed", *channel, *packages])
+
+
+def find_compiler() -> list[str]:
+    """CXX, else the conda environment's compiler, else the system's; with its arguments."""
+    named = shlex.split(os.environ.get("CXX", ""))
+    # Where the user has not set CXX, scikit-build-core sets it to the compiler that Python was built with.
+    default = shlex.split(sysconfig.get_config_var("CXX") or "")
+    if named and named not in (default, default[:1]):
+        if found := shutil.which(named[0]):
+            return [found, *named[1:]]
+        sys.exit(f"CXX is '{named[0]}', which was not found. Unset it, or name a C++ compiler.")
+    candidates = ["c++", "g++", "clang++"]
+    if prefix := conda_prefix():
+        candidates.insert(0, f"{prefix}/bin/{platform.machine()}-conda-linux-gnu-g++")
+    for candidate in candidates:
+        if found := shutil.which(candidate):
+            return [found]
+    sys.exit(f"oasis-vsr needs a C++ compiler. This installs one, and the libraries:\n  {install_command()}")
+
+
+if __name__ == "__main__":
+    print(json.dumps({"compiler": ";".join(find_compiler()), "install": install_command()}))
