@@ -44,7 +44,9 @@ def install_command() -> str:
     if prefix is None:
         create = [program, "create", "-n", "oasis", *channel, "python", "pip", *packages]
         return shlex.join(create) + "  # then install torch and oasis-vsr in that environment"
-    return shlex.join([program, "install", "-p", str(prefix), "--freeze-installed", *channel, *packages])
+    # Pinned, or the solver may replace it to suit the other packages.
+    torch = ["=".join(record.stem.rsplit("-", 2)) for record in prefix.glob("conda-meta/pytorch-[0-9]*.json")]
+    return shlex.join([program, "install", "-p", str(prefix), *channel, *packages, *torch])
 
 
 def find_compiler() -> list[str]:

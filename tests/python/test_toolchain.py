@@ -40,11 +40,13 @@ def test_cxx_goes_before_the_compiler_of_conda_and_that_before_the_systems(
 
 
 def test_a_missing_compiler_gets_a_command_that_keeps_python_and_torch(conda: Path) -> None:
+    (conda / "conda-meta/pytorch-2.14.1-cpu_mkl_0.json").touch()
     with pytest.raises(SystemExit, match=r"needs a C\+\+ compiler") as error:
         runpy.run_path(SCRIPT, run_name="__main__")
-    start, _, packages = str(error.value).splitlines()[-1].partition(" --freeze-installed ")
+    start, _, packages = str(error.value).splitlines()[-1].partition(" --override-channels ")
     assert start == f"  conda install -p {conda}"
     assert "gxx_linux-64" in packages
+    assert "pytorch=2.14.1=cpu_mkl_0" in packages
     assert "python" not in packages
 
 
