@@ -46,6 +46,8 @@ def install_command() -> str:
         return shlex.join(create) + "  # then install torch and oasis-vsr in that environment"
     # Pinned, or the solver may replace it to suit the other packages.
     torch = ["=".join(record.stem.rsplit("-", 2)) for record in prefix.glob("conda-meta/pytorch-[0-9]*.json")]
+    if torch:  # it shares protobuf with OpenCV, whose version must therefore follow its own
+        packages = [re.sub("^libopencv=.*", "libopencv", package) for package in packages]
     return shlex.join([program, "install", "-p", str(prefix), *channel, *packages, *torch])
 
 

@@ -76,6 +76,12 @@ def architectures() -> str:
     return os.environ.get("OASIS_CUDA_ARCHITECTURES") or ";".join(sorted(found))
 
 
+def libtorch_folder() -> Path:
+    """Holds include/ and lib/: a wheel's own folder, or the environment for conda-forge's torch."""
+    package = Path(torch.__file__).parent
+    return package if (package / "include/ATen").is_dir() else (package / "lib/libc10.so").resolve().parents[1]
+
+
 def main() -> None:
     """Checks the version first: other versions may lack what the rest asks of torch."""
     if [int(number) for number in re.findall(r"\d+", torch.__version__)[:2]] < [2, 11]:
@@ -88,7 +94,7 @@ def main() -> None:
             obstacle = str(error)
     settings = {
         "version": str(torch.__version__),
-        "folder": str(Path(torch.__file__).parents[1]),
+        "folder": str(libtorch_folder()),
         "with_cuda": bool(toolkit),
         "toolkit": toolkit,
         "architectures": architectures() if toolkit else "",

@@ -79,9 +79,11 @@ at::Tensor changed_cells(const at::Tensor& change, const at::Tensor& means,
 /// each with a margin, are smaller than it.
 void cover(const cv::Mat& cells, const cv::Rect& part, int margin, std::vector<cv::Rect>& found) {
   const auto box_of = [&cells](const cv::Rect& rect) {
-    std::vector<cv::Point> positions;  // of a mask OpenCV 4.6 misses columns
+    std::vector<cv::Point> positions;
     cv::findNonZero(cells(rect), positions);
-    return cv::boundingRect(positions) + rect.tl();
+    cv::Rect box;  // cv::boundingRect is in another library from OpenCV 5 on
+    for (const cv::Point& position : positions) box |= cv::Rect(position, cv::Size(1, 1));
+    return box + rect.tl();
   };
   const auto cost = [margin](const cv::Rect& box) {
     return box.empty() ? 0 : (box.width + 2 * margin) * (box.height + 2 * margin);
