@@ -1,7 +1,6 @@
 """ov.metrics against oasis-eval."""
 
 import json
-import os
 import re
 from pathlib import Path
 from typing import Any
@@ -42,12 +41,7 @@ def test_scores_are_those_of_the_program(tmp_path: Path, protocol: str) -> None:
     found: dict[str, float] = {}
     for name in WITHOUT_NETWORKS:
         found |= getattr(ov.metrics, name).scores(SR, HQ, protocol=protocol, settings=SETTINGS)
-    # OpenCV's DIS flow changes with its version. scripts/test_pip_install says if the programs may have another.
-    with_flow = 0.1 if os.environ.get("OASIS_TEST_OTHER_OPENCV") else 1e-9
-    assert found == {
-        name: pytest.approx(score, rel=with_flow if name.startswith("ewarp") else 1e-9)
-        for name, score in expected.items()
-    }
+    assert found == pytest.approx(expected, rel=1e-9)
     assert ov.metrics.psnr(SR / 255, HQ / 255, protocol=protocol, settings=SETTINGS) == pytest.approx(
         expected["psnr_rgb"], rel=1e-6
     )
