@@ -65,7 +65,8 @@ def find_toolkit(compiler: Path) -> str:
         if problem is None:
             return str(root)
         problems.append(problem)
-    raise NoKernelsError("\n".join(["The kernels need a CUDA 13 toolkit: set CUDA_HOME to one.", *problems]))
+    remedy = "set CUDA_HOME to one, or download one with OASIS_WITH_CUDA=ON scripts/setup --no-build"
+    raise NoKernelsError("\n".join([f"The kernels need a CUDA 13 toolkit: {remedy}.", *problems]))
 
 
 def architectures() -> str:
