@@ -422,6 +422,9 @@ void check_pretraining(const ConfigNode& root, const TrainConfig& config) {
   if (config.loss.projected_target) {
     root.fail("loss", "pretrain does not use the projector: remove loss.latent_target");
   }
+  if (config.pretrain == Pretraining::decoder && config.loss.latent > 0) {
+    root.fail("loss", "pretrain: decoder does not change the latent: set loss.latent to off");
+  }
   if (config.pretrain == Pretraining::dit && config.loss.needs_video()) {
     root.fail("loss",
               "pretrain: dit decodes no frames, and loss.latent weights its flow matching loss: "
@@ -484,7 +487,8 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
       read(root, "pretrain", config.pretrain,
            {{"off", Pretraining::off},
             {"autoencoder", Pretraining::autoencoder},
-            {"dit", Pretraining::dit}});
+            {"dit", Pretraining::dit},
+            {"decoder", Pretraining::decoder}});
     }
   }
   if (config.trains_oasis()) read_heads(root, config, missing);

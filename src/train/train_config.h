@@ -27,6 +27,7 @@ enum class Pretraining {
   off,
   autoencoder,  ///< encoder and decoder, by reconstruction
   dit,          ///< the DiT, by flow matching on the frozen encoder's latents
+  decoder,      ///< the decoder alone, by reconstruction from noisy latents
 };
 
 /// What is computed again in the backward pass instead of being kept in memory.

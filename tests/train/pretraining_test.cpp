@@ -1,4 +1,4 @@
-// Pretraining of a base model by oasis-train: its autoencoder, then its DiT by flow matching.
+// Pretraining of a base model by oasis-train: its autoencoder, its DiT and its decoder.
 #include "train/models/pretraining.h"
 
 #include <gmock/gmock.h>
@@ -61,6 +61,19 @@ TEST_F(PretrainingRun, TrainsBothHalvesOfTheAutoencoderAndNothingElse) {
   EXPECT_EQ(shell("oasis-convert verify out/model"), 0) << said();
 }
 
+TEST_F(PretrainingRun, TrainsTheDecoderAloneOnNoisyLatents) {
+  ASSERT_EQ(pretrain("mini-decoder.yaml", "--set output=out --set train.steps=4"), 0) << said();
+  EXPECT_FALSE(is_unchanged("decoder.safetensors"));
+  EXPECT_TRUE(is_unchanged("vae_encoder.safetensors"));
+  EXPECT_TRUE(is_unchanged("dit.safetensors"));
+
+  const auto output = predict(Pretraining::decoder, "start").output;
+  const auto network = model::Network::load(folder_ / "start");
+  EXPECT_TRUE(at::allclose(output.video, network.decoder->decode(output.latent, {}, {}), 0, 1e-4));
+  const at::Tensor noise = output.latent - network.about.decoder->untrained_latent(hq_);
+  EXPECT_NEAR(noise.std().item<double>(), 0.25, 0.02);
+}
+
 TEST_F(PretrainingRun, FlowMatchingPredictsNoiseMinusLatentAtATimePerSample) {
   testing::wake_last_layer(folder_ / "start", "dit.safetensors", "head.head");
   const auto [output, target] = predict(Pretraining::dit, "start");
@@ -105,6 +118,8 @@ TEST_F(PretrainingRun, RefusesWhatItCannotDo) {
   EXPECT_THAT(said(), HasSubstr("remove data.validation"));
   EXPECT_EQ(pretrain("mini-autoencoder.yaml", "--set optimizer.muon=1e-3"), 2);
   EXPECT_THAT(said(), HasSubstr("only for pretrain: dit"));
+  EXPECT_EQ(pretrain("mini-decoder.yaml", "--set loss.latent=1 --set train.steps=1"), 2);
+  EXPECT_THAT(said(), HasSubstr("set loss.latent to off"));
   model::initialise_model_folder(folder_ / "wan", testing::smallest_with_vae(), 1);
   EXPECT_EQ(pretrain("mini-autoencoder.yaml", "--set start=wan"), 2);
   EXPECT_THAT(said(), HasSubstr("cannot train a wan_vae decoder"));

@@ -106,6 +106,25 @@ class PretrainedAutoencoder final : public PretrainedBase {
   }
 };
 
+/// Reconstructs HQ clips from the frozen encoder's latents plus strong noise. A decoder that trusts
+/// its latent sharpens a small DiT's errors at the borders of tokens into a grid. The strength is
+/// fixed: otherwise the decoder learns to estimate it, and trusts the DiT's smooth output again.
+class PretrainedDecoder final : public PretrainedBase {
+ public:
+  PretrainedDecoder(const std::filesystem::path& folder, const model::LoadOptions& options)
+      : PretrainedBase(folder, options) {
+    train_file("decoder", network().decoder->parameters());
+  }
+
+  Prediction predict_for_loss(const at::Tensor& /*lq*/, const at::Tensor& hq,
+                              const at::Tensor& /*condition*/, bool /*with_latent*/) override {
+    constexpr double noise = 0.25;  // at 0.4 the decoder blurs clean input
+    const at::Tensor latent = network().encoder->encode_streamed(hq);
+    const at::Tensor noisy = latent + noise * noise_like(latent);
+    return {{noisy, network().decoder->decode(noisy, {}, {})}, {}};
+  }
+};
+
 /// Flow matching, as Wan2.1 is trained: from (1 - sigma) z + sigma noise, with a logit-normal sigma
 /// for each sample, the DiT predicts the velocity, noise - z. All heads are global.
 class PretrainedDit final : public PretrainedBase {
@@ -138,10 +157,11 @@ std::unique_ptr<TrainableModel> make_pretrained_part(Pretraining part,
   const auto decoder = model::read_model_description(folder).decoder;
   if (!decoder->is_pretrainable()) {
     throw Error(ExitCode::usage,
-                fmt::format("{}: pretrain: autoencoder cannot train a {} decoder; create a base "
+                fmt::format("{}: pretrain cannot train a {} decoder; create a base "
                             "with oasis-convert init --size mini",
                             folder.string(), decoder->kind()));
   }
+  if (part == Pretraining::decoder) return std::make_unique<PretrainedDecoder>(folder, options);
   return std::make_unique<PretrainedAutoencoder>(folder, options);
 }
 
