@@ -13,10 +13,10 @@ timestep: 799
 sigma: 0.799
 window: [3, 5, 5]
 prompt: zeros
-tile: 64
+tile: 96
 chunk: 9
 files:
-  decoder.safetensors: sha256:906db437d682363e0345d8b54c603691a5b41ac1458f3027402cb3c5b09a866b
-  dit.safetensors: sha256:f2be2bee216d69c74427765f918c1b0987034dd9aa67aeeb29c73fd99be760ff
-  projector.safetensors: sha256:f3e4f7d83b35d7ae2cf27d2794ff07a30c3016479836a4d62413d1bd1278b84c
+  decoder.safetensors: sha256:eaa1f1bb70f6203abb78518b91e4322245e8d6ecceb860edb883cb4e8b6b7614
+  dit.safetensors: sha256:7c7ef31e12f644d0d79e57709a087e1edef8eea568b600107f44d69fe117f949
+  projector.safetensors: sha256:ac6324bf76bdca61b71460c72d017b71aac697784dd1b491ca52ebfe8efcbdf6
   vae_encoder.safetensors: sha256:ed85537ce8c6c8b063df6322ea5e265d44d9e22a85f34e86210d1a4aec3327a2

@@ -16,7 +16,7 @@ prompt: zeros
 tile: 64
 chunk: 9
 files:
-  decoder.safetensors: sha256:906db437d682363e0345d8b54c603691a5b41ac1458f3027402cb3c5b09a866b
+  decoder.safetensors: sha256:eaa1f1bb70f6203abb78518b91e4322245e8d6ecceb860edb883cb4e8b6b7614
   dit.safetensors: sha256:6bff59c9afa068c49993ec1e9b22df7ba9dd3226746181114dbf33ce995a1ffe
   projector.safetensors: sha256:c663c38ef460c5cf92ba0c2b28e93f0aee75352801a7a85deeebe032c6953de8
   vae_encoder.safetensors: sha256:ed85537ce8c6c8b063df6322ea5e265d44d9e22a85f34e86210d1a4aec3327a2
