@@ -4,6 +4,7 @@ import json
 import subprocess
 import tempfile
 import unittest
+from itertools import accumulate
 from pathlib import Path
 
 TABLE = Path(__file__).resolve().parents[2] / "models/oasis-mini/table"
@@ -18,9 +19,12 @@ class MiniTable(unittest.TestCase):
         """Ten frames. Those that the table must not read are black."""
         frame = bytes(luma(x, y) for y in range(HEIGHT) for x in range(WIDTH))
         video = b"".join(frame if number in (2, 9) else bytes(len(frame)) for number in range(10))
-        (self.out / folder).mkdir(parents=True)
+        self.write_video(f"{folder}/clip.mkv", video)
+
+    def write_video(self, name: str, video: bytes) -> None:
+        (self.out / name).parent.mkdir(parents=True)
         subprocess.run(["ffmpeg", "-v", "error", "-f", "rawvideo", "-pix_fmt", "gray", "-s", f"{WIDTH}x{HEIGHT}", "-i", "-",
-                        "-c:v", "ffv1", "-pix_fmt", "bgr0", self.out / folder / "clip.mkv"], input=video, check=True)
+                        "-c:v", "ffv1", "-pix_fmt", "bgr0", self.out / name], input=video, check=True)
 
     def write_sampling(self, name: str, luma=None, **means: float) -> None:
         results = self.out / "scores" / f"{name}.json"
@@ -42,7 +46,11 @@ class MiniTable(unittest.TestCase):
         self.write_sampling("bicubic/clean/seed0", lambda x, y: 2 * x + 3 * y, psnr_y=31.0)
         self.write_sampling("model/clean/seed0", lambda x, y: 40 * (y % 2), psnr_y=30.0)
         self.write_sampling("model/still/seed0", luma_pulse=0.9, luma_pulse_p4=0.25)
-        self.assertEqual(self.table().stdout.splitlines(), [
+        # The seams between chunks have a mean of 8. The largest single step is elsewhere.
+        levels = accumulate([2, 2, 12, 2, 2, 2, 6, 2, 2, 2, 2, 2, 2, -10], initial=100)
+        self.write_video("upscaled/model/still/seed0/clip.mkv", b"".join(bytes([level]) * WIDTH * HEIGHT for level in levels))
+        *rows, jump = self.table().stdout.splitlines()
+        self.assertEqual(rows, [
             "| | bicubic | model |",
             "|---|---|---|",
             "| PSNR-Y gain, stage 1 (dB) | +0.00 ± 0.00 | +0.60 ± 0.14 |",
@@ -51,6 +59,7 @@ class MiniTable(unittest.TestCase):
             "| Sharpness, clean input | 0.00 | 0.40 |",
             "| Grid | 1.00 ± 0.00 | 8.50 ± 0.00 |",
             "| Flicker every fourth frame | not measured | 0.25 |"])
+        self.assertAlmostEqual(float(jump.split("|")[3]), 8, delta=0.05)  # ffmpeg may widen 8 bits by 256 or by 257
 
     def test_says_how_to_make_what_is_missing(self) -> None:
         self.assertIn("has no scores: run scripts/evaluate_tiny", self.table().stderr)
