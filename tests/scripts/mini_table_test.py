@@ -4,18 +4,21 @@ import json
 import subprocess
 import tempfile
 import unittest
+from collections.abc import Callable
 from itertools import accumulate
 from pathlib import Path
 
 TABLE = Path(__file__).resolve().parents[2] / "models/oasis-mini/table"
 WIDTH, HEIGHT = 56, 8  # not a multiple of the grid's period, so that its phases have unequal numbers of columns
 
+Luma = Callable[[int, int], int]  # of a column and a row
+
 
 class MiniTable(unittest.TestCase):
     def setUp(self) -> None:
         self.out = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
-    def write_clip(self, folder: str, luma) -> None:
+    def write_clip(self, folder: str, luma: Luma) -> None:
         """Ten frames. Those that the table must not read are black."""
         frame = bytes(luma(x, y) for y in range(HEIGHT) for x in range(WIDTH))
         video = b"".join(frame if number in (2, 9) else bytes(len(frame)) for number in range(10))
@@ -26,7 +29,7 @@ class MiniTable(unittest.TestCase):
         subprocess.run(["ffmpeg", "-v", "error", "-f", "rawvideo", "-pix_fmt", "gray", "-s", f"{WIDTH}x{HEIGHT}", "-i", "-",
                         "-c:v", "ffv1", "-pix_fmt", "bgr0", self.out / name], input=video, check=True)
 
-    def write_sampling(self, name: str, luma=None, **means: float) -> None:
+    def write_sampling(self, name: str, luma: Luma | None = None, **means: float) -> None:
         results = self.out / "scores" / f"{name}.json"
         results.parent.mkdir(parents=True, exist_ok=True)
         results.write_text(json.dumps({"means": means, "clips": [{"name": "clip", "width": WIDTH, "height": HEIGHT}]}))
