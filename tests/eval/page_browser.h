@@ -1,11 +1,13 @@
 #pragma once
 
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <cstdlib>
 #include <optional>
 #include <regex>
 #include <sstream>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -46,11 +48,9 @@ struct Window {
 
 /// What a page became in the browser.
 struct Visit {
-  int status = 0;
   std::string root;                  ///< the opening <html> tag
   std::string dom;                   ///< the whole document after its scripts have run
   std::vector<std::string> console;  ///< messages
-  fs::path screenshot;
 
   /// "data-NAME" of the root element; empty if there is none.
   std::string data(const std::string& name) const {
@@ -67,22 +67,30 @@ inline std::string quoted(const std::string& text) {
   return result + "'";
 }
 
-/// Opens the page, waits until it is quiet, and takes a picture into `folder`.
-inline Visit visit(const std::string& browser, const fs::path& page, const Window& window,
-                   const page_demo::Folder& folder) {
-  Visit result;
-  result.screenshot = folder / "screenshot.png";
+/// Leaves the browser's output in "dom" and "log" in `folder`. Throws if it fails or hangs.
+inline void launch(const std::string& browser, const std::string& options, const fs::path& page,
+                   const Window& window, const page_demo::Folder& folder) {
   const std::string command =
       "timeout 300 " + quoted(browser) +
       " --headless --no-sandbox --disable-gpu --disable-dev-shm-usage --hide-scrollbars"
-      " --enable-logging=stderr --virtual-time-budget=2000 --user-data-dir=" +
+      " --enable-logging=stderr --user-data-dir=" +
       quoted((folder / "profile").string()) + " --window-size=" + std::to_string(window.width) +
       "," + std::to_string(window.height) +
-      (window.dark ? " --blink-settings=preferredColorScheme=0" : "") +
-      " --screenshot=" + quoted(result.screenshot.string()) + " --dump-dom " +
-      quoted("file://" + page.string()) + " >" + quoted((folder / "dom").string()) + " 2>" +
-      quoted((folder / "log").string());
-  result.status = std::system(command.c_str());
+      (window.dark ? " --blink-settings=preferredColorScheme=0" : "") + " " + options +
+      " --dump-dom " + quoted("file://" + page.string()) + " >" +
+      quoted((folder / "dom").string()) + " 2>" + quoted((folder / "log").string());
+  if (const int status = std::system(command.c_str()); status != 0) {
+    throw std::runtime_error("exit code " + std::to_string(WEXITSTATUS(status)) +
+                             " (124 is a timeout) from " + command + "\n" +
+                             page_demo::text_of(folder / "log"));
+  }
+}
+
+/// Opens the page and runs its timers for two seconds of virtual time.
+inline Visit visit(const std::string& browser, const fs::path& page, const Window& window,
+                   const page_demo::Folder& folder) {
+  launch(browser, "--virtual-time-budget=2000", page, window, folder);
+  Visit result;
   result.dom = page_demo::text_of(folder / "dom");
   if (const auto begin = result.dom.find("<html"); begin != std::string::npos) {
     result.root = result.dom.substr(begin, result.dom.find('>', begin) - begin + 1);
@@ -92,6 +100,15 @@ inline Visit visit(const std::string& browser, const fs::path& page, const Windo
     if (line.find(":CONSOLE") != std::string::npos) result.console.push_back(line);
   }
   return result;
+}
+
+/// Saves a PNG of the loaded page in `folder`. This is separate from `visit` because Chromium 156
+/// can hang on a screenshot under virtual time.
+inline fs::path screenshot(const std::string& browser, const fs::path& page, const Window& window,
+                           const page_demo::Folder& folder) {
+  fs::path image = folder / "screenshot.png";
+  launch(browser, "--screenshot=" + quoted(image.string()), page, window, folder);
+  return image;
 }
 
 }  // namespace page_browser
