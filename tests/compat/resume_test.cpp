@@ -78,7 +78,7 @@ TEST_P(Resume, SaysWhereAnEarlierStabiliserEnds) {
                   " model/out.mkv --offline --codec ffv1 --resume --part-frames 2"),
             0)
       << said();
-  const bool has_todays_stabiliser = GetParam() == "309a23f0";
+  const bool has_todays_stabiliser = GetParam() == "309a23f0" || GetParam() == "8480a6e9";
   EXPECT_EQ(said().find("the first 2 frames are kept as an earlier version") != std::string::npos,
             chose_student() && !has_todays_stabiliser)
       << said();

@@ -9,7 +9,7 @@ import pytest
 from support import ROOT
 
 
-@pytest.mark.parametrize("release", ["309a23f0"])
+@pytest.mark.parametrize("release", ["309a23f0", "8480a6e9"])
 def test_calls_give_the_released_results(release: str, capsys: pytest.CaptureFixture[str]) -> None:
     folder = ROOT / "tests/compat" / release
     shutil.copytree(folder, ".", dirs_exist_ok=True)

@@ -1,0 +1,70 @@
+// Runs, packed samples and studies that a release began continue as they would have there.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+#include "released.h"
+
+namespace oasis::compat {
+namespace {
+
+class Unfinished : public Released {
+ protected:
+  Unfinished() {
+    fs::copy(kept("unfinished"), folder_, fs::copy_options::recursive);
+    for (const char* name : {"start", "set"}) copied(name);
+  }
+
+  void resume(const std::string& run, const std::string& options = "") const {
+    ASSERT_EQ(shell(fmt::format("oasis-train --config {}.yaml --resume --device cpu --threads 1 {}",
+                                run, options)),
+              0)
+        << said();
+    EXPECT_THAT(said(), testing::HasSubstr("resuming from step"));
+  }
+
+  void expect_released_losses(const std::string& run) const {
+    SCOPED_TRACE(run);
+    resume(run, "--set train.steps=3");
+    resume(run);  // from a checkpoint of today's program
+    expect_losses_of_4_steps(folder_ / run / "log.csv", folder_ / (run + ".csv"));
+  }
+};
+
+TEST_P(Unfinished, ARunFromWanMiniResumes) {
+  fs::copy(OASIS_SOURCE_DIR "/models/wan-mini", folder_ / "mini/start",
+           fs::copy_options::recursive | fs::copy_options::skip_existing);
+  expect_released_losses("mini");
+}
+
+TEST_P(Unfinished, PretrainingResumes) {
+  for (const char* run : {"autoencoder", "pretrain", "decoder"}) expect_released_losses(run);
+}
+
+TEST_P(Unfinished, ALookAlikeOfAValidationClipStaysLeftOut) {
+  expect_released_losses("lookalike");
+  EXPECT_THAT(said(), testing::HasSubstr("1 clips to train on"));
+  ASSERT_EQ(shell("oasis-data pack packed --config lookalike.yaml --samples 2"), 0) << said();
+  EXPECT_THAT(said(), testing::HasSubstr("1 clips to train on"));
+}
+
+TEST_P(Unfinished, ARunKeepsTheWarpLossOfItsRelease) {
+  resume("warp");  // its losses depend on OpenCV's flow
+  const std::string state = read_file("warp/checkpoints/step-00000004/state.json");
+  EXPECT_THAT(state, testing::HasSubstr(" warp: 0.1,"));
+  EXPECT_THAT(state, testing::HasSubstr("warp_reduction: sum_pairs"));
+}
+
+TEST_P(Unfinished, AStudyKeepsItsScores) {
+  const std::string table = read_file("study/table.md");
+  ASSERT_EQ(shell("OASIS_BIN_DIR=" OASIS_BIN_DIR " " OASIS_SOURCE_DIR "/scripts/ablate study "
+                  "warp.yaml --hq set/hq --lq set/lq/seed0 --seeds 2 --time 16x16x1"),
+            0)
+      << said();
+  EXPECT_THAT(said(), testing::HasSubstr(table.substr(table.find("\n| warp |"), 40)));
+}
+
+INSTANTIATE_TEST_SUITE_P(, Unfinished, testing::Values("8480a6e9"),
+                         [](const auto& version) { return version.param; });
+
+}  // namespace
+}  // namespace oasis::compat
