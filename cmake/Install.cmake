@@ -2,7 +2,8 @@ include(CMakePackageConfigHelpers)
 
 set(documents share/doc/oasis-upscaler) # Debian has another package named oasis
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/oasis DESTINATION include)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/models/ DESTINATION share/oasis/models)
+install(DIRECTORY ${OASIS_BUNDLED_MODELS} DESTINATION share/oasis/models)
+install(FILES ${PROJECT_SOURCE_DIR}/models/catalogue.yaml DESTINATION share/oasis/models)
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/cmake/copyright
         DESTINATION ${documents})
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/configs/ DESTINATION share/oasis/configs)

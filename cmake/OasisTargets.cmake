@@ -1,3 +1,7 @@
+# By name: a checkout's models/ also holds the user's own.
+set(OASIS_BUNDLED_MODELS oasis-student oasis-tiny oasis-mini wan-mini)
+list(TRANSFORM OASIS_BUNDLED_MODELS PREPEND ${PROJECT_SOURCE_DIR}/models/)
+
 # Flags and include paths of all our libraries. They are the same with and without CUDA, so that ccache shares objects.
 function(oasis_compile_library target)
   target_include_directories(${target} PUBLIC $<INSTALL_INTERFACE:include> $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
@@ -109,6 +113,13 @@ function(oasis_program name)
     install(TARGETS ${name} RUNTIME_DEPENDENCY_SET oasis_programs RUNTIME DESTINATION bin)
     install(CODE "file(RPATH_SET FILE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/bin/${name}\" NEW_RPATH ${installed_rpath})")
   endif()
+endfunction()
+
+# Hides the user's models, default model and catalogue from tests that do not start in tests/support/main.cpp.
+function(oasis_isolate_tests)
+  foreach(variable OASIS_MODELS_DIR OASIS_DOWNLOADS_DIR XDG_CONFIG_HOME HF_HUB_CACHE)
+    set_property(TEST ${ARGN} APPEND PROPERTY ENVIRONMENT ${variable}=${PROJECT_BINARY_DIR}/test-home/${variable})
+  endforeach()
 endfunction()
 
 # The environment in which whatever a test tries to fetch from beyond this machine ends at once.

@@ -44,8 +44,6 @@ if(pip_build)
   install(TARGETS oasis_python DESTINATION oasis_vsr/lib COMPONENT python)
   install(FILES ${package}/lib/build.json DESTINATION oasis_vsr/lib COMPONENT python)
   install(DIRECTORY ../configs DESTINATION oasis_vsr/share COMPONENT python)
-  # By name: a checkout's models/ also holds the user's own.
-  install(DIRECTORY ../models/oasis-student ../models/oasis-tiny ../models/oasis-mini ../models/wan-mini
-          DESTINATION oasis_vsr/share/models COMPONENT python)
+  install(DIRECTORY ${OASIS_BUNDLED_MODELS} DESTINATION oasis_vsr/share/models COMPONENT python)
   install(FILES ../models/catalogue.yaml DESTINATION oasis_vsr/share/models COMPONENT python)
 endif()

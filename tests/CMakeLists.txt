@@ -144,6 +144,7 @@ if(OASIS_WITH_MEDIA AND NOT OASIS_SANITIZE)
   foreach(part setup public_headers upscale_frames custom_attention custom_loss cleanup)
     add_test(NAME install.${part} COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
                                           -DPART=${part} -P ${CMAKE_CURRENT_SOURCE_DIR}/install.cmake)
+    oasis_isolate_tests(install.${part})
   endforeach()
   set_tests_properties(install.setup PROPERTIES FIXTURES_SETUP installed COST 4)
   set_tests_properties(install.public_headers install.upscale_frames install.custom_attention install.custom_loss

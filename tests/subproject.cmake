@@ -5,10 +5,10 @@ set(work ${BUILD}/subproject_test)
 file(REMOVE_RECURSE ${work})
 file(COPY ${SOURCE}/examples DESTINATION ${work})
 
-# The files as they are now, committed or not.
+# The files as they are now, committed or not, without the videos, runs and models of the user.
 set(git git -C ${SOURCE} -c user.name=test -c user.email=test -c core.compression=0 --git-dir=${work}/repository --work-tree=${SOURCE})
 run(git init -q --bare --initial-branch=main ${work}/repository)
-run(${git} add -- . :!tests)
+run(${git} add -- CMakeLists.txt cmake configs include kernels models/catalogue.yaml python src third_party tools)
 run(${git} commit -q -m "As it is")
 
 set(project ${CMAKE_COMMAND} -G Ninja -S ${work}/examples/subproject -B ${work}/build)
@@ -23,5 +23,6 @@ run(${project} -DOASIS_CCACHE=${work}/ccache -DFETCHCONTENT_SOURCE_DIR_OASIS=${w
     -DFETCHCONTENT_BASE_DIR=${work}/build/${clone})
 
 run(${CMAKE_COMMAND} --build ${work}/build)
+set(ENV{XDG_CONFIG_HOME} ${work}/config) # only now: ccache reads it too
 check_upscale_frames(${work}/build/upscale_frames ${SOURCE}/models/oasis-tiny)
 file(REMOVE_RECURSE ${work})

@@ -11,6 +11,7 @@
 #include "config/config_node.h"
 #include "config/description.h"
 #include "support/folder_test.h"
+#include "support/programs.h"
 #include "support/resource_cap.h"
 
 namespace oasis::config {
@@ -191,7 +192,7 @@ TEST(YamlValues, DumpsWhatTheLibraryDumps) {
       "- k: !!str 1\n  l: [m: 1]\ni: |\n  two\n  lines\nj: ''\nn: &z\n  - 'null'\no: *z\n"};
   for (const auto& file :
        std::filesystem::recursive_directory_iterator(OASIS_SOURCE_DIR "/configs")) {
-    if (file.path().extension() != ".yaml") continue;
+    if (file.path().extension() != ".yaml" || test::is_untracked(file.path())) continue;
     texts.push_back(test::read_file(file.path()));
   }
   for (const std::string& text : texts) {

@@ -51,7 +51,7 @@ TEST_F(Teaching, AStudentLearnsFromSamplesOfItsTeacher) {
       " --config student.yaml --set data.width=64 --set data.height=64 --set network.channels=8"
       " --set train.steps=3 --set output=" +
       (folder_ / "run").string() + " --set teacher=" + teacher.string();
-  const std::string videos = " --set data.train=" OASIS_SOURCE_DIR "/samples";
+  const std::string videos = " --set data.train=" OASIS_SOURCE_DIR "/samples/train";
   const std::string samples = " --set data.train=" + (folder_ / "packed").string();
   ASSERT_EQ(shell("oasis-data pack " + (folder_ / "packed").string() + " --samples 4" + settings +
                   videos),

@@ -7,7 +7,7 @@ import unittest
 from collections.abc import Iterator
 from pathlib import Path
 
-from manual import ROOT, Page, pages
+from manual import ROOT, Page, pages, project_files
 
 CITING_FOLDERS = ["src", "include", "kernels", "tools", "scripts", "configs", "examples", "cmake", "python"]
 
@@ -21,7 +21,7 @@ KEY_READ = re.compile(
 
 def citing_sources() -> Iterator[tuple[str, str]]:
     for folder in CITING_FOLDERS:
-        for path in sorted((ROOT / folder).rglob("*")):
+        for path in project_files(f"{folder}/**/*"):
             if path.is_file():
                 yield path.relative_to(ROOT).as_posix(), path.read_text("utf-8", errors="ignore")
 

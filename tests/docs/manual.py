@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -53,6 +54,13 @@ class Page:
         return {name for cell in cells for name in re.findall(r"`([^`]+)`", cell)}
 
 
+def project_files(pattern: str) -> list[Path]:
+    """The files that match, except those that a Git checkout does not track."""
+    others = subprocess.run(["git", "ls-files", "-z", "--others", f":(glob){pattern}"], cwd=ROOT, capture_output=True,
+                            text=True, check=True).stdout if (ROOT / ".git").exists() else ""
+    return sorted(set(ROOT.glob(pattern)) - {ROOT / name for name in others.split("\0")})
+
+
 def pages() -> list[Page]:
     patterns = ["*.md", "docs/*.md", "models/*/README.md", "samples/README.md"]
-    return [Page(path) for pattern in patterns for path in sorted(ROOT.glob(pattern))]
+    return [Page(path) for pattern in patterns for path in project_files(pattern)]

@@ -11,7 +11,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from manual import ROOT
+from manual import ROOT, project_files
 
 LOSSLESS = "-c:v ffv1"
 QUARTER = "-vf scale=iw/4:ih/4"
@@ -50,7 +50,7 @@ def make_inputs(folder: Path) -> None:
         outputs += ["-map", str(number), *options.split(), "-threads", "1", name]
     subprocess.run(["ffmpeg", "-nostdin", "-v", "error", *inputs, *outputs], cwd=folder, check=True)
     for pattern in ("configs/**/*.yaml", "samples/**/*.mp4", "models/oasis-tiny/*.*"):
-        for path in ROOT.glob(pattern):
+        for path in project_files(pattern):
             copy = folder / path.relative_to(ROOT)
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(path, copy)

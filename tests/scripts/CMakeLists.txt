@@ -20,6 +20,7 @@ if(OASIS_WITH_MEDIA)
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties(scripts.${subject} PROPERTIES TIMEOUT 900 COST 3
                          ENVIRONMENT "OASIS_BIN_DIR=${PROJECT_BINARY_DIR}/bin;OMP_NUM_THREADS=1")
+    oasis_isolate_tests(scripts.${subject})
   endforeach()
 endif()
 
@@ -28,4 +29,5 @@ if(OASIS_WITH_CUDA AND OASIS_WITH_MEDIA)
   add_test(NAME install_cuda COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
                                      -P ${CMAKE_CURRENT_SOURCE_DIR}/install_cuda.cmake)
   set_tests_properties(rpath install_cuda PROPERTIES LABELS mock_cuda)
+  oasis_isolate_tests(install_cuda)
 endif()

@@ -1,8 +1,10 @@
 // The main function of the test programs. Each process has its own temporary folder, so that shards
-// cannot delete each other's files and a failed case leaves nothing behind.
+// cannot delete each other's files and a failed case leaves nothing behind. It is also the home and
+// working directory, so that the user's models, settings and runs play no part.
 #include <gmock/gmock.h>
 
 #include <cstdlib>
+#include <filesystem>
 
 #include "support/temporary_folder.h"
 
@@ -14,5 +16,12 @@ int main(int argc, char** argv) {
   for (const char* variable : {"TMPDIR", "TEST_TMPDIR"}) {
     ::setenv(variable, (folder.path() / "").c_str(), /*overwrite=*/1);
   }
+  ::setenv("HOME", folder.path().c_str(), /*overwrite=*/1);
+  for (const char* variable :
+       {"XDG_CACHE_HOME", "XDG_CONFIG_HOME", "OASIS_MODELS_DIR", "OASIS_DOWNLOADS_DIR", "HF_HOME",
+        "HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE"}) {
+    ::unsetenv(variable);
+  }
+  std::filesystem::current_path(folder.path());
   return RUN_ALL_TESTS();
 }

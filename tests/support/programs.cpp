@@ -53,4 +53,10 @@ void make_clip(const std::filesystem::path& path, const std::string& arguments,
   EXPECT_EQ(ffmpeg.status, 0) << command << "\n" << ffmpeg.output;
 }
 
+bool is_untracked(const std::filesystem::path& file) {
+  const Finished git =
+      run_shell("test -e .git && git ls-files --others -- " + shell_word(file), OASIS_SOURCE_DIR);
+  return git.status == 0 && !git.output.empty();
+}
+
 }  // namespace oasis::test

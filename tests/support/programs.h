@@ -22,4 +22,7 @@ pid_t start_shell(const std::string& command, const std::filesystem::path& folde
 void make_clip(const std::filesystem::path& path, const std::string& arguments,
                const std::filesystem::path& folder = ".");
 
+/// Whether a file in the project's Git checkout is the user's own.
+bool is_untracked(const std::filesystem::path& file);
+
 }  // namespace oasis::test

@@ -8,6 +8,7 @@
 
 #include "oasis/core/error.h"
 #include "support/error_of.h"
+#include "support/programs.h"
 
 namespace oasis::train {
 namespace {
@@ -142,7 +143,8 @@ TEST_F(ConfigFile, OfTheShippedOnesOnlyFilesAreMissing) {
   std::vector<fs::path> files = {source / "models/oasis-tiny/recipe/training.yaml"};
   for (const char* folder : {"configs", "configs/ablation"}) {
     for (const auto& entry : fs::directory_iterator(source / folder)) {
-      if (entry.is_regular_file() && entry.path().filename() != "student.yaml") {
+      if (entry.is_regular_file() && entry.path().filename() != "student.yaml" &&
+          !test::is_untracked(entry.path())) {
         files.push_back(entry.path());
       }
     }
@@ -150,10 +152,6 @@ TEST_F(ConfigFile, OfTheShippedOnesOnlyFilesAreMissing) {
   EXPECT_GT(files.size(), 12U);
   for (const fs::path& file : files) {
     const std::string said = complaint(file);
-    if (file.filename() == "mini-stage1.yaml" && fs::exists("samples/train")) {
-      EXPECT_EQ(said, "");  // in the checkout it lacks nothing
-      continue;
-    }
     EXPECT_TRUE(said.starts_with(file.string() + " names files that are missing:\n") ||
                 said.starts_with(file.string() + " names a file that is missing:\n"))
         << said;
