@@ -19,7 +19,7 @@
 #include "core/files/write_file.h"
 #include "core/on_threads.h"
 #include "core/progress.h"
-#include "data/media/checked_dataset.h"
+#include "data/media/checks/checked_dataset.h"
 #include "data/media/frame_pairing.h"
 #include "data/media/image_sequence.h"
 #include "data/media/look_at_file.h"

@@ -8,8 +8,8 @@
 
 #include "data/clip_index.h"
 #include "data/layout.h"
+#include "data/media/checks/signatures.h"
 #include "data/media/clip_search.h"
-#include "data/media/signatures.h"
 
 namespace oasis::data {
 

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include "data/media/checks/same_content.h"
 #include "data/media/exclusion.h"
 #include "data/media/name_marks.h"
-#include "data/media/same_content.h"
 
 namespace oasis::data {
 namespace {

@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "core/files/folder_search.h"
+#include "data/media/checks/same_content.h"
 #include "data/media/dataset.h"
 #include "data/media/pairing.h"
-#include "data/media/same_content.h"
 #include "media/image/photo_folder.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"

@@ -14,7 +14,7 @@
 #include "core/interrupt.h"
 #include "core/files/output_claim.h"
 #include "core/progress.h"
-#include "data/media/checked_dataset.h"
+#include "data/media/checks/checked_dataset.h"
 #include "data/media/dataset.h"
 #include "data/pack_record.h"
 #include "data/packed_samples.h"

@@ -1,4 +1,4 @@
-#include "data/media/signatures.h"
+#include "data/media/checks/signatures.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "data/media/thumbnail.h"
+#include "data/media/checks/thumbnail.h"
 
 #include <algorithm>
 #include <cmath>

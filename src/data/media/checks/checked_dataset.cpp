@@ -1,16 +1,16 @@
-#include "data/media/checked_dataset.h"
+#include "data/media/checks/checked_dataset.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "core/interrupt.h"
+#include "data/media/checks/held_out.h"
+#include "data/media/checks/same_content.h"
+#include "data/media/checks/sibling_copies.h"
 #include "data/media/frame_pairing.h"
-#include "data/media/held_out.h"
 #include "data/media/pair_matrix.h"
 #include "data/media/pairing.h"
-#include "data/media/same_content.h"
-#include "data/media/sibling_copies.h"
 #include "oasis/core/error.h"
 
 namespace oasis::data {

@@ -1,4 +1,4 @@
-#include "data/media/held_out.h"
+#include "data/media/checks/held_out.h"
 
 #include <sys/stat.h>
 
@@ -15,8 +15,8 @@
 
 #include "core/files/file_hash.h"
 #include "core/interrupt.h"
+#include "data/media/checks/same_content.h"
 #include "data/media/frame_pairing.h"
-#include "data/media/same_content.h"
 
 namespace oasis::data {
 namespace {

@@ -9,8 +9,8 @@
 #include <unordered_set>
 #include <vector>
 
+#include "data/media/checks/thumbnail.h"
 #include "data/media/clip_search.h"
-#include "data/media/thumbnail.h"
 
 namespace oasis::data {
 

@@ -1,4 +1,4 @@
-#include "data/media/sibling_copies.h"
+#include "data/media/checks/sibling_copies.h"
 
 #include <fmt/format.h>
 
@@ -14,7 +14,7 @@
 #include "core/files/file_hash.h"
 #include "core/files/home_path.h"
 #include "core/interrupt.h"
-#include "data/media/same_content.h"
+#include "data/media/checks/same_content.h"
 #include "oasis/core/error.h"
 
 namespace oasis::data {

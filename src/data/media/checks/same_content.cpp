@@ -1,4 +1,4 @@
-#include "data/media/same_content.h"
+#include "data/media/checks/same_content.h"
 
 #include <fmt/format.h>
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "data/layout.h"
+#include "data/media/checks/signatures.h"
 #include "data/media/clip_search.h"
-#include "data/media/signatures.h"
 
 /// Compares the content of clips by their signatures (thumbnails of a few frames).
 namespace oasis::data {
