@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "data/findings.h"
 #include "data/layout.h"
 #include "media/decode/random_access.h"
 
@@ -56,7 +57,6 @@ struct IndexOptions {
   bool each_once = false;         ///< a file that a list names twice is one clip, not two
   DatasetOptions dataset = {};
   bool pairs = true;  ///< false: only the HQ clip of a pair
-  std::string key = "data.train";         ///< what names the dataset, for advice
   std::filesystem::path validation = {};  ///< a dataset whose clips are left out
   DatasetOptions validation_options = {};
 };
@@ -76,6 +76,7 @@ struct ClipIndex {
   /// What at least half of the clips that are too short or too small would allow.
   SampleLimits fitting = {};
   std::vector<std::string> warnings = {};
+  std::vector<Finding> findings = {};
   std::vector<HeldOutClip> held_out = {};
   bool sampled = false;  ///< the content of only some clips was checked
 };

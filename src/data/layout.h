@@ -33,16 +33,13 @@ inline std::string to_string(Layout layout) {
 
 /// The rules by which a dataset is read. Runs and packed folders record the number.
 enum class Reading : std::uint8_t {
-  by_names = 1,  ///< as releases up to 309a23f0: no content checks, and frames pair in order
-  checked = 2,
+  by_names = 1,     ///< as releases up to 309a23f0: no content checks, and frames pair in order
+  by_likeness = 2,  ///< as 8480a6e9: clips that look like validation clips are left out too
+  checked = 3,
 };
 
 /// How many clips are decoded to check what their names suggest.
 enum class ContentCheck : std::uint8_t { off, sample, all };
-
-/// Ends every refusal that rests on the content of clips.
-inline constexpr const char* kContentCheckHint =
-    "data.check_content=false turns the content checks off";
 
 /// What accompanies the path of a dataset.
 struct DatasetOptions {
@@ -55,7 +52,7 @@ struct DatasetOptions {
   Reading reading = Reading::checked;
 
   ContentCheck content_check() const {
-    return reading == Reading::checked ? check : ContentCheck::off;
+    return reading != Reading::by_names ? check : ContentCheck::off;
   }
 };
 

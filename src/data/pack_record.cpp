@@ -54,9 +54,9 @@ bool is_unmarked_pack(const fs::path& folder) {
   return !fs::exists(record_of(folder)) && holds_shards(folder);
 }
 
-bool predates_setting(const fs::path& folder, const std::string& key) {
-  return fs::exists(record_of(folder)) && holds_shards(folder) &&
-         !read_record(record_of(folder)).contains(key);
+std::optional<std::string> recorded_setting(const fs::path& folder, const std::string& key) {
+  if (!fs::exists(record_of(folder)) || !holds_shards(folder)) return std::nullopt;
+  return read_record(record_of(folder))[key];
 }
 
 void require_same_settings(const fs::path& folder, const PackSettings& settings) {

@@ -2,6 +2,7 @@
 
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <string>
 
 namespace oasis::data {
@@ -21,8 +22,9 @@ constexpr const char* kLayoutSetting = "data.layout";
 /// The key of a `Reading` other than `by_names`.
 constexpr const char* kReadingSetting = "reading";
 
-/// Whether the folder holds samples, and a record without the setting `key`.
-bool predates_setting(const std::filesystem::path& folder, const std::string& key);
+/// The value of `key` in the record, or "" if it lacks it. Nothing without samples and a record.
+std::optional<std::string> recorded_setting(const std::filesystem::path& folder,
+                                            const std::string& key);
 
 /// Whether the folder holds samples and does not say what they were made from.
 bool is_unmarked_pack(const std::filesystem::path& folder);

@@ -37,7 +37,7 @@ OASIS_JSON_FIELDS(ClipPictures, frames, slice_output, slice_reference)
 OASIS_JSON_FIELDS(ClipResult, name, output, reference, error, frames, width, height, fps, scores,
                   notes, per_frame, luma_spectrum, luma_spectrum_reference, pictures)
 OASIS_JSON_FIELDS(EvaluationResult, method, protocol, protocol_text, deviations, versions, metrics,
-                  missing, means, clips, published)
+                  missing, means, clips, published, warnings)
 
 namespace {
 

@@ -295,7 +295,8 @@
         `${clip.name} failed${single ? '' : ` (${method.method})`}: ${clip.error}`));
       const differ = methods.filter((method) => String(method.deviations) !== String(methods[0].deviations))
         .map((method) => `${method.method} and ${methods[0].method} deviate from their protocols in different ways`);
-      const cautions = [...(data.notes ?? []), ...differ, ...failed];
+      const warnings = unique(methods.flatMap((method) => method.warnings ?? []));
+      const cautions = [...(data.notes ?? []), ...warnings, ...differ, ...failed];
       const columns = ['Metric',
         ...methods.map((method) => ({ content: single ? 'Mean' : method.method, numeric: true }))];
       if (single) columns.push('Per clip (right is better)', 'Best clip', 'Worst clip');
@@ -561,7 +562,8 @@
     };
     return {
       title: 'Training', lead: data.output,
-      sections: [['Curves', groups.map(build)], ['Validation images', data.pictures.map((picture) => make('figure', {},
+      sections: [['Warnings', data.warnings?.length > 0 && make('div', { class: 'alert' }, list(data.warnings))],
+        ['Curves', groups.map(build)], ['Validation images', data.pictures.map((picture) => make('figure', {},
         make('figcaption', {}, `${picture.name}: bicubic, output, reference`),
           make('img', { src: picture.uri, alt: picture.name })))]],
     };

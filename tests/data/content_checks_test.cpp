@@ -63,6 +63,18 @@ class ContentChecks : public test::FolderTest {
     return test::error_of([&] { trained(source); });
   }
 
+  std::vector<std::string> warnings(const std::string& source) const {
+    return summarise(index(source).findings);
+  }
+  /// The training clips that look like validation clips.
+  std::vector<std::string> look_alikes(const std::string& source) const {
+    std::vector<std::string> paths;
+    for (const Finding& finding : index(source).findings) {
+      if (finding.kind == Finding::Kind::like_validation) paths.push_back(below(finding.first));
+    }
+    return paths;
+  }
+
   /// The largest difference between LQ and the mean of 4x4 HQ pixels, over some samples.
   double pair_error(const std::string& source, std::int64_t width = 128,
                     std::int64_t height = 96) const {
@@ -136,17 +148,22 @@ TEST_F(ContentChecks, AGuessedPairOfOtherContentIsTwoHqClips) {
   shoot("s/blur/c.mkv", 4, kPhone);
   EXPECT_THAT(trained("s"), ElementsAre("s/high_tide/a.mkv", "s/low_tide/a.mkv", "s/low_tide/b.mkv",
                                         "s/sharp/c.mkv < s/blur/c.mkv"));
-  EXPECT_THAT(index("s").warnings, ElementsAre(HasSubstr("they are two HQ clips")));
+  EXPECT_THAT(warnings("s"), ElementsAre(HasSubstr("they are two HQ clips")));
 }
 
-TEST_F(ContentChecks, AStatedPairOfOtherContentIsAnError) {
+TEST_F(ContentChecks, PairsOfOtherContentAreAnErrorOnlyIfTheyAreMost) {
   for (const int clip : {1, 2, 3}) {
     shoot(fmt::format("s/sharp/{}.mkv", clip), clip);
     shoot(fmt::format("s/blur/{}.mkv", clip), clip == 2 ? 9 : clip, kQuarter);
   }
   const auto names_both = AllOf(HasSubstr("/2.mkv: it and its LQ"), HasSubstr("2.mkv show diff"),
                                 HasSubstr("data.check_content"));
-  EXPECT_THAT(refusal("s"), names_both) << "the other clips confirm the folders' names";
+  for (const Layout layout : {Layout::pairs, Layout::automatic}) {
+    options_.dataset.layout = layout;
+    EXPECT_EQ(trained("s").size(), 3U);
+    EXPECT_THAT(warnings("s"),
+                ElementsAre(AllOf(HasSubstr("but are used: 1"), HasSubstr("blur/2.mkv"))));
+  }
   write_file("list.txt", "s/sharp/2.mkv\ts/blur/2.mkv\n");
   EXPECT_THAT(refusal("list.txt"), names_both);
   ASSERT_EQ(shell("mkdir -p t/GT t/LQ && cp s/sharp/2.mkv t/GT && cp s/blur/2.mkv t/LQ"), 0);
@@ -159,7 +176,7 @@ TEST_F(ContentChecks, AStatedPairOfOtherContentIsAnError) {
   EXPECT_EQ(refusal("s/sharp/2.mkv"), "");
 }
 
-TEST_F(ContentChecks, SiblingFoldersOfCopiesAreNeverBothGroundTruth) {
+TEST_F(ContentChecks, SiblingFoldersOfCopiesGetAWarningWithTheKeysToSet) {
   for (const int clip : {1, 2}) {
     shoot(fmt::format("same/master/{}", clip), clip);
     shoot(fmt::format("same/handheld/{}", clip), clip, kPhone);
@@ -170,15 +187,19 @@ TEST_F(ContentChecks, SiblingFoldersOfCopiesAreNeverBothGroundTruth) {
     shoot(fmt::format("days/monday/{}.mkv", clip), clip);
     shoot(fmt::format("days/tuesday/{}.mkv", clip), clip + 2);
   }
-  EXPECT_THAT(refusal("same"), AllOf(HasSubstr("data.train_lq="), HasSubstr("data.check_content")));
-  EXPECT_THAT(refusal("renamed"), HasSubstr(fmt::format("data.train={0}/b and data.train_lq={0}/a",
-                                                        (folder_ / "renamed").string())));
-  EXPECT_THAT(refusal("scenes"), HasSubstr("cannot both be ground truth"));
+  for (const char* set : {"same", "renamed", "scenes"}) {
+    EXPECT_EQ(trained(set).size(), 4U) << set;
+    ASSERT_THAT(warnings(set), ElementsAre(HasSubstr("in different quality"))) << set;
+  }
+  EXPECT_THAT(warnings("renamed")[0],
+              HasSubstr(fmt::format("data.train={0}/b and data.train_lq={0}/a",
+                                    (folder_ / "renamed").string())));
+  EXPECT_THAT(warnings("days"), IsEmpty());
   EXPECT_EQ(trained("days").size(), 4U);
   ASSERT_EQ(shell("cp -r days/monday days/backup"), 0);
-  EXPECT_THAT(index("days").warnings, ElementsAre(HasSubstr("identical clips")));
+  EXPECT_THAT(warnings("days"), ElementsAre(HasSubstr("identical clips")));
   options_.dataset.check = ContentCheck::off;
-  EXPECT_EQ(trained("same").size(), 4U);
+  EXPECT_THAT(warnings("same"), IsEmpty());
 }
 
 TEST_F(ContentChecks, ShotsOfAFixedCameraAreToldApartByTheirMotion) {
@@ -192,9 +213,9 @@ TEST_F(ContentChecks, ShotsOfAFixedCameraAreToldApartByTheirMotion) {
   shot("s/tuesday/a.mkv", "100-3*n:70", "gblur=1");
   shot("val/a.mkv", "10+3*n:10", "gblur=1");
   options_.validation = folder_ / "val";
-  EXPECT_THAT(trained("s"), ElementsAre("s/tuesday/a.mkv"));
+  EXPECT_THAT(look_alikes("s"), ElementsAre("s/monday/a.mkv"));
   options_.validation.clear();
-  EXPECT_EQ(trained("s").size(), 2U);
+  EXPECT_THAT(warnings("s"), IsEmpty());
 }
 
 TEST_F(ContentChecks, ClipsWithoutFeaturesDecideNothing) {
@@ -208,7 +229,7 @@ TEST_F(ContentChecks, ClipsWithoutFeaturesDecideNothing) {
   shoot("s/blur/1.mkv", 2, kQuarter);  // as the blotches that a heavy degradation leaves
   options_.validation = folder_ / "val";
   EXPECT_EQ(trained("s").size(), 6U);
-  EXPECT_THAT(index("s").warnings, IsEmpty());
+  EXPECT_THAT(warnings("s"), IsEmpty());
 }
 
 TEST_F(ContentChecks, BlackBarsAndFadesHideNothing) {
@@ -217,7 +238,7 @@ TEST_F(ContentChecks, BlackBarsAndFadesHideNothing) {
   shoot("s/b.mkv", 2, look);
   shoot("val/c.mkv", 2, look + ",scale=96:72");
   options_.validation = folder_ / "val";
-  EXPECT_THAT(trained("s"), ElementsAre("s/a.mkv"));
+  EXPECT_THAT(look_alikes("s"), ElementsAre("s/b.mkv"));
   options_.dataset.lq = folder_ / "s/b.mkv";
   EXPECT_THAT(refusal("s/a.mkv"), HasSubstr("different content"));
 }
@@ -247,6 +268,13 @@ TEST_F(ContentChecks, TrainingSamplesALargeTreeAndCheckReadsAll) {
     for (const HeldOutClip& clip : index("s").held_out) names += clip.path.stem().string() + " ";
     return names;
   };
+  EXPECT_EQ(held_out(), "003 ");
+  EXPECT_THAT(look_alikes("s"), ElementsAre("s/001.bmp"));
+  options_.dataset.check = ContentCheck::all;
+  EXPECT_THAT(look_alikes("s"), ElementsAre("s/001.bmp", "s/005.bmp"));
+
+  options_.dataset.check = ContentCheck::sample;
+  options_.dataset.reading = Reading::by_likeness;
   EXPECT_EQ(held_out(), "001 003 ");
   EXPECT_TRUE(index("s").sampled);
   options_.dataset.check = ContentCheck::all;
@@ -294,7 +322,7 @@ TEST_F(ContentChecks, AMissingFirstFrameIsNotCountingFromOne) {
   make_clip("ones/lq/a/%d.png", "-i s/lq/a/%03d.png");
   ASSERT_EQ(shell("cp -r s/hq ones && rm s/hq/a/000.png s/lq/a/006.png"), 0);
   EXPECT_LT(pair_error("ones"), 0.01);
-  EXPECT_THAT(refusal("s"), HasSubstr("out of step"));
+  EXPECT_THAT(warnings("s"), ElementsAre(HasSubstr("out of step")));
 }
 
 TEST_F(ContentChecks, BothHalvesOfAPairGetOneColourMatrix) {
@@ -339,6 +367,23 @@ TEST_F(ContentChecks, ListedFramesFormClipsAndListedPhotosStayPhotos) {
             "-f lavfi -i nullsrc=s=8x8,format=gray,geq=255*random\\(0\\) -s 96x96 -frames:v 3");
   write_file("p/photos.txt", "1.png\n2.png\n3.png\n");
   EXPECT_THAT(trained("p/photos.txt"), ElementsAre("p/1.png", "p/2.png", "p/3.png"));
+}
+
+TEST_F(ContentChecks, OnlyACopyOfEveryByteIsHeldOut) {
+  shoot("s/a", 1);
+  shoot("s/blank.mkv", 1, "lutrgb=0:0:0");
+  ASSERT_EQ(shell("cp -r s val && cp -r s/a s/b && cp s/b/005.png s/b/006.png"), 0);
+  options_.validation = folder_ / "val";
+  EXPECT_THAT(trained("s"), ElementsAre("s/b"));
+  EXPECT_THAT(look_alikes("s"), ElementsAre("s/b"));
+}
+
+TEST_F(ContentChecks, AFaintPairNeverClearlyDiffers) {
+  const std::string dark = "lutrgb=val/6:val/6:val/6";
+  shoot("s/hq/a.mkv", 1, dark);
+  shoot("s/lq/a.mkv", 2, dark);
+  EXPECT_EQ(refusal("s"), "");
+  EXPECT_THAT(warnings("s"), ElementsAre(HasSubstr("look different, but are used")));
 }
 
 }  // namespace

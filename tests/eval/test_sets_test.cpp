@@ -241,7 +241,7 @@ TEST_F(TestSets, FramesKeepTheirNumbersThroughTheUpscaledVideo) {
   EXPECT_NEAR(scores_without("range", "GT/a/4.png LQ/a/1.png", "--frames 0:4"), whole, 0.1);
 }
 
-TEST_F(TestSets, EqualNamesMakeOneSetAndSwappedInputsAreNotScored) {
+TEST_F(TestSets, EqualNamesMakeOneSetAndWrongInputsAreScoredUnlessTheyAreMost) {
   for (const int n : {1, 2, 3, 4}) {
     const std::string source = fmt::format(
         "ffmpeg -nostdin -v error -f lavfi -i color=gray:s=12x12,noise=alls=100:all_seed={} "
@@ -258,6 +258,13 @@ TEST_F(TestSets, EqualNamesMakeOneSetAndSwappedInputsAreNotScored) {
                   "mv dove/LR dove/LQ"),
             0);
   for (const std::string set : {"set", "dove"}) {
+    EXPECT_EQ(run("--quiet --dataset " + set), 0) << said();
+    EXPECT_THAT(said(), HasSubstr("look different, but are used: 1"));
+    const auto results = nlohmann::json::parse(read_file(fmt::format("out/{}.json", set)));
+    EXPECT_EQ(results.at("count"), 4);
+    EXPECT_THAT(results.at("warnings").dump(), HasSubstr("box2.mkv"));
+    ASSERT_EQ(shell(fmt::format("cd {}/L? && cp box1.mkv box3.mkv && cp box1.mkv box4.mkv", set)),
+              0);
     EXPECT_EQ(run("--dataset " + set), 6);
     EXPECT_THAT(said(), ContainsRegex("box2.mkv: it and its LQ [a-zA-Z/]*box2.mkv show different"));
     EXPECT_EQ(run("--no-check-content --dataset " + set), 0) << said();

@@ -151,7 +151,7 @@ TEST_F(DatasetPrograms, WhatAnEarlierReleaseBeganKeepsItsReadingAndSaysSo) {
 
 TEST_F(DatasetPrograms, ValidationClipsAndExcludedOnesAreNotTrainedOn) {
   for (const int n : {0, 1, 2}) add_scene(fmt::format("set/00{}.mkv", n), n + 1);
-  add_scene("val/city.mkv", 2, "128x96");
+  ASSERT_EQ(run("mkdir val && cp set/001.mkv val/city.mkv"), 0);
   const std::string options = "--set data.validation=val --set 'data.exclude=[000]' ";
   ASSERT_EQ(train("compact", options), 0) << said();
   EXPECT_THAT(said(), HasSubstr("1 clip left out of training, since data.validation has them: "

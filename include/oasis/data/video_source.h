@@ -32,7 +32,7 @@ class VideoSource : public SampleSource {
   /// are damaged, HDR or smaller than the crop are skipped with a warning. Pairs have their own LQ.
   /// Without a pipeline, the LQ of other clips is an antialiased bicubic downscale, rounded to 8
   /// bits. Throws `oasis::Error` if the crop is invalid, the pipeline has another scale, a pair
-  /// does not match, sibling folders hold degraded copies, or no file is usable.
+  /// does not match in size or length, most pairs clearly differ, or no file is usable.
   VideoSource(const std::filesystem::path& videos, const std::filesystem::path& index_cache,
               const Options& options, std::shared_ptr<const degrade::Pipeline> pipeline);
 

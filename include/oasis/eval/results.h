@@ -85,6 +85,8 @@ struct EvaluationResult {
   std::vector<ClipResult> clips;
   std::map<std::string, double> means;  ///< over the clips without error
   std::vector<PublishedRow> published;
+  std::vector<std::string> warnings =
+      {};  ///< about the test set, such as pairs that look different
 };
 
 /// One method against the first, clip by clip.

@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <string>
 
 #include "cli/common_options.h"
+#include "data/media/checks/checked_dataset.h"
 #include "distill/teacher.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
@@ -15,6 +17,33 @@
 #include "train/media/training_samples.h"
 
 namespace oasis::cli {
+namespace {
+
+/// The warnings about the training set and the validation set, with every clip that they concern.
+std::vector<std::string> all_warnings(const train::TrainConfig& config,
+                                      const data::ClipIndex& training) {
+  std::vector<std::string> all;
+  const auto add = [&all](const std::vector<std::string>& texts) {
+    for (const std::string& text : texts) {
+      if (std::ranges::find(all, text) == all.end()) all.push_back(text);
+    }
+  };
+  add(training.warnings);
+  add(summarise(training.findings, /*all=*/true, "data.train", config.data.train_options.exclude));
+  if (config.data.validation.empty()) return all;
+  const data::Dataset validation = data::read_checked_dataset(
+      config.data.validation, {.dataset = config.dataset(config.data.validation_options)},
+      config.output);
+  add(validation.warnings);
+  add(summarise(validation.findings, /*all=*/true, "data.validation"));
+  for (const data::DatasetClip& clip : validation.clips) {
+    if (clip.mismatch.empty()) continue;
+    all.push_back(fmt::format("data.validation: {}: {}", clip.hq.path.string(), clip.mismatch));
+  }
+  return all;
+}
+
+}  // namespace
 
 void add_pack_options(CLI::App& app, PackOptions& options) {
   auto* whole = app.add_flag(
@@ -36,9 +65,11 @@ void add_pack_options(CLI::App& app, PackOptions& options) {
 int check_data(const train::TrainConfig& config, const JsonOutput& output) {
   const bool as_text = output.prints_text();
   train::TrainConfig thorough = config;
-  thorough.data.train_options.check = data::ContentCheck::all;
+  thorough.data.train_options.check = thorough.data.validation_options.check =
+      data::ContentCheck::all;
   const data::ClipIndex index = train::index_training_set(thorough);
-  for (const std::string& warning : index.warnings) log::warn("{}", warning);
+  const std::vector<std::string> warnings = all_warnings(thorough, index);
+  for (const std::string& warning : warnings) log::warn("{}", warning);
   auto held_out = nlohmann::ordered_json::array();
   for (const auto& [path, twin] : index.held_out) {
     if (as_text) fmt::print("held out    {}  (validation has {})\n", path.string(), twin.string());
@@ -71,7 +102,8 @@ int check_data(const train::TrainConfig& config, const JsonOutput& output) {
                                          {"found", index.summary},
                                          {"hidden", index.hidden},
                                          {"held_out", held_out},
-                                         {"problems", problems}};
+                                         {"problems", problems},
+                                         {"warnings", warnings}};
     write_json(json.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n",
                output.file);
   }
@@ -92,8 +124,7 @@ int check_data(const train::TrainConfig& config, const JsonOutput& output) {
     std::string left_out;
     for (const auto& [kind, count] : counts) left_out += fmt::format(", {} {}", count, kind);
     if (!index.held_out.empty()) {
-      left_out += fmt::format(", {} held out for validation; {}", index.held_out.size(),
-                              data::kContentCheckHint);
+      left_out += fmt::format(", {} held out for validation", index.held_out.size());
     }
     if (!fitting.empty()) left_out += "; " + fitting;
     throw Error(ExitCode::usage,

@@ -263,7 +263,7 @@ std::optional<ClipProblem> add_partner(const DatasetClip& pair, const Found& hq,
                                        std::vector<std::string>& warnings) {
   if (lq.problem) return lq.problem;
   Clip partner = lq.clip;
-  if (options.reading == Reading::checked && pair.lq) {
+  if (options.reading != Reading::by_names && pair.lq) {
     std::string warning = take_paired_frames(pair.hq, *pair.lq, clip, partner);
     if (!warning.empty()) warnings.push_back(std::move(warning));
     if (hq.matrix && lq.matrix) {
@@ -273,7 +273,7 @@ std::optional<ClipProblem> add_partner(const DatasetClip& pair, const Found& hq,
   if (auto mismatch = find_mismatch(clip, partner, options.scale)) return mismatch;
   if (!pair.mismatch.empty()) {
     return ClipProblem{clip.path, ClipProblem::Kind::mismatched,
-                       fmt::format("{}; {}", pair.mismatch, kContentCheckHint)};
+                       pair.mismatch + "; data.check_content=false turns the content checks off"};
   }
   clip.lq = std::make_shared<const Clip>(std::move(partner));
   return std::nullopt;
@@ -311,6 +311,7 @@ ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const
   index.hidden = dataset.hidden;
   index.summary = dataset.summary;
   index.warnings = std::move(dataset.warnings);
+  index.findings = std::move(dataset.findings);
   index.held_out = std::move(dataset.held_out);
   index.sampled = dataset.sampled;
   Json settings = {{"format", 2}, {"pass_hdr", options.pass_hdr}};

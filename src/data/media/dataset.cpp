@@ -71,7 +71,7 @@ Dataset find_dataset(const fs::path& path, const DatasetOptions& options, Signat
   } else {
     found = search_clips(path, options.list, options.reading);
     if (!options.lq.empty()) lq = search_clips(options.lq, {}, options.reading);
-    if (options.reading == Reading::checked) {
+    if (options.reading != Reading::by_names) {
       for (FoundClips* side : {&found, &lq}) join_listed_frames(*side);
     }
     std::erase_if(found.clips, [&lq](const FoundClip& clip) {  // LQ may lie inside the HQ folder

@@ -18,7 +18,7 @@ struct DatasetClip {
   std::optional<FoundClip> lq = {};
   std::string variant = {};   ///< the marks in the name of `lq`: "lq/seed0"
   bool stated = false;        ///< the pair is no guess; see `check_stated_pairs`
-  std::string mismatch = {};  ///< why the content contradicts the pair, if it does
+  std::string mismatch = {};  ///< why that function refuses it, if it does
 };
 
 struct Dataset {
@@ -27,7 +27,8 @@ struct Dataset {
   std::int64_t hidden = 0;            ///< files and folders whose names begin with a dot
   std::string summary;                ///< "240 pairs among 480 folders of frames"
   std::vector<std::string> warnings = {};
-  std::vector<HeldOutClip> held_out = {};  ///< see `hold_out`
+  std::vector<Finding> findings = {};
+  std::vector<HeldOutClip> held_out = {};  ///< since validation has them
   bool sampled = false;                    ///< a content check has read only some of the clips
 };
 

@@ -59,7 +59,7 @@ std::optional<ListedClip> entry_of_fields(const std::string& line, const fs::pat
 ListedClip entry_of(const std::string& line, const fs::path& root, Reading reading) {
   const auto in_root = [&root](const std::string& name) { return root / path_from(name); };
   if (is_there(in_root(line))) return {line, in_root(line)};
-  if (reading == Reading::checked) {
+  if (reading != Reading::by_names) {
     if (const auto entry = entry_of_fields(line, root)) return *entry;
   } else if (const auto comma = line.find(','); comma != std::string::npos && comma > 0) {
     const std::string hq = line.substr(0, comma);
@@ -103,7 +103,7 @@ ListRoots find_roots(const fs::path& root, std::span<const ListedClip> entries, 
     level = std::move(next);
   }
   const auto is_copy = [](const fs::path& hq) { return read_marks(hq, true).format_of_role; };
-  if (reading == Reading::checked && !std::ranges::all_of(roots.hq, is_copy)) {
+  if (reading != Reading::by_names && !std::ranges::all_of(roots.hq, is_copy)) {
     std::erase_if(roots.hq, is_copy);
   }
   return roots;

@@ -34,9 +34,9 @@ const std::vector<MarkRule>& mark_rules() {
       {std::regex("seed[0-9]+|video|resolution|unknown|mild|difficult|wild|comp"), Role::none,
        true},
       // MVSR4x has wide and tele; UDM10 and SPMCS have truth, and blur4 or input4.
-      {std::regex("wide|(?:blur|input)([1-8])"), Role::lq, true, Reading::checked},
-      {std::regex("tele|truth"), Role::hq, true, Reading::checked},
-      {std::regex("ycbcr"), Role::none, true, Reading::checked}};
+      {std::regex("wide|(?:blur|input)([1-8])"), Role::lq, true, Reading::by_likeness},
+      {std::regex("tele|truth"), Role::hq, true, Reading::by_likeness},
+      {std::regex("ycbcr"), Role::none, true, Reading::by_likeness}};
   return rules;
 }
 

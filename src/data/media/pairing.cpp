@@ -1,7 +1,5 @@
 #include "data/media/pairing.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <map>
 #include <set>
@@ -28,14 +26,6 @@ struct Version {
 
 /// An HQ version and an LQ version.
 using Proposal = std::pair<Version*, Version*>;
-
-std::vector<PairVerdict> judge_and_note(const std::vector<ClipRefs>& pairs, ContentCheck check,
-                                        Signatures& signatures, Dataset& dataset) {
-  if (check == ContentCheck::sample && checked_items(pairs.size(), check).size() < pairs.size()) {
-    dataset.sampled = true;
-  }
-  return judge_pairs(pairs, check, signatures);
-}
 
 class Pairing {
  public:
@@ -125,17 +115,17 @@ class Pairing {
     std::vector<ClipRefs> pairs;
     pairs.reserve(guesses.size());
     for (const auto& [hq, lq] : guesses) pairs.emplace_back(hq->clip, lq->clip);
-    const std::vector<PairVerdict> verdicts =
-        judge_and_note(pairs, options_.content_check(), signatures_, dataset_);
+    const auto verdicts = judge_pairs(pairs, options_.content_check(), signatures_);
     for (std::size_t i = 0; i < guesses.size(); ++i) {
       if (verdicts[i] != PairVerdict::undecided) guesses[i].second->verdict = verdicts[i];
     }
-    const auto different = std::ranges::count(verdicts, PairVerdict::different);
+    const auto different = std::ranges::count(verdicts, PairVerdict::different) +
+                           std::ranges::count(verdicts, PairVerdict::clearly_different);
     const auto undecided = std::ranges::count(verdicts, PairVerdict::undecided);
     return {different, std::ssize(verdicts) - different - undecided};
   }
 
-  /// Where most guesses about a folder are right, it does hold LQ, and the others are mismatches.
+  /// Where most guesses about a folder are right, it does hold LQ, and the others get a warning.
   void drop_wrong_guesses(std::vector<Proposal>& proposals) {
     std::vector<Proposal> guesses;
     std::map<std::string, std::vector<Proposal>> by_folder;
@@ -153,11 +143,10 @@ class Pairing {
         const PairVerdict verdict = guess.second->verdict;
         return verdict == PairVerdict::same || verdict == PairVerdict::out_of_step;
       });
-      for (const Proposal& guess : group) wrong.insert(guess.second);
-      dataset_.warnings.push_back(fmt::format(
-          "{} and {} are named like a pair, but show different content: they are two HQ clips{}",
-          group.front().first->clip->path.string(), group.front().second->clip->path.string(),
-          group.size() == 1 ? "" : fmt::format(", as in {} more cases", group.size() - 1)));
+      for (const auto& [hq, lq] : group) {
+        wrong.insert(lq);
+        dataset_.findings.push_back({Finding::Kind::wrong_guess, hq->clip->path, lq->clip->path});
+      }
     }
     std::erase_if(proposals, [&](const Proposal& each) { return wrong.contains(each.second); });
     for (Version& lq : lq_) {
@@ -190,7 +179,7 @@ class Pairing {
   /// GT_YCbCr beside GT, also where there is no LQ.
   bool repeats_in_other_format(const Version& hq) const {
     const MarkedName& best = hq_by_key_.at(hq.marks.key)->marks;
-    return options_.reading == Reading::checked && hq.marks.role == Role::hq &&
+    return options_.reading != Reading::by_names && hq.marks.role == Role::hq &&
            hq.marks.other_format && hq.marks.format_of_role && best.role == Role::hq &&
            !best.other_format;
   }
@@ -199,8 +188,8 @@ class Pairing {
     if (hq.excluded) return;
     choose_partners(hq);
     for (const Version* lq : hq.partners) {
-      dataset_.clips.push_back({*hq.clip, *lq->clip, lq->marks.variant, is_stated(*lq),
-                                describe_mismatch(lq->verdict, *lq->clip)});
+      dataset_.clips.push_back({*hq.clip, *lq->clip, lq->marks.variant, is_stated(*lq)});
+      note_verdict(lq->verdict, {hq.clip, lq->clip}, dataset_.findings);
     }
     if (!hq.clip->lq.empty()) {
       dataset_.clips.push_back({*hq.clip, clip_at(hq.clip->lq, hq.clip->lq), {}, /*stated=*/true});
@@ -239,20 +228,6 @@ class Pairing {
 LeftOut pair_clips_into(Dataset& dataset, const FoundClips& found, const FoundClips& lq,
                         const DatasetOptions& options, Signatures& signatures) {
   return Pairing(options, signatures, dataset).run(found, lq);
-}
-
-void check_stated_pairs(Dataset& dataset, ContentCheck check, Signatures& signatures) {
-  std::vector<DatasetClip*> stated;
-  std::vector<ClipRefs> pairs;
-  for (DatasetClip& clip : dataset.clips) {
-    if (!clip.stated || !clip.lq) continue;
-    stated.push_back(&clip);
-    pairs.emplace_back(&clip.hq, &*clip.lq);
-  }
-  const std::vector<PairVerdict> verdicts = judge_and_note(pairs, check, signatures, dataset);
-  for (std::size_t i = 0; i < pairs.size(); ++i) {
-    stated[i]->mismatch = describe_mismatch(verdicts[i], *pairs[i].second);
-  }
 }
 
 }  // namespace oasis::data

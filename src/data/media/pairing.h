@@ -17,7 +17,4 @@ struct LeftOut {
 LeftOut pair_clips_into(Dataset& dataset, const FoundClips& found, const FoundClips& lq,
                         const DatasetOptions& options, Signatures& signatures);
 
-/// Sets `DatasetClip::mismatch` of the stated pairs.
-void check_stated_pairs(Dataset& dataset, ContentCheck check, Signatures& signatures);
-
 }  // namespace oasis::data

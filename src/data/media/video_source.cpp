@@ -145,6 +145,7 @@ ClipIndex index_for_crop(const std::filesystem::path& videos, const std::filesys
   if (!asked.check_content) options.dataset.check = ContentCheck::off;
   ClipIndex index = index_clips(videos, options, cache);
   for (const std::string& warning : index.warnings) log::warn("{}", warning);
+  for (const std::string& warning : summarise(index.findings)) log::warn("{}", warning);
   for (const ClipProblem& problem : index.problems) {
     log::warn("skipped: {}: {} ({})", problem.path.string(), to_string(problem.kind),
               problem.detail);

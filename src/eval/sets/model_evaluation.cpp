@@ -65,6 +65,7 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
     if (job.resume) options.clips = job.output / (name + ".clips");
     Evaluation done = evaluate(upscaled[i].pairs, options);
     done.result.versions["model"] = identity;
+    done.result.warnings = summarise(sets[i].findings, /*all=*/true);
     done.result.published = std::move(published[i]);
     write_file(job.output / (name + ".json"), to_json(done.result));
     write_file(job.output / (name + ".csv"), to_csv(done.result));

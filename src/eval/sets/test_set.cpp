@@ -10,9 +10,8 @@
 #include <utility>
 
 #include "core/files/folder_search.h"
-#include "data/media/checks/same_content.h"
+#include "data/media/checks/checked_dataset.h"
 #include "data/media/dataset.h"
-#include "data/media/pairing.h"
 #include "media/image/photo_folder.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -48,27 +47,45 @@ std::string mismatch_problem(const fs::path& gt, const std::string& mismatch) {
                      gt.string(), mismatch);
 }
 
-void mark_mismatches(std::vector<ClipPair>& clips, data::ContentCheck check) {
-  std::vector<std::pair<data::FoundClip, data::FoundClip>> found;
-  std::vector<data::ClipRefs> pairs;
-  found.reserve(clips.size());
-  pairs.reserve(clips.size());
-  for (const ClipPair& clip : clips) {
-    const auto& [gt, lq] =
-        found.emplace_back(data::clip_at(clip.reference, {}), data::clip_at(clip.input, {}));
-    pairs.emplace_back(&gt, &lq);
+/// Logs the findings, and gives each set those about its own inputs or about clips without a pair.
+void report_findings(const std::vector<data::Finding>& findings, std::vector<TestSet>& sets) {
+  for (const std::string& warning : summarise(findings)) log::warn("{}", warning);
+  const auto wrong_guess = data::Finding::Kind::wrong_guess;
+  if (std::ranges::count(findings, wrong_guess, &data::Finding::kind) > 0) {
+    log::warn("--no-check-content pairs clips by their names alone");
   }
-  data::Signatures signatures;
-  const auto verdicts = data::judge_pairs(pairs, check, signatures);
-  for (std::size_t i = 0; i < clips.size(); ++i) {
-    if (!clips[i].problem.empty()) continue;
-    clips[i].problem =
-        mismatch_problem(clips[i].reference, data::describe_mismatch(verdicts[i], found[i].second));
+  for (TestSet& set : sets) {
+    for (const data::Finding& finding : findings) {
+      if (finding.kind == wrong_guess ||
+          std::ranges::count(set.clips, finding.second, &ClipPair::input) > 0) {
+        set.findings.push_back(finding);
+      }
+    }
   }
 }
 
-std::vector<ClipPair> pair_inputs(const fs::path& lq, const fs::path& gt,
-                                  data::ContentCheck check) {
+/// Checks the variants of one folder together, as training does.
+void check_sets(std::vector<TestSet>& sets, data::ContentCheck check) {
+  data::Dataset dataset;
+  std::vector<ClipPair*> checked;
+  for (TestSet& set : sets) {
+    for (ClipPair& clip : set.clips) {
+      if (!clip.problem.empty()) continue;
+      checked.push_back(&clip);
+      dataset.clips.push_back({.hq = data::clip_at(clip.reference, {}),
+                               .lq = data::clip_at(clip.input, {}),
+                               .stated = true});
+    }
+  }
+  data::Signatures signatures;
+  data::check_stated_pairs(dataset, check, signatures);
+  for (std::size_t i = 0; i < checked.size(); ++i) {
+    checked[i]->problem = mismatch_problem(checked[i]->reference, dataset.clips[i].mismatch);
+  }
+  report_findings(dataset.findings, sets);
+}
+
+std::vector<ClipPair> pair_inputs(const fs::path& lq, const fs::path& gt) {
   std::vector<ClipPair> clips = pair_clips(lq, gt);
   for (ClipPair& clip : clips) {
     clip.input = std::exchange(clip.output, {});
@@ -76,7 +93,6 @@ std::vector<ClipPair> pair_inputs(const fs::path& lq, const fs::path& gt,
     clip.problem = fmt::format("{} has no LQ clip named {} in {}", clip.reference.string(),
                                clip.name, lq.string());
   }
-  if (!gt.empty()) mark_mismatches(clips, check);
   return clips;
 }
 
@@ -86,9 +102,7 @@ std::vector<TestSet> sets_of_pairs(const fs::path& folder, const std::string& na
   data::Signatures signatures;
   data::Dataset dataset = data::find_dataset(folder, {.scale = 0, .check = check}, signatures);
   data::check_stated_pairs(dataset, check, signatures);
-  for (const std::string& warning : dataset.warnings) {
-    log::warn("{}; --no-check-content pairs them anyway", warning);
-  }
+  for (const std::string& warning : dataset.warnings) log::warn("{}", warning);
   std::map<std::string, std::vector<ClipPair>> variants;
   for (const auto& [hq, lq, variant, stated, mismatch] : dataset.clips) {
     if (!lq) continue;
@@ -97,8 +111,7 @@ std::vector<TestSet> sets_of_pairs(const fs::path& folder, const std::string& na
     variants[label].push_back(
         {hq.name, {}, hq.path, lq->path, mismatch_problem(hq.path, mismatch)});
   }
-  if (variants.empty()) return {};
-  log::info("found {} in {}", dataset.summary, folder.string());
+  if (!variants.empty()) log::info("found {} in {}", dataset.summary, folder.string());
   std::vector<TestSet> sets;
   for (auto& [label, clips] : variants) {
     for (const data::ClipProblem& problem : dataset.problems) {
@@ -111,6 +124,7 @@ std::vector<TestSet> sets_of_pairs(const fs::path& folder, const std::string& na
     sets.push_back({variants.size() == 1 ? name : fmt::format("{}-{}", name, label), folder, folder,
                     std::move(clips)});
   }
+  report_findings(dataset.findings, sets);
   return sets;
 }
 
@@ -146,8 +160,9 @@ std::vector<TestSet> sets_in_folder(const fs::path& folder, data::ContentCheck c
   for (const fs::path& variant : variants) {
     sets.push_back(
         {variants.size() == 1 ? name : fmt::format("{}-{}", name, variant.filename().string()),
-         variant, gt, pair_inputs(variant, gt, check)});
+         variant, gt, pair_inputs(variant, gt)});
   }
+  if (!gt.empty()) check_sets(sets, check);
   return sets;
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "data/findings.h"
 #include "oasis/eval/clip_pairs.h"
 
 namespace oasis::eval {
@@ -14,6 +15,7 @@ struct TestSet {
   std::filesystem::path lq;
   std::filesystem::path gt;     ///< empty: the set has none, like VideoLQ
   std::vector<ClipPair> clips;  ///< `input` and `reference` are set, `output` is empty
+  std::vector<data::Finding> findings = {};
 };
 
 /// The sets in `folders`, in their order. Each folder has one of these layouts:
@@ -22,7 +24,8 @@ struct TestSet {
 /// - that of `oasis-data pack --whole`: `hq`, and `lq/seedN`, each of which is a set;
 /// - `hq` and `lq`, or any other layout of pairs that `data::find_dataset` reads.
 ///
-/// With `check_content`, a clip whose LQ and GT show different things has a `problem`.
+/// With `check_content`, pairs that look wrong are logged and kept as findings. If most of a
+/// folder's pairs clearly differ, those have a `problem`.
 ///
 /// Throws `oasis::Error`: `unreadable_input` for any other folder, `usage` if two sets have the
 /// same name.

@@ -129,7 +129,10 @@ std::vector<RouteVideo> list_videos(const fs::path& path, data::DatasetOptions o
   const data::Dataset dataset = data::find_dataset(options.list == path ? "" : path, options);
   std::vector<RouteVideo> videos;
   std::set<fs::path> seen;
-  for (const std::string& warning : dataset.warnings) log::warn("{}", warning);
+  if (settings.reports_dataset) {
+    for (const std::string& warning : dataset.warnings) log::warn("{}", warning);
+    for (const std::string& warning : summarise(dataset.findings)) log::warn("{}", warning);
+  }
   for (const data::DatasetClip& each : dataset.clips) {
     const data::FoundClip& clip = settings.lq && each.lq ? *each.lq : each.hq;
     if (clip.kind == data::FoundClip::Kind::photo && !clip.listed) continue;

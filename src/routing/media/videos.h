@@ -30,9 +30,10 @@ struct ClipSettings {
   bool allow_hdr = false;  ///< take PQ and HLG values as they are stored
   /// What makes LQ of HQ; none: antialiased bicubic / 4.
   std::shared_ptr<const degrade::Pipeline> pipeline;
-  std::uint64_t seed = 0;   ///< of the pipeline's draws
-  std::uint32_t stage = 1;  ///< the same
-  bool deinterlace = true;  ///< as `oasis-infer` does
+  std::uint64_t seed = 0;       ///< of the pipeline's draws
+  std::uint32_t stage = 1;      ///< the same
+  bool deinterlace = true;      ///< as `oasis-infer` does
+  bool reports_dataset = true;  ///< false: the caller has logged the dataset's warnings
 };
 
 /// The videos and folders of frames that `--videos` names (`data::find_dataset`), each once, sorted

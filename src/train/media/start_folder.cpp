@@ -106,6 +106,7 @@ nn::HeadMap route_training_videos(const TrainConfig& config, const data::ClipInd
     options.dataset.exclude.push_back(std::filesystem::absolute(clip.path));
   }
   options.clip.deinterlace = options.dataset.layout != data::Layout::files;
+  options.clip.reports_dataset = false;
   options.clip.frames = config.data.frames;
   options.clip.crop_width = config.data.width;
   options.clip.crop_height = config.data.height;
@@ -191,7 +192,9 @@ void resume_layout(TrainConfig& config) {
   if (layout.empty() || layout == to_string(data::Layout::files)) {
     keep_released_layout(config, config.output);
   }
-  if (reading < static_cast<int>(data::Reading::checked)) {
+  if (reading == static_cast<int>(data::Reading::by_likeness)) {
+    config.data.reading = data::Reading::by_likeness;
+  } else if (reading == static_cast<int>(data::Reading::by_names)) {
     keep_released_reading(config, config.output, /*whole_clips=*/false);
   }
 }
@@ -199,9 +202,10 @@ void resume_layout(TrainConfig& config) {
 }  // namespace
 
 std::shared_ptr<const data::SampleSource> source_of(const TrainConfig& config,
-                                                    const Extensions& extensions) {
+                                                    const Extensions& extensions,
+                                                    const Warn& warn) {
   return extensions.samples ? checked_source(extensions.samples, config.scale)
-                            : make_source(config);
+                            : make_source(config, warn);
 }
 
 Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placement& placement,
@@ -214,9 +218,11 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   // The index is made once, and before a device is touched.
   std::shared_ptr<const data::SampleSource> source;
   TrainConfig prepared = config;
+  Warn warn = [](const std::string&) {};
+  if (placement.rank == 0) warn = dry_run ? log_warning : keep_warnings(config.output);
   ranks.rank_0_first([&] {
     resume_layout(prepared);
-    source = source_of(prepared, extensions);
+    source = source_of(prepared, extensions, warn);
   });
   c10::Device device = parse_device(device_name);
   if (placement.world > 1 && device.is_cuda() && !device_name.starts_with("cuda:")) {
@@ -232,7 +238,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
       prepare_projector(prepared, source, device);
       prepared.head_map = prepare_head_map(prepared, source, device);
     });
-    validation = make_validation(prepared, device, placement.rank);
+    validation = make_validation(prepared, device, placement.rank, warn);
   } else if (config.trains_oasis() && !model::read_model_description(config.start).head_map &&
              config.head_map == "start") {
     prepared.head_map = "all_global";  // the map that training will find costs less

@@ -9,6 +9,7 @@
 #include "data/sample_source.h"
 #include "train/distributed/rank_group.h"
 #include "train/ridge.h"
+#include "train/run/run_warnings.h"
 #include "train/trainer.h"
 
 // The start of a run, and what a model lacks that was just converted: made of training samples.
@@ -27,7 +28,8 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
 
 /// The program's own samples, or else those of the configuration.
 std::shared_ptr<const data::SampleSource> source_of(const TrainConfig& config,
-                                                    const Extensions& extensions);
+                                                    const Extensions& extensions,
+                                                    const Warn& warn = log_warning);
 
 /// The trainer of a configuration with all that a run needs: training set, projector, head map and
 /// validation. A call of all ranks; the first makes what is missing, in a dry run nobody. `device`:

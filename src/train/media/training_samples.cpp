@@ -56,7 +56,7 @@ data::IndexOptions training_indexing(const TrainConfig& config) {
   return options;
 }
 
-void log_held_out(const TrainConfig& config, const data::ClipIndex& index) {
+void log_held_out(const TrainConfig& config, const data::ClipIndex& index, const Warn& warn) {
   if (index.held_out.empty()) return;
   constexpr std::size_t shown = 10;
   std::string names;
@@ -69,16 +69,18 @@ void log_held_out(const TrainConfig& config, const data::ClipIndex& index) {
   const std::string text = fmt::format("left out of training, since data.validation has them: {}",
                                        names);
   if (index.clips.empty() && index.problems.empty()) {
-    throw Error(ExitCode::usage,
-                fmt::format("{}: all clips are {}. Validate on other footage; {}",
-                            config.data.train.string(), text, data::kContentCheckHint));
+    throw Error(
+        ExitCode::usage,
+        fmt::format(
+            "{}: all clips are {}. Validate on other footage, or set data.check_content=false",
+            config.data.train.string(), text));
   }
-  log::warn("{} {}", data::counted(std::ssize(index.held_out), "clip"), text);
+  warn(fmt::format("{} {}", data::counted(std::ssize(index.held_out), "clip"), text));
 }
 
-void log_index(const TrainConfig& config, const data::ClipIndex& index) {
-  log_warnings(index);
-  log_held_out(config, index);
+void log_index(const TrainConfig& config, const data::ClipIndex& index, const Warn& warn) {
+  report_warnings(index, warn, "data.train", config.data.train_options.exclude);
+  log_held_out(config, index, warn);
   constexpr std::size_t shown = 10;
   for (std::size_t i = 0; i < std::min(shown, index.problems.size()); ++i) {
     const auto& problem = index.problems[i];
@@ -204,7 +206,6 @@ void keep_released_reading(TrainConfig& config, const std::filesystem::path& wha
   config.data.reading = data::Reading::by_names;
   data::IndexOptions training = training_indexing(config), validation;
   validation.dataset = training.validation_options;
-  validation.key = "data.validation";
   if (whole_clips) {
     training.validation.clear();
     training.pairs = false;
@@ -223,11 +224,14 @@ void keep_released_reading(TrainConfig& config, const std::filesystem::path& wha
   }
 }
 
-void log_warnings(const data::ClipIndex& index) {
+void report_warnings(const data::ClipIndex& index, const Warn& warn, const std::string& key,
+                     const std::vector<std::string>& exclude) {
   constexpr std::size_t shown = 10;
   const std::size_t count = index.warnings.size();
-  for (std::size_t i = 0; i < std::min(shown, count); ++i) log::warn("{}", index.warnings[i]);
-  if (count > shown) log::warn("{} more warnings, which oasis-data check lists", count - shown);
+  for (std::size_t i = 0; i < std::min(shown, count); ++i) warn(index.warnings[i]);
+  if (count > shown)
+    warn(fmt::format("{} more warnings, which oasis-data check lists", count - shown));
+  for (const auto& text : data::summarise(index.findings, /*all=*/false, key, exclude)) warn(text);
 }
 
 std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config) {
@@ -240,7 +244,7 @@ std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config
   return std::make_shared<degrade::Pipeline>(std::move(options));
 }
 
-std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config) {
+std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config, const Warn& warn) {
   const DataConfig& data = config.data;
   if (!data::packed_shards(data.train).empty()) {
     auto packed = std::make_shared<data::PackedSource>(
@@ -250,7 +254,7 @@ std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config)
     return as_learnt(std::move(packed), config);
   }
   data::ClipIndex index = index_training_set(config);
-  log_index(config, index);
+  log_index(config, index, warn);
   data::VideoSource::Options options;
   options.crop = data;
   options.seed = config.seed;
@@ -321,15 +325,18 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
               folder.string(), count);
     return;
   }
-  if (data::predates_setting(folder, data::kLayoutSetting)) keep_released_layout(config, folder);
-  if (data::predates_setting(folder, data::kReadingSetting)) {
-    keep_released_reading(config, folder, /*whole_clips=*/false);
+  if (data::recorded_setting(folder, data::kLayoutSetting) == "")
+    keep_released_layout(config, folder);
+  const auto reading = data::recorded_setting(folder, data::kReadingSetting);
+  if (reading == "") keep_released_reading(config, folder, /*whole_clips=*/false);
+  if (reading == std::to_string(static_cast<int>(data::Reading::by_likeness))) {
+    config.data.reading = data::Reading::by_likeness;
   }
   const auto source = make_source(config);
   data::PackSettings settings = sample_settings(config, *source);
   if (taught) settings["teacher"] = teacher.identity;
   // Whether the new reading continues an old folder is decided by its clips alone.
-  if (data::predates_setting(folder, data::kReadingSetting)) settings.erase(data::kReadingSetting);
+  if (reading == "") settings.erase(data::kReadingSetting);
   data::require_same_settings(folder, settings);
   for_each_sample(source, std::min(first, count), count, config.data.threads, "packing",
                   [&](data::TrainingSample sample) {

@@ -9,6 +9,7 @@
 #include "data/clip_index.h"
 #include "data/sample_source.h"
 #include "degrade/pipeline.h"
+#include "train/run/run_warnings.h"
 #include "train/train_config.h"
 
 // The samples that a configuration trains on.
@@ -39,15 +40,19 @@ void keep_released_layout(TrainConfig& config, const std::filesystem::path& what
 void keep_released_reading(TrainConfig& config, const std::filesystem::path& what,
                            bool whole_clips);
 
-/// Logs the first ten of `ClipIndex::warnings`, and counts the rest.
-void log_warnings(const data::ClipIndex& index);
+/// Gives `warn` the first ten of `ClipIndex::warnings`, a count of the rest, and the summary of its
+/// findings. `key` and `exclude` are those of `data::summarise`.
+void report_warnings(const data::ClipIndex& index, const Warn& warn,
+                     const std::string& key = "data.train",
+                     const std::vector<std::string>& exclude = {});
 
 /// The pipeline of `TrainConfig::degradation`; nothing for "bicubic".
 std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config);
 
 /// Packed samples if the folder holds them, else videos and photos degraded on the fly; HQ as the
 /// configuration wants it sharpened.
-std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config);
+std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config,
+                                                      const Warn& warn = log_warning);
 
 /// Calls `take` with samples first .. end - 1 in order, made ahead by `threads` threads. Shows
 /// progress as `what`; throws `oasis::Error` on a signal.

@@ -71,7 +71,7 @@ Distance make_distance(const BestConfig& best, c10::Device device) {
 }
 
 /// Photos count only in a set without videos.
-data::ClipIndex index_validation_set(const TrainConfig& config) {
+data::ClipIndex index_validation_set(const TrainConfig& config, const Warn& warn) {
   data::IndexOptions indexing;
   indexing.least_width = static_cast<int>(config.data.width);
   indexing.least_height = static_cast<int>(config.data.height);
@@ -79,7 +79,6 @@ data::ClipIndex index_validation_set(const TrainConfig& config) {
   indexing.each_once = true;
   indexing.threads = static_cast<int>(config.data.threads);
   indexing.dataset = config.dataset(config.data.validation_options);
-  indexing.key = "data.validation";
   const auto indexed = [&] {
     return data::index_clips(config.data.validation, indexing, config.output / "validation.json");
   };
@@ -88,7 +87,7 @@ data::ClipIndex index_validation_set(const TrainConfig& config) {
     indexing.stills = true;
     index = indexed();
   }
-  log_warnings(index);
+  report_warnings(index, warn, "data.validation");
   data::require_matching_pairs(index);
   constexpr std::size_t shown = 10;
   std::string problems;
@@ -126,10 +125,11 @@ data::VideoSource::Options validation_options(const TrainConfig& config) {
 
 class Clips {
  public:
-  Clips(const TrainConfig& config, c10::Device device)
+  Clips(const TrainConfig& config, c10::Device device, const Warn& warn)
       : device_(device),
         folder_(config.output / "pictures"),
-        source_(index_validation_set(config), validation_options(config), make_pipeline(config)),
+        source_(index_validation_set(config, warn), validation_options(config),
+                make_pipeline(config)),
         sharpen_(config.sharpen),
         metric_(config.best.metric),
         distance_(make_distance(config.best, device)) {
@@ -226,12 +226,13 @@ class Clips {
 
 }  // namespace
 
-Validation make_validation(const TrainConfig& config, c10::Device device, int rank) {
+Validation make_validation(const TrainConfig& config, c10::Device device, int rank,
+                           const Warn& warn) {
   if (config.data.validation.empty()) return {};
   if (rank != 0) {
     return [](TrainableModel&, std::int64_t) { return ValidationResult{}; };
   }
-  const auto clips = std::make_shared<Clips>(config, device);
+  const auto clips = std::make_shared<Clips>(config, device, warn);
   return [clips](TrainableModel& model, std::int64_t step) { return clips->score(model, step); };
 }
 

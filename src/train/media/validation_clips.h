@@ -1,5 +1,6 @@
 #pragma once
 
+#include "train/run/run_warnings.h"
 #include "train/trainer.h"
 
 namespace oasis::train {
@@ -11,6 +12,7 @@ namespace oasis::train {
 /// them the latents of input (by the projector), output and reference (by the encoder). Empty if
 /// the configuration names no clips. Rank 0 alone validates; the others get a function that is
 /// never called.
-Validation make_validation(const TrainConfig& config, c10::Device device, int rank);
+Validation make_validation(const TrainConfig& config, c10::Device device, int rank,
+                           const Warn& warn);
 
 }  // namespace oasis::train

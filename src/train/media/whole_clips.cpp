@@ -318,7 +318,7 @@ data::ClipIndex index_whole_clips(const fs::path& folder, const TrainConfig& tra
   indexing.each_once = true;
   fs::create_directories(folder);
   data::ClipIndex index = data::index_clips(config.train, indexing, folder / "index.json");
-  log_warnings(index);
+  report_warnings(index, log_warning);
   for (const auto& problem : index.problems) {
     log::warn("skipped: {}: {} ({})", problem.path.string(), data::to_string(problem.kind),
               problem.detail);

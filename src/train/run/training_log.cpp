@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "report/page.h"
+#include "train/run/run_warnings.h"
 
 namespace oasis::train {
 namespace {
@@ -98,6 +99,7 @@ void write_report_page(const fs::path& output) {
   Json curves = Json::array();
   for (const auto& [name, curve] : read_curves(output)) curves.push_back(curve_json(name, curve));
   report::write_page({{"output", fs::absolute(output).filename().string()},
+                      {"warnings", kept_warnings(output)},
                       {"curves", std::move(curves)},
                       {"pictures", newest_pictures(output)}},
                      output / "report.html");

@@ -3,14 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <set>
 
+#include "core/files/json_file.h"
 #include "core/interrupt.h"
 #include "data/media/checks/held_out.h"
 #include "data/media/checks/same_content.h"
 #include "data/media/checks/sibling_copies.h"
 #include "data/media/frame_pairing.h"
 #include "data/media/pair_matrix.h"
-#include "data/media/pairing.h"
 #include "oasis/core/error.h"
 
 namespace oasis::data {
@@ -23,7 +25,50 @@ bool is_same_entry(const DatasetClip& first, const DatasetClip& second) {
   return first.hq.path == second.hq.path && lq_of(first) == lq_of(second);
 }
 
-/// What today's reading changes within the pairs.
+/// The names of the clips in a `set.json`; none if it is absent or not ours.
+std::set<std::string> packed_names(const fs::path& record) try {
+  std::set<std::string> names;
+  const auto json = read_json(record);
+  for (const auto& clip : json.at("clips")) {
+    if (clip.contains("variants")) names.insert(clip.at("name").get<std::string>() + ".mkv");
+  }
+  return names;
+} catch (const std::exception&) {
+  return {};
+}
+
+/// Whether the clips are SET/hq/NAME and SET/lq/seedN/NAME. `sets` caches `packed_names`.
+bool is_packed(ClipRefs pair, std::map<fs::path, std::set<std::string>>& sets) {
+  std::error_code error;
+  const fs::path hq = fs::canonical(pair.first->path, error), name = hq.filename();
+  const fs::path lq = fs::canonical(pair.second->path, error), set = hq.parent_path().parent_path();
+  if (hq != set / "hq" / name || lq != set / "lq" / lq.parent_path().filename() / name)
+    return false;
+  if (!sets.contains(set)) sets[set] = packed_names(set / "set.json");
+  return sets[set].contains(name);
+}
+
+void hold_out(Dataset& training, const std::vector<Twin>& twins, Reading reading) {
+  const auto same_files = std::ranges::count(twins, Twin::Evidence::same_file, &Twin::evidence);
+  if (same_files > 0 && same_files == std::ssize(twins)) {
+    training.warnings.emplace_back(
+        "data.validation names the training clips, so its scores say nothing about unseen video");
+    return;
+  }
+  std::vector<DatasetClip> kept;
+  for (std::size_t i = 0; i < twins.size(); ++i) {
+    const auto [twin, evidence] = twins[i];
+    const fs::path& path = training.clips[i].hq.path;
+    const bool acts = evidence != Twin::Evidence::likeness || reading == Reading::by_likeness;
+    if (twin == nullptr || !acts) kept.push_back(training.clips[i]);
+    if (twin == nullptr || (i > 0 && training.clips[i - 1].hq.path == path)) continue;
+    if (acts) training.held_out.push_back({path, twin->path});
+    if (!acts) training.findings.push_back({Finding::Kind::like_validation, path, twin->path});
+  }
+  training.clips = std::move(kept);
+}
+
+/// The first pair that `Reading::by_names` reads differently, and how; empty if there is none.
 std::string describe_pair_changes(const std::vector<DatasetClip>& clips) {
   for (const DatasetClip& clip : clips) {
     if (!clip.lq) continue;
@@ -47,22 +92,45 @@ std::string describe_pair_changes(const std::vector<DatasetClip>& clips) {
 
 }  // namespace
 
+void check_stated_pairs(Dataset& dataset, ContentCheck check, Signatures& signatures) {
+  std::map<fs::path, std::set<std::string>> sets;
+  std::vector<DatasetClip*> stated;
+  std::vector<ClipRefs> pairs;
+  for (DatasetClip& clip : dataset.clips) {
+    if (!clip.stated || !clip.lq || is_packed({&clip.hq, &*clip.lq}, sets)) continue;
+    stated.push_back(&clip);
+    pairs.emplace_back(&clip.hq, &*clip.lq);
+  }
+  const std::vector<PairVerdict> verdicts = judge_pairs(pairs, check, signatures);
+  const auto differing = std::ranges::count(verdicts, PairVerdict::clearly_different);
+  const bool most_differ = 2 * differing > std::ssize(checked_items(pairs.size(), check));
+  for (std::size_t i = 0; i < pairs.size(); ++i) {
+    if (most_differ && verdicts[i] == PairVerdict::clearly_different) {
+      stated[i]->mismatch =
+          fmt::format("it and its LQ {} show different content", pairs[i].second->path.string());
+    } else {
+      note_verdict(verdicts[i], pairs[i], dataset.findings);
+    }
+  }
+}
+
 Dataset read_checked_dataset(const fs::path& source, const IndexOptions& options,
                              const fs::path& cache_folder) {
   Signatures signatures(cache_folder / "signatures.cache", options.threads);
   const ContentCheck check = options.dataset.content_check();
   Dataset dataset = find_dataset(source, options.dataset, signatures);
-  if (!options.validation.empty() && options.dataset.reading == Reading::checked) {
+  dataset.sampled = is_sampled(dataset.clips.size(), check);
+  if (!options.validation.empty() && options.dataset.reading != Reading::by_names) {
     const Dataset validation =
         find_dataset(options.validation, options.validation_options, signatures);
-    hold_out(dataset, validation, check, signatures);
+    dataset.sampled |= is_sampled(validation.clips.size(), check);
+    const auto twins = find_twins(dataset, validation, options.dataset, signatures);
+    hold_out(dataset, twins, options.dataset.reading);
   }
   if (options.pairs) check_stated_pairs(dataset, check, signatures);
-  // `files` says that every file is ground truth. Mismatched pairs are the more exact complaint.
-  if (options.dataset.layout != Layout::files &&
-      std::ranges::all_of(dataset.clips, [](const auto& clip) { return clip.mismatch.empty(); })) {
-    refuse_sibling_copies(dataset, options.key, check, signatures);
-  }
+  if (options.dataset.layout == Layout::files) return dataset;  // every file is ground truth
+  const std::vector<Finding> copies = find_sibling_copies(dataset.clips, check, signatures);
+  dataset.findings.insert(dataset.findings.end(), copies.begin(), copies.end());
   return dataset;
 }
 

@@ -17,6 +17,7 @@
 #include "core/interrupt.h"
 #include "data/media/checks/same_content.h"
 #include "data/media/frame_pairing.h"
+#include "oasis/core/error.h"
 
 namespace oasis::data {
 namespace {
@@ -55,6 +56,18 @@ std::size_t hash_of_middle(const FoundClip& clip, std::uintmax_t size) {
   return hash_text(bytes);
 }
 
+/// The hashes of all its files; empty if one cannot be read, which the index reports.
+std::string hash_in_full(const FoundClip& clip) try {
+  throw_if_interrupted();
+  if (clip.kind != FoundClip::Kind::frames) return file_hash(clip.path);
+  std::string hashes;
+  for (const fs::path& image : images_of(clip)) hashes += file_hash(image);
+  return hashes;
+} catch (const Error& error) {
+  if (error.code() != ExitCode::unreadable_input) throw;
+  return {};
+}
+
 std::string last_names(const FoundClip& clip, bool with_folder) {
   const fs::path name = clip.path.stem();
   return with_folder ? clip.path.parent_path().filename() / name : name;
@@ -68,10 +81,28 @@ class LeakSearch {
         signatures_(signatures),
         twins_(training_.size()) {}
 
-  /// For each training clip the validation clip that it is, or null.
-  const HqClips& twins() const { return twins_; }
+  std::vector<Twin> run(const DatasetOptions& options) {
+    find_same_files();
+    const ContentCheck check = options.content_check();
+    if (check == ContentCheck::off || unmatched() == 0) return twins_;
+    const bool by_likeness = options.reading == Reading::by_likeness;
+    if (!by_likeness) find_same_bytes();
+    const bool sampled = is_sampled(std::max(training_.size(), validation_.size()), check);
+    if (sampled) {
+      confirm(find_equal_middles());
+      confirm(find_namesakes());
+    }
+    const std::int64_t before = unmatched();
+    compare_all(check);
+    if (by_likeness && sampled && unmatched() < before) compare_all(ContentCheck::all);
+    return twins_;
+  }
 
-  std::int64_t count() const { return std::ssize(twins_) - std::ranges::count(twins_, nullptr); }
+ private:
+  /// A training clip by its index, and a validation clip that it may be.
+  using Suspects = std::vector<std::pair<std::size_t, const FoundClip*>>;
+
+  std::int64_t unmatched() const { return std::ranges::count(twins_, nullptr, &Twin::clip); }
 
   void find_same_files() {
     std::multimap<std::pair<dev_t, ino_t>, const FoundClip*> files;
@@ -83,44 +114,42 @@ class LeakSearch {
       if (!identity) continue;
       const auto [first, end] = files.equal_range(*identity);
       for (auto file = first; file != end; ++file) {
-        if (share_frames(*training_[i], *file->second)) twins_[i] = file->second;
+        if (!share_frames(*training_[i], *file->second)) continue;
+        twins_[i] = {file->second, Twin::Evidence::same_file};
       }
     }
   }
 
-  /// Returns whether only a sample was read.
-  bool find_same_footage(ContentCheck check) {
-    const auto ours = checked_items(training_.size(), check);
-    const auto theirs = checked_items(validation_.size(), check);
-    if (ours.size() == training_.size() && theirs.size() == validation_.size()) {
-      compare_all(ours, theirs);
-      return false;
+  void find_same_bytes() {
+    const Suspects suspects = find_equal_middles();
+    std::set<std::uintmax_t> sizes;
+    for (const auto& [index, twin] : suspects) sizes.insert(typical_size(*twin));
+    std::map<std::string, const FoundClip*> by_hash;
+    for (const FoundClip* clip : validation_) {
+      if (sizes.contains(typical_size(*clip))) by_hash[hash_in_full(*clip)] = clip;
     }
-    confirm(find_byte_copies());
-    confirm(find_namesakes());
-    const std::int64_t before = count();
-    compare_all(ours, theirs);
-    return count() == before || find_same_footage(ContentCheck::all);
+    by_hash.erase("");
+    for (const auto& [index, twin] : suspects) {
+      const auto same = by_hash.find(hash_in_full(*training_[index]));
+      if (same == by_hash.end() || !share_frames(*training_[index], *same->second)) continue;
+      twins_[index] = {same->second, Twin::Evidence::same_bytes};
+    }
   }
-
- private:
-  /// A training clip by its index, and a validation clip that it may be.
-  using Suspects = std::vector<std::pair<std::size_t, const FoundClip*>>;
 
   bool is_same(const FoundClip& first, const FoundClip& second) const {
     // A poster image beside validation videos does not make a whole video a validation clip.
     if (second.kind == FoundClip::Kind::photo && first.kind != second.kind) return false;
-    return compare_footage(first, second, /*thorough=*/true, signatures_) != Footage::different;
+    return compare_footage(first, second, signatures_) != Footage::different;
   }
 
   void confirm(const Suspects& suspects) {
     signatures_.for_each(suspects.size(), [&](std::size_t i) {
       const auto [index, twin] = suspects[i];
-      if (is_same(*training_[index], *twin)) twins_[index] = twin;
+      if (is_same(*training_[index], *twin)) twins_[index] = {twin};
     });
   }
 
-  Suspects find_byte_copies() const {
+  Suspects find_equal_middles() const {
     std::set<std::uintmax_t> sizes;
     std::map<std::pair<std::uintmax_t, std::size_t>, const FoundClip*> files;
     for (const FoundClip* clip : validation_) {
@@ -133,7 +162,7 @@ class LeakSearch {
     Suspects suspects;
     for (std::size_t i = 0; i < training_.size(); ++i) {
       throw_if_interrupted();
-      const std::uintmax_t size = twins_[i] == nullptr ? typical_size(*training_[i]) : 0;
+      const std::uintmax_t size = twins_[i].clip == nullptr ? typical_size(*training_[i]) : 0;
       if (!sizes.contains(size)) continue;
       const auto file = files.find({size, hash_of_middle(*training_[i], size)});
       if (file != files.end()) suspects.emplace_back(i, file->second);
@@ -149,7 +178,8 @@ class LeakSearch {
       Suspects suspects;
       for (std::size_t i = 0; i < training_.size(); ++i) {
         const auto name = names.find(last_names(*training_[i], with_folder));
-        if (name != names.end() && twins_[i] == nullptr) suspects.emplace_back(i, name->second);
+        if (name != names.end() && twins_[i].clip == nullptr)
+          suspects.emplace_back(i, name->second);
       }
       const auto items = checked_items(suspects.size(), ContentCheck::sample);
       if (items.size() == suspects.size()) return suspects;
@@ -157,8 +187,10 @@ class LeakSearch {
     return {};
   }
 
-  void compare_all(std::vector<std::size_t> ours, const std::vector<std::size_t>& theirs) {
-    std::erase_if(ours, [this](std::size_t i) { return twins_[i] != nullptr; });
+  void compare_all(ContentCheck check) {
+    auto ours = checked_items(training_.size(), check);
+    const auto theirs = checked_items(validation_.size(), check);
+    std::erase_if(ours, [this](std::size_t i) { return twins_[i].clip != nullptr; });
     const auto leads_of = [this](const HqClips& all, const std::vector<std::size_t>& items) {
       HqClips clips;
       for (const std::size_t i : items) clips.push_back(all[i]);
@@ -172,7 +204,7 @@ class LeakSearch {
             !is_same(*training_[ours[a]], *twin)) {
           continue;
         }
-        twins_[ours[a]] = twin;
+        twins_[ours[a]] = {twin};
         return;
       }
     });
@@ -180,7 +212,7 @@ class LeakSearch {
 
   HqClips training_, validation_;
   Signatures& signatures_;
-  HqClips twins_;
+  std::vector<Twin> twins_;
 };
 
 HqClips hq_clips_of(const Dataset& dataset) {
@@ -192,29 +224,9 @@ HqClips hq_clips_of(const Dataset& dataset) {
 
 }  // namespace
 
-void hold_out(Dataset& training, const Dataset& validation, ContentCheck check,
-              Signatures& signatures) {
-  HqClips validated = hq_clips_of(validation);
-  if (validated.empty() || training.clips.empty()) return;
-  LeakSearch search(hq_clips_of(training), std::move(validated), signatures);
-  search.find_same_files();
-  if (search.count() == std::ssize(training.clips)) {
-    training.warnings.emplace_back(
-        "data.validation names the training clips, so its scores say nothing about unseen video");
-    return;
-  }
-  if (check != ContentCheck::off && search.find_same_footage(check)) training.sampled = true;
-  std::vector<DatasetClip> kept;
-  for (std::size_t i = 0; i < training.clips.size(); ++i) {
-    const FoundClip* twin = search.twins()[i];
-    const fs::path& path = training.clips[i].hq.path;
-    if (twin == nullptr) {
-      kept.push_back(std::move(training.clips[i]));
-    } else if (training.held_out.empty() || training.held_out.back().path != path) {
-      training.held_out.push_back({path, twin->path});
-    }
-  }
-  training.clips = std::move(kept);
+std::vector<Twin> find_twins(const Dataset& training, const Dataset& validation,
+                             const DatasetOptions& options, Signatures& signatures) {
+  return LeakSearch(hq_clips_of(training), hq_clips_of(validation), signatures).run(options);
 }
 
 }  // namespace oasis::data

@@ -4,13 +4,15 @@
 
 namespace oasis::data {
 
-/// Moves the clips of `training` that are also in `validation`, as the same file or as the same
-/// footage, to `Dataset::held_out`. If every training clip is the very file of a validation clip,
-/// the user meant that, and only gets a warning.
-///
-/// A sample includes all namesakes and byte-for-byte copies. If the rest of it holds a validation
-/// clip too, all clips are read.
-void hold_out(Dataset& training, const Dataset& validation, ContentCheck check,
-              Signatures& signatures);
+/// The validation clip that a training clip is, or looks like.
+struct Twin {
+  enum class Evidence : std::uint8_t { likeness, same_bytes, same_file };
+  const FoundClip* clip = nullptr;  ///< null: none
+  Evidence evidence = Evidence::likeness;
+};
+
+/// One for each training clip. A sample includes all namesakes and byte-for-byte copies.
+std::vector<Twin> find_twins(const Dataset& training, const Dataset& validation,
+                             const DatasetOptions& options, Signatures& signatures);
 
 }  // namespace oasis::data

@@ -1,7 +1,5 @@
 #include "data/media/checks/same_content.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <span>
@@ -21,7 +19,7 @@ constexpr double kPairMotion = 0.25;  // from which on the clips must move alike
 constexpr double kCopyMotion = 0.1;
 constexpr double kLeastStep = 0.25;
 
-/// The frames of a signature; the last two only for a thorough comparison.
+/// The frames of a signature; the last two only for `compare_footage`.
 constexpr std::array<std::int64_t, 6> kProbes = {0, 4, 16, 64, 256, 1024};
 constexpr std::size_t kUsualProbes = 4;
 
@@ -95,12 +93,14 @@ PairVerdict judge_pair(const FoundClip& hq, const FoundClip& lq, Signatures& sig
     }
   }
   const PairedFrames probed = probed_frames(hq, lq, paired);
-  const Likeness likeness =
-      compare_thumbnails(signatures.of(hq, probed.hq), signatures.of(lq, probed.lq));
+  const auto originals = signatures.of(hq, probed.hq);
+  const Likeness likeness = compare_thumbnails(originals, signatures.of(lq, probed.lq));
   if (likeness.frames == 0) return PairVerdict::undecided;
-  const bool same =
-      likeness.mean >= least_pair_correlation(likeness) && !moves_apart(likeness, kPairMotion);
-  return same ? PairVerdict::same : PairVerdict::different;
+  if (likeness.mean >= least_pair_correlation(likeness)) {
+    return moves_apart(likeness, kPairMotion) ? PairVerdict::different : PairVerdict::same;
+  }
+  const bool faint = std::ranges::all_of(originals, &Thumbnail::is_faint);
+  return faint ? PairVerdict::different : PairVerdict::clearly_different;
 }
 
 bool differs_in_quality(const Thumbnail& first, const Thumbnail& second) {
@@ -129,15 +129,11 @@ std::vector<PairVerdict> judge_pairs(const std::vector<ClipRefs>& pairs, Content
   return verdicts;
 }
 
-std::string describe_mismatch(PairVerdict verdict, const FoundClip& lq) {
-  if (verdict == PairVerdict::different) {
-    return fmt::format("it and its LQ {} show different content", lq.path.string());
-  }
-  if (verdict != PairVerdict::out_of_step) return {};
-  return fmt::format(
-      "it and its LQ {} are out of step: the frame numbers pair other frames than the content "
-      "does",
-      lq.path.string());
+void note_verdict(PairVerdict verdict, ClipRefs pair, std::vector<Finding>& findings) {
+  if (verdict < PairVerdict::out_of_step) return;
+  const bool shifted = verdict == PairVerdict::out_of_step;
+  findings.push_back({shifted ? Finding::Kind::out_of_step : Finding::Kind::different_pair,
+                      pair.first->path, pair.second->path});
 }
 
 bool LeadFrame::resembles(const LeadFrame& other) const {
@@ -164,11 +160,9 @@ std::vector<LeadFrame> lead_frames(const std::vector<const FoundClip*>& clips,
   return leads;
 }
 
-Footage compare_footage(const FoundClip& first, const FoundClip& second, bool thorough,
-                        Signatures& signatures) {
-  const std::size_t count = thorough ? kProbes.size() : kUsualProbes;
-  const auto ours = signatures.of(first, probes_among(first.places, count));
-  const auto theirs = signatures.of(second, probes_among(second.places, count));
+Footage compare_footage(const FoundClip& first, const FoundClip& second, Signatures& signatures) {
+  const auto ours = signatures.of(first, probes_among(first.places, kProbes.size()));
+  const auto theirs = signatures.of(second, probes_among(second.places, kProbes.size()));
   const Likeness likeness = compare_thumbnails(ours, theirs);
   if (likeness.frames == 0 || likeness.least < kCopyCorrelation ||
       moves_apart(likeness, kCopyMotion)) {

@@ -2,10 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
 #include <utility>
 #include <vector>
 
+#include "data/findings.h"
 #include "data/layout.h"
 #include "data/media/checks/signatures.h"
 #include "data/media/clip_search.h"
@@ -16,11 +16,16 @@ namespace oasis::data {
 /// The indices of the items that a check reads: all, or an even sample of more than 512.
 std::vector<std::size_t> checked_items(std::size_t count, ContentCheck check);
 
+inline bool is_sampled(std::size_t count, ContentCheck check) {
+  return check == ContentCheck::sample && checked_items(count, check).size() < count;
+}
+
 enum class PairVerdict : std::uint8_t {
   undecided,  ///< not read, unreadable, or without features
   same,
   out_of_step,  ///< the same content, but the frames fit better if paired otherwise
-  different,
+  different,    ///< only in motion, or in frames so faint that noise may be the cause
+  clearly_different,
 };
 
 using ClipRefs = std::pair<const FoundClip*, const FoundClip*>;
@@ -29,8 +34,8 @@ using ClipRefs = std::pair<const FoundClip*, const FoundClip*>;
 std::vector<PairVerdict> judge_pairs(const std::vector<ClipRefs>& pairs, ContentCheck check,
                                      Signatures& signatures);
 
-/// What is wrong with a pair, to follow the path of its HQ clip; empty if nothing is.
-std::string describe_mismatch(PairVerdict verdict, const FoundClip& lq);
+/// Adds the finding for a verdict, if it has one.
+void note_verdict(PairVerdict verdict, ClipRefs pair, std::vector<Finding>& findings);
 
 /// The first frame of a clip's signature that has features.
 struct LeadFrame {
@@ -54,9 +59,8 @@ enum class Footage : std::uint8_t {
   identical,
 };
 
-/// Stricter than `judge_pairs`, since no name suggests the answer. `thorough` reads far into clips
+/// Stricter than `judge_pairs`, since no name suggests the answer. Reads far into clips
 /// that begin alike, as episodes do.
-Footage compare_footage(const FoundClip& first, const FoundClip& second, bool thorough,
-                        Signatures& signatures);
+Footage compare_footage(const FoundClip& first, const FoundClip& second, Signatures& signatures);
 
 }  // namespace oasis::data

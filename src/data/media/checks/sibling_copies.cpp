@@ -1,10 +1,9 @@
 #include "data/media/checks/sibling_copies.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <tuple>
@@ -12,10 +11,8 @@
 #include <vector>
 
 #include "core/files/file_hash.h"
-#include "core/files/home_path.h"
 #include "core/interrupt.h"
 #include "data/media/checks/same_content.h"
-#include "oasis/core/error.h"
 
 namespace oasis::data {
 namespace {
@@ -28,7 +25,7 @@ using Siblings = std::map<std::string, ClipsBelow>;
 /// More subfolders than this are a collection of clips, not versions of the same ones.
 constexpr std::size_t kMostVersions = 16;
 
-/// Those of each folder that has several, likely versions and upper folders first.
+/// Groups of sibling folders. Small groups near the root, the likeliest copies, come first.
 std::vector<Siblings> find_siblings(const std::vector<DatasetClip>& clips) {
   std::vector<std::string> paths;
   paths.reserve(clips.size());
@@ -106,12 +103,13 @@ class SiblingComparison {
     leads_ = lead_frames(clips_, signatures);
   }
 
-  void run(const std::string& key, std::vector<std::string>& duplicates) const {
+  void run(std::vector<Finding>& findings) const {
     for (auto second = folders_.begin(); second != folders_.end(); ++second) {
       throw_if_interrupted();
       for (auto first = folders_.begin(); first != second; ++first) {
-        if (!compare(*first, *second, key)) continue;
-        duplicates.push_back(fmt::format("{} and {}", first->path, second->path));
+        const auto finding = compare(*first, *second);
+        if (!finding) continue;
+        findings.push_back(*finding);
         break;
       }
     }
@@ -125,12 +123,10 @@ class SiblingComparison {
                                               first.resembles_in_place(second)
                                         : first.resembles(second);
     if (!suspect) return Footage::different;
-    return compare_footage(*clips_[a], *clips_[b], /*thorough=*/true, signatures_);
+    return compare_footage(*clips_[a], *clips_[b], signatures_);
   }
 
-  /// Throws for degraded copies; true for identical ones.
-  bool compare(const ComparedFolder& first, const ComparedFolder& second,
-               const std::string& key) const {
+  std::optional<Finding> compare(const ComparedFolder& first, const ComparedFolder& second) const {
     std::vector<std::pair<std::size_t, std::size_t>> copies;
     std::size_t identical = 0;
     for (std::size_t a = first.begin; a < first.end; ++a) {
@@ -144,21 +140,16 @@ class SiblingComparison {
       if (closest == Footage::copy) copies.emplace_back(a, partner);
     }
     const std::size_t fewer = std::min(first.end - first.begin, second.end - second.begin);
-    if (2 * copies.size() < fewer) return 2 * identical >= fewer;
+    if (2 * copies.size() < fewer) {
+      if (2 * identical < fewer) return std::nullopt;
+      return Finding{Finding::Kind::duplicates, first.path, second.path};
+    }
     const auto [a, b] = copies.front();
     const auto quality = [this](std::size_t i) {
       return std::tuple(leads_[i].thumbnail.width, leads_[i].thumbnail.detail);
     };
-    const bool first_is_hq = quality(a) >= quality(b);
-    const std::string hq = as_typed(first_is_hq ? first.path : second.path);
-    const std::string lq = as_typed(first_is_hq ? second.path : first.path);
-    throw Error(
-        ExitCode::usage,
-        fmt::format("{0} and {1} hold the same clips in different quality, such as {3} and {4}, so "
-                    "they cannot both be ground truth. If {0} is, set {2}={0} and {2}_lq={1} to "
-                    "pair them, or name such folders hq and lq. {5}",
-                    hq, lq, key, clips_[first_is_hq ? a : b]->path.string(),
-                    clips_[first_is_hq ? b : a]->path.string(), kContentCheckHint));
+    if (quality(a) >= quality(b)) return Finding{Finding::Kind::copies, first.path, second.path};
+    return Finding{Finding::Kind::copies, second.path, first.path};
   }
 
   bool is_collection_;
@@ -170,21 +161,16 @@ class SiblingComparison {
 
 }  // namespace
 
-void refuse_sibling_copies(Dataset& dataset, const std::string& key, ContentCheck check,
-                           Signatures& signatures) {
-  if (check == ContentCheck::off || dataset.clips.empty()) return;
-  const std::size_t checked = checked_items(dataset.clips.size(), check).size();
-  const bool sampled = checked < dataset.clips.size();
-  std::size_t budget = sampled ? checked : std::string::npos;
-  std::vector<std::string> duplicates;
-  for (const Siblings& siblings : find_siblings(dataset.clips)) {
-    dataset.sampled = dataset.sampled || sampled;
-    SiblingComparison(siblings, budget, signatures).run(key, duplicates);
+std::vector<Finding> find_sibling_copies(const std::vector<DatasetClip>& clips, ContentCheck check,
+                                         Signatures& signatures) {
+  if (check == ContentCheck::off || clips.empty()) return {};
+  const std::size_t checked = checked_items(clips.size(), check).size();
+  std::size_t budget = checked < clips.size() ? checked : std::string::npos;
+  std::vector<Finding> findings;
+  for (const Siblings& siblings : find_siblings(clips)) {
+    SiblingComparison(siblings, budget, signatures).run(findings);
   }
-  if (duplicates.empty()) return;
-  dataset.warnings.push_back(fmt::format(
-      "{} hold identical clips, which therefore count twice{}", duplicates.front(),
-      duplicates.size() == 1 ? "" : fmt::format("; so do {} more folders", duplicates.size() - 1)));
+  return findings;
 }
 
 }  // namespace oasis::data

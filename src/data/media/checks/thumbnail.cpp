@@ -93,7 +93,7 @@ cv::Rect inside_bars(const cv::Mat& brightest) {
 
 /// Heavy degradations turn a blank or faint frame into blotches, but never erase a clear one.
 bool is_drowned(const Thumbnail& original, const Thumbnail& copy) {
-  return original.contrast < 4 * kLeastContrast && copy.contrast > 1.5 * original.contrast;
+  return original.is_faint() && copy.contrast > 1.5 * original.contrast;
 }
 
 bool is_erased(const Thumbnail& original, const Thumbnail& copy) {
@@ -109,6 +109,8 @@ bool Thumbnail::has_features() const {
   const double pixels_per_cell = 1.0 * width * height / (kSide * kSide);
   return contrast > kLeastContrast + 2 * noise_in_band * detail / std::sqrt(pixels_per_cell);
 }
+
+bool Thumbnail::is_faint() const { return contrast < 4 * kLeastContrast; }
 
 Thumbnail make_thumbnail(const media::Frame& frame) {
   const auto plane = [&frame](int channel) {

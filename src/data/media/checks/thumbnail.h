@@ -22,6 +22,8 @@ struct Thumbnail {
 
   /// False for a blank frame, and for one that holds only noise.
   bool has_features() const;
+  /// Whether heavy degradations can hide its structure.
+  bool is_faint() const;
 
   friend bool operator==(const Thumbnail&, const Thumbnail&) = default;
 };

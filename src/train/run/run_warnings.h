@@ -1,0 +1,23 @@
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace oasis::train {
+
+/// Receives the warnings about a run's data.
+using Warn = std::function<void(const std::string&)>;
+
+/// A `Warn` that only logs.
+void log_warning(const std::string& text);
+
+/// A `Warn` that logs each text once, and keeps it in `<output>/data_warnings.txt` for the report.
+/// Removes the file of an earlier start.
+Warn keep_warnings(const std::filesystem::path& output);
+
+/// The texts in that file.
+std::vector<std::string> kept_warnings(const std::filesystem::path& output);
+
+}  // namespace oasis::train
