@@ -23,7 +23,7 @@ namespace {
 /// Y4M has no timestamps and no other streams, but repeats frames to keep their time.
 std::string find_fault_in_y4m(media::RangedReader& originals, const media::VideoInfo& source,
                               media::VideoReader& result, std::int64_t& frames) {
-  media::ConstantRate expected(source);
+  media::ConstantRate expected(source, /*whole=*/!originals.pts_range());
   media::Frame frame;
   while (originals.next(frame)) {
     throw_if_interrupted();

@@ -15,10 +15,6 @@ std::unique_ptr<VideoReader> VideoReader::open(const std::filesystem::path& path
                                                const ReaderOptions& options) {
   std::error_code error;
   if (std::filesystem::is_directory(path, error)) {
-    if (!options.filter.empty()) {
-      throw Error(ExitCode::usage,
-                  fmt::format("{} is a folder: filters need a video file", path.string()));
-    }
     return std::make_unique<ImageFolderReader>(path, options);
   }
   // Addresses such as https://... are left to FFmpeg.

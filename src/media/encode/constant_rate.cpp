@@ -1,5 +1,6 @@
 #include "media/encode/constant_rate.h"
 
+#include <algorithm>
 #include <cmath>
 
 namespace oasis::media {
@@ -10,13 +11,14 @@ constexpr double kAllowedDrift = 0.75;
 
 }  // namespace
 
-ConstantRate::ConstantRate(const VideoInfo& input)
+ConstantRate::ConstantRate(const VideoInfo& input, bool whole)
     : rate_(input.nominal_frame_rate.num > 0 ? input.nominal_frame_rate : input.frame_rate),
-      frames_per_tick_(input.time_base.value() * rate_.value()) {}
+      frames_per_tick_(input.time_base.value() * rate_.value()),
+      lead_in_(whole ? input.start_pts : 0) {}
 
 ConstantRate::Step ConstantRate::add(const Frame& frame) {
-  if (!first_pts_) first_pts_ = frame.pts;
-  const double place = static_cast<double>(frame.pts - *first_pts_) * frames_per_tick_;
+  if (!zero_pts_) zero_pts_ = frame.pts - std::max<std::int64_t>(0, std::min(lead_in_, frame.pts));
+  const double place = static_cast<double>(frame.pts - *zero_pts_) * frames_per_tick_;
   end_ = place + static_cast<double>(frame.duration) * frames_per_tick_;
   const std::int64_t repeats = fill_until(place);
   const bool is_shown = static_cast<double>(frames_) <= place + kAllowedDrift;

@@ -12,9 +12,12 @@ namespace oasis::media {
 /// are repeated or dropped only where they would be almost a frame off their time.
 class ConstantRate {
  public:
-  explicit ConstantRate(const VideoInfo& input);
+  /// With `whole`, time counts from the start of the input, where its audio may begin before the
+  /// video. Otherwise it counts from the first frame, as for a range.
+  ConstantRate(const VideoInfo& input, bool whole);
 
   /// What to write for a frame: the one before it `repeats` more times, then itself if `is_shown`.
+  /// The first frame stands in for the one before it.
   struct Step {
     std::int64_t repeats = 0;
     bool is_shown = true;
@@ -35,7 +38,8 @@ class ConstantRate {
 
   Rational rate_;
   double frames_per_tick_;
-  std::optional<std::int64_t> first_pts_;
+  std::int64_t lead_in_;  ///< ticks before the first frame
+  std::optional<std::int64_t> zero_pts_;
   std::int64_t frames_ = 0;
   double end_ = 0;  ///< of the last frame, in frames of the output
 };

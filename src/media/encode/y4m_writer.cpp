@@ -40,23 +40,35 @@ std::string y4m_pixel_format(const CodecChoice& choice) {
                                                           : "420mpeg2";
 }
 
-/// The options with which the ffmpeg program tags its output with these colours.
-std::string ffmpeg_color_options(const ColorInfo& color) {
-  std::string options;
-  const auto add = [&](const char* option, int value, const char* name) {
-    constexpr int kUnspecified = 2;
-    if (value != kUnspecified && name != nullptr) options += fmt::format(" {} {}", option, name);
+/// The FFmpeg filter that tags frames with these colours. Since FFmpeg 7.1, the output option
+/// -colorspace converts the pixels instead, and -color_primaries and -color_trc are ignored.
+std::string tagging_filter(const ColorInfo& color) {
+  std::string filter = color.full_range ? "setparams=range=pc" : "setparams=range=tv";
+  const auto add = [&](const char* option, const char* name) {
+    const std::string_view value = name == nullptr ? "unknown" : name;
+    if (value != "unknown" && value != "reserved") filter += fmt::format(":{}={}", option, value);
   };
-  add("-colorspace", color.matrix, av_color_space_name(static_cast<AVColorSpace>(color.matrix)));
-  add("-color_primaries", color.primaries,
-      av_color_primaries_name(static_cast<AVColorPrimaries>(color.primaries)));
-  // The option has other names for these two than the library.
-  add("-color_trc", color.transfer,
-      color.transfer == AVCOL_TRC_GAMMA22 ? "gamma22"
-      : color.transfer == AVCOL_TRC_GAMMA28
-          ? "gamma28"
-          : av_color_transfer_name(static_cast<AVColorTransferCharacteristic>(color.transfer)));
-  return options;
+  add("colorspace", av_color_space_name(static_cast<AVColorSpace>(color.matrix)));
+  add("color_primaries", av_color_primaries_name(static_cast<AVColorPrimaries>(color.primaries)));
+  add("color_trc",
+      av_color_transfer_name(static_cast<AVColorTransferCharacteristic>(color.transfer)));
+  return filter;
+}
+
+/// Names what the stand-alone encoders do not take from the header.
+void advise_on_encoders(const std::string& name, const CodecChoice& choice, Rational aspect) {
+  if (choice.color.full_range) {
+    log::info("{}: the range is full; x265 needs --range full, and SVT-AV1 --color-range 1", name);
+  }
+  const AVPixFmtDescriptor& format = *av_pix_fmt_desc_get(choice.pixel_format);
+  if (format.log2_chroma_h == 0) {
+    log::info("{}: for SVT-AV1, which takes only 4:2:0, add --filter format=yuv420p{}", name,
+              format.comp[0].depth > 8 ? "10le" : "");
+  }
+  if (aspect.num != aspect.den) {
+    log::info("{}: SVT-AV1 drops the pixel aspect ratio of {}:{}; set it in the container", name,
+              aspect.num, aspect.den);
+  }
 }
 
 bool is_standard_output(const std::filesystem::path& file) {
@@ -91,7 +103,7 @@ Y4mWriter::Y4mWriter(const std::filesystem::path& path, const WriterOptions& opt
     : name_(names_standard_output(path) ? "standard output" : path.string()),
       choice_(choose_y4m(options, input)),
       template_(picture_template(choice_, width, height)),
-      rate_(input) {
+      rate_(input, /*whole=*/!options.range) {
   check(path, options);
   if (!names_output_pipe(path)) {
     WriterOptions unmarked = options;
@@ -109,14 +121,16 @@ Y4mWriter::Y4mWriter(const std::filesystem::path& path, const WriterOptions& opt
 }
 
 void Y4mWriter::tell_of_losses(const WriterOptions& options, const VideoInfo& input) {
-  const std::string tags = ffmpeg_color_options(choice_.color);
+  const std::string tags = tagging_filter(choice_.color);
   if (choice_.color.is_hdr()) {
-    warn(fmt::format("{}: Y4M cannot be tagged as HDR; give the encoder the tags, in ffmpeg with{}",
-                     name_, tags));
-  } else if (input.layout != PixelLayout::gray) {
-    log::info("{}: Y4M has no colour tags; give them to the encoder, in ffmpeg with{}", name_,
+    warn(fmt::format(
+        "{}: Y4M cannot be tagged as HDR; give the encoder the tags, in ffmpeg with -vf {}", name_,
+        tags));
+  } else {
+    log::info("{}: Y4M has no colour tags; give them to the encoder, in ffmpeg with -vf {}", name_,
               tags);
   }
+  advise_on_encoders(name_, choice_, input.sample_aspect);
   if (SourceProfiles(options.source).changes_colors()) {
     warn(fmt::format("{}: the ICC profile of {} is dropped, so colours will differ", name_,
                      options.source.string()));
@@ -160,8 +174,10 @@ void Y4mWriter::write_picture(const Frame& frame, const AVFrame& picture) {
     warn(fmt::format("{}: Y4M cannot hold the closed captions, which are dropped", name_));
   }
   const ConstantRate::Step step = rate_.add(frame);
-  if (step.repeats > 0 || !step.is_shown) tell_of_variable_rate();
-  repeat_last(step.repeats);
+  if (frames_ > 0) {
+    if (step.repeats > 0 || !step.is_shown) tell_of_variable_rate();
+    repeat_last(step.repeats);
+  }
 
   // Also if it is dropped: it may be the one to repeat.
   constexpr std::string_view kFrameHeader = "FRAME\n";
@@ -176,6 +192,11 @@ void Y4mWriter::write_picture(const Frame& frame, const AVFrame& picture) {
   av_image_copy_to_buffer(reinterpret_cast<std::uint8_t*>(last_.data() + kFrameHeader.size()), size,
                           picture.data, picture.linesize, choice_.pixel_format, picture.width,
                           picture.height, /*align=*/1);
+  if (frames_ == 0 && step.repeats > 0) {
+    log::info("{}: the video starts {:.2f} s late; its first frame fills that time", name_,
+              static_cast<double>(step.repeats) / rate_.rate().value());
+    repeat_last(step.repeats);
+  }
   if (step.is_shown) send_last();
   ++frames_;
 }

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <regex>
+
 #include "media/image/image_io.h"
 #include "oasis/core/error.h"
 #include "media/image/photo_folder.h"
@@ -15,6 +17,19 @@ long long number_in(const std::filesystem::path& path) {
   return numbers.empty() || numbers.back().size() > 17 ? -1 : std::stoll(numbers.back());
 }
 
+/// The one filter that folders take. Their frames stay RGB, and the writer converts them.
+void apply_format_filter(const std::filesystem::path& folder, const std::string& filter,
+                         VideoInfo& info) {
+  std::smatch format;
+  if (!std::regex_match(filter, format, std::regex("format=yuv420p(10(le)?)?"))) {
+    throw Error(ExitCode::usage, fmt::format("{} is a folder: filters need a video file, except "
+                                             "format=yuv420p and format=yuv420p10le",
+                                             folder.string()));
+  }
+  info.layout = PixelLayout::yuv420;
+  info.bit_depth = format[1].matched ? 10 : 8;
+}
+
 }  // namespace
 
 ImageFolderReader::ImageFolderReader(const std::filesystem::path& folder,
@@ -22,6 +37,7 @@ ImageFolderReader::ImageFolderReader(const std::filesystem::path& folder,
     : folder_(folder), files_(pictures_in(folder)) {
   quiet_ = options.quiet;
   describe(options);
+  if (!options.filter.empty()) apply_format_filter(folder, options.filter, info_);
   report_gaps();
 }
 

@@ -6,7 +6,18 @@
 namespace oasis::jobs {
 namespace {
 
-using Y4mOutput = FootageTest;
+class Y4mOutput : public FootageTest {
+ protected:
+  /// Runs the pipeline of the manual, from in.mp4 to encoded.mkv, without loss.
+  void run_documented_pipeline() const {
+    const std::string page = read_file(OASIS_SOURCE_DIR "/docs/video-formats.md");
+    const std::size_t begin = page.find('\n', page.find("```sh", page.find("### Y4M output")));
+    std::string commands = page.substr(begin, page.find("```", begin) - begin);
+    commands.insert(commands.find("encoded.mkv"), "-y -c:v ffv1 ");
+    commands.insert(commands.find("| ffmpeg"), "--model bicubic ");
+    ASSERT_EQ(shell(commands), 0) << said();
+  }
+};
 
 TEST_F(Y4mOutput, APipelineGivesTheFramesOfARunBetweenFiles) {
   const std::string pipeline = kFfmpeg + "-i in.mkv -strict -1 -f yuv4mpegpipe - | " + kInfer +
@@ -49,8 +60,14 @@ TEST_F(Y4mOutput, RgbImagesBecomeYuv) {
   make_clip("in/%d.png", "-f lavfi -i testsrc2=s=32x32 -frames:v 3");
   ASSERT_EQ(infer("in - --fps 12 > out"), 0) << said();
   EXPECT_THAT(read_file("out"), testing::StartsWith("YUV4MPEG2 W128 H128 F12:1 Ip A1:1 C444 "));
-  EXPECT_THAT(said(), testing::HasSubstr("-colorspace bt709"));
+  EXPECT_THAT(said(), testing::HasSubstr(":colorspace=bt709"));
   EXPECT_EQ(frame_count("out"), 3);
+  EXPECT_THAT(said(), testing::HasSubstr("--filter format=yuv420p\n"));
+  ASSERT_EQ(infer("in - --filter format=yuv420p > subsampled"), 0) << said();
+  EXPECT_EQ(stream_entry("subsampled", "pix_fmt"), "yuv420p");
+  EXPECT_EQ(frame_hashes("subsampled", "-vf extractplanes=y"),
+            frame_hashes("out", "-vf extractplanes=y"));
+  EXPECT_EQ(infer("in - --filter hflip > flipped"), 2);
 }
 
 TEST_F(Y4mOutput, AVariableFrameRateKeepsItsTime) {
@@ -85,6 +102,48 @@ TEST_F(Y4mOutput, OptionsThatNeedAnotherOutputAreRefused) {
   }
   EXPECT_EQ(infer("in.mp4 out.y4m --resume"), 2);
   EXPECT_EQ(output_of("ls"), "in.mp4\nout\n");
+}
+
+TEST_F(Y4mOutput, TheDocumentedPipelineKeepsSyncWhicheverStreamStartsLate) {
+  const std::string flash_and_tone =
+      "-f lavfi -i \"color=s=32x32:r=25:d=2,geq=lum='if(gte(T,1),235,16)':cb=128:cr=128\" "
+      "-f lavfi -i \"aevalsrc='gte(t,1)*sin(6000*t)':d=2:s=48000\" -fps_mode passthrough -c:v "
+      "libx264 -c:a mp2 ";
+  const std::string late_video = "-vf trim=start=0.6 -f ", late_audio = "-af atrim=start=0.6 -f ";
+  for (const std::string& late : {late_audio + "mpegts", late_video + "mpegts", late_video + "mp4",
+                                  late_video + "matroska"}) {
+    make_clip("in.mp4", flash_and_tone + late);
+    run_documented_pipeline();
+    const std::string events = output_of(
+        "ffmpeg -nostdin -i encoded.mkv -vf blackdetect=d=0.1 -af silencedetect=d=0.1 -f null -");
+    const auto time_of = [&events](const std::string& event) {
+      return std::stod(events.substr(events.find(event) + event.size()));
+    };
+    EXPECT_NEAR(time_of("black_end:"), time_of("silence_end:"), 0.04) << late;
+  }
+  ASSERT_EQ(infer("in.mp4 whole.y4m"), 0) << said();
+  EXPECT_EQ(infer("in.mp4 whole.y4m --verify"), 0) << said();
+  ASSERT_EQ(infer("in.mp4 part.y4m --frames 0:5"), 0) << said();
+  EXPECT_EQ(frame_count("part.y4m"), 5);
+}
+
+TEST_F(Y4mOutput, TheDocumentedPipelineKeepsPixelsAndTags) {
+  for (const std::string colours :
+       {"format=yuv420p",
+        "format=yuv420p10le,setparams=colorspace=bt2020nc:color_primaries=bt2020:color_trc="
+        "smpte2084",
+        "format=yuv420p,setparams=range=pc:colorspace=bt470bg:color_trc=bt470bg"}) {
+    SCOPED_TRACE(colours);
+    make_clip("in.mp4",
+              "-f lavfi -i testsrc2=s=32x32 -frames:v 2 -f matroska -c:v ffv1 -vf " + colours);
+    ASSERT_EQ(infer("in.mp4 file.mkv --codec ffv1 --overwrite"), 0) << said();
+    run_documented_pipeline();
+    EXPECT_EQ(frame_hashes("encoded.mkv"), frame_hashes("file.mkv"));
+    for (const char* tag : {"color_range", "color_space", "color_primaries", "color_transfer"}) {
+      EXPECT_EQ(stream_entry("encoded.mkv", tag), stream_entry("file.mkv", tag)) << tag;
+    }
+  }
+  EXPECT_THAT(said(), testing::HasSubstr("x265 needs --range full"));
 }
 
 }  // namespace
