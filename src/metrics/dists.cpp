@@ -1,23 +1,12 @@
 #include "metrics/dists.h"
 
 #include <ATen/ATen.h>
-#include <fmt/format.h>
 
 #include <array>
 #include <vector>
 
 namespace oasis::metrics {
 namespace {
-
-/// Convolutions at one resolution.
-struct VggStage {
-  int first;  ///< index in torchvision's `features`
-  int convolutions;
-  std::int64_t channels;
-};
-
-constexpr std::array<VggStage, 5> kVggStages = {
-    {{0, 2, 64}, {5, 2, 128}, {10, 3, 256}, {17, 3, 512}, {24, 3, 512}}};
 
 at::Tensor l2_pool(const at::Tensor& features) {
   const at::Tensor hann = at::tensor({0.25F, 0.5F, 0.25F}).to(features.device());
@@ -32,27 +21,26 @@ at::Tensor l2_pool(const at::Tensor& features) {
 at::Tensor channel_similarities(const at::Tensor& x, const at::Tensor& y) {
   constexpr double stabiliser = 1e-6;
   const auto mean = [](const at::Tensor& values) { return values.mean({2, 3}, /*keepdim=*/true); };
-  const at::Tensor x_mean = mean(x), y_mean = mean(y), dx = x - x_mean, dy = y - y_mean;
+  const at::Tensor x_mean = mean(x), y_mean = mean(y);
+  // In this order, at most two temporaries of the features' size exist at a time.
+  const at::Tensor covariance = mean((x - x_mean).mul_(y - y_mean));
+  const at::Tensor x_variance = mean((x - x_mean).square_());
+  const at::Tensor y_variance = mean((y - y_mean).square_());
   const at::Tensor texture =
       (2 * x_mean * y_mean + stabiliser) / (x_mean.square() + y_mean.square() + stabiliser);
   const at::Tensor structure =
-      (2 * mean(dx * dy) + stabiliser) / (mean(dx.square()) + mean(dy.square()) + stabiliser);
+      (2 * covariance + stabiliser) / (x_variance + y_variance + stabiliser);
   return at::stack({texture, structure}).flatten(2);
 }
 
 }  // namespace
 
-Dists::Dists(c10::Device device) {
+Dists::Dists(c10::Device device)
+    : trunk_(losses::LpipsNet::vgg, at::TensorOptions(device).dtype(at::kFloat)) {
   const auto options = at::TensorOptions(device).dtype(at::kFloat);
-  std::int64_t channels = 3, compared = channels;
-  for (const VggStage& stage : kVggStages) {
-    for (int i = 0; i < stage.convolutions; ++i) {
-      const std::string name = fmt::format("features.{}.", stage.first + 2 * i);
-      trunk_.emplace_back(name + "weight", at::empty({stage.channels, channels, 3, 3}, options));
-      trunk_.emplace_back(name + "bias", at::empty({stage.channels}, options));
-      channels = stage.channels;
-    }
-    compared += channels;
+  std::int64_t compared = 3;
+  for (std::size_t stage = 0; stage < losses::Trunk::kStages; ++stage) {
+    compared += trunk_.channels(stage);
   }
   for (const char* name : {"alpha", "beta"}) {
     head_.emplace_back(name, at::empty({1, compared, 1, 1}, options));
@@ -61,9 +49,7 @@ Dists::Dists(c10::Device device) {
 
 void Dists::load(const checkpoint::StateDict& trunk, const checkpoint::StateDict& head,
                  const std::string& what) {
-  checkpoint::StateDict features = trunk;
-  std::erase_if(features, [](const auto& entry) { return entry.first.starts_with("classifier."); });
-  checkpoint::load_strictly(trunk_, features, what + ", VGG-16");
+  trunk_.load(trunk, what + ", VGG-16");
   checkpoint::load_strictly(head_, head, what + ", alpha and beta");
 }
 
@@ -75,14 +61,9 @@ at::Tensor Dists::forward(const at::Tensor& output, const at::Tensor& reference)
   const at::Tensor deviation = per_channel(0.229F, 0.224F, 0.225F);
   std::array<at::Tensor, 2> features = {(output + 1) / 2, (reference + 1) / 2};
   std::vector<at::Tensor> similarities = {channel_similarities(features[0], features[1])};
-  std::size_t parameter = 0;
-  for (const VggStage& stage : kVggStages) {
-    for (at::Tensor& x : features) x = stage.first == 0 ? (x - mean) / deviation : l2_pool(x);
-    for (int i = 0; i < stage.convolutions; ++i, parameter += 2) {
-      for (at::Tensor& x : features) {
-        x = at::conv2d(x, trunk_[parameter].second, trunk_[parameter + 1].second, 1, 1).relu_();
-      }
-    }
+  for (std::size_t stage = 0; stage < losses::Trunk::kStages; ++stage) {
+    for (at::Tensor& x : features)
+      x = trunk_.run(stage, stage == 0 ? (x - mean) / deviation : l2_pool(x));
     similarities.push_back(channel_similarities(features[0], features[1]));
   }
   const at::Tensor weights = at::stack({head_[0].second, head_[1].second}).flatten(2);

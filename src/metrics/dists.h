@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "losses/trunk.h"
 #include "oasis/checkpoint/state_dict.h"
 #include "oasis/nn/named_tensors.h"
 
@@ -18,7 +19,7 @@ class Dists {
   /// Parameters are allocated without values: `load` them.
   explicit Dists(c10::Device device);
 
-  /// `trunk`: torchvision's VGG-16. `head`: the authors' `alpha` and `beta`. Throws as
+  /// `trunk`: torchvision's or timm's VGG-16. `head`: the authors' `alpha` and `beta`. Throws as
   /// `checkpoint::load_strictly`.
   void load(const checkpoint::StateDict& trunk, const checkpoint::StateDict& head,
             const std::string& what);
@@ -27,8 +28,8 @@ class Dists {
   at::Tensor forward(const at::Tensor& output, const at::Tensor& reference) const;
 
  private:
-  nn::NamedTensors trunk_;  ///< weight and bias of each convolution
-  nn::NamedTensors head_;   ///< the weights of the means, then those of the covariances
+  losses::Trunk trunk_;
+  nn::NamedTensors head_;  ///< the weights of the means, then those of the covariances
 };
 
 }  // namespace oasis::metrics

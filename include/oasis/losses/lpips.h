@@ -3,6 +3,7 @@
 #include <ATen/core/Tensor.h>
 #include <c10/core/TensorOptions.h>
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -10,6 +11,8 @@
 #include "oasis/nn/named_tensors.h"
 
 namespace oasis::losses {
+
+class Trunk;
 
 /// The trunk of LPIPS: AlexNet to compare with published numbers, VGG-16 as a training loss.
 enum class LpipsNet { alex, vgg };
@@ -22,8 +25,8 @@ class Lpips {
   /// Parameters are allocated without values: `load` them.
   explicit Lpips(LpipsNet net, const c10::TensorOptions& options = {});
 
-  /// `trunk`: torchvision's classifier (`features.<i>.weight`; the classifier's own layers are
-  /// ignored). `linear`: the released `lin<k>.model.1.weight`. Throws as
+  /// `trunk`: torchvision's or timm's classifier (`features.<i>.weight`; the classifier's own
+  /// layers are ignored). `linear`: the released `lin<k>.model.1.weight`. Throws as
   /// `checkpoint::load_strictly`.
   void load(const checkpoint::StateDict& trunk, const checkpoint::StateDict& linear,
             const std::string& what);
@@ -36,11 +39,8 @@ class Lpips {
   nn::NamedTensors parameters() const;
 
  private:
-  /// What the distances are taken of.
-  std::vector<at::Tensor> taps(const at::Tensor& picture) const;
-
   LpipsNet net_;
-  nn::NamedTensors trunk_;
+  std::shared_ptr<const Trunk> trunk_;
   nn::NamedTensors linear_;  ///< weights of the distances, per tap
 };
 

@@ -78,6 +78,7 @@ struct VideoConvOperands {
   FrameList residual;  ///< empty, or like the output
   at::Tensor bias;     ///< in whole lanes
   bool upsample = false;
+  bool relu = false;  ///< only where frames are product planes
 };
 
 bool is_single_term(const VideoConvPlan::Sum& sum) {
@@ -229,6 +230,7 @@ void VideoConvRun::write_frames(const float* products, std::int64_t tiles,
     PixelRows to = pixel_rows(strip, operands_.output.pixel(frame, strip.clip, strip.y, strip.x),
                               operands_.output[frame].stride(1));
     to.bias = bias_row_.const_data_ptr<float>();
+    if (operands_.relu) to.slope = zeros_.const_data_ptr<float>();
     if (!operands_.residual.empty()) {
       to.residual = operands_.residual.pixel(frame, strip.clip, strip.y, strip.x);
       to.residual_row_stride = operands_.residual[frame].stride(1);
@@ -397,6 +399,23 @@ std::vector<at::Tensor> video_conv_input_gradients(const at::Tensor& gradient,
     part = from_whole_lanes(part, weight.size(1));
   }
   return parts;
+}
+
+at::Tensor image_conv(const at::Tensor& images, const VideoConvFilters& filters,
+                      const at::Tensor& bias, bool relu) {
+  RECORD_FUNCTION("oasis::image_conv", std::vector<c10::IValue>({images}));
+  TORCH_CHECK(whole_lanes(images.size(1)) == filters.inputs(), "image_conv: images ",
+              images.sizes(), " do not match the filters");
+  VideoConvOperands operands;
+  operands.input.append(in_whole_lanes(images.unsqueeze(2)));
+  const at::Tensor out =
+      at::empty({images.size(0), 1, images.size(2), images.size(3), filters.outputs()}, at::kFloat);
+  operands.output.append(out);
+  operands.bias = at::constant_pad_nd(bias, {0, filters.outputs() - bias.size(0)});
+  operands.relu = relu;
+  const VideoConvPlan plan = causal_conv_plan(/*frames=*/1, /*context=*/0, /*taps=*/1, /*group=*/1);
+  if (out.numel() > 0) VideoConvRun(plan, filters, operands).run();
+  return from_whole_lanes(out.squeeze(1), bias.size(0));
 }
 
 std::int64_t video_conv_filter_bytes(std::int64_t in, std::int64_t out) {

@@ -7,6 +7,8 @@
 
 namespace oasis::nn {
 
+class VideoConvFilters;
+
 /// The input of `video_conv`: consecutive frames, which need not be in one tensor.
 struct VideoFrames {
   /// Each `[B, C, frames, H, W]`, oldest first. Read in place if they are channels_last_3d and C is
@@ -54,6 +56,11 @@ VideoFramesLayout layout_of(const VideoFrames& input);
 std::vector<at::Tensor> video_conv_input_gradients(const at::Tensor& gradient,
                                                    const VideoFramesLayout& input,
                                                    const at::Tensor& weight);
+
+/// The same convolution of images `[N, C, H, W]`, with the filters of one tap that the caller
+/// keeps. The result has the channels of `bias`, in channels last, and gets a ReLU if `relu`.
+at::Tensor image_conv(const at::Tensor& images, const VideoConvFilters& filters,
+                      const at::Tensor& bias, bool relu);
 
 /// Bytes of the transformed filters of a call with 3 taps and whole groups: at most eight times the
 /// weight.
