@@ -1,7 +1,7 @@
 # The models and weights that can be requested by name (oasis-models list). Add your own entries to
 # ~/.config/oasis/catalogue.yaml, in the same format.
 #
-# `files` lists everything an entry needs, and `or` the same files from a mirror. An entry without
+# `files` lists everything an entry needs, and `or` the same weights from elsewhere. An entry without
 # `files` is stored next to this file, in `folder` (default: its name). `copies` lists the hashes of
 # the same weights in other formats, so that oasis-convert can recognise and credit them. Sizes are
 # in bytes. Hashes are those stated by the authors or by several independent users. Hugging Face
@@ -236,6 +236,20 @@ weights:                         # for training and evaluation
       - name: LPIPS_v0.1_vgg-a78928a0.pth
         size: 7289
         sha256: a78928a0af1e5f0fcb1f3b9e8f8c3a2a5a3de244d830ad5c1feddc79b8432868
+        member: lpips/weights/v0.1/vgg.pth
+        archive:
+          name: lpips-0.1.4-py3-none-any.whl
+          size: 53763
+          sha256: fd537af5828b69d2e6ffc0a397bd506dbc28ca183543617690844c08e102ec5e
+          from: "pypi:lpips==0.1.4"
+      - name: vgg16-397923af.safetensors   # torchvision's weights, as timm publishes them
+        size: 553432986
+        sha256: 57b026918159a6bf9faf8405c3a551903768e7138989d9c6224a14227203fad8
+        from: https://huggingface.co/timm/vgg16.tv_in1k/resolve/b8d8aa2dd860af9233c8c67385a8097fd6c35d3f/model.safetensors
+    or:
+      - name: LPIPS_v0.1_vgg-a78928a0.pth
+        size: 7289
+        sha256: a78928a0af1e5f0fcb1f3b9e8f8c3a2a5a3de244d830ad5c1feddc79b8432868
         from: https://raw.githubusercontent.com/richzhang/PerceptualSimilarity/master/lpips/weights/v0.1/vgg.pth
       - name: vgg16-397923af.pth
         size: 553433881
@@ -279,6 +293,11 @@ weights:                         # for training and evaluation
     licence: MIT
     convert: clip_iqa
     files:
+      - name: open_clip_model.safetensors  # OpenAI's weights, as timm publishes them
+        size: 408291932
+        sha256: da0baa37fb2211eee5729ab69ed587eb10d48f5b7076ceeed01552fc3d4cb4ee
+        from: https://huggingface.co/timm/resnet50_clip.openai/resolve/ec3d92cf63a5f9d591f0d611b736895966c73076/open_clip_model.safetensors
+    or:
       - name: RN50.pt
         sha256: afeb0e10f9e5a86da6080e35cf09123aca3b358a0c3e3b6c78a7b63bc04b6762
         from: https://openaipublic.azureedge.net/clip/models/afeb0e10f9e5a86da6080e35cf09123aca3b358a0c3e3b6c78a7b63bc04b6762/RN50.pt

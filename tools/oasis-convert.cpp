@@ -309,7 +309,8 @@ int run(int argc, char** argv) {
       pack);
   auto* clip = app.add_subcommand(
       "clip", "Convert CLIP's RN50.pt to clip_iqa.safetensors, for oasis-eval's CLIP-IQA");
-  clip->add_option("RN50", source, "OpenAI's RN50.pt; its hash is verified")->required();
+  clip->add_option("RN50", source, "OpenAI's RN50.pt, or timm's file of it; its hash is verified")
+      ->required();
   clip->add_option("OUT,--out,--output", out,
                    "Output file: clip_iqa.safetensors in the weights folder")
       ->required();

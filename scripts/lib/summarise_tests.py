@@ -32,6 +32,8 @@ def case_of(element: ElementTree.Element, name: str) -> Case:
     if skipped is not None:
         # GoogleTest's first line is the place in the source.
         message = re.sub(r"\A\S.*:\d+(\n|\Z)", "", skipped.get("message", ""))
+        if message.startswith("SKIP_RETURN_CODE"):  # CTest's; the program has printed why
+            message = element.findtext("system-out") or message
         return Case(name, "skipped", " ".join(message.split()) or "no reason given")
     if element.get("status") in ("notrun", "disabled"):
         return Case(name, "skipped", "disabled")

@@ -347,8 +347,8 @@ void download(const Download& file, const Patience& patience) {
   check_room(file.to.parent_path(), file.size - part.bytes());
   const bool small = file.size > 0 && file.size < 10'000'000;
   const std::int64_t unit = small ? 1000 : 1'000'000;
-  Progress progress("downloading " + file.to.filename().string(), small ? "kB" : "MB",
-                    file.size / unit, part.bytes() / unit);
+  Progress progress("downloading " + (file.name.empty() ? file.to.filename().string() : file.name),
+                    small ? "kB" : "MB", file.size / unit, part.bytes() / unit);
   std::int64_t furthest = part.bytes();
   bool in_pieces = furthest > 0;
   for (int fruitless = 0;;) {

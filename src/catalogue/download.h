@@ -15,6 +15,7 @@ struct Download {
   std::int64_t size = 0;     ///< bytes; 0: not known
   std::string sha256;        ///< hex; empty: not known
   std::string token;         ///< for "Authorization: Bearer", sent to the address's host only
+  std::string name = {};     ///< for the progress line; empty: that of `to`
 };
 
 /// When to give up on a server. One that was never reached gets at most two tries.

@@ -88,9 +88,9 @@ void download_from_hub(const File& file, const fs::path& to, const Patience& pat
   }
   std::string host = from_environment("HF_ENDPOINT", hub_address);
   if (!host.ends_with('/')) host += '/';
-  download(
-      {host + file.from.substr(std::strlen(hub_address)), to, file.size, file.sha256, hub_token()},
-      patience);
+  download({host + file.from.substr(std::strlen(hub_address)), to, file.size, file.sha256,
+            hub_token(), file.name},
+           patience);
 }
 
 fs::path download_to_hub_cache(const HubFile& from, const File& file, const Patience& patience) {

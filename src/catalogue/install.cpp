@@ -330,9 +330,14 @@ std::int64_t installed_size(const Entry& entry) {
 
 fs::path installed_file(const std::string& name) {
   const auto all = Catalogue::load();
-  for (const Entry& entry : all.entries()) {
-    const fs::path folder = installed(entry);
-    if (!folder.empty() && fs::exists(folder / name)) return folder / name;
+  std::vector<fs::path> names = {name};
+  if (name.ends_with(".pth")) names.push_back(fs::path(name).replace_extension(".safetensors"));
+  if (name.ends_with(".safetensors")) names.push_back(fs::path(name).replace_extension(".pth"));
+  for (const fs::path& each : names) {
+    for (const Entry& entry : all.entries()) {
+      const fs::path folder = installed(entry);
+      if (!folder.empty() && fs::exists(folder / each)) return folder / each;
+    }
   }
   return {};
 }

@@ -69,7 +69,8 @@ std::string describe_download(const std::set<std::string>& names);
 /// Bytes that an installed entry takes.
 std::int64_t installed_size(const Entry& entry);
 
-/// The installed file of that name, whichever entry it belongs to; empty if there is none.
+/// The installed file of that name, whichever entry it belongs to, or else its weights as
+/// .safetensors or .pth; empty if there is none.
 std::filesystem::path installed_file(const std::string& name);
 
 }  // namespace oasis::catalogue

@@ -12,6 +12,15 @@
 #include "eval/metric.h"
 
 namespace oasis::eval {
+namespace {
+
+std::vector<catalogue::File> files_of_all_sources(const catalogue::Entry& entry) {
+  std::vector<catalogue::File> files;
+  for (const auto& source : entry.sources) files.insert(files.end(), source.begin(), source.end());
+  return files;
+}
+
+}  // namespace
 
 std::string weights_help() {
   const auto all = catalogue::Catalogue::load();
@@ -28,7 +37,7 @@ std::string weights_help() {
     text += fmt::format("\n{}: oasis-models get {}\n", metric.name, fmt::join(entries, " "));
     for (const auto& file : files) text += fmt::format("  {}\n", fmt::join(file.names, " or "));
     for (const auto& entry : entries) {
-      for (const auto& file : all.at(entry).sources.front()) {
+      for (const auto& file : files_of_all_sources(all.at(entry))) {
         text += fmt::format("  source: {}\n    sha256 {}\n",
                             (file.archive ? *file.archive : file).from, file.sha256);
       }
@@ -41,7 +50,7 @@ WeightFolder::Found WeightFolder::find(const WeightFile& file) {
   const auto all = catalogue::Catalogue::load();
   const catalogue::Entry& entry = all.at(file.entry);
   const auto folder = folder_.empty() ? catalogue::installed(entry) : folder_;
-  const auto& files = entry.sources.front();
+  const auto files = files_of_all_sources(entry);
   const auto official = std::ranges::find(files, file.names.front(), &catalogue::File::name);
   std::error_code error;
   for (const auto& name : file.names) {

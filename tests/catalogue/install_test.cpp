@@ -245,5 +245,13 @@ TEST_F(InstallTest, SharesTheCacheOfHuggingFace) {
   EXPECT_THAT(server_.requests(), SizeIs(2));
 }
 
+TEST_F(InstallTest, AFileIsFoundUnderTheNameOfItsOtherContainer) {
+  write_file(models_folder() / "lpips-vgg/SHA256SUMS");
+  const fs::path of_timm = write_file(models_folder() / "lpips-vgg/vgg16-397923af.safetensors");
+  EXPECT_EQ(installed_file("vgg16-397923af.pth"), of_timm);
+  const fs::path of_torchvision = write_file(models_folder() / "lpips-vgg/vgg16-397923af.pth");
+  EXPECT_EQ(installed_file("vgg16-397923af.pth"), of_torchvision);
+}
+
 }  // namespace
 }  // namespace oasis::catalogue
