@@ -11,6 +11,7 @@
 #include <cstring>
 #include <memory>
 #include <new>
+#include <regex>
 #include <string>
 #include <system_error>
 #include <thread>
@@ -130,11 +131,21 @@ struct Failure {
   double retry_after = 0;  ///< seconds that the server asks to wait
 };
 
-/// Adds what the header `Retry-After` says.
-Failure with_retry_after(Failure failure, CURL* curl) {
+/// The seconds until the Hub's quota resets, from `RateLimit: "resolvers";r=0;t=55`; else 0.
+curl_off_t rate_limit_reset(CURL* curl) {
+  curl_header* header = nullptr;
+  if (curl_easy_header(curl, "RateLimit", 0, CURLH_HEADER, -1, &header) != CURLHE_OK) return 0;
+  std::cmatch seconds;
+  const bool found = std::regex_search(header->value, seconds, std::regex(R"(; ?t=(\d{1,9}))"));
+  return found ? std::stol(seconds[1]) : 0;
+}
+
+/// Adds how long the server asks to wait.
+Failure with_retry_after(Failure failure, CURL* curl, long status) {
   constexpr curl_off_t longest_wait = 300;  // the window of the Hub's rate limits
   curl_off_t seconds = 0;
   curl_easy_getinfo(curl, CURLINFO_RETRY_AFTER, &seconds);
+  if (seconds <= 0 && status == 429) seconds = rate_limit_reset(curl);
   if (!failure.passing || seconds <= 0) return failure;
   failure.reason += fmt::format("; it asks to wait {} s", seconds);
   failure.passing = seconds <= longest_wait;
@@ -168,9 +179,10 @@ Failure failed_status(long status) {
     case 407:
       return {answer +
               ", the proxy requires authentication: https_proxy=http://NAME:PASSWORD@HOST:PORT"};
+    case 429:
+      return {answer + ": try again later; on Hugging Face, HF_TOKEN raises the rate limit", true};
     default:
-      return {answer + ": try again later",
-              status == 408 || status == 416 || status == 429 || status >= 500};
+      return {answer + ": try again later", status == 408 || status == 416 || status >= 500};
   }
 }
 
@@ -214,7 +226,7 @@ Failure failure_of(CURLcode code, const Transfer& transfer, const std::string& t
       curl_easy_getinfo(transfer.curl, CURLINFO_RESPONSE_CODE, &status);
       // There is nothing behind what is here: this is not the beginning of the server's file.
       if (status == 416) transfer.part.begin_anew();
-      return with_retry_after(failed_status(status), transfer.curl);
+      return with_retry_after(failed_status(status), transfer.curl, status);
     }
     case CURLE_COULDNT_RESOLVE_PROXY:
     case CURLE_PROXY:

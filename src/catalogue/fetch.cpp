@@ -82,7 +82,8 @@ fs::path find_in_hub_cache(const HubPlaces& places, const File& file) {
 void download_from_hub(const File& file, const fs::path& to, const Patience& patience) {
   if (hub_is_offline()) {
     throw NotFetched(
-        fmt::format("{} is not in the cache of Hugging Face, and HF_HUB_OFFLINE forbids "
+        fmt::format("{} is not in the cache of Hugging Face, and TRANSFORMERS_OFFLINE or "
+                    "HF_HUB_OFFLINE forbids "
                     "downloading it: download it on a machine that is online",
                     file.name));
   }
@@ -101,7 +102,10 @@ fs::path download_to_hub_cache(const HubFile& from, const File& file, const Pati
   download_from_hub(file, places.blob, patience);
   fs::create_directories(places.link.parent_path());
   fs::remove(places.link);
-  fs::create_symlink(places.blob.lexically_relative(places.link.parent_path()), places.link);
+  std::error_code no_links;  // as on exFAT and SMB
+  fs::create_symlink(places.blob.lexically_relative(places.link.parent_path()), places.link,
+                     no_links);
+  if (no_links) fs::rename(places.blob, places.link);
   return places.link;
 }
 

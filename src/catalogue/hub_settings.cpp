@@ -48,6 +48,9 @@ std::string hub_token() {
   return std::filesystem::is_regular_file(file, absent) ? first_word(std::ifstream(file)) : "";
 }
 
-bool hub_is_offline() { return hub_switch("HF_HUB_OFFLINE"); }
+bool hub_is_offline() {
+  const bool is_set = !from_environment("HF_HUB_OFFLINE", "").empty();
+  return hub_switch(is_set ? "HF_HUB_OFFLINE" : "TRANSFORMERS_OFFLINE");
+}
 
 }  // namespace oasis::catalogue

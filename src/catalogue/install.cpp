@@ -52,7 +52,13 @@ void place(const File& file, const fs::path& folder, const Patience& patience) {
   const fs::path kept = fetch(file, folder, patience);
   if (kept == to) return;
   fs::remove(to);
-  fs::create_symlink(fs::absolute(kept), to);
+  std::error_code no_links;  // as on exFAT and SMB
+  fs::create_symlink(fs::absolute(kept), to, no_links);
+  if (!no_links) return;
+  const auto bytes = checkpoint::MappedFile::open(kept);
+  WholeFile copy(to);
+  copy.write(bytes->data(), bytes->size());
+  copy.finish();
 }
 
 /// What helps where no server does: "; or put a.pth into /home/me/.cache/oasis/downloads", which is

@@ -35,6 +35,7 @@ class CatalogueTest : public test::FolderTest {
                                  "no_proxy",
                                  "HF_TOKEN_PATH",
                                  "HF_HUB_OFFLINE",
+                                 "TRANSFORMERS_OFFLINE",
                                  "HUGGING_FACE_HUB_TOKEN",
                                  "HF_HUB_DISABLE_IMPLICIT_TOKEN",
                                  "HTTPS_PROXY",

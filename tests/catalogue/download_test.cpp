@@ -320,5 +320,12 @@ TEST_F(DownloadTest, SaysThatTheDiskIsFull) {
   EXPECT_THAT(error_of([&] { download(huge, test_patience()); }), HasSubstr("are needed"));
 }
 
+TEST_F(DownloadTest, ReadsTheRateLimitOfTheHub) {
+  const HttpServer server([](const Request&) {
+    return status_reply("429 Too Many", "ratelimit: \"resolvers\";r=0;t=7200\r\n");
+  });
+  expect_refusal(server.address(), "HF_TOKEN raises the rate limit; it asks to wait 7200 s");
+}
+
 }  // namespace
 }  // namespace oasis::catalogue

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <memory>
 #include <thread>
 
@@ -13,6 +14,17 @@
 #include "deflated_zip.h"
 #include "oasis/core/log.h"
 #include "support/waiting.h"
+
+namespace {
+bool symlinks_fail = false;
+}
+
+/// Takes the place of the C library's in this program.
+extern "C" int symlink(const char* target, const char* link) noexcept {
+  if (!symlinks_fail) return ::symlinkat(target, AT_FDCWD, link);
+  errno = EPERM;
+  return -1;
+}
 
 namespace oasis::catalogue {
 namespace {
@@ -251,6 +263,24 @@ TEST_F(InstallTest, AFileIsFoundUnderTheNameOfItsOtherContainer) {
   EXPECT_EQ(installed_file("vgg16-397923af.pth"), of_timm);
   const fs::path of_torchvision = write_file(models_folder() / "lpips-vgg/vgg16-397923af.pth");
   EXPECT_EQ(installed_file("vgg16-397923af.pth"), of_torchvision);
+}
+
+TEST_F(InstallTest, WorksWithoutSymbolicLinksAndThenOffline) {
+  const Entry entry = entry_of({{published(
+      "a.pth", "https://huggingface.co/org/net/resolve/" + std::string(40, 'a') + "/a.pth")}});
+  const auto install = [&] { return error_of([&] { ensure(entry, options()); }); };
+  ::setenv("HF_ENDPOINT", server_.address().c_str(), 1);
+  ::setenv("TRANSFORMERS_OFFLINE", "1", 1);
+  EXPECT_THAT(install(), HasSubstr("TRANSFORMERS_OFFLINE"));
+  symlinks_fail = true;
+  for (const char* offline : {"0", "1"}) {
+    ::setenv("HF_HUB_OFFLINE", offline, 1);
+    EXPECT_EQ(install(), "");
+    EXPECT_FALSE(fs::is_symlink(installed(entry) / "a.pth"));
+    EXPECT_EQ(read_file(installed(entry) / "a.pth"), body_);
+    remove(entry);
+  }
+  symlinks_fail = false;
 }
 
 }  // namespace
