@@ -87,6 +87,8 @@ loss:                          # eq. 8 to 11
   gradient: off                # ours: weight of the multi-scale image gradient loss, or off
   lpips: vgg                   # ours: LPIPS backbone: vgg, alex, or off
   lpips_weight: 1.0
+  # lpips_frames: 4            # ours: apply LPIPS to this many frames of each sample, and to a
+  # lpips_crop: 256            # random crop of this side; by default it sees everything
   lpips_trunk: weights/vgg16-397923af.pth
   lpips_linear: weights/LPIPS_v0.1_vgg-a78928a0.pth
   adversarial: off             # ours: weight of a GAN loss with a patch discriminator, or off

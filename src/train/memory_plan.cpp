@@ -9,6 +9,7 @@
 #include "model/wan/wan_dit_config.h"
 #include "nn/attention/pattern_cost.h"
 #include "oasis/core/device.h"
+#include "train/lpips_sampling.h"
 #include "train/models/lora.h"
 #include "train/training_plan.h"
 
@@ -52,10 +53,12 @@ bool uses_raft(const TrainConfig& config) {
 
 double lpips_bytes(const TrainConfig& config) {
   if (!config.loss.lpips) return 0;
-  double pixels = output_pixels(config);
-  if (config.recompute == Recompute::all) {
-    pixels = std::min(pixels, 4.0 * static_cast<double>(config.data.width * config.data.height));
-  }
+  const DataConfig& data = config.data;
+  const auto [frames, height, width] =
+      lpips_extent(config.loss, {data.frames, data.height, data.width});
+  std::int64_t at_once = config.micro_batch * frames;
+  if (config.recompute == Recompute::all) at_once = std::min<std::int64_t>(at_once, 4);
+  const auto pixels = static_cast<double>(at_once * height * width);
   if (*config.loss.lpips == losses::LpipsNet::alex) return pixels * 300;
   return pixels * (510 * kFp32 + 233 * static_cast<double>(element_bytes(config)));
 }

@@ -184,6 +184,13 @@ LossConfig read_loss(const ConfigNode& node, bool has_latent, bool has_more, Mis
                                    node.text("lpips", "vgg")));
   }
   read(node, "lpips_weight", loss.lpips_weight, 0);
+  read(node, "lpips_frames", loss.lpips_frames, 0);
+  read(node, "lpips_crop", loss.lpips_crop, 0);
+  if (loss.lpips_crop > 0 && loss.lpips_crop < 32) {
+    node.fail("lpips_crop",
+              fmt::format("lpips_crop must be at least 32, or 0 for whole frames, not {}",
+                          loss.lpips_crop));
+  }
   const bool lpips = loss.lpips.has_value();
   loss.lpips_trunk =
       published_weights(node, "lpips_trunk", "LPIPS (eq. 9), its backbone", lpips, missing);

@@ -101,6 +101,8 @@ struct LossConfig {
   double gradient = 0.0;       ///< of multi-scale gradients
   std::optional<losses::LpipsNet> lpips;  ///< none: off
   double lpips_weight = 1.0;
+  std::int64_t lpips_frames = 0;  ///< of each sample that LPIPS sees; 0: all
+  std::int64_t lpips_crop = 0;    ///< the longest side that it sees of them, in HQ pixels; 0: all
   std::filesystem::path lpips_trunk;   ///< torchvision's classifier
   std::filesystem::path lpips_linear;  ///< LPIPS's own layers
   double adversarial = 0;              ///< of passing for HQ with a discriminator that learns too

@@ -60,6 +60,14 @@ Shifts draw_shifts(const TrainConfig& config, const std::vector<std::uint64_t>& 
   return shifts;
 }
 
+std::vector<PhiloxCounter> draw_for_lpips(const TrainConfig& config,
+                                          const std::vector<std::uint64_t>& samples) {
+  constexpr std::uint32_t purpose = 0x6c706970U;
+  std::vector<PhiloxCounter> draws;
+  for (const std::uint64_t sample : samples) draws.push_back(draw(config, sample, purpose));
+  return draws;
+}
+
 /// Which samples keep their condition (1, else 0), by their number in the run; none where all do.
 at::Tensor draw_conditions(const TrainConfig& config, const std::vector<std::uint64_t>& samples) {
   if (config.condition_dropout == 0) return {};
@@ -110,6 +118,7 @@ std::pair<at::Tensor, LossParts> Trainer::Loop::forward_loss(
   if (config_.supplied.model || config_.supplied.losses || config_.pretrain != Pretraining::off)
     seed_default_generator(config_, samples.front());
   loss_.set_step(state_.step);
+  loss_.set_lpips_draws(draw_for_lpips(config_, samples));
   const Shifts shifts = draw_shifts(config_, samples);
   if (distiller_) return distiller_->loss(*model_, loss_, lq, hq, shifts);
   at::Tensor condition = draw_conditions(config_, samples);

@@ -14,6 +14,7 @@
 #include "losses/warp_loss.h"
 #include "nn/recompute.h"
 #include "oasis/core/error.h"
+#include "train/lpips_sampling.h"
 
 namespace oasis::train {
 namespace {
@@ -126,6 +127,7 @@ class PerceptualTerms final : public LossTerm {
         discriminator_(std::move(discriminator)) {}
 
   void set_recompute(bool on) { recompute_ = on; }
+  void set_draws(std::vector<PhiloxCounter> draws) { draws_ = std::move(draws); }
 
   std::vector<LossValue> forward(const LossInputs& in) const override;
 
@@ -140,6 +142,7 @@ class PerceptualTerms final : public LossTerm {
   LossConfig config_;
   std::unique_ptr<losses::Lpips> lpips_;
   std::optional<Discriminator> discriminator_;
+  std::vector<PhiloxCounter> draws_;
   bool recompute_ = false;
 };
 
@@ -156,8 +159,8 @@ at::Tensor PerceptualTerms::shifted(const at::Tensor& video, const Shifts& shift
 }
 
 at::Tensor PerceptualTerms::lpips_term(const at::Tensor& video, const at::Tensor& hq) const {
-  const at::Tensor frames = as_frames(video);
-  const at::Tensor reference = as_frames(hq);
+  const at::Tensor frames = as_frames(sample_for_lpips(config_, video, draws_));
+  const at::Tensor reference = as_frames(sample_for_lpips(config_, hq, draws_));
   if (!recompute_) return lpips_->forward(frames, reference).mean();
   constexpr std::int64_t at_once = 4;
   at::Tensor sum = at::zeros({}, frames.options());
@@ -238,6 +241,10 @@ void TrainingLoss::add_builtin_terms(const LossConfig& config,
 
 void TrainingLoss::set_recompute(bool on) {
   if (perceptual_) perceptual_->set_recompute(on);
+}
+
+void TrainingLoss::set_lpips_draws(std::vector<PhiloxCounter> draws) {
+  if (perceptual_) perceptual_->set_draws(std::move(draws));
 }
 
 AdamW::Parameters TrainingLoss::trained() const {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/philox.h"
 #include "flow/flow_estimator.h"
 #include "losses/lpips.h"
 #include "oasis/train/loss_term.h"
@@ -38,6 +39,9 @@ class TrainingLoss {
   /// Whether the features that LPIPS needs for its backward pass are computed again there, a few
   /// frames at a time, instead of being kept. Off at first.
   void set_recompute(bool on);
+
+  /// Random words for each sample of the next batch, for `sample_for_lpips`.
+  void set_lpips_draws(std::vector<PhiloxCounter> draws);
 
   /// For `LossInputs::step`.
   void set_step(std::int64_t step) { step_ = step; }

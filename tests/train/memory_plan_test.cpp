@@ -72,5 +72,17 @@ TEST(MemoryPlan, ChoosesTheLeastThatFits) {
   EXPECT_NE(table.find("141 GB"), std::string::npos);
 }
 
+TEST(MemoryPlan, SampledLpipsNeedsLess) {
+  const auto peak = [](std::int64_t frames, std::int64_t crop) {
+    TrainConfig config = stage_1();
+    config.loss.lpips_frames = frames;
+    config.loss.lpips_crop = crop;
+    return plan_memory(model::wan_1_3b_description(), config, 1).peak();
+  };
+  EXPECT_LT(peak(4, 0), peak(0, 0) - kGiga);
+  EXPECT_LT(peak(0, 128), peak(0, 0) - kGiga);
+  EXPECT_EQ(peak(99, 9999), peak(0, 0));
+}
+
 }  // namespace
 }  // namespace oasis::train
