@@ -105,6 +105,21 @@ ConfigNode ConfigNode::load(const std::filesystem::path& path,
 
 std::string ConfigNode::dump() const { return dump_yaml(*state_->node); }
 
+std::map<std::string, std::string> ConfigNode::flattened() const {
+  std::map<std::string, std::string> values;
+  for (const YamlEntry& entry : state_->node->mapping.entries()) {
+    if (entry.value->kind == YamlKind::mapping) {
+      values.merge(child(entry.key).flattened());
+      continue;
+    }
+    YamlValue value = *entry.value;
+    value.flow = true;
+    const std::string text = dump_yaml(value);
+    values[state_->path + entry.key] = text.substr(0, text.find_last_not_of('\n') + 1);
+  }
+  return values;
+}
+
 ConfigNode ConfigNode::parse(const std::string& text, const std::string& name) {
   const YamlOrigin start{std::make_shared<const std::string>(name), 1};
   return ConfigNode(std::make_unique<State>(State{parse_yaml(text, start), ""}));

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <string>
 #include <type_traits>
@@ -89,6 +90,9 @@ class ConfigNode {
 
   /// This mapping as YAML text.
   std::string dump() const;
+
+  /// Every value that is no mapping, as one line of YAML, by its dotted key: "loss.warp".
+  std::map<std::string, std::string> flattened() const;
 
   /// The keys of this mapping, in the file's order; asking for them counts as knowing them.
   std::vector<std::string> keys() const;

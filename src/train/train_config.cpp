@@ -356,7 +356,11 @@ void find_best_metric_weights(const ConfigNode& root, TrainConfig& config, Missi
   if (best.metric == BestMetric::dists) {
     best.trunk = installed("vgg16-397923af.pth");
     best.head = installed("DISTS_weights-f5e65c96.pth");
-  } else if (best.metric == BestMetric::lpips && config.loss.lpips) {
+  } else if (best.metric == BestMetric::lpips_vgg && config.loss.lpips != losses::LpipsNet::vgg) {
+    best = {best.metric, losses::LpipsNet::vgg, installed("vgg16-397923af.pth"),
+            installed("LPIPS_v0.1_vgg-a78928a0.pth")};
+  } else if (best.metric == BestMetric::lpips_vgg ||
+             (best.metric == BestMetric::lpips && config.loss.lpips)) {
     best = {best.metric, *config.loss.lpips, config.loss.lpips_trunk, config.loss.lpips_linear};
   } else if (best.metric == BestMetric::lpips) {
     best.trunk = installed("alexnet-owt-7be5be79.pth");
@@ -439,13 +443,12 @@ void check_pretraining(const ConfigNode& root, const TrainConfig& config) {
   }
 }
 
-/// As it is, or a configuration that ships with the program.
+}  // namespace
+
 fs::path find_config(const fs::path& name) {
   const fs::path shipped = fs::exists(name) ? fs::path() : config::find_shipped_config(name);
   return shipped.empty() ? name : shipped;
 }
-
-}  // namespace
 
 const config::Words<Recompute>& recompute_names() {
   static const config::Words<Recompute> names = {{"auto", Recompute::automatic},
@@ -459,7 +462,8 @@ const config::Words<BestMetric>& best_metric_names() {
   static const config::Words<BestMetric> names = {{"psnr", BestMetric::psnr},
                                                   {"ssim", BestMetric::ssim},
                                                   {"lpips", BestMetric::lpips},
-                                                  {"dists", BestMetric::dists}};
+                                                  {"dists", BestMetric::dists},
+                                                  {"lpips_vgg", BestMetric::lpips_vgg}};
   return names;
 }
 

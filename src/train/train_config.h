@@ -68,7 +68,7 @@ struct DataConfig : data::CropOptions {
 };
 
 /// What selects `best/`.
-enum class BestMetric { psnr, ssim, lpips, dists };
+enum class BestMetric { psnr, ssim, lpips, dists, lpips_vgg };
 
 /// In the order of the enumeration.
 const config::Words<BestMetric>& best_metric_names();
@@ -235,6 +235,9 @@ enum class ConfigUse {
   training,
   data,  ///< making samples: the videos must be there, models and weights need not
 };
+
+/// `name` if it exists, else the bundled configuration of that name, if there is one.
+std::filesystem::path find_config(const std::filesystem::path& name);
 
 /// Reads and checks a file: `name`, or the one of that name that ships with the program ("stage1").
 /// `overrides` are `a.b=c` strings of `--set`. Relative paths are relative to the working

@@ -1,6 +1,7 @@
 """scripts/ablate on the real programs, with runs of one step."""
 
 import re
+import runpy
 import subprocess
 import tempfile
 import unittest
@@ -9,7 +10,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 SETTINGS = ["data.train=train.mkv", "data.width=64", "data.height=64", "data.frames=5", "train.validation_frames=5",
             "train.steps=1", "batch.global=1", "batch.micro=1", "projector_init_samples=2", "precision=fp32",
-            "optimizer.warmup=0"]
+            "optimizer.warmup=0", "loss.lpips=off"]
 
 
 def patterns(head_map: Path) -> list[str]:
@@ -53,3 +54,35 @@ class Ablate(unittest.TestCase):
 
     def test_a_shuffled_variant_needs_its_original(self) -> None:
         self.assertIn("needs an earlier variant", self.ablate("ablation/mini/routed:shuffled").stderr)
+
+    def test_an_edited_base_or_degradation_is_refused(self) -> None:
+        files = {"mine.yaml": "base: parent.yaml\ndegradation: degrade.yaml\n",
+                 "parent.yaml": "base: ablation/mini/baseline.yaml\noptimizer: {rate: 1.0e-6}\n",
+                 "degrade.yaml": "degradation: {scale: 4, pipeline: [{op: resize_to_target}]}\n"}
+        for name, text in files.items():
+            (self.folder / name).write_text(text)
+        first = self.ablate("mine.yaml")
+        self.assertEqual(first.returncode, 0, first.stderr)
+        self.assertIn("LPIPS is not scored", first.stderr)
+        for name, old, new, message in (("parent.yaml", "e-6", "e-2", "optimizer.rate: 1.0e-6 -> 1.0e-2"),
+                                        ("degrade.yaml", "scale: 4, ", "", "degradation: degrade.yaml")):
+            (self.folder / name).write_text(files[name].replace(old, new))
+            edited = self.ablate("mine.yaml")
+            self.assertEqual((edited.returncode, edited.stdout), (1, ""))
+            self.assertIn(message, edited.stderr)
+            (self.folder / name).write_text(files[name] + "# A comment changes nothing.\n")
+        self.assertEqual(self.ablate("mine.yaml").stdout, first.stdout)
+
+    def test_variants_with_other_crops_are_refused_before_training(self) -> None:
+        result = subprocess.run([ROOT / "scripts/ablate", "out", "ablation/mini/baseline", "mini-stage1", "--hq", "hq", "--lq", "lq"],
+                                cwd=self.folder, capture_output=True, text=True, check=False)
+        self.assertIn("data.width: 128 -> 160", result.stderr)
+        self.assertFalse((self.folder / "out").exists())
+
+    def test_differences_are_paired_by_seed(self) -> None:
+        script = runpy.run_path(str(ROOT / "scripts/ablate"))
+        for degrees, quantile in ((1, 12.706), (2, 4.303), (5, 2.571), (30, 2.042)):
+            self.assertAlmostEqual(script["t_quantile"](degrees), quantile, delta=2e-3)
+        results = {name: [{"psnr_y": psnr, "gain_db": 1, "lpips_vgg": psnr / 100} for psnr in scores]
+                   for name, scores in (("a", (20, 25, 30)), ("b", (20.1, 25.2, 30.3)))}
+        self.assertIn("| b - a | +0.200 ± 0.248 | +0.0020 ± 0.0025 |", script["table"](results))

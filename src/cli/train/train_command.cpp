@@ -66,6 +66,7 @@ struct TrainOptions {
   std::string resume;                  ///< "auto" or nothing
   bool dry_run = false;
   bool download_weights = false;
+  bool print_config = false;
   bool check_data = false;
   int preview = 0;      ///< clips on a contact sheet; 0: none
   PackOptions packing;  ///< write samples and stop, if it names a folder
@@ -102,6 +103,8 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
                "use; save nothing");
   app.add_flag("--download-weights", options.download_weights,
                "Download the published weights that the configuration needs, and exit");
+  app.add_flag("--print-config", options.print_config,
+               "Print each KEY=VALUE that the configuration, its bases and --set state, and exit");
   auto* ridge =
       app.add_option("--ridge", options.ridge,
                      "Fit the start model's projector to its VAE encoder by ridge regression on N "
@@ -320,6 +323,12 @@ void convert_wan_start(const TrainOptions& options, const train::Extensions& ext
 int run_train(int argc, char** argv, const train::Extensions& extensions) {
   const auto options = parse_options(argc, argv);
   if (!options) return 0;
+  if (options->print_config) {
+    const auto root =
+        config::ConfigNode::load(train::find_config(options->config), options->overrides);
+    for (const auto& [key, value] : root.flattened()) fmt::print("{}={}\n", key, value);
+    return 0;
+  }
   if (options->download_weights) {
     install_interrupt_handlers();
     convert::download_weights(train::weights_to_download(options->config, options->overrides,
