@@ -185,6 +185,14 @@ Measure add_convolutions_command(CLI::App& command, RunOptions& run) {
   return [=, &run] { return measure_convolutions(*options, run.machine()); };
 }
 
+Measure add_lpips_command(CLI::App& command, RunOptions& run) {
+  auto options = std::make_shared<bench::LpipsBench>();
+  add_size(command, "--width", options->width, "Width of the frames", 1, 16);
+  add_size(command, "--height", options->height, "Height of the frames", 1, 16);
+  add_run_options(command, run);
+  return [=, &run] { return measure_lpips(*options, run.machine()); };
+}
+
 /// Parts of the loss that a step can be measured without; hidden.
 void add_loss_options(CLI::App& command, train::LossConfig& loss) {
   command
@@ -318,6 +326,7 @@ int run(int argc, char** argv) {
   add("attention", "Time global, intra-frame, window and custom attention", &add_attention_command);
   add("convolutions", "Time several implementations of the Wan decoder's convolutions",
       &add_convolutions_command);
+  add("lpips", "Time LPIPS with VGG-16, forward and with backward", &add_lpips_command);
   add("train-step", "Measure the time and memory of each phase of a training step",
       &add_train_step_command);
 #ifdef OASIS_WITH_MEDIA

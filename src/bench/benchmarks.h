@@ -88,6 +88,13 @@ Json measure_train_step(TrainStepBench options, const Machine& machine);
 /// What `train::describe_cards` says of it, without weights.
 std::string plan_train_step(TrainStepBench options, const Machine& machine);
 
+struct LpipsBench {
+  std::int64_t width = 320, height = 180;
+};
+
+/// LPIPS with a random VGG-16 on one pair of frames, forward and with the input's gradient.
+Json measure_lpips(const LpipsBench& options, const Machine& machine);
+
 struct DegradeBench {
   std::filesystem::path config;  ///< a file with a `degradation` block; empty: that of `stage`
   std::filesystem::path input;   ///< a video to take the clip from; empty: a drifting texture

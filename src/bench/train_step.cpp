@@ -257,4 +257,20 @@ Json measure_train_step(TrainStepBench options, const Machine& machine) {
   return report;
 }
 
+Json measure_lpips(const LpipsBench& options, const Machine& machine) {
+  const losses::Lpips lpips(losses::LpipsNet::vgg,
+                            at::TensorOptions(machine.device).dtype(machine.precision));
+  fill_random(lpips.parameters());
+  const at::Tensor pair =
+      at::rand({2, 1, 3, options.height, options.width}, machine.device) * 2 - 1;
+  const auto forward = [&] { lpips.forward(pair[0], pair[1]); };
+  const auto both = [&] { lpips.forward(pair[0].requires_grad_(), pair[1]).sum().backward(); };
+  Json report = describe(machine);
+  report["width"] = options.width;
+  report["height"] = options.height;
+  report["passes"] = {timed_row("forward", time_calls(machine, forward)),
+                      timed_row("with backward", time_calls(machine, both))};
+  return report;
+}
+
 }  // namespace oasis::bench
