@@ -129,6 +129,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   std::vector<Metric> metrics;
   EvaluationOptions used = options;
   used.metrics.clear();
+  std::vector<std::string> without_weights;
   for (const std::string& name : options.metrics) {
     Metric metric = metric_named(name, options.protocol);
     const std::string problem =
@@ -136,7 +137,11 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
             ? "needs --reference"
             : load(metric, weights, options.device, evaluation.wrong_weights);
     if (!problem.empty()) {
-      log::info("{}: not computed: {}", name, problem);
+      if (problem.starts_with(kRunOasisModels)) {
+        without_weights.push_back(name);
+      } else {
+        log::info("{}: not computed: {}", name, problem);
+      }
       result.missing.push_back({name, problem});
       continue;
     }
@@ -144,9 +149,9 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
     used.metrics.push_back(name);
     metrics.push_back(std::move(metric));
   }
-  if (!weights.absent().empty()) {
-    log::info("to download all of them: oasis-models get {} ({})", fmt::join(weights.absent(), " "),
-              catalogue::describe_download(weights.absent()));
+  if (!without_weights.empty() && options.warn_of_missing_weights) {
+    log::warn("{}: not computed: {}{} ({})", fmt::join(without_weights, ", "), kRunOasisModels,
+              fmt::join(weights.absent(), " "), catalogue::describe_download(weights.absent()));
   }
   if (metrics.empty()) {
     throw Error(ExitCode::unreadable_input,

@@ -6,6 +6,7 @@
 
 #include "eval/display_text.h"
 #include "eval/sets/set_results.h"
+#include "eval/weights.h"
 #include "oasis/eval/results_file.h"
 
 namespace oasis::eval {
@@ -158,6 +159,7 @@ std::string to_text(const EvaluationResult& result) {
   }
   rows.push_back(line(fmt::format("mean of {}", rows.size() - 1), result.means, columns));
   for (const auto& metric : result.missing) {
+    if (metric.reason.starts_with(kRunOasisModels)) continue;  // `evaluate` has warned of these
     remarks += fmt::format("{}: not computed: {}\n", metric.key, metric.reason);
   }
   std::string text = table(rows) + kDirections + remarks + published_text(result, columns);

@@ -73,7 +73,7 @@ WeightFolder::Found WeightFolder::find(const WeightFile& file) {
   if (!folder_.empty())
     return {{}, fmt::format("needs {} in --weights", file.names.front()), false};
   absent_.insert(file.entry);
-  return {{}, fmt::format("run oasis-models get {}", file.entry), false};
+  return {{}, kRunOasisModels + file.entry, false};
 }
 
 }  // namespace oasis::eval

@@ -15,6 +15,9 @@ struct WeightFile {
   std::vector<std::string> names;  ///< that it may have; the first is the official one
 };
 
+/// Begins the problem of a file that is not installed.
+inline constexpr const char* kRunOasisModels = "run oasis-models get ";
+
 /// What `--weights-help` prints: metric, files, where they come from.
 std::string weights_help();
 

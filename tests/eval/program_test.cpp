@@ -49,6 +49,17 @@ TEST_F(EvalProgram, ScoresWhatItCanAndSaysTheRest) {
   EXPECT_THAT(said(), HasSubstr("a: already done"));
 }
 
+TEST_F(EvalProgram, MissingWeightsGetOneMessage) {
+  for (const char* clip : {"set/hq/a", "set/lq/seed0/a", "set/lq/seed1/a"})
+    make_clip(clip, 2, 32, 32, pattern_reference);
+  for (const char* arguments : {"--output set/lq/seed0 --reference set/hq",
+                                "--model bicubic --dataset set --output out --quiet"}) {
+    ASSERT_EQ(run(arguments), 0) << said();
+    EXPECT_THAT(said(), HasSubstr("lpips-alex"));
+    EXPECT_EQ(said().find("oasis-models get"), said().rfind("oasis-models get")) << said();
+  }
+}
+
 TEST_F(EvalProgram, ExitCodes) {
   EXPECT_EQ(run("--help"), 0);
   EXPECT_EQ(run("--weights-help"), 0);

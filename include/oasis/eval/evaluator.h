@@ -26,6 +26,7 @@ struct EvaluationOptions {
   int threads = 0;                      ///< 0: one per processor
   bool pictures = true;                 ///< gather those of the report
   std::filesystem::path clips;          ///< folder of finished clips to resume from; empty: none
+  bool warn_of_missing_weights = true;  ///< `EvaluationResult::missing` lists them either way
 };
 
 /// What came of it.

@@ -64,6 +64,7 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
     const std::string& name = sets[i].name;
     if (job.resume) options.clips = job.output / (name + ".clips");
     Evaluation done = evaluate(upscaled[i].pairs, options);
+    if (!sets[i].gt.empty()) options.warn_of_missing_weights = false;  // all have been named
     done.result.versions["model"] = identity;
     done.result.warnings = summarise(sets[i].findings, /*all=*/true);
     done.result.published = std::move(published[i]);
