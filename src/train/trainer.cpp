@@ -15,6 +15,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/extensions.h"
+#include "train/run/blur_watch.h"
 #include "train/run/disk_space.h"
 #include "train/run/failure_of.h"
 
@@ -193,6 +194,14 @@ bool Trainer::Loop::write_model(const std::filesystem::path& folder) {
   return comm_->all_gather(problem.empty() ? 1 : 0).front() == 1;
 }
 
+void Trainer::Loop::watch_for_blur() {
+  if (warned_of_blur_ || config_.loss.warp == 0) return;
+  log_->flush();  // the file also has the steps before a resume
+  const std::string warning = describe_blur(read_curves(config_.output), config_.loss);
+  warned_of_blur_ = !warning.empty();
+  if (warned_of_blur_) log::warn("step {}: {}", state_.step, warning);
+}
+
 void Trainer::Loop::validate() {
   if (!validation_) return;
   optimizer_.write_parameters("ema");  // what `oasis-infer` takes
@@ -202,6 +211,7 @@ void Trainer::Loop::validate() {
     const ValidationResult result = validation_(*model_, state_.step);
     log_->add(state_.step, result.row);
     score = result.score;
+    watch_for_blur();
   }
   optimizer_.write_parameters("master");
   const at::Tensor scores = comm_->all_gather(at::full({1}, score, at::kDouble).to(device_));

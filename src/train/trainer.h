@@ -98,6 +98,7 @@ class Trainer::Loop {
   /// Whether it could be written, on all ranks.
   bool save();
   void validate();
+  void watch_for_blur();
   bool write_model(const std::filesystem::path& folder);
   void warn_of_little_room() const;
   /// Notes which checkpoints have proved good; ends a run that has diverged.
@@ -130,6 +131,7 @@ class Trainer::Loop {
   std::int64_t begun_ = 0;             ///< the step that this process went on from
   std::deque<std::int64_t> unproved_;  ///< checkpoints that have not proved good yet
   bool warned_astray_ = false;
+  bool warned_of_blur_ = false;
   int signal_raised_ = 0;    ///< on any rank, by the end of the last step
   bool save_asked_ = false;  ///< likewise
   double waited_before_ = 0;
