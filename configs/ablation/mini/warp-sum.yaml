@@ -1,4 +1,4 @@
-# The warp loss at the weight that sum_pairs gives it in the paper's 17 frames: 32 times the mean.
+# The other reading of eq. 10: the paper's 0.1, summed over the 32 frame pairs of 17 frames.
 base: baseline.yaml
 output: runs/ablation/mini/warp-sum
 loss: {warp: 3.2}
