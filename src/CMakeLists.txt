@@ -36,7 +36,7 @@ oasis_library(model TENSORS DEPS oasis_flow oasis_frame_ops oasis_nn oasis_check
               wan/vae_norm)
 oasis_library_name(flashvsr model)
 oasis_library(catalogue TENSORS GLUE DEPS oasis_model oasis_checkpoint oasis_config oasis_core PRIVATE_DEPS CURL::libcurl)
-oasis_library(losses TENSORS GLUE DEPS oasis_flow oasis_nn oasis_checkpoint oasis_core)
+oasis_library(losses TENSORS DEPS oasis_flow oasis_nn oasis_checkpoint oasis_core GLUE EXCEPT feature_distance)
 set(data_deps oasis_checkpoint oasis_config oasis_core)
 if(OASIS_WITH_MEDIA)
   oasis_library(degrade TENSORS DEPS oasis_config oasis_media oasis_core opencv_core opencv_imgproc)

@@ -8,6 +8,7 @@
 #include <array>
 #include <vector>
 
+#include "losses/feature_distance.h"
 #include "losses/trunk.h"
 #include "oasis/core/error.h"
 
@@ -28,13 +29,6 @@ at::Tensor per_channel(const std::array<double, 3>& values, const at::Tensor& li
   channels.reserve(values.size());
   for (const double value : values) channels.push_back(at::full({}, value, like.options()));
   return at::stack(channels).view({1, 3, 1, 1});
-}
-
-// Unit length along the channels. The root's derivative is infinite at 0, where a position has no
-// active channel: 1e-20 is below rounding everywhere else.
-at::Tensor unit_channels(const at::Tensor& features) {
-  const at::Tensor x = features.scalar_type() == at::kDouble ? features : features.to(at::kFloat);
-  return x / ((x * x).sum(1, /*keepdim=*/true).add(1e-20).sqrt() + 1e-10);
 }
 
 }  // namespace
@@ -73,9 +67,8 @@ at::Tensor Lpips::forward(const at::Tensor& pred, const at::Tensor& reference) c
   at::Tensor distance;
   for (std::size_t stage = 0; stage < Trunk::kStages; ++stage) {
     for (at::Tensor& x : features) x = trunk_->run(stage, pool_before(net_, stage, x));
-    const at::Tensor difference = unit_channels(features[0]) - unit_channels(features[1]);
-    const at::Tensor weight = linear_[stage].second.to(difference.scalar_type());
-    const at::Tensor part = (difference * difference * weight).sum(1).mean({1, 2});
+    const at::Tensor part =
+        feature_distance(features[0], features[1], linear_[stage].second).mean({1, 2});
     distance = distance.defined() ? distance + part : part;
   }
   return distance;
