@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "data/findings.h"
 #include "data/layout.h"
 #include "media/decode/random_access.h"
 
@@ -46,6 +45,37 @@ struct ClipProblem {
 /// "unreadable", "damaged", "too short", "too small", "HDR", "unpaired" or "mismatched".
 std::string to_string(ClipProblem::Kind kind);
 
+/// What thumbnails suggest about two clips or folders. It is evidence for a warning, not proof.
+struct Finding {
+  enum class Kind : std::uint8_t {
+    different_pair,
+    out_of_step,
+    wrong_guess,
+    copies,
+    duplicates,
+    like_validation
+  };
+  Kind kind;
+  std::filesystem::path first, second;  ///< HQ and LQ, or a training and a validation clip
+};
+
+/// One warning for each kind of finding, with a count, advice, and a few examples or `all`. `key`
+/// names the dataset in a configuration, and `exclude` is its `data.exclude`.
+std::vector<std::string> summarise(const std::vector<Finding>& findings, bool all = false,
+                                   const std::string& key = "data.train",
+                                   const std::vector<std::string>& exclude = {});
+
+/// What reading a dataset yields besides its clips.
+struct DatasetNotes {
+  std::vector<ClipProblem> problems;
+  std::int64_t hidden = 0;  ///< files and folders skipped because their names begin with a dot
+  std::string summary;      ///< "240 pairs among 480 folders of frames"
+  std::vector<std::string> warnings;
+  std::vector<Finding> findings;
+  std::vector<HeldOutClip> held_out;
+  bool sampled = false;  ///< the content of only some clips was checked
+};
+
 /// What may be indexed.
 struct IndexOptions {
   int least_width = 640;          ///< pixels of HQ; smaller files are left out
@@ -67,18 +97,11 @@ struct SampleLimits {
 };
 
 /// All clips of a training set.
-struct ClipIndex {
+struct ClipIndex : DatasetNotes {
   std::vector<Clip> clips;  ///< in order of path, whatever the number of threads
-  std::vector<ClipProblem> problems;
-  std::int64_t hidden = 0;  ///< files and folders passed over because their names begin with a dot
-  std::string summary = {};         ///< `Dataset::summary`
   std::int64_t skipped_photos = 0;  ///< without `IndexOptions::stills`
   /// What at least half of the clips that are too short or too small would allow.
   SampleLimits fitting = {};
-  std::vector<std::string> warnings = {};
-  std::vector<Finding> findings = {};
-  std::vector<HeldOutClip> held_out = {};
-  bool sampled = false;  ///< the content of only some clips was checked
 };
 
 /// Indexes a dataset (`find_dataset`). Every frame is decoded once, for its count and the scene

@@ -1,5 +1,3 @@
-#include "data/findings.h"
-
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -7,6 +5,7 @@
 #include <map>
 
 #include "core/files/home_path.h"
+#include "data/clip_index.h"
 
 namespace oasis::data {
 

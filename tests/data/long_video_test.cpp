@@ -33,7 +33,7 @@ class LongVideos : public media::MediaTest {
   static VideoSource source(const Clip& clip) {
     VideoSource::Options options;
     options.crop = {.frames = 5, .width = 32, .height = 32};
-    return {ClipIndex{{clip}, {}}, options, nullptr};
+    return {ClipIndex{{}, {clip}}, options, nullptr};
   }
 };
 

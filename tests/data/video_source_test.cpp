@@ -52,7 +52,7 @@ class PhotoSource : public ::testing::Test {
                     .flip = turn,
                     .turn = turn};
     options.still_motion = false;
-    return {ClipIndex{{picture(/*still=*/true)}, {}}, options, nullptr};
+    return {ClipIndex{{}, {picture(/*still=*/true)}}, options, nullptr};
   }
 
   // Square HQ crops of the picture as a video of one frame.
@@ -65,7 +65,7 @@ class PhotoSource : public ::testing::Test {
                     .extra_frames = 0,
                     .flip = false,
                     .shrink = shrink};
-    const VideoSource source(ClipIndex{{picture(/*still=*/false)}, {}}, options, nullptr);
+    const VideoSource source(ClipIndex{{}, {picture(/*still=*/false)}}, options, nullptr);
     std::vector<TrainingSample> samples;
     for (std::uint64_t uid = 0; uid < 40; ++uid) samples.push_back(source.sample(uid));
     return samples;

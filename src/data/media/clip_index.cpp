@@ -305,15 +305,9 @@ std::string to_string(ClipProblem::Kind kind) {
 ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const fs::path& cache) {
   ClipIndex index;
   std::map<std::string, fs::path> unknown;
-  Dataset dataset = read_checked_dataset(source, options, cache.parent_path());
+  const Dataset dataset = read_checked_dataset(source, options, cache.parent_path());
   const std::vector<Selected> selected = select_clips(dataset, options, unknown, index);
-  index.problems = std::move(dataset.problems);
-  index.hidden = dataset.hidden;
-  index.summary = dataset.summary;
-  index.warnings = std::move(dataset.warnings);
-  index.findings = std::move(dataset.findings);
-  index.held_out = std::move(dataset.held_out);
-  index.sampled = dataset.sampled;
+  static_cast<DatasetNotes&>(index) = dataset;
   Json settings = {{"format", 2}, {"pass_hdr", options.pass_hdr}};
   if (options.dataset.layout != Layout::files) settings["deinterlace"] = true;
   Known known = read_cache(cache, settings);

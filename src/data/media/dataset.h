@@ -21,15 +21,8 @@ struct DatasetClip {
   std::string mismatch = {};  ///< why that function refuses it, if it does
 };
 
-struct Dataset {
-  std::vector<DatasetClip> clips;     ///< in order of path; an HQ clip once for each LQ partner
-  std::vector<ClipProblem> problems;  ///< what is unreadable, or lacks its partner
-  std::int64_t hidden = 0;            ///< files and folders whose names begin with a dot
-  std::string summary;                ///< "240 pairs among 480 folders of frames"
-  std::vector<std::string> warnings = {};
-  std::vector<Finding> findings = {};
-  std::vector<HeldOutClip> held_out = {};  ///< since validation has them
-  bool sampled = false;                    ///< a content check has read only some of the clips
+struct Dataset : DatasetNotes {
+  std::vector<DatasetClip> clips;  ///< in order of path; an HQ clip once for each LQ partner
 };
 
 /// The clips of a folder, a list or a file, and their pairs (docs/datasets.md). Decodes a few

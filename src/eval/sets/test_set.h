@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "data/findings.h"
+#include "data/clip_index.h"
 #include "oasis/eval/clip_pairs.h"
 
 namespace oasis::eval {

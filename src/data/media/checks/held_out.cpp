@@ -75,11 +75,11 @@ std::string last_names(const FoundClip& clip, bool with_folder) {
 
 class LeakSearch {
  public:
-  LeakSearch(HqClips training, HqClips validation, Signatures& signatures)
-      : training_(std::move(training)),
-        validation_(std::move(validation)),
-        signatures_(signatures),
-        twins_(training_.size()) {}
+  LeakSearch(const Dataset& training, const Dataset& validation, Signatures& signatures)
+      : signatures_(signatures), twins_(training.clips.size()) {
+    for (const DatasetClip& clip : training.clips) training_.push_back(&clip.hq);
+    for (const DatasetClip& clip : validation.clips) validation_.push_back(&clip.hq);
+  }
 
   std::vector<Twin> run(const DatasetOptions& options) {
     find_same_files();
@@ -94,6 +94,7 @@ class LeakSearch {
     }
     const std::int64_t before = unmatched();
     compare_all(check);
+    // Reading all clips is worth it only where a look-alike is left out.
     if (by_likeness && sampled && unmatched() < before) compare_all(ContentCheck::all);
     return twins_;
   }
@@ -178,8 +179,8 @@ class LeakSearch {
       Suspects suspects;
       for (std::size_t i = 0; i < training_.size(); ++i) {
         const auto name = names.find(last_names(*training_[i], with_folder));
-        if (name != names.end() && twins_[i].clip == nullptr)
-          suspects.emplace_back(i, name->second);
+        if (name == names.end() || twins_[i].clip != nullptr) continue;
+        suspects.emplace_back(i, name->second);
       }
       const auto items = checked_items(suspects.size(), ContentCheck::sample);
       if (items.size() == suspects.size()) return suspects;
@@ -215,18 +216,11 @@ class LeakSearch {
   std::vector<Twin> twins_;
 };
 
-HqClips hq_clips_of(const Dataset& dataset) {
-  HqClips clips;
-  clips.reserve(dataset.clips.size());
-  for (const DatasetClip& clip : dataset.clips) clips.push_back(&clip.hq);
-  return clips;
-}
-
 }  // namespace
 
 std::vector<Twin> find_twins(const Dataset& training, const Dataset& validation,
                              const DatasetOptions& options, Signatures& signatures) {
-  return LeakSearch(hq_clips_of(training), hq_clips_of(validation), signatures).run(options);
+  return LeakSearch(training, validation, signatures).run(options);
 }
 
 }  // namespace oasis::data

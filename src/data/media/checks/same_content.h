@@ -5,8 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "data/findings.h"
-#include "data/layout.h"
+#include "data/clip_index.h"
 #include "data/media/checks/signatures.h"
 #include "data/media/clip_search.h"
 
