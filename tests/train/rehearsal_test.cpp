@@ -40,7 +40,7 @@ const std::map<std::string, std::string> kSmall = {
      "--device cpu --set train.steps=2 --set train.save_every=1 --set batch.global=1 "
      "--set data.frames=5 --set data.width=128 --set data.height=128 --set data.threads=2 "
      "--set precision=fp32 --set data.ahead=2 --set data.extra_frames=0 --set data.margin=1 "
-     "--set projector_init_samples=2 --set data.validation=videos "
+     "--set projector_init_samples=2 "
      "--set train.validation_frames=5"},
     {"oasis-infer", "--offline --frames 0:5"},
     {"oasis-eval", "--frames 0:1 --offline --flow dis"}};
@@ -55,6 +55,7 @@ class Rehearsal : public ::testing::Test {
     for (const char* name : {"sample.mp4", "noisy.mp4"}) {
       fs::copy(fs::path(OASIS_SOURCE_DIR) / "samples" / name, here("videos") / name);
     }
+    fs::copy(OASIS_SOURCE_DIR "/samples/test/hq", here("videos/val"));
   }
 
   fs::path here(const std::string& name) const { return scratch_ / name; }
@@ -165,7 +166,7 @@ TEST_F(Rehearsal, TheDocumentedWayWorksTheFirstTime) {
   // What each of them says about the defaults that it took.
   const std::map<std::string, std::string> defaults = {
       {"oasis-models", ""},
-      {"oasis-train", "found 2 videos in videos"},
+      {"oasis-train", "found 3 videos in videos: 2 clips to train on"},
       {"oasis-route", "defaults: --model runs/stage2/model --videos videos --out routing"},
       {"oasis-infer", "--model runs/stage2/model runs the model that you trained"},
       {"oasis-eval", "protocol plain; default metrics: psnr_rgb"}};
@@ -195,6 +196,7 @@ TEST_F(Rehearsal, TheDocumentedWayWorksTheFirstTime) {
   EXPECT_EQ(count_heads(*about.head_map, "global"), 2);  // of four heads: ceil(0.4 * 4)
   EXPECT_EQ(about.head_map->videos, 2);
   EXPECT_TRUE(fs::exists(here("runs/stage1/head_map.png")));
+  fs::remove_all(here("videos/val"));  // which training has not routed on
   ASSERT_EQ(run("oasis-route --model models/oasis-wan-1.3b --videos videos --out routed "
                 "--frames 5 --crop 128x128 --device cpu --precision fp32"),
             0)
@@ -206,7 +208,8 @@ TEST_F(Rehearsal, TheDocumentedWayWorksTheFirstTime) {
   EXPECT_EQ(picture.height, 2 * 128);  // and their latents
   std::ifstream losses(here("runs/stage2/log.csv"));
   const std::string values{std::istreambuf_iterator<char>(losses), {}};
-  for (const char* term : {"loss/latent", "loss/pixel", "loss/lpips", "loss/warp"}) {
+  for (const char* term :
+       {"loss/latent", "loss/pixel", "loss/lpips", "loss/warp", "validation/lpips"}) {
     EXPECT_NE(values.find(term), std::string::npos) << values;
   }
   EXPECT_EQ(values.find("nan"), std::string::npos) << values;

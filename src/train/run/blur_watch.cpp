@@ -10,6 +10,7 @@ namespace {
 
 constexpr int kBlurIntervals = 3;  ///< between validations, all of which must show the signs
 constexpr double kBlurWarpRatio = 0.5;
+constexpr double kBlurSharpnessRatio = 0.85;  ///< to bicubic
 constexpr double kStalledSharpness = 1.01;
 
 double sum_of_steps(const Curve& curve, std::int64_t after, std::int64_t until) {
@@ -27,19 +28,27 @@ std::string describe_blur(std::map<std::string, Curve> curves, const LossConfig&
   if (loss.warp == 0 || std::ssize(sharpness) <= kBlurIntervals) return {};
   const auto last = sharpness.end() - 1, first = last - kBlurIntervals;
   if (!(last->second < kStalledSharpness * first->second)) return {};
+  bool too_smooth = true, too_soft = true;
   for (auto from = first; from != last; ++from) {
     const auto sum = [&](const char* name) {
       return sum_of_steps(curves[name], from->first, (from + 1)->first);
     };
-    if (sum("loss/warp") >= kBlurWarpRatio * sum("loss/warp_truth")) return {};
+    too_smooth &= sum("loss/warp") < kBlurWarpRatio * sum("loss/warp_truth");
+    // Denoising lowers the sharpness too, but raises the PSNR.
+    too_soft &=
+        sum("validation/sharpness") < kBlurSharpnessRatio * sum("validation/sharpness_bicubic") &&
+        sum("validation/gain_db") < 0;
   }
-  const bool sums = loss.warp_options.reduction == losses::PairReduction::sum_pairs;
+  if (!too_smooth && !too_soft) return {};
   return fmt::format(
-      "the model seems to blur: since step {}, loss/warp has stayed far below loss/warp_truth, and "
-      "validation/sharpness went from {:.2f} to {:.2f}. Try --resume --set {} (docs/training.md, "
+      "the model seems to blur: since step {}, {}, and "
+      "validation/sharpness went from {:.2f} to {:.2f}. Try --resume --set loss.warp={:.2g} "
+      "(docs/training.md, "
       "\"If the model blurs\")",
-      first->first, first->second, last->second,
-      sums ? "loss.warp_reduction=mean_pairs" : fmt::format("loss.warp={:.2g}", loss.warp / 3));
+      first->first,
+      too_smooth ? "loss/warp has stayed far below loss/warp_truth"
+                 : "its sharpness and PSNR have stayed below those of bicubic",
+      first->second, last->second, loss.warp / 3);
 }
 
 }  // namespace oasis::train
