@@ -40,7 +40,7 @@ std::string y4m_pixel_format(const CodecChoice& choice) {
                                                           : "420mpeg2";
 }
 
-/// The FFmpeg filter that tags frames with these colours. Since FFmpeg 7.1, the output option
+/// What follows -vf to tag frames with these colours. Since FFmpeg 7.1, the output option
 /// -colorspace converts the pixels instead, and -color_primaries and -color_trc are ignored.
 std::string tagging_filter(const ColorInfo& color) {
   std::string filter = color.full_range ? "setparams=range=pc" : "setparams=range=tv";
@@ -52,7 +52,8 @@ std::string tagging_filter(const ColorInfo& color) {
   add("color_primaries", av_color_primaries_name(static_cast<AVColorPrimaries>(color.primaries)));
   add("color_trc",
       av_color_transfer_name(static_cast<AVColorTransferCharacteristic>(color.transfer)));
-  return filter;
+  // Without the option, FFmpeg 9 converts to limited range for encoders such as ffv1.
+  return color.full_range ? filter + " -color_range pc" : filter;
 }
 
 /// Names what the stand-alone encoders do not take from the header.

@@ -121,7 +121,14 @@ TEST_F(Y4mOutput, TheDocumentedPipelineKeepsSyncWhicheverStreamStartsLate) {
     };
     EXPECT_NEAR(time_of("black_end:"), time_of("silence_end:"), 0.04) << late;
   }
+}
+
+TEST_F(Y4mOutput, TheFirstFrameOfALateVideoFillsTheGap) {
+  make_clip("in.mp4",
+            "-f lavfi -i testsrc2=s=32x32:r=25:d=1 -f lavfi -i sine=d=1 -vf trim=start=0.6 "
+            "-fps_mode passthrough");
   ASSERT_EQ(infer("in.mp4 whole.y4m"), 0) << said();
+  EXPECT_EQ(frame_count("whole.y4m"), 25);
   EXPECT_EQ(infer("in.mp4 whole.y4m --verify"), 0) << said();
   ASSERT_EQ(infer("in.mp4 part.y4m --frames 0:5"), 0) << said();
   EXPECT_EQ(frame_count("part.y4m"), 5);
@@ -132,7 +139,7 @@ TEST_F(Y4mOutput, TheDocumentedPipelineKeepsPixelsAndTags) {
        {"format=yuv420p",
         "format=yuv420p10le,setparams=colorspace=bt2020nc:color_primaries=bt2020:color_trc="
         "smpte2084",
-        "format=yuv420p,setparams=range=pc:colorspace=bt470bg:color_trc=bt470bg"}) {
+        "format=yuv420p,setparams=range=pc:colorspace=bt470bg:color_trc=bt470bg -color_range pc"}) {
     SCOPED_TRACE(colours);
     make_clip("in.mp4",
               "-f lavfi -i testsrc2=s=32x32 -frames:v 2 -f matroska -c:v ffv1 -vf " + colours);
