@@ -215,9 +215,9 @@ void AdamW::update(const Window& window, const at::Tensor& gradient, const at::T
   for (const Overlap& part : parts) {
     const auto& [name, parameter] = parameters_[part.tensor];
     if (!options_.muon.contains(name)) continue;
-    muon_step(part.of_range(master).view(parameter.sizes()),
-              part.of_range(exp_avg).view(parameter.sizes()),
-              part.of_range(gradient).view(parameter.sizes()),
+    const std::int64_t rows = parameter.size(0);  // a convolution has one per output channel
+    muon_step(part.of_range(master).view({rows, -1}), part.of_range(exp_avg).view({rows, -1}),
+              part.of_range(gradient).view({rows, -1}),
               {rate * options_.muon_rate / options_.rate.base, options_.weight_decay,
                parameter.scalar_type()});
   }

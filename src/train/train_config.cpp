@@ -525,11 +525,15 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
     read_variants(root, config, missing);
   } else if (pretrains) {
     check_pretraining(root, config);
+    if (config.pretrain != Pretraining::dit && root.has("latent_noise")) {
+      read(root, "latent_noise", config.latent_noise.emplace(), 0, 10);
+    }
   } else if (!supplied.samples) {
     read_target(root, config);
   }
-  if (config.optimizer.muon_rate > 0 && config.pretrain != Pretraining::dit) {
-    root.fail("optimizer", "optimizer.muon is only for pretrain: dit; remove the key");
+  if (config.optimizer.muon_rate > 0 && config.pretrain != Pretraining::dit &&
+      config.pretrain != Pretraining::decoder) {
+    root.fail("optimizer", "optimizer.muon is only for pretrain: dit or decoder; remove the key");
   }
   if (config.clean_fraction > 0 && (!config.teacher.empty() || config.sharpen)) {
     root.fail("train", "train.clean_fraction needs plain HQ targets: remove teacher and sharpen");

@@ -179,6 +179,9 @@ struct TrainConfig {
   std::string precision = "fp32";  ///< or "bf16"; "auto" until `training_precision` replaces it
 
   Pretraining pretrain = Pretraining::off;
+  /// Deviation of the noise on the latents that a pretrained decoder reads; none: the part's
+  /// default.
+  std::optional<double> latent_noise;
   TrainedParts parts = TrainedParts::dit;
   std::int64_t steps = 25000;
   std::int64_t save_every = 500;

@@ -25,14 +25,14 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 // No decay on one-dimensional tensors and modulation tables. Muon, if it is on, takes the
-// matrices of self-attention and feed-forward layers.
+// matrices of self-attention and feed-forward layers, and a rescaler's hidden convolutions.
 AdamWOptions with_exemptions(AdamWOptions options, const AdamW::Parameters& parameters) {
   for (const auto& [name, tensor] : parameters) {
     if (tensor.dim() < 2 || name.find("modulation") != std::string::npos) {
       options.no_decay.insert(name);
-    } else if (options.muon_rate > 0 &&
-               (name.find(".self_attn.") != std::string::npos ||
-                name.find(".ffn.") != std::string::npos)) {
+    } else if (options.muon_rate > 0 && (name.starts_with("decoder.body.") ||
+                                         name.find(".self_attn.") != std::string::npos ||
+                                         name.find(".ffn.") != std::string::npos)) {
       options.muon.insert(name);
     }
   }

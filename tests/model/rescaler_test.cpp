@@ -75,5 +75,15 @@ TEST_F(Rescaler, RefusesAnotherLatentWidth) {
       ::testing::HasSubstr("'latent.channels' 48, not 16"));
 }
 
+TEST_F(Rescaler, TheEncoderMayHaveItsOwnWidth) {
+  WanVaeConfig vae = about_.vae;
+  const std::string text = "{kind: rescaler, width: 12, layers: 2, encoder_width: 8}";
+  const auto config = decoder_from_text(text, vae);
+  EXPECT_EQ(config->text(), text);
+  EXPECT_EQ(config->make(at::kFloat)->parameters().front().second.size(0), 12);
+  EXPECT_EQ(config->make_encoder(vae, at::kFloat)->parameters().front().second.size(0), 8);
+  EXPECT_EQ(about_.decoder->text(), "{kind: rescaler, width: 32, layers: 3}");
+}
+
 }  // namespace
 }  // namespace oasis::model

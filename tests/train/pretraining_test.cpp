@@ -125,5 +125,20 @@ TEST_F(PretrainingRun, RefusesWhatItCannotDo) {
   EXPECT_THAT(said(), HasSubstr("cannot train a wan_vae decoder"));
 }
 
+TEST_F(PretrainingRun, TheNoiseAndMuonEachChangeTheDecoder) {
+  const auto trained_with = [this](const std::string& key) {
+    EXPECT_EQ(pretrain("mini-decoder.yaml", "--out out --set train.steps=4 --set " + key), 0)
+        << said();
+    std::string weights = read_file("out/model/decoder.safetensors");
+    std::filesystem::remove_all(folder_ / "out");
+    return weights;
+  };
+  const std::string usual = trained_with("seed=0");
+  EXPECT_TRUE(trained_with("latent_noise=0.25") == usual);
+  EXPECT_FALSE(trained_with("latent_noise=0.1") == usual);
+  EXPECT_FALSE(trained_with("optimizer.muon=3e-3") == usual);
+  EXPECT_EQ(pretrain("mini-pretrain.yaml", "--set latent_noise=0.1"), 2);
+}
+
 }  // namespace
 }  // namespace oasis::train

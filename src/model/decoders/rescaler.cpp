@@ -183,12 +183,15 @@ class RescalerDecoder final : public Decoder {
 
 class RescalerConfig final : public DecoderConfig {
  public:
-  RescalerConfig(WanVaeConfig latent, std::int64_t width, std::int64_t layers)
-      : latent_(std::move(latent)), width_(width), layers_(layers) {}
+  RescalerConfig(WanVaeConfig latent, std::int64_t width, std::int64_t layers,
+                 std::int64_t encoder_width)
+      : latent_(std::move(latent)), width_(width), layers_(layers), encoder_width_(encoder_width) {}
 
   std::string kind() const override { return "rescaler"; }
   std::string text() const override {
-    return fmt::format("{{kind: rescaler, width: {}, layers: {}}}", width_, layers_);
+    return fmt::format(
+        "{{kind: rescaler, width: {}, layers: {}{}}}", width_, layers_,
+        encoder_width_ == width_ ? "" : fmt::format(", encoder_width: {}", encoder_width_));
   }
 
   std::unique_ptr<Decoder> make(const at::TensorOptions& weights) const override {
@@ -200,7 +203,7 @@ class RescalerConfig final : public DecoderConfig {
 
   std::unique_ptr<Encoder> make_encoder(const WanVaeConfig& latent,
                                         const at::TensorOptions& weights) const override {
-    return std::make_unique<RescalerEncoder>(latent, width_, weights);
+    return std::make_unique<RescalerEncoder>(latent, encoder_width_, weights);
   }
 
   bool is_vae() const override { return true; }
@@ -231,8 +234,9 @@ class RescalerConfig final : public DecoderConfig {
 
  private:
   WanVaeConfig latent_;
-  std::int64_t width_;   ///< channels of the hidden layers
+  std::int64_t width_;   ///< channels of the decoder's hidden layers
   std::int64_t layers_;  ///< hidden layers of the decoder; the encoder has one
+  std::int64_t encoder_width_;
 };
 
 }  // namespace
@@ -254,11 +258,15 @@ std::shared_ptr<const DecoderConfig> read_rescaler(const config::ConfigNode& nod
   const std::int64_t width = node.integer("width"), layers = node.integer("layers");
   if (width < 1 || width > 1024) node.fail("width", "'width' must be from 1 to 1024");
   if (layers < 1 || layers > 64) node.fail("layers", "'layers' must be from 1 to 64");
+  const std::int64_t encoder_width = node.integer("encoder_width", width);
+  if (encoder_width < 1 || encoder_width > 1024) {
+    node.fail("encoder_width", "'encoder_width' must be from 1 to 1024");
+  }
   if (vae.z_dim != kRescalerChannels) {
     node.fail("kind", fmt::format("a rescaler needs 'latent.channels' {}, not {}",
                                   kRescalerChannels, vae.z_dim));
   }
-  return std::make_shared<RescalerConfig>(vae, width, layers);
+  return std::make_shared<RescalerConfig>(vae, width, layers, encoder_width);
 }
 
 }  // namespace oasis::model

@@ -90,39 +90,46 @@ class PretrainedBase : public TrainableModel {
 /// noise keeps the decoder from relying on differences that a DiT could not reproduce.
 class PretrainedAutoencoder final : public PretrainedBase {
  public:
-  PretrainedAutoencoder(const std::filesystem::path& folder, const model::LoadOptions& options)
-      : PretrainedBase(folder, options) {
+  PretrainedAutoencoder(const std::filesystem::path& folder, const model::LoadOptions& options,
+                        double noise)
+      : PretrainedBase(folder, options), noise_(noise) {
     train_file("vae_encoder", network().encoder->parameters());
     train_file("decoder", network().decoder->parameters());
   }
 
   Prediction predict_for_loss(const at::Tensor& /*lq*/, const at::Tensor& hq,
                               const at::Tensor& /*condition*/, bool with_latent) override {
-    constexpr double noise = 0.03;  // of latents with a deviation near 1
     const at::Tensor latent = network().encoder->encode(hq);
-    const at::Tensor video = network().decoder->decode(latent + noise * noise_like(latent), {}, {});
+    const at::Tensor video =
+        network().decoder->decode(latent + noise_ * noise_like(latent), {}, {});
     return {{latent, video},
             with_latent ? network().about.decoder->untrained_latent(hq) : at::Tensor()};
   }
+
+ private:
+  double noise_;
 };
 
-/// Reconstructs HQ clips from the frozen encoder's latents plus strong noise. A decoder that trusts
+/// Reconstructs HQ clips from the frozen encoder's latents plus noise. A decoder that trusts
 /// its latent sharpens a small DiT's errors at the borders of tokens into a grid. The strength is
 /// fixed: otherwise the decoder learns to estimate it, and trusts the DiT's smooth output again.
 class PretrainedDecoder final : public PretrainedBase {
  public:
-  PretrainedDecoder(const std::filesystem::path& folder, const model::LoadOptions& options)
-      : PretrainedBase(folder, options) {
+  PretrainedDecoder(const std::filesystem::path& folder, const model::LoadOptions& options,
+                    double noise)
+      : PretrainedBase(folder, options), noise_(noise) {
     train_file("decoder", network().decoder->parameters());
   }
 
   Prediction predict_for_loss(const at::Tensor& /*lq*/, const at::Tensor& hq,
                               const at::Tensor& /*condition*/, bool /*with_latent*/) override {
-    constexpr double noise = 0.25;  // at 0.4 the decoder blurs clean input
     const at::Tensor latent = network().encoder->encode_streamed(hq);
-    const at::Tensor noisy = latent + noise * noise_like(latent);
+    const at::Tensor noisy = latent + noise_ * noise_like(latent);
     return {{noisy, network().decoder->decode(noisy, {}, {})}, {}};
   }
+
+ private:
+  double noise_;
 };
 
 /// Flow matching, as Wan2.1 is trained: from (1 - sigma) z + sigma noise, with a logit-normal sigma
@@ -152,7 +159,8 @@ class PretrainedDit final : public PretrainedBase {
 
 std::unique_ptr<TrainableModel> make_pretrained_part(Pretraining part,
                                                      const std::filesystem::path& folder,
-                                                     const model::LoadOptions& options) {
+                                                     const model::LoadOptions& options,
+                                                     std::optional<double> latent_noise) {
   if (part == Pretraining::dit) return std::make_unique<PretrainedDit>(folder, options);
   const auto decoder = model::read_model_description(folder).decoder;
   if (!decoder->is_pretrainable()) {
@@ -161,8 +169,10 @@ std::unique_ptr<TrainableModel> make_pretrained_part(Pretraining part,
                             "with oasis-convert init --size mini",
                             folder.string(), decoder->kind()));
   }
-  if (part == Pretraining::decoder) return std::make_unique<PretrainedDecoder>(folder, options);
-  return std::make_unique<PretrainedAutoencoder>(folder, options);
+  if (part == Pretraining::decoder) {
+    return std::make_unique<PretrainedDecoder>(folder, options, latent_noise.value_or(0.25));
+  }
+  return std::make_unique<PretrainedAutoencoder>(folder, options, latent_noise.value_or(0.03));
 }
 
 }  // namespace oasis::train

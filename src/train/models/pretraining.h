@@ -2,6 +2,7 @@
 
 #include <filesystem>
 #include <memory>
+#include <optional>
 
 #include "oasis/model/clip_model.h"
 #include "oasis/train/trainable_model.h"
@@ -15,6 +16,7 @@ namespace oasis::train {
 /// yet. Throws `oasis::Error` (usage) if the folder has no such part.
 std::unique_ptr<TrainableModel> make_pretrained_part(Pretraining part,
                                                      const std::filesystem::path& folder,
-                                                     const model::LoadOptions& options);
+                                                     const model::LoadOptions& options,
+                                                     std::optional<double> latent_noise = {});
 
 }  // namespace oasis::train

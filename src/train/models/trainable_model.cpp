@@ -38,7 +38,8 @@ std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config,
                                               precision, config.scale);
   }
   if (config.pretrain != Pretraining::off) {
-    return make_pretrained_part(config.pretrain, config.start, {device, precision});
+    return make_pretrained_part(config.pretrain, config.start, {device, precision},
+                                config.latent_noise);
   }
   auto model = std::make_unique<TrainableOasis>(config.start, config.parts, config.needs_encoder(),
                                                 device, precision);
