@@ -35,7 +35,8 @@ oasis_library(model TENSORS DEPS oasis_flow oasis_frame_ops oasis_nn oasis_check
               GLUE EXCEPT decoders/warp_features flashvsr/network/block_attention flashvsr/noise flashvsr/pillow_bicubic
               wan/vae_norm)
 oasis_library_name(flashvsr model)
-oasis_library(catalogue TENSORS GLUE DEPS oasis_model oasis_checkpoint oasis_config oasis_core PRIVATE_DEPS CURL::libcurl)
+oasis_library(trainable TENSORS GLUE DEPS oasis_model oasis_checkpoint oasis_config oasis_core)
+oasis_library(catalogue TENSORS GLUE DEPS oasis_trainable oasis_model oasis_checkpoint oasis_config oasis_core PRIVATE_DEPS CURL::libcurl)
 oasis_library(losses TENSORS DEPS oasis_flow oasis_nn oasis_checkpoint oasis_core GLUE EXCEPT feature_distance)
 set(data_deps oasis_checkpoint oasis_config oasis_core)
 if(OASIS_WITH_MEDIA)

@@ -16,9 +16,10 @@
 #include "oasis/core/device.h"
 #include "train/distributed/gradient_buckets.h"
 #include "train/memory_plan.h"
-#include "train/models/trainable_oasis.h"
+#include "train/models/trainable_model.h"
 #include "train/training_loss.h"
 #include "train/training_plan.h"
+#include "trainable/trainable_oasis.h"
 
 namespace oasis::bench {
 namespace {

@@ -8,8 +8,9 @@
 #include <utility>
 
 #include "model/oasis/model_description.h"
-#include "train/models/trainable_oasis.h"
+#include "train/models/trainable_model.h"
 #include "train/training_loss.h"
+#include "trainable/trainable_oasis.h"
 
 namespace oasis::train {
 

@@ -10,8 +10,8 @@
 #include "nn/attention/pattern_cost.h"
 #include "oasis/core/device.h"
 #include "train/lpips_sampling.h"
-#include "train/models/lora.h"
 #include "train/training_plan.h"
+#include "trainable/lora.h"
 
 namespace oasis::train {
 namespace {

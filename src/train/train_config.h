@@ -12,23 +12,9 @@
 #include "losses/lpips.h"
 #include "losses/warp_loss.h"
 #include "train/adamw.h"
+#include "trainable/model_recipe.h"
 
 namespace oasis::train {
-
-/// Which weights learn; the others are frozen, and gradients pass through them.
-enum class TrainedParts {
-  dit,      ///< projector and DiT, as in the paper
-  decoder,  ///< the light decoder on a fixed latent
-  all,      ///< projector, DiT and light decoder
-};
-
-/// `pretrain:`, the part of a base model that is trained on HQ clips alone.
-enum class Pretraining {
-  off,
-  autoencoder,  ///< encoder and decoder, by reconstruction
-  dit,          ///< the DiT, by flow matching on the frozen encoder's latents
-  decoder,      ///< the decoder alone, by reconstruction from noisy latents
-};
 
 /// What is computed again in the backward pass instead of being kept in memory.
 enum class Recompute {
@@ -121,25 +107,10 @@ struct LossConfig {
   }
 };
 
-/// `lora:`, instead of training every weight of the transformer.
-struct LoraOptions {
-  std::int64_t rank = 32;
-  double alpha = 32;                 ///< the update is alpha / rank * B A
-  std::vector<std::string> targets;  ///< layers of each block: "self_attn.q"; empty: all ten
-};
-
 /// `projector_init:`, what becomes of a projector that was never initialised nor trained.
 struct ProjectorInit {
   bool ridge = false;          ///< `ridge`: fitted before training begins; `keep`: left as it is
   std::int64_t samples = 100;  ///< training samples of the fit
-};
-
-/// `network:`, a network that sees each frame by itself: convolutions with a PReLU each, a last one
-/// that makes scale x scale pixels of each, added to the repeated pixel. That of the start folder,
-/// or, if there is none, a new one of these sizes.
-struct NetworkConfig {
-  std::int64_t channels = 48;  ///< of each convolution
-  std::int64_t layers = 8;     ///< convolutions between the first and the last
 };
 
 /// `distil:`, a light decoder that learns from the Wan VAE on the VAE's own latents.
@@ -156,33 +127,17 @@ struct Supplied {
 };
 
 /// A training run, as its YAML file describes it (docs/configuration.md lists every key).
-struct TrainConfig {
+struct TrainConfig : ModelRecipe {
   std::filesystem::path output;  ///< folder of checkpoints, log, pictures and the result
-  std::filesystem::path
-      start;               ///< model folder or weight file to begin from; empty: a new `network`
-  std::int64_t scale = 4;  ///< of that model
-  /// None: OASIS is trained.
-  std::optional<NetworkConfig> network;
   /// Whose pictures such a network learns to make, as `oasis-infer --model` takes it; empty: the
   /// target is HQ.
   std::string teacher;
   /// Frames of a sample that is packed with a teacher which sees several at once, 4n+1.
   std::int64_t teacher_frames = 17;
   std::optional<data::SharpenOptions> sharpen;  ///< of HQ without a teacher; none: as it is
-  /// `start` (that of the start folder), `all_global`, `all_intra`, `all_window` or a file.
-  std::string head_map;
-  /// Share of the heads that stay global, 0 to 1, with `head_map: start`: a map with another share
-  /// is left for one that is found anew. None: any that is there, else one with 0.4.
-  std::optional<double> rho;
-  std::uint64_t seed = 0;
-  int stage = 1;  ///< 1 or 2: sets the two stages' random draws apart
-  std::string precision = "fp32";  ///< or "bf16"; "auto" until `training_precision` replaces it
-
-  Pretraining pretrain = Pretraining::off;
   /// Deviation of the noise on the latents that a pretrained decoder reads; none: the part's
   /// default.
   std::optional<double> latent_noise;
-  TrainedParts parts = TrainedParts::dit;
   std::int64_t steps = 25000;
   std::int64_t save_every = 500;
   std::int64_t keep_last = 3;            ///< checkpoints
@@ -204,13 +159,8 @@ struct TrainConfig {
   std::string degradation = "stage1";  ///< makes LQ clips: also "stage2", "bicubic" or a file
   LossConfig loss;
   AdamWOptions optimizer;
-  std::optional<LoraOptions> lora;     ///< none: every weight of the transformer learns
   std::optional<DistilConfig> distil;  ///< none: the decoder learns in the whole model
   ProjectorInit projector_init;
-  bool projector_learns = true;  ///< with the transformer
-  /// The Wan encoder, on bicubic x4 frames, in the projector's place (Table 3b); also where the
-  /// start folder says so.
-  bool encodes_lq = false;
 
   std::string text;  ///< the file as read, with the overrides: kept in checkpoints
 

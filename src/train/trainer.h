@@ -15,12 +15,13 @@
 #include "oasis/train/trainer.h"
 #include "train/distiller.h"
 #include "train/distributed/gradient_buckets.h"
-#include "train/models/trainable_oasis.h"
+#include "train/models/trainable_model.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/run_health.h"
 #include "train/run/training_log.h"
 #include "train/training_loss.h"
 #include "train/training_plan.h"
+#include "trainable/trainable_oasis.h"
 
 namespace oasis::train {
 

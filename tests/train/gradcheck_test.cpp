@@ -6,8 +6,8 @@
 
 #include "oasis/nn/head_map.h"
 #include "tiny_training.h"
-#include "train/models/trainable_oasis.h"
 #include "train/training_loss.h"
+#include "trainable/trainable_oasis.h"
 
 namespace oasis::train {
 namespace {

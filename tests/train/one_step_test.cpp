@@ -9,7 +9,7 @@
 #include "oasis/routing/routing_model.h"
 #include "support/temporary_folder.h"
 #include "tiny_training.h"
-#include "train/models/trainable_oasis.h"
+#include "trainable/trainable_oasis.h"
 
 namespace oasis::train {
 namespace {

@@ -153,13 +153,11 @@ nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions
 /// picture also in the output folder, where a resumed run finds them again.
 std::string prepare_head_map(const TrainConfig& config,
                              std::shared_ptr<const data::SampleSource> source, c10::Device device) {
-  if (config.head_map != "start") return config.head_map;
+  const std::filesystem::path file = resolve_head_map(config, config.output);
+  if (config.head_map != "start" || is_named_head_map(file)) return file;
   const model::ModelDescription about = model::read_model_description(config.start);
-  if (about.head_map && (!config.rho || about.head_map->rho == config.rho)) return config.head_map;
-  if (!config.rho && (about.trained || config.parts == TrainedParts::decoder)) return "all_global";
   routing::RouteOptions options;
   if (config.rho) options.rho = {*config.rho};
-  const std::filesystem::path file = config.output / "head_map.yaml";
   if (std::filesystem::exists(file) &&
       nn::read_head_map(file, about.dit.layers, about.dit.num_heads).rho == options.rho.front()) {
     return file.string();

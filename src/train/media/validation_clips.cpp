@@ -22,7 +22,7 @@
 #include "train/media/latent_image.h"
 #include "train/media/sharpness.h"
 #include "train/media/training_samples.h"
-#include "train/models/trainable_oasis.h"
+#include "trainable/trainable_oasis.h"
 
 namespace oasis::train {
 namespace {

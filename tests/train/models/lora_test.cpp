@@ -1,4 +1,4 @@
-#include "train/models/lora.h"
+#include "trainable/lora.h"
 
 #include <gtest/gtest.h>
 #include <torch/torch.h>

@@ -1,4 +1,4 @@
-#include "train/models/trainable_compact.h"
+#include "trainable/trainable_compact.h"
 
 #include <gtest/gtest.h>
 #include <torch/torch.h>

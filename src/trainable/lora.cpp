@@ -1,4 +1,4 @@
-#include "train/models/lora.h"
+#include "trainable/lora.h"
 
 #include <ATen/ATen.h>
 #include <fmt/format.h>

@@ -7,9 +7,8 @@
 #include <string>
 
 #include "model/oasis/network.h"
-#include "train/adamw.h"
-#include "train/models/lora.h"
-#include "train/models/trainable_model.h"
+#include "trainable/lora.h"
+#include "trainable/model_recipe.h"
 
 namespace oasis::train {
 
@@ -78,7 +77,7 @@ class TrainableOasis final : public TrainableModel {
 
  private:
   /// The values in the start folder of those `parameters` that were rounded to bf16 on loading.
-  checkpoint::StateDict as_stored(const AdamW::Parameters& parameters) const;
+  checkpoint::StateDict as_stored(const nn::NamedTensors& parameters) const;
 
   std::filesystem::path folder_;
   model::Network network_;

@@ -1,4 +1,4 @@
-#include "train/models/trainable_compact.h"
+#include "trainable/trainable_compact.h"
 
 #include <ATen/ATen.h>
 #include <fmt/format.h>

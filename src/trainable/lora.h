@@ -10,8 +10,7 @@
 #include "model/wan/dit_lora.h"
 #include "model/wan/wan_dit.h"
 #include "nn/layers.h"
-#include "train/adamw.h"
-#include "train/train_config.h"
+#include "trainable/model_recipe.h"
 
 namespace oasis::train {
 
@@ -37,7 +36,7 @@ class Lora {
   void offload_base();
 
   /// "blocks.0.self_attn.q.lora_A.weight" `[rank, in]`, "...lora_B.weight" `[out, rank]`.
-  const AdamW::Parameters& factors() const { return factors_; }
+  const nn::NamedTensors& factors() const { return factors_; }
 
   /// Writes the factors as `dit_lora.safetensors` and `dit`, the frozen weights by official names,
   /// with them added as `dit.safetensors`; if `ema` is not empty also `dit_lora_ema.safetensors`
@@ -57,7 +56,7 @@ class Lora {
 
   LoraOptions options_;
   std::vector<Adapted> layers_;
-  AdamW::Parameters factors_;
+  nn::NamedTensors factors_;
 };
 
 }  // namespace oasis::train

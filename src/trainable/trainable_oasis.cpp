@@ -1,4 +1,4 @@
-#include "train/models/trainable_oasis.h"
+#include "trainable/trainable_oasis.h"
 
 #include <ATen/ATen.h>
 #include <fmt/format.h>
@@ -15,7 +15,7 @@ namespace oasis::train {
 namespace {
 
 namespace fs = std::filesystem;
-using Named = AdamW::Parameters;
+using Named = nn::NamedTensors;
 
 void append(Named& to, const std::string& prefix, const Named& from, bool learns) {
   for (const auto& [name, tensor] : from) {

@@ -6,8 +6,7 @@
 #include <vector>
 
 #include "model/model_folder.h"
-#include "train/models/trainable_model.h"
-#include "train/train_config.h"
+#include "trainable/model_recipe.h"
 
 namespace oasis::train {
 

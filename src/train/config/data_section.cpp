@@ -1,0 +1,94 @@
+#include <fmt/format.h>
+
+#include <string_view>
+
+#include "catalogue/usual_paths.h"
+#include "config/read_value.h"
+#include "core/files/home_path.h"
+#include "oasis/core/log.h"
+#include "train/config/sections.h"
+
+namespace oasis::train {
+
+using config::ConfigNode;
+namespace fs = std::filesystem;
+
+void read_frames(const ConfigNode& node, const std::string& key, std::int64_t& frames) {
+  read(node, key, frames, 1);
+  if (frames % 4 == 1) return;
+  node.fail(key, fmt::format("{} must be 4n+1 (1, 5, 9, ...), not {}", key, frames));
+}
+
+fs::path existing(const ConfigNode& node, const std::string& key, const char* use,
+                  Missing& missing) {
+  const fs::path path = path_from(node.text(key));
+  if (!fs::exists(path)) missing.push_back({path, use});
+  return path;
+}
+
+DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing) {
+  DataConfig data;
+  if (!has_samples && !node.has("train")) {
+    data.train = catalogue::usual_videos();
+    if (!fs::exists(data.train)) {
+      missing.push_back({data.train, "the training videos; or pass --set data.train=FOLDER"});
+    }
+  } else if (!has_samples) {
+    data.train =
+        existing(node, "train", "data.train: videos, a list of them, or packed samples", missing);
+  } else if (!node.text("train", "").empty()) {
+    log::warn("data.train is ignored: this program has its own samples");
+  }
+  if (node.has("validation")) {
+    data.validation = existing(node, "validation", "data.validation: held-out videos", missing);
+  }
+  if (node.has("layout")) data.layout = node.choice("layout", data::layout_names());
+  for (const auto& [key, path] : {std::pair{"train_lq", &data.train_options.lq},
+                                  {"train_list", &data.train_options.list},
+                                  {"validation_lq", &data.validation_options.lq},
+                                  {"validation_list", &data.validation_options.list}}) {
+    if (!node.has(key)) continue;
+    *path = path_from(node.text(key));
+    if (!fs::exists(*path)) node.fail(key, fmt::format("{} does not exist", path->string()));
+    if (std::string_view(key).starts_with("validation") && data.validation.empty()) {
+      node.fail(key, "set data.validation too");
+    }
+    if (data.layout == data::Layout::files) node.fail(key, "it cannot go with layout: files");
+  }
+  if (node.has("check_content")) data.check_content = node.boolean("check_content");
+  if (node.has("exclude")) {
+    data.train_options.exclude =
+        node.is_list("exclude") ? node.texts("exclude") : std::vector{node.text("exclude")};
+  }
+  read(node, "hdr", data.pass_hdr, {{"skip", false}, {"pass", true}});
+  read(node, "stills", data.stills,
+       {{"skip", StillUse::skip}, {"still", StillUse::still}, {"motion", StillUse::motion}});
+  read_frames(node, "frames", data.frames);
+  for (const auto& [key, side] : {std::pair{"width", &data.width}, {"height", &data.height}}) {
+    read(node, key, *side, 64);
+    if (*side % 16 != 0) {
+      node.fail(key, fmt::format("{} must be a multiple of 16, not {}", key, *side));
+    }
+  }
+  read(node, "shrink", data.shrink, 0, 1);
+  read(node, "margin", data.margin, 1, 4);
+  read(node, "extra_frames", data.extra_frames, 0);
+  data.flip = node.boolean("flip", data.flip);
+  data.turn = node.boolean("turn", data.turn);
+  read(node, "threads", data.threads, 1, 256);
+  read(node, "ahead", data.ahead, 1, 4096);
+  node.reject_unknown();
+  return data;
+}
+
+std::string read_degradation(const ConfigNode& node) {
+  const std::string name = node.text("degradation");
+  const std::string word = config::small_letters(name);
+  if (word == "stage1" || word == "stage2" || word == "bicubic") return word;
+  if (fs::exists(path_from(name))) return path_from(name);
+  node.fail(
+      "degradation",
+      fmt::format("degradation: '{}' is not stage1, stage2, bicubic or an existing file", name));
+}
+
+}  // namespace oasis::train

@@ -1,0 +1,101 @@
+#include <fmt/format.h>
+
+#include "catalogue/install.h"
+#include "config/read_value.h"
+#include "core/files/home_path.h"
+#include "train/config/sections.h"
+
+namespace oasis::train {
+namespace {
+
+using config::ConfigNode;
+namespace fs = std::filesystem;
+
+/// Published weights: the path, or the file of that name that oasis-models has fetched.
+fs::path published_weights(const ConfigNode& node, const std::string& key, const char* use,
+                           bool needed, Missing& missing) {
+  if (!node.has(key)) return {};
+  const fs::path path = path_from(node.text(key));
+  if (!needed || fs::exists(path)) return path;
+  const fs::path fetched = catalogue::installed_file(path.filename());
+  if (fetched.empty()) missing.push_back({path, use});
+  return fetched;
+}
+
+}  // namespace
+
+LossConfig read_loss(const ConfigNode& node, bool has_latent, bool has_more, Missing& missing) {
+  LossConfig loss;
+  if (has_latent) {
+    read_or_off(node, "latent", loss.latent);
+    read(node, "latent_target", loss.projected_target, {{"encoder", false}, {"projector", true}});
+  } else {
+    loss.latent = 0;
+  }
+  read(node, "reduction", loss.sums, {{"mean", false}, {"sum", true}});
+  read(node, "pixel", loss.pixel,
+       {{"off", PixelLoss::off},
+        {"mse", PixelLoss::mse},
+        {"charbonnier", PixelLoss::charbonnier},
+        {"psnr", PixelLoss::psnr}});
+  read(node, "pixel_weight", loss.pixel_weight, 0);
+  read(node, "psnr_epsilon", loss.psnr_epsilon, 1e-12, 1);
+  read(node, "psnr_luma", loss.psnr_luma, 0, 1);
+  read_or_off(node, "gradient", loss.gradient);
+  loss.lpips = losses::LpipsNet::vgg;
+  read(node, "lpips", loss.lpips,
+       {{"vgg", losses::LpipsNet::vgg}, {"alex", losses::LpipsNet::alex}, {"off", std::nullopt}});
+  if (loss.lpips && !(node.has("lpips_trunk") && node.has("lpips_linear"))) {
+    node.fail("lpips", fmt::format("lpips: {0} needs lpips_trunk (torchvision's {0} weights) and "
+                                   "lpips_linear (LPIPS v0.1 {0}.pth), or 'lpips: off'",
+                                   node.text("lpips", "vgg")));
+  }
+  read(node, "lpips_weight", loss.lpips_weight, 0);
+  read(node, "lpips_frames", loss.lpips_frames, 0);
+  read(node, "lpips_crop", loss.lpips_crop, 0);
+  if (loss.lpips_crop > 0 && loss.lpips_crop < 32) {
+    node.fail("lpips_crop",
+              fmt::format("lpips_crop must be at least 32, or 0 for whole frames, not {}",
+                          loss.lpips_crop));
+  }
+  const bool lpips = loss.lpips.has_value();
+  loss.lpips_trunk =
+      published_weights(node, "lpips_trunk", "LPIPS (eq. 9), its backbone", lpips, missing);
+  loss.lpips_linear = published_weights(node, "lpips_linear", "LPIPS (eq. 9)", lpips, missing);
+  read_or_off(node, "adversarial", loss.adversarial);
+  read(node, "discriminator", loss.discriminator, 1, 1024);
+  read(node, "shift", loss.shift, 0, 15);
+  read_or_off(node, "warp", loss.warp);
+  read(node, "flow", loss.flow,
+       {{"off", FlowKind::off}, {"raft", FlowKind::raft}, {"dis", FlowKind::dis}});
+  if (loss.warp > 0 && loss.flow == FlowKind::off) {
+    node.fail("warp", "warp needs optical flow: set 'flow: raft' or 'flow: dis', or 'warp: off'");
+  }
+  const bool raft = loss.warp > 0 && loss.flow == FlowKind::raft;
+  if (raft && !node.has("raft")) {
+    node.fail("flow",
+              "flow: raft needs its weights: raft: raft-things.pth (or torchvision's "
+              "raft_large), or choose 'flow: dis'");
+  }
+  loss.raft = published_weights(node, "raft", "flow of the warp loss (eq. 10)", raft, missing);
+  auto& warp = loss.warp_options;
+  read(node, "warp_padding", warp.padding,
+       {{"border", flow::WarpPadding::border}, {"zeros", flow::WarpPadding::zeros}});
+  read(node, "occlusion", warp.occlusion,
+       {{"none", losses::OcclusionMask::none}, {"fb", losses::OcclusionMask::forward_backward}});
+  read(node, "warp_reduction", warp.reduction,
+       {{"sum_pairs", losses::PairReduction::sum_pairs},
+        {"mean_pairs", losses::PairReduction::mean_pairs}});
+  node.reject_unknown();
+  if (!has_more && loss.latent == 0 && loss.pixel == PixelLoss::off && loss.gradient == 0 &&
+      !loss.lpips) {
+    const bool auxiliary = loss.warp > 0 || loss.adversarial > 0;
+    node.fail("", fmt::format("{}; enable {}pixel, gradient or lpips",
+                              auxiliary ? "warp and adversarial need a reconstruction loss as well"
+                                        : "every term of the loss is off",
+                              has_latent ? "latent, " : ""));
+  }
+  return loss;
+}
+
+}  // namespace oasis::train

@@ -1,0 +1,111 @@
+#include "trainable/model_recipe.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "config/read_value.h"
+#include "core/files/home_path.h"
+#include "oasis/core/device.h"
+#include "trainable/trainable_compact.h"
+#include "trainable/trainable_oasis.h"
+
+namespace oasis::train {
+
+using config::ConfigNode;
+
+const config::Words<TrainedParts>& part_names() {
+  static const config::Words<TrainedParts> names = {
+      {"dit", TrainedParts::dit}, {"decoder", TrainedParts::decoder}, {"all", TrainedParts::all}};
+  return names;
+}
+
+const config::Words<Pretraining>& pretraining_names() {
+  static const config::Words<Pretraining> names = {{"off", Pretraining::off},
+                                                   {"autoencoder", Pretraining::autoencoder},
+                                                   {"dit", Pretraining::dit},
+                                                   {"decoder", Pretraining::decoder}};
+  return names;
+}
+
+LoraOptions read_lora(const ConfigNode& node) {
+  LoraOptions lora;
+  read(node, "rank", lora.rank, 1, 4096);
+  lora.alpha = static_cast<double>(lora.rank);
+  read(node, "alpha", lora.alpha, 1e-3, 65536);
+  if (node.has("targets")) {
+    lora.targets = node.texts("targets");
+    if (lora.targets.empty()) node.fail("targets", "targets: the list is empty");
+  }
+  const auto& known = model::lora_targets();
+  for (const std::string& target : lora.targets) {
+    if (std::find(known.begin(), known.end(), target) != known.end()) continue;
+    node.fail("targets",
+              fmt::format("targets: '{}' is not one of {}", target, fmt::join(known, ", ")));
+  }
+  node.reject_unknown();
+  return lora;
+}
+
+NetworkConfig read_network(const ConfigNode& node, bool has_start, std::int64_t& scale) {
+  NetworkConfig network;
+  const std::int64_t of_start = scale;
+  if (node.has("scale")) read(node, "scale", scale, 1, 4);
+  if (has_start && scale != of_start) {
+    node.fail("scale", fmt::format("scale is {}, but start is an x{} model", scale, of_start));
+  }
+  read(node, "channels", network.channels, 1, 1024);
+  read(node, "layers", network.layers, 0, 256);
+  node.reject_unknown();
+  return network;
+}
+
+ModelRecipe read_saved_recipe(const ConfigNode& root) {
+  ModelRecipe recipe;
+  recipe.start = path_from(root.text("start", ""));
+  recipe.stage = static_cast<int>(root.integer("stage", recipe.stage));
+  if (root.has("network"))
+    recipe.network = read_network(root.child("network"), false, recipe.scale);
+  if (root.has("lora")) recipe.lora = read_lora(root.child("lora"));
+  if (root.has("train")) read(root.child("train"), "parts", recipe.parts, part_names());
+  if (root.has("rho")) recipe.rho = root.number("rho");
+  read(root, "pretrain", recipe.pretrain, pretraining_names());
+  read(root, "projector", recipe.projector_learns, {{"learns", true}, {"frozen", false}});
+  recipe.encodes_lq = root.boolean("encodes_lq", false);
+  const std::string map = root.text("head_map", ""), word = config::small_letters(map);
+  recipe.head_map = is_named_head_map(word) ? word : path_from(map).string();
+  return recipe;
+}
+
+bool is_named_head_map(const std::string& name) {
+  return name == "start" || name == "all_global" || name == "all_intra" || name == "all_window";
+}
+
+std::string resolve_head_map(const ModelRecipe& recipe, const std::filesystem::path& output) {
+  if (recipe.head_map != "start") return recipe.head_map;
+  const model::ModelDescription about = model::read_model_description(recipe.start);
+  if (about.head_map && (!recipe.rho || about.head_map->rho == recipe.rho)) return recipe.head_map;
+  if (!recipe.rho && (about.trained || recipe.parts == TrainedParts::decoder)) return "all_global";
+  return output / "head_map.yaml";
+}
+
+std::unique_ptr<TrainableModel> make_upscaler(const ModelRecipe& recipe, c10::Device device,
+                                              LatentTarget target) {
+  const auto precision = parse_precision(recipe.precision, device);
+  if (recipe.network) {
+    return std::make_unique<TrainableCompact>(recipe.start, *recipe.network, recipe.seed, device,
+                                              precision, recipe.scale);
+  }
+  const bool with_encoder = recipe.encodes_lq || target == LatentTarget::encoder;
+  auto model =
+      std::make_unique<TrainableOasis>(recipe.start, recipe.parts, with_encoder, device, precision);
+  if (recipe.encodes_lq) model->encode_lq();
+  if (target == LatentTarget::projector) model->use_projected_target();
+  if (!recipe.projector_learns) model->freeze("projector");
+  if (recipe.lora) model->add_lora(*recipe.lora, recipe.seed);
+  model->use_head_map(recipe.head_map);
+  return model;
+}
+
+}  // namespace oasis::train
