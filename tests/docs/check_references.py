@@ -89,7 +89,9 @@ class References(unittest.TestCase):
     def test_training_keys_are_documented(self) -> None:
         documented = Page(ROOT / "docs/configuration.md").table_names(1)
         sections = {key.partition(".")[0] for key in documented if "." in key}
-        read = keys_read_by(ROOT / "src/train/train_config.cpp", sections)
+        sources = [ROOT / "src/train/train_config.cpp", ROOT / "src/trainable/model_recipe.cpp",
+                   *ROOT.glob("src/train/config/*.cpp")]
+        read = {key for source in sources for key in keys_read_by(source, sections)}
         self.assertEqual(read, documented)
 
     def test_degradation_keys_are_documented(self) -> None:
