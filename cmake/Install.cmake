@@ -7,6 +7,10 @@ install(FILES ${PROJECT_SOURCE_DIR}/models/catalogue.yaml DESTINATION share/oasi
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/cmake/copyright
         DESTINATION ${documents})
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/configs/ DESTINATION share/oasis/configs)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/samples/train ${PROJECT_SOURCE_DIR}/samples/test DESTINATION share/oasis/samples)
+foreach(file README.md noisy.mp4 sample.mp4)
+  install(FILES ${PROJECT_SOURCE_DIR}/samples/${file} DESTINATION share/oasis/samples)
+endforeach()
 
 include(InstallLibTorch)
 

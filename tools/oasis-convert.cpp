@@ -35,7 +35,7 @@ constexpr const char* kByHash =
     "that of the published weights, if recognised; otherwise the name of OUT";
 
 constexpr const char* kConvertExamples = R"(Examples:
-  oasis-convert init --size nano my-model
+  oasis-convert init --size mini my-model
   oasis-convert wan models/oasis-wan-1.3b
   oasis-convert wan --dit Wan2.1-T2V-1.3B --vae Wan2.1-T2V-1.3B/Wan2.1_VAE.pth \
       --t5 Wan2.1-T2V-1.3B/models_t5_umt5-xxl-enc-bf16.pth models/oasis-wan-1.3b
@@ -220,7 +220,9 @@ void add_student(CLI::App& command, convert::StudentOptions& options) {
 }
 
 void add_pack(CLI::App& command, convert::PackOptions& options) {
-  command.add_option("MODEL", options.model, "Model folder")->required();
+  command.add_option("MODEL", options.model, "Model name, model folder, run folder or checkpoint")
+      ->required()
+      ->transform(resolve_model);
   add_out(command, options.out);
   add_stored_precision(command, options.precision);
   add_credit(command, options.credit, "the name of MODEL");
@@ -299,7 +301,10 @@ int run(int argc, char** argv) {
   auto* average = app.add_subcommand(
       "average", "Average the (EMA) weights of training runs that started from the same model");
   average->option_defaults()->always_capture_default(false);
-  average->add_option("MODELS", trained, "Two or more model folders")->required()->expected(-2);
+  average->add_option("MODELS", trained, "Two or more model folders, run folders or checkpoints")
+      ->transform(resolve_model)
+      ->required()
+      ->expected(-2);
   average->add_option("--out,--output", out, "Model folder to create")
       ->option_text("FOLDER")
       ->required();

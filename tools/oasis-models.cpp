@@ -10,6 +10,7 @@
 
 #include "catalogue/catalogue.h"
 #include "catalogue/install.h"
+#include "catalogue/locate_model.h"
 #include "cli/common_options.h"
 #include "convert/download_weights.h"
 #include "core/interrupt.h"
@@ -110,12 +111,9 @@ void remove(const Catalogue& all, const std::vector<std::string>& names) {
 
 void choose(const Catalogue& all, const std::string& name) {
   const bool known = name == "auto" || model::family_without_files(name) != nullptr;
-  std::error_code none;
-  if (!known && (name.find('/') != std::string::npos ||
-                 (all.find(name) == nullptr && std::filesystem::is_regular_file(name, none)) ||
-                 std::filesystem::exists(std::filesystem::path(name) / "model.yaml", none))) {
-    const model::ModelFolder model = catalogue::find_model(name);  // complains if it is none
-    catalogue::set_default_model(std::filesystem::absolute(model.path).lexically_normal());
+  if (!known && !catalogue::locate_model(name).entry) {
+    catalogue::find_model(name);  // complains if it is none
+    catalogue::set_default_model(std::filesystem::absolute(name).lexically_normal());
     return;
   }
   if (!known && !all.at(name).upscales) {

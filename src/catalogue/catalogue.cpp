@@ -163,11 +163,16 @@ const Entry* Catalogue::owner_of(const std::string& sha256) const {
   return sha256.empty() || found == entries_.end() ? nullptr : &*found;
 }
 
-const Entry& Catalogue::at(const std::string& name) const {
-  if (const Entry* entry = find(name)) return *entry;
+const Entry* Catalogue::find_loosely(const std::string& name) const {
+  if (const Entry* entry = find(name)) return entry;
   for (const Entry& entry : entries_) {
-    if (plain_letters(entry.name) == plain_letters(name)) return entry;
+    if (plain_letters(entry.name) == plain_letters(name)) return &entry;
   }
+  return nullptr;
+}
+
+const Entry& Catalogue::at(const std::string& name) const {
+  if (const Entry* entry = find_loosely(name)) return *entry;
   std::vector<std::string> names;
   for (const Entry& entry : entries_) names.push_back(entry.name);
   const std::string near = config::nearest_name(name, names);

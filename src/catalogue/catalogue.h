@@ -60,6 +60,8 @@ class Catalogue {
   const std::vector<Entry>& entries() && = delete;  // they would not outlive it
   /// nullptr if there is no such entry.
   const Entry* find(const std::string& name) const;
+  /// The same, ignoring case and punctuation.
+  const Entry* find_loosely(const std::string& name) const;
   /// The entry of that name, in small or capital letters; `oasis::Error` (usage) that names the
   /// nearest one if there is none.
   const Entry& at(const std::string& name) const;

@@ -10,6 +10,7 @@
 #include <system_error>
 
 #include "catalogue/fetch.h"
+#include "catalogue/locate_model.h"
 #include "catalogue/places.h"
 #include "checkpoint/zip_directory.h"
 #include "core/files/exchange_folders.h"
@@ -148,12 +149,6 @@ void write_sums(const fs::path& folder, const std::vector<File>& files) {
   write_file(folder / sums_name, text);
 }
 
-/// A file of the current folder does not hide the catalogue's model of the same name.
-bool is_weight_file(const std::string& name) {
-  std::error_code error;
-  return fs::is_regular_file(name, error) && Catalogue::load().find(name) == nullptr;
-}
-
 }  // namespace
 
 Converters model_converters() {
@@ -221,26 +216,28 @@ fs::path ensure(const Entry& entry, const FetchOptions& options) {
 }
 
 fs::path model_folder(const std::string& name, const FetchOptions& options) {
-  std::error_code error;
-  if (fs::exists(fs::path(name) / "model.yaml", error)) return name;
-  if (is_weight_file(name)) return name;
-  const fs::path extension = fs::path(name).extension();
-  if ((extension == ".pth" || extension == ".safetensors") && !fs::exists(name, error) &&
-      Catalogue::load().find(name) == nullptr) {
-    throw Error(ExitCode::usage, fmt::format("{}: no such file", name));
-  }
-  if (fs::is_directory(name, error) || name.find('/') != std::string::npos) {
-    throw Error(ExitCode::usage,
-                fmt::format("{}: not a model folder: there is no model.yaml", name));
-  }
-  const auto catalogue = Catalogue::load();
-  const Entry& entry = catalogue.at(name);
-  if (!entry.upscales) {
+  const auto [path, entry] = locate_model(name);
+  if (!path.empty()) return path;
+  if (entry && entry->upscales) return ensure(*entry, options);
+  if (entry) {
     throw Error(ExitCode::usage, fmt::format("{} is not an upscaling model, but weights for "
                                              "training or evaluation; see oasis-models list",
                                              name));
   }
-  return ensure(entry, options);
+  std::error_code error;
+  const bool is_folder = fs::is_directory(name, error);
+  if (!is_folder && (name.ends_with(".pth") || name.ends_with(".safetensors"))) {
+    throw Error(ExitCode::usage, fmt::format("{}: no such file", name));
+  }
+  const std::string others = suggest_models(name);
+  if (is_folder || name.find('/') != std::string::npos) {
+    throw Error(ExitCode::usage,
+                fmt::format("{}: not a model folder: there is no model.yaml and no checkpoint{}",
+                            name, others));
+  }
+  throw Error(ExitCode::usage,
+              fmt::format("unknown model '{}'{}{} oasis-models list shows the available models",
+                          name, others, others.ends_with('?') ? "" : ":"));
 }
 
 model::ModelFolder find_model(const std::string& name, const FetchOptions& options) {

@@ -41,8 +41,8 @@ std::filesystem::path installed(const Entry& entry);
 /// says what to do; where no server helps, which files to put where.
 std::filesystem::path ensure(const Entry& entry, const FetchOptions& options = {});
 
-/// What `--model` names: a model folder, a file (see `model::model_at`), or a model of the
-/// catalogue, which is fetched if it is not here. `oasis::Error` (usage) if it is none of them.
+/// The path that `locate_model` finds, after a download if need be. `oasis::Error` (usage) for a
+/// name that matches nothing.
 std::filesystem::path model_folder(const std::string& name, const FetchOptions& options = {});
 
 /// The same, or the name of a family that needs no files, "bicubic".

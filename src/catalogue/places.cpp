@@ -22,11 +22,16 @@ std::string from_environment(const char* name, const std::string& absent) {
 }
 
 namespace {
+fs::path xdg_folder(const char* variable, const char* usual) {
+  const std::string folder = from_environment(variable, "");
+  return (folder.empty() ? in_home(usual) : fs::path(folder)) / "oasis";
+}
+
 /// What the environment variable names, or else `name` in the cache.
 fs::path folder_from(const char* variable, const char* name) {
   const std::string own = from_environment(variable, "");
   if (!own.empty()) return own;
-  return fs::path(from_environment("XDG_CACHE_HOME", in_home(".cache"))) / "oasis" / name;
+  return xdg_folder("XDG_CACHE_HOME", ".cache") / name;
 }
 }  // namespace
 
@@ -34,8 +39,6 @@ fs::path models_folder() { return folder_from("OASIS_MODELS_DIR", "models"); }
 
 fs::path downloads_folder() { return folder_from("OASIS_DOWNLOADS_DIR", "downloads"); }
 
-fs::path settings_folder() {
-  return fs::path(from_environment("XDG_CONFIG_HOME", in_home(".config"))) / "oasis";
-}
+fs::path settings_folder() { return xdg_folder("XDG_CONFIG_HOME", ".config"); }
 
 }  // namespace oasis::catalogue

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "catalogue/saved_runs.h"
 #include "cli/help_format.h"
 #include "config/config_node.h"
 #include "oasis/core/error.h"
@@ -68,6 +69,7 @@ inline void set_help(CLI::App& app) {
 /// asked for help or the version, which is then on standard output. Throws `oasis::Error` (usage).
 inline bool parse_command_line(CLI::App& app, const char* program, int argc, char** argv) {
   set_help(app);
+  catalogue::pin_run_models();
   std::vector<std::string> words(argv + 1, argv + argc);
   const auto end = std::find(words.begin(), words.end(), "--");
   const auto known = known_words(app);

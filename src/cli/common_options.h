@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "catalogue/install.h"
+#include "catalogue/usual_paths.h"
 #include "cli/command_line.h"
 #include "core/progress.h"
 #include "oasis/core/error.h"
@@ -70,10 +71,16 @@ inline void add_offline_option(CLI::App& app) {
       "Never download; use only the models that are installed");
 }
 
+/// For `CLI::Option::transform`.
+inline std::string resolve_model(const std::string& name) { return catalogue::model_folder(name); }
+inline std::string resolve_sample(const std::string& path) { return catalogue::sample_path(path); }
+
 /// `--model`, by name or as a folder, which `folder` then is.
 inline CLI::Option* add_model_option(CLI::App& app, std::filesystem::path& folder) {
-  return app.add_option("--model", folder, "Model name (see oasis-models list) or model folder")
-      ->transform([](const std::string& name) { return catalogue::model_folder(name).string(); });
+  return app
+      .add_option("--model", folder,
+                  "Model name (see oasis-models list), model folder, run folder or checkpoint")
+      ->transform(resolve_model);
 }
 
 /// `what` is written: "Report", "Results".

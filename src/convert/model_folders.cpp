@@ -113,6 +113,18 @@ model::ModelDescription common_description(const std::vector<fs::path>& models) 
   return first;
 }
 
+/// A per-frame network is small, so it keeps its precision.
+void pack_frame_network(const PackOptions& options) {
+  model::ModelCard card = model::ModelFolder(options.model).card;
+  model::check_files(options.model, card);
+  StagedFolder folder(options.out);
+  copy_weights(options.model, folder.path(), {});
+  card.take(options.credit);
+  model::write_model_card(folder.path(), card);
+  folder.finish();
+  log::info("{}: {} in {}", options.out.string(), card.name, card.precision);
+}
+
 }  // namespace
 
 void initialise(const InitOptions& options) {
@@ -210,12 +222,14 @@ void average(const std::vector<fs::path>& models, const fs::path& out) {
 }
 
 void pack(const PackOptions& options) {
+  if (!model::ModelFolder(options.model).card.network.empty()) return pack_frame_network(options);
   model::ModelDescription about = model::read_model_description(options.model);
   model::check_files(options.model, about);
   StagedFolder folder(options.out);
   write_mean({options.model}, folder.path(),
              parse_precision(options.precision, c10::Device(c10::kCPU)));
   copy_weights(options.model, folder.path(), {"projector", "dit", "decoder", "vae_encoder"});
+  if (about.encodes_lq) model::copy_fixed_weights(options.model, folder.path());
   about.precision = options.precision;
   about.take(options.credit);
   model::write_model_description(folder.path(), about);

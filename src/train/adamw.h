@@ -101,6 +101,8 @@ class AdamW {
   /// sizes do not fit.
   void restore(const std::vector<checkpoint::StateDict>& pieces, std::int64_t steps);
 
+  bool offloads() const { return placement_.offload; }
+
  private:
   /// Consecutive elements of this rank's piece.
   struct Window {

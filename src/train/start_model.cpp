@@ -2,12 +2,13 @@
 
 #include <fmt/format.h>
 
-#include <system_error>
-
 #include "catalogue/install.h"
+#include "catalogue/locate_model.h"
+#include "catalogue/usual_paths.h"
 #include "config/shipped_config.h"
 #include "core/files/home_path.h"
 #include "model/family.h"
+#include "train/run/checkpoint_folder.h"
 
 namespace oasis::train {
 namespace {
@@ -29,28 +30,37 @@ void require_trainable(const config::ConfigNode& root, const std::string& name,
   }
 }
 
+/// The copy of `start` that the run in `output` was begun from, if any. It outlives a checkpoint,
+/// and stays the same while another run advances.
+fs::path own_copy(const fs::path& start, const fs::path& output) {
+  const fs::path newest = CheckpointFolder(output).newest_readable();
+  if (newest.empty() || !fs::exists(output / "start/model.yaml")) return {};
+  const TrainingState saved = read_state(newest);
+  const bool copied =
+      saved.origin.start_from_run == "start" &&
+      read_saved_recipe(config::ConfigNode::parse(saved.config, newest / "state.json")).start /
+              "" ==
+          start / "";
+  return copied ? output / "start" : fs::path();
+}
+
 }  // namespace
 
 StartModel find_start(const config::ConfigNode& root) {
   const std::string name = root.text("start");
   StartModel start;
-  start.path = path_from(name);
-  std::error_code error;
-  const auto is_model = [&error](const fs::path& path) {
-    return fs::is_regular_file(path, error) || fs::exists(path / "model.yaml", error);
-  };
-  if (!is_model(start.path)) {
-    if (const model::Family* family = model::family_without_files(name)) {
-      require_trainable(root, name, family->name);
-    }
-    const auto known = catalogue::Catalogue::load();
-    const catalogue::Entry* entry = known.find(name);
-    if (entry == nullptr || !entry->upscales) return start;
-    start.path = catalogue::installed(*entry);
-    if (start.path.empty()) {
+  start.path = own_copy(path_from(name), path_from(root.text("output")));
+  if (start.path.empty()) {
+    const auto [path, entry] = catalogue::locate_model(path_from(name));
+    if (path.empty()) {
+      if (const model::Family* family = model::family_without_files(name)) {
+        require_trainable(root, name, family->name);
+      }
+      if (!entry || !entry->upscales) return {path_from(name), ""};
       require_trainable(root, name, entry->convert.empty() ? "oasis" : entry->convert);
       return {entry->name, entry->name, true, entry->scale};
     }
+    start.path = path;
   }
   const model::ModelCard card = model::model_at(start.path).card;
   require_trainable(root, name, card.family);
@@ -61,14 +71,20 @@ StartModel find_start(const config::ConfigNode& root) {
 
 MissingFile missing_start(const TrainConfig& config) {
   const std::string start = config.start.string();
-  const std::string use = "start: the initial model";
+  const std::string use = "start: the initial model" + catalogue::suggest_models(start);
+  if (fs::exists(config.start)) {
+    return {config.start / "model.yaml", use};
+  }
   if (config.start.filename() == "model") {  // of an earlier run; those that ship write runs/NAME
     const fs::path run = config.start.parent_path().lexically_relative("runs");
     const fs::path name = run.string() + ".yaml";
     const bool ships = fs::exists(name) || !config::find_shipped_config(name).empty();
     return {config.start, use, ships ? "oasis-train --config " + name.string() : ""};
   }
-  if (config.network) return {config.start, use};
+  const bool mistyped = start != catalogue::kWanStart && config.parts == TrainedParts::dit &&
+                        config.pretrain == Pretraining::off &&
+                        !catalogue::nearest_model(start).empty();
+  if (config.network || mistyped) return {config.start, use};
   if (config.pretrain != Pretraining::off) {
     return {config.start, use, "oasis-convert init --size mini " + start};
   }

@@ -22,7 +22,7 @@ struct StartModel {
 /// the configuration `root` cannot train.
 StartModel find_start(const config::ConfigNode& root);
 
-/// Says what makes `config.start`, which does not exist.
+/// Says what makes `config.start`, which is not a model.
 MissingFile missing_start(const TrainConfig& config);
 
 /// Refuses a degradation file that states another scale, and fits the crop to whole LQ pixels.

@@ -5,6 +5,7 @@
 #include <sstream>
 
 #include "catalogue/install.h"
+#include "catalogue/locate_model.h"
 #include "catalogue/usual_paths.h"
 #include "config/read_value.h"
 #include "config/shipped_config.h"
@@ -54,6 +55,9 @@ void read_batch(const ConfigNode& node, TrainConfig& config) {
 DistilConfig read_distil(const ConfigNode& node, Missing& missing) {
   DistilConfig distil;
   distil.teacher = path_from(node.text("teacher"));
+  if (const fs::path found = catalogue::locate_model(distil.teacher).path; !found.empty()) {
+    distil.teacher = found;
+  }
   if (!fs::exists(distil.teacher / "vae_encoder.safetensors")) {
     missing.push_back({distil.teacher, "distil.teacher: a model with the Wan encoder",
                        "oasis-convert wan " + distil.teacher.string(), kWanEntries});
@@ -256,9 +260,12 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
   root.reject_unknown();
   if (config.needs_encoder() && fs::exists(config.start) &&
       !fs::exists(config.start / "vae_encoder.safetensors")) {
-    missing.push_back(
-        {config.start / "vae_encoder.safetensors",
-         config.encodes_lq ? "encodes_lq" : "target latents (eq. 8); or loss.latent: off"});
+    missing.push_back(!start.known
+                          ? missing_start(config)
+                          : MissingFile{config.start / "vae_encoder.safetensors",
+                                        config.encodes_lq
+                                            ? "encodes_lq"
+                                            : "target latents (eq. 8); or loss.latent: off"});
   }
   config.text = root.dump();
   return config;

@@ -96,7 +96,12 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
         fmt::format("batch.global {} is not a multiple of {} processes times batch.micro {}",
                     config_.global_batch, comm_->world(), config_.micro_batch));
   }
-  if (oasis_plan_) prepare_oasis(*oasis_plan_);
+  if (oasis_plan_) {
+    prepare_oasis(*oasis_plan_);
+  } else {
+    model_->apply_memory_savings({.offload = optimizer_.offloads()});
+  }
+  if (!extensions.model) state_.origin = run_origin(config_, config_.output);
   state_.config = config_.text;
   state_.best_metric = best_metric_names()[static_cast<std::size_t>(config_.best.metric)].first;
 }
@@ -145,6 +150,7 @@ bool Trainer::Loop::resume() {
   optimizer_.restore(saved->shards, saved->step);
   saved->shards.clear();
   saved->config = config_.text;
+  saved->origin = state_.origin;
   if (saved->best_metric != state_.best_metric) {
     log::info("train.best_metric was {}: the next validation replaces best/", saved->best_metric);
     saved->best_metric = state_.best_metric;
@@ -183,9 +189,7 @@ bool Trainer::Loop::write_model(const std::filesystem::path& folder) {
       const OutputClaim claim(folder);
       const std::filesystem::path& part = claim.part();
       model_->save(part, master, ema,
-                   fmt::format("trained by oasis-train: {} steps of stage {} from {}{}",
-                               state_.step, config_.stage, model_->origin(),
-                               config_.teacher.empty() ? "" : ", taught by " + config_.teacher));
+                   run_provenance(state_.step, config_.stage, model_->origin(), config_.teacher));
       copy_additions(folder, part);
       replace_folder(part, folder);
     });

@@ -43,7 +43,7 @@ class TrainableModel {
   virtual Prediction predict_for_loss(const at::Tensor& lq, const at::Tensor& hq,
                                       const at::Tensor& condition, bool with_latent);
 
-  /// The frames of a latent, to distil a decoder. By default throws `oasis::Error`.
+  /// Internal: the frames of a latent, for `distil`, which only built-in models support.
   virtual at::Tensor decode_latent(const at::Tensor& latent, const at::Tensor& lq) const;
 
   /// What the memory plan asks of a model.

@@ -91,9 +91,10 @@ void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& 
                        std::string& decoder_conv) {
   begin_group(app, "Upscale and score test sets");
   infer::SceneSettings& scene = sets.model.scene;
-  auto* model = app.add_option("--model", sets.model.name,
-                               "Model to evaluate: a name (see oasis-models list), a model folder "
-                               "or bicubic");
+  auto* model = app.add_option(
+      "--model", sets.model.name,
+      "Model to evaluate: a name (see oasis-models list), a model or run folder, a checkpoint "
+      "or bicubic");
   app.add_option("--dataset", sets.datasets,
                  "Test sets as DOVE distributes them (GT, GT-Video, LQ, LQ-Video) or as oasis-data "
                  "pack --whole writes them")
@@ -183,6 +184,9 @@ bool parse(int argc, char** argv, Options& options) {
       ->option_text("A:B");
   add_model_options(app, options.sets, color_fix, decoder_conv);
   app.get_option("--model")->excludes("--reference", "REFERENCE", "--input", "--compare", "--bars");
+  for (const char* clips : {"--reference", "REFERENCE", "--input", "--dataset"}) {
+    app.get_option(clips)->transform(resolve_sample);
+  }
   begin_group(app, "Metrics");
   app.add_option("--metrics", metrics,
                  "Comma-separated list of metrics, or all (default: PSNR, SSIM, LPIPS, CLIP-IQA, "

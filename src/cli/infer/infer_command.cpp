@@ -82,7 +82,8 @@ void add_model_options(CLI::App& app, jobs::FileOptions& options, std::string& l
   begin_group(app, "Model");
   app.add_option(
       "--model", options.model,
-      "Model name (see oasis-models list), model folder, .pth or .safetensors file, "
+      "Model name (see oasis-models list), model or run folder, checkpoint, .pth or .safetensors "
+      "file, "
       "bicubic, or A+B to restore with A and upscale with B (default: the one set with "
       "oasis-models default, otherwise the best model estimated to finish in ten minutes)");
   app.add_option("--like", like,
@@ -359,6 +360,7 @@ int run_infer(int argc, char** argv, const LearnLike& learn_like) {
     const bool good = jobs::check_installation(options.model, options.device, options.precision);
     return static_cast<int>(good ? ExitCode::done : ExitCode::failed);
   }
+  options.input = catalogue::sample_path(options.input);
   if (options.input.empty() || (options.output.empty() && !preview)) {
     throw Error(ExitCode::usage, "IN and OUT are required; see oasis-infer --help");
   }

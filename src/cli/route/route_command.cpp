@@ -8,6 +8,7 @@
 #include <sstream>
 #include <vector>
 
+#include "catalogue/locate_model.h"
 #include "catalogue/usual_paths.h"
 #include "cli/common_options.h"
 #include "core/interrupt.h"
@@ -74,10 +75,12 @@ void add_video_options(CLI::App& app, routing::RouteOptions& options, RawOptions
   begin_group(app, "Model and videos");
   add_model_option(app, options.model)
       ->description(
-          "Model name (see oasis-models list) or model folder (default: that of the "
+          "Model name (see oasis-models list), model or run folder, or checkpoint (default: that "
+          "of the "
           "newest training stage in runs/)");
   app.add_option("--videos", options.videos,
                  "A folder of videos or frames, a list of them, or one video (default videos)")
+      ->transform(resolve_sample)
       ->option_text("PATH");
   app.add_flag_callback(
       "--frame-folders", [&options] { options.dataset.layout = data::Layout::frames; },
@@ -241,8 +244,10 @@ void take_defaults(routing::RouteOptions& options) {
   take("--model", options.model, catalogue::newest_stage_model());
   if (options.model.empty()) {
     throw Error(ExitCode::usage,
-                "there is no model in runs/: pass --model, or train one with oasis-train --config "
-                "stage1.yaml, or without downloads with nano-stage1.yaml");
+                fmt::format("there is no finished stage in runs/: pass --model{}, or train one "
+                            "with oasis-train --config "
+                            "stage1.yaml, or without downloads with mini-stage1.yaml",
+                            catalogue::suggest_models("")));
   }
   if (options.videos.empty() && !std::filesystem::exists(catalogue::usual_videos())) {
     throw Error(ExitCode::usage, "there is no folder videos here: pass --videos");

@@ -15,6 +15,7 @@
 
 #include "catalogue/catalogue.h"
 #include "catalogue/install.h"
+#include "catalogue/saved_runs.h"
 #include "catalogue/usual_paths.h"
 #include "core/duration.h"
 #include "core/luma.h"
@@ -74,6 +75,7 @@ std::optional<ModelChoice> settled_choice() {
   std::error_code none;
   if (name.empty()) return std::nullopt;
   if (std::filesystem::path(name).is_absolute() && !std::filesystem::is_regular_file(name, none) &&
+      !catalogue::is_run_or_checkpoint(name) &&
       !std::filesystem::exists(std::filesystem::path(name) / "model.yaml", none)) {
     log::warn("{}, your default, is no longer a model: oasis-models default chooses another", name);
     return std::nullopt;

@@ -21,7 +21,7 @@ void read_frames(const ConfigNode& node, const std::string& key, std::int64_t& f
 
 fs::path existing(const ConfigNode& node, const std::string& key, const char* use,
                   Missing& missing) {
-  const fs::path path = path_from(node.text(key));
+  fs::path path = catalogue::sample_path(path_from(node.text(key)));
   if (!fs::exists(path)) missing.push_back({path, use});
   return path;
 }
@@ -48,7 +48,7 @@ DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing)
                                   {"validation_lq", &data.validation_options.lq},
                                   {"validation_list", &data.validation_options.list}}) {
     if (!node.has(key)) continue;
-    *path = path_from(node.text(key));
+    *path = catalogue::sample_path(path_from(node.text(key)));
     if (!fs::exists(*path)) node.fail(key, fmt::format("{} does not exist", path->string()));
     if (std::string_view(key).starts_with("validation") && data.validation.empty()) {
       node.fail(key, "set data.validation too");

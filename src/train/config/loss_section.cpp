@@ -15,9 +15,9 @@ namespace fs = std::filesystem;
 fs::path published_weights(const ConfigNode& node, const std::string& key, const char* use,
                            bool needed, Missing& missing) {
   if (!node.has(key)) return {};
-  const fs::path path = path_from(node.text(key));
+  fs::path path = path_from(node.text(key));
   if (!needed || fs::exists(path)) return path;
-  const fs::path fetched = catalogue::installed_file(path.filename());
+  fs::path fetched = catalogue::installed_file(path.filename());
   if (fetched.empty()) missing.push_back({path, use});
   return fetched;
 }

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "catalogue/saved_runs.h"
 #include "checkpoint/safetensors.h"
 #include "core/files/file_hash.h"
 #include "core/files/write_file.h"
@@ -26,6 +27,7 @@
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
 #include "train/precision.h"
+#include "train/run/resume_check.h"
 #include "train/run/run_session.h"
 #include "train/training_plan.h"
 
@@ -38,6 +40,11 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
                 fmt::format("{} is a bundled model and is never changed: copy the folder, and set "
                             "start to the copy",
                             config.start.string()));
+  }
+  if (catalogue::is_temporary_model(config.start)) {
+    throw Error(ExitCode::usage,
+                "start is a checkpoint, which is never changed: make a model folder of it with "
+                "oasis-convert pack");
   }
   const at::NoGradGuard no_grad;
   const auto about = model::read_model_description(config.start);
@@ -86,6 +93,17 @@ void prepare_projector(TrainConfig& config, std::shared_ptr<const data::SampleSo
       "{:.3f}, RMSE {:.3f}, latent std {:.3f})",
       config.start.string(), config.projector_init.samples, fit.all.r2, fit.all.rmse,
       fit.all.deviation);
+}
+
+/// Without an encoder there is nothing to fit it to: such a model is trained from scratch.
+void warn_of_random_projector(const TrainConfig& config, const Warn& warn) {
+  if (config.encodes_lq || model::projector_is_fit(config.start)) return;
+  const model::ModelDescription about = model::read_model_description(config.start);
+  if (about.encodes_lq || !about.decoder->is_vae()) return;
+  warn(
+      fmt::format("the projector of {} is still random, so training starts far below bicubic: "
+                  "start from the result of stage 1, or set projector_init=ridge",
+                  config.start.string()));
 }
 
 /// Photos and packed samples are no videos, and pairs are routed on their own LQ.
@@ -213,6 +231,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
                 "training with a teacher requires packed samples: run oasis-data pack FOLDER with "
                 "this configuration, then train with data.train=FOLDER");
   }
+  if (!dry_run) require_same_run(config, /*reports=*/placement.rank == 0);
   // The index is made once, and before a device is touched.
   std::shared_ptr<const data::SampleSource> source;
   TrainConfig prepared = config;
@@ -232,8 +251,12 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   Validation validation;
   if (!dry_run) {
     ranks.rank_0_first([&] {
+      if (catalogue::is_temporary_model(config.start)) {
+        prepared.start = working_copy(config.start, config.output / "start");
+      }
       if (!config.trains_oasis()) return;
       prepare_projector(prepared, source, device);
+      warn_of_random_projector(prepared, warn);
       prepared.head_map = prepare_head_map(prepared, source, device);
     });
     validation = make_validation(prepared, device, placement.rank, warn);

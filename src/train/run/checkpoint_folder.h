@@ -10,23 +10,9 @@
 
 #include "checkpoint/state_dict.h"
 #include "train/distributed/comm.h"
+#include "trainable/saved_state.h"
 
 namespace oasis::train {
-
-/// Where a run stands: all that a resumed run needs beside the frozen weights.
-struct TrainingState {
-  std::int64_t step = 0;                      ///< optimizer steps done or skipped
-  std::int64_t skipped = 0;                   ///< of them without a finite gradient
-  double best_score = -1e9;  ///< `ValidationResult::score` of the best model so far
-  double best_gain = -1e9;                    ///< `RunHealth::best_gain`
-  double seconds = 0;                         ///< of training so far
-  std::string config;                         ///< the configuration as text
-  std::vector<checkpoint::StateDict> shards;  ///< of the optimizer, by rank of the run that saved
-  std::string precision = "bf16";             ///< in which the run computes
-  std::string layout = "auto";                ///< by which it reads its data
-  int reading = 1;                            ///< a `data::Reading`
-  std::string best_metric = "psnr";           ///< of `best_score`
-};
 
 /// The checkpoints of a run: `<output>/checkpoints/step-00001200/` with `state.json` and one
 /// `optimizer-<rank>-of-<world>.safetensors` a rank. A folder of this name is always complete, at
@@ -60,6 +46,9 @@ class CheckpointFolder {
   /// The steps of complete checkpoints, or of folders with an ending, ascending.
   std::vector<std::int64_t> steps(const std::string& ending = "") const;
 
+  /// The newest checkpoint whose state.json can be read; empty without one.
+  std::filesystem::path newest_readable() const;
+
   /// The precision of the newest checkpoint that can be read; nothing without one.
   std::optional<std::string> newest_precision() const;
 
@@ -77,7 +66,6 @@ class CheckpointFolder {
  private:
   /// The newest that has proved good; 0: none.
   std::int64_t proved() const;
-  static void begin(const TrainingState& state, int world, const std::filesystem::path& part);
   std::int64_t best_unproved(std::int64_t begun, std::int64_t last_finite) const;
   void remove_surplus(std::int64_t keep_last, std::int64_t hold) const;
   void remove_leftovers(std::int64_t step) const;

@@ -67,7 +67,7 @@ std::string describe_missing(const std::string& where, const std::vector<Missing
   if (!commands.empty()) text += "To get them:\n" + commands;
   if (!entries.empty()) {
     text += fmt::format(
-        "That downloads {}. nano-stage1.yaml trains a small model without any download.\n",
+        "That downloads {}. mini-stage1.yaml trains a small model without any download.\n",
         catalogue::describe_download(entries));
   }
   text.pop_back();

@@ -1,0 +1,144 @@
+#include "train/run/resume_check.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <cstdlib>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "model/oasis/model_description.h"
+#include "model/wan/dit_lora.h"
+#include "oasis/core/log.h"
+#include "train/bundled_start.h"
+#include "train/run/checkpoint_folder.h"
+
+namespace oasis::train {
+namespace {
+
+namespace fs = std::filesystem;
+using KeyValues = std::map<std::string, std::string>;
+
+/// "1e-3" equals "0.001".
+bool same_value(const std::string& a, const std::string& b) {
+  char *rest_a = nullptr, *rest_b = nullptr;
+  return a == b || (std::strtod(a.c_str(), &rest_a) == std::strtod(b.c_str(), &rest_b) &&
+                    *rest_a == '\0' && *rest_b == '\0');
+}
+
+/// "KEY: BEFORE -> NOW" for each key that differs.
+std::vector<std::string> changed_keys(KeyValues before, KeyValues now) {
+  for (const auto& item : before) now.emplace(item.first, "(not set)");
+  std::vector<std::string> changes;
+  for (const auto& [key, value] : now) {
+    const std::string& earlier = before.emplace(key, "(not set)").first->second;
+    if (!same_value(earlier, value))
+      changes.push_back(fmt::format("{}: {} -> {}", key, earlier, value));
+  }
+  return changes;
+}
+
+/// The keys that a run cannot change, with their defaults filled in.
+KeyValues fixed_keys(const ModelRecipe& recipe) {
+  KeyValues keys = {
+      {"stage", std::to_string(recipe.stage)},
+      {"pretrain", pretraining_names()[static_cast<std::size_t>(recipe.pretrain)].first},
+      {"train.parts", part_names()[static_cast<std::size_t>(recipe.parts)].first},
+      {"projector", recipe.projector_learns ? "learns" : "frozen"},
+      {"encodes_lq", recipe.encodes_lq ? "true" : "false"}};
+  if (recipe.lora) {
+    const auto& targets =
+        recipe.lora->targets.empty() ? model::lora_targets() : recipe.lora->targets;
+    keys["lora.rank"] = fmt::to_string(recipe.lora->rank);
+    keys["lora.alpha"] = fmt::to_string(recipe.lora->alpha);
+    keys["lora.targets"] = fmt::format("{}", std::set(targets.begin(), targets.end()));
+  }
+  if (recipe.network && recipe.start.empty()) {
+    keys["network.channels"] = fmt::to_string(recipe.network->channels);
+    keys["network.layers"] = fmt::to_string(recipe.network->layers);
+    keys["network.scale"] = fmt::to_string(recipe.scale);
+  }
+  return keys;
+}
+
+bool is_saved_start(const TrainConfig& config, const RunOrigin& origin) {
+  if (config.start.empty()) return false;
+  ModelIdentity now = identity_of(config.start), saved = origin.identity;
+  if (origin.start_from_run == "start" && is_bundled_model(config.start)) {  // fitted in the copy
+    now.erase("projector.safetensors");
+    saved.erase("projector.safetensors");
+  }
+  return now == saved;
+}
+
+/// Whether the run would continue with other attention patterns than those of `saved`.
+bool has_other_heads(const TrainConfig& config, const std::string& saved) {
+  const model::ModelDescription about = model::read_model_description(config.start);
+  const auto map_of = [&](const std::string& name) {
+    nn::HeadMap map = nn::all_global(about.dit.layers, about.dit.num_heads);
+    if (!is_named_head_map(name))
+      return nn::read_head_map(name, about.dit.layers, about.dit.num_heads);
+    if (name == "start") return about.head_map.value_or(map);
+    map.window = about.window;
+    for (auto& row : map.layers) row.assign(row.size(), name.substr(name.find('_') + 1));
+    return map;
+  };
+  const auto is_there = [](const std::string& name) {
+    return is_named_head_map(name) || fs::exists(name);
+  };
+  if (!is_there(saved)) return false;
+  const nn::HeadMap before = map_of(saved);
+  if (config.rho && config.rho != before.rho) return true;
+  const std::string name = resolve_head_map(config, config.output);
+  if (!is_there(name)) return is_named_head_map(saved);  // it would be routed again
+  const nn::HeadMap now = map_of(name);
+  return now.layers != before.layers || now.window != before.window;
+}
+
+}  // namespace
+
+void require_same_run(const TrainConfig& config, bool reports) {
+  const fs::path newest = CheckpointFolder(config.output).newest_readable();
+  if (newest.empty()) return;
+  const TrainingState saved = read_state(newest);
+  const auto saved_root = config::ConfigNode::parse(saved.config, newest / "state.json");
+  const auto root = config::ConfigNode::parse(config.text, "the configuration");
+  const ModelRecipe before = read_saved_recipe(saved_root), now = read_saved_recipe(root);
+
+  std::vector<std::string> conflicts = changed_keys(fixed_keys(before), fixed_keys(now));
+  const bool identified = !saved.origin.identity.empty();
+  if (identified && !is_saved_start(config, saved.origin)) {
+    conflicts.push_back(
+        before.start == now.start
+            ? fmt::format("start: {} has changed", now.start.string())
+            : fmt::format("start: {} -> {}", before.start.string(), now.start.string()));
+  }
+  if (conflicts.empty() && config.trains_oasis() &&
+      (identified || before.head_map != now.head_map || before.rho != now.rho)) {
+    ModelRecipe earlier = before;
+    earlier.start = config.start;
+    const std::string heads = identified ? saved_head_map(saved.origin, newest)
+                                         : resolve_head_map(earlier, config.output);
+    if (has_other_heads(config, heads))
+      conflicts.push_back("head_map or rho: the run uses " + heads);
+  }
+  if (!conflicts.empty()) {
+    throw Error(ExitCode::usage, fmt::format("{} holds another run ({}): restore these settings to "
+                                             "resume it, or choose another output",
+                                             config.output.string(), fmt::join(conflicts, "; ")));
+  }
+  if (!reports) return;
+  if (!identified && before.start != now.start) {
+    log::warn(
+        "start was {} and is now {}: this older checkpoint cannot tell whether they are the same "
+        "model",
+        before.start.string(), now.start.string());
+  }
+  for (const std::string& change : changed_keys(saved_root.flattened(), root.flattened())) {
+    log::info("changed since step {}: {}", saved.step, change);
+  }
+}
+
+}  // namespace oasis::train

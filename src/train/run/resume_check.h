@@ -1,0 +1,12 @@
+#pragma once
+
+#include "train/train_config.h"
+
+namespace oasis::train {
+
+/// Compares `config` with the newest checkpoint in its output folder, if there is one, and writes
+/// nothing. Throws `oasis::Error` (usage) for another stage, start model or architecture. With
+/// `reports`, logs every other changed key with both values.
+void require_same_run(const TrainConfig& config, bool reports);
+
+}  // namespace oasis::train

@@ -1,0 +1,189 @@
+#include "trainable/saved_state.h"
+
+#include <ATen/Functions.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <nlohmann/json.hpp>
+
+#include "checkpoint/safetensors.h"
+#include "config/config_node.h"
+#include "config/words.h"
+#include "core/files/json_file.h"
+#include "core/files/write_file.h"
+#include "oasis/core/version.h"
+
+namespace oasis::train {
+namespace {
+
+namespace fs = std::filesystem;
+using Json = nlohmann::ordered_json;
+
+constexpr int kFormat = 1;
+constexpr int kMostShards = 1 << 16;
+constexpr std::int64_t kPart = std::int64_t{1} << 24;  // elements looked at at a time
+constexpr const char* kSum = "sum.";  // of a tensor's words, in the metadata of a shard
+
+std::string shard_name(int rank, int world) {
+  return fmt::format("optimizer-{}-of-{}.safetensors", rank, world);
+}
+
+/// The sum of a tensor's 32-bit words: wrong bytes change it.
+std::string sum_of_words(const at::Tensor& tensor) {
+  const at::Tensor words = tensor.reshape({-1}).view(at::kInt);
+  at::Tensor sum = at::zeros({}, words.options().dtype(at::kLong));
+  for (const at::Tensor& some : words.split(kPart)) sum += some.sum(at::kLong);
+  return fmt::format("{}", sum.item<std::int64_t>());
+}
+
+checkpoint::SafetensorsMetadata sums_of(const checkpoint::StateDict& shard) {
+  checkpoint::SafetensorsMetadata sums = {{"format", "pt"}};
+  for (const auto& [name, tensor] : shard) sums.emplace(kSum + name, sum_of_words(tensor));
+  return sums;
+}
+
+bool is_finite(const at::Tensor& tensor) {
+  const auto parts = tensor.split(kPart);
+  return std::all_of(parts.begin(), parts.end(),
+                     [](const at::Tensor& some) { return some.isfinite().all().item<bool>(); });
+}
+
+/// Released versions wrote no sums.
+checkpoint::StateDict read_shard(const fs::path& path) {
+  checkpoint::StateDict shard;
+  checkpoint::SafetensorsMetadata metadata;
+  try {
+    const auto file = checkpoint::read_safetensors(path);
+    shard = file.tensors();
+    metadata = file.metadata();
+  } catch (const Error& error) {
+    throw Damaged(error.what());
+  }
+  for (const auto& [name, tensor] : shard) {
+    const auto sum = metadata.find(kSum + name);
+    if (sum != metadata.end() && sum->second != sum_of_words(tensor)) {
+      throw Damaged(fmt::format("{}: '{}' does not match its checksum", path.string(), name));
+    }
+  }
+  const auto weights = shard.find("master");
+  if (weights != shard.end() && !is_finite(weights->second)) {
+    throw Damaged(fmt::format("{}: the weights are not finite", path.string()));
+  }
+  return shard;
+}
+
+/// Releases up to 7251765f recorded only the configuration, whose default was bf16.
+std::string saved_precision(const Json& json) {
+  if (json.contains("precision")) return json.at("precision");
+  return config::small_letters(
+      config::ConfigNode::parse(json.at("config"), "state.json").text("precision", "bf16"));
+}
+
+}  // namespace
+
+std::string checkpoint_name(std::int64_t step) { return fmt::format("step-{:08}", step); }
+
+std::vector<std::int64_t> checkpoint_steps(const fs::path& folder, const std::string& ending) {
+  constexpr std::string_view prefix = "step-";
+  std::vector<std::int64_t> steps;
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(folder, error)) {
+    const std::string name = entry.path().filename();
+    if (!name.starts_with(prefix)) continue;
+    std::int64_t step = 0;
+    const auto [rest, failure] =
+        std::from_chars(name.data() + prefix.size(), name.data() + name.size(), step);
+    if (failure == std::errc() && rest == ending) steps.push_back(step);
+  }
+  std::ranges::sort(steps);
+  return steps;
+}
+
+void write_state(const fs::path& folder, const TrainingState& state, int world) {
+  fs::create_directory(folder);
+  const Json json = {{"format", kFormat},
+                     {"program", version()},
+                     {"step", state.step},
+                     {"skipped", state.skipped},
+                     {"best_score", state.best_score},
+                     {"best_gain", state.best_gain},
+                     {"seconds", state.seconds},
+                     {"shards", world},
+                     {"precision", state.precision},
+                     {"layout", state.layout},
+                     {"reading", state.reading},
+                     {"best_metric", state.best_metric},
+                     {"start", state.origin.start},
+                     {"start_from_run", state.origin.start_from_run},
+                     {"start_identity", state.origin.identity},
+                     {"head_map", state.origin.head_map},
+                     {"config", state.config}};
+  write_file(folder / "state.json",
+             json.dump(1, ' ', false, Json::error_handler_t::replace) + "\n");
+  if (state.origin.head_map == kSavedHeadMap) {
+    write_file(folder / kSavedHeadMap, state.origin.head_map_text);
+  }
+}
+
+void write_shard(const fs::path& folder, const checkpoint::StateDict& shard, int rank, int world) {
+  checkpoint::write_safetensors(folder / shard_name(rank, world), shard, sums_of(shard));
+}
+
+TrainingState read_state(const fs::path& folder) {
+  const fs::path path = folder / "state.json";
+  TrainingState state;
+  int world = 0;
+  try {
+    const Json json = [&] {
+      try {
+        return read_json<Json>(path);
+      } catch (const Error& error) {
+        throw Damaged(error.what());
+      }
+    }();
+    if (json.at("format") != kFormat) {
+      throw Error(ExitCode::unreadable_input,
+                  fmt::format("{}: written by another version of OASIS ({})", path.string(),
+                              json.at("program").get<std::string>()));
+    }
+    // JSON has no infinity: null stands for it.
+    const auto number = [&json](const char* key, double otherwise) {
+      return json.contains(key) && !json.at(key).is_null() ? json.at(key).get<double>() : otherwise;
+    };
+    state.step = json.at("step");
+    state.skipped = json.at("skipped");
+    state.best_score = number("best_score", state.best_score);
+    state.best_gain = number("best_gain", state.best_gain);
+    state.best_metric = json.value("best_metric", state.best_metric);
+    state.seconds = json.at("seconds");
+    state.config = json.at("config");
+    state.precision = saved_precision(json);
+    state.layout = json.value("layout", "");
+    state.reading = json.value("reading", 1);
+    state.origin.start = json.value("start", "");
+    state.origin.start_from_run = json.value("start_from_run", "");
+    state.origin.identity = json.value("start_identity", ModelIdentity());
+    state.origin.head_map = json.value("head_map", "");
+    world = json.at("shards");
+  } catch (const Json::exception& error) {
+    throw Damaged(fmt::format("{}: cannot be read ({})", path.string(), error.what()));
+  }
+  if (world < 1 || world > kMostShards ||
+      (state.precision != "bf16" && state.precision != "fp32")) {
+    throw Damaged(fmt::format("{}: 'shards' or 'precision' is invalid", path.string()));
+  }
+  state.shards.resize(static_cast<std::size_t>(world));
+  return state;
+}
+
+TrainingState read_checkpoint(const fs::path& folder) {
+  TrainingState state = read_state(folder);
+  const auto world = static_cast<int>(state.shards.size());
+  for (int rank = 0; checkpoint::StateDict & shard : state.shards) {
+    shard = read_shard(folder / shard_name(rank++, world));
+  }
+  return state;
+}
+
+}  // namespace oasis::train

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "checkpoint/state_dict.h"
+#include "oasis/core/error.h"
+#include "trainable/run_origin.h"
+
+namespace oasis::train {
+
+/// Where a run stands: all that a resumed run needs beside the frozen weights.
+struct TrainingState {
+  std::int64_t step = 0;     ///< optimizer steps done or skipped
+  std::int64_t skipped = 0;  ///< of them without a finite gradient
+  double best_score = -1e9;  ///< `ValidationResult::score` of the best model so far
+  double best_gain = -1e9;   ///< `RunHealth::best_gain`
+  double seconds = 0;        ///< of training so far
+  std::string config;        ///< the configuration as text
+  std::vector<checkpoint::StateDict> shards;  ///< of the optimizer, by rank of the run that saved
+  std::string precision = "bf16";             ///< in which the run computes
+  std::string layout = "auto";                ///< by which it reads its data
+  int reading = 1;                            ///< a `data::Reading`
+  std::string best_metric = "psnr";           ///< of `best_score`
+  RunOrigin origin = {};
+};
+
+/// A checkpoint, or a part of it, that is not what was written.
+struct Damaged : Error {
+  explicit Damaged(const std::string& message) : Error(ExitCode::unreadable_input, message) {}
+};
+
+/// "step-00001200".
+std::string checkpoint_name(std::int64_t step);
+
+/// The steps of the checkpoints in `folder` whose names have this `ending`, ascending.
+std::vector<std::int64_t> checkpoint_steps(const std::filesystem::path& folder,
+                                           const std::string& ending = "");
+
+/// Creates the checkpoint `folder` with all but the shards, which each rank writes for itself.
+void write_state(const std::filesystem::path& folder, const TrainingState& state, int world);
+void write_shard(const std::filesystem::path& folder, const checkpoint::StateDict& shard, int rank,
+                 int world);
+
+/// Reads state.json alone, and leaves each shard empty. `layout` is empty if a release that had
+/// none wrote it. Throws `Damaged`, or `oasis::Error` for another format.
+TrainingState read_state(const std::filesystem::path& folder);
+
+/// The same with the shards, which are mapped and verified.
+TrainingState read_checkpoint(const std::filesystem::path& folder);
+
+}  // namespace oasis::train
