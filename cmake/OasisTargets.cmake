@@ -99,7 +99,7 @@ endfunction()
 function(oasis_program name)
   cmake_parse_arguments(arg "" "" "DEPS;SOURCES" ${ARGN})
   add_executable(${name} ${name}.cpp ${arg_SOURCES})
-  target_link_libraries(${name} PRIVATE ${arg_DEPS} CLI11::CLI11 nlohmann_json::nlohmann_json oasis_flags)
+  target_link_libraries(${name} PRIVATE oasis_short_spin ${arg_DEPS} CLI11::CLI11 nlohmann_json::nlohmann_json oasis_flags)
   # Compiles faster; the work is in the libraries. At -O0, its copies of std::string's functions would replace LibTorch's.
   target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-Og>)
   set_target_properties(${name} PROPERTIES OASIS_HIDE_CUDA ON)

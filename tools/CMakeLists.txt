@@ -1,4 +1,6 @@
 add_custom_target(oasis_programs) # all of the following
+add_library(oasis_short_spin OBJECT short_spin.cpp)
+target_link_libraries(oasis_short_spin PRIVATE oasis_flags)
 if(OASIS_WITH_MEDIA)
   oasis_program(oasis-infer DEPS oasis_cli_infer)
   oasis_program(oasis-infer-like DEPS oasis_cli_like)

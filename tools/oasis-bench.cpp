@@ -11,6 +11,7 @@
 #include "core/interrupt.h"
 #include "core/memory.h"
 #include "core/program.h"
+#include "core/threads.h"
 #include "model/family.h"
 #include "model/oasis/initialise_model.h"
 #include "oasis/core/device.h"
@@ -47,7 +48,7 @@ struct RunOptions {
   int repeat = 5;
 
   bench::Machine machine() const {
-    set_threads(threads);
+    set_threads(thread_count(threads));
     const auto chosen = parse_device(device);
     return {chosen, parse_precision(precision, chosen), repeat};
   }

@@ -17,6 +17,7 @@
 #include "convert/wan.h"
 #include "core/files/stand_in.h"
 #include "core/program.h"
+#include "core/threads.h"
 #include "model/family.h"
 #include "model/flashvsr/convert.h"
 #include "model/flashvsr/versions.h"
@@ -331,7 +332,7 @@ int run(int argc, char** argv) {
     source = std::exchange(json, "");  // "verify --json DIR": the only path is the model folder
   });
   if (!parse_command_line(app, "oasis-convert", argc, argv)) return 0;
-  set_threads(threads);
+  set_threads(thread_count(threads));
 
   const std::string command = app.get_subcommands().front()->get_name();
   if (command == "init") convert::initialise(init);

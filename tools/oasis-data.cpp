@@ -3,6 +3,7 @@
 #include "cli/train/data_commands.h"
 #include "core/interrupt.h"
 #include "core/program.h"
+#include "core/threads.h"
 #include "oasis/core/device.h"
 #include "oasis/core/version.h"
 
@@ -59,7 +60,7 @@ int run(int argc, char** argv) {
   }
   add_output_key_option(*preview, overrides);
   if (!parse_command_line(app, "oasis-data", argc, argv)) return 0;
-  set_threads(threads);
+  set_threads(thread_count(threads));
   install_interrupt_handlers();
   const auto settings = train::load_train_config(config, overrides, train::ConfigUse::data);
   if (*check) return check_data(settings, json_output(*check, json));

@@ -48,7 +48,8 @@ inline CLI::Option* add_device_option(CLI::App& app, std::string& device) {
 }
 
 inline void add_threads_option(CLI::App& app, int& threads) {
-  app.add_option("--threads", threads, "Number of CPU threads (default: all available cores)")
+  app.add_option("--threads", threads,
+                 "Number of CPU threads (default: OMP_NUM_THREADS, or the physical cores)")
       ->check(CLI::Range(0, 4096));
 }
 

@@ -13,6 +13,7 @@
 #include <system_error>
 #include <vector>
 
+#include "core/threads.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -68,6 +69,7 @@ int run_program(const std::function<int()>& body, const char* memory_hint) {
       nullptr);
 #endif
   try {
+    spread_over_places();
     return body();
   } catch (const Error& error) {
     log::error("{}", error.what());

@@ -16,7 +16,7 @@ struct ThreadShares {
   int reader = 1;  ///< decoding, and conversion to RGB
 };
 
-/// Shares out `threads` (0: one per processor). A network is what takes the time: it gets all, and
+/// Shares out `threads` (0: see `thread_count`). A network is what takes the time: it gets all, and
 /// the reader, which fills its gaps, a quarter. Interpolation takes less time than decoding: both
 /// get half. Copies of the model on the CPU, one for each time that `devices` names it, divide what
 /// is its.

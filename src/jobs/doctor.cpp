@@ -173,7 +173,7 @@ bool check_installation(const std::string& model, const std::string& device,
     return fmt::format("{:.1f} GiB available",
                        static_cast<double>(available_memory()) / (1LL << 30));
   });
-  report("CPU cores", [] { return fmt::format("{}", thread_count(0)); });
+  report("CPU cores", [] { return fmt::format("{}", cpu_count()); });
   bool good = report_devices(device);
   {
     const StagedFolder folder(std::filesystem::temp_directory_path() /

@@ -13,6 +13,7 @@
 #include "catalogue/install.h"
 #include "core/files/staged_folder.h"
 #include "core/progress.h"
+#include "core/threads.h"
 #include "jobs/frame_format.h"
 #include "jobs/learning_plan.h"
 #include "jobs/model_choice/speed_trial.h"
@@ -204,7 +205,7 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
                 "--preview has to seek in the video and cannot read a pipe: pass a file");
   }
   const fs::path page = page_for(options);
-  set_threads(options.threads);
+  set_threads(thread_count(options.threads));
   const auto reader = media::VideoReader::open(options.input, options.reading);
   const media::VideoInfo& video = reader->info();
   std::vector<Clip> moments =

@@ -168,7 +168,7 @@ void advise_on_encoder(const fs::path& output, const JobPlan& plan) {
   const std::string advice = encoder_bottleneck_advice(
       {.codec = plan.writing.codec,
        .threads = plan.writing.threads,
-       .cpus = thread_count(0),
+       .cpus = cpu_count(),
        .on_gpu = !plan.loading.device.is_cpu(),
        .recorded = !plan.writing.parts.empty(),
        .nvenc = media::nvenc_alternative(

@@ -21,7 +21,7 @@ TEST(ThreadCount, FollowsTheAffinityMask) {
     CPU_ZERO(&one);
     CPU_SET(sched_getcpu(), &one);
     ASSERT_EQ(sched_setaffinity(0, sizeof(one), &one), 0);
-    EXPECT_EQ(thread_count(0), 1);
+    EXPECT_EQ(cpu_count(), 1);
     EXPECT_EQ(thread_count(5), 5);
   })
       .join();
@@ -61,6 +61,44 @@ TEST_F(CpuQuota, ReadsVersion1InsideAContainer) {
   write("cpu/other/cpu.cfs_period_us", "50000");
   write("cpu/other/cpu.cfs_quota_us", "50000");
   EXPECT_EQ(quota(groups), 4);
+}
+
+class Topology : public test::FolderTest {
+ protected:
+  /// CPUs 0 to 7 are four cores with two threads each; 8 and 9 have one.
+  CpuTopology of(const std::set<int>& mask) const {
+    for (int cpu = 0; cpu < 10; ++cpu) {
+      write_file("cpu" + std::to_string(cpu) + "/topology/thread_siblings_list",
+                 cpu < 8 ? std::to_string(cpu % 4) + "," + std::to_string(cpu % 4 + 4)
+                         : std::to_string(cpu));
+    }
+    return read_topology(mask, folder_);
+  }
+};
+
+TEST_F(Topology, TheDefaultIsThePhysicalCoresWithinMaskAndQuota) {
+  EXPECT_EQ(choose_threads(0, "", of({0, 1, 2, 3, 4, 5, 6, 7, 8, 9})), 6);
+  EXPECT_EQ(choose_threads(0, "", of({1, 5})), 1);
+  EXPECT_EQ(choose_threads(0, "", of({4, 5})), 2);
+  EXPECT_EQ(choose_threads(0, "", of({20, 21, 22})), 3) << "CPUs that sysfs does not describe";
+  EXPECT_EQ(choose_threads(0, "", {of({0, 1, 2, 3}).cores, 3}), 3);
+  EXPECT_EQ(choose_threads(0, "", {of({0, 1, 4, 5}).cores, 3}), 2);
+}
+
+TEST_F(Topology, TheOptionComesBeforeTheVariable) {
+  const CpuTopology two = of({0, 1});
+  EXPECT_EQ(choose_threads(7, "5", two), 7);
+  for (const char* five : {"5", " 5", "5,2"}) EXPECT_EQ(choose_threads(0, five, two), 5);
+  for (const char* invalid : {"0", "-3", "many", " ", "99999999999"}) {
+    EXPECT_EQ(choose_threads(0, invalid, two), 2) << invalid;
+  }
+}
+
+TEST_F(Topology, RanksGetWholeCoresAndNeverOnlyOne) {
+  const CpuTopology four = of({0, 1, 2, 3, 4, 5, 6, 7});
+  EXPECT_EQ(cpus_of_rank(four, 0, 2), (std::vector{0, 4, 1, 5}));
+  EXPECT_EQ(cpus_of_rank(four, 1, 2), (std::vector{2, 6, 3, 7}));
+  EXPECT_EQ(cpus_of_rank(four, 2, 3).size(), 8U);
 }
 
 }  // namespace

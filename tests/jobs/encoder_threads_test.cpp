@@ -84,7 +84,7 @@ TEST(EncoderThreadsOption, IsANumberOrAuto) {
   for (const char* text : {"", "0", "-1", "65", "4x", "2.5", "99999999999999999999"}) {
     EXPECT_THROW(parse_encoder_threads(text), Error) << text;
   }
-  const int cpus = std::min(thread_count(0), kMostAutoEncoderThreads);
+  const int cpus = std::min(cpu_count(), kMostAutoEncoderThreads);
   EXPECT_EQ(resolve_encoder_threads(std::nullopt, 0, c10::kCPU), 4);
   EXPECT_EQ(resolve_encoder_threads(std::nullopt, 0, c10::kCUDA), cpus);
   EXPECT_EQ(resolve_encoder_threads(kAutoEncoderThreads, 0, c10::kCPU), cpus);

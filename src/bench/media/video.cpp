@@ -225,7 +225,7 @@ Json measure_film(const FilmOptions& options) {
   const double reader_ms = reader_thread.own_ms_per_frame();
   const double model_ms = model_thread.own_ms_per_frame();
   const double writer_ms = writer_thread.own_ms_per_frame();
-  const int cores = thread_count(0);
+  const int cores = cpu_count();
   return {{"model", jobs::describe(models)},
           {"frames", run.frames},
           {"output_size", {width, height}},

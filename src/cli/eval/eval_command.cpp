@@ -18,6 +18,7 @@
 #include "core/interrupt.h"
 #include "core/memory.h"
 #include "core/program.h"
+#include "core/threads.h"
 #include "eval/bars.h"
 #include "eval/comparison.h"
 #include "eval/metric.h"
@@ -390,7 +391,7 @@ int run(int argc, char** argv) {
   if (!parse(argc, argv, options)) return 0;
   install_interrupt_handlers();
   keep_freed_memory();
-  set_threads(options.evaluation.threads);
+  set_threads(thread_count(options.evaluation.threads));
   if (!options.sets.datasets.empty()) {
     survive_failed_writes();
     return static_cast<int>(evaluate_sets(options));

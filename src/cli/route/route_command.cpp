@@ -14,6 +14,7 @@
 #include "core/interrupt.h"
 #include "core/memory.h"
 #include "core/program.h"
+#include "core/threads.h"
 #include "degrade/read_options.h"
 #include "oasis/cli/route.h"
 #include "oasis/core/device.h"
@@ -274,7 +275,7 @@ int run_route(int argc, char** argv, const routing::AssignmentPolicy& policy) {
   take_defaults(options);
   install_interrupt_handlers();
   keep_freed_memory();
-  set_threads(options.threads);
+  set_threads(thread_count(options.threads));
   const routing::RouteReport report = route(options);
   log_report(report, options.out);
   if (app.count("--json") > 0) write_json_report(report, options, raw.json);

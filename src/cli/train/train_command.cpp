@@ -18,6 +18,7 @@
 #include "core/memory.h"
 #include "core/program.h"
 #include "core/progress.h"
+#include "core/threads.h"
 #include "model/oasis/model_description.h"
 #include "nn/attention/builtin_patterns.h"
 #include "nn/attention/mask/expression_pattern.h"
@@ -361,7 +362,7 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
   install_hangup_handler();
   train::accept_launcher_signals();
   keep_freed_memory();
-  set_threads(options->threads);
+  set_threads(thread_count(options->threads));
   if (options->check_data) return check_data(config, options->json);
   if (options->preview > 0) return preview_data(config, options->preview);
   if (!options->packing.folder.empty()) return pack_data(config, options->packing);

@@ -28,7 +28,7 @@ int resolve_encoder_threads(std::optional<int> requested, int recorded, c10::Dev
   if (requested && *requested != kAutoEncoderThreads) return *requested;
   if (recorded > 0) return std::min(recorded, kMostEncoderThreads);
   if (!requested && device.is_cpu()) return media::WriterOptions().threads;
-  return std::min(thread_count(0), kMostAutoEncoderThreads);
+  return std::min(cpu_count(), kMostAutoEncoderThreads);
 }
 
 bool EncoderLoad::saturated_by(double begin, double end) {

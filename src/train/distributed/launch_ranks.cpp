@@ -109,6 +109,8 @@ class Launch {
     for (std::size_t rank = 0; rank < ranks_.size(); ++rank) {
       set_variable("RANK", rank);
       set_variable("LOCAL_RANK", rank);
+      // Or the bound threads of all ranks would take the same cores.
+      spread_over_places(static_cast<int>(rank), static_cast<int>(ranks_.size()));
       const pid_t child = ::fork();
       if (child < 0) {
         send(SIGKILL);
@@ -122,6 +124,7 @@ class Launch {
       }
       ranks_[rank] = child;
     }
+    spread_over_places();
   }
 
   bool running() const {
