@@ -11,33 +11,15 @@
 #include "model/wan/vae_layers.h"
 #include "nn/cast_values.h"
 #include "nn/custom_kernels.h"
+#include "nn/fast_exp.h"
 #include "nn/recompute.h"
 
 namespace oasis::model {
 namespace {
 
-constexpr std::int64_t lanes = 16;
+using nn::fast_exp;
 
-/// e^x by 2^n * p(f), relative error below 2e-7 for x in [-87, 87]; clamped outside.
-inline float fast_exp(float x) {
-  // On the bits: GCC turns a clamp of floats into branches, which it cannot vectorise for AVX2.
-  const std::int32_t magnitude =
-      std::min(std::bit_cast<std::int32_t>(std::abs(x)), std::bit_cast<std::int32_t>(87.0F));
-  const float clamped = std::copysign(std::bit_cast<float>(magnitude), x);
-  constexpr float round_magic = 12582912.0F;  // 1.5 * 2^23: adding it rounds to a whole number
-  const float shifted = clamped * 1.44269504F + round_magic;
-  const float n = shifted - round_magic;
-  const float f = clamped - n * 0.693359375F + n * 2.12194440e-4F;
-  float p = 1.9875691500e-4F;
-  p = p * f + 1.3981999507e-3F;
-  p = p * f + 8.3334519073e-3F;
-  p = p * f + 4.1665795894e-2F;
-  p = p * f + 1.6666665459e-1F;
-  p = p * f + 5.0000001201e-1F;
-  const float value = p * f * f + f + 1.0F;
-  const auto bits = (static_cast<std::int32_t>(n) + 127) << 23;
-  return value * std::bit_cast<float>(bits);
-}
+constexpr std::int64_t lanes = 16;
 
 OASIS_CLONES float sum_of_squares(const float* x, std::int64_t n) {
   float partial[lanes] = {};

@@ -65,7 +65,8 @@ void WanDitBlock::forward_folded(at::Tensor& x, const FoldedBlock& folded,
                                  const BlockInputs& inputs) const {
   const auto m = folded.modulation.unbind(0);
   x = add_self_attention(std::move(x), m, inputs);
-  const auto n = norm3_->forward(x, inputs.compute_dtype);
+  // With one key, cross-attention adds a constant and never reads its input.
+  const auto n = folded.context.keys.size(0) == 1 ? x : norm3_->forward(x, inputs.compute_dtype);
   if (WanCrossAttention::foldable(folded.context)) {
     cross_attn_->add_folded(x, n, folded.cross);
   } else {

@@ -11,6 +11,7 @@
 #include "core/gpu_generation.h"
 #include "core/work_step.h"
 #include "nn/attention/dense_attention_kernel.h"
+#include "nn/attention/narrow_attention.h"
 #include "nn/recompute.h"
 #include "nn/attention/window_attention.h"
 #include "oasis/core/device.h"
@@ -142,6 +143,9 @@ at::Tensor attend(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v)
     for (const auto kernel : {dense_cpu::Kernel::tiles, dense_cpu::Kernel::vectors}) {
       if (dense_cpu::supports(kernel)) return dense_cpu::forward(q, k, v, kernel);
     }
+  }
+  if (!is_training()) {
+    if (at::Tensor out = try_narrow_attention(q, k, v); out.defined()) return out;
   }
   const at::Tensor queries = q.transpose(1, 2), keys = k.transpose(1, 2),
                    values = v.transpose(1, 2);

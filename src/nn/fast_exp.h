@@ -1,0 +1,31 @@
+#pragma once
+
+#include <algorithm>
+#include <bit>
+#include <cmath>
+#include <cstdint>
+
+namespace oasis::nn {
+
+/// e^x by 2^n * p(f), relative error below 2e-7 for |x| <= `limit` <= 87; clamped outside, NaN too.
+[[gnu::always_inline]] inline float fast_exp(float x, float limit = 87) {
+  // On the bits: GCC turns a clamp of floats into branches, which it cannot vectorise for AVX2.
+  const std::int32_t magnitude =
+      std::min(std::bit_cast<std::int32_t>(std::abs(x)), std::bit_cast<std::int32_t>(limit));
+  const float clamped = std::copysign(std::bit_cast<float>(magnitude), x);
+  constexpr float round_magic = 12582912.0F;  // 1.5 * 2^23: adding it rounds to a whole number
+  const float shifted = clamped * 1.44269504F + round_magic;
+  const float n = shifted - round_magic;
+  const float f = clamped - n * 0.693359375F + n * 2.12194440e-4F;
+  float p = 1.9875691500e-4F;
+  p = p * f + 1.3981999507e-3F;
+  p = p * f + 8.3334519073e-3F;
+  p = p * f + 4.1665795894e-2F;
+  p = p * f + 1.6666665459e-1F;
+  p = p * f + 5.0000001201e-1F;
+  const float value = p * f * f + f + 1.0F;
+  const auto bits = (static_cast<std::int32_t>(n) + 127) << 23;
+  return value * std::bit_cast<float>(bits);
+}
+
+}  // namespace oasis::nn

@@ -1,0 +1,39 @@
+#include <gtest/gtest.h>
+#include <torch/torch.h>
+
+#include <cmath>
+
+#include "nn/attention/dense_attention.h"
+#include "nn/layers.h"
+
+namespace oasis::nn {
+namespace {
+
+TEST(CpuInference, NarrowHeadsAgreeWithFloat64) {
+  const at::NoGradGuard no_grad;
+  torch::manual_seed(1);
+  for (const auto& [keys, channels, gain] :
+       {std::tuple{1, 32, 1}, {96, 64, 1}, {250, 12, 1}, {300, 32, 40}}) {
+    const at::Tensor q = (gain * at::randn({2, 50, 5, channels})).narrow(2, 1, 3);
+    const at::Tensor k = at::randn({2, 3, keys, channels}).transpose(1, 2), v = at::randn_like(k);
+    const at::Tensor expected =
+        dense_attention(q.to(at::kDouble), k.to(at::kDouble), v.to(at::kDouble));
+    EXPECT_LT((dense_attention(q, k, v) - expected).abs().max().item<double>(), 5e-6 * gain)
+        << keys;
+    k[0][0][1][0] = NAN;
+    if (keys > 1) {
+      EXPECT_EQ(dense_attention(q, k, v).isnan().sum().item<int>(), 50 * channels);
+    }
+  }
+}
+
+TEST(CpuInference, GeluAgreesWithFloat64) {
+  const at::NoGradGuard no_grad;
+  const at::Tensor x = at::cat({at::linspace(-12, 12, 1001), at::tensor({-1e6F, 1e20F, NAN})});
+  EXPECT_TRUE(at::allclose(gelu_tanh(x.clone()).to(at::kDouble),
+                           at::gelu(x.to(at::kDouble), "tanh"), 1e-6, 1e-7, /*equal_nan=*/true));
+}
+
+}  // namespace
+
+}  // namespace oasis::nn
