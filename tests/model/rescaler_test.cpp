@@ -85,5 +85,19 @@ TEST_F(Rescaler, TheEncoderMayHaveItsOwnWidth) {
   EXPECT_EQ(about_.decoder->text(), "{kind: rescaler, width: 32, layers: 3}");
 }
 
+TEST_F(Rescaler, PackedWeightsGiveTheSameFrames) {
+  WanVaeConfig vae = about_.vae;
+  const auto config = decoder_from_text("{kind: rescaler, width: 20, layers: 3}", vae);
+  const at::Tensor latent = about_.decoder->untrained_latent(random_video(5).narrow(4, 0, 40));
+  for (const auto& [precision, tolerance] : {std::pair{at::kFloat, 1e-4}, {at::kBFloat16, 2e-2}}) {
+    const auto decoder = config->make(precision);
+    for (const auto& item : decoder->parameters()) item.second.uniform_(-0.15, 0.15);
+    const at::Tensor expected = decoder->decode(latent, {}, {});
+    decoder->pack_weights();
+    EXPECT_LT((decoder->decode_streamed(latent, {}) - expected).abs().max().item<double>(),
+              tolerance);
+  }
+}
+
 }  // namespace
 }  // namespace oasis::model

@@ -50,7 +50,8 @@ std::string layout_of(const ModelPlan& plan, std::int64_t scale) {
             (plan.dit_tiles == 1 ? " untiled" : tiles(plan.dit_tiles, plan.dit_tile)) +
             ", the decoder";
   }
-  text += plan.tiles == 1 ? ", untiled" : tiles(plan.tiles, plan.tile);
+  if (plan.tiles == 1 && plan.dit_tiles == 0) text += ',';
+  text += plan.tiles == 1 ? " untiled" : tiles(plan.tiles, plan.tile);
   if (plan.on_host) text += plan.chunk == 0 ? ", caches in RAM" : ", staged in RAM";
   return text;
 }
@@ -59,7 +60,7 @@ std::string layout_of(const ModelPlan& plan, std::int64_t scale) {
 bool is_step_down(const ModelPlan& plan, const ModelPlan& failed) {
   if (failed.chunk == 0) return plan.chunk > 0 || (plan.on_host && !failed.on_host);
   const auto volume = [](const ModelPlan& of) {
-    return of.chunk * frame_bytes(of.dit_tiles > 0 ? of.dit_tile : of.tile);
+    return of.chunk * std::max(frame_bytes(of.dit_tile), frame_bytes(of.tile));
   };
   return plan.chunk > 0 && volume(plan) <= volume(failed) / 5 * 3 &&
          plan.chunk * frame_bytes(plan.tile) <= failed.chunk * frame_bytes(failed.tile);
@@ -372,8 +373,10 @@ std::string describe(const MemoryPlan& plan) {
 
 bool is_notable(const MemoryPlan& plan) {
   return plan.budget.kind == MemoryBudget::Kind::gpu ||
-         std::ranges::any_of(
-             plan.models, [](const ModelPlan& each) { return each.tiles > 1 || each.on_host; }) ||
+         std::ranges::any_of(plan.models,
+                             [](const ModelPlan& each) {
+                               return each.tiles > 1 || each.dit_tiles > 1 || each.on_host;
+                             }) ||
          plan.shortened;
 }
 

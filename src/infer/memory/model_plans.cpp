@@ -120,8 +120,7 @@ class PlanList {
     }
     if (coarse == nullptr) return;
     const Size tile = coarse->tile(), whole = coarse->tiles.padded;
-    for (CostedPlan each : std::vector(plans_)) {
-      if (each.plan.tiles <= coarse->tiles.count()) continue;
+    for (CostedPlan each : decoder_plans(*coarse)) {
       const std::int64_t frames = each.cost.burst;
       const model::LatentCost dit = stages.latent_cost(frames, tile.height, tile.width);
       if (!is_indexable(dit.largest_tensor)) continue;
@@ -165,6 +164,29 @@ class PlanList {
   }
 
  private:
+  /// The plans with more tiles than `dit`. A model that limits its DiT to small tiles also gets
+  /// plans with fewer, which decode the blended latent instead of every overlap twice.
+  std::vector<CostedPlan> decoder_plans(const TileGrid& dit) const {
+    model::ClipRules rules = rules_;
+    rules.most_pixels = model::kMostDitPixels;
+    std::vector<TileGrid> wider = tile_grids(rules, video_.frame, settings_.tiles);
+    std::erase_if(wider, [&](const TileGrid& grid) { return grid.work() >= dit.work(); });
+    std::vector<CostedPlan> plans;
+    for (const CostedPlan& each : plans_) {
+      if (each.plan.tiles > dit.tiles.count()) plans.push_back(each);
+      if (each.plan.tile != dit.tile()) continue;
+      for (const TileGrid& grid : wider) {
+        if (!can_index(grid, each.cost.burst)) continue;
+        CostedPlan& wide = plans.emplace_back(each);
+        wide.plan.tile = grid.tile();
+        wide.plan.tiles = grid.tiles.count();
+        wide.cost = clip_cost(wide.plan);
+        wide.work *= grid.work() / dit.work();
+      }
+    }
+    return plans;
+  }
+
   bool is_indexable(std::int64_t elements) const {
     return model_.device().is_cpu() || elements <= std::numeric_limits<std::int32_t>::max();
   }

@@ -16,7 +16,7 @@ struct ModelPlan {
   std::int64_t tiles = 1;    ///< per frame
   /// A chunk's upscaled tiles, or the caches of a stream, wait in host RAM, in 16 bits.
   bool on_host = false;
-  /// Of a `LatentModel` whose DiT has larger tiles than its decoder, which has `tile`; else 0.
+  /// Of a `LatentModel` whose DiT has other tiles than its decoder, which has `tile`; else 0.
   Size dit_tile = {};
   std::int64_t dit_tiles = 0;  ///< per frame
 

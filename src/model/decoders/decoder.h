@@ -67,6 +67,9 @@ class Decoder {
   /// the decoder can do so.
   virtual void set_recompute(bool) {}
 
+  /// The weights are loaded and will not change: `decode_streamed` may use a packed copy.
+  virtual void pack_weights() {}
+
   /// `WanVaeDecoder::use_temporal_winograd`, once the weights are loaded.
   virtual void use_temporal_winograd() {}
 

@@ -7,12 +7,14 @@
 #include <array>
 #include <cmath>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "config/config_node.h"
 #include "model/bicubic_x4.h"
 #include "model/decoders/decoder.h"
+#include "model/decoders/packed_rescaler.h"
 #include "nn/conv/activated_conv.h"
 #include "nn/parameter_store.h"
 #include "oasis/model/clip_model.h"
@@ -22,6 +24,7 @@ namespace {
 
 constexpr std::int64_t kRescalerChannels = 48;  // of the latent, and RGB values of 4 x 4 pixels
 constexpr std::int64_t kRescalerGroup = 4;      // frames per latent frame
+constexpr double kRescalerSlope = 0.1;          // of the leaky ReLUs
 
 /// The linear map between downscaled frames and the normalised latent.
 class LatentBasis {
@@ -89,11 +92,10 @@ class ResidualBranch {
 
   /// `[N, C, h, w]` -> `[N, C', h, w]` in the dtype of the weights.
   at::Tensor operator()(const at::Tensor& frames) const {
-    constexpr double negative_slope = 0.1;
     const auto& [head_weight, head_bias] = layers_.back();
     at::Tensor x = frames.to(head_weight.scalar_type()).contiguous(at::MemoryFormat::ChannelsLast);
     for (std::size_t i = 0; i + 1 < layers_.size(); ++i) {
-      x = nn::activated_conv(x, layers_[i][0], layers_[i][1], negative_slope);
+      x = nn::activated_conv(x, layers_[i][0], layers_[i][1], kRescalerSlope);
     }
     return nn::conv_same(x, head_weight, head_bias);
   }
@@ -161,11 +163,25 @@ class RescalerDecoder final : public Decoder {
     const at::Tensor video =
         at::empty({small.size(0), 3, small.size(2), kScale * small.size(3), kScale * small.size(4)},
                   small.options());
+    if (packed_) {
+      for (std::int64_t clip = 0; clip < small.size(0); ++clip) {
+        for (std::int64_t frame = 0; frame < small.size(2); ++frame) {
+          packed_->upscale(small[clip].select(1, frame), video[clip].select(1, frame));
+        }
+      }
+      return video;
+    }
     for (std::int64_t first = 0; first < small.size(2); first += kRescalerGroup) {
       const std::int64_t end = first + kRescalerGroup;
       video.slice(2, first, end).copy_(upscale(small.slice(2, first, end)));
     }
     return video;
+  }
+
+  void pack_weights() override {
+    const at::Tensor& weight = parameters().front().second;
+    if (weight.is_cpu() && weight.scalar_type() != at::kDouble)
+      packed_.emplace(parameters(), kRescalerSlope);
   }
 
   const nn::NamedTensors& parameters() const override { return branch_.parameters(); }
@@ -179,6 +195,7 @@ class RescalerDecoder final : public Decoder {
 
   LatentBasis basis_;
   ResidualBranch branch_;
+  std::optional<PackedRescaler> packed_;
 };
 
 class RescalerConfig final : public DecoderConfig {

@@ -39,6 +39,7 @@ std::unique_ptr<OasisModel> OasisModel::load(const ModelFolder& folder,
     network.dit->sort_heads();
   }
   network.fold_conditioning();
+  network.decoder->pack_weights();
   if (!options.direct_convolution) network.decoder->use_temporal_winograd();
   return std::unique_ptr<OasisModel>(new OasisModel(std::move(network), options));
 }
