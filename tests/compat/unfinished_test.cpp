@@ -33,10 +33,15 @@ class Unfinished : public Released {
 TEST_P(Unfinished, ARunFromWanMiniResumes) {
   fs::copy(OASIS_SOURCE_DIR "/models/wan-mini", folder_ / "mini/start",
            fs::copy_options::recursive | fs::copy_options::skip_existing);
+  ASSERT_EQ(shell("oasis-convert pack mini step2"), 0) << said();
+  EXPECT_THAT(said(), testing::HasSubstr("mini/start, unchanged"));
+  EXPECT_EQ(read_file("step2/head_map.yaml"), read_file("mini/head_map.yaml"));
   expect_released_losses("mini");
 }
 
 TEST_P(Unfinished, PretrainingResumes) {
+  EXPECT_EQ(shell("oasis-convert pack pretrain out"), 2);
+  EXPECT_THAT(said(), testing::HasSubstr("checkpoint of pretraining"));
   for (const char* run : {"autoencoder", "pretrain", "decoder"}) expect_released_losses(run);
 }
 

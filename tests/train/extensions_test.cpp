@@ -218,5 +218,21 @@ TEST_F(ExtensionsTest, MistakesAreNamed) {
   EXPECT_THAT(failure("i", everything()), HasSubstr("is not a model folder"));
 }
 
+TEST_F(ExtensionsTest, AnOwnModelHearsTheMemoryPlanAndItsCheckpointIsNoModel) {
+  static std::vector<bool> offloads;
+  struct Listening : ShuffleModel {
+    void apply_memory_savings(const MemorySavings& savings) override {
+      offloads.push_back(savings.offload);
+    }
+  };
+  offloads.clear();
+  Extensions extensions = everything();
+  extensions.model = [](c10::Device, c10::ScalarType) { return std::make_unique<Listening>(); };
+  open_trainer("run", extensions).run();
+  EXPECT_EQ(offloads, std::vector{false});
+  EXPECT_THAT(test::run_shell("oasis-convert pack run out", folder_).output,
+              ::testing::HasSubstr("checkpoint of a custom model"));
+}
+
 }  // namespace
 }  // namespace oasis::train

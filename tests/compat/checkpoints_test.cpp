@@ -1,0 +1,37 @@
+#include <gmock/gmock.h>
+
+#include "released.h"
+
+namespace oasis::compat {
+namespace {
+
+using Checkpoints = Released;
+
+TEST_P(Checkpoints, UpscaleAsTheModelThatTheReleaseWroteAtThatStep) {
+  make_clip("in.mkv", "-f lavfi -i testsrc2=size=32x32 -frames:v 5 -c:v ffv1");
+  for (const auto& [model, out] : {std::pair{"start", "start.mkv"},
+                                   {"run/model", "model.mkv"},
+                                   {"run/checkpoints/step-00000002", "step.mkv"}}) {
+    ASSERT_EQ(shell("oasis-infer --codec ffv1 --model " + kept(model).string() + " in.mkv " + out),
+              0)
+        << said();
+  }
+  EXPECT_EQ(difference(folder_ / "step.mkv", folder_ / "model.mkv").most, 0);
+  EXPECT_GT(difference(folder_ / "step.mkv", folder_ / "start.mkv").most, 0);
+}
+
+TEST_P(Checkpoints, OnlyWarnOfAnotherPathToTheStartModel) {
+  for (const char* name : {"run", "samples", "train.yaml"}) copied(name);
+  const std::string resume =
+      "oasis-train --config train.yaml --resume --set start=" + kept("start").string();
+  EXPECT_EQ(shell(resume + " --set stage=2"), 2) << said();
+  EXPECT_EQ(shell(resume), 0) << said();
+  EXPECT_THAT(said(), testing::HasSubstr("warning: start was start and is now"));
+}
+
+INSTANTIATE_TEST_SUITE_P(, Checkpoints, testing::ValuesIn(released_versions()),
+                         [](const auto& version) { return version.param; });
+
+}  // namespace
+
+}  // namespace oasis::compat
