@@ -15,6 +15,7 @@
 #include "last_device.h"
 #include "model/flashvsr/flashvsr.h"
 #include "model/model_copies.h"
+#include "model/tiles.h"
 #include "nearest_model.h"
 #include "oasis/media/video_reader.h"
 
@@ -94,8 +95,15 @@ TEST(PlanSeams, OasisTinyLooksAsInOnePiece) {
     const at::Tensor error = 255 * (by_plan(*model, video, plan) - whole);
     EXPECT_GT(error.abs().max().item<double>(), 0.1);
     // A seam is a step in the error along a whole row, column or frame.
-    EXPECT_LT(largest_step(error, 2), 1) << plan.chunk;  // the rim of the cup alone gives 0.7
-    EXPECT_LT(largest_step(error, 3), 0.5) << plan.chunk;
+    const TilePlan tiles =
+        model::tiles_for(model->rules(), {78, 46}, plan.tile, TileSettings().overlap);
+    for (const auto& [axis, spans] : {std::pair{2, tiles.rows}, {3, tiles.cols}}) {
+      ASSERT_EQ(spans.size(), 2U);
+      for (const std::int64_t border : {spans[0].count, spans[1].first}) {
+        EXPECT_LT(largest_step(error.narrow(axis, 4 * border - 2, 4), axis), 0.5)
+            << plan.chunk << " " << border;
+      }
+    }
     EXPECT_LT(largest_step(error, 0), 1) << plan.chunk;
   }
 }
@@ -115,6 +123,23 @@ TEST(PlanSeams, TilingOneStageIsNearerToTheUntiledResultThanTilingBoth) {
   const double blended_latent = error_with(frame, half);
   EXPECT_GT(blended_latent, 0);
   EXPECT_LT(blended_latent, both);
+}
+
+TEST(PlanSeams, ASmallDitIsTiledAndItsLatentDecodedOnce) {
+  const auto model = model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-mini", {});
+  PlanRequest request{.frame = {120, 96}};
+  const auto planned = [&] {
+    return plan_memory({model.get()}, {}, request, fixed_budget(std::int64_t{1} << 34));
+  };
+  const ModelPlan plan = planned().models.front();
+  EXPECT_EQ(plan.tiles, 1);
+  EXPECT_EQ(plan.dit_tiles, 2);
+  const at::Tensor video = sample_crop(5, 120, 96);
+  const at::Tensor error =
+      255 * (by_plan(*model, video, plan) - by_plan(*model, video, {5, 0, plan.dit_tile, 2}));
+  EXPECT_LT(largest_step(error, 3), 0.5);
+  request.recorded = "33/8/68x96/device";  // as release 8480a6e9 planned it
+  EXPECT_EQ(planned().record(), request.recorded);
 }
 
 TEST(PlanSeams, OnlyAutomaticTilesSpareTheDitAndRecordedPlansStay) {
