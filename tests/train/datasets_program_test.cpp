@@ -259,9 +259,9 @@ TEST_F(DatasetPrograms, LpipsCanSelectTheBestModel) {
 TEST_F(DatasetPrograms, WhatIsMissingComesWithItsSizeAndTheSmallAlternative) {
   EXPECT_EQ(train("stage1"), 2);
   EXPECT_THAT(said(), HasSubstr("--set data.train="));
-  EXPECT_THAT(said(), HasSubstr("That downloads 18.1 GB. nano-stage1.yaml"));
+  EXPECT_THAT(said(), HasSubstr("That downloads 18.1 GB. mini-stage1.yaml"));
   EXPECT_EQ(run("oasis-route"), 2);
-  EXPECT_THAT(said(), HasSubstr("nano-stage1.yaml"));
+  EXPECT_THAT(said(), HasSubstr("mini-stage1.yaml"));
 }
 
 }  // namespace

@@ -46,7 +46,13 @@ TEST_F(AutoPrecision, OfAReleasedCheckpointIsThatOfItsConfigurationOrBf16) {
   for (const auto& [text, precision] :
        {std::pair("seed: 1", "bf16"), {"precision: fp32", "fp32"}}) {
     test::write_file(config.output / "checkpoints/step-00000002/state.json",
-                     nlohmann::json{{"config", text}}.dump());
+                     nlohmann::json{{"format", 1},
+                                    {"step", 2},
+                                    {"skipped", 0},
+                                    {"seconds", 1},
+                                    {"shards", 1},
+                                    {"config", text}}
+                         .dump());
     EXPECT_EQ(training_precision(config, c10::kCPU), precision) << text;
   }
   test::write_file(config.output / "checkpoints/step-00000004/state.json", "{");

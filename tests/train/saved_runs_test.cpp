@@ -56,10 +56,10 @@ TEST_F(SavedRuns, ACheckpointOfALiveRunScoresAsARunThatStoppedThere) {
   test::make_clip("set/hq/a.mkv", "-f lavfi -i testsrc2=size=64x64 -frames:v 5 -c:v ffv1", folder_);
   test::make_clip("set/lq/a.mkv", "-i set/hq/a.mkv -s 16x16 -c:v ffv1", folder_);
   const auto score = [this](const std::string& model) {
-    expect(
-        0,
-        "rm -rf scores; oasis-eval --dataset set --out scores --metrics psnr --csv a.csv --model " +
-            model);
+    expect(0,
+           "rm -rf scores; oasis-eval --name any --dataset set --out scores --metrics psnr --csv "
+           "a.csv --model " +
+               model);
     return test::read_file(folder_ / "a.csv");
   };
   ASSERT_EQ(run("stopped", {"--set", "train.steps=2"}), 0);
@@ -86,6 +86,8 @@ TEST_F(SavedRuns, ACheckpointIsTheModelOfItsStepInEveryKindOfRun) {
 }
 
 TEST_F(SavedRuns, ACheckpointNeedsOnlyItsStartModel) {
+  expect(0,
+         "sed -i 's/trained: false/trained: true/' start/model.yaml");  // so that it can be routed
   train("--out run --set head_map=start --set rho=0.5");
   const std::string ended = packed("run");
   expect(0, "rm -r samples run/head_map.yaml run/model && mkdir moved tmp && mv run start moved");

@@ -152,6 +152,10 @@ TEST_F(ConfigFile, OfTheShippedOnesOnlyFilesAreMissing) {
   EXPECT_GT(files.size(), 12U);
   for (const fs::path& file : files) {
     const std::string said = complaint(file);
+    if (file.filename() == "mini-stage1.yaml") {  // all that it needs is bundled
+      EXPECT_EQ(said, "");
+      continue;
+    }
     EXPECT_TRUE(said.starts_with(file.string() + " names files that are missing:\n") ||
                 said.starts_with(file.string() + " names a file that is missing:\n"))
         << said;

@@ -40,6 +40,13 @@ std::vector<std::string> changed_keys(KeyValues before, KeyValues now) {
   return changes;
 }
 
+KeyValues stated_keys(const config::ConfigNode& root) {
+  KeyValues keys = root.flattened();
+  if (const auto other_spelling = keys.extract("optimizer.lr"))
+    keys["optimizer.rate"] = other_spelling.mapped();
+  return keys;
+}
+
 /// The keys that a run cannot change, with their defaults filled in.
 KeyValues fixed_keys(const ModelRecipe& recipe) {
   KeyValues keys = {
@@ -136,7 +143,7 @@ void require_same_run(const TrainConfig& config, bool reports) {
         "model",
         before.start.string(), now.start.string());
   }
-  for (const std::string& change : changed_keys(saved_root.flattened(), root.flattened())) {
+  for (const std::string& change : changed_keys(stated_keys(saved_root), stated_keys(root))) {
     log::info("changed since step {}: {}", saved.step, change);
   }
 }
