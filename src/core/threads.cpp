@@ -1,6 +1,5 @@
 #include "core/threads.h"
 
-#include <omp.h>
 #include <sched.h>
 
 #include <algorithm>
@@ -14,6 +13,13 @@
 #include <thread>
 
 #include "core/cgroups.h"
+
+// From OpenMP 4.5's omp.h, which clang-tidy lacks.
+extern "C" {
+int omp_get_num_places() noexcept;
+int omp_get_place_num_procs(int place) noexcept;
+void omp_get_place_proc_ids(int place, int* ids) noexcept;
+}
 
 namespace oasis {
 namespace {

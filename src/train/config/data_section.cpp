@@ -83,7 +83,7 @@ DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing)
 
 std::string read_degradation(const ConfigNode& node) {
   const std::string name = node.text("degradation");
-  const std::string word = config::small_letters(name);
+  std::string word = config::small_letters(name);
   if (word == "stage1" || word == "stage2" || word == "bicubic") return word;
   if (fs::exists(path_from(name))) return path_from(name);
   node.fail(
