@@ -9,6 +9,10 @@
 # the twin of a network that --denoise blends it with.
 
 models:                          # for --model
+  oasis-small:
+    summary: "The bundled OASIS, and the offline default. Denoises and sharpens."
+    author: "this project"
+    licence: Apache-2.0
   oasis-student:
     summary: "Small and fast. Sharpens edges and denoises; no hallucinated detail."
     author: "this project"

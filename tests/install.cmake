@@ -70,6 +70,21 @@ function(check_custom_loss)
   run(${there} ${prefix}/bin/oasis-infer ${few_frames})
 endfunction()
 
+# The README's four programs, in an empty directory.
+function(check_miniature)
+  file(MAKE_DIRECTORY ${work}/empty)
+  set(in_empty ${CMAKE_COMMAND} -E chdir ${work}/empty ${prefix}/bin/oasis)
+  foreach(stage 1 2)
+    run(${in_empty}-train --config mini-stage${stage}.yaml --set train.steps=1 --set data.width=64 --set data.height=64
+        --set data.frames=5 ${common})
+  endforeach()
+  run(${in_empty}-route --videos samples/train --crop 64x64 --frames 5 ${common})
+  run(${in_empty}-infer samples/test/lq/dogs.mp4 mini.mkv --model runs/mini-stage2 --frames 0:1 ${common})
+  run(${in_empty}-eval --output mini.mkv --reference samples/test/hq/dogs.mp4 --frames 0:1 --metrics psnr_y ${common})
+  run(${in_empty}-infer samples/test/lq/dogs.mp4 default.mkv --offline --frames 0:1 --json report.json ${common})
+  expect_in_file(${work}/empty/report.json "oasis-small")
+endfunction()
+
 if(PART STREQUAL "setup")
   file(REMOVE_RECURSE ${work})
   run(${CMAKE_COMMAND} --install ${BUILD} --prefix ${prefix})

@@ -87,7 +87,7 @@ TEST_F(ModelsProgramTest, ListsWhatThereIs) {
 
   EXPECT_EQ(run("default realesrgan-x4plus"), 0);
   EXPECT_EQ(run("list --json"), 0);
-  EXPECT_EQ(nlohmann::json::parse(output_).size(), 23U);
+  EXPECT_EQ(nlohmann::json::parse(output_).size(), 24U);
   EXPECT_EQ(run("list"), 0);
   EXPECT_THAT(output_, HasSubstr("(your default)"));
 }
@@ -102,7 +102,9 @@ TEST_F(ModelsProgramTest, AFolderCanBeTheDefault) {
   EXPECT_EQ(default_model(), (folder_ / "my run/model").string());
   EXPECT_EQ(run("list"), 0);
   EXPECT_THAT(output_, HasSubstr(default_model() + "  (your default)"));
-  EXPECT_EQ(run("default '" + (folder_ / "my run").string() + "'"), 2);
+  EXPECT_EQ(run("default '" + (folder_ / "my run").string() + "'"), 0);
+  EXPECT_EQ(default_model(), (folder_ / "my run").string()) << "it follows the run";
+  EXPECT_EQ(run("default " + folder_.string()), 2);
   EXPECT_THAT(output_, HasSubstr("no model.yaml"));
 }
 

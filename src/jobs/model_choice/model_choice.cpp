@@ -40,8 +40,7 @@ struct ModelTier {
 constexpr ModelTier kX2Models{"realesrgan-x2plus", "2xNomosUni_span_multijpg"};
 constexpr ModelTier kX4Models{"realesrgan-x4plus", "realesr-general-x4v3"};
 constexpr const char* kForAnimation = "--model realesr-animevideov3 is for animation";
-constexpr const char* kShipped = "oasis-student";
-constexpr const char* kCleaner = "oasis-tiny";  // also ships
+constexpr const char* kShipped = "oasis-small";
 
 /// For models that nobody has asked for by name: without a network another one is soon at work. A
 /// download that has begun may take its time.
@@ -152,7 +151,7 @@ class ModelChooser {
     if (!succeeds([&] { catalogue::model_folder(tier.fast, fetching_); })) return std::nullopt;
     const std::string others = fmt::format("{}; {}", sharper, kForAnimation);
     if (noise_level(first_) > kStrongNoise) {
-      return ModelChoice{fmt::format("{}+{}", kCleaner, tier.fast), "fast, and removes noise",
+      return ModelChoice{fmt::format("{}+{}", kShipped, tier.fast), "fast, and removes noise",
                          others};
     }
     return ModelChoice{tier.fast, "fast, for any footage", others};
