@@ -1,17 +1,18 @@
 """Attention patterns against compiled FlexAttention, which needs a C++ compiler."""
 import argparse
+import functools
 import itertools
 import math
 
 import torch
 from torch.nn.attention.flex_attention import BlockMask, flex_attention
 
-from peers.timing import Grid, print_times, time_oasis, time_peer, torch_dtype
+from peers.timing import Grid, compare_sides, describe_grid, time_oasis, torch_dtype
 
 HEAD_DIM = 128
 WINDOW_HEADS = 2
 WINDOW_REACH = (1, 2, 2)  # the paper's 3x5x5 window
-WINDOW_REPEATS = 3
+BLOCK_SIZES = (8, 16, 32, 64, 128)
 EXPRESSIONS = {
     "masked": "abs(dt) <= {} and abs(dy) <= {} and abs(dx) <= {}".format(*WINDOW_REACH),
     "dilated": "dy % 4 == 0 and dx % 4 == 0",
@@ -66,18 +67,19 @@ def compare_attention(options: argparse.Namespace) -> None:
     count = math.prod(grid)
     q, k, v = (torch.randn(1, WINDOW_HEADS, count, HEAD_DIM, dtype=dtype) for _ in range(3))
     block_mask = dilated_block_mask if name == "dilated" else window_block_mask
-    mask, attend = block_mask(grid, options.block), torch.compile(flex_attention)
-    out = attend(q, k, v, block_mask=mask)  # compiles
-    some = torch.randint(count, (64,))
-    seen = mask.mask_mod(None, None, some[:, None], torch.arange(count))
-    expected = torch.nn.functional.scaled_dot_product_attention(q[:, :, some], k, v, seen)
-    torch.testing.assert_close(out[:, :, some], expected, atol=1e-4 if dtype == torch.float32 else 5e-2, rtol=0)
+    attend, peers = torch.compile(flex_attention, dynamic=False), {}
+    torch.compiler.reset()  # earlier comparisons would count towards the limit of recompilations
+    for block in [options.block] if options.block else BLOCK_SIZES:
+        mask = block_mask(grid, block)
+        run = functools.partial(attend, q, k, v, block_mask=mask)
+        some = torch.randint(count, (64,))
+        seen = mask.mask_mod(None, None, some[:, None], torch.arange(count))
+        expected = torch.nn.functional.scaled_dot_product_attention(q[:, :, some], k, v, seen)
+        torch.testing.assert_close(run()[:, :, some], expected, atol=1e-4 if dtype == torch.float32 else 5e-2, rtol=0)
+        peers[f"FlexAttention of torch {torch.__version__}, blocks of {block},"] = run
 
     arguments: list[object] = ["attention", "--grid", *grid, "--heads", WINDOW_HEADS, "--head-dim", HEAD_DIM]
-    arguments += ["--repeat", WINDOW_REPEATS, "--dense-seconds", 0.01]
+    arguments += ["--repeat", 1, "--dense-seconds", 0.01]
     if name in EXPRESSIONS:
         arguments += ["--define", f"{name}={EXPRESSIONS[name]}"]
-    ours = time_oasis(options, arguments, "kinds", name)
-    repeats = 1 if name == "dilated" else WINDOW_REPEATS  # FlexAttention then skips few blocks
-    theirs = time_peer(lambda: attend(q, k, v, block_mask=mask), repeats)
-    print_times(grid, ours, f"FlexAttention of torch {torch.__version__}", theirs)
+    compare_sides(describe_grid(grid), lambda: time_oasis(options, arguments, "kinds", name), peers)

@@ -1,13 +1,11 @@
 """LPIPS beside the authors' package in channels last, on random weights."""
 import argparse
-import statistics
+import functools
 
 import lpips
 import torch
 
-from peers.timing import bench, time_peer, torch_dtype
-
-ROUNDS = REPEATS = 3
+from peers.timing import compare_sides, time_oasis, torch_dtype
 
 
 def compare_lpips(options: argparse.Namespace) -> None:
@@ -16,13 +14,7 @@ def compare_lpips(options: argparse.Namespace) -> None:
     output, reference = ((torch.rand(1, 3, options.height, options.width) * 2 - 1).to(**layout) for _ in range(2))
     passes = {"forward": lambda: network(output, reference),
               "with backward": lambda: network(output.detach().requires_grad_(), reference).sum().backward()}
-    for run in passes.values():
-        run()  # warm-up
-    times: dict[str, list[tuple[float, float]]] = {name: [] for name in passes}
-    for _ in range(ROUNDS):
-        for row in bench(options, ["lpips", "--width", options.width, "--height", options.height, "--repeat", REPEATS])["passes"]:
-            peer = statistics.median(time_peer(passes[row["name"]]).wall for _ in range(REPEATS))
-            times[row["name"]].append((row["median_seconds"], peer))
-    for name, rounds in times.items():
-        ours, theirs = map(statistics.median, zip(*rounds))
-        print(f"{name}, {options.width}x{options.height}: OASIS {ours:.3f} s; lpips {theirs:.3f} s; speed-up {theirs / ours:.2f}")
+    arguments = ["lpips", "--width", options.width, "--height", options.height, "--repeat", 1]
+    for name, run in passes.items():
+        compare_sides(f"{name}, {options.width}x{options.height}",
+                      functools.partial(time_oasis, options, arguments, "passes", name), {"lpips": run})

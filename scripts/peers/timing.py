@@ -1,23 +1,17 @@
 """Timing of both sides."""
 import argparse
 import json
-import resource
+import statistics
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
-ROUNDS = 2  # in turns, so that a change in the machine's speed affects both sides
-REPEATS = 2
+ROUNDS = 3  # in turns, so that a change in the machine's speed affects both sides
 
 Grid = tuple[int, int, int]  # tokens: frames, rows, columns; a token is 16x16 output pixels
-
-
-class Times(NamedTuple):
-    wall: float
-    cpu: float  # in user mode, of all threads
 
 
 def torch_dtype(options: argparse.Namespace) -> Any:
@@ -29,12 +23,10 @@ def torch_dtype(options: argparse.Namespace) -> Any:
     return {"fp32": torch.float32, "bf16": torch.bfloat16, "fp16": torch.float16}[options.precision]
 
 
-def time_peer(run: Callable[[], object], repeats: int = 1) -> Times:
-    start, cpu_start = time.perf_counter(), resource.getrusage(resource.RUSAGE_SELF).ru_utime
-    for _ in range(repeats):
-        run()
-    cpu = resource.getrusage(resource.RUSAGE_SELF).ru_utime - cpu_start
-    return Times((time.perf_counter() - start) / repeats, cpu / repeats)
+def time_peer(run: Callable[[], object]) -> float:
+    start = time.perf_counter()
+    run()
+    return time.perf_counter() - start
 
 
 def bench(options: argparse.Namespace, arguments: list[object]) -> dict[str, Any]:
@@ -42,26 +34,29 @@ def bench(options: argparse.Namespace, arguments: list[object]) -> dict[str, Any
     return json.loads(subprocess.check_output([*map(str, command), "--threads", str(options.threads), "--json"]))
 
 
-def time_oasis(options: argparse.Namespace, arguments: list[object], table: str, name: str) -> Times:
+def time_oasis(options: argparse.Namespace, arguments: list[object], table: str, name: str) -> float:
     (row,) = (row for row in bench(options, arguments)[table] if row["name"] == name)
-    return Times(row["median_seconds"], row["user_cpu_seconds"])
+    return row["median_seconds"]
 
 
-def print_times(grid: Grid, ours: Times, peer: str, theirs: Times) -> None:
-    print("{}x{}x{} tokens".format(*grid))
-    for clock, a, b in zip(("wall time", "CPU time"), ours, theirs):
-        print(f"{clock}: OASIS {a:.3f} s; {peer} {b:.3f} s; speed-up " + (f"{b / a:.2f}" if a else "not measurable"))
+def print_medians(label: str, peer: str, rounds: list[tuple[float, float]]) -> None:
+    ours, theirs = map(statistics.median, zip(*rounds))
+    print(f"{label}: OASIS {ours:.3f} s; {peer} {theirs:.3f} s; speed-up {theirs / ours:.2f}", flush=True)
 
 
-def compare_frame(options: argparse.Namespace, name: str, model: Path, peers: dict[str, Callable[[], object]]) -> None:
-    """Prints the shortest wall time of each side for one frame."""
-    size = ["--frames", 1, "--width", options.width, "--height", options.height]
+def compare_sides(label: str, ours: Callable[[], float], peers: Mapping[str, Callable[[], object]]) -> None:
+    """Times OASIS in turns with the fastest of `peers`, which may be settings of one program."""
     for run in peers.values():
         run()  # warm-up
-    rounds = []
-    for _ in range(ROUNDS):
-        total = bench(options, ["model", "--model", model, *size, "--repeat", REPEATS])["stages"][-1]
-        rounds.append([total["min_seconds"], *(min(time_peer(run).wall for _ in range(REPEATS)) for run in peers.values())])
-    ours, *theirs = map(min, zip(*rounds))
-    results = [f"{peer} {seconds:.3f} s, speed-up {seconds / ours:.2f}" for peer, seconds in zip(peers, theirs)]
-    print(f"{name}, {options.width}x{options.height}: OASIS {ours:.3f} s; " + "; ".join(results))
+    best = min(peers, key=lambda name: time_peer(peers[name])) if len(peers) > 1 else next(iter(peers))
+    print_medians(label, best, [(ours(), time_peer(peers[best])) for _ in range(ROUNDS)])
+
+
+def compare_frame(options: argparse.Namespace, name: str, model: Path, peers: Mapping[str, Callable[[], object]]) -> None:
+    arguments = ["model", "--model", model, "--frames", 1, "--width", options.width, "--height", options.height, "--repeat", 1]
+    compare_sides(f"{name}, {options.width}x{options.height}",
+                  lambda: bench(options, arguments)["stages"][-1]["median_seconds"], peers)
+
+
+def describe_grid(grid: Grid) -> str:
+    return "{}x{}x{} tokens".format(*grid)

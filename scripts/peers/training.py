@@ -5,10 +5,12 @@ and pixel losses of configs/stage1.yaml. The VAE has its published size. The fir
 fails if the two disagree on a step's loss or gradient norm.
 """
 import argparse
+import copy
 import csv
 import math
 import os
 import re
+import shutil
 import statistics
 import subprocess
 import tempfile
@@ -23,7 +25,8 @@ import torch.nn.functional as F
 import yaml  # type: ignore[import-untyped]
 from safetensors.torch import load_file
 
-from peers.timing import ROOT
+from peers.timing import ROOT, ROUNDS, print_medians
+from peers.wan import PEER, with_channels_last
 
 HEADS = [["global", "intra", "window", "window"], ["window", "global", "intra", "global"]]
 TEXT_DIM, TEXT_LENGTH, TIMESTEP, SIGMA = 16, 512, 799.0, 0.799
@@ -148,6 +151,16 @@ def seconds_per_step(steps: list[Step]) -> float:
     return statistics.median(b.clock - a.clock for a, b in zip(steps, steps[1:]))
 
 
+def time_round(options: argparse.Namespace, work: Path, dit: Any, vaes: list[Any]) -> tuple[float, float]:
+    ours = train_oasis(options, work)
+    shutil.rmtree(work / "run")
+    runs = [train_pytorch(options, work, copy.deepcopy(dit), vae) for vae in vaes]
+    for a, b in (pair for theirs in runs for pair in zip(ours, theirs, strict=True)):
+        if not (math.isclose(a.loss, b.loss, rel_tol=1e-2) and math.isclose(a.grad_norm, b.grad_norm, rel_tol=1e-2)):
+            raise SystemExit(f"OASIS and PyTorch differ by more than 1%, so their times are not comparable: {a}, {b}")
+    return seconds_per_step(ours), min(map(seconds_per_step, runs))
+
+
 def compare_training(options: argparse.Namespace) -> None:
     torch.set_num_threads(1)
     torch.manual_seed(0)
@@ -157,13 +170,7 @@ def compare_training(options: argparse.Namespace) -> None:
     vae = diffusers.AutoencoderKLWan().requires_grad_(False)
     with tempfile.TemporaryDirectory() as folder:
         prepare(options, Path(folder), dit, vae)
-        ours, theirs = train_oasis(options, Path(folder)), train_pytorch(options, Path(folder), dit, vae)
-    for number, (a, b) in enumerate(zip(ours, theirs, strict=True), 1):
-        print(f"step {number}: loss {a.loss:.6f} and {b.loss:.6f}; gradient norm {a.grad_norm:.6f} and {b.grad_norm:.6f}")
-        if not (math.isclose(a.loss, b.loss, rel_tol=1e-2) and math.isclose(a.grad_norm, b.grad_norm, rel_tol=1e-2)):
-            raise SystemExit("OASIS and PyTorch differ by more than 1%, so their times are not comparable")
-    our_seconds, their_seconds = seconds_per_step(ours), seconds_per_step(theirs)
-    print(
-        f"CPU time per step: OASIS {our_seconds:.2f} s; diffusers {diffusers.__version__} on torch "
-        f"{torch.__version__} {their_seconds:.2f} s; speed-up {their_seconds / our_seconds:.2f}"
-    )
+        last = copy.deepcopy(vae)
+        with_channels_last(last)
+        rounds = [time_round(options, Path(folder), dit, [vae, last]) for _ in range(ROUNDS)]
+    print_medians("CPU time per step", f"{PEER}, in its faster layout,", rounds)

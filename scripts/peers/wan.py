@@ -1,8 +1,6 @@
-"""The 1.3B model and its parts against diffusers, with random weights.
-
-On a CPU each side runs once, since a run takes far longer than any warm-up would save.
-"""
+"""The 1.3B model and its parts against diffusers, with random weights."""
 import argparse
+import functools
 import json
 import statistics
 from collections.abc import Callable
@@ -10,13 +8,13 @@ from collections.abc import Callable
 import diffusers
 import torch
 
-from peers.timing import Grid, Times, print_times, time_oasis, time_peer, torch_dtype
+from peers.timing import Grid, compare_sides, describe_grid, time_oasis, time_peer, torch_dtype
 
 PEER = f"diffusers {diffusers.__version__} on torch {torch.__version__}"
 Network = Callable[[torch.Tensor], torch.Tensor]
 
 
-def time_oasis_stage(options: argparse.Namespace, grid: Grid, stage: str, layers: int) -> Times:
+def time_oasis_stage(options: argparse.Namespace, grid: Grid, stage: str, layers: int) -> float:
     """`stage` "all" is the sum of the stages."""
     frames, rows, columns = grid
     arguments: list[object] = ["model", "--model", "wan-1.3b", "--random", "--layers", layers]
@@ -36,41 +34,53 @@ def random_dit(layers: int, dtype: torch.dtype) -> Network:
     return lambda latent: dit(latent, step, text).sample
 
 
-def random_decoder(dtype: torch.dtype) -> Network:
+def with_channels_last(network: torch.nn.Module) -> None:
+    layouts = {4: torch.channels_last, 5: torch.channels_last_3d}
+    for layer in network.modules():
+        if isinstance(layer, torch.nn.Conv2d | torch.nn.Conv3d):
+            layer.to(memory_format=layouts[layer.weight.dim()])
+
+
+def random_decoder(dtype: torch.dtype, *, channels_last: bool = False) -> Network:
     vae = diffusers.AutoencoderKLWan().eval().to(dtype)
+    if channels_last:
+        with_channels_last(vae)
     return lambda latent: vae.decode(latent).sample
+
+
+def in_both_layouts(dtype: torch.dtype, run: Callable[[Network], object]) -> dict[str, Callable[[], object]]:
+    return {name: functools.partial(run, random_decoder(dtype, channels_last=last))
+            for name, last in {PEER: False, f"{PEER}, channels last,": True}.items()}
 
 
 @torch.no_grad()
 def compare_decoder(options: argparse.Namespace) -> None:
     grid, dtype = options.grid or (3, 16, 16), torch_dtype(options)
-    ours = time_oasis_stage(options, grid, "decode", 1)
-    decode, latent = random_decoder(dtype), random_latent(grid, dtype)
-    print_times(grid, ours, PEER, time_peer(lambda: decode(latent)))
+    latent = random_latent(grid, dtype)
+    compare_sides(describe_grid(grid), lambda: time_oasis_stage(options, grid, "decode", 1),
+                  in_both_layouts(dtype, lambda decode: decode(latent)))
 
 
 @torch.no_grad()
 def compare_dit(options: argparse.Namespace) -> None:
     grid, layers, dtype = options.grid or (9, 45, 80), options.layers or 1, torch_dtype(options)
-    ours = time_oasis_stage(options, grid, "dit", layers)
     dit, latent = random_dit(layers, dtype), random_latent(grid, dtype)
-    print_times(grid, ours, PEER, time_peer(lambda: dit(latent)))
+    compare_sides(describe_grid(grid), lambda: time_oasis_stage(options, grid, "dit", layers), {PEER: lambda: dit(latent)})
 
 
 @torch.no_grad()
 def compare_model(options: argparse.Namespace) -> None:
     grid, layers, dtype = options.grid or (5, 16, 16), options.layers or 30, torch_dtype(options)
-    ours = time_oasis_stage(options, grid, "all", layers)
     frames, rows, columns = grid
     lq = torch.rand(1, 3, 4 * frames - 3, 4 * rows, 4 * columns, dtype=dtype) * 2 - 1
     projector = torch.nn.Conv3d(3, 16, (4, 2, 2), stride=(4, 2, 2), dtype=dtype)  # pixel unshuffle and a linear layer
-    dit, decode = random_dit(layers, dtype), random_decoder(dtype)
+    dit = random_dit(layers, dtype)
 
-    def upscale() -> object:
+    def upscale(decode: Network) -> object:
         latent = projector(torch.cat([lq[:, :, :1]] * 3 + [lq], 2))
         return decode(latent - 0.8 * dit(latent))
 
-    print_times(grid, ours, PEER, time_peer(upscale))
+    compare_sides(describe_grid(grid), lambda: time_oasis_stage(options, grid, "all", layers), in_both_layouts(dtype, upscale))
 
 
 @torch.inference_mode()
@@ -86,7 +96,7 @@ def time_diffusers(options: argparse.Namespace) -> None:
                 torch.cuda.synchronize(options.device)
 
         run()
-        return {"name": name, "median_seconds": statistics.median(time_peer(run).wall for _ in range(3))}
+        return {"name": name, "median_seconds": statistics.median(time_peer(run) for _ in range(3))}
 
     with torch.device(options.device):  # drawing the weights takes a CPU minutes
         rows = [timed("dit", random_dit(options.layers or 30, dtype)), timed("decode", random_decoder(dtype))]

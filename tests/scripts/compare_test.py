@@ -41,16 +41,16 @@ class Compare(unittest.TestCase):
         self.assertIn("needs --precision fp32", error_without_peers("compare", "training", "--precision=bf16"))
         self.assertIn("only to diffusers", error_without_peers("compare", "dit", "--device=cuda"))
 
-    def test_the_best_times_are_compared_in_the_chosen_precision(self) -> None:
+    def test_medians_are_compared_with_the_fastest_peer_in_the_chosen_precision(self) -> None:
         options = argparse.Namespace(bench="bench", precision="bf16", threads=2, width=8, height=4)
-        reports = ['{"stages": [{"min_seconds": %d}]}' % seconds for seconds in (3, 2)]
+        reports = ['{"stages": [{"median_seconds": %d}]}' % seconds for seconds in (9, 2, 1)]
         with (
             mock.patch("subprocess.check_output", side_effect=reports) as bench,
-            mock.patch.object(timing, "time_peer", side_effect=[timing.Times(wall, 0) for wall in (7, 5, 6, 8)]),
+            mock.patch.object(timing, "time_peer", side_effect=[7, 6, 4, 9, 5]),
             contextlib.redirect_stdout(io.StringIO()) as output,
         ):
-            timing.compare_frame(options, "net", Path("net.pth"), {"peer": lambda: None})
-        self.assertEqual(output.getvalue(), "net, 8x4: OASIS 2.000 s; peer 5.000 s, speed-up 2.50\n")
+            timing.compare_frame(options, "net", Path("net.pth"), {"slow": lambda: None, "peer": lambda: None})
+        self.assertEqual(output.getvalue(), "net, 8x4: OASIS 2.000 s; peer 5.000 s; speed-up 2.50\n")
         self.assertIn("--precision bf16", " ".join(bench.call_args.args[0]))
 
 
