@@ -11,10 +11,11 @@ using ProgramThreads = test::FolderTest;
 
 TEST_F(ProgramThreads, SpinBrieflyUnlessTheUserHasChosen) {
 #ifdef __SANITIZE_ADDRESS__
-  GTEST_SKIP() << "programs with sanitizers do not restart themselves";
+  GTEST_SKIP() << "programs with sanitizers keep libgomp's default";
 #endif
   for (const auto& [variable, count] : {std::pair<std::string, std::string>{"", "1000"},
                                         {"GOMP_SPINCOUNT=77", "77"},
+                                        {"GOMP_SPINCOUNTS=77 GOMP_SPIN=77", "1000"},
                                         {"OMP_WAIT_POLICY=passive", "0"}}) {
     ASSERT_EQ(shell("env -u OMP_WAIT_POLICY -u GOMP_SPINCOUNT OMP_DISPLAY_ENV=verbose " + variable +
                     " oasis-infer --version"),
