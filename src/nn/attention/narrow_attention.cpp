@@ -8,6 +8,7 @@
 #include <array>
 #include <cmath>
 #include <limits>
+#include <numbers>
 
 #include "core/cpu_clones.h"
 #include "nn/conv/onednn.h"
@@ -17,7 +18,7 @@ namespace oasis::nn {
 namespace {
 
 /// A block of queries with a running softmax. Every matrix has one column per query, so that
-/// maxima and sums are elementwise.
+/// maxima and sums are elementwise. Scores are in base 2.
 struct NarrowBlock {
   static constexpr std::int64_t kQueries = 48, kKeys = 96, kMostChannels = 64;
   using Row = std::array<float, kQueries>;
@@ -26,12 +27,16 @@ struct NarrowBlock {
   std::array<Row, kMostChannels> output{};
   std::array<Row, kKeys> scores{};
   Row largest{}, sum{};
+  /// Keeps denormal weights out of the matmul. GCC does not vectorise a clamp to a constant.
+  float floor = -86;
 };
 
 /// Turns the scores of `keys` more keys into weights, and rescales what has been summed so far.
 OASIS_CLONES void update_softmax(NarrowBlock& block, std::int64_t keys, std::int64_t channels) {
   constexpr std::int64_t width = NarrowBlock::kQueries;
-  constexpr float limit = 60;  // keeps denormal numbers out of the matmul
+  const auto weight = [floor = block.floor](float below) {
+    return fast_exp2(floor > below ? floor : below);  // in this order, NaN stays NaN
+  };
   NarrowBlock::Row largest = block.largest, sum{}, factor{};
   for (std::int64_t key = 0; key < keys; ++key) {
     for (std::int64_t i = 0; i < width; ++i) {
@@ -41,12 +46,11 @@ OASIS_CLONES void update_softmax(NarrowBlock& block, std::int64_t keys, std::int
   }
   for (std::int64_t key = 0; key < keys; ++key) {
     for (std::int64_t i = 0; i < width; ++i) {
-      const float below = block.scores[key][i] - largest[i];
-      sum[i] += block.scores[key][i] = fast_exp(below, limit) + 0 * below;  // NaN stays NaN
+      sum[i] += block.scores[key][i] = weight(block.scores[key][i] - largest[i]);
     }
   }
   for (std::int64_t i = 0; i < width; ++i) {
-    factor[i] = fast_exp(block.largest[i] - largest[i], limit);
+    factor[i] = weight(block.largest[i] - largest[i]);
     block.sum[i] = block.sum[i] * factor[i] + sum[i];
   }
   for (std::int64_t c = 0; c < channels; ++c) {
@@ -61,7 +65,7 @@ void attend_narrow_block(at::TensorAccessor<const float, 2> q, at::TensorAccesso
                          const float* v, at::TensorAccessor<float, 2> out, std::int64_t first) {
   constexpr std::int64_t width = NarrowBlock::kQueries;
   const std::int64_t count = std::min(width, q.size(0) - first), channels = q.size(1);
-  const float scale = 1 / std::sqrt(static_cast<float>(channels));
+  const float scale = std::numbers::log2e_v<float> / std::sqrt(static_cast<float>(channels));
   NarrowBlock block;
   block.largest.fill(std::numeric_limits<float>::lowest());
   for (std::int64_t i = 0; i < count; ++i) {
