@@ -16,6 +16,7 @@
 #include "model/decoders/decoder.h"
 #include "model/decoders/packed_rescaler.h"
 #include "nn/conv/activated_conv.h"
+#include "nn/gather_patches.h"
 #include "nn/parameter_store.h"
 #include "oasis/model/clip_model.h"
 
@@ -48,11 +49,8 @@ class LatentBasis {
   /// `[B, 3, 4n+1, h, w]` -> `[B, 48, n+1, h/2, w/2]`.
   at::Tensor to_latent(const at::Tensor& frames) const {
     const at::Tensor first = frames.narrow(2, 0, 1);
-    const at::Tensor blocks = at::cat({first, first, first, frames}, 2)
-                                  .reshape({frames.size(0), 3, -1, kRescalerGroup,
-                                            frames.size(3) / 2, 2, frames.size(4) / 2, 2})
-                                  .permute({0, 2, 4, 6, 1, 3, 5, 7})
-                                  .flatten(4);
+    const at::Tensor blocks =
+        nn::gather_patches(at::cat({first, first, first, frames}, 2), kRescalerGroup, /*side=*/2);
     return (blocks.matmul(like(analysis_, frames)) - like(offset_, frames))
         .permute({0, 4, 1, 2, 3})
         .contiguous();

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include "model/bicubic_x4.h"
+#include "nn/gather_patches.h"
 #include "nn/layers.h"
 #include "oasis/core/error.h"
 
@@ -38,12 +39,7 @@ void check(const at::Tensor& video) {
 /// `[B, n + 1, h / r, w / r, 3 * 4 * r * r]`.
 at::Tensor unshuffled(const at::Tensor& video, std::int64_t r) {
   const auto first = video.narrow(2, 0, 1);
-  const auto frames = at::cat({first, first, first, video}, 2);
-  return frames
-      .reshape({frames.size(0), 3, frames.size(2) / kFramesPerLatent, kFramesPerLatent,
-                frames.size(3) / r, r, frames.size(4) / r, r})
-      .permute({0, 2, 4, 6, 1, 3, 5, 7})
-      .flatten(4);
+  return nn::gather_patches(at::cat({first, first, first, video}, 2), kFramesPerLatent, r);
 }
 
 }  // namespace

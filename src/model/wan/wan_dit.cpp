@@ -8,6 +8,7 @@
 #include <cmath>
 #include <string>
 
+#include "nn/gather_patches.h"
 #include "nn/layers.h"
 #include "nn/recompute.h"
 #include "oasis/core/error.h"
@@ -132,9 +133,7 @@ at::Tensor WanDit::embed_patches(const at::Tensor& latent, const TokenGrid& grid
   const auto dtype = stream_dtype();
   const auto batch = latent.size(0);
   const auto patches =
-      latent.to(patch_bias_.device(), dtype)
-          .reshape({batch, config_.in_channels, grid.frames, grid.rows, 2, grid.cols, 2})
-          .permute({0, 2, 3, 5, 1, 4, 6})
+      nn::gather_patches(latent.to(patch_bias_.device(), dtype), /*frames=*/1, /*side=*/2)
           .reshape({batch, grid.count(), 4 * config_.in_channels});
   return at::linear(patches, patch_weight_.view({config_.dim, -1}).to(dtype),
                     patch_bias_.to(dtype));
