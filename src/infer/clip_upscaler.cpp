@@ -69,7 +69,7 @@ at::Tensor ClipUpscaler::whole_latent(const std::vector<at::Tensor>& frames) {
   constexpr std::int64_t stride = model::LatentModel::kStride;
   const model::ClipRules rules = model_.rules();
   const TilePlan tiles =
-      model::tiles_for(rules, layout_.tiles.frame, tiling_.dit_tile, tiling_.overlap);
+      model::tiles_for(rules, layout_.tiles.frame, tiling_.dit_tile, tiling_.dit_overlap);
   const std::vector<at::Tensor> weights = model::tile_weights(tiles, device(), 1);
   auto weight = weights.begin();
   at::Tensor whole;

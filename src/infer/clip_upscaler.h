@@ -18,6 +18,7 @@ struct Tiling {
   bool shrinks = false;      ///< tiles are no larger than their number requires
   bool on_host = false;      ///< upscaled tiles wait in host RAM
   Size dit_tile = {};        ///< see `ModelPlan::dit_tile`
+  std::int64_t dit_overlap = overlap;
 };
 
 /// Smallest `frame_step * n + 1` that holds `count` frames, `count` >= 1.

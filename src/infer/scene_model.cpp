@@ -24,8 +24,8 @@ namespace oasis::infer {
 namespace {
 
 Tiling tiling_of(const SceneSettings& settings, const ModelPlan& plan) {
-  return {plan.tile, settings.tiles.overlap, settings.tiles.tile == Size{}, plan.on_host,
-          plan.dit_tile};
+  return {plan.tile,    settings.tiles.overlap, settings.tiles.tile == Size{},
+          plan.on_host, plan.dit_tile,          plan.dit_overlap.value_or(settings.tiles.overlap)};
 }
 
 /// The colour correction that a model without its own leaves to `OutputChain`. Throws for an

@@ -134,10 +134,15 @@ TEST(PlanSeams, ASmallDitIsTiledAndItsLatentDecodedOnce) {
   const ModelPlan plan = planned().models.front();
   EXPECT_EQ(plan.tiles, 1);
   EXPECT_EQ(plan.dit_tiles, 2);
+  EXPECT_EQ(plan.dit_tile, (Size{64, 96}));
   const at::Tensor video = sample_crop(5, 120, 96);
   const at::Tensor error =
-      255 * (by_plan(*model, video, plan) - by_plan(*model, video, {5, 0, plan.dit_tile, 2}));
+      255 * (by_plan(*model, video, plan) - by_plan(*model, video, {5, 0, {68, 96}, 2}));
   EXPECT_LT(largest_step(error, 3), 0.5);
+  // With a wider overlap than planned, a third tile would reach into these columns.
+  const at::Tensor left = by_plan(*model, video.narrow(3, 0, 64), {5, 0, {64, 96}, 1});
+  EXPECT_TRUE(at::allclose(by_plan(*model, video, plan).narrow(3, 0, 192), left.narrow(3, 0, 192),
+                           0, 1e-4));
   request.recorded = "33/8/68x96/device";  // as release 8480a6e9 planned it
   EXPECT_EQ(planned().record(), request.recorded);
 }

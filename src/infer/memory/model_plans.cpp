@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "frame_ops/temporal/stabilise.h"
@@ -60,6 +61,16 @@ std::vector<TileGrid> tile_grids(const model::ClipRules& rules, Size frame,
   return grids;
 }
 
+/// The grid with the least work among those whose tiles a DiT may take.
+std::optional<TileGrid> coarsest_dit_grid(const std::vector<TileGrid>& grids) {
+  std::optional<TileGrid> coarsest;
+  for (const TileGrid& grid : grids) {
+    if (grid.tile().width * grid.tile().height > model::kMostDitPixels) continue;
+    if (!coarsest || grid.work() < coarsest->work()) coarsest = grid;
+  }
+  return coarsest;
+}
+
 /// `longest`, and shorter chunks of the same form in steps of about an eighth.
 std::vector<std::int64_t> chunk_lengths(std::int64_t longest, std::int64_t frame_step) {
   const std::int64_t step = (4 + frame_step - 1) / frame_step * frame_step;
@@ -113,28 +124,20 @@ class PlanList {
   /// Repeats the plans of `add_chunks` with the DiT on its largest tiles, where that saves work.
   void add_dit_tiles(const model::LatentModel& stages) {
     if (!stages.has_latent() || settings_.tiles.tile != Size{}) return;
-    const TileGrid* coarse = nullptr;
-    for (const TileGrid& grid : grids_) {
-      if (grid.tile().width * grid.tile().height > model::kMostDitPixels) continue;
-      if (coarse == nullptr || grid.work() < coarse->work()) coarse = &grid;
+    const std::optional<TileGrid> coarse = coarsest_dit_grid(grids_);
+    if (!coarse) return;
+    const std::vector<CostedPlan> wide = wide_decoder_plans(*coarse);
+    for (const CostedPlan& each : std::vector(plans_)) {
+      if (each.plan.tiles > coarse->tiles.count()) add_with_dit(each, *coarse, stages);
     }
-    if (coarse == nullptr) return;
-    const Size tile = coarse->tile(), whole = coarse->tiles.padded;
-    for (CostedPlan each : decoder_plans(*coarse)) {
-      const std::int64_t frames = each.cost.burst;
-      const model::LatentCost dit = stages.latent_cost(frames, tile.height, tile.width);
-      if (!is_indexable(dit.largest_tensor)) continue;
-      const double fine =
-          TileGrid{model::tiles_for(rules_, video_.frame, each.plan.tile, settings_.tiles.overlap)}
-              .work();
-      each.work *= 1 - kDitWork + kDitWork * coarse->work() / fine;
-      each.plan.dit_tile = tile;
-      each.plan.dit_tiles = coarse->tiles.count();
-      each.cost.held += dit.cached_bytes;
-      each.cost.working =
-          stages.latent_cost(frames, whole.height, whole.width).latent_bytes +
-          std::max(each.cost.working, frames * frame_bytes(tile) + dit.working_bytes);
-      plans_.push_back(each);
+    // A decoder that sees across the DiT's borders needs no margin at them.
+    TileSettings closer = settings_.tiles;
+    closer.overlap /= 2;
+    const TileGrid close =
+        coarsest_dit_grid(tile_grids(rules_, video_.frame, closer)).value_or(*coarse);
+    for (CostedPlan each : wide) {
+      each.plan.dit_overlap = closer.overlap;
+      add_with_dit(each, close, stages);
     }
   }
 
@@ -164,16 +167,33 @@ class PlanList {
   }
 
  private:
-  /// The plans with more tiles than `dit`. A model that limits its DiT to small tiles also gets
-  /// plans with fewer, which decode the blended latent instead of every overlap twice.
-  std::vector<CostedPlan> decoder_plans(const TileGrid& dit) const {
+  /// Adds `each` with its DiT on the tiles of `grid`.
+  void add_with_dit(CostedPlan each, const TileGrid& grid, const model::LatentModel& stages) {
+    const Size tile = grid.tile(), whole = grid.tiles.padded;
+    const std::int64_t frames = each.cost.burst;
+    const model::LatentCost dit = stages.latent_cost(frames, tile.height, tile.width);
+    if (!is_indexable(dit.largest_tensor)) return;
+    const double fine =
+        TileGrid{model::tiles_for(rules_, video_.frame, each.plan.tile, settings_.tiles.overlap)}
+            .work();
+    each.work *= 1 - kDitWork + kDitWork * grid.work() / fine;
+    each.plan.dit_tile = tile;
+    each.plan.dit_tiles = grid.tiles.count();
+    each.cost.held += dit.cached_bytes;
+    each.cost.working = stages.latent_cost(frames, whole.height, whole.width).latent_bytes +
+                        std::max(each.cost.working, frames * frame_bytes(tile) + dit.working_bytes);
+    plans_.push_back(each);
+  }
+
+  /// For a model that limits its DiT to small tiles: plans with larger tiles than `dit`, which
+  /// decode the blended latent instead of every overlap twice.
+  std::vector<CostedPlan> wide_decoder_plans(const TileGrid& dit) const {
     model::ClipRules rules = rules_;
     rules.most_pixels = model::kMostDitPixels;
     std::vector<TileGrid> wider = tile_grids(rules, video_.frame, settings_.tiles);
     std::erase_if(wider, [&](const TileGrid& grid) { return grid.work() >= dit.work(); });
     std::vector<CostedPlan> plans;
     for (const CostedPlan& each : plans_) {
-      if (each.plan.tiles > dit.tiles.count()) plans.push_back(each);
       if (each.plan.tile != dit.tile()) continue;
       for (const TileGrid& grid : wider) {
         if (!can_index(grid, each.cost.burst)) continue;

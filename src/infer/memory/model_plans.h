@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "oasis/infer/scene_model.h"
@@ -18,7 +19,8 @@ struct ModelPlan {
   bool on_host = false;
   /// Of a `LatentModel` whose DiT has other tiles than its decoder, which has `tile`; else 0.
   Size dit_tile = {};
-  std::int64_t dit_tiles = 0;  ///< per frame
+  std::int64_t dit_tiles = 0;                    ///< per frame
+  std::optional<std::int64_t> dit_overlap = {};  ///< if it is not `TileSettings::overlap`
 
   bool operator==(const ModelPlan&) const = default;
 };
