@@ -42,6 +42,16 @@ TEST_F(Teaching, AModelThatSeesSeveralFramesGetsThemTogether) {
   EXPECT_LE((nano.enlarge(lq) - expected).abs().max().item<double>(), 1e-4);
 }
 
+TEST_F(Teaching, ACheckpointTeachesAsTheModelOfItsStep) {
+  const at::Tensor lq = torch::rand({3, 5, 16, 16}) * 2 - 1;
+  const auto upscaled = [&](const std::string& name) {
+    return open_teacher(OASIS_SOURCE_DIR "/tests/compat/8480a6e9/" + name, c10::kCPU).enlarge(lq);
+  };
+  const at::Tensor checkpoint = upscaled("run/checkpoints/step-00000002");
+  EXPECT_TRUE(checkpoint.equal(upscaled("run/model")));
+  EXPECT_FALSE(checkpoint.equal(upscaled("start")));
+}
+
 // The whole way of a student: samples with a teacher's images, training, a model for oasis-infer.
 TEST_F(Teaching, AStudentLearnsFromSamplesOfItsTeacher) {
   const fs::path teacher = folder_ / "teacher";

@@ -121,3 +121,11 @@ def test_a_wrong_argument_is_named() -> None:
         ov.load("oasis-student")
     with pytest.raises(TypeError, match=r"^dtype\b"):
         ov.load("oasis-tiny", dtype=torch.int32)
+
+
+def test_a_checkpoint_loads_as_the_model_of_its_step() -> None:
+    release = ROOT / "tests/compat/8480a6e9"
+    ov.load(release / "run/checkpoints/step-00000002").save("from_checkpoint")
+    output = ov.load("from_checkpoint")(LQ)
+    assert torch.equal(output, ov.load(release / "run/model")(LQ))
+    assert not torch.equal(output, ov.load(release / "start")(LQ))
