@@ -48,6 +48,11 @@ at::Tensor latent_tile(const at::Tensor& latent, const Span& rows, const Span& c
 
 }  // namespace
 
+Tiling tiling_of(const SceneSettings& settings, const ModelPlan& plan) {
+  return {plan.tile,    settings.tiles.overlap, settings.tiles.tile == Size{},
+          plan.on_host, plan.dit_tile,          plan.dit_overlap.value_or(settings.tiles.overlap)};
+}
+
 std::int64_t padded_length(std::int64_t count, std::int64_t frame_step) {
   return (count - 1 + frame_step - 1) / frame_step * frame_step + 1;
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "infer/memory/clip_result.h"
+#include "infer/memory/model_plans.h"
 #include "oasis/infer/scene_model.h"
 #include "oasis/model/clip_model.h"
 
@@ -20,6 +21,8 @@ struct Tiling {
   Size dit_tile = {};        ///< see `ModelPlan::dit_tile`
   std::int64_t dit_overlap = overlap;
 };
+
+Tiling tiling_of(const SceneSettings& settings, const ModelPlan& plan);
 
 /// Smallest `frame_step * n + 1` that holds `count` frames, `count` >= 1.
 std::int64_t padded_length(std::int64_t count, std::int64_t frame_step);

@@ -13,6 +13,7 @@
 #include "infer/clip_line.h"
 #include "infer/planned_scenes.h"
 #include "infer/scene_driver.h"
+#include "infer/split_scenes.h"
 #include "infer/stabiliser.h"
 #include "model/streaming_model.h"
 #include "frame_ops/color/color_steps.h"
@@ -22,11 +23,6 @@
 
 namespace oasis::infer {
 namespace {
-
-Tiling tiling_of(const SceneSettings& settings, const ModelPlan& plan) {
-  return {plan.tile,    settings.tiles.overlap, settings.tiles.tile == Size{},
-          plan.on_host, plan.dit_tile,          plan.dit_overlap.value_or(settings.tiles.overlap)};
-}
 
 /// The colour correction that a model without its own leaves to `OutputChain`. Throws for an
 /// unknown name.
@@ -337,6 +333,7 @@ std::unique_ptr<SceneDriver> drive_scenes(model::ClipModel& model, const SceneSe
                 fmt::format("{} does not support --repeat-frames; omit it", model.description()));
   }
   if (model.rules().frames_alone) return std::make_unique<FramewiseModel>(model, settings, plan);
+  if (auto split = drive_split_model(model, settings, plan)) return split;
   return std::make_unique<ChunkedModel>(model, settings, plan);
 }
 

@@ -3,6 +3,10 @@
 #include <ATen/core/Tensor.h>
 
 #include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "oasis/model/clip_model.h"
 
 namespace oasis::model {
 
@@ -15,6 +19,12 @@ struct LatentCost {
   std::int64_t cached_bytes = 0;    ///< that stay allocated afterwards
   std::int64_t working_bytes = 0;   ///< at its fullest, besides those
   std::int64_t largest_tensor = 0;  ///< as `ClipModel::largest_tensor`
+};
+
+/// Two models that compute the same as one if they run in turn. That one must outlive them.
+struct SplitModel {
+  std::unique_ptr<ClipModel> restorer;  ///< of clips, at scale 1
+  std::unique_ptr<ClipModel> upscaler;  ///< of the restored frames, each by itself
 };
 
 /// A `ClipModel` whose `upscale(lq)` is `decode(latent_of(lq), lq)`. The two stages can be tiled
@@ -32,6 +42,9 @@ class LatentModel {
   virtual at::Tensor latent_of(const at::Tensor& lq) = 0;
 
   virtual at::Tensor decode(const at::Tensor& latent, const at::Tensor& lq) = 0;
+
+  /// Empty unless the decoder upscales each frame by itself.
+  virtual std::optional<SplitModel> split() = 0;
 
   virtual LatentCost latent_cost(std::int64_t frames, std::int64_t height,
                                  std::int64_t width) const = 0;

@@ -76,6 +76,16 @@ class Decoder {
   virtual const nn::NamedTensors& parameters() const = 0;
 };
 
+/// A decoder whose `decode_streamed(latent, lq)` is `upscale_frames(to_frames(latent))`.
+class FramewiseDecoder : public Decoder {
+ public:
+  /// latent `[B, C, n+1, h/2, w/2]` -> frames at the LQ size, `[B, 3, 4n+1, h, w]` in [-1, 1].
+  virtual at::Tensor to_frames(const at::Tensor& latent) const = 0;
+
+  /// `[B, 3, F, h, w]` -> `[B, 3, F, 4h, 4w]`, each frame by itself, without gradients.
+  virtual at::Tensor upscale_frames(const at::Tensor& small) const = 0;
+};
+
 /// What `decoder` in model.yaml describes: a kind of decoder and its sizes.
 class DecoderConfig {
  public:

@@ -144,7 +144,7 @@ class RescalerEncoder final : public Encoder {
   ResidualBranch branch_;
 };
 
-class RescalerDecoder final : public Decoder {
+class RescalerDecoder final : public FramewiseDecoder {
  public:
   RescalerDecoder(const WanVaeConfig& latent, const std::vector<std::int64_t>& channels,
                   const at::TensorOptions& weights)
@@ -152,12 +152,18 @@ class RescalerDecoder final : public Decoder {
 
   at::Tensor decode(const at::Tensor& latent, const at::Tensor& /*lq*/,
                     const at::Tensor& /*sees_lq*/) const override {
-    return upscale(basis_.to_frames(latent));
+    return upscale(to_frames(latent));
   }
 
   at::Tensor decode_streamed(const at::Tensor& latent, const at::Tensor& /*lq*/) const override {
     const at::NoGradGuard no_grad;
-    const at::Tensor small = basis_.to_frames(latent);
+    return upscale_frames(to_frames(latent));
+  }
+
+  at::Tensor to_frames(const at::Tensor& latent) const override { return basis_.to_frames(latent); }
+
+  at::Tensor upscale_frames(const at::Tensor& small) const override {
+    const at::NoGradGuard no_grad;
     const at::Tensor video =
         at::empty({small.size(0), 3, small.size(2), kScale * small.size(3), kScale * small.size(4)},
                   small.options());

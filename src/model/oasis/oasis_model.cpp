@@ -26,6 +26,44 @@ std::int64_t dit_bytes(const WanDitConfig& dit, std::int64_t element, std::int64
 
 }  // namespace
 
+/// One model of `split`. The two may run on different threads, so each reads only its own clocks.
+class OasisModel::Half final : public ClipModel {
+ public:
+  Half(OasisModel& whole, const FramewiseDecoder& decoder, bool restores)
+      : whole_(whole), decoder_(decoder), restores_(restores) {}
+
+  at::Tensor upscale(const at::Tensor& lq) override {
+    const at::NoGradGuard no_grad;
+    if (restores_) return decoder_.to_frames(whole_.latent_of(lq));
+    const StageTimer timer(whole_.times_.decode, device());
+    return decoder_.upscale_frames(lq.to(device(), at::kFloat));
+  }
+
+  ClipRules rules() const override {
+    ClipRules rules = whole_.rules();
+    if (restores_) rules.scale = 1;
+    return rules;
+  }
+
+  StageTimes times() const override {
+    const StageClocks& clocks = whole_.times_;
+    if (restores_) return {.project = clocks.project.seconds(), .dit = clocks.dit.seconds()};
+    return {.decode = clocks.decode.seconds()};
+  }
+
+  std::int64_t peak_bytes(std::int64_t frames, std::int64_t height,
+                          std::int64_t width) const override {
+    return whole_.peak_bytes(frames, height, width);
+  }
+  c10::Device device() const override { return whole_.device(); }
+  std::string description() const override { return whole_.description(); }
+
+ private:
+  OasisModel& whole_;
+  const FramewiseDecoder& decoder_;
+  bool restores_;
+};
+
 OasisModel::OasisModel(Network network, const LoadOptions& options)
     : network_(std::move(network)), options_(options) {}
 
@@ -70,6 +108,13 @@ at::Tensor OasisModel::upscale(const at::Tensor& lq) {
   const at::Tensor frames = lq.to(options_.device, at::kFloat);  // once for both ends
   if (!about().decoder->uses_latent()) return decode({}, frames);
   return decode(restore(project(frames)), frames);
+}
+
+std::optional<SplitModel> OasisModel::split() {
+  const auto* decoder = dynamic_cast<const FramewiseDecoder*>(network_.decoder.get());
+  if (decoder == nullptr) return {};
+  return SplitModel{std::make_unique<Half>(*this, *decoder, /*restores=*/true),
+                    std::make_unique<Half>(*this, *decoder, /*restores=*/false)};
 }
 
 ClipRules OasisModel::rules() const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "model/bicubic_x4.h"
@@ -38,6 +39,7 @@ class OasisModel : public ClipModel, public LatentModel {
 
   bool has_latent() const override { return about().decoder->uses_latent(); }
   at::Tensor latent_of(const at::Tensor& lq) override { return restore(project(lq)); }
+  std::optional<SplitModel> split() override;
   LatentCost latent_cost(std::int64_t frames, std::int64_t height,
                          std::int64_t width) const override;
 
@@ -45,6 +47,8 @@ class OasisModel : public ClipModel, public LatentModel {
   StageTimes times() const override { return times_.seconds(); }
 
  private:
+  class Half;
+
   OasisModel(Network network, const LoadOptions& options);
 
   Network network_;
