@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 #include <torch/torch.h>
 
+#include <cmath>
 #include <cstdint>
 #include <filesystem>
 #include <memory>
@@ -81,6 +82,19 @@ TEST(PlanSeams, TilesAndChunksThatDisagreeFadeIntoEachOtherOnCpuAndGpu) {
       EXPECT_LT(result.diff(1, 3).abs().max().item<double>(), 1.01 / 64);
     }
   }
+}
+
+/// Restores clips at scale 1, and has overflowed.
+struct OverflowingRestorer final : NearestModel {
+  at::Tensor upscale(const at::Tensor& lq) override { return lq * NAN; }
+  model::ClipRules rules() const override { return {.frame_step = 4, .scale = 1}; }
+};
+
+TEST(PlanSeams, RestoredTilesKeepNanForTheCheckOfTheOutput) {
+  OverflowingRestorer model;
+  model.place = last_device();
+  const at::Tensor result = by_plan(model, at::zeros({5, 3, 40, 80}), {5, 0, {48, 40}, 2});
+  EXPECT_TRUE(result.isnan().all().item<bool>());
 }
 
 TEST(PlanSeams, OasisTinyLooksAsInOnePiece) {

@@ -15,8 +15,9 @@ constexpr double kPackedWhite = 1 << 14;
 
 }  // namespace
 
-bool packs_tiles(c10::Device device, std::int64_t frames, std::int64_t tiles, bool on_host) {
-  return on_host || (!device.is_cpu() && frames > 1 && tiles > 1);
+bool packs_tiles(c10::Device device, std::int64_t frames, std::int64_t tiles, std::int64_t scale,
+                 bool on_host) {
+  return on_host || (!device.is_cpu() && frames > 1 && tiles > 1 && scale > 1);
 }
 
 ClipResult::ClipResult(Layout layout, bool on_host)
@@ -24,7 +25,7 @@ ClipResult::ClipResult(Layout layout, bool on_host)
 
 void ClipResult::add(const at::Tensor& tile) {
   at::Tensor frames = tile.transpose(0, 1);
-  if (packs_tiles(tile.device(), frames.size(0), layout_.tiles.count(), on_host_)) {
+  if (packs_tiles(tile.device(), frames.size(0), layout_.tiles.count(), layout_.scale, on_host_)) {
     frames.mul_(kPackedWhite).round_().clamp_(-32768, 32767);
     frames =
         frames.to(at::kShort, /*non_blocking=*/false, /*copy=*/false, at::MemoryFormat::Contiguous);

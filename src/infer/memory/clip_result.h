@@ -11,8 +11,9 @@
 namespace oasis::infer {
 
 /// Whether upscaled tiles are stored in 16 bits instead of float32: on the host, and on a GPU if
-/// the clip has several frames and several tiles.
-bool packs_tiles(c10::Device device, std::int64_t frames, std::int64_t tiles, bool on_host);
+/// the clip has several frames and several tiles, and a scale above 1.
+bool packs_tiles(c10::Device device, std::int64_t frames, std::int64_t tiles, std::int64_t scale,
+                 bool on_host);
 
 /// The upscaled tiles of a clip. They are blended one frame at a time, on demand, so that the whole
 /// clip never exists at the output size.

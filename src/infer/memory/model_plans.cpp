@@ -225,7 +225,8 @@ class PlanList {
     const std::int64_t frames =
         continues ? plan.chunk : padded_length(video_.frames, rules_.frame_step);
     const std::int64_t earlier = continues ? plan.overlap + frames * backlog_ : 0;
-    const bool packed = packs_tiles(model_.device(), frames, plan.tiles, plan.on_host);
+    const bool packed =
+        packs_tiles(model_.device(), frames, plan.tiles, rules_.scale, plan.on_host);
     const std::int64_t tile = frame_bytes(plan.tile, rules_.scale);
     const std::int64_t stored = packed ? tile / 2 : tile;
 
