@@ -61,7 +61,11 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
                     regression.add(projector.unshuffle(lq).flatten(0, 3),
                                    latent.permute({0, 2, 3, 4, 1}).flatten(0, 3));
                   });
-  const RidgeFit fit = regression.solve();
+  // The penalty shrinks what is rare in the samples, such as a colour that lasts one frame, so it
+  // is small. Upsampled frames need a larger one: they lack the fine detail that the same weights
+  // meet in `project_full_size`.
+  const RidgeFit fit =
+      regression.solve(about.projector == model::ProjectorMode::native_2x ? 3e-6 : 1e-3);
   const checkpoint::StateDict weights = {{"proj.weight", fit.weight.to(at::kFloat)},
                                          {"proj.bias", fit.bias.to(at::kFloat)}};
   checkpoint::require_fit(model::frozen_parameters(projector), weights, config.start.string());
