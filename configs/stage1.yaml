@@ -30,7 +30,7 @@ precision: auto                # bf16 where the device has it, else fp32; the op
 
 train:
   parts: dit                   # what to train: dit (projector and DiT), decoder, or all; the last
-                               # two need a light decoder
+                               # two need a light decoder or a rescaler
   steps: 25000                 # optimizer steps
   save_every: 500              # ours: steps between checkpoints
   keep_last: 3                 # ours: number of checkpoints to keep

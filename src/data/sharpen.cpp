@@ -23,7 +23,7 @@ at::Tensor sharpen(const at::Tensor& clip, const SharpenOptions& options) {
 
 TrainingSample SharpenedSource::sample(std::uint64_t uid) const {
   TrainingSample sample = source_->sample(uid);
-  sample.hq = sharpen(sample.hq, options_);
+  if (!exempt_(uid)) sample.hq = sharpen(sample.hq, options_);
   return sample;
 }
 

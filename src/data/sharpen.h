@@ -2,6 +2,7 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -23,8 +24,10 @@ at::Tensor sharpen(const at::Tensor& clip, const SharpenOptions& options);
 /// averages the detail that it cannot predict, so its output looks soft.
 class SharpenedSource : public SampleSource {
  public:
-  SharpenedSource(std::shared_ptr<const SampleSource> source, const SharpenOptions& options)
-      : source_(std::move(source)), options_(options) {}
+  /// Samples for whose number `exempt` returns true stay as they are.
+  SharpenedSource(std::shared_ptr<const SampleSource> source, const SharpenOptions& options,
+                  std::function<bool(std::uint64_t)> exempt)
+      : source_(std::move(source)), options_(options), exempt_(std::move(exempt)) {}
 
   TrainingSample sample(std::uint64_t uid) const override;
   std::size_t epoch_size() const override { return source_->epoch_size(); }
@@ -32,6 +35,7 @@ class SharpenedSource : public SampleSource {
  private:
   std::shared_ptr<const SampleSource> source_;
   SharpenOptions options_;
+  std::function<bool(std::uint64_t)> exempt_;
 };
 
 }  // namespace oasis::data

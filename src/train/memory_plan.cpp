@@ -38,7 +38,8 @@ model::TrainingBytes dit_bytes(const model::WanDitConfig& dit, const TrainConfig
   const double block = tokens * (14 * d * kFp32 + (7 * d + static_cast<double>(dit.ffn_dim)) * e);
   // The time path's weights are widened to float32.
   const double time_path = e < kFp32 ? 7 * d * d * kFp32 : 0;
-  const double layers = static_cast<double>(dit.layers);
+  // The equivariance loss runs every block a second time, on a slightly smaller crop.
+  const double layers = static_cast<double>(dit.layers * (config.loss.equivariance > 0 ? 2 : 1));
   if (config.recompute == Recompute::off) {
     const double kept = layers * block + time_path;
     return {kept, kept + block};

@@ -27,6 +27,7 @@ void read_train(const ConfigNode& node, TrainConfig& config) {
     read(node, "parts", config.parts, part_names());
     read(node, "recompute", config.recompute, recompute_names());
     read(node, "condition_dropout", config.condition_dropout, 0, 1);
+    read(node, "decoded_frames", config.decoded_frames, 0);
   }
   read(node, "offload", config.offload,
        {{"auto", Offload::automatic}, {"off", Offload::off}, {"on", Offload::on}});
@@ -92,10 +93,7 @@ void find_best_metric_weights(const ConfigNode& root, TrainConfig& config, Missi
   }
 }
 
-/// What a network that sees single frames learns to make.
-void read_target(const ConfigNode& root, TrainConfig& config) {
-  config.teacher = root.text("teacher", "");
-  read_frames(root, "teacher_frames", config.teacher_frames);
+void read_sharpen(const ConfigNode& root, TrainConfig& config) {
   if (!root.has("sharpen")) return;
   data::SharpenOptions sharpen;
   const ConfigNode node = root.child("sharpen");
@@ -104,6 +102,16 @@ void read_target(const ConfigNode& root, TrainConfig& config) {
   read(node, "threshold", sharpen.threshold, 0, 255);
   node.reject_unknown();
   if (config.teacher.empty() && sharpen.strength > 0) config.sharpen = sharpen;
+}
+
+/// What a network that sees single frames learns to make.
+void read_target(const ConfigNode& root, TrainConfig& config) {
+  config.teacher = root.text("teacher", "");
+  read_frames(root, "teacher_frames", config.teacher_frames);
+  read_sharpen(root, config);
+  if (config.clean_fraction > 0 && (!config.teacher.empty() || config.sharpen)) {
+    root.fail("train", "train.clean_fraction needs plain HQ targets: remove teacher and sharpen");
+  }
 }
 
 /// Which heads of the transformer see what.
@@ -133,6 +141,11 @@ void read_variants(const ConfigNode& root, TrainConfig& config, Missing& missing
   if (config.projector_init.ridge && decoder_alone) {
     root.fail("projector_init", "projector_init: ridge needs train.parts: dit or all");
   }
+  if (!config.supplied.samples) read_sharpen(root, config);
+  if (config.decoded_frames == 1 && config.loss.warp > 0) {
+    root.fail("train", "loss.warp compares frames: set train.decoded_frames to 2 or more, or "
+                       "loss.warp to off");
+  }
   if (root.has("lora")) {
     if (decoder_alone) {
       root.fail("lora", "lora adapts the transformer: it needs train.parts: dit or all");
@@ -147,11 +160,17 @@ void read_variants(const ConfigNode& root, TrainConfig& config, Missing& missing
   if (config.loss.latent > 0) {
     root.fail("distil", "distil decodes the target latent directly: it needs loss.latent: off");
   }
+  if (config.needs_framewise_decoder()) {
+    root.fail("distil", "distil cannot go with train.decoded_frames or loss.equivariance");
+  }
 }
 
 void check_pretraining(const ConfigNode& root, const TrainConfig& config) {
   if (!config.data.validation.empty()) {
     root.fail("data", "pretrain does not upscale, so it cannot be validated: remove data.validation");
+  }
+  if (config.loss.equivariance > 0) {
+    root.fail("loss", "pretrain does not restore LQ frames: remove loss.equivariance");
   }
   if (config.loss.projected_target) {
     root.fail("loss", "pretrain does not use the projector: remove loss.latent_target");
@@ -251,11 +270,10 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
     read_target(root, config);
   }
   if (config.optimizer.muon_rate > 0 && config.pretrain != Pretraining::dit &&
-      config.pretrain != Pretraining::decoder) {
-    root.fail("optimizer", "optimizer.muon is only for pretrain: dit or decoder; remove the key");
-  }
-  if (config.clean_fraction > 0 && (!config.teacher.empty() || config.sharpen)) {
-    root.fail("train", "train.clean_fraction needs plain HQ targets: remove teacher and sharpen");
+      config.pretrain != Pretraining::decoder && config.parts == TrainedParts::dit) {
+    root.fail("optimizer",
+              "optimizer.muon is only for pretrain: dit or decoder, and train.parts: all or "
+              "decoder; remove the key");
   }
   root.reject_unknown();
   if (config.needs_encoder() && fs::exists(config.start) &&

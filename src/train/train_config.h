@@ -85,6 +85,7 @@ struct LossConfig {
   double psnr_epsilon = 1e-6;  ///< of `PixelLoss::psnr`: added to the squared error
   double psnr_luma = 0;        ///< of `PixelLoss::psnr`: luma's share of that error, 0..1
   double gradient = 0.0;       ///< of multi-scale gradients
+  double equivariance = 0;   ///< the weight of `equivariance_loss`
   std::optional<losses::LpipsNet> lpips;  ///< none: off
   double lpips_weight = 1.0;
   std::int64_t lpips_frames = 0;  ///< of each sample that LPIPS sees; 0: all
@@ -151,6 +152,7 @@ struct TrainConfig : ModelRecipe {
   /// then has to learn to use the latent, hence the transformer, beside them.
   double condition_dropout = 0;
   double clean_fraction = 0;  ///< of the samples, whose LQ is HQ downscaled by bicubic instead
+  std::int64_t decoded_frames = 0;  ///< how many frames of each sample are decoded; 0: all
   std::int64_t validate_every = 500;
   std::int64_t validation_frames = 17;  ///< of each validation clip
   BestConfig best;
@@ -178,6 +180,8 @@ struct TrainConfig : ModelRecipe {
     if (data.check_content == false) options.check = data::ContentCheck::off;
     return options;
   }
+
+  bool needs_framewise_decoder() const { return decoded_frames > 0 || loss.equivariance > 0; }
 
   /// Whether the start folder must have the Wan encoder.
   bool needs_encoder() const { return encodes_lq || (loss.latent > 0 && !loss.projected_target); }

@@ -15,6 +15,8 @@
 #include "model/oasis/oasis_model.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/framewise_step.h"
+#include "train/sample_draws.h"
 #include "train/trainer.h"
 
 namespace oasis::train {
@@ -39,14 +41,6 @@ at::Tensor gain_over_bicubic(const at::Tensor& video, const at::Tensor& lq, cons
   return (10 * at::log10(error(bicubic) / error(video))).mean();
 }
 
-/// Random words for a sample, by its number in the run: the same wherever the run went on.
-PhiloxCounter draw(const TrainConfig& config, std::uint64_t sample, std::uint32_t purpose) {
-  return philox(
-      {static_cast<std::uint32_t>(sample), static_cast<std::uint32_t>(sample >> 32),
-       static_cast<std::uint32_t>(config.stage), purpose},
-      {static_cast<std::uint32_t>(config.seed), static_cast<std::uint32_t>(config.seed >> 32)});
-}
-
 /// Where LPIPS and the discriminator begin to look.
 Shifts draw_shifts(const TrainConfig& config, const std::vector<std::uint64_t>& samples) {
   if (config.loss.shift == 0) return {};
@@ -60,9 +54,11 @@ Shifts draw_shifts(const TrainConfig& config, const std::vector<std::uint64_t>& 
   return shifts;
 }
 
-std::vector<PhiloxCounter> draw_for_lpips(const TrainConfig& config,
-                                          const std::vector<std::uint64_t>& samples) {
-  constexpr std::uint32_t purpose = 0x6c706970U;
+enum DrawPurpose : std::uint32_t { kLpipsDraws = 0x6c706970U, kFramewiseDraws = 0x6672616dU };
+
+std::vector<PhiloxCounter> draw_each(const TrainConfig& config,
+                                     const std::vector<std::uint64_t>& samples,
+                                     DrawPurpose purpose) {
   std::vector<PhiloxCounter> draws;
   for (const std::uint64_t sample : samples) draws.push_back(draw(config, sample, purpose));
   return draws;
@@ -79,12 +75,6 @@ at::Tensor draw_conditions(const TrainConfig& config, const std::vector<std::uin
     keep[static_cast<std::int64_t>(i)] = drop ? 0.0F : 1.0F;
   }
   return keep;
-}
-
-/// `train.clean_fraction` of the samples are not degraded.
-bool is_drawn_clean(const TrainConfig& config, std::uint64_t sample) {
-  constexpr std::uint32_t purpose = 0x636c6561U;
-  return draw(config, sample, purpose)[0] / 4294967296.0 < config.clean_fraction;
 }
 
 at::Tensor clean_lq(const data::TrainingSample& sample) {
@@ -118,9 +108,12 @@ std::pair<at::Tensor, LossParts> Trainer::Loop::forward_loss(
   if (config_.supplied.model || config_.supplied.losses || config_.pretrain != Pretraining::off)
     seed_default_generator(config_, samples.front());
   loss_.set_step(state_.step);
-  loss_.set_lpips_draws(draw_for_lpips(config_, samples));
+  loss_.set_lpips_draws(draw_each(config_, samples, kLpipsDraws));
   const Shifts shifts = draw_shifts(config_, samples);
   if (distiller_) return distiller_->loss(*model_, loss_, lq, hq, shifts);
+  if (config_.needs_framewise_decoder()) {
+    return framewise_loss(lq, hq, shifts, draw_each(config_, samples, kFramewiseDraws));
+  }
   at::Tensor condition = draw_conditions(config_, samples);
   if (condition.defined()) condition = condition.to(device_, /*non_blocking=*/true);
   const auto [output, latent] =
@@ -135,6 +128,31 @@ std::pair<at::Tensor, LossParts> Trainer::Loop::forward_loss(
   auto result = loss_.forward(output, hq, latent, shifts, lq);
   result.second.emplace_back(kGain, gain_over_bicubic(output.video, lq, hq));
   return result;
+}
+
+std::pair<at::Tensor, LossParts> Trainer::Loop::framewise_loss(
+    const at::Tensor& lq, const at::Tensor& hq, const Shifts& shifts,
+    const std::vector<PhiloxCounter>& draws) {
+  auto& model = dynamic_cast<TrainableOasis&>(*model_);
+  const model::FramewiseDecoder& decoder = model.framewise_decoder();
+  const at::Tensor target = config_.loss.latent > 0 ? model.target_latent(hq) : at::Tensor();
+  const at::Tensor latent = model.restore(lq), restored = decoder.to_frames(latent);
+  const auto chosen = [&](const at::Tensor& video) {
+    return choose_frames(video, config_.decoded_frames, draws);
+  };
+  const at::Tensor video = decoder.upscale_frames(chosen(restored));
+  const at::Tensor chosen_lq = chosen(lq), chosen_hq = chosen(hq);
+  auto [total, parts] = loss_.forward({latent, video}, chosen_hq, target, shifts, chosen_lq);
+  if (config_.loss.equivariance > 0) {
+    const auto restore = [&](const at::Tensor& crop) {
+      return decoder.to_frames(model.restore_again(crop));
+    };
+    const at::Tensor value = equivariance_loss(restore, lq, restored, draws);
+    total = total + config_.loss.equivariance * value;
+    parts.emplace_back("equivariance", value.detach());
+  }
+  parts.emplace_back(kGain, gain_over_bicubic(video, chosen_lq, chosen_hq));
+  return {total, parts};
 }
 
 void Trainer::Loop::accumulate(DeviceValues& values, std::int64_t micro_batches) {

@@ -31,7 +31,7 @@ void require_fit(const model::DecoderConfig& decoder, TrainedParts parts, const 
         fmt::format("{}: a {} decoder does not use the transformer; train.parts must be decoder",
                     folder.string(), decoder.kind()));
   }
-  if (!decoder.is_vae() || parts == TrainedParts::dit) return;
+  if (!decoder.is_vae() || decoder.is_pretrainable() || parts == TrainedParts::dit) return;
   throw Error(
       ExitCode::usage,
       fmt::format("{}: the VAE decoder stays frozen; train.parts must be dit", folder.string()));
@@ -110,17 +110,18 @@ TrainableModel::Prediction TrainableOasis::predict_for_loss(const at::Tensor& lq
                                                             const at::Tensor& hq,
                                                             const at::Tensor& condition,
                                                             bool with_latent) {
-  at::Tensor target;
-  if (with_latent) {
-    const torch::NoGradGuard no_grad;
-    target = projected_target_ ? network_.projector->project_full_size(hq) : encode(hq);
-  }
+  const at::Tensor target = with_latent ? target_latent(hq) : at::Tensor();
   return {forward(lq, condition), target};
+}
+
+at::Tensor TrainableOasis::target_latent(const at::Tensor& hq) const {
+  const torch::NoGradGuard no_grad;
+  return projected_target_ ? network_.projector->project_full_size(hq) : encode(hq);
 }
 
 at::Tensor TrainableOasis::restore(const at::Tensor& lq) {
   if (lora_) lora_->apply();
-  return network_.restore(project(lq));
+  return restore_again(lq);
 }
 
 void TrainableOasis::set_recompute(bool dit, bool decoder) {

@@ -33,6 +33,12 @@ class TrainableOasis final : public TrainableModel {
   /// sees.
   at::Tensor project(const at::Tensor& lq) const { return network_.project(lq); }
   at::Tensor restore(const at::Tensor& lq);
+  /// A further pass after `restore`, which reuses the LoRA weights that it merged.
+  at::Tensor restore_again(const at::Tensor& lq) const { return network_.restore(project(lq)); }
+  /// The model's decoder must be of this kind.
+  const model::FramewiseDecoder& framewise_decoder() const {
+    return dynamic_cast<const model::FramewiseDecoder&>(*network_.decoder);
+  }
   at::Tensor decode(const at::Tensor& z_h, const at::Tensor& lq,
                     const at::Tensor& condition = {}) const;
   at::Tensor decode_latent(const at::Tensor& latent, const at::Tensor& lq) const override {
@@ -64,6 +70,8 @@ class TrainableOasis final : public TrainableModel {
 
   /// The latent of an HQ clip (eq. 8's target), without gradients: the encoder's normalised mean.
   at::Tensor encode(const at::Tensor& hq) const;
+  /// Returns the target of the latent loss, from the encoder or the projector, without gradients.
+  at::Tensor target_latent(const at::Tensor& hq) const;
   /// From now on eq. 8's target is the projector's latent (`Projector::project_full_size`).
   void use_projected_target() { projected_target_ = true; }
   bool has_encoder() const { return network_.encoder != nullptr; }

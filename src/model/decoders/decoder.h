@@ -82,7 +82,7 @@ class FramewiseDecoder : public Decoder {
   /// latent `[B, C, n+1, h/2, w/2]` -> frames at the LQ size, `[B, 3, 4n+1, h, w]` in [-1, 1].
   virtual at::Tensor to_frames(const at::Tensor& latent) const = 0;
 
-  /// `[B, 3, F, h, w]` -> `[B, 3, F, 4h, 4w]`, each frame by itself, without gradients.
+  /// `[B, 3, F, h, w]` -> `[B, 3, F, 4h, 4w]`, each frame by itself. Differentiable.
   virtual at::Tensor upscale_frames(const at::Tensor& small) const = 0;
 };
 
@@ -106,8 +106,8 @@ class DecoderConfig {
   virtual bool is_pretrainable() const { return false; }
   virtual at::Tensor untrained_latent(const at::Tensor& /*video*/) const { return {}; }
 
-  /// Whether it is half of a base model's autoencoder: it stays frozen, and its encoder gives the
-  /// latent targets.
+  /// Whether it is half of a base model's autoencoder: its encoder gives the latent targets, and
+  /// it stays frozen unless it `is_pretrainable`.
   virtual bool is_vae() const { return false; }
   /// Whether the restored latent matters to it; else projector and transformer do not either.
   virtual bool uses_latent() const { return true; }

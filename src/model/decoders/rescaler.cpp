@@ -163,7 +163,7 @@ class RescalerDecoder final : public FramewiseDecoder {
   at::Tensor to_frames(const at::Tensor& latent) const override { return basis_.to_frames(latent); }
 
   at::Tensor upscale_frames(const at::Tensor& small) const override {
-    const at::NoGradGuard no_grad;
+    if (at::GradMode::is_enabled()) return upscale(small);
     const at::Tensor video =
         at::empty({small.size(0), 3, small.size(2), kScale * small.size(3), kScale * small.size(4)},
                   small.options());

@@ -28,6 +28,7 @@ LossConfig read_loss(const ConfigNode& node, bool has_latent, bool has_more, Mis
   LossConfig loss;
   if (has_latent) {
     read_or_off(node, "latent", loss.latent);
+    read_or_off(node, "equivariance", loss.equivariance);
     read(node, "latent_target", loss.projected_target, {{"encoder", false}, {"projector", true}});
   } else {
     loss.latent = 0;

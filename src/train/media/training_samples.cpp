@@ -27,6 +27,7 @@
 #include "oasis/core/log.h"
 #include "routing/media/pictures.h"
 #include "train/run/event_file.h"
+#include "train/sample_draws.h"
 
 namespace oasis::train {
 namespace {
@@ -158,7 +159,9 @@ data::PackSettings sample_settings(const TrainConfig& config, const data::Sample
 std::shared_ptr<const data::SampleSource> as_learnt(
     std::shared_ptr<const data::SampleSource> source, const TrainConfig& config) {
   if (!config.sharpen || !config.teacher.empty()) return source;
-  return std::make_shared<data::SharpenedSource>(std::move(source), *config.sharpen);
+  return std::make_shared<data::SharpenedSource>(
+      std::move(source), *config.sharpen,
+      [config](std::uint64_t sample) { return is_drawn_clean(config, sample); });
 }
 
 }  // namespace

@@ -130,7 +130,7 @@ class Clips {
         folder_(config.output / "pictures"),
         source_(index_validation_set(config, warn), validation_options(config),
                 make_pipeline(config)),
-        sharpen_(config.sharpen),
+        sharpen_(config.trains_oasis() ? std::nullopt : config.sharpen),
         metric_(config.best.metric),
         distance_(make_distance(config.best, device)) {
     for (std::size_t i = 0; i < std::min(kKept, source_.epoch_size()); ++i) {

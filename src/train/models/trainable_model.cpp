@@ -1,9 +1,27 @@
 #include "train/models/trainable_model.h"
 
+#include <fmt/format.h>
+
+#include "model/oasis/model_description.h"
 #include "oasis/core/device.h"
+#include "oasis/core/error.h"
 #include "train/models/pretraining.h"
 
 namespace oasis::train {
+namespace {
+
+void require_framewise_decoder(const TrainConfig& config) {
+  const auto decoder = model::read_model_description(config.start).decoder;
+  const auto without_weights = decoder->make(at::TensorOptions(c10::kMeta));
+  if (dynamic_cast<const model::FramewiseDecoder*>(without_weights.get()) != nullptr) return;
+  throw Error(ExitCode::usage,
+              fmt::format("{} needs a rescaler, whose latent stands for frames, but {} has a {} "
+                          "decoder: remove the key",
+                          config.decoded_frames > 0 ? "train.decoded_frames" : "loss.equivariance",
+                          config.start.string(), decoder->kind()));
+}
+
+}  // namespace
 
 std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config,
                                                      c10::Device device) {
@@ -12,6 +30,7 @@ std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config,
                                 {device, parse_precision(config.precision, device)},
                                 config.latent_noise);
   }
+  if (config.needs_framewise_decoder()) require_framewise_decoder(config);
   if (config.loss.projected_target) return make_upscaler(config, device, LatentTarget::projector);
   return make_upscaler(config, device,
                        config.loss.latent > 0 ? LatentTarget::encoder : LatentTarget::none);

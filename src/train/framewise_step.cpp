@@ -1,0 +1,43 @@
+#include "train/framewise_step.h"
+
+#include <ATen/Functions.h>
+#include <ATen/TensorOperators.h>
+
+namespace oasis::train {
+namespace {
+
+constexpr std::int64_t kTokenSide = 4;  // in LQ pixels
+
+/// Crops one token's side from the height and width of each sample, never at the offset (0, 0).
+at::Tensor shifted_crop(const at::Tensor& video, const std::vector<PhiloxCounter>& draws) {
+  std::vector<at::Tensor> samples = video.unbind();
+  for (std::size_t i = 0; i < samples.size(); ++i) {
+    const std::int64_t offset = 1 + draws.at(i)[1] % (kTokenSide * kTokenSide - 1);
+    samples[i] = samples[i]
+                     .narrow(2, offset / kTokenSide, video.size(3) - kTokenSide)
+                     .narrow(3, offset % kTokenSide, video.size(4) - kTokenSide);
+  }
+  return at::stack(samples);
+}
+
+}  // namespace
+
+at::Tensor choose_frames(const at::Tensor& video, std::int64_t count,
+                         const std::vector<PhiloxCounter>& draws) {
+  if (count == 0 || count >= video.size(2)) return video;
+  std::vector<at::Tensor> samples = video.unbind();
+  for (std::size_t i = 0; i < samples.size(); ++i) {
+    samples[i] = samples[i].narrow(1, draws.at(i)[0] % (video.size(2) - count + 1), count);
+  }
+  return at::stack(samples);
+}
+
+at::Tensor equivariance_loss(const FrameRestorer& restore, const at::Tensor& lq,
+                             const at::Tensor& restored, const std::vector<PhiloxCounter>& draws) {
+  // The crop's outermost pixels lack neighbours that the whole sample has, so they may differ.
+  constexpr std::int64_t border = 2;
+  const at::Tensor difference = restore(shifted_crop(lq, draws)) - shifted_crop(restored, draws);
+  return difference.slice(3, border, -border).slice(4, border, -border).abs().mean();
+}
+
+}  // namespace oasis::train
