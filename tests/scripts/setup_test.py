@@ -89,6 +89,26 @@ class ChoiceOfDevice(MachineTest):
         self.assertEqual(self.option("OASIS_WITH_CUDA"), "ON")
 
 
+class Targets(MachineTest):
+    def built(self, command: str) -> tuple[str, str]:
+        """Returns the targets of the build, and whether it is configured with tests."""
+        self.script(command, FAKE_BARE="1")
+        return self.calls("cmake")[-1].partition("--target ")[2], self.option("OASIS_WITH_TESTS")
+
+    def test_the_default_is_the_programs_without_the_tests_packages(self) -> None:
+        self.assertEqual(self.built("setup"), ("oasis_programs", "OFF"))
+        self.assertNotIn("libgtest-dev", " ".join(self.calls("apt-get")))
+        self.assertEqual(self.built("setup oasis-train oasis-infer-like"), ("oasis-train oasis-infer-like", "OFF"))
+
+    def test_tests_are_built_only_on_request_and_stay_configured(self) -> None:
+        self.assertEqual(self.built("setup --tests"), ("all", "ON"))
+        self.assertIn("libgtest-dev", " ".join(self.calls("apt-get")))
+        self.assertEqual(self.built("setup"), ("oasis_programs", "ON"))
+
+    def test_a_test_can_be_named(self) -> None:
+        self.assertEqual(self.built("setup oasis-infer nn_test"), ("oasis-infer nn_test", "ON"))
+
+
 class Refusals(MachineTest):
     def test_arm_stops_before_any_download(self) -> None:
         said = self.script("setup", 1, FAKE_MACHINE="aarch64", FAKE_BARE="1").stderr

@@ -58,7 +58,7 @@ class Suites(MachineTest):
         self.assertIn("no test matches", self.script("test -R nothing", 1).stderr)
 
     def test_quick_needs_only_the_default_downloads_and_says_what_it_left_out(self) -> None:
-        self.script("setup", FAKE_BARE="1")
+        self.script("setup --tests", FAKE_BARE="1")
         default = self.calls("download"), self.calls("apt-get")
         shutil.rmtree(self.deps)
         shutil.rmtree(self.checkout / "build")
