@@ -177,11 +177,11 @@ if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
   oasis_gtest(compat_test)
   # With the flags of other programs. That of ec361b7 has main().
   add_executable(compat_headers compat/ec361b7/headers.cpp compat/2a1c1b8/headers.cpp compat/7251765f/headers.cpp
-                 compat/309a23f0/headers.cpp compat/8480a6e9/headers.cpp)
+                 compat/309a23f0/headers.cpp compat/8480a6e9/headers.cpp compat/be821bc3/headers.cpp)
   target_link_libraries(compat_headers PRIVATE oasis_eval oasis_cli)
   target_compile_options(compat_headers PRIVATE -O0)
   add_test(NAME compat_headers COMMAND compat_headers)
-  foreach(release ec361b7 2a1c1b8 7251765f 309a23f0 8480a6e9)
+  foreach(release ec361b7 2a1c1b8 7251765f 309a23f0 8480a6e9 be821bc3)
     add_test(NAME compat_targets.${release} COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR}
              -DLIST=${CMAKE_CURRENT_SOURCE_DIR}/compat/${release}/targets.txt
              -P ${CMAKE_CURRENT_SOURCE_DIR}/compat/targets.cmake)

@@ -1,5 +1,3 @@
-#include <gmock/gmock.h>
-
 #include "released.h"
 
 namespace oasis::compat {
@@ -26,7 +24,9 @@ TEST_P(Checkpoints, OnlyWarnOfAnotherPathToTheStartModel) {
       "oasis-train --config train.yaml --resume --set start=" + kept("start").string();
   EXPECT_EQ(shell(resume + " --set stage=2"), 2) << said();
   EXPECT_EQ(shell(resume), 0) << said();
-  EXPECT_THAT(said(), testing::HasSubstr("warning: start was start and is now"));
+  EXPECT_EQ(said().find("warning: start was start and is now") != std::string::npos,
+            !has_hashes_of_start())
+      << said();
 }
 
 INSTANTIATE_TEST_SUITE_P(, Checkpoints, testing::ValuesIn(released_versions()),

@@ -64,7 +64,7 @@ TEST_P(Expressions, AreExportedWithTheReleasedFilesAndFields) {
   for (const auto& [field, value] : then.items()) EXPECT_EQ(now.at(field), value) << field;
 }
 
-INSTANTIATE_TEST_SUITE_P(, Expressions, testing::Values("309a23f0", "8480a6e9"),
+INSTANTIATE_TEST_SUITE_P(, Expressions, testing::Values("309a23f0", "8480a6e9", "be821bc3"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

@@ -35,7 +35,8 @@ TEST_P(HeadMaps, WithParametersAreFoundAgainFromTheStoredStatistics) {
       << "the clip was scored again under another key";
 }
 
-INSTANTIATE_TEST_SUITE_P(, HeadMaps, testing::Values("7251765f", "309a23f0", "8480a6e9"),
+INSTANTIATE_TEST_SUITE_P(, HeadMaps,
+                         testing::Values("7251765f", "309a23f0", "8480a6e9", "be821bc3"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

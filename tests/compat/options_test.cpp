@@ -226,7 +226,7 @@ TEST_P(CommonOptions, CachedScoresOutliveTheVersionNumber) {
   EXPECT_TRUE(eval::clip_key(pair, {}, "").starts_with("oasis-eval 0.1.0\n"));
 }
 
-INSTANTIATE_TEST_SUITE_P(, CommonOptions, testing::Values("309a23f0", "8480a6e9"),
+INSTANTIATE_TEST_SUITE_P(, CommonOptions, testing::Values("309a23f0", "8480a6e9", "be821bc3"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

@@ -17,7 +17,7 @@ TEST_P(PairedRuns, ResumeWithTheLossesOfAnUninterruptedRun) {
   expect_losses_of_4_steps(folder_ / "run/log.csv", kept("paired/log_of_4_steps.csv"));
 }
 
-INSTANTIATE_TEST_SUITE_P(, PairedRuns, testing::Values("309a23f0", "8480a6e9"),
+INSTANTIATE_TEST_SUITE_P(, PairedRuns, testing::Values("309a23f0", "8480a6e9", "be821bc3"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

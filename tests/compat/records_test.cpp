@@ -85,7 +85,8 @@ TEST_P(Records, PackedSamplesAreExtendedWithTheirOwnSettingsOnly) {
   EXPECT_EQ(shell(pack), 0) << said();
 }
 
-INSTANTIATE_TEST_SUITE_P(, Records, testing::Values("2a1c1b8", "7251765f", "309a23f0", "8480a6e9"),
+INSTANTIATE_TEST_SUITE_P(, Records,
+                         testing::Values("2a1c1b8", "7251765f", "309a23f0", "8480a6e9", "be821bc3"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

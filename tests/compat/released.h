@@ -50,6 +50,12 @@ class Released : public test::FolderTest, public testing::WithParamInterface<std
     return fs::path(OASIS_SOURCE_DIR "/tests/compat") / GetParam() / name;
   }
 
+  /// Whether the version's checkpoints identify their start model by hashes.
+  static bool has_hashes_of_start() {
+    return test::read_file(kept("run/checkpoints/step-00000002/state.json"))
+               .find("start_identity") != std::string::npos;
+  }
+
   /// A copy of it that may be written to, with the times that files had when it was made.
   fs::path copied(const std::string& name) const {
     const fs::path copy = folder_ / fs::path(name).filename();

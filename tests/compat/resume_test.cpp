@@ -19,7 +19,7 @@ class Resume : public Released {
     jobs::FileOptions options;
     options.input = folder / (images ? "in" : "in.mkv");
     options.output = folder / (images ? "out" : "out.mkv");
-    if (name == "model") {
+    if (name == "model" || name == "repeats") {
       options.writing.codec = "ffv1";
     } else {
       options.model = "bicubic";
@@ -52,6 +52,12 @@ class Resume : public Released {
   /// Whether the run `model` was begun with a network whose frames are stabilised.
   static bool chose_student() {
     return fs::exists(kept("resume/model/out.mkv.part.d/stabiliser-2.safetensors"));
+  }
+
+  /// The model that the release chose for the run `model`.
+  static std::string chosen_model() {
+    if (GetParam() == "be821bc3") return "oasis-small";
+    return chose_student() ? "oasis-student" : "oasis-tiny";
   }
 
   fs::path journal_;
@@ -111,12 +117,28 @@ TEST_P(Resume, KnowsTheModelThatTheProgramChose) {
   } else {
     change_journal(".safetensors=sha256:", ".safetensors=sha256:0");
   }
-  const std::string model = chose_student() ? "oasis-student" : "oasis-tiny";
+  const std::string model = chosen_model();
   EXPECT_NE(refusal(options).find("another model (" + model + " "), std::string::npos);
   EXPECT_TRUE(fs::exists(journal_.parent_path() / "000001.packets"));
 }
 
 INSTANTIATE_TEST_SUITE_P(, Resume, testing::ValuesIn(released_versions()),
+                         [](const auto& version) { return version.param; });
+
+/// The input of the job `repeats` shows each of three frames four times.
+class ResumeRepeats : public Resume {};
+
+TEST_P(ResumeRepeats, ContinuesWithTheModelThatTheReleaseChose) {
+  const auto options = interrupted("repeats");
+  const auto report = upscale_file(options);
+  EXPECT_TRUE(report.model.starts_with("oasis-small")) << report.model;
+  EXPECT_FALSE(report.model.starts_with("oasis-small-")) << report.model;
+  EXPECT_EQ(report.run.skipped, 2);
+  EXPECT_EQ(report.run.frames, 10);
+  EXPECT_EQ(difference(options.output, kept("resume/repeats/whole.mkv"), 2).most, 0);
+}
+
+INSTANTIATE_TEST_SUITE_P(, ResumeRepeats, testing::Values("be821bc3"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

@@ -31,7 +31,8 @@ TEST_P(TestSets, KeepTheirUpscaledClipsAndTheFieldsOfTheirSummaries) {
   EXPECT_GE(scores, 2);
 }
 
-INSTANTIATE_TEST_SUITE_P(, TestSets, testing::Values("7251765f", "309a23f0", "8480a6e9"),
+INSTANTIATE_TEST_SUITE_P(, TestSets,
+                         testing::Values("7251765f", "309a23f0", "8480a6e9", "be821bc3"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

@@ -34,7 +34,8 @@ TEST_P(Unfinished, ARunFromWanMiniResumes) {
   fs::copy(OASIS_SOURCE_DIR "/models/wan-mini", folder_ / "mini/start",
            fs::copy_options::recursive | fs::copy_options::skip_existing);
   ASSERT_EQ(shell("oasis-convert pack mini step2"), 0) << said();
-  EXPECT_THAT(said(), testing::HasSubstr("mini/start, unchanged"));
+  EXPECT_EQ(said().find("mini/start, unchanged") != std::string::npos, !has_hashes_of_start())
+      << said();
   EXPECT_EQ(read_file("step2/head_map.yaml"), read_file("mini/head_map.yaml"));
   expect_released_losses("mini");
 }
@@ -45,11 +46,12 @@ TEST_P(Unfinished, PretrainingResumes) {
   for (const char* run : {"autoencoder", "pretrain", "decoder"}) expect_released_losses(run);
 }
 
-TEST_P(Unfinished, ALookAlikeOfAValidationClipStaysLeftOut) {
+TEST_P(Unfinished, ALookAlikeOfAValidationClipIsTreatedAsInItsRelease) {
+  const char* clips = GetParam() == "8480a6e9" ? "1 clips to train on" : "2 clips to train on";
   expect_released_losses("lookalike");
-  EXPECT_THAT(said(), testing::HasSubstr("1 clips to train on"));
+  EXPECT_THAT(said(), testing::HasSubstr(clips));
   ASSERT_EQ(shell("oasis-data pack packed --config lookalike.yaml --samples 2"), 0) << said();
-  EXPECT_THAT(said(), testing::HasSubstr("1 clips to train on"));
+  EXPECT_THAT(said(), testing::HasSubstr(clips));
 }
 
 TEST_P(Unfinished, ARunKeepsTheWarpLossOfItsRelease) {
@@ -68,7 +70,17 @@ TEST_P(Unfinished, AStudyKeepsItsScores) {
   EXPECT_THAT(said(), testing::HasSubstr(table.substr(table.find("\n| warp |"), 40)));
 }
 
-INSTANTIATE_TEST_SUITE_P(, Unfinished, testing::Values("8480a6e9"),
+INSTANTIATE_TEST_SUITE_P(, Unfinished, testing::Values("8480a6e9", "be821bc3"),
+                         [](const auto& version) { return version.param; });
+
+class SecondStage : public Unfinished {};
+
+TEST_P(SecondStage, ResumesFromTheModelOfAnotherRun) {
+  copied("run");
+  expect_released_losses("second");
+}
+
+INSTANTIATE_TEST_SUITE_P(, SecondStage, testing::Values("be821bc3"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

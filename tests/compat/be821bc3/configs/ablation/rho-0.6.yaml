@@ -1,0 +1,4 @@
+# 60% of the heads global (Fig. 10).
+base: routed.yaml
+output: runs/ablation/rho-0.6
+rho: 0.6

@@ -1,0 +1,4 @@
+# Stage 1 degradations only.
+base: baseline.yaml
+output: runs/ablation/stage1
+degradation: stage1

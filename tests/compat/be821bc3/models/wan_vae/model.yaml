@@ -1,0 +1,20 @@
+format: 1
+name: "small"
+trained: false
+licence: "Apache-2.0"
+provenance: "initial weights; not trained"
+precision: bf16
+scale: 4
+dit: {dim: 24, layers: 1, num_heads: 2, ffn_dim: 16, freq_dim: 16, text_dim: 8, text_len: 8, in_channels: 4, out_channels: 4}
+latent: {channels: 4}
+projector: {mode: native_2x}
+decoder: {kind: wan_vae, dim: 4, dim_mult: [1, 1, 1, 1], num_res_blocks: 1, temporal_downsample: [false, true, true]}
+timestep: 799
+sigma: 0.799
+window: [3, 5, 5]
+prompt: zeros
+files:
+  decoder.safetensors: sha256:baae20f9c2ff7a13736d64fbc6d1f5788e4c162b4af14a49c6e1e04d0dac793d
+  dit.safetensors: sha256:f10f72ee0b1f31665c6b630f3ced03289586c1faf28f5696de161775db99612e
+  projector.safetensors: sha256:c7d9d5b21101634049eb8986a5429fd0f51cc89d52416dfd3775cc8171398c05
+  vae_encoder.safetensors: sha256:7a94e7c4c1b5bbcaf7e386381f7d0fa7ff06e3c2cbe739f60823947ebf6ed82e
