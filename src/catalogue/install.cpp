@@ -97,7 +97,7 @@ std::vector<File> place_any(const Entry& entry, const fs::path& folder,
   for (auto files = sources.begin();; ++files) {
     if (files == absent) {
       if (!downloads_allowed || !options.download) {
-        throw Error(
+        throw DownloadForbidden(
             fmt::format("{0} is not installed, and --offline prevents downloading it: run "
                         "oasis-models get {0} when online{1}",
                         entry.name, by_hand(entry.sources.front(), folder)));

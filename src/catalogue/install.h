@@ -29,6 +29,11 @@ struct FetchOptions {
   bool download = true;  ///< false: takes only what is at hand
 };
 
+/// A file would have to be downloaded, and that is not allowed.
+struct DownloadForbidden : Error {
+  using Error::Error;
+};
+
 /// `--offline`, for the whole process: what is not here is an error from now on.
 void allow_downloads(bool allowed);
 

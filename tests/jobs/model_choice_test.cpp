@@ -142,6 +142,14 @@ TEST_F(ChooseModel, TheShippedOneIfNoOtherCanBeHad) {
   EXPECT_EQ(name_for(grey_frame(), 5), "oasis-small");
 }
 
+TEST_F(ChooseModel, OfflineAMissingModelIsNoWarning) {
+  make_clip("in.png", "-f lavfi -i testsrc2=size=16x16 -frames:v 1");
+  ASSERT_EQ(shell("oasis-infer --offline in.png out.png"), 0) << said();
+  EXPECT_NE(said().find("(the bundled model)"), std::string::npos) << said();
+  EXPECT_NE(said().find("oasis-models get realesr"), std::string::npos) << said();
+  EXPECT_EQ(said().find("warning"), std::string::npos) << said();
+}
+
 TEST_F(ChooseModel, TheFastOneIfOnlyThatIsHere) {
   install("realesr-animevideov3");
   EXPECT_EQ(name_for(grey_frame(), 5), "oasis-small") << "a model for animation is no default";

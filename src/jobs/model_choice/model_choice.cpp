@@ -12,6 +12,7 @@
 #include <map>
 #include <numbers>
 #include <optional>
+#include <utility>
 
 #include "catalogue/catalogue.h"
 #include "catalogue/install.h"
@@ -162,6 +163,9 @@ class ModelChooser {
     try {
       attempt();
       return true;
+    } catch (const catalogue::DownloadForbidden& error) {
+      if (std::exchange(fetching_.download, false)) log::info("{}", error.what());
+      return false;
     } catch (const Error& error) {
       if (error.code() == ExitCode::interrupted || error.code() == ExitCode::terminated) throw;
       if (fetching_.download) log::warn("{}", error.what());
