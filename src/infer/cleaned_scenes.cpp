@@ -11,8 +11,12 @@ CleanedScenes::CleanedScenes(std::unique_ptr<SceneDriver> cleaning,
                              std::unique_ptr<SceneDriver> enlarging, std::int64_t context)
     : cleaning_(std::move(cleaning)), enlarging_(std::move(enlarging)), context_(context) {
   cleaning_->deliver_to([this, factor = cleaning_->scale()](const at::Tensor& frame) {
-    // A new tensor at scale 1 too: a resumed run could not tell the second model of a repeat.
-    enlarging_->add_frame(at::avg_pool2d(frame, {factor, factor}).clamp_(0, 1));
+    // Without context, a resumed run could not tell the second model of a repeat.
+    if (context_ == 0 || cleaned_.lock() != frame.getIntrusivePtr()) {
+      reduced_ = at::avg_pool2d(frame, {factor, factor}).clamp_(0, 1);
+      cleaned_ = WeakTensor(frame.getIntrusivePtr());
+    }
+    enlarging_->add_frame(reduced_);
   });
   enlarging_->deliver_to([this](const at::Tensor& frame) { emit(frame); });
 }

@@ -12,8 +12,8 @@ namespace oasis::infer {
 /// In between, frames are brought back to their size by averaging, so the scale is the second's.
 class CleanedScenes : public SceneDriver {
  public:
-  /// `context`: how many of the frames that are done already `enlarging` looks at; 0 for a model
-  /// that sees single frames.
+  /// `context`: how many of the frames that are done already `enlarging` looks at. With at least
+  /// one, a result that `cleaning` repeats is a repeated frame for `enlarging`.
   CleanedScenes(std::unique_ptr<SceneDriver> cleaning, std::unique_ptr<SceneDriver> enlarging,
                 std::int64_t context = 0);
 
@@ -27,6 +27,11 @@ class CleanedScenes : public SceneDriver {
   ModelWork work() const override;
 
  private:
+  using WeakTensor = c10::weak_intrusive_ptr<c10::TensorImpl, c10::UndefinedTensorImpl>;
+
+  at::Tensor reduced_;  ///< the latest input of `enlarging_`
+  /// The frame that `reduced_` was made of. A strong reference could keep a whole chunk in memory.
+  WeakTensor cleaned_{reduced_.getIntrusivePtr()};
   std::unique_ptr<SceneDriver> cleaning_, enlarging_;
   std::int64_t context_;
   std::int64_t done_ = 0;  ///< frames of the scene that are still to be passed over

@@ -14,6 +14,7 @@
 
 #include "core/gpu_memory.h"
 #include "infer/cleaned_scenes.h"
+#include "infer/repeat_resumer.h"
 #include "infer/scene_driver.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -35,10 +36,13 @@ std::unique_ptr<SceneDriver> drive_chain(const ModelChain& models, const SceneSe
   }
   std::int64_t context = plans.back().chunk;
   if (context == 0) context = std::numeric_limits<std::int64_t>::max();  // a stream
-  if (models.back()->rules().frames_alone) context = 0;
-  return std::make_unique<CleanedScenes>(
+  // A per-frame model compares each frame with the one before, to recognise a repeat.
+  if (models.back()->rules().frames_alone) context = reuses_in_chunks(*models[0], settings) ? 1 : 0;
+  auto chain = std::make_unique<CleanedScenes>(
       drive_scenes(*models.front(), settings_in_chain(models, 0, settings), plans.front()),
       std::move(last), context);
+  if (!reuses_in_chunks(*models.back(), settings)) return chain;
+  return std::make_unique<RepeatResumer>(std::move(chain), plans.front().chunk + context);
 }
 
 /// False if `step` has run out of memory.

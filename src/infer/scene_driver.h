@@ -49,6 +49,9 @@ class SceneDriver : public SceneModel {
 std::unique_ptr<SceneDriver> drive_scenes(model::ClipModel& model, const SceneSettings& settings,
                                           const ModelPlan& plan);
 
+/// Whether `drive_scenes` runs the model in chunks that reuse the results of repeated frames.
+bool reuses_in_chunks(model::ClipModel& model, const SceneSettings& settings);
+
 /// Upscales frames `[3, h, w]` as one scene, and returns the results on `destination`.
 std::vector<at::Tensor> upscale_scene(SceneModel& model, const std::vector<at::Tensor>& frames,
                                       c10::Device destination);

@@ -12,6 +12,7 @@
 #include "infer/changed_areas.h"
 #include "infer/clip_line.h"
 #include "infer/planned_scenes.h"
+#include "infer/repeat_resumer.h"
 #include "infer/scene_driver.h"
 #include "infer/split_scenes.h"
 #include "infer/stabiliser.h"
@@ -35,6 +36,7 @@ std::string requested_color_fix(const SceneSettings& settings) {
 /// Upscales a scene in chunks, each of which starts `chunk - overlap` frames after the one before.
 /// The frames that two chunks share are cross-faded with `fade_in_weight`. The last chunk takes
 /// what is left, its last frame repeated up to a length that suits the model.
+/// With `reuse`, a repeated frame gets the result before it, and a chunk of repeats is skipped.
 class ChunkedModel : public SceneDriver {
  public:
   ChunkedModel(std::unique_ptr<model::ClipModel> model, const SceneSettings& settings,
@@ -46,6 +48,7 @@ class ChunkedModel : public SceneDriver {
   ChunkedModel(model::ClipModel& model, const SceneSettings& settings, const ModelPlan& plan)
       : length_(plan.chunk),
         overlap_(plan.overlap),
+        reuses_(settings.reuse),
         frame_step_(model.rules().frame_step),
         scale_(model.scale()),
         color_fix_(requested_color_fix(settings)),
@@ -70,10 +73,14 @@ class ChunkedModel : public SceneDriver {
     done_ = scene.done;
     first_ = 0;
     frames_.clear();
+    repeats_.clear();
     has_tail_ = false;
   }
 
   void add_frame(const at::Tensor& frame) override {
+    // The first wanted frame has no earlier result to reuse.
+    repeats_.push_back(reuses_ && first_ + std::ssize(frames_) > done_ && frame.is_same(source_));
+    source_ = frame;
     frames_.push_back(frame);
     if (static_cast<std::int64_t>(frames_.size()) >= length_) close_chunk(overlap_);
   }
@@ -83,14 +90,18 @@ class ChunkedModel : public SceneDriver {
     if (static_cast<std::int64_t>(frames_.size()) > shared) {
       close_chunk(0);
     } else if (has_tail_) {  // the last chunk ended with the scene
-      line_.push({}, 0, [this, shared, from = unwanted()](ClipResult&) {
+      line_.push({}, 0, [this, shared, from = unwanted(), repeats = repeats_](ClipResult&) {
         ClipResult tail = std::exchange(tail_, {});
-        deliver(tail, from, shared, 0);
+        deliver(tail, repeats, from, shared, 0);
       });
     }
   }
 
-  void flush() override { line_.finish(); }
+  void flush() override {
+    line_.finish();
+    reusable_.reset();
+  }
+
   ModelWork work() const override { return line_.work(); }
 
  private:
@@ -100,17 +111,20 @@ class ChunkedModel : public SceneDriver {
     const auto count = static_cast<std::int64_t>(frames_.size());
     const std::int64_t finished = count - held;
     if (first_ + count > done_) {
+      const bool skips =
+          std::find(repeats_.begin() + unwanted(), repeats_.end(), false) == repeats_.end();
       // Without a tail the chunk before was done already, and with it the frames that both cover.
       const auto finish = [this, faded = has_tail_ ? overlap_ : 0, from = unwanted(), finished,
-                           held](ClipResult& result) {
-        deliver(result, from, finished, faded);
+                           held, skips, repeats = repeats_](ClipResult& result) {
+        deliver(result, repeats, from, finished, faded);
         tail_ = std::move(result);
-        tail_.keep_last(held);
+        if (!skips) tail_.keep_last(held);
       };
-      line_.push(frames_, padded_length(count, frame_step_), finish);
+      line_.push(skips ? ClipLine::Frames() : frames_, padded_length(count, frame_step_), finish);
       has_tail_ = held > 0;
     }
     frames_.erase(frames_.begin(), frames_.begin() + finished);
+    repeats_.erase(repeats_.begin(), repeats_.begin() + finished);
     first_ += finished;
   }
 
@@ -118,14 +132,23 @@ class ChunkedModel : public SceneDriver {
   std::int64_t unwanted() const { return std::max<std::int64_t>(0, done_ - first_); }
 
   /// Passes on frames `[from, end)` of a chunk, whose first `faded` ones fade in from the tail.
-  void deliver(ClipResult& result, std::int64_t from, std::int64_t end, std::int64_t faded) {
+  void deliver(ClipResult& result, const std::vector<bool>& repeats, std::int64_t from,
+               std::int64_t end, std::int64_t faded) {
     for (std::int64_t i = from; i < end; ++i) {
-      const at::Tensor frame = result.take(i);
+      if (repeats[i]) {
+        emit(reusable_);
+        continue;
+      }
+      at::Tensor frame = result.take(i);
       if (i < faded) {
         const at::Tensor old = tail_.take(i);
         // a + w (b - a): exact where both agree.
         frame.sub_(old).mul_(fade_in_weight(i, faded)).add_(old);
       }
+      // Without overlap, the frame after a chunk's last one is not known yet.
+      const bool keeps = i + 1 < std::ssize(repeats) ? repeats[i + 1] : reuses_ && overlap_ == 0;
+      if (keeps && repeats.size() > 1) frame = frame.clone();  // A view would keep its whole chunk.
+      reusable_ = keeps ? frame : at::Tensor();
       emit(frame);
     }
   }
@@ -133,12 +156,16 @@ class ChunkedModel : public SceneDriver {
   std::unique_ptr<model::ClipModel> owned_;  ///< the model, unless the caller keeps it
   const std::int64_t length_;
   const std::int64_t overlap_;
+  const bool reuses_;
   const std::int64_t frame_step_;
   const std::int64_t scale_;
   const std::string color_fix_;
   std::int64_t done_ = 0;           ///< leading frames of the scene that nobody needs
   std::int64_t first_ = 0;          ///< number in the scene of `frames_.front()`
   std::vector<at::Tensor> frames_;  ///< of the open chunk, `[3, h, w]` each
+  std::vector<bool> repeats_;  ///< for each of `frames_`: it gets the result of the frame before
+  at::Tensor source_;          ///< the latest frame
+  at::Tensor reusable_;        ///< the latest result, if the next frame may be a repeat
   bool has_tail_ = false;  ///< the chunk before was needed, and shares frames with this one
   ClipResult tail_;        ///< the last `overlap` frames of the chunk that was finished last
   ClipLine line_;  ///< the last member: it uses the others
@@ -321,6 +348,7 @@ std::unique_ptr<SceneDriver> drive_scenes(model::ClipModel& model, const SceneSe
     if (plan.chunk > 0) {
       SceneSettings corrected = settings;
       corrected.color_fix = "none";  // the runs do it
+      corrected.reuse = false;       // as when it streams
       return std::make_unique<ChunkedModel>(streaming->runs(settings), corrected, plan);
     }
     SceneSettings tiled = settings;
@@ -334,7 +362,14 @@ std::unique_ptr<SceneDriver> drive_scenes(model::ClipModel& model, const SceneSe
   }
   if (model.rules().frames_alone) return std::make_unique<FramewiseModel>(model, settings, plan);
   if (auto split = drive_split_model(model, settings, plan)) return split;
-  return std::make_unique<ChunkedModel>(model, settings, plan);
+  auto chunks = std::make_unique<ChunkedModel>(model, settings, plan);
+  if (!settings.reuse) return chunks;
+  return std::make_unique<RepeatResumer>(std::move(chunks), plan.chunk);
+}
+
+bool reuses_in_chunks(model::ClipModel& model, const SceneSettings& settings) {
+  return settings.reuse && !model.rules().frames_alone &&
+         dynamic_cast<model::StreamingModel*>(&model) == nullptr && !model.scenes(settings);
 }
 
 std::vector<at::Tensor> upscale_scene(SceneModel& model, const std::vector<at::Tensor>& frames,

@@ -36,7 +36,12 @@ class SplitScenes final : public SceneDriver {
         restoring_(drive_restorer(restorer_, settings, plan)),
         upscaling_(upscaler_, decoder_tiling(settings, plan)) {
     restoring_->deliver_to([this](const at::Tensor& frame) {
-      upscaling_.push({frame}, 1, [this](ClipResult& result) { emit(result.take(0)); });
+      const bool repeats = frame.is_same(std::exchange(restored_, frame));
+      upscaling_.push(repeats ? ClipLine::Frames() : ClipLine::Frames{frame}, 1,
+                      [this, repeats](ClipResult& result) {
+                        if (!repeats) upscaled_ = result.take(0);
+                        emit(upscaled_);
+                      });
     });
   }
 
@@ -51,6 +56,7 @@ class SplitScenes final : public SceneDriver {
   void flush() override {
     restoring_->flush();
     upscaling_.finish();
+    restored_ = upscaled_ = at::Tensor();
   }
 
   ModelWork work() const override {
@@ -63,6 +69,7 @@ class SplitScenes final : public SceneDriver {
 
  private:
   model::ModelCopies restorer_, upscaler_;
+  at::Tensor restored_, upscaled_;  ///< the latest result of each half
   std::unique_ptr<SceneDriver> restoring_;
   ClipLine upscaling_;
 };

@@ -138,6 +138,17 @@ TEST_P(ResumeRepeats, ContinuesWithTheModelThatTheReleaseChose) {
   EXPECT_EQ(difference(options.output, kept("resume/repeats/whole.mkv"), 2).most, 0);
 }
 
+TEST_P(ResumeRepeats, SaysSoOnlyIfTheKeptFramesHaveRepeats) {
+  for (const std::string name : {"repeats", "model"}) {
+    interrupted(name);
+    const std::string files = (folder_ / name / "in.mkv").string() + " " + name + "/out.mkv";
+    ASSERT_EQ(shell("oasis-infer --offline --codec ffv1 --resume --part-frames 2 " + files), 0)
+        << said();
+    EXPECT_EQ(said().find("repeated frames may flicker") != std::string::npos, name == "repeats")
+        << said();
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(, ResumeRepeats, testing::Values("be821bc3"),
                          [](const auto& version) { return version.param; });
 

@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 #include <torch/torch.h>
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -69,6 +70,20 @@ TEST(SplitScenes, DoNotDecodeTheFinishedFramesOfAResumedJob) {
   scenes->end();
   ASSERT_NE(model.upscaler, nullptr);
   EXPECT_EQ(model.upscaler->calls, 13);
+}
+
+TEST(SplitScenes, DecodeARepeatedFrameOnce) {
+  const at::Tensor slide = at::zeros({3, 16, 16});
+  for (const std::size_t done : {0, 20}) {
+    SplittingModel model;
+    const auto scenes = drive_scenes(model, {}, {.chunk = 9, .overlap = 2});
+    scenes->begin({.first = 0, .done = static_cast<std::int64_t>(done)});
+    std::size_t results = 0;
+    for (int frame = 0; frame < 23; ++frame) results += scenes->push(slide).size();
+    EXPECT_EQ(results + scenes->end().size(), 23 - done);
+    ASSERT_NE(model.upscaler, nullptr);
+    EXPECT_EQ(model.upscaler->calls, 1);
+  }
 }
 
 TEST(SplitScenes, GiveTheWholeModelsFramesAndTimeEachStage) {

@@ -117,8 +117,8 @@ void add_model_options(CLI::App& app, jobs::FileOptions& options, std::string& l
                "Disable temporal stabilisation (deflicker) of per-frame models; also spelled "
                "--no-stabilize");
   app.add_flag("!--no-reuse", options.scene.reuse,
-               "With per-frame models on the CPU, recompute static regions in every frame instead "
-               "of reusing the previous output");
+               "Do not reuse earlier output for repeated frames (OASIS models) or for static "
+               "regions (per-frame models on the CPU)");
   app.add_option("--color-fix", options.scene.color_fix,
                  "Colour correction against the input: none, adain or wavelet (default: depends on "
                  "the model)")

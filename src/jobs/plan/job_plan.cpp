@@ -7,6 +7,7 @@
 
 #include "infer/hdr_look.h"
 #include "infer/resources.h"
+#include "infer/scene_driver.h"
 #include "jobs/device_list.h"
 #include "jobs/frame_format.h"
 #include "jobs/model_choice/model_choice.h"
@@ -227,6 +228,9 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   if (run->plan() && !earlier.exist) try_defined_patterns(*models, *run->plan());
   plan.scene = run->scene();
   plan.frames = run->frames();
+  const auto reuses = [&](const auto& each) { return infer::reuses_in_chunks(*each, plan.scene); };
+  plan.older_repeats = earlier.exist && !earlier.reused_repeats && !plan.frames.separate_frames &&
+                       std::ranges::any_of(*models, reuses);
   plan.memory_plan = run->plan() ? run->plan()->record() : earlier.memory_plan;
   return {std::move(plan), std::move(reader), std::move(range), std::move(models), std::move(run)};
 }

@@ -30,6 +30,7 @@ struct JobPlan {
   infer::UpscaleSettings frames;
   media::WriterOptions writing;       ///< with the codec and its threads
   std::vector<std::string> warnings;  ///< logged already
+  bool older_repeats = false;  ///< A release that did not reuse repeated frames began the job.
 };
 
 /// The default colour correction. Jobs of releases without it have "".

@@ -71,6 +71,9 @@ const std::vector<PlanField>& plan_fields() {
        to.older_reader = text == "1";
        to.older_selection = text == "1" || text == "2";
      }},
+    {.key = "duplicate frames",
+     .recorded = [](Planned) -> Text { return "reused"; },
+     .adopt = [](const Text&, EarlierChoices& to) { to.reused_repeats = true; }},
 
     // The input.
     {.key = "input", .affects = kOfOutput,

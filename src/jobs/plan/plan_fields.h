@@ -46,6 +46,7 @@ struct EarlierChoices {
   /// Up to release 309a23f0, the first frame gave the aspect ratio, and a range of times began with
   /// the next frame.
   bool older_selection = false;
+  bool reused_repeats = false;  ///< Up to release be821bc3, only per-frame models reused them.
   std::string filters;
 };
 
