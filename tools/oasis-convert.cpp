@@ -42,14 +42,14 @@ constexpr const char* kConvertExamples = R"(Examples:
       --t5 Wan2.1-T2V-1.3B/models_t5_umt5-xxl-enc-bf16.pth models/oasis-wan-1.3b
   oasis-convert realesrgan RealESRGAN_x4plus.pth realesrgan-x4plus
   oasis-convert flashvsr FlashVSR_plus/turbo flashvsr-plus-turbo
-  oasis-convert export --to diffusers --model oasis-wan --out transformer
-  oasis-convert import --model oasis-wan --dit fine-tuned oasis-tuned
-  oasis-convert merge --model oasis-wan --lora dit_lora.safetensors oasis-merged
+  oasis-convert export --to diffusers --model oasis-mini --out transformer
+  oasis-convert import --model oasis-mini --dit fine-tuned oasis-tuned
+  oasis-convert merge --model oasis-mini --lora dit_lora.safetensors merged
   oasis-convert student --model runs/stage2/model models/oasis-light
   oasis-convert average runs/seed1/model runs/seed2/model --out my-mean
-  oasis-convert pack runs/stage2/model my-model --precision bf16 --name my-model
+  oasis-convert pack runs/stage2/model packed --precision bf16 --name my-name
   oasis-convert clip RN50.pt weights/clip_iqa.safetensors
-  oasis-convert verify oasis-wan)";
+  oasis-convert verify my-model)";
 
 CLI::Option* add_out(CLI::App& command, fs::path& out) {
   return command.add_option("OUT,--out,--output", out, "Model folder to create")->required();

@@ -5,5 +5,7 @@ add_test(NAME docs_references COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SO
 if(OASIS_WITH_MEDIA)
   add_test(NAME docs_commands
            COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/run_commands.py ${PROJECT_BINARY_DIR}/bin)
-  set_tests_properties(docs_commands PROPERTIES TIMEOUT 900 COST 3)
+  add_test(NAME docs_help_examples
+           COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/run_help_examples.py ${PROJECT_BINARY_DIR}/bin)
+  set_tests_properties(docs_commands docs_help_examples PROPERTIES TIMEOUT 900 COST 3)
 endif()

@@ -82,7 +82,8 @@ def shrink(program: str, arguments: list[str]) -> list[str]:
         small = with_option(arguments, "--samples", "2") if "--samples" in arguments else arguments
         return small + crop
     if program == "oasis-route":
-        small = with_option(with_option(arguments, "--crop", "64x64"), "--frames", "5")
+        frames = "17" if "--budget" in arguments else "5"  # With 5 frames, no pattern saves more than half.
+        small = with_option(with_option(arguments, "--crop", "64x64"), "--frames", frames)
         return [*small, "--offline"]
     if program == "oasis-eval":
         return [*with_option(arguments, "--align", "refuse"), "--offline"]

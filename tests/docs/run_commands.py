@@ -53,13 +53,18 @@ def write_wrappers(programs: Path, folder: Path) -> None:
         wrapper.chmod(0o755)
 
 
+def run_shell(code: str, folder: Path, wrappers: Path) -> subprocess.CompletedProcess[str]:
+    own_places = ("OASIS_", "XDG_", "HF_")  # the user's installed models must play no part
+    environment = {k: v for k, v in os.environ.items() if k == "OASIS_ASSUME_CPU_BF16" or not k.startswith(own_places)}
+    environment.update(HOME=str(folder), PATH=f"{wrappers}:{os.environ['PATH']}", OMP_NUM_THREADS="1")
+    return subprocess.run(
+        ["bash", "-exo", "pipefail", "-c", code], cwd=folder, env=environment, text=True,
+        stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+
+
 def run_page(page: Page, scratch: Path) -> str | None:
     """Returns the first failure, if any."""
     folder = scratch / page.name.replace("/", "-")
-    own_places = ("OASIS_", "XDG_", "HF_")  # the user's installed models must play no part
-    environment = {k: v for k, v in os.environ.items() if k == "OASIS_ASSUME_CPU_BF16" or not k.startswith(own_places)}
-    environment.update(
-        HOME=str(folder), PATH=f"{scratch / 'bin'}:{os.environ['PATH']}", OMP_NUM_THREADS="1")
     for block in page.blocks:
         if block.language in OTHER_LANGUAGES or block.not_run:
             continue
@@ -68,9 +73,7 @@ def run_page(page: Page, scratch: Path) -> str | None:
         if not folder.exists():
             shutil.copytree(scratch / "inputs", folder)
         print(f"running: {page.name}:{block.line}", flush=True)
-        result = subprocess.run(
-            ["bash", "-exo", "pipefail", "-c", block.code], cwd=folder, env=environment, text=True,
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+        result = run_shell(block.code, folder, scratch / "bin")
         if result.returncode != 0:
             return f"{page.name}:{block.line}: exit code {result.returncode}\n{result.stdout}"
     outcome = OUTCOMES.get(page.name)

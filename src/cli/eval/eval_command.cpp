@@ -45,7 +45,7 @@ constexpr const char* kEvalAbout =
 
   oasis-eval out.mp4 original.mp4
       Score a video against its ground truth.
-  oasis-eval --model MODEL --dataset UDM10 MVSR4x --output results/
+  oasis-eval --model oasis-mini --dataset UDM10 MVSR4x --output results/
       Upscale test sets, score them, and compare with the published results.
   oasis-eval --output upscaled/ --reference originals/ --html report.html
       Score every clip and write an HTML report.
@@ -130,7 +130,7 @@ void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& 
            scene.chunk = frames;
            scene.overlap = std::min(scene.overlap, scene.chunk / 2);
          },
-         "Frames the model processes at a time, of the form 4n+1 (default 33)")
+         "Frames the model processes at a time, of the form 4n+1 (default: as in oasis-infer)")
       ->option_text("N")
       ->needs(model);
   add_decoder_conv_option(app, decoder_conv)->needs(model);

@@ -40,7 +40,7 @@ constexpr const char* kAbout =
     R"(Upscales videos and photos, by the model's scale (usually 4x) or to any size.
 
   oasis-infer in.mp4 out.mp4                    keeps audio, subtitles, metadata
-  oasis-infer dvd.vob out.mkv --fit 1920x1080   upscales a DVD to 1080p
+  oasis-infer dvd.vob dvd.mkv --fit 1920x1080   upscales a DVD to 1080p
   oasis-infer in.mkv out.mkv --resume           resumes after an interruption
   oasis-infer clips/ large/                     upscales a whole folder
 )";
@@ -48,11 +48,11 @@ constexpr const char* kAbout =
 constexpr const char* kExamples = R"(More examples:
   oasis-infer video.mkv part.mkv --time 1:05-1:20 --model bicubic
       Upscale 15 seconds with bicubic interpolation, as a baseline.
-  oasis-infer in.mp4 out.mp4 --short-side 1080 --codec hevc --crf 18
+  oasis-infer in.mp4 1080p.mp4 --short-side 1080 --codec hevc --crf 18
       Write high-quality 1080p HEVC.
   oasis-infer frames/ upscaled/ --tile 1024x1024 --chunk 17
       Upscale an image sequence to PNG files, using less memory.
-  oasis-infer in.mp4 - | ffmpeg -i - -c:v libsvtav1 out.mkv
+  oasis-infer in.mp4 - | ffmpeg -i - -c:v libsvtav1 av1.mkv
       Send uncompressed frames to another encoder.
 
 Exit status: 0 success, 1 failure, 2 usage error, 3 unreadable input, 4 out of
@@ -273,9 +273,11 @@ void add_machine_options(CLI::App& app, jobs::FileOptions& options) {
       ->option_text("I/N");
   add_part_options(app, options);
   app.add_option("--chunk", options.scene.chunk,
-                 "Frames the model processes at a time, of the form 4n+1 (default 33)");
+                 "Frames the model processes at a time, of the form 4n+1 (default: the "
+                 "model's own length, such as 9, or else 33; fewer if memory is short)");
   app.add_option("--overlap", options.scene.overlap,
-                 "Frames of overlap between consecutive chunks (default 8, at most half a chunk)");
+                 "Frames of overlap between consecutive chunks, at most half a chunk (default 8, "
+                 "or a quarter of the model's own chunk)");
 }
 
 void add_options(CLI::App& app, jobs::FileOptions& options, std::string& like) {

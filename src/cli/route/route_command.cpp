@@ -35,23 +35,23 @@ changes least under a sparse pattern get that pattern; the others stay global.
 
   oasis-route
       Route the newest stage's model on videos/, into routing/.
-  oasis-route --model oasis-wan --videos HQ-VSR --out routing
-  cp routing/head_map.yaml oasis-wan/
+  oasis-route --model models/oasis-wan-1.3b --videos HQ-VSR --out routing
+  cp routing/head_map.yaml models/oasis-wan-1.3b/
 )";
 
 constexpr const char* kRouteExamples = R"(Examples:
-  oasis-route --model oasis-wan --videos HQ-VSR --out routing --degrade stage1
+  oasis-route --model wan-mini --videos HQ-VSR --out routing --degrade stage1
       Degrade the videos as in training stage 1.
-  oasis-route --model oasis-wan --videos phone/ --out routing --lq --rho 0.3
+  oasis-route --model wan-mini --videos phone/ --out routing --lq --rho 0.3
       Use low-quality videos as they are, and keep 30% of the heads global.
-  oasis-route --model oasis-wan --videos HQ-VSR --out routing --budget 0.25 \
+  oasis-route --model wan-mini --videos HQ-VSR --out routing --budget 0.25 \
       --patterns intra,window,window:5x9x9
       Choose among three patterns, within 25% of the all-global attention FLOPs.
-  oasis-route --model oasis-wan --define 'temporal=dy == 0 and dx == 0'
+  oasis-route --model wan-mini --define 'temporal=dy == 0 and dx == 0'
       Let a pattern of your own compete with intra and window.
-  oasis-route --model oasis-wan --videos clips.txt --out routing --stability 20
+  oasis-route --model wan-mini --videos clips.txt --out routing --stability 20
       Check whether 20 random subsets of the listed videos give the same map.
-  oasis-route --model oasis-wan --videos HQ-VSR --out maps --attention 0:3,12:7
+  oasis-route --model wan-mini --videos HQ-VSR --out maps --attention 0:3,2:1
       Plot the attention of all heads, and that of one query for two of them.
 
 Files in --out:
