@@ -87,8 +87,8 @@ struct SceneSettings {
   /// Colour correction against the input, for any model: "none", "wavelet" or "adain"; empty: as
   /// the model recommends.
   std::string color_fix;
-  /// Make only what has changed since the frame before, for models that see frames one by one.
-  /// Only on the CPU.
+  /// A model that runs in chunks gives a repeated frame (the same tensor) the result before it.
+  /// On the CPU, a per-frame model recomputes only the areas that have changed.
   bool reuse = true;
   /// On a processor such a model makes the next frames while the caller is busy with the last one,
   /// which `SceneModel::push` then returns up to two calls later, as on several devices.
