@@ -93,7 +93,7 @@ void find_best_metric_weights(const ConfigNode& root, TrainConfig& config, Missi
   }
 }
 
-void read_sharpen(const ConfigNode& root, TrainConfig& config) {
+void read_target_sharpening(const ConfigNode& root, TrainConfig& config) {
   if (!root.has("sharpen")) return;
   data::SharpenOptions sharpen;
   const ConfigNode node = root.child("sharpen");
@@ -108,7 +108,7 @@ void read_sharpen(const ConfigNode& root, TrainConfig& config) {
 void read_target(const ConfigNode& root, TrainConfig& config) {
   config.teacher = root.text("teacher", "");
   read_frames(root, "teacher_frames", config.teacher_frames);
-  read_sharpen(root, config);
+  read_target_sharpening(root, config);
   if (config.clean_fraction > 0 && (!config.teacher.empty() || config.sharpen)) {
     root.fail("train", "train.clean_fraction needs plain HQ targets: remove teacher and sharpen");
   }
@@ -141,7 +141,7 @@ void read_variants(const ConfigNode& root, TrainConfig& config, Missing& missing
   if (config.projector_init.ridge && decoder_alone) {
     root.fail("projector_init", "projector_init: ridge needs train.parts: dit or all");
   }
-  if (!config.supplied.samples) read_sharpen(root, config);
+  if (!config.supplied.samples) read_target_sharpening(root, config);
   if (config.decoded_frames == 1 && config.loss.warp > 0) {
     root.fail("train", "loss.warp compares frames: set train.decoded_frames to 2 or more, or "
                        "loss.warp to off");
