@@ -12,7 +12,8 @@ constexpr std::int64_t kElementsPerBlock = 8 * kGeluThreads;
 
 OASIS_DEVICE float gelu_tanh_value(float x) {
   constexpr float kMinusTwoSlopesLog2e = -2.0f * 0.7978845608028654f * 1.4426950408889634f;
-  return x / (1.0f + exp2_approx(kMinusTwoSlopesLog2e * (x + 0.044715f * x * x * x)));
+  constexpr float kCubic = 0.044715f * kMinusTwoSlopesLog2e;
+  return divide_approx(x, 1.0f + exp2_approx(x * (kMinusTwoSlopesLog2e + kCubic * (x * x))));
 }
 
 template <class T, int chunk>

@@ -21,8 +21,9 @@ struct ForwardArguments {
   float log2_scale;  ///< scale * log2(e)
 };
 
+// With 128 channels, the overlapping products need more registers than three blocks would leave.
 template <class Half, int kDim>
-OASIS_KERNEL(Block::kThreads, 3)
+OASIS_KERNEL(Block::kThreads, kDim == 128 ? 2 : 3)
 void window_forward_kernel(ForwardArguments arguments) {
   const Grid grid = arguments.grid;
   const Place place = place_of_block(grid);
@@ -31,9 +32,13 @@ void window_forward_kernel(ForwardArguments arguments) {
   SharedPtr<Half> value_tile = shared_array<Half>(plane_bytes<kDim>(), Block::kHaloTokens * kDim);
   const int first = first_frame(place.frame);
   const int last = last_frame(place.frame, grid.frames);
+  const auto load_frame = [&](SharedPtr<Half> tile, const TokenView& tokens, int frame) {
+    load_halo<kDim, Block::kThreads, /*kUnrolled=*/true>(tile, rows_of_block<const Half>(tokens),
+                                                         grid, place, frame);
+  };
 
   load_own<kDim>(value_tile, rows_of_block<const Half>(arguments.q), grid, place);
-  load_halo<kDim>(key_tile, rows_of_block<const Half>(arguments.k), grid, place, first);
+  load_frame(key_tile, arguments.k, first);
   cp_async_commit();
   cp_async_wait<0>();
   syncthreads();
@@ -48,14 +53,14 @@ void window_forward_kernel(ForwardArguments arguments) {
   for (int frame = first; frame <= last; ++frame) {
     cp_async_wait<0>();
     syncthreads();  // the keys are there, nobody reads value_tile any more
-    load_halo<kDim>(value_tile, rows_of_block<const Half>(arguments.v), grid, place, frame);
+    load_frame(value_tile, arguments.v, frame);
     cp_async_commit();
     float s[kHalo][4];
-    if (active) multiply_keys<kDim>(s, 0, queries, key_tile, key_fragments, mask);
+    if (active) multiply_keys<kDim>(s, 0, queries, key_tile, key_fragments);
     cp_async_wait<0>();
     syncthreads();  // the values are there, nobody reads key_tile any more
     if (frame < last) {
-      load_halo<kDim>(key_tile, rows_of_block<const Half>(arguments.k), grid, place, frame + 1);
+      load_frame(key_tile, arguments.k, frame + 1);
       cp_async_commit();
     }
     if (active) {

@@ -27,10 +27,11 @@ struct RollingArguments {
 };
 
 /// A fragments of the warp's own tokens straight from global memory, 16 bytes at a time; zeros for
-/// tokens past the border.
+/// tokens past the border. All loads are issued before the first shuffle, which waits for its load.
 template <int kDim, class Half>
 OASIS_DEVICE void load_fragments(std::uint32_t (&a)[kDim / 16][4], const Rows<const Half>& rows,
                                  const Grid& grid, const Place& place) {
+  Vec16 chunks[2][kDim / 32];
   OASIS_UNROLL
   for (int half = 0; half < 2; ++half) {
     const std::int64_t token = place.token(grid, lane_slot(lane_index(), half));
@@ -39,6 +40,14 @@ OASIS_DEVICE void load_fragments(std::uint32_t (&a)[kDim / 16][4], const Rows<co
     for (int step = 0; step < kDim / 16; step += 2) {
       Vec16 chunk = {{0, 0, 0, 0}};
       if (token >= 0) chunk = load_16(row + (2 * step + lane_index() % 4) * kChunk);
+      chunks[half][step / 2] = chunk;
+    }
+  }
+  OASIS_UNROLL
+  for (int half = 0; half < 2; ++half) {
+    OASIS_UNROLL
+    for (int step = 0; step < kDim / 16; step += 2) {
+      Vec16& chunk = chunks[half][step / 2];
       transpose_quad(chunk.words);
       OASIS_UNROLL
       for (int j = 0; j < 4; ++j) a[step + j / 2][half + j % 2 * 2] = chunk.words[j];
@@ -102,7 +111,7 @@ void window_rolling_kernel(RollingArguments arguments) {
     OASIS_UNROLL
     for (int row = 0; row < kHalo; row += kHalo / 2) {
       float s[kHalo / 2][4];
-      multiply_keys<kDim>(s, row, queries, key_tile, key_fragments, mask);
+      multiply_keys<kDim>(s, row, queries, key_tile, key_fragments);
       softmax.add(s, output, arguments.log2_scale, mask.from(row));
       multiply_values<kDim>(output, s, row, key_tile + kPlane, value_fragments, mask);
     }

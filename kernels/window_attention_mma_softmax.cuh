@@ -6,19 +6,17 @@
 
 namespace oasis::kernels::window_tile {
 
-/// Scores of the own queries with halo rows `first` (even) and on.
+/// Scores of the own queries with halo rows `first` (even) and on. Rows outside the grid hold zeros
+/// and are multiplied too: a branch per row would keep the rows' products from overlapping.
 template <int kDim, int kRows, class Half>
 OASIS_DEVICE void multiply_keys(float (&s)[kRows][4], int first,
                                 const std::uint32_t (&queries)[kDim / 16][4],
-                                SharedPtr<Half> key_tile, const ChannelFragments<kDim>& fragments,
-                                const LaneMask& mask) {
+                                SharedPtr<Half> key_tile, const ChannelFragments<kDim>& fragments) {
   OASIS_UNROLL
   for (int i = 0; i < kRows; ++i) {
     OASIS_UNROLL
     for (int x = 0; x < 4; ++x) s[i][x] = 0.0F;
-    if (mask.row_inside(first + i)) {
-      multiply_channels<kDim>(s[i], queries, key_tile, fragments, first + i);
-    }
+    multiply_channels<kDim>(s[i], queries, key_tile, fragments, first + i);
   }
 }
 

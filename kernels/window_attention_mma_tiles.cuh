@@ -87,34 +87,46 @@ OASIS_DEVICE Place place_of_block(const Grid& grid) {
   return place;
 }
 
-/// Starts the copy of one frame's halo of the block; tokens outside the grid become zeros. A few
-/// passes of the block's threads fill whole halo rows, after which a thread's columns repeat.
-template <int kDim, int kThreads = Block::kThreads, class Half>
+/// Starts the copy of one frame's halo of the block; tokens outside the grid become zeros.
+///
+/// Eight threads share a token and copy 128 contiguous bytes at a time, so each thread computes one
+/// address per token, and its other chunks lie at constant offsets. A few passes of the block's
+/// threads fill four halo rows, after which a thread's columns repeat.
+///
+/// With `kUnrolled`, the compiler computes the addresses once for all frames. That takes registers
+/// that the backward kernels do not have.
+template <int kDim, int kThreads = Block::kThreads, bool kUnrolled = false, class Half>
 OASIS_DEVICE void load_halo(SharedPtr<Half> tile, const Rows<const Half>& rows, const Grid& grid,
                             const Place& place, int frame) {
-  constexpr int kChunks = kDim / kChunk;
-  constexpr int kTokensAtOnce = kThreads / kChunks;
-  constexpr int kPasses = kTokensAtOnce % Block::kHaloCols == 0 ? 1 : 3;
-  constexpr int kRowsAtOnce = kPasses * kTokensAtOnce / Block::kHaloCols;
-  [[maybe_unused]] constexpr int kUnroll = kThreads == Block::kThreads ? Block::kHaloRows : 1;
-  static_assert(kPasses * kTokensAtOnce % Block::kHaloCols == 0, "passes end with a halo row");
+  constexpr int kThreadsPerToken = 8;
+  constexpr int kTokensAtOnce = kThreads / kThreadsPerToken;
+  constexpr int kRowsAtOnce = 4;
+  constexpr int kPasses = kRowsAtOnce * Block::kHaloCols / kTokensAtOnce;
+  [[maybe_unused]] constexpr int kUnroll = kUnrolled ? kPasses : 1;
+  static_assert(kPasses * kTokensAtOnce == kRowsAtOnce * Block::kHaloCols, "passes fill the rows");
   static_assert(Block::kHaloRows % kRowsAtOnce == 0, "every thread copies the same number");
-  const int chunk = thread_index() % kChunks;
+  static_assert(kTokensAtOnce % 8 == 0, "all tokens of a thread have the same swizzle");
+  const int first_token = thread_index() / kThreadsPerToken;
+  const int chunk = thread_index() % kThreadsPerToken;
+  const SharedPtr<Half> first_target = tile + swizzled_offset<kDim>(first_token, chunk);
   const Half* plane = rows.first + chunk * kChunk +
                       static_cast<std::int64_t>(frame) * grid.rows * grid.cols * rows.stride;
-  const std::int64_t step = kRowsAtOnce * grid.cols * rows.stride;
-  OASIS_KEEP_LOOP
+  OASIS_UNROLL_BY(kUnroll)
   for (int pass = 0; pass < kPasses; ++pass) {
-    const int token = pass * kTokensAtOnce + thread_index() / kChunks;
+    const int token = pass * kTokensAtOnce + first_token;
     const int row = halo_position(place.block_row, token / Block::kHaloCols);
     const int col = halo_position(place.block_col, token % Block::kHaloCols);
     const bool col_inside = col >= 0 && col < grid.cols;
-    const std::int64_t first = (row * grid.cols + col) * rows.stride;
-    OASIS_UNROLL_BY(kUnroll)
+    OASIS_UNROLL
     for (int i = 0; i < Block::kHaloRows; i += kRowsAtOnce) {
       const bool inside = col_inside && row + i >= 0 && row + i < grid.rows;
-      cp_async_16(tile + swizzled_offset<kDim>(token + i * Block::kHaloCols, chunk),
-                  plane + (inside ? first + i / kRowsAtOnce * step : 0), inside ? 16 : 0);
+      const Half* source = plane + (inside ? (row + i) * grid.cols + col : 0) * rows.stride;
+      const SharedPtr<Half> target =
+          first_target + (pass * kTokensAtOnce + i * Block::kHaloCols) * kDim;
+      OASIS_UNROLL
+      for (int channel = 0; channel < kDim; channel += kThreadsPerToken * kChunk) {
+        cp_async_16(target + channel, source + channel, inside ? 16 : 0);
+      }
     }
   }
 }
@@ -220,7 +232,6 @@ struct LaneMask {
   OASIS_DEVICE auto from(int first) const {
     return [=, *this](int i, int half, int e) { return keeps(first + i, half, e); };
   }
-  OASIS_DEVICE bool row_inside(int i) const { return (bits & (1U << (16 + i))) != 0; }
   /// Whether halo rows i and i + 1 hold anything.
   OASIS_DEVICE bool pair_inside(int i) const { return (bits & (3U << (16 + i))) != 0; }
 };
