@@ -9,6 +9,12 @@ target_compile_options(oasis_kernels PRIVATE $<$<COMPILE_LANGUAGE:CUDA>:-Xcompil
 target_link_libraries(oasis_kernels PRIVATE oasis_flags)
 set_target_properties(oasis_kernels PROPERTIES POSITION_INDEPENDENT_CODE ON UNITY_BUILD OFF)
 
+if(OASIS_WARNINGS_AS_ERRORS) # as in CI: a kernel that spills registers fails the build
+  target_compile_options(oasis_kernels PRIVATE $<$<COMPILE_LANGUAGE:CUDA>:-Xptxas=-v>)
+  set_property(TARGET oasis_kernels PROPERTY CUDA_COMPILER_LAUNCHER ${PROJECT_SOURCE_DIR}/scripts/lib/limit_spills
+               ${CMAKE_CUDA_COMPILER_LAUNCHER})
+endif()
+
 # Kernels outside KernelGroup::large_model (src/nn/self_check/cuda_kernel.h) also run on Turing, which the others
 # cannot be compiled for.
 set(turing_sources ${kernel_sources})
