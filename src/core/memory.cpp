@@ -33,17 +33,21 @@ std::optional<std::int64_t> read_number(const fs::path& path) {
   return file >> value ? std::optional(value) : std::nullopt;
 }
 
-/// Caches of files, which a group gives back when it needs memory.
-std::int64_t inactive_files(const fs::path& group) {
+/// The bytes of a group's file cache, which Linux reclaims when the group needs memory. That
+/// includes the active part, to which a file belongs as soon as it has been read twice.
+std::int64_t file_cache(const fs::path& group) {
   std::ifstream file(group / "memory.stat");
   std::string key;
   std::int64_t own = 0;
+  std::optional<std::int64_t> total;
   for (std::int64_t value = 0; file >> key >> value;) {
-    // In version 1 only the total includes the groups below, as the usage does.
-    if (key == "total_inactive_file") return value;
-    if (key == "inactive_file") own = value;
+    if (key == "active_file" || key == "inactive_file") own += value;
+    // In version 1 only the totals include the groups below, as the usage does.
+    if (key == "total_active_file" || key == "total_inactive_file") {
+      total = total.value_or(0) + value;
+    }
   }
-  return own;
+  return total.value_or(own);
 }
 
 std::atomic<std::int64_t> own_limit{0};
@@ -66,7 +70,8 @@ std::int64_t memory_left_by_groups(std::istream& groups, const fs::path& root) {
     const auto most = read_number(group / (v2 ? "memory.max" : "memory.limit_in_bytes"));
     const auto used = read_number(group / (v2 ? "memory.current" : "memory.usage_in_bytes"));
     if (most && used) {
-      left = std::min(left, std::max<std::int64_t>(0, *most - *used + inactive_files(group)));
+      const std::int64_t held = std::max<std::int64_t>(0, *used - file_cache(group));
+      left = std::min(left, std::max<std::int64_t>(0, *most - held));
     }
   }
   return left;

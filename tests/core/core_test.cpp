@@ -92,6 +92,13 @@ TEST(Memory, CountsTheLimitsOfAContainer) {
   EXPECT_EQ(left("0::/a/b\n"), 3700);
   EXPECT_EQ(left("5:cpu:/a\n4:memory:/x:y\n0::/\n"), 500);
   EXPECT_EQ(left("0::/c\n"), std::numeric_limits<std::int64_t>::max());
+
+  // Files that have been read twice are active cache, which can be reclaimed too.
+  write("a/memory.stat", "anon 500\nactive_anon 400\ninactive_file 100\nactive_file 4400\n");
+  EXPECT_EQ(left("0::/a/b\n"), 7500);
+  write("memory/x:y/memory.stat",
+        "inactive_file 1\nactive_file 2\ntotal_inactive_file 100\ntotal_active_file 1200\n");
+  EXPECT_EQ(left("4:memory:/x:y\n"), 1800);
   fs::remove_all(root);
   EXPECT_GT(available_memory(), 0);
 }
