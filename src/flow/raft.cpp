@@ -28,7 +28,8 @@ at::Tensor sample(const at::Tensor& level, const at::Tensor& x, const at::Tensor
   const at::Tensor columns = scaled(x, volume.size(3)).unsqueeze(2);
   const at::Tensor rows = scaled(y, volume.size(2)).unsqueeze(1);
   const at::Tensor grid = at::stack(at::broadcast_tensors({columns, rows}), -1);
-  return at::grid_sampler(volume, grid, /*bilinear*/ 0, /*zeros*/ 0, /*align_corners=*/true)
+  // `grid_sampler` would choose cuDNN, which refuses a batch of 65,536 or more.
+  return at::grid_sampler_2d(volume, grid, /*bilinear*/ 0, /*zeros*/ 0, /*align_corners=*/true)
       .flatten(1);
 }
 

@@ -33,10 +33,11 @@ at::Tensor warp(const at::Tensor& source, const at::Tensor& flow, WarpPadding pa
   const at::Tensor y = at::arange(rows, flow.options()).view({1, rows, 1});
   const at::Tensor grid = at::stack(
       {normalise(flow.select(1, 0) + x, cols), normalise(flow.select(1, 1) + y, rows)}, -1);
-  return at::grid_sampler(source, grid.to(source.scalar_type()),
-                          /*interpolation_mode=*/filter == WarpFilter::bilinear ? 0 : 2,
-                          /*padding_mode=*/padding == WarpPadding::border ? 1 : 0,
-                          /*align_corners=*/true);
+  // `grid_sampler` may choose cuDNN, which refuses a batch of 65,536 or more.
+  return at::grid_sampler_2d(source, grid.to(source.scalar_type()),
+                             /*interpolation_mode=*/filter == WarpFilter::bilinear ? 0 : 2,
+                             /*padding_mode=*/padding == WarpPadding::border ? 1 : 0,
+                             /*align_corners=*/true);
 }
 
 }  // namespace oasis::flow

@@ -85,7 +85,7 @@ TEST_F(NarrowRaft, AllClipsOfABatchGoTogether) {
   lookups = 0;
   const auto handle = at::addThreadLocalCallback(at::RecordFunctionCallback(
       [](const at::RecordFunction& call) -> std::unique_ptr<at::ObserverContext> {
-        lookups += std::string_view(call.name()) == "aten::grid_sampler";
+        lookups += std::string_view(call.name()) == "aten::grid_sampler_2d";
         return nullptr;
       }));
   const ClipFlows flows = raft->estimate(clips);

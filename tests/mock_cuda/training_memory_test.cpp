@@ -35,6 +35,22 @@ TEST_F(TrainingMemory, AStepWaitsForTheGpuAtMostFourTimes) {
   EXPECT_GT(outcome.after_warm_up("MB downloaded, pinned"), 1) << "the optimizer state";
 }
 
+// RAFT samples its correlations in a batch of flows times positions, which exceeds cuDNN's limit.
+TEST_F(TrainingMemory, AStepWithRaftRunsOnLargeCrops) {
+  ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i testsrc2=s=512x384 -frames:v 17 -preset ultrafast "
+                  "large.mp4"),
+            0);
+  const std::string command =
+      stage_1() + " --set data.train=large.mp4 --set data.frames=17 --set batch.global=1";
+  for (const std::string crop : {" --set data.width=512 --set data.height=288 --set output=wide",
+                                 " --set data.width=384 --set data.height=384"}) {
+    const Outcome outcome = run(command + crop, "MOCK_CUDA_STEPS=1");
+    ASSERT_TRUE(succeeded(outcome)) << crop;
+    EXPECT_EQ(outcome.total("steps"), 1) << crop;
+    EXPECT_GT(outcome.launches("grid_sampler_2d_kernel"), 0) << crop;
+  }
+}
+
 TEST_F(TrainingMemory, ARunThatCannotFitStopsAndNamesASettingThatDoes) {
   const std::string command = stage_1() + " --set batch.global=64 --set batch.micro=64";
   const Outcome refused = run(command, "MOCK_CUDA_VRAM_MIB=1500");

@@ -1,7 +1,29 @@
 // cuDNN outside its graph API. Tensor descriptors need no GPU and are left to the real library.
+#include <array>
 #include <cstddef>
+#include <string>
 
 #include "library_status.h"
+
+extern "C" int cudnnGetTensorNdDescriptor(void* descriptor, int most_dimensions, int* type,
+                                          int* dimensions, int* sizes, int* strides);
+
+namespace {
+
+/// cuDNN's sampler refuses a batch of 65,536 or more (github.com/pytorch/pytorch, issue 88380).
+int launch_sampler(const std::string& name, void* input_descriptor) {
+  constexpr int largest_batch = 65535, status_not_supported = 3000;
+  int type = 0, dimensions = 0;
+  std::array<int, 4> sizes{}, strides{};
+  const int status = cudnnGetTensorNdDescriptor(input_descriptor, 4, &type, &dimensions,
+                                                sizes.data(), strides.data());
+  if (status != 0) return status;
+  if (sizes[0] <= largest_batch) return mock::library_launch(name);
+  mock::report_violation(name + ": a batch of " + std::to_string(sizes[0]) + " is not supported");
+  return status_not_supported;
+}
+
+}  // namespace
 
 extern "C" {
 
@@ -11,8 +33,12 @@ int cudnnGetStream(void*, void** stream) { return mock::output(stream, nullptr);
 MOCK_LAUNCHES(cudnnBatchNormalizationForwardInference)
 MOCK_LAUNCHES(cudnnBatchNormalizationForwardTrainingEx)
 MOCK_LAUNCHES(cudnnBatchNormalizationBackwardEx)
-MOCK_LAUNCHES(cudnnSpatialTfSamplerForward)
-MOCK_LAUNCHES(cudnnSpatialTfSamplerBackward)
+int cudnnSpatialTfSamplerForward(void*, void*, void*, void* input_descriptor) {
+  return launch_sampler("cudnnSpatialTfSamplerForward", input_descriptor);
+}
+int cudnnSpatialTfSamplerBackward(void*, void*, void*, void* input_descriptor) {
+  return launch_sampler("cudnnSpatialTfSamplerBackward", input_descriptor);
+}
 
 // `...` are the descriptors between the handle, mode and operations and the result.
 #define MOCK_NEEDS_NO_MEMORY(name, ...) \
