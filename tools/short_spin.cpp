@@ -1,33 +1,40 @@
 // Linked into every program, and never into the libraries. libgomp's threads spin 300,000 times
 // before they sleep, which starves the thread that they wait for when a core is busy. libgomp reads
-// its settings as it loads, before `setenv` can take effect, so the program overrides `getenv`.
-// Restarting with the variable set would load LibTorch twice, and pass it on to child processes.
+// its settings as it loads, before `setenv` can take effect, so the program restarts itself.
+#include <alloca.h>
+#include <sys/auxv.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
-#include <cstdlib>
+#include <climits>
+#include <cstddef>
 #include <string_view>
 
-// Instrumented code cannot run before the sanitizer is initialised.
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
 namespace {
 
-char* find_variable(std::string_view name) {
-  if (environ == nullptr || name.empty()) return nullptr;
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    if (**entry != name.front() || !std::string_view(*entry).starts_with(name)) continue;
-    if ((*entry)[name.size()] == '=') return *entry + name.size() + 1;
+/// Runs before any library is initialised, so it must not allocate. If the restart fails, the
+/// program continues with libgomp's default.
+void restart_with_short_spin(int /*argc*/, char** argv, char** environment) {
+  std::size_t count = 0;
+  for (; environment[count] != nullptr; ++count) {
+    const std::string_view entry = environment[count];
+    if (entry.starts_with("GOMP_SPINCOUNT=") || entry.starts_with("OMP_WAIT_POLICY=")) return;
   }
-  return nullptr;
+  if (::getauxval(AT_BASE) == 0) return;  // started as "ld.so PROGRAM": the executable is ld.so
+  std::array<char, PATH_MAX> program{};
+  if (::readlink("/proc/self/exe", program.data(), program.size() - 1) <= 0) return;
+  auto setting = std::to_array("GOMP_SPINCOUNT=1000");
+  auto** extended = static_cast<char**>(alloca((count + 2) * sizeof(char*)));
+  std::copy_n(environment, count, extended);
+  extended[count] = setting.data();
+  extended[count + 1] = nullptr;
+  ::execve(program.data(), argv, extended);
 }
+
+[[gnu::used, gnu::section(".preinit_array")]] const auto kBeforeLibraries =
+    &restart_with_short_spin;
 
 }  // namespace
-
-/// As in libc, with a default for GOMP_SPINCOUNT. Runs before the program's constructors.
-extern "C" [[gnu::visibility("default")]] char* getenv(const char* name) noexcept {
-  static constinit auto short_spin = std::to_array("1000");
-  char* value = find_variable(name);
-  if (value != nullptr || std::string_view(name) != "GOMP_SPINCOUNT") return value;
-  return find_variable("OMP_WAIT_POLICY") == nullptr ? short_spin.data() : nullptr;
-}
 #endif

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "core/threads.h"
 #include "support/folder_test.h"
 
 namespace oasis::jobs {
@@ -24,12 +25,17 @@ TEST_F(ProgramThreads, SpinBrieflyUnlessTheUserHasChosen) {
   }
 }
 
+TEST_F(ProgramThreads, ReplaceNoFunctionOfTheCLibrary) {
+  ASSERT_EQ(shell("nm -D \"$(command -v oasis-infer)\" | grep -w getenv"), 0) << said();
+  EXPECT_THAT(said(), ::testing::HasSubstr("U getenv"));
+}
+
 TEST_F(ProgramThreads, BindingLeavesThemAllCpus) {
-  const std::string cpus = "oasis-infer --doctor --offline --model bicubic | grep 'CPU cores'";
-  ASSERT_EQ(shell(cpus), 0) << said();
-  const std::string unbound = said();
-  ASSERT_EQ(shell("OMP_PROC_BIND=true " + cpus), 0);
-  EXPECT_EQ(said(), unbound);
+  if (cpu_count() < 2) GTEST_SKIP() << "binding changes nothing on one CPU";
+  ASSERT_EQ(shell("OMP_PROC_BIND=true oasis-infer --doctor --offline --model bicubic"), 0)
+      << said();
+  EXPECT_THAT(said(),
+              ::testing::ContainsRegex("CPU cores:? +" + std::to_string(cpu_count()) + "\n"));
 }
 
 }  // namespace
