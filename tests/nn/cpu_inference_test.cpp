@@ -4,12 +4,15 @@
 #include <cmath>
 
 #include "nn/attention/dense_attention.h"
+#include "nn/attention/narrow_attention.h"
+#include "nn/conv/onednn.h"
 #include "nn/layers.h"
 
 namespace oasis::nn {
 namespace {
 
 TEST(CpuInference, NarrowHeadsAgreeWithFloat64) {
+  if (!onednn::multiplies(at::kFloat)) GTEST_SKIP() << "this CPU lacks oneDNN's small matmuls";
   const at::NoGradGuard no_grad;
   torch::manual_seed(1);
   for (const auto& [keys, channels, gain] :
@@ -18,8 +21,10 @@ TEST(CpuInference, NarrowHeadsAgreeWithFloat64) {
     const at::Tensor k = at::randn({2, 3, keys, channels}).transpose(1, 2), v = at::randn_like(k);
     const at::Tensor expected =
         dense_attention(q.to(at::kDouble), k.to(at::kDouble), v.to(at::kDouble));
-    EXPECT_LT((dense_attention(q, k, v) - expected).abs().max().item<double>(), 5e-6 * gain)
-        << keys;
+    const at::Tensor narrow = try_narrow_attention(q, k, v);
+    ASSERT_TRUE(narrow.defined()) << keys;
+    EXPECT_LT((narrow - expected).abs().max().item<double>(), 5e-6 * gain) << keys;
+    EXPECT_TRUE(dense_attention(q, k, v).equal(narrow)) << "it must choose the narrow kernel";
     k[0][0][1][0] = NAN;
     if (keys > 1) {
       EXPECT_EQ(dense_attention(q, k, v).isnan().sum().item<int>(), 50 * channels);
