@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/interrupt.h"
+#include "core/worker_thread.h"
 
 namespace oasis {
 
@@ -30,7 +31,10 @@ inline void on_threads(std::int64_t threads, std::size_t count,
   };
   std::vector<std::future<void>> others;
   for (std::int64_t i = 1; i < threads; ++i) {
-    others.push_back(std::async(std::launch::async, run, static_cast<std::size_t>(i)));
+    others.push_back(std::async(std::launch::async, [&run, i] {
+      keep_inherited_cpus();
+      run(static_cast<std::size_t>(i));
+    }));
   }
   run(0);
   for (auto& other : others) other.get();

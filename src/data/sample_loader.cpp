@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/clock.h"
+#include "core/worker_thread.h"
 
 namespace oasis::data {
 
@@ -15,7 +16,11 @@ SampleLoader::SampleLoader(std::shared_ptr<const SampleSource> source, Numbering
     : source_(std::move(source)),
       numbering_(std::move(numbering)),
       pin_memory_(options.pin_memory),
-      workers_(static_cast<int>(std::max<std::int64_t>(options.threads, 1))) {
+      workers_(static_cast<int>(std::max<std::int64_t>(options.threads, 1)), /*numa_node_id=*/-1,
+               [] {
+                 keep_inherited_cpus();
+                 use_one_openmp_thread();
+               }) {
   for (std::int64_t i = 0; i < std::max<std::int64_t>(options.ahead, 1); ++i) begin_sample();
 }
 

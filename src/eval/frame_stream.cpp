@@ -8,6 +8,7 @@
 #include <opencv2/imgproc.hpp>
 
 #include "core/interrupt.h"
+#include "core/worker_thread.h"
 #include "media/color/color_conversion.h"
 #include "oasis/core/error.h"
 
@@ -41,7 +42,10 @@ FrameStream::FrameStream(const std::filesystem::path& path, const StreamOptions&
 
 std::optional<at::Tensor> FrameStream::next() {
   auto frame = ahead_.valid() ? ahead_.get() : read();
-  ahead_ = std::async(std::launch::async, [this] { return read(); });
+  ahead_ = std::async(std::launch::async, [this] {
+    keep_inherited_cpus();
+    return read();
+  });
   return frame;
 }
 

@@ -15,6 +15,7 @@
 
 #include "core/gpu_memory.h"
 #include "core/interrupt.h"
+#include "core/worker_thread.h"
 #include "infer/stream_handover.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
@@ -60,6 +61,7 @@ void ClipLine::work_on(Copy& copy, int threads) {
     own_stream.reset_stream(
         c10::impl::VirtualGuardImpl(c10::kCUDA).getStreamFromGlobalPool(device));
   }
+  keep_inherited_cpus();
   set_threads(threads);
   while (const auto next = jobs_.pop()) {
     Job& job = **next;

@@ -15,6 +15,7 @@
 
 #include "core/clock.h"
 #include "core/interrupt.h"
+#include "core/worker_thread.h"
 #include "infer/bounded_queue.h"
 #include "infer/cut_settings.h"
 #include "infer/frame_queues.h"
@@ -66,8 +67,12 @@ class Pipeline {
   UpscaleReport run(const media::NativeSource& source) {
     const auto start = std::chrono::steady_clock::now();
     const ModelWork before = model_.work();
-    std::thread reader([&] { guarded([&] { read(source); }); });
+    std::thread reader([&] {
+      keep_inherited_cpus();
+      guarded([&] { read(source); });
+    });
     std::thread writer([&] {
+      keep_inherited_cpus();
       guarded([&] { write(); });
       output_.cancel();
     });

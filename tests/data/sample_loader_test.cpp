@@ -1,12 +1,21 @@
 #include "data/sample_loader.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
+#include <sched.h>
 #include <torch/torch.h>
 
 #include <chrono>
+#include <cstdlib>
+#include <filesystem>
 #include <set>
 #include <stdexcept>
 #include <thread>
+
+#include "core/threads.h"
+#include "core/worker_thread.h"
+#include "oasis/core/device.h"
+#include "support/programs.h"
 
 namespace oasis::data {
 namespace {
@@ -51,6 +60,52 @@ TEST(SampleLoader, AFailureComesOutAtItsTurn) {
   for (int n = 0; n < 7; ++n) EXPECT_NO_THROW(loader.next());
   EXPECT_THROW(loader.next(), std::runtime_error);
   EXPECT_EQ(loader.next().uid, 8U);
+}
+
+int cpus_of_this_thread() {
+  cpu_set_t mask;
+  EXPECT_EQ(::sched_getaffinity(0, sizeof(mask), &mask), 0);
+  return CPU_COUNT(&mask);
+}
+
+/// Runs a parallel operator, and then describes the thread that did so.
+class ThreadProbe : public SampleSource {
+ public:
+  TrainingSample sample(std::uint64_t /*uid*/) const override {
+    TrainingSample sample;
+    sample.hq = at::ones({1 << 18}).exp_();
+    sample.origin =
+        fmt::format("{} CPUs, {} threads", cpus_of_this_thread(), at::get_num_threads());
+    return sample;
+  }
+  std::size_t epoch_size() const override { return 1; }
+};
+
+TEST(SampleLoader, WorkersKeepTheirCpusUnderBindingAndStartNoTeam) {
+  if (std::getenv("OMP_PROC_BIND") == nullptr) {  // libgomp reads it only as it loads
+    const auto bound = test::run_shell(
+        fmt::format("env -u GTEST_TOTAL_SHARDS -u GTEST_SHARD_INDEX OMP_PROC_BIND=true '{}' "
+                    "--gtest_filter=SampleLoader.WorkersKeepTheirCpus*",
+                    std::filesystem::read_symlink("/proc/self/exe").string()));
+    EXPECT_EQ(bound.status, 0) << bound.output;
+    EXPECT_NE(bound.output.find("[  PASSED  ] 1 test."), std::string::npos) << bound.output;
+    return;
+  }
+  spread_over_places();  // as every program does
+  set_threads(2);
+  SampleLoader loader(std::make_shared<ThreadProbe>(), [](std::uint64_t n) { return n; }, {});
+  for (int n = 0; n < 6; ++n) {
+    EXPECT_EQ(loader.next().origin, fmt::format("{} CPUs, 1 threads", cpus_of_this_thread()));
+  }
+  EXPECT_EQ(at::get_num_threads(), 2);
+
+  const int inherited = cpus_of_this_thread();
+  std::thread([inherited] {  // other workers may start a team
+    keep_inherited_cpus();
+    at::ones({1 << 18}).exp_();
+    EXPECT_EQ(cpus_of_this_thread(), inherited);
+  })
+      .join();
 }
 
 TEST(EpochOrder, TakesEveryClipOnceAnEpochInChangingOrder) {
