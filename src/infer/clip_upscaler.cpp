@@ -8,6 +8,7 @@
 #include <c10/core/GradMode.h>
 
 #include <algorithm>
+#include <cmath>
 #include <cstddef>
 #include <utility>
 
@@ -30,7 +31,8 @@ at::Tensor cut_tile(const std::vector<at::Tensor>& frames, const Span& rows, con
   for (const at::Tensor& frame : frames) {
     parts.push_back(frame.narrow(1, rows.first, height).narrow(2, cols.first, width));
   }
-  at::Tensor clip = at::stack(parts, 1).mul_(2.0).sub_(1.0);
+  at::Tensor clip = at::stack(parts, 1);
+  at::add_out(clip, at::scalar_tensor(-1.0), clip, 2.0);
   const std::int64_t right = cols.count - width, below = rows.count - height;
   if (right > 0 || below > 0) {
     clip = reflects ? model::reflection_padded(clip, right, below)
@@ -44,6 +46,13 @@ at::Tensor latent_tile(const at::Tensor& latent, const Span& rows, const Span& c
   constexpr std::int64_t stride = model::LatentModel::kStride;
   return latent.narrow(-2, rows.first / stride, rows.count / stride)
       .narrow(-1, cols.first / stride, cols.count / stride);
+}
+
+/// Later steps clamp infinity to black or white. NaN passes them all, and the check of the finished
+/// frame finds it without waiting for a GPU.
+void turn_infinity_into_nan(const at::Tensor& tile) {
+  if (tile.is_cpu() && std::isfinite(tile.sum().item<float>())) return;
+  tile.nan_to_num_(NAN, NAN, NAN);
 }
 
 }  // namespace
@@ -105,7 +114,6 @@ ClipResult ClipUpscaler::upscale_tiles(std::vector<at::Tensor> frames, std::int6
   const at::Tensor last = frames.back();
   frames.resize(static_cast<std::size_t>(padded), last);
   const model::ClipRules rules = model_.rules();
-  // The stabiliser would clamp infinity. NaN passes it, and `Download` finds that without a wait.
   const bool checks = device().is_cpu() && rules.frames_alone && !rules.per_pixel_local;
   const at::Tensor latent = tiling_.dit_tile == Size{} ? at::Tensor() : whole_latent(frames);
   const auto upscaled = [&](const Span& rows, const Span& cols) {
@@ -128,6 +136,7 @@ ClipResult ClipUpscaler::upscale_tiles(std::vector<at::Tensor> frames, std::int6
       if (checks) require_finite_output(tile.sum().item<float>());
       // In place: nobody else holds the tile, which may be large.
       at::Tensor wanted = tile.detach().squeeze(0).narrow(1, 0, count);
+      if (!checks && !rules.per_pixel_local) turn_infinity_into_nan(wanted);
       result.add(at::add_out(wanted, at::scalar_tensor(0.5), wanted, 0.5));  // to [0, 1]
     }
   }

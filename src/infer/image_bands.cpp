@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "infer/finite_output.h"
 #include "infer/scene_driver.h"
 
 namespace oasis::infer {
@@ -56,6 +57,7 @@ at::Tensor ImageBands::enlarge(const Span& rows) {
   const at::Tensor source =
       image_.narrow(1, rows.first, rows.count).contiguous().to(model_.device());
   std::vector<at::Tensor> results = upscale_scene(model_, {source}, model_.device());
+  require_finite_output(results.front().sum().item<float>());
   return chain_.apply(source, std::move(results.front())).cpu();
 }
 

@@ -60,6 +60,12 @@ TEST_F(FlashVsrStream, LosesNoFrameWhateverTheLength) {
   }
 }
 
+TEST_F(FlashVsrStream, PassesOnTheNanOfAModelBeforeIt) {
+  auto frames = video(2);
+  frames[1][0][3][3].fill_(NAN);
+  EXPECT_TRUE(run(*load("plus-turbo"), frames)[1].isnan().any().item<bool>());
+}
+
 TEST_F(FlashVsrStream, GivesFramesAsEarlyAsItCan) {
   const auto model = load("plus-base");
   Stream stream(*model, {});

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "../flashvsr/published_folder.h"
+#include "infer/clip_upscaler.h"
 #include "infer/planned_scenes.h"
 #include "infer/scene_driver.h"
 #include "last_device.h"
@@ -95,6 +96,43 @@ TEST(PlanSeams, RestoredTilesKeepNanForTheCheckOfTheOutput) {
   model.place = last_device();
   const at::Tensor result = by_plan(model, at::zeros({5, 3, 40, 80}), {5, 0, {48, 40}, 2});
   EXPECT_TRUE(result.isnan().all().item<bool>());
+}
+
+/// One value of its third result is not finite.
+struct DamagingModel final : NearestModel {
+  at::Tensor upscale(const at::Tensor& lq) override {
+    at::Tensor result = enlarge(lq);
+    if (++calls == 3) result[0][1][0][9][9].fill_(damage);
+    return result;
+  }
+  double damage = 0;
+};
+
+TEST(PlanSeams, NonFiniteValuesSurvivePackingOnGpuAndHost) {
+  for (const double damage : {std::nan(""), HUGE_VAL, -HUGE_VAL}) {
+    for (const bool on_host : {false, true}) {
+      DamagingModel model;
+      model.place = last_device();
+      model.damage = damage;
+      ClipUpscaler clips(model, {.tile = {24, 16}, .overlap = 8, .on_host = on_host});
+      const at::Tensor result = clips.upscale(at::full({3, 5, 24, 40}, -5.0).to(model.place), 5);
+      EXPECT_EQ(result.cpu().isnan().sum().item<int>(), 1) << damage << ", " << on_host;
+    }
+  }
+}
+
+TEST(PlanSeams, InfinitySurvivesTheStabiliserOnGpu) {
+  DamagingModel model;
+  model.place = last_device();
+  model.damage = HUGE_VAL;
+  model.frames_alone = true;
+  const auto scenes = make_scene_model(model, {});
+  const std::vector<at::Tensor> frames = at::rand({3, 3, 16, 24}).unbind();
+  if (model.place.is_cpu()) {
+    EXPECT_THROW(upscale_scene(*scenes, frames, at::kCPU), Error);
+  } else {
+    EXPECT_TRUE(upscale_scene(*scenes, frames, at::kCPU).back().isnan().any().item<bool>());
+  }
 }
 
 TEST(PlanSeams, OasisTinyLooksAsInOnePiece) {

@@ -1,7 +1,9 @@
 #include "infer/memory/clip_result.h"
 
+#include <ATen/ops/threshold.h>
 #include <ATen/ops/zeros.h>
 
+#include <cmath>
 #include <cstddef>
 #include <utility>
 
@@ -12,6 +14,8 @@ namespace {
 
 /// White in a packed tile: the precision and range with which frames leave a GPU anyway.
 constexpr double kPackedWhite = 1 << 14;
+/// The code for NaN, which the check of the output must still find. No number is packed as it.
+constexpr double kPackedNan = -32768;
 
 }  // namespace
 
@@ -26,7 +30,7 @@ ClipResult::ClipResult(Layout layout, bool on_host)
 void ClipResult::add(const at::Tensor& tile) {
   at::Tensor frames = tile.transpose(0, 1);
   if (packs_tiles(tile.device(), frames.size(0), layout_.tiles.count(), layout_.scale, on_host_)) {
-    frames.mul_(kPackedWhite).round_().clamp_(-32768, 32767);
+    frames.mul_(kPackedWhite).round_().clamp_(kPackedNan + 1, 32767).nan_to_num_(kPackedNan);
     frames =
         frames.to(at::kShort, /*non_blocking=*/false, /*copy=*/false, at::MemoryFormat::Contiguous);
   }
@@ -53,7 +57,8 @@ void ClipResult::adopt() const {
 at::Tensor ClipResult::unpacked(const at::Tensor& piece) const {
   at::Tensor moved = piece.to(layout_.device);
   if (moved.scalar_type() != at::kShort) return moved;
-  return moved.to(at::kFloat).div_(kPackedWhite);
+  at::Tensor codes = moved.to(at::kFloat);
+  return at::threshold_(codes, kPackedNan, NAN).div_(kPackedWhite);
 }
 
 at::Tensor ClipResult::take(std::int64_t frame) {

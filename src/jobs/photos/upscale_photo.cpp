@@ -9,7 +9,6 @@
 
 #include "core/clock.h"
 #include "core/interrupt.h"
-#include "infer/finite_output.h"
 
 namespace oasis::jobs {
 namespace {
@@ -88,7 +87,6 @@ double upscale_photo(infer::SceneModel& model, const model::ClipRules& rules, me
   double seconds = 0;
   std::int64_t done = 0;
   for (at::Tensor rows = bands.next(); rows.defined(); rows = bands.next()) {
-    infer::require_finite_output(rows.sum().item<float>());
     const at::Tensor samples = samples_of(rows, alpha ? alpha->next() : at::Tensor(), format);
     if (writing.valid()) seconds += writing.get();
     writing = std::async(std::launch::async, [&writer, samples] {

@@ -50,9 +50,12 @@ std::vector<at::Tensor> Stream::push(const at::Tensor& frame) {
     height_ = model::kScale * frame.size(1);
     width_ = model::kScale * frame.size(2);
     enlarging_.emplace(frame.size(1), frame.size(2), height_, width_, device);
+    one_ = at::ones({}, at::TensorOptions(at::kFloat).device(device));
   }
+  const at::Tensor source = frame.to(device);
+  one_ = one_.add(source.sum(), /*alpha=*/0);
   // As the model was trained to see it: enlarged by Pillow, in bytes.
-  const auto bytes = frame.to(device).clamp(0, 1).mul_(255).round_().to(at::kByte);
+  const auto bytes = source.clamp(0, 1).mul_(255).round_().to(at::kByte);
   last_ = padded(enlarging_->resize(bytes));
   const auto times = pushed_ == 0 ? 1 : repeats_;
   ++pushed_;
@@ -82,7 +85,7 @@ void Stream::feed(const at::Tensor& lq, std::vector<at::Tensor>& finished) {
       return x.narrow(1, i, 1).transpose(0, 1).narrow(2, 0, height_).narrow(3, 0, width_);
     };
     const auto fixed = fix_colors(cropped(frames), cropped(sources), color_fix_);
-    finished.push_back((fixed[0].to(at::kFloat) + 1) / 2);
+    finished.push_back((fixed[0].to(at::kFloat) + one_) / 2);
   }
 }
 

@@ -6,9 +6,9 @@
 #include <optional>
 #include <vector>
 
+#include "frame_ops/color/color_fix.h"
 #include "model/flashvsr/flashvsr.h"
 #include "model/flashvsr/pillow_bicubic.h"
-#include "frame_ops/color/color_fix.h"
 
 namespace oasis::flashvsr {
 
@@ -53,6 +53,9 @@ class Stream {
   std::int64_t finished_ = 0;
   std::vector<at::Tensor> waiting_;  ///< bytes `[3, H, W]` of the chunk that is not full yet
   at::Tensor last_;
+  /// 1, or NaN once an input has held NaN, which its bytes cannot. The results are offset by it, so
+  /// the check of the output finds the failure of a model that ran before this one.
+  at::Tensor one_;
 };
 
 }  // namespace oasis::flashvsr
