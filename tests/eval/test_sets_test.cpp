@@ -10,8 +10,11 @@
 
 #include "../model/tiny_weights.h"
 #include "core/assumed_cpu_bf16.h"
+#include "core/files/file_hash.h"
 #include "eval/sets/set_upscaler.h"
 #include "eval_fixture.h"
+#include "media/result_mark.h"
+#include "model/oasis/initialise_model.h"
 #include "support/programs.h"
 
 namespace oasis::eval {
@@ -30,6 +33,11 @@ int colour_waves(int t, int c, int y, int x) {
 }
 
 int quarter_waves(int t, int c, int y, int x) { return colour_waves(t, c, 4 * y + 2, 4 * x + 2); }
+
+/// Off by one code value in a checkerboard, which any resampling would change.
+int rough_waves(int t, int c, int y, int x) { return colour_waves(t, c, y, x) ^ (x + y) % 2; }
+/// DOVE's protocol adds 1e-8 to the mean squared error.
+const double kRoughWavesPsnr = -10 * std::log10(0.5 / (255 * 255) + 1e-8);
 
 // The independent computation: Keys' cubic and PSNR in double precision, without LibTorch.
 
@@ -133,12 +141,12 @@ class TestSets : public EvalTest {
 
 TEST_F(TestSets, BothKindsAgreeWithAnIndependentComputation) {
   add_clip("UDM10", "000", 16, quarter_waves);
-  add_clip("MVSR4x", "000", 64, colour_waves);
+  add_clip("MVSR4x", "000", 64, rough_waves);
   make_video("UDM10/LQ");
   make_video("MVSR4x/GT");
   ASSERT_EQ(run("--dataset UDM10 MVSR4x/ --json r.json --csv r.csv --html r.html"), 0) << said();
   EXPECT_NEAR(psnr_of("UDM10"), bicubic_psnr(quarter_waves, 16), 0.002);
-  EXPECT_NEAR(psnr_of("MVSR4x"), bicubic_psnr(colour_waves, 64), 0.002);
+  EXPECT_NEAR(psnr_of("MVSR4x"), kRoughWavesPsnr, 0.002) << "the input itself is scored";
 
   EXPECT_THAT(said(), HasSubstr("Published, set MVSR4x"));
   const std::string summary = said().substr(said().find("Summary"));
@@ -146,7 +154,8 @@ TEST_F(TestSets, BothKindsAgreeWithAnIndependentComputation) {
               ContainsRegex(fmt::format("UDM10 +bicubic .this run. +{:.2f}", psnr_of("UDM10"))));
   EXPECT_THAT(summary, ContainsRegex("UDM10 +OASIS +25.63"));
   EXPECT_THAT(summary, ContainsRegex("MVSR4x +DOVE +22.42"));
-  EXPECT_THAT(summary, HasSubstr("note: MVSR4x: LQ has the size of GT"));
+  EXPECT_THAT(summary,
+              HasSubstr("note: MVSR4x: LQ has the size of GT, so the model ran at scale 1"));
   EXPECT_THAT(summary, Not(HasSubstr("warning")));
   const auto sets = nlohmann::json::parse(read_file("r.json")).at("sets");
   ASSERT_EQ(sets.size(), 2U);
@@ -328,6 +337,42 @@ TEST_F(TestSets, AModelOfAnotherScaleRunsAtItsOwn) {
   test::write_tiny_compact(folder_ / "x2.safetensors", 2);
   ASSERT_EQ(run("--dataset set", "x2.safetensors"), 0) << said();
   EXPECT_THAT(said(), HasSubstr("downscaled by 2"));
+}
+
+TEST_F(TestSets, TheSummarySaysIfOnlyThisRunDownscaledTheInput) {
+  add_clip("MVSR4x", "000", 64, colour_waves);
+  ASSERT_EQ(run("--dataset MVSR4x", "oasis-tiny"), 0) << said();
+  const std::string summary = said().substr(said().find("Summary"));
+  EXPECT_THAT(summary, HasSubstr("the input was downscaled by 4"));
+  EXPECT_THAT(summary, HasSubstr("the published rows was not downscaled"));
+  EXPECT_THAT(read_file("out/MVSR4x.json"), HasSubstr("input downscaled"));
+}
+
+TEST_F(TestSets, AModelThatBeginsByUpscalingGetsFullSizeInputUnchanged) {
+  make_clip("set/GT/a", kSetFrames, 70, 66, colour_waves);  // no multiple of the model's 16
+  make_clip("set/LQ/a", kSetFrames, 70, 66, rough_waves);
+  model::ModelDescription about = model::nano_description();
+  about.projector = model::ProjectorMode::upsampled_8x;
+  model::initialise_model_folder(folder_ / "untrained", about, 1);  // it adds nothing to its input
+  for (const std::string options : {"", " --tile 64x64"}) {
+    ASSERT_EQ(run("--dataset set" + options, "untrained"), 0) << said();
+    EXPECT_THAT(said(), HasSubstr("the model ran at scale 1"));
+    EXPECT_NEAR(psnr_of("set"), kRoughWavesPsnr, 0.002) << options;
+  }
+}
+
+TEST_F(TestSets, OutputsOfEarlierReleasesAreKeptOnlyWhereTheInputIsStillDownscaled) {
+  add_clip("set", "a", 64, rough_waves);
+  for (const std::string model : {"oasis-tiny", "bicubic"}) {
+    ASSERT_EQ(run("--dataset set", model), 0) << said();
+    const auto versions = nlohmann::json::parse(read_file("out/set.json")).at("versions");
+    const std::string as_in_0_3 =
+        fmt::format("0.1.0\n{}\n{}\n64x64 true {}", versions.at("model").get<std::string>(),
+                    file_state(folder_ / "set/LQ/a"), media::FrameRange().end_frame);
+    EXPECT_EQ(media::work_of_result(folder_ / "out/set/a.mkv") ==
+                  fmt::format("{:016x}", hash_text(as_in_0_3)),
+              model == "oasis-tiny");
+  }
 }
 
 TEST(PlanClipSizes, FollowsTheSetAndTheModelsScale) {

@@ -68,6 +68,11 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
     done.result.versions["model"] = identity;
     done.result.warnings = summarise(sets[i].findings, /*all=*/true);
     done.result.published = std::move(published[i]);
+    if (upscaled[i].downscaled && !done.result.published.empty()) {
+      done.result.deviations.emplace_back("input downscaled");
+      upscaled[i].notes.emplace_back(
+          "the input of the published rows was not downscaled, so they are not comparable");
+    }
     write_file(job.output / (name + ".json"), to_json(done.result));
     write_file(job.output / (name + ".csv"), to_csv(done.result));
     results.push_back({name, std::move(done.result), std::move(upscaled[i].notes)});

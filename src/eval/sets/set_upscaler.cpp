@@ -16,6 +16,7 @@
 #include "jobs/size_request.h"
 #include "jobs/upscale_run.h"
 #include "media/result_mark.h"
+#include "model/full_size_model.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -60,11 +61,12 @@ media::VideoInfo lossless_format(const media::VideoInfo& source) {
 std::string resampling_note(const ClipSizes& sizes, std::int64_t scale) {
   if (sizes.network != sizes.lq) {
     return fmt::format(
-        "LQ has the size of GT, so it is downscaled by {} (antialiased bicubic) and the network "
-        "runs at the output's size",
+        "LQ has the size of GT, and this model cannot take full-size input, so the input was "
+        "downscaled by {} (antialiased bicubic)",
         scale);
   }
   if (sizes.output == scaled_by(sizes.lq, scale)) return {};
+  if (sizes.output == sizes.lq) return "LQ has the size of GT, so the model ran at scale 1";
   return fmt::format("the set is x{}, so the output of the x{} model is resized (bicubic)",
                      sizes.output.width / sizes.lq.width, scale);
 }
@@ -87,12 +89,13 @@ bool is_up_to_date(const fs::path& output, const std::string& mark) {
 
 }  // namespace
 
-ClipSizes plan_clip_sizes(Size lq, Size gt, std::int64_t scale) {
+ClipSizes plan_clip_sizes(Size lq, Size gt, std::int64_t scale, bool takes_full_size) {
   const std::int64_t nearest = std::max<std::int64_t>(1, (gt.width + lq.width / 2) / lq.width);
   const bool fits =
       gt != Size{} && largest_difference(scaled_by(lq, nearest), gt) <= kMaxProtocolCrop;
   const std::int64_t factor = fits ? nearest : scale;
-  return {lq, factor == 1 ? jobs::divided_up(lq, scale) : lq, scaled_by(lq, factor)};
+  const bool downscales = factor == 1 && !takes_full_size;
+  return {lq, downscales ? jobs::divided_up(lq, scale) : lq, scaled_by(lq, factor)};
 }
 
 SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
@@ -102,6 +105,9 @@ SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
   const infer::SceneSettings& scene = model_.scene;
   models_ = jobs::open_models(folders, loading);
   scale_ = jobs::UpscaleRun(models_, model_).scenes().scale();
+  if (auto restorer = models_.size() == 1 ? model::at_full_size(*models_.front()) : nullptr) {
+    full_size_.push_back(std::move(restorer));
+  }
   identity_ = fmt::format("{}; {}, color-fix {}, chunk {}, overlap {}, tile {}x{}",
                           jobs::model_identity(folders), precision_name(loading.precision),
                           scene.color_fix.empty() ? "auto" : scene.color_fix, scene.chunk,
@@ -127,6 +133,7 @@ UpscaledSet SetUpscaler::upscale(const TestSet& set, const fs::path& folder, boo
                      : fmt::format("{}x{} -> {}x{}", sizes.lq.width, sizes.lq.height,
                                    sizes.output.width, sizes.output.height));
       if (!kept) write_clip(clip, sizes, mark);
+      done.downscaled |= sizes.network != sizes.lq;
       const std::string note = resampling_note(sizes, scale_);
       if (!note.empty() && std::ranges::find(done.notes, note) == done.notes.end()) {
         done.notes.push_back(note);
@@ -143,7 +150,7 @@ ClipSizes SetUpscaler::sizes_of(const ClipPair& clip) const {
   const StreamOptions reading = stream_options(evaluation_);
   const Size lq = frame_size_of(clip.input, reading);
   const Size gt = clip.reference.empty() ? Size{} : frame_size_of(clip.reference, reading);
-  const ClipSizes sizes = plan_clip_sizes(lq, gt, scale_);
+  const ClipSizes sizes = plan_clip_sizes(lq, gt, scale_, !full_size_.empty());
   // Found out here, a clip that could not be scored costs no upscaling.
   if (gt != Size{} && !can_align(evaluation_.protocol, largest_difference(sizes.output, gt))) {
     throw Error(ExitCode::unreadable_input,
@@ -155,6 +162,10 @@ ClipSizes SetUpscaler::sizes_of(const ClipPair& clip) const {
   return sizes;
 }
 
+bool SetUpscaler::runs_at_full_size(const ClipSizes& sizes) const {
+  return !full_size_.empty() && sizes.output == sizes.lq;
+}
+
 std::string SetUpscaler::mark_of(const ClipPair& clip, const ClipSizes& sizes) const {
   // 0.1.0 is not the version of OASIS: change it only to invalidate the clips of earlier runs.
   std::string facts = fmt::format(
@@ -163,6 +174,7 @@ std::string SetUpscaler::mark_of(const ClipPair& clip, const ClipSizes& sizes) c
   if (const int matrix = shared_matrix(clip, stream_options(evaluation_)); matrix != 0) {
     facts += fmt::format(" matrix {}", matrix);
   }
+  if (runs_at_full_size(sizes)) facts += " full size";  // releases up to 0.3.0 downscaled it
   return fmt::format("{:016x}", hash_text(facts));
 }
 
@@ -183,8 +195,10 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,
   jobs::UpscaleRequest request = model_;
   request.scene.ahead = true;
   request.frames.output = sizes.output;
+  const bool full_size = runs_at_full_size(sizes);
+  if (full_size) request.scene.tiles.overlap *= scale_;  // it counts pixels of the input
   jobs::UpscaleRun run(
-      models_, request,
+      full_size ? full_size_ : models_, request,
       {.frame = sizes.network, .frames = jobs::frame_limit(lq.info(), reading.frames)});
   Progress progress("upscaling", "frames",
                     std::min(lq.info().frame_count, reading.frames.end_frame));

@@ -21,8 +21,9 @@ struct ClipSizes {
 
 /// The output is `lq` times the whole factor that comes nearest to `gt` (0x0: there is none), or
 /// times the model's `scale` if no factor comes within `kMaxProtocolCrop` pixels. An LQ of the
-/// ground truth's size is shrunk by `scale`, so that the network runs at the output's size.
-ClipSizes plan_clip_sizes(infer::Size lq, infer::Size gt, std::int64_t scale);
+/// ground truth's size is downscaled by `scale`, unless the model `takes_full_size`.
+ClipSizes plan_clip_sizes(infer::Size lq, infer::Size gt, std::int64_t scale,
+                          bool takes_full_size = false);
 
 /// Which model runs, where, and how.
 struct ModelSettings : jobs::UpscaleRequest {
@@ -34,6 +35,7 @@ struct ModelSettings : jobs::UpscaleRequest {
 struct UpscaledSet {
   std::vector<ClipPair> pairs;
   std::vector<std::string> notes;  ///< resampling that was applied around the model
+  bool downscaled = false;         ///< whether the input of any clip was
 };
 
 /// Upscales test sets to lossless RGB videos (FFV1), with one loaded model.
@@ -51,12 +53,14 @@ class SetUpscaler {
 
  private:
   ClipSizes sizes_of(const ClipPair& clip) const;
+  bool runs_at_full_size(const ClipSizes& sizes) const;
   std::string mark_of(const ClipPair& clip, const ClipSizes& sizes) const;
   void write_clip(const ClipPair& clip, const ClipSizes& sizes, const std::string& mark) const;
 
   ModelSettings model_;
   EvaluationOptions evaluation_;
   jobs::Models models_;
+  jobs::Models full_size_;  ///< the same model at scale 1; empty if it cannot take such input
   std::int64_t scale_ = 0;
   std::string identity_;
 };

@@ -110,6 +110,24 @@ at::Tensor OasisModel::upscale(const at::Tensor& lq) {
   return decode(restore(project(frames)), frames);
 }
 
+bool OasisModel::takes_full_size() const {
+  return has_latent() && (about().encodes_lq || about().projector == ProjectorMode::upsampled_8x);
+}
+
+at::Tensor OasisModel::restore_full_size(const at::Tensor& frames) {
+  const at::NoGradGuard no_grad;
+  const at::Tensor input = frames.to(options_.device, at::kFloat);
+  const auto project_input = [&] {
+    const StageTimer timer(times_.project, options_.device);
+    return about().encodes_lq ? network_.encoder->encode_streamed(input)
+                              : network_.projector->project_full_size(input);
+  };
+  const at::Tensor lq = bicubic_downscale(input, kScale);
+  const at::Tensor result = decode(restore(project_input()), lq);
+  // The input also replaces the bicubic upscaling to which such a decoder adds its output.
+  return about().decoder->adds_to_bicubic() ? result.sub_(bicubic_x4(lq)).add_(input) : result;
+}
+
 std::optional<SplitModel> OasisModel::split() {
   const auto* decoder = dynamic_cast<const FramewiseDecoder*>(network_.decoder.get());
   if (decoder == nullptr) return {};

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "model/bicubic_x4.h"
+#include "model/full_size_model.h"
 #include "model/latent_model.h"
 #include "model/oasis/initialise_model.h"
 #include "model/oasis/network.h"
@@ -14,7 +15,7 @@
 namespace oasis::model {
 
 /// OASIS: projector (eq. 3), one step of the DiT at a constant time (eq. 4), decoder.
-class OasisModel : public ClipModel, public LatentModel {
+class OasisModel : public ClipModel, public LatentModel, public FullSizeModel {
  public:
   /// Loads a model folder; every file is loaded strictly, with the memory of one copy of the
   /// weights. `oasis::Error` names what does not fit.
@@ -42,6 +43,10 @@ class OasisModel : public ClipModel, public LatentModel {
   std::optional<SplitModel> split() override;
   LatentCost latent_cost(std::int64_t frames, std::int64_t height,
                          std::int64_t width) const override;
+
+  bool takes_full_size() const override;
+  /// A decoder that is conditioned on the LQ frames gets a downscaled copy of `frames`.
+  at::Tensor restore_full_size(const at::Tensor& frames) override;
 
   const ModelDescription& about() const { return network_.about; }
   StageTimes times() const override { return times_.seconds(); }
