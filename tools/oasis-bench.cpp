@@ -10,6 +10,7 @@
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
+#include "core/precision.h"
 #include "core/program.h"
 #include "core/threads.h"
 #include "model/family.h"
@@ -50,7 +51,8 @@ struct RunOptions {
   bench::Machine machine() const {
     set_threads(thread_count(threads));
     const auto chosen = parse_device(device);
-    return {chosen, parse_precision(precision, chosen), repeat};
+    set_tf32_for(precision);
+    return {chosen, precision_from(precision, chosen), repeat};
   }
 };
 

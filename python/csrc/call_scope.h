@@ -1,9 +1,6 @@
 #pragma once
 
-#include <ATen/Context.h>
 #include <c10/core/impl/LocalDispatchKeySet.h>
-
-#include <vector>
 
 #include "core/interrupt_scope.h"
 
@@ -14,31 +11,6 @@ class CallScope {
  private:
   InterruptScope interrupt_;
   c10::impl::ExcludeDispatchKeyGuard no_autocast_{c10::autocast_dispatch_keyset};
-};
-
-/// Turns TF32 off for the process, as the programs do for fp32, and restores the user's settings.
-class FullFloat32 {
- public:
-  explicit FullFloat32(bool needed) {
-    for (const auto op : {at::Float32Op::CONV, at::Float32Op::MATMUL}) {
-      if (!needed || at::globalContext().float32Precision(kCuda, op) != Precision::TF32) continue;
-      at::globalContext().setFloat32Precision(kCuda, op, Precision::IEEE);
-      changed_.push_back(op);
-    }
-  }
-  FullFloat32(const FullFloat32&) = delete;
-  FullFloat32& operator=(const FullFloat32&) = delete;
-  ~FullFloat32() {
-    for (const auto op : changed_) {
-      at::globalContext().setFloat32Precision(kCuda, op, Precision::TF32);
-    }
-  }
-
- private:
-  using Precision = at::Float32Precision;
-  static constexpr at::Float32Backend kCuda = at::Float32Backend::CUDA;
-
-  std::vector<at::Float32Op> changed_;
 };
 
 }  // namespace oasis::python

@@ -14,6 +14,7 @@
 #include "arguments.h"
 #include "call_scope.h"
 #include "convert/download_weights.h"
+#include "core/full_float32.h"
 #include "core/interrupt.h"
 #include "eval/metric.h"
 

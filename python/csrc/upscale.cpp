@@ -13,6 +13,7 @@
 
 #include "arguments.h"
 #include "call_scope.h"
+#include "core/full_float32.h"
 #include "jobs/plan/default_precision.h"
 #include "jobs/upscale_run.h"
 

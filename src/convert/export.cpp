@@ -11,10 +11,10 @@
 #include "convert/model_folders.h"
 #include "core/files/staged_folder.h"
 #include "core/files/write_file.h"
+#include "core/precision.h"
 #include "model/oasis/model_description.h"
 #include "model/wan/dit_keys.h"
 #include "model/wan/dit_lora.h"
-#include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -68,7 +68,7 @@ void refuse_to_replace(const fs::path& file) {
 checkpoint::WriteOptions writing_of(const ExportOptions& options) {
   checkpoint::WriteOptions writing{std::nullopt, checkpoint::SourcePages::release};
   if (!options.precision.empty()) {
-    writing.dtype = parse_precision(options.precision, c10::Device(c10::kCPU));
+    writing.dtype = precision_from(options.precision, c10::Device(c10::kCPU));
   }
   return writing;
 }

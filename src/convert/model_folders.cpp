@@ -13,13 +13,13 @@
 #include "checkpoint/safetensors.h"
 #include "convert/merged_adapters.h"
 #include "core/files/staged_folder.h"
+#include "core/precision.h"
 #include "model/flashvsr/initialise.h"
 #include "model/flashvsr/versions.h"
 #include "model/oasis/average_weights.h"
 #include "model/oasis/model_description.h"
 #include "model/oasis/oasis_model.h"
 #include "model/wan/dit_lora.h"
-#include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -227,7 +227,7 @@ void pack(const PackOptions& options) {
   model::check_files(options.model, about);
   StagedFolder folder(options.out);
   write_mean({options.model}, folder.path(),
-             parse_precision(options.precision, c10::Device(c10::kCPU)));
+             precision_from(options.precision, c10::Device(c10::kCPU)));
   copy_weights(options.model, folder.path(), {"projector", "dit", "decoder", "vae_encoder"});
   if (about.encodes_lq) model::copy_fixed_weights(options.model, folder.path());
   about.precision = options.precision;

@@ -16,6 +16,7 @@
 #include "core/gpu_generation.h"
 #include "core/cuda_runtime.h"
 #include "core/gpu_inventory.h"
+#include "core/precision.h"
 #include "core/threads.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -119,21 +120,29 @@ bool has_matrix_units() {
 #endif
 }
 
-c10::ScalarType parse_precision(const std::string& name, c10::Device device) {
+c10::ScalarType precision_from(const std::string& name, c10::Device device) {
   const bool bf16_on_cpu = cpu_defaults_to_bf16();  // a bad value is an error even where unused
   if (name.empty()) {
     const bool multiplies_bf16 =
         device.is_cuda() ? card_use(device) == CardUse::kernels : bf16_on_cpu;
     return multiplies_bf16 ? c10::kBFloat16 : c10::kFloat;
   }
-  if (name == "fp32") {
-    at::globalContext().setAllowTF32CuDNN(false);
-    at::globalContext().setAllowTF32CuBLAS(false);
-    return c10::kFloat;
-  }
+  if (name == "fp32") return c10::kFloat;
   if (name == "bf16") return c10::kBFloat16;
   if (name == "fp16") return c10::kHalf;
   throw Error(ExitCode::usage, fmt::format("unknown precision '{}': use fp32, bf16 or fp16", name));
+}
+
+void set_tf32_for(const std::string& name) {
+  if (name != "fp32") return;
+  at::globalContext().setAllowTF32CuDNN(false);
+  at::globalContext().setAllowTF32CuBLAS(false);
+}
+
+c10::ScalarType parse_precision(const std::string& name, c10::Device device) {
+  const c10::ScalarType precision = precision_from(name, device);
+  set_tf32_for(name);
+  return precision;
 }
 
 std::string precision_name(c10::ScalarType type) {

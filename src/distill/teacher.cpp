@@ -7,9 +7,9 @@
 #include <memory>
 #include <utility>
 
+#include "core/precision.h"
 #include "infer/scene_driver.h"
 #include "jobs/upscale_run.h"
-#include "oasis/core/device.h"
 #include "oasis/core/error.h"
 
 namespace oasis::distill {
@@ -28,7 +28,7 @@ ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
                               std::optional<double> denoise) {
   const auto folders = jobs::find_models(name, denoise);
   const auto models = std::make_shared<jobs::Models>(
-      jobs::open_models(folders, {device, parse_precision("", device)}));
+      jobs::open_models(folders, {device, precision_from("", device)}));
   jobs::UpscaleRequest request;
   request.scene.stabilise = false;
   const auto run =

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "catalogue/install.h"
+#include "core/full_float32.h"
 #include "eval/clip_evaluation.h"
 #include "eval/clip_store.h"
 #include "eval/frame_match.h"
@@ -111,9 +112,7 @@ std::map<std::string, double> means_of(const std::vector<ClipResult>& clips, int
 
 Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions& options) {
   const c10::InferenceMode frozen;
-  // Published numbers are those of full float32.
-  at::globalContext().setAllowTF32CuDNN(false);
-  at::globalContext().setAllowTF32CuBLAS(false);
+  const FullFloat32 as_published(/*needed=*/true);
   Evaluation evaluation;
   auto& result = evaluation.result;
   result.method = options.method;

@@ -28,6 +28,7 @@ extern "C" {
 #include "core/gpu_driver.h"
 #include "core/gpu_inventory.h"
 #include "core/memory.h"
+#include "core/precision.h"
 #include "core/threads.h"
 #include "frame_ops/custom_kernels.h"
 #include "infer/clip_upscaler.h"
@@ -77,7 +78,8 @@ std::string try_model(const std::string& name, const std::string& device_name,
                       const std::string& precision_name) {
   const auto device = parse_device(device_name);
   const auto precision = precision_name.empty() ? default_precision(name, std::nullopt, device)
-                                                : parse_precision(precision_name, device);
+                                                : precision_from(precision_name, device);
+  set_tf32_for(precision_name);
   const c10::InferenceMode no_gradients;
   std::string text;
   for (const auto& model : open_models(find_models(name), {device, precision})) {

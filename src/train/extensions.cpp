@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "oasis/core/device.h"
+#include "core/precision.h"
 #include "oasis/core/error.h"
 
 namespace oasis::train {
@@ -61,7 +61,7 @@ Supplied supplied_by(const Extensions& extensions) {
 std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions,
                                                   const TrainConfig& config, c10::Device device) {
   at::manual_seed(config.seed);
-  auto model = extensions.model(device, parse_precision(config.precision, device));
+  auto model = extensions.model(device, precision_from(config.precision, device));
   if (!model || model->trained().empty()) {
     throw Error(ExitCode::usage,
                 "Extensions::model must return a model that lists its parameters in trained_");

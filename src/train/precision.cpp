@@ -1,5 +1,6 @@
 #include "train/precision.h"
 
+#include "core/precision.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
 #include "train/run/checkpoint_folder.h"
@@ -8,7 +9,7 @@ namespace oasis::train {
 namespace {
 
 std::string native_precision(c10::Device device) {
-  return precision_name(parse_precision("", device));
+  return precision_name(precision_from("", device));
 }
 
 }  // namespace

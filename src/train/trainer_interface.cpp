@@ -1,6 +1,7 @@
 // `Trainer` hands its calls to the loop, and failures to the other ranks.
 #include <utility>
 
+#include "core/precision.h"
 #include "train/precision.h"
 #include "train/run/run_session.h"
 #include "train/trainer.h"
@@ -11,6 +12,7 @@ Trainer::Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> s
                  c10::Device device, std::shared_ptr<Comm> comm, Validation validation,
                  const Extensions& extensions) {
   config.precision = training_precision(config, device);
+  set_tf32_for(config.precision);
   loop_ = std::make_unique<Loop>(std::move(config), std::move(source), device, std::move(comm),
                                  std::move(validation), extensions);
 }

@@ -7,7 +7,7 @@
 
 #include "config/read_value.h"
 #include "core/files/home_path.h"
-#include "oasis/core/device.h"
+#include "core/precision.h"
 #include "trainable/trainable_compact.h"
 #include "trainable/trainable_oasis.h"
 
@@ -92,7 +92,7 @@ std::string resolve_head_map(const ModelRecipe& recipe, const std::filesystem::p
 
 std::unique_ptr<TrainableModel> make_upscaler(const ModelRecipe& recipe, c10::Device device,
                                               LatentTarget target) {
-  const auto precision = parse_precision(recipe.precision, device);
+  const auto precision = precision_from(recipe.precision, device);
   if (recipe.network) {
     return std::make_unique<TrainableCompact>(recipe.start, *recipe.network, recipe.seed, device,
                                               precision, recipe.scale);

@@ -7,7 +7,7 @@
 #include <algorithm>
 
 #include "checkpoint/safetensors.h"
-#include "oasis/core/device.h"
+#include "core/precision.h"
 #include "oasis/core/error.h"
 #include "oasis/nn/head_map.h"
 
@@ -167,7 +167,7 @@ checkpoint::StateDict TrainableOasis::as_stored(const Named& parameters) const {
 void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& master,
                           const checkpoint::StateDict& ema, const std::string& provenance) const {
   fs::create_directories(folder);
-  const auto precision = parse_precision(about().precision, c10::Device(c10::kCPU));
+  const auto precision = precision_from(about().precision, c10::Device(c10::kCPU));
   checkpoint::StateDict unchanged = as_stored(frozen_);
   // LoRA is merged into the rounded weights that it was trained on.
   if (lora_) {

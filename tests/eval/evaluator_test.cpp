@@ -1,5 +1,6 @@
 #include "oasis/eval/evaluator.h"
 
+#include <ATen/Context.h>
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
@@ -34,6 +35,14 @@ TEST_F(EvalTest, EqualClipsScoreTheBest) {
   EXPECT_EQ(dove.scores.at("psnr_rgb"), 80);
   EXPECT_EQ(dove.scores.at("psnr_y"), 80);
   EXPECT_EQ(dove.scores.at("ssim_y"), 1);
+}
+
+TEST_F(EvalTest, LeavesTf32AsItFoundIt) {
+  make_clip("out/a", 1, 32, 32, pattern_reference);
+  make_clip("gt/a", 1, 32, 32, pattern_reference);
+  at::globalContext().setAllowTF32CuDNN(true);
+  score_one(options("psnr_rgb"));
+  EXPECT_TRUE(at::globalContext().allowTF32CuDNN());
 }
 
 // The expected scores are those of IQA-PyTorch and BasicSR for this image pair.

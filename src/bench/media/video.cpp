@@ -14,6 +14,7 @@
 #include "core/clock.h"
 #include "core/files/staged_folder.h"
 #include "core/memory.h"
+#include "core/precision.h"
 #include "core/progress.h"
 #include "core/threads.h"
 #include "infer/native_upscaler.h"
@@ -134,7 +135,8 @@ Json measure_film(const FilmOptions& options) {
   const c10::Device device = parse_device(options.device);
   const model::LoadOptions loading{device, options.precision.empty()
                                                ? jobs::default_precision(options.model, {}, device)
-                                               : parse_precision(options.precision, device)};
+                                               : precision_from(options.precision, device)};
+  set_tf32_for(options.precision);
   const auto devices = jobs::devices_of(loading);
   const auto shares =
       infer::share_threads(options.threads, !model::family_without_files(options.model), devices);

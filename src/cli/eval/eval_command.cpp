@@ -17,6 +17,7 @@
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
+#include "core/precision.h"
 #include "core/program.h"
 #include "core/threads.h"
 #include "eval/bars.h"
@@ -285,11 +286,12 @@ bool parse(int argc, char** argv, Options& options) {
   options.json = app.count("--json") > 0;
   evaluation.pictures = !options.html.empty();
   evaluation.device = parse_device(device);
+  set_tf32_for(precision);
   options.sets.model.loading = {
       .device = evaluation.device,
       .precision = upscales && precision.empty()
                        ? jobs::default_precision(options.sets.model.name, {}, evaluation.device)
-                       : parse_precision(precision, evaluation.device),
+                       : precision_from(precision, evaluation.device),
       .direct_convolution = decoder_conv == "direct"};
   evaluation.metrics = eval::select_metrics(metrics);
   evaluation.protocol = eval::load_protocol(protocol, changes);

@@ -16,6 +16,7 @@
 #include "core/files/home_path.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
+#include "core/precision.h"
 #include "core/program.h"
 #include "core/progress.h"
 #include "core/threads.h"
@@ -368,6 +369,7 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
   if (!options->packing.folder.empty()) return pack_data(config, options->packing);
   if (options->ridge > 0) {
     if (!config.trains_oasis()) throw Error(ExitCode::usage, "--ridge: the model has no projector");
+    set_tf32_for(config.precision);
     const auto fit = train::fit_projector(config, train::source_of(config, extensions),
                                           options->ridge, parse_device(options->device));
     print_fit(config, options->ridge, fit, options->json);

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/precision.h"
 #include "infer/hdr_look.h"
 #include "infer/resources.h"
 #include "infer/scene_driver.h"
@@ -42,12 +43,15 @@ EarlierChoices earlier_choices(const FileOptions& options) {
   return adopt_choices(Journal::read(folder));
 }
 
+/// Also turns TF32 off for fp32.
 model::LoadOptions resolve_loading(const FileOptions& options, const EarlierChoices& earlier) {
   const auto devices = options.devices.empty()
                            ? std::vector{parse_device(given_or(options.device, earlier.device))}
                            : parse_device_list(options.devices, devices_here());
+  const std::string precision = given_or(options.precision, earlier.precision);
+  set_tf32_for(precision);
   return {devices.front(),
-          parse_precision(given_or(options.precision, earlier.precision), devices.front()),
+          precision_from(precision, devices.front()),
           options.model_options,
           {devices.begin() + 1, devices.end()},
           given_or(options.decoder_conv, earlier.decoder_conv) == "direct"};

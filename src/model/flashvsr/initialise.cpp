@@ -4,12 +4,12 @@
 #include <ATen/core/grad_mode.h>
 
 #include "checkpoint/safetensors.h"
+#include "core/precision.h"
 #include "model/flashvsr/network/frame_decoder.h"
 #include "model/flashvsr/network/projector.h"
 #include "model/parameters.h"
 #include "model/wan/wan_dit.h"
 #include "nn/layers.h"
-#include "oasis/core/device.h"
 
 namespace oasis::flashvsr {
 
@@ -18,7 +18,7 @@ void initialise_folder(const std::filesystem::path& folder, Settings settings, s
   std::filesystem::create_directories(folder);
   settings.trained = false;
   settings.provenance = "random weights; not trained";
-  const auto options = at::TensorOptions().dtype(parse_precision(settings.precision, at::kCPU));
+  const auto options = at::TensorOptions().dtype(precision_from(settings.precision, at::kCPU));
   const auto write = [&](const char* part, const checkpoint::StateDict& tensors) {
     checkpoint::write_safetensors(folder / (std::string(part) + ".safetensors"), tensors);
   };

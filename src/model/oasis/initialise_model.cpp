@@ -8,10 +8,10 @@
 #include <cmath>
 
 #include "checkpoint/safetensors.h"
+#include "core/precision.h"
 #include "model/decoders/rescaler.h"
 #include "model/oasis/network.h"
 #include "nn/layers.h"
-#include "oasis/core/device.h"
 #include "oasis/core/error.h"
 
 namespace oasis::model {
@@ -185,7 +185,7 @@ void initialise_model_folder(const std::filesystem::path& folder, ModelDescripti
   const at::NoGradGuard no_grad;
   std::filesystem::create_directories(folder);
   about.trained = false;
-  const auto options = at::TensorOptions().dtype(parse_precision(about.precision, at::kCPU));
+  const auto options = at::TensorOptions().dtype(precision_from(about.precision, at::kCPU));
   initialise_projector(folder, about, seed);
   {
     WanDit dit(about.dit, options);
@@ -213,7 +213,7 @@ void initialise_projector(const std::filesystem::path& folder, const ModelDescri
 void initialise_decoder(const std::filesystem::path& folder, const ModelDescription& about,
                         std::uint64_t seed) {
   const at::NoGradGuard no_grad;
-  const auto options = at::TensorOptions().dtype(parse_precision(about.precision, at::kCPU));
+  const auto options = at::TensorOptions().dtype(precision_from(about.precision, at::kCPU));
   checkpoint::write_safetensors(
       folder / "decoder.safetensors",
       initialised(about.decoder->make(options)->parameters(), seed, about.decoder->zero_layer()));

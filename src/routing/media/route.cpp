@@ -14,6 +14,7 @@
 #include "core/files/write_file.h"
 #include "core/gpu_inventory.h"
 #include "core/interrupt.h"
+#include "core/precision.h"
 #include "core/progress.h"
 #include "degrade/named_sample.h"
 #include "nn/attention/mask/block_mask.h"
@@ -195,7 +196,8 @@ RouteOptions fitted_to_model(RouteOptions options, const model::ModelDescription
 RouteReport route(const RouteOptions& requested) {
   const auto start = std::chrono::steady_clock::now();
   const auto devices = parse_devices(requested.device, gpu_count());
-  const auto precision = parse_precision(requested.precision, devices.front());
+  const auto precision = precision_from(requested.precision, devices.front());
+  set_tf32_for(requested.precision);
   const auto about = model::read_model_description(requested.model);
   const RouteOptions options = fitted_to_model(requested, about);
   require_heads(about, options.heads);

@@ -11,6 +11,7 @@
 #include "checkpoint/safetensors.h"
 #include "core/files/file_hash.h"
 #include "core/files/write_file.h"
+#include "core/precision.h"
 #include "core/progress.h"
 #include "data/packed_samples.h"
 #include "model/oasis/model_description.h"
@@ -49,7 +50,7 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
   const at::NoGradGuard no_grad;
   const auto about = model::read_model_description(config.start);
   const auto encoder = model::load_encoder(
-      config.start, about, {device, parse_precision(training_precision(config, device), device)});
+      config.start, about, {device, precision_from(training_precision(config, device), device)});
   // Only its view of the frames is used, not its weights.
   const model::Projector projector(about.projector, about.vae.z_dim,
                                    at::TensorOptions().dtype(at::kFloat));
@@ -141,7 +142,7 @@ nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions
                           std::shared_ptr<const data::SampleSource> source, c10::Device device) {
   const auto about = model::read_model_description(config.start);
   const routing::RoutingModel model(config.start, {device,
-                                                   parse_precision(config.precision, device),
+                                                   precision_from(config.precision, device),
                                                    options.on_base,
                                                    {about.window, options.eps, options.patterns}});
   const auto count =
@@ -250,6 +251,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
     device = parse_device(fmt::format("cuda:{}", placement.local_rank));
   }
   prepared.precision = training_precision(config, device);
+  set_tf32_for(prepared.precision);
   if (placement.rank == 0) describe_precision(config, prepared.precision, device);
   if (config.trains_oasis()) require_training_room(prepared, device, placement.world);
   Validation validation;

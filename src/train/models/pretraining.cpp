@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "checkpoint/safetensors.h"
+#include "core/precision.h"
 #include "model/oasis/initialise_model.h"
 #include "model/oasis/network.h"
-#include "oasis/core/device.h"
 #include "oasis/core/error.h"
 
 namespace oasis::train {
@@ -50,7 +50,7 @@ class PretrainedBase : public TrainableModel {
     model::ModelDescription about = network_.about;
     std::filesystem::create_directories(folder);
     model::copy_fixed_weights(folder_, folder);
-    const auto precision = parse_precision(about.precision, at::kCPU);
+    const auto precision = precision_from(about.precision, at::kCPU);
     for (const std::string file : {"dit", "decoder", "vae_encoder"}) {
       checkpoint::StateDict weights =
           checkpoint::below_prefix(ema.empty() ? master : ema, file + ".");

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "core/precision.h"
 #include "model/oasis/model_description.h"
-#include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "train/models/pretraining.h"
 
@@ -27,7 +27,7 @@ std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config,
                                                      c10::Device device) {
   if (config.pretrain != Pretraining::off) {
     return make_pretrained_part(config.pretrain, config.start,
-                                {device, parse_precision(config.precision, device)},
+                                {device, precision_from(config.precision, device)},
                                 config.latent_noise);
   }
   if (config.needs_framewise_decoder()) require_framewise_decoder(config);

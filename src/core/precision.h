@@ -1,0 +1,18 @@
+#pragma once
+
+#include <c10/core/Device.h>
+#include <c10/core/ScalarType.h>
+
+#include <string>
+
+namespace oasis {
+
+/// `parse_precision` without its effect on TF32. The project's own code uses only this one, since a
+/// name may also be the precision of stored weights.
+c10::ScalarType precision_from(const std::string& name, c10::Device device);
+
+/// Turns TF32 off for the whole process if `name` is "fp32". An entry point calls this with the
+/// precision that its job computes in.
+void set_tf32_for(const std::string& name);
+
+}  // namespace oasis
