@@ -16,7 +16,9 @@
 #include "checkpoint/weights_file.h"
 #include "convert/credit.h"
 #include "convert/model_folders.h"
+#include "convert/prompt_check.h"
 #include "core/files/staged_folder.h"
+#include "core/precision.h"
 #include "model/decoders/taehv_net.h"
 #include "model/oasis/network.h"
 #include "model/oasis/oasis_model.h"
@@ -82,7 +84,7 @@ void require_latent_channels(const Source& source, std::int64_t channels,
 /// The requested precision, or else one that holds every value of `tensors` unrounded: training
 /// starts its master weights from the stored values.
 c10::ScalarType stored_precision(const StateDict& tensors, const WanOptions& options) {
-  if (!options.precision.empty()) return parse_precision(options.precision, c10::Device(c10::kCPU));
+  if (!options.precision.empty()) return precision_from(options.precision, c10::Device(c10::kCPU));
   for (const c10::ScalarType narrow : {at::kBFloat16, at::kHalf}) {
     const auto is_narrow = [&](const auto& entry) { return entry.second.scalar_type() == narrow; };
     if (std::all_of(tensors.begin(), tensors.end(), is_narrow)) return narrow;
@@ -239,6 +241,7 @@ void convert_prompt(const WanOptions& options, const fs::path& folder,
     throw unreadable(source.path, "width {} does not fit the DiT's text_dim {}", context.size(1),
                      about.dit.text_dim);
   }
+  check_empty_prompt(context, used, source.path);
   checkpoint::write_safetensors(folder / "empty_prompt.safetensors", {{"context", context}});
   about.prompt = "t5_empty";
   log_mapping(source, used, official ? "official" : "transformers",

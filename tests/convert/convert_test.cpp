@@ -206,6 +206,34 @@ TEST_F(Convert, DiffusersNamesAndShardsGiveTheSameFiles) {
             at::kFloat);
 }
 
+TEST_F(Convert, AnEncoderOfThePublishedWidthIsComparedWithTheKnownEmbedding) {
+  WanDitConfig dit = testing::small_dit();
+  dit.text_dim = 4096;
+  dit_ = testing::dit_checkpoint(dit);
+  // Its layers add nothing to a token of ones, so the embedding is the last norm's weight.
+  for (auto& [name, tensor] : t5_) {
+    const bool writes = name.ends_with("attn.o.weight") || name.ends_with("fc2.weight");
+    tensor = tensor.dim() == 1 ? at::zeros({4096})
+             : writes          ? at::zeros({4096, 2})
+                               : at::zeros({2, 4096});
+  }
+  t5_.at("token_embedding.weight").fill_(1);
+  const at::Tensor embedding = t5_.at("norm.weight");
+  embedding.slice(0, 0, 3).copy_(at::tensor({-0.00074, -0.00986, 0.00833}));
+  embedding.slice(0, -3).copy_(at::tensor({0.00056, -0.02612, -0.00207}));
+  const std::string command = "wan --dit {}/wan --vae {}/wan/vae.pth --t5 {}/wan/t5.pth {}/";
+  write_official();
+  const Outcome right = run(command + "right");
+  EXPECT_TRUE(right.says("matches the six known values")) << right.text;
+
+  embedding[-1].fill_(-0.003);
+  write_official();
+  const Outcome wrong = run(command + "wrong");
+  EXPECT_EQ(wrong.code, 0);
+  EXPECT_TRUE(wrong.says("differs from that of the published umT5")) << wrong.text;
+  EXPECT_TRUE(wrong.says("-0.0261, -0.0030 instead of")) << wrong.text;
+}
+
 TEST_F(Convert, RepackagedFilesMixTypesAndCarryAPrefix) {
   write_official();
   StateDict repackaged;
