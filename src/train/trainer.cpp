@@ -11,7 +11,7 @@
 #include "core/clock.h"
 #include "core/files/exchange_folders.h"
 #include "core/files/output_claim.h"
-#include "oasis/core/device.h"
+#include "core/precision.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/extensions.h"
@@ -80,7 +80,7 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
       on_step_(extensions.on_step),
       oasis_plan_(config_.trains_oasis() ? std::optional(plan_training(config_, device, *comm_))
                                          : std::nullopt),
-      loss_(config_.loss, device, parse_precision(config_.precision, device),
+      loss_(config_.loss, device, precision_from(config_.precision, device),
             make_custom_losses(extensions, config_, device)),
       model_(extensions.model ? make_custom_model(extensions, config_, device)
                               : make_trainable_model(config_, device)),
@@ -126,7 +126,7 @@ void Trainer::Loop::prepare_oasis(const TrainingPlan& plan) {
   }
   if (config_.distil) {
     distiller_ = std::make_unique<Distiller>(*config_.distil, about, device_,
-                                             parse_precision(config_.precision, device_));
+                                             precision_from(config_.precision, device_));
   }
   model_->apply_memory_savings({.checkpoint_dit = plan.recompute != Recompute::off,
                                 .checkpoint_decoder = plan.recompute == Recompute::all,
@@ -265,13 +265,12 @@ void Trainer::Loop::wait_for_finite_gradient() {
   }
 }
 
-void Trainer::Loop::warn_of_little_room() const {
+void Trainer::Loop::report_disk_use() const {
   std::int64_t checkpoint = 0;
   for (const auto& item : optimizer_.shard()) {
     checkpoint += static_cast<std::int64_t>(item.second.nbytes()) * comm_->world();
   }
-  const std::string shortage = describe_shortage(config_, checkpoint);
-  if (!shortage.empty()) log::warn("{}", shortage);
+  report_disk_need(config_, checkpoint);
 }
 
 bool Trainer::Loop::call_on_step(const LogRow& row) {
@@ -286,7 +285,7 @@ bool Trainer::Loop::call_on_step(const LogRow& row) {
 TrainingResult Trainer::Loop::run() {
   if (leads()) {
     warn_of_slow_average(config_);
-    warn_of_little_room();
+    report_disk_use();
     log_ = std::make_unique<TrainingLog>(config_.output, state_.step);
   }
   start_loader();

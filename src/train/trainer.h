@@ -105,7 +105,7 @@ class Trainer::Loop {
   void validate();
   void watch_for_blur();
   bool write_model(const std::filesystem::path& folder);
-  void warn_of_little_room() const;
+  void report_disk_use() const;
   /// Notes which checkpoints have proved good; ends a run that has diverged.
   void judge_health();
   /// After last steps that were skipped: makes gradients, without learning, until one is finite.

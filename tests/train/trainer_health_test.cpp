@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <limits>
+#include <sstream>
 #include <string>
 
 #include "file_size_limit.h"
@@ -115,13 +116,52 @@ TEST_F(TrainerHealth, AFinishedModelThatCannotBeWrittenIsWrittenByTheNextStart) 
   EXPECT_TRUE(fs::exists(scratch_ / "run/model/model.yaml"));
 }
 
-TEST(DiskRoom, IsOnlySpokenOfWhereItIsShort) {
-  const DiskNeed need{10'000'000'000, 4, 5'000'000'000};
-  EXPECT_EQ(describe_shortage("run", need, 0, 45'000'000'000), "");
-  EXPECT_EQ(describe_shortage("run", need, 30'000'000'000, 15'000'000'000), "");
-  const std::string line = describe_shortage("run", need, 0, 33'000'000'000);
-  EXPECT_NE(line.find("will need 45 GB"), std::string::npos) << line;
-  EXPECT_NE(line.find("12 GB more than is available"), std::string::npos) << line;
+TEST_F(TrainerHealth, OnlyTheComputePrecisionTurnsTf32Off) {
+  ASSERT_EQ(model::read_model_description(scratch_ / "start").precision, "fp32");
+  for (const std::string precision : {"bf16", "fp32"}) {
+    at::globalContext().setAllowTF32CuDNN(true);
+    TrainConfig run = config(1);
+    run.output = scratch_ / precision;
+    run.precision = precision;
+    run.validate_every = 1;
+    Trainer(run, std::make_shared<testing::WavesSource>(), c10::Device(c10::kCPU),
+            std::make_shared<Comm>(),
+            [](TrainableModel&, std::int64_t) {
+              return ValidationResult{30, {}};
+            })
+        .run();
+    ASSERT_TRUE(fs::exists(run.output / "best/model.yaml"));
+    EXPECT_EQ(at::globalContext().allowTF32CuDNN(), precision == "bf16");
+  }
+}
+
+TEST_F(TrainerHealth, TheDiskSpaceThatARunAnnouncesIsWhatItTakes) {
+  TrainConfig run = config(2);
+  run.optimizer.ema_decay = 0.5;
+  ::testing::internal::CaptureStderr();
+  train(run, 0, 0);
+  const std::string log = ::testing::internal::GetCapturedStderr();
+  const std::string lead = "disk: the run will need about ";
+  ASSERT_NE(log.find(lead), std::string::npos) << log;
+  std::istringstream line(log.substr(log.find(lead) + lead.size()));
+  double announced = 0, taken = 0;
+  std::string unit;
+  line >> announced >> unit;
+  for (const char* folder : {"checkpoints", "model"}) {
+    for (const auto& item : fs::recursive_directory_iterator(run.output / folder)) {
+      if (item.is_regular_file()) taken += static_cast<double>(item.file_size());
+    }
+  }
+  EXPECT_NEAR(announced * (unit == "MB" ? 1e6 : 1e3) / taken, 1, 0.2) << log;
+}
+
+TEST(DiskRoom, IsOnlyWarnedOfWhereItIsShort) {
+  const DiskNeed need{22'700'000'000, 4, 12'400'000'000};
+  EXPECT_EQ(describe_shortage("run", need, 0, 103'200'000'000), "");
+  EXPECT_EQ(describe_shortage("run", need, 88'200'000'000, 15'000'000'000), "");
+  const std::string line = describe_shortage("run", need, 0, 103'000'000'000);
+  EXPECT_NE(line.find("will need 103.2 GB (4 checkpoints of 22.7 GB"), std::string::npos) << line;
+  EXPECT_NE(line.find("200 MB more than is available"), std::string::npos) << line;
 }
 
 }  // namespace

@@ -5,6 +5,9 @@
 #include <algorithm>
 #include <system_error>
 
+#include "catalogue/download.h"
+#include "oasis/core/log.h"
+
 namespace oasis::train {
 namespace {
 
@@ -23,35 +26,62 @@ std::int64_t bytes_in(const fs::path& folder) {
   return bytes;
 }
 
+/// The bytes of a model folder without its EMA weights.
+std::int64_t bytes_without_ema(const fs::path& model) {
+  std::int64_t bytes = bytes_in(model);
+  std::error_code error;
+  for (const fs::directory_entry& item : fs::directory_iterator(model, error)) {
+    if (!item.path().string().ends_with("_ema.safetensors")) continue;
+    const auto size = item.file_size(error);
+    if (!error) bytes -= static_cast<std::int64_t>(size);
+  }
+  return bytes;
+}
+
+std::string describe_need(const DiskNeed& need) {
+  using catalogue::format_size;
+  return fmt::format("{} ({} checkpoint{} of {}, and {} for models)", format_size(need.all()),
+                     need.checkpoints, need.checkpoints == 1 ? "" : "s",
+                     format_size(need.checkpoint), format_size(need.models));
+}
+
 }  // namespace
 
 std::string describe_shortage(const fs::path& output, const DiskNeed& need, std::int64_t present,
                               std::int64_t free) {
   const std::int64_t missing = need.all() - present - free;
   if (missing <= 0) return {};
-  const auto gigabytes = [](std::int64_t bytes) { return static_cast<double>(bytes) * 1e-9; };
   return fmt::format(
-      "{}: the run will need {:.2g} GB here ({} checkpoints of {:.2g} GB, models of {:.2g} GB), "
-      "{:.2g} GB more than is available: free some disk space, or lower train.keep_last",
-      output.string(), gigabytes(need.all()), need.checkpoints, gigabytes(need.checkpoint),
-      gigabytes(need.models), gigabytes(missing));
+      "{}: the run will need {}, which is {} more than is available: free some disk space, or "
+      "lower train.keep_last",
+      output.string(), describe_need(need), catalogue::format_size(missing));
 }
 
-std::string describe_shortage(const TrainConfig& config, std::int64_t checkpoint) {
+DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint) {
+  const std::int64_t saves = (config.steps - 1) / config.save_every + 1;
+  // The EMA is one of the four tensors per parameter in a checkpoint. A model may store it smaller.
+  const std::int64_t ema = config.optimizer.ema_decay ? checkpoint / 4 : 0;
+  const std::int64_t start = bytes_without_ema(config.start);
+  const std::int64_t weights = start > 0 ? start : (checkpoint - ema) / 3;
+  const std::int64_t model = weights + std::min(weights, ema);
+  return {.checkpoint = checkpoint,
+          .checkpoints = std::min(saves - 1, config.keep_last) + 1,
+          .models = model * (config.data.validation.empty() ? 1 : 2)};
+}
+
+void report_disk_need(const TrainConfig& config, std::int64_t checkpoint) {
+  const DiskNeed need = disk_need(config, checkpoint);
+  log::info("disk: the run will need about {}", describe_need(need));
   std::error_code error;
   const fs::space_info space = fs::space(config.output, error);
-  if (error) return {};
-  DiskNeed need;
-  need.checkpoint = checkpoint;
-  need.checkpoints = config.keep_last + 1;
-  // Moving averages, which lie beside the weights, are left out: they are small beside checkpoints.
-  need.models = bytes_in(config.start) * (config.data.validation.empty() ? 1 : 2);
+  if (error) return;
   std::int64_t present = 0;
   for (const char* name : {"checkpoints", "model", "best"}) {
     present += bytes_in(config.output / name);
   }
-  return describe_shortage(config.output, need, std::min(present, need.all()),
-                           static_cast<std::int64_t>(space.available));
+  const std::string shortage = describe_shortage(config.output, need, std::min(present, need.all()),
+                                                 static_cast<std::int64_t>(space.available));
+  if (!shortage.empty()) log::warn("{}", shortage);
 }
 
 }  // namespace oasis::train

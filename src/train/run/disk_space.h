@@ -11,7 +11,7 @@ namespace oasis::train {
 /// What a run will have written in its output folder, in bytes.
 struct DiskNeed {
   std::int64_t checkpoint = 0;   ///< one of them
-  std::int64_t checkpoints = 0;  ///< how many there are at once: one more than are kept
+  std::int64_t checkpoints = 0;  ///< how many there are at once: up to one more than are kept
   std::int64_t models = 0;       ///< `model/` and `best/`
 
   std::int64_t all() const { return checkpoint * checkpoints + models; }
@@ -22,8 +22,10 @@ struct DiskNeed {
 std::string describe_shortage(const std::filesystem::path& output, const DiskNeed& need,
                               std::int64_t present, std::int64_t free);
 
-/// The same for a configuration whose checkpoints have that many bytes; empty also where the file
-/// system does not say how much room it has.
-std::string describe_shortage(const TrainConfig& config, std::int64_t checkpoint);
+/// The need of a run whose checkpoints have `checkpoint` bytes each.
+DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint);
+
+/// Logs that need, and warns if the file system of the output folder has less room.
+void report_disk_need(const TrainConfig& config, std::int64_t checkpoint);
 
 }  // namespace oasis::train
