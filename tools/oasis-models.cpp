@@ -94,9 +94,11 @@ bool verify(const Catalogue& all) {
                changed.empty() ? "good" : fmt::format("CHANGED: {}", fmt::join(changed, ", ")));
     if (changed.empty()) continue;
     good = false;
-    if (!entry.sources.empty()) {
-      fmt::print("  to download it again: oasis-models remove {0} && oasis-models get {0}\n",
-                 entry.name);
+    if (entry.sources.empty()) {
+      fmt::print("  to repair it, restore these files in {} from a copy or a new installation\n",
+                 entry.folder.string());
+    } else {
+      fmt::print("  to download it again: oasis-models get {}\n", entry.name);
     }
   }
   return good;
@@ -134,8 +136,8 @@ int run_models(int argc, char** argv) {
   add_verbosity_options(app);
   auto* list = app.add_subcommand("list", "List the installed and downloadable models");
   add_json_option(*list, json, "Model list");
-  auto* fetch =
-      app.add_subcommand("get", "Download models that are not installed, and print their folders");
+  auto* fetch = app.add_subcommand(
+      "get", "Download models that are missing or damaged, and print their folders");
   auto* check = app.add_subcommand("verify", "Check the installed files against their hashes");
   auto* drop = app.add_subcommand("remove", "Delete downloaded models");
   for (auto* command : {fetch, drop}) {

@@ -27,10 +27,6 @@ namespace oasis::catalogue {
 namespace fs = std::filesystem;
 namespace {
 
-bool has_hash(const fs::path& path, const File& file) {
-  return file_hash(path) == "sha256:" + file.sha256;
-}
-
 /// The cache that Hugging Face's own programs keep, by the order of `huggingface_hub.constants`.
 fs::path hub_cache() {
   for (const auto& [variable, below] : {std::pair<const char*, const char*>{"HF_HUB_CACHE", ""},
@@ -66,14 +62,11 @@ struct HubPlaces {
   }
 };
 
-/// Where the file lies in the cache, whoever put it there; empty if it does not. Its size is
-/// checked; its hash is its name there.
+/// Where the file lies intact in the cache, whoever put it there; empty if it does not.
 fs::path find_in_hub_cache(const HubPlaces& places, const File& file) {
   // The same file may have come with another commit: then only its blob is there.
   for (const fs::path& path : {places.link, places.blob}) {
-    std::error_code missing;
-    const auto size = fs::file_size(path, missing);
-    if (!missing && (file.size == 0 || size == static_cast<std::uintmax_t>(file.size))) return path;
+    if (has_published_hash(path, file)) return path;
   }
   return {};
 }
@@ -142,7 +135,8 @@ fs::path download_wheel(const File& file, const fs::path& folder, const Patience
                                  file.name, reason));
   }
   const fs::path arrived = work.path() / file.name;
-  if (!fs::exists(arrived) || (!file.sha256.empty() && !has_hash(arrived, file))) {
+  if (!fs::exists(arrived) ||
+      (!file.sha256.empty() && file_hash(arrived) != "sha256:" + file.sha256)) {
     throw NotFetched(
         fmt::format("{}: what pip downloaded is not the published file: check whether pip is "
                     "configured to use another index",
@@ -164,6 +158,25 @@ std::optional<HubFile> parse_hub_address(const std::string& address) {
   return HubFile{parts[1], parts[2], parts[3]};
 }
 
+bool has_published_hash(const fs::path& path, const File& file) {
+  std::error_code missing;
+  const auto size = fs::file_size(path, missing);
+  if (missing || (file.size > 0 && size != static_cast<std::uintmax_t>(file.size))) return false;
+  return known_hashes().hash(path) == "sha256:" + file.sha256;
+}
+
+void warn_of_damaged_copies(const File& file) {
+  const auto from = parse_hub_address(file.from);
+  if (!from) return;
+  for (const fs::path& cache : searched_hub_caches()) {
+    const HubPlaces places(cache, *from, file);
+    const fs::path& path = fs::exists(places.link) ? places.link : places.blob;
+    if (!fs::exists(path) || has_published_hash(path, file)) continue;
+    log::warn("{} is damaged (its SHA-256 is not the published one), and is not used",
+              path.string());
+  }
+}
+
 fs::path find_at_hand(const File& file) {
   if (const auto from = parse_hub_address(file.from)) {
     for (const fs::path& cache : searched_hub_caches()) {
@@ -174,9 +187,7 @@ fs::path find_at_hand(const File& file) {
   if (file.sha256.empty()) return {};
   std::error_code no_folder;
   for (const auto& there : fs::directory_iterator(downloads_folder(), no_folder)) {
-    if (!there.is_regular_file()) continue;
-    if (file.size > 0 && there.file_size() != static_cast<std::uintmax_t>(file.size)) continue;
-    if (has_hash(there.path(), file)) return there.path();
+    if (there.is_regular_file() && has_published_hash(there.path(), file)) return there.path();
   }
   return {};
 }

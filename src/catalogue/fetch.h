@@ -24,7 +24,14 @@ struct HubFile {
 /// with a branch among them.
 std::optional<HubFile> parse_hub_address(const std::string& address);
 
-/// Where a published file lies already, whole: in the cache of Hugging Face's programs or in
+/// Whether the file at `path` has the published hash. It is read only if it has changed since it
+/// was last checked.
+bool has_published_hash(const std::filesystem::path& path, const File& file);
+
+/// Warns of each copy of the file in the cache of Hugging Face that is damaged, and so not used.
+void warn_of_damaged_copies(const File& file);
+
+/// Where a published file lies already, intact: in the cache of Hugging Face's programs or in
 /// `downloads_folder()`. Empty if nowhere.
 std::filesystem::path find_at_hand(const File& file);
 

@@ -34,6 +34,45 @@ std::string hash_of(const fs::path& path) {
   return file_hash(path).substr(std::string("sha256:").size());
 }
 
+/// Returns the hashes that the files of an installed folder had at first, as `file_hash` gives
+/// them.
+std::map<std::string, std::string> read_sums(const fs::path& folder) {
+  std::map<std::string, std::string> sums;
+  std::ifstream lines(folder / sums_name);
+  for (std::string sum, name; lines >> sum && std::getline(lines >> std::ws, name);) {
+    sums[name] = "sha256:" + sum;
+  }
+  return sums;
+}
+
+/// Returns the folder of an installed entry if its files are unchanged, and else an empty path.
+fs::path installed_intact(const Entry& entry) {
+  fs::path folder = installed(entry);
+  if (folder.empty() || entry.sources.empty()) return folder;
+  for (const auto& [name, sum] : read_sums(folder)) {
+    if (!fs::exists(folder / name) || known_hashes().hash(folder / name) != sum) return {};
+  }
+  return folder;
+}
+
+/// Deletes the files that an earlier attempt has left in `folder` and that were damaged since.
+void drop_damaged(const Entry& entry, const fs::path& folder) {
+  const auto is_damaged = [&](const fs::path& path) {
+    bool named = false;
+    for (const auto& files : entry.sources) {
+      for (const File& file : files) {
+        if (file.name != path.filename()) continue;
+        if (file.sha256.empty() || has_published_hash(path, file)) return false;
+        named = true;
+      }
+    }
+    return named;
+  };
+  for (const auto& there : fs::directory_iterator(folder)) {
+    if (is_damaged(there.path())) fs::remove(there.path());
+  }
+}
+
 void unpack(const File& file, const fs::path& archive, const fs::path& to) {
   const std::string bytes =
       checkpoint::ZipDirectory(checkpoint::MappedFile::open(archive)).read(file.member);
@@ -90,6 +129,9 @@ std::vector<File> place_any(const Entry& entry, const fs::path& folder,
              !find_at_hand(file.archive ? *file.archive : file).empty();
     });
   };
+  for (const auto& files : entry.sources) {
+    for (const File& file : files) warn_of_damaged_copies(file.archive ? *file.archive : file);
+  }
   auto sources = entry.sources;
   const auto absent = std::stable_partition(sources.begin(), sources.end(), here);
   Patience patience = options.patience;  // the same for all sources together
@@ -143,7 +185,8 @@ void write_sums(const fs::path& folder, const std::vector<File>& files) {
   for (const auto& there : fs::directory_iterator(folder)) {
     const std::string name = there.path().filename().string();
     std::string& sum = sums[name];
-    if (sum.empty()) sum = hash_of(there.path());
+    const std::string now = known_hashes().hash(there.path());  // so that the first use need not
+    if (sum.empty()) sum = now.substr(now.find(':') + 1);
     text += fmt::format("{}  {}\n", sum, name);
   }
   write_file(folder / sums_name, text);
@@ -177,7 +220,7 @@ fs::path installed(const Entry& entry) {
 }
 
 fs::path ensure(const Entry& entry, const FetchOptions& options) {
-  fs::path folder = installed(entry);
+  fs::path folder = installed_intact(entry);
   if (!folder.empty()) return folder;
   if (entry.sources.empty()) {
     throw Error(fmt::format("{} should be in {}, but there is no model.yaml", entry.name,
@@ -188,8 +231,9 @@ fs::path ensure(const Entry& entry, const FetchOptions& options) {
     throw Error(fmt::format("{0} is not installed: run oasis-models get {0}", entry.name));
   }
   const PatientLock lock(models_folder() / fmt::format(".{}.lock", entry.name), entry.name);
-  folder = installed(entry);
+  folder = installed_intact(entry);
   if (!folder.empty()) return folder;
+  if (!installed(entry).empty()) log::warn("{} is damaged: installing it again", entry.name);
 
   // Names of entries do not begin with a dot.
   const fs::path work = models_folder() / ("." + entry.name);
@@ -198,6 +242,7 @@ fs::path ensure(const Entry& entry, const FetchOptions& options) {
                                  by_hand(entry.sources.front(), work)));
   }
   fs::create_directories(work);
+  drop_damaged(entry, work);
   std::vector<File> files = place_any(entry, work, options);
   fs::path result = work;
   if (entry.convert.empty()) {
@@ -306,11 +351,20 @@ std::vector<std::string> changed_files(const Entry& entry) {
     }
     return changed;
   }
-  std::ifstream sums(folder / sums_name);
-  for (std::string sum, name; sums >> sum >> name;) {
-    if (!fs::exists(folder / name) || hash_of(folder / name) != sum) changed.push_back(name);
+  for (const auto& [name, sum] : read_sums(folder)) {
+    const fs::path file = folder / name;
+    if (!fs::exists(file) || known_hashes().refresh(file) != sum) changed.push_back(name);
   }
   return changed;
+}
+
+std::string describe_damage(const Entry& entry, const fs::path& file) {
+  const auto sums = read_sums(file.parent_path());
+  const auto sum = sums.find(file.filename());
+  if (sum == sums.end() || known_hashes().hash(file) == sum->second) return "";
+  return fmt::format(
+      "{} is damaged (its SHA-256 has changed since it was installed): run oasis-models get {}",
+      file.string(), entry.name);
 }
 
 void remove(const Entry& entry) {
@@ -339,7 +393,10 @@ fs::path installed_file(const std::string& name) {
   for (const fs::path& each : names) {
     for (const Entry& entry : all.entries()) {
       const fs::path folder = installed(entry);
-      if (!folder.empty() && fs::exists(folder / each)) return folder / each;
+      if (folder.empty() || !fs::exists(folder / each)) continue;
+      const std::string damage = describe_damage(entry, folder / each);
+      if (!damage.empty()) throw Error(ExitCode::unreadable_input, damage);
+      return folder / each;
     }
   }
   return {};

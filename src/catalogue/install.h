@@ -40,14 +40,14 @@ void allow_downloads(bool allowed);
 /// The folder of an installed entry; empty if it is not here or not whole.
 std::filesystem::path installed(const Entry& entry);
 
-/// The folder of an entry, which is fetched, checked and converted if it is not here. Processes
-/// that want the same entry wait for one another. An interruption or a failure leaves nothing under
-/// the entry's name, and what has arrived is used the next time. `oasis::Error` in one line that
-/// says what to do; where no server helps, which files to put where.
+/// The folder of an entry, which is fetched, checked and converted if it is not here or damaged.
+/// Processes that want the same entry wait for one another. An interruption or a failure leaves
+/// nothing under the entry's name, and what has arrived is used the next time. `oasis::Error` in
+/// one line that says what to do; where no server helps, which files to put where.
 std::filesystem::path ensure(const Entry& entry, const FetchOptions& options = {});
 
-/// The path that `locate_model` finds, after a download if need be. `oasis::Error` (usage) for a
-/// name that matches nothing.
+/// The path that `locate_model` finds, for `folder_at`, after a download if need be. `oasis::Error`
+/// (usage) for a name that matches nothing.
 std::filesystem::path model_folder(const std::string& name, const FetchOptions& options = {});
 
 /// The same, or the name of a family that needs no files, "bicubic".
@@ -74,8 +74,14 @@ std::string describe_download(const std::set<std::string>& names);
 /// Bytes that an installed entry takes.
 std::int64_t installed_size(const Entry& entry);
 
+/// Returns what is wrong with an installed file and how to replace it, or an empty string if it has
+/// the hash that it was installed with. The file is read only if it has changed since it was last
+/// checked.
+std::string describe_damage(const Entry& entry, const std::filesystem::path& file);
+
 /// The installed file of that name, whichever entry it belongs to, or else its weights as
-/// .safetensors or .pth; empty if there is none.
+/// .safetensors or .pth; empty if there is none. Throws `oasis::Error` (unreadable_input) if it
+/// is damaged.
 std::filesystem::path installed_file(const std::string& name);
 
 }  // namespace oasis::catalogue

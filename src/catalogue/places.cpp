@@ -39,6 +39,8 @@ fs::path models_folder() { return folder_from("OASIS_MODELS_DIR", "models"); }
 
 fs::path downloads_folder() { return folder_from("OASIS_DOWNLOADS_DIR", "downloads"); }
 
+HashCache known_hashes() { return HashCache(models_folder() / ".hashes"); }
+
 fs::path settings_folder() { return xdg_folder("XDG_CONFIG_HOME", ".config"); }
 
 }  // namespace oasis::catalogue

@@ -8,8 +8,10 @@
 
 #include "catalogue/catalogue.h"
 #include "catalogue/install.h"
+#include "catalogue/places.h"
 #include "core/files/file_hash.h"
 #include "eval/metric.h"
+#include "oasis/core/log.h"
 
 namespace oasis::eval {
 namespace {
@@ -18,6 +20,19 @@ std::vector<catalogue::File> files_of_all_sources(const catalogue::Entry& entry)
   std::vector<catalogue::File> files;
   for (const auto& source : entry.sources) files.insert(files.end(), source.begin(), source.end());
   return files;
+}
+
+/// The user may have converted the published .pth file themselves, so another hash proves no
+/// damage.
+void warn_of_other_copy(const std::vector<catalogue::File>& files,
+                        const std::filesystem::path& path, const std::string& hash) {
+  const auto published = std::ranges::find(files, path.filename().string(), &catalogue::File::name);
+  if (path.extension() != ".safetensors" || published == files.end()) return;
+  if (hash == "sha256:" + published->sha256) return;
+  log::warn(
+      "{} differs from the published file of that name: unless you converted it yourself, it is "
+      "damaged and its scores are wrong",
+      path.string());
 }
 
 }  // namespace
@@ -57,7 +72,14 @@ WeightFolder::Found WeightFolder::find(const WeightFile& file) {
     const auto path = folder / name;
     if (folder.empty() || !std::filesystem::is_regular_file(path, error)) continue;
     auto& hash = hashes_[name];
-    if (hash.empty()) hash = file_hash(path);
+    const bool is_installed = folder_.empty(), is_new = hash.empty();
+    if (is_new) hash = is_installed ? catalogue::known_hashes().hash(path) : file_hash(path);
+    if (checked_ && is_installed) {
+      const std::string damage = catalogue::describe_damage(entry, path);
+      if (!damage.empty()) return {{}, damage, true};
+    } else if (checked_ && is_new) {
+      warn_of_other_copy(files, path, hash);
+    }
     // The published hash is that of the .pth; a copy in another container has its own, and a file
     // that is made of the published one has none.
     if (checked_ && official != files.end() && path.extension() != ".safetensors" &&

@@ -2,8 +2,10 @@
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
+#include <sys/inotify.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <memory>
 #include <thread>
@@ -255,6 +257,49 @@ TEST_F(InstallTest, SharesTheCacheOfHuggingFace) {
   EXPECT_EQ(installed(entry), "");
   ensure(entry, options());
   EXPECT_THAT(server_.requests(), SizeIs(2));
+}
+
+TEST_F(InstallTest, ADamagedFileInTheCacheOfHuggingFaceIsRefusedOrReplaced) {
+  const Entry entry = entry_of({{published(
+      "a.pth", "https://huggingface.co/org/net/resolve/" + std::string(40, 'a') + "/a.pth")}});
+  ::setenv("HF_ENDPOINT", server_.address().c_str(), 1);
+  const std::string blob = "HF_HOME/hub/models--org--net/blobs/" + sha256(body_);
+  const std::string damaged = some_bytes(body_.size(), 2);
+  write_file(blob, damaged);
+  allow_downloads(false);
+  EXPECT_THAT(error_of([&] { ensure(entry, options()); }), HasSubstr("--offline"));
+  allow_downloads(true);
+  EXPECT_EQ(read_file(ensure(entry, options()) / "a.pth"), body_);
+
+  // The second time, the file is damaged after it was installed, and keeps its modification time.
+  const auto modified = fs::last_write_time(folder_ / blob);
+  write_file(blob, damaged);
+  fs::last_write_time(folder_ / blob, modified);
+  EXPECT_EQ(read_file(ensure(entry, options()) / "a.pth"), body_);
+  EXPECT_THAT(server_.requests(), SizeIs(2));
+}
+
+TEST_F(InstallTest, AnEarlierAttemptsDamagedFileIsNotInstalled) {
+  write_file(models_folder() / ".thing/a.pth", some_bytes(body_.size(), 2));
+  const Entry entry = entry_of({{published("a.pth", server_.address())}});
+  EXPECT_EQ(read_file(ensure(entry, options()) / "a.pth"), body_);
+}
+
+TEST_F(InstallTest, AnUnchangedFileIsNotReadAgain) {
+  const Entry entry = entry_of({{published("a.pth", server_.address())}});
+  const fs::path file = ensure(entry, options()) / "a.pth";
+  const int events = ::inotify_init1(IN_NONBLOCK);
+  ASSERT_GE(::inotify_add_watch(events, file.c_str(), IN_ACCESS), 0);
+  const auto is_checked_unread = [&] {
+    EXPECT_EQ(describe_damage(entry, file), "");
+    std::array<char, 4096> read{};
+    return ::read(events, read.data(), read.size()) < 0;
+  };
+  // A hash is trusted only once the file system's clock has ticked since the file was written.
+  EXPECT_TRUE(test::eventually(is_checked_unread));
+  fs::last_write_time(file, fs::last_write_time(file) - std::chrono::hours(1));
+  EXPECT_FALSE(is_checked_unread());
+  ::close(events);
 }
 
 TEST_F(InstallTest, AFileIsFoundUnderTheNameOfItsOtherContainer) {

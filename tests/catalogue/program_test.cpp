@@ -73,6 +73,32 @@ TEST_F(ModelsProgramTest, OneCommandDownloadsWhatTrainingOrMetricsNeed) {
   EXPECT_TRUE(has("raft"));
   EXPECT_FALSE(has("dover"));
 }
+
+TEST_F(ModelsProgramTest, DamagedWeightsAreRefusedUntilTheAdviceIsFollowed) {
+  const HttpServer server([](const Request& request) { return good_reply("weights", request); });
+  ::setenv("HF_ENDPOINT", server.address().c_str(), 1);
+  const std::string trunk = "vgg16-397923af.safetensors";
+  write_file("XDG_CONFIG_HOME/oasis/catalogue.yaml",
+             fmt::format("weights:\n  lpips-vgg: {{summary: s, author: a, licence: l, files: "
+                         "[{{name: {0}, size: 7, sha256: {1}, from: "
+                         "'https://huggingface.co/org/net/resolve/{2}/{0}'}}]}}\n",
+                         trunk, sha256("weights"), std::string(40, 'a')));
+  ASSERT_EQ(run("get lpips-vgg"), 0) << output_;
+  write_file(models_folder() / "lpips-vgg" / trunk, "damaged");
+
+  const auto is_refused =
+      testing::AllOf(HasSubstr(trunk + " is damaged"), HasSubstr("run oasis-models get lpips-vgg"));
+  make_clip("a.mkv", "-f lavfi -i testsrc2=size=64x64 -frames:v 1 -c:v ffv1");
+  EXPECT_NE(shell("oasis-eval a.mkv a.mkv --metrics dists"), 0);
+  EXPECT_THAT(said(), is_refused);
+  EXPECT_EQ(shell("oasis-train --config stage1.yaml"), 3);
+  EXPECT_THAT(said(), is_refused);
+
+  EXPECT_EQ(run("verify"), 1);
+  const std::string advice = output_.substr(output_.find("oasis-models "));
+  EXPECT_EQ(shell(advice.substr(0, advice.find('\n'))), 0) << said();
+  EXPECT_EQ(run("verify"), 0) << output_;
+}
 #endif
 
 TEST_F(ModelsProgramTest, ListsWhatThereIs) {

@@ -2,16 +2,14 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <openssl/evp.h>
 
 #include <algorithm>
-#include <array>
 #include <fstream>
 #include <functional>
-#include <memory>
 #include <system_error>
 #include <vector>
 
+#include "core/files/sha256.h"
 #include "core/files/special_file.h"
 #include "oasis/core/error.h"
 
@@ -33,16 +31,12 @@ std::string file_hash(const std::filesystem::path& path) {
   if (!file) {
     throw Error(ExitCode::unreadable_input, fmt::format("{}: cannot be opened", path.string()));
   }
-  const std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> context(EVP_MD_CTX_new(),
-                                                                        &EVP_MD_CTX_free);
-  EVP_DigestInit_ex(context.get(), EVP_sha256(), nullptr);
+  Sha256 hash;
   std::vector<char> buffer(1 << 20);
   while (file.read(buffer.data(), static_cast<std::streamsize>(buffer.size())), file.gcount() > 0) {
-    EVP_DigestUpdate(context.get(), buffer.data(), static_cast<std::size_t>(file.gcount()));
+    hash.add({buffer.data(), static_cast<std::size_t>(file.gcount())});
   }
-  std::array<unsigned char, 32> digest{};
-  EVP_DigestFinal_ex(context.get(), digest.data(), nullptr);
-  return fmt::format("sha256:{:02x}", fmt::join(digest, ""));
+  return hash.finish();
 }
 
 std::string file_key(const std::filesystem::path& path) {

@@ -1,0 +1,73 @@
+#include "core/files/hash_cache.h"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <cstdint>
+#include <fstream>
+#include <optional>
+#include <system_error>
+
+#include "core/files/file_hash.h"
+#include "core/files/write_file.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+
+namespace oasis {
+namespace {
+
+struct FileStamp {
+  std::string inode;
+  std::string state;     ///< the size and both timestamps, as one word
+  std::int64_t changed;  ///< the ctime in nanoseconds, which no program can set back
+};
+
+std::optional<FileStamp> stamp_of(const std::filesystem::path& file) {
+  struct stat status {};
+  if (::stat(file.c_str(), &status) != 0) return std::nullopt;
+  const std::int64_t changed = status.st_ctim.tv_sec * 1'000'000'000 + status.st_ctim.tv_nsec;
+  return FileStamp{std::to_string(status.st_ino),
+                   fmt::format("{}@{}.{}@{}", status.st_size, status.st_mtim.tv_sec,
+                               status.st_mtim.tv_nsec, changed),
+                   changed};
+}
+
+}  // namespace
+
+std::string HashCache::remembered(const std::filesystem::path& file) const {
+  const auto stamp = stamp_of(file);
+  if (!stamp) return {};
+  // Timestamps are coarse, so a write in the same tick as the record could go unnoticed.
+  const auto written = stamp_of(folder_ / stamp->inode);
+  if (!written || written->changed <= stamp->changed) return {};
+  constexpr std::size_t hash_length = 71;
+  std::string state, hash;
+  std::ifstream(folder_ / stamp->inode) >> state >> hash;
+  return state == stamp->state && hash.size() == hash_length ? hash : std::string();
+}
+
+std::string HashCache::hash(const std::filesystem::path& file) const {
+  const std::string known = remembered(file);
+  return known.empty() ? refresh(file) : known;
+}
+
+std::string HashCache::peek(const std::filesystem::path& file) const {
+  const std::string known = remembered(file);
+  return known.empty() ? file_hash(file) : known;
+}
+
+std::string HashCache::refresh(const std::filesystem::path& file) const {
+  const auto stamp = stamp_of(file);  // taken first, so that a write during the read invalidates it
+  std::string hash = file_hash(file);
+  if (!stamp) return hash;
+  std::error_code reported_below;
+  std::filesystem::create_directories(folder_, reported_below);
+  try {
+    write_file(folder_ / stamp->inode, fmt::format("{} {}\n", stamp->state, hash));
+  } catch (const Error& error) {
+    log::debug("{}", error.what());
+  }
+  return hash;
+}
+
+}  // namespace oasis
