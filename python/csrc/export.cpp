@@ -57,16 +57,17 @@ class ExportedParts : public torch::CustomClassHolder {
     TORCH_CHECK_VALUE(std::filesystem::exists(folder / convert::kExportedConditioning),
                       "path: ", path,
                       " is not a complete export; write one with oasis-convert export");
-    about_ = model::read_model_description(folder);
-    model::check_files(folder, about_);
+    const model::ModelFolder parts(folder);
+    about_ = model::read_model_description(parts);
+    model::check_files(parts);
     wide_ = at::TensorOptions(device).dtype(dtype == at::kDouble ? dtype : at::kFloat);
     projector_ = std::make_shared<model::Projector>(about_.projector, about_.vae.z_dim, wide_);
-    const auto file = model::weights_file(folder, "projector");
+    const auto file = folder / model::weights_name(parts, "projector");
     checkpoint::load_strictly(model::frozen_parameters(*projector_),
                               checkpoint::load_safetensors(file), file.string());
     const model::LoadOptions options{device, dtype};
-    decoder_ = model::load_decoder(folder, about_, options, model::WeightsChoice::averaged);
-    if (about_.encodes_lq) encoder_ = model::load_encoder(folder, about_, options);
+    decoder_ = model::load_decoder(parts, about_, options, model::WeightsChoice::averaged);
+    if (about_.encodes_lq) encoder_ = model::load_encoder(parts, about_, options);
     prompt_ = checkpoint::read_safetensors(folder / convert::kExportedConditioning)
                   .tensor("encoder_hidden_states")
                   .to(device, dtype, /*non_blocking=*/false, /*copy=*/true);

@@ -1,5 +1,6 @@
 // model::Network, whose parameters a torch.nn.Module shares.
 #include "model/oasis/network.h"
+#include "catalogue/locate_model.h"
 
 #include <ATen/ATen.h>
 #include <ATen/autocast_mode.h>
@@ -24,7 +25,7 @@ class SharedNetwork : public torch::CustomClassHolder {
   SharedNetwork(const std::string& name, c10::Device device, at::ScalarType dtype)
       : folder_(find_folder(name)), network_(load(folder_, device, dtype)) {}
 
-  std::string folder() const { return folder_.string(); }
+  std::string folder() const { return folder_.path.string(); }
   bool has_vae() const { return network_.about.decoder->is_vae(); }
 
   c10::Dict<std::string, at::Tensor> parameters() const {
@@ -54,17 +55,24 @@ class SharedNetwork : public torch::CustomClassHolder {
   }
 
  private:
-  static std::filesystem::path find_folder(const std::string& name) {
+  static model::ModelFolder find_folder(const std::string& name) {
     const CallScope scope;
-    return std::filesystem::absolute(
-        read_argument("model", [&] { return catalogue::model_folder(name); }));
+    return read_argument("model", [&] {
+      catalogue::ModelLocation location = catalogue::locate_model(name);
+      if (!location.checkpoint) {
+        const auto path = location.path.empty() ? catalogue::model_folder(name) : location.path;
+        return model::ModelFolder(std::filesystem::absolute(path));
+      }
+      location.checkpoint->path = std::filesystem::absolute(location.path);
+      return *location.checkpoint;
+    });
   }
 
-  static model::Network load(const std::filesystem::path& folder, c10::Device device,
+  static model::Network load(const model::ModelFolder& folder, c10::Device device,
                              at::ScalarType dtype) {
     check_network_options(device, dtype);
     const c10::InferenceMode ordinary_tensors(false);
-    return read_argument("model", [&] { return model::Network::load(folder, {device, dtype}); });
+    return read_argument("model", [&] { return model::load_for_use(folder, {device, dtype}); });
   }
 
   c10::Device device() const { return first_weight_.device(); }
@@ -92,7 +100,7 @@ class SharedNetwork : public torch::CustomClassHolder {
     return step();
   }
 
-  std::filesystem::path folder_;
+  model::ModelFolder folder_;
   model::Network network_;
   at::Tensor first_weight_ = network_.dit->parameters().front();
   std::mutex mutex_;

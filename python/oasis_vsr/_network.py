@@ -52,7 +52,7 @@ class Network(nn.Module):
         self._native.save(os.fspath(folder))
 
     def __getstate__(self) -> dict[str, Any]:
-        """For `copy.deepcopy` and pickle. The copy reads the model folder again, so that must still exist."""
+        """For `copy.deepcopy` and pickle. The copy reads the folder or checkpoint again, so that must still exist."""
         return {"folder": self._native.folder(), "parameters": dict(self.named_parameters()), "training": self.training}
 
     def __setstate__(self, state: dict[str, Any]) -> None:
@@ -89,7 +89,7 @@ def load(model: StrPath, *, device: torch.device | str = "cpu", dtype: torch.dty
     """Loads an OASIS model for training or inspection, with its EMA weights if it has them.
 
     Args:
-        model: A model folder, or a name such as `"oasis-tiny"`. Other families of models only `upscale`.
+        model: A model folder, run, checkpoint, or a name such as `"oasis-tiny"`. Other families only `upscale`.
         device: Where the parameters are.
         dtype: Of the DiT's and the decoder's parameters.
     """

@@ -10,6 +10,7 @@
 
 #include "bench/benchmarks.h"
 #include "bench/work_count.h"
+#include "catalogue/saved_runs.h"
 #include "core/interrupt.h"
 #include "model/family.h"
 #include "model/stages.h"
@@ -81,7 +82,7 @@ Json measure_model(const ModelBench& options, const Machine& machine) {
   const c10::InferenceMode no_gradients;
   torch::manual_seed(0);
   auto files = make_folder(options.model, machine.precision);
-  const model::ModelFolder folder = model::model_at(*files);
+  const model::ModelFolder folder = catalogue::model_at(*files);
   const model::LoadOptions loading{.device = machine.device,
                                    .precision = machine.precision,
                                    .direct_convolution = options.decoder_conv == "direct"};

@@ -8,8 +8,10 @@
 #include "bench/benchmarks.h"
 #include "bench/work_count.h"
 #include "catalogue/install.h"
+#include "catalogue/saved_runs.h"
 #include "core/interrupt.h"
 #include "flow/raft.h"
+#include "model/model_files.h"
 #include "model/oasis/flop_count.h"
 #include "model/oasis/initialise_model.h"
 #include "model/stages.h"
@@ -99,15 +101,16 @@ class CutStep {
 CutStep::CutStep(TrainStepBench& options, const Machine& machine) : config_(options.config) {
   train::TrainConfig& config = options.config;
   const auto folder = make_folder(options.model, machine.precision);
-  choose_parts(config, model::read_model_description(*folder),
-               std::filesystem::exists(*folder / "vae_encoder.safetensors"));
+  const model::ModelFolder start = catalogue::folder_at(*folder);
+  choose_parts(config, model::read_model_description(start),
+               has_file(start, "vae_encoder.safetensors"));
   config.start = *folder;
   config.precision = precision_name(machine.precision);
   const auto comm = std::make_shared<train::Comm>();
   const train::TrainingPlan plan = train::plan_training(config, machine.device, *comm);
   config.recompute = plan.recompute;
   config.offload = plan.offload ? train::Offload::on : train::Offload::off;
-  model_ = std::make_unique<train::TrainableOasis>(*folder, config.parts, config.loss.latent > 0,
+  model_ = std::make_unique<train::TrainableOasis>(start, config.parts, config.loss.latent > 0,
                                                    machine.device, machine.precision);
   model_->use_head_map(model_->about().head_map ? "start" : "all_global");
 
@@ -188,17 +191,18 @@ std::vector<model::Stage> CutStep::parts() {
 
 std::string plan_train_step(TrainStepBench options, const Machine& machine) {
   const ModelChoice& choice = options.model;
-  const std::filesystem::path folder =
-      choice.random ? std::filesystem::path() : catalogue::model_folder(choice.model);
+  const model::ModelFolder folder =
+      choice.random ? model::ModelFolder::without_files("oasis")
+                    : catalogue::folder_at(catalogue::model_folder(choice.model));
   model::ModelDescription about = choice.random ? model::description_of_size(choice.model)
                                                 : model::read_model_description(folder);
   if (choice.layers > 0) {
     about.dit.layers = choice.layers;
     about.head_map.reset();
   }
-  choose_parts(options.config, about,
-               choice.random ? about.decoder->is_vae()
-                             : std::filesystem::exists(folder / "vae_encoder.safetensors"));
+  choose_parts(
+      options.config, about,
+      choice.random ? about.decoder->is_vae() : has_file(folder, "vae_encoder.safetensors"));
   options.config.precision = precision_name(machine.precision);
   return "\n" + train::describe_cards(about, options.config, 1);
 }

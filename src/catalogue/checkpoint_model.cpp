@@ -3,156 +3,349 @@
 #include <ATen/Functions.h>
 #include <c10/core/InferenceMode.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "catalogue/install.h"
+#include "catalogue/checkpoint_recipe.h"
+#include "checkpoint/safetensors_header.h"
 #include "config/read_value.h"
-#include "oasis/core/log.h"
-#include "trainable/saved_state.h"
+#include "core/files/file_hash.h"
+#include "core/files/sha256.h"
+#include "core/precision.h"
+#include "model/family.h"
+#include "model/model_files.h"
+#include "model/parameters.h"
+#include "nn/attention/head_map_text.h"
+#include "trainable/lora.h"
+#include "trainable/trainable_compact.h"
 
 namespace oasis::catalogue {
 namespace {
 
 namespace fs = std::filesystem;
 
-class SavedRun {
- public:
-  explicit SavedRun(const fs::path& checkpoint)
-      : checkpoint_(checkpoint),
-        state_(train::read_checkpoint(checkpoint)),
-        run_(fs::weakly_canonical(checkpoint).parent_path().parent_path()),
-        config_(config::ConfigNode::parse(state_.config, checkpoint / "state.json")) {}
+/// Tells where the tensors of one weight file come from. A file with both `kind` and `from_start`
+/// is the start model's DiT with the LoRA merged into it.
+struct FileSource {
+  nn::NamedTensors layout;  ///< gives the names and shapes, on the meta device
+  at::ScalarType dtype = at::kFloat;
+  std::string kind = {};        ///< is "master" or "ema" if the checkpoint holds values for it
+  std::string prefix = {};      ///< precedes the names of those values
+  std::string from_start = {};  ///< names the start model's file with the frozen values
+  checkpoint::SafetensorsMetadata metadata = {{"format", "pt"}};
+};
 
-  void write_model(const fs::path& out) const {
-    const train::ModelRecipe saved = recipe();
-    const auto model = train::make_upscaler(saved, c10::kCPU, train::LatentTarget::none);
-    const checkpoint::StateDict ema =
-        state_.shards.front().contains("ema") ? weights("ema", *model) : checkpoint::StateDict();
-    model->save(out, weights("master", *model), ema,
-                train::run_provenance(state_.step, saved.stage, model->origin(),
-                                      config_.text("teacher", "")));
+nn::NamedTensors layout_of(const nn::NamedTensors& tensors) {
+  nn::NamedTensors layout;
+  for (const auto& [name, tensor] : tensors) {
+    layout.emplace_back(name, at::empty(tensor.sizes(), at::TensorOptions(at::kMeta)));
+  }
+  return layout;
+}
+
+/// Converts a mapped tensor without keeping both versions in memory.
+at::Tensor converted(const at::Tensor& mapped, at::ScalarType dtype) {
+  at::Tensor result = mapped.to(dtype);
+  checkpoint::release_mapped_pages(mapped);
+  return result;
+}
+
+/// The files are those of `TrainableOasis::save` and `TrainableCompact::save`, byte for byte.
+class CheckpointModel final : public model::CheckpointFiles {
+ public:
+  CheckpointModel(const fs::path& folder, const CheckpointOptions& options)
+      : folder_(folder),
+        state_(train::read_state(folder)),
+        weights_(folder, static_cast<int>(state_.shards.size())),
+        recipe_(checkpoint_recipe(folder, state_)),
+        start_(recipe_.start.empty() ? model::ModelFolder::without_files("realesrgan")
+                                     : model::model_at(fs::absolute(recipe_.start))),
+        start_hashes_(train::own_start_hashes(run_of_checkpoint(folder))),
+        by_file_hashes_(options.by_file_hashes || !state_.known_by_checksums) {
+    const auto config = config::ConfigNode::parse(state_.config, folder / "state.json");
+    if (recipe_.network) {
+      add_network(config.text("teacher", ""));
+    } else {
+      add_oasis(config.text("teacher", ""));
+    }
+    require_count(config);
+    if (options.verify) verify_kind(kind_in_use());
+  }
+
+  const model::ModelCard& card() const { return about_; }
+
+  std::vector<std::string> names() const override {
+    std::vector<std::string> names(unchanged_.begin(), unchanged_.end());
+    for (const auto& item : files_) names.push_back(item.first);
+    if (about_.head_map) names.emplace_back(train::kSavedHeadMap);
+    return names;
+  }
+
+  fs::path unchanged_file(const std::string& name) const override {
+    if (!unchanged_.contains(name)) return {};
+    verify_start_file(name);
+    return start_.path / name;
+  }
+
+  model::LazyTensors tensors(const std::string& name) const override {
+    const FileSource& file = files_.at(name);
+    if (!file.kind.empty()) verify_kind(file.kind);
+    if (!file.from_start.empty()) verify_start_file(file.from_start);
+    return unverified_tensors(file);
+  }
+
+  checkpoint::SafetensorsMetadata metadata(const std::string& name) const override {
+    return files_.at(name).metadata;
+  }
+
+  std::string hash(const std::string& name) const override {
+    const std::lock_guard lock(mutex_);
+    std::string& known = hashes_[name];
+    if (known.empty()) known = compute_hash(name);
+    return known;
+  }
+
+  std::map<std::string, std::string> identity() const override {
+    if (!by_file_hashes_) {
+      const std::string facts = fmt::format("{} {} {} {}", state_.precision, weights_.checksums(),
+                                            state_.origin.identity, state_.config);
+      return {{train::checkpoint_name(state_.step), Sha256().add(facts).finish()}};
+    }
+    std::map<std::string, std::string> hashes;
+    for (const std::string& name : names()) {
+      if (name != train::kSavedHeadMap) hashes[name] = hash(name);
+    }
+    return hashes;
+  }
+
+  model::ModelDescription description() const override {
+    if (recipe_.network) refuse("an OASIS model is needed here; this one can only upscale");
+    return about_;
   }
 
  private:
   [[noreturn]] void refuse(const std::string& why) const {
-    throw Error(ExitCode::usage, fmt::format("{}: {}", checkpoint_.string(), why));
+    throw Error(ExitCode::usage, fmt::format("{}: {}", folder_.string(), why));
   }
 
-  train::ModelRecipe recipe() const {
-    train::ModelRecipe saved = train::read_saved_recipe(config_);
-    if (saved.pretrain != train::Pretraining::off) {
-      refuse(
-          "this is a checkpoint of pretraining, which cannot upscale: finish the run, and train "
-          "stage 1 from its model");
+  std::string kind_in_use() const { return weights_.has("ema") ? "ema" : "master"; }
+
+  /// Must be called in the order of `TrainableModel::trained`, which is that of the shards.
+  void add_trained(const std::string& prefix, const nn::NamedTensors& layout) {
+    for (const auto& [name, tensor] : layout) {
+      places_[prefix + name] = {trained_count_, tensor.sizes().vec()};
+      trained_count_ += tensor.numel();
     }
-    if (saved.start.empty() && !saved.network) {
-      refuse(
-          "this is a checkpoint of a custom model: only the program that trained it can load it");
-    }
-    saved.precision = state_.precision;
-    if (!state_.origin.start.empty()) {
-      saved.start = identified_start(saved.start);
-    } else if (!saved.start.empty()) {
-      saved.start = existing(start_candidates(saved.start), saved.start, "start model");
-      log::warn(
-          "{}: this older checkpoint does not identify its start model; assuming that it is {}, "
-          "unchanged",
-          checkpoint_.string(), saved.start.string());
-    }
-    if (saved.network) return saved;
-    if (!state_.origin.head_map.empty()) {
-      saved.head_map = train::saved_head_map(state_.origin, checkpoint_);
-    } else if (train::is_named_head_map(saved.head_map)) {
-      saved.head_map = train::resolve_head_map(saved, run_);
+  }
+
+  /// Adds `stem`.safetensors with the master weights, and `stem`_ema.safetensors if there is an
+  /// EMA.
+  void add_both_kinds(const std::string& stem, FileSource file) {
+    file.kind = "master";
+    files_[stem + ".safetensors"] = file;
+    file.kind = "ema";
+    file.metadata.erase("origin");
+    if (weights_.has("ema")) files_[stem + "_ema.safetensors"] = file;
+  }
+
+  void add_part(const std::string& part, FileSource file, bool learns) {
+    if (learns) {
+      file.prefix = part + ".";
+      add_trained(file.prefix, file.layout);
+      add_both_kinds(part, file);
     } else {
-      saved.head_map = existing({working_directory() / saved.head_map, saved.head_map},
-                                saved.head_map, "head map");
+      file.from_start = part + ".safetensors";
+      files_[file.from_start] = file;
     }
-    return saved;
   }
 
-  /// That of the run, as far as its `output` tells.
-  fs::path working_directory() const {
-    const fs::path output = config_.text("output", "");
-    return (run_ / fs::path(".").lexically_relative(output.lexically_normal())).lexically_normal();
+  void add_lora(const FileSource& dit) {
+    FileSource factors{.layout = train::lora_layout(dit.layout, *recipe_.lora), .prefix = "lora."};
+    factors.metadata["rank"] = fmt::to_string(recipe_.lora->rank);
+    factors.metadata["alpha"] = fmt::to_string(recipe_.lora->alpha);
+    const auto base = start_.card.files.find("dit.safetensors");
+    if (base != start_.card.files.end()) factors.metadata["base"] = base->second;
+    add_trained(factors.prefix, factors.layout);
+    add_both_kinds("dit_lora", factors);
+    add_both_kinds("dit", {dit.layout, dit.dtype, "", factors.prefix, "dit.safetensors"});
   }
 
-  /// The models that `start` may have meant, the likeliest first.
-  std::vector<fs::path> start_candidates(const fs::path& start) const {
-    std::vector<fs::path> paths;
-    if (!state_.origin.start.empty())
-      paths = {run_ / state_.origin.start_from_run, state_.origin.start};
-    const auto known = Catalogue::load();
-    // A bundled model gets its projector in a copy.
-    if (known.find((start / "").parent_path().filename()) != nullptr)
-      paths.push_back(run_ / "start");
-    paths.insert(paths.end(), {working_directory() / start, start});
-    if (const Entry* entry = known.find(start)) paths.push_back(installed(*entry));
-    std::erase_if(paths, [](const fs::path& path) {
-      return path.empty() || !(fs::is_regular_file(path) || fs::exists(path / "model.yaml"));
-    });
-    return paths;
-  }
-
-  fs::path existing(const std::vector<fs::path>& candidates, const fs::path& name,
-                    const char* what) const {
-    for (const fs::path& path : candidates) {
-      if (fs::exists(path)) return path.lexically_normal();
+  void describe_oasis(const std::string& teacher) {
+    about_ = model::read_model_description(start_);
+    about_.files.clear();
+    about_.encodes_lq = about_.encodes_lq || recipe_.encodes_lq;
+    about_.trained = about_.trained || recipe_.parts != train::TrainedParts::decoder ||
+                     !about_.decoder->uses_latent();
+    about_.provenance = train::run_provenance(state_.step, recipe_.stage, about_.name, teacher);
+    try {
+      train::set_head_map(about_, recipe_.head_map, start_.path);
+    } catch (const Error& error) {
+      if (state_.origin.head_map != train::kSavedHeadMap) throw;
+      throw train::Damaged(error.what());
     }
-    refuse(fmt::format("its {} {} is missing: restore it, or work in the directory of the training",
-                       what, name.string()));
   }
 
-  fs::path identified_start(const fs::path& start) const {
-    const auto candidates = start_candidates(start);
-    for (const fs::path& path : candidates) {
-      if (train::identity_of(path) == state_.origin.identity) return path;
+  void add_oasis(const std::string& teacher) {
+    describe_oasis(teacher);
+    const bool dit_learns = recipe_.parts != train::TrainedParts::decoder;
+    const bool projector_learns = dit_learns && recipe_.projector_learns && !about_.encodes_lq;
+    const at::ScalarType stored = precision_from(about_.precision, at::kCPU);
+    const at::TensorOptions meta(at::kMeta);
+
+    FileSource projector{layout_of(model::frozen_parameters(
+        model::Projector(about_.projector, about_.vae.z_dim, at::kFloat)))};
+    projector.metadata["origin"] = "trained";
+    if (!projector_learns) projector.metadata = read_metadata(start_, "projector.safetensors");
+    const FileSource dit{model::dit_targets(about_.dit), stored};
+    add_part("projector", projector, projector_learns);
+    if (!recipe_.lora) add_part("dit", dit, dit_learns);
+    add_part("decoder", {about_.decoder->make(meta)->parameters(), stored},
+             recipe_.parts != train::TrainedParts::dit);
+    if (recipe_.lora) add_lora(dit);
+    for (const char* name : {"vae_encoder.safetensors", "empty_prompt.safetensors"}) {
+      if (has_file(start_, name)) unchanged_.insert(name);
     }
-    refuse(fmt::format("its start model {} has changed since the run began: restore the original",
-                       existing(candidates, state_.origin.start, "start model").string()));
   }
 
-  /// The shards hold the model's parameters in order, then those of the losses, then padding.
-  checkpoint::StateDict weights(const std::string& kind, const train::TrainableModel& model) const {
-    std::vector<at::Tensor> parts;
-    for (const checkpoint::StateDict& shard : state_.shards) {
-      if (!shard.contains(kind))
-        refuse(fmt::format("a shard lacks '{}': use another checkpoint", kind));
-      parts.push_back(shard.at(kind).flatten());
-    }
-    const at::Tensor flat = parts.size() == 1 ? parts.front() : at::cat(parts);
-    std::int64_t count = 0;
-    for (const auto& item : model.trained()) count += item.second.numel();
+  /// A per-frame network is small, so it is simply built to learn its layout.
+  void add_network(const std::string& teacher) {
+    const auto network =
+        start_.path.empty()
+            ? train::TrainableCompact("", *recipe_.network, 0, at::kCPU, at::kFloat, recipe_.scale)
+            : train::TrainableCompact(start_, at::kCPU, at::kFloat);
+    static_cast<model::ModelCard&>(about_) = network.trained_card(
+        train::run_provenance(state_.step, recipe_.stage, network.origin(), teacher));
+    FileSource file{.layout = layout_of(network.trained()), .kind = kind_in_use()};
+    file.prefix = "network.";
+    for (auto& item : file.layout) item.first.erase(0, file.prefix.size());
+    add_trained(file.prefix, file.layout);
+    files_["network.safetensors"] = file;
+  }
+
+  void require_count(const config::ConfigNode& config) const {
     double adversarial = 0;
-    if (config_.has("loss")) config::read_or_off(config_.child("loss"), "adversarial", adversarial);
+    if (config.has("loss")) config::read_or_off(config.child("loss"), "adversarial", adversarial);
     const bool may_have_more =
-        adversarial > 0 || !state_.origin.start.empty() || !config_.has("start");
-    if (flat.numel() < count || (!may_have_more && flat.numel() >= count + std::ssize(parts))) {
-      refuse(
-          fmt::format("it holds {} parameters, but its start model trains {}: restore the original",
-                      flat.numel(), count));
-    }
-    checkpoint::StateDict named;
-    for (std::int64_t first = 0; const auto& [name, parameter] : model.trained()) {
-      named.emplace(name, flat.narrow(0, first, parameter.numel()).view(parameter.sizes()));
-      first += parameter.numel();
-    }
-    return named;
+        adversarial > 0 || !state_.origin.start.empty() || !config.has("start");
+    const std::int64_t surplus = weights_.count() - trained_count_;
+    if (surplus >= 0 && (may_have_more || surplus < std::ssize(state_.shards))) return;
+    refuse(
+        fmt::format("it holds {} parameters, but its start model trains {}: restore the original",
+                    weights_.count(), trained_count_));
   }
 
-  fs::path checkpoint_;
+  void verify_kind(const std::string& kind) const {
+    const std::lock_guard lock(mutex_);
+    if (verified_.contains(kind)) return;
+    weights_.verify(kind);
+    verified_.insert(kind);
+  }
+
+  void verify_start_file(const std::string& name) const {
+    const std::lock_guard lock(mutex_);
+    const auto listed = start_.card.files.find(name);
+    if (listed == start_.card.files.end() || verified_.contains(name)) return;
+    if (start_hashes_.peek(start_.path / name) != listed->second) {
+      refuse(fmt::format("{} of its start model has changed since the run began: restore that file",
+                         (start_.path / name).string()));
+    }
+    verified_.insert(name);
+  }
+
+  at::Tensor trained(const FileSource& file, const std::string& name) const {
+    const auto& [first, shape] = places_.at(file.prefix + name);
+    return weights_.read(file.kind, first, shape);
+  }
+
+  /// A LoRA is merged into the rounded weights that it was trained on.
+  at::Tensor merged(const FileSource& file, const std::string& name,
+                    const at::Tensor& stored) const {
+    const auto rounding = recipe_.precision == "bf16" ? at::kBFloat16 : at::kFloat;
+    at::Tensor weight = converted(stored, rounding).to(file.dtype);
+    const std::string layer = name.substr(0, name.rfind('.'));
+    if (name != layer + ".weight" || !places_.contains(file.prefix + layer + ".lora_A.weight")) {
+      return weight;
+    }
+    weight = model::adapted_weight(weight, trained(file, layer + ".lora_A.weight"),
+                                   trained(file, layer + ".lora_B.weight"),
+                                   recipe_.lora->alpha / static_cast<double>(recipe_.lora->rank));
+    checkpoint::release_mapped_pages(stored);
+    return weight;
+  }
+
+  model::LazyTensors unverified_tensors(const FileSource& file) const {
+    checkpoint::StateDict frozen;
+    if (!file.from_start.empty()) {
+      frozen = read_weights(start_, file.from_start);
+      checkpoint::require_fit(file.layout, frozen, (start_.path / file.from_start).string());
+    }
+    model::LazyTensors tensors;
+    for (const auto& item : file.layout) {
+      tensors[item.first] = [this, &file, &name = item.first, stored = frozen[item.first]] {
+        if (!stored.defined()) return converted(trained(file, name), file.dtype);
+        return file.kind.empty() ? converted(stored, file.dtype) : merged(file, name, stored);
+      };
+    }
+    return tensors;
+  }
+
+  std::string compute_hash(const std::string& name) const {
+    if (name == train::kSavedHeadMap) {
+      return Sha256().add(nn::head_map_text(about_.head_map.value())).finish();
+    }
+    if (unchanged_.contains(name)) return start_hashes_.peek(start_.path / name);
+    const FileSource& file = files_.at(name);
+    checkpoint::StateDict layout;
+    for (const auto& [key, tensor] : file.layout) {
+      layout[key] = at::empty(tensor.sizes(), at::TensorOptions(at::kMeta).dtype(file.dtype));
+    }
+    Sha256 hash;
+    hash.add(checkpoint::safetensors_header(layout, file.metadata));
+    for (const auto& item : unverified_tensors(file)) {
+      const at::Tensor values = item.second().contiguous();
+      hash.add({static_cast<const char*>(values.const_data_ptr()), values.nbytes()});
+      checkpoint::release_mapped_pages(values);
+    }
+    return hash.finish();
+  }
+
+  fs::path folder_;
   train::TrainingState state_;
-  fs::path run_;
-  config::ConfigNode config_;
+  train::SavedWeights weights_;
+  train::ModelRecipe recipe_;
+  model::ModelFolder start_;
+  HashCache start_hashes_;
+  bool by_file_hashes_;
+  model::ModelDescription about_;  ///< holds only the card for a per-frame network
+  std::map<std::string, FileSource> files_;
+  std::set<std::string> unchanged_;
+  /// Holds the position in the shards and the shape of each trained parameter.
+  std::map<std::string, std::pair<std::int64_t, std::vector<std::int64_t>>> places_;
+  std::int64_t trained_count_ = 0;
+
+  mutable std::mutex mutex_;
+  mutable std::set<std::string>
+      verified_;  ///< holds kinds of weights, and files of the start model
+  mutable std::map<std::string, std::string> hashes_;
 };
 
 }  // namespace
 
-void write_checkpoint_model(const fs::path& checkpoint, const fs::path& out) {
+model::ModelFolder open_checkpoint(const fs::path& checkpoint, const CheckpointOptions& options) {
   const c10::InferenceMode ordinary_tensors(false);
-  SavedRun(checkpoint).write_model(out);
+  const auto files = std::make_shared<const CheckpointModel>(checkpoint, options);
+  model::ModelFolder folder = model::ModelFolder::without_files(files->card().family);
+  folder.path = checkpoint;
+  folder.card = files->card();
+  folder.checkpoint = files;
+  return folder;
 }
 
 }  // namespace oasis::catalogue

@@ -260,8 +260,11 @@ fs::path ensure(const Entry& entry, const FetchOptions& options) {
   return folder;
 }
 
-fs::path model_folder(const std::string& name, const FetchOptions& options) {
-  const auto [path, entry] = locate_model(name);
+namespace {
+
+fs::path path_of(const ModelLocation& location, const std::string& name,
+                 const FetchOptions& options) {
+  const auto& [path, entry, checkpoint] = location;
   if (!path.empty()) return path;
   if (entry && entry->upscales) return ensure(*entry, options);
   if (entry) {
@@ -285,10 +288,19 @@ fs::path model_folder(const std::string& name, const FetchOptions& options) {
                           name, others, others.ends_with('?') ? "" : ":"));
 }
 
+}  // namespace
+
+fs::path model_folder(const std::string& name, const FetchOptions& options) {
+  return path_of(locate_model(name), name, options);
+}
+
 model::ModelFolder find_model(const std::string& name, const FetchOptions& options) {
-  const model::Family* family = model::family_without_files(name);
-  return family != nullptr ? model::ModelFolder::without_files(family->name)
-                           : model::model_at(model_folder(name, options));
+  if (const model::Family* family = model::family_without_files(name)) {
+    return model::ModelFolder::without_files(family->name);
+  }
+  const ModelLocation location = locate_model(name);
+  return location.checkpoint ? *location.checkpoint
+                             : model::model_at(path_of(location, name, options));
 }
 
 std::string describe_download(const std::set<std::string>& names) {

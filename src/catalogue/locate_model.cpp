@@ -12,7 +12,17 @@ namespace oasis::catalogue {
 
 namespace fs = std::filesystem;
 
+namespace {
+
+ModelLocation location_of(const std::optional<model::ModelFolder>& saved) {
+  if (!saved) return {};
+  return {saved->path, {}, saved->checkpoint ? saved : std::nullopt};
+}
+
+}  // namespace
+
 ModelLocation locate_model(const std::string& name) {
+  if (const auto pinned = pinned_model(name)) return location_of(pinned);
   std::error_code error;
   if (fs::exists(fs::path(name) / "model.yaml", error)) return {name, {}};
   const bool is_file = fs::is_regular_file(name, error);
@@ -22,7 +32,7 @@ ModelLocation locate_model(const std::string& name) {
     const Entry* entry = fs::exists(name, error) ? known.find(name) : known.find_loosely(name);
     if (entry != nullptr) return {entry->upscales ? installed(*entry) : fs::path(), *entry};
   }
-  return {is_file ? fs::path(name) : model_of_run(name), {}};
+  return is_file ? ModelLocation{name} : location_of(model_of_run(name));
 }
 
 std::string nearest_model(const std::string& name) {

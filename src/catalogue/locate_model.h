@@ -5,13 +5,15 @@
 #include <string>
 
 #include "catalogue/catalogue.h"
+#include "model/model_folder.h"
 
 namespace oasis::catalogue {
 
-/// What a model's name stands for. Both fields are empty if it matches nothing.
+/// What a model's name stands for. All fields are empty if it matches nothing.
 struct ModelLocation {
-  std::filesystem::path path;  ///< a model folder or weight file; empty if it is not installed
-  std::optional<Entry> entry;  ///< if the name is the catalogue's
+  std::filesystem::path path;  ///< a model folder, weight file or checkpoint; empty: not installed
+  std::optional<Entry> entry = {};                    ///< if the name is the catalogue's
+  std::optional<model::ModelFolder> checkpoint = {};  ///< is set, and open, if `path` is one
 };
 
 /// The one resolver of `--model`, `start`, `teacher` and Python's `load`. It takes a model folder,

@@ -1,19 +1,19 @@
 #include "catalogue/saved_runs.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
-#include <cstdlib>
+#include <algorithm>
+#include <exception>
+#include <functional>
 #include <map>
 #include <mutex>
 #include <set>
+#include <utility>
 
 #include "catalogue/checkpoint_model.h"
-#include "catalogue/places.h"
-#include "core/files/file_hash.h"
-#include "model/model_folder.h"
+#include "catalogue/checkpoint_recipe.h"
+#include "model/family.h"
 #include "oasis/core/log.h"
-#include "trainable/saved_state.h"
 
 namespace oasis::catalogue {
 namespace {
@@ -25,56 +25,14 @@ bool holds(const fs::path& folder, const char* file) {
   return fs::exists(folder / file, error);
 }
 
-/// The run's `model/`, or its newest checkpoint if that is later.
-fs::path latest_state(const fs::path& run) {
-  const auto steps = train::checkpoint_steps(run / "checkpoints");
-  if (steps.empty() || (holds(run, "model/model.yaml") &&
-                        train::step_in_provenance(
-                            model::ModelFolder(run / "model").card.provenance) >= steps.back())) {
-    return run / "model";
-  }
-  return run / "checkpoints" / train::checkpoint_name(steps.back());
+bool is_checkpoint(const fs::path& path) {
+  return holds(path, "state.json") && !holds(path, "model.yaml");
 }
-
-/// The models that this process has rebuilt from checkpoints.
-class TemporaryModels {
- public:
-  TemporaryModels() = default;
-  TemporaryModels(const TemporaryModels&) = delete;
-  TemporaryModels& operator=(const TemporaryModels&) = delete;
-  ~TemporaryModels() {
-    std::error_code ignored;
-    for (const auto& [folder, owner] : owners_) {
-      if (owner == ::getpid()) fs::remove_all(folder, ignored);  // not those of a fork's parent
-    }
-  }
-
-  fs::path of(const fs::path& checkpoint) {
-    fs::path& model = models_[file_key(fs::absolute(checkpoint) / "state.json")];
-    if (!model.empty()) return model;
-    const fs::path parent = fs::absolute(from_environment("TMPDIR", "/tmp"));
-    std::string folder = parent / "oasis-checkpoint-XXXXXX";
-    if (::mkdtemp(folder.data()) == nullptr) {
-      throw Error(fmt::format("{}: its model cannot be written to {}: set TMPDIR to another folder",
-                              checkpoint.string(), parent.string()));
-    }
-    owners_[folder] = ::getpid();
-    write_checkpoint_model(checkpoint, folder);
-    return model = folder;
-  }
-
-  bool contains(const fs::path& folder) const { return owners_.contains(folder); }
-
- private:
-  std::map<std::string, fs::path> models_;  ///< by the key of the checkpoint's state.json
-  std::map<fs::path, pid_t> owners_;
-};
 
 struct RunModels {
   std::mutex mutex;
-  TemporaryModels temporary;
   bool pinning = false;
-  std::map<fs::path, fs::path> pinned;
+  std::map<fs::path, model::ModelFolder> pinned;
 };
 
 RunModels& run_models() {
@@ -82,19 +40,51 @@ RunModels& run_models() {
   return models;
 }
 
-fs::path resolve_run(const fs::path& path, TemporaryModels& temporary) {
-  const bool is_run = !holds(path, "state.json");
-  for (;;) {
-    const fs::path state = is_run ? latest_state(path) : path;
+void log_weights(const model::ModelFolder& model) {
+  log::info("using the weights of {} ({})", model.path.string(), model.card.provenance);
+}
+
+model::ModelFolder open_verified(const fs::path& checkpoint) {
+  try {
+    return open_checkpoint(checkpoint, {.verify = true});
+  } catch (const LostStart& error) {
+    throw LostStart(error.what() + advice_on_lost_start(checkpoint));
+  }
+}
+
+/// Returns nothing if a live run has just deleted one of `steps`, so that the list is out of date.
+std::optional<model::ModelFolder> first_undamaged(const std::vector<SavedStep>& steps) {
+  std::exception_ptr first_damage;
+  for (const auto& [step, path] : steps) {
+    if (path.filename() == "model") return model::ModelFolder(path);
     try {
-      fs::path folder = is_run && state.filename() == "model" ? state : temporary.of(state);
-      log::info("using the weights of {} ({})", state.string(),
-                model::ModelFolder(folder).card.provenance);
-      return folder;
-    } catch (const Error&) {
-      // A live run may have just replaced this checkpoint with a later one.
-      if (!is_run || fs::exists(state) || latest_state(path) == state) throw;
+      return open_verified(path);
+    } catch (const Error& error) {
+      if (!fs::exists(fs::symlink_status(path))) return std::nullopt;
+      if (dynamic_cast<const train::Damaged*>(&error) == nullptr) throw;
+      if (!first_damage) first_damage = std::current_exception();
+      if (path == steps.back().path) std::rethrow_exception(first_damage);
+      log::warn("the checkpoint of step {} is damaged and is skipped: {}", step, error.what());
     }
+  }
+  return std::nullopt;
+}
+
+model::ModelFolder latest_model(const fs::path& run) {
+  for (std::vector<SavedStep> steps; !(steps = saved_steps(run, /*with_best=*/false)).empty();) {
+    if (auto model = first_undamaged(steps)) return *model;
+  }
+  throw Error(ExitCode::usage,
+              fmt::format("{}: its checkpoints were deleted while they were being read: try again",
+                          run.string()));
+}
+
+bool is_model_with(const fs::path& path, const train::ModelIdentity& identity) {
+  try {
+    return train::has_identity(
+        is_checkpoint(path) ? open_checkpoint(path) : model::ModelFolder(path), identity);
+  } catch (const Error&) {
+    return false;
   }
 }
 
@@ -106,26 +96,96 @@ bool is_run_or_checkpoint(const fs::path& path) {
           !train::checkpoint_steps(path / "checkpoints").empty());
 }
 
-fs::path model_of_run(const fs::path& path) {
-  RunModels& models = run_models();
-  const std::lock_guard lock(models.mutex);
-  if (const auto known = models.pinned.find(path); known != models.pinned.end())
-    return known->second;
-  if (!is_run_or_checkpoint(path)) return {};
-  fs::path folder = resolve_run(path, models.temporary);
-  if (models.pinning) models.pinned[path] = folder;
-  return folder;
+fs::path run_of(const fs::path& path) {
+  if (is_run_or_checkpoint(path) && !is_checkpoint(path)) return path;
+  fs::path run = (path.lexically_normal() / "").parent_path();
+  if (run.parent_path().filename() == "checkpoints") {
+    run = run.parent_path();
+  } else if (run.filename() != "model" && run.filename() != "best") {
+    return {};
+  }
+  run = run.has_parent_path() ? run.parent_path() : ".";
+  return is_run_or_checkpoint(run) ? run : fs::path();
 }
 
-bool is_temporary_model(const fs::path& folder) {
-  const std::lock_guard lock(run_models().mutex);
-  return run_models().temporary.contains(folder);
+std::vector<SavedStep> saved_steps(const fs::path& run, bool with_best) {
+  std::vector<SavedStep> steps;
+  const auto add_folder = [&](const fs::path& folder) {
+    if (!holds(folder, "model.yaml")) return;
+    steps.push_back(
+        {train::step_in_provenance(model::ModelFolder(folder).card.provenance), folder});
+  };
+  add_folder(run / "model");
+  for (const std::int64_t step : train::checkpoint_steps(run / "checkpoints")) {
+    steps.push_back({step, run / "checkpoints" / train::checkpoint_name(step)});
+  }
+  if (with_best) add_folder(run / "best");
+  std::ranges::stable_sort(steps, std::greater(), &SavedStep::step);
+  return steps;
+}
+
+std::optional<model::ModelFolder> model_of_run(const fs::path& path) {
+  if (auto pinned = pinned_model(path)) return pinned;
+  if (!is_run_or_checkpoint(path)) return std::nullopt;
+  model::ModelFolder model = is_checkpoint(path) ? open_verified(path) : latest_model(path);
+  log_weights(model);
+  RunModels& models = run_models();
+  const std::lock_guard lock(models.mutex);
+  if (!models.pinning) return model;
+  if (model.checkpoint) models.pinned.emplace(model.path, model);
+  return models.pinned.emplace(path, model).first->second;
+}
+
+model::ModelFolder folder_at(const fs::path& path) {
+  if (auto pinned = pinned_model(path); pinned && pinned->checkpoint) return *pinned;
+  return is_checkpoint(path) ? open_checkpoint(path) : model::ModelFolder(path);
+}
+
+model::ModelFolder model_at(const fs::path& path) {
+  std::error_code error;
+  return fs::is_regular_file(path, error) ? model::model_at(path) : folder_at(path);
 }
 
 void pin_run_models() {
   const std::lock_guard lock(run_models().mutex);
   run_models().pinning = true;
   run_models().pinned.clear();
+}
+
+PinnedModel::PinnedModel(fs::path name, const model::ModelFolder& model) : name_(std::move(name)) {
+  log_weights(model);
+  const std::lock_guard lock(run_models().mutex);
+  run_models().pinned.insert_or_assign(name_, model);
+}
+
+PinnedModel::~PinnedModel() {
+  const std::lock_guard lock(run_models().mutex);
+  run_models().pinned.erase(name_);
+}
+
+std::optional<model::ModelFolder> pinned_model(const fs::path& name) {
+  const std::lock_guard lock(run_models().mutex);
+  const auto found = run_models().pinned.find(name);
+  if (found == run_models().pinned.end()) return std::nullopt;
+  return found->second;
+}
+
+std::string advice_on_lost_start(const fs::path& checkpoint) {
+  const train::RunOrigin origin = train::read_state(checkpoint).origin;
+  if (origin.identity.empty()) return "";
+  const std::set<fs::path> others = {run_of(run_of_checkpoint(checkpoint) / origin.start_from_run),
+                                     run_of(origin.start)};
+  for (const fs::path& other : others) {
+    if (other.empty()) continue;
+    for (const SavedStep& saved : saved_steps(other, /*with_best=*/true)) {
+      if (!is_model_with(saved.path, origin.identity)) continue;
+      return fmt::format(
+          "; {0} still matches the run's start model: resume the run with --set start={0}, and it "
+          "keeps a copy",
+          fs::proximate(saved.path).string());
+    }
+  }
+  return "";
 }
 
 std::vector<std::string> runs_near(const fs::path& name) {

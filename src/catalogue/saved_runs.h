@@ -1,25 +1,65 @@
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
+
+#include "model/model_folder.h"
 
 namespace oasis::catalogue {
 
 /// Whether `path` is a checkpoint, or the folder of a run that has saved a model or a checkpoint.
 bool is_run_or_checkpoint(const std::filesystem::path& path);
 
-/// The model folder of such a path, and empty for any other. A run gives its latest step. Logs
-/// which weights it took. A checkpoint's model is written once to the temporary directory, and
-/// removed at exit.
-std::filesystem::path model_of_run(const std::filesystem::path& path);
+/// Returns the run that `path` is, or whose `model/`, `best/` or checkpoint it names, even one that
+/// is gone. Returns an empty path if there is no such run.
+std::filesystem::path run_of(const std::filesystem::path& path);
 
-/// Whether `folder` is one of those temporary models.
-bool is_temporary_model(const std::filesystem::path& folder);
+/// A checkpoint, `model/` or `best/`.
+struct SavedStep {
+  std::int64_t step;
+  std::filesystem::path path;
+};
 
-/// Until the next call, `model_of_run` repeats its first answer for a path. A command calls this
-/// once, so that all its steps see the same weights of a run that is still training.
+/// Lists what `run` has saved, the latest step first. `model/` precedes the checkpoint of its step.
+std::vector<SavedStep> saved_steps(const std::filesystem::path& run, bool with_best);
+
+/// Returns the model of a run or checkpoint, and nothing for any other path. A run gives its latest
+/// step that is not damaged. Logs which weights it took.
+std::optional<model::ModelFolder> model_of_run(const std::filesystem::path& path);
+
+/// Opens the model folder or checkpoint at a path that `locate_model` has returned.
+model::ModelFolder folder_at(const std::filesystem::path& path);
+
+/// Does the same, and also takes a weight file.
+model::ModelFolder model_at(const std::filesystem::path& path);
+
+/// Until the next call, `model_of_run` repeats its first answer for a path, and that checkpoint
+/// stays readable if its run deletes it. A command calls this once, so that all its steps see the
+/// same weights of a run that is still training.
 void pin_run_models();
+
+/// While this object exists, `model_of_run(name)` returns `model`.
+class PinnedModel {
+ public:
+  PinnedModel(std::filesystem::path name, const model::ModelFolder& model);
+  ~PinnedModel();
+  PinnedModel(const PinnedModel&) = delete;
+  PinnedModel& operator=(const PinnedModel&) = delete;
+
+ private:
+  std::filesystem::path name_;
+};
+
+/// Returns the model that either kind of pin gives for `name`, if any.
+std::optional<model::ModelFolder> pinned_model(const std::filesystem::path& name);
+
+/// For a checkpoint whose start model came from another run and is now missing or changed, looks
+/// for that model among the other run's checkpoints. Returns the advice to append to the message,
+/// or an empty string.
+std::string advice_on_lost_start(const std::filesystem::path& checkpoint);
 
 /// The runs and checkpoints in `runs/`, in the working directory, and in or beside `name`.
 std::vector<std::string> runs_near(const std::filesystem::path& name);

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "checkpoint/safetensors.h"
+#include "checkpoint/safetensors_header.h"
 #include "checkpoint/strict_json.h"
 #include "core/files/write_file.h"
 
@@ -105,7 +106,8 @@ std::string header_text(const fs::path& path, const std::vector<Item>& items,
     }
     header += '}';
     header.resize((header.size() + 7) / 8 * 8, ' ');
-    return header;
+    const std::uint64_t length = header.size();
+    return std::string(reinterpret_cast<const char*>(&length), sizeof(length)) + header;
   } catch (const nlohmann::json::exception&) {
     throw cannot_write(path, "a name or the metadata is not valid UTF-8");
   }
@@ -136,14 +138,16 @@ std::string safetensors_dtype_name(at::ScalarType dtype) {
   return found == dtypes.end() ? std::string() : std::string(found->name);
 }
 
+std::string safetensors_header(const StateDict& tensors, const SafetensorsMetadata& metadata) {
+  return header_text({}, items_in_data_order({}, tensors, std::nullopt), metadata);
+}
+
 void write_safetensors(const std::filesystem::path& path, const StateDict& tensors,
                        const SafetensorsMetadata& metadata, const WriteOptions& options) {
   const c10::InferenceMode no_gradients;
   const std::vector<Item> items = items_in_data_order(path, tensors, options.dtype);
   const std::string header = header_text(path, items, metadata);
-  const std::uint64_t length = header.size();
   WholeFile file(path);
-  file.write(&length, sizeof(length));
   file.write(header.data(), header.size());
   for (const Item& item : items) {
     const at::Tensor bytes = packed(path, item);

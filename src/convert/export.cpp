@@ -6,12 +6,14 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
+#include "catalogue/saved_runs.h"
 #include "checkpoint/safetensors.h"
 #include "checkpoint/strict_json.h"
 #include "convert/model_folders.h"
 #include "core/files/staged_folder.h"
 #include "core/files/write_file.h"
 #include "core/precision.h"
+#include "model/model_files.h"
 #include "model/oasis/model_description.h"
 #include "model/wan/dit_keys.h"
 #include "model/wan/dit_lora.h"
@@ -82,13 +84,14 @@ void export_head_map(const nn::HeadMap& map, const fs::path& folder) {
 }
 
 /// The prompt is padded with zeros to its full length, as Wan's pipelines do.
-checkpoint::StateDict conditioning_of(const fs::path& folder,
+checkpoint::StateDict conditioning_of(const model::ModelFolder& model,
                                       const model::ModelDescription& about) {
   const at::Tensor prompt = at::zeros({1, about.dit.text_len, about.dit.text_dim}, at::kFloat);
   if (about.prompt != "zeros") {
-    const auto file = folder / "empty_prompt.safetensors";
-    const at::Tensor rows = checkpoint::read_safetensors(file).tensor("context");
-    if (rows.dim() != 2 || rows.size(0) > prompt.size(1) || rows.size(1) != prompt.size(2)) {
+    const auto file = model.path / "empty_prompt.safetensors";
+    const at::Tensor rows = read_weights(model, file.filename())["context"];
+    if (!rows.defined() || rows.dim() != 2 || rows.size(0) > prompt.size(1) ||
+        rows.size(1) != prompt.size(2)) {
       throw checkpoint::unreadable(file, "expected a tensor 'context' of at most {} rows of {}",
                                    prompt.size(1), prompt.size(2));
     }
@@ -99,19 +102,18 @@ checkpoint::StateDict conditioning_of(const fs::path& folder,
           {"sigma", at::full({1}, about.sigma, at::kFloat)}};
 }
 
-void export_parts(const ExportOptions& options, const model::ModelDescription& about,
-                  const fs::path& folder) {
+void export_parts(const model::ModelFolder& source, const ExportOptions& options,
+                  const model::ModelDescription& about, const fs::path& folder) {
   fs::create_directory(folder);
-  copy_all_but_dit(options.model, folder, /*raw=*/options.weights == "raw");
-  checkpoint::write_safetensors(folder / kExportedConditioning,
-                                conditioning_of(options.model, about));
+  copy_all_but_dit(source, folder, /*raw=*/options.weights == "raw");
+  checkpoint::write_safetensors(folder / kExportedConditioning, conditioning_of(source, about));
   model::write_model_description(folder, about);
   log::info("{}: projector, decoder, prompt, timestep and sigma",
             (options.out / kExportedParts).string());
 }
 
 /// The folder has the names of BasicSR's .pth files, which other programs look for.
-void export_network(const ExportOptions& options) {
+void export_network(const model::ModelFolder& source, const ExportOptions& options) {
   if (options.out.extension() != ".safetensors" || options.lora || options.weights != "auto") {
     throw Error(ExitCode::usage,
                 fmt::format("{}: this model has a single set of weights: pass --out "
@@ -119,7 +121,7 @@ void export_network(const ExportOptions& options) {
                             options.model.string()));
   }
   refuse_to_replace(options.out);
-  const auto tensors = checkpoint::load_safetensors(options.model / "network.safetensors");
+  const auto tensors = read_weights(source, "network.safetensors");
   checkpoint::write_safetensors(options.out, tensors, {{"format", "pt"}}, writing_of(options));
   log::info("{}: {} tensors with BasicSR names", options.out.string(), tensors.size());
 }
@@ -127,14 +129,14 @@ void export_network(const ExportOptions& options) {
 }  // namespace
 
 void export_weights(const ExportOptions& options) {
-  if (!model::ModelFolder(options.model).card.network.empty()) return export_network(options);
+  const model::ModelFolder source = catalogue::folder_at(options.model);
+  if (!source.card.network.empty()) return export_network(source, options);
   const fs::path averaged = model::averaged_weights_file(options.model, "dit");
-  fs::path source = model::weights_file(options.model, "dit");
-  if (options.weights == "raw") source = model::raw_weights_file(options.model, "dit");
-  if (options.weights == "ema") source = averaged;
+  fs::path weights = options.model / model::weights_name(source, "dit", options.weights == "raw");
+  if (options.weights == "ema") weights = averaged;
   const fs::path adapter =
-      options.model / (source == averaged ? "dit_lora_ema.safetensors" : "dit_lora.safetensors");
-  const bool has_adapter = fs::exists(adapter);
+      options.model / (weights == averaged ? "dit_lora_ema.safetensors" : "dit_lora.safetensors");
+  const bool has_adapter = has_file(source, adapter.filename());
   if (options.lora && !has_adapter) {
     throw Error(
         ExitCode::usage,
@@ -154,10 +156,10 @@ void export_weights(const ExportOptions& options) {
                                   {{"format", "pt"}}, writing_of(options));
   };
   if (!options.lora) {
-    const model::ModelDescription about = model::read_model_description(options.model);
+    const model::ModelDescription about = model::read_model_description(source);
     const model::WanDitConfig& dit = about.dit;
-    checkpoint::StateDict tensors = checkpoint::load_safetensors(source);
-    checkpoint::require_fit(model::dit_targets(dit), tensors, source.string());
+    checkpoint::StateDict tensors = read_weights(source, weights.filename());
+    checkpoint::require_fit(model::dit_targets(dit), tensors, weights.string());
     if (diffusers) tensors = model::to_diffusers_dit(tensors);
     write("diffusion_pytorch_model.safetensors", tensors);
     if (folder) {
@@ -166,9 +168,9 @@ void export_weights(const ExportOptions& options) {
       if (has_adapter) fs::create_directory(folder->path() / "lora");
     }
     log::info("{}: {} tensors of {} with {} names", options.out.string(), tensors.size(),
-              source.string(), options.to);
+              weights.string(), options.to);
     if (folder) {
-      export_parts(options, about, folder->path() / kExportedParts);
+      export_parts(source, options, about, folder->path() / kExportedParts);
       if (about.head_map) export_head_map(*about.head_map, folder->path());
     } else {
       log::warn("a single file holds only the DiT; export to a folder to keep {}",
@@ -178,7 +180,7 @@ void export_weights(const ExportOptions& options) {
   }
   if (has_adapter && (options.lora || folder)) {
     const auto naming = diffusers ? model::DitNaming::diffusers : model::DitNaming::official;
-    const auto tensors = model::published_lora(model::read_lora(adapter), naming);
+    const auto tensors = model::published_lora(read_adapter(source, adapter.filename()), naming);
     const fs::path name = "pytorch_lora_weights.safetensors";
     write(options.lora ? name : "lora" / name, tensors);
     log::info("{}: adapter for {} layers, with its scale folded into B", adapter.string(),

@@ -14,6 +14,8 @@
 #include <string>
 #include <string_view>
 
+#include "model/model_files.h"
+
 namespace oasis::convert {
 namespace {
 
@@ -70,8 +72,8 @@ double cosine_of(const Projection& a, const Projection& b) {
 
 }  // namespace
 
-void MergedAdapters::read(const std::filesystem::path& weights) {
-  const auto metadata = checkpoint::read_safetensors(weights).metadata();
+void MergedAdapters::read(const model::ModelFolder& model, const std::string& name) {
+  const auto metadata = read_metadata(model, name);
   if (const auto found = metadata.find(kAdaptersKey); found != metadata.end()) {
     std::istringstream numbers(found->second);
     for (Projection update{}; numbers;) {
@@ -79,10 +81,9 @@ void MergedAdapters::read(const std::filesystem::path& weights) {
       if (numbers) updates_.push_back(update);
     }
   }
-  const char* name =
-      weights.stem() == "dit_ema" ? "dit_lora_ema.safetensors" : "dit_lora.safetensors";
-  const std::filesystem::path adapter = weights.parent_path() / name;
-  if (std::filesystem::exists(adapter)) add(model::read_lora(adapter), 1);
+  const char* adapter =
+      name == "dit_ema.safetensors" ? "dit_lora_ema.safetensors" : "dit_lora.safetensors";
+  if (has_file(model, adapter)) add(read_adapter(model, adapter), 1);
 }
 
 bool MergedAdapters::contains(const model::DitLora& lora, double strength) const {

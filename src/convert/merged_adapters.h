@@ -1,10 +1,11 @@
 #pragma once
 
 #include <array>
-#include <filesystem>
+#include <string>
 #include <vector>
 
 #include "checkpoint/safetensors.h"
+#include "model/model_folder.h"
 #include "model/wan/dit_lora.h"
 
 namespace oasis::convert {
@@ -13,9 +14,9 @@ namespace oasis::convert {
 /// random projection of its update, which survives renaming, rescaling and rounding of the file.
 class MergedAdapters {
  public:
-  /// Adds those of a model folder's `dit.safetensors` or `dit_ema.safetensors`: the ones that its
-  /// metadata records, and the one that training has left beside it.
-  void read(const std::filesystem::path& weights);
+  /// Adds those of a model's file `name`, "dit.safetensors" or "dit_ema.safetensors": the ones that
+  /// its metadata records, and the one that training has left beside it.
+  void read(const model::ModelFolder& model, const std::string& name);
 
   /// Whether merging `lora` with this strength would add one of them again. A strength of the other
   /// sign takes it out instead.

@@ -10,12 +10,14 @@
 #include <string_view>
 #include <utility>
 
+#include "catalogue/saved_runs.h"
 #include "checkpoint/safetensors.h"
 #include "convert/merged_adapters.h"
 #include "core/files/staged_folder.h"
 #include "core/precision.h"
 #include "model/flashvsr/initialise.h"
 #include "model/flashvsr/versions.h"
+#include "model/model_files.h"
 #include "model/oasis/average_weights.h"
 #include "model/oasis/model_description.h"
 #include "model/oasis/oasis_model.h"
@@ -29,34 +31,29 @@ namespace {
 namespace fs = std::filesystem;
 
 /// Copies the safetensors files whose names begin with none of `left_out`.
-void copy_weights(const fs::path& from, const fs::path& to,
+void copy_weights(const model::ModelFolder& from, const fs::path& to,
                   std::initializer_list<std::string_view> left_out) {
-  for (const auto& entry : fs::directory_iterator(from)) {
-    const std::string name = entry.path().filename();
+  for (const std::string& name : weight_files(from)) {
     const bool is_left_out = std::any_of(left_out.begin(), left_out.end(),
                                          [&](auto start) { return name.starts_with(start); });
-    if (entry.path().extension() == ".safetensors" && !is_left_out) {
-      fs::copy_file(entry.path(), to / name);
-    }
+    if (!is_left_out) copy_weight_file(from, name, to);
   }
 }
 
 /// The LoRAs in the raw and the EMA weights of these models.
-MergedAdapters adapters_in(const std::vector<fs::path>& models) {
+MergedAdapters adapters_in(const std::vector<model::ModelFolder>& models) {
   MergedAdapters adapters;
-  for (const fs::path& folder : models) {
-    adapters.read(model::raw_weights_file(folder, "dit"));
-    const fs::path averaged = model::averaged_weights_file(folder, "dit");
-    if (fs::exists(averaged)) adapters.read(averaged);
+  for (const model::ModelFolder& folder : models) {
+    adapters.read(folder, "dit.safetensors");
+    if (has_file(folder, "dit_ema.safetensors")) adapters.read(folder, "dit_ema.safetensors");
   }
   return adapters;
 }
 
-/// Writes `weights` with the LoRA added to them into `folder`, under the same name.
-void write_merged(const fs::path& weights, const model::DitLora& lora, const MergeOptions& options,
-                  const fs::path& folder) {
-  const auto file = checkpoint::read_safetensors(weights);
-  const checkpoint::StateDict before = file.tensors();
+/// Writes the file `weights` of `source` with the LoRA added to it into `folder`.
+void write_merged(const model::ModelFolder& source, const std::string& weights,
+                  const model::DitLora& lora, const MergeOptions& options, const fs::path& folder) {
+  const checkpoint::StateDict before = read_weights(source, weights);
   const checkpoint::StateDict merged = model::merge_lora(before, lora, options.strength);
   for (const auto& [name, tensor] : merged) {
     if (tensor.is_same(before.at(name)) || tensor.isfinite().all().item<bool>()) continue;
@@ -65,25 +62,24 @@ void write_merged(const fs::path& weights, const model::DitLora& lora, const Mer
                             options.lora.string(), name));
   }
   MergedAdapters adapters;
-  adapters.read(weights);
+  adapters.read(source, weights);
   adapters.add(lora, options.strength);
-  checkpoint::SafetensorsMetadata metadata = file.metadata();
+  checkpoint::SafetensorsMetadata metadata = read_metadata(source, weights);
   adapters.record_in(metadata);
-  checkpoint::write_safetensors(folder / weights.filename(), merged, metadata);
+  checkpoint::write_safetensors(folder / weights, merged, metadata);
 }
 
 /// Writes the mean of the weights that the models are used with under their plain names. The
 /// projector is small and always computed in float32, so it keeps its precision, and the first
 /// one's note of where its values come from.
-void write_mean(const std::vector<fs::path>& models, const fs::path& folder,
+void write_mean(const std::vector<model::ModelFolder>& models, const fs::path& folder,
                 std::optional<at::ScalarType> precision = std::nullopt) {
   for (const std::string part : {"projector", "dit", "decoder"}) {
     std::vector<checkpoint::StateDict> trained;
-    for (const fs::path& model : models) {
-      trained.push_back(checkpoint::load_safetensors(model::weights_file(model, part)));
+    for (const model::ModelFolder& each : models) {
+      trained.push_back(read_weights(each, model::weights_name(each, part)));
     }
-    auto metadata =
-        checkpoint::read_safetensors(model::raw_weights_file(models.front(), part)).metadata();
+    auto metadata = read_metadata(models.front(), part + ".safetensors");
     if (part == "dit") adapters_in(models).record_in(metadata);
     checkpoint::write_safetensors(
         model::raw_weights_file(folder, part),
@@ -98,27 +94,26 @@ nn::HeadPatterns kinds_of(const model::ModelDescription& about) {
 }
 
 /// What the first folder says of itself; the others must say the same of what their weights mean.
-model::ModelDescription common_description(const std::vector<fs::path>& models) {
+model::ModelDescription common_description(const std::vector<model::ModelFolder>& models) {
   const model::ModelDescription first = model::read_model_description(models.front());
-  for (const fs::path& folder : models) {
+  for (const model::ModelFolder& folder : models) {
     const model::ModelDescription about = model::read_model_description(folder);
-    model::check_files(folder, about);
+    model::check_files(folder);
     const bool same = model::architecture_text(about) == model::architecture_text(first);
     if (same && kinds_of(about) == kinds_of(first)) continue;
     throw Error(ExitCode::usage, fmt::format("{} and {} are different models (see {}): only "
                                              "training runs of the same model can be averaged",
-                                             models.front().string(), folder.string(),
+                                             models.front().path.string(), folder.path.string(),
                                              same ? "head_map.yaml" : "model.yaml"));
   }
   return first;
 }
 
 /// A per-frame network is small, so it keeps its precision.
-void pack_frame_network(const PackOptions& options) {
-  model::ModelCard card = model::ModelFolder(options.model).card;
-  model::check_files(options.model, card);
+void pack_frame_network(const model::ModelFolder& source, const PackOptions& options) {
+  model::ModelCard card = source.card;
   StagedFolder folder(options.out);
-  copy_weights(options.model, folder.path(), {});
+  copy_weights(source, folder.path(), {});
   card.take(options.credit);
   model::write_model_card(folder.path(), card);
   folder.finish();
@@ -161,16 +156,20 @@ void initialise(const InitOptions& options) {
 }
 
 void merge(const MergeOptions& options) {
-  model::ModelDescription about = model::read_model_description(options.model);
+  const model::ModelFolder source = catalogue::folder_at(options.model);
+  model::ModelDescription about = model::read_model_description(source);
   if (!std::isfinite(options.strength)) {
     throw Error(ExitCode::usage, "--strength must be a finite number");
   }
   const model::DitLora lora = model::read_lora(options.lora);
-  if (adapters_in({options.model}).contains(lora, options.strength)) {
+  if (adapters_in({source}).contains(lora, options.strength)) {
     throw Error(ExitCode::usage,
                 fmt::format("{} already contains the LoRA {}, which merging would apply twice: use "
                             "that model as it is, or merge into its base model",
                             options.model.string(), options.lora.string()));
+  }
+  if (source.checkpoint && !lora.base.empty()) {
+    about.files["dit.safetensors"] = hash_of_file(source, "dit.safetensors");
   }
   const auto known = about.files.find("dit.safetensors");
   if (!lora.base.empty() && known != about.files.end() && known->second != lora.base) {
@@ -178,10 +177,9 @@ void merge(const MergeOptions& options) {
               options.lora.string(), options.model.string());
   }
   StagedFolder folder(options.out);
-  copy_weights(options.model, folder.path(), {"dit"});
+  copy_weights(source, folder.path(), {"dit"});
   for (const char* file : {"dit.safetensors", "dit_ema.safetensors"}) {
-    if (!fs::exists(options.model / file)) continue;
-    write_merged(options.model / file, lora, options, folder.path());
+    if (has_file(source, file)) write_merged(source, file, lora, options, folder.path());
   }
   about.provenance += fmt::format("; LoRA {} merged", options.lora.filename().string());
   model::write_model_description(folder.path(), about);
@@ -191,7 +189,8 @@ void merge(const MergeOptions& options) {
 }
 
 void replace_decoder(const StudentOptions& options) {
-  model::ModelDescription about = model::read_model_description(options.model);
+  const model::ModelFolder source = catalogue::folder_at(options.model);
+  model::ModelDescription about = model::read_model_description(source);
   if (options.widths.size() != 4 || std::ranges::min(options.widths) < 1) {
     throw Error(ExitCode::usage, "--widths takes four widths, as in 256,128,64,64");
   }
@@ -202,7 +201,7 @@ void replace_decoder(const StudentOptions& options) {
   about.provenance += fmt::format("; a new {} decoder, not trained", options.kind);
   StagedFolder folder(options.out);
   // The encoder stays with the teacher: a folder tells its shape by the Wan decoder's.
-  copy_weights(options.model, folder.path(), {"decoder", "vae_encoder"});
+  copy_weights(source, folder.path(), {"decoder", "vae_encoder"});
   model::initialise_decoder(folder.path(), about, options.seed);
   model::write_model_description(folder.path(), about);
   folder.finish();
@@ -210,7 +209,10 @@ void replace_decoder(const StudentOptions& options) {
             options.out.string(), about.name, options.kind, fmt::join(options.widths, ", "));
 }
 
-void average(const std::vector<fs::path>& models, const fs::path& out) {
+void average(const std::vector<fs::path>& paths, const fs::path& out) {
+  std::vector<model::ModelFolder> models;
+  models.reserve(paths.size());
+  for (const fs::path& path : paths) models.push_back(catalogue::folder_at(path));
   model::ModelDescription about = common_description(models);
   StagedFolder folder(out);
   write_mean(models, folder.path());
@@ -222,14 +224,14 @@ void average(const std::vector<fs::path>& models, const fs::path& out) {
 }
 
 void pack(const PackOptions& options) {
-  if (!model::ModelFolder(options.model).card.network.empty()) return pack_frame_network(options);
-  model::ModelDescription about = model::read_model_description(options.model);
-  model::check_files(options.model, about);
+  const model::ModelFolder source = catalogue::folder_at(options.model);
+  model::check_files(source);
+  if (!source.card.network.empty()) return pack_frame_network(source, options);
+  model::ModelDescription about = model::read_model_description(source);
   StagedFolder folder(options.out);
-  write_mean({options.model}, folder.path(),
-             precision_from(options.precision, c10::Device(c10::kCPU)));
-  copy_weights(options.model, folder.path(), {"projector", "dit", "decoder", "vae_encoder"});
-  if (about.encodes_lq) model::copy_fixed_weights(options.model, folder.path());
+  write_mean({source}, folder.path(), precision_from(options.precision, c10::Device(c10::kCPU)));
+  copy_weights(source, folder.path(), {"projector", "dit", "decoder", "vae_encoder"});
+  if (about.encodes_lq) model::copy_fixed_weights(source, folder.path());
   about.precision = options.precision;
   about.take(options.credit);
   model::write_model_description(folder.path(), about);
@@ -237,13 +239,11 @@ void pack(const PackOptions& options) {
   log::info("{}: {} in {}", options.out.string(), about.name, about.precision);
 }
 
-void copy_all_but_dit(const fs::path& from, const fs::path& to, bool raw) {
+void copy_all_but_dit(const model::ModelFolder& from, const fs::path& to, bool raw) {
   for (const std::string part : {"projector", "decoder"}) {
-    const fs::path plain = model::raw_weights_file(from, part);
-    checkpoint::write_safetensors(
-        model::raw_weights_file(to, part),
-        checkpoint::load_safetensors(raw ? plain : model::weights_file(from, part)),
-        checkpoint::read_safetensors(plain).metadata());
+    checkpoint::write_safetensors(model::raw_weights_file(to, part),
+                                  read_weights(from, model::weights_name(from, part, raw)),
+                                  read_metadata(from, part + ".safetensors"));
   }
   model::copy_fixed_weights(from, to);
 }

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "model/credit.h"
+#include "model/model_folder.h"
 
 /// Model folders made new or of others. Each function writes a folder that is not there yet, which
 /// appears only when it is complete; `oasis::Error` names what does not fit.
@@ -47,7 +47,7 @@ struct StudentOptions {
 void replace_decoder(const StudentOptions& options);
 
 /// The mean of the weights, as they are used, of several trainings of one model.
-void average(const std::vector<std::filesystem::path>& models, const std::filesystem::path& out);
+void average(const std::vector<std::filesystem::path>& paths, const std::filesystem::path& out);
 
 struct PackOptions {
   std::filesystem::path model;
@@ -61,7 +61,7 @@ void pack(const PackOptions& options);
 
 /// Copies the projector, the decoder, the encoder and the prompt into the existing folder `to`.
 /// Of projector and decoder it takes the weights in use, or the `raw` ones, under plain names.
-void copy_all_but_dit(const std::filesystem::path& from, const std::filesystem::path& to, bool raw);
+void copy_all_but_dit(const model::ModelFolder& from, const std::filesystem::path& to, bool raw);
 
 /// Puts the hashes of a model folder's files as they are into its model.yaml.
 void update_hashes(const std::filesystem::path& folder);

@@ -7,13 +7,14 @@
 
 #include "checkpoint/safetensors.h"
 #include "core/files/staged_folder.h"
+#include "model/model_files.h"
 #include "model/oasis/network.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
 
 namespace oasis::convert {
 
-void save_network(const model::Network& network, const std::filesystem::path& source,
+void save_network(const model::Network& network, const model::ModelFolder& source,
                   const std::filesystem::path& out) {
   const at::NoGradGuard no_grad;
   StagedFolder folder(out);
@@ -24,10 +25,10 @@ void save_network(const model::Network& network, const std::filesystem::path& so
   }
   for (const auto& [part, tensors] : parts) {
     // The projector's metadata says whether it has been fitted.
-    const auto original = model::raw_weights_file(source, part);
+    const auto original = part + ".safetensors";
     checkpoint::write_safetensors(model::raw_weights_file(folder.path(), part), tensors,
-                                  std::filesystem::exists(original)
-                                      ? checkpoint::read_safetensors(original).metadata()
+                                  has_file(source, original)
+                                      ? read_metadata(source, original)
                                       : checkpoint::SafetensorsMetadata{{"format", "pt"}});
   }
 
@@ -40,7 +41,8 @@ void save_network(const model::Network& network, const std::filesystem::path& so
   }
   const char* const encoder = "vae_encoder.safetensors";
   if (about.files.contains(encoder) && !std::filesystem::exists(folder.path() / encoder)) {
-    log::warn("{}: not found, so {} has no VAE encoder", (source / encoder).string(), out.string());
+    log::warn("{}: not found, so {} has no VAE encoder", (source.path / encoder).string(),
+              out.string());
   }
   about.precision = precision_name(parts.at("dit").begin()->second.scalar_type());
   about.provenance += "; loaded and saved again by a user's program";

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "catalogue/install.h"
+#include "catalogue/saved_runs.h"
 #include "checkpoint/mapped_file.h"
 #include "checkpoint/safetensors.h"
 #include "checkpoint/scaled_weights.h"
@@ -293,8 +294,9 @@ void from_wan(WanOptions options) {
 
 void import_dit(const ImportOptions& options) {
   const at::NoGradGuard no_grad;
-  model::ModelDescription about = model::read_model_description(options.model);
-  model::check_files(options.model, about);
+  const model::ModelFolder source = catalogue::folder_at(options.model);
+  model::ModelDescription about = model::read_model_description(source);
+  model::check_files(source);
   const fs::path path = transformer_path(options.dit);
   const StateDict tensors = model::to_official_dit(
       checkpoint::ScaledWeights(open_source("DiT", path).tensors, path).values());
@@ -305,7 +307,7 @@ void import_dit(const ImportOptions& options) {
   }
   StagedFolder folder(options.out);
   write_weights(folder.path() / "dit.safetensors", tensors, {});
-  copy_all_but_dit(options.model, folder.path(), /*raw=*/false);
+  copy_all_but_dit(source, folder.path(), /*raw=*/false);
   about.precision = precision_name(stored_precision(tensors, {}));
   about.provenance += "; DiT imported from another program";
   model::write_model_description(folder.path(), about);

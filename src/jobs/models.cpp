@@ -7,11 +7,27 @@
 #include <utility>
 
 #include "catalogue/install.h"
-#include "core/files/file_hash.h"
+#include "catalogue/saved_runs.h"
 #include "model/family.h"
+#include "model/model_files.h"
 #include "oasis/core/error.h"
+#include "trainable/run_origin.h"
 
 namespace oasis::jobs {
+namespace {
+
+std::string steps_of_runs(const std::string& name, const std::vector<model::ModelFolder>& folders) {
+  std::string steps;
+  for (auto folder = folders.begin(); const std::string& part : names_in(name)) {
+    const bool of_run = folder->checkpoint || !catalogue::run_of(part).empty();
+    steps += fmt::format("{} ", of_run ? train::step_in_provenance(folder->card.provenance) : 0);
+    ++folder;
+  }
+  steps.pop_back();
+  return steps;
+}
+
+}  // namespace
 
 std::vector<std::string> names_in(const std::string& name) {
   const auto plus = name.find('+');
@@ -39,12 +55,12 @@ std::vector<model::ModelFolder> find_models(const std::string& name,
 
 std::string model_identity(const std::vector<model::ModelFolder>& folders) {
   std::string text;
-  for (const auto& [path, card, yaml] : folders) {
-    text += (text.empty() ? "" : " + ") + card.name;
-    for (const auto& [file, hash] : card.files) text += fmt::format(" {}={}", file, hash);
-    const auto head_map = path / "head_map.yaml";
-    if (!path.empty() && std::filesystem::exists(head_map)) {
-      text += " head_map=" + file_hash(head_map);
+  for (const model::ModelFolder& folder : folders) {
+    text += (text.empty() ? "" : " + ") + folder.card.name;
+    const auto files = folder.checkpoint ? folder.checkpoint->identity() : folder.card.files;
+    for (const auto& [file, hash] : files) text += fmt::format(" {}={}", file, hash);
+    if (has_file(folder, "head_map.yaml")) {
+      text += " head_map=" + hash_of_file(folder, "head_map.yaml");
     }
   }
   return text;
@@ -100,6 +116,7 @@ std::shared_ptr<const Models> OpenModels::open(const std::string& name,
   models_.reset();
   const auto folders = find_models(name, denoise);
   identity_ = model_identity(folders);
+  steps_ = steps_of_runs(name, folders);
   models_ = std::make_shared<const Models>(open_models(folders, options));
   return models_;
 }

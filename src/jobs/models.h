@@ -53,12 +53,15 @@ class OpenModels {
                                      std::optional<double> denoise);
   /// See `model_identity`.
   const std::string& identity() const { return identity_; }
+  /// Returns the training step of each model, or 0 for one that is not taken from a run: "1200 0".
+  const std::string& steps() const { return steps_; }
   /// Whether loading has failed, which affects every file of the batch.
   bool failed() const { return !models_ && !name_.empty(); }
 
  private:
   std::string name_;
   std::string identity_;
+  std::string steps_;
   std::optional<double> denoise_;
   model::LoadOptions options_;
   std::shared_ptr<const Models> models_;

@@ -18,6 +18,7 @@
 #include "jobs/batch/find_inputs.h"
 #include "jobs/batch/split_titles.h"
 #include "jobs/photos/photo_maker.h"
+#include "jobs/resume/begun_models.h"
 #include "jobs/resume/journal.h"
 #include "jobs/upscale_video.h"
 #include "media/file_kind.h"
@@ -387,6 +388,7 @@ FileReport upscale_file(const FileOptions& options) {
   }
   const std::vector<std::string> warnings = split_title_warnings(found.inputs);
   for (const std::string& warning : warnings) log::warn("{}", warning);
+  const auto begun_models = pin_begun_models(options, /*batch=*/found.kind == Kind::files);
   SharedRun alone{{options.within}};
   FileReport report =
       found.kind == Kind::video ? upscale_video(options, alone) : upscale_files(options, found);

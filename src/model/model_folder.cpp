@@ -108,9 +108,10 @@ void write_model_card(const std::filesystem::path& folder, ModelCard card,
 }
 
 std::vector<FileStatus> verify_files(const ModelFolder& model) {
-  const auto& [folder, about, yaml] = model;
+  const auto& [folder, about, yaml, checkpoint] = model;
   std::vector<FileStatus> result;
-  if (std::filesystem::is_regular_file(folder)) {  // a weight file, whose card was made from it
+  // A weight file's card was made from it, and a checkpoint was verified when it was located.
+  if (checkpoint || std::filesystem::is_regular_file(folder)) {
     return {{folder.filename().string(), FileState::good}};
   }
   for (const auto& [name, hash] : about.files) {
@@ -130,9 +131,9 @@ std::vector<FileStatus> verify_files(const ModelFolder& model) {
   return result;
 }
 
-void check_files(const std::filesystem::path& folder, const ModelCard& about) {
-  for (const auto& [name, hash] : about.files) {
-    const auto path = folder / name;
+void check_files(const ModelFolder& model) {
+  for (const auto& [name, hash] : model.card.files) {
+    const auto path = model.path / name;
     if (!std::filesystem::is_regular_file(path)) {
       // Training reads it, upscaling does not, and it is large.
       if (name == "vae_encoder.safetensors") continue;

@@ -33,7 +33,10 @@ struct ModelCard : Credit {
   WeightBlend blend = {};  ///< never stored
 };
 
-/// A model folder and its `model.yaml`, read once; or a weight file and what its tensors show.
+class CheckpointFiles;
+
+/// A model folder and its `model.yaml`, read once; or a weight file and what its tensors show; or a
+/// checkpoint of training. Read its weights through `model/model_files.h`.
 struct ModelFolder {
   /// Implicit: what takes a model folder takes its path. `oasis::Error` (usage) with file and line.
   ModelFolder(const std::filesystem::path& folder);
@@ -41,10 +44,12 @@ struct ModelFolder {
   /// Of a family that needs no files.
   static ModelFolder without_files(const std::string& family);
 
-  std::filesystem::path path;  ///< the folder or the weight file; empty: there are no files
+  std::filesystem::path path;  ///< the folder, weight file or checkpoint; empty: no files
   ModelCard card;
   /// For what only the family knows; null without a `model.yaml`.
   std::shared_ptr<const config::ConfigNode> yaml;
+  /// Is null unless the model is a checkpoint, which has no `yaml` and no `card.files`.
+  std::shared_ptr<const CheckpointFiles> checkpoint;
 
  private:
   ModelFolder() = default;
@@ -70,6 +75,6 @@ std::vector<FileStatus> verify_files(const ModelFolder& folder);
 /// The cheap part of that, before a model is loaded: every listed file is there (the encoder, which
 /// only training needs, may be left out), and those of at most 16 MiB have their hash.
 /// `oasis::Error` (unreadable_input) names the first that does not fit.
-void check_files(const std::filesystem::path& folder, const ModelCard& about);
+void check_files(const ModelFolder& model);
 
 }  // namespace oasis::model

@@ -8,6 +8,8 @@
 #include <memory>
 #include <vector>
 
+#include "catalogue/saved_runs.h"
+#include "model/model_files.h"
 #include "model/oasis/model_description.h"
 #include "oasis/core/error.h"
 #include "routing/router.h"
@@ -18,36 +20,38 @@ namespace {
 /// Tokens of a latent `[B, C, T, H, W]`.
 TokenGrid grid_of(const at::Tensor& z) { return {z.size(2), z.size(3) / 2, z.size(4) / 2}; }
 
-model::Network load_for_routing(const std::filesystem::path& folder,
+model::Network load_for_routing(const std::filesystem::path& path,
                                 const RoutingModelOptions& options) {
   check_score_options(options.scores);
-  starts_from_encoder(folder, options.on_base);  // fails before gigabytes are read
-  return model::Network::load(
+  const model::ModelFolder folder = catalogue::folder_at(path);
+  const bool encodes = starts_from_encoder(folder, options.on_base);  // before gigabytes are read
+  model::Network network = model::Network::load(
       folder, {options.device, options.precision},
       options.on_base ? model::WeightsChoice::raw : model::WeightsChoice::averaged,
       /*with_decoder=*/false);
+  if (encodes) {
+    network.about.encodes_lq = true;
+    network.encoder = model::load_encoder(folder, network.about, {options.device});
+  }
+  return network;
 }
 
 }  // namespace
 
-bool starts_from_encoder(const std::filesystem::path& folder, bool on_base) {
+bool starts_from_encoder(const model::ModelFolder& folder, bool on_base) {
   if (!on_base) return false;
-  if (std::filesystem::exists(folder / "vae_encoder.safetensors")) return true;
+  if (has_file(folder, "vae_encoder.safetensors")) return true;
   if (model::projector_is_fit(folder)) return false;
   throw Error(ExitCode::usage,
               fmt::format("--on-base: {} has no vae_encoder.safetensors and a projector that is "
                           "neither initialised nor trained: add the encoder (oasis-convert wan "
                           "--vae) or initialise the projector first",
-                          folder.string()));
+                          folder.path.string()));
 }
 
 RoutingModel::RoutingModel(const std::filesystem::path& folder, const RoutingModelOptions& options)
     : options_(options), network_(load_for_routing(folder, options)) {
   const torch::NoGradGuard no_grad;
-  if (starts_from_encoder(folder, options.on_base)) {
-    network_.about.encodes_lq = true;
-    network_.encoder = model::load_encoder(folder, network_.about, {options.device});
-  }
   network_.fold_conditioning();
 }
 

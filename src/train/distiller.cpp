@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <torch/utils.h>
 
+#include "catalogue/saved_runs.h"
 #include "oasis/core/error.h"
 
 namespace oasis::train {
@@ -11,8 +12,9 @@ namespace oasis::train {
 Distiller::Distiller(const DistilConfig& config, const model::ModelDescription& student,
                      c10::Device device, c10::ScalarType precision)
     : share_(config.share) {
-  const auto about = model::read_model_description(config.teacher);
-  model::check_files(config.teacher, about);
+  const model::ModelFolder teacher = catalogue::folder_at(config.teacher);
+  const auto about = model::read_model_description(teacher);
+  model::check_files(teacher);
   const model::WanVaeConfig &theirs = about.vae, &ours = student.vae;
   if (theirs.z_dim != ours.z_dim || theirs.latents_mean != ours.latents_mean ||
       theirs.latents_std != ours.latents_std) {
@@ -20,7 +22,7 @@ Distiller::Distiller(const DistilConfig& config, const model::ModelDescription& 
                                              "the start model (see latent in their model.yaml)",
                                              config.teacher.string()));
   }
-  encoder_ = model::load_encoder(config.teacher, about, {device, precision});
+  encoder_ = model::load_encoder(teacher, about, {device, precision});
   if (share_ == 0) return;
   if (!about.decoder->is_vae()) {
     throw Error(ExitCode::usage,
@@ -28,8 +30,7 @@ Distiller::Distiller(const DistilConfig& config, const model::ModelDescription& 
                             "distil.share to 0 to train on HQ alone, or choose another folder",
                             config.teacher.string()));
   }
-  decoder_ =
-      model::load_decoder(config.teacher, about, {device, precision}, model::WeightsChoice::raw);
+  decoder_ = model::load_decoder(teacher, about, {device, precision}, model::WeightsChoice::raw);
 }
 
 std::pair<at::Tensor, at::Tensor> Distiller::teach(const at::Tensor& hq) const {

@@ -10,6 +10,7 @@
 #include "nn/attention/pattern_cost.h"
 #include "oasis/core/device.h"
 #include "train/lpips_sampling.h"
+#include "train/start_model.h"
 #include "train/training_plan.h"
 #include "trainable/lora.h"
 
@@ -192,7 +193,7 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
 
 double least_cpu_days(const TrainConfig& config) {
   if (config.network) return 0;  // small enough for a CPU
-  const auto about = model::read_model_description(config.start);
+  const auto about = describe_start(config);
   const auto& data = config.data;
   const auto macs =
       model::stage_macs(about, model::latent_of(data.frames, data.height / 4, data.width / 4));

@@ -4,11 +4,14 @@
 
 #include "catalogue/install.h"
 #include "catalogue/locate_model.h"
+#include "catalogue/saved_runs.h"
 #include "catalogue/usual_paths.h"
 #include "config/shipped_config.h"
 #include "core/files/home_path.h"
 #include "model/family.h"
+#include "model/model_files.h"
 #include "train/run/checkpoint_folder.h"
+#include "train/run/own_start.h"
 
 namespace oasis::train {
 namespace {
@@ -30,29 +33,19 @@ void require_trainable(const config::ConfigNode& root, const std::string& name,
   }
 }
 
-/// The copy of `start` that the run in `output` was begun from, if any. It outlives a checkpoint,
-/// and stays the same while another run advances.
-fs::path own_copy(const fs::path& start, const fs::path& output) {
-  const fs::path newest = CheckpointFolder(output).newest_readable();
-  if (newest.empty() || !fs::exists(output / "start/model.yaml")) return {};
-  const TrainingState saved = read_state(newest);
-  const bool copied =
-      saved.origin.start_from_run == "start" &&
-      read_saved_recipe(config::ConfigNode::parse(saved.config, newest / "state.json")).start /
-              "" ==
-          start / "";
-  return copied ? output / "start" : fs::path();
-}
-
 }  // namespace
 
 StartModel find_start(const config::ConfigNode& root) {
   const std::string name = root.text("start");
   StartModel start;
-  start.path = own_copy(path_from(name), path_from(root.text("output")));
-  if (start.path.empty()) {
-    const auto [path, entry] = catalogue::locate_model(path_from(name));
-    if (path.empty()) {
+  const fs::path output = path_from(root.text("output"));
+  const fs::path own = find_own_start(path_from(name), output);
+  start.path = own;
+  // Until its first checkpoint, a run takes the original as it is now, unless that is gone.
+  if (own.empty() || CheckpointFolder(output).steps().empty()) {
+    const auto [path, entry, checkpoint] = catalogue::locate_model(path_from(name));
+    if (!path.empty()) start.path = path;
+    if (start.path.empty()) {
       if (const model::Family* family = model::family_without_files(name)) {
         require_trainable(root, name, family->name);
       }
@@ -60,17 +53,36 @@ StartModel find_start(const config::ConfigNode& root) {
       require_trainable(root, name, entry->convert.empty() ? "oasis" : entry->convert);
       return {entry->name, entry->name, true, entry->scale};
     }
-    start.path = path;
   }
-  const model::ModelCard card = model::model_at(start.path).card;
+  const model::ModelCard card = catalogue::model_at(start.path).card;
   require_trainable(root, name, card.family);
   start.known = true;
   start.scale = card.scale;
   return start;
 }
 
+bool has_wan_encoder(const fs::path& model) {
+  constexpr const char* name = "vae_encoder.safetensors";
+  if (fs::exists(model / name)) return true;
+  const bool is_checkpoint = catalogue::pinned_model(model) || fs::exists(model / "state.json");
+  return is_checkpoint && has_file(catalogue::folder_at(model), name);
+}
+
+model::ModelDescription describe_start(const TrainConfig& config) {
+  return model::read_model_description(catalogue::folder_at(config.start));
+}
+
+fs::path original_start(const TrainConfig& config) {
+  const fs::path found = catalogue::locate_model(stated_start(config)).path;
+  if (!found.empty()) return found;
+  throw Error(ExitCode::usage, fmt::format("start: {} is missing", stated_start(config).string()));
+}
+
 MissingFile missing_start(const TrainConfig& config) {
   const std::string start = config.start.string();
+  const fs::path newest = CheckpointFolder(config.output).newest_readable();
+  const std::string advice = newest.empty() ? "" : catalogue::advice_on_lost_start(newest);
+  if (!advice.empty()) return {config.start, "start: the initial model" + advice};
   const std::string use = "start: the initial model" + catalogue::suggest_models(start);
   if (fs::exists(config.start)) {
     return {config.start / "model.yaml", use};

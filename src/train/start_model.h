@@ -12,15 +12,24 @@ namespace oasis::train {
 
 /// What the key `start` names.
 struct StartModel {
-  std::filesystem::path path;  ///< a model folder or weight file, which may not exist
+  std::filesystem::path path;  ///< a model folder, weight file or checkpoint; may not exist
   std::string entry;           ///< of the catalogue, if it has yet to be downloaded
   bool known = false;          ///< `scale` is the model's own
   std::int64_t scale = 4;
 };
 
-/// Resolves it as `--model` does, but downloads nothing. `oasis::Error` (usage) for a model that
-/// the configuration `root` cannot train.
+/// Resolves it as `--model` does, but downloads nothing. A run that is resumed gets its own copy.
+/// `oasis::Error` (usage) for a model that the configuration `root` cannot train.
 StartModel find_start(const config::ConfigNode& root);
+
+/// Whether there is a model folder or checkpoint at this path, and it has the VAE's encoder.
+bool has_wan_encoder(const std::filesystem::path& model);
+
+/// Returns the description of `config.start`, an OASIS model, which may be a checkpoint.
+model::ModelDescription describe_start(const TrainConfig& config);
+
+/// Returns the model that the key `start` names, even where `config.start` is the run's own copy.
+std::filesystem::path original_start(const TrainConfig& config);
 
 /// Says what makes `config.start`, which is not a model.
 MissingFile missing_start(const TrainConfig& config);

@@ -59,7 +59,7 @@ DistilConfig read_distil(const ConfigNode& node, Missing& missing) {
   if (const fs::path found = catalogue::locate_model(distil.teacher).path; !found.empty()) {
     distil.teacher = found;
   }
-  if (!fs::exists(distil.teacher / "vae_encoder.safetensors")) {
+  if (!has_wan_encoder(distil.teacher)) {
     missing.push_back({distil.teacher, "distil.teacher: a model with the Wan encoder",
                        "oasis-convert wan " + distil.teacher.string(), kWanEntries});
   }
@@ -276,8 +276,7 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
               "decoder; remove the key");
   }
   root.reject_unknown();
-  if (config.needs_encoder() && fs::exists(config.start) &&
-      !fs::exists(config.start / "vae_encoder.safetensors")) {
+  if (config.needs_encoder() && fs::exists(config.start) && !has_wan_encoder(config.start)) {
     missing.push_back(!start.known
                           ? missing_start(config)
                           : MissingFile{config.start / "vae_encoder.safetensors",

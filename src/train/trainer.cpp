@@ -7,7 +7,10 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <utility>
 
+#include "catalogue/saved_runs.h"
+#include "config/words.h"
 #include "core/clock.h"
 #include "core/files/exchange_folders.h"
 #include "core/files/output_claim.h"
@@ -101,7 +104,11 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
   } else {
     model_->apply_memory_savings({.offload = optimizer_.offloads()});
   }
-  if (!extensions.model) state_.origin = run_origin(config_, config_.output);
+  // Only a dry run, which saves nothing, starts from a checkpoint and not from a copy of it.
+  if (!extensions.model && !config_.start.empty() &&
+      !catalogue::model_at(config_.start).checkpoint) {
+    state_.origin = run_origin(config_, config_.output);
+  }
   state_.config = config_.text;
   state_.best_metric = best_metric_names()[static_cast<std::size_t>(config_.best.metric)].first;
 }
@@ -116,7 +123,7 @@ AdamW Trainer::Loop::make_optimizer() const {
 }
 
 void Trainer::Loop::prepare_oasis(const TrainingPlan& plan) {
-  const model::ModelDescription about = model::read_model_description(config_.start);
+  const model::ModelDescription about = describe_start(config_);
   const auto& decoder = *about.decoder;
   if (config_.condition_dropout > 0 && !decoder.sees_lq()) {
     throw Error(ExitCode::usage,

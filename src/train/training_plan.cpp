@@ -15,6 +15,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/memory_plan.h"
+#include "train/start_model.h"
 
 namespace oasis::train {
 namespace {
@@ -128,7 +129,7 @@ bool fixes_plan(const TrainConfig& config) {
 }
 
 TrainingPlan fitting_plan(const TrainConfig& config, const TrainingRoom& budget) {
-  const auto about = model::read_model_description(config.start);
+  const auto about = describe_start(config);
   const TrainingPlan plan = fastest_plan(about, config, budget);
   if (plan.fits(budget) || fixes_plan(config)) return plan;
   const std::string settings = settings_that_fit(about, config, budget);

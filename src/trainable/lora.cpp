@@ -19,6 +19,18 @@ bool is_lora_target(const std::string& layer, const LoraOptions& options) {
                      [&](const std::string& target) { return layer.ends_with("." + target); });
 }
 
+nn::NamedTensors lora_layout(const nn::NamedTensors& dit, const LoraOptions& options) {
+  const at::TensorOptions meta(at::kMeta);
+  nn::NamedTensors factors;
+  for (const auto& [name, weight] : dit) {
+    const std::string layer = name.substr(0, name.rfind('.'));
+    if (name != layer + ".weight" || !is_lora_target(layer, options)) continue;
+    factors.emplace_back(layer + ".lora_A.weight", at::empty({options.rank, weight.size(1)}, meta));
+    factors.emplace_back(layer + ".lora_B.weight", at::empty({weight.size(0), options.rank}, meta));
+  }
+  return factors;
+}
+
 Lora::Lora(model::WanDit& dit, const LoraOptions& options, std::uint64_t seed) : options_(options) {
   auto generator = nn::make_generator(seed);
   for (const auto& item : dit.named_modules()) {

@@ -8,6 +8,7 @@
 #include "config/read_value.h"
 #include "core/files/home_path.h"
 #include "core/precision.h"
+#include "oasis/core/error.h"
 #include "trainable/trainable_compact.h"
 #include "trainable/trainable_oasis.h"
 
@@ -82,24 +83,48 @@ bool is_named_head_map(const std::string& name) {
   return name == "start" || name == "all_global" || name == "all_intra" || name == "all_window";
 }
 
-std::string resolve_head_map(const ModelRecipe& recipe, const std::filesystem::path& output) {
+std::string resolve_head_map(const ModelRecipe& recipe, const model::ModelDescription& start,
+                             const std::filesystem::path& output) {
   if (recipe.head_map != "start") return recipe.head_map;
-  const model::ModelDescription about = model::read_model_description(recipe.start);
-  if (about.head_map && (!recipe.rho || about.head_map->rho == recipe.rho)) return recipe.head_map;
-  if (!recipe.rho && (about.trained || recipe.parts == TrainedParts::decoder)) return "all_global";
+  if (start.head_map && (!recipe.rho || start.head_map->rho == recipe.rho)) return recipe.head_map;
+  if (!recipe.rho && (start.trained || recipe.parts == TrainedParts::decoder)) return "all_global";
   return output / "head_map.yaml";
 }
 
-std::unique_ptr<TrainableModel> make_upscaler(const ModelRecipe& recipe, c10::Device device,
+void set_head_map(model::ModelDescription& about, const std::string& name,
+                  const std::filesystem::path& folder) {
+  const auto layers = about.dit.layers, heads = about.dit.num_heads;
+  if (name == "start") {
+    if (about.head_map) return;
+    throw Error(
+        ExitCode::usage,
+        fmt::format("{} has no head_map.yaml, which head_map: start requires", folder.string()));
+  }
+  if (name == "all_global") {
+    about.head_map.reset();  // as models without a map are
+  } else if (is_named_head_map(name)) {
+    about.head_map = nn::all_global(layers, heads);
+    about.head_map->window = about.window;
+    for (auto& row : about.head_map->layers)
+      std::ranges::fill(row, name.substr(name.find('_') + 1));
+  } else {
+    about.head_map = nn::read_head_map(name, layers, heads);
+    about.window = about.head_map->window;
+  }
+}
+
+std::unique_ptr<TrainableModel> make_upscaler(const ModelRecipe& recipe,
+                                              const model::ModelFolder& start, c10::Device device,
                                               LatentTarget target) {
   const auto precision = precision_from(recipe.precision, device);
-  if (recipe.network) {
-    return std::make_unique<TrainableCompact>(recipe.start, *recipe.network, recipe.seed, device,
-                                              precision, recipe.scale);
+  if (recipe.network && start.path.empty()) {
+    return std::make_unique<TrainableCompact>("", *recipe.network, recipe.seed, device, precision,
+                                              recipe.scale);
   }
+  if (recipe.network) return std::make_unique<TrainableCompact>(start, device, precision);
   const bool with_encoder = recipe.encodes_lq || target == LatentTarget::encoder;
   auto model =
-      std::make_unique<TrainableOasis>(recipe.start, recipe.parts, with_encoder, device, precision);
+      std::make_unique<TrainableOasis>(start, recipe.parts, with_encoder, device, precision);
   if (recipe.encodes_lq) model->encode_lq();
   if (target == LatentTarget::projector) model->use_projected_target();
   if (!recipe.projector_learns) model->freeze("projector");

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "config/config_node.h"
+#include "model/oasis/model_description.h"
 #include "oasis/train/trainable_model.h"
 
 namespace oasis::train {
@@ -80,15 +81,24 @@ ModelRecipe read_saved_recipe(const config::ConfigNode& root);
 /// Whether a `head_map` is a word such as `all_global`, and not a file.
 bool is_named_head_map(const std::string& name);
 
-/// What `head_map` means for a run in `output`. `start` becomes `all_global` for a trained model
-/// without a map, and `output/head_map.yaml` if the run has to route the heads itself.
-std::string resolve_head_map(const ModelRecipe& recipe, const std::filesystem::path& output);
+/// What `head_map` means for a run in `output` that starts from the model `start`. The word `start`
+/// becomes `all_global` for a trained model without a map, and `output/head_map.yaml` if the run
+/// has to route the heads itself.
+std::string resolve_head_map(const ModelRecipe& recipe, const model::ModelDescription& start,
+                             const std::filesystem::path& output);
+
+/// Gives the model `about` the head map `name`, a word or a file. Throws `oasis::Error` if it does
+/// not fit. `folder` names the model in messages.
+void set_head_map(model::ModelDescription& about, const std::string& name,
+                  const std::filesystem::path& folder);
 
 /// Where the latent loss gets its target.
 enum class LatentTarget { none, encoder, projector };
 
-/// The OASIS model or per-frame network of a recipe without `pretrain`.
-std::unique_ptr<TrainableModel> make_upscaler(const ModelRecipe& recipe, c10::Device device,
+/// The OASIS model or per-frame network of a recipe without `pretrain`. `start` is the model at
+/// `recipe.start`, and has no path for a new network.
+std::unique_ptr<TrainableModel> make_upscaler(const ModelRecipe& recipe,
+                                              const model::ModelFolder& start, c10::Device device,
                                               LatentTarget target);
 
 }  // namespace oasis::train

@@ -2,11 +2,15 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <fstream>
 #include <iterator>
 
 #include "core/files/file_hash.h"
+#include "model/family.h"
+#include "model/model_files.h"
 #include "model/oasis/model_description.h"
 
 namespace oasis::train {
@@ -15,29 +19,63 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kTrainedBy = "trained by oasis-train: ";
 
-ModelIdentity identity_of(const fs::path& model) {
-  if (fs::is_regular_file(model)) return {{"weights", file_hash(model)}};
-  const model::ModelFolder folder(model);
-  ModelIdentity identity;
-  for (const std::string part : {"projector", "dit", "decoder", "empty_prompt", "network"}) {
-    const std::string name = part + ".safetensors";
-    if (const auto listed = folder.card.files.find(name); listed != folder.card.files.end()) {
-      identity.insert(*listed);
-    } else if (fs::exists(model / name)) {
-      identity[name] = file_hash(model / name);
-    }
+namespace {
+
+/// The small files come first.
+constexpr std::array kIdentityKeys = {"architecture",          "weights",
+                                      "projector.safetensors", "empty_prompt.safetensors",
+                                      "network.safetensors",   "decoder.safetensors",
+                                      "dit.safetensors"};
+
+/// Returns an empty string if the model has no such entry.
+std::string identity_entry(const model::ModelFolder& model, const std::string& key) {
+  if (fs::is_regular_file(model.path)) return key == "weights" ? file_hash(model.path) : "";
+  if (key == "architecture" && model.card.family == "oasis") {
+    return model::architecture_text(model::read_model_description(model));
   }
-  if (folder.card.family == "oasis") {
-    identity["architecture"] = model::architecture_text(model::read_model_description(folder));
+  if (!key.ends_with(".safetensors")) return "";
+  const auto listed = model.card.files.find(key);
+  if (listed != model.card.files.end()) return listed->second;
+  return has_file(model, key) ? hash_of_file(model, key) : "";
+}
+
+}  // namespace
+
+ModelIdentity identity_of(const model::ModelFolder& model) {
+  ModelIdentity identity;
+  for (const char* key : kIdentityKeys) {
+    const std::string value = identity_entry(model, key);
+    if (!value.empty()) identity[key] = value;
   }
   return identity;
+}
+
+bool has_identity(const model::ModelFolder& model, const ModelIdentity& identity) {
+  return std::ranges::all_of(kIdentityKeys, [&](const char* key) {
+    const auto saved = identity.find(key);
+    return identity_entry(model, key) == (saved == identity.end() ? "" : saved->second);
+  });
+}
+
+fs::path own_start_path(const fs::path& output, const fs::path& start) {
+  fs::path folder = output / kOwnStart;
+  if (!start.empty()) return fs::is_regular_file(start) ? folder / start.filename() : folder;
+  if (fs::exists(folder / "model.yaml") || !fs::exists(folder / kStartSource)) return folder;
+  std::string source, weight_file;
+  std::ifstream file(folder / kStartSource);
+  std::getline(std::getline(file, source), weight_file);
+  return weight_file.empty() ? folder : folder / weight_file;
+}
+
+HashCache own_start_hashes(const fs::path& output) {
+  return HashCache(output / kOwnStart / ".hashes");
 }
 
 RunOrigin run_origin(const ModelRecipe& recipe, const fs::path& output) {
   if (recipe.start.empty()) return {};
   const fs::path start = fs::canonical(recipe.start);
-  RunOrigin origin{start, fs::relative(start, fs::current_path() / output), identity_of(start),
-                   recipe.head_map, ""};
+  RunOrigin origin{start, fs::relative(start, fs::current_path() / output),
+                   identity_of(model::model_at(start)), recipe.head_map, ""};
   const std::string map =
       recipe.head_map == "start" ? (start / "head_map.yaml").string() : recipe.head_map;
   if (!map.empty() && !is_named_head_map(map)) {

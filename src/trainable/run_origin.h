@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "core/files/hash_cache.h"
 #include "trainable/model_recipe.h"
 
 namespace oasis::train {
@@ -11,8 +12,26 @@ namespace oasis::train {
 /// The hashes of a model's weight files by name, and its "architecture".
 using ModelIdentity = std::map<std::string, std::string>;
 
-/// Of a model folder or a weight file. Hashes that model.yaml states are not computed again.
-ModelIdentity identity_of(const std::filesystem::path& model);
+/// Hashes that model.yaml states are not computed again. A checkpoint has those of the files that
+/// would be written of it.
+ModelIdentity identity_of(const model::ModelFolder& model);
+
+/// Whether `identity` is the model's. It stops at the first difference, and so is cheaper.
+bool has_identity(const model::ModelFolder& model, const ModelIdentity& identity);
+
+/// The folder of a run that holds its start model, and a file in it. The file's first line names
+/// the original, and its second the weight file, if the model is one. Releases up to 0.3.0 made the
+/// folder only for some models, and never the file.
+constexpr const char* kOwnStart = "start";
+constexpr const char* kStartSource = "source.txt";
+
+/// Returns where the run in `output` keeps its copy of the model folder, checkpoint or weight file
+/// `start`; without `start`, where it has kept its start model. The copy need not exist.
+std::filesystem::path own_start_path(const std::filesystem::path& output,
+                                     const std::filesystem::path& start = {});
+
+/// Returns the remembered hashes of that copy's files.
+HashCache own_start_hashes(const std::filesystem::path& output);
 
 constexpr const char* kSavedHeadMap = "head_map.yaml";
 

@@ -33,7 +33,10 @@ std::string shard_name(int rank, int world) {
 std::string sum_of_words(const at::Tensor& tensor) {
   const at::Tensor words = tensor.reshape({-1}).view(at::kInt);
   at::Tensor sum = at::zeros({}, words.options().dtype(at::kLong));
-  for (const at::Tensor& some : words.split(kPart)) sum += some.sum(at::kLong);
+  for (const at::Tensor& some : words.split(kPart)) {
+    sum += some.sum(at::kLong);
+    checkpoint::release_mapped_pages(some);
+  }
   return fmt::format("{}", sum.item<std::int64_t>());
 }
 
@@ -44,33 +47,40 @@ checkpoint::SafetensorsMetadata sums_of(const checkpoint::StateDict& shard) {
 }
 
 bool is_finite(const at::Tensor& tensor) {
-  const auto parts = tensor.split(kPart);
-  return std::all_of(parts.begin(), parts.end(),
-                     [](const at::Tensor& some) { return some.isfinite().all().item<bool>(); });
+  return std::ranges::all_of(tensor.split(kPart), [](const at::Tensor& some) {
+    const bool finite = some.isfinite().all().item<bool>();
+    checkpoint::release_mapped_pages(some);
+    return finite;
+  });
 }
 
-/// Released versions wrote no sums.
-checkpoint::StateDict read_shard(const fs::path& path) {
-  checkpoint::StateDict shard;
-  checkpoint::SafetensorsMetadata metadata;
+checkpoint::SafetensorsFile open_shard(const fs::path& path) {
   try {
-    const auto file = checkpoint::read_safetensors(path);
-    shard = file.tensors();
-    metadata = file.metadata();
+    return checkpoint::read_safetensors(path);
   } catch (const Error& error) {
     throw Damaged(error.what());
   }
-  for (const auto& [name, tensor] : shard) {
-    const auto sum = metadata.find(kSum + name);
-    if (sum != metadata.end() && sum->second != sum_of_words(tensor)) {
-      throw Damaged(fmt::format("{}: '{}' does not match its checksum", path.string(), name));
-    }
+}
+
+/// The earliest releases wrote no sums.
+void verify_tensor(const checkpoint::SafetensorsFile& shard, const std::string& name,
+                   const fs::path& path, bool must_be_finite) {
+  const at::Tensor tensor = shard.tensor(name);
+  const auto sum = shard.metadata().find(kSum + name);
+  if (sum != shard.metadata().end() && sum->second != sum_of_words(tensor)) {
+    throw Damaged(fmt::format("{}: '{}' does not match its checksum", path.string(), name));
   }
-  const auto weights = shard.find("master");
-  if (weights != shard.end() && !is_finite(weights->second)) {
+  if (must_be_finite && !is_finite(tensor)) {
     throw Damaged(fmt::format("{}: the weights are not finite", path.string()));
   }
-  return shard;
+}
+
+checkpoint::StateDict read_shard(const fs::path& path) {
+  const checkpoint::SafetensorsFile shard = open_shard(path);
+  for (const auto& entry : shard.entries()) {
+    verify_tensor(shard, entry.name, path, /*must_be_finite=*/entry.name == "master");
+  }
+  return shard.tensors();
 }
 
 /// Releases up to 7251765f recorded only the configuration, whose default was bf16.
@@ -118,6 +128,7 @@ void write_state(const fs::path& folder, const TrainingState& state, int world) 
                      {"start_from_run", state.origin.start_from_run},
                      {"start_identity", state.origin.identity},
                      {"head_map", state.origin.head_map},
+                     {"known_by_checksums", true},
                      {"config", state.config}};
   write_file(folder / "state.json",
              json.dump(1, ' ', false, Json::error_handler_t::replace) + "\n");
@@ -165,6 +176,7 @@ TrainingState read_state(const fs::path& folder) {
     state.origin.start_from_run = json.value("start_from_run", "");
     state.origin.identity = json.value("start_identity", ModelIdentity());
     state.origin.head_map = json.value("head_map", "");
+    state.known_by_checksums = json.value("known_by_checksums", false);
     world = json.at("shards");
   } catch (const Json::exception& error) {
     throw Damaged(fmt::format("{}: cannot be read ({})", path.string(), error.what()));
@@ -184,6 +196,57 @@ TrainingState read_checkpoint(const fs::path& folder) {
     shard = read_shard(folder / shard_name(rank++, world));
   }
   return state;
+}
+
+SavedWeights::SavedWeights(const fs::path& folder, int world) : folder_(folder) {
+  for (int rank = 0; rank < world; ++rank) {
+    const fs::path path = folder / shard_name(rank, world);
+    const checkpoint::SafetensorsFile& shard = shards_.emplace_back(open_shard(path));
+    const auto is_whole = [&](const char* kind) {
+      return shard.has(kind) && shard.tensor(kind).scalar_type() == at::kFloat &&
+             shard.tensor(kind).dim() == 1 &&
+             shard.tensor(kind).numel() == shard.tensor("master").numel();
+    };
+    if (!is_whole("master") || (has("ema") && !is_whole("ema"))) {
+      throw Damaged(fmt::format("{}: the weights are missing or incomplete", path.string()));
+    }
+  }
+}
+
+std::int64_t SavedWeights::count() const {
+  std::int64_t count = 0;
+  for (const auto& shard : shards_) count += shard.tensor("master").numel();
+  return count;
+}
+
+std::string SavedWeights::checksums() const {
+  std::string text;
+  for (const auto& shard : shards_) {
+    for (const auto& [key, value] : shard.metadata()) text += fmt::format("{}={} ", key, value);
+  }
+  return text;
+}
+
+void SavedWeights::verify(const std::string& kind) const {
+  const auto world = static_cast<int>(shards_.size());
+  for (int rank = 0; const auto& shard : shards_) {
+    verify_tensor(shard, kind, folder_ / shard_name(rank++, world), /*must_be_finite=*/true);
+  }
+}
+
+at::Tensor SavedWeights::read(const std::string& kind, std::int64_t first,
+                              at::IntArrayRef shape) const {
+  std::int64_t end = first + c10::multiply_integers(shape);
+  std::vector<at::Tensor> parts;
+  for (const auto& shard : shards_) {
+    const at::Tensor values = shard.tensor(kind);
+    if (first < values.numel() && end > 0) {
+      parts.push_back(values.slice(0, std::max<std::int64_t>(first, 0), end));
+    }
+    first -= values.numel();
+    end -= values.numel();
+  }
+  return (parts.size() == 1 ? parts.front() : at::cat(parts)).view(shape);
 }
 
 }  // namespace oasis::train

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "checkpoint/safetensors.h"
 #include "checkpoint/state_dict.h"
 #include "oasis/core/error.h"
 #include "trainable/run_origin.h"
@@ -25,6 +26,9 @@ struct TrainingState {
   int reading = 1;                            ///< a `data::Reading`
   std::string best_metric = "psnr";           ///< of `best_score`
   RunOrigin origin = {};
+  /// Is false if a release up to 0.3.0 wrote the checkpoint. Those recorded its model, in journals
+  /// and in the marks of outputs, by the hashes of the files that they rebuilt from it.
+  bool known_by_checksums = true;
 };
 
 /// A checkpoint, or a part of it, that is not what was written.
@@ -50,5 +54,27 @@ TrainingState read_state(const std::filesystem::path& folder);
 
 /// The same with the shards, which are mapped and verified.
 TrainingState read_checkpoint(const std::filesystem::path& folder);
+
+/// Reads one kind of weights of a checkpoint, "master" or "ema", and never AdamW's moments. The
+/// shards stay readable if the run deletes the checkpoint. All functions throw `Damaged`.
+class SavedWeights {
+ public:
+  /// Maps the `world` shards of the checkpoint `folder`, and reads only their headers.
+  SavedWeights(const std::filesystem::path& folder, int world);
+
+  bool has(const std::string& kind) const { return shards_.front().has(kind); }
+  /// Returns the number of values: the model's parameters, then those of the losses, then padding.
+  std::int64_t count() const;
+  /// Returns the stored checksums of the weights as one text.
+  std::string checksums() const;
+  /// Reads the weights, and checks that they are finite and match their checksums.
+  void verify(const std::string& kind) const;
+  /// Returns the values from position `first` on, copied only if they span several shards.
+  at::Tensor read(const std::string& kind, std::int64_t first, at::IntArrayRef shape) const;
+
+ private:
+  std::filesystem::path folder_;
+  std::vector<checkpoint::SafetensorsFile> shards_;
+};
 
 }  // namespace oasis::train

@@ -5,6 +5,7 @@
 
 #include "checkpoint/safetensors.h"
 #include "model/family.h"
+#include "model/model_files.h"
 #include "model/parameters.h"
 #include "model/realesrgan/frame_network.h"
 #include "oasis/core/error.h"
@@ -16,23 +17,6 @@ namespace fs = std::filesystem;
 using realesrgan::compact_shapes;
 
 constexpr const char* kNetworkPart = "network.";
-
-model::ModelCard card_of(const fs::path& start, const NetworkConfig& network, std::int64_t scale) {
-  model::ModelCard card;
-  if (start.empty()) {
-    card.name = fmt::format("compact-{}x{}", network.channels, network.layers);
-    card.network = "compact";
-    card.scale = scale;
-    return card;
-  }
-  card = model::model_at(start).card;
-  if (card.network == "compact") return card;
-  throw Error(
-      ExitCode::usage,
-      fmt::format("{}: 'compact' is the only per-frame network that can be trained, and this is {}",
-                  start.string(),
-                  card.network.empty() ? "of the family " + card.family : card.network));
-}
 
 checkpoint::StateDict new_weights(const NetworkConfig& network, std::int64_t scale,
                                   std::uint64_t seed) {
@@ -52,13 +36,42 @@ checkpoint::StateDict new_weights(const NetworkConfig& network, std::int64_t sca
 
 TrainableCompact::TrainableCompact(const fs::path& start, const NetworkConfig& network,
                                    std::uint64_t seed, c10::Device device,
-                                   c10::ScalarType precision, std::int64_t scale)
-    : card_(card_of(start, network, scale)) {
-  const checkpoint::StateDict weights =
-      start.empty()                ? new_weights(network, scale, seed)
-      : fs::is_regular_file(start) ? realesrgan::read_network(start)
-                                   : checkpoint::load_safetensors(start / "network.safetensors");
-  if (!start.empty()) realesrgan::load_frame_network(model::model_at(start), {});  // may throw
+                                   c10::ScalarType precision, std::int64_t scale) {
+  if (!start.empty()) {
+    load(model::model_at(start), device, precision);
+    return;
+  }
+  card_.name = fmt::format("compact-{}x{}", network.channels, network.layers);
+  card_.family = "realesrgan";
+  card_.network = "compact";
+  card_.scale = scale;
+  add_layers(new_weights(network, scale, seed), device, precision);
+}
+
+TrainableCompact::TrainableCompact(const model::ModelFolder& start, c10::Device device,
+                                   c10::ScalarType precision) {
+  load(start, device, precision);
+}
+
+void TrainableCompact::load(const model::ModelFolder& start, c10::Device device,
+                            c10::ScalarType precision) {
+  card_ = start.card;
+  if (card_.network != "compact") {
+    throw Error(
+        ExitCode::usage,
+        fmt::format("{}: 'compact' is the only per-frame network that can be trained, and "
+                    "this is {}",
+                    start.path.string(),
+                    card_.network.empty() ? "of the family " + card_.family : card_.network));
+  }
+  realesrgan::load_frame_network(start, {});  // may throw
+  add_layers(fs::is_regular_file(start.path) ? realesrgan::read_network(start.path)
+                                             : read_weights(start, "network.safetensors"),
+             device, precision);
+}
+
+void TrainableCompact::add_layers(const checkpoint::StateDict& weights, c10::Device device,
+                                  c10::ScalarType precision) {
   const auto add = [&](const std::string& name) {
     const auto found = weights.find(name);
     if (found == weights.end()) return at::Tensor();
@@ -96,11 +109,16 @@ void TrainableCompact::save(const fs::path& folder, const checkpoint::StateDict&
   checkpoint::write_safetensors(folder / "network.safetensors",
                                 checkpoint::below_prefix(ema.empty() ? master : ema, kNetworkPart),
                                 {{"format", "pt"}});
+  model::write_model_card(folder, trained_card(provenance));
+}
+
+model::ModelCard TrainableCompact::trained_card(const std::string& provenance) const {
   model::ModelCard card = card_;
+  card.files.clear();
   card.trained = true;
   card.precision = "fp32";
   card.provenance = provenance;
-  model::write_model_card(folder, card);
+  return card;
 }
 
 }  // namespace oasis::train

@@ -8,6 +8,7 @@
 
 #include "checkpoint/safetensors.h"
 #include "core/precision.h"
+#include "model/model_files.h"
 #include "oasis/core/error.h"
 #include "oasis/nn/head_map.h"
 
@@ -38,16 +39,16 @@ void require_fit(const model::DecoderConfig& decoder, TrainedParts parts, const 
 }
 
 /// What does not fit is said before gigabytes are read.
-model::Network load_network(const fs::path& folder, TrainedParts parts,
+model::Network load_network(const model::ModelFolder& folder, TrainedParts parts,
                             const model::LoadOptions& options) {
-  require_fit(*model::read_model_description(folder).decoder, parts, folder);
+  require_fit(*model::read_model_description(folder).decoder, parts, folder.path);
   return model::Network::load(folder, options, model::WeightsChoice::raw);
 }
 
 }  // namespace
 
-TrainableOasis::TrainableOasis(const fs::path& folder, TrainedParts parts, bool with_encoder,
-                               c10::Device device, c10::ScalarType precision)
+TrainableOasis::TrainableOasis(const model::ModelFolder& folder, TrainedParts parts,
+                               bool with_encoder, c10::Device device, c10::ScalarType precision)
     : folder_(folder),
       network_(load_network(folder, parts, {device, precision})),
       dit_learns_(parts != TrainedParts::decoder) {
@@ -80,25 +81,10 @@ void TrainableOasis::freeze(const std::string& part) {
 
 void TrainableOasis::use_head_map(const std::string& name) {
   model::ModelDescription& about = network_.about;
-  const auto layers = about.dit.layers, heads = about.dit.num_heads;
-  for (const std::string kind : {"global", "intra", "window"}) {
-    if (name != "all_" + kind) continue;
-    about.head_map = nn::all_global(layers, heads);
-    about.head_map->window = about.window;
-    for (auto& row : about.head_map->layers) std::fill(row.begin(), row.end(), kind);
-    network_.dit->set_head_patterns(about.head_map->layers, about.window);
-    if (kind == "global") about.head_map.reset();  // as models without a map are
-    return;
-  }
-  if (name != "start") {
-    about.head_map = nn::read_head_map(name, layers, heads);
-    about.window = about.head_map->window;
-  } else if (!about.head_map) {
-    throw Error(
-        ExitCode::usage,
-        fmt::format("{} has no head_map.yaml, which head_map: start requires", folder_.string()));
-  }
-  network_.dit->set_head_patterns(about.head_map->layers, about.window);
+  set_head_map(about, name, folder_.path);
+  network_.dit->set_head_patterns(
+      about.head_map.value_or(nn::all_global(about.dit.layers, about.dit.num_heads)).layers,
+      about.window);
 }
 
 TrainableModel::Output TrainableOasis::forward(const at::Tensor& lq, const at::Tensor& condition) {
@@ -155,7 +141,7 @@ checkpoint::StateDict TrainableOasis::as_stored(const Named& parameters) const {
     checkpoint::StateDict file;
     for (const auto& [name, tensor] : parameters) {
       if (!name.starts_with(part + ".") || tensor.scalar_type() != at::kBFloat16) continue;
-      if (file.empty()) file = checkpoint::load_safetensors(model::raw_weights_file(folder_, part));
+      if (file.empty()) file = read_weights(folder_, part + ".safetensors");
       const auto stored = file.find(name.substr(part.size() + 1));
       if (stored == file.end() || stored->second.scalar_type() == at::kBFloat16) continue;
       values.emplace(name, stored->second);
@@ -191,7 +177,7 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
   const auto metadata_of = [&](const std::string& name) -> checkpoint::SafetensorsMetadata {
     if (name != "projector") return {{"format", "pt"}};
     if (!trained_.front().first.starts_with("projector.")) {
-      return checkpoint::read_safetensors(folder_ / "projector.safetensors").metadata();
+      return read_metadata(folder_, "projector.safetensors");
     }
     return {{"format", "pt"}, {"origin", "trained"}};
   };

@@ -18,7 +18,7 @@ class TrainableOasis final : public TrainableModel {
   /// Loads a model folder. `with_encoder`: also `vae_encoder.safetensors`, the source of latent
   /// targets. Weights of DiT and decoder take `precision`; the optimizer keeps their float32
   /// masters. `oasis::Error` names what is missing or does not fit.
-  TrainableOasis(const std::filesystem::path& folder, TrainedParts parts, bool with_encoder,
+  TrainableOasis(const model::ModelFolder& folder, TrainedParts parts, bool with_encoder,
                  c10::Device device, c10::ScalarType precision);
 
   /// The kinds of the heads: "all_global", "all_intra", "all_window", "start" or a file.
@@ -87,7 +87,7 @@ class TrainableOasis final : public TrainableModel {
   /// The values in the start folder of those `parameters` that were rounded to bf16 on loading.
   checkpoint::StateDict as_stored(const nn::NamedTensors& parameters) const;
 
-  std::filesystem::path folder_;
+  model::ModelFolder folder_;
   model::Network network_;
   bool dit_learns_;
   bool projected_target_ = false;

@@ -152,11 +152,11 @@ TEST_F(ModelFolder, AChangedFileIsRefused) {
 }
 
 TEST_F(ModelFolder, AveragedWeightsAreUsedWhereTheyAre) {
-  EXPECT_EQ(weights_file(folder_, "dit"), folder_ / "dit.safetensors");
-  EXPECT_EQ(weights_file(folder_, "decoder"), folder_ / "decoder.safetensors");
+  EXPECT_EQ(weights_name(folder_, "dit"), "dit.safetensors");
+  EXPECT_EQ(weights_name(folder_, "decoder"), "decoder.safetensors");
   fs::copy(folder_ / "dit.safetensors", averaged_weights_file(folder_, "dit"));
-  EXPECT_EQ(weights_file(folder_, "dit"), folder_ / "dit_ema.safetensors");
-  EXPECT_EQ(weights_file(folder_, "decoder"), folder_ / "decoder.safetensors");
+  EXPECT_EQ(weights_name(folder_, "dit"), "dit_ema.safetensors");
+  EXPECT_EQ(weights_name(folder_, "decoder"), "decoder.safetensors");
   EXPECT_EQ(raw_weights_file(folder_, "dit"), folder_ / "dit.safetensors");
 
   torch::manual_seed(3);
@@ -176,9 +176,11 @@ TEST_F(ModelFolder, FixedWeightsAreCopiedOverOldOnesAndNothingElseIs) {
   std::ofstream(to / "empty_prompt.safetensors") << "older";
   std::ofstream(to / "vae_encoder.safetensors") << "stays where `from` has none";
   fs::remove(folder_ / "vae_encoder.safetensors");
+  fs::create_hard_link(to / "empty_prompt.safetensors", folder_ / "linked");
 
   copy_fixed_weights(folder_, to);
 
+  EXPECT_EQ(fs::file_size(folder_ / "linked"), 5U) << "it was rewritten in place";
   EXPECT_EQ(file_hash(to / "empty_prompt.safetensors"),
             file_hash(folder_ / "empty_prompt.safetensors"));
   EXPECT_EQ(fs::file_size(to / "vae_encoder.safetensors"), 27U);

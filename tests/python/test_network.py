@@ -123,9 +123,10 @@ def test_a_wrong_argument_is_named() -> None:
         ov.load("oasis-tiny", dtype=torch.int32)
 
 
-def test_a_checkpoint_loads_as_the_model_of_its_step() -> None:
+def test_a_checkpoint_loads_as_the_model_of_its_step(monkeypatch: pytest.MonkeyPatch) -> None:
     release = ROOT / "tests/compat/8480a6e9"
-    ov.load(release / "run/checkpoints/step-00000002").save("from_checkpoint")
+    monkeypatch.setenv("TMPDIR", "/dev/null/none")
+    copy.deepcopy(ov.load(release / "run/checkpoints/step-00000002")).save("from_checkpoint")
     output = ov.load("from_checkpoint")(LQ)
     assert torch.equal(output, ov.load(release / "run/model")(LQ))
     assert not torch.equal(output, ov.load(release / "start")(LQ))

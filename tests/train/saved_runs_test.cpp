@@ -1,8 +1,6 @@
 #include <gmock/gmock.h>
 
-#include "support/files.h"
-#include "support/programs.h"
-#include "train_program.h"
+#include "saved_runs_fixture.h"
 
 namespace oasis::train {
 namespace {
@@ -12,45 +10,7 @@ using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-/// Runs and checkpoints as models, and what `--resume` accepts.
-class SavedRuns : public TrainProgram {
- protected:
-  /// Returns the command's output.
-  std::string expect(int status, const std::string& command) const {
-    const test::Finished finished = test::run_shell(command, folder_);
-    EXPECT_EQ(finished.status, status) << command << "\n" << finished.output;
-    return finished.output;
-  }
-
-  std::string train(const std::string& options, int status = 0,
-                    const std::string& config = "config.yaml") const {
-    return expect(status,
-                  "oasis-train --threads 1 --resume --set batch.global=2 --set train.save_every=2 "
-                  "--set train.steps=2 --set optimizer.warmup=0 --config " +
-                      config + " " + options);
-  }
-
-  /// The description, hashes and head map of a packed copy.
-  std::string packed(const std::string& model) const {
-    fs::remove_all(folder_ / "packed");
-    return expect(
-        0, "oasis-convert pack --quiet --precision fp32 " + model + " packed && cat packed/*.yaml");
-  }
-
-  void expect_model_of_step_2(const std::string& options,
-                              const std::string& config = "config.yaml") const {
-    SCOPED_TRACE(options);
-    fs::remove_all(folder_ / "run");
-    train("--out run " + options, 0, config);
-    const std::string ended = packed("run/model");
-    fs::remove_all(folder_ / "run/model");
-    EXPECT_EQ(packed(kStep2), ended);
-  }
-
-  static inline const std::string kStep2 = "run/checkpoints/step-00000002";
-};
-
-TEST_F(SavedRuns, ACheckpointOfALiveRunScoresAsARunThatStoppedThere) {
+TEST_F(SavedRuns, ACheckpointScoresAsARunThatStoppedThere) {
   fs::create_directories(folder_ / "set/hq");
   fs::create_directories(folder_ / "set/lq");
   test::make_clip("set/hq/a.mkv", "-f lavfi -i testsrc2=size=64x64 -frames:v 5 -c:v ffv1", folder_);
@@ -62,15 +22,40 @@ TEST_F(SavedRuns, ACheckpointOfALiveRunScoresAsARunThatStoppedThere) {
                model);
     return test::read_file(folder_ / "a.csv");
   };
-  ASSERT_EQ(run("stopped", {"--set", "train.steps=2"}), 0);
-  const pid_t live = start("run", {"--set", "train.steps=1000000", "--set", "train.save_every=2",
-                                   "--set", "train.keep_last=1000000", "--device", "cpu"});
-  ASSERT_TRUE(reaches("run", 4));
+  train("--out stopped");
+  train("--out run --set train.steps=4");
   const std::string stopped = score("stopped");
   EXPECT_EQ(score(kStep2), stopped);
   EXPECT_NE(score("run"), stopped);
-  kill(live, SIGTERM);
-  EXPECT_EQ(wait_for(live), 143) << log("run");
+}
+
+/// Whether the process has a file of this name open.
+bool has_open(pid_t process, const std::string& name) {
+  std::error_code closed;
+  const fs::directory_iterator files("/proc/" + std::to_string(process) + "/fd");
+  return std::any_of(fs::begin(files), fs::end(files), [&](const auto& file) {
+    return fs::read_symlink(file, closed).filename() == name;
+  });
+}
+
+TEST_F(SavedRuns, ALiveRunMayDeleteTheCheckpointThatIsBeingRead) {
+  train("--out run --set train.steps=4");
+  const std::string early = packed(kStep2), late = packed(kStep4);
+  expect(0, "rm -r run/model && mv run/checkpoints saved && mkdir run/checkpoints");
+  // The reader is held at `moment`, while step 4 replaces step 2 as it does in a live run.
+  const auto pack_while_saving = [&](const std::function<bool(pid_t)>& moment) {
+    expect(0, "rm -rf out run/checkpoints/* && cp -r saved/step-00000002 run/checkpoints");
+    const pid_t reader =
+        test::start_stepping("exec oasis-convert pack --precision fp32 run out 2>said", folder_);
+    EXPECT_TRUE(test::step_until(reader, [&] { return moment(reader); }));
+    expect(0, "cp -r saved/step-00000004 run/checkpoints && rm -r " + kStep2);
+    EXPECT_TRUE(test::step_until_exists(reader, folder_ / "out"));
+    test::exit_status_after(SIGKILL, reader);
+    EXPECT_THAT(test::read_file(folder_ / "said"), Not(HasSubstr("damaged")));
+    return expect(0, "cat out/*.yaml");
+  };
+  EXPECT_EQ(pack_while_saving([](pid_t reader) { return has_open(reader, "state.json"); }), late);
+  EXPECT_EQ(pack_while_saving([&](pid_t) { return fs::exists(folder_ / "out.part"); }), early);
 }
 
 TEST_F(SavedRuns, ACheckpointIsTheModelOfItsStepInEveryKindOfRun) {
@@ -85,19 +70,17 @@ TEST_F(SavedRuns, ACheckpointIsTheModelOfItsStepInEveryKindOfRun) {
   expect_model_of_step_2(compact + "--set start=oasis-student", "student.yaml");
 }
 
-TEST_F(SavedRuns, ACheckpointNeedsOnlyItsStartModel) {
+TEST_F(SavedRuns, ACheckpointNeedsOnlyItsRun) {
   expect(0,
          "sed -i 's/trained: false/trained: true/' start/model.yaml");  // so that it can be routed
   train("--out run --set head_map=start --set rho=0.5");
   const std::string ended = packed("run");
-  expect(0, "rm -r samples run/head_map.yaml run/model && mkdir moved tmp && mv run start moved");
-  EXPECT_EQ(packed("moved/run"), ended);
-  EXPECT_THAT(expect(0, "TMPDIR=tmp oasis-convert pack moved/run again"), HasSubstr(kStep2));
-  EXPECT_TRUE(fs::is_empty(folder_ / "tmp"));
+  expect(0, "rm -r samples start run/head_map.yaml run/model && mv run moved");
+  EXPECT_EQ(packed("moved"), ended);
   model::initialise_model_folder(folder_ / "moved/start", testing::smallest_model(), 4);
-  EXPECT_THAT(expect(2, "oasis-convert pack moved/run out"), HasSubstr("has changed"));
+  EXPECT_THAT(expect(2, "oasis-convert pack moved out"), HasSubstr("has changed"));
   fs::remove_all(folder_ / "moved/start");
-  EXPECT_THAT(expect(2, "oasis-convert pack moved/run out"), HasSubstr("start is missing"));
+  EXPECT_THAT(expect(2, "oasis-convert pack moved out"), HasSubstr("start is missing"));
 }
 
 TEST_F(SavedRuns, ARunFolderMeansItsLatestStep) {
@@ -127,8 +110,6 @@ TEST_F(SavedRuns, ResumeRefusesAnotherRunBeforeItWrites) {
               AllOf(HasSubstr("stage: 1 -> 2"), HasSubstr("start -> other")));
   EXPECT_THAT(train("--out run --set lora.rank=2", 2), HasSubstr("lora.rank: (not set) -> 2"));
   EXPECT_THAT(train("--out run --set head_map=all_intra", 2), HasSubstr("uses all_global"));
-  expect(0, "rm -r start && mv other start");
-  EXPECT_THAT(train("--out run", 2), HasSubstr("start has changed"));
   EXPECT_EQ(expect(0, listing), before);
 }
 

@@ -35,6 +35,7 @@
 #include "train/memory_plan.h"
 #include "train/run/missing_files.h"
 #include "train/run/output_lock.h"
+#include "train/start_model.h"
 
 namespace oasis::cli {
 namespace {
@@ -253,13 +254,14 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   if (options.device.empty() && !options.dry_run) refuse_endless_run(config);
   if (options.dry_run && leads && options.json.prints_text() && config.trains_oasis()) {
     fmt::print("estimated VRAM per GPU:\n{}\n",
-               train::describe_cards(model::read_model_description(config.start), config,
-                                     placement.world));
+               train::describe_cards(train::describe_start(config), config, placement.world));
   }
   log::info("start: {}; output: {}", config.start.empty() ? "a new model" : config.start.string(),
             config.output.string());
   train::Trainer trainer =
       make_trainer(config, ranks, placement, options.device, options.dry_run, extensions);
+  // A start checkpoint is closed now, so that deleting it frees its disk space during the run.
+  catalogue::pin_run_models();
   if (options.dry_run) {
     const train::DryRun cost = trainer.dry_run();
     if (leads) print_dry_run(config, cost, options.json);
@@ -370,9 +372,11 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
   if (options->ridge > 0) {
     if (!config.trains_oasis()) throw Error(ExitCode::usage, "--ridge: the model has no projector");
     set_tf32_for(config.precision);
-    const auto fit = train::fit_projector(config, train::source_of(config, extensions),
+    train::TrainConfig original = config;
+    original.start = train::original_start(config);
+    const auto fit = train::fit_projector(original, train::source_of(config, extensions),
                                           options->ridge, parse_device(options->device));
-    print_fit(config, options->ridge, fit, options->json);
+    print_fit(original, options->ridge, fit, options->json);
     return 0;
   }
   return train_as_rank(*options, config, placement, extensions);

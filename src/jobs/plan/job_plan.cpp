@@ -210,6 +210,7 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   }
   auto models = shared.models.open(plan.model, plan.loading, denoise);
   plan.model_identity = shared.models.identity();
+  plan.model_steps = shared.models.steps();
   const std::int64_t scale = models->back()->scale();
 
   const Size source{plan.source.width, plan.source.height};

@@ -20,6 +20,7 @@ namespace oasis::jobs {
 struct JobPlan {
   std::string model;           ///< as `--model` would name it
   std::string model_identity;  ///< see `model_identity`
+  std::string model_steps;     ///< see `OpenModels::steps`
   model::LoadOptions loading;
   media::ReaderOptions reading;
   media::VideoInfo source;

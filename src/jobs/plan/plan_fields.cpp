@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/files/file_hash.h"
+#include "jobs/resume/begun_models.h"
 #include "jobs/resume/released_fingerprints.h"
 #include "media/encode/codec_name.h"
 #include "media/frame_rate.h"
@@ -126,6 +127,8 @@ const std::vector<PlanField>& plan_fields() {
      .resolved = [](Asked, Planned p) { return p.model_identity; },
      .recorded = [](Planned p) { return p.model; },
      .adopt = [](const Text& text, EarlierChoices& to) { to.model = text; }},
+    {.key = kModelSteps,
+     .recorded = [](Planned p) { return p.model_steps; }},
     {.key = "denoising", .affects = kOfOutput | kOfStudent,
      .requested = [](Asked a) -> Text {
        return a.options.denoise ? fmt::format("{}", *a.options.denoise) : "";

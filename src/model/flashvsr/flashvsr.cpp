@@ -65,7 +65,7 @@ std::unique_ptr<FlashVsr> FlashVsr::load(const model::ModelFolder& model,
                                          const model::LoadOptions& options) {
   const std::filesystem::path& folder = model.path;
   const Settings settings = read_settings(model);
-  model::check_files(folder, settings);
+  check_files(model);
   const auto part = [&](const char* name) { return checkpoint::load_safetensors(folder / name); };
   Weights weights{part("projector.safetensors"), part("dit.safetensors"),
                   part("decoder.safetensors"), part("prompt.safetensors")["context"]};

@@ -2,10 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <system_error>
-
-#include "checkpoint/safetensors.h"
 #include "core/files/special_file.h"
+#include "model/model_files.h"
 #include "model/tiles.h"
 #include "nn/attention/read_window.h"
 #include "oasis/core/error.h"
@@ -40,6 +38,7 @@ void require_fit(const nn::HeadMap& map, const WanDitConfig& dit) {
 }  // namespace
 
 ModelDescription read_model_description(const ModelFolder& folder) {
+  if (folder.checkpoint) return folder.checkpoint->description();
   const config::ConfigNode& node = *folder.yaml;
   if (folder.card.family != "oasis") {
     node.fail(node.has("network") ? "network" : "family",
@@ -94,16 +93,9 @@ void write_model_description(const std::filesystem::path& folder, ModelDescripti
   write_model_card(folder, about, text);
 }
 
-void copy_fixed_weights(const std::filesystem::path& from, const std::filesystem::path& to) {
+void copy_fixed_weights(const ModelFolder& from, const std::filesystem::path& to) {
   for (const char* name : {"vae_encoder.safetensors", "empty_prompt.safetensors"}) {
-    if (!std::filesystem::exists(from / name)) continue;
-    std::error_code failed;
-    std::filesystem::copy_file(from / name, to / name,
-                               std::filesystem::copy_options::overwrite_existing, failed);
-    if (failed) {
-      throw Error(ExitCode::failed,
-                  fmt::format("{}: cannot be written: {}", (to / name).string(), failed.message()));
-    }
+    if (has_file(from, name)) copy_weight_file(from, name, to);
   }
 }
 
@@ -117,17 +109,15 @@ std::filesystem::path averaged_weights_file(const std::filesystem::path& folder,
   return folder / (part + "_ema.safetensors");
 }
 
-std::filesystem::path weights_file(const std::filesystem::path& folder, const std::string& part) {
-  const auto averaged = averaged_weights_file(folder, part);
-  return std::filesystem::exists(averaged) ? averaged : raw_weights_file(folder, part);
+std::string weights_name(const ModelFolder& model, const std::string& part, bool raw) {
+  const std::string averaged = averaged_weights_file({}, part);
+  return !raw && has_file(model, averaged) ? averaged : raw_weights_file({}, part).string();
 }
 
-bool projector_is_fit(const std::filesystem::path& folder) {
-  if (read_model_description(folder).trained) return true;
-  const auto file = checkpoint::read_safetensors(folder / "projector.safetensors");
-  const auto origin = file.metadata().find("origin");
-  return origin != file.metadata().end() &&
-         (origin->second == "ridge" || origin->second == "trained");
+bool projector_is_fit(const ModelFolder& model) {
+  if (read_model_description(model).trained) return true;
+  const std::string origin = read_metadata(model, "projector.safetensors")["origin"];
+  return origin == "ridge" || origin == "trained";
 }
 
 }  // namespace oasis::model

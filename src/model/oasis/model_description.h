@@ -48,7 +48,7 @@ std::string architecture_text(const ModelDescription& about);
 
 /// Copies the weights that training leaves as they are, where `from` has them: the VAE's encoder
 /// and the empty prompt. Replaces those of `to`. `oasis::Error` if a file cannot be copied.
-void copy_fixed_weights(const std::filesystem::path& from, const std::filesystem::path& to);
+void copy_fixed_weights(const ModelFolder& from, const std::filesystem::path& to);
 
 /// The weights of a part ("projector", "dit" or "decoder") as training goes on from them:
 /// `<part>.safetensors`; and their moving average, which training leaves beside them:
@@ -58,12 +58,13 @@ std::filesystem::path raw_weights_file(const std::filesystem::path& folder,
 std::filesystem::path averaged_weights_file(const std::filesystem::path& folder,
                                             const std::string& part);
 
-/// Of these two what the model is used with: the moving average where there is one.
-std::filesystem::path weights_file(const std::filesystem::path& folder, const std::string& part);
+/// Returns the file name of the weights that the model is used with, which is that of the moving
+/// average where there is one. With `raw`, it is always the former.
+std::string weights_name(const ModelFolder& model, const std::string& part, bool raw = false);
 
 /// Whether the projector of a model folder maps frames to latents that mean something: model.yaml
 /// says `trained: true`, or the entry `origin` of `projector.safetensors` is `ridge` or `trained`.
 /// A new projector is random. `oasis::Error` if a file cannot be read.
-bool projector_is_fit(const std::filesystem::path& folder);
+bool projector_is_fit(const ModelFolder& model);
 
 }  // namespace oasis::model

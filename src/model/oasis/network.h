@@ -20,14 +20,16 @@ enum class WeightsChoice : std::uint8_t {
   raw,       ///< what training goes on from
 };
 
+/// Does what the public `Network::load` does, and also takes a checkpoint.
+Network load_for_use(const ModelFolder& model, const LoadOptions& options);
+
 /// The base's encoder that training and routing may use, from its model folder.
 /// `oasis::Error` (usage) if the folder has none.
-std::unique_ptr<Encoder> load_encoder(const std::filesystem::path& folder,
-                                      const ModelDescription& about, const LoadOptions& options);
+std::unique_ptr<Encoder> load_encoder(const ModelFolder& model, const ModelDescription& about,
+                                      const LoadOptions& options);
 
 /// The decoder alone.
-std::unique_ptr<Decoder> load_decoder(const std::filesystem::path& folder,
-                                      const ModelDescription& about, const LoadOptions& options,
-                                      WeightsChoice choice);
+std::unique_ptr<Decoder> load_decoder(const ModelFolder& model, const ModelDescription& about,
+                                      const LoadOptions& options, WeightsChoice choice);
 
 }  // namespace oasis::model

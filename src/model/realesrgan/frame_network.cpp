@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "checkpoint/safetensors.h"
+#include "model/model_files.h"
 #include "nn/custom_kernels.h"
 #include "oasis/core/error.h"
 
@@ -15,8 +16,8 @@ namespace oasis::realesrgan {
 namespace {
 
 checkpoint::StateDict weights_of_folder(const model::ModelFolder& folder) {
-  check_files(folder.path, folder.card);
-  return checkpoint::load_safetensors(folder.path / "network.safetensors");
+  check_files(folder);
+  return read_weights(folder, "network.safetensors");
 }
 
 /// SPAN files may hold a stale fused convolution beside its branches, and a flag without a value.
@@ -116,7 +117,7 @@ std::unique_ptr<FrameNetwork> make_frame_network(const model::ModelCard& card,
 std::unique_ptr<FrameNetwork> load_frame_network(const model::ModelFolder& folder,
                                                  const model::LoadOptions& options) {
   checkpoint::StateDict weights =
-      folder.yaml ? weights_of_folder(folder) : read_network(folder.path);
+      folder.yaml || folder.checkpoint ? weights_of_folder(folder) : read_network(folder.path);
   if (!folder.card.blend.folder.empty()) blend_into(weights, folder.card.blend);
   return make_frame_network(folder.card, weights, options);
 }

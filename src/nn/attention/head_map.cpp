@@ -9,6 +9,7 @@
 
 #include "config/config_node.h"
 #include "core/files/write_file.h"
+#include "nn/attention/head_map_text.h"
 #include "nn/attention/mask/expression_pattern.h"
 #include "nn/attention/read_window.h"
 #include "nn/attention/routed_attention.h"
@@ -158,7 +159,7 @@ HeadMap read_head_map(const std::filesystem::path& path, std::int64_t layers, st
   return map;
 }
 
-void write_head_map(const std::filesystem::path& path, const HeadMap& map) {
+std::string head_map_text(const HeadMap& map) {
   check_window(map.window);
   const std::string definitions = definitions_text(map);
   std::string text = fmt::format("format: {}\nwindow: [{}, {}, {}]\n", definitions.empty() ? 1 : 2,
@@ -178,7 +179,11 @@ void write_head_map(const std::filesystem::path& path, const HeadMap& map) {
     for (std::string& entry : row) entry = pattern_name(entry);
     text += fmt::format("  - [{}]\n", fmt::join(row, ", "));
   }
-  write_file(path, text);
+  return text;
+}
+
+void write_head_map(const std::filesystem::path& path, const HeadMap& map) {
+  write_file(path, head_map_text(map));
 }
 
 HeadMap all_global(std::int64_t layers, std::int64_t heads) {

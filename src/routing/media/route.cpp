@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "catalogue/saved_runs.h"
 #include "core/clock.h"
 #include "core/files/file_hash.h"
 #include "core/files/output_claim.h"
@@ -17,6 +18,7 @@
 #include "core/precision.h"
 #include "core/progress.h"
 #include "degrade/named_sample.h"
+#include "model/model_files.h"
 #include "nn/attention/mask/block_mask.h"
 #include "nn/attention/mask/expression_pattern.h"
 #include "oasis/core/device.h"
@@ -31,10 +33,8 @@
 namespace oasis::routing {
 namespace {
 
-/// Where the model takes a part from, "projector" or "dit".
-std::filesystem::path part_file(const RouteOptions& options, const std::string& part) {
-  return options.on_base ? model::raw_weights_file(options.model, part)
-                         : model::weights_file(options.model, part);
+std::string hash_if_there(const model::ModelFolder& folder, const std::string& name) {
+  return has_file(folder, name) ? hash_of_file(folder, name) : "";
 }
 
 std::string hash_if_there(const std::filesystem::path& path) {
@@ -55,15 +55,16 @@ std::uint64_t mask_hash(const nn::AttentionPattern& pattern) {
 
 /// Everything that the scores of one video depend on beside the video itself.
 std::string fingerprint(const RouteOptions& options, const RoutingModelOptions& model,
-                        const model::ModelDescription& about, const std::string& weights) {
+                        const model::ModelFolder& folder, const model::ModelDescription& about,
+                        const std::string& weights) {
   const auto& clip = options.clip;
   const auto& window = model.scores.window;
   nlohmann::ordered_json json = {
       {"version", kScoring},
       {"transformer", weights},
-      {"projector", hash_if_there(part_file(options, "projector"))},
-      {"encoder", options.on_base ? hash_if_there(options.model / "vae_encoder.safetensors") : ""},
-      {"prompt", hash_if_there(options.model / "empty_prompt.safetensors")},
+      {"projector", hash_if_there(folder, weights_name(folder, "projector", options.on_base))},
+      {"encoder", options.on_base ? hash_if_there(folder, "vae_encoder.safetensors") : ""},
+      {"prompt", hash_if_there(folder, "empty_prompt.safetensors")},
       {"on_base", options.on_base},
       {"timestep", about.timestep},
       {"window", {window.frames, window.rows, window.cols}},
@@ -170,7 +171,8 @@ double flops_fraction(const nn::HeadPatterns& heads, const Router& router) {
 }
 
 /// An untrained DiT has seen only the encoder's latents, and its projector may be random.
-RouteOptions fitted_to_model(RouteOptions options, const model::ModelDescription& about) {
+RouteOptions fitted_to_model(RouteOptions options, const model::ModelFolder& folder) {
+  const model::ModelCard& about = folder.card;
   if (std::error_code error;
       about.trained && std::filesystem::equivalent(options.out, options.model, error)) {
     throw Error(ExitCode::usage,
@@ -179,7 +181,7 @@ RouteOptions fitted_to_model(RouteOptions options, const model::ModelDescription
                             options.model.string()));
   }
   if (about.trained || options.on_base) return options;
-  options.on_base = std::filesystem::exists(options.model / "vae_encoder.safetensors");
+  options.on_base = has_file(folder, "vae_encoder.safetensors");
   if (options.on_base) {
     log::info("{} is untrained, which implies --on-base", about.name);
   } else {
@@ -198,8 +200,9 @@ RouteReport route(const RouteOptions& requested) {
   const auto devices = parse_devices(requested.device, gpu_count());
   const auto precision = precision_from(requested.precision, devices.front());
   set_tf32_for(requested.precision);
-  const auto about = model::read_model_description(requested.model);
-  const RouteOptions options = fitted_to_model(requested, about);
+  const model::ModelFolder folder = catalogue::folder_at(requested.model);
+  const auto about = model::read_model_description(folder);
+  const RouteOptions options = fitted_to_model(requested, folder);
   require_heads(about, options.heads);
   const auto policies = policies_of(options);
   std::vector<std::string> patterns = options.patterns;
@@ -211,16 +214,16 @@ RouteReport route(const RouteOptions& requested) {
       devices.front(), precision, options.on_base, {about.window, options.eps, patterns}};
   check_score_options(model_options.scores);
   const auto videos = list_videos(options.videos, options.dataset, options.clip);
-  const auto weights = file_hash(part_file(options, "dit"));
+  const auto weights = hash_of_file(folder, weights_name(folder, "dit", options.on_base));
   const StatisticsStore store(options.out / "statistics",
-                              fingerprint(options, model_options, about, weights));
+                              fingerprint(options, model_options, folder, about, weights));
   const OutputClaim claim(options.out / "summary.txt");
 
   RouteReport report;
   report.patterns = patterns;
   report.model_name = about.name;
   report.model_is_trained = about.trained;
-  report.latent = starts_from_encoder(options.model, options.on_base) ? "encoder" : "projector";
+  report.latent = starts_from_encoder(folder, options.on_base) ? "encoder" : "projector";
   report.device = devices.front().is_cuda() ? "cuda" : "cpu";
   report.precision = precision_name(precision);
   log::info("scoring the heads of {} on {} of {} videos, with latents from the {}", about.name,

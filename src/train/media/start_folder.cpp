@@ -28,8 +28,10 @@
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
 #include "train/precision.h"
+#include "train/run/own_start.h"
 #include "train/run/resume_check.h"
 #include "train/run/run_session.h"
+#include "train/start_model.h"
 #include "train/training_plan.h"
 
 namespace oasis::train {
@@ -42,13 +44,13 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
                             "start to the copy",
                             config.start.string()));
   }
-  if (catalogue::is_temporary_model(config.start)) {
+  if (catalogue::folder_at(config.start).checkpoint) {
     throw Error(ExitCode::usage,
                 "start is a checkpoint, which is never changed: make a model folder of it with "
                 "oasis-convert pack");
   }
   const at::NoGradGuard no_grad;
-  const auto about = model::read_model_description(config.start);
+  const auto about = describe_start(config);
   const auto encoder = model::load_encoder(
       config.start, about, {device, precision_from(training_precision(config, device), device)});
   // Only its view of the frames is used, not its weights.
@@ -81,16 +83,11 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
 namespace {
 
 /// `fit_projector` as the first step of a run whose configuration says `projector_init: ridge`, if
-/// the projector was never initialised nor trained; otherwise nothing. A bundled model is copied to
-/// `<output>/start` first, which becomes `config.start`.
-void prepare_projector(TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
+/// the projector was never initialised nor trained; otherwise nothing.
+void prepare_projector(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
                        c10::Device device) {
-  if (!config.projector_init.ridge || config.encodes_lq) return;
+  if (!config.trains_oasis() || !config.projector_init.ridge || config.encodes_lq) return;
   if (model::projector_is_fit(config.start)) return;
-  if (is_bundled_model(config.start)) {
-    config.start = working_copy(config.start, config.output / "start");
-    if (model::projector_is_fit(config.start)) return;
-  }
   const RidgeFit fit =
       fit_projector(config, std::move(source), config.projector_init.samples, device);
   log::info(
@@ -100,10 +97,24 @@ void prepare_projector(TrainConfig& config, std::shared_ptr<const data::SampleSo
       fit.all.deviation);
 }
 
+/// Gives the run its own copy of the start model, with a fitted projector. The fit is saved in the
+/// original too, for other runs, unless that is a bundled model or a checkpoint.
+void prepare_start(TrainConfig config, const std::shared_ptr<const data::SampleSource>& source,
+                   c10::Device device) {
+  const bool is_new = CheckpointFolder(config.output).steps().empty();
+  const bool is_bundled = is_bundled_model(config.start);
+  if (is_new && !is_bundled && !catalogue::model_at(config.start).checkpoint) {
+    prepare_projector(config, source, device);
+  }
+  keep_start(config);
+  config.start = own_start_path(config.output, config.start);
+  if (is_new || is_bundled) prepare_projector(config, source, device);
+}
+
 /// Without an encoder there is nothing to fit it to: such a model is trained from scratch.
 void warn_of_random_projector(const TrainConfig& config, const Warn& warn) {
   if (config.encodes_lq || model::projector_is_fit(config.start)) return;
-  const model::ModelDescription about = model::read_model_description(config.start);
+  const model::ModelDescription about = describe_start(config);
   if (about.encodes_lq || !about.decoder->is_vae()) return;
   warn(
       fmt::format("the projector of {} is still random, so training starts far below bicubic: "
@@ -140,7 +151,7 @@ nn::HeadMap route_training_videos(const TrainConfig& config, const data::ClipInd
 /// The same with samples as they are trained on, where there are no videos.
 nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions& options,
                           std::shared_ptr<const data::SampleSource> source, c10::Device device) {
-  const auto about = model::read_model_description(config.start);
+  const auto about = describe_start(config);
   const routing::RoutingModel model(config.start, {device,
                                                    precision_from(config.precision, device),
                                                    options.on_base,
@@ -176,9 +187,9 @@ nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions
 /// picture also in the output folder, where a resumed run finds them again.
 std::string prepare_head_map(const TrainConfig& config,
                              std::shared_ptr<const data::SampleSource> source, c10::Device device) {
-  const std::filesystem::path file = resolve_head_map(config, config.output);
+  const model::ModelDescription about = describe_start(config);
+  const std::filesystem::path file = resolve_head_map(config, about, config.output);
   if (config.head_map != "start" || is_named_head_map(file)) return file;
-  const model::ModelDescription about = model::read_model_description(config.start);
   routing::RouteOptions options;
   if (config.rho) options.rho = {*config.rho};
   if (std::filesystem::exists(file) &&
@@ -257,16 +268,18 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   Validation validation;
   if (!dry_run) {
     ranks.rank_0_first([&] {
-      if (catalogue::is_temporary_model(config.start)) {
-        prepared.start = working_copy(config.start, config.output / "start");
+      if (!config.start.empty()) {
+        if (placement.rank == 0) prepare_start(prepared, source, device);
+        prepared.start = own_start_path(config.output, config.start);
       }
-      if (!config.trains_oasis()) return;
-      prepare_projector(prepared, source, device);
-      warn_of_random_projector(prepared, warn);
-      prepared.head_map = prepare_head_map(prepared, source, device);
+      if (config.trains_oasis()) {
+        warn_of_random_projector(prepared, warn);
+        prepared.head_map = prepare_head_map(prepared, source, device);
+      }
+      // This can take longer than NCCL waits for a connection, so the other ranks must wait here.
+      validation = make_validation(prepared, device, placement.rank, warn);
     });
-    validation = make_validation(prepared, device, placement.rank, warn);
-  } else if (config.trains_oasis() && !model::read_model_description(config.start).head_map &&
+  } else if (config.trains_oasis() && !describe_start(config).head_map &&
              config.head_map == "start") {
     prepared.head_map = "all_global";  // the map that training will find costs less
   }

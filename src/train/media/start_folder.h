@@ -31,9 +31,9 @@ std::shared_ptr<const data::SampleSource> source_of(const TrainConfig& config,
                                                     const Extensions& extensions,
                                                     const Warn& warn = log_warning);
 
-/// The trainer of a configuration with all that a run needs: training set, projector, head map and
-/// validation. A call of all ranks; the first makes what is missing, in a dry run nobody. `device`:
-/// as for `parse_device`; of "cuda" each rank gets the GPU of its number.
+/// The trainer of a configuration with all that a run needs: training set, its own start model,
+/// projector, head map and validation. A call of all ranks; the first makes what is missing, in a
+/// dry run nobody. `device`: as for `parse_device`; of "cuda" each rank gets the GPU of its number.
 Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placement& placement,
                      const std::string& device, bool dry_run, const Extensions& extensions = {});
 

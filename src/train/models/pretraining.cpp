@@ -8,6 +8,7 @@
 
 #include "checkpoint/safetensors.h"
 #include "core/precision.h"
+#include "model/model_files.h"
 #include "model/oasis/initialise_model.h"
 #include "model/oasis/network.h"
 #include "oasis/core/error.h"
@@ -23,7 +24,7 @@ at::Tensor noise_like(const at::Tensor& latent) {
 /// A base model of which some weight files are trained. Parameters are named "FILE.NAME".
 class PretrainedBase : public TrainableModel {
  public:
-  PretrainedBase(const std::filesystem::path& folder, const model::LoadOptions& options)
+  PretrainedBase(const model::ModelFolder& folder, const model::LoadOptions& options)
       : folder_(folder),
         network_(model::Network::load(folder, options, model::WeightsChoice::raw)) {
     network_.encoder = model::load_encoder(folder, network_.about, options);
@@ -78,10 +79,10 @@ class PretrainedBase : public TrainableModel {
 
  private:
   checkpoint::StateDict stored(const std::string& file) const {
-    return checkpoint::load_safetensors(model::raw_weights_file(folder_, file));
+    return read_weights(folder_, file + ".safetensors");
   }
 
-  std::filesystem::path folder_;
+  model::ModelFolder folder_;
   model::Network network_;
   std::vector<std::string> files_;
 };
@@ -90,7 +91,7 @@ class PretrainedBase : public TrainableModel {
 /// noise keeps the decoder from relying on differences that a DiT could not reproduce.
 class PretrainedAutoencoder final : public PretrainedBase {
  public:
-  PretrainedAutoencoder(const std::filesystem::path& folder, const model::LoadOptions& options,
+  PretrainedAutoencoder(const model::ModelFolder& folder, const model::LoadOptions& options,
                         double noise)
       : PretrainedBase(folder, options), noise_(noise) {
     train_file("vae_encoder", network().encoder->parameters());
@@ -115,7 +116,7 @@ class PretrainedAutoencoder final : public PretrainedBase {
 /// fixed: otherwise the decoder learns to estimate it, and trusts the DiT's smooth output again.
 class PretrainedDecoder final : public PretrainedBase {
  public:
-  PretrainedDecoder(const std::filesystem::path& folder, const model::LoadOptions& options,
+  PretrainedDecoder(const model::ModelFolder& folder, const model::LoadOptions& options,
                     double noise)
       : PretrainedBase(folder, options), noise_(noise) {
     train_file("decoder", network().decoder->parameters());
@@ -136,7 +137,7 @@ class PretrainedDecoder final : public PretrainedBase {
 /// for each sample, the DiT predicts the velocity, noise - z. All heads are global.
 class PretrainedDit final : public PretrainedBase {
  public:
-  PretrainedDit(const std::filesystem::path& folder, const model::LoadOptions& options)
+  PretrainedDit(const model::ModelFolder& folder, const model::LoadOptions& options)
       : PretrainedBase(folder, options) {
     train_file("dit", model::frozen_parameters(*network().dit));
   }
@@ -158,7 +159,7 @@ class PretrainedDit final : public PretrainedBase {
 }  // namespace
 
 std::unique_ptr<TrainableModel> make_pretrained_part(Pretraining part,
-                                                     const std::filesystem::path& folder,
+                                                     const model::ModelFolder& folder,
                                                      const model::LoadOptions& options,
                                                      std::optional<double> latent_noise) {
   if (part == Pretraining::dit) return std::make_unique<PretrainedDit>(folder, options);
@@ -167,7 +168,7 @@ std::unique_ptr<TrainableModel> make_pretrained_part(Pretraining part,
     throw Error(ExitCode::usage,
                 fmt::format("{}: pretrain cannot train a {} decoder; create a base "
                             "with oasis-convert init --size mini",
-                            folder.string(), decoder->kind()));
+                            folder.path.string(), decoder->kind()));
   }
   if (part == Pretraining::decoder) {
     return std::make_unique<PretrainedDecoder>(folder, options, latent_noise.value_or(0.25));

@@ -15,7 +15,7 @@ namespace oasis::train {
 /// new weights (their EMA, if one is kept), and is marked as untrained, since it cannot upscale
 /// yet. Throws `oasis::Error` (usage) if the folder has no such part.
 std::unique_ptr<TrainableModel> make_pretrained_part(Pretraining part,
-                                                     const std::filesystem::path& folder,
+                                                     const model::ModelFolder& folder,
                                                      const model::LoadOptions& options,
                                                      std::optional<double> latent_noise = {});
 

@@ -9,11 +9,13 @@
 #include <string>
 #include <vector>
 
+#include "catalogue/saved_runs.h"
 #include "model/oasis/model_description.h"
 #include "model/wan/dit_lora.h"
 #include "oasis/core/log.h"
 #include "train/bundled_start.h"
 #include "train/run/checkpoint_folder.h"
+#include "train/start_model.h"
 
 namespace oasis::train {
 namespace {
@@ -72,17 +74,19 @@ KeyValues fixed_keys(const ModelRecipe& recipe) {
 
 bool is_saved_start(const TrainConfig& config, const RunOrigin& origin) {
   if (config.start.empty()) return false;
-  ModelIdentity now = identity_of(config.start), saved = origin.identity;
-  if (origin.start_from_run == "start" && is_bundled_model(config.start)) {  // fitted in the copy
-    now.erase("projector.safetensors");
-    saved.erase("projector.safetensors");
+  const model::ModelFolder start = catalogue::model_at(config.start);
+  ModelIdentity saved = origin.identity;
+  if (origin.start_from_run == kOwnStart && is_bundled_model(config.start)) {
+    // The projector may have been fitted in the copy.
+    constexpr const char* projector = "projector.safetensors";
+    if (saved.contains(projector)) saved[projector] = identity_of(start)[projector];
   }
-  return now == saved;
+  return has_identity(start, saved);
 }
 
 /// Whether the run would continue with other attention patterns than those of `saved`.
 bool has_other_heads(const TrainConfig& config, const std::string& saved) {
-  const model::ModelDescription about = model::read_model_description(config.start);
+  const model::ModelDescription about = describe_start(config);
   const auto map_of = [&](const std::string& name) {
     nn::HeadMap map = nn::all_global(about.dit.layers, about.dit.num_heads);
     if (!is_named_head_map(name))
@@ -98,7 +102,7 @@ bool has_other_heads(const TrainConfig& config, const std::string& saved) {
   if (!is_there(saved)) return false;
   const nn::HeadMap before = map_of(saved);
   if (config.rho && config.rho != before.rho) return true;
-  const std::string name = resolve_head_map(config, config.output);
+  const std::string name = resolve_head_map(config, about, config.output);
   if (!is_there(name)) return is_named_head_map(saved);  // it would be routed again
   const nn::HeadMap now = map_of(name);
   return now.layers != before.layers || now.window != before.window;
@@ -116,7 +120,9 @@ void require_same_run(const TrainConfig& config, bool reports) {
 
   std::vector<std::string> conflicts = changed_keys(fixed_keys(before), fixed_keys(now));
   const bool identified = !saved.origin.identity.empty();
+  std::string advice;
   if (identified && !is_saved_start(config, saved.origin)) {
+    if (conflicts.empty()) advice = catalogue::advice_on_lost_start(newest);
     conflicts.push_back(
         before.start == now.start
             ? fmt::format("start: {} has changed", now.start.string())
@@ -124,17 +130,17 @@ void require_same_run(const TrainConfig& config, bool reports) {
   }
   if (conflicts.empty() && config.trains_oasis() &&
       (identified || before.head_map != now.head_map || before.rho != now.rho)) {
-    ModelRecipe earlier = before;
-    earlier.start = config.start;
-    const std::string heads = identified ? saved_head_map(saved.origin, newest)
-                                         : resolve_head_map(earlier, config.output);
+    const std::string heads = identified
+                                  ? saved_head_map(saved.origin, newest)
+                                  : resolve_head_map(before, describe_start(config), config.output);
     if (has_other_heads(config, heads))
       conflicts.push_back("head_map or rho: the run uses " + heads);
   }
   if (!conflicts.empty()) {
-    throw Error(ExitCode::usage, fmt::format("{} holds another run ({}): restore these settings to "
-                                             "resume it, or choose another output",
-                                             config.output.string(), fmt::join(conflicts, "; ")));
+    throw Error(ExitCode::usage,
+                fmt::format("{} holds another run ({}): restore these settings to "
+                            "resume it, or choose another output{}",
+                            config.output.string(), fmt::join(conflicts, "; "), advice));
   }
   if (!reports) return;
   if (!identified && before.start != now.start) {

@@ -1,0 +1,125 @@
+#include "catalogue/checkpoint_recipe.h"
+
+#include <fmt/format.h>
+
+#include <vector>
+
+#include "catalogue/install.h"
+#include "model/family.h"
+#include "oasis/core/log.h"
+
+namespace oasis::catalogue {
+namespace {
+
+namespace fs = std::filesystem;
+
+class SavedRun {
+ public:
+  SavedRun(const fs::path& checkpoint, const train::TrainingState& state)
+      : checkpoint_(checkpoint),
+        origin_(state.origin),
+        run_(run_of_checkpoint(checkpoint)),
+        config_(config::ConfigNode::parse(state.config, checkpoint / "state.json")) {}
+
+  train::ModelRecipe recipe() const {
+    train::ModelRecipe saved = train::read_saved_recipe(config_);
+    if (saved.pretrain != train::Pretraining::off) {
+      refuse(
+          "this is a checkpoint of pretraining, which cannot upscale: finish the run, and train "
+          "stage 1 from its model");
+    }
+    if (saved.start.empty() && !saved.network) {
+      refuse(
+          "this is a checkpoint of a custom model: only the program that trained it can load it");
+    }
+    if (!saved.start.empty()) saved.start = find_start(saved.start);
+    if (!saved.network) saved.head_map = find_head_map(saved);
+    return saved;
+  }
+
+ private:
+  [[noreturn]] void refuse(const std::string& why) const {
+    throw Error(ExitCode::usage, fmt::format("{}: {}", checkpoint_.string(), why));
+  }
+
+  /// Returns the directory in which the run was started, as far as its `output` tells.
+  fs::path working_directory() const {
+    const fs::path output = config_.text("output", "");
+    return (run_ / fs::path(".").lexically_relative(output.lexically_normal())).lexically_normal();
+  }
+
+  /// Returns the models that `start` may have meant, the likeliest first.
+  std::vector<fs::path> start_candidates(const fs::path& start) const {
+    const fs::path own = train::own_start_path(run_);
+    std::vector<fs::path> paths;
+    if (fs::exists(run_ / train::kOwnStart / train::kStartSource)) paths.push_back(own);
+    if (!origin_.start.empty()) {
+      paths.insert(paths.end(), {run_ / origin_.start_from_run, origin_.start});
+    }
+    const auto known = Catalogue::load();
+    // Earlier releases copied only a bundled model, to fit its projector.
+    if (known.find((start / "").parent_path().filename()) != nullptr) paths.push_back(own);
+    paths.insert(paths.end(), {working_directory() / start, start});
+    if (const Entry* entry = known.find(start)) paths.push_back(installed(*entry));
+    std::erase_if(paths, [](const fs::path& path) {
+      return path.empty() || !(fs::is_regular_file(path) || fs::exists(path / "model.yaml"));
+    });
+    return paths;
+  }
+
+  fs::path find_start(const fs::path& start) const {
+    const auto candidates = start_candidates(start);
+    if (candidates.empty()) {
+      throw LostStart(fmt::format(
+          "{}: its start model {} is missing: restore it, or work in the directory of the training",
+          checkpoint_.string(), origin_.start.empty() ? start.string() : origin_.start));
+    }
+    fs::path likeliest = candidates.front().lexically_normal();
+    if (origin_.start.empty()) {
+      log::warn(
+          "{}: this older checkpoint does not identify its start model; assuming that it is {}, "
+          "unchanged",
+          checkpoint_.string(), likeliest.string());
+      return likeliest;
+    }
+    for (const fs::path& path : candidates) {
+      if (train::has_identity(model::model_at(path), origin_.identity)) return path;
+    }
+    throw LostStart(
+        fmt::format("{}: its start model {} has changed since the run began: restore the original",
+                    checkpoint_.string(), likeliest.string()));
+  }
+
+  std::string find_head_map(const train::ModelRecipe& saved) const {
+    if (!origin_.head_map.empty()) return train::saved_head_map(origin_, checkpoint_);
+    if (train::is_named_head_map(saved.head_map)) {
+      return train::resolve_head_map(saved, model::read_model_description(saved.start), run_);
+    }
+    for (const fs::path& path : {working_directory() / saved.head_map, fs::path(saved.head_map)}) {
+      if (fs::exists(path)) return path.lexically_normal();
+    }
+    refuse(fmt::format(
+        "its head map {} is missing: restore it, or work in the directory of the training",
+        saved.head_map));
+  }
+
+  fs::path checkpoint_;
+  train::RunOrigin origin_;
+  fs::path run_;
+  config::ConfigNode config_;
+};
+
+}  // namespace
+
+fs::path run_of_checkpoint(const fs::path& checkpoint) {
+  return fs::weakly_canonical(fs::absolute(checkpoint)).parent_path().parent_path();
+}
+
+train::ModelRecipe checkpoint_recipe(const fs::path& checkpoint,
+                                     const train::TrainingState& state) {
+  train::ModelRecipe recipe = SavedRun(checkpoint, state).recipe();
+  recipe.precision = state.precision;
+  return recipe;
+}
+
+}  // namespace oasis::catalogue

@@ -1,0 +1,100 @@
+#include "model/model_files.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <system_error>
+
+#include "checkpoint/safetensors.h"
+#include "core/files/file_hash.h"
+#include "oasis/core/error.h"
+
+namespace oasis::model {
+namespace {
+
+/// Returns an empty path for a file that exists only in memory.
+std::filesystem::path file_on_disk(const ModelFolder& model, const std::string& name) {
+  if (!model.checkpoint) return model.path / name;
+  if (has_file(model, name)) return model.checkpoint->unchanged_file(name);
+  throw Error(ExitCode::unreadable_input,
+              fmt::format("{}: the model of this checkpoint has no {}", model.path.string(), name));
+}
+
+}  // namespace
+
+bool has_file(const ModelFolder& model, const std::string& name) {
+  if (model.checkpoint) return std::ranges::count(model.checkpoint->names(), name) > 0;
+  return !model.path.empty() && std::filesystem::exists(model.path / name);
+}
+
+std::vector<std::string> weight_files(const ModelFolder& model) {
+  std::vector<std::string> names;
+  if (model.checkpoint) {
+    names = model.checkpoint->names();
+  } else {
+    for (const auto& entry : std::filesystem::directory_iterator(model.path)) {
+      names.push_back(entry.path().filename());
+    }
+  }
+  std::erase_if(names, [](const std::string& name) { return !name.ends_with(".safetensors"); });
+  return names;
+}
+
+checkpoint::StateDict read_weights(const ModelFolder& model, const std::string& name) {
+  const std::filesystem::path file = file_on_disk(model, name);
+  if (!file.empty()) return checkpoint::load_safetensors(file);
+  checkpoint::StateDict weights;
+  for (const auto& [key, read] : model.checkpoint->tensors(name)) weights.emplace(key, read());
+  return weights;
+}
+
+checkpoint::SafetensorsMetadata read_metadata(const ModelFolder& model, const std::string& name) {
+  const std::filesystem::path file = file_on_disk(model, name);
+  return file.empty() ? model.checkpoint->metadata(name)
+                      : checkpoint::read_safetensors(file).metadata();
+}
+
+DitLora read_adapter(const ModelFolder& model, const std::string& name) {
+  if (!model.checkpoint) return read_lora(model.path / name);
+  checkpoint::SafetensorsMetadata metadata = read_metadata(model, name);
+  return {std::stoll(metadata.at("rank")), std::stod(metadata.at("alpha")), metadata["base"],
+          read_weights(model, name)};
+}
+
+void load_weights_into(const nn::NamedTensors& targets, const ModelFolder& model,
+                       const std::string& name) {
+  constexpr auto release = checkpoint::SourcePages::release;
+  const std::filesystem::path file = file_on_disk(model, name);
+  if (!file.empty()) {
+    checkpoint::load_strictly(targets, checkpoint::load_safetensors(file), file.string(), release);
+    return;
+  }
+  const LazyTensors tensors = model.checkpoint->tensors(name);
+  for (const auto& [key, target] : targets) {
+    checkpoint::load_strictly({{key, target}}, {{key, tensors.at(key)()}}, model.path.string(),
+                              release);
+  }
+}
+
+std::string hash_of_file(const ModelFolder& model, const std::string& name) {
+  return model.checkpoint ? model.checkpoint->hash(name) : file_hash(model.path / name);
+}
+
+void copy_weight_file(const ModelFolder& model, const std::string& name,
+                      const std::filesystem::path& folder) {
+  const std::filesystem::path file = file_on_disk(model, name), copy = folder / name;
+  if (file.empty()) {
+    checkpoint::write_safetensors(copy, read_weights(model, name), read_metadata(model, name),
+                                  {std::nullopt, checkpoint::SourcePages::release});
+    return;
+  }
+  std::error_code failed;
+  if (std::filesystem::equivalent(file, copy, failed)) return;
+  std::filesystem::remove(copy, failed);
+  std::filesystem::copy_file(file, copy, failed);
+  if (failed) {
+    throw Error(fmt::format("{}: cannot be written: {}", copy.string(), failed.message()));
+  }
+}
+
+}  // namespace oasis::model

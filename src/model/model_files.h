@@ -1,0 +1,67 @@
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "model/model_folder.h"
+#include "model/wan/dit_lora.h"
+#include "oasis/checkpoint/safetensors.h"
+#include "oasis/nn/named_tensors.h"
+
+// Reads the files of a model by their names, such as "dit_ema.safetensors", whether the model is a
+// folder or a checkpoint. All functions throw `oasis::Error` for a missing or damaged file.
+namespace oasis::model {
+
+struct ModelDescription;
+
+/// Each function reads or computes one tensor, so that no whole copy of a file has to exist.
+using LazyTensors = std::map<std::string, std::function<at::Tensor()>>;
+
+/// Presents a checkpoint as the files of the model folder that its run would have left at that
+/// step. Nothing is written, and only the files that are asked for are read.
+class CheckpointFiles {
+ public:
+  virtual ~CheckpointFiles() = default;
+
+  /// Returns the names of the weight files, and "head_map.yaml" if the model has a head map.
+  virtual std::vector<std::string> names() const = 0;
+  /// Returns the path of a file that is the start model's, unchanged; otherwise an empty path.
+  virtual std::filesystem::path unchanged_file(const std::string& name) const = 0;
+  /// The functions must not outlive this object.
+  virtual LazyTensors tensors(const std::string& name) const = 0;
+  virtual checkpoint::SafetensorsMetadata metadata(const std::string& name) const = 0;
+  /// Returns the `file_hash` that the file would have.
+  virtual std::string hash(const std::string& name) const = 0;
+  /// Returns what takes the place of `ModelCard::files` where results record their model.
+  virtual std::map<std::string, std::string> identity() const = 0;
+  /// Throws `oasis::Error` (usage) unless the run trains an OASIS model.
+  virtual ModelDescription description() const = 0;
+};
+
+bool has_file(const ModelFolder& model, const std::string& name);
+
+/// Returns the names of the model's safetensors files.
+std::vector<std::string> weight_files(const ModelFolder& model);
+
+checkpoint::StateDict read_weights(const ModelFolder& model, const std::string& name);
+checkpoint::SafetensorsMetadata read_metadata(const ModelFolder& model, const std::string& name);
+
+/// Reads "dit_lora.safetensors" or "dit_lora_ema.safetensors".
+DitLora read_adapter(const ModelFolder& model, const std::string& name);
+
+/// Loads the file strictly into `targets`, with the memory of one copy.
+void load_weights_into(const nn::NamedTensors& targets, const ModelFolder& model,
+                       const std::string& name);
+
+/// Reads the file and returns its `file_hash`.
+std::string hash_of_file(const ModelFolder& model, const std::string& name);
+
+/// Writes the weight file into `folder`. An existing file is replaced, and never rewritten in
+/// place, since it may be a hard link into a training run.
+void copy_weight_file(const ModelFolder& model, const std::string& name,
+                      const std::filesystem::path& folder);
+
+}  // namespace oasis::model

@@ -1,0 +1,183 @@
+#include "train/run/own_start.h"
+
+#include <fmt/format.h>
+
+#include <fstream>
+#include <string>
+#include <system_error>
+#include <vector>
+
+#include "catalogue/saved_runs.h"
+#include "core/files/exchange_folders.h"
+#include "core/files/home_path.h"
+#include "core/files/output_claim.h"
+#include "core/files/write_file.h"
+#include "model/family.h"
+#include "model/model_files.h"
+#include "train/bundled_start.h"
+#include "train/run/checkpoint_folder.h"
+
+namespace oasis::train {
+namespace {
+
+namespace fs = std::filesystem;
+
+fs::path source_file(const fs::path& output) { return output / kOwnStart / kStartSource; }
+
+std::string source_name(const fs::path& name) {
+  return (fs::weakly_canonical(fs::absolute(name)) / "").parent_path();
+}
+
+bool is_model(const fs::path& path) {
+  return fs::is_regular_file(path) || fs::exists(path / "model.yaml");
+}
+
+void link_or_copy(const fs::path& file, const fs::path& folder) {
+  const fs::path copy = folder / file.filename();
+  std::error_code no_link;  // as on another file system, or for another user's file
+  fs::create_hard_link(fs::canonical(file), copy, no_link);
+  if (!no_link) return;
+  std::error_code failed;
+  fs::copy_file(file, copy, failed);
+  if (failed) {
+    throw Error(fmt::format("{} cannot be copied into the run's folder: {}", file.string(),
+                            failed.message()));
+  }
+  flush_to_disk(copy);
+}
+
+/// Training starts from the raw weights. Only the routing of a trained model reads its EMA.
+std::vector<std::string> needed_files(const model::ModelFolder& start, const TrainConfig& config) {
+  std::vector<std::string> names = {"projector",    "dit",         "decoder",
+                                    "empty_prompt", "vae_encoder", "network"};
+  if (config.trains_oasis() && config.head_map == "start" && start.card.trained &&
+      !is_named_head_map(
+          resolve_head_map(config, model::read_model_description(start), config.output))) {
+    names.insert(names.end(), {"projector_ema", "dit_ema"});
+  }
+  for (std::string& name : names) name += ".safetensors";
+  std::erase_if(names, [&](const std::string& name) { return !has_file(start, name); });
+  return names;
+}
+
+/// Fills `folder`, and returns the model in it.
+fs::path copy_start(const TrainConfig& config, const fs::path& folder) {
+  const bool is_file = fs::is_regular_file(config.start);
+  write_file(folder / kStartSource, fmt::format("{}\n{}\n", source_name(stated_start(config)),
+                                                is_file ? config.start.filename().string() : ""));
+  if (is_file) {
+    link_or_copy(config.start, folder);
+    return folder / config.start.filename();
+  }
+  const model::ModelFolder start = catalogue::folder_at(config.start);
+  model::check_files(start);
+  for (const std::string& name : needed_files(start, config)) {
+    const fs::path file =
+        start.checkpoint ? start.checkpoint->unchanged_file(name) : start.path / name;
+    if (file.empty()) {
+      copy_weight_file(start, name, folder);
+    } else {
+      link_or_copy(file, folder);
+    }
+  }
+  // Users edit the YAML files in place, so these are never links.
+  if (start.card.network.empty()) {
+    model::write_model_description(folder, model::read_model_description(start));
+  } else {
+    model::write_model_card(folder, start.card);
+  }
+  return folder;
+}
+
+/// Returns a file of the copy that differs from its hash in model.yaml, or an empty path.
+fs::path changed_file(const fs::path& copy, const fs::path& output) {
+  if (fs::is_regular_file(copy)) return {};  // its identity is the hash of its content
+  const HashCache hashes = own_start_hashes(output);
+  const bool is_ours = fs::exists(source_file(output));
+  const model::ModelFolder folder(copy);
+  for (const auto& [name, hash] : folder.card.files) {
+    fs::path file = copy / name;
+    if (!fs::exists(file)) continue;  // loading reports it if it is needed
+    if ((is_ours ? hashes.hash(file) : hashes.peek(file)) != hash) return file;
+  }
+  return {};
+}
+
+/// Without a saved identity, only the projector may differ, since it is fitted in the copy.
+bool is_copy_of_start(const fs::path& copy, const TrainConfig& config, const ModelIdentity& saved) {
+  if (!saved.empty()) return has_identity(model::model_at(copy), saved);
+  ModelIdentity ours = identity_of(model::model_at(copy));
+  ModelIdentity original = identity_of(catalogue::model_at(config.start));
+  if (is_bundled_model(config.start)) {
+    ours.erase("projector.safetensors");
+    original.erase("projector.safetensors");
+  }
+  return ours == original;
+}
+
+}  // namespace
+
+fs::path stated_start(const TrainConfig& config) {
+  if (config.text.empty()) return config.start;
+  return path_from(config::ConfigNode::parse(config.text, "the configuration").text("start", ""));
+}
+
+fs::path find_own_start(const fs::path& name, const fs::path& output) {
+  fs::path copy = own_start_path(output);
+  if (!is_model(copy)) return {};
+  std::string source;
+  std::ifstream file(source_file(output));
+  if (std::getline(file, source) && source == source_name(name)) return copy;
+  // The run may have been moved, or begun by an earlier release.
+  const fs::path newest = CheckpointFolder(output).newest_readable();
+  if (newest.empty()) return {};
+  const TrainingState saved = read_state(newest);
+  const auto recipe =
+      read_saved_recipe(config::ConfigNode::parse(saved.config, newest / "state.json"));
+  const bool has_copy = !source.empty() || saved.origin.start_from_run == kOwnStart;
+  return has_copy && recipe.start / "" == name / "" ? copy : fs::path();
+}
+
+void keep_start(const TrainConfig& config) {
+  const fs::path folder = config.output / kOwnStart;
+  const fs::path copy = own_start_path(config.output, config.start);
+  const CheckpointFolder checkpoints(config.output);
+  const fs::path newest = checkpoints.newest_readable();
+  const bool resumes = !checkpoints.steps().empty();
+  if (source_name(config.start) == source_name(copy)) {
+    const fs::path changed = changed_file(copy, config.output);
+    if (changed.empty()) return;
+    throw Error(ExitCode::usage,
+                fmt::format("{} has changed since the run began; another program may have "
+                            "rewritten the file that it is a hard link to: restore it, or delete "
+                            "{} and set start to an intact copy of that model",
+                            changed.string(), folder.string()));
+  }
+  const ModelIdentity saved = newest.empty() ? ModelIdentity() : read_state(newest).origin.identity;
+  const bool is_ours = fs::exists(source_file(config.output));
+  if (is_model(copy) && (resumes || !is_ours) && is_copy_of_start(copy, config, saved) &&
+      changed_file(copy, config.output).empty()) {
+    return;
+  }
+  if (!is_ours && fs::exists(folder) && !fs::is_empty(folder)) {
+    throw Error(ExitCode::usage,
+                fmt::format("{} is not an intact copy of {}, and the run keeps its start model "
+                            "there: move it, or choose another output",
+                            folder.string(), config.start.string()));
+  }
+  const OutputClaim claim(folder);
+  fs::create_directory(claim.part());
+  const fs::path made = copy_start(config, claim.part());
+  // So far only the hashes that model.yaml states were compared, and now the files have been read.
+  if (!saved.empty() && !is_bundled_model(config.start) &&
+      !has_identity(model::model_at(made), saved)) {
+    throw Error(ExitCode::usage,
+                fmt::format("start: the weights in {} have changed since the run began: restore "
+                            "them{}",
+                            config.start.string(), catalogue::advice_on_lost_start(newest)));
+  }
+  replace_folder(claim.part(), folder);
+  changed_file(copy, config.output);  // remembers the hashes, so that checkpoints load without them
+}
+
+}  // namespace oasis::train

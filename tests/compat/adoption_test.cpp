@@ -1,0 +1,67 @@
+// A stage 2 that a release began from another run's model/ takes its own copy when it is resumed.
+#include <gmock/gmock.h>
+
+#include "jobs/models.h"
+#include "released.h"
+
+namespace oasis::compat {
+namespace {
+
+class Adoption : public Released {
+ protected:
+  Adoption() {
+    for (const char* name : {"unfinished/second", "unfinished/second.yaml", "unfinished/videos",
+                             "run", "start", "samples", "train.yaml"}) {
+      copied(name);
+    }
+  }
+
+  int resume_stage2(const std::string& options) const {
+    return shell("oasis-train --config second.yaml --resume --device cpu --threads 1 " + options);
+  }
+
+  void expect_released_losses() const {
+    expect_losses_of_4_steps(folder_ / "second/log.csv", kept("unfinished/second.csv"));
+  }
+};
+
+TEST_P(Adoption, AfterOneResumeStage1MayBeDeleted) {
+  ASSERT_EQ(resume_stage2("--set train.steps=3"), 0) << said();
+  fs::remove_all(folder_ / "run");
+  EXPECT_EQ(shell("oasis-convert pack second/checkpoints/step-00000002 step2"), 0) << said();
+  ASSERT_EQ(resume_stage2(""), 0) << said();
+  expect_released_losses();
+}
+
+TEST_P(Adoption, AChangedOrMissingStartNamesTheCheckpointThatStillMatches) {
+  ASSERT_EQ(shell("oasis-train --config train.yaml --resume --device cpu --threads 1 --set "
+                  "train.steps=4 --set train.keep_last=2"),
+            0)
+      << said();
+  const std::string advice = "--set start=run/checkpoints/step-00000002";
+  for (int attempt = 0; attempt < 2; ++attempt) {
+    EXPECT_EQ(resume_stage2(""), 2);
+    EXPECT_THAT(said(), testing::HasSubstr(advice));
+    EXPECT_EQ(shell("oasis-convert pack second out"), 2);
+    EXPECT_THAT(said(), testing::HasSubstr(advice));
+    fs::remove_all(folder_ / "run/model");
+  }
+  ASSERT_EQ(resume_stage2(advice + " --set train.steps=3"), 0) << said();
+  fs::remove_all(folder_ / "run");
+  ASSERT_EQ(resume_stage2(advice), 0) << said();
+  expect_released_losses();
+}
+
+// The release's journals and marks name a checkpoint by the hashes of the model that it rebuilt.
+TEST_P(Adoption, ACheckpointKeepsTheIdentityThatTheReleaseRecorded) {
+  const auto identity = [](const char* name) {
+    return jobs::model_identity(jobs::find_models(kept(name)));
+  };
+  EXPECT_EQ(identity("run/checkpoints/step-00000002"), identity("run/model"));
+}
+
+INSTANTIATE_TEST_SUITE_P(, Adoption, testing::Values("be821bc3"),
+                         [](const auto& version) { return version.param; });
+
+}  // namespace
+}  // namespace oasis::compat

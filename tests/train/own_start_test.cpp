@@ -1,0 +1,88 @@
+// A run keeps its start model, whatever becomes of the original.
+#include <gmock/gmock.h>
+
+#include "saved_runs_fixture.h"
+
+namespace oasis::train {
+namespace {
+
+namespace fs = std::filesystem;
+using ::testing::HasSubstr;
+
+using OwnStart = SavedRuns;
+
+const std::string kStage2 = " --set stage=2 --set start=one/model --set train.parts=dit";
+
+TEST_F(OwnStart, Stage2ResumesToTheSameBitsAfterStage1IsExtendedAndDeleted) {
+  train("--out one");
+  train("--out direct --set train.steps=6" + kStage2);
+  train("--out run" + kStage2);
+  EXPECT_TRUE(
+      fs::equivalent(folder_ / "one/model/dit.safetensors", folder_ / "run/start/dit.safetensors"));
+  EXPECT_FALSE(fs::exists(folder_ / "run/start/dit_ema.safetensors"));
+  const std::string frames = upscaled("run/model");
+
+  train("--out one --set train.steps=4");
+  EXPECT_EQ(upscaled(kStep2), frames);
+  train("--out run --set train.steps=4" + kStage2);
+  fs::remove_all(folder_ / "one");
+  EXPECT_EQ(upscaled(kStep2), frames);
+  train("--out run --set train.steps=6" + kStage2);
+  expect_same_model("run", "direct");
+}
+
+TEST_F(OwnStart, AFileThatIsRewrittenInPlaceIsCaughtAndTheAdviceCuresIt) {
+  const std::string options = "--out run --set train.parts=decoder";
+  train(options);
+  expect(0, "cp -a start intact");
+  damage("start/dit.safetensors", "head.head.bias");
+  expect(0, "touch -r intact/dit.safetensors start/dit.safetensors");
+  EXPECT_THAT(train(options, 2), HasSubstr("run/start/dit.safetensors has changed"));
+  EXPECT_THAT(expect(2, infer("out.mkv --model " + kStep2)), HasSubstr("dit.safetensors of its"));
+  expect(0, "rm -r run/start start && mv intact start");
+  EXPECT_THAT(train(options + " --set train.steps=3"), HasSubstr("resuming from step 2"));
+}
+
+TEST_F(OwnStart, FittingTheOriginalsProjectorAgainLeavesTheRunAlone) {
+  fs::remove_all(folder_ / "start");
+  model::initialise_model_folder(folder_ / "start", testing::smallest_with_vae(), 3);
+  const std::string options = "--out run --set train.parts=dit --set projector=frozen";
+  train(options + " --set projector_init=ridge --set projector_init_samples=1");
+  const std::string fitted = test::read_file(folder_ / "run/start/projector.safetensors");
+  train(options + " --ridge 3");
+  EXPECT_NE(test::read_file(folder_ / "start/projector.safetensors"), fitted);
+  EXPECT_EQ(test::read_file(folder_ / "run/start/projector.safetensors"), fitted);
+  train(options + " --set train.steps=3");
+}
+
+TEST_F(OwnStart, ARunWithoutCheckpointsTakesTheOriginalAsItIsNowUnlessItIsGone) {
+  train("--out run");
+  model::initialise_model_folder(folder_ / "start", testing::smallest_model(), 4);
+  train("--out direct");
+  for (const char* removed : {"run/checkpoints", "run/checkpoints run/model start"}) {
+    expect(0, std::string("rm -r ") + removed);
+    train("--out run");
+    expect_same_model("run", "direct");
+  }
+}
+
+TEST_F(OwnStart, AWeightFileIsKeptToo) {
+  expect(0, "oasis-convert export --model oasis-student --out net.safetensors");
+  const std::string options =
+      "--out run --set data.train=samples --set data.width=64 --set data.height=64 --set "
+      "batch.micro=1 --set start=net.safetensors";
+  train(options, 0, "student.yaml");
+  fs::remove(folder_ / "net.safetensors");
+  EXPECT_EQ(packed(kStep2), packed("run/model"));
+  EXPECT_THAT(train(options + " --set train.steps=3", 0, "student.yaml"),
+              HasSubstr("resuming from step 2"));
+}
+
+TEST_F(OwnStart, SomebodyElsesFolderIsNotReplaced) {
+  test::write_file(folder_ / "run/start/notes.txt", "mine");
+  EXPECT_THAT(train("--out run", 2), HasSubstr("move it, or choose another output"));
+  EXPECT_EQ(test::read_file(folder_ / "run/start/notes.txt"), "mine");
+}
+
+}  // namespace
+}  // namespace oasis::train
