@@ -21,6 +21,8 @@
 #include "train/run/blur_watch.h"
 #include "train/run/disk_space.h"
 #include "train/run/failure_of.h"
+#include "train/run/validation_history.h"
+#include "train/start_model.h"
 
 namespace oasis::train {
 namespace {
@@ -68,6 +70,15 @@ void copy_additions(const std::filesystem::path& from, const std::filesystem::pa
     if (kind == ".safetensors" || kind == ".yaml" || std::filesystem::exists(copy)) continue;
     std::filesystem::copy(entry.path(), copy, std::filesystem::copy_options::recursive);
   }
+}
+
+/// Names what selects `best/`. The network of `lpips` is that of the loss, or else AlexNet.
+std::string best_criterion(const std::string& metric, const std::string& config_text) {
+  if (metric != "lpips") return metric;
+  auto keys = config::ConfigNode::parse(config_text, "the configuration").flattened();
+  const std::string network =
+      config::small_letters(keys.emplace("loss.lpips", "vgg").first->second);
+  return network == "vgg" ? "lpips_vgg" : metric;
 }
 
 }  // namespace
@@ -156,13 +167,14 @@ bool Trainer::Loop::resume() {
   if (!saved) return false;
   optimizer_.restore(saved->shards, saved->step);
   saved->shards.clear();
+  const std::string criterion = best_criterion(saved->best_metric, saved->config);
+  if (criterion != best_criterion(state_.best_metric, config_.text)) {
+    log::info("train.best_metric was {}: the next validation replaces best/", criterion);
+    saved->best_score = TrainingState().best_score;
+  }
+  saved->best_metric = state_.best_metric;
   saved->config = config_.text;
   saved->origin = state_.origin;
-  if (saved->best_metric != state_.best_metric) {
-    log::info("train.best_metric was {}: the next validation replaces best/", saved->best_metric);
-    saved->best_metric = state_.best_metric;
-    saved->best_score = state_.best_score;
-  }
   state_ = std::move(*saved);
   begun_ = state_.step;
   unproved_ = {begun_};
@@ -213,21 +225,50 @@ void Trainer::Loop::watch_for_blur() {
   if (warned_of_blur_) log::warn("step {}: {}", state_.step, warning);
 }
 
+bool Trainer::Loop::validation_has_changed() {
+  if (std::exchange(has_validated_, true) || begun_ == 0) return false;
+  log_->flush();
+  if (comparable_since(read_curves(config_.output)) != state_.step) return false;
+  log::info(
+      "step {}: the validation clips or their settings have changed, so earlier scores are not "
+      "comparable: best/ and the blur check start again",
+      state_.step);
+  return true;
+}
+
+bool Trainer::Loop::keep_earlier_best() {
+  if (begun_ == 0 || state_.best_score != TrainingState().best_score) return true;
+  std::string problem;
+  if (leads() && std::filesystem::exists(config_.output / "best")) {
+    problem = failure_of([&] {
+      log::info("the earlier best model is kept in {}",
+                set_best_aside(config_.output, state_.step).string());
+    });
+    if (!problem.empty()) log::warn("best/ cannot be renamed, and is not replaced ({})", problem);
+  }
+  return comm_->all_gather(problem.empty() ? 1 : 0).front() == 1;
+}
+
 void Trainer::Loop::validate() {
   if (!validation_) return;
   optimizer_.write_parameters("ema");  // what `oasis-infer` takes
   double score = 0;
+  bool changed = false;
   if (leads()) {
     const torch::NoGradGuard no_grad;
     const ValidationResult result = validation_(*model_, state_.step);
     log_->add(state_.step, result.row);
     score = result.score;
+    changed = validation_has_changed();
     watch_for_blur();
   }
   optimizer_.write_parameters("master");
   const at::Tensor scores = comm_->all_gather(at::full({1}, score, at::kDouble).to(device_));
   score = scores[0].item<double>();
-  if (!(score > state_.best_score) || health_.skipping()) return;
+  if (comm_->all_gather(changed ? 1 : 0).front() == 1) {
+    state_.best_score = TrainingState().best_score;
+  }
+  if (!(score > state_.best_score) || health_.skipping() || !keep_earlier_best()) return;
   if (write_model(config_.output / "best")) state_.best_score = score;
 }
 

@@ -104,6 +104,10 @@ class Trainer::Loop {
   bool save();
   void validate();
   void watch_for_blur();
+  /// Whether the validation just logged is the first with other clips or settings. Only for rank 0.
+  bool validation_has_changed();
+  /// Moves `best/` aside if its score no longer counts. Returns false on all ranks if that fails.
+  bool keep_earlier_best();
   bool write_model(const std::filesystem::path& folder);
   void report_disk_use() const;
   /// Notes which checkpoints have proved good; ends a run that has diverged.
@@ -137,6 +141,7 @@ class Trainer::Loop {
   std::deque<std::int64_t> unproved_;  ///< checkpoints that have not proved good yet
   bool warned_astray_ = false;
   bool warned_of_blur_ = false;
+  bool has_validated_ = false;  ///< in this process
   int signal_raised_ = 0;    ///< on any rank, by the end of the last step
   bool save_asked_ = false;  ///< likewise
   double waited_before_ = 0;

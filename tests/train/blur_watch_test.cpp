@@ -43,6 +43,17 @@ TEST(BlurWatch, WarnsOfEitherSignOnlyIfItPersists) {
   EXPECT_EQ(blur_warning({0.16, 0.16, 0.131, 0.129}, 1.4, -1, loss), "");
 }
 
+TEST(BlurWatch, StartsAgainWhenTheValidationClipsChange) {
+  std::map<std::string, Curve> curves;
+  for (std::int64_t step = 1; step <= 6; ++step) {
+    const bool is_new = step >= 3;
+    curves["validation/sharpness"].emplace_back(step, is_new ? 0.1 : 0.4);
+    curves["validation/sharpness_bicubic"].emplace_back(step, is_new ? 0.2 : 0.8);
+    curves["validation/gain_db"].emplace_back(step, -1);
+    EXPECT_EQ(describe_blur(curves, {}).empty(), step < 6) << step;
+  }
+}
+
 #ifdef OASIS_WITH_MEDIA
 TEST(BlurWatch, TheTrainerWarnsOnceAndCountsValidationsBeforeAResume) {
   const testing::Scratch scratch;

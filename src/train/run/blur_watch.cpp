@@ -5,6 +5,8 @@
 #include <cmath>
 #include <cstdint>
 
+#include "train/run/validation_history.h"
+
 namespace oasis::train {
 namespace {
 
@@ -24,7 +26,9 @@ double sum_of_steps(const Curve& curve, std::int64_t after, std::int64_t until) 
 }  // namespace
 
 std::string describe_blur(std::map<std::string, Curve> curves, const LossConfig& loss) {
-  const Curve& sharpness = curves["validation/sharpness"];
+  Curve& sharpness = curves["validation/sharpness"];
+  const std::int64_t since = comparable_since(curves);
+  std::erase_if(sharpness, [since](const auto& point) { return point.first < since; });
   if (loss.warp == 0 || std::ssize(sharpness) <= kBlurIntervals) return {};
   const auto last = sharpness.end() - 1, first = last - kBlurIntervals;
   if (!(last->second < kStalledSharpness * first->second)) return {};

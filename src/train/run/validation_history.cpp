@@ -1,0 +1,49 @@
+#include "train/run/validation_history.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cmath>
+
+namespace oasis::train {
+namespace {
+
+/// Allows for rounding on another machine. It applies to PSNR in dB and to relative sharpness.
+constexpr double kSameBaseline = 1e-4;
+
+/// Returns the last step whose value differs from the one before, or 0.
+std::int64_t last_change(const Curve& curve) {
+  for (std::size_t i = curve.size(); i > 1; --i) {
+    if (std::abs(curve[i - 1].second - curve[i - 2].second) > kSameBaseline) {
+      return curve[i - 1].first;
+    }
+  }
+  return 0;
+}
+
+}  // namespace
+
+std::int64_t comparable_since(std::map<std::string, Curve> curves) {
+  const Curve& gains = curves["validation/gain_db"];
+  const std::map<std::int64_t, double> gain_at(gains.begin(), gains.end());
+  Curve bicubic_psnr;
+  for (const auto& [step, psnr] : curves["validation/psnr_y"]) {
+    const auto gain = gain_at.find(step);
+    if (gain != gain_at.end() && std::isfinite(psnr - gain->second)) {
+      bicubic_psnr.emplace_back(step, psnr - gain->second);
+    }
+  }
+  return std::max(last_change(bicubic_psnr), last_change(curves["validation/sharpness_bicubic"]));
+}
+
+std::filesystem::path set_best_aside(const std::filesystem::path& output, std::int64_t step) {
+  const std::string name = fmt::format("best-before-{}", step);
+  std::filesystem::path aside = output / name;
+  for (int number = 2; std::filesystem::exists(aside); ++number) {
+    aside = output / fmt::format("{}-{}", name, number);
+  }
+  std::filesystem::rename(output / "best", aside);
+  return aside;
+}
+
+}  // namespace oasis::train
