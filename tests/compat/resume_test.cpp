@@ -141,7 +141,8 @@ TEST_P(ResumeRepeats, ContinuesWithTheModelThatTheReleaseChose) {
 TEST_P(ResumeRepeats, SaysSoOnlyIfTheKeptFramesHaveRepeats) {
   for (const std::string name : {"repeats", "model"}) {
     interrupted(name);
-    const std::string files = (folder_ / name / "in.mkv").string() + " " + name + "/out.mkv";
+    const fs::path job = folder_ / name;
+    const std::string files = (job / "in.mkv").string() + " " + (job / "out.mkv").string();
     ASSERT_EQ(shell("oasis-infer --offline --codec ffv1 --resume --part-frames 2 " + files), 0)
         << said();
     EXPECT_EQ(said().find("repeated frames may flicker") != std::string::npos, name == "repeats")

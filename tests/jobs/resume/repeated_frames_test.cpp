@@ -77,25 +77,27 @@ TEST_F(StandingSlides, AreTheSameInPartsAndOnSeveralDevices) {
 
 TEST_F(StandingSlides, JoiningTheirPartsFromAnEarlierReleaseWarns) {
   const std::string job = "out.mkv --model oasis-tiny ";
-  for (const std::string step : {"--plan 1", "--part 1"})
+  for (const std::string step : {"--plan 1", "--part 1"}) {
     ASSERT_EQ(upscale(job + step), 0) << said();
+  }
   ASSERT_EQ(shell("sed -i '/duplicate frames/d' out.mkv.part.d/journal.json"), 0);
   ASSERT_EQ(upscale(job + "--join"), 0) << said();
   EXPECT_NE(said().find("repeated frames may flicker"), std::string::npos) << said();
 }
 
 TEST_F(StandingSlides, AreTheSameWhenAStabilisedChainResumes) {
-  const std::string job = " --model oasis-small+oasis-student --resume --part-frames 6";
-  ASSERT_EQ(upscale("whole.mkv" + job), 0) << said();
+  const std::string options = " --model oasis-small+oasis-student --resume --part-frames 6";
+  const std::string job = "out.mkv" + options;
+  ASSERT_EQ(upscale("whole.mkv" + options), 0) << said();
   // A part that is not joined leaves its segments and the stabiliser's states behind.
   for (const std::string step : {" --plan 1", " --part 1"}) {
-    ASSERT_EQ(upscale("out.mkv" + job + step), 0) << said();
+    ASSERT_EQ(upscale(job + step), 0) << said();
   }
   ASSERT_EQ(shell("cd out.mkv.part.d/part-1 && rm whole 000004.packets 000005.packets"), 0)
       << said();
-  ASSERT_EQ(upscale("out.mkv" + job + " --part 1"), 0) << said();
+  ASSERT_EQ(upscale(job + " --part 1"), 0) << said();
   EXPECT_NE(said().find("starting at 18"), std::string::npos) << said();
-  ASSERT_EQ(upscale("out.mkv" + job + " --join"), 0) << said();
+  ASSERT_EQ(upscale(job + " --join"), 0) << said();
   EXPECT_EQ(frame_hashes("out.mkv"), frame_hashes("whole.mkv"));
 }
 
