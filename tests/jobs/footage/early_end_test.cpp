@@ -34,7 +34,8 @@ class EarlyEnd : public FootageTest {
     about.head_map = nn::all_global(about.dit.layers, about.dit.num_heads);
     about.head_map->layers[0][0] = "mine=" + expression;
     model::initialise_model_folder(folder_ / "model", about, 1);
-    make_clip("in.mkv", "-f lavfi -i testsrc2=s=16x16 -frames:v 12 -c:v ffv1");
+    // Without the noise, all frames are equal at this size, and the last chunk would be skipped.
+    make_clip("in.mkv", "-f lavfi -i testsrc2=s=16x16,noise=alls=20:allf=t -frames:v 12 -c:v ffv1");
   }
   int run_model() const {
     return shell("oasis-infer in.mkv out.mkv --threads 1 --model model --chunk 9 --overlap 0");
