@@ -18,7 +18,7 @@
 
 namespace oasis::cli {
 
-/// The options and subcommands that can be given after what was read so far.
+/// Returns the options and subcommands that are valid after the arguments parsed so far.
 inline std::vector<std::string> known_words(const CLI::App& app) {
   std::vector<std::string> words;
   for (const CLI::Option* option : app.get_options()) {
@@ -32,7 +32,8 @@ inline std::vector<std::string> known_words(const CLI::App& app) {
   return words;
 }
 
-/// Names the word that is no option, and the one that was probably meant; else what `error` says.
+/// Returns the message for a parse error. For a misspelled argument, it suggests the nearest known
+/// one; otherwise it is the message of `error`.
 inline std::string explain(const CLI::App& app, const CLI::ParseError& error) {
   const auto known = known_words(app);
   for (const std::string& word : app.remaining(true)) {
@@ -47,8 +48,8 @@ inline std::string explain(const CLI::App& app, const CLI::ParseError& error) {
   return error.what();
 }
 
-/// Whether a word that begins with a dash names a file: one that is there, or one to be written.
-/// Options have no dot, but may have one in a value.
+/// Whether an argument that begins with a dash names a file, either an existing one or one to be
+/// written. Option names contain no dot, but their values may.
 inline bool is_file_with_dash(const std::string& word, const std::vector<std::string>& options) {
   if (word.size() < 3 || word[0] != '-') return false;
   std::error_code error;
@@ -58,15 +59,16 @@ inline bool is_file_with_dash(const std::string& word, const std::vector<std::st
          (!dashes && std::filesystem::path(word).has_extension());
 }
 
-/// Help in our format, and the option that asks for it as the last one.
+/// Applies `HelpFormat` to `app` and its subcommands, and makes `--help` their last option.
 inline void set_help(CLI::App& app) {
   app.formatter(std::make_shared<HelpFormat>());
   app.set_help_flag("-h,--help", "Print this help and exit");
   for (CLI::App* command : app.get_subcommands({})) set_help(*command);
 }
 
-/// Reads the command line of a program ("oasis-infer", "oasis-bench degrade"). False when it only
-/// asked for help or the version, which is then on standard output. Throws `oasis::Error` (usage).
+/// Parses the command line of `program` ("oasis-infer", "oasis-bench degrade"). Returns false if it
+/// only asked for help or the version, which is then printed to standard output. Throws
+/// `oasis::Error` (usage).
 inline bool parse_command_line(CLI::App& app, const char* program, int argc, char** argv) {
   set_help(app);
   catalogue::pin_run_models();

@@ -17,7 +17,7 @@
 
 namespace oasis::cli {
 
-/// A number above 0, with its default in the help.
+/// Adds an option that takes a positive number, and shows its default in the help.
 template <typename Number>
 CLI::Option* add_number(CLI::App& app, const char* name, Number& value, const char* what) {
   return app.add_option(name, value, what)->check(CLI::PositiveNumber)->capture_default_str();
@@ -53,7 +53,7 @@ inline void add_threads_option(CLI::App& app, int& threads) {
       ->check(CLI::Range(0, 4096));
 }
 
-/// `--quiet` and `--verbose`, which take effect when they are read.
+/// Adds `--quiet` and `--verbose`, which take effect as soon as they are parsed.
 inline void add_verbosity_options(CLI::App& app) {
   app.add_flag_callback(
       "--verbose", [] { log::set_level(log::Level::debug); }, "Also print debug messages");
@@ -72,11 +72,11 @@ inline void add_offline_option(CLI::App& app) {
       "Never download; use only the models that are installed");
 }
 
-/// For `CLI::Option::transform`.
+/// These resolve a model name or a sample name to a path, for `CLI::Option::transform`.
 inline std::string resolve_model(const std::string& name) { return catalogue::model_folder(name); }
 inline std::string resolve_sample(const std::string& path) { return catalogue::sample_path(path); }
 
-/// `--model`, by name or as a folder, which `folder` then is.
+/// Adds `--model`, which takes a name or a path, and stores the resolved path in `folder`.
 inline CLI::Option* add_model_option(CLI::App& app, std::filesystem::path& folder) {
   return app
       .add_option("--model", folder,
@@ -84,7 +84,7 @@ inline CLI::Option* add_model_option(CLI::App& app, std::filesystem::path& folde
       ->transform(resolve_model);
 }
 
-/// `what` is written: "Report", "Results".
+/// Adds `--json [FILE]`. `what` names the output in the help text: "Report", "Results".
 inline void add_json_option(CLI::App& app, std::string& json, const std::string& what) {
   app.add_option(
          "--json", json,
@@ -94,7 +94,7 @@ inline void add_json_option(CLI::App& app, std::string& json, const std::string&
       ->option_text("[FILE]");
 }
 
-/// What `--json [FILE]` asks for.
+/// The parsed value of `--json [FILE]`.
 struct JsonOutput {
   bool wanted = false;
   std::string file;  ///< empty: standard output
@@ -111,8 +111,8 @@ inline JsonOutput json_output(const CLI::App& app, const std::string& value) {
   return {app.count("--json") > 0, value};
 }
 
-/// `--out` for commands whose output folder is a configuration key. Add it after `--set`, which
-/// replaces `overrides`.
+/// Adds `--out` to a command whose output folder is a configuration key. Call this after adding
+/// `--set`, because that option replaces `overrides`.
 inline void add_output_key_option(CLI::App& app, std::vector<std::string>& overrides) {
   app.add_option_function<std::string>(
          "--out,--output",
@@ -121,7 +121,7 @@ inline void add_output_key_option(CLI::App& app, std::vector<std::string>& overr
       ->option_text("FOLDER");
 }
 
-/// Writes what `--json` asks for to `file` or, if that is empty, to standard output.
+/// Writes the `--json` output to `file` or, if that is empty, to standard output.
 inline void write_json(const std::string& text, const std::string& file) {
   if (file.empty()) {
     fmt::print("{}", text);

@@ -10,16 +10,17 @@
 
 namespace oasis::cli {
 
-/// The group of options that another program has now: they still work, and errors name them.
+/// The group of options that have moved to another program. The help omits them, but they still
+/// work, and error messages name them.
 inline constexpr const char* kMoved = "Moved";
 
-/// The text of `--help`: options in groups, each with the kind of its value and what it does, in
-/// lines of at most 80 characters.
+/// Formats `--help`: options in groups, each with its value type and description, in lines of at
+/// most 80 characters.
 class HelpFormat : public CLI::Formatter {
  public:
   HelpFormat() {
     label("Positionals", "Arguments");
-#if CLI11_VERSION_MAJOR * 100 + CLI11_VERSION_MINOR >= 206  // it would reflow the examples
+#if CLI11_VERSION_MAJOR * 100 + CLI11_VERSION_MINOR >= 206  // newer CLI11 would reflow examples
     label("POSITIONALS", "Arguments");
     enable_description_formatting(false);
     enable_footer_formatting(false);
@@ -36,7 +37,8 @@ class HelpFormat : public CLI::Formatter {
 
   std::string make_option(const CLI::Option* option, bool is_positional) const override {
     std::string name = make_option_name(option, is_positional);
-    name.resize(std::min(name.size(), name.find('{')));  // the value of a flag that says no
+    // Drop the "{false}" that CLI11 appends to the name of a negating flag.
+    name.resize(std::min(name.size(), name.find('{')));
     if (!is_positional && option->get_positional()) {
       const std::string argument = make_option_name(option, true);
       return in_columns("  " + name + " " + argument, "The same as the argument " + argument);
@@ -82,7 +84,8 @@ class HelpFormat : public CLI::Formatter {
  private:
   static constexpr std::size_t kColumn = 24, kWidth = 80;
 
-  /// " N" for a number, " a|b" for a choice, " WxH" where the option says so itself.
+  /// Returns the placeholder for an option's value: " N" for an integer, " a|b" for a choice, or
+  /// the option's own text, such as " WxH".
   static std::string value_of(const CLI::Option& option) {
     if (!option.get_option_text().empty()) return " " + option.get_option_text();
     const std::string type = option.get_type_name();  // "TEXT:{a,b}", "INT:POSITIVE", ""
@@ -90,7 +93,7 @@ class HelpFormat : public CLI::Formatter {
     if (const auto begin = type.find('{'); begin != std::string::npos) {
       const std::string choice = type.substr(begin + 1, type.find('}') - begin - 1);
       const std::string names =
-          std::regex_replace(choice, std::regex("->[^,]*"), "");  // of an enum
+          std::regex_replace(choice, std::regex("->[^,]*"), "");  // strips an enum's values
       return " " + std::regex_replace(names, std::regex(","), "|");
     }
     if (type.starts_with("INT") || type.starts_with("UINT")) return " N";
@@ -115,7 +118,7 @@ class HelpFormat : public CLI::Formatter {
   }
 };
 
-/// The heading under which the options that are added from here on stand.
+/// Lists all options that are added after this call under `heading` in the help.
 inline void begin_group(CLI::App& app, const char* heading) {
   app.option_defaults()->group(heading);
 }

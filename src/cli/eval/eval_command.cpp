@@ -1,5 +1,5 @@
-// Scores clips or compares methods: options in, evaluator run, results written, errors to exit
-// codes.
+// The oasis-eval command, which scores clips or compares methods. It parses the options, runs the
+// evaluator, writes the results and maps errors to exit codes.
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -75,20 +75,23 @@ scored, 130 interrupted, 143 terminated.)";
 
 struct Options {
   eval::EvaluationOptions evaluation;
-  eval::ModelEvaluation sets;  ///< used if it has datasets
+  eval::ModelEvaluation sets;  ///< Used only if `--dataset` is given.
   fs::path output, reference, input;
-  std::vector<std::string> compare;  ///< results or outputs, the first is compared with
-  std::string published;             ///< test set whose published rows are shown
+  /// Result files or clips to compare. The first one is the baseline.
+  std::vector<std::string> compare;
+  std::string published;  ///< The test set whose published results are shown.
   bool json = false;
   std::string json_file;  ///< empty: standard output
   fs::path csv, html;
-  fs::path bars, markdown;  ///< what `compare`, then folders of results, is judged by, and told in
-  bool fresh = false;       ///< nothing is taken from an earlier run
+  /// The file of thresholds (`--bars`) that the result folders in `compare` are checked against,
+  /// and the file for the report of that check.
+  fs::path bars, markdown;
+  bool fresh = false;  ///< Ignore the cached results of earlier runs.
 
   bool prints_tables() const { return !json || !json_file.empty(); }
 };
 
-/// `--model` with `--dataset`, and the options that only they take.
+/// Adds `--model`, `--dataset`, and the options that apply only with them.
 void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& color_fix,
                        std::string& decoder_conv) {
   begin_group(app, "Upscale and score test sets");
@@ -138,12 +141,12 @@ void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& 
   add_offline_option(app);
 }
 
-/// False when the command line only asked for something to read, which is then on standard output.
-/// Throws `oasis::Error` (usage).
+/// Parses the command line. Returns false if nothing is left to do, as after `--help` or
+/// `--download-weights`. Throws `oasis::Error` (usage).
 bool parse(int argc, char** argv, Options& options) {
   eval::EvaluationOptions& evaluation = options.evaluation;
   std::string metrics, frames, device, precision, protocol, decoder_conv, color_fix = "none";
-  std::vector<std::string> changes;  // of the protocol
+  std::vector<std::string> changes;  // KEY=VALUE overrides of the protocol
   bool weights_help = false, download = false, unchecked = false;
   CLI::App app(kEvalAbout, "oasis-eval");
   const auto add_change = [&](const char* option, const char* key, const char* what) {
@@ -174,7 +177,7 @@ bool parse(int argc, char** argv, Options& options) {
          "Compare methods with the first one; each is a results file (.json) or clips to score")
       ->expected(2, 100)
       ->option_text("PATH PATH...");
-  // What oasis-tiny was developed by: hidden, but it works.
+  // These options serve the development of oasis-tiny. They work, but are hidden from the help.
   auto* bars = app.add_option("--bars", options.bars,
                               "Check the results against the thresholds in this file")
                    ->group("");
@@ -317,14 +320,14 @@ std::size_t failed_clips(const eval::EvaluationResult& result) {
   }));
 }
 
-/// Scores the clips of one method. Worsens `code` if not all of them could be scored.
+/// Scores the clips of one method. Sets `code` to an error if some of them could not be scored.
 eval::EvaluationResult evaluate(const Options& options, const fs::path& output, ExitCode& code) {
   const auto pairs = eval::pair_clips(output, options.reference, options.input);
   eval::EvaluationOptions evaluation = options.evaluation;
   fs::path folder = fs::absolute(output).lexically_normal();
   if (!folder.has_filename()) folder = folder.parent_path();
   if (evaluation.method.empty()) evaluation.method = folder.stem().string();
-  // Finished clips are kept beside the results, else beside the outputs.
+  // Per-clip scores are cached next to the results file or, without one, next to the clips.
   for (const fs::path& beside : {fs::path(options.json_file), options.csv, options.html, folder}) {
     if (beside.empty() || options.fresh) continue;
     evaluation.clips = beside.string() + ".clips";
@@ -340,7 +343,8 @@ eval::EvaluationResult evaluate(const Options& options, const fs::path& output, 
   return std::move(done.result);
 }
 
-/// An evaluation, a comparison, or the summary of test sets.
+/// Writes `result` as JSON, CSV or tables, as the options request. It is an evaluation, a
+/// comparison, or the summary of test sets.
 template <typename Result>
 void write(const Result& result, const Options& options) {
   if (options.json && options.json_file.empty()) fmt::print("{}", eval::to_json(result));
@@ -349,7 +353,7 @@ void write(const Result& result, const Options& options) {
   if (options.prints_tables()) fmt::print("{}", eval::to_text(result));
 }
 
-/// `--model` on each `--dataset`.
+/// Upscales and scores each `--dataset` with `--model`.
 ExitCode evaluate_sets(const Options& options) {
   std::size_t clips = 0, failed = 0;
   bool wrong_weights = false;

@@ -59,7 +59,7 @@ Exit status: 0 success, 1 failure, 2 usage error, 3 unreadable input, 4 out of
 memory, 5 damaged input (the decodable part was processed), 6 some files of a
 batch failed, 130 interrupted, 143 terminated.)";
 
-/// One of the options that say how large the result is to be.
+/// Adds one of the options that set the output size.
 CLI::Option* add_size_option(CLI::App& app, const char* name, jobs::SizeRequest& request,
                              const char* description) {
   return app.add_option_function<std::string>(
@@ -77,7 +77,7 @@ media::Deinterlace parse_deinterlace(const std::string& when) {
                                            when));
 }
 
-/// Which model enlarges, and how far it is followed.
+/// Adds the options that select the model and adjust its effect.
 void add_model_options(CLI::App& app, jobs::FileOptions& options, std::string& like) {
   begin_group(app, "Model");
   app.add_option(
@@ -156,7 +156,7 @@ void add_size_options(CLI::App& app, jobs::SizeRequest& size) {
       "model's scale. Much faster for --scale 1 or 2, but the model sees less detail");
 }
 
-/// Which part of the input is taken, and as what.
+/// Adds the options that select a range of the input and control how it is decoded.
 void add_input_options(CLI::App& app, jobs::FileOptions& options) {
   begin_group(app, "Input");
   auto* frames = app.add_option_function<std::string>(
@@ -221,7 +221,7 @@ void add_output_options(CLI::App& app, jobs::FileOptions& options) {
       ->check(CLI::Range(1, 100000));
 }
 
-/// One video on several machines.
+/// Adds the options that split one video across several machines.
 void add_part_options(CLI::App& app, jobs::FileOptions& options) {
   app.add_option(
          "--plan", options.video_shard.plan,
@@ -295,7 +295,8 @@ void add_options(CLI::App& app, jobs::FileOptions& options, std::string& like) {
   add_machine_options(app, options);
 }
 
-/// Chunks that suit every model, so that a mistake is told before anything is opened.
+/// Checks the limits on `--chunk` and `--overlap` that hold for every model, so that a mistake is
+/// reported before any file is opened.
 void check_chunks(infer::SceneSettings& scene, bool overlap_given) {
   if (scene.chunk < 1 || scene.chunk % 4 != 1) {
     throw Error(ExitCode::usage,

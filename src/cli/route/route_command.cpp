@@ -67,7 +67,7 @@ memory, 130 interrupted, 143 terminated.)";
 /// Options that need further parsing, or that only the program uses.
 struct RawOptions {
   std::string crop = "640x320";
-  std::string heads;  ///< "0:3,2:1"
+  std::string heads;  ///< The value of `--attention`, such as "0:3,2:1".
   std::string json;
   std::vector<std::string> definitions;  ///< NAME=EXPRESSION
 };
@@ -216,7 +216,8 @@ void interpret(const RawOptions& raw, routing::RouteOptions& options) {
   }
 }
 
-/// Puts each definition in the place of its name, or after the default patterns.
+/// Replaces each name in `patterns` by its `--define` definition. Without `--patterns`, new
+/// definitions are appended to the default patterns.
 void add_definitions(const std::vector<std::string>& definitions, bool patterns_given,
                      std::vector<std::string>& patterns) {
   for (const std::string& definition : definitions) {
@@ -233,7 +234,7 @@ void add_definitions(const std::vector<std::string>& definitions, bool patterns_
   }
 }
 
-/// The paths of the manual's recipe, for those that were not given.
+/// Sets the paths that were not given to those of the training recipe in the manual.
 void take_defaults(routing::RouteOptions& options) {
   std::vector<std::string> taken;
   const auto take = [&taken](const char* option, std::filesystem::path& path,

@@ -19,7 +19,7 @@
 namespace oasis::cli {
 namespace {
 
-/// The warnings about the training set and the validation set, with every clip that they concern.
+/// Returns the warnings about the training and validation sets, listing every affected clip.
 std::vector<std::string> all_warnings(const train::TrainConfig& config,
                                       const data::ClipIndex& training) {
   std::vector<std::string> all;
@@ -120,7 +120,7 @@ int check_data(const train::TrainConfig& config, const JsonOutput& output) {
   const std::string fitting = train::fitting_settings(index);
   if (!index.clips.empty() && !fitting.empty()) log::info("{}", fitting);
   if (index.clips.empty()) {
-    std::fflush(stdout);  // the list comes before the error
+    std::fflush(stdout);  // so that the list of problems appears before the error
     std::string left_out;
     for (const auto& [kind, count] : counts) left_out += fmt::format(", {} {}", count, kind);
     if (!index.held_out.empty()) {

@@ -66,21 +66,22 @@ checkpoint first).)";
 struct TrainOptions {
   std::filesystem::path config;
   std::vector<std::string> overrides;  ///< "a.b=c"
-  std::string resume;                  ///< "auto" or nothing
+  std::string resume;                  ///< "auto", or empty without `--resume`
   bool dry_run = false;
   bool download_weights = false;
   bool print_config = false;
   bool check_data = false;
-  int preview = 0;      ///< clips on a contact sheet; 0: none
-  PackOptions packing;  ///< write samples and stop, if it names a folder
-  int ridge = 0;        ///< samples of the projector's fit; 0: none
-  int processes = 1;    ///< to start on this machine, one rank each
+  int preview = 0;      ///< The number of clips on the contact sheet; 0: no preview.
+  PackOptions packing;  ///< If this names a folder, the command only writes samples there.
+  int ridge = 0;        ///< The number of samples to fit the projector on; 0: no fit.
+  int processes = 1;    ///< The number of processes (ranks) to start on this machine.
   std::string device;   ///< empty: a GPU if there is one
   int threads = 0;
   JsonOutput json;
 };
 
-/// Nothing after `--help` or `--version`. Throws `oasis::Error` (usage).
+/// Parses the command line. Returns nullopt after `--help` or `--version`. Throws `oasis::Error`
+/// (usage).
 std::optional<TrainOptions> parse_options(int argc, char** argv) {
   CLI::App app(kTrainAbout, "oasis-train");
   app.set_version_flag("--version", version());
@@ -129,7 +130,7 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
   add_verbosity_options(app);
   std::string json;
   add_json_option(app, json, "Result");
-  begin_group(app, kMoved);  // oasis-data has these now
+  begin_group(app, kMoved);  // the next options have moved to oasis-data
   auto* check = app.add_flag("--check-data", options.check_data, "Equivalent to oasis-data check");
   auto* preview =
       app.add_option("--preview", options.preview, "Equivalent to oasis-data preview --samples N")
@@ -201,7 +202,7 @@ void print_fit(const train::TrainConfig& config, int samples, const train::Ridge
   row("all", fit.all);
 }
 
-/// Without a GPU, a run that nobody can have meant.
+/// Throws if there is no GPU and training OASIS on the CPU would take a day or more.
 void refuse_endless_run(const train::TrainConfig& config) {
   if (!config.trains_oasis() || !parse_device("").is_cpu()) return;
   const double days = train::least_cpu_days(config);
@@ -212,7 +213,8 @@ void refuse_endless_run(const train::TrainConfig& config) {
                                            time));
 }
 
-/// A pattern of the trained model that only this program knows, or an empty string.
+/// Returns an attention pattern of the trained model that only this program has registered, or an
+/// empty string.
 std::string registered_pattern(const train::TrainConfig& config) {
   if (!config.trains_oasis()) return "";
   const auto map = model::read_model_description(config.output / "model").head_map;
@@ -242,7 +244,7 @@ void suggest_inference(const train::TrainConfig& config) {
 int train_model(const TrainOptions& options, const train::TrainConfig& config,
                 train::RankGroup& ranks, const train::Placement& placement,
                 const train::Extensions& extensions) {
-  parse_device(options.device);  // a mistake here is told before videos are looked at
+  parse_device(options.device);  // reports an invalid device before the videos are scanned
   train::refuse_output_among_data(config);
   const bool leads = placement.rank == 0;
   std::optional<train::OutputLock> lock;
@@ -260,7 +262,7 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
             config.output.string());
   train::Trainer trainer =
       make_trainer(config, ranks, placement, options.device, options.dry_run, extensions);
-  // A start checkpoint is closed now, so that deleting it frees its disk space during the run.
+  // Close the start checkpoint, so that deleting it during the run frees its disk space.
   catalogue::pin_run_models();
   if (options.dry_run) {
     const train::DryRun cost = trainer.dry_run();
@@ -298,8 +300,8 @@ int train_as_rank(const TrainOptions& options, const train::TrainConfig& config,
   return ranks.run([&] { return train_model(options, config, ranks, placement, extensions); });
 }
 
-/// Starts the ranks with the arguments of this process. Those of `train_main` may be only a part
-/// of them, without the subcommand that leads a user's program there.
+/// Starts the ranks with the full command line of this process. The arguments of `train_main` may
+/// be incomplete: a user's program may have removed its own subcommand from them.
 int launch_this_program(int processes) {
   std::ifstream file("/proc/self/cmdline");
   std::vector<std::string> words;
@@ -310,7 +312,8 @@ int launch_this_program(int processes) {
   return train::launch_ranks(processes, arguments.data());
 }
 
-/// With Wan2.1 installed, stage 1 needs no other command before it. Ranks of a launcher would race.
+/// Converts an installed Wan2.1 if the start model is missing, so that stage 1 needs no other
+/// command before it. Does nothing under a multi-process launcher, whose ranks would race.
 void convert_wan_start(const TrainOptions& options, const train::Extensions& extensions) {
   if (std::filesystem::exists(catalogue::kWanStart) ||
       train::find_placement(train::process_environment).world > 1) {
