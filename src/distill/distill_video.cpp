@@ -21,10 +21,10 @@ namespace oasis::distill {
 namespace fs = std::filesystem;
 namespace {
 
-/// What a folder's network learns from, and how much: kept in it.
+/// The record in a student's folder of what it is distilled from, and with which plan.
 struct Record {
   LearningPlan plan;
-  std::string facts;  ///< empty: there is none
+  std::string facts;  ///< The student's fingerprint; empty if the folder has no record.
 };
 
 fs::path record_in(const fs::path& folder) { return folder / "learned-from.txt"; }
@@ -42,7 +42,7 @@ void write_record(const fs::path& folder, const Record& record) {
              fmt::format("{} {}\n{}", record.plan.patches, record.plan.steps, record.facts));
 }
 
-/// Of all that a student depends on, except the time that it had.
+/// Returns the fingerprint of everything that a student depends on, except its time budget.
 jobs::Fingerprint student_fingerprint(const jobs::DistillationJob& job, const LikeOptions& like) {
   const std::string teacher = fmt::format(
       "teacher {}\n", jobs::model_identity(jobs::find_models(like.teacher, job.denoise)));
@@ -50,8 +50,8 @@ jobs::Fingerprint student_fingerprint(const jobs::DistillationJob& job, const Li
   return {teacher + text, released.empty() ? "" : teacher + released};
 }
 
-/// An empty work folder with its record. It appears atomically: one without a record would be taken
-/// for the user's.
+/// Creates a work folder that holds only its record. This is atomic, because a folder without a
+/// record would be mistaken for one of the user's.
 void start_work(const fs::path& work, const std::string& facts) {
   fs::remove_all(work);
   StagedFolder staged(work);
@@ -59,14 +59,15 @@ void start_work(const fs::path& work, const std::string& facts) {
   staged.finish();
 }
 
-/// Whether a video that is gone on with was begun with the teacher itself.
+/// Whether the job resumes a video that was started with the teacher itself, without a student.
 bool is_teachers_work(const jobs::DistillationJob& job, const std::string& teacher) {
   const fs::path journal = jobs::Journal::folder_of(job.output);
   return job.resume && jobs::Journal::is_in(journal) &&
          jobs::Journal::read(journal).settled["model"] == teacher;
 }
 
-/// Whether the network is there already. Nobody else's folder is replaced.
+/// Whether the folder `student` exists and matches the fingerprint. Throws if it does not match and
+/// may not be overwritten; a folder without a record is never overwritten.
 bool has_learned(const fs::path& student, const jobs::Fingerprint& facts, bool overwrite) {
   if (!fs::exists(student)) return false;
   const std::string before = read_record(student).facts;

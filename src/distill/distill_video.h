@@ -11,22 +11,25 @@ namespace oasis::distill {
 
 using jobs::LearningPlan;
 
-/// The small network that ships with the program, from which others learn on; empty: none does.
+/// Returns the folder of the bundled student network, from which distillation starts by default, or
+/// an empty path if there is none.
 std::filesystem::path shipped_student();
 
-/// Whose images a video is to get, and how.
+/// The options of `--like`: which model to distil, and how.
 struct LikeOptions {
-  std::string teacher;                              ///< as `--model` names it
-  std::filesystem::path start = shipped_student();  ///< model folder; empty: a new network
-  std::optional<LearningPlan> plan = {};            ///< none: by times that are measured
+  std::string teacher;  ///< The model to distil, as `--model` names it.
+  /// The model folder with the student's initial weights; empty: train from scratch.
+  std::filesystem::path start = shipped_student();
+  /// The numbers of patches and steps; none: derived from measured speeds.
+  std::optional<LearningPlan> plan = {};
 };
 
-/// Has a small network learn from what the teacher makes of patches of a video, and returns its
-/// folder, `<output>.student`. One that is there and has learned the same is taken as it is, and a
-/// learning that was stopped goes on. The teacher's own name where that is as quick. Says on the
-/// log how long all takes, and how near the network came. The student has the teacher's scale.
-/// Training ends early if the upscaling would otherwise miss `job.deadline`. Throws
-/// `oasis::Error`.
+/// Trains a small student network on the teacher's output for patches of a video, and returns its
+/// folder, `<output>.student`. An existing student with the same fingerprint is reused, and an
+/// interrupted distillation resumes. Returns the teacher's name instead if the teacher alone is
+/// fast enough. Logs the estimated times and the student's PSNR against the teacher. The student
+/// has the teacher's scale. Training ends early if the upscaling would otherwise miss
+/// `job.deadline`. Throws `oasis::Error`.
 std::string distill_video(const jobs::DistillationJob& job, const LikeOptions& like);
 
 }  // namespace oasis::distill

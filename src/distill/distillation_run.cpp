@@ -30,13 +30,13 @@ namespace {
 using Enlarge = std::function<at::Tensor(const at::Tensor&)>;
 
 constexpr const char* kShippedStudent = "models/oasis-student";
-constexpr std::size_t kTogether = 5;   // frames for a teacher that sees several
-constexpr std::size_t kKeptBack = 10;  // one patch in so many measures, and is not learned from
+constexpr std::size_t kTogether = 5;   // frames per patch for a multi-frame teacher
+constexpr std::size_t kKeptBack = 10;  // one patch in this many is held out for validation
 
-/// PSNR (dB) of what a model makes of samples against what the teacher has made, all together.
+/// Returns the PSNR (dB) of `enlarge` against the teacher's targets, pooled over all samples.
 double nearness(const data::SampleSource& samples, const Enlarge& enlarge) {
   const torch::NoGradGuard no_grad;
-  constexpr std::uint64_t parts = 4;  // of each sample, drawn
+  constexpr std::uint64_t parts = 4;  // random crops per sample
   double error = 1e-12;
   for (std::uint64_t i = 0; i < parts * samples.epoch_size(); ++i) {
     const data::TrainingSample sample = samples.sample(i);
@@ -45,7 +45,7 @@ double nearness(const data::SampleSource& samples, const Enlarge& enlarge) {
   return 10 * std::log10(4 * static_cast<double>(parts * samples.epoch_size()) / error);
 }
 
-/// Samples to measure a step of learning with.
+/// Random samples for timing a training step.
 class Noise : public data::SampleSource {
  public:
   Noise(std::int64_t side, std::int64_t scale) : side_(side), scale_(scale) {}
@@ -85,7 +85,7 @@ DistillationRun::DistillationRun(const jobs::DistillationJob& job, const LikeOpt
       scale);
   media::RangedReader frames(*reader, job_.range);
   frames_ = frames.expected_frames();
-  if (frames_ == 0) {  // the file does not say
+  if (frames_ == 0) {  // the container does not state the frame count
     for (media::Frame frame; frames.next(frame); ++frames_) throw_if_interrupted();
   }
   patches_.side = std::min(patches_.side, std::min(size_.width, size_.height) / 4 * 4);
@@ -94,13 +94,14 @@ DistillationRun::DistillationRun(const jobs::DistillationJob& job, const LikeOpt
 
 std::unique_ptr<media::VideoReader> DistillationRun::open_video() const {
   media::ReaderOptions reading = job_.reading;
-  reading.quiet = true;  // it is read once more
+  reading.quiet = true;  // the upscaling reads the video again and reports its warnings
   return media::VideoReader::open(job_.input, reading);
 }
 
 train::TrainConfig DistillationRun::settings(const LearningPlan& plan,
                                              const fs::path& start) const {
-  const double remembered = 10 / static_cast<double>(plan.steps);  // of a short run less
+  // This is 1 - EMA decay. A short run averages over fewer steps: a tenth of its length.
+  const double remembered = 10 / static_cast<double>(plan.steps);
   train::TrainConfig config = train::load_train_config(
       shipped_path("configs/student.yaml"),
       {"data.train=.", fmt::format("train.steps={}", plan.steps), "train.save_every=100",
@@ -149,8 +150,8 @@ double DistillationRun::model_seconds(const jobs::Models& models) const {
 }
 
 double DistillationRun::rehearse(const jobs::Models& student) {
-  constexpr double margin = 1.1;      // for an estimate that is too low
-  constexpr double finishing = 0.02;  // of all time, for the last validation
+  constexpr double margin = 1.1;      // safety factor, in case the estimate is too low
+  constexpr double finishing = 0.02;  // fraction of the time limit for the last validation
   const double seconds = jobs::rehearse(job_, student, frames_) * static_cast<double>(frames_);
   reserve_ = margin * seconds + finishing * job_.deadline.within.value_or(0);
   return seconds;
@@ -180,7 +181,8 @@ LearningPlan DistillationRun::plan() {
   double taken = 0;
   if (deadline.within) {
     const double whole = rehearse(student);
-    speeds.video_by_teacher += std::max(0.0, whole - speeds.video);  // decoding and encoding
+    // The teacher would need the same time for decoding and encoding as the student.
+    speeds.video_by_teacher += std::max(0.0, whole - speeds.video);
     speeds.video = whole;
     taken = deadline.elapsed() + reserve_ - whole;
   }
@@ -200,7 +202,7 @@ void DistillationRun::resume() {
   const std::optional<double> within = job_.deadline.within;
   if (!within) return;
   const jobs::Models student = open_student();
-  model_seconds(student);  // warms up
+  model_seconds(student);  // warm-up run before the timing
   const double seconds = rehearse(student);
   if (!job_.deadline.is_within(seconds)) return;
   log::warn("--within: {} cannot be met: upscaling alone takes about {}", format_duration(*within),
@@ -251,7 +253,7 @@ void DistillationRun::make_targets(std::size_t count) {
   data::PackedWriter learned(learned_folder(), 1, like_.teacher);
   data::PackedWriter kept(kept_folder(), 1, like_.teacher);
   Progress progress("running the teacher", "patches", static_cast<std::int64_t>(patches.size()));
-  // Training gets at least half of the time that is left for both.
+  // Training gets at least half of the time that remains for teacher targets and training.
   const jobs::Deadline& deadline = job_.deadline;
   const double for_training = (deadline.within.value_or(0) - deadline.elapsed() - reserve_) / 2;
   for (std::size_t done = 0; done < patches.size(); ++done) {
@@ -260,7 +262,7 @@ void DistillationRun::make_targets(std::size_t count) {
       log::info("--within: using {} of {} patches, to finish in time", done, patches.size());
       break;
     }
-    const std::size_t i = patches.size() - 1 - done;  // the most useful ones first
+    const std::size_t i = patches.size() - 1 - done;  // the most useful patches first
     data::PackedWriter& writer = i % kKeptBack == 0 ? kept : learned;
     if (!writer.has(i)) writer.add(enlarge(patches[i]), i);
     progress.update(static_cast<std::int64_t>(done) + 1);

@@ -15,25 +15,27 @@
 
 namespace oasis::distill {
 
-/// One video, its teacher and its student, in a folder that can be gone on with.
+/// Distils a teacher into a student on one video. Its state is kept in a folder, so that it can
+/// resume.
 class DistillationRun {
  public:
-  /// Opens video and teacher; both options must live as long.
+  /// Opens the video and the teacher. `job` and `like` must outlive this object.
   DistillationRun(const jobs::DistillationJob& job, const LikeOptions& like,
                   std::filesystem::path folder);
 
-  /// Measures how long all takes, and says so on the log.
+  /// Measures the speeds of teacher and student, logs the estimated times, and returns the plan.
   LearningPlan plan();
 
-  /// In place of `plan`, for a distillation that has one: measures what the deadline needs.
+  /// Replaces `plan` when a distillation resumes: measures only the time to reserve for upscaling
+  /// before the deadline.
   void resume();
 
-  /// Has the teacher enlarge so many patches of the video, or fewer if the deadline demands it;
-  /// those that are there stay.
+  /// Upscales `count` patches of the video with the teacher, or fewer if the deadline demands it.
+  /// Targets from an earlier run are kept.
   void make_targets(std::size_t count);
 
-  /// Trains the student, and says how near to the teacher it came. The folder of the network that
-  /// is nearest: what it began from, if it has learned nothing.
+  /// Trains the student, and logs its PSNR against the teacher. Returns the folder of the best
+  /// network, which is the initial one if training did not improve on it.
   std::filesystem::path learn(const LearningPlan& plan) const;
 
  private:
@@ -51,9 +53,11 @@ class DistillationRun {
                                                     const train::TrainConfig& config,
                                                     bool augmented) const;
   jobs::Models open_student() const;
-  /// Seconds for the whole video with `models` alone; infinite if they do not fit the memory.
+  /// Returns the estimated seconds of inference on the whole video, without decoding and encoding;
+  /// infinity if `models` do not fit in memory.
   double model_seconds(const jobs::Models& models) const;
-  /// Seconds for upscaling it with the student, and sets `reserve_` by them.
+  /// Returns the estimated seconds for upscaling the video with the student, including the encoder,
+  /// and sets `reserve_` from them.
   double rehearse(const jobs::Models& student);
   std::vector<Patch> find_patches() const;
   data::TrainingSample enlarge(const Patch& patch) const;
@@ -64,7 +68,7 @@ class DistillationRun {
   c10::Device device_;
   ClipTeacher teacher_;
   PatchOptions patches_;
-  jobs::Size size_;  ///< of the frames that the model gets
+  jobs::Size size_;  ///< The size of the frames that the model receives.
   std::int64_t frames_ = 0;
   double reserve_ = 0;  ///< seconds before the deadline at which training has to end
 };

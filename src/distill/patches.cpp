@@ -16,8 +16,8 @@
 namespace oasis::distill {
 namespace {
 
-/// A sample without replacement, weighted by keys (Efraimidis and Spirakis, 2006), in which the
-/// best patch of each scene comes first.
+/// Weighted sampling without replacement (Efraimidis and Spirakis, 2006): keeps the patches with
+/// the largest keys. The best patch of each scene has priority over all others.
 class Draw {
  public:
   explicit Draw(std::size_t most) : most_(most) {}
@@ -53,11 +53,11 @@ class Draw {
   }
 
   std::size_t most_;
-  std::optional<Candidate> best_;  ///< of the scene so far
+  std::optional<Candidate> best_;  ///< The best candidate of the current scene so far.
   std::multimap<std::pair<bool, double>, Patch> kept_;
 };
 
-/// The part of each frame as `[3, T, h, w]`, uint8.
+/// Crops each frame to the given rectangle, and returns `[3, T, h, w]`, uint8.
 at::Tensor cut_clip(const std::deque<media::Frame>& frames, std::int64_t top, std::int64_t bottom,
                     std::int64_t left, std::int64_t right) {
   std::vector<at::Tensor> parts;
@@ -69,7 +69,8 @@ at::Tensor cut_clip(const std::deque<media::Frame>& frames, std::int64_t top, st
   return (at::stack(parts, 1).clamp_(0, 1) * 255).round_().to(at::kByte);
 }
 
-/// Mean difference of neighbouring pixels `[3, T, h, w]`, in code values.
+/// Returns the mean absolute difference of neighbouring pixels in the first frame of `clip`
+/// (`[3, T, h, w]`), in 8-bit code values.
 double detail_of(const at::Tensor& clip) {
   const at::Tensor luma = clip.select(1, 0).to(at::kFloat).mean(0);
   return (luma.diff(1, 0).abs().mean() + luma.diff(1, 1).abs().mean()).item<double>();
@@ -79,7 +80,7 @@ double detail_of(const at::Tensor& clip) {
 
 std::vector<Patch> choose_patches(const infer::FrameSource& video, std::int64_t frames,
                                   const PatchOptions& options) {
-  const auto wanted = 4 * static_cast<std::int64_t>(options.count);  // to choose among
+  const auto wanted = 4 * static_cast<std::int64_t>(options.count);  // candidate patches
   const std::int64_t looks = wanted / std::max<std::int64_t>(frames, 1) + 1;
   Draw draw(options.count);
   std::mt19937_64 random(0);
@@ -105,7 +106,7 @@ std::vector<Patch> choose_patches(const infer::FrameSource& video, std::int64_t 
       draw.add(std::log(chance) / (detail_of(part) + 0.01), {part, y - top, x - left});
     }
   };
-  // Whether a frame starts a scene is known when the next one is there.
+  // The detector knows whether a frame starts a scene only after it has seen the next frame.
   media::SceneCutDetector detector;
   media::Frame last;
   for (media::Frame frame; video(frame);) {

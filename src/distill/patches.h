@@ -10,22 +10,23 @@
 namespace oasis::distill {
 
 struct PatchOptions {
-  std::size_t count = 60;    ///< patches of a video
-  std::int64_t side = 192;   ///< pixels of the video; a patch is square
-  std::int64_t margin = 16;  ///< pixels around it that a teacher sees too, as far as frames go
-  std::size_t frames = 1;    ///< that follow each other in one scene
+  std::size_t count = 60;   ///< The number of patches to choose from the video.
+  std::int64_t side = 192;  ///< The side of the square patch, in input pixels.
+  /// Pixels of context that the teacher sees around the patch, clipped at the frame's edges.
+  std::int64_t margin = 16;
+  std::size_t frames = 1;  ///< Consecutive frames per patch, all from one scene.
 };
 
-/// A patch of a video, to be enlarged.
+/// A patch of a video, for the teacher to upscale.
 struct Patch {
   at::Tensor clip;       ///< `[3, T, h, w]`, uint8, with its margin
-  std::int64_t top = 0;  ///< where in there the patch itself begins
+  std::int64_t top = 0;  ///< The offset in `clip` of the patch without its margin.
   std::int64_t left = 0;
 };
 
-/// Draws patches from the whole of a video of about `frames` frames: one from each scene as long as
-/// that goes, the others the more often the more detail they show. The same video gives the same
-/// patches. Frames are ordinary video, at least as large as a patch.
+/// Samples patches from a whole video of about `frames` frames: first one per scene, as far as
+/// `options.count` allows, then others with a probability that grows with their detail. The same
+/// video gives the same patches. Frames must be SDR and at least as large as a patch.
 std::vector<Patch> choose_patches(const infer::FrameSource& video, std::int64_t frames,
                                   const PatchOptions& options);
 

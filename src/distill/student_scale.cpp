@@ -12,7 +12,8 @@
 namespace oasis::distill {
 namespace {
 
-/// `[3 * from * from, ...]` -> `[3 * to * to, ...]`: the channels of a pixel shuffle.
+/// Resamples the input channels of a pixel shuffle to another scale: `[3 * from * from, ...]` ->
+/// `[3 * to * to, ...]`.
 at::Tensor resample_subpixels(const at::Tensor& tensor, std::int64_t from, std::int64_t to) {
   std::vector<std::int64_t> shape = tensor.sizes().vec();
   shape.front() = 3 * to * to;

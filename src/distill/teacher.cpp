@@ -15,7 +15,7 @@
 namespace oasis::distill {
 namespace {
 
-/// `[3, T, h, w]` in [-1, 1], as one scene -> `[3, T, H, W]` on the CPU.
+/// Upscales `lq` (`[3, T, h, w]` in [-1, 1]) as one scene. Returns `[3, T, H, W]` on the CPU.
 at::Tensor enlarge(infer::SceneModel& scenes, const at::Tensor& lq) {
   const torch::NoGradGuard no_grad;
   const auto frames = infer::upscale_scene(scenes, ((lq + 1) / 2).unbind(1), c10::kCPU);

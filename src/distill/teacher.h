@@ -20,13 +20,13 @@ struct ClipTeacher {
   std::int64_t scale() const { return models->back()->scale(); }
 };
 
-/// Opens any model that `oasis-infer --model` takes, and downloads it if necessary. `denoise`: see
-/// `jobs::find_models`. `oasis::Error` names what does not fit.
+/// Opens any model that `oasis-infer --model` accepts, and downloads it if necessary. For
+/// `denoise`, see `jobs::find_models`. Throws `oasis::Error` if the model cannot be used.
 ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
                               std::optional<double> denoise = {});
 
-/// The same for the targets of `oasis-data pack`: `oasis::Error` (usage) for a model
-/// of another scale.
+/// Like `open_clip_teacher`, for the targets of `oasis-data pack`. Throws `oasis::Error` (usage) if
+/// the model's scale is not `scale`.
 train::Teacher open_teacher(const std::string& name, c10::Device device, std::int64_t scale = 4);
 
 }  // namespace oasis::distill
