@@ -7,7 +7,7 @@
 
 namespace oasis::jobs {
 
-/// The CPU and all usable GPUs.
+/// Returns the CPU and all usable GPUs.
 std::vector<c10::Device> devices_here();
 
 /// Parses "0,1", "cuda:0,cuda:1", "cpu,cpu" or "all" (the GPUs in `here`, or the CPU if there are

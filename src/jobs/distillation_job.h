@@ -19,12 +19,12 @@ struct DistillationJob {
   media::FrameRange range;
   SizeRequest size;
   model::LoadOptions loading;
-  std::optional<double> denoise;  ///< of the teacher
+  std::optional<double> denoise;  ///< The teacher's denoising strength.
   UpscaleRequest request;
   media::WriterOptions writing;
   bool resume = false;
   Deadline deadline;
-  Fingerprint fingerprint;  ///< of all that a student depends on, except its teacher
+  Fingerprint fingerprint;  ///< Covers all that the student depends on, except its teacher.
 };
 
 }  // namespace oasis::jobs

@@ -18,14 +18,14 @@ namespace oasis::jobs {
 
 struct DistillationJob;
 
-/// Of an image sequence without `--fps`, as in `media::ReaderOptions`.
+/// The frame rate of an image sequence without `--fps`, as in `media::ReaderOptions`.
 inline constexpr media::Rational kDefaultFrameRate{25, 1};
 
 /// The role of this run when one video is split across several runs.
 struct VideoShard {
-  int plan = 0;       ///< only split the video into this many parts
-  int part = 0;       ///< this part, from 1
-  bool join = false;  ///< join the finished parts
+  int plan = 0;       ///< Only plan a split of the video into this many parts.
+  int part = 0;       ///< Process only this part, counted from 1.
+  bool join = false;  ///< Concatenate the finished parts.
 
   bool is_whole() const { return plan == 0 && part == 0 && !join; }
 };
@@ -35,28 +35,29 @@ struct VideoShard {
 struct FileOptions : UpscaleRequest {
   std::filesystem::path input;
   std::filesystem::path output;
-  std::string model;  ///< see `find_models`; empty: `choose_model`
-  /// Creates the model for one video, and returns what `model` then is; none: it is chosen.
+  std::string model;  ///< See `find_models`. If empty, `choose_model` selects the model.
+  /// If set, creates the model for one video (`--like`), and returns the name to use as `model`.
   std::function<std::string(const DistillationJob&)> make_model;
-  /// Seconds for the whole job; none: no deadline, and ten minutes for the choice of the model.
+  /// The time limit for the whole job, in seconds. Without it there is no deadline, and the
+  /// automatic choice of a model aims at ten minutes.
   std::optional<double> within;
   std::optional<double> denoise;                     ///< see `find_models`
   std::map<std::string, std::string> model_options;  ///< see `model::LoadOptions`
   std::string device;                                ///< empty: a GPU if there is one
-  std::string devices;                               ///< several instead: `parse_device_list`
-  std::string precision;                             ///< empty: what the device multiplies fastest
-  std::string decoder_conv;                          ///< winograd or direct; empty: winograd
-  int threads = 0;                                   ///< 0: one per CPU
+  std::string devices;       ///< Several devices instead of `device`; see `parse_device_list`.
+  std::string precision;     ///< empty: the device's fastest precision
+  std::string decoder_conv;  ///< winograd or direct; empty: winograd
+  int threads = 0;           ///< 0: one per CPU
   media::ReaderOptions reading;
   media::FrameRange range;
-  /// Whether a folder's images are photos, each by itself, or a video's frames; none: by what they
-  /// look like, see `media::are_photos`.
+  /// True if a folder's images are separate photos, false if they are the frames of a video. If
+  /// unset, `media::are_photos` decides.
   std::optional<bool> photos;
   SizeRequest size;
   media::WriterOptions writing;
   std::optional<int> encoder_threads;  ///< see `resolve_encoder_threads`
-  Shard shard;                         ///< of many files, the ones to make
-  VideoShard video_shard;              ///< of one video; needs `resume`
+  Shard shard;                         ///< The subset of a batch's files to process.
+  VideoShard video_shard;              ///< This run's role in a split video. Requires `resume`.
   bool resume = false;                 ///< keep finished parts, and resume from existing ones
 
   FileOptions() {

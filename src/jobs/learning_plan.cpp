@@ -19,7 +19,8 @@ LearningPlan plan_learning(const LearningSpeeds& speeds, std::optional<double> w
                            double taken) {
   constexpr double min_patches = kMinPatches, max_patches = 1000, least_steps = 200,
                    most_steps = 12000;
-  constexpr double teaching_share = 1.0 / 3;  // of the time before the video
+  // The fraction of the distillation time in which the teacher computes the targets.
+  constexpr double teaching_share = 1.0 / 3;
   LearningPlan plan;
   plan.teacher_itself =
       speeds.video_by_teacher <= (within ? *within - taken : duration_of(plan, speeds));

@@ -16,15 +16,16 @@ struct LearningSpeeds {
 
 /// The budget for distilling a small student network before it upscales a video.
 struct LearningPlan {
-  std::size_t patches = 60;  ///< upscaled by the teacher; a tenth is for validation
+  /// The number of patches that the teacher upscales. A tenth is held out for validation.
+  std::size_t patches = 60;
   std::int64_t steps = 2000;
   bool teacher_itself = false;  ///< skip distillation: the teacher is fast enough
 };
 
-/// Seconds from the first patch to the end of the video.
+/// Returns the estimated seconds for the teacher's targets, training, and upscaling the video.
 double duration_of(const LearningPlan& plan, const LearningSpeeds& speeds);
 
-/// Fewer patches leave too few to validate on.
+/// The minimum number of patches. Fewer would leave too few for validation.
 inline constexpr std::size_t kMinPatches = 20;
 
 /// Returns a plan that fits in `within` seconds, of which `taken` are already used or reserved.

@@ -43,7 +43,7 @@ std::vector<model::ModelFolder> find_models(const std::string& name,
                                             std::optional<double> denoise) {
   std::vector<model::ModelFolder> folders;
   for (const std::string& part : names_in(name)) {
-    // Where no part takes it, the catalogue says which models do.
+    // If no model has a denoising strength, the catalogue throws an error listing those that do.
     if (denoise && (catalogue::has_denoise(part) || !takes_denoise(name))) {
       folders.push_back(catalogue::find_denoising_model(part, *denoise));
     } else {

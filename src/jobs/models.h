@@ -13,24 +13,24 @@
 // Resolves the value of `--model` and loads the models that it names.
 namespace oasis::jobs {
 
-/// "A" or, for "A+B", "A" and "B": the models that a `--model` stands for.
+/// Splits a `--model` value into model names: "A" gives "A", and "A+B" gives "A" and "B".
 std::vector<std::string> names_in(const std::string& name);
 
-/// Whether one of them has an adjustable denoising strength.
+/// Whether any model in the `--model` value `name` has an adjustable denoising strength.
 bool takes_denoise(const std::string& name);
 
-/// `catalogue::find_model` for each of them. `denoise`: that strength, from 0 to 1; `oasis::Error`
-/// (usage) unless `takes_denoise`.
+/// Calls `catalogue::find_model` for each model in `name`. `denoise` is the denoising strength,
+/// from 0 to 1; if it is set, throws `oasis::Error` (usage) unless `takes_denoise(name)`.
 std::vector<model::ModelFolder> find_models(const std::string& name,
                                             std::optional<double> denoise = {});
 
-/// Their names and the hashes of their files as one text.
+/// Returns the models' names and the hashes of their files as one string.
 std::string model_identity(const std::vector<model::ModelFolder>& folders);
 
 /// All devices on which a model is loaded.
 std::vector<c10::Device> devices_of(const model::LoadOptions& options);
 
-/// Their names as one text.
+/// Returns the names of `devices_of(options)`, separated by commas.
 std::string device_names(const model::LoadOptions& options);
 
 /// One model, or a chain of two in which the first restores the frames and the second upscales
@@ -48,7 +48,7 @@ std::string describe(const Models& models);
 /// Caches the models shared by the files of a batch. They are loaded on first use.
 class OpenModels {
  public:
-  /// Opens what a `--model` stands for, unless that is open already. Throws what loading throws.
+  /// Loads the models of a `--model` value, unless they are cached. Loading errors propagate.
   std::shared_ptr<const Models> open(const std::string& name, const model::LoadOptions& options,
                                      std::optional<double> denoise);
   /// See `model_identity`.

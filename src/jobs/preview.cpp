@@ -35,9 +35,11 @@ using Clip = std::vector<media::Frame>;
 
 constexpr int kMoments = 3;
 constexpr int kClipFrames = 12;
-constexpr Size kView{240, 136};          // source pixels in the middle of the image
-constexpr double kMovingSeconds = 30;    // that a model may take for moving images
-constexpr double kPreparingSeconds = 3;  // that a first frame may take, so that a second tells more
+constexpr Size kView{240, 136};  // The size of the centre crop that is shown, in source pixels.
+// A model that would take longer than this for all clips shows single frames instead.
+constexpr double kMovingSeconds = 30;
+// If the first frame takes less than this, it is run again for a timing without the warm-up.
+constexpr double kPreparingSeconds = 3;
 constexpr int kJpegQuality = 92;
 
 fs::path page_for(const FileOptions& options) {
@@ -84,7 +86,7 @@ bool is_untrained(const fs::path& folder) {
   }
 }
 
-/// What can be looked at without fetching anything, bicubic first.
+/// Returns the models that can be previewed without a download, bicubic first, and `wanted`.
 std::vector<std::string> models_here(const catalogue::Catalogue& catalogue,
                                      const std::string& wanted) {
   std::vector<std::string> names{"bicubic"};
@@ -98,7 +100,7 @@ std::vector<std::string> models_here(const catalogue::Catalogue& catalogue,
   return names;
 }
 
-/// Each frame as a data URI.
+/// Returns each frame as a JPEG data URI.
 nlohmann::ordered_json addresses_of(const Clip& clip, const fs::path& folder) {
   auto addresses = nlohmann::ordered_json::array();
   for (const media::Frame& frame : clip) {
@@ -109,7 +111,7 @@ nlohmann::ordered_json addresses_of(const Clip& clip, const fs::path& folder) {
   return addresses;
 }
 
-/// A video's moments by one model.
+/// Upscales the preview's sample clips with one model, and times it.
 class ModelView {
  public:
   ModelView(const FileOptions& options, const std::string& name, const media::VideoInfo& video)
@@ -121,10 +123,11 @@ class ModelView {
     input_ = output ? network_input(source_, *output, options.size, scale()) : source_;
   }
 
-  /// Seconds that the last call took for a frame.
+  /// The seconds per frame of the last call of `enlarge`.
   double frame_seconds() const { return frame_seconds_; }
 
-  /// Seconds for a whole frame of the video, where the last call had `fraction` of one.
+  /// Returns the estimated seconds for a whole frame of the video. `fraction` is the part of a
+  /// frame's area that the last call of `enlarge` processed.
   double whole_frame_seconds(double fraction) const {
     if (models_.back()->device().is_cpu()) return frame_seconds_ / fraction;
     return seconds_per_frame(models_, run_.scene(), input_);
@@ -161,18 +164,20 @@ class ModelView {
   const Models models_;
   UpscaleRun run_;
   const Size source_;
-  Size input_;  ///< of the model, for a whole frame
+  Size input_;  ///< The model's input size for a whole frame.
   double frame_seconds_ = 0;
 };
 
-/// Says of each model how long `--like` would take with it, if that is less.
+/// Adds the estimated time of `--like` to each model for which that is faster than the model
+/// itself.
 void estimate_learning(nlohmann::ordered_json& models, double part_pixels, double parts) {
-  constexpr double patch = 224 * 224, step = 4 * 64 * 64;  // source pixels
-  constexpr double learning = 12;                          // times what it takes to enlarge them
+  // The source pixels in one teacher patch and in one training step.
+  constexpr double patch = 224 * 224, step = 4 * 64 * 64;
+  constexpr double learning = 12;  // cost of training relative to inference, per pixel
   const auto student = std::find_if(models.begin(), models.end(), [](const auto& model) {
     return model["name"] == "oasis-student";
   });
-  if (student == models.end() || parts == 0) return;  // 0: the file does not say
+  if (student == models.end() || parts == 0) return;  // 0: the frame count is unknown
   const double by_student = student->at("seconds").template get<double>();
   for (auto& model : models) {
     const double by_teacher = model["seconds"];
@@ -184,7 +189,7 @@ void estimate_learning(nlohmann::ordered_json& models, double part_pixels, doubl
   }
 }
 
-/// What `oasis-models get` could fetch for this.
+/// Returns the upscaling models that are not installed but that `oasis-models get` can download.
 nlohmann::ordered_json models_elsewhere(const catalogue::Catalogue& catalogue) {
   auto list = nlohmann::ordered_json::array();
   for (const auto& entry : catalogue.entries()) {
@@ -223,13 +228,14 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
   const StagedFolder scratch(fs::temp_directory_path() / fmt::format("oasis-preview-{}", getpid()));
   auto models = nlohmann::ordered_json::array();
   std::int64_t tried = 0;
-  int width = 0;  // of the largest result, at which all are shown
+  int width = 0;  // the width of the largest result; the page shows all results at this width
   Progress progress("previewing", "models", static_cast<std::int64_t>(names.size()));
   for (const std::string& name : names) {
     progress.note(name);
     try {
       ModelView model(options, name, video);
-      // The first time prepares the weights.
+      // The first call also prepares the weights, so it is repeated for the timing unless it was
+      // slow.
       Clip first = model.enlarge({moments.front().front()});
       if (model.frame_seconds() < kPreparingSeconds) {
         first = model.enlarge({moments.front().front()});

@@ -13,37 +13,40 @@ using infer::Size;
 /// The requested output size. At most one size field may be set; with none, the model's scale
 /// applies.
 struct SizeRequest {
-  std::optional<double> scale = {};             ///< times the source
-  std::optional<Size> size = {};                ///< exactly this
-  std::optional<Size> fit = {};                 ///< the largest in here with square pixels
-  std::optional<std::int64_t> short_side = {};  ///< the shorter side, the other in proportion
-  bool prescale = false;                        ///< see `network_input`
+  std::optional<double> scale = {};  ///< A multiple of the source's size.
+  std::optional<Size> size = {};     ///< The exact output size.
+  /// A bounding box: the output is the largest size with square pixels that fits in it.
+  std::optional<Size> fit = {};
+  /// The length of the shorter side. The other side keeps the proportion.
+  std::optional<std::int64_t> short_side = {};
+  bool prescale = false;  ///< see `network_input`
 
   bool is_set() const { return scale || size || fit || short_side; }
 };
 
-/// The requested size of a video; none if there is no request. Both sides are even, as 4:2:0 video
-/// needs: a scaled side is rounded to the nearest even number. `pixel_aspect` is the source's: a
-/// pixel's width by its height. Throws `oasis::Error` (usage) for an odd side that was asked for,
-/// more than one request, a size below 2, or a scale that is not positive.
+/// Returns the requested size of a video, or nullopt if there is no request. Both sides are even,
+/// as 4:2:0 video needs: a scaled side is rounded to the nearest even number. `pixel_aspect` is the
+/// source's pixel width divided by its pixel height. Throws `oasis::Error` (usage) for an odd
+/// requested side, more than one request, a size below 2, or a scale that is not positive.
 std::optional<Size> requested_output(Size source, const SizeRequest& request,
                                      double pixel_aspect = 1);
 
-/// That size, or exactly `model_scale` times the source. Also throws for a side above 32768.
+/// Returns `requested_output` or, without a request, exactly `model_scale` times the source. Also
+/// throws for a side above 32768.
 Size output_size(Size source, const SizeRequest& request, std::int64_t model_scale,
                  double pixel_aspect = 1);
 
-/// The same for a photo, whose sides may be longer.
+/// Like `output_size` for a photo, whose sides may be longer.
 Size photo_size(Size source, const SizeRequest& request, std::int64_t model_scale);
 
 /// Both sides divided by `divisor`, rounded up.
 Size divided_up(Size size, std::int64_t divisor);
 
-/// The size at which the model gets the frames. With `prescale` they are shrunk, never enlarged, so
-/// that the model's result has the size of `output`.
+/// Returns the size of the model's input frames. With `prescale` they are downscaled, never
+/// upscaled, so that the model's result has the size of `output`.
 Size network_input(Size source, Size output, const SizeRequest& request, std::int64_t model_scale);
 
-/// "640x360", by a small or capital x. `option` is named in errors, `oasis::Error` (usage).
+/// Parses a size such as "640x360" or "640X360". Throws `oasis::Error` (usage), naming `option`.
 Size parse_size(const std::string& option, const std::string& text);
 
 /// Parses a size into `request`: "1920x1080", "1080p" (the shorter side), "2x" or "50%" (of the

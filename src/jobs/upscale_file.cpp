@@ -42,7 +42,7 @@ std::int64_t cost_of(const std::vector<FileJob>& jobs) {
       [](std::int64_t sum, const FileJob& job) { return sum + (job.done ? 0 : job.cost); });
 }
 
-/// The folders that a result needs, which are not left behind empty.
+/// Creates the parent folders of an output. The destructor removes those that are still empty.
 class ResultFolder {
  public:
   explicit ResultFolder(const fs::path& result) {
@@ -65,7 +65,7 @@ class ResultFolder {
   }
 
  private:
-  std::vector<fs::path> made_;  ///< the innermost first
+  std::vector<fs::path> made_;  ///< The folders that were created, innermost first.
 };
 
 void add(infer::UpscaleReport& sum, const infer::UpscaleReport& one) {
@@ -82,12 +82,13 @@ void add(infer::UpscaleReport& sum, const infer::UpscaleReport& one) {
   sum.times.write += one.times.write;
 }
 
-/// Whether results of an earlier run stay.
+/// Whether the finished outputs of an earlier run are kept and skipped.
 bool skips(Kind kind, const FileOptions& options) {
   return options.resume || (kind == Kind::files && !options.writing.overwrite);
 }
 
-/// Among many files an image sequence stays one: `--codec` applies only if it is for images.
+/// In a batch, an image sequence is written as an image sequence, so `--codec` applies to it only
+/// if it is an image codec.
 void keep_image_codec(FileOptions& options) {
   std::string& codec = options.writing.codec;
   if (codec != "png16" && codec != "exr") codec.clear();
@@ -111,7 +112,7 @@ FileOptions options_for(const FileJob& job, FileOptions options) {
   return options;
 }
 
-/// Warns of options that only some of many files can follow.
+/// Warns about options that apply to only some files of a batch.
 void warn_of_unused_options(const std::vector<FileJob>& jobs, const FileOptions& options,
                             FileReport& report) {
   const auto warn_if_any = [&](const auto& concerns, const char* text) {
@@ -129,10 +130,10 @@ void warn_of_unused_options(const std::vector<FileJob>& jobs, const FileOptions&
   }
 }
 
-/// Makes files one after the other, with one model.
+/// Upscales files one after the other, with shared models.
 class FileRun {
  public:
-  /// `claim`: to the output, if that is a single photo.
+  /// `claim` is the claim (lock) on the output if that is a single photo, and otherwise null.
   FileRun(const FileOptions& options, Kind kind, const std::vector<FileJob>& jobs,
           std::shared_ptr<OutputClaim> claim, FileReport& report)
       : options_(options),
@@ -146,7 +147,7 @@ class FileRun {
     report.device = device_names(loading_);
     report.precision = precision_name(loading_.precision);
     shared_.share_done = [this](double share) {
-      // Not before the model is there, which may have a progress of its own.
+      // The progress bar starts only now, because getting the model may show one of its own.
       if (!progress_) {
         progress_.emplace("upscaling", kind_ == Kind::files ? "kB" : "megapixels", total_);
       }
@@ -155,8 +156,9 @@ class FileRun {
     };
   }
 
-  /// Takes note of what is wrong with a file, so that the others are made; errors that concern all
-  /// of them are thrown. False: another run is at it, so look again later, unless `last`.
+  /// Upscales one file. An error of this file alone is recorded, so that the others are still
+  /// processed; errors that affect all files are thrown. Returns false if the file should be
+  /// retried later, because another run may be working on it; with `last`, it fails instead.
   bool make(FileJob job, bool last) {
     FileResult made{State::done, job.input, job.output, job.source, {}};
     const auto start = std::chrono::steady_clock::now();
@@ -249,7 +251,7 @@ class FileRun {
     report_.damaged |= one.damaged;
     if (one.damaged) {
       made.state = State::damaged;
-      // So that the next run reports it too.
+      // Mark the output, so that the next run reports the damage too.
       media::mark_result(job.output, damaged_mark(job.work.text));
     }
     made.source = one.source;
@@ -264,16 +266,16 @@ class FileRun {
   SharedRun shared_;
   FileReport& report_;
   std::optional<PhotoMaker> photos_;
-  std::string photo_model_;  ///< that `photos_` has
+  std::string photo_model_;  ///< The name of the model that `photos_` uses.
   std::size_t files_;
   std::int64_t total_;
-  std::int64_t cost_ = 0;      ///< of the file at work
-  std::int64_t finished_ = 0;  ///< of those before
+  std::int64_t cost_ = 0;      ///< The cost of the current file.
+  std::int64_t finished_ = 0;  ///< The total cost of the files processed so far.
   std::optional<Progress> progress_;
 };
 
-/// Looks which results are there already. Of several files it is told later, when it is a file's
-/// turn, if that one may not be replaced; of photos alone it ends the run before it begins.
+/// Checks which outputs already exist. An output that may not be replaced ends a run of only photos
+/// at once; in other batches, it is reported when that file is processed.
 void look_for_results(std::vector<FileJob>& jobs, Kind kind, const FileOptions& options) {
   for (FileJob& job : jobs) {
     if (kind == Kind::photo) {
@@ -289,7 +291,7 @@ void look_for_results(std::vector<FileJob>& jobs, Kind kind, const FileOptions& 
   }
 }
 
-/// Names the first of the files that are neither videos nor photos.
+/// Logs the first few files that are skipped because they are neither videos nor photos.
 void tell_others(const std::vector<fs::path>& others) {
   constexpr std::size_t most = 5;
   if (others.empty()) return;

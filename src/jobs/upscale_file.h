@@ -9,25 +9,25 @@
 
 namespace oasis::jobs {
 
-/// What became of one of several files.
+/// The outcome for one file of a batch.
 struct FileResult {
   enum class State {
     done,
-    skipped,  ///< by an earlier run
-    damaged,  ///< the input was; what could be decoded is done
+    skipped,  ///< an earlier run has finished the output
+    damaged,  ///< the input was damaged, and its decodable part was upscaled
     failed    ///< there is no output
   };
   State state = State::done;
   std::string input;
-  std::string output;  ///< empty: none
+  std::string output;  ///< Empty if there is no output.
   Size source;
   Size result;
-  std::string error = {};  ///< why it failed
+  std::string error = {};  ///< The error message, if the file failed.
   std::int64_t frames = 1;
   double seconds = 0;
 };
 
-/// What a finished run is reported with.
+/// The report of a finished run.
 struct FileReport {
   std::string input;
   std::string output;
@@ -37,30 +37,31 @@ struct FileReport {
   std::string codec;
   Size source;
   infer::UpscaleReport run = {};
-  bool damaged = false;  ///< the input was; what could be decoded is done
+  bool damaged = false;  ///< The input was damaged, and its decodable part was upscaled.
   std::vector<std::string> warnings = {};
-  std::vector<FileResult> files = {};  ///< of a run of photos or of several files
-  bool several = false;                ///< files of any kind, not photos alone
-  int parts = 0;                       ///< that a video was planned as
-  bool output_closed = false;          ///< the reader of a pipe has ended the run early
+  std::vector<FileResult> files = {};  ///< The per-file results of a run of photos or of a batch.
+  bool several = false;                ///< The run is a batch of any files, not of photos only.
+  int parts = 0;                       ///< The number of parts that `--plan` split the video into.
+  /// The reader of the output pipe closed it, which ended the run early.
+  bool output_closed = false;
 
-  /// What the program's exit status says of it.
+  /// Returns the program's exit status for this run.
   ExitCode exit_code() const;
 };
 
-/// Upscales a video, a photo, a folder of frames or photos, or all files below a folder or of a
-/// pattern; the output is complete afterwards. One of several files that cannot be made is named
-/// and passed over. Says on the log what it does with what. Throws `oasis::Error`; with `resume`
-/// the finished parts then stay.
+/// Upscales a video, a photo, a folder of frames or photos, or all files below a folder or matching
+/// a glob pattern. The output is complete on return. In a batch, a file that fails is reported and
+/// skipped. Logs the input, output, model and device. Throws `oasis::Error`; with `resume`, the
+/// finished parts are then kept.
 FileReport upscale_file(const FileOptions& options);
 
-/// The table for people, on the log.
+/// Logs the report as a human-readable table.
 void log_report(const FileReport& report);
 
-/// Says on the log what became of a damaged input.
+/// Logs an error that summarises the damaged or failed inputs.
 void log_damage(const FileReport& report);
 
-/// The same as JSON.
+/// Returns the report as JSON.
 std::string json_report(const FileReport& report);
 
 }  // namespace oasis::jobs

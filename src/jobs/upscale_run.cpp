@@ -22,7 +22,8 @@ UpscaleRun::UpscaleRun(const Models& models, const UpscaleRequest& request,
   }
   const model::ClipRules rules = models.back()->rules();
   if (request.tile != Size{}) scene_.tiles.tile = divided_up(request.tile, rules.scale);
-  if (rules.per_pixel_local) frames_.strength = 1;  // no detail of its own to turn down
+  // An interpolating model such as bicubic adds no detail for the strength to scale.
+  if (rules.per_pixel_local) frames_.strength = 1;
   frames_.source_colors &=
       scene_.color_fix.empty() && !rules.per_pixel_local && !rules.corrects_colors;
 

@@ -15,9 +15,9 @@ namespace oasis::jobs {
 /// the settings that depend on the models, and plans the memory.
 class UpscaleRun {
  public:
-  /// `source` describes the frames; its `output`, `hdr` and `keep_chunk` follow from `request`.
-  /// With their size the memory is planned now, else at the first frame. The models must outlive
-  /// the run. Throws what `infer::plan_memory` throws.
+  /// `source` describes the input frames; its `output`, `hdr` and `keep_chunk` are set from
+  /// `request`. If it gives the frame size, the memory is planned now, otherwise at the first
+  /// frame. The models must outlive the run. Throws what `infer::plan_memory` throws.
   UpscaleRun(const Models& models, const UpscaleRequest& request, infer::PlanRequest source = {});
 
   const infer::SceneSettings& scene() const { return scene_; }
@@ -28,8 +28,8 @@ class UpscaleRun {
   infer::UpscaleReport run(const media::NativeSource& source, const media::NativeSink& sink,
                            const infer::FrameProgress& progress = {}, std::int64_t skip = 0);
 
-  /// The models alone, without scene cuts, colour correction or resizing. Throws `oasis::Error`
-  /// (usage) if the request does not suit them.
+  /// Returns the models as a `SceneModel`, without scene cut detection, colour correction or
+  /// resizing. Throws `oasis::Error` (usage) if the request does not suit the models.
   infer::SceneModel& scenes();
 
  private:
@@ -41,8 +41,8 @@ class UpscaleRun {
   std::unique_ptr<infer::SceneModel> scenes_;
 };
 
-/// An upper bound of the frames that are read, for `infer::PlanRequest::frames`; 0 if there is
-/// none, since a container's count may be wrong, and a filter may add frames.
+/// Returns an upper bound on the number of frames that are read, for `infer::PlanRequest::frames`.
+/// Returns 0 if none is certain: a container's count may be wrong, and a filter may add frames.
 std::int64_t frame_limit(const media::VideoInfo& source, const media::FrameRange& range,
                          bool filtered = false);
 

@@ -33,7 +33,8 @@ namespace oasis::jobs {
 namespace fs = std::filesystem;
 namespace {
 
-/// `options.writing` with a claim, which keeps other runs away from the output while it lives.
+/// Returns `options.writing` with a claim, which locks the output against other runs while it
+/// lives.
 media::WriterOptions claim_output(const FileOptions& options) {
   media::WriterOptions writing = options.writing;
   if (!media::is_pipe(options.input)) writing.source = options.input;
@@ -46,7 +47,7 @@ media::WriterOptions claim_output(const FileOptions& options) {
   }
   fs::path target = options.output;
   if (options.resume) writing.parts = Journal::folder_of(options.output);
-  if (media::names_y4m(target)) {  // which refuses parts, whether they are planned or not
+  if (media::names_y4m(target)) {  // the Y4M writer refuses parts, whether they are planned or not
     writing.claim = media::VideoWriter::claim(target, writing);
     return writing;
   }
@@ -55,7 +56,8 @@ media::WriterOptions claim_output(const FileOptions& options) {
     throw Error(ExitCode::usage,
                 fmt::format("{} is not planned yet: run --plan N first", options.output.string()));
   }
-  if (options.video_shard.part > 0) {  // of which several are made at the same time
+  // Several parts may be processed at the same time, so each claims a file in its own folder.
+  if (options.video_shard.part > 0) {
     writing.parts = part_folder(writing.parts, options.video_shard.part);
     fs::create_directories(writing.parts);
     target = writing.parts / ("video" + options.output.extension().string());
@@ -65,7 +67,7 @@ media::WriterOptions claim_output(const FileOptions& options) {
   return writing;
 }
 
-/// Logs the size of an output above 4K. Returns the warning, if it got one.
+/// Logs the size of an output above 4K. Returns the playback warning, if one was logged.
 std::string announce_size(const fs::path& output, const JobPlan& plan) {
   const int width = static_cast<int>(plan.frames.output.width);
   const int height = static_cast<int>(plan.frames.output.height);
@@ -80,7 +82,8 @@ std::string announce_size(const fs::path& output, const JobPlan& plan) {
   return warning;
 }
 
-/// Starts or takes up the journal of `--resume`; without the option, tells of one that is there.
+/// Starts or reopens the journal of `--resume`. Without that option, only logs a hint if a journal
+/// exists.
 std::optional<Journal> open_journal(const FileOptions& options, const PlannedVideo& video) {
   const auto folder = Journal::folder_of(options.output);
   if (!options.resume) {
@@ -128,7 +131,7 @@ void log_start(const VideoShard& video_shard, const std::optional<Journal>& jour
   }
 }
 
-/// Logs the plan in one line, and returns it as a report of no work yet.
+/// Logs the plan in one line, and returns a report that describes it and has no results yet.
 FileReport announce_plan(const FileOptions& options, const PlannedVideo& video,
                          const std::string& codec) {
   const JobPlan& plan = video.plan;
@@ -154,7 +157,7 @@ FileReport announce_plan(const FileOptions& options, const PlannedVideo& video,
   return report;
 }
 
-/// Keeps what an interrupted or failed run has made, if it can be played.
+/// Saves the frames that an interrupted or failed run has finished, if they form a playable file.
 void leave_unfinished(media::VideoWriter& writer) {
   try {
     const auto file = writer.leave_unfinished();
@@ -178,7 +181,7 @@ void advise_on_encoder(const fs::path& output, const JobPlan& plan) {
   if (!advice.empty()) log::info("{}", advice);
 }
 
-/// `sink`, which also tells users once if the encoder limits the speed.
+/// Wraps `sink` so that it logs advice, once, if the encoder limits the speed.
 media::NativeSink with_encoder_advice(const media::NativeSink& sink, const fs::path& output,
                                       const JobPlan& plan) {
   if (media::names_images(output) || media::names_y4m(output)) return sink;
@@ -191,7 +194,8 @@ media::NativeSink with_encoder_advice(const media::NativeSink& sink, const fs::p
           }};
 }
 
-/// The frames of `video`. Warns once if an earlier release upscaled repeats among the first `kept`.
+/// Returns the frame source of `video`. It warns once if the first `kept` frames, which an earlier
+/// release upscaled without reusing repeated frames, contain such repeats.
 media::NativeSource with_repeat_warning(const PlannedVideo& video, std::int64_t kept) {
   return [frames = video.frames(), left = video.plan.older_repeats ? kept : 0,
           last = infer::PackedFrame()](media::NativeFrame& frame) mutable {
@@ -214,7 +218,7 @@ infer::UpscaleReport run_frames(const PlannedVideo& video, const fs::path& outpu
   const media::NativeSource frames = with_repeat_warning(video, first);
   const media::NativeSink sink =
       with_encoder_advice(media::native_sink(writer), output, video.plan);
-  // Speed and time to go are of what this run does itself.
+  // The speed and the remaining time count only the frames that this run processes.
   const std::int64_t expected =
       std::max<std::int64_t>(0, std::min(end, video.range->expected_frames()) - first);
   std::optional<Progress> progress;
@@ -222,7 +226,8 @@ infer::UpscaleReport run_frames(const PlannedVideo& video, const fs::path& outpu
   if (share_done) share_done(0);
   std::atomic<std::int64_t> next = first;
   infer::UpscaleReport run = video.run->run(
-      // The last frames before the end may need some behind it.
+      // Reading continues until frame `end` is reached in the output, because the last frames may
+      // need later ones as context.
       [&](media::NativeFrame& frame) { return next < end && frames(frame); },
       {sink.layout,
        [&](const media::NativeFrame& frame) {
@@ -288,7 +293,7 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
       leave_unfinished(*writer);
       throw;
     }
-    report.run.skipped -= span.first;  // which are other parts
+    report.run.skipped -= span.first;  // the frames before `span.first` belong to other parts
   }
   if (options.video_shard.part > 0) {
     if (first + report.run.frames < span.end) {

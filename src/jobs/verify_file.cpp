@@ -20,7 +20,8 @@
 namespace oasis::jobs {
 namespace {
 
-/// Y4M has no timestamps and no other streams, but repeats frames to keep their time.
+/// `find_fault` for a Y4M output. Y4M has no timestamps and no other streams, but repeats frames to
+/// preserve their timing.
 std::string find_fault_in_y4m(media::RangedReader& originals, const media::VideoInfo& source,
                               media::VideoReader& result, std::int64_t& frames) {
   media::ConstantRate expected(source, /*whole=*/!originals.pts_range());
@@ -37,7 +38,7 @@ std::string find_fault_in_y4m(media::RangedReader& originals, const media::Video
   return result.damaged() ? "it is damaged" : "";
 }
 
-/// What is wrong with a result; empty: nothing. `frames` gets their number.
+/// Returns what is wrong with the output, or an empty string. Sets `frames` to the frame count.
 std::string find_fault(const FileOptions& options, std::int64_t& frames) {
   media::ReaderOptions reading = options.reading, plain;
   reading.quiet = plain.quiet = plain.allow_hdr = true;
@@ -67,7 +68,7 @@ std::string find_fault(const FileOptions& options, std::int64_t& frames) {
     }
     const double due = static_cast<double>(original.pts - first_original) * source_tick;
     const double shown = static_cast<double>(made.pts - first_made) * result_tick;
-    constexpr double tolerance = 0.002;  // seconds: Matroska counts in thousandths
+    constexpr double tolerance = 0.002;  // seconds; Matroska timestamps are whole milliseconds
     if (timed && std::abs(due - shown) > tolerance) {
       return fmt::format("frame {} has the timestamp {:.3f} s, but {:.3f} s in the source", frames,
                          shown, due);

@@ -23,7 +23,7 @@ namespace oasis::jobs {
 namespace fs = std::filesystem;
 namespace {
 
-/// `scale`: of the model.
+/// Whether the input is a JPEG photo whose output is JPEG too. `scale` is the model's scale.
 bool stays_jpeg(const FileJob& job, const FileOptions& options, std::int64_t scale) {
   if (!media::is_jpeg_name(job.input) || options.writing.codec.starts_with("png")) return false;
   if (job.source == Size{}) return true;
@@ -35,12 +35,12 @@ bool stays_jpeg(const FileJob& job, const FileOptions& options, std::int64_t sca
 std::string video_extension(const fs::path& name, const std::string& codec) {
   if (!media::is_written_video(name)) return ".mkv";
   if (codec.empty() || media::container_holds(name, codec)) return name.extension().string();
-  // Editors take ProRes in MOV, which also holds the other streams of an MP4.
+  // Video editors expect ProRes in MOV, which can also hold the other streams of an MP4.
   return codec == "prores" && media::extension_of(name) != ".webm" ? ".mov" : ".mkv";
 }
 
-/// The name of a result that keeps its source's as far as that can be written. `extensions`
-/// remembers `video_extension`, which starts an encoder.
+/// Returns the output's name: that of the input, with another extension if its format cannot be
+/// written. `extensions` caches `video_extension`, which has to start an encoder.
 fs::path plain_name(const FileJob& job, const FileOptions& options, std::int64_t scale,
                     std::map<fs::path, std::string>& extensions) {
   fs::path name = job.name;
@@ -72,8 +72,8 @@ void take_free_name(FileJob& job, std::set<fs::path>& taken) {
   }
 }
 
-/// Gives each result a name in the output's folder: first to those that keep theirs, and so that
-/// finished outputs of earlier releases are found again.
+/// Gives each output a unique name in the output folder. Outputs that keep their input's name have
+/// priority, and the order of the rest lets finished outputs of earlier releases be found again.
 void name_results(std::vector<FileJob>& jobs, const FileOptions& options, std::int64_t scale) {
   std::set<fs::path> taken;
   std::map<fs::path, std::string> extensions;
@@ -84,7 +84,7 @@ void name_results(std::vector<FileJob>& jobs, const FileOptions& options, std::i
     (is_named_last(job) ? last : first).push_back(&job);
   }
   for (FileJob* job : first) take_free_name(*job, taken);
-  for (const FileJob& job : jobs) {  // folders that hold other outputs
+  for (const FileJob& job : jobs) {  // reserve the names of folders that hold other outputs
     for (fs::path above = job.name.parent_path(); above.has_filename();
          above = above.parent_path()) {
       taken.insert(above / "");
@@ -94,13 +94,13 @@ void name_results(std::vector<FileJob>& jobs, const FileOptions& options, std::i
   for (FileJob& job : jobs) job.output = options.output / job.output;
 }
 
-/// Whether something lies under a name, even a link that leads nowhere.
+/// Whether anything exists at `path`, even a dangling symbolic link.
 bool is_taken(const fs::path& path) {
   std::error_code error;
   return fs::exists(fs::symlink_status(path, error));
 }
 
-/// Kilobytes of a file, or of all in a folder.
+/// Returns the size in kilobytes of a file, or of all files in a folder.
 std::int64_t kilobytes(const fs::path& path) {
   std::error_code error;
   if (!fs::is_directory(path, error)) {
@@ -129,7 +129,8 @@ void look_for_result(FileJob& job, const FileOptions& options, bool skip) {
   job.done = job.damaged || (skip && job.work.matches(work));
   job.replace = !job.done;
   if (job.done) {
-    // A run that was killed right after it may have left its lock, which goes with another claim.
+    // A run that was killed just after it finished this output may have left its lock file.
+    // Claiming and releasing the output removes that file.
     if (is_taken(name_beside(job.output, ".oasis-lock"))) const OutputClaim last(job.output);
     return;
   }
@@ -173,7 +174,7 @@ std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& opt
   if (found.kind == FoundInputs::Kind::photo) {
     jobs.front().output = options.output;
   } else {
-    // Names must not depend on an automatic choice, so they allow for the usual scale.
+    // Names must not depend on the automatic choice of a model, so the default scale is assumed.
     name_results(jobs, options, models.empty() ? model::kScale : models.back().card.scale);
   }
   return options.shard.count > 1 ? share_of(jobs, options.shard) : jobs;

@@ -14,18 +14,20 @@ namespace oasis::jobs {
 /// One input file of a batch and its output path.
 struct FileJob {
   std::filesystem::path input;
-  std::filesystem::path name;  ///< below the folder that the run is about
+  std::filesystem::path name;  ///< The input's path relative to the searched folder.
   std::filesystem::path output;
-  bool photo = true;      ///< else a video, or a video's frames
-  Size source;            ///< of a photo, by the file's header; 0x0: not known yet
-  std::int64_t cost = 1;  ///< in a run of photos megapixels, else kilobytes
-  Fingerprint work;       ///< of all requested values that the result depends on
-  bool replace = false;   ///< overwrite an existing output
-  bool done = false;      ///< by an earlier run
-  bool damaged = false;   ///< that run found the source damaged
+  bool photo = true;  ///< False for a video or an image sequence.
+  Size source;        ///< A photo's size, from the file's header; 0x0: not known yet.
+  /// The estimated work: megapixels in a run of only photos, otherwise kilobytes of input.
+  std::int64_t cost = 1;
+  Fingerprint work;      ///< Covers all requested values that the output depends on.
+  bool replace = false;  ///< overwrite an existing output
+  bool done = false;     ///< An earlier run has finished the output.
+  bool damaged = false;  ///< The earlier run found the input damaged.
 };
 
-/// The mark that takes the place of `mark` in the result of a damaged source.
+/// Returns the mark that is stored instead of the fingerprint `mark` in the output of a damaged
+/// input.
 std::string damaged_mark(const std::string& mark);
 
 /// Creates one job per input, with a unique output path under `options.output`. A file keeps its

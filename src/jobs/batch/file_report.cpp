@@ -21,13 +21,13 @@ const std::map<FileResult::State, const char*> kStates = {
     {FileResult::State::damaged, "damaged"},
     {FileResult::State::failed, "failed"}};
 
-/// Output pixels per second of this run, without what an earlier one did, in millions.
+/// Returns this run's output megapixels per second, not counting frames from earlier runs.
 double megapixels_per_second(const FileReport& report) {
   const auto pixels = [](Size size) {
     return static_cast<double>(size.width) * static_cast<double>(size.height);
   };
   const infer::UpscaleReport& run = report.run;
-  if (report.output_closed) return 0;  // the run has no times
+  if (report.output_closed) return 0;  // no timings exist if the output pipe was closed early
   double done = report.files.empty() ? static_cast<double>(run.frames) * pixels(run.output) : 0;
   for (const FileResult& file : report.files) {
     done += static_cast<double>(file.frames) * pixels(file.result);
@@ -35,8 +35,8 @@ double megapixels_per_second(const FileReport& report) {
   return done / 1e6 / std::max(run.times.wall, 1e-9);
 }
 
-/// The stages and their seconds. "blend" is what of the model's thread is none of the model's
-/// stages: tiles, overlaps and resizing.
+/// Returns the stages and their seconds. "blend" is the time that the model's thread spends outside
+/// the model's own stages: on tiles, overlaps and resizing.
 std::vector<std::pair<const char*, double>> stages_of(const infer::StageTimes& times) {
   const double inside = times.project + times.dit + times.decode;
   if (inside == 0) return {{"read", times.read}, {"model", times.model}, {"write", times.write}};
@@ -51,7 +51,7 @@ std::int64_t count(const FileReport& report, FileResult::State state) {
                        [&](const FileResult& file) { return file.state == state; });
 }
 
-/// Says of several files how many there are of each kind, and names those that need a look.
+/// Logs how many files of a batch ended in each state, and lists the damaged and failed ones.
 void log_files(const FileReport& report) {
   using State = FileResult::State;
   log::info("{}: {} files in {}", report.output, report.files.size(),

@@ -34,12 +34,12 @@ bool is_below(const fs::path& path, const fs::path& folder) {
   return std::mismatch(above.begin(), above.end(), below.begin(), below.end()).first == above.end();
 }
 
-/// Without links and a slash at the end, also of what is not there yet.
+/// Returns the absolute path without symbolic links or a trailing slash. It need not exist.
 fs::path real_path(const fs::path& path) {
   return fs::weakly_canonical(fs::absolute(path.has_filename() ? path : path.parent_path()));
 }
 
-/// HDR images go the way of videos, which keeps HDR.
+/// Whether a photo is HDR. Such photos go through the video pipeline, which preserves HDR.
 bool is_hdr(const fs::path& photo) {
   media::ReaderOptions reading;
   reading.allow_hdr = reading.quiet = true;
@@ -70,7 +70,7 @@ class Search {
   void add_folder(const fs::path& folder) {
     const FoundFiles files = find_files(folder, [](const fs::path&) { return true; });
     std::map<fs::path, std::vector<fs::path>> images;  // by folder
-    std::set<fs::path> with_videos;                    // folders, at any depth
+    std::set<fs::path> with_videos;                    // folders with a video at any depth
     for (const fs::path& path : files.files) {
       if (is_below(path, output_)) continue;
       if (media::is_image_file(path)) {
@@ -83,7 +83,9 @@ class Search {
            directory = directory.parent_path()) {
       }
     }
-    fs::path source_video;  // a folder comes before those in it
+    // The last folder that was taken as an image sequence. `images` lists a folder before its
+    // subfolders.
+    fs::path source_video;
     for (const auto& [directory, paths] : images) {
       if (!source_video.empty() && is_below(directory, source_video)) {
         found_.others.insert(found_.others.end(), paths.begin(), paths.end());
@@ -168,7 +170,7 @@ FoundInputs find_inputs(const FileOptions& options) {
   const bool whole = options.range == media::FrameRange{};
   std::error_code error;
   if (media::is_pipe(input)) return one;
-  // An earlier version has begun it as frames.
+  // A journal means that the job began as a video. An earlier version may have treated photos so.
   if (options.resume && Journal::is_in(Journal::folder_of(options.output))) return one;
   if (is_pattern(input)) return require_some(find_matches(options), options);
   if (!fs::is_directory(input, error)) {
@@ -184,7 +186,7 @@ FoundInputs find_inputs(const FileOptions& options) {
   FoundInputs found = require_some(search.result(), options);
   if (found.inputs.front().path == folder) return one;
   const bool photos =
-      options.shard.count == 1 &&  // else several runs share the folder
+      options.shard.count == 1 &&  // with --shard, several runs share the output folder
       std::all_of(found.inputs.begin(), found.inputs.end(), [&](const FoundInput& file) {
         return media::is_image_file(file.path) && !file.name.has_parent_path();
       });

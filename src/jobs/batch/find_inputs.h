@@ -10,19 +10,21 @@ namespace oasis::jobs {
 /// A video, a photo, or a folder of a video's frames.
 struct FoundInput {
   std::filesystem::path path;
-  std::filesystem::path name;  ///< below the folder that was searched, and so below the output
+  /// The path relative to the searched folder, and so also to the output folder.
+  std::filesystem::path name;
 };
 
 struct FoundInputs {
   enum class Kind {
-    video,   ///< one, or a video's frames
-    photo,   ///< one to another
-    photos,  ///< a folder of nothing else, each by itself
-    files,   ///< all that lies below a folder, or fits a pattern
+    video,   ///< a single video or image sequence
+    photo,   ///< a single photo, written to an image file
+    photos,  ///< a folder of only photos, each upscaled separately
+    files,   ///< all files below a folder, or all that match a glob pattern
   };
   Kind kind = Kind::video;
   std::vector<FoundInput> inputs;
-  std::vector<std::filesystem::path> others;  ///< files below the folder that are none of these
+  /// The files that were found but are neither videos nor photos.
+  std::vector<std::filesystem::path> others;
 };
 
 /// Resolves `options.input` to the files to process. A folder that holds an image sequence (see
@@ -30,7 +32,8 @@ struct FoundInputs {
 /// excluded from the search. Throws `oasis::Error` (unreadable_input) if nothing is found.
 FoundInputs find_inputs(const FileOptions& options);
 
-/// The folder that is searched: the input, or that of a pattern, before its first `*`.
+/// Returns the folder to search: `input` itself or, for a glob pattern, the folder before its first
+/// wildcard.
 std::filesystem::path searched_folder(const std::filesystem::path& input);
 
 }  // namespace oasis::jobs

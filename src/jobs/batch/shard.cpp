@@ -16,7 +16,7 @@
 namespace oasis::jobs {
 namespace {
 
-/// 0: this is no number.
+/// Parses an integer. Returns 0 if `text` is not one.
 int number_from(std::string_view text) {
   int number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
@@ -28,14 +28,16 @@ int number_in_environment(const char* name, int otherwise) {
   return text == nullptr ? otherwise : number_from(text);
 }
 
-/// Of a Slurm array task. `count`: the number of shards, or 0 for that of the array's tasks.
+/// Returns the shard of a Slurm array task. `count` is the number of shards, or 0 for one shard per
+/// task of the array.
 Shard shard_of_array_task(int task, int count) {
   const int first = number_in_environment("SLURM_ARRAY_TASK_MIN", 1);
   const int step = std::max(1, number_in_environment("SLURM_ARRAY_TASK_STEP", 1));
   const int tasks = number_in_environment("SLURM_ARRAY_TASK_COUNT", 0);
   const int last = number_in_environment("SLURM_ARRAY_TASK_MAX", -1);
   const bool is_list = tasks > 0 && last >= 0 && (last - first) / step + 1 != tasks;
-  // Fewer tasks than shards are a retry, whose position in the original array is not known.
+  // An array with fewer tasks than shards is a retry, and the task's position in the original array
+  // is unknown.
   const bool is_retry = tasks > 0 && tasks < count && (first > 1 || step > 1);
   if (is_list || is_retry) {
     throw Error(ExitCode::usage,
@@ -46,7 +48,8 @@ Shard shard_of_array_task(int task, int count) {
   return {(task - first) / step + 1, tasks};
 }
 
-/// As the engine says that started this process; a count of 0 is not known.
+/// Returns the shard that the scheduler (Slurm or Kubernetes) assigned to this process. A count of
+/// 0 means unknown.
 Shard shard_of_engine(int count) {
   if (const int task = number_in_environment("SLURM_ARRAY_TASK_ID", -1); task >= 0) {
     return shard_of_array_task(task, count);
@@ -80,7 +83,7 @@ std::vector<FileJob> share_of(const std::vector<FileJob>& jobs, const Shard& sha
   std::vector<std::size_t> order(jobs.size());
   std::iota(order.begin(), order.end(), std::size_t{0});
   std::ranges::stable_sort(order, std::greater(), [&](std::size_t i) { return jobs[i].cost; });
-  // The largest first, each to the share that has the least.
+  // Assign the jobs in order of decreasing cost, each to the shard with the lowest total so far.
   std::vector<std::int64_t> costs(static_cast<std::size_t>(shard.count));
   std::vector<std::size_t> mine;
   for (const std::size_t i : order) {

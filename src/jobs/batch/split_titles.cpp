@@ -16,7 +16,7 @@ std::vector<std::string> split_title_warnings(const std::vector<FoundInput>& inp
   std::set<std::filesystem::path> titles;
   for (const FoundInput& input : inputs) {
     if (media::extension_of(input.path) != ".vob") continue;
-    // Number 0 is the title's menu.
+    // VTS_nn_0.VOB is the title's menu, so the pattern excludes it.
     static const std::regex form(R"((vts_\d\d)_[1-9](\.vob))", std::regex::icase);
     const std::string name = input.path.filename().string();
     std::smatch parts;

@@ -29,8 +29,10 @@
 namespace oasis::jobs {
 namespace {
 
-constexpr double kPatience = 600;   // seconds that the sharpest model may take, unless told
-constexpr double kStrongNoise = 2;  // code values, which the fast published models leave
+// The seconds that the sharpest model may take without `--within`.
+constexpr double kPatience = 600;
+// The noise level, in 8-bit code values, above which the fast published models leave noise.
+constexpr double kStrongNoise = 2;
 
 /// Published models of one scale.
 struct ModelTier {
@@ -43,8 +45,8 @@ constexpr ModelTier kX4Models{"realesrgan-x4plus", "realesr-general-x4v3"};
 constexpr const char* kForAnimation = "--model realesr-animevideov3 is for animation";
 constexpr const char* kShipped = "oasis-small";
 
-/// For models that nobody has asked for by name: without a network another one is soon at work. A
-/// download that has begun may take its time.
+/// Returns the download options for automatically chosen models. Timeouts are short, so that an
+/// offline machine soon falls back to another model. A download that progresses is not limited.
 catalogue::FetchOptions without_waiting() {
   catalogue::FetchOptions options;
   options.patience.begin_seconds = 3;
@@ -54,7 +56,7 @@ catalogue::FetchOptions without_waiting() {
   return options;
 }
 
-/// The first installed model that has a merit (`model::Family`), if any.
+/// Returns the first installed model that its family recommends (`model::Family::merit`), if any.
 std::optional<ModelChoice> installed_choice() {
   const auto catalogue = catalogue::Catalogue::load();
   for (const auto& entry : catalogue.entries()) {
@@ -69,7 +71,7 @@ std::optional<ModelChoice> installed_choice() {
   return std::nullopt;
 }
 
-/// What `oasis-models default` was told. A folder or weight file may have gone since.
+/// Returns the model set with `oasis-models default`, unless its folder or weight file is gone.
 std::optional<ModelChoice> settled_choice() {
   const std::string name = catalogue::default_model();
   std::error_code none;
@@ -83,7 +85,7 @@ std::optional<ModelChoice> settled_choice() {
   return ModelChoice{name, "set with oasis-models default", ""};
 }
 
-/// The choice for one video.
+/// Chooses the model for one video.
 class ModelChooser {
  public:
   ModelChooser(const media::Frame& first, std::int64_t frames, const model::LoadOptions& options,
@@ -112,7 +114,8 @@ class ModelChooser {
     return choice;
   }
 
-  /// Seconds for all frames. Each model is timed once.
+  /// Returns the estimated seconds that the model `name` takes for all frames. Each model is timed
+  /// only once.
   double estimate(const std::string& name) {
     if (const auto known = seconds_.find(name); known != seconds_.end()) return known->second;
     const Models models = open_models(find_models(name), options_);
@@ -158,7 +161,8 @@ class ModelChooser {
     return ModelChoice{tier.fast, "fast, for any footage", others};
   }
 
-  /// The first failure is reported, and ends all downloading.
+  /// Runs `attempt` and returns whether it succeeded. The first failure is logged and disables
+  /// further downloads, unless it was a lack of memory.
   bool succeeds(const std::function<void()>& attempt) {
     try {
       attempt();
@@ -211,7 +215,7 @@ double noise_level(const media::Frame& frame) {
   const at::Tensor rgb =
       at::from_blob(const_cast<float*>(frame.rgb.data()), {3, frame.height, frame.width});
   const at::Tensor luma = bt601_luma(rgb, 0);
-  // Blind to flat areas and to edges along either axis.
+  // This second difference is zero in flat areas and on horizontal or vertical edges.
   const at::Tensor response = luma.diff(2, 0).diff(2, 1).abs().unsqueeze(0);
   const at::Tensor levels = at::avg_pool2d(response, {block, block}).flatten();
   const double quartile = std::get<0>(levels.kthvalue(levels.numel() / 4 + 1)).item<double>();

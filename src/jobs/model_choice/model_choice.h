@@ -10,14 +10,14 @@
 
 namespace oasis::jobs {
 
-/// The model for a video for which none was named.
+/// The model that is chosen automatically when the user names none.
 struct ModelChoice {
-  std::string name;    ///< in the catalogue
-  std::string reason;  ///< "the sharpest model, about 40 s"
-  std::string other;   ///< what to ask for instead, and what it gives; empty: nothing worth it
+  std::string name;    ///< The model's name, as `--model` takes it.
+  std::string reason;  ///< Shown to the user, such as "the sharpest model, about 40 s".
+  std::string other;   ///< A hint about other models and their benefits; may be empty.
 };
 
-/// The options that bear on the choice.
+/// The options that affect the choice of the model.
 struct ModelWishes {
   std::optional<Size> output = {};  ///< the requested size; none: the model's scale decides
   bool prescale = false;            ///< see `SizeRequest`
@@ -27,26 +27,26 @@ struct ModelWishes {
 /// Whether an x2 model reaches the requested size.
 bool prefers_x2(Size source, std::optional<Size> output);
 
-/// In this order: what `oasis-models default` was told; on a GPU, `runs/stage2/model`; a trained
-/// OASIS of full size, if one is installed; the sharpest published model, if it finishes the video
-/// `within` so many seconds (none: ten minutes); a fast general one, behind a denoiser if `first`
-/// is noisy; the bundled one. Published x2 models come before the x4 ones where `prefers_x2`. With
-/// `wishes.denoise` only models that `takes_denoise` are considered. `frames`: of the video, 0 if
-/// not known.
+/// Chooses the first of these that applies: the model set with `oasis-models default`; on a GPU,
+/// `runs/stage2/model`; an installed, trained, full-size OASIS; the sharpest published model, if it
+/// finishes the video in `within` seconds (default: ten minutes); a fast general model, after a
+/// denoiser if `first` is noisy; the bundled model. Published x2 models come before the x4 ones if
+/// `prefers_x2`. With `wishes.denoise`, only models that satisfy `takes_denoise` are considered.
+/// `frames` is the video's length, or 0 if unknown.
 ///
-/// Downloads published models. After a server has not begun to send one within three seconds, it
-/// says which file to put where, and considers only what is installed. Warns if the chosen model
-/// is not expected to finish `within` the time.
+/// Downloads published models. If a server does not start sending within three seconds, logs how to
+/// install the file manually, and considers only installed models from then on. Warns if the chosen
+/// model is not expected to finish in `within` seconds.
 ModelChoice choose_model(const media::Frame& first, std::int64_t frames,
                          const model::LoadOptions& options, std::optional<double> within = {},
                          const ModelWishes& wishes = {});
 
-/// Says on the log which model was chosen, and why; returns its name.
+/// Logs which model was chosen and why, and returns its name.
 std::string tell(const ModelChoice& choice);
 
-/// Standard deviation of a frame's noise, in code values of 8 bits: the lower quartile over blocks
-/// of 16x16 pixels of Immerkaer's estimate ("Fast Noise Variance Estimation", 1996), which takes
-/// texture for noise; the quartile lies where there is little. 0 for frames below 18x18.
+/// Estimates the standard deviation of a frame's noise, in 8-bit code values, by Immerkaer's method
+/// ("Fast Noise Variance Estimation", 1996) on blocks of 16x16 pixels. The method mistakes texture
+/// for noise, so the lower quartile of the blocks is used. Returns 0 for frames below 18x18.
 double noise_level(const media::Frame& frame);
 
 }  // namespace oasis::jobs

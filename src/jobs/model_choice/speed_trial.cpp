@@ -28,16 +28,16 @@ double pixels_of(Size size) {
   return static_cast<double>(size.width) * static_cast<double>(size.height);
 }
 
-/// Seconds for one scene of noise, until the device has finished it.
+/// Returns the seconds for upscaling one scene of noise, including the wait for the device.
 double time_noise_scene(infer::SceneModel& scenes, Size size, std::int64_t frames) {
   const at::Tensor noise = at::rand({frames, 3, size.height, size.width}).to(scenes.device());
   const auto start = std::chrono::steady_clock::now();
   const auto results = infer::upscale_scene(scenes, noise.unbind(0), scenes.device());
-  results.back().select(0, 0).select(0, 0).cpu();  // waits for a GPU
+  results.back().select(0, 0).select(0, 0).cpu();  // synchronises with the GPU
   return seconds_since(start);
 }
 
-/// About one in a hundred of a video's frames, from three places.
+/// Returns about 1% of a video's frames (at most 36), as clips from three positions.
 std::vector<media::Frame> excerpts_of(const DistillationJob& job, media::VideoReader& reader,
                                       std::int64_t frames) {
   const int length = static_cast<int>(std::clamp<std::int64_t>(frames / 300, 2, 12));
@@ -73,9 +73,9 @@ double seconds_per_frame(infer::SceneModel& scenes, Size frame, Size trial, std:
   constexpr double brief = 0.25, lengthy = 10;  // seconds
   const c10::InferenceMode no_gradients;
   double seconds = time_noise_scene(scenes, trial, frames);
-  // Beside a fast network the stabiliser counts, which starts with the second frame.
+  // With a fast network the stabiliser's time matters, and it only runs from the second frame on.
   if (seconds < brief) frames = std::max<std::int64_t>(frames, 5);
-  // The first run has prepared the weights, which only a lengthy one can ignore.
+  // The first run includes preparing the weights, so time a second one unless the first was long.
   if (seconds < lengthy) seconds = time_noise_scene(scenes, trial, frames);
   return seconds / static_cast<double>(frames) * pixels_of(frame) / pixels_of(trial);
 }
@@ -103,7 +103,7 @@ double rehearse(const DistillationJob& job, const Models& models, std::int64_t f
   const Size source{info.width, info.height};
   const std::int64_t scale = models.back()->scale();
   UpscaleRequest request = job.request;
-  request.scene.reuse = false;  // the excerpts may be the only static scenes
+  request.scene.reuse = false;  // the excerpts may be the video's only static scenes
   request.scene.ahead = true;
   infer::UpscaleSettings& settings = request.frames;
   settings.color = info.color;

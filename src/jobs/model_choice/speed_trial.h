@@ -19,7 +19,7 @@ Size trial_size(c10::Device device, Size frame);
 /// frames of noise of size `trial`.
 double seconds_per_frame(infer::SceneModel& scenes, Size frame, Size trial, std::int64_t frames);
 
-/// The same for models that run with `scene`, at their `trial_size`.
+/// Seconds per frame of size `frame` for `models` with the settings `scene`, timed at `trial_size`.
 double seconds_per_frame(const Models& models, infer::SceneSettings scene, Size frame);
 
 /// Seconds per frame of the whole pipeline of `job` with `models`, encoder included, timed on

@@ -41,7 +41,7 @@ media::PhotoFormat format_of(const media::Photo& photo, const std::filesystem::p
 }
 
 UpscaleRequest request_for_photos(UpscaleRequest request) {
-  request.scene.stabilise = false;  // nothing moves
+  request.scene.stabilise = false;  // a photo needs no temporal stabilisation
   request.keep_chunk = false;
   request.frames.output = {};
   return request;

@@ -13,24 +13,24 @@
 namespace oasis::jobs {
 namespace {
 
-/// `[3, h, w]`; the frame must live as long.
+/// Returns a `[3, h, w]` view of the frame's pixels. The frame must outlive the view.
 at::Tensor view_of(media::Frame& frame) {
   return at::from_blob(frame.rgb.data(), {3, frame.height, frame.width}, at::kFloat);
 }
 
-/// A photo's opacity, enlarged by the model like a gray image.
+/// Upscales a photo's alpha channel with the model, like a gray image, in bands of rows.
 class AlphaBands {
  public:
   AlphaBands(infer::SceneModel& model, const model::ClipRules& rules, media::Frame& alpha,
              const infer::UpscaleSettings& settings)
       : output_(settings.output), bands_(model, rules, view_of(alpha), settings) {
-    constexpr std::int64_t reach = 1;  // pixels of the source
+    constexpr std::int64_t reach = 1;  // radius of the neighbourhood, in source pixels
     const at::Tensor plane = view_of(alpha).narrow(0, 0, 1);
     highest_ = at::max_pool2d(plane, 2 * reach + 1, 1, reach)[0];
     lowest_ = -at::max_pool2d(-plane, 2 * reach + 1, 1, reach)[0];
   }
 
-  /// The next rows, `[n, W]`.
+  /// Returns the next rows of the upscaled alpha, `[n, W]`.
   at::Tensor next() {
     const at::Tensor alpha = bands_.next().mean(0);
     const at::Tensor rows =
@@ -40,12 +40,13 @@ class AlphaBands {
     const auto around = [&](const at::Tensor& limit) {
       return limit.index_select(0, rows).index_select(1, columns);
     };
-    // What is opaque or empty all around stays so, whatever the model makes of it.
+    // Clamp to the range of the nearby source alpha, so that fully opaque or transparent areas stay
+    // so whatever the model outputs.
     return at::min(at::max(alpha, around(lowest_)), around(highest_));
   }
 
  private:
-  /// For each pixel along a side of the result the one of the source that it lies in.
+  /// Returns, for each output pixel along one axis, the index of the source pixel that contains it.
   static at::Tensor positions(std::int64_t source, std::int64_t result) {
     const double scale = static_cast<double>(source) / static_cast<double>(result);
     return at::arange(result, at::kDouble)
@@ -57,11 +58,12 @@ class AlphaBands {
 
   infer::Size output_;
   infer::ImageBands bands_;
-  at::Tensor lowest_, highest_;  ///< of the source's opacity around each of its pixels
+  at::Tensor lowest_, highest_;  ///< The minimum and maximum alpha around each source pixel.
   std::int64_t row_ = 0;
 };
 
-/// Rows `[3, n, W]` and their opacity `[n, W]`, if there is any, as `PhotoWriter` takes them.
+/// Converts `rows` (`[3, n, W]`) and the optional `alpha` (`[n, W]`) to the interleaved integer
+/// samples that `PhotoWriter` takes.
 at::Tensor samples_of(const at::Tensor& rows, const at::Tensor& alpha,
                       const media::PhotoFormat& format) {
   at::Tensor planes = format.gray ? rows.mean(0, /*keepdim=*/true) : rows;

@@ -32,7 +32,7 @@ int resolve_encoder_threads(std::optional<int> requested, int recorded, c10::Dev
 }
 
 bool EncoderLoad::saturated_by(double begin, double end) {
-  // Several calls: a single slow one may have waited for the disk.
+  // A period spans several calls, because a single slow call may have waited for the disk.
   constexpr double shortest_period = 3, saturation = 0.9;
   constexpr int fewest_calls = 8;
   if (reported_) return false;

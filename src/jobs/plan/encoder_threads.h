@@ -13,24 +13,24 @@ inline constexpr int kAutoEncoderThreads = 0;
 inline constexpr int kMostAutoEncoderThreads = 32;
 inline constexpr int kMostEncoderThreads = 64;
 
-/// "auto" or a number of threads. Throws `oasis::Error` (usage).
+/// Parses "auto" or a number of threads. Throws `oasis::Error` (usage).
 int parse_encoder_threads(const std::string& text);
 
-/// A number that was `requested` comes first, then the one `recorded` for a job that is resumed or
-/// split (0: none). By default a GPU gets "auto", and the CPU the same number on every machine,
-/// because the encoded bytes depend on it.
+/// Returns the number of encoder threads. A `requested` number has priority, then the one
+/// `recorded` for a resumed or split job (0: none). The default is "auto" with a GPU. On the CPU it
+/// is the same number on every machine, because the encoded bytes depend on it.
 int resolve_encoder_threads(std::optional<int> requested, int recorded, c10::Device device);
 
 /// Detects an encoder bottleneck: the thread that feeds the encoder is busy nearly all the time.
 class EncoderLoad {
  public:
-  /// Adds a call of the encoder, from `begin` to `end` in seconds. True the first time that such
-  /// calls have filled a period of a few seconds.
+  /// Records an encoder call that ran from `begin` to `end`, in seconds. Returns true only once:
+  /// when such calls have first filled nearly all of a period of a few seconds.
   bool saturated_by(double begin, double end);
 
  private:
   std::optional<double> period_begin_;
-  double busy_ = 0;  ///< in the period
+  double busy_ = 0;  ///< Seconds spent in the encoder during the current period.
   int calls_ = 0;
   bool reported_ = false;
 };
@@ -40,11 +40,12 @@ struct EncoderSituation {
   int threads = 0;
   int cpus = 0;
   bool on_gpu = false;
-  bool recorded = false;   ///< a journal holds this job to its codec and threads
-  std::string nvenc = {};  ///< an NVENC codec that can take the place of `codec` here
+  bool recorded = false;   ///< A journal fixes this job's codec and thread count.
+  std::string nvenc = {};  ///< An NVENC codec that can replace `codec` on this machine.
 };
 
-/// One line on what would help a job that the encoder limits; empty if nothing would.
+/// Returns one line of advice for a job whose speed the encoder limits; empty if nothing would
+/// help.
 std::string encoder_bottleneck_advice(const EncoderSituation& situation);
 
 }  // namespace oasis::jobs

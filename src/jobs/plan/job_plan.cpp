@@ -43,7 +43,7 @@ EarlierChoices earlier_choices(const FileOptions& options) {
   return adopt_choices(Journal::read(folder));
 }
 
-/// Also turns TF32 off for fp32.
+/// Resolves the devices, precision and model options. Also turns TF32 off for fp32.
 model::LoadOptions resolve_loading(const FileOptions& options, const EarlierChoices& earlier) {
   const auto devices = options.devices.empty()
                            ? std::vector{parse_device(given_or(options.device, earlier.device))}
@@ -57,7 +57,7 @@ model::LoadOptions resolve_loading(const FileOptions& options, const EarlierChoi
           given_or(options.decoder_conv, earlier.decoder_conv) == "direct"};
 }
 
-/// Also sets the number of threads for tensor work.
+/// Resolves the reader's options. Also sets the number of threads for tensor operations.
 media::ReaderOptions resolve_reading(const FileOptions& options, const EarlierChoices& earlier,
                                      const model::LoadOptions& loading) {
   const bool network = !model::family_without_files(given_or(options.model, earlier.model));
@@ -96,7 +96,7 @@ std::unique_ptr<media::RangedReader> open_range(const FileOptions& options,
   return range;
 }
 
-/// Throws if the output cannot be written at this size.
+/// Returns the output's codec. Throws if the output cannot be written at this size.
 std::string resolve_codec(const FileOptions& options, const EarlierChoices& earlier,
                           const media::VideoInfo& source, Size size) {
   std::string codec = media::output_codec(
@@ -106,7 +106,8 @@ std::string resolve_codec(const FileOptions& options, const EarlierChoices& earl
   return given_or(earlier.codec, released_default_codec(codec));
 }
 
-/// `plan` is resolved as far as it does not depend on the model.
+/// Returns the name of the model to use. The fields of `plan` that do not depend on the model must
+/// already be resolved.
 std::string resolve_model(const FileOptions& options, const EarlierChoices& earlier,
                           const JobPlan& plan, const media::RangedReader& range,
                           SharedRun& shared) {
@@ -136,7 +137,8 @@ std::string resolve_model(const FileOptions& options, const EarlierChoices& earl
                          shared);
 }
 
-/// Numbered pages must not be blended like the frames of a video.
+/// Whether the input is a folder of unrelated images, such as numbered pages, which must not be
+/// blended like the frames of a video.
 bool has_separate_frames(const FileOptions& options, const EarlierChoices& earlier,
                          const media::VideoInfo& source) {
   if (!source.image_folder || options.photos || !media::names_picture_folder(options.output)) {
@@ -146,11 +148,13 @@ bool has_separate_frames(const FileOptions& options, const EarlierChoices& earli
                        : media::are_unrelated(media::pictures_in(options.input));
 }
 
-/// Chooses chunk and tiles, or adopts those of `earlier` if they fit. Throws if nothing does.
+/// Chooses the chunk length and tiles, or adopts those of `earlier` if they fit in memory. Throws
+/// if nothing fits.
 std::unique_ptr<UpscaleRun> plan_run(const FileOptions& options, const EarlierChoices& earlier,
                                      const JobPlan& plan, const Models& models,
                                      UpscaleRequest request) {
-  if (options.video_shard.join) return std::make_unique<UpscaleRun>(models, request);  // never runs
+  // `--join` never runs the model, so it needs no memory plan.
+  if (options.video_shard.join) return std::make_unique<UpscaleRun>(models, request);
   // Releases up to 2a1c1b8 always used the whole chunk, and did not record their tiles.
   const bool released = earlier.exist && earlier.memory_plan.empty();
   request.keep_chunk |= released;

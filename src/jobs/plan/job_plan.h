@@ -26,15 +26,15 @@ struct JobPlan {
   media::VideoInfo source;
   Size network_input;  ///< the source's size, unless it is prescaled
   infer::SceneSettings scene;
-  std::string memory_plan;       ///< `infer::MemoryPlan::record`
-  std::string color_correction;  ///< `kSourceColors`, or as `--color-fix` names it
+  std::string memory_plan;       ///< The result of `infer::MemoryPlan::record`.
+  std::string color_correction;  ///< `kSourceColors`, or a value of `--color-fix`.
   infer::UpscaleSettings frames;
-  media::WriterOptions writing;       ///< with the codec and its threads
-  std::vector<std::string> warnings;  ///< logged already
+  media::WriterOptions writing;       ///< Includes the resolved codec and thread count.
+  std::vector<std::string> warnings;  ///< These have already been logged.
   bool older_repeats = false;  ///< A release that did not reuse repeated frames began the job.
 };
 
-/// The default colour correction. Jobs of releases without it have "".
+/// The name of the default colour correction. Jobs from releases that lacked it record "".
 inline constexpr const char* kSourceColors = "source";
 
 /// Progress callback: receives the completed fraction of a file, from 0 to 1.
@@ -44,9 +44,10 @@ using ShareDone = std::function<void(double)>;
 struct SharedRun {
   Deadline deadline = {};
   OpenModels models = {};
-  std::map<bool, std::string> chosen_models = {};  ///< automatically, by `prefers_x2`
-  double files = 1;           ///< the whole run's work, in that of the file at hand
-  ShareDone share_done = {};  ///< none: a file shows its own progress
+  /// The automatically chosen models, keyed by the result of `prefers_x2`.
+  std::map<bool, std::string> chosen_models = {};
+  double files = 1;  ///< The work of the whole batch, as a multiple of the current file's work.
+  ShareDone share_done = {};  ///< If empty, each file shows its own progress.
 };
 
 /// A `JobPlan` with the reader and the models that were opened to resolve it.
@@ -61,22 +62,23 @@ struct PlannedVideo {
   media::NativeSource frames() const;
 };
 
-/// Resolves the options of one video. With `resume`, what they leave open is adopted from the
-/// output's journal, if there is one. `claimed`: `options.writing` with the claim to the output.
-/// Throws `oasis::Error`.
+/// Resolves the options of one video. With `resume`, unspecified options are adopted from the
+/// output's journal, if there is one. `claimed` is `options.writing` with the claim (lock) on the
+/// output. Throws `oasis::Error`.
 PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& claimed,
                         SharedRun& shared);
 
 /// The devices, precision and model options that `options` ask for.
 model::LoadOptions loading_of(const FileOptions& options);
 
-/// The model for a file of a run that names none. It is chosen once for all files that need the
-/// same scale; only then is `sample` called. `output`: the requested size, if any.
+/// Returns the model for a file when the user named none. It is chosen once for all files that need
+/// the same scale, and `sample` is called only for that choice. `output` is the requested size, if
+/// any.
 std::string automatic_model(const FileOptions& options, const model::LoadOptions& loading,
                             Size source, std::optional<Size> output, std::int64_t frames,
                             const std::function<media::Frame()>& sample, SharedRun& shared);
 
-/// What `options.make_model` gets for a new job.
+/// Returns the argument of `options.make_model` for a new job.
 DistillationJob distillation_job(const FileOptions& options);
 
 }  // namespace oasis::jobs

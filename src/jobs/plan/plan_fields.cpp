@@ -24,18 +24,20 @@ constexpr unsigned kOfVideo = static_cast<unsigned>(Product::video);
 constexpr unsigned kOfStudent = static_cast<unsigned>(Product::student);
 constexpr unsigned kOfOutput = kOfPhoto | kOfVideo;
 
-/// A row of the table. Keys and texts are stored, so they never change. An empty text counts as
-/// absent: a new option must give one by default, and then all earlier work stays valid.
+/// A row of the table of plan fields. Keys and values are stored on disk, so they must never
+/// change. An empty value counts as absent: a new option must yield one by default, so that all
+/// earlier work stays valid.
 struct PlanField {
   const char* key;
-  /// The products whose fingerprints hold `requested`.
+  /// A bit mask of the products whose fingerprints include `requested`.
   unsigned affects = 0;
   Text (*requested)(Asked) = nullptr;
-  /// What a resumed job must agree on; null: `requested`, if it affects videos.
+  /// The value that must match when a job resumes. If null, `requested` is used, provided that the
+  /// field affects videos.
   Text (*resolved)(Asked, Planned) = nullptr;
   /// An automatic choice, which the journal keeps without comparing it.
   Text (*recorded)(Planned) = nullptr;
-  /// Takes `recorded`, or without one `resolved`, from the journal of a job that is resumed.
+  /// Reads the value back from a resumed job's journal: `recorded`, or `resolved` if that is null.
   void (*adopt)(const Text&, EarlierChoices&) = nullptr;
 };
 

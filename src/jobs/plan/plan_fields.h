@@ -23,11 +23,12 @@ struct FileRequest {
 /// The kind of output that a fingerprint belongs to.
 enum class Product : std::uint8_t { photo = 1, video = 2, student = 4 };
 
-/// Covers the requested values that `product` depends on, and no automatic choice: another machine
-/// may finish a batch. Of photos and videos it is a word of 16 letters.
+/// Returns a fingerprint of the requested values that `product` depends on. It excludes automatic
+/// choices, because another machine may finish a batch. For photos and videos it is a hash of 16
+/// hexadecimal digits.
 Fingerprint fingerprint_of(const FileRequest& request, Product product);
 
-/// What a journal says about a plan.
+/// Returns the record that a journal stores for a plan.
 Journal::Record journal_record(const FileOptions& options, const JobPlan& plan);
 
 /// The automatic choices of the run that started a resumed job. The defaults mean a new job.
@@ -43,10 +44,12 @@ struct EarlierChoices {
   bool source_colors = true;
   bool separate_frames = false;
   bool older_reader = false;  ///< see `media::read_as_before`
-  /// Up to release 309a23f0, the first frame gave the aspect ratio, and a range of times began with
-  /// the next frame.
+  /// Up to release 309a23f0, the aspect ratio came from the first frame, and `--time` started with
+  /// the first frame after its start time instead of the frame on screen.
   bool older_selection = false;
-  bool reused_repeats = false;  ///< Up to release be821bc3, only per-frame models reused them.
+  /// Whether the job reuses the output for repeated frames. Up to release be821bc3, only per-frame
+  /// models did.
+  bool reused_repeats = false;
   std::string filters;
 };
 

@@ -42,7 +42,7 @@ std::optional<model::ModelFolder> open_if_recorded(const fs::path& path,
       const model::ModelFolder folder(path);
       return is_recorded(folder) ? std::optional(folder) : std::nullopt;
     }
-    // A job that began with the run's `model/` knows the weights by the hashes of those files.
+    // A job that began with the run's `model/` identifies the weights by the hashes of its files.
     for (const bool by_file_hashes : {false, true}) {
       const auto folder = catalogue::open_checkpoint(path, {.by_file_hashes = by_file_hashes});
       if (is_recorded(folder)) return folder;
@@ -53,7 +53,8 @@ std::optional<model::ModelFolder> open_if_recorded(const fs::path& path,
   return std::nullopt;
 }
 
-/// `step` is 0 in the journals of releases up to 0.3.0, and then every saved step is tried.
+/// Finds the saved step of a training run that matches a journal's `identity`. `step` is 0 in the
+/// journals of releases up to 0.3.0, and then every saved step is tried.
 std::optional<model::ModelFolder> find_begun_model(const fs::path& name, std::int64_t step,
                                                    const std::string& identity) {
   const fs::path run = catalogue::run_of(name);
@@ -82,7 +83,7 @@ std::list<catalogue::PinnedModel> pin_begun_models(const FileOptions& options, b
   try {
     journal = Journal::read_stored(folder);
   } catch (const Error&) {
-    return pins;  // the job reports it when it is that video's turn
+    return pins;  // the unreadable journal is reported when its video is processed
   }
   const std::string& begun_with = journal.settled["model"];
   const auto names = names_in(options.model.empty() ? begun_with : options.model);

@@ -10,9 +10,10 @@ namespace oasis::jobs {
 /// The journal's key for `OpenModels::steps`.
 inline constexpr const char* kModelSteps = "model steps";
 
-/// A run may have trained on since an interrupted job began with it. While the result exists, the
-/// run, its `model/` and its `best/` stand for the weights that the job's journal records. `batch`:
-/// the output is a folder of many videos. Throws `oasis::Error` (usage) if those weights are gone.
+/// Pins the weights that an interrupted job began with, because their training run may have
+/// advanced since. While the returned pins live, the run, its `model/` and its `best/` resolve to
+/// the weights that the job's journal records. `batch` means that the output is a folder of many
+/// videos. Throws `oasis::Error` (usage) if those weights are gone.
 std::list<catalogue::PinnedModel> pin_begun_models(const FileOptions& options, bool batch);
 
 }  // namespace oasis::jobs

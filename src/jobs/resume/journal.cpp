@@ -18,7 +18,7 @@ namespace {
 
 constexpr int kFormat = 1;
 
-/// Whether a folder holds nothing but what runs that can be gone on from leave.
+/// Whether a folder holds only files that resumable runs leave behind.
 bool holds_only_parts(const fs::path& folder) {
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(folder, error)) {

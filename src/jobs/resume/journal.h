@@ -8,39 +8,39 @@
 
 namespace oasis::jobs {
 
-/// Goes up when the same options give other images: what was begun before is then not gone on
-/// with.
+/// The version of video processing. Increase it when the same options give different frames, so
+/// that jobs begun by earlier versions are not resumed.
 inline constexpr const char* kPictures = "1";
 
-/// The same for photos.
+/// The version of photo processing, used like `kPictures`.
 inline constexpr const char* kPhotoVersion = "1";
 
-/// What a run that can be gone on from writes down: `journal.json` in a folder beside the output,
-/// where the writer keeps its finished parts too.
+/// The state of a resumable run: `journal.json` in a folder next to the output, where the writer
+/// also keeps its finished parts.
 class Journal {
  public:
   using Facts = std::map<std::string, std::string>;
 
-  /// What a journal says.
+  /// The contents of a journal.
   struct Record {
-    Facts work;     ///< all that the result depends on
-    Facts settled;  ///< what the first run decided and later ones take over
+    Facts work;     ///< Everything that the output depends on. It must match to resume.
+    Facts settled;  ///< The first run's automatic choices, which later runs adopt.
   };
 
-  /// The journal in `folder`, also of an earlier version. Throws `oasis::Error` (`failed`) if it
-  /// cannot be read.
+  /// Reads the journal in `folder`, and migrates it if an earlier version wrote it. Throws
+  /// `oasis::Error` (`failed`) if it cannot be read.
   static Record read(const std::filesystem::path& folder);
 
-  /// The same as it is stored, without the facts that later versions added.
+  /// Like `read`, but without the migration that adds the entries of later versions.
   static Record read_stored(const std::filesystem::path& folder);
 
-  /// Takes up the journal in `folder`, or starts a new one: then the folder is emptied, and the
-  /// journal gets `work` and `settled`, as in `Record`. Throws `oasis::Error`: `usage`, naming the
-  /// first difference, if the journal there is of other work; `failed` if it cannot be read or
-  /// written. A fact that the journal lacks counts as empty.
+  /// Opens the journal in `folder`. If there is none, empties the folder and starts one with `work`
+  /// and `settled` (see `Record`). Throws `oasis::Error`: `usage`, naming the first difference, if
+  /// the existing journal does not match `work`; `failed` if it cannot be read or written. An entry
+  /// that the journal lacks counts as empty.
   Journal(const std::filesystem::path& folder, const Facts& work, const Facts& settled);
 
-  /// The folder that belongs to an output.
+  /// Returns the journal folder of an output.
   static std::filesystem::path folder_of(const std::filesystem::path& output);
 
   /// Whether a folder holds a journal.
@@ -50,10 +50,10 @@ class Journal {
   bool continues() const { return continues_; }
   const std::filesystem::path& folder() const { return folder_; }
 
-  /// What the first run settled under `key`; empty if nothing.
+  /// Returns the first run's choice for `key`, or an empty string.
   std::string settled(const std::string& key) const;
 
-  /// The work is done, or never began: removes the folder.
+  /// Removes the folder. Call this when the job is finished or could not start.
   void remove();
 
  private:
@@ -62,7 +62,7 @@ class Journal {
   bool continues_;
 };
 
-/// What tells of an input, among the facts, that nobody has written to it.
+/// `file_state` gives the journal entry that detects whether an input has been modified.
 using oasis::file_state;
 
 }  // namespace oasis::jobs

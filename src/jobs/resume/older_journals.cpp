@@ -12,7 +12,7 @@ namespace {
 
 constexpr const char* kInputState = "state of the input";
 
-/// FNV-1a, by which b7f2570 made one word of a folder's files.
+/// The FNV-1a hash, which release b7f2570 used for the state of a folder's files.
 std::size_t fnv1a(const std::string& text) {
   std::uint64_t hash = 14695981039346656037ULL;
   for (const char c : text + "\n") {
@@ -21,7 +21,7 @@ std::size_t fnv1a(const std::string& text) {
   return hash;
 }
 
-/// Whether a model's description was written to after the journal began.
+/// Whether a model's description or head map was modified after the journal was written.
 bool is_newer(const std::string& model, const fs::path& journal) {
   const auto began = fs::last_write_time(journal);
   for (const auto& folder : find_models(model)) {
@@ -34,7 +34,8 @@ bool is_newer(const std::string& model, const fs::path& journal) {
   return false;
 }
 
-/// The kind of the device that `--device` meant, of which each makes the same images.
+/// Returns the device type ("cpu" or "cuda") of a `--device` value. All devices of one type produce
+/// the same frames.
 std::string device_of(const std::string& option) {
   const std::string device = option.empty() ? parse_device("").str() : option;
   return device.substr(0, device.find(':'));
@@ -43,22 +44,25 @@ std::string device_of(const std::string& option) {
 }  // namespace
 
 void complete_journal(const fs::path& folder, Journal::Facts& work, Journal::Facts& settled) {
-  if (!work.contains("strength")) {  // b7f2570
+  if (!work.contains("strength")) {  // written by release b7f2570
     settled.try_emplace("model", "oasis-tiny");
     const fs::path input = work["input"];
     if (file_state(input, fnv1a) == work[kInputState]) work[kInputState] = file_state(input);
   }
-  if (work["model"] == "automatic") {  // ec361b7
+  if (work["model"] == "automatic") {  // written by release ec361b7
     const std::string& model = settled["model"];
     work["model"] = is_newer(model, folder / "journal.json") ? model + " before it was changed"
                                                              : model_identity(find_models(model));
   }
   work["device"] = device_of(work["device"]);
-  if (work["device"] == "cuda") work.try_emplace("decoder convolution", "direct");  // to 7251765f
-  if (const auto repeats = work.find("repeated frames"); repeats != work.end()) {   // ec361b7
+  // Releases up to 7251765f always used direct convolution, and did not record it.
+  if (work["device"] == "cuda") work.try_emplace("decoder convolution", "direct");
+  // Release ec361b7 stored the model option repeat-frames under a key of its own.
+  if (const auto repeats = work.find("repeated frames"); repeats != work.end()) {
     if (repeats->second != "1") work["model options"] = "repeat-frames=" + repeats->second;
   }
-  settled.try_emplace("reader", "1");  // up to 2a1c1b8, the first frame described the video
+  // Releases up to 2a1c1b8 took the video's properties from its first frame (reader version 1).
+  settled.try_emplace("reader", "1");
   work.merge(Journal::Facts{{"pictures", "1"},
                             {"strength", "1"},
                             {"frame rate", "25"},

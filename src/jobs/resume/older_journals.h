@@ -12,7 +12,8 @@ namespace oasis::jobs {
 void complete_journal(const std::filesystem::path& folder, std::map<std::string, std::string>& work,
                       std::map<std::string, std::string>& settled);
 
-/// The default codec of the releases that did not record it, where a new job would choose `today`.
+/// Returns the default codec of the releases that did not record their codec. `today` is the codec
+/// that a new job would choose.
 std::string released_default_codec(const std::string& today);
 
 }  // namespace oasis::jobs

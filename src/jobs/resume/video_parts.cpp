@@ -30,8 +30,8 @@ std::set<fs::path> packets_in(const fs::path& folder) {
   return files;
 }
 
-/// Puts the packets of all parts into the journal's own folder. Ended in the middle, it goes on
-/// where it was.
+/// Moves the packet files of all parts into the journal's own folder. If this is interrupted, the
+/// next call moves the rest.
 void gather_parts(const fs::path& journal, int count) {
   std::string missing;
   for (int part = 1; part <= count; ++part) {
@@ -78,7 +78,8 @@ std::string plan_video_parts(const FileOptions& options, const PlannedVideo& vid
                 fmt::format("--plan: {} is an image sequence folder; specify a video file",
                             options.output.string()));
   }
-  // What is held still depends on all frames before it in the scene.
+  // The stabiliser's output depends on all earlier frames of the scene, so a stabilised video can
+  // be split only at scene cuts.
   const bool anywhere = std::ranges::all_of(*video.models, [&](const auto& each) {
     const model::ClipRules rules = each->rules();
     return !rules.frames_alone || rules.per_pixel_local || !video.plan.scene.stabilise;
