@@ -34,11 +34,12 @@ namespace fs = std::filesystem;
 /// Tells where the tensors of one weight file come from. A file with both `kind` and `from_start`
 /// is the start model's DiT with the LoRA merged into it.
 struct FileSource {
-  nn::NamedTensors layout;  ///< gives the names and shapes, on the meta device
+  nn::NamedTensors layout;  ///< the tensors' names and shapes, on the meta device
   at::ScalarType dtype = at::kFloat;
-  std::string kind = {};        ///< is "master" or "ema" if the checkpoint holds values for it
-  std::string prefix = {};      ///< precedes the names of those values
-  std::string from_start = {};  ///< names the start model's file with the frozen values
+  /// "master" or "ema" if the checkpoint holds values for this file, otherwise empty.
+  std::string kind = {};
+  std::string prefix = {};      ///< the prefix of the tensors' names in the checkpoint
+  std::string from_start = {};  ///< the start model's file with the frozen values
   checkpoint::SafetensorsMetadata metadata = {{"format", "pt"}};
 };
 
@@ -57,7 +58,8 @@ at::Tensor converted(const at::Tensor& mapped, at::ScalarType dtype) {
   return result;
 }
 
-/// The files are those of `TrainableOasis::save` and `TrainableCompact::save`, byte for byte.
+/// Presents a checkpoint as a model folder. Its files are byte for byte those that
+/// `TrainableOasis::save` or `TrainableCompact::save` would write.
 class CheckpointModel final : public model::CheckpointFiles {
  public:
   CheckpointModel(const fs::path& folder, const CheckpointOptions& options)
@@ -137,7 +139,8 @@ class CheckpointModel final : public model::CheckpointFiles {
 
   std::string kind_in_use() const { return weights_.has("ema") ? "ema" : "master"; }
 
-  /// Must be called in the order of `TrainableModel::trained`, which is that of the shards.
+  /// Records the offsets of trained parameters in the shards. Calls must follow the order of
+  /// `TrainableModel::trained`, which is the order in the shards.
   void add_trained(const std::string& prefix, const nn::NamedTensors& layout) {
     for (const auto& [name, tensor] : layout) {
       places_[prefix + name] = {trained_count_, tensor.sizes().vec()};
@@ -323,7 +326,7 @@ class CheckpointModel final : public model::CheckpointFiles {
   model::ModelFolder start_;
   HashCache start_hashes_;
   bool by_file_hashes_;
-  model::ModelDescription about_;  ///< holds only the card for a per-frame network
+  model::ModelDescription about_;  ///< for a per-frame network, only the card is set
   std::map<std::string, FileSource> files_;
   std::set<std::string> unchanged_;
   /// Holds the position in the shards and the shape of each trained parameter.
@@ -331,8 +334,8 @@ class CheckpointModel final : public model::CheckpointFiles {
   std::int64_t trained_count_ = 0;
 
   mutable std::mutex mutex_;
-  mutable std::set<std::string>
-      verified_;  ///< holds kinds of weights, and files of the start model
+  /// The weight sets ("master", "ema") and start model files that have been verified.
+  mutable std::set<std::string> verified_;
   mutable std::map<std::string, std::string> hashes_;
 };
 

@@ -7,10 +7,11 @@
 namespace oasis::catalogue {
 
 struct CheckpointOptions {
-  /// Verifies the weights that inference uses at once. Otherwise each kind of weights is verified
-  /// when it is first read.
+  /// Verifies the weights that inference uses when the checkpoint is opened. Otherwise the master
+  /// and EMA weights are each verified when they are first read.
   bool verify = false;
-  /// Identifies the model by the hashes that its files would have, which takes reading them all.
+  /// Identifies the model by the hashes that its files would have. This requires reading all
+  /// weights.
   bool by_file_hashes = false;
 };
 

@@ -42,7 +42,7 @@ class SavedRun {
     throw Error(ExitCode::usage, fmt::format("{}: {}", checkpoint_.string(), why));
   }
 
-  /// Returns the directory in which the run was started, as far as its `output` tells.
+  /// Returns the directory in which the run was started, inferred from its `output` setting.
   fs::path working_directory() const {
     const fs::path output = config_.text("output", "");
     return (run_ / fs::path(".").lexically_relative(output.lexically_normal())).lexically_normal();

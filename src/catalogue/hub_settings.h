@@ -2,10 +2,11 @@
 
 #include <string>
 
-/// The environment variables and files that configure `huggingface_hub`, read as it reads them.
+/// Reads the environment variables and files that configure `huggingface_hub`, by the same rules as
+/// that library.
 namespace oasis::catalogue {
 
-/// `HF_TOKEN`, else the token that `hf auth login` stored; empty if there is none.
+/// Returns `HF_TOKEN`, or else the token that `hf auth login` stored, or else an empty string.
 std::string hub_token();
 
 /// Whether `HF_HUB_OFFLINE` forbids requests to the Hub.

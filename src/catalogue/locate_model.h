@@ -11,19 +11,23 @@ namespace oasis::catalogue {
 
 /// What a model's name stands for. All fields are empty if it matches nothing.
 struct ModelLocation {
-  std::filesystem::path path;  ///< a model folder, weight file or checkpoint; empty: not installed
-  std::optional<Entry> entry = {};                    ///< if the name is the catalogue's
-  std::optional<model::ModelFolder> checkpoint = {};  ///< is set, and open, if `path` is one
+  /// The model folder, weight file or checkpoint; empty if the model is not installed.
+  std::filesystem::path path;
+  /// Set if the name is in the catalogue.
+  std::optional<Entry> entry = {};
+  /// The opened checkpoint, if `path` is a checkpoint.
+  std::optional<model::ModelFolder> checkpoint = {};
 };
 
-/// The one resolver of `--model`, `start`, `teacher` and Python's `load`. It takes a model folder,
-/// a name of the catalogue, a weight file, a run folder or a checkpoint, and downloads nothing.
+/// Resolves a model name for `--model`, `start`, `teacher` and Python's `load`. Accepts a model
+/// folder, a catalogue name, a weight file, a run folder or a checkpoint, and downloads nothing.
 ModelLocation locate_model(const std::string& name);
 
 /// The model or run that was probably meant by a name that matches nothing, or an empty string.
 std::string nearest_model(const std::string& name);
 
-/// To append to a message about such a name: "; did you mean 'x'? (runs: a, b)". May be empty.
+/// Returns a suffix for the error message about an unknown model name, such as "; did you mean 'x'?
+/// (saved runs: a, b)". May be empty.
 std::string suggest_models(const std::string& name);
 
 }  // namespace oasis::catalogue

@@ -52,7 +52,8 @@ model::ModelFolder open_verified(const fs::path& checkpoint) {
   }
 }
 
-/// Returns nothing if a live run has just deleted one of `steps`, so that the list is out of date.
+/// Opens the first of `steps` that is not damaged. Returns nothing if the list is out of date
+/// because a run that is still training has deleted one of them.
 std::optional<model::ModelFolder> first_undamaged(const std::vector<SavedStep>& steps) {
   std::exception_ptr first_damage;
   for (const auto& [step, path] : steps) {

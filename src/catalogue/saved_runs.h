@@ -13,11 +13,12 @@ namespace oasis::catalogue {
 /// Whether `path` is a checkpoint, or the folder of a run that has saved a model or a checkpoint.
 bool is_run_or_checkpoint(const std::filesystem::path& path);
 
-/// Returns the run that `path` is, or whose `model/`, `best/` or checkpoint it names, even one that
-/// is gone. Returns an empty path if there is no such run.
+/// Returns the run folder that `path` belongs to. `path` may be the run folder itself, or its
+/// `model/`, `best/` or one of its checkpoints, even a deleted one. Returns an empty path if there
+/// is no such run.
 std::filesystem::path run_of(const std::filesystem::path& path);
 
-/// A checkpoint, `model/` or `best/`.
+/// Weights that a run has saved: a checkpoint, `model/` or `best/`.
 struct SavedStep {
   std::int64_t step;
   std::filesystem::path path;
@@ -33,7 +34,7 @@ std::optional<model::ModelFolder> model_of_run(const std::filesystem::path& path
 /// Opens the model folder or checkpoint at a path that `locate_model` has returned.
 model::ModelFolder folder_at(const std::filesystem::path& path);
 
-/// Does the same, and also takes a weight file.
+/// Like `folder_at`, but also accepts a weight file.
 model::ModelFolder model_at(const std::filesystem::path& path);
 
 /// Until the next call, `model_of_run` repeats its first answer for a path, and that checkpoint
@@ -53,7 +54,7 @@ class PinnedModel {
   std::filesystem::path name_;
 };
 
-/// Returns the model that either kind of pin gives for `name`, if any.
+/// Returns the model that `pin_run_models` or a `PinnedModel` has pinned for `name`, if any.
 std::optional<model::ModelFolder> pinned_model(const std::filesystem::path& name);
 
 /// For a checkpoint whose start model came from another run and is now missing or changed, looks

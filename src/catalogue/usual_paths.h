@@ -4,10 +4,10 @@
 
 #include "core/program.h"
 
-/// Where the bundled configurations keep things, relative to the working directory.
+/// The default paths of the bundled configurations, relative to the working directory.
 namespace oasis::catalogue {
 
-constexpr const char* kWanStart = "models/oasis-wan-1.3b";  ///< what stage 1 starts from
+constexpr const char* kWanStart = "models/oasis-wan-1.3b";  ///< the start model of stage 1
 constexpr const char* kFinalModel = "runs/stage2/model";
 
 /// `data/train` if it exists, else `videos`.
@@ -16,7 +16,8 @@ inline std::filesystem::path usual_videos() {
   return std::filesystem::exists("data/train", error) ? "data/train" : "videos";
 }
 
-/// `path`, or the bundled sample that it names, such as `samples/train`, if it does not exist here.
+/// Returns the bundled sample that `path` names, such as `samples/train`, if `path` does not exist
+/// in the working directory. Otherwise returns `path`.
 inline std::filesystem::path sample_path(const std::filesystem::path& path) {
   const std::string name = path.lexically_normal();
   std::error_code error;
@@ -27,8 +28,8 @@ inline std::filesystem::path sample_path(const std::filesystem::path& path) {
   return bundled.empty() ? path : bundled;
 }
 
-/// The model of the latest stage that has finished, else the one that stage 1 starts from. The
-/// paper's recipe comes before the small ones. Empty if there is none.
+/// Returns the model of the latest finished training stage, or else the start model of stage 1. The
+/// paper's recipe takes precedence over the small ones. Returns an empty path if none exists.
 inline std::filesystem::path newest_stage_model() {
   for (const std::filesystem::path folder :
        {kFinalModel, "runs/stage1/model", "runs/nano-stage2/model", "runs/nano-stage1/model",
