@@ -22,7 +22,7 @@ bool is_scale_of(const at::Tensor& scale, const at::Tensor& weight) {
 ScaledWeights::ScaledWeights(StateDict tensors, const std::string& what) {
   bool marked = false;
   for (auto& [name, tensor] : tensors) {
-    const std::size_t last = name.rfind('.') + 1;  // 0 without a dot
+    const std::size_t last = name.rfind('.') + 1;  // 0 if the name has no dot
     const std::string part = name.substr(last);
     if (part == "scale_weight" || part == "weight_scale") {
       if (!scales_.emplace(name.substr(0, last) + "weight", tensor).second) {
@@ -31,7 +31,7 @@ ScaledWeights::ScaledWeights(StateDict tensors, const std::string& what) {
     } else if (part == "scaled_fp8") {
       marked = true;
     } else if (part != "scale_input" && part != "input_scale" && part != "comfy_quant") {
-      // Those three serve matmuls in fp8, and leave the weights alone.
+      // The three skipped entries are only for fp8 matmuls and do not affect the weights' values.
       stored_.emplace(name, std::move(tensor));
     }
   }

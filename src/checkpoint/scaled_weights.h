@@ -12,22 +12,23 @@ namespace oasis::checkpoint {
 /// `LAYER.scale_weight` or `LAYER.weight_scale` beside `LAYER.weight`.
 class ScaledWeights {
  public:
-  /// Throws `oasis::Error` (unreadable_input), beginning with `what`, for scales that are missing,
-  /// or of another kind than one for a tensor or for each of its rows.
+  /// Throws `oasis::Error` (unreadable_input) if a scale is missing, or is neither per tensor nor
+  /// per row. The message begins with `what`.
   ScaledWeights(StateDict tensors, const std::string& what);
 
-  /// As stored, without the scales and what else only describes the quantisation.
+  /// Returns the tensors as stored, without the scales and other quantisation metadata.
   const StateDict& stored() const { return stored_; }
 
-  /// A tensor of `stored`: in float32 and multiplied by its scale if it has one, else as it is.
+  /// Returns the tensor `name` of `stored()`. If it has a scale, it is converted to float32 and
+  /// multiplied by that scale.
   at::Tensor value(const std::string& name) const;
 
-  /// The `value` of each.
+  /// Returns `value()` of every stored tensor.
   StateDict values() const;
 
  private:
   StateDict stored_;
-  StateDict scales_;  ///< by the names of their weights
+  StateDict scales_;  ///< keyed by the name of the weight that each scale applies to
 };
 
 }  // namespace oasis::checkpoint

@@ -11,7 +11,8 @@
 namespace oasis::checkpoint {
 namespace {
 
-/// A file's first nine bytes: in safetensors the length of the header, and its first brace.
+/// Returns a file's first nine bytes. In safetensors, these are the header's length and its opening
+/// brace.
 std::string head_of(const std::filesystem::path& file) {
   refuse_special_file(file);
   std::string head(9, '\0');
@@ -28,12 +29,13 @@ StateDict load_weights(const std::filesystem::path& path) {
   std::error_code error;
   const std::string head = head_of(path);
   const bool pickled = head.starts_with("PK") || head.starts_with('\x80');
-  // Of a file that begins as neither, the name says what it should have been.
+  // If the first bytes match neither format, the file extension decides.
   const bool named = path.extension() == ".safetensors" || path.extension() == ".json";
   const bool plain =
       std::filesystem::is_directory(path, error) || head.back() == '{' || (named && !pickled);
   StateDict weights = plain ? load_safetensors(path) : read_pth_weights(path).tensors;
-  // DistributedDataParallel, torch.compile, and what Lightning's modules call their network.
+  // Strip the name prefixes that wrappers such as DistributedDataParallel, torch.compile and
+  // Lightning modules add.
   while (!weights.empty()) {
     const std::string first = weights.begin()->first;
     weights =

@@ -7,7 +7,7 @@
 
 namespace oasis::checkpoint {
 
-/// Whether a file is safetensors, told by its content.
+/// Whether a file is in safetensors format, judged by its content and not its name.
 bool is_safetensors(const std::filesystem::path& file);
 
 }  // namespace oasis::checkpoint
