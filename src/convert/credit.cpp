@@ -10,7 +10,7 @@ namespace oasis::convert {
 
 model::Credit credit_of(const std::filesystem::path& file, const std::filesystem::path& folder,
                         const model::Credit& stated) {
-  // Of ncnn's two files the one with the weights.
+  // An ncnn model is a .param and a .bin file. The weights are in the .bin file.
   std::filesystem::path weights = file;
   if (file.extension() == ".param") weights.replace_extension(".bin");
   model::Credit credit = model::credit_of_unknown(file, folder);

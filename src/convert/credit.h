@@ -6,12 +6,12 @@
 
 namespace oasis::convert {
 
-/// Whose work the weights of `file` are: that of the published model which the catalogue knows by
-/// the file's hash, else of nobody known. What `stated` says counts more.
+/// Returns the attribution for the weights in `file`: that of the catalogue entry with the same
+/// hash, or else that of unknown weights. Non-empty fields of `stated` take precedence.
 model::Credit credit_of(const std::filesystem::path& file, const std::filesystem::path& folder,
                         const model::Credit& stated);
 
-/// Says so where a converted model states no licence.
+/// Logs a warning if a converted model has no licence.
 void warn_of_licence(const std::filesystem::path& folder, const model::Credit& credit);
 
 }  // namespace oasis::convert

@@ -10,7 +10,7 @@ namespace oasis::convert {
 /// before anything is downloaded.
 std::vector<std::filesystem::path> install_weights(const std::vector<std::string>& names);
 
-/// The same, and prints the folders.
+/// Calls `install_weights` and prints the folders.
 void download_weights(const std::vector<std::string>& names);
 
 }  // namespace oasis::convert

@@ -24,10 +24,12 @@ using Projection = MergedAdapters::Projection;
 constexpr const char* kAdaptersKey = "merged_loras";
 constexpr std::int64_t kProjections = std::tuple_size_v<Projection>;
 
-/// The cosine from which two updates count as one. Unrelated ones have 0, with a deviation of 0.18.
+/// Two updates count as the same above this cosine similarity. That of unrelated updates has a mean
+/// of 0 and a standard deviation of 0.18.
 constexpr double kSameDirection = 0.95;
 
-/// `[rows, kProjections]` of 1 and -1. Projections are stored, so these must never change.
+/// Returns a `[rows, kProjections]` matrix of random 1 and -1. Projections are stored in model
+/// files, so the generated values must never change.
 at::Tensor random_signs(std::int64_t rows, std::mt19937& random) {
   at::Tensor signs = at::empty({rows, kProjections}, at::kFloat);
   float* sign = signs.mutable_data_ptr<float>();
@@ -38,7 +40,8 @@ at::Tensor random_signs(std::int64_t rows, std::mt19937& random) {
   return signs;
 }
 
-/// The sums over all layers of u^T (B A) v, for pairs of random vectors u and v.
+/// Returns the random projection of a LoRA's update B A: for each pair of random vectors u and v,
+/// the sum of u^T (B A) v over all layers.
 Projection project_update(const model::DitLora& lora, double strength) {
   constexpr std::string_view kFactorA = "lora_A.weight";
   at::Tensor sums = at::zeros({kProjections}, at::kDouble);
@@ -46,7 +49,8 @@ Projection project_update(const model::DitLora& lora, double strength) {
     if (!name.ends_with(kFactorA)) continue;
     const std::string layer = name.substr(0, name.size() - kFactorA.size());
     const auto b = lora.factors.find(layer + "lora_B.weight");
-    if (b == lora.factors.end() || b->second.size(1) != a.size(0)) continue;  // merging refuses it
+    // A malformed layer is rejected later, when the LoRA is merged.
+    if (b == lora.factors.end() || b->second.size(1) != a.size(0)) continue;
     std::seed_seq seed(layer.begin(), layer.end());
     std::mt19937 random(seed);
     const at::Tensor right = a.to(at::kFloat).mm(random_signs(a.size(1), random));
@@ -64,7 +68,7 @@ double norm_of(const Projection& a) {
   return std::sqrt(std::inner_product(a.begin(), a.end(), a.begin(), 0.0));
 }
 
-/// 0 if either is zero.
+/// Returns the cosine similarity, or 0 if either vector is zero.
 double cosine_of(const Projection& a, const Projection& b) {
   const double norms = norm_of(a) * norm_of(b);
   return norms > 0 ? std::inner_product(a.begin(), a.end(), b.begin(), 0.0) / norms : 0;

@@ -10,21 +10,23 @@
 
 namespace oasis::convert {
 
-/// The LoRAs that a transformer's weights contain, so that none is added twice. Each is known by a
-/// random projection of its update, which survives renaming, rescaling and rounding of the file.
+/// Tracks the LoRAs that are merged into a transformer's weights, so that none is merged twice.
+/// Each is identified by a random projection of its update, which survives renaming, rescaling and
+/// rounding of the file.
 class MergedAdapters {
  public:
-  /// Adds those of a model's file `name`, "dit.safetensors" or "dit_ema.safetensors": the ones that
-  /// its metadata records, and the one that training has left beside it.
+  /// Adds the LoRAs that are merged into the model's file `name`, "dit.safetensors" or
+  /// "dit_ema.safetensors": those recorded in its metadata, and the one that training saved beside
+  /// it.
   void read(const model::ModelFolder& model, const std::string& name);
 
-  /// Whether merging `lora` with this strength would add one of them again. A strength of the other
-  /// sign takes it out instead.
+  /// Whether merging `lora` with this strength would add an already merged LoRA again. A strength
+  /// of the opposite sign subtracts that LoRA, and so does not count.
   bool contains(const model::DitLora& lora, double strength) const;
 
   void add(const model::DitLora& lora, double strength);
 
-  /// Puts them into the metadata of a transformer's weights.
+  /// Records the merged LoRAs in the metadata of a transformer's weight file.
   void record_in(checkpoint::SafetensorsMetadata& metadata) const;
 
   using Projection = std::array<double, 32>;

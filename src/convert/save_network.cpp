@@ -32,7 +32,7 @@ void save_network(const model::Network& network, const model::ModelFolder& sourc
                                       : checkpoint::SafetensorsMetadata{{"format", "pt"}});
   }
 
-  // Training may have removed `source` since, and the weights must not be lost over that.
+  // Training may have deleted `source` since it was loaded. The weights must be saved even then.
   model::ModelDescription about = network.about;
   model::copy_fixed_weights(source, folder.path());
   if (about.prompt != "zeros") {

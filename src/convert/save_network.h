@@ -7,8 +7,9 @@
 
 namespace oasis::convert {
 
-/// Writes the model folder `out` with the present weights of `network`, which was loaded from the
-/// model `source`. The VAE's encoder is copied from there. `oasis::Error` (usage) if `out` exists.
+/// Writes the model folder `out` with the current weights of `network`, which was loaded from the
+/// model `source`. The VAE's encoder is copied from `source`. Throws `oasis::Error` (usage) if
+/// `out` exists.
 void save_network(const model::Network& network, const model::ModelFolder& source,
                   const std::filesystem::path& out);
 
