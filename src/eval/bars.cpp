@@ -24,7 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 using Json = nlohmann::ordered_json;
 
-/// The results of a folder's variants as one: of each clip the means of its scores.
+/// Merges the result files in `folder`, one per variant of a set, by averaging each clip's scores.
 EvaluationResult mean_over_variants(const fs::path& folder) {
   std::vector<fs::path> files = read_folder(folder).files;
   std::erase_if(files, [](const fs::path& file) { return file.extension() != ".json"; });
@@ -33,7 +33,8 @@ EvaluationResult mean_over_variants(const fs::path& folder) {
                 fmt::format("{}: contains no oasis-eval results (*.json)", folder.string()));
   }
   EvaluationResult all;
-  std::map<std::string, std::map<std::string, std::vector<double>>> scores;  // by clip and metric
+  // Keyed by clip, then metric.
+  std::map<std::string, std::map<std::string, std::vector<double>>> scores;
   for (const fs::path& file : files) {
     EvaluationResult variant = read_results(file);
     for (const ClipResult& clip : variant.clips) {
@@ -52,8 +53,9 @@ EvaluationResult mean_over_variants(const fs::path& folder) {
   return all;
 }
 
-/// What a rule holds against its bar: a value of the set's means, or the worst clip's. `better` is
-/// 1 for a metric of which more is better, else -1.
+/// Defines the value that is compared with a bar (a pass threshold). It is computed from the set's
+/// mean scores or, with `every_clip`, from the worst clip. `better` is 1 if a higher score is
+/// better, otherwise -1.
 struct BarRule {
   const char* words;
   bool every_clip;
@@ -76,7 +78,7 @@ const config::Words<BarRule> kBarRules = {
                  return method;
                }}}};
 
-/// NaN if a clip has no such score.
+/// Returns the value that `rule` compares with its bar, or NaN if a clip has no score for `metric`.
 double measure_bar(const BarRule& rule, const std::string& metric, const EvaluationResult& base,
                    const EvaluationResult& method) {
   const auto info = std::ranges::find(base.metrics, metric, &MetricInfo::key);
@@ -95,7 +97,8 @@ double measure_bar(const BarRule& rule, const std::string& metric, const Evaluat
   return rule.at_least ? std::ranges::min(values) : std::ranges::max(values);
 }
 
-/// A bar with what was measured; its line of the table goes to `table`.
+/// Checks one bar. Returns the bar, the measured value and the verdict as JSON, and appends them to
+/// the current row of `table`.
 Json judge_bar(const config::ConfigNode& bar, const EvaluationResult& base,
                const EvaluationResult& method, std::string& table) {
   const std::string metric = bar.text("metric"), name = bar.text("rule");
@@ -121,7 +124,7 @@ Json judge_bar(const config::ConfigNode& bar, const EvaluationResult& base,
   return json;
 }
 
-/// One method beside the base.
+/// Checks all bars for one method against the baseline, and appends the Markdown report to `text`.
 Json judge_method(const config::ConfigNode& file, const fs::path& base, const fs::path& method,
                   std::string& text) {
   Json unmeasured = Json::array(), sets = Json::array();

@@ -18,11 +18,11 @@ using Numbers = data::FrameNumbers;
 using data::has_gaps;
 using data::shift_between;
 
-// A clip or its reference.
+// One side of a comparison: the output clip or its reference.
 struct Side {
   fs::path path;
-  std::vector<fs::path> images;  ///< of a folder
-  Numbers numbers;               ///< of the frames; empty: they have none
+  std::vector<fs::path> images;  ///< the image files if `path` is a folder, otherwise empty
+  Numbers numbers;               ///< the frame numbers; empty if the frames are not numbered
 
   std::string name_of(std::int64_t frame) const {
     return images.empty() ? fmt::format("frame {} of {}", frame, path.string())
@@ -36,12 +36,14 @@ Side side_of(const fs::path& path) {
   return {path, images, data::frame_numbers(images)};
 }
 
-// The places of a side's frames that have a partner of their number, and of those that have none.
+// The indices of one side's frames whose number also occurs on the other side (`common`), and of
+// those whose number does not (`lonely`).
 struct MatchIndices {
   Numbers common, lonely;
 };
 
-// `shift`: what the others count ahead; `range` counts from the first number of either side.
+// `shift` is added to the numbers in `own` to align them with `others`. `range` counts from the
+// lowest number of either side.
 MatchIndices indices_of(const Numbers& own, const Numbers& others, std::int64_t shift,
                         const media::FrameRange& range) {
   const std::int64_t first = std::min(own.front() + shift, others.front());
@@ -59,12 +61,14 @@ std::size_t common_count(const Numbers& output, const Numbers& reference) {
   return indices_of(output, reference, 0, {}).common.size();
 }
 
-// Those of the folder from which an output video was made; empty if there is none.
+// Returns the frame numbers of the image folder from which an output video was upscaled, or an
+// empty list if there is no such folder.
 Numbers numbers_of_input(const ClipPair& pair) {
   return fs::is_directory(pair.output) ? Numbers() : side_of(pair.input).numbers;
 }
 
-// Counts the frames of a video as the images of the other side are counted.
+// Numbers the frames of a video so that they best match `images`, the frame numbers of the other
+// side.
 void number_video(Side& video, const Numbers& images, std::int64_t frames) {
   Numbers numbers(static_cast<std::size_t>(frames));
   if (numbers.empty()) return;
@@ -85,7 +89,7 @@ void number_videos(const ClipPair& pair, const StreamOptions& reading, Side& out
   if (output.images.empty()) {
     const std::int64_t frames = count_frames(output.path, whole);
     const Numbers input = numbers_of_input(pair);
-    // --dataset upscales nothing beyond the range.
+    // The output may be shorter than the input, because --dataset stops at the end of the range.
     if (frames == std::ssize(input) ||
         (frames < std::ssize(input) && frames == reading.frames.end_frame)) {
       output.numbers = input;
@@ -127,7 +131,7 @@ FrameMatch match_in_order(const ClipPair& pair, const StreamOptions& reading) {
   return match;
 }
 
-// "a/005.png, a/006.png and 3 more"
+// Formats a shortened list, such as "a/005.png, a/006.png and 3 more".
 std::string some_of(const std::vector<std::string>& names) {
   constexpr std::size_t most = 6;
   const auto shown = names.begin() + static_cast<std::ptrdiff_t>(std::min(most, names.size()));

@@ -9,25 +9,29 @@
 
 namespace oasis::eval {
 
-/// Which frames of a clip and its reference belong together. Those of image folders pair by the
-/// numbers in their names. A video that was made from a folder, `ClipPair::input`, has its numbers;
-/// another counts from 0 or 1, whichever fits, unless it has a frame for each image. Videos with
-/// each other and images without numbers pair in order, and so do whole sequences of one length of
-/// which one counts from 0 and the other from 1, or which share less than half of their numbers.
+/// The pairing of a clip's frames with those of its reference. Frames of image folders are paired
+/// by the numbers in their names. A video that was upscaled from a folder, `ClipPair::input`,
+/// inherits that folder's numbers. Any other video counts from 0 or 1, whichever fits, unless it
+/// has exactly one frame per image. Two videos, or images without numbers, are paired in order. So
+/// are two gapless sequences of equal length if one counts from 0 and the other from 1, or if they
+/// share fewer than half of their numbers.
 struct FrameMatch {
   std::int64_t frames = 0;
-  /// Their places in the two clips, counted from 0 and rising; empty: the first ones of the range.
+  /// The indices of the paired frames in each clip, zero-based and ascending. If they are empty,
+  /// the first `frames` frames of the range are paired.
   std::vector<std::int64_t> output, reference;
-  std::string difference;  ///< the lengths, and what has no partner; empty: every frame has one
+  /// A message with both lengths and the unpaired frames; empty if all frames are paired.
+  std::string difference;
 };
 
 /// Throws `oasis::Error` (unreadable_input) for a damaged clip.
 FrameMatch match_frames(const ClipPair& pair, const StreamOptions& reading);
 
-/// Whether frames may pair otherwise than in order.
+/// Whether the frames may have to be paired by their numbers instead of in order.
 bool may_pair_by_number(const ClipPair& pair);
 
-/// What sets the pair's score apart from that of releases which paired its frames otherwise.
+/// Returns a part of the score cache's key, so that scores from releases that paired these frames
+/// differently are not reused.
 std::string pairing_key(const ClipPair& pair);
 
 }  // namespace oasis::eval

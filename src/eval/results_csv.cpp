@@ -10,8 +10,8 @@
 namespace oasis::eval {
 namespace {
 
-// A text as a field of a CSV line (RFC 4180). One that a spreadsheet would run as a formula begins
-// with an apostrophe.
+// Escapes `text` as a CSV field (RFC 4180). Text that a spreadsheet would run as a formula is
+// prefixed with an apostrophe.
 std::string field(const std::string& text) {
   static const std::regex number(R"([-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?)");
   const bool formula =
@@ -23,7 +23,7 @@ std::string field(const std::string& text) {
   return fmt::format("\"{}\"", quoted);
 }
 
-// "," and the score, if there is one.
+// Returns a comma followed by the score, or only the comma if there is no score.
 std::string score_field(const std::map<std::string, double>& scores, const std::string& metric) {
   const auto found = scores.find(metric);
   return found == scores.end() ? "," : fmt::format(",{}", found->second);

@@ -11,7 +11,7 @@
 namespace oasis::eval {
 namespace {
 
-// `[1, 3, H, W]` in [-1, 1], without the border.
+// Returns the frame as `[1, 3, H, W]` in [-1, 1], with the border cropped.
 at::Tensor network_input(const at::Tensor& frame, std::int64_t border, c10::Device device) {
   const std::int64_t height = frame.size(1) - 2 * border;
   const std::int64_t width = frame.size(2) - 2 * border;
@@ -25,7 +25,7 @@ at::Tensor network_input(const at::Tensor& frame, std::int64_t border, c10::Devi
 
 const WeightFile kVggFile = {"lpips-vgg", {"vgg16-397923af.pth", "vgg16-397923af.safetensors"}};
 
-/// `files`: the network's trunk and its own layers.
+/// `files` holds the weight files of the backbone and of the metric's own layers, in that order.
 template <typename Network>
 MakeMeter distance_meter(const std::string& name, const std::shared_ptr<Network>& network,
                          const std::vector<std::filesystem::path>& files, std::int64_t border,
@@ -42,7 +42,7 @@ MakeMeter distance_meter(const std::string& name, const std::shared_ptr<Network>
 
 }  // namespace
 
-/// `lpips` (AlexNet) and `lpips_vgg`.
+/// Defines the metrics `lpips` (AlexNet) and `lpips_vgg`.
 Metric lpips_metric(const std::string& name, const Protocol& protocol) {
   const bool vgg = name == "lpips_vgg";
   Metric metric;

@@ -47,7 +47,7 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
 
   std::vector<UpscaledSet> upscaled;
   std::string identity;
-  {  // The model leaves the GPU before the metrics' networks are loaded.
+  {  // This scope frees the model's VRAM before the metrics' networks are loaded.
     const SetUpscaler upscaler(job.model, options);
     identity = upscaler.identity();
     for (const TestSet& set : sets) {
@@ -64,7 +64,8 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
     const std::string& name = sets[i].name;
     if (job.resume) options.clips = job.output / (name + ".clips");
     Evaluation done = evaluate(upscaled[i].pairs, options);
-    if (!sets[i].gt.empty()) options.warn_of_missing_weights = false;  // all have been named
+    // The first set with ground truth has already reported all missing weight files.
+    if (!sets[i].gt.empty()) options.warn_of_missing_weights = false;
     done.result.versions["model"] = identity;
     done.result.warnings = summarise(sets[i].findings, /*all=*/true);
     done.result.published = std::move(published[i]);

@@ -16,17 +16,18 @@ struct ModelEvaluation {
   ModelSettings model;
   std::vector<std::filesystem::path> datasets;  ///< see `find_test_sets`
   std::filesystem::path output;
-  std::string published;      ///< the published rows to show; empty: those of each set's name
+  /// The published results to show; if empty, they are selected by each set's name.
+  std::string published;
   bool resume = true;         ///< keep the outputs and scores of an earlier run
-  bool check_content = true;  ///< that LQ and GT show the same
+  bool check_content = true;  ///< check that LQ and GT clips show the same content
 };
 
-/// Gets each set when it has been scored, and whether a metric's weight file was invalid.
+/// Called after each set is scored. `wrong_weights` is true if a metric's weight file was invalid.
 using SetScored = std::function<void(const SetResult& set, bool wrong_weights)>;
 
 /// Upscales every set into `output`/SET/, unloads the model, and scores the outputs. Writes
 /// SET.json and SET.csv for each set and summary.csv into `output`. A clip that cannot be upscaled
-/// or scored has an `error`. Throws `oasis::Error` for what concerns all clips.
+/// or scored has an `error`. Throws `oasis::Error` for failures that affect all clips.
 std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOptions options,
                                       const SetScored& scored);
 

@@ -11,16 +11,17 @@ namespace oasis::eval {
 struct SetResult {
   std::string name;
   EvaluationResult result;
-  std::vector<std::string> notes;  ///< resampling that was applied around the model
+  std::vector<std::string> notes;  ///< notes on any resizing of the model's input or output
 };
 
-/// One table with the means of each set, followed by that set's published rows.
+/// Formats one table with the means of each set, followed by that set's published results.
 std::string to_text(const std::vector<SetResult>& sets);
 
-/// The same rows with all metrics: `set,method,clips,KEY...,source`. Measured rows have no source.
+/// Formats the rows of `to_text` as CSV, with all metrics: `set,method,clips,KEY...,source`. Only
+/// published rows have a source.
 std::string to_csv(const std::vector<SetResult>& sets);
 
-/// `sets`: the JSON of each result, with the fields `set` and `notes` added.
+/// Returns JSON whose key `sets` lists each result, with the fields `set` and `notes` added.
 std::string to_json(const std::vector<SetResult>& sets);
 
 /// The metrics that at least one set has a mean of, in the order of the tables.

@@ -57,7 +57,7 @@ media::VideoInfo lossless_format(const media::VideoInfo& source) {
   return info;
 }
 
-/// What is done around the model, for the summary; empty: nothing.
+/// Returns the summary's note on how the model's input or output is resized; empty if neither is.
 std::string resampling_note(const ClipSizes& sizes, std::int64_t scale) {
   if (sizes.network != sizes.lq) {
     return fmt::format(
@@ -71,7 +71,8 @@ std::string resampling_note(const ClipSizes& sizes, std::int64_t scale) {
                      sizes.output.width / sizes.lq.width, scale);
 }
 
-/// Whether the file at `output` can be kept. Throws if it may not be replaced either.
+/// Whether the file at `output` was written with the same `mark` and can be kept. Throws if it is
+/// not an unmodified output of oasis-eval, because such a file must not be replaced.
 bool is_up_to_date(const fs::path& output, const std::string& mark) {
   if (!fs::exists(fs::symlink_status(output))) return false;
   const std::string found = fs::is_symlink(output) ? "" : media::work_of_result(output);
@@ -151,7 +152,7 @@ ClipSizes SetUpscaler::sizes_of(const ClipPair& clip) const {
   const Size lq = frame_size_of(clip.input, reading);
   const Size gt = clip.reference.empty() ? Size{} : frame_size_of(clip.reference, reading);
   const ClipSizes sizes = plan_clip_sizes(lq, gt, scale_, !full_size_.empty());
-  // Found out here, a clip that could not be scored costs no upscaling.
+  // Check the sizes now, so that no time is spent upscaling a clip that cannot be scored.
   if (gt != Size{} && !can_align(evaluation_.protocol, largest_difference(sizes.output, gt))) {
     throw Error(ExitCode::unreadable_input,
                 fmt::format("{} is {}x{} and its ground truth {} is {}x{}, which is not a multiple "
@@ -174,14 +175,15 @@ std::string SetUpscaler::mark_of(const ClipPair& clip, const ClipSizes& sizes) c
   if (const int matrix = shared_matrix(clip, stream_options(evaluation_)); matrix != 0) {
     facts += fmt::format(" matrix {}", matrix);
   }
-  if (runs_at_full_size(sizes)) facts += " full size";  // releases up to 0.3.0 downscaled it
+  // Releases up to 0.3.0 downscaled such input, so their outputs must not be reused.
+  if (runs_at_full_size(sizes)) facts += " full size";
   return fmt::format("{:016x}", hash_text(facts));
 }
 
 void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,
                              const std::string& mark) const {
   StreamOptions reading = stream_options(evaluation_);
-  reading.frames.first_frame = 0;  // frames keep their numbers
+  reading.frames.first_frame = 0;  // start at 0 so that output and input frame numbers agree
   reading.pair_matrix = shared_matrix(clip, reading);
   FrameStream lq(clip.input, reading);
   media::WriterOptions writing;
@@ -196,7 +198,7 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,
   request.scene.ahead = true;
   request.frames.output = sizes.output;
   const bool full_size = runs_at_full_size(sizes);
-  if (full_size) request.scene.tiles.overlap *= scale_;  // it counts pixels of the input
+  if (full_size) request.scene.tiles.overlap *= scale_;  // the overlap is in input pixels
   jobs::UpscaleRun run(
       full_size ? full_size_ : models_, request,
       {.frame = sizes.network, .frames = jobs::frame_limit(lq.info(), reading.frames)});

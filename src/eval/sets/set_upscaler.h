@@ -19,9 +19,10 @@ struct ClipSizes {
   infer::Size output;
 };
 
-/// The output is `lq` times the whole factor that comes nearest to `gt` (0x0: there is none), or
-/// times the model's `scale` if no factor comes within `kMaxProtocolCrop` pixels. An LQ of the
-/// ground truth's size is downscaled by `scale`, unless the model `takes_full_size`.
+/// The output size is `lq` times the integer factor that comes nearest to `gt`, or times the
+/// model's `scale` if no factor comes within `kMaxProtocolCrop` pixels. `gt` is 0x0 if there is no
+/// ground truth. An LQ of the ground truth's size is downscaled by `scale`, unless the model
+/// `takes_full_size`.
 ClipSizes plan_clip_sizes(infer::Size lq, infer::Size gt, std::int64_t scale,
                           bool takes_full_size = false);
 
@@ -34,21 +35,22 @@ struct ModelSettings : jobs::UpscaleRequest {
 /// The outputs of a model for one set.
 struct UpscaledSet {
   std::vector<ClipPair> pairs;
-  std::vector<std::string> notes;  ///< resampling that was applied around the model
-  bool downscaled = false;         ///< whether the input of any clip was
+  std::vector<std::string> notes;  ///< notes on any resizing of the model's input or output
+  bool downscaled = false;         ///< whether the input of any clip was downscaled
 };
 
 /// Upscales test sets to lossless RGB videos (FFV1), with one loaded model.
 class SetUpscaler {
  public:
-  /// Clips are decoded as `evaluation` decodes the ground truth. Throws what loading throws.
+  /// Clips are decoded as `evaluation` decodes the ground truth. Throws if the model cannot be
+  /// loaded.
   SetUpscaler(ModelSettings settings, EvaluationOptions evaluation);
 
   /// Writes `folder`/CLIP.mkv for each clip. With `resume`, an earlier output of the same input,
-  /// model and settings is kept. An unusable clip gets a `problem`, and the next one follows.
+  /// model and settings is kept. An unusable clip gets a `problem` and is skipped.
   UpscaledSet upscale(const TestSet& set, const std::filesystem::path& folder, bool resume) const;
 
-  /// The model with the hashes of its files, and the settings that change its output.
+  /// Returns a text with the model's name, its file hashes and the settings that affect its output.
   const std::string& identity() const { return identity_; }
 
  private:
@@ -60,7 +62,7 @@ class SetUpscaler {
   ModelSettings model_;
   EvaluationOptions evaluation_;
   jobs::Models models_;
-  jobs::Models full_size_;  ///< the same model at scale 1; empty if it cannot take such input
+  jobs::Models full_size_;  ///< the same model at scale 1; empty if it cannot take full-size input
   std::int64_t scale_ = 0;
   std::string identity_;
 };

@@ -47,7 +47,8 @@ std::string mismatch_problem(const fs::path& gt, const std::string& mismatch) {
                      gt.string(), mismatch);
 }
 
-/// Logs the findings, and gives each set those about its own inputs or about clips without a pair.
+/// Logs the findings of the content check. Each set receives the findings about its own inputs and
+/// those about unpaired clips.
 void report_findings(const std::vector<data::Finding>& findings, std::vector<TestSet>& sets) {
   for (const std::string& warning : summarise(findings)) log::warn("{}", warning);
   const auto wrong_guess = data::Finding::Kind::wrong_guess;
@@ -64,7 +65,7 @@ void report_findings(const std::vector<data::Finding>& findings, std::vector<Tes
   }
 }
 
-/// Checks the variants of one folder together, as training does.
+/// Runs the content check on all LQ variants of one folder together, as training does.
 void check_sets(std::vector<TestSet>& sets, data::ContentCheck check) {
   data::Dataset dataset;
   std::vector<ClipPair*> checked;
@@ -136,7 +137,7 @@ std::vector<TestSet> sets_in_folder(const fs::path& folder, data::ContentCheck c
   }
   const fs::path lq = first_subfolder(folder, {"LQ-Video", "LQ", "lq"});
   const fs::path gt = first_subfolder(folder, {"GT", "GT-Video", "hq"});
-  // The trailing separator makes "set", "set/" and "set/." alike.
+  // The trailing separator gives "set", "set/" and "set/." the same name.
   const std::string name =
       (fs::absolute(folder) / "").lexically_normal().parent_path().filename().string();
   if (lq.empty() || gt.empty()) {

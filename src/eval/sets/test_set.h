@@ -11,9 +11,9 @@ namespace oasis::eval {
 
 /// Low-quality (LQ) clips and their ground truth (GT).
 struct TestSet {
-  std::string name;  ///< of its folder; with "-seedN" for one of several degraded variants
+  std::string name;  ///< the folder's name, plus "-seedN" if it has several degraded variants
   std::filesystem::path lq;
-  std::filesystem::path gt;     ///< empty: the set has none, like VideoLQ
+  std::filesystem::path gt;     ///< empty if the set has no ground truth, like VideoLQ
   std::vector<ClipPair> clips;  ///< `input` and `reference` are set, `output` is empty
   std::vector<data::Finding> findings = {};
 };
@@ -25,7 +25,7 @@ struct TestSet {
 /// - `hq` and `lq`, or any other layout of pairs that `data::find_dataset` reads.
 ///
 /// With `check_content`, pairs that look wrong are logged and kept as findings. If most of a
-/// folder's pairs clearly differ, those have a `problem`.
+/// folder's pairs clearly differ, the differing pairs get a `problem`.
 ///
 /// Throws `oasis::Error`: `unreadable_input` for any other folder, `usage` if two sets have the
 /// same name.
