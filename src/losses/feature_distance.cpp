@@ -14,10 +14,10 @@
 namespace oasis::losses {
 namespace {
 
-/// The root's derivative is infinite at 0, where a position has no active channel. Everywhere else,
-/// this is below rounding.
+/// An epsilon under the square root, whose derivative is infinite at 0, where a position has no
+/// active channel. At all other positions it is smaller than the rounding error.
 constexpr float kUnderRoot = 1e-20F;
-constexpr float kBesideRoot = 1e-10F;  ///< as in the reference
+constexpr float kBesideRoot = 1e-10F;  ///< added to the norm, as in the reference LPIPS
 constexpr std::int64_t kSumLanes = 8, kPositionsPerTask = 256;
 
 at::Tensor distance_by_operators(const at::Tensor& a, const at::Tensor& b,
@@ -30,7 +30,7 @@ at::Tensor distance_by_operators(const at::Tensor& a, const at::Tensor& b,
   return (difference * difference * weight.to(difference.scalar_type())).sum(1);
 }
 
-/// The features of one position.
+/// The two feature vectors at one spatial position, and the channel weights.
 struct Position {
   const float *a, *b, *weight;
   std::int64_t channels;
@@ -52,7 +52,7 @@ struct Position {
   }
 };
 
-// Without FMA, so that equal features have a distance of exactly 0.
+// This is compiled without FMA, so that equal features have a distance of exactly 0.
 OASIS_CLONES_EXACT float distance_at(Position p) {
   const float to_a = 1 / (p.length(p.a) + kBesideRoot), to_b = 1 / (p.length(p.b) + kBesideRoot);
   return p.sum([&](std::int64_t c) {
@@ -61,7 +61,7 @@ OASIS_CLONES_EXACT float distance_at(Position p) {
   });
 }
 
-/// With respect to `a`, times `scale`.
+/// Writes the gradient of the distance with respect to `a`, times `scale`, to `out`.
 OASIS_CLONES_EXACT void gradient_at(Position p, float scale, float* __restrict out) {
   const float length = p.length(p.a);
   const float to_a = 1 / (length + kBesideRoot), to_b = 1 / (p.length(p.b) + kBesideRoot);
@@ -102,7 +102,7 @@ struct FusedDistance : torch::autograd::Function<FusedDistance> {
     for (const std::size_t side : {0U, 1U}) {
       if (!ctx->needs_input_grad(side)) continue;
       const at::Tensor &own = saved[side], &other = saved[1 - side];
-      if (at::GradMode::is_enabled()) {  // for a second derivative
+      if (at::GradMode::is_enabled()) {  // keep the gradient differentiable, for second derivatives
         results[side] = torch::autograd::grad({distance_by_operators(own, other, saved[2])}, {own},
                                               {scales}, true, /*create_graph=*/true)[0];
         continue;

@@ -21,14 +21,15 @@ class Trunk {
  public:
   static constexpr std::size_t kStages = 5;
 
-  /// Parameters are allocated without values: `load` them.
+  /// Allocates the parameters uninitialised. Call `load` to fill them.
   Trunk(LpipsNet net, const c10::TensorOptions& options);
 
-  /// Takes torchvision's or timm's file, and ignores its classifier. Throws as
+  /// Loads torchvision's or timm's weights, ignoring the classifier. Throws like
   /// `checkpoint::load_strictly`.
   void load(checkpoint::StateDict weights, const std::string& what) const;
 
-  /// `[N, C, H, W]` -> `[N, channels(stage), ...]`, in channels last and the trunk's dtype.
+  /// Runs one stage: `[N, C, H, W]` -> `[N, channels(stage), ...]`. The result is channels-last and
+  /// has the trunk's dtype.
   at::Tensor run(std::size_t stage, at::Tensor features) const;
 
   std::int64_t channels(std::size_t stage) const;
