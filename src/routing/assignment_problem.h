@@ -6,17 +6,17 @@
 
 #include "oasis/routing/assignment.h"
 
-// What the built-in assignment policies share. All checks throw `oasis::Error`.
+// Helpers shared by the built-in assignment policies. All checks throw `oasis::Error`.
 
 namespace oasis::routing {
 
-/// At least one name, all different, without "global".
+/// Checks that there is at least one pattern, that none is repeated, and that none is "global".
 void check_candidates(const std::vector<std::string>& patterns);
 
-/// The conditions documented on `AssignmentProblem`.
+/// Checks the conditions documented on `AssignmentProblem`.
 void check_problem(const AssignmentProblem& problem);
 
-/// From 0 to 1.
+/// Checks that `value` is in [0, 1].
 void check_fraction(const char* name, double value);
 
 /// How many of `heads` heads stay global: ceil(rho * heads), where a product that is a rounding

@@ -22,11 +22,12 @@
 namespace oasis::routing {
 namespace {
 
-/// Costs are integers, so that their sums do not depend on the order. This is a global head's.
+/// The cost of one global head. Costs are integers, so that their sums do not depend on the order
+/// of addition.
 constexpr std::int64_t kGlobalCost = std::int64_t{1} << 40;
 
-/// Bounds time and memory when many heads are nearly tied. With two patterns, 360 heads have fewer
-/// distinct total costs than this.
+/// The maximum number of partial assignments. It bounds time and memory when many heads are nearly
+/// tied. With two patterns, 360 heads have fewer distinct total costs than this.
 constexpr std::size_t kMostPartials = std::size_t{1} << 16;
 
 /// The option of each head: 0 is global, p + 1 is pattern p.
@@ -73,7 +74,8 @@ Knapsack make_knapsack(const AssignmentProblem& problem, double budget) {
   return knapsack;
 }
 
-/// The optimum of the relaxation: every head chooses alone, the cheaper option on a tie.
+/// Returns the optimum of the relaxation: each head independently takes its best option, and the
+/// cheaper one on a tie.
 Choices choose_at_price(const Knapsack& knapsack, double price) {
   Choices choices(knapsack.divergence.size(), 0);
   for (std::size_t head = 0; head < choices.size(); ++head) {
@@ -87,14 +89,16 @@ Choices choose_at_price(const Knapsack& knapsack, double price) {
   return choices;
 }
 
-/// The lowest price at which those choices fit. The cheapest assignment must fit.
+/// Returns the lowest price at which the result of `choose_at_price` fits the capacity. The
+/// cheapest assignment must fit.
 double lowest_price(const Knapsack& knapsack) {
   const auto fits = [&](double price) {
     return knapsack.total_cost(choose_at_price(knapsack, price)) <= knapsack.capacity;
   };
   if (fits(0)) return 0;
   double low = 0, high = 1 / static_cast<double>(kGlobalCost);
-  while (!fits(high)) high *= 2;  // ends: at an infinite price, ties go to the cheapest option
+  // This loop terminates, because at an infinite price ties go to the cheapest option.
+  while (!fits(high)) high *= 2;
   for (int step = 0; step < 64; ++step) {
     const double middle = (low + high) / 2;
     (fits(middle) ? high : low) = middle;
@@ -102,17 +106,18 @@ double lowest_price(const Knapsack& knapsack) {
   return high;
 }
 
-/// How a partial assignment came about: an index into the previous head's front, and an option.
+/// The back-pointer of a partial assignment: an index into the previous head's Pareto front, and
+/// the option chosen for this head.
 struct Origin {
   std::uint32_t parent = 0;
   std::uint32_t option = 0;
 };
 
-/// An assignment of the first heads.
+/// A partial assignment, which covers the heads that have been processed so far.
 struct Partial {
   std::int64_t cost = 0;
   double divergence = 0;
-  double bound = 0;  ///< no completion within the budget has less total divergence
+  double bound = 0;  ///< a lower bound on the total divergence of any completion within the budget
   Origin origin;
 };
 
@@ -153,8 +158,9 @@ class BudgetSearch {
   }
 
  private:
-  /// The Pareto front after one more head, by ascending cost and descending divergence. `favourite`
-  /// is the head's option in the relaxation; any other raises the bound by what it is worse.
+  /// Returns the Pareto front after one more head, sorted by ascending cost and descending
+  /// divergence. `favourite` is the head's best option in the relaxation. Any other option raises
+  /// the bound by the difference of their relaxed objectives.
   std::vector<Partial> extend(const std::vector<Partial>& front, std::size_t head,
                               std::size_t favourite, double most_divergence) const {
     const auto heads_left = static_cast<std::int64_t>(knapsack_.divergence.size() - head - 1);
@@ -184,7 +190,7 @@ class BudgetSearch {
     return kept;
   }
 
-  /// Keeps the `kMostPartials` with the lowest bounds, in their order.
+  /// Keeps the `kMostPartials` partial assignments with the lowest bounds, still sorted by cost.
   void truncate(std::vector<Partial>& front) {
     if (front.size() <= kMostPartials) return;
     const auto first_dropped = front.begin() + static_cast<std::ptrdiff_t>(kMostPartials);
@@ -199,7 +205,8 @@ class BudgetSearch {
 
   const Knapsack& knapsack_;
   double price_;
-  double dropped_bound_ = std::numeric_limits<double>::infinity();  ///< the lowest
+  /// The lowest bound among the partial assignments that `truncate` has dropped.
+  double dropped_bound_ = std::numeric_limits<double>::infinity();
 };
 
 }  // namespace

@@ -9,8 +9,8 @@
 #include "routing/head_scores.h"
 #include "routing/routing_model.h"
 
-// Scores below are those of every head of a transformer, averaged over queries and videos:
-// `[layers, heads, scores, patterns]` in float64 on the CPU.
+// In this file, `scores` holds the scores of every head of a transformer, averaged over queries and
+// videos: `[layers, heads, scores, patterns]` in float64 on the CPU.
 
 namespace oasis::routing {
 
@@ -20,18 +20,19 @@ struct HeadPlace {
   std::int64_t head = 0;
 };
 
-/// All that turns scores into the heads' patterns.
+/// The settings and the policy that assign an attention pattern to each head from its scores.
 struct Router {
-  Score score = Score::forward_floor;  ///< which of them is the divergence
+  Score score = Score::forward_floor;  ///< the score that is used as the divergence
   AssignmentPolicy policy;
-  std::vector<std::string> patterns = default_patterns();  ///< along the last axis of the scores
-  std::vector<double> cost = {};                           ///< as in `AssignmentProblem`
+  /// The pattern names, in the order of the last axis of the scores.
+  std::vector<std::string> patterns = default_patterns();
+  std::vector<double> cost = {};  ///< as in `AssignmentProblem`
 
-  /// Throws as `routing::assign`.
+  /// Throws the same errors as `routing::assign`.
   nn::HeadPatterns assign(const at::Tensor& scores) const;
 };
 
-/// The paper's Algorithm 1, as a head map that says what decided.
+/// Runs the paper's Algorithm 1. The returned head map also records the window, score and rho.
 nn::HeadMap make_head_map(const at::Tensor& scores, const nn::AttentionWindow& window, Score score,
                           double rho,
                           const std::vector<std::string>& patterns = default_patterns());
@@ -39,14 +40,15 @@ nn::HeadMap make_head_map(const at::Tensor& scores, const nn::AttentionWindow& w
 /// A pattern's name in sentences and plots: "intra-frame" for "intra", otherwise its name.
 std::string pattern_label(const std::string& name);
 
-/// The note of a head map: which model and clips were scored.
+/// Returns the note for a head map, which says which model and clips were scored.
 std::string describe_origin(const std::string& model, const std::vector<std::string>& clips);
 
 /// The FLOPs of each of `options.patterns` as a fraction of those of global attention, both summed
 /// over clips with these grids.
 std::vector<double> pattern_costs(const ScoreOptions& options, const std::vector<TokenGrid>& grids);
 
-/// The same for the pairs that each pattern's executor computes (`nn::computed_pairs`).
+/// Like `pattern_costs`, but counts the (query, key) pairs that each pattern's implementation
+/// actually computes, including masked ones (`nn::computed_pairs`).
 std::vector<double> computed_shares(const RoutingModelOptions& options, std::int64_t head_dim,
                                     const std::vector<TokenGrid>& grids);
 
@@ -54,11 +56,13 @@ std::vector<double> computed_shares(const RoutingModelOptions& options, std::int
 at::Tensor codes_of(const nn::HeadPatterns& heads,
                     const std::vector<std::string>& patterns = default_patterns());
 
-/// The assignments by all three scores and how far apart they are.
+/// The assignment that each of the three scores gives, and the numbers of heads on which they
+/// differ.
 struct ScoreComparison {
-  std::array<nn::HeadPatterns, kScores.size()> heads;  ///< by `Score`
+  std::array<nn::HeadPatterns, kScores.size()> heads;  ///< indexed by `Score`
   std::int64_t differ = 0;                             ///< heads on which not all three agree
-  std::int64_t forward_reverse = 0;  ///< heads on which these two differ, and so on
+  /// This count and the next two are the heads on which the two named scores disagree.
+  std::int64_t forward_reverse = 0;
   std::int64_t forward_leaked = 0;
   std::int64_t reverse_leaked = 0;
 };

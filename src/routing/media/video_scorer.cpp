@@ -55,7 +55,7 @@ std::vector<std::int64_t> VideoScorer::take(const std::vector<std::int64_t>& ord
   std::mutex mutex;
   const auto enough = static_cast<std::size_t>(wanted);
   for (std::size_t first = 0; taken.size() < enough && first < order.size();) {
-    // Never more are begun than may still be needed.
+    // Start only as many videos as are still needed.
     const std::size_t count = std::min(order.size() - first, enough - taken.size());
     on_threads(std::ssize(devices_), count, [&](std::size_t i, std::size_t worker) {
       const std::int64_t video = order[first + i];

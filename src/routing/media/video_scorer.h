@@ -15,24 +15,25 @@
 
 namespace oasis::routing {
 
-/// The scores of videos, each found when it is first needed, and kept in a store.
+/// Computes the head scores of each video on first use, and caches them in a `StatisticsStore`.
 class VideoScorer {
  public:
-  /// All that is referred to must outlive this.
+  /// All arguments must outlive this object.
   VideoScorer(const std::vector<RouteVideo>& videos, const std::vector<c10::Device>& devices,
               const RouteOptions& options, const RoutingModelOptions& model,
               const StatisticsStore& store);
 
-  /// Takes videos by their numbers in `order` until `wanted` of them have scores; what cannot be
-  /// read is skipped. `progress` is told how many there are. All devices share the work; which
-  /// videos are taken depends on neither their number nor their speed. Ascending.
+  /// Goes through the video indices in `order` until `wanted` videos have scores, and returns their
+  /// indices in ascending order. Unreadable videos are skipped. `progress` receives the count so
+  /// far. All devices share the work, but the selection depends on neither their number nor their
+  /// speed.
   std::vector<std::int64_t> take(const std::vector<std::int64_t>& order, std::int64_t wanted,
                                  const std::function<void(std::int64_t)>& progress);
 
-  /// Of a video that was taken, as `RoutingModel::score` has them.
+  /// Returns the scores of a video that `take` selected, in the layout of `RoutingModel::score`.
   at::Tensor scores(std::int64_t video) const;
 
-  /// Videos whose scores were not there before.
+  /// The number of videos that were scored now, and not found in the store.
   std::int64_t scored() const { return scored_; }
   const std::vector<SkippedVideo>& skipped() const { return skipped_; }
 
@@ -44,8 +45,8 @@ class VideoScorer {
   const RouteOptions& options_;
   const RoutingModelOptions& model_options_;
   const StatisticsStore& store_;
-  std::vector<std::unique_ptr<RoutingModel>> models_;  ///< by device; null: not needed yet
-  std::mutex mutex_;                                   ///< of what follows
+  std::vector<std::unique_ptr<RoutingModel>> models_;  ///< one per device; null until first used
+  std::mutex mutex_;                                   ///< guards the members below
   std::int64_t scored_ = 0;
   std::set<std::int64_t> unusable_;
   std::vector<SkippedVideo> skipped_;
