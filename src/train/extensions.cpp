@@ -72,7 +72,7 @@ std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions,
 LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& config,
                              c10::Device device) {
   if (!extensions.losses) return {};
-  at::manual_seed(config.seed + 1);  // not the model's numbers again
+  at::manual_seed(config.seed + 1);  // use a different random sequence than the model
   LossTerms terms = extensions.losses(device);
   if (std::ranges::any_of(terms, [](const auto& term) { return !term; })) {
     throw Error(ExitCode::usage, "Extensions::losses returned a null term");

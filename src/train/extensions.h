@@ -7,22 +7,22 @@
 #include "oasis/train/trainer.h"
 #include "train/train_config.h"
 
-// Takes what a program adds to a run, and rejects what the trainer could not work with.
+// Builds and validates the model, losses and samples that a user's program adds to a training run.
 
 namespace oasis::train {
 
 Supplied supplied_by(const Extensions& extensions);
 
-/// Calls `extensions.model`, which is set, with the default generator seeded.
+/// Seeds the default generator and calls `extensions.model`, which must be set.
 std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions,
                                                   const TrainConfig& config, c10::Device device);
 
-/// Likewise `extensions.losses`; no terms if it is not set.
+/// Seeds the default generator and calls `extensions.losses`. Returns no terms if that is not set.
 LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& config,
                              c10::Device device);
 
-/// The samples of `source` with their numbers filled in; one of another shape or type throws.
-/// Throws `oasis::Error` (usage) if the source is empty.
+/// Wraps `source` so that each sample gets its `uid`, and a sample of the wrong shape or type
+/// throws. Throws `oasis::Error` (usage) if the source is empty.
 std::shared_ptr<const data::SampleSource> checked_source(
     std::shared_ptr<const data::SampleSource> source, std::int64_t scale = 4);
 

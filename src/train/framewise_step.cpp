@@ -8,7 +8,8 @@ namespace {
 
 constexpr std::int64_t kTokenSide = 4;  // in LQ pixels
 
-/// Crops one token's side from the height and width of each sample, never at the offset (0, 0).
+/// Crops each sample to `kTokenSide` fewer pixels in height and width, at a random offset other
+/// than (0, 0).
 at::Tensor shifted_crop(const at::Tensor& video, const std::vector<PhiloxCounter>& draws) {
   std::vector<at::Tensor> samples = video.unbind();
   for (std::size_t i = 0; i < samples.size(); ++i) {

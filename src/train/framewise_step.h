@@ -8,8 +8,8 @@
 
 #include "core/philox.h"
 
-// The parts of a training step that need a `model::FramewiseDecoder`, whose latent stands for
-// frames at the LQ size. `draws` has random words for each sample of the batch.
+// The parts of a training step that need a `model::FramewiseDecoder`, whose latent represents
+// frames at the LQ size. `draws` holds the random numbers for each sample of the batch.
 namespace oasis::train {
 
 /// Returns `count` consecutive frames of each sample of `[B, 3, T, H, W]`, from a random first one.

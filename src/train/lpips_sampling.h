@@ -11,12 +11,14 @@
 
 namespace oasis::train {
 
-/// The frames, height and width that LPIPS sees of a sample with that extent.
+/// Returns the {frames, height, width} of the part of a sample on which LPIPS is computed, given
+/// those of the whole sample.
 std::array<std::int64_t, 3> lpips_extent(const LossConfig& config,
                                          std::array<std::int64_t, 3> sample);
 
-/// That part of each sample of `[B, 3, T, H, W]`, placed by its entry of `draws`. The frames are
-/// evenly spaced from a random one, wrapping around, so each is equally likely.
+/// Cuts a part of size `lpips_extent` from each sample of `[B, 3, T, H, W]`, at a position given by
+/// the sample's random numbers in `draws`. The frames are evenly spaced from a random start,
+/// wrapping around, so each frame is equally likely.
 at::Tensor sample_for_lpips(const LossConfig& config, const at::Tensor& video,
                             const std::vector<PhiloxCounter>& draws);
 

@@ -7,7 +7,7 @@ namespace oasis::train {
 struct MuonOptions {
   double rate = 0;
   double weight_decay = 0;                  ///< decoupled, as in AdamW
-  c10::ScalarType precision = c10::kFloat;  ///< of the orthogonalisation's matmuls
+  c10::ScalarType precision = c10::kFloat;  ///< the dtype of the orthogonalisation's matmuls
 };
 
 /// One step of Muon (Jordan et al. 2024) on a float32 matrix, in place: Nesterov momentum of 0.95,

@@ -8,11 +8,11 @@
 
 namespace oasis::train {
 
-/// "bf16" or "fp32". `precision: auto` is that of the run's checkpoints, if `config.output` has
-/// any, and otherwise bf16 where `device` has instructions for it.
+/// Returns "bf16" or "fp32". `precision: auto` selects the precision of the checkpoints in
+/// `config.output`, if there are any, and otherwise bf16 if `device` supports it natively.
 std::string training_precision(const TrainConfig& config, c10::Device device);
 
-/// Says which precision `auto` became, and warns if `device` emulates it.
+/// Logs which precision `auto` selected, and warns if `device` has to emulate it.
 void describe_precision(const TrainConfig& config, const std::string& precision,
                         c10::Device device);
 

@@ -7,8 +7,8 @@
 
 namespace oasis::train {
 
-/// Returns random words for one purpose. They depend only on the seed, the stage and the sample's
-/// number in the run, so a resumed run draws the same ones.
+/// Returns four random 32-bit words for the stream `purpose`. They depend only on the seed, the
+/// stage and the sample's number in the run, so a resumed run draws the same ones.
 inline PhiloxCounter draw(const TrainConfig& config, std::uint64_t sample, std::uint32_t purpose) {
   return philox(
       {static_cast<std::uint32_t>(sample), static_cast<std::uint32_t>(sample >> 32),

@@ -41,7 +41,8 @@ StartModel find_start(const config::ConfigNode& root) {
   const fs::path output = path_from(root.text("output"));
   const fs::path own = find_own_start(path_from(name), output);
   start.path = own;
-  // Until its first checkpoint, a run takes the original as it is now, unless that is gone.
+  // Until its first checkpoint, a run uses the current original start model. It falls back to its
+  // own copy only if the original is missing.
   if (own.empty() || CheckpointFolder(output).steps().empty()) {
     const auto [path, entry, checkpoint] = catalogue::locate_model(path_from(name));
     if (!path.empty()) start.path = path;
@@ -87,7 +88,9 @@ MissingFile missing_start(const TrainConfig& config) {
   if (fs::exists(config.start)) {
     return {config.start / "model.yaml", use};
   }
-  if (config.start.filename() == "model") {  // of an earlier run; those that ship write runs/NAME
+  // A folder named "model" is the output of an earlier run. A bundled configuration NAME.yaml
+  // writes to runs/NAME.
+  if (config.start.filename() == "model") {
     const fs::path run = config.start.parent_path().lexically_relative("runs");
     const fs::path name = run.string() + ".yaml";
     const bool ships = fs::exists(name) || !config::find_shipped_config(name).empty();

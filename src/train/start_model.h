@@ -10,16 +10,16 @@
 
 namespace oasis::train {
 
-/// What the key `start` names.
+/// The model that the configuration key `start` names.
 struct StartModel {
   std::filesystem::path path;  ///< a model folder, weight file or checkpoint; may not exist
-  std::string entry;           ///< of the catalogue, if it has yet to be downloaded
-  bool known = false;          ///< `scale` is the model's own
+  std::string entry;           ///< the catalogue name, if the model has yet to be downloaded
+  bool known = false;          ///< whether `scale` is the model's scale, and not the default
   std::int64_t scale = 4;
 };
 
-/// Resolves it as `--model` does, but downloads nothing. A run that is resumed gets its own copy.
-/// `oasis::Error` (usage) for a model that the configuration `root` cannot train.
+/// Resolves the key `start` like `--model`, but downloads nothing. A resumed run gets its own copy
+/// of the model. Throws `oasis::Error` (usage) if the configuration `root` cannot train the model.
 StartModel find_start(const config::ConfigNode& root);
 
 /// Whether there is a model folder or checkpoint at this path, and it has the VAE's encoder.
@@ -31,10 +31,11 @@ model::ModelDescription describe_start(const TrainConfig& config);
 /// Returns the model that the key `start` names, even where `config.start` is the run's own copy.
 std::filesystem::path original_start(const TrainConfig& config);
 
-/// Says what makes `config.start`, which is not a model.
+/// Describes a `config.start` that is not a model, with the command that would create it, if known.
 MissingFile missing_start(const TrainConfig& config);
 
-/// Refuses a degradation file that states another scale, and fits the crop to whole LQ pixels.
+/// Rounds the crop size down to a multiple of the model's scale, and rejects a degradation file
+/// with a different scale.
 void apply_scale(const config::ConfigNode& root, TrainConfig& config);
 
 }  // namespace oasis::train

@@ -1,4 +1,4 @@
-// `Trainer` hands its calls to the loop, and failures to the other ranks.
+// `Trainer` forwards its calls to the training loop, and reports failures to the other ranks.
 #include <utility>
 
 #include "core/precision.h"

@@ -20,13 +20,14 @@
 namespace oasis::train {
 namespace {
 
-// Assumed speeds; they only rank the plans.
+// These assumed speeds are only used to rank the plans.
 constexpr double kGpuMacsPerSecond = 30e12;
 constexpr double kBusBytesPerSecond = 20e9;
 
 double in_gb(std::int64_t bytes) { return static_cast<double>(bytes) / 1e9; }
 
-/// The offloaded state, the prefetched samples, and the copies from which rank 0 writes a model.
+/// Returns the host RAM in bytes for the offloaded optimizer state, the prefetched samples, and the
+/// copies of the weights from which rank 0 writes a model.
 std::int64_t host_need(std::int64_t trained, const TrainConfig& config, bool offload,
                        const TrainingRoom& budget) {
   const DataConfig& data = config.data;
@@ -38,7 +39,7 @@ std::int64_t host_need(std::int64_t trained, const TrainConfig& config, bool off
          2 * trained;
 }
 
-/// What a plan adds to a step.
+/// Estimates the seconds that a plan's gradient checkpointing and offloading add to a step.
 double added_seconds(const TrainingPlan& plan, const model::StageMacs& macs,
                      const ParameterCounts& counts, const TrainConfig& config, int world) {
   const double again = (plan.recompute == Recompute::off ? 0 : macs.dit.total()) +
@@ -56,7 +57,8 @@ struct SettingChange {
   std::function<void(TrainConfig&)> apply;
 };
 
-/// Ways to need less memory, from the most harmless; each in degrees, from the mildest.
+/// Lists the ways to reduce memory use, the least harmful first. Each way is a list of increasingly
+/// strong changes to a setting.
 std::vector<std::vector<SettingChange>> memory_savings(const TrainConfig& config) {
   std::vector<std::vector<SettingChange>> ways;
   const auto offer = [&ways](bool possible, const SettingChange& change) {
@@ -104,8 +106,8 @@ TrainingRoom budget_of_this_rank(c10::Device device, int world) {
       available_memory(), world, std::min(world, gpu_count())};
 }
 
-/// The least of all ranks, so that they choose the same plan. No rank returns, and allocates,
-/// before all have measured.
+/// Returns the minimum budget over all ranks, so that they choose the same plan. It also acts as a
+/// barrier: no rank can allocate before all have measured their free memory.
 TrainingRoom budget_of_all_ranks(c10::Device device, Comm& comm) {
   TrainingRoom budget = budget_of_this_rank(device, comm.world());
   budget.vram = std::ranges::min(comm.all_gather(budget.vram));
@@ -168,7 +170,8 @@ TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfi
       fixed.offload = offload;
       fixed.recompute = recompute;
       const bool in_host = offload == Offload::on;
-      // LoRA's base weights: merged in float32 when saving, and pinned by each rank if offloaded.
+      // LoRA's base weights are merged in float32 when saving, and pinned by each rank if
+      // offloaded.
       const std::int64_t lora = counts.adapted * (4 + (in_host ? 3 * budget.local_ranks : 0));
       plans.push_back({recompute, in_host, plan_memory(about, fixed, budget.world).reserved(),
                        host_need(counts.trained, config, in_host, budget) + lora});
@@ -197,7 +200,7 @@ TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& c
 
 std::string settings_that_fit(const model::ModelDescription& about, const TrainConfig& config,
                               const TrainingRoom& budget) {
-  // Applies the mildest degree that fits, or else the strongest.
+  // Applies the mildest change in `way` with which the run fits, or else the strongest.
   const auto try_way = [&](const std::vector<SettingChange>& way, TrainConfig& changed) {
     for (const SettingChange& change : way) {
       change.apply(changed);

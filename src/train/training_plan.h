@@ -14,14 +14,14 @@ struct ModelDescription;
 
 namespace oasis::train {
 
-/// The memory that a run can have, in bytes.
+/// The memory that is available to a run, in bytes.
 struct TrainingRoom {
-  std::int64_t vram = 0;  ///< of each GPU, without the 5% that stay free
-  std::int64_t host = 0;  ///< of the machine; 0: unknown
-  int world = 1;          ///< ranks of the run
-  int local_ranks = 1;    ///< those of them that share the machine
+  std::int64_t vram = 0;  ///< per GPU, excluding a reserve of 5%
+  std::int64_t host = 0;  ///< the machine's available RAM; 0 if unknown
+  int world = 1;          ///< the total number of ranks
+  int local_ranks = 1;    ///< the number of ranks on this machine
 
-  /// For a GPU of `total` bytes, of which `free` are unused.
+  /// Returns the usable VRAM of a GPU with `total` bytes, of which `free` are unused.
   static std::int64_t usable_vram(std::int64_t free, std::int64_t total) {
     return free - total / 20;
   }
@@ -30,40 +30,44 @@ struct TrainingRoom {
 /// How a run saves VRAM. Every plan computes the same weights.
 struct TrainingPlan {
   Recompute recompute = Recompute::off;  ///< never `automatic`
-  bool offload = false;                  ///< `StatePlacement::offload`
-  std::int64_t vram = 0;                 ///< per GPU, with the allocator's cache
-  std::int64_t host = 0;                 ///< per machine, while a model is saved
+  /// Whether the optimizer state is kept in host RAM (`StatePlacement::offload`).
+  bool offload = false;
+  std::int64_t vram = 0;  ///< bytes per GPU, including the allocator's cache
+  std::int64_t host = 0;  ///< bytes of RAM per machine, while a model is saved
 
-  /// Host RAM rules out offloading only: the other plans need it briefly, and can swap.
+  /// Host RAM is checked only for plans that offload. The other plans need it briefly, and can
+  /// swap.
   bool fits(const TrainingRoom& budget) const {
     return vram <= budget.vram && (!offload || budget.host == 0 || host <= budget.host);
   }
 };
 
-/// The fastest plan for OASIS that `config` allows and that fits; if none does, the smallest.
+/// Returns the fastest plan for OASIS that `config` allows and that fits, or the plan with the
+/// least VRAM if none fits.
 TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfig& config,
                           const TrainingRoom& budget);
 
-/// The same for any other model, which is already on the GPU. Its activations are unknown, so the
-/// optimizer state is offloaded if it would take more than half of the VRAM that is left for them.
+/// Returns the plan for a model other than OASIS, which is already on the GPU. The size of its
+/// activations is unknown, so the optimizer state is offloaded if it would take more than half of
+/// the VRAM that is left for them.
 TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& config,
                           const TrainingRoom& budget);
 
-/// `--set` options with which an OASIS run fits, as alternatives; empty if there are none.
+/// Returns alternative `--set` options with which an OASIS run would fit, or an empty string.
 std::string settings_that_fit(const model::ModelDescription& about, const TrainConfig& config,
                               const TrainingRoom& budget);
 
-/// `fastest_plan` for the memory that is free now, before `config.start` is loaded; rank 0 logs it.
-/// On the CPU `automatic` means off. `oasis::Error` (out_of_memory) if it does not fit, unless the
-/// configuration fixes the whole plan. A call of all ranks.
+/// Returns `fastest_plan` for the memory that is free now, before `config.start` is loaded. Rank 0
+/// logs the plan. On the CPU, `automatic` means off. Throws `oasis::Error` (out_of_memory) if the
+/// plan does not fit, unless the configuration fixes the whole plan. All ranks must call this.
 TrainingPlan plan_training(const TrainConfig& config, c10::Device device, Comm& comm);
 
-/// The same for any other model, after it is loaded.
+/// Like the overload above, but for a model other than OASIS, after that model is loaded.
 TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& config,
                            c10::Device device, Comm& comm);
 
-/// Throws what `plan_training` would for OASIS, without the other ranks: for use before slow
-/// preparations.
+/// Throws if `plan_training` would throw for OASIS, but does not involve the other ranks. Call it
+/// before slow preparations to fail early.
 void require_training_room(const TrainConfig& config, c10::Device device, int world);
 
 }  // namespace oasis::train

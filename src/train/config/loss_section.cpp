@@ -11,7 +11,8 @@ namespace {
 using config::ConfigNode;
 namespace fs = std::filesystem;
 
-/// Published weights: the path, or the file of that name that oasis-models has fetched.
+/// Returns the weight file under `key`. If it is needed and does not exist, looks for a file of the
+/// same name that oasis-models has downloaded.
 fs::path published_weights(const ConfigNode& node, const std::string& key, const char* use,
                            bool needed, Missing& missing) {
   if (!node.has(key)) return {};

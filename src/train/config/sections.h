@@ -16,19 +16,20 @@ namespace oasis::train {
 
 using Missing = std::vector<MissingFile>;
 
-/// A number of frames of the form 4n+1.
+/// Reads a number of frames, which must have the form 4n+1.
 void read_frames(const config::ConfigNode& node, const std::string& key, std::int64_t& frames);
 
-/// The path under `key`. `use` describes it if it is missing.
+/// Returns the path under `key`. If it does not exist, adds it to `missing`, described by `use`.
 std::filesystem::path existing(const config::ConfigNode& node, const std::string& key,
                                const char* use, Missing& missing);
 
-/// `has_samples`: the program supplies its own.
+/// `has_samples` is true if the calling program supplies its own training samples.
 DataConfig read_data(const config::ConfigNode& node, bool has_samples, Missing& missing);
 
 std::string read_degradation(const config::ConfigNode& node);
 
-/// `has_latent`: the model has one. `has_more`: the program adds its own terms.
+/// `has_latent` is true if the model has a latent. `has_more` is true if the calling program adds
+/// its own loss terms.
 LossConfig read_loss(const config::ConfigNode& node, bool has_latent, bool has_more,
                      Missing& missing);
 

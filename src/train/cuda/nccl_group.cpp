@@ -6,7 +6,7 @@
 
 namespace oasis::train {
 
-// The layout of the group's options changes with NCCL's headers.
+// The memory layout of `ProcessGroupNCCL::Options` depends on the version of NCCL's headers.
 static_assert(NCCL_MAJOR == 2 && NCCL_MINOR == 28, "LibTorch 2.11 is compiled for NCCL 2.28");
 
 c10::intrusive_ptr<c10d::Backend> try_nccl_group(const c10::intrusive_ptr<c10d::Store>& store,

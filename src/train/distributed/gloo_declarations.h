@@ -1,7 +1,7 @@
 #pragma once
 
-// What LibTorch's ProcessGroupGloo.hpp names of Gloo. The wheel has Gloo's code but not its
-// headers, and this project only passes pointers to these types.
+// Declares the Gloo types that LibTorch's ProcessGroupGloo.hpp refers to. The wheel has Gloo's code
+// but not its headers, and this project only passes pointers to these types.
 
 #include <chrono>
 #include <string>

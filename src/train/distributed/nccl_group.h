@@ -8,7 +8,8 @@
 
 namespace oasis::train {
 
-/// Null in a build without CUDA; cuda/ and no_cuda/ each define it.
+/// Creates an NCCL process group, or returns null in a build without CUDA. Both cuda/ and no_cuda/
+/// define this function.
 c10::intrusive_ptr<c10d::Backend> try_nccl_group(const c10::intrusive_ptr<c10d::Store>& store,
                                                  int rank, int world, c10::Device device,
                                                  std::chrono::milliseconds timeout);

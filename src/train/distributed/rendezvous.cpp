@@ -29,7 +29,8 @@ void await_rank(c10d::Store& store, const std::string& key, int rank, int awaite
   }
 }
 
-/// Rank 0. A request may be that of a dead process, so each is answered until its rank has joined.
+/// Runs on rank 0. A request in the store may come from a dead process, so a rank's requests are
+/// answered repeatedly until that rank has joined.
 std::string announce_attempt(c10d::Store& store, int world, std::chrono::milliseconds timeout) {
   std::string attempt = fmt::format("attempt_{}", store.add("attempts", 1));
   const auto deadline = std::chrono::steady_clock::now() + timeout;
@@ -63,7 +64,8 @@ std::string rendezvous(c10d::Store& store, int rank, int world, std::chrono::mil
   std::string attempt =
       rank == 0 ? announce_attempt(store, world, timeout) : ask_for_attempt(store, rank, timeout);
   store.set(joined_key(attempt, rank), std::string("yes"));
-  // Rank 0 comes last: it joins only after all others, so it is never the one to be named.
+  // Wait for rank 0 last. It joins only after all other ranks, so a timeout would otherwise blame
+  // it for another rank's absence.
   for (int other = world - 1; other >= 0; --other) {
     await_rank(store, joined_key(attempt, other), rank, other, timeout);
   }

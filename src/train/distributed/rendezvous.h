@@ -10,8 +10,8 @@ namespace oasis::train {
 /// earlier attempt has used.
 ///
 /// torchrun keeps its store across restarts, and its restart count differs between machines. So
-/// rank 0 numbers the attempt, and every other rank asks for that number with a ticket of its own:
-/// no key that an earlier attempt left can be taken for the answer.
+/// rank 0 numbers the attempt, and every other rank asks for that number with a unique ticket. A
+/// key left by an earlier attempt therefore cannot be mistaken for the answer.
 ///
 /// Throws `oasis::Error` that names a rank that has not joined within `timeout`.
 std::string rendezvous(c10d::Store& store, int rank, int world, std::chrono::milliseconds timeout);

@@ -9,11 +9,13 @@
 namespace oasis::train {
 namespace {
 
-/// `[h, w]`, in standard deviations.
+/// Returns the first principal component of a `[C, h, w]` latent as `[h, w]`, scaled to unit
+/// variance.
 at::Tensor first_component(const at::Tensor& latent) {
   const at::Tensor values = latent.flatten(1).to(at::kFloat);
   const at::Tensor centred = values - values.mean(1, /*keepdim=*/true);
-  const at::Tensor directions = std::get<1>(at::linalg_eigh(centred.cov()));  // ascending
+  // The eigenvectors are sorted by ascending eigenvalue.
+  const at::Tensor directions = std::get<1>(at::linalg_eigh(centred.cov()));
   const at::Tensor component = at::matmul(directions.select(1, -1), centred);
   return (component / component.std().clamp_min(1e-6)).view({latent.size(1), latent.size(2)});
 }

@@ -8,10 +8,11 @@
 
 namespace oasis::train {
 
-/// Frame t of latents `[C, T, h, w]` side by side, `size` pixels each: of each its own first
-/// principal component, since their channels need not agree (the paper's Fig. 5 and 3.3.3). Grey is
-/// its mean, black and white are three standard deviations away. A component has no sign: each has
-/// the one by which it is most like the last.
+/// Draws frame t of each latent `[C, T, h, w]` side by side, `size` pixels each. Each image shows
+/// that latent's own first principal component, since the latents' channels need not correspond
+/// (the paper's Fig. 5 and 3.3.3). Grey is the mean, and black and white are three standard
+/// deviations away. A component's sign is arbitrary, so it is chosen to correlate with the last
+/// latent's.
 cv::Mat latents_side_by_side(const std::vector<at::Tensor>& latents, std::int64_t t,
                              const cv::Size& size);
 

@@ -12,8 +12,9 @@ namespace {
 
 constexpr std::array<std::int64_t, 5> kStrides = {2, 2, 2, 1, 1};
 
-/// Weights divided by their largest singular value. The power iteration begins anew each time: the
-/// result depends on the weights alone, and a checkpoint needs nothing else.
+/// Applies spectral normalisation: divides the weights by their largest singular value. The power
+/// iteration restarts on every call, so the result depends only on the weights and a checkpoint
+/// needs no extra state.
 at::Tensor normalised(const at::Tensor& weight) {
   constexpr int rounds = 5;
   const auto unit = [](const at::Tensor& vector) { return vector / vector.norm(); };
@@ -48,7 +49,8 @@ at::Tensor Discriminator::judge(const at::Tensor& frames, bool learns) const {
       const at::Tensor& tensor = parameters_[2 * i + which].second;
       return learns ? tensor : tensor.detach();
     };
-    const bool last = i + 1 == kStrides.size();  // as large as it likes, to be sure of itself
+    // The last layer is not normalised, so that its logits can grow with its confidence.
+    const bool last = i + 1 == kStrides.size();
     const at::Tensor weight = last ? parameter(0) : normalised(parameter(0));
     x = at::conv2d(x, weight, parameter(1), kStrides[i], 1);
     if (!last) x = at::leaky_relu(x, 0.2);

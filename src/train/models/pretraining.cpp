@@ -16,7 +16,8 @@
 namespace oasis::train {
 namespace {
 
-/// Gaussian noise like `latent`, drawn on the CPU so that every device gets the same.
+/// Returns Gaussian noise in the shape of `latent`. It is drawn on the CPU, so that it is the same
+/// on every device.
 at::Tensor noise_like(const at::Tensor& latent) {
   return at::randn(latent.sizes()).to(latent.device(), /*non_blocking=*/true);
 }
@@ -59,7 +60,7 @@ class PretrainedBase : public TrainableModel {
       for (auto& [name, tensor] : weights) tensor = tensor.to(precision);
       checkpoint::write_safetensors(model::raw_weights_file(folder, file), weights);
     }
-    // An earlier projector and head map belong to the earlier weights.
+    // The old projector and head map were fitted to the old weights, so both are reset.
     model::initialise_projector(folder, about, /*seed=*/0);
     about.head_map.reset();
     about.trained = false;
@@ -111,9 +112,10 @@ class PretrainedAutoencoder final : public PretrainedBase {
   double noise_;
 };
 
-/// Reconstructs HQ clips from the frozen encoder's latents plus noise. A decoder that trusts
-/// its latent sharpens a small DiT's errors at the borders of tokens into a grid. The strength is
-/// fixed: otherwise the decoder learns to estimate it, and trusts the DiT's smooth output again.
+/// Reconstructs HQ clips from the frozen encoder's latents plus noise. A decoder trained on exact
+/// latents sharpens a small DiT's errors at token borders into a visible grid. The noise level is
+/// fixed: otherwise the decoder learns to estimate it, and treats the DiT's smooth output as exact
+/// again.
 class PretrainedDecoder final : public PretrainedBase {
  public:
   PretrainedDecoder(const model::ModelFolder& folder, const model::LoadOptions& options,

@@ -10,7 +10,8 @@ namespace oasis::train {
 
 struct TrainConfig;
 
-/// The model that a configuration trains. `oasis::Error` names what is missing or does not fit.
+/// Builds the model that `config` trains. Throws `oasis::Error` if something is missing or
+/// incompatible.
 std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config, c10::Device device);
 
 }  // namespace oasis::train

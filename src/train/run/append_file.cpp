@@ -14,7 +14,7 @@
 namespace oasis::train {
 
 AppendFile::AppendFile(std::filesystem::path path, std::uint64_t size) : path_(std::move(path)) {
-  std::error_code ignored;  // opening the file says it too
+  std::error_code ignored;  // a failure here is reported when the file is opened
   std::filesystem::create_directories(path_.parent_path(), ignored);
   file_ = ::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
   if (file_ >= 0 && ::ftruncate(file_, static_cast<off_t>(size)) == 0) return;

@@ -6,18 +6,18 @@
 
 namespace oasis::train {
 
-/// A file that grows. What a full disk refuses is kept in memory and written later, so that nothing
-/// is missing in between.
+/// An append-only file. Data that cannot be written, as on a full disk, is kept in memory and
+/// written later, so that the file has no gaps.
 class AppendFile {
  public:
-  /// Goes on after the first `size` bytes, to which the file is cut; makes it, and its folder, if
-  /// it is not there. `oasis::Error` if that fails.
+  /// Truncates the file to `size` bytes and opens it for appending. Creates the file and its folder
+  /// if necessary. Throws `oasis::Error` on failure.
   AppendFile(std::filesystem::path path, std::uint64_t size);
   ~AppendFile();
   AppendFile(const AppendFile&) = delete;
   AppendFile& operator=(const AppendFile&) = delete;
 
-  /// Adds bytes that belong together. They reach the file with others, or by `flush`.
+  /// Buffers one record. The buffer is written when it is large enough, or by `flush`.
   void write(const std::string& bytes);
   void flush();
 
@@ -25,7 +25,7 @@ class AppendFile {
   std::filesystem::path path_;
   int file_ = -1;
   std::string waiting_;
-  bool refused_ = false;  ///< the last attempt failed, and a warning has said so
+  bool refused_ = false;  ///< the last write failed, and a warning has been logged
 };
 
 }  // namespace oasis::train

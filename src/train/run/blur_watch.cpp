@@ -10,9 +10,10 @@
 namespace oasis::train {
 namespace {
 
-constexpr int kBlurIntervals = 3;  ///< between validations, all of which must show the signs
+/// The number of consecutive intervals between validations that must all show signs of blur.
+constexpr int kBlurIntervals = 3;
 constexpr double kBlurWarpRatio = 0.5;
-constexpr double kBlurSharpnessRatio = 0.85;  ///< to bicubic
+constexpr double kBlurSharpnessRatio = 0.85;  ///< relative to the sharpness of bicubic upscaling
 constexpr double kStalledSharpness = 1.01;
 
 double sum_of_steps(const Curve& curve, std::int64_t after, std::int64_t until) {

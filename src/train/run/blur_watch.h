@@ -8,8 +8,9 @@
 
 namespace oasis::train {
 
-/// A warning with the setting to try, if a run's log has shown the signs of blur over its last
-/// validations of the same clips (docs/training.md, "If the model blurs"); otherwise empty.
+/// Returns a warning that suggests a setting, if a run's log shows signs of blur over its last
+/// validations of the same clips (docs/training.md, "If the model blurs"). Otherwise returns an
+/// empty string.
 std::string describe_blur(std::map<std::string, Curve> curves, const LossConfig& loss);
 
 }  // namespace oasis::train

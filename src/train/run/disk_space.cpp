@@ -13,7 +13,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Of the files in a folder and its subfolders; 0 if it is not there.
+/// Returns the total size of the files in a folder and its subfolders, or 0 if it does not exist.
 std::int64_t bytes_in(const fs::path& folder) {
   std::int64_t bytes = 0;
   std::error_code error;
@@ -59,7 +59,8 @@ std::string describe_shortage(const fs::path& output, const DiskNeed& need, std:
 
 DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint) {
   const std::int64_t saves = (config.steps - 1) / config.save_every + 1;
-  // The EMA is one of the four tensors per parameter in a checkpoint. A model may store it smaller.
+  // The EMA is one of the four tensors per parameter in a checkpoint. A model folder may store it
+  // at a lower precision.
   const std::int64_t ema = config.optimizer.ema_decay ? checkpoint / 4 : 0;
   const std::int64_t start = bytes_without_ema(config.start);
   const std::int64_t weights = start > 0 ? start : (checkpoint - ema) / 3;

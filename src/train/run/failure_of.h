@@ -6,8 +6,9 @@
 
 namespace oasis::train {
 
-/// What went wrong in `work`, in one line; empty if nothing did. For work on files that a run can
-/// do without: a full disk does not end it. Not for collective operations.
+/// Runs `work` and returns the first line of its exception's message, or an empty string on
+/// success. It is meant for writing optional files, so that a full disk does not end the run. Do
+/// not use it for collective operations.
 inline std::string failure_of(const std::function<void()>& work) {
   try {
     work();

@@ -33,7 +33,7 @@ OutputLock::OutputLock(const fs::path& output) : lock_(output / "run.lock") {
   }
   std::array<char, 256> host{};
   ::gethostname(host.data(), host.size() - 1);
-  // For the message above only, so a full disk does not matter.
+  // The lock file's text is only used in the error message above, so a failed write is harmless.
   lock_.write(fmt::format("process {} on {}\n", ::getpid(), host.data()));
 }
 

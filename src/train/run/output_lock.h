@@ -8,27 +8,28 @@
 
 namespace oasis::train {
 
-/// Keeps an output folder for one run at a time, by a lock on `<output>/run.lock` that ends with
-/// the process, however that ends. The file stays, and says who had the lock last.
+/// Reserves an output folder for one run at a time by locking `<output>/run.lock`. The lock is
+/// released when the process exits, even by a crash. The file remains and names the last holder.
 class OutputLock {
  public:
-  /// Makes the folder. `oasis::Error` (usage) if another run has it. Where a file system knows no
-  /// locks, warns and goes on.
+  /// Creates the folder and locks it. Throws `oasis::Error` (usage) if another run holds the lock.
+  /// If the file system does not support locks, logs a warning and continues.
   explicit OutputLock(const std::filesystem::path& output);
 
  private:
   FileLock lock_;
 };
 
-/// `oasis::Error` (usage) if the output folder lies in the folder `data.train`: the next start
-/// would take the run's own files for training samples.
+/// Throws `oasis::Error` (usage) if the output folder is inside a bundled model, or inside
+/// `data.train`, where the next launch would read the run's own files as training samples.
 void refuse_output_among_data(const TrainConfig& config);
 
-/// `oasis::Error` (usage) if the folder has checkpoints; `remedy` says how to resume.
+/// Throws `oasis::Error` (usage) if `output` has checkpoints. `remedy` tells the user how to
+/// resume.
 void refuse_to_overwrite(const std::filesystem::path& output, const std::string& remedy);
 
-/// Training replaces `model` and `best` in its output folder: `oasis::Error` (usage) if something
-/// else has one of these names.
+/// Throws `oasis::Error` (usage) if `model` or `best` in the output folder is not a model folder,
+/// because training would replace it.
 void refuse_foreign_folders(const TrainConfig& config);
 
 }  // namespace oasis::train

@@ -34,7 +34,7 @@ bool is_model(const fs::path& path) {
 
 void link_or_copy(const fs::path& file, const fs::path& folder) {
   const fs::path copy = folder / file.filename();
-  std::error_code no_link;  // as on another file system, or for another user's file
+  std::error_code no_link;  // linking fails across file systems, or for another user's file
   fs::create_hard_link(fs::canonical(file), copy, no_link);
   if (!no_link) return;
   std::error_code failed;
@@ -46,7 +46,8 @@ void link_or_copy(const fs::path& file, const fs::path& folder) {
   flush_to_disk(copy);
 }
 
-/// Training starts from the raw weights. Only the routing of a trained model reads its EMA.
+/// Lists the start model's weight files that the run needs. Training starts from the non-EMA
+/// weights; the EMA is needed only to route the heads of a trained model.
 std::vector<std::string> needed_files(const model::ModelFolder& start, const TrainConfig& config) {
   std::vector<std::string> names = {"projector",    "dit",         "decoder",
                                     "empty_prompt", "vae_encoder", "network"};
@@ -60,7 +61,7 @@ std::vector<std::string> needed_files(const model::ModelFolder& start, const Tra
   return names;
 }
 
-/// Fills `folder`, and returns the model in it.
+/// Copies the start model into `folder`, and returns the path of the copy.
 fs::path copy_start(const TrainConfig& config, const fs::path& folder) {
   const bool is_file = fs::is_regular_file(config.start);
   write_file(folder / kStartSource, fmt::format("{}\n{}\n", source_name(stated_start(config)),
@@ -91,19 +92,21 @@ fs::path copy_start(const TrainConfig& config, const fs::path& folder) {
 
 /// Returns a file of the copy that differs from its hash in model.yaml, or an empty path.
 fs::path changed_file(const fs::path& copy, const fs::path& output) {
-  if (fs::is_regular_file(copy)) return {};  // its identity is the hash of its content
+  // A single weight file is identified by the hash of its content, so it needs no check here.
+  if (fs::is_regular_file(copy)) return {};
   const HashCache hashes = own_start_hashes(output);
   const bool is_ours = fs::exists(source_file(output));
   const model::ModelFolder folder(copy);
   for (const auto& [name, hash] : folder.card.files) {
     fs::path file = copy / name;
-    if (!fs::exists(file)) continue;  // loading reports it if it is needed
+    if (!fs::exists(file)) continue;  // a missing file is reported when it is loaded
     if ((is_ours ? hashes.hash(file) : hashes.peek(file)) != hash) return file;
   }
   return {};
 }
 
-/// Without a saved identity, only the projector may differ, since it is fitted in the copy.
+/// Whether `copy` is the run's start model. Without a saved identity, it is compared with
+/// `config.start`; a bundled model's projector may differ, since it is fitted in the copy.
 bool is_copy_of_start(const fs::path& copy, const TrainConfig& config, const ModelIdentity& saved) {
   if (!saved.empty()) return has_identity(model::model_at(copy), saved);
   ModelIdentity ours = identity_of(model::model_at(copy));
@@ -168,7 +171,8 @@ void keep_start(const TrainConfig& config) {
   const OutputClaim claim(folder);
   fs::create_directory(claim.part());
   const fs::path made = copy_start(config, claim.part());
-  // So far only the hashes that model.yaml states were compared, and now the files have been read.
+  // Earlier checks compared only the hashes listed in model.yaml. Compare again now that the files
+  // have been read.
   if (!saved.empty() && !is_bundled_model(config.start) &&
       !has_identity(model::model_at(made), saved)) {
     throw Error(ExitCode::usage,
@@ -177,7 +181,8 @@ void keep_start(const TrainConfig& config) {
                             config.start.string(), catalogue::advice_on_lost_start(newest)));
   }
   replace_folder(claim.part(), folder);
-  changed_file(copy, config.output);  // remembers the hashes, so that checkpoints load without them
+  // This call caches the files' hashes, so that loading a checkpoint need not compute them.
+  changed_file(copy, config.output);
 }
 
 }  // namespace oasis::train

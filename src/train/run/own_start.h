@@ -4,21 +4,23 @@
 
 #include "train/train_config.h"
 
-// A run keeps its start model in `<output>/start`, so that it needs nothing of the original again.
+// A run keeps a copy of its start model in `<output>/start`, so that it no longer depends on the
+// original.
 namespace oasis::train {
 
 /// Returns the value of the key `start`, which `config.start` is resolved from.
 std::filesystem::path stated_start(const TrainConfig& config);
 
-/// Returns the copy that the run in `output` has of the model that it knows as `name`, or an empty
-/// path if it has none.
+/// Returns the path of the copy of the start model `name` that the run in `output` keeps, or an
+/// empty path if there is none.
 std::filesystem::path find_own_start(const std::filesystem::path& name,
                                      const std::filesystem::path& output);
 
 /// Makes sure that the run has an intact copy of `config.start`, at `own_start_path`. Weight files
-/// are hard links where the file system allows it. A run with checkpoints keeps the copy that it
-/// has. Only the holder of the output's lock may call this, after `require_same_run`. Throws
-/// `oasis::Error` if a file has changed since the run began, or if the folder is somebody else's.
+/// are hard links where the file system allows it. A run with checkpoints keeps its existing copy.
+/// Only the holder of the output's lock may call this, after `require_same_run`. Throws
+/// `oasis::Error` if a file has changed since the run began, or if the folder holds files that the
+/// run did not create.
 void keep_start(const TrainConfig& config);
 
 }  // namespace oasis::train

@@ -23,7 +23,7 @@ namespace {
 namespace fs = std::filesystem;
 using KeyValues = std::map<std::string, std::string>;
 
-/// "1e-3" equals "0.001".
+/// Compares two values as text or as numbers, so that "1e-3" equals "0.001".
 bool same_value(const std::string& a, const std::string& b) {
   char *rest_a = nullptr, *rest_b = nullptr;
   return a == b || (std::strtod(a.c_str(), &rest_a) == std::strtod(b.c_str(), &rest_b) &&
@@ -103,7 +103,8 @@ bool has_other_heads(const TrainConfig& config, const std::string& saved) {
   const nn::HeadMap before = map_of(saved);
   if (config.rho && config.rho != before.rho) return true;
   const std::string name = resolve_head_map(config, about, config.output);
-  if (!is_there(name)) return is_named_head_map(saved);  // it would be routed again
+  // The head map does not exist yet, so the run would route the heads again.
+  if (!is_there(name)) return is_named_head_map(saved);
   const nn::HeadMap now = map_of(name);
   return now.layers != before.layers || now.window != before.window;
 }

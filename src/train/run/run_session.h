@@ -9,9 +9,9 @@
 
 namespace oasis::train {
 
-/// What a `Trainer` that another program opens holds besides its loop.
+/// The state that a `Trainer` opened by a user's program holds besides its training loop.
 struct RunSession {
-  /// Meets the other ranks, if a launcher has started any.
+  /// Connects to the other ranks, if a launcher has started any.
   explicit RunSession(const TrainConfig& config)
       : output(config.output),
         placement(find_placement(process_environment)),
@@ -20,8 +20,8 @@ struct RunSession {
   std::filesystem::path output;
   Placement placement;
   RankGroup ranks;
-  std::optional<OutputLock> lock;  ///< of rank 0
-  bool may_overwrite = false;      ///< `resume` was called, and `run` not since
+  std::optional<OutputLock> lock;  ///< only rank 0 holds the lock
+  bool may_overwrite = false;      ///< `resume` has been called since the last `run`
 };
 
 }  // namespace oasis::train

@@ -13,11 +13,11 @@ using Warn = std::function<void(const std::string&)>;
 /// A `Warn` that only logs.
 void log_warning(const std::string& text);
 
-/// A `Warn` that logs each text once, and keeps it in `<output>/data_warnings.txt` for the report.
-/// Removes the file of an earlier start.
+/// Returns a `Warn` that logs each text once, and saves it in `<output>/data_warnings.txt` for the
+/// report. Removes the file that an earlier launch left.
 Warn keep_warnings(const std::filesystem::path& output);
 
-/// The texts in that file.
+/// Returns the warnings saved in `<output>/data_warnings.txt`.
 std::vector<std::string> kept_warnings(const std::filesystem::path& output);
 
 }  // namespace oasis::train

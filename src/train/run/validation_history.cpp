@@ -8,7 +8,8 @@
 namespace oasis::train {
 namespace {
 
-/// Allows for rounding on another machine. It applies to PSNR in dB and to relative sharpness.
+/// The tolerance for comparing bicubic's scores, which allows for rounding on another machine. It
+/// applies to PSNR in dB and to relative sharpness.
 constexpr double kSameBaseline = 1e-4;
 
 /// Returns the last step whose value differs from the one before, or 0.

@@ -9,8 +9,9 @@
 
 namespace oasis::train {
 
-/// Returns the step of the first validation after the clips or their settings last changed, or 0 if
-/// they never have. A change shows in bicubic's scores, which depend on nothing else.
+/// Returns the step of the first validation after the validation clips or their settings last
+/// changed, or 0 if they never have. A change is detected from the scores of bicubic upscaling,
+/// which depend on nothing else.
 std::int64_t comparable_since(std::map<std::string, Curve> curves);
 
 /// Renames the run's `best/`, whose score cannot be compared with that of `step`, and returns its
