@@ -101,7 +101,7 @@ void set_head_map(model::ModelDescription& about, const std::string& name,
         fmt::format("{} has no head_map.yaml, which head_map: start requires", folder.string()));
   }
   if (name == "all_global") {
-    about.head_map.reset();  // as models without a map are
+    about.head_map.reset();  // a model without a head map has only global heads
   } else if (is_named_head_map(name)) {
     about.head_map = nn::all_global(layers, heads);
     about.head_map->window = about.window;

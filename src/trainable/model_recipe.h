@@ -13,14 +13,14 @@
 
 namespace oasis::train {
 
-/// Which weights learn; the others are frozen, and gradients pass through them.
+/// Selects the weights that are trained. The others are frozen, and gradients pass through them.
 enum class TrainedParts {
   dit,      ///< projector and DiT, as in the paper
   decoder,  ///< the light decoder on a fixed latent
   all,      ///< projector, DiT and light decoder
 };
 
-/// `pretrain:`, the part of a base model that is trained on HQ clips alone.
+/// The key `pretrain`, which selects the part of a base model that is trained on HQ clips alone.
 enum class Pretraining {
   off,
   autoencoder,  ///< encoder and decoder, by reconstruction
@@ -28,75 +28,81 @@ enum class Pretraining {
   decoder,      ///< the decoder alone, by reconstruction from noisy latents
 };
 
-/// `lora:`, instead of training every weight of the transformer.
+/// The section `lora`, which trains a LoRA instead of every weight of the transformer.
 struct LoraOptions {
   std::int64_t rank = 32;
-  double alpha = 32;                 ///< the update is alpha / rank * B A
-  std::vector<std::string> targets;  ///< layers of each block: "self_attn.q"; empty: all ten
+  double alpha = 32;  ///< the update is alpha / rank * B A
+  /// The layers to adapt in each block, such as "self_attn.q"; empty means all ten.
+  std::vector<std::string> targets;
 };
 
-/// `network:`, a network that sees each frame by itself: convolutions with a PReLU each, a last one
-/// that makes scale x scale pixels of each, added to the repeated pixel. That of the start folder,
-/// or, if there is none, a new one of these sizes.
+/// The section `network`, which selects a per-frame network: convolutions with a PReLU each, and a
+/// last convolution that predicts scale x scale residuals for each pixel, which are added to the
+/// nearest-neighbour upscale. These sizes apply only if there is no start model.
 struct NetworkConfig {
-  std::int64_t channels = 48;  ///< of each convolution
-  std::int64_t layers = 8;     ///< convolutions between the first and the last
+  std::int64_t channels = 48;  ///< the number of channels of each hidden layer
+  std::int64_t layers = 8;     ///< the number of convolutions between the first and the last
 };
 
 /// The keys of a training configuration that define its model, and so the layout of its
 /// checkpoints.
 struct ModelRecipe {
-  std::filesystem::path
-      start;               ///< model folder or weight file to begin from; empty: a new `network`
-  std::int64_t scale = 4;  ///< of that model
-  /// None: OASIS is trained.
+  /// The model folder or weight file to start from; empty to train `network` from scratch.
+  std::filesystem::path start;
+  std::int64_t scale = 4;  ///< the model's upscaling factor
+  /// The per-frame network to train. If it is not set, OASIS is trained.
   std::optional<NetworkConfig> network;
-  /// `start` (that of the start folder), `all_global`, `all_intra`, `all_window` or a file.
+  /// One of `start` (the start model's head map), `all_global`, `all_intra`, `all_window`, or a
+  /// file.
   std::string head_map;
-  /// Share of the heads that stay global, 0 to 1, with `head_map: start`: a map with another share
-  /// is left for one that is found anew. None: any that is there, else one with 0.4.
+  /// The fraction of heads that stay global, 0 to 1, with `head_map: start`. If the start model's
+  /// map has another fraction, the heads are routed again. Without `rho`, an existing map is kept,
+  /// and a new one is routed with 0.4.
   std::optional<double> rho;
   std::uint64_t seed = 0;
-  int stage = 1;                   ///< 1 or 2: sets the two stages' random draws apart
-  std::string precision = "fp32";  ///< or "bf16"; "auto" until `training_precision` replaces it
+  int stage = 1;  ///< 1 or 2; gives each stage its own random draws
+  /// "fp32" or "bf16". It may be "auto" until `training_precision` resolves it.
+  std::string precision = "fp32";
 
   Pretraining pretrain = Pretraining::off;
   TrainedParts parts = TrainedParts::dit;
-  std::optional<LoraOptions> lora;  ///< none: every weight of the transformer learns
-  bool projector_learns = true;     ///< with the transformer
-  /// The Wan encoder, on bicubic x4 frames, in the projector's place (Table 3b); also where the
-  /// start folder says so.
+  std::optional<LoraOptions> lora;  ///< if not set, every weight of the transformer is trained
+  bool projector_learns = true;     ///< whether the projector is trained with the transformer
+  /// Replaces the projector with the Wan encoder, run on bicubic x4 frames (the paper's Table 3b).
+  /// The start model's description can also enable this.
   bool encodes_lq = false;
 };
 
 const config::Words<TrainedParts>& part_names();
 const config::Words<Pretraining>& pretraining_names();
 LoraOptions read_lora(const config::ConfigNode& node);
-/// `scale`: that of `start`, or else the default, which the key replaces.
+/// On entry, `scale` is the start model's scale or else the default. The key `scale` replaces it,
+/// and must match if there is a start model.
 NetworkConfig read_network(const config::ConfigNode& node, bool has_start, std::int64_t& scale);
 
-/// From a configuration that a run has saved. Paths stay as written, and no file is read.
+/// Reads the recipe from a configuration that a run has saved. Paths stay as written, and no file
+/// is read.
 ModelRecipe read_saved_recipe(const config::ConfigNode& root);
 
 /// Whether a `head_map` is a word such as `all_global`, and not a file.
 bool is_named_head_map(const std::string& name);
 
-/// What `head_map` means for a run in `output` that starts from the model `start`. The word `start`
-/// becomes `all_global` for a trained model without a map, and `output/head_map.yaml` if the run
-/// has to route the heads itself.
+/// Resolves `recipe.head_map` for a run in `output` that starts from the model `start`. The word
+/// `start` becomes `all_global` for a trained model without a map, and `output/head_map.yaml` if
+/// the run has to route the heads itself.
 std::string resolve_head_map(const ModelRecipe& recipe, const model::ModelDescription& start,
                              const std::filesystem::path& output);
 
-/// Gives the model `about` the head map `name`, a word or a file. Throws `oasis::Error` if it does
-/// not fit. `folder` names the model in messages.
+/// Sets the head map of the model description `about` to `name`, a keyword or a file. Throws
+/// `oasis::Error` if the map does not fit the model. `folder` names the model in messages.
 void set_head_map(model::ModelDescription& about, const std::string& name,
                   const std::filesystem::path& folder);
 
 /// Where the latent loss gets its target.
 enum class LatentTarget { none, encoder, projector };
 
-/// The OASIS model or per-frame network of a recipe without `pretrain`. `start` is the model at
-/// `recipe.start`, and has no path for a new network.
+/// Builds the OASIS model or per-frame network of a recipe without `pretrain`. `start` is the model
+/// at `recipe.start`; its path is empty for a network that is trained from scratch.
 std::unique_ptr<TrainableModel> make_upscaler(const ModelRecipe& recipe,
                                               const model::ModelFolder& start, c10::Device device,
                                               LatentTarget target);

@@ -21,7 +21,7 @@ constexpr std::string_view kTrainedBy = "trained by oasis-train: ";
 
 namespace {
 
-/// The small files come first.
+/// The small files come first, so that a comparison can fail before it hashes the large ones.
 constexpr std::array kIdentityKeys = {"architecture",          "weights",
                                       "projector.safetensors", "empty_prompt.safetensors",
                                       "network.safetensors",   "decoder.safetensors",

@@ -12,16 +12,18 @@ namespace oasis::train {
 /// The hashes of a model's weight files by name, and its "architecture".
 using ModelIdentity = std::map<std::string, std::string>;
 
-/// Hashes that model.yaml states are not computed again. A checkpoint has those of the files that
-/// would be written of it.
+/// Returns the model's identity. Hashes listed in model.yaml are not recomputed. For a checkpoint,
+/// the hashes are those of the model files that would be exported from it.
 ModelIdentity identity_of(const model::ModelFolder& model);
 
-/// Whether `identity` is the model's. It stops at the first difference, and so is cheaper.
+/// Whether the model has this identity. It stops at the first difference, so it is cheaper than
+/// `identity_of`.
 bool has_identity(const model::ModelFolder& model, const ModelIdentity& identity);
 
-/// The folder of a run that holds its start model, and a file in it. The file's first line names
-/// the original, and its second the weight file, if the model is one. Releases up to 0.3.0 made the
-/// folder only for some models, and never the file.
+/// `kOwnStart` is the subfolder of a run that holds its copy of the start model, and `kStartSource`
+/// is a file in it. The file's first line names the original model. Its second line names the
+/// weight file, if the model is a single file. Releases up to 0.3.0 created the folder only for
+/// some models, and never the file.
 constexpr const char* kOwnStart = "start";
 constexpr const char* kStartSource = "source.txt";
 
@@ -30,7 +32,7 @@ constexpr const char* kStartSource = "source.txt";
 std::filesystem::path own_start_path(const std::filesystem::path& output,
                                      const std::filesystem::path& start = {});
 
-/// Returns the remembered hashes of that copy's files.
+/// Returns the cache of file hashes for the run's copy of its start model.
 HashCache own_start_hashes(const std::filesystem::path& output);
 
 constexpr const char* kSavedHeadMap = "head_map.yaml";
@@ -38,14 +40,14 @@ constexpr const char* kSavedHeadMap = "head_map.yaml";
 /// What a checkpoint records of the model that its run began from. All fields are empty in
 /// checkpoints up to version 0.2.0, and for runs without a start model.
 struct RunOrigin {
-  std::string start;           ///< absolute
-  std::string start_from_run;  ///< relative to the run's folder, in case both are moved
-  ModelIdentity identity;      ///< after the projector's fit
+  std::string start;           ///< the absolute path of the start model
+  std::string start_from_run;  ///< that path relative to the run's folder, in case both are moved
+  ModelIdentity identity;      ///< the start model's identity after its projector was fitted
   std::string head_map;        ///< a word such as `all_global`, or `kSavedHeadMap`
-  std::string head_map_text;   ///< the content of that file; only for writing
+  std::string head_map_text;   ///< the content of `kSavedHeadMap`; only used when writing
 };
 
-/// Of a run in `output`, whose start model and head map have been prepared.
+/// Returns the origin of the run in `output`. Its start model and head map must have been prepared.
 RunOrigin run_origin(const ModelRecipe& recipe, const std::filesystem::path& output);
 
 /// The `head_map` of a checkpoint, as a word or a file; empty if it records none.
@@ -55,7 +57,7 @@ std::string saved_head_map(const RunOrigin& origin, const std::filesystem::path&
 std::string run_provenance(std::int64_t step, int stage, const std::string& start,
                            const std::string& teacher);
 
-/// The step that such a text states; 0 for any other text.
+/// Returns the step in a text from `run_provenance`, or 0 for any other text.
 std::int64_t step_in_provenance(const std::string& provenance);
 
 }  // namespace oasis::train

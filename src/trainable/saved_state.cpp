@@ -22,14 +22,14 @@ using Json = nlohmann::ordered_json;
 
 constexpr int kFormat = 1;
 constexpr int kMostShards = 1 << 16;
-constexpr std::int64_t kPart = std::int64_t{1} << 24;  // elements looked at at a time
-constexpr const char* kSum = "sum.";  // of a tensor's words, in the metadata of a shard
+constexpr std::int64_t kPart = std::int64_t{1} << 24;  // the number of elements processed at a time
+constexpr const char* kSum = "sum.";  // the prefix of the checksum keys in a shard's metadata
 
 std::string shard_name(int rank, int world) {
   return fmt::format("optimizer-{}-of-{}.safetensors", rank, world);
 }
 
-/// The sum of a tensor's 32-bit words: wrong bytes change it.
+/// Returns a tensor's checksum, which is the sum of its 32-bit words.
 std::string sum_of_words(const at::Tensor& tensor) {
   const at::Tensor words = tensor.reshape({-1}).view(at::kInt);
   at::Tensor sum = at::zeros({}, words.options().dtype(at::kLong));
@@ -62,7 +62,7 @@ checkpoint::SafetensorsFile open_shard(const fs::path& path) {
   }
 }
 
-/// The earliest releases wrote no sums.
+/// A missing checksum is accepted, because the earliest releases wrote none.
 void verify_tensor(const checkpoint::SafetensorsFile& shard, const std::string& name,
                    const fs::path& path, bool must_be_finite) {
   const at::Tensor tensor = shard.tensor(name);

@@ -12,31 +12,34 @@
 
 namespace oasis::train {
 
-/// Where a run stands: all that a resumed run needs beside the frozen weights.
+/// The state of a run: everything that is needed to resume it, except the frozen weights.
 struct TrainingState {
   std::int64_t step = 0;     ///< optimizer steps done or skipped
-  std::int64_t skipped = 0;  ///< of them without a finite gradient
+  std::int64_t skipped = 0;  ///< the steps that were skipped for a non-finite gradient
   double best_score = -1e9;  ///< `ValidationResult::score` of the best model so far
   double best_gain = -1e9;   ///< `RunHealth::best_gain`
-  double seconds = 0;        ///< of training so far
+  double seconds = 0;        ///< the training time so far
   std::string config;        ///< the configuration as text
-  std::vector<checkpoint::StateDict> shards;  ///< of the optimizer, by rank of the run that saved
-  std::string precision = "bf16";             ///< in which the run computes
-  std::string layout = "auto";                ///< by which it reads its data
-  int reading = 1;                            ///< a `data::Reading`
-  std::string best_metric = "psnr";           ///< of `best_score`
+  /// The optimizer state, with one shard per rank of the run that saved it.
+  std::vector<checkpoint::StateDict> shards;
+  std::string precision = "bf16";  ///< the run's compute precision
+  std::string layout = "auto";     ///< the layout of the run's dataset
+  /// The version of the rules for reading the dataset, a `data::Reading`.
+  int reading = 1;
+  std::string best_metric = "psnr";  ///< the metric that `best_score` measures
   RunOrigin origin = {};
-  /// Is false if a release up to 0.3.0 wrote the checkpoint. Those recorded its model, in journals
-  /// and in the marks of outputs, by the hashes of the files that they rebuilt from it.
+  /// False if a release up to 0.3.0 wrote the checkpoint. In resume journals and output metadata,
+  /// those releases identified a checkpoint's model by the hashes of the model files rebuilt from
+  /// it, and not by the checkpoint's checksums.
   bool known_by_checksums = true;
 };
 
-/// A checkpoint, or a part of it, that is not what was written.
+/// Thrown if a checkpoint, or a part of it, is corrupt.
 struct Damaged : Error {
   explicit Damaged(const std::string& message) : Error(ExitCode::unreadable_input, message) {}
 };
 
-/// "step-00001200".
+/// Returns the name of a checkpoint's folder, such as "step-00001200".
 std::string checkpoint_name(std::int64_t step);
 
 /// The steps of the checkpoints in `folder` whose names have this `ending`, ascending.
@@ -48,15 +51,15 @@ void write_state(const std::filesystem::path& folder, const TrainingState& state
 void write_shard(const std::filesystem::path& folder, const checkpoint::StateDict& shard, int rank,
                  int world);
 
-/// Reads state.json alone, and leaves each shard empty. `layout` is empty if a release that had
-/// none wrote it. Throws `Damaged`, or `oasis::Error` for another format.
+/// Reads only state.json, and leaves each shard empty. `layout` is empty if the checkpoint predates
+/// that field. Throws `Damaged`, or `oasis::Error` for an unsupported format version.
 TrainingState read_state(const std::filesystem::path& folder);
 
-/// The same with the shards, which are mapped and verified.
+/// Like `read_state`, but also memory-maps and verifies the shards.
 TrainingState read_checkpoint(const std::filesystem::path& folder);
 
-/// Reads one kind of weights of a checkpoint, "master" or "ema", and never AdamW's moments. The
-/// shards stay readable if the run deletes the checkpoint. All functions throw `Damaged`.
+/// Reads a checkpoint's "master" or "ema" weights, as `kind` selects, and never AdamW's moments.
+/// The shards stay readable if the run deletes the checkpoint. All functions throw `Damaged`.
 class SavedWeights {
  public:
   /// Maps the `world` shards of the checkpoint `folder`, and reads only their headers.

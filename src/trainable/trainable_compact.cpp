@@ -27,7 +27,7 @@ checkpoint::StateDict new_weights(const NetworkConfig& network, std::int64_t sca
   const std::string last = fmt::format("body.{}.", 2 * (network.layers + 1));
   checkpoint::StateDict weights = model::initialised(parameters, seed, last);
   for (auto& [name, tensor] : weights) {
-    if (tensor.dim() == 1 && name.ends_with("weight")) tensor.fill_(0.25);  // PReLU's own start
+    if (tensor.dim() == 1 && name.ends_with("weight")) tensor.fill_(0.25);  // PReLU's default slope
   }
   return weights;
 }
@@ -64,7 +64,7 @@ void TrainableCompact::load(const model::ModelFolder& start, c10::Device device,
                     start.path.string(),
                     card_.network.empty() ? "of the family " + card_.family : card_.network));
   }
-  realesrgan::load_frame_network(start, {});  // may throw
+  realesrgan::load_frame_network(start, {});  // validate the weights; throws if they are invalid
   add_layers(fs::is_regular_file(start.path) ? realesrgan::read_network(start.path)
                                              : read_weights(start, "network.safetensors"),
              device, precision);
@@ -75,7 +75,7 @@ void TrainableCompact::add_layers(const checkpoint::StateDict& weights, c10::Dev
   const auto add = [&](const std::string& name) {
     const auto found = weights.find(name);
     if (found == weights.end()) return at::Tensor();
-    // A copy: the file is mapped.
+    // Copy the tensor, because it points into a memory-mapped file.
     const at::Tensor parameter = found->second.to(device, precision, false, /*copy=*/true);
     unrounded_.emplace(kNetworkPart + name, found->second.clone());
     trained_.emplace_back(kNetworkPart + name, parameter.set_requires_grad(true));
@@ -97,7 +97,8 @@ TrainableModel::Output TrainableCompact::forward(const at::Tensor& lq, const at:
     x = at::conv2d(x, layer.weight, layer.bias, 1, 1);
     if (layer.slope.defined()) x = at::prelu(x, layer.slope);
   }
-  // Channel s * s * c + n is pixel n of the s x s in colour c.
+  // With scale s, channel s * s * c + n holds pixel n of the s x s output block in colour channel
+  // c.
   x = 2 * x.unflatten(1, {3, card_.scale * card_.scale}) + frames.unsqueeze(2);
   const at::Tensor video = at::pixel_shuffle(x.flatten(1, 2), card_.scale);
   return {{}, video.unflatten(0, {lq.size(0), lq.size(2)}).transpose(1, 2)};
