@@ -13,7 +13,8 @@
 namespace oasis::media {
 namespace {
 
-/// The weights of a plane's samples, from `first` on, in the mean of one cell along one axis.
+/// The weights with which consecutive samples along one axis, starting at index `first`, contribute
+/// to the mean of one grid cell.
 struct CellWeights {
   int first = 0;
   std::vector<float> weights;
@@ -35,7 +36,8 @@ AxisWeights luma_axis(int pixels, int cells) {
   return axis;
 }
 
-/// `luma` after chroma upsampling, mirrored at the edges. `site`: of the first sample, in pixels.
+/// Converts the cell weights of the `luma` pixels to weights of the chroma samples, for Catmull-Rom
+/// upsampling with mirrored edges. `site` is the position of the first chroma sample, in pixels.
 AxisWeights chroma_axis(const AxisWeights& luma, int samples, double site) {
   AxisWeights axis;
   for (const CellWeights& pixels : luma) {
@@ -68,7 +70,7 @@ OASIS_CLONES_EXACT void add_weighted_row(const std::uint8_t* row, bool words, fl
   }
 }
 
-/// The cells' means of component 0 (Y), 1 (U) or 2 (V), in code values.
+/// Returns each grid cell's mean of component 0 (Y), 1 (U) or 2 (V), in code values.
 std::vector<double> component_means(const YuvImage& image, std::size_t component,
                                     const AxisWeights& across, const AxisWeights& down) {
   const YuvLayout& layout = image.layout;

@@ -63,7 +63,7 @@ void read_hdr_metadata(const AVFrame& frame, ColorInfo& color) {
 }
 
 bool has_dolby_colors(const AVFrame& frame) {
-  constexpr int ipt = 2;  // of signal_color_space
+  constexpr int ipt = 2;  // the value of `signal_color_space` for IPT
   const auto* data = data_of<AVDOVIMetadata>(frame, AV_FRAME_DATA_DOVI_METADATA);
   return data != nullptr && av_dovi_get_color(data)->signal_color_space == ipt;
 }

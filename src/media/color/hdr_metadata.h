@@ -21,12 +21,13 @@ bool has_dolby_colors(const AVFrame& frame);
 /// Writes the mastering display and content light levels to the container.
 void write_hdr_metadata(const ColorInfo& color, AVStream& stream);
 
-/// Writes them and the colour tags as PNG chunks (https://www.w3.org/TR/png-3/). Does nothing for
-/// SDR.
+/// Writes the mastering display, content light levels and colour tags as PNG chunks
+/// (https://www.w3.org/TR/png-3/). Does nothing for SDR.
 void write_hdr_metadata(const ColorInfo& color, PngChunks& chunks);
 
-/// The same as x264 or x265 parameters, each preceded by a colon; empty if there are none. `screen`
-/// and `light` are the encoder's names for the two parameters.
+/// Formats the mastering display and content light levels as x264 or x265 parameters, each preceded
+/// by a colon; empty if there are none. `screen` and `light` are the encoder's names for the two
+/// parameters.
 std::string encoder_metadata(const ColorInfo& color, const char* screen, const char* light);
 
 }  // namespace oasis::media

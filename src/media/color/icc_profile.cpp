@@ -14,7 +14,7 @@ extern "C" {
 
 #include "media/stored_bytes.h"
 
-// The format: https://www.color.org/specification/ICC.1-2022-05.pdf
+// The ICC profile format is specified in https://www.color.org/specification/ICC.1-2022-05.pdf
 namespace oasis::media {
 namespace {
 
@@ -23,7 +23,7 @@ constexpr std::size_t kIccColorSpace = 16;  // offset in the header
 
 cv::Vec3d d50_white() { return {0.9642, 1.0, 0.8249}; }
 
-/// As s15Fixed16Number.
+/// Encodes the values in ICC's fixed-point format, s15Fixed16Number.
 std::string icc_numbers(const std::vector<double>& values) {
   std::string bytes;
   for (const double value : values) {
@@ -48,7 +48,7 @@ std::string icc_text(const std::string& ascii) {
   return icc_element("mluc", contents);
 }
 
-/// The exponent of a transfer function that is a plain power; 0 for those shown like sRGB.
+/// Returns the gamma of a pure power-law transfer function, or 0 for one that is displayed as sRGB.
 double plain_gamma(int transfer) {
   switch (transfer) {
     case AVCOL_TRC_LINEAR:
@@ -85,7 +85,7 @@ cv::Matx33d adaptation_to_d50(const cv::Vec3d& white) {
   return cones.inv() * cv::Matx33d::diag(gains) * cones;
 }
 
-/// A display profile of version 4.3 with these tags.
+/// Builds an ICC 4.3 display profile from (signature, data) tags.
 std::string assemble_profile(const std::vector<std::pair<std::string, std::string>>& tags) {
   const std::size_t first_element = kIccHeaderBytes + 4 + 12 * tags.size();
   std::string table = big_endian(tags.size(), 4), elements;

@@ -12,7 +12,7 @@ std::string make_icc_profile(int primaries, int transfer);
 bool is_gray_profile(const std::string& profile);
 bool is_rgb_profile(const std::string& profile);
 
-/// Whether a profile calls itself sRGB, which is what an image without one is taken for.
+/// Whether a profile's text names sRGB, the colour space assumed for images without a profile.
 bool is_srgb_profile(const std::string& profile);
 
 }  // namespace oasis::media

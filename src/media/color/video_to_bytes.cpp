@@ -10,12 +10,13 @@
 namespace oasis::media {
 namespace {
 
-/// In codes, Cb and Cr being around 0: R = `y` Y' + `offset` + `r_cr` Cr.
+/// The Y'CbCr to RGB coefficients for 8-bit code values, with Cb and Cr centred on 0. For example,
+/// R = `y` * Y' + `offset` + `r_cr` * Cr.
 struct CodeMatrix {
   float y, offset, r_cr, g_cb, g_cr, b_cb;
 };
 
-/// ITU-T H.273, equations 38 to 40, from the weights of R and B in Y'.
+/// Derives the matrix from the luma weights of R and B (ITU-T H.273, equations 38 to 40).
 CodeMatrix code_matrix(double kr, double kb, bool full_range) {
   const double luma = full_range ? 1 : 255.0 / 219;
   const double chroma = full_range ? 2 : 2 * 255.0 / 224;
@@ -28,8 +29,8 @@ CodeMatrix code_matrix(double kr, double kb, bool full_range) {
           static_cast<float>(b_cb)};
 }
 
-/// Samples of colour a quarter of a row from the second of `rows`, around 0, by Catmull-Rom. Two
-/// more are mirrored at the end, and one at the beginning.
+/// Interpolates a chroma row (Catmull-Rom) a quarter of the way from `rows[1]` to `rows[2]`, and
+/// centres its values on 0. Pads `out` by mirroring: one sample before it and two after it.
 OASIS_CLONES void between_rows(const std::array<const std::uint8_t*, 4>& rows, int count,
                                float* __restrict out) {
   const std::uint8_t *a = rows[0], *b = rows[1], *c = rows[2], *d = rows[3];
@@ -42,7 +43,8 @@ OASIS_CLONES void between_rows(const std::array<const std::uint8_t*, 4>& rows, i
   out[count + 1] = out[count - 2];
 }
 
-/// A sample of colour for each pixel: those that are there, and the middles between them.
+/// Upsamples a chroma row to one sample per pixel: even pixels copy a sample, and odd pixels are
+/// interpolated halfway between two.
 OASIS_CLONES void between_columns(const float* samples, std::ptrdiff_t count,
                                   float* __restrict out) {
   for (std::ptrdiff_t x = 0; x < count; ++x) {
