@@ -13,11 +13,11 @@ namespace oasis::media {
 /// later, and wrong once the rate changes.
 class AacClock {
  public:
-  /// Takes the packets of `stream` in order.
+  /// Corrects the packet's timestamps and duration. Pass the packets of `stream` in order.
   void complete(const AVStream& stream, AVPacket& packet);
 
  private:
-  std::int64_t next_ = AV_NOPTS_VALUE;  ///< where the latest packet ends
+  std::int64_t next_ = AV_NOPTS_VALUE;  ///< the end timestamp of the latest packet
 };
 
 }  // namespace oasis::media

@@ -11,7 +11,7 @@
 namespace oasis::media {
 namespace {
 
-/// The bytes of the length before each NAL unit; 0 if the stream has start codes instead.
+/// Returns the size in bytes of each NAL unit's length prefix, or 0 if the stream uses start codes.
 std::size_t nal_length_bytes(const AVCodecParameters& codec) {
   const int at = codec.codec_id == AV_CODEC_ID_H264   ? 4
                  : codec.codec_id == AV_CODEC_ID_HEVC ? 21
@@ -59,11 +59,11 @@ std::string_view sequence_header(const AVCodecParameters& codec, const AVPacket&
     if (codec.codec_id == AV_CODEC_ID_H264) {
       if ((type & 0x1f) == 7) return unit;  // sequence parameter set
     } else if (codec.codec_id == AV_CODEC_ID_HEVC) {
-      if (type >> 1 == 33) return unit;  // the same
+      if (type >> 1 == 33) return unit;  // sequence parameter set
     } else if (codec.codec_id == AV_CODEC_ID_MPEG4) {
       if (type >> 4 == 2) return unit;  // video object layer
     } else if (type == 0xb3) {
-      return unit.substr(0, 5);  // without the bit rate, which broadcasts keep changing
+      return unit.substr(0, 5);  // omits the bit rate, which varies in broadcasts
     }
   }
   return {};
@@ -79,7 +79,7 @@ std::optional<AVRational> decoded_aspect(const AVStream& stream, const AVPacket&
   if (avcodec_receive_frame(decoder.get(), frame.get()) == 0) {
     return display_aspect_of(frame->sample_aspect_ratio, frame->width, frame->height);
   }
-  // A single field gives no frame.
+  // A packet with a single field decodes to no frame, so use the decoder's parameters.
   if (decoder->sample_aspect_ratio.num <= 0 || decoder->height <= 0) return std::nullopt;
   return display_aspect_of(decoder->sample_aspect_ratio, decoder->width, decoder->height);
 }

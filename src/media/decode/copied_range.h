@@ -7,9 +7,10 @@
 
 namespace oasis::media {
 
-/// The time span of audio and subtitles that belongs to the frames of a range; none for the whole
-/// video. This is `frames.pts_range()`, but exact where the frame rate may vary: there the input is
-/// decoded once more, up to the last frame of the range. `info` describes the reader of `frames`.
+/// Returns the time span of audio and subtitles to copy for a frame range, or nullopt for the whole
+/// video. This is `frames.pts_range()`, except that if the frame rate may vary, the input is
+/// decoded once more up to the range's last frame to get the exact end. `info` describes the reader
+/// of `frames`.
 std::optional<PtsRange> copied_range(const std::filesystem::path& input, ReaderOptions reading,
                                      const FrameRange& range, const RangedReader& frames,
                                      const VideoInfo& info);

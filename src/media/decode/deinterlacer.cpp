@@ -12,7 +12,8 @@ namespace {
 constexpr std::size_t kLookAhead = 25;
 /// 3:2 pulldown repeats its pattern after this many frames.
 constexpr std::size_t kCycle = 5;
-/// Low enough to find repeated fields under noise; chance findings do not come in cycles.
+/// The `idet` threshold for repeated fields, low enough to find them in noisy video. False
+/// positives are harmless because they do not follow the pulldown cycle.
 constexpr double kSensitiveRepeatRatio = 1.3;
 
 bool is_top_first(const AVFrame& frame) {
@@ -37,9 +38,11 @@ bool is_field_order(FieldKind kind) {
 
 struct Deinterlacer::Evidence {
   int frames = 0, whole = 0, top_first = 0, bottom_first = 0;
-  int pulldown_steps = 0;     ///< frames that last 1/30 s
-  int cyclic_repeats = 0;     ///< frames that repeat the same field as the one a cycle before
-  bool repeats_soon = false;  ///< in the first three frames, as anywhere in pulldown
+  int pulldown_steps = 0;  ///< the number of frames that last 1/30 s
+  /// The number of frames that repeat the same field as the frame one cycle earlier.
+  int cyclic_repeats = 0;
+  /// Whether one of the first three frames repeats a field, as is always the case in pulldown.
+  bool repeats_soon = false;
 
   int combed() const { return top_first + bottom_first; }
   int in_one_order() const { return std::max(top_first, bottom_first); }
@@ -49,7 +52,7 @@ struct Deinterlacer::Evidence {
   bool suffices() const { return frames >= 2 * static_cast<int>(kCycle); }
   bool allows_film() const { return frames < 3 || 2 * pulldown_steps >= frames; }
 
-  /// Pulldown repeats a field in two frames of five.
+  /// Whether the frames look telecined: 3:2 pulldown repeats a field in two of every five frames.
   bool shows_film() const {
     const int compared = frames - static_cast<int>(kCycle);
     return suffices() && allows_film() && combed() > 0 && 10 * cyclic_repeats >= 3 * compared &&
@@ -112,7 +115,8 @@ void Deinterlacer::restart() {
   ready_.clear();
 }
 
-// Some encoders flag the uncombed frames within hard pulldown as progressive: these are no run.
+// Some encoders flag the uncombed frames within hard pulldown as progressive. Such frames must not
+// count as a progressive run, so a whole cycle is checked.
 bool Deinterlacer::starts_progressive_run(std::size_t index) const {
   for (std::size_t i = index; i < std::min(index + kCycle, ahead_.size()); ++i) {
     if (ahead_[i].frame->repeat_pict != 0) return true;
@@ -145,7 +149,7 @@ Deinterlacer::Evidence Deinterlacer::gather_evidence() const {
   return seen;
 }
 
-// A section ends only at a frame that itself shows the new kind, and only on clear evidence.
+// A section ends only on clear evidence, and only at a frame that itself has the new `FieldKind`.
 FieldKind Deinterlacer::choose_kind() const {
   const AnalysedFrame& first = ahead_.front();
   const Evidence seen = gather_evidence();
@@ -194,7 +198,8 @@ void Deinterlacer::take_first() {
   }
   const AVFrame* next = ahead_.size() > 1 ? ahead_[1].frame.get() : nullptr;
   const std::int64_t step = next != nullptr ? next->pts - av_frame.pts : 0;
-  // Containers state one duration for all frames, which may be that of another section.
+  // Prefer the timestamp step to the frame's duration: containers state one duration for all
+  // frames, which may be that of another section.
   const double seconds = static_cast<double>(step) * av_q2d(settings_.time_base);
   constexpr double kLongestFrame = 0.05;
   const bool gap = step <= 0 || (seconds > kLongestFrame && 2 * step > 3 * duration_of(av_frame));

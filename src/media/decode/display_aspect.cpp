@@ -9,7 +9,7 @@ namespace oasis::media {
 namespace {
 
 AVRational scaled_ratio(AVRational ratio, int num, int den) {
-  constexpr int kLargestTerm = 65535;  // that bitstreams and the setsar filter can state
+  constexpr int kLargestTerm = 65535;  // the limit of bitstreams and of the setsar filter
   av_reduce(&ratio.num, &ratio.den, std::int64_t{ratio.num} * num, std::int64_t{ratio.den} * den,
             kLargestTerm);
   return ratio;

@@ -15,10 +15,10 @@ enum class FieldKind {
   film,          ///< 24 fps film telecined to 60 fields per second (3:2 pulldown)
 };
 
-/// A decoded frame, and what FFmpeg's `idet` filter sees in it.
+/// A decoded frame with its classification by FFmpeg's `idet` filter.
 struct AnalysedFrame {
   FrameHandle frame;
-  FieldKind fields = FieldKind::still;  ///< never `film`, which takes several frames to tell
+  FieldKind fields = FieldKind::still;  ///< never `film`, which takes several frames to detect
   /// 't' or 'b' if the top or bottom field repeats that of the frame before, else 'n'.
   char repeated = 'n';
 
@@ -30,11 +30,12 @@ struct AnalysedFrame {
 /// Classifies a sequence of frames with FFmpeg's `idet` filter, without modifying them.
 class FieldAnalysis {
  public:
-  /// A field is repeated if it changes `repeat_ratio` times less than the other one.
+  /// A field counts as repeated if its difference from the previous frame is `repeat_ratio` times
+  /// smaller than that of the other field.
   FieldAnalysis(const FrameFilter::Source& source, double repeat_ratio);
 
-  /// Takes a frame, or null after the last one, and appends the finished frames to `out`. They lag
-  /// by one.
+  /// Takes a frame, or null after the last one, and appends the analysed frames to `out`. The
+  /// output lags the input by one frame.
   void push(FrameHandle frame, std::deque<AnalysedFrame>& out);
 
  private:
@@ -42,7 +43,7 @@ class FieldAnalysis {
   std::deque<FrameHandle> waiting_;
 };
 
-/// Whether frames this many seconds apart have the rate of 3:2 pulldown, 30 a second.
+/// Whether a frame interval of `seconds` matches the 30 fps of 3:2 pulldown.
 inline bool is_pulldown_step(double seconds) { return seconds > 0.0319 && seconds < 0.0349; }
 
 }  // namespace oasis::media

@@ -18,10 +18,10 @@ namespace {
 constexpr int kPlaces = 5;
 constexpr std::size_t kFramesPerSample = 25;
 
-/// What FFmpeg's filter `idet` has found of a number of frames.
+/// Counts how FFmpeg's `idet` filter classified a set of frames.
 struct Findings {
   int frames = 0, whole = 0, top_first = 0, bottom_first = 0;
-  int repeated = 0;  ///< one field is that of the frame before
+  int repeated = 0;  ///< frames that repeat a field of the previous frame
 
   void add(const AnalysedFrame& frame) {
     ++frames;
@@ -34,14 +34,14 @@ struct Findings {
   FieldKind kind(bool has_pulldown_rate) const {
     const int mixed = top_first + bottom_first;
     if (mixed + whole == 0) return FieldKind::still;
-    // Pulldown repeats a field in two frames of five.
+    // 3:2 pulldown repeats a field in two of every five frames.
     if (has_pulldown_rate && mixed > 0 && 4 * repeated >= frames) return FieldKind::film;
     if (10 * mixed < mixed + whole) return FieldKind::whole;
     return top_first >= bottom_first ? FieldKind::top_first : FieldKind::bottom_first;
   }
 };
 
-/// The frames that follow in `reader`.
+/// Decodes and analyses the next `kFramesPerSample` frames of `reader`.
 std::deque<AnalysedFrame> analyse_sample(StreamReader& reader) {
   constexpr double kRepeatRatio = 3;  // the default of idet
   const VideoInfo& info = reader.info();
@@ -118,7 +118,7 @@ std::string field_filters(FieldKind kind, bool marked) {
                                                         : "auto";
   const char* which = marked ? "interlaced" : "all";
   if (kind != FieldKind::film) return fmt::format("bwdif=parity={}:deint={}", order, which);
-  // What no neighbouring field completes was video among the film.
+  // Frames that remain combed after field matching are true interlaced video: bwdif handles them.
   return "fieldmatch=combmatch=full,bwdif=mode=send_frame:deint=interlaced,decimate";
 }
 

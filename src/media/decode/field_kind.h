@@ -9,8 +9,9 @@ namespace oasis::media {
 /// The field structure detected in a sample of a video's frames.
 struct FieldSample {
   FieldKind kind = FieldKind::still;
-  double frame_rate = 0;  ///< of those frames; 0: unknown
-  bool mixed = false;     ///< progressive frames were skipped
+  double frame_rate = 0;  ///< the frame rate of the analysed frames; 0 if unknown
+  /// Whether the sample also had frames flagged as progressive, which were skipped.
+  bool mixed = false;
 };
 
 /// Analyses frames sampled across a video file; with `marked`, only those flagged as interlaced.

@@ -11,7 +11,7 @@
 namespace oasis::media {
 namespace {
 
-/// The filters see frame numbers as timestamps.
+/// Returns `source` with one tick per frame, because the filters get frame numbers as timestamps.
 FrameFilter::Source counting_frames(FrameFilter::Source source, FieldKind kind) {
   if (kind == FieldKind::film) source.frame_rate = {30000, 1001};
   source.time_base = av_inv_q(source.frame_rate);
@@ -19,7 +19,8 @@ FrameFilter::Source counting_frames(FrameFilter::Source source, FieldKind kind) 
 }
 
 std::string section_filters(FieldKind kind, bool marked, const AVFrame& first) {
-  // fieldmatch works in YUV, but the colours of the video are described as those of its source.
+  // fieldmatch outputs YUV. Convert RGB sources back, because the video keeps the source's colour
+  // tags.
   const bool back_to_rgb = kind == FieldKind::film && is_rgb(descriptor_of(first));
   return field_filters(kind, marked) + (back_to_rgb ? ",format=gbrp" : "");
 }

@@ -9,12 +9,12 @@ namespace oasis::media {
 
 /// Deinterlaces, or inverse-telecines, consecutive frames of one kind and size.
 ///
-/// FFmpeg's filters make the frames, but their timestamps are derived here from those of the
-/// source: `decimate` only counts frames, and `bwdif` puts a field into the middle of a gap.
+/// FFmpeg's filters produce the frames, but this class derives their timestamps from the source's,
+/// because `decimate` only counts frames and `bwdif` puts a field into the middle of a gap.
 class FieldSection {
  public:
-  /// `kind` is `film` or a field order. `marked`: as for `field_filters`. Timestamps go in and come
-  /// out in the time base of `source`.
+  /// `kind` is `film` or a field order, and `marked` is as in `field_filters`. Input and output
+  /// timestamps are in the time base of `source`.
   FieldSection(FieldKind kind, bool marked, const FrameFilter::Source& source,
                const AVFrame& first);
 
@@ -28,25 +28,27 @@ class FieldSection {
   struct Shown {
     std::int64_t pts;
     std::int64_t duration;
-    bool split;  ///< deinterlacing makes two frames of it
+    bool split;  ///< whether deinterlacing splits this frame into two
   };
 
-  /// The times of the source frame with this number, which never decreases.
+  /// Returns the timing of source frame `number`. `number` must not decrease between calls.
   Shown source_frame(std::int64_t number);
   void time_film_frame(AVFrame& frame);
-  /// False if the time base has no tick left for this field.
+  /// Sets the timestamp and duration of a deinterlaced field. Returns false for a second field that
+  /// has no tick of its own and must be dropped.
   bool time_field(AVFrame& frame);
 
   FieldKind kind_;
   bool marked_;
   AVRational time_base_;
   FrameFilter filter_;
-  std::deque<Shown> shown_;  ///< of source frames from number `first_` on
+  std::deque<Shown> shown_;  ///< the timing of the source frames, starting at frame `first_`
   std::int64_t first_ = 0;
   std::int64_t taken_ = 0;
   std::int64_t made_ = 0;
-  std::int64_t last_number_ = -1;  ///< of the source frame of the latest field
-  double film_start_ = 0;          ///< in ticks: where film frame 0 is on the current grid
+  std::int64_t last_number_ = -1;  ///< the source frame number of the latest field
+  /// The timestamp, in ticks, of film frame 0 on the current evenly spaced grid.
+  double film_start_ = 0;
 };
 
 }  // namespace oasis::media

@@ -18,7 +18,7 @@ extern "C" {
 namespace oasis::media {
 namespace {
 
-/// An end of a graph, as `avfilter_graph_parse_ptr` wants it.
+/// Allocates a labelled input or output of a filter graph for `avfilter_graph_parse_ptr`.
 AVFilterInOut* new_end(const char* label, AVFilterContext* filter) {
   AVFilterInOut* end = avfilter_inout_alloc();
   if (end == nullptr) throw std::bad_alloc();
@@ -70,7 +70,7 @@ void FrameFilter::build(const AVFrame& frame) {
   graph_.reset(avfilter_graph_alloc());
   if (!graph_) throw std::bad_alloc();
   graph_->nb_threads = source_.threads;
-  take_av_message();  // of something else
+  take_av_message();  // discards any earlier, unrelated FFmpeg message
   in_ = new_filter(*graph_, "buffer");
   out_ = new_filter(*graph_, "buffersink");
   describe_pictures(*in_, frame, source_);
@@ -145,7 +145,7 @@ bool FrameFilter::receive(AVFrame& frame) {
     frame.pts = av_rescale_q(frame.pts, av_buffersink_get_time_base(out_), time_base_);
   }
   frame.best_effort_timestamp = frame.pts;
-  // Filters of FFmpeg 5 leave the time of the frame that came in.
+  // FFmpeg 5's filters keep the input frame's duration, which is wrong if they change the timing.
   const bool same_times = av_cmp_q(time_base_, source_.time_base) == 0 &&
                           av_cmp_q(frame_rate_, source_.frame_rate) == 0;
   if (!same_times) set_duration(frame, 0);

@@ -30,20 +30,20 @@ class FrameFilter {
     int threads = 1;
   };
 
-  /// `filters`: as the ffmpeg program takes them after `-vf`.
+  /// `filters` has the syntax of ffmpeg's `-vf` option.
   FrameFilter(std::string filters, const Source& source);
 
-  /// Takes a decoded frame and leaves it empty; null after the last one. Throws `Error` (`usage`)
-  /// when FFmpeg refuses the filters.
+  /// Takes ownership of a decoded frame's data. Pass null after the last frame to flush. Throws
+  /// `Error` (`usage`) if FFmpeg rejects the filters.
   void push(AVFrame* frame);
 
-  /// The next filtered frame; false when there is none before another `push`.
+  /// Gets the next filtered frame. Returns false if another `push` is needed first.
   bool pull(AVFrame& frame);
 
-  /// Forgets the frames that were pushed.
+  /// Discards all buffered frames.
   void restart();
 
-  // Of filtered frames; known once the first one was pushed.
+  // Properties of the output frames, known once the first frame has been pushed.
   AVRational time_base() const { return time_base_; }
   AVRational frame_rate() const { return frame_rate_; }
   AVRational sample_aspect() const { return sample_aspect_; }
@@ -52,7 +52,7 @@ class FrameFilter {
   void build(const AVFrame& frame);
   /// Hands a frame to the graph, or null for the end. Throws `Error`.
   void feed(AVFrame* frame);
-  /// The next frame out of `graph_`.
+  /// Gets the next frame from `graph_`. Returns false if none is ready.
   bool receive(AVFrame& frame);
   void take_captions(AVFrame& frame);
   void give_captions(AVFrame& frame);
@@ -64,8 +64,9 @@ class FrameFilter {
   AVFilterContext* out_ = nullptr;
   /// Format, size and colours of the frames that `graph_` takes.
   std::tuple<int, int, int, AVColorSpace, AVColorRange> kind_;
-  std::deque<FrameHandle> earlier_;     ///< frames of the graph before
-  std::vector<std::uint8_t> captions_;  ///< closed captions that no filtered frame has yet
+  /// Frames flushed from the previous graph when the input format changed.
+  std::deque<FrameHandle> earlier_;
+  std::vector<std::uint8_t> captions_;  ///< closed captions not yet attached to an output frame
   AVRational time_base_{0, 1}, frame_rate_{0, 1}, sample_aspect_{0, 1};
 };
 

@@ -17,7 +17,7 @@ void read_as_before(const std::string& filters, ReaderOptions& options) {
   options.deinterlace = Deinterlace::off;
   std::smatch chosen;
   if (filters == options.filter || !std::regex_search(filters, chosen, chosen_filters)) return;
-  // The user's own filters stay as they are given now, so that a change in them is noticed.
+  // Keep the user's current filters, not the recorded ones, so that a change in them is detected.
   options.filter = chosen[2].str().append(1, kEndOfStoredFilters).append(options.filter);
 }
 

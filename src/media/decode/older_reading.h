@@ -6,14 +6,14 @@
 
 namespace oasis::media {
 
-/// Changes `options` so that they give the frames of releases up to 2a1c1b8, which a job begun by
-/// one of them needs to resume: the size of the first frame, and one filter chain for the whole
-/// video. `filters`: `VideoInfo::filters` as that release recorded it.
+/// Changes `options` to decode as releases up to 2a1c1b8 did, so that their jobs can be resumed: at
+/// the size of the first frame, and with one filter chain for the whole video. `filters` is the
+/// `VideoInfo::filters` that the old release recorded.
 void read_as_before(const std::string& filters, ReaderOptions& options);
 
 /// The two parts of `ReaderOptions::filter` after `read_as_before`.
 struct FilterParts {
-  std::string stored;   ///< that release's deinterlacing, which sees frames before any rotation
+  std::string stored;   ///< the old release's deinterlacing filters, applied before any rotation
   std::string upright;  ///< the user's own filters
 };
 

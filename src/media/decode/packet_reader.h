@@ -25,14 +25,15 @@ class PacketReader {
   /// Discards the packets of this stream, which need not have started yet.
   void leave_out(int stream);
 
-  /// The next packet of a wanted stream; a result below 0 is that of `av_read_frame`.
+  /// Reads the next packet of a stream that is not discarded. Returns 0, or the negative error code
+  /// of `av_read_frame`.
   int read(AVPacket& packet);
 
   /// Reads to the end of the file, skipping what cannot be read.
   void for_each_packet(const std::function<void(const AVPacket&)>& take);
 
-  /// Once `read` has met the end: whether the input breaks off inside a packet. Most demuxers
-  /// report that as a regular end, and a pipe states no length to compare with.
+  /// Whether the input ends in the middle of a packet; call it after `read` has reached the end.
+  /// Most demuxers report truncation as a regular end, and a pipe has no length to compare with.
   bool is_truncated() const;
 
   /// To be called after seeking in `file`.
@@ -47,9 +48,9 @@ class PacketReader {
 
   InputHandle input_;
   Timeline timeline_;
-  LastPacket last_;  ///< of any stream
+  LastPacket last_;  ///< the latest packet read from any stream
   std::set<int> left_out_;
-  std::map<int, AacClock> aac_clocks_;  ///< by stream
+  std::map<int, AacClock> aac_clocks_;  ///< keyed by stream index
 };
 
 }  // namespace oasis::media

@@ -23,12 +23,13 @@ std::vector<AspectSection> changing_aspects(const std::filesystem::path& input) 
   try {
     file = open_input(input.string());
   } catch (const Error&) {
-    return {};  // the reader explains why
+    return {};  // the video reader reports the error later
   }
   std::vector<AspectSection> sections = survey_file(input.string(), *file)->aspects;
   const int index = default_video_stream(*file);
   if (index < 0 || file->streams[index]->sample_aspect_ratio.num <= 0) return sections;
-  // Muxers copy one of the bitstream's ratios. Any other one was set on purpose.
+  // Muxers copy one of the bitstream's aspect ratios into the container. A container ratio that
+  // matches none of them was set on purpose, and overrides them.
   const AVStream& stream = *file->streams[index];
   const AVRational stated = display_aspect_of(stream.sample_aspect_ratio, stream.codecpar->width,
                                               stream.codecpar->height);
@@ -61,7 +62,7 @@ PrevailingAspect prevailing_aspect(const std::filesystem::path& input, ReaderOpt
   if (sections.empty()) return {};
   reading.quiet = true;
   const auto [start, end] = seconds_of_range(*VideoReader::open(input, reading), range);
-  std::map<std::pair<int, int>, double> seconds;  // by ratio
+  std::map<std::pair<int, int>, double> seconds;  // the total duration of each aspect ratio
   AVRational at_start = sections.front().aspect;
   for (const AspectSection& section : sections) {
     if (section.start <= start) at_start = section.aspect;

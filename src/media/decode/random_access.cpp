@@ -34,13 +34,14 @@ void RandomAccessReader::open() {
 }
 
 bool RandomAccessReader::next(Frame& frame) {
-  constexpr std::int64_t apart = 12;  // frames: a group of broadcasts and discs
+  // The least distance between recorded key frames: 12 frames, a typical broadcast or DVD GOP.
+  constexpr std::int64_t apart = 12;
   const std::int64_t position = stream_ == nullptr ? -1 : stream_->next_key_position();
   if (!reader_->next(frame)) return false;
-  // ASF packs several frames together, and seeking finds the first key frame among them.
+  // In ASF several frames share one byte position, and seeking finds their first key frame.
   const bool first_there = position != last_key_position_;
   if (position >= 0) last_key_position_ = position;
-  // Where an edit list shows a part twice, its packets have been met before.
+  // Record only increasing positions: an edit list that plays a part twice repeats its packets.
   const KeyFrame last = key_frames_.empty() ? KeyFrame{} : key_frames_.back();
   if (in_sequence_ && first_there && position > last.position && number_ >= last.number + apart) {
     key_frames_.push_back({number_, frame.pts, position});
@@ -61,7 +62,8 @@ bool RandomAccessReader::go_to(std::int64_t number) {
 bool RandomAccessReader::seek_before(std::int64_t number) {
   if (stream_ == nullptr) return false;
   in_sequence_ = false;
-  // A container's own index may lead past the frame: then an earlier one is asked for.
+  // Seeking by the container's index may overshoot the frame. If so, retry with an earlier key
+  // frame.
   const KeyFrame* key = key_frame_before(key_frames_, number);
   for (std::ptrdiff_t back = 1; key != nullptr && back <= 16; back *= 4) {
     const double seconds = static_cast<double>(key->pts) * reader_->info().time_base.value();

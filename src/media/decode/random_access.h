@@ -13,9 +13,10 @@ class StreamReader;
 
 /// A frame at which decoding can begin.
 struct KeyFrame {
-  std::int64_t number = 0;    ///< from 0, in order of display
-  std::int64_t pts = 0;       ///< in the reader's time base
-  std::int64_t position = 0;  ///< of its packet, in bytes: the frame is known again by it
+  std::int64_t number = 0;  ///< the zero-based frame index in display order
+  std::int64_t pts = 0;     ///< in the reader's time base
+  /// The byte offset of its packet, which identifies the frame after a seek.
+  std::int64_t position = 0;
 };
 
 /// A video reader with frame-accurate seeking: it yields the same frames as sequential decoding.
@@ -26,7 +27,8 @@ struct KeyFrame {
 /// skipped.
 class RandomAccessReader {
  public:
-  /// `key_frames`: what an earlier pass over the file has noted. Throws as `VideoReader::open`.
+  /// `key_frames` are those recorded by an earlier pass over the file. Throws as
+  /// `VideoReader::open` does.
   RandomAccessReader(const std::filesystem::path& path, const ReaderOptions& options,
                      std::vector<KeyFrame> key_frames = {});
   ~RandomAccessReader();
@@ -34,12 +36,13 @@ class RandomAccessReader {
   const VideoReader& video() const { return *reader_; }
   /// See `StreamReader::met_interlacing`.
   bool met_interlacing() const;
-  /// Ascending, at least 12 frames apart: those given, and those met in reading from the start.
+  /// The known key frames in ascending order, at least 12 frames apart: those passed to the
+  /// constructor, and those found while reading sequentially from the start.
   const std::vector<KeyFrame>& key_frames() const { return key_frames_; }
 
   /// The number of the frame that `next` gives.
   std::int64_t number() const { return number_; }
-  /// False at the end.
+  /// Decodes the next frame. Returns false at the end of the video.
   bool next(Frame& frame);
   /// Positions the reader at frame `number`, by decoding forward or by seeking to a closer key
   /// frame. False if the video ends before it.
@@ -56,13 +59,15 @@ class RandomAccessReader {
   ReaderOptions options_;
   std::vector<KeyFrame> key_frames_;
   std::unique_ptr<VideoReader> reader_;
-  StreamReader* stream_ = nullptr;  ///< `reader_`, if it is a file and no folder of images
+  /// Points to `reader_` for a video file; null for an image sequence.
+  StreamReader* stream_ = nullptr;
   std::int64_t number_ = 0;
-  bool in_sequence_ = true;  ///< since the start: times of frames are those of the file
+  /// Whether all frames so far were read in order from the start, which makes timestamps reliable.
+  bool in_sequence_ = true;
   std::int64_t last_key_position_ = -1;
 };
 
-/// The last of `key_frames` at or before a frame; null if there is none.
+/// Returns the last of `key_frames` at or before frame `number`, or null if there is none.
 const KeyFrame* key_frame_before(const std::vector<KeyFrame>& key_frames, std::int64_t number);
 
 }  // namespace oasis::media

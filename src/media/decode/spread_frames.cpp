@@ -9,7 +9,7 @@ namespace {
 
 using Clips = std::vector<std::vector<Frame>>;
 
-/// The middle of part `i` of `count` equal ones.
+/// Returns the midpoint of interval `i` when [0, 1] is divided into `count` equal intervals.
 double position(int i, int count) { return (i + 0.5) / count; }
 
 void add_clip(VideoReader& reader, int length, Clips& clips) {

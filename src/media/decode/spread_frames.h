@@ -14,7 +14,7 @@ namespace oasis::media {
 std::vector<std::vector<Frame>> spread_clips(const std::filesystem::path& path, int positions,
                                              int length, ReaderOptions options = {});
 
-/// The first frame of each.
+/// Samples single frames in the same way as `spread_clips`.
 std::vector<Frame> spread_frames(const std::filesystem::path& path, int positions,
                                  const ReaderOptions& options = {});
 

@@ -20,7 +20,7 @@
 namespace oasis::media {
 namespace {
 
-/// An audio configuration that lasts for fewer packets is taken for damage.
+/// An audio configuration that lasts for fewer packets than this is treated as corruption.
 constexpr int kLastingPackets = 4;
 
 bool may_change_size(AVCodecID codec) {
@@ -38,7 +38,7 @@ bool may_change_channels(AVCodecID codec) {
   return codecs.contains(codec);
 }
 
-/// Empty if the packet brings none.
+/// Returns the new codec extradata that the packet carries; empty if it has none.
 std::span<const std::uint8_t> new_extradata(const AVPacket& packet) {
   std::size_t size = 0;
   const std::uint8_t* data = av_packet_get_side_data(&packet, AV_PKT_DATA_NEW_EXTRADATA, &size);
@@ -49,8 +49,8 @@ struct CloseParser {
   void operator()(AVCodecParserContext* parser) const { av_parser_close(parser); }
 };
 
-/// Finds sizes and interlacing in the key frames of a video stream. FFmpeg's parsers read both from
-/// the headers of most codecs; of the others, a bounded sample of key frames is decoded.
+/// Finds frame sizes and interlacing in the key frames of a video stream. For most codecs, FFmpeg's
+/// parsers read both from the headers. For the others, a bounded sample of key frames is decoded.
 class KeyFrameWatch {
  public:
   KeyFrameWatch(const AVStream& stream, double seconds)
@@ -78,7 +78,8 @@ class KeyFrameWatch {
   }
 
  private:
-  /// The frame's area according to the parser; 0 if it does not tell.
+  /// Returns the frame's area in pixels according to the parser, or 0 if the parser reports no
+  /// size.
   std::int64_t parse(const AVPacket& packet) {
     if (!parser_) return 0;
     std::uint8_t* data = nullptr;
@@ -111,7 +112,7 @@ class KeyFrameWatch {
     if (decoded) {
       interlaced_ = is_interlaced(*frame);
     } else if (parsed_area > 0 && parser_->picture_structure != AV_PICTURE_STRUCTURE_FRAME) {
-      // A single field gives no frame.
+      // A packet with a single field decodes to no frame, so use the decoder's parameters.
       frame->width = decoder_->width;
       frame->height = decoder_->height;
       frame->sample_aspect_ratio = decoder_->sample_aspect_ratio;
@@ -128,16 +129,17 @@ class KeyFrameWatch {
   const AVStream& stream_;
   double seconds_;  ///< length of the file; 0: unknown
   std::unique_ptr<AVCodecParserContext, CloseParser> parser_;
-  CodecHandle parsed_;  ///< where the parser keeps its findings
+  CodecHandle parsed_;  ///< the codec context that the parser writes to
   CodecHandle decoder_;
   std::int64_t largest_area_ = 0;
   double next_sample_ = 0;
-  bool interlaced_ = false;  ///< the latest key frame of which it is known
+  /// Whether the latest key frame with a known field order is interlaced.
+  bool interlaced_ = false;
   int key_frames_ = 0;
   int interlaced_frames_ = 0;
 };
 
-/// Finds the parameters of an audio stream that the header lacks, and changes in AAC.
+/// Finds the audio parameters missing from the file header, and detects AAC configuration changes.
 class AudioWatch {
  public:
   void add(const AVStream& stream, const AVPacket& packet) {
@@ -146,12 +148,12 @@ class AudioWatch {
     const bool incomplete = stated.format < 0 || stated.sample_rate == 0;
     if (incomplete && !frame_ && attempts_++ < kAttempts) decode(stream, packet);
     if (stated.codec_id != AV_CODEC_ID_AAC) return;
-    // FLV and MP4 announce a new AudioSpecificConfig, whose first two bytes have all that matters.
+    // FLV and MP4 signal a change with a new AudioSpecificConfig. Only its first two bytes matter.
     const auto announced = new_extradata(packet);
     if (announced.size() >= 2 && stated.extradata_size >= 2) {
       changes_ |= !std::equal(stated.extradata, stated.extradata + 2, announced.begin());
     }
-    // Each ADTS header has profile, sample rate and channels, around one private bit.
+    // Extract profile, sample rate and channels from the ADTS header, masking out the private bit.
     if (packet.size < 4 || packet.data[0] != 0xff || (packet.data[1] & 0xf6) != 0xf0) return;
     const int configuration = (packet.data[2] & 0xfd) << 2 | packet.data[3] >> 6;
     run_ = configuration == current_ ? run_ + 1 : 1;
@@ -181,11 +183,11 @@ class AudioWatch {
   }
 
   CodecHandle decoder_;
-  FrameHandle frame_;  ///< the first that was decoded
+  FrameHandle frame_;  ///< the first decoded frame
   int attempts_ = 0;
-  std::optional<int> first_;  ///< ADTS configuration
+  std::optional<int> first_;  ///< the first ADTS configuration that lasted `kLastingPackets`
   int current_ = -1;
-  int run_ = 0;  ///< packets in a row with the current one
+  int run_ = 0;  ///< the number of consecutive packets with configuration `current_`
   bool changes_ = false;
 };
 
@@ -245,7 +247,7 @@ Survey read_survey(const std::string& path) {
 
 bool streams_may_change(const AVFormatContext& file) {
   const std::string_view format = file.iformat->name;
-  // These two drop the flag once they have seen the streams that they expect.
+  // These two demuxers clear AVFMTCTX_NOHEADER once they have seen the streams that they expect.
   if (format == "mpegts" || format == "flv") return true;
   if ((file.ctx_flags & AVFMTCTX_NOHEADER) != 0) return true;
   const std::span streams(file.streams, file.nb_streams);

@@ -15,8 +15,8 @@ struct Survey {
   /// The largest frame size of the default video stream; 0 if none is larger than the first.
   int width = 0;
   int height = 0;
-  AVRational sample_aspect{0, 1};  ///< at that size; 0: unknown
-  /// The display aspect ratios of that stream; empty if it has one throughout.
+  AVRational sample_aspect{0, 1};  ///< the sample aspect ratio at that size; 0 if unknown
+  /// The default video stream's sections by display aspect ratio; empty if the ratio is constant.
   std::vector<AspectSection> aspects;
   /// The fraction of the video's key frames that are flagged as interlaced.
   double interlaced = 0;
@@ -30,9 +30,10 @@ struct Survey {
 /// Whether streams may start, or AAC may change its configuration, after the header.
 bool streams_may_change(const AVFormatContext& file);
 
-/// Reads the packets of a file in which something can change, decoding only a few of them.
-/// `file` is `path`, opened; it is not read from. Pipes and URLs give an empty survey. The results
-/// for the most recent files are cached, so the readers and the writer of a job share one pass.
+/// Scans the packets of a file whose stream properties may change, decoding only a few of them.
+/// `file` is the opened `path`, and is not read from. Pipes and URLs give an empty survey. The
+/// results for the most recent files are cached, so the readers and the writer of a job share one
+/// pass.
 std::shared_ptr<const Survey> survey_file(const std::string& path, const AVFormatContext& file);
 
 /// Whether `path` is a local file that has an end and can be read more than once.

@@ -9,14 +9,15 @@ namespace {
 constexpr std::int64_t kSecond = AV_TIME_BASE;
 constexpr AVRational kMicroseconds = {1, AV_TIME_BASE};
 
-/// The largest gap that is taken for a pause, not for a jump, where the clock may jump.
+/// In formats that allow timestamp discontinuities, gaps up to this length count as pauses.
 constexpr std::int64_t kLargestPause = 10 * kSecond;
-/// A stray time is over when the stream is this near to where it was before.
+/// After outlier timestamps, a stream returns to the previous segment's offset if that puts it this
+/// close to its expected time.
 constexpr std::int64_t kNear = kSecond;
 
 bool is_sound(const AVStream& stream) { return stream.codecpar->codec_type == AVMEDIA_TYPE_AUDIO; }
 
-/// Sound and frames, whose packets follow each other without gaps.
+/// Whether the stream is audio or video (not cover art), whose packets follow without gaps.
 bool is_continuous(const AVStream& stream) {
   return is_sound(stream) ||
          (stream.codecpar->codec_type == AVMEDIA_TYPE_VIDEO && !is_cover(stream));
@@ -36,7 +37,8 @@ std::int64_t duration_of(const AVPacket& packet, const AVStream& stream) {
 
 Timeline::Timeline(const AVFormatContext& input)
     : input_(input), shifts_{0}, tracks_(input.nb_streams) {
-  // Where clocks do not jump, times below zero are a lead-in that is not heard.
+  // In formats without discontinuities, negative timestamps are pre-roll that is not played, so
+  // they do not shift the start.
   if (input.start_time != AV_NOPTS_VALUE && (input.start_time > 0 || may_jump())) {
     shifts_.front() = -input.start_time;
   }
@@ -53,11 +55,12 @@ bool Timeline::follows(int stream) const {
 }
 
 bool Timeline::goes_on(const Track& track, std::int64_t time) const {
-  // Other formats have real gaps of any length, and decoding times that are guessed.
+  // Formats without discontinuities have real gaps of any length, and their DTS may be guessed, so
+  // they may step back further.
   const std::int64_t back = may_jump() ? kSecond / 10 : kSecond;
   if (track.last != AV_NOPTS_VALUE && time < track.last - back) return false;
   if (!may_jump()) return true;
-  // A frame that stands while the sound goes on is no gap.
+  // A video frame that stays on screen while the audio continues is not a discontinuity.
   const std::int64_t there = std::max(track.next, reached_);
   return time <= there + kLargestPause &&
          (track.last != AV_NOPTS_VALUE || time >= there - kLargestPause);
@@ -68,10 +71,12 @@ std::size_t Timeline::piece_of(const Track& track, std::int64_t dts, std::int64_
   const std::int64_t next = track.next == AV_NOPTS_VALUE ? reached_ : track.next;
   const auto distance = [&](std::size_t piece) { return std::abs(dts + shifts_[piece] - next); };
   for (std::size_t piece = track.piece + 1; piece < shifts_.size(); ++piece) {
-    if (distance(piece) <= kLargestPause) return piece;  // another stream was here before
+    // Another stream already started this segment.
+    if (distance(piece) <= kLargestPause) return piece;
   }
   if (track.piece > 0 && distance(track.piece - 1) <= kNear) return track.piece - 1;
-  // What was longer than this stream is heard or seen to its end.
+  // Start the new segment after the longest stream has ended, so that none is cut short, unless
+  // that delays this stream by more than `kLargestPause`.
   const std::int64_t shift = next - dts, later = reached_ - pts;
   shifts_.push_back(later > shift && later - shift <= kLargestPause ? later : shift);
   return shifts_.size() - 1;

@@ -16,10 +16,11 @@ namespace oasis::media {
 /// continues where its previous packet ended. The thresholds are those of the ffmpeg program.
 class Timeline {
  public:
-  /// `input` must outlive this.
+  /// `input` must outlive this object.
   explicit Timeline(const AVFormatContext& input);
 
-  /// Whether `place` must see all packets of a stream, wanted or not, to know of jumps.
+  /// Whether `place` needs all packets of a stream, even a discarded one, to detect
+  /// discontinuities.
   bool follows(int stream) const;
 
   /// Rewrites a packet's timestamps to the clock, in its stream's time base. Returns false for
@@ -27,35 +28,38 @@ class Timeline {
   /// Packets must be passed in file order.
   bool place(AVPacket& packet);
 
-  /// The stored time that is 0 on the clock, in microseconds.
+  /// The stored timestamp that maps to 0 on the clock, in microseconds.
   std::int64_t start() const { return -shifts_.front(); }
-  /// Whether the format allows the stored clock to jump.
+  /// Whether the container format allows timestamp discontinuities.
   bool may_jump() const;
   bool has_jumped() const { return shifts_.size() > 1; }
-  /// The piece between two jumps that a stream's last packet belongs to.
+  /// The index of the segment between discontinuities that holds the stream's latest packet.
   std::size_t piece(int stream) const { return tracks_[static_cast<std::size_t>(stream)].piece; }
-  /// Where the latest packet of the followed streams ends on the clock, in microseconds.
+  /// The latest end time on the clock among the streams for which `follows` is true, in
+  /// microseconds.
   std::int64_t reached() const { return reached_; }
 
  private:
-  /// Where a stream is; times are decoding times on the clock in microseconds.
+  /// The position of one stream. Times are DTS on the clock, in microseconds.
   struct Track {
     std::size_t piece = 0;
     std::int64_t last = AV_NOPTS_VALUE;
-    std::int64_t next = AV_NOPTS_VALUE;  ///< where the last packet ended
+    std::int64_t next = AV_NOPTS_VALUE;  ///< the end time of the latest packet
     std::int64_t covered_until = INT64_MIN;
   };
 
   bool goes_on(const Track& track, std::int64_t time) const;
-  /// The piece between two jumps that a packet belongs to; times as stored.
+  /// Returns the segment that a packet belongs to, and starts a new one if none fits. `dts` and
+  /// `pts` are the stored timestamps in microseconds.
   std::size_t piece_of(const Track& track, std::int64_t dts, std::int64_t pts);
-  /// The piece that puts a time nearest to what the clock has reached.
+  /// Returns the recent segment whose offset maps the stored `time` closest to `reached_`.
   std::size_t nearest_piece(std::int64_t time) const;
 
   const AVFormatContext& input_;
-  bool sequential_ = false;           ///< no index orders the packets
-  std::vector<std::int64_t> shifts_;  ///< of the pieces, in microseconds: clock minus stored time
-  std::vector<Track> tracks_;         ///< by stream
+  bool sequential_ = false;  ///< whether an audio or video stream has no index
+  /// Each segment's offset in microseconds: clock time minus stored time.
+  std::vector<std::int64_t> shifts_;
+  std::vector<Track> tracks_;  ///< indexed by stream
   std::int64_t reached_ = 0;
 };
 
