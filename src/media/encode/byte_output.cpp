@@ -34,7 +34,7 @@ int open_named_pipe(const std::filesystem::path& path) {
   }
 }
 
-/// Waits until a pipe or socket has room, and returns how much it takes without blocking.
+/// Waits until a pipe or socket is writable, and returns how many bytes fit without blocking.
 std::size_t wait_for_room(int descriptor) {
   pollfd wanted{descriptor, POLLOUT, 0};
   while (::poll(&wanted, 1, kPollMilliseconds) <= 0) throw_if_interrupted();

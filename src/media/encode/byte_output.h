@@ -17,14 +17,14 @@ class ByteOutput {
   ByteOutput(const ByteOutput&) = delete;
   ByteOutput& operator=(const ByteOutput&) = delete;
 
-  /// False if the reader has closed the pipe. Throws `Error` (`failed`) for other failures.
+  /// Returns false if the reader has closed the pipe. Throws `Error` (`failed`) for other failures.
   [[nodiscard]] bool write(std::string_view bytes);
 
-  /// The bytes of all calls of `write` that have succeeded.
+  /// The total number of bytes written by successful calls of `write`.
   std::uintmax_t size() const { return size_; }
 
  private:
-  std::string name_;  ///< for messages
+  std::string name_;  ///< the output's name in messages
   int descriptor_ = -1;
   bool may_block_ = false;
   std::uintmax_t size_ = 0;

@@ -10,7 +10,8 @@ namespace oasis::media {
 /// `WriterOptions::codec`. Other names are returned in lower case.
 std::string plain_codec_name(std::string name);
 
-/// The codec with the options of its encoder, to tell two results apart.
+/// Returns the codec name followed by the encoder options, which tells differently encoded outputs
+/// apart.
 std::string codec_with_options(const WriterOptions& options);
 
 }  // namespace oasis::media

@@ -6,7 +6,8 @@
 namespace oasis::media {
 namespace {
 
-/// In frames. Above a half, so that jitter does not repeat and drop frames in turn.
+/// The timing error, in frames, that is tolerated before a frame is repeated or dropped. It exceeds
+/// 0.5 so that timestamp jitter does not cause alternating repeats and drops.
 constexpr double kAllowedDrift = 0.75;
 
 }  // namespace

@@ -8,16 +8,16 @@
 
 namespace oasis::media {
 
-/// Fits frames to a constant frame rate by their timestamps, for formats that store none. Frames
-/// are repeated or dropped only where they would be almost a frame off their time.
+/// Converts timestamped frames to a constant frame rate, for formats that store no timestamps.
+/// Frames are repeated or dropped only if they would otherwise be almost a frame early or late.
 class ConstantRate {
  public:
   /// With `whole`, time counts from the start of the input, where its audio may begin before the
   /// video. Otherwise it counts from the first frame, as for a range.
   ConstantRate(const VideoInfo& input, bool whole);
 
-  /// What to write for a frame: the one before it `repeats` more times, then itself if `is_shown`.
-  /// The first frame stands in for the one before it.
+  /// What to write for an input frame: first `repeats` more copies of the previous frame, then the
+  /// frame itself if `is_shown`. The first frame has no predecessor, and is repeated itself.
   struct Step {
     std::int64_t repeats = 0;
     bool is_shown = true;
@@ -25,12 +25,12 @@ class ConstantRate {
 
   Step add(const Frame& frame);
 
-  /// How often to repeat the last frame, so that it lasts as long as it should.
+  /// Returns how many times to repeat the last frame to fill its duration.
   std::int64_t finish() { return fill_until(end_); }
 
   Rational rate() const { return rate_; }
 
-  /// Frames to write so far.
+  /// The number of output frames so far, including repeats.
   std::int64_t frames() const { return frames_; }
 
  private:
@@ -41,7 +41,7 @@ class ConstantRate {
   std::int64_t lead_in_;  ///< ticks before the first frame
   std::optional<std::int64_t> zero_pts_;
   std::int64_t frames_ = 0;
-  double end_ = 0;  ///< of the last frame, in frames of the output
+  double end_ = 0;  ///< the end time of the latest frame, in output frames
 };
 
 }  // namespace oasis::media

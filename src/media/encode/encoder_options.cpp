@@ -16,26 +16,27 @@ extern "C" {
 namespace oasis::media {
 namespace {
 
-/// Frames that x265 encodes in parallel with a pool of this size.
+/// Returns how many frames x265 encodes in parallel with a pool of `threads` threads.
 int x265_frame_threads(int threads) {
   return threads >= 32 ? 5 : threads >= 16 ? 4 : threads >= 8 ? 3 : threads >= 4 ? 2 : 1;
 }
 
-/// What suits the encoder library, in FFmpeg's names.
+/// Returns OASIS's default options for the chosen encoder, under FFmpeg's option names.
 EncoderOptions suitable_options(const CodecChoice& choice) {
   const std::string library = choice.encoder->name;
   EncoderOptions options;
   if (library.ends_with("_nvenc")) {
-    options = {{"b", "0"}, {"rc", "vbr"}};  // the quality alone decides
+    options = {{"b", "0"}, {"rc", "vbr"}};  // constant quality, with no target bitrate
   } else if (library == "libx265") {
-    // The library would print to standard error by itself, and its info message would make the
-    // stream depend on the CPU.
+    // x265 would otherwise log directly to standard error, and its info SEI message would make the
+    // bitstream depend on the CPU.
     options = {
         {"x265-params", fmt::format("log-level=none:info=0:frame-threads={}:pools={}{}",
                                     x265_frame_threads(choice.threads), choice.threads,
                                     encoder_metadata(choice.color, "master-display", "max-cll"))}};
   } else if (library == "libx264") {
-    // Else the macroblock tree reads stale memory at some widths, and no two runs agree.
+    // Without cpu-independent, x264's macroblock tree reads stale memory at some widths, which
+    // makes the output nondeterministic.
     options = {{"x264-params",
                 "cpu-independent=1" + encoder_metadata(choice.color, "mastering-display", "cll")}};
   } else if (library == "libvpx-vp9") {
@@ -109,7 +110,7 @@ void set_encoder_options(AVCodecContext& encoder, const CodecChoice& choice) {
   const EncoderOptions suitable = suitable_options(choice);
   for (const auto& [name, value] : suitable) set_option(encoder, name, value);
   for (const auto& [name, value] : choice.options) {
-    // A list of the library's own options is added to, not replaced.
+    // The user's x264-params or x265-params are appended to the defaults instead of replacing them.
     const bool adds =
         !suitable.empty() && name == suitable.front().first && name.ends_with("-params");
     set_option(encoder, name, adds ? suitable.front().second + ":" + value : value);

@@ -12,7 +12,7 @@ class OutputClosed : public Error {
   explicit OutputClosed(std::int64_t frames)
       : Error("the reader has closed the output pipe"), frames_(frames) {}
 
-  /// Frames that the writer had taken before.
+  /// The number of frames that the writer accepted before the pipe was closed.
   std::int64_t frames() const { return frames_; }
 
  private:

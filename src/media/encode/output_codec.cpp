@@ -34,7 +34,7 @@ std::string nvenc_alternative(const std::filesystem::path& path, const WriterOpt
     const CodecChoice choice =
         choose_codec(nvenc, input, width, height, *container_for(path.string()));
     return encoder_opens(choice, width, height) ? nvenc.codec : std::string();
-  } catch (const Error&) {  // not in this FFmpeg, or not for this video
+  } catch (const Error&) {  // this FFmpeg lacks the encoder, or it does not suit this video
     return {};
   }
 }

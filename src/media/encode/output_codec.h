@@ -15,7 +15,7 @@ namespace oasis::media {
 std::string output_codec(const std::filesystem::path& path, const WriterOptions& options,
                          const VideoInfo& input, int width, int height);
 
-/// The `NativeSink::layout` of that writer.
+/// The `NativeSink::layout` of the writer that `VideoWriter::create` returns for these arguments.
 std::optional<YuvLayout> output_yuv_layout(const std::filesystem::path& path,
                                            const WriterOptions& options, const VideoInfo& input,
                                            int width, int height);
@@ -25,8 +25,8 @@ std::optional<YuvLayout> output_yuv_layout(const std::filesystem::path& path,
 std::string nvenc_alternative(const std::filesystem::path& path, const WriterOptions& options,
                               const VideoInfo& input, int width, int height);
 
-/// False if the container that `path` names cannot hold `codec`. A codec that is unknown or not
-/// available counts as held: the writer reports it.
+/// Whether the container that `path` names supports `codec`. Also true for an unknown or
+/// unavailable codec, which the writer reports.
 bool container_holds(const std::filesystem::path& path, const std::string& codec);
 
 }  // namespace oasis::media

@@ -6,7 +6,7 @@
 namespace oasis::media {
 
 std::string parameter_sets(AVCodecID codec, const std::string& extradata) {
-  // ITU-T H.265, annex B and table 7-1.
+  // The start code and the NAL unit types are from ITU-T H.265, annex B and table 7-1.
   constexpr std::string_view start_code("\0\0\1", 3);
   constexpr int vps = 32, pps = 34;
   if (codec != AV_CODEC_ID_HEVC) return extradata;

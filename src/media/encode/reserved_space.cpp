@@ -15,8 +15,9 @@
 namespace oasis::media {
 namespace {
 
-constexpr std::int64_t kTrailerBytes = 4096;  ///< besides the entries of the index
-constexpr std::int64_t kPacketOverhead = 64;  ///< its header and its entries in the index, at most
+constexpr std::int64_t kTrailerBytes = 4096;  ///< the trailer's size without its index entries
+/// An upper bound on the bytes of a packet's header and index entries.
+constexpr std::int64_t kPacketOverhead = 64;
 constexpr std::int64_t kAllocationStep = 4 << 20;
 
 }  // namespace

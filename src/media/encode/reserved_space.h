@@ -10,22 +10,23 @@ namespace oasis::media {
 /// unplayable. There is no such guarantee on file systems without preallocation.
 class ReservedSpace {
  public:
-  /// `file` exists, with a header of `header_bytes`.
+  /// `file` must already exist and hold a header of `header_bytes` bytes.
   ReservedSpace(std::filesystem::path file, std::int64_t header_bytes);
-  /// Frees what was not used.
+  /// Releases the preallocated space that was not used.
   ~ReservedSpace();
   ReservedSpace(const ReservedSpace&) = delete;
   ReservedSpace& operator=(const ReservedSpace&) = delete;
 
-  /// To be called before the muxer gets a packet. Throws `Error` (`failed`) if it does not fit.
+  /// Reserves space for a packet; call it before muxing the packet. Throws `Error` (`failed`) if
+  /// there is no room.
   void add_packet(int bytes);
 
  private:
-  /// 0, or the `errno` that says that there is no room.
+  /// Preallocates the file up to `size` bytes. Returns 0, or the `errno` if there is no room.
   int allocate(std::int64_t size);
 
   std::filesystem::path file_;
-  int descriptor_;  ///< below 0: the file system does not allocate ahead
+  int descriptor_;  ///< negative if the file system does not support preallocation
   std::int64_t needed_;
   std::int64_t allocated_ = 0;
 };

@@ -9,9 +9,10 @@
 namespace oasis::media {
 namespace {
 
-/// Level 6.2 is the highest level of H.264, HEVC and VP9, and has the largest frames of AV1.
+/// A codec's limits at level 6.2, which is the highest level of H.264, HEVC and VP9, and allows
+/// AV1's largest frames.
 struct HighestLevel {
-  const char* codec;  ///< prefix of its names in `WriterOptions::codec`
+  const char* codec;  ///< the prefix of the codec's names in `WriterOptions::codec`
   const char* title;
   int block;  ///< sides are rounded up to a multiple of this
   int longest_side;

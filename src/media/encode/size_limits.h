@@ -14,8 +14,8 @@ inline constexpr int kLargestH264Side = 4096;
 std::string playback_warning(const std::string& codec, int width, int height,
                              const Rational& frame_rate);
 
-/// What to do about an encoder that did not start, where its size limit or a missing GPU is the
-/// likely cause; else empty.
+/// Returns advice for an encoder that failed to open, if its size limit or a missing GPU is the
+/// likely cause. Otherwise returns an empty string.
 std::string encoder_advice(const std::string& codec, int width, int height);
 
 }  // namespace oasis::media

@@ -28,7 +28,7 @@ void attach(const T& value, AVPacketSideDataType type, AVStream& stream) {
   std::memcpy(side_data, &value, sizeof value);
 }
 
-/// The frame packing that H.264, HEVC and MPEG-2 can state in the bitstream.
+/// Reads the stereo frame packing that H.264, HEVC and MPEG-2 can signal in the bitstream.
 std::optional<AVStereo3D> stereo_in_bitstream(AVFormatContext& file, const AVStream& stream) {
   const AVCodecID codec = stream.codecpar->codec_id;
   if (codec != AV_CODEC_ID_H264 && codec != AV_CODEC_ID_HEVC && codec != AV_CODEC_ID_MPEG2VIDEO) {
@@ -49,7 +49,7 @@ bool is_split(const AVStereo3D& stereo) {
   return stereo.type == AV_STEREO3D_SIDEBYSIDE || stereo.type == AV_STEREO3D_TOPBOTTOM;
 }
 
-/// Both views side by side or one above the other, the left one first.
+/// Whether the two views are side by side or top and bottom, with the left view first.
 bool is_plain_split(const AVStereo3D& stereo) {
   return is_split(stereo) && (stereo.flags & AV_STEREO3D_FLAG_INVERT) == 0;
 }
@@ -90,7 +90,8 @@ void SpatialMetadata::drop_invalidated(const VideoInfo& input, const AVCodecPara
   const std::string cropped = "the frames were cropped or padded";
   drop_projection(cropped);
   if (!stereo_) return;
-  // Cropping along the seam, as of letterbox bars, treats both views alike.
+  // Cropping that only shortens the seam between the views, such as removing letterbox bars,
+  // affects both views equally and keeps the packing valid.
   if ((stereo_->type == AV_STEREO3D_SIDEBYSIDE && input.width != stored.width) ||
       (stereo_->type == AV_STEREO3D_TOPBOTTOM && input.height != stored.height)) {
     drop_stereo(cropped);
@@ -118,7 +119,7 @@ void SpatialMetadata::describe(AVFormatContext& output, AVStream& stream, const 
   if (projection_) attach(*projection_, AV_PKT_DATA_SPHERICAL, stream);
   if (stereo_ && container == "mp4") omit_eyes_box(*stereo_);
   if (stereo_) attach(*stereo_, AV_PKT_DATA_STEREO3D, stream);
-  if (container == "mp4" && (projection_ || stereo_)) {  // sv3d and st3d are no ISO boxes
+  if (container == "mp4" && (projection_ || stereo_)) {  // sv3d and st3d are not ISO boxes
     output.strict_std_compliance = std::min(output.strict_std_compliance, FF_COMPLIANCE_UNOFFICIAL);
   }
 }

@@ -17,24 +17,25 @@ namespace oasis::media {
 /// Carries a video's 360-degree projection and stereo 3D packing from the source to the output.
 class SpatialMetadata {
  public:
-  /// A flat video.
+  /// Describes an ordinary 2D video, with no projection or stereo packing.
   SpatialMetadata() = default;
 
-  /// Reads them from the container of `source` or from its first frame, and drops what does not
-  /// describe the frames of `input` any more once they are filtered and upscaled to `width`.
+  /// Reads the projection and stereo packing from the container of `source` or from its first
+  /// frame. Drops whichever no longer applies once the frames of `input` are filtered and upscaled
+  /// to `width`.
   SpatialMetadata(const std::string& source, const VideoInfo& input, int width);
 
-  /// Writes both to the output's video stream, as far as the container supports them. Call it after
-  /// copying the source's tags and before writing the header.
+  /// Writes the projection and stereo packing to the output's video stream, as far as the container
+  /// supports them. Call it after copying the source's tags and before writing the header.
   void describe(AVFormatContext& output, AVStream& stream, const AVCodec& encoder);
 
   /// Attaches the stereo packing to a frame, for encoders that write it into the bitstream.
   void describe(AVFrame& frame) const;
 
-  /// Notes that the output has no place for either.
+  /// Drops both the projection and the stereo packing, and records `reason` in `losses`.
   void drop_all(const std::string& reason);
 
-  /// One sentence for each thing that the output does not get.
+  /// One warning message for each piece of metadata that was dropped.
   const std::vector<std::string>& losses() const { return losses_; }
 
  private:

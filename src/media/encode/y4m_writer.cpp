@@ -40,8 +40,9 @@ std::string y4m_pixel_format(const CodecChoice& choice) {
                                                           : "420mpeg2";
 }
 
-/// What follows -vf to tag frames with these colours. Since FFmpeg 7.1, the output option
-/// -colorspace converts the pixels instead, and -color_primaries and -color_trc are ignored.
+/// Returns the ffmpeg arguments after -vf that tag frames with `color`. A filter is needed because,
+/// since FFmpeg 7.1, the output option -colorspace converts the pixels instead, and
+/// -color_primaries and -color_trc are ignored.
 std::string tagging_filter(const ColorInfo& color) {
   std::string filter = color.full_range ? "setparams=range=pc" : "setparams=range=tv";
   const auto add = [&](const char* option, const char* name) {
@@ -52,11 +53,11 @@ std::string tagging_filter(const ColorInfo& color) {
   add("color_primaries", av_color_primaries_name(static_cast<AVColorPrimaries>(color.primaries)));
   add("color_trc",
       av_color_transfer_name(static_cast<AVColorTransferCharacteristic>(color.transfer)));
-  // Without the option, FFmpeg 9 converts to limited range for encoders such as ffv1.
+  // Without -color_range, FFmpeg 9 converts to limited range for encoders such as ffv1.
   return color.full_range ? filter + " -color_range pc" : filter;
 }
 
-/// Names what the stand-alone encoders do not take from the header.
+/// Logs advice on the Y4M header fields that stand-alone x265 and SVT-AV1 ignore or reject.
 void advise_on_encoders(const std::string& name, const CodecChoice& choice, Rational aspect) {
   if (choice.color.full_range) {
     log::info("{}: the range is full; x265 needs --range full, and SVT-AV1 --color-range 1", name);
@@ -108,7 +109,7 @@ Y4mWriter::Y4mWriter(const std::filesystem::path& path, const WriterOptions& opt
   check(path, options);
   if (!names_output_pipe(path)) {
     WriterOptions unmarked = options;
-    unmarked.mark.clear();  // the format has no place for one
+    unmarked.mark.clear();  // Y4M has no place for the trailer that marks OASIS's output
     part_ = std::make_unique<PartPath>(path, unmarked, OutputKind::file);
   }
   tell_of_losses(options, input);
@@ -117,7 +118,7 @@ Y4mWriter::Y4mWriter(const std::filesystem::path& path, const WriterOptions& opt
       "YUV4MPEG2 W{} H{} F{}:{} Ip A{}:{} C{} XCOLORRANGE={}\n", width, height, rate_.rate().num,
       rate_.rate().den, input.sample_aspect.num, input.sample_aspect.den, y4m_pixel_format(choice_),
       choice_.color.full_range ? "FULL" : "LIMITED");
-  // A reader that is gone already is noticed with the first frame.
+  // If the pipe's reader has already closed it, writing the first frame reports that.
   [[maybe_unused]] const bool is_read = output_->write(header);
 }
 
@@ -180,7 +181,7 @@ void Y4mWriter::write_picture(const Frame& frame, const AVFrame& picture) {
     repeat_last(step.repeats);
   }
 
-  // Also if it is dropped: it may be the one to repeat.
+  // Store the frame even if it is dropped, because it may have to be repeated later.
   constexpr std::string_view kFrameHeader = "FRAME\n";
   const int size =
       av_image_get_buffer_size(choice_.pixel_format, picture.width, picture.height, /*align=*/1);
@@ -229,7 +230,7 @@ void Y4mWriter::finish() {
 
 std::filesystem::path Y4mWriter::leave_unfinished() {
   if (!part_ || !output_ || frames_ == 0) return {};
-  std::filesystem::resize_file(part_->part(), output_->size());  // to whole frames
+  std::filesystem::resize_file(part_->part(), output_->size());  // cuts off a partly written frame
   output_.reset();
   return part_->commit_unfinished();
 }

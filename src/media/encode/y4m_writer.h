@@ -20,7 +20,8 @@ namespace oasis::media {
 /// pipe has closed it.
 class Y4mWriter final : public YuvWriter {
  public:
-  /// Throws `Error` (`usage`) for options that Y4M cannot follow, and for a terminal.
+  /// Throws `Error` (`usage`) for options that Y4M does not support, or if the output is a
+  /// terminal.
   static void check(const std::filesystem::path& path, const WriterOptions& options);
 
   Y4mWriter(const std::filesystem::path& path, const WriterOptions& options, const VideoInfo& input,
@@ -40,7 +41,7 @@ class Y4mWriter final : public YuvWriter {
   void tell_of_variable_rate();
   void send_last();
 
-  std::string name_;  ///< of the output, for messages
+  std::string name_;  ///< the output's name in messages
   CodecChoice choice_;
   FrameHandle template_;   ///< format and tags of every frame
   FrameHandle converted_;  ///< samples of the last RGB frame; null before the first
@@ -48,9 +49,9 @@ class Y4mWriter final : public YuvWriter {
   ConstantRate rate_;
   std::unique_ptr<PartPath> part_;      ///< null for a pipe
   std::unique_ptr<ByteOutput> output_;  ///< null after `finish`
-  std::string last_;                    ///< the latest frame as it is written
+  std::string last_;                    ///< the latest frame, serialized with its FRAME header
   std::optional<std::int64_t> last_pts_;
-  std::int64_t frames_ = 0;  ///< that were taken
+  std::int64_t frames_ = 0;  ///< the number of input frames accepted so far
   bool told_of_rate_ = false;
   bool told_of_captions_ = false;
 };
