@@ -8,8 +8,8 @@
 namespace oasis::media {
 namespace {
 
-/// values `[h, w]` and their weights in [0, 1] -> the values where the weight is 1; where it is
-/// less, in part those of coarser and coarser surroundings.
+/// Inpaints `values` `[h, w]` from an image pyramid, given `weights` in [0, 1]. A pixel of weight 1
+/// keeps its value; the others are blended with the averages of ever larger neighbourhoods.
 cv::Mat fill_gaps(const cv::Mat& values, const cv::Mat& weights) {
   double least = 0;
   cv::minMaxLoc(weights, &least);
@@ -50,7 +50,7 @@ std::vector<float> read_alpha(const AVFrame& image) {
 
 void spread_colors(Frame& image, const std::vector<float>& alpha) {
   const cv::Mat visible(image.height, image.width, CV_32F, const_cast<float*>(alpha.data()));
-  // Colours of pixels that are almost invisible are stored badly.
+  // The colours of almost transparent pixels are stored inaccurately, so they get less weight.
   const cv::Mat weights = cv::min(8 * visible, 1);
   for (int channel = 0; channel < 3; ++channel) {
     cv::Mat plane(image.height, image.width, CV_32F, image.plane(channel));

@@ -5,7 +5,7 @@
 namespace oasis::media {
 namespace {
 
-constexpr std::uint32_t kShort = 3, kLong = 4;  // types of numbers of 2 and 4 bytes
+constexpr std::uint32_t kShort = 3, kLong = 4;  // the TIFF types of 2-byte and 4-byte integers
 constexpr std::uint32_t kWidth = 0x0100, kHeight = 0x0101, kOrientation = 0x0112;
 constexpr std::uint32_t kCameraDirectory = 0x8769, kCameraWidth = 0xA002, kCameraHeight = 0xA003;
 constexpr std::size_t kEntryBytes = 12;  // tag, type, count, value
@@ -21,7 +21,7 @@ void put_number(std::string& exif, std::size_t at, std::size_t count, std::uint3
   }
 }
 
-/// Where the entry of a tag begins in the directory at `directory`; 0: it has none.
+/// Returns the offset of a tag's entry in the IFD at offset `directory`, or 0 if it is absent.
 std::size_t find_entry(std::string_view exif, std::size_t directory, std::uint32_t tag) {
   const std::size_t entries = number(exif, directory, 2);
   for (std::size_t i = 0; i < entries; ++i) {
@@ -68,7 +68,7 @@ std::string upright_exif(std::string exif, int width, int height) {
   const std::size_t first = number(exif, 4, 4);
   const std::size_t next = first + 2 + kEntryBytes * number(exif, first, 2);
   if (first == 0 || next + 4 > exif.size()) return {};
-  put_number(exif, next, 4, 0);  // the small image's directory
+  put_number(exif, next, 4, 0);  // unlinks the thumbnail's IFD
   const auto wide = static_cast<std::uint32_t>(width), high = static_cast<std::uint32_t>(height);
   set_value(exif, find_entry(exif, first, kOrientation), kShort, 1);
   set_value(exif, find_entry(exif, first, kWidth), kLong, wide);

@@ -6,15 +6,15 @@
 
 #include "media/orientation.h"
 
-/// EXIF data are edited in place. libexif is not used: it writes the data anew, which moves the
-/// maker note and breaks the offsets in those of vendors that it does not know, such as Sony.
+/// EXIF data are edited in place. libexif is not used because it rewrites the data, which moves the
+/// maker note and breaks its internal offsets for vendors that libexif does not know, such as Sony.
 namespace oasis::media {
 
 /// The numeric value of a tag in the first IFD of EXIF data, or 0 if it is absent. The data are a
 /// TIFF structure (https://www.cipa.jp/std/documents/download_e.html?DC-008-Translation-2023-E).
 std::uint32_t exif_number(std::string_view exif, std::uint32_t tag);
 
-/// How the image is to be turned.
+/// Returns the rotation and mirroring that make the image upright.
 Orientation exif_orientation(std::string_view exif);
 
 /// Updates EXIF data for an image that was rotated upright and resized. Removes the thumbnail and

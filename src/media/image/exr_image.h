@@ -13,7 +13,7 @@ namespace oasis::media {
 /// otherwise.
 class ExrImages {
  public:
-  /// Throws `Error` (`usage`) for an option that FFmpeg's encoder does not know, or without it.
+  /// Throws `Error` (`usage`) if FFmpeg has no EXR encoder, or the encoder rejects an option.
   explicit ExrImages(const WriterOptions& options);
 
   /// Writes the file atomically. `color` describes the frame. Throws `Error` (`failed`).

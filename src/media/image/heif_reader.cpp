@@ -36,7 +36,7 @@ void check(const heif_error& error, const std::filesystem::path& path) {
                           path.string(), error.message, heif_get_version()));
 }
 
-/// FFmpeg's name of how an image is stored, and the channels in the order of its planes.
+/// The name of an FFmpeg pixel format, and the libheif channel for each of its planes.
 struct Planes {
   std::string format;
   std::vector<heif_channel> channels;
@@ -46,8 +46,8 @@ bool is_monochrome(const heif_image& image) {
   return heif_image_get_colorspace(&image) == heif_colorspace_monochrome;
 }
 
-/// The image as monochrome or as planar RGB. Y'CbCr from libheif is of no use: whether it has the
-/// file's matrix and range differs from version to version.
+/// Decodes the image as monochrome or planar RGB. libheif's Y'CbCr output is not used, because only
+/// some versions keep the file's matrix and range.
 HeifObject<heif_image> decode_heif(const heif_image_handle& handle,
                                    const std::filesystem::path& path) {
   const auto decode_as = [&](heif_colorspace space, heif_chroma chroma) {
@@ -98,7 +98,8 @@ FrameHandle copy_planes(const heif_image& image, const std::filesystem::path& pa
   return frame;
 }
 
-/// RGB from libheif has full range, whatever the file states; monochrome is left as it is stored.
+/// Only monochrome can have limited range: libheif leaves it as stored, but always returns RGB in
+/// full range.
 bool has_limited_range(const heif_image& image, const heif_color_profile_nclx* of_file) {
   if (!is_monochrome(image)) return false;
   heif_color_profile_nclx* decoded = nullptr;
@@ -128,7 +129,7 @@ std::string read_notes(const heif_image_handle& handle) {
   if (heif_image_handle_get_list_of_metadata_block_IDs(&handle, "Exif", &id, 1) != 1) return {};
   std::string notes(heif_image_handle_get_metadata_size(&handle, id), '\0');
   if (heif_image_handle_get_metadata(&handle, id, notes.data()).code != heif_error_Ok) return {};
-  // Where they begin behind this number.
+  // The block starts with a 4-byte offset to the EXIF data, counted from the end of that field.
   const std::size_t begin = 4 + static_cast<std::size_t>(stored_number(notes, 0, 4, false));
   return begin < notes.size() ? notes.substr(begin) : std::string();
 }
@@ -136,7 +137,7 @@ std::string read_notes(const heif_image_handle& handle) {
 }  // namespace
 
 std::string heif_kind(const std::filesystem::path& path) {
-  // ISO/IEC 23008-12 and the specification of AVIF.
+  // The `ftyp` brands are from ISO/IEC 23008-12 and the AVIF specification.
   constexpr std::array<std::string_view, 9> heic = {"heic", "heix", "heim", "heis", "hevc",
                                                     "hevx", "mif1", "mif2", "msf1"};
   const std::string start = first_bytes(path, 12);

@@ -8,7 +8,7 @@
 
 namespace oasis::media {
 
-/// "HEIC" or "AVIF", if a file is such an image by its first bytes; else empty.
+/// Returns "HEIC" or "AVIF" if the file's first bytes identify it as one, else an empty string.
 std::string heif_kind(const std::filesystem::path& path);
 
 /// Fills in `header` as `read_picture_header` does. A corrupt file yields no information.

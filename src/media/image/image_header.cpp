@@ -40,7 +40,7 @@ void take_exif(std::string data, PictureHeader& header) {
   header.orientation = exif_orientation(header.exif);
 }
 
-// Segments of a mark, a length and contents: ITU-T T.81, annex B.
+// A JPEG file consists of segments with a marker, a length and data (ITU-T T.81, annex B).
 void read_jpeg(std::istream& file, PictureHeader& header) {
   file.seekg(2);
   while (file && file.get() == 0xFF) {
@@ -61,7 +61,7 @@ void read_jpeg(std::istream& file, PictureHeader& header) {
       header.height = big(data, 1, 2);
       header.width = big(data, 3, 2);
     } else if (data.starts_with("JFIF\0"sv)) {
-      const int unit = big(data, 7, 1);  // 0: only the pixels' aspect ratio
+      const int unit = big(data, 7, 1);  // 0 means that only the pixel aspect ratio is given
       const double factor = unit == 1 ? 1 : unit == 2 ? kCentimetresPerInch : 0;
       header.resolution = {factor * big(data, 8, 2), factor * big(data, 10, 2)};
     } else if (data.starts_with(kExifMark) && !header.has_exif) {
@@ -70,8 +70,9 @@ void read_jpeg(std::istream& file, PictureHeader& header) {
   }
 }
 
-// https://www.w3.org/TR/png-3/: chunks of length, type, contents and checksum. Those of the pixels,
-// before which programs put their notes, may be thousands.
+// A PNG file consists of chunks with a length, type, data and checksum
+// (https://www.w3.org/TR/png-3/). Parsing stops at the first IDAT chunk: there may be thousands,
+// and programs write their metadata before them.
 void read_png(std::istream& file, PictureHeader& header) {
   file.seekg(8);
   while (true) {
@@ -95,7 +96,8 @@ void read_png(std::istream& file, PictureHeader& header) {
   }
 }
 
-// https://www.rfc-editor.org/rfc/rfc9649: chunks of type, length and contents, of even length.
+// A WebP file consists of chunks with a type, a length and data, padded to an even size
+// (https://www.rfc-editor.org/rfc/rfc9649).
 void read_webp(std::istream& file, PictureHeader& header) {
   file.seekg(12);
   while (true) {
@@ -125,7 +127,7 @@ void read_webp(std::istream& file, PictureHeader& header) {
   }
 }
 
-/// Of a TIFF file only the first directory, which may lie anywhere in it.
+/// Reads only the first IFD of a TIFF file, which may be at any offset.
 void read_tiff(std::istream& file, PictureHeader& header) {
   constexpr std::uint32_t width = 0x0100, height = 0x0101, camera = 0x8769, tile_width = 0x0142;
   file.seekg(0);
@@ -142,7 +144,8 @@ void read_tiff(std::istream& file, PictureHeader& header) {
   header.tiled = exif_number(tiff, tile_width) != 0;
 
   constexpr std::uint32_t x_resolution = 0x011A, y_resolution = 0x011B, resolution_unit = 0x0128;
-  const std::uint32_t unit = exif_number(tiff, resolution_unit);  // 1: none; inches by default
+  // ResolutionUnit 1 means no unit, and 3 centimetres. The default is inches.
+  const std::uint32_t unit = exif_number(tiff, resolution_unit);
   const auto per_inch = [&](std::uint32_t tag) {
     const std::uint32_t offset = exif_number(tiff, tag);
     file.clear();
@@ -156,7 +159,8 @@ void read_tiff(std::istream& file, PictureHeader& header) {
   header.resolution = {per_inch(x_resolution), per_inch(y_resolution)};
 }
 
-/// "P6", width and height, with white space and comments between them.
+/// Reads a PNM header: a magic number such as "P6", the width and the height, separated by white
+/// space and comments.
 void read_pnm(std::istream& file, PictureHeader& header) {
   file.seekg(2);
   for (int* side : {&header.width, &header.height}) {
@@ -180,12 +184,12 @@ PictureHeader read_picture_header(const std::filesystem::path& path) {
     read_webp(file, header);
   } else if (start.starts_with("II*\0"sv) || start.starts_with("MM\0*"sv)) {
     read_tiff(file, header);
-  } else if (start.starts_with("BM") && little(start, 14, 4) == 12) {  // the header of OS/2
+  } else if (start.starts_with("BM") && little(start, 14, 4) == 12) {  // an OS/2 BMP header
     header.width = little(start, 18, 2);
     header.height = little(start, 20, 2);
   } else if (start.starts_with("BM")) {
     header.width = little(start, 18, 4);
-    // Negative: from the top down. The lowest int has no absolute value.
+    // A negative height means top-down rows. Clamp first, because std::abs(INT_MIN) overflows.
     header.height = std::abs(std::max(little(start, 22, 4), -std::numeric_limits<int>::max()));
     header.resolution = {little(start, 38, 4) / kInchesPerMetre,
                          little(start, 42, 4) / kInchesPerMetre};

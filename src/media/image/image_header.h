@@ -10,20 +10,21 @@ namespace oasis::media {
 
 /// The properties of an image file, read from its header without decoding the pixels.
 struct PictureHeader {
-  int width = 0;  ///< as stored; 0: not known
+  int width = 0;  ///< before `orientation` is applied; 0 if unknown
   int height = 0;
-  Orientation orientation;     ///< to be applied
-  bool has_exif = false;       ///< camera metadata is present
-  std::string exif;            ///< a TIFF structure; empty for TIFF, HEIC and AVIF files
-  bool animated = false;       ///< holds several images, as APNG and WebP can
-  bool tiled = false;          ///< a TIFF in tiles, of which FFmpeg makes wrong pixels
-  PrintResolution resolution;  ///< as stored; of JFIF, PNG, TIFF and BMP
+  Orientation orientation;  ///< the transform that makes the image upright
+  bool has_exif = false;    ///< camera metadata is present
+  std::string exif;         ///< a TIFF structure; empty for TIFF, HEIC and AVIF files
+  bool animated = false;    ///< holds several images, as APNG and WebP can
+  bool tiled = false;       ///< a tiled TIFF, which FFmpeg decodes incorrectly
+  /// The print resolution before `orientation` is applied; read from JFIF, PNG, TIFF and BMP.
+  PrintResolution resolution;
 };
 
-/// Of PNG, JPEG, WebP, TIFF, BMP, PNM, HEIC and AVIF.
+/// Reads the header of a PNG, JPEG, WebP, TIFF, BMP, PNM, HEIC or AVIF file.
 PictureHeader read_picture_header(const std::filesystem::path& path);
 
-/// Why the image is refused if its header states more pixels than the limit; otherwise empty.
+/// Returns an error message if the header states more pixels than the limit, else an empty string.
 std::string explain_oversized(const std::filesystem::path& path, const PictureHeader& header);
 
 }  // namespace oasis::media

@@ -14,7 +14,7 @@
 namespace oasis::media {
 namespace {
 
-/// Whether names differ in one number and nothing else.
+/// Whether the file names differ in one number and nothing else.
 bool are_numbered(const std::vector<std::filesystem::path>& images) {
   const NumberedName first = split_name(images.front());
   std::set<std::size_t> positions;
@@ -71,7 +71,7 @@ bool are_photos(const std::vector<std::filesystem::path>& images) {
   PictureHeader first;
   for (const auto& image : images) {
     const PictureHeader header = read_picture_header(image);
-    if (header.width == 0) continue;  // broken
+    if (header.width == 0) continue;  // the header is unreadable
     if (first.width == 0) first = header;
     if (header.has_exif || header.width != first.width || header.height != first.height) {
       return true;

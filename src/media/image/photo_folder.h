@@ -17,8 +17,8 @@ NumberedName split_name(const std::filesystem::path& path);
 /// Natural sort order: runs of digits compare as numbers, the rest by character.
 bool natural_less(const std::string& left, const std::string& right);
 
-/// The images in a folder, not in those below it, in natural order. Throws `Error`
-/// (`unreadable_input`) if there is none.
+/// Lists the images in a folder, without subfolders, in natural order. Throws `Error`
+/// (`unreadable_input`) if there are none.
 std::vector<std::filesystem::path> pictures_in(const std::filesystem::path& folder);
 
 /// Whether the images are independent photos rather than the frames of a video. Frames have one

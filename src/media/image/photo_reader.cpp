@@ -16,11 +16,11 @@
 namespace oasis::media {
 namespace {
 
-/// A decoded image and what its file says of it.
+/// A decoded image with the metadata from its file.
 struct Stored {
   FrameHandle image;
   PictureKind kind;
-  Orientation orientation = {};  ///< to be applied
+  Orientation orientation = {};  ///< the transform that makes the image upright
   std::string exif = {};
   PrintResolution resolution = {};
 };
@@ -38,7 +38,7 @@ Stored decode_file(const std::filesystem::path& path, bool strict) {
   return {std::move(image), kind, header.orientation, std::move(header.exif), header.resolution};
 }
 
-/// Throws what is known of why a file cannot be read.
+/// Throws `Error` with the cause that `explain_unread` finds, or else with `reason`.
 [[noreturn]] void fail(const std::filesystem::path& path, const std::string& reason) {
   const std::string known = explain_unread(path);
   throw Error(ExitCode::unreadable_input, known.empty() ? reason : known);
@@ -66,7 +66,7 @@ Stored decode(const std::filesystem::path& path, bool& damaged) {
   return stored;
 }
 
-/// Values of HDR would be written as if they were ordinary ones.
+/// Rejects HDR images, whose values would otherwise be written as if they were SDR.
 void refuse_hdr(const std::filesystem::path& path, const ColorInfo& color) {
   if (!color.is_hdr()) return;
   throw Error(
@@ -76,8 +76,9 @@ void refuse_hdr(const std::filesystem::path& path, const ColorInfo& color) {
           path.string()));
 }
 
-/// The embedded ICC profile, if it is one for the decoded values; else one for the stated
-/// primaries.
+/// Returns the embedded ICC profile, or nothing if it does not match the decoded layout (gray or
+/// RGB). For a colour image without a profile, builds one from the tagged primaries and transfer
+/// function.
 std::string read_profile(const AVFrame& image, const PictureKind& kind) {
   const bool gray = kind.layout == PixelLayout::gray;
   const AVFrameSideData* data = av_frame_get_side_data(&image, AV_FRAME_DATA_ICC_PROFILE);
@@ -89,7 +90,7 @@ std::string read_profile(const AVFrame& image, const PictureKind& kind) {
 }
 
 void set_tags(const PictureKind& kind, AVFrame& image) {
-  // Images that do not state their matrix have that of JPEG, whatever their size.
+  // Untagged images use JPEG's matrix (BT.601), whatever their size.
   image.colorspace =
       kind.matrix_guessed ? AVCOL_SPC_SMPTE170M : static_cast<AVColorSpace>(kind.color.matrix);
   image.color_range = kind.color.full_range ? AVCOL_RANGE_JPEG : AVCOL_RANGE_MPEG;

@@ -11,14 +11,14 @@ namespace oasis::media {
 /// A decoded still image with its metadata.
 struct Photo {
   Frame picture;  ///< upright; transparent pixels take the surrounding colours
-  Frame alpha;    ///< in [0, 1], in three equal planes; 0x0: fully opaque
+  Frame alpha;    ///< opacity in [0, 1], in three equal planes; empty if the image is opaque
   int bit_depth = 8;
   bool gray = false;
-  int chroma_width = 1;  ///< pixels that share a sample of colour
+  int chroma_width = 1;  ///< the horizontal chroma subsampling factor
   int chroma_height = 1;
-  std::string icc;       ///< the colour profile that the values are of; empty: sRGB
+  std::string icc;       ///< the ICC profile of the pixel values; empty means sRGB
   std::string exif;      ///< as in `PictureHeader`, for the image as it was stored
-  bool damaged = false;  ///< a part could not be decoded
+  bool damaged = false;  ///< whether part of the image could not be decoded
   PrintResolution resolution = {};
 };
 
@@ -26,7 +26,7 @@ struct Photo {
 /// keep their colours and HDR is accepted unconverted. Throws `Error` (`unreadable_input`).
 Photo read_photo(const std::filesystem::path& path, bool as_frame = false);
 
-/// `Photo::icc` alone. Throws `Error` (`unreadable_input`).
+/// Returns only the `Photo::icc` of an image file. Throws `Error` (`unreadable_input`).
 std::string read_icc_profile(const std::filesystem::path& path);
 
 /// For a file that FFmpeg could not read: a sentence that names its unsupported image format and a

@@ -24,7 +24,7 @@ struct CloseFile {
 };
 using FileHandle = std::unique_ptr<std::FILE, CloseFile>;
 
-/// A file to write to, and the way back from a library written in C when it finds an error.
+/// An output file with setjmp/longjmp error handling for libpng and libjpeg.
 class Output {
  public:
   explicit Output(const std::filesystem::path& path)
@@ -34,7 +34,8 @@ class Output {
 
   std::FILE* file() const { return file_.get(); }
 
-  /// Runs `calls`, which holds nothing that has to be destroyed; `leave` ends it.
+  /// Runs `calls`, and throws `Error` if it calls `leave`. `calls` must not hold objects with
+  /// destructors, because longjmp skips them.
   template <typename F>
   void guarded(F&& calls) {
     if (setjmp(way_back_) != 0) fail(message_);
@@ -72,13 +73,14 @@ std::string profile_chunk(const std::string& profile) {
   return std::string("ICC profile").append(2, '\0').append(deflated, 0, size);
 }
 
-// The public constructors call the private ones: once those have ended, the destructor runs even if
-// the header cannot be written.
+// The writers' public constructors delegate to private ones, so that the destructor runs even if
+// writing the header throws.
 class PngPhoto final : public PhotoWriter {
  public:
   PngPhoto(const std::filesystem::path& path, const PhotoFormat& format) : PngPhoto(path) {
     row_bytes_ = static_cast<std::size_t>(format.width) * format.channels() * format.bit_depth / 8;
-    // libpng would put the profile before the chunks, of which a signature has to be the first.
+    // Write the profile as a raw chunk: libpng would put it before `format.chunks`, but OASIS's
+    // signature chunk has to come first.
     PngChunks chunks = format.chunks;
     if (!format.icc.empty()) chunks.emplace_back("iCCP", profile_chunk(format.icc));
     output_.guarded([&] { write_header(format, chunks); });
@@ -109,7 +111,7 @@ class PngPhoto final : public PhotoWriter {
   static void on_warning(png_structp /*png*/, png_const_charp /*message*/) {}
 
   void write_header(const PhotoFormat& format, const PngChunks& chunks) {
-    constexpr int level = 3;  // higher ones take long and gain little
+    constexpr int level = 3;  // higher zlib levels are slow and gain little
     png_init_io(png_, output_.file());
     png_set_user_limits(png_, PNG_UINT_31_MAX, PNG_UINT_31_MAX);
     png_set_compression_level(png_, level);
@@ -184,7 +186,7 @@ class JpegPhoto final : public PhotoWriter {
   }
 
   void write_header(const PhotoFormat& format) {
-    constexpr unsigned longest = 65533;  // of a segment
+    constexpr unsigned longest = 65533;  // the largest payload of a JPEG segment, in bytes
     jpeg_create_compress(&jpeg_);
     jpeg_stdio_dest(&jpeg_, output_.file());
     jpeg_.image_width = static_cast<JDIMENSION>(format.width);

@@ -2,11 +2,12 @@
 
 namespace oasis::media {
 
-/// Pixels per inch along the rows and the columns; 0: the file states none.
+/// Horizontal and vertical pixels per inch; 0 if the file does not state them.
 struct PrintResolution {
   double x = 0, y = 0;
 
-  /// Within what JPEG can store; other values are damage.
+  /// Whether both values are in the range that JPEG can store. Other values count as missing or
+  /// corrupt.
   bool is_stated() const { return x >= 1 && x <= 65535 && y >= 1 && y <= 65535; }
 };
 

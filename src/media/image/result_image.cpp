@@ -11,18 +11,21 @@ namespace {
 
 using std::string_view_literals::operator""sv;
 
-// https://www.w3.org/TR/png-3/: a signature of 8 bytes, the header of 25, then chunks of length,
-// type, contents and checksum.
+// A PNG file has an 8-byte signature, a 25-byte header, and then chunks with a length, type, data
+// and checksum (https://www.w3.org/TR/png-3/).
 constexpr std::size_t kFirstChunk = 33;
 constexpr auto kSoftware = "\0\0\0\x0etEXtSoftware\0OASIS\xec\x7a\x8e\xa9"sv;
 
-// Of https://openexr.com/en/latest/OpenEXRFileLayout.html: an attribute's name, type, size, value.
+// The name, type and size of OpenEXR's "writer" attribute, which precede its value
+// (https://openexr.com/en/latest/OpenEXRFileLayout.html).
 constexpr auto kWriter = "writer\0string\0\4\0\0\0"sv;
-constexpr auto kExrSoftware = "OASI"sv;  // as long as FFmpeg's "lavc"
+// The name is cut to four letters, the length of FFmpeg's "lavc" that it overwrites.
+constexpr auto kExrSoftware = "OASI"sv;
 constexpr std::size_t kExrHeader = 1024;
 
-/// Pixels at once, by zlib's levels 2 to 5 (https://www.rfc-editor.org/rfc/rfc1950): other programs
-/// choose another level, or write more chunks.
+/// Whether the first chunk after the PNG header looks as in OASIS releases that wrote no signature:
+/// an IDAT chunk with zlib level 2 to 5 (https://www.rfc-editor.org/rfc/rfc1950). Other programs
+/// choose another level, or write other chunks first.
 bool is_coded_as_before(std::string_view chunk) {
   return chunk.substr(4, 4) == "IDAT" && (chunk[8] & 0x0F) == 8 && (chunk[9] & 0xC0) == 0x40;
 }

@@ -10,10 +10,11 @@ namespace oasis::media {
 /// The ICC profiles of the frames of a source that is an image sequence or a single image.
 class SourceProfiles {
  public:
-  /// Any other source, or an empty path, has no profiles.
+  /// A `source` that is neither an image nor a folder of images, or is empty, has no profiles.
   explicit SourceProfiles(const std::filesystem::path& source);
 
-  /// The profile of the frame with this timestamp, which counts images; empty if it has none.
+  /// Returns the ICC profile of the frame at `pts`, which is the image's index; empty if it has
+  /// none.
   std::string of_frame(std::int64_t pts) const;
 
   /// Whether the first image looks different without its profile.

@@ -11,15 +11,15 @@ namespace oasis::media {
 namespace {
 
 constexpr std::size_t kSampledPairs = 8;
-constexpr int kComparedSide = 1024;  // larger images are scaled down to it
+constexpr int kComparedSide = 1024;  // larger images are downscaled to this longest side
 constexpr int kPatchSide = 32;
-constexpr int kPatchReach = 64;  // motion from frame to frame that is followed, in pixels
+constexpr int kPatchReach = 64;  // the search radius for motion between frames, in pixels
 constexpr std::size_t kFewestPatches = 3, kMostPatches = 16;
 constexpr double kLeastPatchDetail = 0.05;  // standard deviation, of values in [0, 1]
 constexpr double kMatchingCorrelation = 0.75;
 
-/// An image's green channel without the finest noise and without the coarse layout, which all pages
-/// of a book share.
+/// Reads an image's green channel and band-pass filters it. This removes fine noise, and the coarse
+/// layout that all pages of a book share.
 cv::Mat read_detail(const std::filesystem::path& path) {
   Frame frame = read_image(path).frame;
   const double scale = std::min(1.0, 1.0 * kComparedSide / std::max(frame.width, frame.height));
@@ -29,13 +29,16 @@ cv::Mat read_detail(const std::filesystem::path& path) {
   cv::resize(cv::Mat(frame.height, frame.width, CV_32F, frame.plane(1)), gray, size, 0, 0,
              cv::INTER_AREA);
   cv::GaussianBlur(gray, fine, cv::Size(), 1.0);
-  cv::blur(fine, rows, cv::Size(kPatchSide / 2 + 1, 1));  // lines of text are in the same places
+  // Subtracting a horizontal blur removes text lines, which are in the same positions on every
+  // page.
+  cv::blur(fine, rows, cv::Size(kPatchSide / 2 + 1, 1));
   return fine - rows;
 }
 
-/// The deviation of the noise, from the calmest fifth of the pixels: noise has no blank areas.
+/// Estimates the standard deviation of the noise from the fifth of the pixels with the least
+/// detail. Unlike content, noise leaves no area blank.
 double noise_deviation(const cv::Mat& detail) {
-  constexpr double quantile_of_normal = 0.25;  // a fifth of its magnitudes are smaller
+  constexpr double quantile_of_normal = 0.25;  // the 20th percentile of |x| for a standard normal x
   const cv::Mat magnitudes = cv::abs(detail);
   std::vector<float> values(magnitudes.ptr<float>(), magnitudes.ptr<float>() + magnitudes.total());
   const auto fifth = values.begin() + std::ssize(values) / 5;
