@@ -14,7 +14,7 @@ extern "C" {
 namespace oasis::media {
 namespace {
 
-/// Tags that describe the coding of the source, not its contents.
+/// Whether a tag describes how the source was encoded rather than its contents.
 bool describes_coding(const std::string& key) {
   static const char* const known[] = {"major_brand", "minor_version",   "compatible_brands",
                                       "encoder",     "DURATION",        "NUMBER_OF_FRAMES",

@@ -9,12 +9,12 @@
 namespace oasis::media {
 namespace {
 
-/// Codecs that FFmpeg calls experimental in MP4, though players know them by now.
+/// Whether FFmpeg treats the codec as experimental in MP4, although players support it.
 bool is_taken_for_experimental(AVCodecID codec) {
   return codec == AV_CODEC_ID_FLAC || codec == AV_CODEC_ID_TRUEHD || codec == AV_CODEC_ID_OPUS;
 }
 
-/// Matroska keeps a cover as an attached file.
+/// Describes cover art as an attached file, which is how Matroska stores it.
 void describe_cover_file(const AVStream& source, AVStream& target) {
   const AVPacket& frame = source.attached_pic;
   AVCodecParameters& parameters = *target.codecpar;
@@ -34,7 +34,7 @@ void describe_cover_file(const AVStream& source, AVStream& target) {
 void describe_copy(const AVStream& source, AVStream& target, AVFormatContext& output) {
   avcodec_parameters_copy(target.codecpar, source.codecpar);
   copy_side_data(source, target);
-  // A tag is kept only where it means the same codec in the other container.
+  // Keep the codec tag (FourCC) only if it means the same codec in the output container.
   const std::uint32_t tag = source.codecpar->codec_tag;
   const bool same = output.oformat->codec_tag != nullptr &&
                     av_codec_get_id(output.oformat->codec_tag, tag) == source.codecpar->codec_id;
@@ -52,7 +52,8 @@ AVStream* add_cover(const AVStream& source, AVFormatContext& output) {
     describe_cover_file(source, target);
   } else {
     describe_copy(source, target, output);
-    target.disposition = AV_DISPOSITION_ATTACHED_PIC;  // with others it would be a track
+    // With any further disposition flag, the cover would become a video track.
+    target.disposition = AV_DISPOSITION_ATTACHED_PIC;
   }
   return &target;
 }

@@ -14,7 +14,7 @@ extern "C" {
 namespace oasis::media {
 namespace {
 
-/// Bits per second and channel at which nobody hears a difference.
+/// The bit rate per channel, in bit/s, at which the loss is inaudible.
 constexpr std::int64_t kBitRate = 96000;
 
 struct FreeFifo {
@@ -33,7 +33,8 @@ CodecHandle try_encoder(const AVCodec& codec, const AVChannelLayout& layout, int
   return avcodec_open2(encoder.get(), &codec, nullptr) < 0 ? nullptr : std::move(encoder);
 }
 
-/// With the source's channels and rate where the codec has them.
+/// Opens an audio encoder, with the source's channel layout and sample rate if the codec supports
+/// them.
 CodecHandle open_sound_encoder(AVCodecID id, const AVCodecParameters& source) {
   const AVCodec* codec = avcodec_find_encoder(id);
   if (codec == nullptr || source.ch_layout.nb_channels < 1) return nullptr;
@@ -51,7 +52,8 @@ CodecHandle open_sound_encoder(AVCodecID id, const AVCodecParameters& source) {
   return nullptr;
 }
 
-/// FLAC, if the source is lossless too and FLAC has its channels and rate; else null.
+/// Opens a FLAC encoder if the source is lossless and FLAC supports its channels and sample rate.
+/// Otherwise returns null.
 CodecHandle open_lossless_encoder(const AVCodecParameters& source) {
   const AVCodecDescriptor* about = avcodec_descriptor_get(source.codec_id);
   const AVCodec* codec = avcodec_find_encoder(AV_CODEC_ID_FLAC);
@@ -101,16 +103,17 @@ class SoundConverter final : public PacketConverter {
     resampler_.reset();
   }
 
-  /// Where the samples so far end, in the encoder's time base.
+  /// The end timestamp of the samples queued so far, in the encoder's time base.
   std::int64_t position() const { return next_pts_ + av_audio_fifo_size(fifo_.get()); }
 
-  /// Encodes the silence before a frame block by block; the resampler would hold all of it at once.
+  /// Fills a long gap before `frame` with silence, one second at a time. The resampler would buffer
+  /// the whole gap at once.
   void fill_long_gap(AVFrame& frame, std::deque<PacketHandle>& out) {
     if (frame.pts == AV_NOPTS_VALUE) return;
     const int second = encoder_->sample_rate;
     const std::int64_t due = av_rescale_q(frame.pts, decoder_->pkt_timebase, encoder_->time_base);
     if (due - position() <= second) return;
-    constexpr std::int64_t kLongestGap = 21600;  // seconds; beyond it a timestamp is damaged
+    constexpr std::int64_t kLongestGap = 21600;  // seconds; a longer gap means a corrupt timestamp
     if (due - position() > kLongestGap * second) {
       frame.pts = AV_NOPTS_VALUE;
       return;
@@ -126,7 +129,8 @@ class SoundConverter final : public PacketConverter {
     }
   }
 
-  /// Makes a resampler for frames like this one, which may change within a broadcast.
+  /// Creates a resampler for the frame's format, which may change within a broadcast, unless the
+  /// current one matches. Returns false on failure.
   bool match(AVFrame& frame) {
     const std::tuple kind(frame.format, frame.sample_rate, frame.ch_layout.nb_channels);
     if (resampler_ && kind == kind_) return true;
@@ -137,8 +141,8 @@ class SoundConverter final : public PacketConverter {
                         &frame.ch_layout, static_cast<AVSampleFormat>(frame.format),
                         frame.sample_rate, 0, nullptr);
     resampler_.reset(context);
-    // Gaps are filled with silence, and what overlaps is dropped. The first samples are of time 0,
-    // since MP4 misplaces sound that is coded with a lead-in and starts late.
+    // The resampler fills gaps with silence and drops overlapping samples. The output starts at
+    // time 0, because MP4 misplaces audio that has an encoder delay and starts late.
     if (context != nullptr) {
       av_opt_set_double(context, "async", 1, 0);
       av_opt_set_int(context, "first_pts",
@@ -148,11 +152,11 @@ class SoundConverter final : public PacketConverter {
     return resampler_ != nullptr;
   }
 
-  /// Converts samples into `fifo_`; null at the end.
+  /// Resamples `frame` into `fifo_`. A null `frame` flushes the resampler.
   void resample(AVFrame* frame) {
     if (frame != nullptr && !match(*frame)) return;
     if (frame != nullptr && frame->pts != AV_NOPTS_VALUE) {
-      // Times of the resampler are in units of 1 / (both rates).
+      // The resampler's timestamps are in units of 1 / (input rate * output rate) seconds.
       const AVRational unit = {1, frame->sample_rate};
       const std::int64_t time = av_rescale_q(frame->pts, decoder_->pkt_timebase, unit);
       swr_next_pts(resampler_.get(), time * encoder_->sample_rate);
@@ -206,8 +210,9 @@ class SoundConverter final : public PacketConverter {
   FrameHandle decoded_;
   std::unique_ptr<AVAudioFifo, FreeFifo> fifo_;
   std::unique_ptr<SwrContext, FreeAt<swr_free>> resampler_;
-  std::tuple<int, int, int> kind_;  ///< what `resampler_` takes: format, rate, channels
-  std::int64_t next_pts_ = 0;       ///< of the first sample in `fifo_`
+  /// The input format, sample rate and channel count of `resampler_`.
+  std::tuple<int, int, int> kind_;
+  std::int64_t next_pts_ = 0;  ///< the timestamp of the first sample in `fifo_`
 };
 
 }  // namespace

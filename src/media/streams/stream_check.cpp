@@ -19,17 +19,17 @@ namespace {
 
 constexpr double kNever = std::numeric_limits<double>::infinity();
 
-/// What reading and decoding an audio stream has found. Times are seconds from the first frame of
-/// the video.
+/// Statistics from demuxing and decoding an audio stream. Times are in seconds from the first video
+/// frame.
 struct AudioTrack {
   double start = kNever;
-  double last_packet = -kNever;  ///< where it starts
+  double last_packet = -kNever;  ///< the start time of the last packet
   double end = -kNever;
   double longest_frame = 0;
   double decoded = 0;  ///< seconds
   std::int64_t packets = 0;
   std::int64_t errors = 0;
-  CodecHandle decoder;  ///< null: this FFmpeg has none
+  CodecHandle decoder;  ///< null if this FFmpeg has no decoder for the codec
 
   void decode(const AVPacket* packet, AVFrame& frame) {
     if (!decoder) return;
@@ -44,11 +44,12 @@ struct AudioTrack {
 };
 
 struct FileContents {
-  std::map<int, AudioTrack> audio;  ///< by stream; those with packets
-  double end = 0;                   ///< of the last packet of any stream, on the file's clock
+  std::map<int, AudioTrack> audio;  ///< the audio streams that have packets, by stream index
+  double end = 0;  ///< the latest packet end of any stream, in seconds on the file's clock
 };
 
-/// Reads the packets from `from` to before `to` seconds. The video starts at `zero`.
+/// Reads the packets with times in [`from`, `to`) seconds. `zero` is the time of the first video
+/// frame.
 FileContents read_contents(PacketReader& reader, double zero, double from, double to) {
   FileContents contents;
   const FrameHandle frame = new_frame();
@@ -64,7 +65,8 @@ FileContents read_contents(PacketReader& reader, double zero, double from, doubl
     if (stream.codecpar->codec_type != AVMEDIA_TYPE_AUDIO) return;
     AudioTrack& track = contents.audio[stream.index];
     if (track.packets++ == 0) track.decoder = decoder_for(stream);
-    track.start = std::min(track.start, std::max(time, 0.0) - zero);  // a lead-in is not heard
+    // Samples before time 0 are pre-roll, and are not played.
+    track.start = std::min(track.start, std::max(time, 0.0) - zero);
     track.last_packet = std::max(track.last_packet, time - zero);
     track.end = std::max(track.end, end - zero);
     track.decode(&packet, *frame);
@@ -75,10 +77,10 @@ FileContents read_contents(PacketReader& reader, double zero, double from, doubl
 
 std::string compare_audio(const AudioTrack& made, const AudioTrack& source) {
   constexpr double kAudible = 0.045;  // seconds of offset that viewers begin to notice
-  constexpr double kResampled = 0.1;  // by which the resampler lets timestamps be off
+  constexpr double kResampled = 0.1;  // seconds of timestamp error that the resampler tolerates
   const bool copied = made.packets == source.packets;
   const double tolerance = kAudible + (copied ? 0 : kResampled + made.longest_frame);
-  // Containers may trim the last packet, and audio that is re-encoded starts with the file.
+  // Containers may trim the last packet, and re-encoded audio is padded to start at time 0.
   const double late_start = made.start - source.start, late_end = made.end - source.end;
   const bool ends_right = std::abs(late_end) <= tolerance ||
                           std::abs(made.last_packet - source.last_packet) <= kAudible;
@@ -98,7 +100,7 @@ std::string compare_audio(const AudioTrack& made, const AudioTrack& source) {
   if (made.decoded < heard - kAudible - kResampled - 2 * source.longest_frame) {
     return fmt::format("decodes to only {:.2f} s of {:.2f} s", made.decoded, heard);
   }
-  // Damage in the source is copied, and may spread to a neighbouring packet.
+  // Corrupt source packets are copied, and each may also break a neighbouring packet.
   if (made.errors > 2 * source.errors) {
     return fmt::format("has {} packets that cannot be decoded", made.errors);
   }
@@ -108,7 +110,7 @@ std::string compare_audio(const AudioTrack& made, const AudioTrack& source) {
 std::string compare_counts(const AVFormatContext& made, const AVFormatContext& expected) {
   const auto count = [](const AVFormatContext& file, AVMediaType kind) {
     return std::ranges::count_if(std::span(file.streams, file.nb_streams), [&](const AVStream* s) {
-      // Matroska is given a cover as an attachment with the codec of an image.
+      // In Matroska, cover art is written as an attachment with an image codec.
       const AVMediaType content = avcodec_get_type(s->codecpar->codec_id);
       const bool cover =
           is_cover(*s) || (kind == AVMEDIA_TYPE_ATTACHMENT && content == AVMEDIA_TYPE_VIDEO);
@@ -125,10 +127,11 @@ std::string compare_counts(const AVFormatContext& made, const AVFormatContext& e
   return {};
 }
 
-/// `video_end` is what the source gives, `end` that of the result's packets.
+/// Checks the output's stated duration. `video_end` is the expected end of the video according to
+/// the source, and `end` is the end of the output's packets, both in seconds.
 std::string compare_duration(const AVFormatContext& made, double video_end, double end) {
   constexpr double kTolerance = 0.25;
-  if (made.duration <= 0) return {};  // not stated
+  if (made.duration <= 0) return {};  // the container states no duration
   const double stated = static_cast<double>(made.duration) / AV_TIME_BASE;
   // A stated duration may or may not count the time before the first packet.
   const double start = static_cast<double>(std::max<std::int64_t>(made.start_time, 0)) / 1e6;

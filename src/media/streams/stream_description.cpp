@@ -1,4 +1,4 @@
-// What a `StreamReader` says of its stream, and the filters that follow from it.
+// The parts of `StreamReader` that fill in its `VideoInfo` and set up deinterlacing and filters.
 #include <fmt/format.h>
 
 #include <cmath>
@@ -21,9 +21,10 @@
 namespace oasis::media {
 namespace {
 
-/// The length that the container states for this stream alone, in its time base; 0: not stated.
+/// Returns the duration that the container states for this stream alone, in its time base, or 0.
 std::int64_t stated_duration(const AVStream& stream) {
-  // Without an index of the stream, FFmpeg fills in the length of the file.
+  // `stream.duration` is reliable only with an index; otherwise FFmpeg fills in the file's
+  // duration.
   if (stream.nb_frames > 0 && stream.duration > 0) return stream.duration;
   const AVDictionaryEntry* tag = av_dict_get(stream.metadata, "DURATION", nullptr, 0);
   int hours = 0, minutes = 0;
@@ -34,17 +35,19 @@ std::int64_t stated_duration(const AVStream& stream) {
   return std::llround((hours * 3600.0 + minutes * 60.0 + seconds) / av_q2d(stream.time_base));
 }
 
-/// Changes rates and time base to those after deinterlacing. `fraction` of the video is interlaced.
+/// Updates the frame rates, frame count and time base in `info` to those after deinterlacing.
+/// `fraction` is the fraction of the video that is interlaced.
 void describe_deinterlaced(const FieldSample& sample, double fraction, VideoInfo& info) {
   const bool film = sample.kind == FieldKind::film;
   const double stated = info.frame_rate.value();
-  AVRational rate = to_av(info.frame_rate);  // of the interlaced frames
+  AVRational rate = to_av(info.frame_rate);  // the frame rate of the interlaced frames
   if ((film || sample.mixed) && std::abs(sample.frame_rate / stated - 1) > 0.1) {
     if (is_pulldown_step(1 / sample.frame_rate)) rate = {30000, 1001};
     if (std::abs(sample.frame_rate - 25) < 1) rate = {25, 1};
   }
   rate = av_mul_q(rate, film ? AVRational{4, 5} : AVRational{2, 1});
-  // The progressive frames among hard pulldown are those of soft pulldown.
+  // In hard-telecined video, the progressive frames are assumed to be soft-telecined, so the whole
+  // video has the film rate.
   const double share = film ? 1 : fraction;
   info.frame_count = std::llround(static_cast<double>(info.frame_count) *
                                   (share * av_q2d(rate) / stated + 1 - share));
@@ -80,7 +83,7 @@ void StreamReader::describe_pictures(const AVFrame& frame, const PictureKind& ki
   info_.color = kind.color;
   const AVCodecID codec = stream_->codecpar->codec_id;
   info_.has_alpha = kind.has_alpha && (!is_still_codec(codec) || !read_alpha(frame).empty());
-  // PNG's interlacing is an order of storage.
+  // PNG's interlacing (Adam7) is only a storage order, and has no fields.
   info_.interlaced = is_interlaced(frame) && codec != AV_CODEC_ID_PNG;
   const char* format = av_get_pix_fmt_name(static_cast<AVPixelFormat>(frame.format));
   info_.pixel_format = format != nullptr ? format : "unknown";
@@ -144,7 +147,8 @@ void StreamReader::take_largest_size(PictureKind& kind) {
   if (!largest) throw std::bad_alloc();
   largest->width = survey->width;
   largest->height = survey->height;
-  kind = picture_kind(*largest, *stream_->codecpar);  // a matrix is guessed from the size
+  // An untagged colour matrix is guessed from the frame size.
+  kind = picture_kind(*largest, *stream_->codecpar);
   info_.width = orientation_.transposed ? survey->height : survey->width;
   info_.height = orientation_.transposed ? survey->width : survey->height;
   AVRational aspect = survey->sample_aspect.num > 0 ? survey->sample_aspect : AVRational{1, 1};

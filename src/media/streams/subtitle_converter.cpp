@@ -13,7 +13,8 @@ bool is_text(AVCodecID codec) {
   return descriptor != nullptr && (descriptor->props & AV_CODEC_PROP_TEXT_SUB) != 0;
 }
 
-/// Muxers name none, or one that few players show.
+/// Returns the text subtitle codec for a container. The muxers' defaults are either missing or
+/// supported by few players.
 AVCodecID text_codec_of(const AVOutputFormat& container) {
   if (is_mp4_family(container)) return AV_CODEC_ID_MOV_TEXT;
   return std::string(container.name) == "webm" ? AV_CODEC_ID_WEBVTT : AV_CODEC_ID_SUBRIP;
@@ -37,7 +38,7 @@ class SubtitleConverter final : public PacketConverter {
         complete == 0) {
       return;
     }
-    // The packet's times hold, so the text begins with it.
+    // The packet's timestamps are reused, so the subtitle starts with no further offset.
     subtitle.start_display_time = 0;
     const int size = subtitle.num_rects == 0
                          ? 0
@@ -57,7 +58,7 @@ class SubtitleConverter final : public PacketConverter {
 
  private:
   CodecHandle decoder_, encoder_;
-  std::vector<std::uint8_t> text_;  ///< of one packet
+  std::vector<std::uint8_t> text_;  ///< the buffer for one encoded packet
 };
 
 }  // namespace
@@ -71,7 +72,7 @@ std::unique_ptr<PacketConverter> make_subtitle_converter(const AVStream& source,
   CodecHandle encoder(avcodec_alloc_context3(to));
   encoder->time_base = {1, 1000};
   if (decoder->subtitle_header != nullptr) {
-    // Styles and frame size, as ASS.
+    // The header holds the styles and the frame size in ASS format.
     encoder->subtitle_header = padded_copy(decoder->subtitle_header, decoder->subtitle_header_size);
     encoder->subtitle_header_size = decoder->subtitle_header_size;
   }
