@@ -13,7 +13,7 @@ extern "C" {
 /// Compatibility wrappers for API differences between FFmpeg 5.1 and 8.
 namespace oasis::media {
 
-/// In the time base of the frame's stream; 0: unknown.
+/// Returns the frame's duration in the time base of its stream, or 0 if it is unknown.
 inline std::int64_t duration_of(const AVFrame& frame) {
 #if LIBAVUTIL_VERSION_MAJOR >= 58
   return frame.duration;
@@ -60,7 +60,7 @@ inline void note_position([[maybe_unused]] AVPacket& packet) {
 #endif
 }
 
-/// Where in the file the packet of a decoded frame begins, in bytes; below 0: unknown.
+/// Returns the byte offset in the file of a decoded frame's packet; negative if it is unknown.
 inline std::int64_t position_of(const AVFrame& frame) {
 #if LIBAVCODEC_VERSION_MAJOR >= 60
   return reinterpret_cast<std::intptr_t>(frame.opaque);
@@ -69,7 +69,7 @@ inline std::int64_t position_of(const AVFrame& frame) {
 #endif
 }
 
-/// Null where the stream has none of this kind.
+/// Returns the stream's side data of type `kind`, or null if it has none.
 inline const std::uint8_t* side_data_of(const AVStream& stream, AVPacketSideDataType kind) {
 #if LIBAVCODEC_VERSION_INT >= AV_VERSION_INT(60, 31, 100)
   const AVPacketSideData* found = av_packet_side_data_get(
@@ -80,7 +80,8 @@ inline const std::uint8_t* side_data_of(const AVStream& stream, AVPacketSideData
 #endif
 }
 
-/// After `avcodec_parameters_copy`, which takes the side data along since FFmpeg 6.1.
+/// Copies a stream's side data. Call it after `avcodec_parameters_copy`, which does so itself since
+/// FFmpeg 6.1.
 inline void copy_side_data([[maybe_unused]] const AVStream& source,
                            [[maybe_unused]] AVStream& target) {
 #if LIBAVCODEC_VERSION_INT < AV_VERSION_INT(60, 31, 100)
@@ -113,16 +114,17 @@ inline void show_side_data_to_decoders([[maybe_unused]] AVFormatContext& input) 
 /// Whether the Matroska muxer adds a codec's delay to the timestamps itself.
 inline constexpr bool kMatroskaAddsCodecDelay = LIBAVFORMAT_VERSION_MAJOR >= 60;
 
-/// Keeps the MP4 muxer of FFmpeg 7.1 from adding Apple's `eyes` box, which names no packing and,
-/// when the file is read, overrides the `st3d` box that does.
+/// Keeps the MP4 muxer of FFmpeg 7.1 from adding Apple's `eyes` box. That box specifies no stereo
+/// packing, yet on reading it overrides the `st3d` box, which does.
 inline void omit_eyes_box([[maybe_unused]] AVStereo3D& stereo) {
 #if LIBAVUTIL_VERSION_INT >= AV_VERSION_INT(59, 39, 100)
   stereo.view = AV_STEREO3D_VIEW_UNSPEC;
 #endif
 }
 
-/// Removes the stereo side data that the MP4 demuxer makes of such a box, since decoders would
-/// prefer it to the packing in the bitstream. Returns whether `stream` had any.
+/// Removes the stereo side data with unspecified packing that the MP4 demuxer creates from an
+/// `eyes` box, since decoders would prefer it to the packing in the bitstream. Returns whether
+/// `stream` had any.
 inline bool remove_unspecified_packing([[maybe_unused]] AVStream& stream) {
 #if LIBAVUTIL_VERSION_INT >= AV_VERSION_INT(59, 39, 100)
   const auto* stereo =

@@ -15,11 +15,12 @@
 namespace oasis::media {
 namespace {
 
-constexpr double kEndless = 1e7;       ///< seconds; stands for "to the end" in a PtsRange
-constexpr double kShortestCut = 0.05;  ///< seconds by which a frame is shortened or lengthened
+constexpr double kEndless = 1e7;  ///< seconds; stands for "to the end" in a PtsRange
+/// The threshold, in seconds, for shortening or lengthening a frame at either end of a time range.
+constexpr double kShortestCut = 0.05;
 constexpr double kRounding = 1e-6;
 
-/// "75", "1:15.5", "0:01:15" in seconds.
+/// Converts a time such as "75", "1:15.5" or "0:01:15" to seconds.
 double parse_seconds(const std::string& text) {
   double seconds = 0;
   std::istringstream parts(text);
@@ -121,7 +122,7 @@ bool RangedReader::decode(Decoded& decoded) {
 }
 
 std::int64_t RangedReader::end_of_video(const Frame& last) const {
-  constexpr double kUsualExcess = 0.25;  // seconds by which audio outlasts any video
+  constexpr double kUsualExcess = 0.25;  // seconds by which audio may normally outlast the video
   const std::int64_t own = last.pts + last.duration;
   const auto* stream = dynamic_cast<const StreamReader*>(&reader_);
   if (stream == nullptr) return own;
@@ -150,9 +151,10 @@ void RangedReader::accept(Decoded&& decoded, bool exists) {
 }
 
 bool RangedReader::next(Frame& frame) {
-  // How long a frame lasts is known from the one after it.
+  // A time range needs one frame of lookahead, because the next frame determines a frame's
+  // duration.
   const std::size_t needed = is_timed() ? 2 : 1;
-  // The end is looked for before decoding where it can be: what lies behind it may be damaged.
+  // Check `end_frame` before decoding, because the data after the range may be corrupt.
   while (ahead_.size() < needed && !over_ && index_ < range_.end_frame) {
     Decoded decoded{std::exchange(spare_, {})};
     const bool exists = decode(decoded);

@@ -14,7 +14,7 @@ extern "C" {
 namespace oasis::media {
 
 Rational parse_frame_rate(const std::string& text) {
-  constexpr double lowest = 0.001, highest = 1000;  // Matroska counts milliseconds
+  constexpr double lowest = 0.001, highest = 1000;  // Matroska's timestamps are in milliseconds
   route_av_log();
   AVRational rate{0, 1};
   if (av_parse_video_rate(&rate, text.c_str()) < 0 || av_q2d(rate) < lowest ||

@@ -10,7 +10,7 @@ namespace oasis::media {
 /// such as 23.976 and 29.97, mean the exact fraction. Throws `Error` (`usage`).
 Rational parse_frame_rate(const std::string& text);
 
-/// "24" or "24000/1001".
+/// Formats a frame rate as "24" or "24000/1001".
 std::string frame_rate_text(const Rational& rate);
 
 }  // namespace oasis::media

@@ -6,11 +6,11 @@
 #include "media/yuv_image.h"
 #include "oasis/media/frame_range.h"
 
-/// Frames in the format of the decoder or encoder where that is a `YuvImage`, and otherwise in RGB.
+/// A frame in the decoder's or encoder's own YUV format if `YuvImage` supports it, else in RGB.
 namespace oasis::media {
 
 struct NativeFrame {
-  Frame frame;  ///< with `yuv`, only its timestamps and captions count
+  Frame frame;  ///< if `yuv` is set, only the timestamps and captions of `frame` are valid
   std::optional<YuvImage> yuv = {};
 };
 
@@ -18,15 +18,16 @@ struct NativeFrame {
 using NativeSource = std::function<bool(NativeFrame&)>;
 
 struct NativeSink {
-  std::optional<YuvLayout> layout;  ///< of the `packed_image` that `write` takes; none: RGB
+  /// The layout of the `packed_image` that `write` takes, or nullopt if it takes RGB.
+  std::optional<YuvLayout> layout;
   std::function<void(const NativeFrame&)> write;
 };
 
-/// The frames of `range`, which reads from `reader`. Both must outlive the result, and nothing else
-/// may read from them any more.
+/// Returns a source of the frames of `range`, which reads from `reader`. Both must outlive the
+/// source, and nothing else may read from them any more.
 NativeSource native_source(VideoReader& reader, RangedReader& range);
 
-/// Writes to `writer`, which must outlive the result.
+/// Returns a sink that writes to `writer`, which must outlive the sink.
 NativeSink native_sink(VideoWriter& writer);
 
 /// Adapters for functions on RGB frames.

@@ -16,7 +16,8 @@ Rational pixel_aspect(const VideoInfo& input, int width, int height) {
     const double right_height = width * known.value() / shape;
     if (std::abs(right_width - width) <= 1 || std::abs(right_height - height) <= 1) return known;
   }
-  constexpr int largest = 4095;  // that H.264 and its like can state, and x264 does
+  // The largest term that H.264 and similar codecs can signal and x264 writes.
+  constexpr int largest = 4095;
   int num = 1, den = 1;
   av_reduce(&num, &den, std::int64_t{own.num} * input.width * height,
             std::int64_t{own.den} * input.height * width, largest);

@@ -24,7 +24,7 @@ constexpr auto kMark = "OASIS "sv;
 constexpr std::size_t kWorkLetters = 16, kLengthDigits = 14;
 constexpr std::size_t kTextBytes = kMark.size() + kWorkLetters + 1 + kLengthDigits;
 
-/// A chunk of PNG's kind "text".
+/// Wraps `text` in a PNG tEXt chunk.
 std::string png_text(const std::string& text) {
   const std::string chunk = "tEXtSoftware" + std::string(1, '\0') + text;
   const auto sum =
@@ -32,25 +32,25 @@ std::string png_text(const std::string& text) {
   return big_endian(chunk.size() - 4, 4) + chunk + big_endian(sum, 4);
 }
 
-/// A comment of JPEG.
+/// Wraps `text` in a JPEG comment segment.
 std::string jpeg_comment(const std::string& text) {
   return "\xFF\xFE" + big_endian(text.size() + 2, 2) + text;
 }
 
-/// A box of MP4 and MOV that holds nothing for players.
+/// Wraps `text` in an MP4 or MOV `free` box, which players ignore.
 std::string free_box(const std::string& text) {
   return big_endian(text.size() + 8, 4) + "free" + text;
 }
 
-/// The same of Matroska and WebM, for texts of less than 127 bytes.
+/// Wraps `text`, of less than 127 bytes, in a Matroska or WebM Void element, which players ignore.
 std::string void_element(const std::string& text) {
   return "\xEC" + std::string(1, static_cast<char>(0x80U | text.size())) + text;
 }
 
-/// OpenEXR readers find everything by offsets, and ignore what follows it.
+/// OpenEXR needs no wrapper: its readers locate all data by offsets, and ignore trailing bytes.
 std::string bare_text(const std::string& text) { return text; }
 
-/// What a mark is written as, and the end that a file has behind it.
+/// How a file format wraps the mark's text, and the end-of-file marker that must follow the mark.
 struct MarkFormat {
   std::string (*wrap)(const std::string& text);
   std::string_view end;
@@ -74,7 +74,8 @@ MarkFormat mark_format_of(const fs::path& file) {
   return {jpeg_comment, kJpegEnd};
 }
 
-/// Of a folder of frames the last one, whose name is there only if none is missing.
+/// Returns the file that holds the mark: `result` itself, or the last frame of an image sequence.
+/// That frame's name is derived from the file count, so a sequence with gaps has no mark.
 fs::path marked_file(const fs::path& result) {
   std::error_code error;
   if (!fs::is_directory(result, error)) return result;

@@ -5,7 +5,7 @@
 
 namespace oasis::media {
 
-/// Whether a PNG file reaches its last chunk.
+/// Whether a PNG file ends with its IEND chunk, and so is not truncated.
 bool is_complete_png(const std::filesystem::path& path);
 
 /// Appends a trailer to a finished file (PNG, JPEG, OpenEXR, MP4, MOV, Matroska, WebM) that marks
@@ -13,8 +13,8 @@ bool is_complete_png(const std::filesystem::path& path);
 /// image sequence the last frame is marked. Players ignore the trailer. Throws `Error` (`failed`).
 void mark_result(const std::filesystem::path& result, const std::string& work);
 
-/// The `work` that a result was marked with; empty if it was not, or has been changed since. Reads
-/// the last bytes alone.
+/// Returns the fingerprint that `mark_result` stored in an output, or an empty string if the output
+/// is unmarked or has changed since. Reads only the last bytes of the file.
 std::string work_of_result(const std::filesystem::path& result);
 
 }  // namespace oasis::media

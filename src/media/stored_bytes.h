@@ -23,14 +23,14 @@ inline std::uint32_t stored_number(std::string_view bytes, std::size_t at, std::
   return value;
 }
 
-/// The lowest `count` bytes of a number, the highest of them first.
+/// Encodes the lowest `count` bytes of `value` in big-endian order.
 inline std::string big_endian(std::uint64_t value, int count) {
   std::string bytes;
   while (count-- > 0) bytes += static_cast<char>(value >> (8 * count));
   return bytes;
 }
 
-/// The next bytes of a file, fewer at its end.
+/// Reads the next `count` bytes of a file, or fewer at its end.
 inline std::string take(std::istream& file, std::size_t count) {
   std::string bytes(count, '\0');
   file.read(bytes.data(), static_cast<std::streamsize>(count));

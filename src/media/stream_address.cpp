@@ -9,7 +9,7 @@ std::string stream_address(const std::string& name) {
   return fs::exists(name, error) ? file_address(name) : name;
 }
 
-// A protocol's name has no slash.
+// The "./" prefix keeps FFmpeg from parsing "a:b" as a URL, since protocol names have no slash.
 std::string file_address(const fs::path& path) {
   return path.is_relative() ? "./" + path.string() : path.string();
 }

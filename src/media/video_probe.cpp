@@ -15,7 +15,8 @@
 namespace oasis::media {
 namespace {
 
-/// The demuxer that recognizes a file with confidence, found without running it; null: none.
+/// Returns the demuxer that recognizes a file with confidence, or null. Only probes the file,
+/// without running the demuxer.
 const AVInputFormat* probe_demuxer(const std::filesystem::path& path) {
   route_av_log();
   AVIOContext* opened = nullptr;
@@ -39,7 +40,7 @@ bool is_video_demuxer(const AVInputFormat& demuxer) {
   return !name.ends_with("_pipe") && !others.contains(name);
 }
 
-/// Still images in MP4's file format: HEIF and Canon's raw photos.
+/// Whether a file is a still image in an MP4-style container: HEIF or a Canon raw photo.
 bool is_boxed_image(const std::filesystem::path& path) {
   return !heif_kind(path).empty() || first_bytes(path, 12).ends_with("ftypcrx ");
 }

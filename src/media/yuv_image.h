@@ -15,7 +15,7 @@ struct YuvLayout {
   int width = 0;
   int height = 0;
   int depth = 8;   ///< 8, or 10 in 16-bit words
-  int matrix = 1;  ///< ITU-T H.273; one that `luma_weights` knows
+  int matrix = 1;  ///< an ITU-T H.273 matrix code that `luma_weights` supports
   bool full_range = false;
   int chroma_location = 0;   ///< as `AVChromaLocation`
   bool semi_planar = false;  ///< NV12 and P010: U and V alternate in the second plane
@@ -25,7 +25,7 @@ struct YuvLayout {
   int sample_bytes() const { return depth > 8 ? 2 : 1; }
   /// Unused low bits of a sample: P010 has its values in the high bits.
   int shift() const { return semi_planar && depth > 8 ? 16 - depth : 0; }
-  /// Of all planes, without padding.
+  /// The number of samples in all planes, without padding.
   std::int64_t samples() const {
     return std::int64_t{width} * height + std::int64_t{2} * chroma_width() * chroma_height();
   }
@@ -49,13 +49,14 @@ struct YuvImage {
 /// and below 32 pixels a side: such frames are converted by `ColorConverter`.
 std::optional<YuvLayout> yuv_layout_of(const AVFrame& frame);
 
-/// A reference to the planes of `frame`, if it has a `yuv_layout_of`.
+/// Returns a reference to the planes of `frame`, or nullopt if `yuv_layout_of` does not support it.
 std::optional<YuvImage> yuv_image_of(const AVFrame& frame);
 
-/// Copies the planes to `layout.bytes()` bytes, one after another and without padding.
+/// Copies the planes to `packed`, which holds `layout.bytes()` bytes, contiguously and without
+/// padding.
 void pack_planes(const YuvImage& image, void* packed);
 
-/// A view of planes that lie as `pack_planes` leaves them.
+/// Returns a view of the planes in `packed`, which are laid out as `pack_planes` writes them.
 YuvImage packed_image(const YuvLayout& layout, const void* packed,
                       std::shared_ptr<const void> owner);
 
