@@ -17,7 +17,8 @@
 namespace oasis::bench {
 namespace {
 
-/// `mock_cuda_total` of tests/mock_cuda/library/report.cpp; null without the mock.
+/// Returns the function `mock_cuda_total` of tests/mock_cuda/library/report.cpp, or null if the
+/// CUDA mock is not loaded.
 auto* mock_total_function() {
   static auto* const found =
       reinterpret_cast<double (*)(const char*)>(dlsym(RTLD_DEFAULT, "mock_cuda_total"));
@@ -28,7 +29,7 @@ double mock_gflop() {
   return mock_total_function()("GFLOP of convolutions") + mock_total_function()("GFLOP of matmuls");
 }
 
-/// Of GPU tensors. A broadcast dimension is read once.
+/// Returns the bytes of the GPU tensors in `value`. A broadcast dimension is counted once.
 double operand_bytes(const c10::IValue& value) {
   double bytes = 0;
   if (value.isList()) {
@@ -47,7 +48,7 @@ double bytes_read(std::string_view name, c10::ArrayRef<const c10::IValue> inputs
   double bytes = 0;
   for (const c10::IValue& each : inputs) bytes += operand_bytes(each);
   if (name == "aten::copy_" || name == "aten::fill_" || name == "aten::zero_") {
-    return bytes - operand_bytes(inputs.front());  // which is only written
+    return bytes - operand_bytes(inputs.front());  // The first operand is written, not read.
   }
   if (name == "aten::convolution_backward" && !inputs.back().toBoolList().get(1)) {
     return bytes - operand_bytes(inputs[1]);  // only the weight's gradient needs the input
@@ -60,14 +61,15 @@ double attention_flops(std::string_view name, c10::ArrayRef<const c10::IValue> i
     return inputs.back().toDouble();
   }
   if (!name.starts_with("aten::_scaled_dot_product_") || name.find("_math") != name.npos) return 0;
-  // Two products of `[B, heads, N, D]`, and five in the backward pass, whose gradient comes first.
+  // Attention on `[B, heads, N, D]` takes two matmuls forward and five backward. The backward
+  // operator has the output gradient as its first input.
   const bool backward = name.ends_with("_backward");
   const at::Tensor& queries = inputs[backward ? 1 : 0].toTensor();
   const at::Tensor& keys = inputs[backward ? 2 : 1].toTensor();
   return (backward ? 10 : 4) * static_cast<double>(queries.numel() * keys.size(2));
 }
 
-/// An operator that has begun. Its launches and FLOPs exclude those of the operators that it calls.
+/// An operator that is still running. Its launches and FLOPs exclude those of nested operators.
 struct OpenOperator {
   double bytes = 0;
   double launches = 0;
@@ -75,8 +77,8 @@ struct OpenOperator {
   bool in_attention = false;
 };
 
-/// Gives each launch to the innermost operator. Autograd works on another thread, but only while
-/// the calling one waits, so one stack serves both.
+/// Attributes each kernel launch to the innermost running operator. Autograd runs on another
+/// thread, but only while the calling thread waits, so one stack serves both.
 class WorkCounter {
  public:
   void begin(const at::RecordFunction& call) {
@@ -113,11 +115,13 @@ class WorkCounter {
   }
 
   std::mutex mutex_;
-  std::vector<OpenOperator> open_{1};  ///< the first takes what is launched outside any operator
+  /// The stack of running operators. Its first entry collects launches outside any operator.
+  std::vector<OpenOperator> open_{1};
   double launches_seen_ = 0, gflop_seen_ = 0;
 };
 
-WorkCounter* active_counter = nullptr;  ///< LibTorch's callbacks are plain functions
+/// This is a global because LibTorch's callbacks are plain functions, which cannot capture.
+WorkCounter* active_counter = nullptr;
 
 void run_counted(WorkCounter& counter, const std::function<void()>& work) {
   active_counter = &counter;

@@ -7,15 +7,16 @@
 
 namespace oasis::bench {
 
-/// Runs `stages` once under the mock of CUDA (tests/mock_cuda), and counts what they give the GPU
-/// to do. "counts" has a row for each stage, and "operators" those that move the most bytes.
+/// Runs `stages` once under the CUDA mock (tests/mock_cuda), and counts their GPU work. In the
+/// result, "counts" has a row for each stage, and "operators" lists the operators that move the
+/// most bytes.
 ///
-/// FLOPs are those of the calls of cuDNN and cuBLAS, and of dense and window attention by their
-/// shapes. An operator that launches a kernel moves each of its operands and results once; caches
-/// are ignored. Call `require_mocked_gpu` first.
+/// FLOPs are counted for cuDNN and cuBLAS calls, and derived from shapes for dense and window
+/// attention. An operator that launches a kernel is assumed to move each operand and result once;
+/// caches are ignored. Call `require_mocked_gpu` first.
 Json count_work(const std::vector<model::Stage>& stages);
 
-/// Throws `oasis::Error` unless the device is a GPU of the mock.
+/// Throws `oasis::Error` unless the device is a mocked GPU.
 void require_mocked_gpu(const Machine& machine);
 
 }  // namespace oasis::bench

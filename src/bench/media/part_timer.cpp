@@ -27,7 +27,8 @@ std::vector<pid_t> all_threads() {
   return threads;
 }
 
-/// Of this thread and its helpers: LibTorch's loops have the same threads each time.
+/// Returns the CPU seconds of this thread and of its `at::parallel_for` workers. LibTorch uses the
+/// same worker threads on every call.
 double team_seconds() {
   std::atomic<double> sum = 0;
   at::parallel_for(0, at::get_num_threads(), 1,
@@ -50,7 +51,8 @@ std::vector<pid_t> threads_begun_by(const std::function<void()>& open) {
 
 double seconds_of(const std::vector<pid_t>& threads) {
   return std::accumulate(threads.begin(), threads.end(), 0.0, [](double sum, pid_t thread) {
-    // What pthread_getcpuclockid gives, which knows threads by another name.
+    // Builds the clock ID that pthread_getcpuclockid would return. That function needs a pthread_t,
+    // and only the kernel's thread ID is known here.
     constexpr int kThreadClock = 6;
     return sum + seconds_on(~thread * 8 | kThreadClock);
   });

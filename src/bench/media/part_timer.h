@@ -6,21 +6,21 @@
 #include <functional>
 #include <vector>
 
-/// Who takes a process's processor time, while several parts of its work go on at once.
+/// Attributes the CPU time of a process to parts of its work that run concurrently.
 namespace oasis::bench {
 
-/// Processor seconds that this process, or this thread, has had.
+/// Return the CPU seconds that this process, or this thread, has used.
 double process_seconds();
 double thread_seconds();
 
-/// The threads that `open` begins and leaves running.
+/// Calls `open`, and returns the IDs of the threads that it started and left running.
 std::vector<pid_t> threads_begun_by(const std::function<void()>& open);
 
-/// Processor seconds that running threads of this process have had together.
+/// Returns the total CPU seconds used by `threads`, which must be running in this process.
 double seconds_of(const std::vector<pid_t>& threads);
 
-/// Adds what a scope takes to a part of the work: of this thread, and of those that share its
-/// `at::parallel_for`. A scope within it has its own part.
+/// Adds the CPU seconds of a scope to `part`, counting this thread and its `at::parallel_for`
+/// workers. Time spent under a nested `PartTimer` counts only for the nested timer's part.
 class PartTimer {
  public:
   explicit PartTimer(std::atomic<double>& part);
@@ -33,7 +33,7 @@ class PartTimer {
 
   std::atomic<double>& part_;
   PartTimer* outer_;
-  double within_ = 0;  ///< seconds of the scopes within it
+  double within_ = 0;  ///< CPU seconds spent under nested timers.
   double start_;
 };
 

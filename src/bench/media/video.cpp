@@ -33,7 +33,7 @@ namespace {
 
 using Seconds = std::atomic<double>;
 
-/// Times a model that runs on scenes.
+/// Wraps a `SceneModel`, and adds the CPU time of its calls to `seconds`.
 class TimedScenes : public infer::SceneModel {
  public:
   TimedScenes(SceneModel& model, Seconds& seconds) : model_(&model), seconds_(seconds) {}
@@ -64,7 +64,7 @@ class TimedScenes : public infer::SceneModel {
   Seconds& seconds_;
 };
 
-/// Times a network.
+/// Wraps a `ClipModel`, and adds the CPU time of its calls to `seconds`.
 class TimedNetwork : public model::ClipModel {
  public:
   TimedNetwork(std::unique_ptr<ClipModel> model, Seconds& seconds)
@@ -91,11 +91,11 @@ class TimedNetwork : public model::ClipModel {
   Seconds& seconds_;
 };
 
-/// The CPU time of one of the pipeline's threads, inside and outside its calls of a codec. It
-/// starts with the first step, which leaves out the model's warm-up.
+/// Measures the CPU time of one pipeline thread, inside and outside its codec calls. Timing starts
+/// at the first `step`, which excludes the model's warm-up.
 class StageThread {
  public:
-  /// The thread has done its own work on `frames` more frames.
+  /// Records the time since the last call as non-codec work on `frames` frames.
   void step(std::int64_t frames) {
     const double now = thread_seconds();
     if (last_) {
@@ -105,7 +105,7 @@ class StageThread {
     last_ = now;
   }
 
-  /// A step of one frame, followed by the codec's work.
+  /// Records a `step` of one frame, then runs `codec` and counts its time as codec time.
   void call(const std::function<void()>& codec) {
     step(1);
     const double begin = thread_seconds();

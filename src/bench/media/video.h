@@ -8,7 +8,7 @@
 
 namespace oasis::bench {
 
-/// As the options of the same names of `oasis-infer`.
+/// Each field has the meaning of the `oasis-infer` option of the same name.
 struct FilmOptions {
   std::filesystem::path input;
   media::FrameRange range;
@@ -18,9 +18,9 @@ struct FilmOptions {
   int threads = 0;
 };
 
-/// Makes a video larger as `oasis-infer` does, and throws the result away: what each part of the
-/// work takes of the processors, and how much of them nobody used. "overhead_percent" is the CPU
-/// time outside network and codecs; the times per thread leave out the codecs. Throws
+/// Upscales a video as `oasis-infer` does, and discards the output. Returns the CPU time of each
+/// part of the pipeline, and how much of the cores' time was idle. "overhead_percent" is the CPU
+/// time outside the network and the codecs; the per-thread times exclude the codecs. Throws
 /// `oasis::Error`.
 Json measure_film(const FilmOptions& options);
 
