@@ -6,7 +6,7 @@
 
 namespace oasis::config {
 
-/// Text for people, such as an author: the key is required, but its value may be left empty.
+/// Reads a free-text field, such as an author. The key is required, but its value may be empty.
 inline std::string read_description(const ConfigNode& node, const std::string& key) {
   return node.has(key) ? node.text(key, "") : node.text(key);
 }

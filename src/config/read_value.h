@@ -12,7 +12,7 @@
 
 namespace oasis::config {
 
-// `read` replaces a value, its default, by that of the file if there is one.
+// Each `read` overload takes the default in `value`, and overwrites it if `node` has the key.
 
 template <typename T>
 void require_range(const ConfigNode& node, const std::string& key, T value, T least, T most) {
@@ -41,7 +41,7 @@ void read(const ConfigNode& node, const std::string& key, T& value,
   value = node.choice(key, words, value);
 }
 
-/// A number above 0, or the word off, which is 0.
+/// Reads a number from 0 to `most`, or the word "off", which is stored as 0.
 inline void read_or_off(const ConfigNode& node, const std::string& key, double& value,
                         double most = std::numeric_limits<double>::max()) {
   if (node.has(key) && small_letters(node.text(key)) == "off") {

@@ -4,8 +4,8 @@
 
 namespace oasis::config {
 
-/// The file in the bundled `configs/` folder that `name` means, with or without ".yaml". Empty if
-/// there is none.
+/// Returns the path of `name` in the bundled `configs/` folder, or an empty path if there is no
+/// such file. The suffix ".yaml" is optional.
 std::filesystem::path find_shipped_config(const std::filesystem::path& name);
 
 }  // namespace oasis::config

@@ -6,7 +6,7 @@
 
 namespace oasis::config {
 
-/// In small letters (of ASCII): the words that may stand in a configuration are written so, and
+/// Converts ASCII letters to lower case. Keywords in a configuration are compared in lower case, so
 /// `REFUSE` means `refuse`.
 inline std::string small_letters(std::string text) {
   std::transform(text.begin(), text.end(), text.begin(),

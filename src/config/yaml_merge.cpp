@@ -55,7 +55,7 @@ void apply_override(YamlValue& root, const std::string& assignment) {
     node = node->mapping.find(key)->value.get();
     path += key + ".";
   }
-  *node = *value;  // in place: aliases of the old value get the new one
+  *node = *value;  // Assign in place, so that aliases of the old value see the new one.
 }
 
 }  // namespace oasis::config

@@ -6,11 +6,12 @@
 
 namespace oasis::config {
 
-/// The mapping `own` with what only `base` has, in nested mappings as well. Neither is changed.
+/// Returns the mapping `own` plus the keys that only `base` has. Nested mappings are merged in the
+/// same way. Neither argument is modified.
 YamlPointer inherit(const YamlValue& own, const YamlValue& base, const std::string& path = "");
 
-/// Puts the value of "a.b=c" into `root`, and creates the mappings on its way that are absent or
-/// empty. Errors about what it adds name the `--set`.
+/// Applies an assignment "a.b=c" to `root`, creating parent mappings that are absent or null. Later
+/// errors about the added entries cite the `--set` as their source.
 void apply_override(YamlValue& root, const std::string& assignment);
 
 }  // namespace oasis::config

@@ -5,7 +5,7 @@
 namespace oasis::config {
 namespace {
 
-/// Empty if the line looks right.
+/// Returns a message about the mistake in `line`, or an empty string if none is found.
 std::string mistake_in_line(std::string_view line) {
   const std::size_t indent = line.find_first_not_of(" \t");
   if (line.substr(0, indent).find('\t') != std::string_view::npos) {
@@ -35,7 +35,7 @@ bool has_misplaced_no_break_space(std::string_view text) {
 }
 
 YamlMistake explain_syntax_error(const std::string& text, const YamlMistake& reported) {
-  // The last mistake before the reported line, unless there is one on or after it.
+  // Report the first mistake on or after the parser's line, or else the last one before it.
   YamlMistake cause = reported;
   std::istringstream lines(text);
   std::string line;

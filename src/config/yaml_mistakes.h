@@ -18,8 +18,8 @@ constexpr const char* kNoBreakSpaceMistake =
 /// after a colon or a leading dash, or before a comment.
 bool has_misplaced_no_break_space(std::string_view text);
 
-/// The likely cause of the error that the parser `reported` in `text`: an indenting tab, a no-break
-/// space or a Markdown fence. Without one, `reported` itself.
+/// Returns the likely cause of the error that the parser `reported` in `text`: a tab used for
+/// indentation, a no-break space or a Markdown fence. Returns `reported` if none is found.
 YamlMistake explain_syntax_error(const std::string& text, const YamlMistake& reported);
 
 }  // namespace oasis::config

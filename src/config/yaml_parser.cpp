@@ -15,8 +15,8 @@
 namespace oasis::config {
 namespace {
 
-/// Builds the tree from the parser's events, and counts each alias as a copy of its value, so that
-/// whatever walks the tree later is bounded too.
+/// Builds the tree from the parser's events. Each alias counts against the size limits as a full
+/// copy of its value, so that later traversals of the tree are bounded too.
 class YamlBuilder final : public YAML::EventHandler {
  public:
   explicit YamlBuilder(YamlOrigin start) : start_(std::move(start)) {}
@@ -29,7 +29,7 @@ class YamlBuilder final : public YAML::EventHandler {
   void OnDocumentEnd() override {}
 
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
-    // The mark of an empty value is that of whatever follows it.
+    // yaml-cpp gives an empty value the position of the next token, so prefer the key's position.
     const YamlEntry* entry = pending_entry();
     const YamlOrigin origin = entry != nullptr ? entry->origin : origin_at(mark.line + 1);
     count({1, 0}, 0, origin);
@@ -68,7 +68,7 @@ class YamlBuilder final : public YAML::EventHandler {
   void OnMapEnd() override { end(); }
 
  private:
-  /// With aliases expanded.
+  /// The size of a value, with its aliases expanded.
   struct Size {
     std::size_t values = 0;
     std::size_t bytes = 0;
@@ -76,14 +76,14 @@ class YamlBuilder final : public YAML::EventHandler {
   struct Complete {
     YamlPointer value;
     Size size;
-    std::size_t depth = 0;  ///< 0 for a scalar
+    std::size_t depth = 0;  ///< The nesting depth; 0 for a scalar.
   };
-  /// A list or mapping that has not ended.
+  /// A list or mapping that is still being parsed.
   struct Open {
     YamlPointer value;
     YAML::anchor_t anchor = YAML::NullAnchor;
     Size total_before;
-    std::size_t deepest = 0;                ///< of the values in it
+    std::size_t deepest = 0;                ///< The greatest depth among its children.
     std::optional<YamlEntry> pending = {};  ///< a key whose value is still to come
   };
 
@@ -91,7 +91,8 @@ class YamlBuilder final : public YAML::EventHandler {
     auto value = std::make_shared<YamlValue>();
     value->kind = kind;
     value->origin = origin;
-    if (tag != "?" && tag != "!") value->tag = tag;  // these stand for plain and quoted
+    // yaml-cpp tags plain values with "?" and quoted ones with "!"; neither is an explicit tag.
+    if (tag != "?" && tag != "!") value->tag = tag;
     return value;
   }
 
@@ -150,7 +151,7 @@ class YamlBuilder final : public YAML::EventHandler {
     }
   }
 
-  /// The keys around the innermost open mapping, each with a dot.
+  /// Returns the key path of the innermost open mapping with a trailing dot, such as "a.b.".
   std::string path() const {
     std::string keys;
     for (const Open& outer : open_) {
@@ -159,7 +160,8 @@ class YamlBuilder final : public YAML::EventHandler {
     return keys;
   }
 
-  /// YAML forbids repeated keys, but the parser lets them pass.
+  /// Validates `value` as a new key of the open mapping, and returns its text. YAML forbids
+  /// duplicate keys, but yaml-cpp accepts them, so they are rejected here.
   std::string new_key(const YamlValue& value, const YamlOrigin& origin) const {
     if (value.kind == YamlKind::list || value.kind == YamlKind::mapping) {
       origin.fail("a key should be text, not a list or mapping");

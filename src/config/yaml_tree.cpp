@@ -10,7 +10,8 @@
 namespace oasis::config {
 namespace {
 
-/// Writes a value that occurs several times with a numbered anchor, and then as an alias.
+/// Serialises a tree. A value that occurs several times is written once with a numbered anchor, and
+/// afterwards as an alias.
 class YamlWriter {
  public:
   explicit YamlWriter(const YamlValue& root) {

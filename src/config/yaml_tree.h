@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-/// The one YAML reader. Others use it through `ConfigNode`.
+/// The project's only YAML reader. Other code uses it through `ConfigNode`.
 namespace oasis::config {
 
-/// Where something was written.
+/// The source location of a key or value, for error messages.
 struct YamlOrigin {
   std::shared_ptr<const std::string> source;  ///< a file's name, or "--set a.b=c"
   int line = 0;                               ///< counted from 1; 0 in a `--set`
@@ -20,20 +20,20 @@ struct YamlOrigin {
 };
 
 struct YamlValue;
-/// Aliases share a value. There are no cycles.
+/// A YAML alias points to the same value as its anchor. There are no cycles.
 using YamlPointer = std::shared_ptr<YamlValue>;
 
 struct YamlEntry {
   std::string key;
-  YamlOrigin origin;  ///< of the key
+  YamlOrigin origin;  ///< Where the key was written.
   YamlPointer value;
 };
 
-/// Entries in the order of the file, each key once.
+/// A mapping that keeps its entries in file order. Keys are unique.
 class YamlMapping {
  public:
   const std::vector<YamlEntry>& entries() const { return entries_; }
-  /// Null if the key is absent.
+  /// Returns null if the key is absent.
   const YamlEntry* find(const std::string& key) const;
   /// The key must be absent.
   void add(YamlEntry entry);
@@ -49,23 +49,25 @@ enum class YamlKind : std::uint8_t { null, scalar, list, mapping };
 struct YamlValue {
   YamlKind kind = YamlKind::null;
   YamlOrigin origin = {};
-  std::string text = {};                ///< of a scalar
-  std::vector<YamlPointer> items = {};  ///< of a list
+  std::string text = {};                ///< Set for a scalar only.
+  std::vector<YamlPointer> items = {};  ///< Set for a list only.
   YamlMapping mapping = {};
-  std::string tag = {};  ///< if one is stated
-  bool flow = false;     ///< written in brackets or braces
+  std::string tag = {};  ///< The explicit YAML tag; empty if there is none.
+  bool flow = false;     ///< True for flow style: `[a, b]` or `{a: b}`.
 };
 
-/// Parses the first document of `text` in linear time. `start` names it: its line is 1 for a file
-/// and 0 for a `--set`. Throws `oasis::Error` (usage) for a syntax error, a repeated key, a cyclic
-/// alias, or a document beyond the limits of core/files/input_limits.h once aliases are expanded.
+/// Parses the first document of `text` in linear time. `start` is the origin that errors cite: its
+/// line is 1 for a file and 0 for a `--set`. Throws `oasis::Error` (usage) for a syntax error, a
+/// duplicate key, a cyclic alias, or a document beyond the limits of core/files/input_limits.h once
+/// aliases are expanded.
 YamlPointer parse_yaml(std::string text, const YamlOrigin& start);
 
-/// The value as yaml-cpp writes it. Checkpoints and packed samples store this text.
+/// Serialises `value` with yaml-cpp. Checkpoints and packed samples store this text.
 std::string dump_yaml(const YamlValue& value);
 
-/// The other spelling of `key` in the mapping at `path` ("optimizer."), or an empty string. Two
-/// spellings count as one key when files and overrides are merged; readers ask for either.
+/// Returns the synonym of `key` in the mapping at `path` (such as "lr" for "rate" in "optimizer."),
+/// or an empty string. Synonyms count as one key when files and overrides are merged; code that
+/// reads the key must ask for both.
 std::string other_spelling(const std::string& path, const std::string& key);
 
 }  // namespace oasis::config
