@@ -14,9 +14,9 @@ namespace oasis::flow {
 namespace {
 
 #ifdef OASIS_WITH_MEDIA
-/// The flows from images `[N, 1, H, W]` to others by OpenCV, on the CPU.
+/// Computes the optical flow from `here` to `there`, both `[N, 1, H, W]`, with OpenCV on the CPU.
 at::Tensor opencv_search(const at::Tensor& here, const at::Tensor& there, bool fine) {
-  // OpenCV's threads each search a part of the image, which changes what is found at its edges.
+  // OpenCV splits the image among its threads, which changes the flow where the parts meet.
   cv::setNumThreads(1);
   const auto rows = static_cast<int>(here.size(2)), cols = static_cast<int>(here.size(3));
   const at::Tensor from = here.to(at::kByte).contiguous(), to = there.to(at::kByte).contiguous();
@@ -26,14 +26,14 @@ at::Tensor opencv_search(const at::Tensor& here, const at::Tensor& there, bool f
   };
   at::parallel_for(0, here.size(0), 1, [&](std::int64_t begin, std::int64_t end) {
     const auto dis = cv::DISOpticalFlow::create(cv::DISOpticalFlow::PRESET_MEDIUM);
-    if (fine) {  // as the kernels search
+    if (fine) {  // Match the settings of the CUDA kernels.
       dis->setFinestScale(0);
       dis->setPatchStride(4);
       dis->setGradientDescentIterations(12);
       dis->setVariationalRefinementIterations(0);
     }
     for (std::int64_t i = begin; i < end; ++i) {
-      cv::Mat field;  // a new one: what is in it would be taken for a first guess
+      cv::Mat field;  // Must start empty: OpenCV would use its contents as the initial flow.
       dis->calc(image(from, i), image(to, i), field);
       field.copyTo(
           cv::Mat(rows, cols, CV_32FC2, flows.mutable_data_ptr<float>() + 2 * i * rows * cols));

@@ -17,7 +17,7 @@ at::Tensor l2_pool(const at::Tensor& features) {
   return (power + 1e-12).sqrt();
 }
 
-/// `[2, N, C]`: the similarity of each channel's means, and that of its structure.
+/// Returns `[2, N, C]`: the texture (mean) and structure (covariance) similarity of each channel.
 at::Tensor channel_similarities(const at::Tensor& x, const at::Tensor& y) {
   constexpr double stabiliser = 1e-6;
   const auto mean = [](const at::Tensor& values) { return values.mean({2, 3}, /*keepdim=*/true); };

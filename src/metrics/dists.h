@@ -16,7 +16,7 @@ namespace oasis::metrics {
 /// in place of max pooling. In float32.
 class Dists {
  public:
-  /// Parameters are allocated without values: `load` them.
+  /// Allocates the parameters uninitialised. Call `load` before `forward`.
   explicit Dists(c10::Device device);
 
   /// `trunk`: torchvision's or timm's VGG-16. `head`: the authors' `alpha` and `beta`. Throws as
@@ -29,7 +29,7 @@ class Dists {
 
  private:
   losses::Trunk trunk_;
-  nn::NamedTensors head_;  ///< the weights of the means, then those of the covariances
+  nn::NamedTensors head_;  ///< `alpha` weights the texture terms, and `beta` the structure terms.
 };
 
 }  // namespace oasis::metrics

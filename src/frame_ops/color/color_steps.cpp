@@ -25,7 +25,7 @@ bool is_plain_float(const at::Tensor& x) {
   return x.scalar_type() == at::kFloat && !x.requires_grad() && x.numel() > 0;
 }
 
-/// Pixels per cell along a side.
+/// Returns the integer scale from `cells` to `pixels`. Throws if shapes or devices do not match.
 std::int64_t cell_scale(const at::Tensor& cells, const at::Tensor& pixels) {
   if (cells.dim() == 3 && pixels.dim() == 3 && cells.numel() > 0 &&
       cells.device() == pixels.device()) {
@@ -98,7 +98,8 @@ at::Tensor binomial_blur_by_rows(const at::Tensor& planes, std::int64_t reach) {
   return blurred;
 }
 
-/// [1 2 1] / 4 along `axis` of planes that are padded by `reach` there.
+/// Applies the filter [1 2 1] / 4, dilated by `reach`, along `axis`. The input must be padded by
+/// `reach` at both ends of that axis.
 at::Tensor binomial_along(const at::Tensor& padded, std::int64_t axis, std::int64_t reach) {
   const std::int64_t size = padded.size(axis) - 2 * reach;
   return 0.5 * padded.narrow(axis, reach, size) +
@@ -116,7 +117,7 @@ OASIS_CLONES_EXACT void add_interpolated(const float* pixels, const float* upper
   }
 }
 
-/// Rows of cells, interpolated to the width of the pixels. The last two are kept.
+/// Interpolates rows of the low-resolution `cells` to the output width, and caches the last two.
 class WidenedCells {
  public:
   WidenedCells(const at::Tensor& cells, int scale)
@@ -127,7 +128,7 @@ class WidenedCells {
     for (Kept& kept : kept_) kept.values.resize(columns_.size());
   }
 
-  /// Rows are counted through all planes.
+  /// `index` counts rows across all planes: plane * height + y.
   const float* row(std::int64_t index) {
     Kept& kept = kept_[index % 2];
     if (std::exchange(kept.index, index) != index) {

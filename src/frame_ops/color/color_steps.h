@@ -4,20 +4,21 @@
 
 #include <cstdint>
 
-/// The steps of colour correction. For float32 without gradients each is one pass on the CPU and
-/// one launch on CUDA; everything else takes LibTorch's operators.
+/// The steps of colour correction. For float32 without gradients, each step is one pass on the CPU
+/// or one kernel launch on CUDA; other tensors use LibTorch's operators.
 ///
-/// `cells` are `[C, h, w]`. `pixels` are `[C, s h, s w]`, and clamped to [0, 1] as they are read.
+/// `cells` is a low-resolution frame `[C, h, w]`, and `pixels` is a frame `[C, s h, s w]`, so each
+/// cell covers s x s pixels. `pixels` is clamped to [0, 1] as it is read.
 namespace oasis::frame_ops {
 
-/// cells - the mean of each cell's pixels.
+/// Returns each value of `cells` minus the mean of the pixels that the cell covers.
 at::Tensor cell_errors(const at::Tensor& cells, const at::Tensor& pixels);
 
-/// A 3x3 binomial filter with a dilation of `reach` on `[N, C, H, W]` or `[C, H, W]`; edges are
-/// repeated.
+/// Applies a 3x3 binomial filter with a dilation of `reach` to `[N, C, H, W]` or `[C, H, W]`, with
+/// replicate padding.
 at::Tensor binomial_blur(const at::Tensor& planes, std::int64_t reach);
 
-/// pixels + the bilinear interpolation of cells, clamped to [0, 1] if `clamps`.
+/// Returns `pixels` plus the bilinearly upscaled `cells`, clamped to [0, 1] if `clamps` is set.
 at::Tensor add_cells(const at::Tensor& cells, const at::Tensor& pixels, bool clamps);
 
 }  // namespace oasis::frame_ops

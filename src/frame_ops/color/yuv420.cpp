@@ -17,7 +17,7 @@
 namespace oasis::frame_ops {
 namespace {
 
-/// Chroma sample j lies at pixel 2 j + `site`.
+/// Returns the Catmull-Rom taps for resampling chroma whose sample j lies at pixel 2 j + `site`.
 kernels::ChromaFilter chroma_filter(double site) {
   kernels::ChromaFilter filter{};
   for (int odd = 0; odd < 2; ++odd) {
@@ -59,7 +59,7 @@ void require_yuv_planes(const YuvPlanes& planes, const YuvFormat& format) {
                           describe_plane(planes.v)));
 }
 
-/// Few operators take uint16.
+/// Views a uint16 plane as int16, because few LibTorch operators support uint16.
 at::Tensor operable_codes(const at::Tensor& plane) {
   return plane.scalar_type() == at::kUInt16 ? plane.view(at::kShort) : plane;
 }
@@ -81,7 +81,7 @@ kernels::YuvCoefficients yuv_coefficients(const YuvFormat& format) {
   const double red = weights->red, blue = weights->blue, green = 1 - red - blue;
   const auto [luma_zero, luma_span, chroma_zero, chroma_span, top] =
       yuv_levels(format.depth, format.full_range);
-  // Codes of U per B - Y, and of V per R - Y.
+  // The scale factors from B - Y to U, and from R - Y to V, in code values.
   const double u = chroma_span / (2 - 2 * blue), v = chroma_span / (2 - 2 * red);
   const ChromaSite site = chroma_site(format.chroma_location);
   const auto f = [](double value) { return static_cast<float>(value); };

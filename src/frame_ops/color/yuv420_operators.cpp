@@ -10,8 +10,9 @@
 namespace oasis::frame_ops {
 namespace {
 
-/// `count` filtered values along `axis`: value j sees those from `step` j - `reach` on, with the
-/// edges of `kernels::mirrored_index`. The indices are computed on the device, without an upload.
+/// Filters `x` with `taps` along `axis`, and returns `count` values. The first tap of output j
+/// reads input `step * j - reach`; edges are mirrored as in `kernels::mirrored_index`. The indices
+/// are computed on the device to avoid an upload.
 at::Tensor filtered_along(const at::Tensor& x, std::int64_t axis, std::int64_t padded,
                           std::span<const float> taps, std::int64_t reach, std::int64_t step,
                           std::int64_t count) {
@@ -27,7 +28,7 @@ at::Tensor filtered_along(const at::Tensor& x, std::int64_t axis, std::int64_t p
   return sum;
 }
 
-/// To `size` pixels along `axis`.
+/// Upsamples `chroma` x2 along `axis`, and crops the result to `size` pixels.
 at::Tensor upsampled_chroma(const at::Tensor& chroma, std::int64_t axis, std::int64_t size,
                             const kernels::ChromaFilter& filter) {
   const std::int64_t padded = kernels::padded_luma_size(static_cast<int>(size)) / 2;

@@ -1,5 +1,5 @@
-// The conversions on the CPU. Each thread filters the few rows of chroma that it needs in its
-// cache, so the frame is read once and written once.
+// Converts between YUV 4:2:0 and RGB on the CPU. Each thread keeps the few chroma rows that it is
+// filtering in cache, so the frame is read once and written once.
 #include <ATen/Parallel.h>
 
 #include <algorithm>
@@ -22,7 +22,7 @@ using kernels::kChromaUpTaps;
 
 constexpr std::int64_t kYuvRowsPerTask = 32;
 
-/// A row of floats with room on both sides for what filters see beyond it.
+/// A row of floats with a margin at each end, for filter taps that read beyond the row.
 class MarginedRow {
  public:
   explicit MarginedRow(int size)
@@ -30,7 +30,7 @@ class MarginedRow {
 
   float* data() { return values_.data() + kMargin; }
 
-  /// See `kernels::mirrored_index`.
+  /// Fills both margins by mirroring the row, as `kernels::mirrored_index` defines.
   void fill_margins(int padded) {
     for (int i = 0; i < kMargin; ++i) {
       data()[-1 - i] = data()[kernels::mirrored_index(-1 - i, size_, padded)];
@@ -50,7 +50,7 @@ Sample* sample_row(const kernels::YuvPlane& plane, std::int64_t y) {
   return static_cast<Sample*>(plane.data) + y * plane.row_stride;
 }
 
-/// The vertical interpolation of a plane for pixel row `y`, less the code of gray.
+/// Interpolates a chroma plane vertically at pixel row `y`, and subtracts the neutral chroma value.
 template <class Sample>
 OASIS_CLONES_EXACT void interpolate_chroma_rows(const kernels::YuvPlane& plane, int y, int height,
                                                 std::int64_t count,
@@ -70,7 +70,7 @@ OASIS_CLONES_EXACT void interpolate_chroma_rows(const kernels::YuvPlane& plane, 
   }
 }
 
-/// `count` chroma samples to twice as many.
+/// Upsamples a row of `count` chroma samples to `2 * count`.
 OASIS_CLONES_EXACT void interpolate_chroma_columns(const float* in, std::int64_t count,
                                                    const kernels::ChromaFilter& taps,
                                                    float* __restrict out) {
@@ -101,7 +101,7 @@ OASIS_CLONES_EXACT void write_rgb_row(const Sample* luma, const float* u, const 
   }
 }
 
-/// Pixel rows [begin, end).
+/// Converts the pixel rows [begin, end) to RGB.
 template <class Sample>
 void yuv_rows_to_rgb(const kernels::YuvImage& from, const kernels::YuvCoefficients& c,
                      const kernels::RgbImage<float>& to, int begin, int end) {
@@ -122,7 +122,8 @@ void yuv_rows_to_rgb(const kernels::YuvImage& from, const kernels::YuvCoefficien
   }
 }
 
-/// Y, U and V of a row of pixels, in codes less those of black and gray.
+/// Converts a row of RGB to Y, U and V in code values, without the black and neutral chroma
+/// offsets.
 OASIS_CLONES_EXACT void apply_yuv_matrix(const float* red, std::int64_t plane_stride,
                                          std::int64_t count,
                                          const kernels::YuvCoefficients& coefficients,
@@ -137,7 +138,7 @@ OASIS_CLONES_EXACT void apply_yuv_matrix(const float* red, std::int64_t plane_st
   }
 }
 
-/// Value x of the result filters value `step` x of each of `taps`.
+/// Sets `out[x]` to the weighted sum of `taps[i][step * x]` over all taps i.
 template <std::int64_t step>
 OASIS_CLONES_EXACT void filter_chroma(std::array<const float*, kChromaDownTaps> taps,
                                       std::int64_t count, const kernels::ChromaFilter& weights,
@@ -158,13 +159,13 @@ OASIS_CLONES_EXACT void write_codes(const float* values, std::int64_t count, flo
   }
 }
 
-/// Chroma rows [begin, end), and their luma.
+/// Writes the chroma rows [begin, end), and the luma rows that they cover.
 template <class Sample>
 void rgb_rows_to_yuv(const kernels::RgbImage<const float>& from, const kernels::YuvCoefficients& c,
                      const kernels::YuvImage& to, int begin, int end) {
   const std::int64_t width = to.width, columns = (width + 1) / 2;
   const int first = 2 * begin - kChromaDownReach;
-  // U and V of the last rows of pixels, in a ring.
+  // A ring buffer of the full-resolution U and V of the most recent pixel rows.
   std::vector<float> ring(static_cast<std::size_t>(width * 2 * kChromaDownTaps));
   const auto kept = [&](int component, int y) {
     return ring.data() + (component * kChromaDownTaps + (y - first) % kChromaDownTaps) * width;

@@ -15,7 +15,7 @@ namespace {
 
 using nn::self_check::Operand;
 
-/// Codes in rows that are longer than the plane's.
+/// Returns a plane of random samples whose row stride is larger than its width.
 Operand random_codes(Trial& trial, std::int64_t height, std::int64_t width, int depth) {
   const double top = (1 << depth) - 1;
   const at::Tensor codes = (trial.random({height, width + 3}).exact.sigmoid() * top).round();
@@ -25,7 +25,7 @@ Operand random_codes(Trial& trial, std::int64_t height, std::int64_t width, int 
 
 void check_yuv_format(Trial& trial, const YuvFormat& format) {
   constexpr std::int64_t height = 19, width = 67;
-  constexpr double code_tolerance = 1.25;  // rounding takes 0.5
+  constexpr double code_tolerance = 1.25;  // In code values; rounding alone accounts for 0.5.
   const kernels::YuvCoefficients coefficients = yuv_coefficients(format);
   const Operand y = random_codes(trial, height, width, format.depth);
   const Operand u = random_codes(trial, (height + 1) / 2, (width + 1) / 2, format.depth);
@@ -50,7 +50,7 @@ void check_yuv420(Trial& trial) {
 }
 
 void check_color_fix(Trial& trial) {
-  // In float64 these steps take LibTorch's operators.
+  // The reference values are float64, for which these functions use LibTorch's operators.
   for (const std::int64_t scale : {3, 4}) {
     const Operand cells = trial.random({3, 3, 45});
     const Operand pixels = trial.random({3, 3 * scale, 45 * scale});
@@ -75,7 +75,9 @@ void check_overflow_guard(Trial& trial) {
   const at::Tensor pixels = trial.upload(damaged.to(at::kFloat));
   const at::Tensor expected =
       at::where(damaged.isfinite(), damaged, nn::self_check::repeated_pixels(source.exact, scale));
-  for (const double intact : {0.0, 1.0}) {  // the first pass leaves nothing to replace
+  // The first pass repairs `pixels` in place and clears the flag. The second finds nothing to
+  // replace, so its flag stays 1.
+  for (const double intact : {0.0, 1.0}) {
     const at::Tensor flag = trial.upload(at::ones({1}, at::kFloat));
     fused_replace_non_finite(pixels, source.on_device, flag);
     trial.expect("output", pixels, expected);

@@ -7,7 +7,7 @@
 
 namespace oasis::frame_ops {
 
-/// `nn::self_check::check_kernel` for all kernels, those of this library included.
+/// Like `nn::self_check::check_kernel`, but also covers the kernels of `frame_ops`.
 nn::self_check::Deviation check_any_kernel(nn::CudaKernel kernel, c10::Device device);
 
 }  // namespace oasis::frame_ops

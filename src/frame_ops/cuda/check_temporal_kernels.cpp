@@ -21,7 +21,8 @@ Operand float_operand(const Trial& trial, const at::Tensor& values) {
   return {rounded.to(at::kDouble), trial.upload(rounded)};
 }
 
-/// Colours whose luma is a quarter of a code value above a whole one, so that it rounds one way.
+/// Returns random RGB whose 8-bit luma is an integer plus 0.25, so that the kernel and the
+/// reference round it the same way.
 Operand colours_off_ties(Trial& trial, at::IntArrayRef sizes) {
   namespace math = kernels::stabiliser;
   const at::Tensor rgb = 0.5 + 0.3 * trial.random(sizes).exact;
@@ -35,12 +36,14 @@ void check_stabiliser_at(Trial& trial, std::int64_t scale) {
   const auto normal = [&](std::int64_t channels, std::int64_t factor) {
     return trial.random({channels, factor * height, factor * width}).exact;
   };
-  // Noise below its limit, and a few changes: the history's weight takes all its values.
+  // The source frames differ by noise below `kMostNoise` and by a few large changes, so that the
+  // history weight covers its whole range.
   const Operand old_source = float_operand(trial, 0.5 + 0.003 * normal(3, 1));
   const at::Tensor changes = 0.15 * (normal(1, 1) - 2).relu();
   const Operand source = float_operand(trial, 0.5 + 0.003 * normal(3, 1) + changes);
   const Operand old_output = float_operand(trial, 0.5 + 0.25 * normal(3, scale));
-  // Cell means near the source, as a network's are: far from it, `excess_error` loses its digits.
+  // Keep the block means of the upscaled frame near the source, as in a network's output. Otherwise
+  // `excess_error` loses precision to cancellation.
   const at::Tensor detail = 0.25 * normal(3, scale);
   const at::Tensor means = nn::self_check::repeated_pixels(at::avg_pool2d(detail, scale), scale);
   const Operand upscaled = float_operand(trial, 0.5 + detail - 0.97 * means);
@@ -58,8 +61,9 @@ void check_stabiliser_at(Trial& trial, std::int64_t scale) {
 }  // namespace
 
 void check_optical_flow(Trial& trial) {
-  constexpr std::int64_t height = 45, width = 99, margin = 4;  // two levels, both padded
-  constexpr double tolerance = 0.02;                           // pixels
+  // This size gives two pyramid levels, both of which need padding.
+  constexpr std::int64_t height = 45, width = 99, margin = 4;
+  constexpr double tolerance = 0.02;  // in pixels
   const at::Tensor texture =
       128 + 40 * at::upsample_bicubic2d(trial.random({2, 1, 8, 16}).exact,
                                         {height + margin, width + margin}, /*align_corners=*/false);

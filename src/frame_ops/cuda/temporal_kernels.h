@@ -6,11 +6,11 @@
 
 #include "frame_ops/temporal/stabilise.h"
 
-/// The kernels of optical flow and the stabiliser on tensors. The functions in temporal/ describe
-/// the arguments, and call them through custom_kernels.h.
+/// Tensor wrappers of the CUDA kernels for optical flow and the stabiliser. The functions in
+/// temporal/ document the arguments, and call these through custom_kernels.h.
 namespace oasis::frame_ops {
 
-/// Whether `fused_inverse_search` takes such images: float32, of a size within its limits.
+/// Returns whether `fused_inverse_search` supports `here`: float32, and within its size limits.
 bool flow_kernels_take(const at::Tensor& here);
 
 at::Tensor fused_inverse_search(const at::Tensor& here, const at::Tensor& there, int reduction = 2);

@@ -13,8 +13,8 @@ using std::int64_t;
 // The usual sizes are passed to the `*_by` functions as constants, so that their loops are
 // vectorised.
 
-/// Weight of the second cell for pixel `i` of the `scale` pixels from the middle of one cell to
-/// the middle of the next. With an odd scale, pixel 0 lies on the middle.
+/// Returns the interpolation weight of the next cell for pixel `i` of the `scale` pixels between
+/// the centres of two adjacent cells. With an odd scale, pixel 0 lies on the first centre.
 constexpr float fraction_of_next(int64_t i, int64_t scale) {
   return (static_cast<float>(i) + (scale % 2 == 0 ? 0.5F : 0.0F)) / static_cast<float>(scale);
 }
@@ -70,7 +70,8 @@ OASIS_CLONES void narrow(const float* sums, int64_t count, int64_t scale, float*
   }
 }
 
-/// The minimum of the rows `lows` and the maximum of the rows `highs`.
+/// Writes the element-wise minimum of the rows `lows` to `low`, and the maximum of `highs` to
+/// `high`.
 OASIS_CLONES void extremes(std::size_t rows, const float* const* lows, const float* const* highs,
                            int64_t count, float* __restrict low, float* __restrict high) {
   if (rows == 3) return extremes_by(3, lows, highs, count, low, high);
@@ -92,7 +93,8 @@ UpscaledRows::UpscaledRows(const float* cells, int64_t planes, int64_t rows, int
       wide_(static_cast<std::size_t>(planes * 2 * scale * columns)) {}
 
 Between UpscaledRows::row(int64_t plane, int64_t y) {
-  const int64_t shifted = y + scale_ - scale_ / 2;  // from the middle of the cell above the frame
+  // Measure y from the centre of an imaginary row of cells above the frame.
+  const int64_t shifted = y + scale_ - scale_ / 2;
   const int64_t upper = std::max<int64_t>(shifted / scale_ - 1, 0);
   const int64_t lower = std::min(shifted / scale_, rows_ - 1);
   for (next_ = std::max(next_, upper); next_ <= lower; ++next_) {

@@ -9,11 +9,11 @@
 
 namespace oasis::frame_ops {
 
-/// Of a contiguous float32 tensor `[C, h, w]`.
+/// Returns a raw-pointer view of a contiguous float32 tensor `[C, h, w]`.
 kernels::stabiliser::Planes planes_of(const at::Tensor& contiguous);
 
-/// Owns the arrays of a `kernels::stabiliser::Frame` for the arguments of `stabilise`, on their
-/// device.
+/// Builds a `kernels::stabiliser::Frame` from the arguments of `stabilise`, and owns the input,
+/// scratch and result tensors that it points to. All are on the device of the arguments.
 class FrameArrays {
  public:
   FrameArrays(const StabiliserHistory& history, const at::Tensor& source,

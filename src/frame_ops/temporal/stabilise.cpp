@@ -26,7 +26,8 @@ void in_parallel_bands(int rows, const std::function<void(int, int)>& work) {
   });
 }
 
-/// The loops and kernels index raw memory, and a history may come from a file.
+/// Throws unless `frame` has the expected shape and device. The CPU loops and the kernels index raw
+/// memory, and a history may have been loaded from a file.
 void require_frame(const char* name, const at::Tensor& frame, const at::Tensor& source,
                    std::int64_t channels, std::int64_t scale) {
   const std::vector<std::int64_t> sizes = {channels, scale * source.size(1),

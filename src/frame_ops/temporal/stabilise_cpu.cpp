@@ -20,7 +20,7 @@ using std::int64_t;
 using RgbRow = std::array<const float*, 3>;
 using MutableRgbRow = std::array<float*, 3>;
 
-/// Contiguous planes that are written.
+/// A writable view of contiguous planes.
 struct MutablePlanes {
   float* values;
   int height, width;
@@ -34,7 +34,7 @@ RgbRow rgb_row_of(const math::Planes& rgb, int y) {
   return {rgb.row(0, y), rgb.row(1, y), rgb.row(2, y)};
 }
 
-/// Zeroed rows of working memory.
+/// Zero-initialised rows of scratch memory.
 class RowBuffer {
  public:
   RowBuffer(int rows, int width)
@@ -101,7 +101,7 @@ OASIS_CLONES void add_rgb_row(RgbRow rgb, int64_t count, float* __restrict red,
   }
 }
 
-/// `luma` has one more value than `count`.
+/// Adds the gradient energy of a row to `sums`. `luma` must hold `count + 1` values.
 OASIS_CLONES void add_energy_row(const float* luma, const float* below, int64_t count,
                                  float* __restrict sums) {
   for (int64_t x = 0; x < count; ++x) {
@@ -143,7 +143,7 @@ OASIS_CLONES void finish_row(const float* upscaled, Between mean, Between gain, 
   }
 }
 
-/// The RGB means and the gradient energy of the cells of a frame, from its rows.
+/// Accumulates the mean RGB and gradient energy of each cell (scale x scale pixels), row by row.
 class CellStatistics {
  public:
   CellStatistics(const MutablePlanes& cells, int scale, int first_row)
@@ -154,8 +154,8 @@ class CellStatistics {
         sums_(4, width_),
         lumas_(2, width_ + 1) {}
 
-  /// Takes row `y`, which completes the row above it. Rows come in order; that below the frame
-  /// repeats the last.
+  /// Adds row `y`, which also completes the vertical gradients of the row above. Rows must arrive
+  /// in order. For the row below the frame, pass the last row again.
   void add(const RgbRow& rgb, int y) {
     float* luma = lumas_.row(y % 2);
     luma_row(rgb, width_, luma);
@@ -172,12 +172,12 @@ class CellStatistics {
  private:
   MutablePlanes cells_;
   int scale_, width_, first_;
-  RowBuffer sums_;   ///< of each column, over the current row of cells
-  RowBuffer lumas_;  ///< of the last two rows
+  RowBuffer sums_;   ///< Per-column sums over the current row of cells.
+  RowBuffer lumas_;  ///< The luma of the last two rows.
 };
 
-/// The steps of the stabiliser, each for the rows of cells from `begin` to `end`. A step reads the
-/// results of earlier steps beyond its band.
+/// The steps of the stabiliser. Each processes the band of source rows [begin, end), but also reads
+/// the results of earlier steps outside that band.
 class StabiliserSteps {
  public:
   explicit StabiliserSteps(const math::Frame& frame)
@@ -262,7 +262,8 @@ class StabiliserSteps {
   UpscaledRows upscaled(const float* values, int planes) const {
     return {values, planes, frame_.height, frame_.width, scale_};
   }
-  /// The luma of `past`, that of `source`, and their mismatch, in memory that is free until later.
+  /// Returns three scratch planes: the luma of `past`, the luma of `source`, and their mismatch.
+  /// They borrow the memory of `blended_cells`, which is unused until `blend`.
   MutablePlanes trust_planes() const { return written(frame_.blended_cells); }
 
   const math::Frame& frame_;
@@ -280,7 +281,8 @@ void StabiliserSteps::blend(int begin, int end) const {
   CellStatistics fresh_cells(written(frame_.fresh_cells), scale_, scale_ * begin);
   CellStatistics blended_cells(written(frame_.blended_cells), scale_, scale_ * begin);
   RowBuffer warped(3, width), unstored(3, width);
-  // The saturated rows within reach, as a ring for each channel: their range has no order.
+  // A ring buffer per channel holds the new frame's rows within `reach`, clamped to [0, 1]. Their
+  // order does not matter, because only their minimum and maximum are taken.
   const int ring_rows = 2 * reach + 1;
   RowBuffer ring(3 * ring_rows, width);
   const auto fresh_row = [&](int c, int y) {

@@ -11,15 +11,17 @@ namespace oasis::frame_ops {
 /// result depends on where the bands meet.
 using ForBands = void (*)(int rows, const std::function<void(int begin, int end)>& work);
 
-/// `luma_code` of an RGB frame into `out` `[height, width]`, which repeats its last row and column.
+/// Writes the `luma_code` (8-bit luma) of an RGB frame to `out` `[height, width]`, padded by
+/// repeating the last row and column.
 void luma_codes_cpu(const kernels::stabiliser::Planes& rgb, float* out, int height, int width);
 
-/// The `noise_sample` of two RGB frames that has 1 / `quantile` of them below it: 2 gives the
-/// median. `samples` is working memory for all of them.
+/// Returns the 1 / `quantile` quantile of the `noise_sample` values of two RGB frames; 2 gives the
+/// median. `samples` is scratch memory with room for all the values.
 float noise_level_cpu(const kernels::stabiliser::Planes& a, const kernels::stabiliser::Planes& b,
                       int quantile, float* samples, ForBands for_bands);
 
-/// Writes `next_source` and `output`, in two passes over frames of the output's size.
+/// Stabilises one frame: writes `frame.next_source` and `frame.output`, with two passes at the
+/// output resolution.
 void stabilise_cpu(const kernels::stabiliser::Frame& frame, ForBands for_bands);
 
 }  // namespace oasis::frame_ops

@@ -39,7 +39,7 @@ at::Tensor mean_of_3x3(const at::Tensor& planes, std::int64_t step) {
 at::Tensor warped_by(const at::Tensor& motion, const at::Tensor& frame) {
   const std::int64_t scale = frame.size(2) / motion.size(2);
   const at::Tensor pixels = interpolated_cells(motion * scale, scale);
-  // From pixels to the sampler's [-1, 1].
+  // Converts the displaced pixel coordinates to grid_sampler's range of [-1, 1].
   const auto along = [&](std::int64_t channel, std::int64_t axis) {
     const std::int64_t size = frame.size(axis);
     const at::Tensor own = at::arange(size, frame.options()).unsqueeze(channel);
@@ -85,7 +85,8 @@ at::Tensor detail_energy(const at::Tensor& frame, std::int64_t scale) {
          math::kFaintEnergy;
 }
 
-/// From the cell means of the blend and of the new frame.
+/// The tensor form of `math::kept_fraction`. `blend` and `fresh` are the blended frame and the new
+/// frame, average-pooled to the resolution of `source`.
 at::Tensor kept_of(const at::Tensor& blend, const at::Tensor& fresh, const at::Tensor& source,
                    const at::Tensor& noise) {
   const at::Tensor excess =

@@ -6,8 +6,8 @@
 
 #include "frame_ops/temporal/stabilise.h"
 
-/// The functions of stabilise.h in LibTorch's operators, for GPUs without the kernels. In float64
-/// they are the reference of the kernels' self-check.
+/// The functions of stabilise.h, implemented with LibTorch's operators for GPUs without the custom
+/// kernels. In float64 they are the reference for the kernels' self-check.
 namespace oasis::frame_ops {
 
 at::Tensor luma_pair_by_operators(const at::Tensor& first, const at::Tensor& second,

@@ -15,15 +15,16 @@ namespace {
 
 namespace math = kernels::stabiliser;
 
-constexpr int kWarpPart = 256;  // pixels whose taps stay in the first-level cache
+// Rows are warped in parts of this many pixels, so that their taps stay in the L1 cache.
+constexpr int kWarpPart = 256;
 constexpr int kWarpLanes = 8;
 
 using WarpLanes = float __attribute__((vector_size(kWarpLanes * sizeof(float))));
 
-/// A run's last vector may reach beyond the part.
+/// One value per pixel of a part, plus padding, since the last SIMD vector may overrun the part.
 using PartValues = std::array<float, kWarpPart + kWarpLanes>;
 
-/// `math::Cubic` for each pixel of a part of a row.
+/// The bicubic taps (`math::Cubic`) of each pixel in a part of a row.
 struct PartTaps {
   std::array<int, kWarpPart> first;
   PartValues w0, w1, w2, w3;
@@ -35,7 +36,8 @@ struct PartTaps {
 
 OASIS_CLONES void find_taps(Between motion, std::size_t count, float scale,
                             PartTaps* __restrict taps) {
-  std::array<float, kWarpPart> bounded;  // GCC vectorises the two loops, but not their fusion
+  // GCC vectorises the two loops below only if they are kept separate.
+  std::array<float, kWarpPart> bounded;
   for (std::size_t i = 0; i < count; ++i) {
     bounded[i] = math::bounded_motion(scale * motion[static_cast<std::int64_t>(i)]);
   }
@@ -49,7 +51,8 @@ OASIS_CLONES void find_taps(Between motion, std::size_t count, float scale,
   }
 }
 
-/// `math::warped` for the pixels from `i` on, whose first taps lie at `rows` of the first plane.
+/// The SIMD form of `math::warped`, for `kWarpLanes` pixels starting at `i`. `rows` points to the
+/// leftmost tap of pixel `i` in each of four rows of the first plane.
 [[gnu::always_inline]] inline void warp_lanes(const std::array<const float*, 4>& rows,
                                               std::int64_t plane_size, const PartTaps& across,
                                               const PartTaps& down, int i,
@@ -90,7 +93,7 @@ OASIS_CLONES void warp_part(const math::Planes& rgb, int y, int first_x, int cou
   const std::int64_t plane_size = rgb.index(1, 0, 0);
   for (int i = 0; i < count;) {
     const int x = first_x + i, left = x + dx[i], top = y + dy[i];
-    // Pixels whose taps lie within the row, and whose vectors lie within the plane.
+    // Count the pixels whose taps stay inside the row and whose SIMD loads stay inside the plane.
     const std::int64_t before_end = rgb.values + plane_size - rgb.row(0, top + 3);
     const std::int64_t available =
         std::min<std::int64_t>(rgb.width, before_end - kWarpLanes) - 3 - left;
@@ -107,9 +110,9 @@ OASIS_CLONES void warp_part(const math::Planes& rgb, int y, int first_x, int cou
     std::array rows = {rgb.row(0, top) + left, rgb.row(0, top + 1) + left,
                        rgb.row(0, top + 2) + left, rgb.row(0, top + 3) + left};
     const std::int64_t to_next = rgb.row(0, top + 4) - rgb.row(0, top + 3);
-    // The next run overwrites the pixels that are too many.
+    // The last vector may write past `end`; the next run overwrites those pixels.
     for (; i < end; i += kWarpLanes) {
-      // The row that the next row of the output adds.
+      // Prefetch the one new input row that the next output row will need.
       for (int c = 0; c < 3; ++c) __builtin_prefetch(rows[3] + to_next + c * plane_size, 0, 2);
       warp_lanes(rows, plane_size, across, down, i, out);
       for (const float*& row : rows) row += kWarpLanes;

@@ -7,8 +7,8 @@
 
 namespace oasis::frame_ops {
 
-/// Row `y` of the three planes `rgb`, warped bicubically with the border repeated, into `out`. Each
-/// pixel is taken from `scale` times (`dx`, `dy`) away.
+/// Writes row `y` of the bicubically warped `rgb` to `out`, with replicate padding. Each pixel is
+/// sampled at an offset of `scale` times (`dx`, `dy`).
 void warp_row(const kernels::stabiliser::Planes& rgb, int y, const Between& dx, const Between& dy,
               int scale, const std::array<float*, 3>& out);
 
