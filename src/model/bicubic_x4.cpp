@@ -7,11 +7,11 @@
 namespace oasis::model {
 namespace {
 
-constexpr std::int64_t reach = 2;  // pixels on each side that a result depends on
+constexpr std::int64_t reach = 2;  // The filter radius, in input pixels.
 constexpr std::int64_t taps = 2 * reach + 1;
 
-/// `[scale * scale, 1, taps, taps]`: what each of the pixels that come from one takes from those
-/// around it, by what torch's operator makes of single pixels.
+/// Returns the bicubic filters `[scale * scale, 1, taps, taps]`, one for each sub-pixel position.
+/// They are the impulse responses of `at::upsample_bicubic2d`.
 at::Tensor kernel(const at::Tensor& like, std::int64_t scale) {
   const at::Tensor single = at::eye(taps * taps, at::kDouble).view({-1, 1, taps, taps});
   const at::Tensor large = at::upsample_bicubic2d(single, {scale * taps, scale * taps},
@@ -25,8 +25,8 @@ at::Tensor kernel(const at::Tensor& like, std::int64_t scale) {
       .to(like.options());
 }
 
-/// frames `[N, 3, h, w]` on the CPU: all that comes from one pixel by one convolution, three times
-/// as fast as torch's operator, which takes the pixels one by one.
+/// Upscales CPU frames `[N, 3, h, w]` with one convolution and a pixel shuffle. This is three times
+/// as fast as `at::upsample_bicubic2d`, which computes one pixel at a time.
 at::Tensor by_convolution(const at::Tensor& frames, std::int64_t scale) {
   const at::Tensor planes =
       at::replication_pad2d(frames.flatten(0, 1).unsqueeze(1), {reach, reach, reach, reach});

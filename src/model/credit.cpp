@@ -10,7 +10,7 @@ void Credit::take(const Credit& stated) {
 
 Credit credit_of_unknown(const std::filesystem::path& weights,
                          const std::filesystem::path& folder) {
-  // A slash at the end leaves no name.
+  // A path with a trailing slash has an empty filename, so use its parent's.
   const auto name_of = [](const std::filesystem::path& path) {
     const auto full = std::filesystem::absolute(path).lexically_normal();
     return (full.has_filename() ? full : full.parent_path()).filename().string();

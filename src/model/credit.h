@@ -5,18 +5,18 @@
 
 namespace oasis::model {
 
-/// Whose work a model is, as `model.yaml` says it.
+/// A model's attribution, as recorded in `model.yaml`.
 struct Credit {
-  std::string name;     ///< of the model
-  std::string licence;  ///< empty: not stated
+  std::string name;     ///< The model's name.
+  std::string licence;  ///< Empty if no licence is stated.
   std::string provenance;
 
-  /// Takes what `stated` does not leave empty.
+  /// Overwrites each field with that of `stated`, unless the latter is empty.
   void take(const Credit& stated);
 };
 
-/// That of weights which are no published ones: the name of the folder that they get, no licence,
-/// and the file that they came from.
+/// Returns the attribution for weights that match no published model: the name of the output
+/// `folder`, no licence, and the `weights` file as provenance.
 Credit credit_of_unknown(const std::filesystem::path& weights, const std::filesystem::path& folder);
 
 }  // namespace oasis::model

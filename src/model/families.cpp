@@ -13,7 +13,7 @@
 #include "oasis/core/error.h"
 #include "oasis/model/scene_model.h"
 
-/// A line for each family. It is described by a function of its name in the folder of its name.
+/// Lists the model families. Each family NAME defines `NAME_family()` in src/model/NAME/.
 #define OASIS_FAMILIES(FAMILY) \
   FAMILY(oasis)                \
   FAMILY(flashvsr)             \

@@ -18,51 +18,54 @@ struct Stages;
 struct ModelOption {
   std::string name;
   std::string help;
-  std::vector<std::string> values;  ///< that it takes; empty: any
+  std::vector<std::string> values;  ///< The allowed values; if empty, any value is allowed.
 };
 
-/// A family of models: all that the programs know of it. How its models run on scenes is theirs to
-/// say: `ClipModel::scenes`, `ClipModel::rules`.
+/// Everything that the programs know about a model family. Each model itself defines how it runs on
+/// scenes, through `ClipModel::scenes` and `ClipModel::rules`.
 struct Family {
   std::string name;  ///< `family` in model.yaml
   std::unique_ptr<ClipModel> (*open)(const ModelFolder& folder, const LoadOptions& options);
   std::vector<ModelOption> options = {};
-  std::vector<std::string> new_models = {};  ///< that `oasis-convert init` makes, by size or name
-  bool needs_files = true;  ///< false: its name is a model's name too, and interpolates
-  /// Makes a model folder, not there yet, of published files: `convert` in the catalogue.
+  /// The sizes or names of the models that `oasis-convert init` can create.
+  std::vector<std::string> new_models = {};
+  /// False for an interpolation method without weights, whose family name is also a model name.
+  bool needs_files = true;
+  /// Converts published files into a new model folder. The catalogue's `convert` key selects it.
   void (*convert)(const std::filesystem::path& source, const std::filesystem::path& folder,
                   const Credit& credit) = nullptr;
-  /// See `open_stages`; null: a model has one stage.
+  /// Implements `open_stages`. If null, the whole model is one stage.
   Stages (*stages)(const ModelFolder& folder, const LoadOptions& options,
                    const ClipExtent& lq) = nullptr;
-  /// Why a program that is given no model should take this one if it is installed: "a trained OASIS
-  /// of full size"; empty, or null: it should not.
+  /// Returns why this installed model should be the default when the user names none, such as "a
+  /// trained full-size OASIS". An empty result or a null function means that it should not.
   std::string (*merit)(const ModelFolder& folder) = nullptr;
-  /// The card of a bare weight file, from its tensors; `oasis::Error` for a file that the family
-  /// cannot run. Null: its models are folders only.
+  /// Derives the model card of a bare weight file from its tensors, and throws `oasis::Error` if
+  /// the family cannot run the file. Null if the family only loads model folders.
   ModelCard (*card_of_file)(const std::filesystem::path& file) = nullptr;
-  bool any_scale = false;  ///< false: its models are x4
+  bool any_scale = false;  ///< If false, the family supports only x4.
 };
 
-/// All of them.
+/// Returns all model families.
 const std::vector<Family>& families();
 
 /// The `new_models` of all families.
 std::vector<std::string> new_models();
 
-/// Null if there is none of that name.
+/// Returns the family with this name, or null if there is none.
 const Family* find_family(const std::string& name);
 
-/// `oasis::Error` (usage) if this program does not know it.
+/// Returns the family of `folder`. Throws `oasis::Error` (usage) if the family is unknown.
 const Family& family_of(const ModelFolder& folder);
 
-/// The family that needs no files and has this name, in small or capital letters; null if none.
+/// Returns the family with this name (case-insensitive) if it needs no files, and otherwise null.
 const Family* family_without_files(const std::string& name);
 
-/// A model folder, or a weight file that a family recognises. `oasis::Error` (usage) for neither.
+/// Returns the model at `path`, which is a model folder or a weight file that a family recognises.
+/// Throws `oasis::Error` (usage) if it is neither.
 ModelFolder model_at(const std::filesystem::path& path);
 
-/// Opens a model. `oasis::Error` names what does not fit.
+/// Loads a model. Throws `oasis::Error`, naming the cause, if its files or the options are invalid.
 std::unique_ptr<ClipModel> open_model(const ModelFolder& folder, const LoadOptions& options);
 
 }  // namespace oasis::model

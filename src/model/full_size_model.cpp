@@ -12,7 +12,7 @@ class AtFullSize final : public ClipModel {
 
   at::Tensor upscale(const at::Tensor& lq) override { return restorer_.restore_full_size(lq); }
 
-  /// The model's rules, in pixels of the full size.
+  /// Returns the wrapped model's rules, converted from LQ pixels to full-size pixels.
   ClipRules rules() const override {
     ClipRules rules = model_.rules();
     rules.size_step *= rules.scale;

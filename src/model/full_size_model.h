@@ -8,16 +8,17 @@
 
 namespace oasis::model {
 
-/// A `ClipModel` whose first step may be a bicubic upscaling to the output's size. Such a model can
-/// skip that step and take input that has this size already, as that of RealVSR and MVSR4x.
+/// A `ClipModel` whose first step may be bicubic upscaling to the output size. Such a model can
+/// skip that step and take input that already has the output size, as in the RealVSR and MVSR4x
+/// datasets.
 class FullSizeModel {
  public:
   virtual ~FullSizeModel() = default;
 
   virtual bool takes_full_size() const = 0;
 
-  /// `ClipModel::upscale(lq)`, with `frames` `[B, 3, F, H, W]` in the place of the upscaled `lq`.
-  /// The result is a new tensor of the same shape.
+  /// Like `ClipModel::upscale(lq)`, but takes `frames` `[B, 3, F, H, W]` instead of upscaling `lq`
+  /// bicubically. The result is a new tensor of the same shape.
   virtual at::Tensor restore_full_size(const at::Tensor& frames) = 0;
 };
 

@@ -10,21 +10,23 @@
 
 namespace oasis::model {
 
-/// Input pixels of an automatic tile of the DiT, whose global heads take time by their square.
+/// The largest area, in input pixels, of an automatically chosen DiT tile. The time of the global
+/// attention heads grows with the square of this area.
 inline constexpr std::int64_t kMostDitPixels = std::int64_t{480} * 272;
 
-/// What `LatentModel::latent_of` needs for one clip.
+/// The memory that `LatentModel::latent_of` needs for one clip.
 struct LatentCost {
-  std::int64_t latent_bytes = 0;    ///< of its result
-  std::int64_t cached_bytes = 0;    ///< that stay allocated afterwards
-  std::int64_t working_bytes = 0;   ///< at its fullest, besides those
+  std::int64_t latent_bytes = 0;    ///< The size of the returned latent.
+  std::int64_t cached_bytes = 0;    ///< Memory that stays allocated after the call.
+  std::int64_t working_bytes = 0;   ///< Peak memory in addition to the two above.
   std::int64_t largest_tensor = 0;  ///< as `ClipModel::largest_tensor`
 };
 
-/// Two models that compute the same as one if they run in turn. That one must outlive them.
+/// A model split in two: `restorer` followed by `upscaler` computes the same as the original model,
+/// which must outlive both.
 struct SplitModel {
-  std::unique_ptr<ClipModel> restorer;  ///< of clips, at scale 1
-  std::unique_ptr<ClipModel> upscaler;  ///< of the restored frames, each by itself
+  std::unique_ptr<ClipModel> restorer;  ///< Restores clips without changing their size.
+  std::unique_ptr<ClipModel> upscaler;  ///< Upscales each restored frame independently.
 };
 
 /// A `ClipModel` whose `upscale(lq)` is `decode(latent_of(lq), lq)`. The two stages can be tiled
@@ -38,12 +40,13 @@ class LatentModel {
   /// False if the decoder ignores the latent.
   virtual bool has_latent() const = 0;
 
-  /// lq as for `ClipModel::upscale` -> `[B, C, T, h / kStride, w / kStride]`.
+  /// Returns the restored latent `[B, C, T, h / kStride, w / kStride]`. `lq` is as for
+  /// `ClipModel::upscale`.
   virtual at::Tensor latent_of(const at::Tensor& lq) = 0;
 
   virtual at::Tensor decode(const at::Tensor& latent, const at::Tensor& lq) = 0;
 
-  /// Empty unless the decoder upscales each frame by itself.
+  /// Splits the model in two, or returns nothing unless the decoder upscales frames independently.
   virtual std::optional<SplitModel> split() = 0;
 
   virtual LatentCost latent_cost(std::int64_t frames, std::int64_t height,

@@ -8,10 +8,10 @@
 
 namespace oasis::model {
 
-/// One model on several devices. Who does not ask for `copies` works with the first.
+/// Copies of one model on several devices. Calls go to the first copy; `copies` returns them all.
 class ModelCopies : public ClipModel {
  public:
-  /// At least one.
+  /// `copies` must not be empty.
   explicit ModelCopies(std::vector<std::unique_ptr<ClipModel>> copies);
 
   at::Tensor upscale(const at::Tensor& lq) override { return first().upscale(lq); }
@@ -25,8 +25,8 @@ class ModelCopies : public ClipModel {
                               std::int64_t width) const override {
     return first().largest_tensor(frames, height, width);
   }
-  /// Throws `oasis::Error` (usage) for a model that has a way of its own: its clips need those
-  /// before.
+  /// Returns null, or throws `oasis::Error` (usage) if the model has its own `SceneModel`. The
+  /// clips of such a model depend on earlier ones, so they cannot be split across devices.
   std::unique_ptr<SceneModel> scenes(const SceneSettings& settings) override;
   std::vector<ClipModel*> copies() override;
   std::string description() const override { return first().description(); }

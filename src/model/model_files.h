@@ -17,7 +17,8 @@ namespace oasis::model {
 
 struct ModelDescription;
 
-/// Each function reads or computes one tensor, so that no whole copy of a file has to exist.
+/// Maps tensor names to functions that each read or compute one tensor, so that a whole file never
+/// has to be in memory.
 using LazyTensors = std::map<std::string, std::function<at::Tensor()>>;
 
 /// Presents a checkpoint as the files of the model folder that its run would have left at that
@@ -28,14 +29,15 @@ class CheckpointFiles {
 
   /// Returns the names of the weight files, and "head_map.yaml" if the model has a head map.
   virtual std::vector<std::string> names() const = 0;
-  /// Returns the path of a file that is the start model's, unchanged; otherwise an empty path.
+  /// If the file is unchanged from the model that training started from, returns its path in that
+  /// model. Otherwise returns an empty path.
   virtual std::filesystem::path unchanged_file(const std::string& name) const = 0;
-  /// The functions must not outlive this object.
+  /// Returns the tensors of a weight file. The returned functions must not outlive this object.
   virtual LazyTensors tensors(const std::string& name) const = 0;
   virtual checkpoint::SafetensorsMetadata metadata(const std::string& name) const = 0;
   /// Returns the `file_hash` that the file would have.
   virtual std::string hash(const std::string& name) const = 0;
-  /// Returns what takes the place of `ModelCard::files` where results record their model.
+  /// Returns the entries that identify this checkpoint in results, in place of `ModelCard::files`.
   virtual std::map<std::string, std::string> identity() const = 0;
   /// Throws `oasis::Error` (usage) unless the run trains an OASIS model.
   virtual ModelDescription description() const = 0;
@@ -52,7 +54,8 @@ checkpoint::SafetensorsMetadata read_metadata(const ModelFolder& model, const st
 /// Reads "dit_lora.safetensors" or "dit_lora_ema.safetensors".
 DitLora read_adapter(const ModelFolder& model, const std::string& name);
 
-/// Loads the file strictly into `targets`, with the memory of one copy.
+/// Loads the file into `targets`, whose names and shapes must match exactly, without holding a
+/// second copy of the weights in memory.
 void load_weights_into(const nn::NamedTensors& targets, const ModelFolder& model,
                        const std::string& name);
 

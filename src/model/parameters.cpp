@@ -28,8 +28,9 @@ checkpoint::StateDict initialised(const nn::NamedTensors& parameters, std::uint6
       const std::int64_t fan_in = parameter.numel() / parameter.size(0);
       const double bound = std::sqrt(3.0 / static_cast<double>(fan_in));
       parameter.uniform_(-bound, bound, generator);
-      // The last layer of a memory block: nearly identities at first, as many blocks behind one
-      // another without normalisation need (Wang et al. 2018, "ESRGAN", section 3.1).
+      // Scale down the last layer of each memory block, so that the block starts close to the
+      // identity. A deep stack of blocks without normalisation needs this (Wang et al. 2018,
+      // "ESRGAN", section 3.1).
       if (name.ends_with(".conv.4.weight")) parameter.mul_(0.1);
     }
     out.emplace(name, parameter);

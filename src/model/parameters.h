@@ -10,11 +10,12 @@
 
 namespace oasis::model {
 
-/// Names and values of a module's parameters, without gradients.
+/// Turns off `requires_grad` on a module's parameters, and returns them with their names.
 nn::NamedTensors frozen_parameters(const torch::nn::Module& module);
 
-/// Sets convolutions and their norms: gamma 1, bias 0, weights uniform with variance 1 / fan_in;
-/// the layers whose names begin with `zero`, if it is not empty, are zero.
+/// Initialises convolutions and norms in place, and returns them: gamma is 1, biases are 0, and
+/// weights are uniform with variance 1 / fan_in. If `zero` is not empty, the weights whose names
+/// start with it are set to 0.
 checkpoint::StateDict initialised(const nn::NamedTensors& parameters, std::uint64_t seed,
                                   const std::string& zero = {});
 

@@ -8,8 +8,8 @@
 
 namespace oasis::model {
 
-/// Frames `[C, h, w]` or `[N, C, h, w]` with `right` more columns and `below` more rows: reflected
-/// at the edge as far as the frame reaches, then repeated. This is spandrel's padding.
+/// Pads frames `[C, h, w]` or `[N, C, h, w]` by `right` columns and `below` rows, as spandrel does:
+/// by reflection as far as the frame's size allows, and beyond that by replication.
 inline at::Tensor reflection_padded(const at::Tensor& frames, std::int64_t right,
                                     std::int64_t below) {
   const std::int64_t columns = std::min(right, frames.size(-1) - 1);

@@ -20,7 +20,8 @@ StageTimer::~StageTimer() {
 }
 
 c10::Event StageTimer::mark() const {
-  c10::Event event(device_.type(), c10::EventFlag::BACKEND_DEFAULT);  // one that knows its time
+  // BACKEND_DEFAULT creates an event with timing enabled.
+  c10::Event event(device_.type(), c10::EventFlag::BACKEND_DEFAULT);
   event.record(c10::impl::VirtualGuardImpl(device_.type()).getStream(device_));
   return event;
 }

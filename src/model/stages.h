@@ -9,25 +9,26 @@
 #include "model/model_folder.h"
 #include "oasis/model/clip_model.h"
 
-/// A model in parts that can be run, and measured, by themselves.
+/// Splits a model into stages that can be run and benchmarked separately.
 namespace oasis::model {
 
 struct Stage {
   std::string name;
-  double flops = 0;  ///< two per multiply-add; 0: not counted
+  double flops = 0;  ///< Two FLOPs per multiply-add; 0 if they were not counted.
   std::function<void()> run;
 };
 
 struct Stages {
-  nlohmann::ordered_json about;  ///< what a report says of the model
-  std::vector<Stage> stages;     ///< to be run in this order, again and again
-  ClipExtent lq;                 ///< of the clip that they work on
+  nlohmann::ordered_json about;  ///< The model's description for the benchmark report.
+  std::vector<Stage> stages;  ///< The stages must run in this order; the sequence may be repeated.
+  ClipExtent lq;              ///< The size of the input clip that the stages process.
 };
 
-/// Opens a model with a random clip of about the extent `lq`, which its family may round up.
+/// Loads a model, and returns its stages bound to a random input clip of size `lq`. The model's
+/// family may round that size up.
 Stages open_stages(const ModelFolder& folder, const LoadOptions& options, const ClipExtent& lq);
 
-/// `[1, 3, frames, height, width]` in [-1, 1].
+/// Returns a uniformly random clip `[1, 3, frames, height, width]` in [-1, 1].
 at::Tensor random_clip(const ClipExtent& extent, c10::Device device);
 
 }  // namespace oasis::model

@@ -16,7 +16,7 @@ class Encoder {
   /// Differentiable.
   virtual at::Tensor encode(const at::Tensor& video) const = 0;
 
-  /// The same without gradients, a few frames at a time to bound the memory.
+  /// Like `encode`, but without gradients, and a few frames at a time to limit memory use.
   virtual at::Tensor encode_streamed(const at::Tensor& video) const = 0;
 
   virtual const nn::NamedTensors& parameters() const = 0;

@@ -16,17 +16,19 @@ namespace {
 
 constexpr std::int64_t cnn_scale = 4;
 constexpr std::int64_t cnn_frames_at_once = 4;
-constexpr std::int64_t cnn_result_values = 3 * cnn_scale * cnn_scale;  // per LQ pixel
+// The number of output values per LQ pixel.
+constexpr std::int64_t cnn_result_values = 3 * cnn_scale * cnn_scale;
 
 struct FrameCnnConfig {
   std::int64_t width = 64;  ///< channels of every layer
   std::int64_t blocks = 6;  ///< residual blocks of two convolutions
 };
 
-/// A plain residual network that sees one LQ frame at a time and nothing of the latent: what a
-/// model is compared with that costs as much. Convolutions at the size of the LQ frame without
-/// normalisation, as in EDSR (Lim et al. 2017, "Enhanced Deep Residual Networks for Single Image
-/// Super-Resolution"); the last one makes 4 x 4 pixels of each, which are added to bicubic x4.
+/// A plain residual network that sees one LQ frame at a time and ignores the latent. It is the
+/// baseline for comparing a model with a CNN of equal cost. The convolutions run at LQ resolution
+/// without normalisation, as in EDSR (Lim et al. 2017, "Enhanced Deep Residual Networks for Single
+/// Image Super-Resolution"). The last one predicts 4 x 4 pixels per LQ pixel, which are added to
+/// the bicubic x4 frame.
 class FrameCnn final : public Decoder {
  public:
   FrameCnn(const FrameCnnConfig& config, const at::TensorOptions& weights)
@@ -106,14 +108,14 @@ class FrameCnnDecoderConfig final : public DecoderConfig {
             static_cast<double>(cnn_result_values));
   }
 
-  /// The input of a layer, two results, and the last ones before and after their values are put in
-  /// their places.
+  /// Counts a layer's input, two intermediate feature maps, and the last layer's output before and
+  /// after the pixel shuffle.
   std::int64_t step_bytes(const ClipExtent& lq, std::int64_t element) const override {
     const std::int64_t values = 4 * config_.width + 2 * cnn_result_values;
     return cnn_frames_at_once * values * lq.height * lq.width * element;
   }
 
-  /// Three vectors of the width for each block, and the last layer's results.
+  /// Counts three feature maps for each block, and the last layer's output.
   TrainingBytes training_bytes(const TrainingClips& clips) const override {
     const std::int64_t values = 3 * config_.width * (config_.blocks + 1) + 2 * cnn_result_values;
     const double kept = static_cast<double>(values * clips.element) * clips.output_pixels /

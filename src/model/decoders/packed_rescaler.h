@@ -9,13 +9,14 @@
 
 namespace oasis::model {
 
-/// A rescaler's upscaling for inference on a CPU, with the convolutions of the per-frame networks.
+/// Runs the rescaler's x4 upscaling for CPU inference, with the prepacked convolutions
+/// (`nn::PictureConv`) that the per-frame networks use.
 class PackedRescaler {
  public:
   /// `parameters`: the weight and bias of each layer, in order.
   PackedRescaler(const nn::NamedTensors& parameters, double negative_slope);
 
-  /// `[3, h, w]` -> `result` `[3, 4h, 4w]`, both float32.
+  /// Upscales `frame` `[3, h, w]` into `result` `[3, 4h, 4w]`. Both are float32.
   void upscale(const at::Tensor& frame, const at::Tensor& result) const;
 
  private:

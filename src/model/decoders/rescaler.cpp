@@ -23,9 +23,10 @@
 namespace oasis::model {
 namespace {
 
-constexpr std::int64_t kRescalerChannels = 48;  // of the latent, and RGB values of 4 x 4 pixels
-constexpr std::int64_t kRescalerGroup = 4;      // frames per latent frame
-constexpr double kRescalerSlope = 0.1;          // of the leaky ReLUs
+// The number of latent channels, which is also the number of RGB values in 4 x 4 pixels.
+constexpr std::int64_t kRescalerChannels = 48;
+constexpr std::int64_t kRescalerGroup = 4;  // frames per latent frame
+constexpr double kRescalerSlope = 0.1;      // negative slope of the leaky ReLUs
 
 /// The linear map between downscaled frames and the normalised latent.
 class LatentBasis {
@@ -34,7 +35,8 @@ class LatentBasis {
     const at::Tensor pair = at::tensor({1.0, 1.0, 1.0, -1.0}, at::kDouble).view({2, 2});
     at::Tensor rows =
         at::tensor({1.0, 1.0, 1.0, 1.0, 0.0, -1.0, 1.0, -2.0, 1.0}, at::kDouble).view({3, 3});
-    for (int axis = 0; axis < 4; ++axis) rows = at::kron(rows, pair);  // time twice, y, x
+    // Extend the colour basis by a Hadamard factor per axis: two for the four frames, then y and x.
+    for (int axis = 0; axis < 4; ++axis) rows = at::kron(rows, pair);
     rows = rows / rows.square().sum(1, true).sqrt();
     const bool normalised = !latent.latents_std.empty();
     const at::Tensor deviation = normalised ? at::tensor(latent.latents_std, at::kDouble)
@@ -56,7 +58,7 @@ class LatentBasis {
         .contiguous();
   }
 
-  /// The inverse. The first frame is the mean of its four copies.
+  /// The inverse of `to_latent`. The first frame is the mean of its four copies.
   at::Tensor to_frames(const at::Tensor& latent) const {
     const at::Tensor frames =
         (latent.permute({0, 2, 3, 4, 1}) + like(offset_, latent))
@@ -76,7 +78,7 @@ class LatentBasis {
   at::Tensor analysis_, synthesis_, offset_;
 };
 
-/// 3x3 convolutions with leaky ReLUs on single frames. The last one is called "head".
+/// A stack of 3x3 convolutions with leaky ReLUs, applied per frame. The last layer is named "head".
 class ResidualBranch {
  public:
   ResidualBranch(const std::vector<std::int64_t>& channels, const at::TensorOptions& weights)
@@ -240,8 +242,8 @@ class RescalerConfig final : public DecoderConfig {
                                (3 + (layers_ - 1) * width_ + kRescalerChannels));
   }
 
-  /// The downscaled clip three times; for one group of frames, two layers and five full-size
-  /// copies.
+  /// Counts three copies of the downscaled clip and, for one group of frames, two hidden feature
+  /// maps and five full-size copies.
   std::int64_t step_bytes(const ClipExtent& lq, std::int64_t element) const override {
     const std::int64_t group = kRescalerGroup * (2 * width_ * element + 5 * kRescalerChannels * 4);
     return lq.height * lq.width * (group + (lq.frames + 3) * 3 * 3 * 4);
@@ -256,14 +258,14 @@ class RescalerConfig final : public DecoderConfig {
  private:
   WanVaeConfig latent_;
   std::int64_t width_;   ///< channels of the decoder's hidden layers
-  std::int64_t layers_;  ///< hidden layers of the decoder; the encoder has one
+  std::int64_t layers_;  ///< hidden layers of the decoder; the encoder always has one
   std::int64_t encoder_width_;
 };
 
 }  // namespace
 
 std::vector<double> rescaler_latent_std() {
-  // By the number of axes (time, y, x) along which a basis vector alternates.
+  // Indexed by the number of axes (time, y, x) along which a basis vector changes sign.
   constexpr std::array kDetail = {0.7, 0.2, 0.14, 0.11};
   std::vector<double> deviations;
   for (const double colour : {1.0, 0.5, 0.4}) {

@@ -11,8 +11,9 @@
 /// a latent frame of its own.
 namespace oasis::model {
 
-/// The `latents_std` of a new rescaler. Each is about the square root of the channel's deviation in
-/// natural video, so that the DiT sees fine detail at an amplitude near that of the mean colour.
+/// Returns the `latents_std` of a new rescaler. Each entry is about the square root of the
+/// channel's standard deviation in natural video, so that the DiT sees fine detail at an amplitude
+/// near that of the mean colour.
 std::vector<double> rescaler_latent_std();
 
 }  // namespace oasis::model

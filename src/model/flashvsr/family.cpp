@@ -17,7 +17,7 @@ namespace {
 
 constexpr double kGiga = 1e9, kTera = 1e12;
 
-/// What 16 frames cost, and the caches in 16 bits, at the sizes of common results.
+/// Returns the TFLOP per 16 frames and the size of the 16-bit KV caches at common output sizes.
 nlohmann::ordered_json common_sizes(const Settings& settings) {
   const double chunks = 16 / static_cast<double>(4 * settings.stream.chunk_latents[1]);
   auto rows = nlohmann::ordered_json::array();
@@ -33,7 +33,7 @@ nlohmann::ordered_json common_sizes(const Settings& settings) {
   return rows;
 }
 
-/// A chunk in the middle of a video.
+/// Returns the stages of one steady-state chunk, as in the middle of a video.
 model::Stages open_stages(const model::ModelFolder& folder, const model::LoadOptions& options,
                           const model::ClipExtent& asked) {
   const auto rounded = [](std::int64_t side) { return (side + 31) / 32 * 32; };
@@ -44,7 +44,8 @@ model::Stages open_stages(const model::ModelFolder& folder, const model::LoadOpt
     return model::random_clip(
         {model->frames_wanted(), model::kScale * height, model::kScale * width}, options.device);
   };
-  for (int chunk = 0; chunk < 2; ++chunk) model->next(next_frames());  // until the caches are full
+  // Run two chunks first to fill the caches.
+  for (int chunk = 0; chunk < 2; ++chunk) model->next(next_frames());
   const at::Tensor lq = next_frames();
   const at::Tensor noise = at::randn(
       {1, settings.dit.in_channels, settings.stream.chunk_latents[1], height / 2, width / 2},

@@ -16,12 +16,12 @@ constexpr std::int64_t kTokenPixels = 256;
 struct TileShape {
   const Settings& settings;
   c10::Device device;
-  std::int64_t element;  ///< bytes of a value
-  std::int64_t pixels;   ///< of the result
+  std::int64_t element;  ///< bytes per tensor element
+  std::int64_t pixels;   ///< pixels per frame of the tile's output
 
   std::int64_t latents() const { return std::ranges::max(settings.stream.chunk_latents); }
   std::int64_t frames() const { return 4 * latents(); }
-  /// Values of the keys of a group of two latent frames.
+  /// Returns the number of elements in one layer's keys for a group of two latent frames.
   std::int64_t group_values() const { return 2 * pixels / kTokenPixels * settings.dit.dim; }
 };
 
@@ -29,15 +29,16 @@ std::int64_t transformer_bytes(const TileShape& tile) {
   const auto& dit = tile.settings.dit;
   const bool fused = tile.device.is_cuda() && card_use(tile.device) == CardUse::kernels;
   const std::int64_t tokens = tile.latents() * tile.pixels / kTokenPixels;
-  const std::int64_t row = tokens * dit.dim;  // values of one vector for each token
+  const std::int64_t row = tokens * dit.dim;  // The number of elements in a `[tokens, dim]` tensor.
   std::int64_t cached = 0;
   for (const LayerReach& reach : tile.settings.stream.layers) {
     cached = std::max(cached, reach.cached_groups * tile.group_values());
   }
-  // The residual in float32, and the projector's tokens in two orders.
+  // Held throughout: the float32 residual stream, and the projector's tokens in two layouts.
   const std::int64_t held = row * (kFloat + 2 * tile.element);
-  // The norm, q, k, v and the result; a layer's old and new cache. Without the kernel also all keys
-  // and values ordered by heads, and those that one block gathers.
+  // Attention holds the normalised input, q, k, v, its output, and one layer's old and new KV
+  // cache. Without the fused kernel, it also holds all keys and values in per-head layout, and the
+  // copies gathered for one block.
   const std::int64_t attention = 5 * row + 4 * cached + (fused ? 0 : 4 * (cached + row));
   const std::int64_t feed_forward = 3 * row + tokens * dit.ffn_dim * (fused ? 1 : 2);
   return held + std::max(attention, feed_forward) * tile.element;
@@ -49,15 +50,16 @@ std::int64_t decoder_bytes(const TileShape& tile) {
     return 2 * chunk + wan->step_bytes({tile.frames(), 1, tile.pixels / 16}, tile.element);
   }
   const auto& widths = tile.settings.decoder.widths;
-  // Four frames at half the size, and two layers of one frame at full size. The CPU's convolutions
-  // reorder them.
+  // Count four frames of features at half resolution, and two feature maps of one frame at full
+  // resolution. CPU convolutions need extra copies to change the memory layout.
   const std::int64_t values =
       widths[2] * (tile.device.is_cpu() ? 3 : 1) + widths[3] + std::max(widths[2], widths[3]);
-  // The condition and the finished frames, beside the layers or their own concatenation.
+  // The conditioning frames and the output frames are held throughout. On top of them come either
+  // the feature maps or the concatenated copy of the output.
   return 2 * chunk + std::max(values * tile.element * tile.pixels, chunk);
 }
 
-/// What projector and decoder remember between chunks.
+/// Returns the bytes of state that the projector and the decoder carry from chunk to chunk.
 std::int64_t past_bytes(const TileShape& tile) {
   const auto& projector = tile.settings.projector;
   const auto& widths = tile.settings.decoder.widths;
@@ -68,8 +70,8 @@ std::int64_t past_bytes(const TileShape& tile) {
          tile.element;
 }
 
-/// The caches in bfloat16 and in pinned blocks, whose sizes are powers of two. The smaller blocks
-/// of the first chunk stay pinned.
+/// Returns the bytes of the bfloat16 KV caches in pinned memory, where allocations are rounded up
+/// to powers of two. The smaller allocations of the first chunk stay pinned too.
 std::int64_t pinned_cache_bytes(const TileShape& tile) {
   const auto block = [&](std::int64_t groups) {
     const auto bytes = static_cast<std::uint64_t>(2 * groups * tile.group_values());
@@ -117,11 +119,11 @@ model::StreamBytes stream_bytes(const Settings& settings, const model::LoadOptio
   } else {
     bytes.host = count * pinned_cache_bytes(tile);
   }
-  // Convolutions put their weights in an order of their own; these are by far the largest.
+  // A convolution copies its weights into its own layout. The projector's are by far the largest.
   const std::int64_t projecting =
       36 * settings.projector.widths[0] * settings.projector.widths[1] * tile.element;
-  // The chunk's enlarged source, by itself and behind the lookahead; and the result of the chunk
-  // before it, since the end of a scene may take two.
+  // Count the chunk's upscaled input twice, alone and joined with the lookahead frames. Also count
+  // the previous chunk's output, since ending a scene may take two chunks.
   bytes.working = (3 * tile.frames() + 4) * frame +
                   std::max({transformer_bytes(tile), decoder_bytes(tile), projecting});
   if (count > 1) {

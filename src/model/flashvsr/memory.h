@@ -9,11 +9,11 @@
 
 namespace oasis::flashvsr {
 
-/// Keys and values of all layers between chunks, for results of height x width.
+/// Returns the bytes of all layers' KV caches between chunks, for an output of `height` x `width`.
 std::int64_t cache_bytes(const Settings& settings, at::ScalarType precision, std::int64_t height,
                          std::int64_t width);
 
-/// What a stream in these tiles needs, counted from the shapes of its tensors.
+/// Returns the memory needed to stream a scene with these tiles, computed from the tensor shapes.
 model::StreamBytes stream_bytes(const Settings& settings, const model::LoadOptions& loaded,
                                 const model::TilePlan& tiles, bool caches_on_host);
 

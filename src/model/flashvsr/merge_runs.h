@@ -6,14 +6,14 @@
 
 namespace oasis::flashvsr {
 
-/// For fast motion the model is given each frame but the first `repeats` times, and the results of
-/// such a run become one frame again.
+/// For fast motion, each frame except the first is fed to the model `repeats` times. This selects
+/// how the resulting run of output frames is merged back into one frame.
 enum class RunMerge {
-  gaussian,  ///< weights exp(-d² / (2 sigma²)) by the distance d to the run's middle
-  first,     ///< the first of each run
+  gaussian,  ///< A mean weighted by exp(-d² / (2 sigma²)), with d the distance to the run's middle.
+  first,     ///< Keeps only the first frame of each run.
 };
 
-/// `[C, n * repeats, H, W]` -> `[C, n, H, W]`.
+/// Merges each run of `repeats` frames into one: `[C, n * repeats, H, W]` -> `[C, n, H, W]`.
 at::Tensor merge_runs(const at::Tensor& frames, std::int64_t repeats,
                       RunMerge merge = RunMerge::gaussian, double sigma = 1);
 

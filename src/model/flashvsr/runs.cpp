@@ -30,7 +30,8 @@ at::Tensor FlashVsrRuns::upscale(const at::Tensor& lq) {
   return result.mul_(2).sub_(1);
 }
 
-/// clip `[3, F, h, w]` in [-1, 1] -> result `[3, F, 4h, 4w]`, black 0 and white 1.
+/// Upscales `clip` `[3, F, h, w]` in [-1, 1] into `result` `[3, F, 4h, 4w]`, in which black is 0
+/// and white is 1.
 void FlashVsrRuns::upscale_clip(const at::Tensor& clip, const at::Tensor& result) {
   Stream stream(model_, options_);
   std::int64_t next = 0;

@@ -8,8 +8,8 @@
 
 namespace oasis::flashvsr {
 
-/// FlashVSR as a model of clips: each clip is a video of its own, and no cache outlives it. Tiles
-/// can then take turns with the memory of one.
+/// Runs FlashVSR on independent clips: each is treated as a whole video, and its caches are freed
+/// afterwards. Tiles can then run one after another, with the memory of a single tile.
 class FlashVsrRuns : public model::ClipModel {
  public:
   /// `model` must outlive this.

@@ -34,8 +34,9 @@ void FlashVsrScenes::begin(const model::Scene& scene) {
 }
 
 std::vector<at::Tensor> FlashVsrScenes::push(const at::Tensor& frame) {
-  // A scene that is done as a whole need not be seen again; which one is shows at its end. The
-  // model sees bytes in any case.
+  // The outputs of the first `scene_.done` frames are not needed. Buffer these frames, so that the
+  // model need not run at all if the scene ends within them. Buffering in 8 bits loses nothing,
+  // because the model's input is quantised to 8 bits anyway.
   const auto held_bytes = static_cast<std::int64_t>(held_.size()) * frame.numel();
   if (++pushed_ <= scene_.done && held_bytes < kMostHeldBytes) {
     held_.push_back(frame.clamp(0, 1).mul_(255).round_().to(at::kCPU, at::kByte));

@@ -7,7 +7,7 @@
 
 namespace oasis::model {
 
-/// "native_2x" or "upsampled_8x", as model folders spell it.
+/// Returns "native_2x" or "upsampled_8x", the spelling used in model.yaml.
 std::string to_string(ProjectorMode mode);
 
 /// The inverse of `to_string`; anything else throws `oasis::Error` (usage).

@@ -19,15 +19,16 @@ namespace {
 using checkpoint::StateDict;
 
 constexpr std::int64_t kMostChannels = 512;
-constexpr std::int64_t kMostDoublings = 5;  // x8 behind an input that is unshuffled by 4
+// Five x2 stages give x8 when the input is first pixel-unshuffled by 4.
+constexpr std::int64_t kMostDoublings = 5;
 
-/// 0 where there is no such tensor or axis.
+/// Returns the size of tensor `name` along `axis`, or 0 if there is no such tensor or axis.
 std::int64_t extent_of(const StateDict& weights, const std::string& name, std::int64_t axis) {
   const auto found = weights.find(name);
   return found == weights.end() || found->second.dim() <= axis ? 0 : found->second.size(axis);
 }
 
-/// The side of the square of RGB pixels that has so many values; 0 if there is none.
+/// Returns s such that `values` is 3 * s * s (s x s RGB pixels), or 0 if no s up to 16 fits.
 std::int64_t side_of_square(std::int64_t values) {
   for (std::int64_t side = 1; side <= 16; ++side) {
     if (3 * side * side == values) return side;
@@ -45,8 +46,8 @@ void add_conv_shapes(nn::NamedTensors& to, const std::string& name, std::int64_t
   add_shape(to, name + ".bias", {out});
 }
 
-/// A reparameterised convolution of SPAN has the branches that were trained, their fused form
-/// `eval_conv`, or both.
+/// Adds the shapes of one reparameterised convolution of SPAN. A file may store its training
+/// branches, their fused form `eval_conv`, or both.
 void add_branch_shapes(nn::NamedTensors& to, const StateDict& weights, const std::string& name,
                        std::int64_t out, std::int64_t in) {
   const bool branches = weights.contains(name + ".sk.weight");
@@ -84,7 +85,8 @@ bool is_span(const StateDict& weights) {
          weights.contains("block_1.c1_r.eval_conv.weight");
 }
 
-/// What a few telling tensors suggest. No `network`: nothing known. Scale 0: not RGB to RGB.
+/// Guesses the architecture from a few characteristic tensors. In the result, an empty `network`
+/// means that it is unknown, and a `scale` of 0 that it does not map RGB to RGB.
 Architecture guess_architecture(const StateDict& weights) {
   Architecture found;
   if (weights.contains("body.0.rdb1.conv1.weight")) {
@@ -119,7 +121,8 @@ Architecture guess_architecture(const StateDict& weights) {
 StateDict read_network(const std::filesystem::path& file) {
   StateDict weights = to_realesrgan_names(generator_of(checkpoint::load_weights(file)));
   if (is_span(weights) && !checkpoint::is_safetensors(file)) {
-    // Only the presence of this key counts, and it need not be a tensor.
+    // Only the presence of `no_norm` matters. If its value is not a tensor, the .pth reader has
+    // skipped it, so add a placeholder.
     for (const std::string& name : checkpoint::read_pth_weights(file).skipped) {
       if (name.ends_with("no_norm")) weights["no_norm"] = at::zeros({1});
     }

@@ -17,11 +17,11 @@
 namespace oasis::realesrgan {
 namespace {
 
-/// ncnn's files have the weights in order of use, without names.
+/// Reads an ncnn model and names its tensors. ncnn stores them unnamed, in execution order.
 checkpoint::StateDict read_ncnn(const std::filesystem::path& source) {
   const std::vector<at::Tensor> weights = checkpoint::read_ncnn_weights(source);
   const auto count = static_cast<std::int64_t>(weights.size());
-  // Only the small network has slopes, the third of its tensors.
+  // Only the Compact network has PReLU slopes, which make its third tensor one-dimensional.
   nn::NamedTensors names;
   if (count > 2 && weights[2].dim() == 1) {
     names = compact_shapes(weights[0].size(0), (count + 1) / 3);
@@ -40,7 +40,7 @@ checkpoint::StateDict read_ncnn(const std::filesystem::path& source) {
   return named;
 }
 
-/// All that the tensors tell.
+/// Returns a model card with the fields that can be derived from the tensors.
 model::ModelCard card_of_weights(const checkpoint::StateDict& weights,
                                  const std::filesystem::path& source) {
   const Architecture architecture = detect_architecture(weights, source.string());

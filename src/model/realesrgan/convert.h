@@ -7,16 +7,15 @@
 
 namespace oasis::realesrgan {
 
-/// `Family::card_of_file`. Any other file: `oasis::Error` (usage), whose one line ends in what is
-/// supported.
+/// Implements `Family::card_of_file`. For an unsupported file, throws `oasis::Error` (usage) with a
+/// one-line message that ends by listing the supported networks.
 model::ModelCard card_of_weight_file(const std::filesystem::path& file);
 
-/// Makes a model folder of an ESRGAN, Compact or SPAN network, such as those of
-/// github.com/xinntao/Real-ESRGAN: `source` holds its weights in any form that
-/// `checkpoint::load_weights` reads, or is ncnn's `.param` with its `.bin` beside it. Which network
-/// it is follows from the weights, which are kept as they are: the official ones are float32, those
-/// of ncnn mostly float16. The folder gets its name when it is complete; `oasis::Error` if it is
-/// there already, and for a source that is neither.
+/// Converts an ESRGAN, Compact or SPAN network, such as those of github.com/xinntao/Real-ESRGAN,
+/// into a model folder. `source` is any file that `checkpoint::load_weights` reads, or an ncnn
+/// `.param` with its `.bin` beside it. The architecture is detected from the weights, which keep
+/// their dtype: official ones are float32, and ncnn's mostly float16. The folder is created
+/// atomically. Throws `oasis::Error` if it already exists, or if `source` is unsupported.
 void convert_realesrgan(const std::filesystem::path& source, const std::filesystem::path& folder,
                         const model::Credit& credit = {});
 

@@ -13,7 +13,7 @@ checkpoint::StateDict to_realesrgan_names(const checkpoint::StateDict& weights) 
       {std::regex(R"(^(?:1\.sub\.\d+|trunk_conv)\.)"), "conv_body."},
       {std::regex(R"(^0\.)"), "conv_first."},
       {std::regex(R"(^upconv(\d)\.)"), "conv_up$1."},
-      // The old names count layers, of which each upsampling stage has three.
+      // The oldest names are layer indices, and each upsampling stage takes three layers.
       {std::regex(R"(^3\.)"), "conv_up1."},
       {std::regex(R"(^6\.)"), "conv_up2."},
       {std::regex(R"(^9\.)"), "conv_up3."},
@@ -28,7 +28,8 @@ checkpoint::StateDict to_realesrgan_names(const checkpoint::StateDict& weights) 
       target = std::regex_replace(name, older, newer);
       break;
     }
-    // Of two tensors that claim one name the second keeps its own, and is reported as unexpected.
+    // If two tensors map to one name, the second keeps its original name, and is later reported as
+    // unexpected.
     if (!renamed.emplace(target, tensor).second) renamed.emplace(name, tensor);
   }
   return renamed;

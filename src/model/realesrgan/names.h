@@ -4,9 +4,9 @@
 
 namespace oasis::realesrgan {
 
-/// The tensors of an RRDBNet under Real-ESRGAN's names ("body.0.rdb1.conv1.weight"), from those of
-/// ESRGAN's two versions, which many networks of others still have ("RRDB_trunk.0.RDB1...", and
-/// "1.sub.0.RDB1..." below "model."). Other names stay.
+/// Renames the tensors of an RRDBNet to Real-ESRGAN's convention ("body.0.rdb1.conv1.weight") from
+/// ESRGAN's two older ones, which many third-party networks still use: "RRDB_trunk.0.RDB1...", and
+/// "1.sub.0.RDB1..." (stored under the prefix "model."). Other names are unchanged.
 checkpoint::StateDict to_realesrgan_names(const checkpoint::StateDict& weights);
 
 }  // namespace oasis::realesrgan

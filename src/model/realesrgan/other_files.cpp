@@ -29,7 +29,8 @@ std::string describe_other_network(const checkpoint::StateDict& weights) {
     return std::ranges::any_of(
         weights, [&](const auto& entry) { return entry.first.find(part) != std::string::npos; });
   };
-  // The last layers of Real-ESRGAN's U-Net, and of the VGG-style networks of BasicSR and ESRGAN.
+  // A discriminator's last layer has one output. These are its names in Real-ESRGAN's U-Net, and in
+  // the VGG-style discriminators of BasicSR and ESRGAN.
   if (has_one_output("conv9.weight") || has_one_output("linear2.weight") ||
       has_one_output("classifier.2.weight") || any_name_has("discriminator.")) {
     return "a discriminator, which only judges images in training: use the generator that was "

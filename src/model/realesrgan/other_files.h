@@ -5,17 +5,20 @@
 
 #include "checkpoint/state_dict.h"
 
-/// What lies beside an upscaler's weights in a training folder or a download.
+/// Handles what comes with an upscaler's weights in a training folder or a download:
+/// discriminators, optimizer states and ncnn files.
 namespace oasis::realesrgan {
 
-/// The generator of a checkpoint that holds several networks, its EMA if there is one. Other
-/// weights are returned as they are.
+/// Extracts the generator from a checkpoint that holds several networks, preferring its EMA. Any
+/// other weights are returned unchanged.
 checkpoint::StateDict generator_of(checkpoint::StateDict weights);
 
-/// For tensors that are no upscaler: what they are and what to use instead, if that is known.
+/// For weights that are not an upscaler, returns what they are and what to use instead. Returns an
+/// empty string if they are not recognised.
 std::string describe_other_network(const checkpoint::StateDict& weights);
 
-/// Throws `oasis::Error` (usage), with the command that converts it, for a file of ncnn.
+/// Throws `oasis::Error` (usage) if `file` is an ncnn model. The message gives the command that
+/// converts it.
 void refuse_ncnn_file(const std::filesystem::path& file);
 
 }  // namespace oasis::realesrgan

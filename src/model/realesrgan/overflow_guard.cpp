@@ -28,7 +28,7 @@ class OverflowGuard final : public model::ClipModel {
     intact_on_host_ = at::empty({1}, at::TensorOptions(at::kFloat).pinned_memory(true)).fill_(1);
   }
 
-  /// The last clips have not been reported yet.
+  /// Warns of an overflow in the last clips, which `poll_overflow` has not seen yet.
   ~OverflowGuard() override {
     try {
       if (!switched_ && clips_ > 1 && intact_.item<float>() == 0) warn_of_damage();
@@ -68,7 +68,8 @@ class OverflowGuard final : public model::ClipModel {
   bool has_recovered() const override { return recovered_; }
 
  private:
-  /// Reads the flag that was downloaded last, and queues its next download. Never waits.
+  /// Returns whether the last host copy of `intact_` shows an overflow; if not, queues the next
+  /// copy. Never waits for the GPU.
   bool poll_overflow() {
     if (intact_.is_cpu() || clips_ < 2 || !copied_.query()) return false;
     if (*intact_on_host_.const_data_ptr<float>() == 0) return true;
@@ -93,10 +94,12 @@ class OverflowGuard final : public model::ClipModel {
   const std::unique_ptr<ClipModel> fp16_;
   const std::function<std::unique_ptr<ClipModel>()> open_fp32_;
   std::unique_ptr<ClipModel> fp32_;
-  std::atomic<bool> switched_ = false;  ///< other threads may ask for `peak_bytes`
-  bool recovered_ = false;              ///< switched after damaged clips were returned
-  std::int64_t clips_ = 0;              ///< computed in fp16
-  at::Tensor intact_;                   ///< 1, and 0 from the first overflow on
+  /// Whether fp32 is in use. It is atomic because other threads may call `peak_bytes`.
+  std::atomic<bool> switched_ = false;
+  /// Whether the switch to fp32 came after damaged clips had already been returned.
+  bool recovered_ = false;
+  std::int64_t clips_ = 0;  ///< The number of clips computed in fp16.
+  at::Tensor intact_;       ///< A flag on the device: 1 until the first overflow, then 0.
   at::Tensor intact_on_host_;
   c10::Event copied_;
 };

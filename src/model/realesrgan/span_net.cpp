@@ -13,7 +13,7 @@
 namespace oasis::realesrgan {
 namespace {
 
-/// A convolution in float64, while weights are folded.
+/// A convolution's parameters in float64, used while several convolutions are folded into one.
 struct FoldedConv {
   at::Tensor weight;  ///< `[O, C, k, k]`
   at::Tensor bias;
@@ -23,7 +23,7 @@ struct FoldedConv {
             weights.at(name + ".bias").to(at::kDouble)};
   }
 
-  /// This convolution, and then a 1x1 one.
+  /// Returns the single convolution that equals this one followed by the 1x1 `pointwise`.
   FoldedConv then(const FoldedConv& pointwise) const {
     const at::Tensor matrix = pointwise.weight.flatten(1);
     return {matrix.mm(weight.flatten(1)).unflatten(1, weight.sizes().slice(1)),
@@ -31,8 +31,9 @@ struct FoldedConv {
   }
 };
 
-/// SPAN trains each convolution as a chain 1x1, 3x3, 1x1 beside a 1x1 skip: together one 3x3. Its
-/// stored form `eval_conv` may be stale, and counts only in files without the branches.
+/// SPAN trains each convolution as a chain of 1x1, 3x3 and 1x1 in parallel with a 1x1 skip. This
+/// folds them into one 3x3. The stored fused form `eval_conv` may be stale, so it is used only if
+/// the file lacks the branches.
 FoldedConv fold_branches(const checkpoint::StateDict& weights, const std::string& name) {
   const auto part = [&](const char* suffix) { return FoldedConv::stored(weights, name + suffix); };
   if (!weights.contains(name + ".sk.weight")) return part(".eval_conv");
@@ -46,8 +47,9 @@ FoldedConv fold_branches(const checkpoint::StateDict& weights, const std::string
 /// Wan et al. 2024, "Swift Parameter-free Attention Network for Efficient Super-Resolution", with
 /// the names and the arithmetic of spandrel's SPAN.
 ///
-/// Activations and gates are part of the convolutions. The final 1x1 convolution over four
-/// concatenated features is a sum that grows as they appear, so nothing is concatenated or kept.
+/// Activations and gates are fused into the convolutions. The final 1x1 convolution over four
+/// concatenated feature maps is accumulated as each map is produced, so none has to be concatenated
+/// or kept.
 class SpanNet final : public FrameNetwork {
  public:
   SpanNet(const model::ModelCard& card, const Architecture& architecture,
@@ -60,14 +62,17 @@ class SpanNet final : public FrameNetwork {
   std::int64_t frame_bytes(std::int64_t height, std::int64_t width) const override;
   std::int64_t fused_frame_bytes(std::int64_t height, std::int64_t width) const override;
 
-  std::int64_t channels_ = 0;  ///< of the trunk, padded; as the next
-  std::int64_t details_ = 0;   ///< of the last convolution
+  std::int64_t channels_ = 0;  ///< The trunk's channels, padded for the convolution method.
+  std::int64_t details_ = 0;   ///< The last convolution's output channels, padded likewise.
   double flops_ = 0;
-  at::Tensor mean_;  ///< `[3]`, subtracted from the input; undefined: it is not normalised
-  /// In order of use: the first, three for each block, and two behind them.
+  /// The RGB mean `[3]` that is subtracted from the input. Undefined if the network does not
+  /// normalise its input.
+  at::Tensor mean_;
+  /// The convolutions in execution order: the first, three for each block, and two after the
+  /// blocks.
   std::vector<nn::PictureConv> convs_;
-  /// The parts `[C, O]` of `conv_cat` for the first convolution's output, the first block's, and
-  /// the first activation of the last block.
+  /// The slices `[C, O]` of the `conv_cat` weight that apply to the first convolution's output, the
+  /// first block's output, and the first activation of the last block.
   std::array<at::Tensor, 3> mixers_;
 };
 
@@ -125,7 +130,7 @@ void SpanNet::enlarge(const at::Tensor& image, const at::Tensor& result) const {
       (*conv++)(second, x, x);
       if (block == 1) rows(mixed).addmm_(rows(x), mixers_[1]);
     }
-    // The reference activates in place, so it is the activated output that it passes on.
+    // The reference implementation applies SiLU in place, so `conv_cat` gets the activated tensor.
     rows(mixed).addmm_(rows(first), mixers_[2]);
   }
   (*conv++)(x, mixed, mixed);
@@ -137,15 +142,16 @@ void SpanNet::enlarge(const at::Tensor& image, const at::Tensor& result) const {
 }
 
 std::int64_t SpanNet::frame_bytes(std::int64_t height, std::int64_t width) const {
-  // Four images of features and, on a GPU, two within a convolution; or one, and the result in
-  // two orders.
+  // The peak is the larger of two cases: four feature maps plus, on a GPU, two temporaries of a
+  // convolution; or one feature map plus the output before and after the pixel shuffle.
   const std::int64_t features =
       channels_ * static_cast<std::int64_t>(c10::elementSize(precision()));
   return height * width * std::max(6 * features, features + 2 * details_ * 4);
 }
 
 std::int64_t SpanNet::fused_frame_bytes(std::int64_t height, std::int64_t width) const {
-  // Beside the input and one image of features: three more and sums, or the details with theirs.
+  // The input and one feature map are always held. On top come either three more feature maps and a
+  // convolution's sums, or the last convolution's output and its sums.
   const auto element = static_cast<std::int64_t>(c10::elementSize(precision()));
   const std::int64_t features = channels_ * element;
   return height * width *

@@ -23,7 +23,8 @@ nlohmann::json lora_settings(const std::filesystem::path& file,
 std::regex module_pattern(const std::string& key, const std::filesystem::path& file) {
   constexpr std::size_t longest = 256;
   try {
-    // libstdc++'s flag for matching without backtracking, which a file could make endless.
+    // `__polynomial` makes libstdc++ match without backtracking, which a pattern from a file could
+    // otherwise make take practically forever.
     const auto flags = std::regex::ECMAScript | std::regex_constants::__polynomial;
     if (key.size() <= longest) return std::regex(R"((?:.*\.)?(?:)" + key + ")", flags);
   } catch (const std::regex_error&) {
@@ -37,7 +38,8 @@ std::regex module_pattern(const std::string& key, const std::filesystem::path& f
 LoraScale::LoraScale(const std::filesystem::path& file,
                      const checkpoint::SafetensorsMetadata& metadata) {
   const nlohmann::json settings = lora_settings(file, metadata);
-  // A pipeline's save_lora_weights puts the component before each key, save_lora_adapter does not.
+  // In diffusers, save_lora_weights prefixes each key with "transformer."; save_lora_adapter does
+  // not.
   const auto setting = [&settings](const std::string& key) {
     for (const std::string& name : {"transformer." + key, key}) {
       if (settings.contains(name)) return settings.at(name);

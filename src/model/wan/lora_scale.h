@@ -12,16 +12,17 @@
 
 namespace oasis::model {
 
-/// The factor of a LoRA's update, by the settings of PEFT's `LoraConfig`: `lora_alpha`,
-/// `alpha_pattern` and `use_rslora`.
+/// Computes the scale factor of a LoRA update from the settings of PEFT's `LoraConfig`:
+/// `lora_alpha`, `alpha_pattern` and `use_rslora`.
 class LoraScale {
  public:
-  /// Reads them from the `lora_adapter_metadata` that diffusers puts into `file`, or else from the
-  /// `adapter_config.json` that PEFT writes beside it. Throws `oasis::Error` (unreadable_input) for
-  /// invalid ones.
+  /// Reads the settings from the `lora_adapter_metadata` that diffusers puts into `file`, or else
+  /// from the `adapter_config.json` that PEFT writes beside it. Throws `oasis::Error`
+  /// (unreadable_input) if they are invalid.
   LoraScale(const std::filesystem::path& file, const checkpoint::SafetensorsMetadata& metadata);
 
-  /// `module`: the layer's name in the file, without prefix. 1 if the file has no settings.
+  /// Returns the scale factor of a layer, or 1 if the file has no settings. `module` is the layer's
+  /// name in the file, without prefix.
   double of(const std::string& module, std::int64_t rank) const;
 
  private:

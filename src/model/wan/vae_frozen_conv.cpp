@@ -34,7 +34,7 @@ class FrozenConv : public torch::autograd::Function<FrozenConv> {
                                                  const torch::autograd::variable_list& gradients) {
     const std::vector<std::int64_t> padding = ctx->saved_data["padding"].toIntVector();
     const std::vector<std::int64_t> ones(padding.size(), 1), zeros(padding.size(), 0);
-    // The input's gradient depends on its shape and layout only.
+    // The input's gradient needs only the input's shape and layout, so its values were not saved.
     const at::Tensor like_input =
         at::empty(ctx->saved_data["sizes"].toIntVector(), gradients[0].options(),
                   ctx->saved_data["layout"].toMemoryFormat());
@@ -45,7 +45,8 @@ class FrozenConv : public torch::autograd::Function<FrozenConv> {
   }
 };
 
-/// The tensors are the parts of `input`, then the residual if there is one.
+/// The autograd function of `nn::video_conv` with frozen weights. `tensors` holds the parts of
+/// `input`, followed by the residual if there is one.
 class FrozenVideoConv : public torch::autograd::Function<FrozenVideoConv> {
  public:
   static at::Tensor forward(torch::autograd::AutogradContext* ctx, at::TensorList tensors,
@@ -70,7 +71,8 @@ class FrozenVideoConv : public torch::autograd::Function<FrozenVideoConv> {
     torch::autograd::variable_list result =
         nn::video_conv_input_gradients(gradients[0], layout, ctx->get_saved_variables().front());
     if (saved["has_residual"].toBool()) result.push_back(gradients[0]);
-    result.resize(result.size() + 3);  // input, weight and bias
+    // Append undefined gradients for `input`, `weight` and `bias`.
+    result.resize(result.size() + 3);
     return result;
   }
 };

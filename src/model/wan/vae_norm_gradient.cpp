@@ -1,4 +1,4 @@
-// The norm and SiLU of the Wan VAE in training on a GPU: one kernel forward, and one backward.
+// The Wan VAE's fused norm and SiLU for GPU training: one forward and one backward kernel.
 #include <ATen/ATen.h>
 #include <torch/csrc/autograd/custom_function.h>
 
@@ -11,8 +11,9 @@
 namespace oasis::model {
 namespace {
 
-/// The padded input of a causal convolution, and its last frames for the next part. As two results
-/// of one node, their gradients are joined without a zero-filled tensor of all frames.
+/// Applies the norm and SiLU, and returns the padded input of a causal convolution and a copy of
+/// its last frames, which are the context of the next chunk. Both come from one autograd node, so
+/// their gradients are summed without a zero-filled tensor of all frames.
 class PaddedNormSilu : public torch::autograd::Function<PaddedNormSilu> {
  public:
   static torch::autograd::variable_list forward(torch::autograd::AutogradContext* ctx,
@@ -37,9 +38,9 @@ class PaddedNormSilu : public torch::autograd::Function<PaddedNormSilu> {
         gradients[0].defined()
             ? gradients[0]
             : at::zeros({x.size(0), x.size(1), before + frames, x.size(3), x.size(4)}, x.options());
-    // In place: the convolution made this gradient for no other node.
+    // Adding in place is safe: the convolution passed this gradient to no other node.
     if (gradients[1].defined()) all.slice(2, -gradients[1].size(2)).add_(gradients[1]);
-    // A copy, since a view would hold the gradient of all frames alive.
+    // Copy the context's gradient, since a view would keep the gradient of all frames alive.
     const at::Tensor of_slot =
         known > 0 ? kept_frames(all.narrow(2, 0, before), known) : at::Tensor();
     return {

@@ -1,4 +1,5 @@
-// The residual block on a GPU in 16 bits: six 2-D convolutions give four frames, instead of twelve.
+// The VAE's residual block with Winograd convolution along time, for 16-bit precision on a GPU.
+// Four output frames take six 2-D convolutions instead of twelve.
 #include <array>
 
 #include "model/wan/vae_layers.h"

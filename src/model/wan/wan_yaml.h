@@ -6,16 +6,16 @@
 #include "model/wan/wan_dit_config.h"
 #include "model/wan/wan_vae.h"
 
-/// The lines `dit` and `latent` of a model.yaml.
+/// Reads and writes the `dit` and `latent` entries of a model.yaml.
 namespace oasis::model {
 
-/// `oasis::Error` (usage) with file and line, as below.
+/// Reads the `dit` entry. Like `read_latent`, throws `oasis::Error` (usage) with the file and line.
 WanDitConfig read_dit(const config::ConfigNode& node);
 
-/// Channels and statistics of the latent.
+/// Reads the latent's channel count, mean and standard deviation into `vae`.
 void read_latent(const config::ConfigNode& node, WanVaeConfig& vae);
 
-/// Both lines.
+/// Returns the `dit` and `latent` entries as two lines of YAML.
 std::string sizes_text(const WanDitConfig& dit, const WanVaeConfig& vae);
 
 }  // namespace oasis::model
