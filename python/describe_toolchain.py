@@ -1,7 +1,7 @@
 """Prints, as JSON, the compiler that suits this Python, and the command that installs it with the libraries.
 
 A conda environment's Python loads that environment's libstdc++, whichever module asks first. So its compiler and
-libraries need no LD_PRELOAD, whereas those of any other conda environment would.
+libraries work without LD_PRELOAD, whereas those of any other conda environment would need it.
 """
 
 import json
@@ -15,24 +15,24 @@ import sysconfig
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
-# The user has these, or only scripts/setup and the C++ tests need them.
+# Packages that the user already has, or that only scripts/setup and the C++ tests need.
 NOT_NEEDED = {"python", "pip", "unzip", "ccache", "gtest", "gmock", "libboost-devel"}
 
 
 def conda_prefix() -> Path | None:
-    """The conda environment of this Python, active or not, also below a virtual environment."""
+    """Returns this Python's conda environment, even if it is inactive or is the base of a virtual environment."""
     prefix = Path(sys.base_prefix)
     return prefix if (prefix / "conda-meta").is_dir() else None
 
 
 def apt_has_libraries() -> bool:
-    """Whether this is Debian 12 or a newer relative."""
+    """Whether the system is Debian 12 or newer, or a derivative that is as recent."""
     glibc = [int(number) for number in re.findall(r"\d+", platform.libc_ver()[1])]
     return Path("/etc/debian_version").exists() and glibc >= [2, 36]
 
 
 def install_command() -> str:
-    """Names every package, so that one run is enough."""
+    """Returns one shell command that installs the compiler and all libraries."""
     prefix = conda_prefix()
     if prefix is None and apt_has_libraries():
         packages = re.sub("#.*", "", (ROOT / "scripts/debian-packages.txt").read_text()).split()
@@ -44,15 +44,15 @@ def install_command() -> str:
     if prefix is None:
         create = [program, "create", "-n", "oasis", *channel, "python", "pip", *packages]
         return shlex.join(create) + "  # then install torch and oasis-vsr in that environment"
-    # Pinned, or the solver may replace it to suit the other packages.
+    # The installed torch is pinned, because the solver might otherwise replace it to suit the other packages.
     torch = ["=".join(record.stem.rsplit("-", 2)) for record in prefix.glob("conda-meta/pytorch-[0-9]*.json")]
-    if torch:  # it shares protobuf with OpenCV, whose version must therefore follow its own
+    if torch:  # torch and OpenCV share protobuf, so OpenCV's version is left to the solver
         packages = [re.sub("^libopencv=.*", "libopencv", package) for package in packages]
     return shlex.join([program, "install", "-p", str(prefix), *channel, *packages, *torch])
 
 
 def find_compiler() -> list[str]:
-    """CXX, else the conda environment's compiler, else the system's; with its arguments."""
+    """Returns the compiler and its arguments: CXX, else the conda environment's compiler, else the system's."""
     named = shlex.split(os.environ.get("CXX", ""))
     # Where the user has not set CXX, scikit-build-core sets it to the compiler that Python was built with.
     default = shlex.split(sysconfig.get_config_var("CXX") or "")

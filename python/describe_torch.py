@@ -25,7 +25,7 @@ class NoKernelsError(Exception):
 
 
 def wants_cuda() -> bool:
-    """OASIS_WITH_CUDA if it is set; otherwise whether there is a GPU, or one was named."""
+    """Returns OASIS_WITH_CUDA if it is set; otherwise whether there is a GPU or OASIS_CUDA_ARCHITECTURES is set."""
     choice = os.environ.get("OASIS_WITH_CUDA", "").upper()
     if not choice:
         return torch.cuda.is_available() or bool(os.environ.get("OASIS_CUDA_ARCHITECTURES"))
@@ -35,7 +35,7 @@ def wants_cuda() -> bool:
 
 
 def toolkit_problem(root: Path, compiler: Path) -> str | None:
-    """Why the toolkit cannot compile the kernels, if it cannot."""
+    """Returns why the CUDA toolkit at `root` cannot compile the kernels, or None if it can."""
     nvcc = root / "bin/nvcc"
     if "release 13." not in subprocess.run([nvcc, "--version"], capture_output=True, text=True).stdout:
         return f"{root} is not CUDA 13."
@@ -49,7 +49,7 @@ def toolkit_problem(root: Path, compiler: Path) -> str | None:
 
 
 def find_toolkit(compiler: Path) -> str:
-    """CUDA_HOME, else the system's toolkit, else that of scripts/setup: the first that fits."""
+    """Returns the first usable CUDA toolkit among CUDA_HOME, the system's, and the one from scripts/setup."""
     if not (torch.version.cuda or "").startswith("13."):
         raise NoKernelsError(f"The kernels need a torch for CUDA 13, but this is {torch.__version__}.")
     cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
@@ -70,7 +70,7 @@ def find_toolkit(compiler: Path) -> str:
 
 
 def architectures() -> str:
-    """Those named, else those of this machine's GPUs; empty stands for all that OASIS supports."""
+    """Returns OASIS_CUDA_ARCHITECTURES, else the architectures of this machine's GPUs; empty means all supported."""
     capabilities = [torch.cuda.get_device_capability(index) for index in range(torch.cuda.device_count())]
     # Turing's kernels are part of every build, and GPUs newer than nvcc run the PTX of its last target.
     found = {str(min(max(10 * major + minor, 80), 121)) for major, minor in capabilities}
@@ -78,13 +78,13 @@ def architectures() -> str:
 
 
 def libtorch_folder() -> Path:
-    """Holds include/ and lib/: a wheel's own folder, or the environment for conda-forge's torch."""
+    """Returns the folder with LibTorch's include/ and lib/: the wheel's folder, or conda-forge's environment."""
     package = Path(torch.__file__).parent
     return package if (package / "include/ATen").is_dir() else (package / "lib/libc10.so").resolve().parents[1]
 
 
 def main() -> None:
-    """Checks the version first: other versions may lack what the rest asks of torch."""
+    """Prints the settings. The version is checked first, because an older torch may lack the APIs used later."""
     if [int(number) for number in re.findall(r"\d+", torch.__version__)[:2]] < [2, 11]:
         sys.exit(f"oasis-vsr needs torch 2.11 or newer, but found {torch.__version__}. Run pip install -U torch.")
     toolkit = obstacle = ""

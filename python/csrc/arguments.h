@@ -5,19 +5,21 @@
 
 #include "oasis/core/error.h"
 
-// Checks of what Python passes. They raise ValueError or TypeError, and name the argument.
+// Checks of the arguments that Python passes. They raise ValueError or TypeError with the
+// argument's name.
 namespace oasis::python {
 
-/// The CPU, or a GPU. Warns once if the package has no kernels for it.
+/// Requires the CPU or a CUDA GPU. For a GPU, warns once if the package was built without its CUDA
+/// kernels.
 void check_device(const char* name, c10::Device device);
 
-/// `[frames, 3, H, W]`, not empty, uint8 or floating point, on such a device.
+/// Requires a non-empty `[frames, 3, H, W]` tensor, uint8 or floating point, on the CPU or a GPU.
 void check_clip(const char* name, const at::Tensor& clip);
 
-/// Frames that passed `check_clip`, as float32 in [0, 1] on the CPU.
+/// Converts frames that passed `check_clip` to float32 in [0, 1] on the CPU.
 at::Tensor unit_range_on_cpu(const at::Tensor& frames);
 
-/// The inverse: float32 `frames` with the dtype and device of `like`.
+/// Inverts `unit_range_on_cpu`: converts float32 `frames` to the range, dtype and device of `like`.
 at::Tensor converted_like(const at::Tensor& frames, const at::Tensor& like);
 
 /// Returns `read()`, which interprets the argument `name`. Its usage errors become ValueError.

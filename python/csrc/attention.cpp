@@ -53,7 +53,8 @@ void check_operands(const Tensor& q, const Tensor& k, const Tensor& v, Grid grid
                     " each of the ", q.sym_size(2), " heads, but has ", count);
 }
 
-/// What `find_pattern` takes for a name, a definition `NAME=EXPRESSION` or a bare expression.
+/// Converts a pattern name, a definition `NAME=EXPRESSION` or a bare expression to the form that
+/// `nn::find_pattern` accepts, and validates it.
 std::string pattern_entry(const std::string& text) {
   const std::size_t end = text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_");
   const bool named = end == std::string::npos || text[end] == ':' ||
@@ -63,7 +64,7 @@ std::string pattern_entry(const std::string& text) {
   return entry;
 }
 
-/// Differentiable where autograd is on, by the patterns' own backward passes.
+/// Computes the attention. If autograd is enabled, each pattern records its own backward pass.
 Tensor attend(const Tensor& q, const Tensor& k, const Tensor& v, Grid grid, Patterns patterns) {
   check_operands(q, k, v, grid, patterns);
   check_device("q", q.device());
@@ -78,7 +79,8 @@ Tensor attend(const Tensor& q, const Tensor& k, const Tensor& v, Grid grid, Patt
   return nn::routed_attention(dense(q), dense(k), dense(v), tokens, entries, {}).contiguous();
 }
 
-/// For traced graphs, which cannot keep what each pattern saves: it repeats the forward pass.
+/// The backward pass for traced graphs. They cannot keep the tensors that each pattern saves, so
+/// this repeats the forward pass.
 Gradients attend_backward(const Tensor& grad, const Tensor& q, const Tensor& k, const Tensor& v,
                           Grid grid, Patterns patterns) {
   check_like_queries("grad", grad, q);
@@ -118,7 +120,8 @@ Tensor dispatch_attention(const Tensor& q, const Tensor& k, const Tensor& v, Gri
   return op.call(q, k, v, grid, patterns);
 }
 
-/// Makes both passes single operators, which fake tensors can go through.
+/// Runs the forward and the backward pass as one operator each, so that they can be traced with
+/// fake tensors.
 class TracedAttention : public torch::autograd::Function<TracedAttention> {
  public:
   static Tensor forward(torch::autograd::AutogradContext* context, const Tensor& q, const Tensor& k,
@@ -147,7 +150,7 @@ Tensor attend_autograd(const Tensor& q, const Tensor& k, const Tensor& v, Grid g
   return TracedAttention::apply(q, k, v, grid, patterns.vec());
 }
 
-/// The lower precision, as for `scaled_dot_product_attention`.
+/// Casts the inputs to autocast's lower precision, as `scaled_dot_product_attention` does.
 template <c10::DeviceType kDevice>
 Tensor attend_autocast(const Tensor& q, const Tensor& k, const Tensor& v, Grid grid,
                        Patterns patterns) {

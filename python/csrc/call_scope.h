@@ -6,7 +6,7 @@
 
 namespace oasis::python {
 
-/// One call from Python: it stops on Ctrl-C, and autocast does not change its precisions.
+/// Guards one call from Python: Ctrl-C interrupts the call, and autocast is disabled during it.
 class CallScope {
  private:
   InterruptScope interrupt_;

@@ -1,4 +1,4 @@
-// oasis::degrade.
+// The operator oasis::degrade, which applies a degradation pipeline to a clip.
 #include <ATen/ATen.h>
 #include <torch/library.h>
 

@@ -22,7 +22,7 @@
 namespace oasis::python {
 namespace {
 
-/// The folder with model.yaml: that of an export, or `path` if it is a model folder.
+/// Returns the folder that holds model.yaml: a subfolder if `path` is an export, otherwise `path`.
 std::filesystem::path parts_folder(const std::filesystem::path& path) {
   const std::filesystem::path below = path / convert::kExportedParts;
   return std::filesystem::is_directory(below) ? below : path;
@@ -36,7 +36,8 @@ nn::HeadMap find_head_map(const std::filesystem::path& path, std::int64_t layers
   return unrouted ? nn::all_global(layers, heads) : nn::read_head_map(file, layers, heads);
 }
 
-/// Each head's pattern as oasis::attention takes it: "window" gets the map's size.
+/// Returns each head's pattern, by layer, in the form that oasis::attention accepts. A plain
+/// "window" gets the window size of the head map.
 std::vector<std::vector<std::string>> head_patterns(const std::string& path, std::int64_t layers,
                                                     std::int64_t heads) {
   nn::HeadMap map = read_argument("path", [&] { return find_head_map(path, layers, heads); });
@@ -46,7 +47,7 @@ std::vector<std::vector<std::string>> head_patterns(const std::string& path, std
   return map.layers;
 }
 
-/// All of a network but its transformer, frozen.
+/// The frozen parts of an exported network: everything except its transformer.
 class ExportedParts : public torch::CustomClassHolder {
  public:
   ExportedParts(const std::string& path, c10::Device device, at::ScalarType dtype) {
@@ -93,7 +94,7 @@ class ExportedParts : public torch::CustomClassHolder {
 
  private:
   model::ModelDescription about_;
-  at::TensorOptions wide_;  ///< of frames and latents
+  at::TensorOptions wide_;  ///< the device and dtype of frames and latents: at least float32
   std::shared_ptr<model::Projector> projector_;
   std::unique_ptr<model::Encoder> encoder_;
   std::unique_ptr<model::Decoder> decoder_;

@@ -1,4 +1,5 @@
-// What happens once, when Python loads the library. The other files add their operators.
+// The initialisation that runs once, when Python loads the library. The other files register the
+// operators.
 #include <torch/library.h>
 
 #include "core/work_step.h"

@@ -24,7 +24,7 @@ namespace {
 /// A metric under a protocol, with its network loaded on a device.
 class LoadedMetric : public torch::CustomClassHolder {
  public:
-  /// An empty `weights` stands for the model cache, into which missing files are downloaded.
+  /// If `weights` is empty, the model cache is used, and missing files are downloaded into it.
   LoadedMetric(const std::string& name, const std::string& protocol,
                const std::vector<std::string>& settings, const std::string& weights,
                c10::Device device)
@@ -72,7 +72,7 @@ class LoadedMetric : public torch::CustomClassHolder {
   }
 
  private:
-  /// A frame as oasis-eval reads it from a file.
+  /// Converts a frame to the format in which oasis-eval reads frames from a file.
   static at::Tensor as_read(const at::Tensor& frame) {
     return frame.scalar_type() == at::kByte ? frame.cpu().contiguous() : unit_range_on_cpu(frame);
   }
@@ -93,7 +93,7 @@ class LoadedMetric : public torch::CustomClassHolder {
 
   eval::Protocol protocol_;
   eval::Metric metric_;
-  std::mutex mutex_;  ///< the networks serve one thread at a time
+  std::mutex mutex_;  ///< lets only one thread at a time use the metric's networks
 };
 
 }  // namespace

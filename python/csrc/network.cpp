@@ -1,4 +1,4 @@
-// model::Network, whose parameters a torch.nn.Module shares.
+// Exposes model::Network to Python, where a torch.nn.Module shares its parameters.
 #include "model/oasis/network.h"
 #include "catalogue/locate_model.h"
 
@@ -77,7 +77,8 @@ class SharedNetwork : public torch::CustomClassHolder {
 
   c10::Device device() const { return first_weight_.device(); }
 
-  /// `Module.to` changes the parameters in place. This brings the rest of the network along.
+  /// `Module.to` changes the parameters in place. This moves the prompt and the encoder to match
+  /// them, and updates the DiT's compute dtype.
   void follow_parameters() {
     check_device("the network", device());
     const at::ScalarType dtype = first_weight_.scalar_type();

@@ -4,7 +4,7 @@
 
 #include "arguments.h"
 
-// Checks of the tensors that the parts of an OASIS network take, on the network's `device`.
+// Checks of the input tensors of an OASIS network's parts. `device` is the network's device.
 namespace oasis::python {
 
 inline void check_network_options(c10::Device device, at::ScalarType dtype) {
@@ -36,7 +36,7 @@ inline void check_latent(const at::Tensor& latent, std::int64_t channels, c10::D
   check_network_input("latent", latent, device);
 }
 
-/// `latent` has the shape that the projector gives to `lq`.
+/// Checks `lq`, and that `latent` has the shape of the projector's output for `lq`.
 inline void check_latent_of(const at::Tensor& latent, const at::Tensor& lq, std::int64_t channels,
                             c10::Device device) {
   check_lq(lq, device);

@@ -94,7 +94,7 @@ class LoadedUpscaler : public torch::CustomClassHolder {
 
   model::LoadOptions options_;
   jobs::Models models_;
-  std::mutex mutex_;  ///< the models serve one run at a time
+  std::mutex mutex_;  ///< lets only one call at a time use the models
 };
 
 }  // namespace

@@ -16,7 +16,7 @@ def attention(q: Tensor, k: Tensor, v: Tensor, *, grid: Sequence[int], patterns:
     Args:
         q: Queries `[batch, tokens, heads, dim]`, with the tokens in (frame, row, column) order.
         k: Keys, with the shape, dtype and device of `q`.
-        v: Values, likewise.
+        v: Values, with the shape, dtype and device of `q`.
         grid: `(frames, rows, columns)`, whose product is the number of tokens.
         patterns: One pattern for all heads, or one per head: `"global"`, `"intra"`, `"window:3x5x5"`, or an
             expression such as `"dy == 0 and dx == 0"` (docs/attention-patterns.md).

@@ -1,4 +1,4 @@
-"""The degradations that training makes its low-quality clips with."""
+"""The degradations with which training creates its low-quality clips."""
 
 import os
 

@@ -16,13 +16,19 @@ _REINSTALL = "reinstall oasis-vsr with pip install --no-cache-dir --force-reinst
 
 
 def _abi(version: str) -> str:
-    """The variants of a release (+cpu, +cu130) share an ABI. In 2.11.0a0+eb65b36914, the suffix names the commit."""
+    """Returns the part of a torch version that identifies its ABI.
+
+    The variants of a release (+cpu, +cu130) share an ABI. In 2.11.0a0+eb65b36914, the suffix names the commit.
+    """
     public = version.partition("+")[0]
     return public if re.fullmatch(r"[\d.]+(post\d+)?", public) else str(version)
 
 
 def _load() -> str:
-    """Returns the version of OASIS. LibTorch has no stable ABI, so another torch could crash the library."""
+    """Loads the library and returns the version of OASIS.
+
+    LibTorch has no stable ABI, so this rejects a torch other than the one that the library was built for.
+    """
     try:
         build = json.loads((_FOLDER / "build.json").read_text())
     except FileNotFoundError:
@@ -59,8 +65,8 @@ def call(operator: Callable[..., Any], *arguments: object) -> Any:
 
 
 def tied_to(network: object, result: torch.Tensor) -> torch.Tensor:
-    """Makes the graph of `result` keep a C++ network alive: its backward pass runs some layers again."""
-    node = (result if result._base is None else result._base).grad_fn  # that of a view can be replaced
+    """Makes the autograd graph of `result` keep a C++ network alive, since the backward pass recomputes its layers."""
+    node = (result if result._base is None else result._base).grad_fn  # a view's own grad_fn can be replaced
     if node is not None:
         node.metadata["oasis_vsr"] = network  # type: ignore[index]
     return result

@@ -31,7 +31,10 @@ class Network(nn.Module):
         self.decoder.requires_grad_(not self._native.has_vae())
 
     def forward(self, lq: Tensor) -> Tensor:
-        """`[batch, 3, 4n+1, h, w]` in [-1, 1], h and w multiples of 4, to `[batch, 3, 4n+1, 4h, 4w]`, not clamped."""
+        """Upscales `[batch, 3, 4n+1, h, w]` in [-1, 1] to `[batch, 3, 4n+1, 4h, 4w]`, without clamping.
+
+        h and w must be multiples of 4.
+        """
         return self.decode(self.restore(self.project(lq)), lq)
 
     def project(self, lq: Tensor) -> Tensor:
@@ -52,7 +55,7 @@ class Network(nn.Module):
         self._native.save(os.fspath(folder))
 
     def __getstate__(self) -> dict[str, Any]:
-        """For `copy.deepcopy` and pickle. The copy reads the folder or checkpoint again, so that must still exist."""
+        """Supports `copy.deepcopy` and pickle. The copy reloads the model folder or checkpoint, which must exist."""
         return {"folder": self._native.folder(), "parameters": dict(self.named_parameters()), "training": self.training}
 
     def __setstate__(self, state: dict[str, Any]) -> None:
@@ -89,8 +92,8 @@ def load(model: StrPath, *, device: torch.device | str = "cpu", dtype: torch.dty
     """Loads an OASIS model for training or inspection, with its EMA weights if it has them.
 
     Args:
-        model: A model folder, run, checkpoint, or a name such as `"oasis-tiny"`. Other families only `upscale`.
-        device: Where the parameters are.
-        dtype: Of the DiT's and the decoder's parameters.
+        model: A model folder, run, checkpoint, or a name such as `"oasis-tiny"`. For other families, use `upscale`.
+        device: The device of the parameters.
+        dtype: The dtype of the DiT's and the decoder's parameters.
     """
     return Network(model, device, dtype)

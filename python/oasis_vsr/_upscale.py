@@ -12,7 +12,7 @@ from ._library import StrPath, call, check_tensors
 
 @contextlib.contextmanager
 def _keeping_memory_limit(device: torch.device) -> Iterator[None]:
-    """The memory planner limits the process to the VRAM that is free at the time."""
+    """Restores the process's VRAM limit on exit, because the memory planner sets it to the VRAM that is free."""
     if device.type != "cuda":
         yield
         return
@@ -27,7 +27,7 @@ class Upscaler:
     """A model that stays loaded for many clips. `upscale` describes the arguments."""
 
     def __init__(self, model: StrPath, *, device: torch.device | str = "cpu", dtype: torch.dtype | None = None) -> None:
-        self.device = torch.empty(0, device=device).device  # with its index
+        self.device = torch.empty(0, device=device).device  # resolves "cuda" to an indexed device
         with _keeping_memory_limit(self.device):
             self._native = call(torch.classes.oasis.Upscaler, os.fspath(model), self.device, dtype)
 

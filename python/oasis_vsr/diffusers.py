@@ -29,7 +29,7 @@ class RoutedAttnProcessor:
         attention_mask: None,
         rotary_emb: Rotary,
     ) -> Tensor:
-        """`rotary_emb` also carries the grid of tokens; `apply_head_map` sees to that."""
+        """Computes the attention. `rotary_emb` also carries the token grid, which a hook of `apply_head_map` adds."""
         cos, sin, grid = rotary_emb
 
         def rotate(x: Tensor) -> Tensor:
@@ -48,14 +48,14 @@ class RoutedAttnProcessor:
 
 
 def _add_grid(rope: Any, inputs: tuple[Tensor], rotary: tuple[Tensor, ...]) -> Rotary:
-    """The grid travels with the rotations, so gradient checkpointing recomputes with that of the right call."""
+    """Appends the token grid to the rotary embedding, so that gradient checkpointing recomputes with the same grid."""
     frames, rows, columns = (size // patch for size, patch in zip(inputs[0].shape[2:], rope.patch_size, strict=True))
     return rotary[0], rotary[1], (frames, rows, columns)
 
 
 def _check_diffusers() -> None:
-    """Before 0.35, the rotary embedding is one complex tensor instead of a cosine and a sine."""
-    version = getattr(sys.modules.get("diffusers"), "__version__", "")  # the one that the transformer came from
+    """Requires diffusers 0.35 or newer: older ones return the rotary embedding as one complex tensor."""
+    version = getattr(sys.modules.get("diffusers"), "__version__", "")  # the module is already imported
     found = re.match(r"(\d+)\.(\d+)", version)
     if found and (int(found[1]), int(found[2])) < (0, 35):
         raise ImportError(
@@ -84,11 +84,11 @@ def apply_head_map(transformer: nn.Module, path: StrPath) -> None:
 
 
 class Parts:
-    """The frozen rest of an exported model. Shapes and ranges are those of `oasis_vsr.Network`.
+    """The frozen parts of an exported model, without the transformer. Shapes and ranges are as in `oasis_vsr.Network`.
 
     Attributes:
         prompt: The transformer's `encoder_hidden_states`, `[1, tokens, dim]`.
-        timestep: Its `timestep`, `[1]`.
+        timestep: The transformer's `timestep`, `[1]`.
         sigma: The restored latent is `latent - sigma * transformer(latent, timestep, prompt).sample`.
     """
 
