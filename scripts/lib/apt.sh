@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Debian packages.
+# Functions that check for and install Debian packages.
 
 is_installed() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2> /dev/null)" = installed ]; }
 
@@ -11,7 +11,8 @@ missing_packages() {
   for package in "$@"; do is_installed "$package" || echo "$package"; done
 }
 
-# Clusters have a sudo that their users may not use. Members of these groups are asked for their password.
+# Whether the user is root or may use sudo. On clusters, sudo is often installed but not allowed. Members of the groups
+# below are assumed to be allowed, and are later asked for their password.
 can_become_root() {
   [ "$(id -u)" -ne 0 ] || return 0
   command -v sudo > /dev/null && { [[ " $(id -nG) " =~ \ (sudo|admin|wheel)\  ]] || sudo -n true 2> /dev/null; }

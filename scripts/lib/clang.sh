@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The compiler of the sanitizer scripts.
+# Finds the compiler for the scripts that use sanitizers.
 
 # clang_with RUNTIME: $CXX, or else the newest installed clang++ that has this runtime library (fuzzer, tsan).
 clang_with() {

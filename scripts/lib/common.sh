@@ -1,18 +1,19 @@
 # shellcheck shell=bash
-# Shared by the scripts of this folder. The other files of lib/ expect the repository as the working directory.
+# Functions shared by the scripts in scripts/. The other files of lib/ expect the repository as the working directory.
 
 say() { printf '[%s] %s\n' "${0##*/}" "$*"; }
 die() { say "error: $*" >&2; exit 1; }
 
 deps_dir() { realpath -m -s "${OASIS_DEPS_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/oasis/deps}"; }
 
-# require_disk_space GB "WHAT needs"
+# require_disk_space GB "WHAT needs": exits unless the dependency cache has that many GB free.
 require_disk_space() {
   local free; free=$(df -P -B 1000000000 "$(deps_dir)" | awk 'NR == 2 { print $4 }')
   [ "$free" -ge "$1" ] || die "$2 $1 GB in $(deps_dir), which has $free GB free. Free some, or set OASIS_DEPS_DIR to another disk."
 }
 
-# lock_dependencies VARIABLE FILE: waits for other setups. Closing the descriptor in VARIABLE releases the lock.
+# lock_dependencies VARIABLE FILE: locks FILE, waiting for other runs of scripts/setup. Closing the descriptor that is
+# stored in VARIABLE releases the lock.
 lock_dependencies() {
   local descriptor
   mkdir -p "$(deps_dir)"

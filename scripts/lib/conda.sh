@@ -1,12 +1,13 @@
 # shellcheck shell=bash
 # A private environment from conda-forge, as environment.yml describes it.
 
-# Named by its packages, so that a change of them leaves the environment of an older build intact.
+# The environment is named by a hash of its packages, so that changing them leaves an older build's environment intact.
 conda_packages() { sed -n '/^dependencies:/,$s/^  - //p' environment.yml; }
 conda_prefix() { echo "$(deps_dir)/conda-$(conda_packages | sha256sum | cut -c1-12)"; }
 has_conda_environment() { [ -e "$(conda_prefix)/complete" ]; }
 
-# After `conda init`, conda and micromamba may be shell functions that only these variables lead to.
+# Prints the conda program. After `conda init`, conda and micromamba may be shell functions, whose executables can only
+# be found through CONDA_EXE and MAMBA_EXE.
 conda_program() {
   local program
   for program in micromamba "${MAMBA_EXE:-}" mamba conda "${CONDA_EXE:-}"; do
@@ -15,7 +16,7 @@ conda_program() {
   return 1
 }
 
-# They are only in the downloaded packages, and scripts/package ships them.
+# Copies the licence files into the environment: only the downloaded packages have them, and scripts/package ships them.
 keep_licences() {
   local licences
   mkdir -p "$1/licences"
@@ -32,7 +33,7 @@ provide_conda_environment() {
       require_disk_space 3 "the packages of conda-forge need"
       say "conda-forge: downloading 0.5 GB into $prefix"
       mapfile -t packages < <(conda_packages)
-      # Packages hold their prefix, so the environment cannot be made elsewhere and renamed.
+      # Installed packages embed their prefix, so the environment cannot be created elsewhere and renamed.
       rm -rf "$prefix"
       log=$(CONDA_PKGS_DIRS=$prefix.packages CONDA_REGISTER_ENVS=false MAMBA_REGISTER_ENVS=false \
               "$(conda_program)" create -y -q -p "$prefix" --override-channels -c conda-forge "${packages[@]}" 2>&1) \

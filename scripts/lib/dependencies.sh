@@ -1,7 +1,8 @@
 # shellcheck shell=bash
-# Whether the compiler and the libraries come from the system or from conda-forge.
+# Chooses whether the compiler and the libraries come from the system or from conda-forge.
 
-# Exists if scripts/setup chose conda-forge. scripts/package has folders of its own.
+# Prints the path of a file that exists only if scripts/setup chose conda-forge. scripts/package sets OASIS_SETUP_FOLDER
+# to its own build folders.
 conda_record() { echo "${OASIS_SETUP_FOLDER:-build}/conda-prefix"; }
 
 # The minor number of glibc 2, which dates the distribution: 28 is RHEL 8, 35 Ubuntu 22.04, 36 Debian 12.
@@ -11,7 +12,8 @@ glibc_version() {
   echo "${version%%.*}"
 }
 
-# why_not_apt ON|OFF PACKAGE...: why apt cannot serve a build with or without CUDA; nothing if it can.
+# why_not_apt ON|OFF PACKAGE...: prints why apt cannot provide the packages for a build with (ON) or without (OFF) CUDA,
+# or nothing if it can.
 why_not_apt() {
   local with_cuda=$1 glibc; shift
   glibc=$(glibc_version)
@@ -26,7 +28,7 @@ why_not_apt() {
   fi
 }
 
-# choose_dependencies ON|OFF PACKAGE...: sets dependencies to system or conda, and says why.
+# choose_dependencies ON|OFF PACKAGE...: sets $dependencies to system or conda, and prints the reason.
 choose_dependencies() {
   local reason
   [ "$(glibc_version)" -ge 28 ] \
@@ -82,7 +84,7 @@ use_dependencies() {
   leave_conda_environments
   [ -e "$(conda_record)" ] || return 0
   local prefix; prefix=$(< "$(conda_record)")
-  # Cluster modules set these for the system's compiler.
+  # Environment modules on clusters set these variables for the system's compiler.
   unset {C,CXX,CPP,LD}FLAGS CPATH CPLUS_INCLUDE_PATH LIBRARY_PATH {CMAKE_PREFIX,PKG_CONFIG}_PATH PYTHONHOME PYTHONPATH
   export PATH=$prefix/bin:$PATH CXX=$prefix/bin/x86_64-conda-linux-gnu-g++
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2034 # the callers read the gpu_* variables
-# What this machine has of NVIDIA: driver, GPUs, toolkit.
+# Detects this machine's NVIDIA driver, GPUs and CUDA toolkit.
 
 readonly minimum_driver=580     # for CUDA 13
 readonly minimum_capability=75  # Turing, the oldest that CUDA 13 supports
@@ -34,7 +34,8 @@ probe_gpus() {
     return
   fi
 
-  # Checked first, because no driver upgrade helps such a GPU. Drivers before 510 do not answer this query.
+  # The compute capability is checked before the driver version, because no driver upgrade helps a GPU that is too old.
+  # Drivers before 510 do not answer this query.
   capabilities=$(query_gpus compute_cap | grep -E '^[0-9]+\.[0-9]$' | sort -nu || true)
   local newest=${capabilities##*$'\n'}
   if [ -n "$newest" ] && [ "${newest/./}" -lt "$minimum_capability" ]; then

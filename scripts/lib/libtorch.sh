@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # LibTorch and CUDA, unpacked from pinned wheels into the dependency cache, and builds configured against them.
 #
-#   libtorch-2.11.0                       a link to the fullest of the trees below
+#   libtorch-2.11.0                       a link to the most complete of the trees below
 #   libtorch-2.11.0-cuda                  LibTorch, NVIDIA's libraries and nvcc; serves CPU builds too
 #   libtorch-2.11.0-without-cuda          LibTorch for the CPU
 #   libtorch-2.11.0-beside-cuda-toolkit   from earlier releases; needs a toolkit's libraries
@@ -20,7 +20,7 @@ download_wheel() {
     || die "could not download ${2%% *}. Run scripts/setup again; it keeps the wheels that are complete."
 }
 
-# install_tree KIND: assembles the tree beside its final place and then renames it, so no build sees half of one.
+# install_tree KIND: assembles the tree in a temporary folder and then renames it, so no build sees a partial tree.
 install_tree() {
   local work=$libtorch.partial wheels=$libtorch.wheels sections=(libtorch cuda-runtime) lines line stem
   local unused=('torch/bin/*' '*.py' 'torch/lib/libtorch_python.so' 'torch/_C*' 'torch/test/*')
@@ -28,7 +28,7 @@ install_tree() {
   mkdir -p "$work" "$wheels"
   if [ "$1" = cuda ]; then
     sections+=(cuda-libraries cuda-compiler)
-    # Wheels kept from an interrupted run have taken their share of the space already.
+    # Wheels kept from an interrupted run already occupy part of the required space.
     require_disk_space $((7 - $(du -sm "$wheels" | cut -f1) / 1000)) "LibTorch needs"
     say "LibTorch 2.11.0 and CUDA 13: downloading up to 2.6 GB into $(deps_dir)"
     if has_tree beside-cuda-toolkit; then
@@ -62,7 +62,8 @@ install_tree() {
   rm -rf "$wheels"
 }
 
-# The tree that serves a build with (ON) or without (OFF) CUDA. Other builds share the link, so it never loses CUDA.
+# Prints the tree for a build with (ON) or without (OFF) CUDA. All builds share the link, so the CUDA tree is always
+# chosen once it is installed.
 tree_for() {
   if [ "$1" = ON ] || has_tree cuda; then
     echo cuda
@@ -92,12 +93,12 @@ cuda_toolkit() { selected_toolkit || echo "$libtorch/nvidia/cu13"; }
 # configure_build FOLDER ON|OFF ARCHITECTURES CMAKE_OPTION...
 configure_build() {
   local folder=$1 with_cuda=$2 architectures=$3 toolkit log detected compiler; shift 3
-  # CMake keeps the compiler and the libraries that it found first.
+  # CMake caches the compiler and the libraries that it found first, so a change of conda environment needs --fresh.
   compiler=$(cache_value "$folder" CMAKE_CXX_COMPILER)
   if [[ -n $compiler && $compiler != "${CXX:-}" && "$compiler ${CXX:-}" == *-conda-linux-* ]]; then set -- --fresh "$@"; fi
   if [ "$with_cuda" = ON ]; then
     toolkit=$(cuda_toolkit)
-    # CMake keeps the first nvcc that it was given.
+    # CMake caches the first nvcc that it was given, so its record is removed if the toolkit has changed.
     for detected in "$folder"/CMakeFiles/*/CMakeCUDACompiler.cmake; do
       if [ -e "$detected" ] && ! grep -qF "set(CMAKE_CUDA_COMPILER \"$toolkit/bin/nvcc\")" "$detected"; then
         rm "$detected"

@@ -1,14 +1,14 @@
 # shellcheck shell=bash
-# torch for Python, and pytest: what the tests and the type check of the Python package import. Needs libtorch.sh.
+# Installs pytest and torch for Python, which the Python package's tests and type check import. Needs libtorch.sh.
 #
-# It is a folder of its own because torch's wheel differs with the version of Python, and the LibTorch trees hold only
-# a part of one. It shares NVIDIA's libraries, without which torch cannot be imported, with the CUDA tree if there is one.
+# They get a separate folder, because torch's wheel depends on the Python version and the LibTorch trees hold only part
+# of a wheel. torch cannot be imported without NVIDIA's libraries, which are shared with the CUDA tree if there is one.
 
 python_packages() {
   echo "$(deps_dir)/python-$({ requirements python cuda-runtime cuda-libraries; "$(python_with_pip)" --version; } | sha256sum | cut -c1-12)"
 }
 
-# A deleted CUDA tree leaves the link to it dangling.
+# Tests the nvidia link rather than the folder, because deleting the CUDA tree leaves that link dangling.
 has_python_packages() { [ -e "$(python_packages)/nvidia" ]; }
 
 provide_python_packages() {
@@ -20,7 +20,7 @@ provide_python_packages() {
       require_disk_space $disk "torch for Python needs"
       say "torch for Python, and pytest: downloading $download GB into $folder"
       rm -rf "$folder" "$folder.partial"
-      mkdir -p "$folder.partial/downloads" # /tmp may be too small for them
+      mkdir -p "$folder.partial/downloads" # for pip's temporary files, since /tmp may be too small
       TMPDIR=$folder.partial/downloads "$(python_with_pip)" -m pip install -q --disable-pip-version-check --no-cache-dir \
         --root-user-action=ignore --no-warn-conflicts --no-deps --only-binary=:all: --no-compile --require-hashes \
         --target "$folder.partial" -r /dev/stdin <<< "$(requirements "${sections[@]}")" \

@@ -16,8 +16,8 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-# Folders whose files are read together, so that names in their unnamed namespaces must differ. The first match counts.
-# Any other file is read with those of its own unity source.
+# Each pattern matches files that are checked as one translation unit, so names in their unnamed namespaces must differ.
+# The first match counts. Any other file is checked together with the files of its unity source.
 GROUPS = [
     r"src/(nn|frame_ops|core|train)/cuda/|tests/gpu/",
     r"src/(core|report|config|checkpoint|media|nn|frame_ops|flow|model|trainable|catalogue|losses|degrade|data)/(?!.*_(avx\w+|baseline)\.cpp)",
@@ -40,7 +40,7 @@ class CompileCommand:
         return {Path(line.split('"')[1]).resolve() for line in lines if line.startswith('#include "')}
 
     def flags(self) -> list[tuple[str, ...]]:
-        """What decides how a file is parsed. GCC's precompiled header is of no use to clang."""
+        """Returns the flags that affect parsing. GCC's precompiled header is left out, since clang cannot use it."""
         words = iter(shlex.split(self.command)[1:])
         kept = [(word, next(words)) if word == "-isystem" else (word,) for word in words]
         return [flag for flag in kept if flag[0].startswith(("-I", "-D", "-isystem", "-std=", "-m"))]
@@ -77,7 +77,10 @@ def group_files(files: set[Path], commands: list[CompileCommand]) -> tuple[list[
 
 
 def nearest_command(file: Path, commands: list[CompileCommand]) -> CompileCommand:
-    """The command of the closest compiled file. Among equals, the longest: it has the most include paths."""
+    """Returns the command of the compiled file with the closest path.
+
+    On a tie the longest command wins, since it has the most include paths.
+    """
 
     def closeness(command: CompileCommand) -> tuple[int, int]:
         shared = max((len(Path(os.path.commonpath([file, source])).parts) for source in command.sources()), default=0)
@@ -87,7 +90,7 @@ def nearest_command(file: Path, commands: list[CompileCommand]) -> CompileComman
 
 
 def run_unit(unit: Unit, clang_tidy: list[str], deadline: float) -> "subprocess.CompletedProcess[str] | None":
-    """Returns None if the deadline came first."""
+    """Runs clang-tidy on a unit. Returns None if the deadline passes before it finishes."""
     if time.monotonic() >= deadline:
         return None
     with tempfile.TemporaryDirectory() as folder:

@@ -30,9 +30,9 @@ def case_of(element: ElementTree.Element, name: str) -> Case:
         return Case(name, "failed", seconds=seconds)
     skipped = element.find("skipped")
     if skipped is not None:
-        # GoogleTest's first line is the place in the source.
+        # The first line of GoogleTest's message is the source location.
         message = re.sub(r"\A\S.*:\d+(\n|\Z)", "", skipped.get("message", ""))
-        if message.startswith("SKIP_RETURN_CODE"):  # CTest's; the program has printed why
+        if message.startswith("SKIP_RETURN_CODE"):  # CTest's generic message; the reason is in the test's output
             message = element.findtext("system-out") or message
         return Case(name, "skipped", " ".join(message.split()) or "no reason given")
     if element.get("status") in ("notrun", "disabled"):

@@ -45,7 +45,7 @@ def window_block_mask(grid: Grid, block: int) -> BlockMask:
 
 
 def dilated_block_mask(grid: Grid, block: int) -> BlockMask:
-    """Two blocks meet if they hold tokens with the same row and column modulo 4."""
+    """Returns a block mask that pairs blocks which hold tokens with the same row and column modulo 4."""
     _, rows, columns = grid
 
     def in_lattice(_batch: object, _head: object, query: torch.Tensor, key: torch.Tensor) -> torch.Tensor:

@@ -13,7 +13,7 @@ FRAMES, SIDE = 9, 96
 
 
 class SmallOasis(nn.Module):
-    """Leaves out the fixed linear steps, the latent's basis and the bicubic skip, which favours the peer."""
+    """oasis-small in PyTorch. Omitting the fixed linear steps, latent basis and bicubic skip favours the peer."""
 
     def __init__(self) -> None:
         super().__init__()

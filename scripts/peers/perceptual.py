@@ -1,4 +1,4 @@
-"""LPIPS beside the authors' package in channels last, on random weights."""
+"""Times LPIPS against the authors' package, which runs in the channels-last layout with random weights."""
 import argparse
 import functools
 

@@ -1,4 +1,4 @@
-"""Timing of both sides."""
+"""Functions that time OASIS and the peer that it is compared with."""
 import argparse
 import json
 import statistics
@@ -9,13 +9,13 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
-ROUNDS = 3  # in turns, so that a change in the machine's speed affects both sides
+ROUNDS = 3  # OASIS and the peer alternate, so that a change in the machine's speed affects both
 
 Grid = tuple[int, int, int]  # tokens: frames, rows, columns; a token is 16x16 output pixels
 
 
 def torch_dtype(options: argparse.Namespace) -> Any:
-    """Also sets torch's threads and seed."""
+    """Returns the dtype of --precision. Also sets torch's thread count and seed."""
     import torch  # not every peer needs it
 
     torch.set_num_threads(options.threads)
@@ -45,7 +45,7 @@ def print_medians(label: str, peer: str, rounds: list[tuple[float, float]]) -> N
 
 
 def compare_sides(label: str, ours: Callable[[], float], peers: Mapping[str, Callable[[], object]]) -> None:
-    """Times OASIS in turns with the fastest of `peers`, which may be settings of one program."""
+    """Times OASIS alternately with the fastest of `peers`, which may be different settings of one program."""
     for run in peers.values():
         run()  # warm-up
     best = min(peers, key=lambda name: time_peer(peers[name])) if len(peers) > 1 else next(iter(peers))

@@ -15,7 +15,7 @@ Network = Callable[[torch.Tensor], torch.Tensor]
 
 
 def time_oasis_stage(options: argparse.Namespace, grid: Grid, stage: str, layers: int) -> float:
-    """`stage` "all" is the sum of the stages."""
+    """Returns the seconds that oasis-bench measures for `stage`. The stage "all" is the sum of all stages."""
     frames, rows, columns = grid
     arguments: list[object] = ["model", "--model", "wan-1.3b", "--random", "--layers", layers]
     arguments += ["--routed", "42/17/41", "--last-stage", "decode" if stage == "all" else stage, "--once"]
@@ -98,7 +98,7 @@ def time_diffusers(options: argparse.Namespace) -> None:
         run()
         return {"name": name, "median_seconds": statistics.median(time_peer(run) for _ in range(3))}
 
-    with torch.device(options.device):  # drawing the weights takes a CPU minutes
+    with torch.device(options.device):  # initialising the random weights on a CPU would take minutes
         rows = [timed("dit", random_dit(options.layers or 30, dtype)), timed("decode", random_decoder(dtype))]
     report = json.dumps({"diffusers": diffusers.__version__, "torch": torch.__version__, "stages": rows}, indent=1)
     if options.json:
