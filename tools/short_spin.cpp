@@ -1,6 +1,7 @@
-// Linked into every program, and never into the libraries. libgomp's threads spin 300,000 times
-// before they sleep, which starves the thread that they wait for when a core is busy. libgomp reads
-// its settings as it loads, before `setenv` can take effect, so the program restarts itself.
+// Lowers libgomp's spin count. This file is linked into every program, and never into the
+// libraries. By default, libgomp's threads spin 300,000 times before they sleep, which starves the
+// thread that they wait for when a core is busy. libgomp reads its settings as it loads, before
+// `setenv` can take effect, so the program restarts itself.
 #include <alloca.h>
 #include <sys/auxv.h>
 #include <unistd.h>

@@ -12,9 +12,10 @@ struct Cgroup {
   bool v2 = true;
 };
 
-/// The cgroups that limit this process for `controller` ("cpu", "memory"): its own and all above
-/// it, up to the mount point, where a container sees its own group under any name. `groups` reads
-/// as /proc/self/cgroup, and `root` is where they are mounted.
+/// Returns the cgroups that limit this process for `controller` ("cpu", "memory"): its own and all
+/// its ancestors. The mount point is included, because a container sees its own group there,
+/// whatever the group's name. `groups` has the format of /proc/self/cgroup, and `root` is where the
+/// cgroups are mounted.
 std::vector<Cgroup> limiting_cgroups(std::istream& groups, const std::filesystem::path& root,
                                      const std::string& controller);
 

@@ -7,8 +7,9 @@
 #include <optional>
 #include <string_view>
 
-/// All calls of the CUDA runtime outside the kernels; cuda/ and no_cuda/ each define them. A `try_`
-/// function returns false or nothing unless `device` is a GPU that this build and machine have.
+/// Wrappers for all CUDA runtime calls outside the kernels; cuda/ and no_cuda/ each define them. A
+/// `try_` function returns false or nullopt unless `device` is a GPU that this build can use on
+/// this machine.
 namespace oasis {
 
 bool built_with_cuda();
@@ -22,9 +23,10 @@ struct GpuProperties {
 /// A device without an index is the first GPU.
 std::optional<GpuProperties> try_gpu_properties(c10::Device device);
 
-/// Keeps a tensor that outlives a tile from taking part of a large cached block, whose rest could
-/// neither serve the next tile nor be freed. Call it before loading weights: it does nothing once
-/// the process holds much VRAM, or unless `device` is a GPU.
+/// Stops LibTorch's allocator from splitting large cached blocks. Otherwise a tensor that outlives
+/// a tile could occupy part of one, and the remainder could neither be reused for the next tile nor
+/// freed. Call it before loading weights: it does nothing once the process holds much VRAM, or if
+/// `device` is not a GPU.
 void limit_gpu_fragmentation(c10::Device device);
 
 /// Keeps LibTorch's allocator within a fraction of a GPU's VRAM. Does nothing without CUDA.

@@ -19,7 +19,7 @@ constexpr std::array<double, 4> kUnitSeconds = {86400, 3600, 60, 1};
 }  // namespace
 
 double parse_duration(const std::string& option, const std::string& text) {
-  const std::string number = R"(\s*(?:(\d{1,9}(?:\.\d{0,9})?)\s*)";  // of each of the units
+  const std::string number = R"(\s*(?:(\d{1,9}(?:\.\d{0,9})?)\s*)";  // the number before each unit
   static const std::regex words(number + "d(?:ays?)?)?" + number + "h(?:(?:ou)?rs?)?)?" + number +
                                     "m(?:in(?:ute)?s?)?)?" + number + R"(s(?:ec(?:ond)?s?)?)?\s*)",
                                 std::regex::icase);

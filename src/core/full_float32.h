@@ -6,7 +6,7 @@
 
 namespace oasis {
 
-/// Turns TF32 off for the process while it lives, if `needed`, and then restores the settings.
+/// If `needed`, turns TF32 off for the whole process until this object is destroyed.
 class FullFloat32 {
  public:
   explicit FullFloat32(bool needed) {

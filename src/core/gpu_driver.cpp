@@ -16,7 +16,8 @@
 namespace oasis {
 namespace {
 
-/// Starts the query with its standard output on `output`; -1 if there is no `nvidia-smi`.
+/// Starts `program` (nvidia-smi) with its standard output on the descriptor `output`. Returns its
+/// process ID, or -1 if it cannot be started.
 pid_t start_driver_query(std::string program, int output) {
   std::string query = "--query-gpu=driver_version";
   std::string format = "--format=csv,noheader";
@@ -33,7 +34,7 @@ pid_t start_driver_query(std::string program, int output) {
   return error == 0 ? child : -1;
 }
 
-/// Appends what arrives on `input` to `text`; false unless it ends in time.
+/// Appends everything read from `input` to `text`. Returns false unless EOF is reached in time.
 bool read_to_end(int input, std::chrono::milliseconds timeout, std::string& text) {
   constexpr std::size_t longest = 65536;
   const auto deadline = std::chrono::steady_clock::now() + timeout;
@@ -51,7 +52,8 @@ bool read_to_end(int input, std::chrono::milliseconds timeout, std::string& text
   return false;
 }
 
-/// What `nvidia-smi` prints; empty if it is missing, fails, or hangs as it does on a broken driver.
+/// Returns the output of `nvidia-smi`; empty if it is missing, fails, or hangs, as it does with a
+/// broken driver.
 std::string query_driver(std::chrono::milliseconds timeout, const std::string& elsewhere) {
   int ends[2];
   if (::pipe2(ends, O_CLOEXEC) != 0) return {};

@@ -19,7 +19,8 @@ CardUse card_use(int major, int minor) {
 CardUse card_use(c10::Device device) {
   if (const auto gpu = try_gpu_properties(device)) return card_use(gpu->major, gpu->minor);
   if (!device.is_cuda() || std::max<int>(device.index(), 0) >= gpu_count()) return CardUse::kernels;
-  // The Python package without CUDA kernels. This hook is true from compute capability 8.0 on.
+  // This is the Python package built without CUDA kernels, which cannot query the GPU directly. The
+  // hook below returns true for compute capability 8.0 and later.
   const c10::DeviceGuard guard(device);
   return at::detail::getCUDAHooks().supportsBFloat16ConvolutionWithCuDNNv8() ? CardUse::kernels
                                                                              : CardUse::operations;

@@ -6,19 +6,19 @@
 
 namespace oasis {
 
-/// What an NVIDIA GPU serves for, by its generation.
+/// What can run on an NVIDIA GPU, depending on its compute capability.
 enum class CardUse {
   kernels,     ///< everything: compute capability 8.0 (Ampere) and later
   operations,  ///< LibTorch's operations in place of this project's kernels: 7.5 (Turing)
-  nothing,     ///< LibTorch 2.11 for CUDA 13 has no code for it
+  nothing,     ///< older GPUs, for which LibTorch 2.11 for CUDA 13 has no code
 };
 
 CardUse card_use(int major, int minor);
 
-/// Of a CUDA device; one that this machine does not have counts as a new one.
+/// Returns what can run on a CUDA device. A device that this machine lacks counts as a recent GPU.
 CardUse card_use(c10::Device device);
 
-/// One line on a GPU that does not serve for everything: what is done instead. Empty for others.
+/// Returns a one-line note on the fallback for a GPU older than Ampere; empty for newer GPUs.
 std::string card_note(const std::string& name, int major, int minor);
 
 }  // namespace oasis

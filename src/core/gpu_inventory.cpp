@@ -10,7 +10,8 @@
 namespace oasis {
 namespace {
 
-/// LibTorch reports a failure to initialise CUDA as a warning, with advice for users of Python.
+/// Counts the GPUs, and captures the warning by which LibTorch reports a failure to initialise
+/// CUDA. The warning's advice for Python users is cut off.
 struct CudaStartup : c10::WarningHandler {
   CudaStartup() {
     const c10::WarningUtils::WarningHandlerGuard capture(this);

@@ -21,7 +21,7 @@ GpuMemory claim_gpu_memory(c10::Device device) {
   if (!device.is_cuda() || !at::hasCUDA()) {
     throw Error(fmt::format("the memory of '{}' is not known", device.str()));
   }
-  // Left to the driver, which loads the code of kernels when they are first launched.
+  // This much VRAM is left to the driver, which loads each kernel's code at its first launch.
   constexpr std::int64_t for_driver = std::int64_t{128} << 20;
   at::globalContext().lazyInitDevice(c10::kCUDA);
   const c10::DeviceGuard guard(device);
@@ -45,7 +45,7 @@ bool is_out_of_memory(const std::exception& error) {
   if (dynamic_cast<const std::bad_alloc*>(&error) != nullptr) return true;
   if (dynamic_cast<const c10::OutOfMemoryError*>(&error) != nullptr) return true;
   const std::string_view what = error.what();
-  // The wording of CUDA, OpenCV, LibTorch's CPU allocator, cuBLAS and cuDNN.
+  // These are the messages of CUDA, OpenCV, LibTorch's CPU allocator, cuBLAS and cuDNN.
   return std::ranges::any_of(
       std::array{"out of memory", "not enough memory", "Insufficient memory",
                  "can't allocate memory", "_ALLOC_FAILED", "_ALLOCATION_FAILED"},

@@ -9,17 +9,18 @@ namespace oasis {
 
 /// How a GPU's VRAM is divided, in bytes.
 struct GpuMemory {
-  std::int64_t allocated = 0;  ///< tensors of this process
-  std::int64_t available = 0;  ///< for more tensors
-  std::int64_t others = 0;     ///< other programs, the desktop and CUDA contexts
+  std::int64_t allocated = 0;  ///< used by this process's tensors
+  std::int64_t available = 0;  ///< free for more tensors
+  std::int64_t others = 0;     ///< used by other programs, the desktop and CUDA contexts
 };
 
-/// Returns LibTorch's cached blocks to the driver and measures a CUDA device. From then on,
-/// LibTorch's allocator stays within what is free now: beyond it, it empties its cache and then
-/// throws, also where the driver would spill to host RAM instead (WSL 2).
+/// Returns LibTorch's cached blocks to the driver, measures the VRAM of a CUDA device, and limits
+/// LibTorch's allocator to what is free now. At that limit the allocator empties its cache and then
+/// throws, even where the driver would spill to host RAM instead (WSL 2).
 GpuMemory claim_gpu_memory(c10::Device device);
 
-/// Whether an allocation has failed, on the host or on a device. Never for an `oasis::Error`.
+/// Whether `error` reports a failed allocation on the host or a device. False for any
+/// `oasis::Error`.
 bool is_out_of_memory(const std::exception& error);
 
 }  // namespace oasis

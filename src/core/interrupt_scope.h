@@ -2,10 +2,10 @@
 
 namespace oasis {
 
-/// Ctrl-C for the library inside another program, such as Python. While one exists on the main
-/// thread, SIGINT makes `throw_if_interrupted` throw, and also reaches that program's own handler.
-/// The signal is forgotten when the scope ends. Does nothing on other threads, or if SIGINT has no
-/// handler. Defined in interrupt.cpp.
+/// Handles Ctrl-C when the library runs inside another program, such as Python. While a scope
+/// exists on the main thread, SIGINT makes `throw_if_interrupted` throw, and also reaches that
+/// program's own handler. The pending signal is cleared when the scope ends. Does nothing on other
+/// threads, or if SIGINT has no handler. Defined in interrupt.cpp.
 class InterruptScope {
  public:
   InterruptScope();

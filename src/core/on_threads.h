@@ -12,9 +12,9 @@
 
 namespace oasis {
 
-/// Calls `work` for the items 0 to count - 1, begun in this order, on as many threads, which are
-/// counted from 0; this one is the first. What one of them throws, `throw_if_interrupted` before an
-/// item included, comes out here when all have ended; no further item is begun then.
+/// Calls `work` for the items 0 to count - 1, started in that order, on `threads` threads. The
+/// calling thread is thread 0. Each item is preceded by `throw_if_interrupted`. After an exception
+/// no further item is started, and the exception is rethrown once all threads have finished.
 inline void on_threads(std::int64_t threads, std::size_t count,
                        const std::function<void(std::size_t item, std::size_t thread)>& work) {
   std::atomic<std::size_t> next = 0;

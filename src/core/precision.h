@@ -7,8 +7,8 @@
 
 namespace oasis {
 
-/// `parse_precision` without its effect on TF32. The project's own code uses only this one, since a
-/// name may also be the precision of stored weights.
+/// Like `parse_precision`, but leaves the TF32 setting unchanged. The project's own code uses only
+/// this function, since a name may also be the precision of stored weights.
 c10::ScalarType precision_from(const std::string& name, c10::Device device);
 
 /// Turns TF32 off for the whole process if `name` is "fp32". An entry point calls this with the

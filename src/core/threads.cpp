@@ -24,7 +24,8 @@ void omp_get_place_proc_ids(int place, int* ids) noexcept;
 namespace oasis {
 namespace {
 
-/// The calling thread's affinity mask, and OpenMP's places, which remember the mask before binding.
+/// Returns the CPUs of the calling thread's affinity mask and of OpenMP's places. The places
+/// preserve the mask from before OpenMP pinned the thread.
 std::set<int> allowed_cpus() {
   std::set<int> cpus;
   cpu_set_t mask;
@@ -58,7 +59,8 @@ int within_quota(std::size_t count, int quota) {
   return quota > 0 ? std::min(all, quota) : all;
 }
 
-/// The quota of this cgroup alone; 0 for none, which v2 writes as "max" and v1 as -1.
+/// Returns this cgroup's own quota in CPUs, rounded up, or 0 if it has none ("max" in v2, -1 in
+/// v1).
 int own_cpu_quota(const std::filesystem::path& group, bool v2) {
   std::int64_t quota = 0, period = 0;
   if (v2) {

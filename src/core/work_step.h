@@ -4,15 +4,15 @@
 
 namespace oasis {
 
-/// Networks call this in each of their layers. It counts, so that a program can show how far long
-/// work has come, and throws what `throw_if_interrupted` does once `leave_work_when_interrupted`
-/// was called.
+/// Networks call this in each layer. It increments a counter, from which a program can show the
+/// progress of a long computation. After `leave_work_when_interrupted`, it also calls
+/// `throw_if_interrupted`.
 void work_step();
 
-/// How often that was, on all threads.
+/// Returns the number of calls of `work_step` so far, on all threads.
 std::int64_t work_steps();
 
-/// For programs that have nothing to save when they are interrupted.
+/// Makes `work_step` throw on an interrupt. Use it in programs that have nothing to save first.
 void leave_work_when_interrupted();
 
 }  // namespace oasis

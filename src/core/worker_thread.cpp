@@ -19,8 +19,9 @@ void keep_inherited_cpus() {
 }
 
 void use_one_openmp_thread() {
-  // A thread's first parallel operator would apply the process's count again. The code inlined from
-  // LibTorch's headers and LibTorch itself each remember whether they have done so.
+  // A thread's first parallel operator would reset its thread count to the process's, so trigger
+  // that initialisation now. Code inlined from LibTorch's headers and LibTorch itself track it
+  // separately, hence the two calls.
   at::internal::lazy_init_num_threads();
   at::get_num_threads();
   omp_set_num_threads(1);

@@ -13,7 +13,8 @@ struct LumaWeights {
   double red, blue;
 };
 
-/// `matrix` is numbered as in H.273 and `AVColorSpace`. None for other kinds, such as YCgCo.
+/// Returns the weights of `matrix`, which is numbered as in H.273 and `AVColorSpace`, or nullopt
+/// for other matrices, such as YCgCo.
 inline std::optional<LumaWeights> luma_weights(int matrix) {
   if (matrix == 1) return LumaWeights{0.2126, 0.0722};                      // BT.709
   if (matrix == 4) return LumaWeights{0.30, 0.11};                          // FCC
@@ -23,7 +24,7 @@ inline std::optional<LumaWeights> luma_weights(int matrix) {
   return std::nullopt;
 }
 
-/// In code values.
+/// The levels of a YUV format, in integer code values.
 struct YuvLevels {
   double luma_zero, luma_span;      ///< black, and white minus black
   double chroma_zero, chroma_span;  ///< grey, and the whole range around it
@@ -51,7 +52,7 @@ inline ChromaSite chroma_site(int location) {
   return {0, 0.5};
 }
 
-/// The kernel that resamples chroma, at a distance in samples.
+/// The Catmull-Rom kernel, which resamples chroma. `distance` is in samples.
 inline double catmull_rom(double distance) {
   const double d = std::abs(distance);
   if (d < 1) return (1.5 * d - 2.5) * d * d + 1;

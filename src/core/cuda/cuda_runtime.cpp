@@ -28,8 +28,8 @@ void limit_gpu_fragmentation(c10::Device device) {
   if (!try_gpu_properties(device) || !c10::CachingAllocator::getAllocatorSettings().empty()) return;
   constexpr std::int64_t largest_split_mib = 64;
   at::globalContext().lazyInitDevice(c10::kCUDA);
-  // The allocator then assumes that no larger block is split. Given one that was split earlier, it
-  // would pass a pointer into its middle to cudaFree when memory runs short.
+  // With max_split_size_mb set, the allocator assumes that no larger block has been split. If one
+  // was split earlier, it would pass a pointer into that block to cudaFree when memory runs short.
   for (c10::DeviceIndex index = 0; index < c10::cuda::device_count(); ++index) {
     const auto stats = c10::cuda::CUDACachingAllocator::getDeviceStats(index);
     if (stats.reserved_bytes.front().current >= largest_split_mib << 20) return;
@@ -47,7 +47,7 @@ bool try_pin_pages(void* address, std::size_t bytes, c10::Device device) {
   const c10::cuda::CUDAGuard guard(device);
   const cudaError_t status = cudaHostRegister(address, bytes, cudaHostRegisterPortable);
   if (status == cudaSuccess) return true;
-  cudaGetLastError();  // otherwise the next launch would report it
+  cudaGetLastError();  // clears the error, which the next kernel launch would otherwise report
   log::warn("{:.1f} GB of host memory cannot be pinned ({}): copies to the GPU will be slower",
             static_cast<double>(bytes) / 1e9, cudaGetErrorString(status));
   return false;

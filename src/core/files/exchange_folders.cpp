@@ -14,7 +14,7 @@ namespace fs = std::filesystem;
 
 void exchange_folders(const fs::path& a, const fs::path& b) {
   if (::renameat2(AT_FDCWD, a.c_str(), AT_FDCWD, b.c_str(), RENAME_EXCHANGE) == 0) return;
-  // Not every file system can exchange.
+  // Not every file system supports RENAME_EXCHANGE, so fall back to three renames.
   fs::path aside = a;
   std::error_code error;
   do {

@@ -5,12 +5,12 @@
 
 namespace oasis {
 
-/// A lock between processes, by a file. It ends with its process, however that ends; the file
-/// stays, and holds what the last one has written of itself.
+/// An inter-process lock on a file. It is released when its process ends, even by a crash. The file
+/// remains, with the text that the last holder wrote.
 class FileLock {
  public:
-  /// Makes the file, and its folder, if need be. `oasis::Error` (failed), with `advice`, if it
-  /// cannot.
+  /// Opens the file, creating it and its folder if necessary. On failure, throws `oasis::Error`
+  /// (failed) with `advice` in the message.
   explicit FileLock(std::filesystem::path path,
                     const char* advice = "choose a folder that you can write to");
   ~FileLock();
@@ -18,16 +18,16 @@ class FileLock {
   FileLock& operator=(const FileLock&) = delete;
 
   enum class Holder { us, others, unknown };  ///< unknown: the file system has no locks
-  /// Takes the lock if nobody has it.
+  /// Tries to take the lock without waiting, and returns who holds it.
   Holder take();
 
-  /// What is written in the file.
+  /// Returns the contents of the lock file, up to 512 bytes.
   std::string text() const;
-  /// Replaces it; false, with `errno`, if that fails.
+  /// Replaces the contents of the lock file. Returns false and sets `errno` on failure.
   bool write(const std::string& text) const;
 
-  /// Whether this object created the file. Unlike the lock, that is exclusive across machines on
-  /// every file system.
+  /// Whether this object created the file. Unlike the lock, creation is exclusive across machines
+  /// on every file system.
   bool created() const { return created_; }
   int descriptor() const { return file_; }
 

@@ -26,7 +26,8 @@ FolderContent read_folder(const fs::path& folder) {
        entry.increment(error)) {
     const fs::path& path = entry->path();
     std::error_code unknown;
-    // The listing itself tells the usual types, which saves a request to the file system.
+    // The directory entry already has the type of ordinary files and folders, which saves a stat
+    // call.
     const auto type = entry->is_regular_file(unknown) ? fs::file_type::regular
                       : entry->is_directory(unknown)  ? fs::file_type::directory
                                                       : fs::status(path, unknown).type();

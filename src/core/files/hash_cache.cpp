@@ -18,7 +18,7 @@ namespace {
 
 struct FileStamp {
   std::string inode;
-  std::string state;     ///< the size and both timestamps, as one word
+  std::string state;     ///< the size, mtime and ctime, as a string without spaces
   std::int64_t changed;  ///< the ctime in nanoseconds, which no program can set back
 };
 
@@ -57,7 +57,8 @@ std::string HashCache::peek(const std::filesystem::path& file) const {
 }
 
 std::string HashCache::refresh(const std::filesystem::path& file) const {
-  const auto stamp = stamp_of(file);  // taken first, so that a write during the read invalidates it
+  // Taken first, so that a write during hashing invalidates the record.
+  const auto stamp = stamp_of(file);
   std::string hash = file_hash(file);
   if (!stamp) return hash;
   std::error_code reported_below;

@@ -17,7 +17,7 @@ class HashCache {
   std::string hash(const std::filesystem::path& file) const;
   /// Returns the remembered hash, or else reads the file. It writes nothing.
   std::string peek(const std::filesystem::path& file) const;
-  /// Reads the file in any case, and remembers its hash. This also finds faults of the disk.
+  /// Always reads the file, and remembers its hash. Unlike `hash`, this detects disk corruption.
   std::string refresh(const std::filesystem::path& file) const;
 
  private:

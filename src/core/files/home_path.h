@@ -5,11 +5,11 @@
 
 namespace oasis {
 
-/// The path that a text stands for: `~` alone or before a slash is the home folder. Throws
-/// `oasis::Error` (usage) if there is none.
+/// Converts text to a path, expanding a leading `~` or `~/` to the home folder. Throws
+/// `oasis::Error` (usage) if that is needed and HOME is not set.
 std::filesystem::path path_from(const std::string& text);
 
-/// A path as it is typed in a command: in quotes where a shell would take it for something else.
+/// Returns the path as it would be typed in a shell: quoted if it contains special characters.
 std::string as_typed(const std::filesystem::path& path);
 
 }  // namespace oasis

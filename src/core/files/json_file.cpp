@@ -13,7 +13,8 @@
 namespace oasis {
 namespace {
 
-/// Checks the limits in one pass that allocates nothing, so that a refusal comes at once.
+/// Checks the limits in one pass that allocates nothing, so that oversized input is rejected
+/// quickly.
 void require_json_limits(std::string_view text, const std::string& where, const JsonLimits& most) {
   const auto refuse = [&where](const std::string& why) {
     throw Error(ExitCode::unreadable_input, fmt::format("{}: {}", where, why));
@@ -29,7 +30,7 @@ void require_json_limits(std::string_view text, const std::string& where, const 
       in_string = !in_string;
     } else if (in_string) {
       if (byte == '\\') ++at;
-    } else if (byte == '\0') {  // the parser would take it for the end
+    } else if (byte == '\0') {  // the parser would treat a NUL as the end of the input
       throw InvalidJson(fmt::format("{}: is not valid JSON at byte {}", where, at + 1));
     } else if (byte == ']' || byte == '}') {
       if (depth > 0) --depth;
@@ -96,7 +97,7 @@ class JsonBuilder final : public nlohmann::json_sax<Json> {
 
  private:
   struct Container {
-    std::vector<std::string> names;  ///< none in an array
+    std::vector<std::string> names;  ///< the keys of an object; empty for an array
     std::vector<Json> values;
   };
 
@@ -126,7 +127,7 @@ class JsonBuilder final : public nlohmann::json_sax<Json> {
   }
 
   std::string where_;
-  std::vector<Container> open_;  ///< the first holds the result
+  std::vector<Container> open_;  ///< the stack of open containers; the first holds the result
 };
 
 }  // namespace

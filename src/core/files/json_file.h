@@ -24,16 +24,17 @@ class InvalidJson : public Error {
   explicit InvalidJson(const std::string& message) : Error(ExitCode::unreadable_input, message) {}
 };
 
-/// Parses one UTF-8 value in which no object has a name twice. Throws an `Error`
-/// (unreadable_input) that begins with `where` and names the defect or the limit.
+/// Parses one UTF-8 JSON value, and rejects duplicate keys. Throws an `Error` (unreadable_input)
+/// whose message begins with `where` and names the defect or the exceeded limit.
 template <typename Json = nlohmann::json>
 Json parse_json(std::string_view text, const std::string& where, const JsonLimits& most = {});
 
-/// The same for a file.
+/// Reads a file and parses it with `parse_json`.
 template <typename Json = nlohmann::json>
 Json read_json(const std::filesystem::path& path);
 
-/// A name from a file as it may stand in a message: quoted, one line, valid UTF-8, not too long.
+/// Formats a name read from a file for use in a message: quoted, on one line, valid UTF-8, and
+/// truncated if it is long.
 std::string quoted_name(std::string_view name);
 
 }  // namespace oasis

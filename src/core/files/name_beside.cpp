@@ -10,7 +10,7 @@
 namespace oasis {
 namespace {
 
-/// The longest name of a file in a folder, in bytes.
+/// Returns the maximum length of a file name in `folder`, in bytes.
 std::size_t name_limit(const std::filesystem::path& folder) {
   const long stated = ::pathconf(folder.empty() ? "." : folder.c_str(), _PC_NAME_MAX);
   return stated > 0 ? std::min<std::size_t>(static_cast<std::size_t>(stated), NAME_MAX) : NAME_MAX;
@@ -23,7 +23,8 @@ std::filesystem::path name_beside(const std::filesystem::path& path, const std::
   const std::string name = beside.filename().string();
   if (name.size() + suffix.size() > name_limit(beside.parent_path())) {
     std::size_t end = std::min<std::size_t>(name.size(), 80);
-    while (end > 0 && end < name.size() && (name[end] & 0xC0) == 0x80) --end;  // inside a letter
+    // Do not cut inside a UTF-8 character.
+    while (end > 0 && end < name.size() && (name[end] & 0xC0) == 0x80) --end;
     beside.replace_filename(
         fmt::format("{}-{:016x}", name.substr(0, end), std::hash<std::string>()(name)));
   }

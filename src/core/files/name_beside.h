@@ -5,8 +5,9 @@
 
 namespace oasis {
 
-/// `path` with `suffix` behind its name, for what lies beside it for a while: "film.mkv.part". Of a
-/// name that the file system would then find too long, only the beginning and a hash stay.
+/// Appends `suffix` to the name of `path`, to name a temporary sibling such as "video.mkv.part". If
+/// the result would be too long for the file system, the name is shortened to its beginning and a
+/// hash.
 std::filesystem::path name_beside(const std::filesystem::path& path, const std::string& suffix);
 
 }  // namespace oasis

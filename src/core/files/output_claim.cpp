@@ -26,7 +26,7 @@ fs::path part_path(const fs::path& target, int number) {
   return name_beside(target, number == 1 ? ".part" : fmt::format(".part{}", number));
 }
 
-/// The first number whose name is free.
+/// Returns the first part number whose path does not exist yet.
 int free_part(const fs::path& target) {
   std::error_code error;
   int number = 1;
@@ -38,12 +38,12 @@ int free_part(const fs::path& target) {
   return number;
 }
 
-/// The text of a lock file: one field a line. Older versions wrote only the first.
+/// The contents of a lock file, with one field per line. Older versions wrote only the first field.
 struct ClaimRecord {
-  int disposable = 0;  ///< the part to remove if the run is killed; 0: none
-  int number = 0;      ///< the part in use
+  int disposable = 0;  ///< the number of the part to remove if the run is killed; 0: none
+  int number = 0;      ///< the number of the part in use
   std::string host, boot;
-  std::string handle;  ///< where /proc shows the run's descriptor of the lock file
+  std::string handle;  ///< the /proc/PID/fd/N path of the run's open lock file
 
   std::string owner() const { return fmt::format("{}\n{}\n{}\n", host, boot, handle); }
   bool is_on_machine_of(const ClaimRecord& other) const {
@@ -74,7 +74,7 @@ ClaimRecord own_claim(const FileLock& lock) {
   return record;
 }
 
-/// A number that a run on another machine does not choose, even at the same moment.
+/// Returns a random part number, so that simultaneous runs on different machines do not collide.
 int random_part() {
   std::random_device source;
   return std::uniform_int_distribution<int>(100'000'000, 999'999'999)(source);
@@ -113,7 +113,8 @@ OutputClaim::OutputClaim(const fs::path& target, Part kind)
   } else if (holder == FileLock::Holder::us && before.disposable > 0) {
     fs::remove_all(part_path(target, before.disposable), error);
   }
-  // An empty lock file of another run: it may be about to choose its part.
+  // If another run has created the lock file but not yet written it, that run may be about to
+  // choose its part number.
   const bool contested = elsewhere || (!lock_.created() && lock_.text().empty());
   if (!kept_) number_ = contested ? random_part() : free_part(target);
   part_ = part_path(target, number_);
@@ -144,7 +145,7 @@ void OutputClaim::keep() {
   kept_ = true;
   const bool ours = holds_lock_text();
   remove_when_ended({}, ours ? lock_path_ : fs::path());
-  if (ours) write_lock();  // an empty file, which a full disk leaves, keeps the part too
+  if (ours) write_lock();  // if a full disk leaves the lock file empty, the part is still kept
 }
 
 bool OutputClaim::write_lock() const {

@@ -7,24 +7,24 @@
 
 namespace oasis {
 
-/// The right to make a file or folder, which one process at a time has, and a name that nobody else
-/// uses for what is not complete yet: `target` + ".part", or ".part2" and so on where somebody's
-/// file has that name.
+/// Gives one process at a time the right to write a file or folder, and a unique temporary path for
+/// the incomplete output (the "part"): `target` + ".part", or ".part2" and so on if that exists.
 ///
-/// A small file, `target` + ".oasis-lock", is locked meanwhile and says which part is being made.
-/// The lock dies with its process; what a killed one has left is removed by the next.
+/// A small file, `target` + ".oasis-lock", is locked meanwhile and records which part is in use.
+/// The lock is released when its process ends, and the next run removes the part of a killed one.
 ///
-/// Some cluster file systems grant a lock to one process on each machine, or have none. The file
-/// therefore names its machine too, and the part of another machine is never removed or reused.
+/// Some cluster file systems grant a lock to one process on each machine, or have no locks. The
+/// file therefore records the machine too, and the part of another machine is never removed or
+/// reused.
 class OutputClaim {
  public:
   enum class Part {
-    own,     ///< removed at the end, unless it has got another name or `keep` was called
-    lasting  ///< always ".part", as an earlier process has left it; stays for a later one
+    own,     ///< removed by the destructor, unless it was renamed or `keep` was called
+    lasting  ///< always ".part"; reused from an earlier process and kept for a later one
   };
 
-  /// Throws `oasis::Error`: `usage` if another process is making `target`; `failed` if files cannot
-  /// be made beside it.
+  /// Throws `oasis::Error`: `usage` if another process is writing `target`, and `failed` if files
+  /// cannot be created beside it.
   explicit OutputClaim(const std::filesystem::path& target, Part kind = Part::own);
   ~OutputClaim();
   OutputClaim(const OutputClaim&) = delete;
@@ -32,9 +32,9 @@ class OutputClaim {
 
   const std::filesystem::path& part() const { return part_; }
 
-  /// From now on the part stays, whatever becomes of this process. Call it before renaming the
-  /// part: it throws `oasis::Error` (failed) if a run that the lock did not stop uses that name
-  /// now.
+  /// Keeps the part from now on, even if this process fails. Call it before renaming the part: it
+  /// throws `oasis::Error` (failed) if another run, which the lock did not stop, has taken over the
+  /// part's path.
   void keep();
 
  private:
@@ -44,8 +44,8 @@ class OutputClaim {
 
   std::filesystem::path lock_path_, part_;
   FileLock lock_;
-  std::string owner_;  ///< as the lock file names this claim
-  int number_ = 1;     ///< of the part
+  std::string owner_;  ///< the lines that identify this claim in the lock file
+  int number_ = 1;     ///< the part number: 1 for ".part", 2 for ".part2"
   bool kept_ = false;
 };
 

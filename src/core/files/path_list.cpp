@@ -40,7 +40,7 @@ std::string text_of(const fs::path& list) {
   return text.starts_with("\xef\xbb\xbf") ? text.substr(3) : text;
 }
 
-// What stands in quotes at the beginning of a line, if nothing but a comment follows them.
+// Returns the quoted text at the start of a line, provided that at most a comment follows it.
 std::optional<std::string> unquoted(const std::string& line) {
   if (line.front() != '"' && line.front() != '\'') return std::nullopt;
   const auto end = line.find(line.front(), 1);
@@ -50,7 +50,8 @@ std::optional<std::string> unquoted(const std::string& line) {
   return line.substr(1, end - 1);
 }
 
-// The line up to the last '#' before which it names something that is there.
+// Strips a '#' comment. File names may contain '#', so this keeps the longest prefix that is an
+// existing path.
 std::string without_comment(const std::string& line, const fs::path& folder) {
   if (line.find('#') == std::string::npos) return line;
   std::error_code error;

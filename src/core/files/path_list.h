@@ -9,18 +9,18 @@ namespace oasis {
 
 /// A line of a list of files.
 struct ListedPath {
-  std::string name;            ///< as the list has it
-  std::filesystem::path path;  ///< relative ones begin at the list's folder
+  std::string name;            ///< the path as written in the list
+  std::filesystem::path path;  ///< the path resolved against the list's folder
   std::size_t line = 0;        ///< counted from 1
 };
 
-/// Whether a file is a list by its name: .txt, .lst, .list or .csv, in any case.
+/// Whether a file has the extension of a list: .txt, .lst, .list or .csv, in upper or lower case.
 bool is_path_list(const std::filesystem::path& file);
 
-/// The files that a text file names, one a line, in its order; one that stands there twice comes
-/// twice. Blanks at both ends, a byte order mark, CRLF and quotes around a name do not count, `~/`
-/// is the home folder, and what follows a `#` is a comment unless it belongs to the name of a file
-/// that is there. Throws `oasis::Error` (unreadable_input) for what is no such text.
+/// Reads a text file with one path per line, keeping the order and duplicates. Surrounding
+/// whitespace and quotes, a byte order mark and CRLF are ignored, and `~/` is the home folder. A
+/// `#` starts a comment unless it is part of the name of an existing file. Throws `oasis::Error`
+/// (unreadable_input) if the file is not such a list.
 std::vector<ListedPath> read_path_list(const std::filesystem::path& list);
 
 }  // namespace oasis

@@ -8,7 +8,7 @@ namespace oasis {
 namespace {
 
 struct StandIn {
-  const char* begins;  ///< the file, in small letters
+  const char* begins;  ///< the first bytes of such a file, in lower case
   const char* meaning;
 };
 

@@ -5,10 +5,9 @@
 
 namespace oasis {
 
-/// What lies at a path in place of the weights or images that belong there, as the end of a
-/// sentence that says what to do: "is a Git LFS pointer, not the file itself; ...". Small texts
-/// that Git, git-annex or a browser has left. Empty for everything else, and for what cannot be
-/// read.
+/// Detects a placeholder where weights or an image should be: a Git LFS or git-annex pointer, or a
+/// saved web page. Returns the text to print after the path, such as "is a Git LFS pointer, not the
+/// file itself; ...". Returns an empty string for other files and unreadable ones.
 std::string stand_in(const std::filesystem::path& file);
 
 }  // namespace oasis
