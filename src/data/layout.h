@@ -9,7 +9,7 @@
 
 namespace oasis::data {
 
-/// How the files of a dataset make clips (docs/datasets.md).
+/// How the files of a dataset are grouped into clips (docs/datasets.md).
 enum class Layout : std::uint8_t {
   automatic,
   frames,  ///< every folder of images is a video
@@ -31,22 +31,23 @@ inline std::string to_string(Layout layout) {
   return layout_names()[static_cast<std::size_t>(layout)].first;
 }
 
-/// The rules by which a dataset is read. Runs and packed folders record the number.
+/// The version of the rules by which a dataset is read. Runs and packed folders record its number.
 enum class Reading : std::uint8_t {
   by_names = 1,     ///< as releases up to 309a23f0: no content checks, and frames pair in order
   by_likeness = 2,  ///< as 8480a6e9: clips that look like validation clips are left out too
   checked = 3,
 };
 
-/// How many clips are decoded to check what their names suggest.
+/// How many clips are decoded to verify what their names suggest, such as HQ/LQ pairs.
 enum class ContentCheck : std::uint8_t { off, sample, all };
 
-/// What accompanies the path of a dataset.
+/// The options that, together with its path, define a dataset.
 struct DatasetOptions {
-  std::filesystem::path lq = {};    ///< the LQ clips, if they are elsewhere
-  std::filesystem::path list = {};  ///< names the clips to take, relative to the dataset's folder
+  std::filesystem::path lq = {};  ///< the path of the LQ clips, if they are stored separately
+  /// A file that lists the clips to use, relative to the dataset's folder.
+  std::filesystem::path list = {};
   Layout layout = Layout::automatic;
-  std::int64_t scale = 4;  ///< chooses among the LQ versions of a clip; 0: all of them
+  std::int64_t scale = 4;  ///< selects the LQ version of a clip with this scale; 0 keeps all
   std::vector<std::string> exclude = {};  ///< names, paths or lists of clips to leave out
   ContentCheck check = ContentCheck::sample;
   Reading reading = Reading::checked;

@@ -41,7 +41,7 @@ PackSettings read_record(const fs::path& path) {
   }
 }
 
-/// "seed 0, now 7"; long values only by name.
+/// Describes a changed setting, as in "seed 0, now 7". If a value is long, only the key is named.
 std::string difference(const std::string& key, const std::string& before, const std::string& now) {
   constexpr std::size_t most = 40;
   if (before.size() > most || now.size() > most) return "another " + key;

@@ -16,17 +16,18 @@ using PackSettings = std::map<std::string, std::string>;
 /// a version that did not record them.
 void require_same_settings(const std::filesystem::path& folder, const PackSettings& settings);
 
-/// The key of a layout other than `files`.
+/// The key that records the dataset's `Layout`. It is omitted for `files`.
 constexpr const char* kLayoutSetting = "data.layout";
 
-/// The key of a `Reading` other than `by_names`.
+/// The key that records the dataset's `Reading`. It is omitted for `by_names`.
 constexpr const char* kReadingSetting = "reading";
 
-/// The value of `key` in the record, or "" if it lacks it. Nothing without samples and a record.
+/// Returns the value of `key` in the folder's samples.json, or "" if the key is missing. Returns
+/// nullopt if the folder has no samples or no samples.json.
 std::optional<std::string> recorded_setting(const std::filesystem::path& folder,
                                             const std::string& key);
 
-/// Whether the folder holds samples and does not say what they were made from.
+/// Whether the folder holds samples but no samples.json with their settings.
 bool is_unmarked_pack(const std::filesystem::path& folder);
 
 }  // namespace oasis::data

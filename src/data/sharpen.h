@@ -13,18 +13,18 @@ namespace oasis::data {
 /// An unsharp mask that leaves flat areas and their noise alone.
 struct SharpenOptions {
   double radius = 2.5;    ///< standard deviation of the blur, in HQ pixels
-  double strength = 0.8;  ///< that many times the difference from the blurred frame is added
-  double threshold = 8;   ///< code values of 8 bits; smaller differences stay as they are
+  double strength = 0.8;  ///< the factor by which the difference from the blurred frame is added
+  double threshold = 8;   ///< in 8-bit code values; smaller differences are not sharpened
 };
 
-/// clip `[3, T, H, W]` in [-1, 1] -> the same, sharpened, in [-1, 1].
+/// Sharpens a clip `[3, T, H, W]` in [-1, 1]. The result has the same shape and range.
 at::Tensor sharpen(const at::Tensor& clip, const SharpenOptions& options);
 
 /// Wraps a `SampleSource` and sharpens its HQ frames. A network trained on unsharpened targets
 /// averages the detail that it cannot predict, so its output looks soft.
 class SharpenedSource : public SampleSource {
  public:
-  /// Samples for whose number `exempt` returns true stay as they are.
+  /// Samples for whose `uid` the function `exempt` returns true are not sharpened.
   SharpenedSource(std::shared_ptr<const SampleSource> source, const SharpenOptions& options,
                   std::function<bool(std::uint64_t)> exempt)
       : source_(std::move(source)), options_(options), exempt_(std::move(exempt)) {}

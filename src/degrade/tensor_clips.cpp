@@ -1,4 +1,4 @@
-// The pipeline on tensors, as other programs call it.
+// The tensor interface of the degradation pipeline, for programs that use the library.
 #include <ATen/Functions.h>
 #include <ATen/TensorOperators.h>
 #include <fmt/format.h>
@@ -13,7 +13,7 @@
 namespace oasis::degrade {
 namespace {
 
-/// `[3, T, H, W]` in [-1, 1].
+/// Converts frames in [0, 255] to a tensor `[3, T, H, W]` in [-1, 1].
 at::Tensor tensor_of_frames(const Frames& frames) {
   const int rows = frames.front().rows, cols = frames.front().cols;
   const at::Tensor clip =

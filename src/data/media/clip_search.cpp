@@ -40,7 +40,7 @@ void note_images(FoundClip& folder, const std::vector<fs::path>& images) {
   if (!images.empty()) folder.middle_image = images[images.size() / 2].filename();
 }
 
-/// Empty if all that the line names is there.
+/// Returns a warning if a path on this line of the list does not exist, otherwise an empty string.
 std::string describe_bad_line(const fs::path& list, const ListedClip& entry) {
   for (const fs::path& path : {entry.path, entry.lq}) {
     if (std::error_code error; path.empty() || fs::exists(path, error)) continue;
@@ -54,7 +54,7 @@ std::string describe_bad_line(const fs::path& list, const ListedClip& entry) {
 
 class ClipSearch {
  public:
-  /// `listed`: the folder's name in a list.
+  /// Adds all clips below `root`. `listed` is the folder's name in a dataset list, or empty.
   void add_folder(const fs::path& root, const std::string& listed) {
     const std::size_t before = found_.clips.size();
     walk_folders(root, [&](const fs::path& folder, const FolderContent& content) {
@@ -123,7 +123,8 @@ class ClipSearch {
   Progress progress_{"searching", "folders", 0};
 };
 
-/// Where the last parts of listed paths repeat, as in Vimeo-90K, all that differs names the clips.
+/// If different listed clips have the same name, as in Vimeo-90K, renames all clips to their
+/// relative paths without the common leading folders.
 void tell_names_apart(std::vector<FoundClip>& clips) {
   std::map<std::string, fs::path> named;
   if (std::ranges::all_of(clips, [&named](const FoundClip& clip) {

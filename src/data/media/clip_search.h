@@ -15,19 +15,25 @@ struct FoundClip {
 
   std::filesystem::path path;
   Kind kind = Kind::video;
-  /// The path below the searched folder, or as the list has it. Empty for that folder itself.
+  /// The path relative to the searched folder, or as written in the list. Empty for the searched
+  /// folder itself.
   std::string relative;
-  /// The same without extension; for a listed clip and for that folder, the last part of the path.
+  /// `relative` without extension. For a listed clip and for the searched folder itself, only the
+  /// last component of the path.
   std::string name;
-  std::int64_t images = 0;   ///< in a folder
-  std::string pattern = {};  ///< of their names, "im#.png"; empty if no number counts them
-  bool loose = false;        ///< images beside videos, or in the searched folder beside other clips
-  bool listed = false;       ///< named itself, not found in a folder
-  std::filesystem::path lq = {};           ///< the partner that a list names
+  std::int64_t images = 0;   ///< the number of images, if the clip is a folder
+  std::string pattern = {};  ///< the pattern of the image names, "im#.png"; empty if unnumbered
+  /// True for images beside videos, or directly in the searched folder beside other clips.
+  bool loose = false;
+  bool listed = false;  ///< the clip was named explicitly, not found by searching a folder
+  std::filesystem::path lq = {};           ///< the LQ clip that a list gives for this clip
   std::vector<std::int64_t> numbers = {};  ///< `frame_numbers` of a folder's images
-  std::string middle_image = {};           ///< the name of one of them
-  std::vector<std::int64_t> places = {};   ///< of those that a list names; empty: all
-  std::vector<FoundClip> members = {};     ///< from `join_listed_frames` to `split_photo_folders`
+  std::string middle_image = {};           ///< the file name of the folder's middle image
+  /// The positions of the frames that a list selects; empty means all.
+  std::vector<std::int64_t> places = {};
+  /// The listed images that `join_listed_frames` merged into this clip; `split_photo_folders`
+  /// clears them.
+  std::vector<FoundClip> members = {};
 
   /// `relative` without extension.
   std::string stem() const;
@@ -37,16 +43,17 @@ struct FoundClips {
   std::vector<FoundClip> clips;  ///< in order of path
   std::vector<std::filesystem::path> unreadable;
   std::int64_t hidden = 0;                 ///< files and folders whose names begin with a dot
-  std::int64_t other_files = 0;            ///< that are neither videos nor images
-  std::vector<std::string> warnings = {};  ///< about the lines of a list
+  std::int64_t other_files = 0;            ///< files that are neither videos nor images
+  std::vector<std::string> warnings = {};  ///< warnings about the lines of a dataset list
 };
 
-/// The clip at a path, by its kind of file; a folder counts as frames.
+/// Returns the clip at `path`: a photo or a video by its extension, or frames if it is a folder.
 FoundClip clip_at(const std::filesystem::path& path, const std::string& relative);
 
-/// What is in a folder at any depth, in a list (`core/files/path_list.h`), or one file. Every
-/// folder with images counts as frames until `split_photo_folders`. With `list`, only what that
-/// names in the folder `path`, or, if `path` is empty, in the list's own.
+/// Finds the clips of `path`, which is a folder (searched recursively), a list of files
+/// (`core/files/path_list.h`) or one file. Every folder with images counts as frames until
+/// `split_photo_folders` is called. If `list` is given, only its entries are used, relative to
+/// `path` or, if `path` is empty, to the list's folder.
 FoundClips search_clips(const std::filesystem::path& path, const std::filesystem::path& list = {},
                         Reading reading = Reading::checked);
 
@@ -54,7 +61,7 @@ FoundClips search_clips(const std::filesystem::path& path, const std::filesystem
 /// `split_photo_folders` undoes that for photos.
 void join_listed_frames(FoundClips& found);
 
-/// The images of a folder, or those of them that were joined.
+/// Returns the images of a folder, or only the listed ones if `join_listed_frames` made the clip.
 std::vector<std::filesystem::path> images_of(const FoundClip& folder);
 
 /// Replaces each folder of photos by its individual photos. Folders whose names differ only in
@@ -63,10 +70,10 @@ std::vector<std::filesystem::path> images_of(const FoundClip& folder);
 void split_photo_folders(const std::vector<FoundClips*>& sides, Layout layout, bool single_frames,
                          Reading reading = Reading::checked);
 
-/// "1 video", "2 videos".
+/// Formats a count with its noun: "1 video", "2 videos".
 std::string counted(std::int64_t count, const std::string& one, const std::string& many = {});
 
-/// "2 videos, 240 folders of frames (ignored: 1 hidden)".
+/// Returns a summary such as "2 videos, 240 folders of frames (ignored: 1 hidden)".
 std::string describe(const FoundClips& found);
 
 }  // namespace oasis::data

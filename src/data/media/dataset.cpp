@@ -19,7 +19,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Every file as a clip; only a list can name a folder of frames.
+/// Finds the clips for `Layout::files`: every file is a clip, and a folder of frames is one only if
+/// a list names it.
 FoundClips search_files(const fs::path& path) {
   FoundClips found;
   std::vector<fs::path> files = {path};

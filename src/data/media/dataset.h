@@ -16,13 +16,14 @@ namespace oasis::data {
 struct DatasetClip {
   FoundClip hq;
   std::optional<FoundClip> lq = {};
-  std::string variant = {};   ///< the marks in the name of `lq`: "lq/seed0"
-  bool stated = false;        ///< the pair is no guess; see `check_stated_pairs`
-  std::string mismatch = {};  ///< why that function refuses it, if it does
+  std::string variant = {};   ///< the marks (name_marks.h) in the LQ clip's path: "lq/seed0"
+  bool stated = false;        ///< the pair is explicit, not guessed; see `check_stated_pairs`
+  std::string mismatch = {};  ///< why `check_stated_pairs` rejected the pair; empty if it did not
 };
 
 struct Dataset : DatasetNotes {
-  std::vector<DatasetClip> clips;  ///< in order of path; an HQ clip once for each LQ partner
+  /// Sorted by path; an HQ clip appears once for each of its LQ clips.
+  std::vector<DatasetClip> clips;
 };
 
 /// The clips of a folder, a list or a file, and their pairs (docs/datasets.md). Decodes a few
@@ -31,11 +32,11 @@ struct Dataset : DatasetNotes {
 Dataset find_dataset(const std::filesystem::path& path, const DatasetOptions& options,
                      Signatures& signatures);
 
-/// The same without a cache of signatures.
+/// Like the overload above, but without a persistent cache of signatures.
 Dataset find_dataset(const std::filesystem::path& path, const DatasetOptions& options = {});
 
-/// How today's detection would read a dataset, where that differs from `Layout::files`; otherwise
-/// empty. Opens its videos.
+/// Describes how `Layout::automatic` reads a dataset differently from `Layout::files`; empty if
+/// there is no difference. Opens the dataset's videos.
 std::string describe_new_reading(const std::filesystem::path& path, DatasetOptions options);
 
 }  // namespace oasis::data

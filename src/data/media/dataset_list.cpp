@@ -26,7 +26,7 @@ bool is_there(const fs::path& path) {
   return fs::exists(path, error);
 }
 
-/// Without the blanks and quotes around it.
+/// Strips the surrounding whitespace and quotes.
 std::string bare_field(const std::string& field) {
   constexpr const char* around = " \t\"'";
   const auto begin = field.find_first_not_of(around);
@@ -34,8 +34,9 @@ std::string bare_field(const std::string& field) {
   return field.substr(begin, field.find_last_not_of(around) + 1 - begin);
 }
 
-/// A line whose fields are separated by tabs or commas: HQ, then LQ or meta information, then
-/// whatever else. Nothing if its first field is not there.
+/// Parses a line of fields separated by tabs or commas: the HQ path, then an LQ path or meta
+/// information. Further fields are ignored. Returns nullopt if there is only one field or the HQ
+/// path does not exist.
 std::optional<ListedClip> entry_of_fields(const std::string& line, const fs::path& root) {
   static const std::regex meta_info(R"(\(?[\d\s,]{0,64}\)?)");
   const char separator = line.find('\t') == std::string::npos ? ',' : '\t';
@@ -77,7 +78,7 @@ std::int64_t count_in(const fs::path& folder, std::span<const ListedClip> entrie
       entries, [&](const ListedClip& entry) { return is_there(folder / entry.name); });
 }
 
-/// Subfolders, relative to `root`, that hold some of the first entries.
+/// The subfolders, relative to the dataset's root, that contain some of a list's first entries.
 struct ListRoots {
   std::vector<fs::path> hq, lq;
 };

@@ -25,7 +25,8 @@ class Exclusion {
 
   std::vector<std::string> entries_;
   std::vector<bool> used_;
-  std::multimap<std::string, std::size_t> by_text_;  ///< as given, and as an absolute path
+  /// Maps each entry, both as given and as an absolute path, to its index.
+  std::multimap<std::string, std::size_t> by_text_;
 };
 
 }  // namespace oasis::data

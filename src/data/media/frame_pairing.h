@@ -26,12 +26,15 @@ struct PairedFrames {
 
 PairedFrames pair_numbers(const FrameNumbers& hq, const FrameNumbers& lq, std::int64_t shift);
 
-/// Folders pair by number. So does a video with a folder whose gaps explain the other length. All
-/// else pairs in order, or, with different lengths, not at all. Only `FoundClip::places` count.
+/// Pairs the frames of two clips. Two folders pair by frame number, as does a video with a folder
+/// whose numbering gaps explain the difference in length. Other clips pair in order if their
+/// lengths are equal, and otherwise not at all. Only frames selected by `FoundClip::places` are
+/// returned.
 PairedFrames pair_frames(const FoundClip& hq, std::int64_t hq_frames, const FoundClip& lq,
                          std::int64_t lq_frames);
 
-/// The scene cuts of the frames at `places` of a clip with `cuts`. A skipped frame is a cut too.
+/// Returns the scene cuts, as indices into `places`, that result from selecting the frames at
+/// `places` from a clip with `cuts`. A gap in `places` counts as a cut too.
 FrameNumbers cuts_among(const FrameNumbers& places, const FrameNumbers& cuts);
 
 /// The union of both sets of numbers.

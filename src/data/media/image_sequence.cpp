@@ -36,7 +36,7 @@ std::vector<std::int64_t> numbers_in(const fs::path& image) {
   return numbers;
 }
 
-// Nothing for an image that cannot be read, which is reported when it is used.
+// Returns nullopt for an unreadable image. The error is reported later, when the image is used.
 std::optional<media::Frame> decoded(const fs::path& image) {
   try {
     return media::read_image(image).frame;
@@ -66,7 +66,8 @@ cv::Mat thumbnail_of(const fs::path& image) {
   return thumbnail;
 }
 
-// A fade changes the colours but keeps the correlation; a pan across a plain wall does the reverse.
+// Both the colours and the structure must differ: a fade changes the colours but keeps the
+// correlation, and a pan across a plain wall does the reverse.
 bool thumbnails_differ(const cv::Mat& a, const cv::Mat& b) {
   constexpr double least_difference = 15;  // mean, in 8-bit code values
   constexpr double most_correlation = 0.7;
@@ -134,7 +135,7 @@ bool differ_in_size(const std::vector<fs::path>& images) {
 }
 
 bool differ_in_content(const std::vector<fs::path>& images) {
-  // Scanned pages have alike thumbnails, and differ only in their detail.
+  // Thumbnails are not enough: scanned pages have similar ones, and differ only in their detail.
   return images.size() >= 2 && (most_thumbnails_differ(images) || media::are_unrelated(images));
 }
 

@@ -1,4 +1,4 @@
-// Joins the frames that a list names one by one.
+// Merges the images that a dataset list names individually into clips of frames.
 #include <algorithm>
 #include <iterator>
 #include <map>
@@ -30,7 +30,8 @@ std::map<std::string, std::int64_t> places_by_name(const fs::path& folder) {
   return places;
 }
 
-/// Whether the folders would pair the frames as the lines "HQ, LQ" do.
+/// Whether pairing the HQ and LQ folders frame by frame gives the same pairs as the list's "HQ, LQ"
+/// lines.
 bool keeps_listed_pairs(const FoundClip& clip, const std::map<std::string, std::int64_t>& places) {
   const auto lq_places = places_by_name(clip.lq);
   const PairedFrames paired =

@@ -24,15 +24,15 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Whether a photo is there to its end. What a cut JPEG lacks decoders fill with grey, and say
-/// nothing; of other formats they refuse what is cut, so these count as whole.
+/// Returns false for a truncated JPEG, which decoders would silently fill with grey. Other formats
+/// always pass, because their decoders reject truncated files.
 bool is_whole_photo(const fs::path& path) {
   std::ifstream file(path, std::ios::binary);
   const std::string bytes{std::istreambuf_iterator<char>(file), {}};
   if (!bytes.starts_with("\xff\xd8\xff")) return true;
   constexpr int start_of_scan = 0xda;
   const auto byte = [&](std::size_t at) { return static_cast<unsigned char>(bytes[at]); };
-  // Segments of a marker and a length, up to the first scan: a thumbnail in one has an end too.
+  // Skip the segments before the first scan, since an embedded thumbnail has its own end marker.
   std::size_t at = 2;
   while (at + 4 <= bytes.size() && byte(at) == 0xff && byte(at + 1) != start_of_scan) {
     at += byte(at + 1) == 0xff ? 1 : 2 + std::size_t{byte(at + 2)} * 256 + byte(at + 3);
@@ -48,7 +48,7 @@ Found look_at_photo(const fs::path& path) {
   return {Clip{path, image.frame.width, image.frame.height, 1, true, {}}, std::nullopt};
 }
 
-// Whether a PNG or JPEG ends as a whole one does.
+// Whether the file ends with the end marker of a PNG or a JPEG.
 bool has_image_end(const fs::path& path) {
   std::string end(8, '\0');
   std::ifstream file(path, std::ios::binary);
@@ -56,7 +56,8 @@ bool has_image_end(const fs::path& path) {
   return end.starts_with("IEND") || end.ends_with("\xff\xd9");
 }
 
-// Nothing if the folder is long, or its headers leave any doubt.
+// Indexes a short image sequence from its headers alone. Returns nullopt if the sequence is long,
+// or if an image is unreadable, rotated, truncated or of another size.
 std::optional<Clip> look_at_headers(const fs::path& folder) {
   const std::vector<fs::path> images = images_of(folder);
   if (images.empty() || std::ssize(images) > kShortSequence) return std::nullopt;
@@ -76,8 +77,9 @@ std::optional<Clip> look_at_headers(const fs::path& folder) {
   return clip;
 }
 
-// Decodes every frame once. Frames behind a deinterlacer cannot be sought, so there is one only if
-// `deinterlace` is `on`; `automatic` starts again that way at the first interlaced frame.
+// Indexes a video by decoding every frame once. A deinterlacer prevents seeking, so one is used
+// only if `deinterlace` is `on`. With `automatic`, the first interlaced frame restarts the scan
+// with `on`.
 Found look_at_video(const fs::path& path, bool pass_hdr, media::Deinterlace deinterlace) {
   const bool deinterlaces = deinterlace == media::Deinterlace::on;
   media::RandomAccessReader reader(path, clip_reading(/*allow_hdr=*/true, deinterlaces));
@@ -138,7 +140,7 @@ bool is_flagged_interlaced(const fs::path& video) {
     media::Frame frame;
     return reader.next(frame) && reader.met_interlacing();
   } catch (const Error&) {
-    return false;  // the index reports it
+    return false;  // indexing reports the error
   }
 }
 

@@ -16,9 +16,10 @@ using Names = std::set<std::string>;
 using NameFits = std::set<std::pair<std::string, std::string>>;
 
 struct MarkRule {
-  std::regex word;  ///< in lower case; its group, if it has one, is a scale
+  std::regex word;  ///< matches a lower-case word; a capture group, if any, is the scale
   Role role;
-  bool folders_only;  ///< an ordinary word, which in a file's name means something else
+  /// The word is a mark only in folder names; in a file name it is an ordinary word.
+  bool folders_only;
   Reading since = Reading::by_names;
 };
 
@@ -68,7 +69,7 @@ void append_word(std::string& text, const std::string& word, char separator) {
   text += word;
 }
 
-/// The marks of one folder's or file's name.
+/// Parses the marks of one path component, a folder or file name.
 MarkedName marks_of_part(const std::string& part, bool is_folder, const NameRules& rules) {
   MarkedName marks;
   for (const std::string& word : words_of(part)) {
@@ -99,14 +100,14 @@ MarkedName marks_of_part(const std::string& part, bool is_folder, const NameRule
   return marks;
 }
 
-// Whether the end of a name is an appendix: "_x4", ".gt", " (2)", or "x4" alone. Letters of other
-// alphabets than ours begin none.
+// Whether `end`, the end of a name, is a suffix such as "_x4", ".gt", " (2)" or a bare "x4". A
+// non-ASCII character never starts a suffix.
 bool is_appendix(const std::string& end) {
   static const std::regex begin(R"(^([xX]\d+$|([xX]\d+)?[^0-9A-Za-z\x80-\xff]))");
   return std::regex_search(end, begin, std::regex_constants::match_continuous);
 }
 
-// The longest of `names` to which `longer` adds an appendix; empty: there is none.
+// Returns the longest of `names` that equals `longer` without a suffix; empty if there is none.
 std::string base_of(const std::string& longer, const Names& names) {
   for (std::size_t length = longer.size(); length-- > 1;) {
     std::string base = longer.substr(0, length);
@@ -135,7 +136,7 @@ NameFits fits_by_marks(const Names& ours, const Names& theirs) {
     const auto [first, end] = by_key.equal_range(marks.key);
     for (auto fit = first; fit != end; ++fit) {
       const auto& [other, scale] = fit->second;
-      // box1 is no version of box2.
+      // Two different scales do not match: box1 is not a version of box2.
       if (scale == marks.scale || scale == 0 || marks.scale == 0) fits.emplace(name, other);
     }
   }
@@ -174,7 +175,8 @@ MarkedName marks_of_path(const std::string& name, bool is_folder, const NameRule
   return marks;
 }
 
-/// Only LQ clips have a scale at the end of a word, so such a word in an HQ name is ordinary.
+/// Finds the words that only seem to end in a scale, such as "box1". Only LQ names have a scale at
+/// the end of a word, so such a word in an HQ name is ordinary.
 Names find_ordinary_words(const std::vector<ClipName>& names,
                           const std::vector<MarkedName>& marks) {
   Names ordinary;
@@ -190,13 +192,14 @@ Names find_ordinary_words(const std::vector<ClipName>& names,
   return ordinary;
 }
 
-/// The ways to read a name in which only a run of folders that states the role holds marks, and
-/// the rest is taken literally. Folders such as X4 remain marks.
+/// Lists alternative parses of a path, in which only the consecutive folders that state the role
+/// (HQ or LQ) hold marks and the rest is taken literally. Scale folders such as X4 remain marks.
 class LiteralReadings {
  public:
   explicit LiteralReadings(const NameRules& rules) : rules_(rules) {}
 
-  /// None if they say no more than `whole`, the marks of the entire name.
+  /// Returns the parses of `name`, except those with the same marks as `whole`, which is the parse
+  /// of the entire name.
   std::vector<MarkedName> of(const ClipName& name, const MarkedName& whole) {
     std::vector<MarkedName> readings;
     if (whole.variant.empty()) return readings;

@@ -20,29 +20,29 @@ struct MarkedName {
   Role role = Role::none;
   /// Whether a folder states the role in a word that has no other meaning: "lq", but not "blur".
   bool plain_role = false;
-  std::string home;             ///< the key of the folder that states the role, or holds the file
+  std::string home;  ///< the key of the folder that states the role, or else of the file's folder
   std::int64_t scale = 0;       ///< 4 for "X4"; 0: not stated
   std::string role_folder;      ///< the name of the folder that states the role, if one does
-  bool other_format = false;    ///< in a folder such as "GT-Video" or "GT_YCbCr"
-  bool format_of_role = false;  ///< that folder states the role too
+  bool other_format = false;    ///< the clip is in a folder such as "GT-Video" or "GT_YCbCr"
+  bool format_of_role = false;  ///< the folder that names the other format also states the role
 };
 
-/// `name` is a relative path without extension.
+/// Parses the marks of `name`, a relative path without extension.
 MarkedName read_marks(const std::string& name, bool is_folder, Reading reading = Reading::checked);
 
 struct ClipName {
-  std::string name;  ///< as for `read_marks`
+  std::string name;  ///< a relative path without extension
   bool is_folder = false;
-  Role role = Role::none;  ///< if it is known without the name
+  Role role = Role::none;  ///< the role, if it is known independently of the name
 };
 
-/// The marks of all clips of a dataset. What an HQ and an LQ name have in common is no mark:
-/// GT/box1 and LQ/box1 are the clip box1, not bo at scale 1.
+/// Parses the marks of all clips of a dataset. Text that an HQ and an LQ name have in common is not
+/// a mark: GT/box1 and LQ/box1 are the clip "box1", not "bo" at scale 1.
 std::vector<MarkedName> read_all_marks(const std::vector<ClipName>& names, Reading reading);
 
-/// The partner of each of `ours` among `theirs`. That is the same name; else one that differs by an
-/// appendix (clip1_x4 and clip1); else one that differs by marks (a_LR and a_HR). The last two
-/// count only where no other name of either side fits too.
+/// Maps each name of `ours` to its partner in `theirs`: the same name, else one that differs by a
+/// suffix (clip1_x4 and clip1), else one that differs by marks (a_LR and a_HR). The last two rules
+/// apply only if the match is unique on both sides.
 std::map<std::string, std::string> match_names(std::set<std::string> ours,
                                                std::set<std::string> theirs);
 

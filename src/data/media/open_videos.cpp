@@ -32,7 +32,7 @@ OpenVideos::Reader OpenVideos::take_nearest(const Clip& clip, std::int64_t first
     const std::int64_t number = left->reader->number();
     const bool before = number >= nearest && number <= first;
     if (before) nearest = number;
-    // One that stands elsewhere saves the opening, if the video can be sought.
+    // If the video is seekable, a reader at any other position still saves reopening the file.
     if (before || (best == left_.end() && !clip.key_frames.empty())) best = left;
   }
   if (best == left_.end()) return nullptr;
@@ -53,8 +53,9 @@ OpenVideos::Reader OpenVideos::open_at(const Clip& clip, std::int64_t first) {
 }
 
 void OpenVideos::give_back(const Clip& clip, Reader reader) {
-  constexpr std::int64_t far = 300;  // frames; opening most files costs less than decoding so many
-  constexpr std::size_t most = 4;    // a decoder of large images takes 100 MB and more
+  // Frames; opening most files costs less than decoding this many.
+  constexpr std::int64_t far = 300;
+  constexpr std::size_t most = 4;  // readers; a decoder of large frames takes 100 MB or more
   const std::int64_t number = reader->number();
   if (clip.frames < kFilmFrames && number - start_before(clip, number) < far) return;
   const std::lock_guard lock(mutex_);

@@ -34,7 +34,7 @@ class OpenVideos {
     Reader reader;
   };
   std::mutex mutex_;
-  std::list<Left> left_;  ///< the latest first
+  std::list<Left> left_;  ///< the idle readers, most recently returned first
 };
 
 }  // namespace oasis::data

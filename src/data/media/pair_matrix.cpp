@@ -25,12 +25,13 @@ MatrixTag read_matrix_tag(const std::filesystem::path& clip, int untagged_matrix
     const media::VideoInfo info = read_with(untagged_matrix);
     const int matrix = info.color.matrix;
     if (info.layout == media::PixelLayout::gray || matrix < kBt709 || matrix > kBt2020) return {};
-    // `guessed` is also set if only the range is.
+    // `guessed` is also set if only the range was guessed, so test whether the matrix follows
+    // `untagged_matrix`.
     return {matrix, info.color.guessed &&
                         read_with(matrix == kBt709 ? kBt601 : kBt709).color.matrix != matrix};
   } catch (const Error& failure) {
     if (failure.code() != ExitCode::unreadable_input) throw;
-    return {};  // reported when the clip is used
+    return {};  // the error is reported when the clip is used
   }
 }
 

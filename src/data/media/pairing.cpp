@@ -19,12 +19,13 @@ struct Version {
   const FoundClip* clip = nullptr;
   MarkedName marks = {};
   bool excluded = false;
-  std::vector<Version*> partners = {};           ///< LQ versions of this HQ one
-  bool matched = false;                          ///< this or an equal version is part of a pair
-  PairVerdict verdict = PairVerdict::undecided;  ///< of an LQ version's pair
+  std::vector<Version*> partners = {};  ///< for an HQ version, its LQ versions
+  bool matched = false;  ///< this version, or one with the same key, is part of a pair
+  /// For an LQ version, the result of comparing its content with the HQ clip.
+  PairVerdict verdict = PairVerdict::undecided;
 };
 
-/// An HQ version and an LQ version.
+/// A candidate pair: an HQ version and an LQ version whose names match.
 using Proposal = std::pair<Version*, Version*>;
 
 class Pairing {
@@ -77,7 +78,8 @@ class Pairing {
       if (!clips[i]->lq.empty() || options_.layout == Layout::files) marks[i].role = Role::none;
       const bool is_lq = marks[i].role == Role::lq, excluded = exclusion.covers(*clips[i]);
       if (excluded) ++left_out_.excluded;
-      if (is_lq && excluded) continue;  // an excluded HQ clip stays, to take its partners along
+      // An excluded HQ clip is kept for now, so that its LQ clips are dropped with it.
+      if (is_lq && excluded) continue;
       (is_lq ? lq_ : hq_).push_back({clips[i], std::move(marks[i]), excluded});
     }
     exclusion.require_all_used();
@@ -105,12 +107,14 @@ class Pairing {
     return proposals;
   }
 
-  /// Whether the user has said that the clip is LQ, or a folder's name that has no other meaning.
+  /// Whether the clip is explicitly LQ: by the user's options, or by an unambiguous folder name
+  /// such as "lq".
   bool is_stated(const Version& lq) const {
     return two_paths_ || options_.layout == Layout::pairs || lq.marks.plain_role;
   }
 
-  /// Sets the verdicts, and returns how many are `different`, and how many confirm the names.
+  /// Compares the content of guessed pairs and stores the verdicts. Returns the number of pairs
+  /// that differ, and the number that match.
   std::pair<std::int64_t, std::int64_t> judge_guesses(const std::vector<Proposal>& guesses) {
     std::vector<ClipRefs> pairs;
     pairs.reserve(guesses.size());
@@ -125,7 +129,8 @@ class Pairing {
     return {different, std::ssize(verdicts) - different - undecided};
   }
 
-  /// Where most guesses about a folder are right, it does hold LQ, and the others get a warning.
+  /// Drops the guessed pairs whose content does not match. If most guesses for a folder are right,
+  /// the folder does hold LQ, and its mismatched pairs are kept with a warning.
   void drop_wrong_guesses(std::vector<Proposal>& proposals) {
     std::vector<Proposal> guesses;
     std::map<std::string, std::vector<Proposal>> by_folder;
@@ -157,8 +162,8 @@ class Pairing {
     }
   }
 
-  /// Keeps the versions at the wanted scale, else those that state none; frames before a copy in
-  /// another format.
+  /// Keeps the LQ versions at the requested scale, or else those whose names state no scale. Among
+  /// them, the main format is preferred to a copy in another format, such as GT-Video.
   void choose_partners(Version& hq) {
     if (hq.partners.empty()) return;
     const auto rank = [this](const Version* lq) {
@@ -176,7 +181,8 @@ class Pairing {
            (version.marks.role != Role::none && homes_.contains(version.marks.home));
   }
 
-  /// GT_YCbCr beside GT, also where there is no LQ.
+  /// Whether `hq` is a copy of another HQ clip in another format, such as GT_YCbCr beside GT. This
+  /// also applies to datasets without LQ.
   bool repeats_in_other_format(const Version& hq) const {
     const MarkedName& best = hq_by_key_.at(hq.marks.key)->marks;
     return options_.reading != Reading::by_names && hq.marks.role == Role::hq &&
@@ -218,8 +224,10 @@ class Pairing {
   Signatures& signatures_;
   Dataset& dataset_;
   std::vector<Version> hq_, lq_;
-  std::map<std::string, Version*> hq_by_key_;  ///< the version that gets the partners
-  std::set<std::string> homes_;  ///< in which every clip with a role should have a partner
+  /// For each key, the preferred HQ version, which gets the LQ partners.
+  std::map<std::string, Version*> hq_by_key_;
+  /// The folders (`MarkedName::home`) in which every HQ or LQ clip should have a partner.
+  std::set<std::string> homes_;
   LeftOut left_out_;
 };
 

@@ -17,7 +17,7 @@ namespace {
 
 /// The folders that hold versions of the same images.
 struct FolderVersions {
-  std::vector<const FoundClip*> folders;  ///< the one whose content decides comes first
+  std::vector<const FoundClip*> folders;  ///< the first one is decoded to tell photos from frames
   bool has_video = false;
   bool photos = false;
 
@@ -31,7 +31,8 @@ struct FolderVersions {
   }
 };
 
-/// What the names and the number of the images tell.
+/// Decides from the names and the number of the images whether they are photos. Returns nullopt if
+/// their content must decide.
 std::optional<bool> photos_by_names(const FolderVersions& versions, bool single_frames) {
   if (versions.has_video) return false;
   const auto any = [&](const auto& holds) { return std::ranges::any_of(versions.folders, holds); };
@@ -44,13 +45,15 @@ std::optional<bool> photos_by_names(const FolderVersions& versions, bool single_
   return std::nullopt;
 }
 
-/// Folders of one family were evidently written by one program.
+/// Returns a key that is equal for folders that were evidently written by the same program (a
+/// "family").
 std::string family_of(const FoundClip& folder) {
   if (folder.images > kShortSequence) return folder.path.parent_path() / folder.pattern;
   return fmt::format("{} {}", std::ranges::count(folder.relative, '/'), folder.pattern);
 }
 
-/// A large family is judged by a sample, if three quarters of that agree.
+/// Classifies each folder of a family as photos or frames. A large family is classified by a sample
+/// of its folders, if three quarters of the sample agree.
 void judge_family(const std::vector<FolderVersions*>& family) {
   constexpr std::size_t sampled = 16;
   std::optional<bool> photos;

@@ -6,7 +6,8 @@
 namespace oasis::data {
 namespace {
 
-// A few rows of each plane: what a decoder lacks spreads over the image.
+// Hashes a few rows of each plane. That is enough, because errors from a missing reference frame
+// spread over the image.
 std::size_t print_of(const media::Frame& frame) {
   constexpr int rows = 16;
   std::size_t print = 0;

@@ -13,11 +13,12 @@ class SeekTrial {
  public:
   /// Records a hash of the next frame. Call it for every frame in order, from the first.
   void add(const media::Frame& frame);
-  /// Reads some frames at two of the reader's key frames; false if it has none.
+  /// Seeks to two of the reader's key frames, and compares the frames there with the recorded
+  /// hashes. Returns false on a mismatch, or if there are no key frames.
   bool passes(media::RandomAccessReader& reader) const;
 
  private:
-  std::vector<std::size_t> prints_;  ///< of the frames, by number
+  std::vector<std::size_t> prints_;  ///< the hash of each frame, by frame number
 };
 
 }  // namespace oasis::data

@@ -25,7 +25,8 @@ bool is_same_entry(const DatasetClip& first, const DatasetClip& second) {
   return first.hq.path == second.hq.path && lq_of(first) == lq_of(second);
 }
 
-/// The names of the clips in a `set.json`; none if it is absent or not ours.
+/// Returns the file names of the clips in a `set.json`; empty if the file is missing or was not
+/// written by `oasis-data pack`.
 std::set<std::string> packed_names(const fs::path& record) try {
   std::set<std::string> names;
   const auto json = read_json(record);
@@ -68,7 +69,8 @@ void hold_out(Dataset& training, const std::vector<Twin>& twins, Reading reading
   training.clips = std::move(kept);
 }
 
-/// The first pair that `Reading::by_names` reads differently, and how; empty if there is none.
+/// Describes the first pair that `Reading::by_names` would read differently; empty if there is
+/// none.
 std::string describe_pair_changes(const std::vector<DatasetClip>& clips) {
   for (const DatasetClip& clip : clips) {
     if (!clip.lq) continue;

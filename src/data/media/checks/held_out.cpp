@@ -25,14 +25,15 @@ namespace {
 namespace fs = std::filesystem;
 using HqClips = std::vector<const FoundClip*>;
 
-/// Device and inode, which see through links.
+/// Returns the clip's device and inode, which are the same for all links to a file.
 std::optional<std::pair<dev_t, ino_t>> identity_of(const FoundClip& clip) {
   struct stat status = {};
   if (stat(clip.path.c_str(), &status) != 0) return std::nullopt;
   return {{status.st_dev, status.st_ino}};
 }
 
-/// Lists may take different frames of one folder.
+/// Whether two clips of the same source have frames in common. Dataset lists may select different
+/// frames of one folder.
 bool share_frames(const FoundClip& first, const FoundClip& second) {
   return first.places.empty() || second.places.empty() ||
          !pair_numbers(first.places, second.places, 0).hq.empty();
@@ -42,7 +43,7 @@ fs::path typical_file(const FoundClip& clip) {
   return clip.kind == FoundClip::Kind::frames ? clip.path / clip.middle_image : clip.path;
 }
 
-/// 0 for what is no regular file.
+/// Returns the size of `typical_file`, or 0 if that is not a regular file.
 std::uintmax_t typical_size(const FoundClip& clip) {
   std::error_code error;
   const std::uintmax_t size = fs::file_size(typical_file(clip), error);
@@ -56,7 +57,8 @@ std::size_t hash_of_middle(const FoundClip& clip, std::uintmax_t size) {
   return hash_text(bytes);
 }
 
-/// The hashes of all its files; empty if one cannot be read, which the index reports.
+/// Returns the concatenated hashes of all files of a clip; empty if one cannot be read. Indexing
+/// reports that error later.
 std::string hash_in_full(const FoundClip& clip) try {
   throw_if_interrupted();
   if (clip.kind != FoundClip::Kind::frames) return file_hash(clip.path);
@@ -94,13 +96,14 @@ class LeakSearch {
     }
     const std::int64_t before = unmatched();
     compare_all(check);
-    // Reading all clips is worth it only where a look-alike is left out.
+    // Comparing all clips is only worth the time under `Reading::by_likeness`, which removes
+    // similar clips from training.
     if (by_likeness && sampled && unmatched() < before) compare_all(ContentCheck::all);
     return twins_;
   }
 
  private:
-  /// A training clip by its index, and a validation clip that it may be.
+  /// Candidate matches: the index of a training clip, and a validation clip that may be the same.
   using Suspects = std::vector<std::pair<std::size_t, const FoundClip*>>;
 
   std::int64_t unmatched() const { return std::ranges::count(twins_, nullptr, &Twin::clip); }
@@ -171,7 +174,8 @@ class LeakSearch {
     return suspects;
   }
 
-  /// Names that hundreds share are mere numbering; then the folder's name must be equal too.
+  /// Finds training clips that are named like a validation clip. If hundreds match, the names are
+  /// just numbering, and the parent folder's name must match too.
   Suspects find_namesakes() const {
     for (const bool with_folder : {false, true}) {
       std::map<std::string, const FoundClip*> names;

@@ -4,14 +4,15 @@
 
 namespace oasis::data {
 
-/// The validation clip that a training clip is, or looks like.
+/// The validation clip that a training clip is identical or similar to.
 struct Twin {
   enum class Evidence : std::uint8_t { likeness, same_bytes, same_file };
-  const FoundClip* clip = nullptr;  ///< null: none
+  const FoundClip* clip = nullptr;  ///< null if there is no such clip
   Evidence evidence = Evidence::likeness;
 };
 
-/// One for each training clip. A sample includes all namesakes and byte-for-byte copies.
+/// Returns one `Twin` for each training clip. Even if only a sample of the clips is compared, clips
+/// with equal names and byte-for-byte copies are checked.
 std::vector<Twin> find_twins(const Dataset& training, const Dataset& validation,
                              const DatasetOptions& options, Signatures& signatures);
 

@@ -9,21 +9,22 @@
 namespace oasis::data {
 namespace {
 
-// Limits of `Likeness`. With the degradations of stage 2, a colour cast and a shift of 4 pixels,
-// pairs of 480 pixels correlate by 0.84 or more, and unrelated clips by 0.44 or less. With LQ of
-// 32x24 pixels, the figures are 0.49 and 0.47.
+// Thresholds for the fields of `Likeness`. With the degradations of stage 2, a colour cast and a
+// shift of 4 pixels, pairs of 480 pixels correlate by 0.84 or more, and unrelated clips by 0.44 or
+// less. With LQ of 32x24 pixels, the figures are 0.49 and 0.47.
 constexpr double kPairCorrelation = 0.6;
 constexpr double kCopyCorrelation = 0.8;
 constexpr double kSketchCorrelation = 0.7;
-constexpr double kPairMotion = 0.25;  // from which on the clips must move alike
+constexpr double kPairMotion = 0.25;  // above this motion, the clips of a pair must move alike
 constexpr double kCopyMotion = 0.1;
 constexpr double kLeastStep = 0.25;
 
-/// The frames of a signature; the last two only for `compare_footage`.
+/// The positions of the frames in a clip's signature. Only `compare_footage` uses the last two.
 constexpr std::array<std::int64_t, 6> kProbes = {0, 4, 16, 64, 256, 1024};
 constexpr std::size_t kUsualProbes = 4;
 
-/// The first `count` probes among `places`; if that is empty, among all frames.
+/// Returns the elements of `places` at the first `count` positions of `kProbes`. An empty `places`
+/// stands for all frames of the clip.
 FrameNumbers probes_among(const FrameNumbers& places, std::size_t count = kUsualProbes) {
   FrameNumbers chosen;
   for (const std::int64_t probe : std::span(kProbes).first(count)) {
@@ -33,7 +34,8 @@ FrameNumbers probes_among(const FrameNumbers& places, std::size_t count = kUsual
   return chosen;
 }
 
-/// In a frame with less than two pixels for each cell, degradations do not average out.
+/// Whether the frames have fewer than two pixels per thumbnail cell along a side, so that
+/// degradations do not average out.
 bool is_tiny(const Likeness& likeness) { return likeness.side < 2 * Thumbnail::kSide; }
 
 double least_pair_correlation(const Likeness& likeness) {
@@ -46,7 +48,8 @@ bool moves_apart(const Likeness& likeness, double least_motion) {
   return !is_tiny(likeness) && likeness.motion > least_motion && likeness.step < kLeastStep;
 }
 
-/// The length of a video is not known yet, so only frames before a folder's first gap are certain.
+/// Chooses the frames of a pair to compare. A video's length is not known yet, so it can only be
+/// matched with the frames before the first gap in a folder's numbering.
 PairedFrames probed_frames(const FoundClip& hq, const FoundClip& lq, const PairedFrames& paired) {
   if (!paired.hq.empty()) return {probes_among(paired.hq), probes_among(paired.lq)};
   FrameNumbers places = probes_among(hq.places.empty() ? lq.places : hq.places);
@@ -59,7 +62,8 @@ PairedFrames probed_frames(const FoundClip& hq, const FoundClip& lq, const Paire
   return {places, places};
 }
 
-/// Whether the LQ frames clearly resemble their partners in `other` more than those in `chosen`.
+/// Whether the LQ frames match their HQ frames clearly better under the pairing `other` than under
+/// `chosen`.
 bool fits_better(const FoundClip& hq, const FoundClip& lq, const PairedFrames& chosen,
                  const PairedFrames& other, Signatures& signatures) {
   FrameNumbers disputed, ours, theirs;
@@ -85,7 +89,8 @@ PairVerdict judge_pair(const FoundClip& hq, const FoundClip& lq, Signatures& sig
   PairedFrames paired;
   if (!hq.numbers.empty() && !lq.numbers.empty()) {
     paired = pair_frames(hq, std::ssize(hq.numbers), lq, std::ssize(lq.numbers));
-    // A missing first frame looks like counting from 1, and renumbered frames like missing ones.
+    // The numbering can mislead, so try the other pairings too: a missing first frame looks like
+    // counting from 1, and renumbered frames look like missing ones.
     const FrameNumbers order =
         count_from(0, std::min(std::ssize(hq.numbers), std::ssize(lq.numbers)));
     for (const PairedFrames& other : {pair_numbers(hq.numbers, lq.numbers, 0), {order, order}}) {

@@ -19,10 +19,12 @@ namespace {
 
 /// Clips by their path below a folder, without extension.
 using ClipsBelow = std::map<std::string, const FoundClip*>;
-/// The subfolders of a folder. The folder itself stands for the files in it.
+/// The clips of each subfolder of a folder. Files directly in the folder are listed under its own
+/// path.
 using Siblings = std::map<std::string, ClipsBelow>;
 
-/// More subfolders than this are a collection of clips, not versions of the same ones.
+/// A folder with more subfolders than this is taken for a collection of different clips, not for
+/// versions of the same clips.
 constexpr std::size_t kMostVersions = 16;
 
 /// Groups of sibling folders. Small groups near the root, the likeliest copies, come first.
@@ -60,8 +62,8 @@ std::vector<Siblings> find_siblings(const std::vector<DatasetClip>& clips) {
   return all;
 }
 
-/// A few clips of a folder, chosen so that a copy of the folder yields their counterparts: some
-/// whose names recur in a sibling, and the first, the middle and the last.
+/// Chooses a few clips of a folder, such that the same clips are chosen from a copy of the folder:
+/// some whose names recur in a sibling, and the first, the middle and the last.
 std::set<const FoundClip*> clips_to_compare(const ClipsBelow& clips,
                                             const std::map<std::string_view, int>& uses) {
   constexpr std::size_t by_name = 4;
@@ -80,12 +82,13 @@ std::set<const FoundClip*> clips_to_compare(const ClipsBelow& clips,
 
 struct ComparedFolder {
   std::string path;
-  std::size_t begin = 0, end = 0;  ///< of its clips among those of all siblings
+  /// The range of this folder's clips in `SiblingComparison::clips_`.
+  std::size_t begin = 0, end = 0;
 };
 
 class SiblingComparison {
  public:
-  /// Reads as many folders as `budget` clips allow, and reduces it.
+  /// Reads folders until `budget`, a number of clips, runs out, and subtracts the clips it read.
   SiblingComparison(const Siblings& siblings, std::size_t& budget, Signatures& signatures)
       : is_collection_(siblings.size() > kMostVersions), signatures_(signatures) {
     std::map<std::string_view, int> uses;
@@ -117,7 +120,8 @@ class SiblingComparison {
 
  private:
   Footage compare_clips(std::size_t a, std::size_t b) const {
-    // Neighbours in a large collection are often cut from one shot.
+    // Clips in a large collection are often cut from one shot, so there only clips of different
+    // widths are suspected of being copies.
     const LeadFrame &first = leads_[a], &second = leads_[b];
     const bool suspect = is_collection_ ? first.thumbnail.width != second.thumbnail.width &&
                                               first.resembles_in_place(second)

@@ -4,7 +4,8 @@
 
 namespace oasis::data {
 
-/// Sibling folders whose HQ clips look alike: identical, or in another size or quality.
+/// Finds sibling folders that hold the same HQ clips, either identical or in another size or
+/// quality.
 std::vector<Finding> find_sibling_copies(const std::vector<DatasetClip>& clips, ContentCheck check,
                                          Signatures& signatures);
 

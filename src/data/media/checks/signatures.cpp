@@ -29,7 +29,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Begins the cache, which goes on with `StoredThumbnail`s. Count up when `Thumbnail` changes.
+/// The header of the cache file, which `StoredThumbnail` records follow. Increment the version when
+/// `Thumbnail` changes.
 constexpr std::string_view kSignatureFormat = "OASIS signatures 1\n";
 
 struct StoredThumbnail {
@@ -37,7 +38,7 @@ struct StoredThumbnail {
   Thumbnail thumbnail = {};
 };
 
-/// The frames of one clip, asked for in rising order.
+/// Reads thumbnails of one clip's frames, which must be requested in ascending order.
 class SignatureFrames {
  public:
   explicit SignatureFrames(const FoundClip& clip) : clip_(clip) {
@@ -45,7 +46,8 @@ class SignatureFrames {
     if (clip.kind == FoundClip::Kind::photo) images_ = {clip.path};
   }
 
-  /// Nothing if there is certainly no such frame.
+  /// Returns the cache key of the frame at `place`, or nullopt if that frame certainly does not
+  /// exist.
   std::optional<std::uint64_t> key_of(std::int64_t place) const {
     const bool is_video = clip_.kind == FoundClip::Kind::video;
     if (!is_video && place >= std::ssize(images_)) return std::nullopt;
@@ -54,14 +56,14 @@ class SignatureFrames {
     return hash_text(fmt::format("{} {}", file_key(fs::absolute(file)), is_video ? place : 0));
   }
 
-  /// Nothing if it cannot be read.
+  /// Returns the thumbnail of the frame at `place`, or nullopt if it cannot be read.
   std::optional<Thumbnail> read(std::int64_t place) {
     try {
       if (clip_.kind == FoundClip::Kind::video) return read_from_video(place);
       return make_thumbnail(media::read_image(images_[static_cast<std::size_t>(place)]).frame);
     } catch (const Error& error) {
       if (error.code() != ExitCode::unreadable_input) throw;
-      return std::nullopt;  // the index reports it
+      return std::nullopt;  // indexing reports the error
     }
   }
 
@@ -139,7 +141,7 @@ void Signatures::for_each(std::size_t count, const std::function<void(std::size_
   if (seconds_since(start) > 1) progress.finish();
 }
 
-// A cache of another format counts as empty, and a truncated one as shorter.
+// A cache file of another format is ignored. A truncated one is read up to its last whole record.
 void Signatures::load() {
   loaded_ = true;
   if (std::error_code error; !fs::is_regular_file(cache_, error)) return;

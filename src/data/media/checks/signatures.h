@@ -17,15 +17,16 @@ namespace oasis::data {
 /// A cache of clip signatures: thumbnails of a few frames per clip, decoded on first use.
 class Signatures {
  public:
-  /// The file `cache` keeps thumbnails until their source changes; empty: they are not kept.
+  /// Thumbnails are stored in the file `cache`, and stay valid until their source changes. If
+  /// `cache` is empty, they are not saved.
   explicit Signatures(std::filesystem::path cache = {}, std::int64_t threads = 2);
   /// Saves the cache.
   ~Signatures();
   Signatures(const Signatures&) = delete;
   Signatures& operator=(const Signatures&) = delete;
 
-  /// The thumbnails at rising positions of a clip; empty ones where it has no readable frame.
-  /// Thread-safe.
+  /// Returns the thumbnails of the frames at the ascending positions `places`. A missing or
+  /// unreadable frame yields an empty thumbnail. Thread-safe.
   std::vector<Thumbnail> of(const FoundClip& clip, const std::vector<std::int64_t>& places);
 
   /// Calls `work` for 0 to count - 1 on several threads, and shows the progress.
@@ -39,7 +40,8 @@ class Signatures {
   std::int64_t threads_;
   std::mutex mutex_;
   std::unordered_map<std::uint64_t, Thumbnail> known_;
-  std::unordered_set<std::uint64_t> unreadable_;  ///< not cached: the cause may be temporary
+  /// Keys of frames that failed to decode; not saved, since the cause may be temporary.
+  std::unordered_set<std::uint64_t> unreadable_;
   bool loaded_ = false;
   bool changed_ = false;
 };

@@ -26,15 +26,16 @@ cv::Mat gaussian(const cv::Mat& image, double sigma) {
   return result;
 }
 
-/// Without the finest cells, which shifts and noise change, and without the overall gradient,
-/// which unrelated landscapes share.
+/// Removes the finest detail, which shifts and noise change, and the overall gradient, which
+/// unrelated landscapes share.
 cv::Mat band_pass(const cv::Mat& cells) { return gaussian(cells, 0.8) - gaussian(cells, 2.0); }
 
 double rms_of(const cv::Mat& image) {
   return cv::norm(image) / std::sqrt(static_cast<double>(image.total()));
 }
 
-/// The band with an RMS of 1, and evened out so that one strong edge does not decide.
+/// Returns the band-passed cells with an RMS of 1. Local contrast is normalised, so that one strong
+/// edge does not dominate the correlation.
 cv::Mat structure_of(const cv::Mat& cells) {
   const cv::Mat band = band_pass(cells);
   cv::Mat local;
@@ -63,14 +64,15 @@ std::pair<double, cv::Point> best_shift(const cv::Mat& first, const cv::Mat& sec
   return best;
 }
 
-/// In cells: one, and more in frames so small that a cell is less than 4 pixels.
+/// Returns the largest shift to search, in cells: 1, or 2 if a cell is smaller than 4 pixels.
 int reach_of(const Thumbnail& first, const Thumbnail& second) {
   const int side =
       std::min(std::max(first.width, second.width), std::max(first.height, second.height));
   return side < 4 * kCells ? 2 : 1;
 }
 
-/// What letterbox and pillarbox bars leave of `brightest`, the maximum of all compared frames.
+/// Returns the area inside letterbox and pillarbox bars. `brightest` is the per-cell maximum of all
+/// compared frames.
 cv::Rect inside_bars(const cv::Mat& brightest) {
   constexpr double dark = 16;
   constexpr int widest = kCells / 3;
@@ -91,7 +93,8 @@ cv::Rect inside_bars(const cv::Mat& brightest) {
   return {x, y, kCells - 2 * x, kCells - 2 * y};
 }
 
-/// Heavy degradations turn a blank or faint frame into blotches, but never erase a clear one.
+/// Whether degradation artefacts hide a faint original. Heavy degradations turn a blank or faint
+/// frame into blotches, but never erase a clear one.
 bool is_drowned(const Thumbnail& original, const Thumbnail& copy) {
   return original.is_faint() && copy.contrast > 1.5 * original.contrast;
 }
@@ -104,7 +107,7 @@ bool is_erased(const Thumbnail& original, const Thumbnail& copy) {
 }  // namespace
 
 bool Thumbnail::has_features() const {
-  constexpr double noise_in_band = 0.25;  // what `band_pass` leaves of white noise
+  constexpr double noise_in_band = 0.25;  // the fraction of white noise that passes `band_pass`
   if (std::min(width, height) < kSide / 2) return false;
   const double pixels_per_cell = 1.0 * width * height / (kSide * kSide);
   return contrast > kLeastContrast + 2 * noise_in_band * detail / std::sqrt(pixels_per_cell);
@@ -116,7 +119,8 @@ Thumbnail make_thumbnail(const media::Frame& frame) {
   const auto plane = [&frame](int channel) {
     return cv::Mat(frame.height, frame.width, CV_32F, const_cast<float*>(frame.plane(channel)));
   };
-  // Between luma, which codecs preserve, and the mean, which survives any order of channels.
+  // The weights lie between those of luma, which codecs preserve, and the plain mean, which does
+  // not depend on the channel order.
   cv::Mat gray = (0.3 * plane(0) + 0.45 * plane(1) + 0.25 * plane(2)) * 255, fine, cells;
   cv::patchNaNs(gray);
   // Immerkaer, "Fast noise variance estimation", 1996.
