@@ -5,7 +5,8 @@
 namespace oasis::kernels {
 namespace {
 
-/// Never launched. It is compiled for the same architectures as every other kernel.
+/// This kernel is never launched, only queried. It is compiled for the same architectures as every
+/// other kernel.
 OASIS_KERNEL(32) void probe_kernel() {}
 
 }  // namespace
@@ -19,7 +20,7 @@ bool compiled_for_current_device() {
   const cudaError_t status =
       cudaFuncGetAttributes(&attributes, reinterpret_cast<const void*>(probe_kernel));
   if (status == cudaSuccess) return true;
-  cudaGetLastError();  // or LibTorch would report it after its next launch
+  cudaGetLastError();  // clear the error, or LibTorch would report it after its next launch
   const bool no_usable_code =
       status == cudaErrorNoKernelImageForDevice || status == cudaErrorInvalidDeviceFunction ||
       status == cudaErrorUnsupportedPtxVersion || status == cudaErrorJitCompilerNotFound ||

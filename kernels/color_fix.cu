@@ -7,7 +7,7 @@
 namespace oasis::kernels {
 namespace {
 
-/// Offset of row `y` of this block's plane.
+/// Returns the offset of row `y` in the plane that this thread block processes.
 OASIS_DEVICE std::int64_t plane_row(int y, int height, int width) {
   return (static_cast<std::int64_t>(block_index().y) * height + y) * width;
 }

@@ -3,15 +3,16 @@
 #include "kernels/color_fix_math.h"
 #include "kernels/element.h"
 
-/// The steps of colour correction, on at most 65535 contiguous planes of floats. `pixels` are
-/// clamped to [0, 1] as they are read.
+/// The kernels of colour correction, on at most 65535 contiguous planes of floats. `cells` have the
+/// input resolution. `pixels` have the output resolution and are clamped to [0, 1] when read.
 namespace oasis::kernels {
 
 /// out = cells - the mean of each cell's pixels.
 void cell_errors(const float* cells, const float* pixels, const CellShape& shape, float* out,
                  Stream stream);
 
-/// A 3x3 binomial filter with a dilation of `reach`; edges are repeated. `out` is not `in`.
+/// Applies a 3x3 binomial filter with dilation `reach` and replicate padding. `out` must not alias
+/// `in`.
 void binomial_blur(const float* in, int planes, int height, int width, int reach, float* out,
                    Stream stream);
 

@@ -16,7 +16,8 @@ OASIS_DEVICE float activated(EpilogueActivation activation, float y, float slope
   return (y + residual) * (sigmoid - 0.5f);
 }
 
-/// `chunk` elements from `offset` on, or `otherwise` for a null array.
+/// Loads `chunk` elements starting at `offset`, or fills `values` with `otherwise` if `array` is
+/// null.
 template <class T, int chunk>
 OASIS_DEVICE void load_or(const void* array, std::int64_t offset, float otherwise,
                           float (&values)[chunk]) {
@@ -24,7 +25,7 @@ OASIS_DEVICE void load_or(const void* array, std::int64_t offset, float otherwis
   OASIS_UNROLL for (float& value : values) value = otherwise;
 }
 
-/// Each thread takes `chunk` channels of a pixel.
+/// Each thread processes `chunk` channels of one pixel.
 template <class T, class Out, int chunk>
 OASIS_KERNEL(kEpilogueThreads)
 void conv_epilogue_kernel(ConvEpilogue p) {

@@ -1,6 +1,7 @@
 #pragma once
 
-/// Marks arithmetic that kernels share with loops on the CPU. Such a header needs no CUDA.
+/// Marks functions that both CUDA kernels and CPU loops call. Headers that use this macro also
+/// compile without CUDA.
 #ifdef __CUDACC__
 #define OASIS_SHARED_INLINE __host__ __device__ __forceinline__
 #else

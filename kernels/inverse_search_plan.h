@@ -1,21 +1,23 @@
 #pragma once
 
-/// What the kernels of dense inverse search share with its LibTorch operators.
+/// Constants of dense inverse search (DIS) optical flow, shared by the CUDA kernels and the
+/// implementation with LibTorch's operators.
 namespace oasis::kernels::inverse_search {
 
-constexpr int kSide = 8;    // of a patch, in pixels
-constexpr int kStride = 4;  // between patches
+constexpr int kSide = 8;    // side length of a patch, in pixels
+constexpr int kStride = 4;  // distance between patches, in pixels
 constexpr int kArea = kSide * kSide;
-constexpr int kSteps = 12;  // of the descent at each level
+constexpr int kSteps = 12;  // gradient descent steps per pyramid level
 
 /// Level 1 is the frame divided by `reduction`, 1 or 2, and padded so that the sides of every level
 /// are multiples of `kStride`. Each further level is half as large.
 struct Pyramid {
-  int levels;         ///< searched ones
-  int height, width;  ///< twice those of level 1
+  int levels;         ///< the number of levels that are searched
+  int height, width;  ///< twice the height and width of level 1
 };
 
-/// The smallest level is some four patches long and at least one wide.
+/// Chooses the number of levels so that the coarsest is about four patches long and at least one
+/// patch wide.
 inline Pyramid pyramid_for(int frame_height, int frame_width, int reduction) {
   const int height = 2 / reduction * frame_height, width = 2 / reduction * frame_width;
   const int longer = height > width ? height : width, shorter = height + width - longer;

@@ -1,4 +1,5 @@
-// Flash attention under any mask. A block of threads has one tile of own tokens, a warp 16 of them.
+// Flash attention with an arbitrary mask. Each thread block owns one tile of tokens (queries, or
+// keys when computing dK and dV), and each warp owns 16 tokens of that tile.
 #include "kernels/masked_attention.h"
 
 #include <device_intrinsics.h>
@@ -15,7 +16,7 @@ namespace {
 constexpr int kThreads = 32 * kMaskTile / 16;
 constexpr int kWordBits = 32;
 
-/// 64 token indices; a negative one stands for none.
+/// A list of 64 token indices. A negative index marks an empty slot.
 struct TokenList {
   int base;
   const int* offsets;
@@ -32,11 +33,11 @@ OASIS_DEVICE TokenList tokens_of_step(const MaskTiles& tiles, int step) {
   return {entry[0], tiles.offsets + std::int64_t{entry[1]} * kMaskTile};
 }
 
-/// The place in the tile of one of the lane's two own tokens.
+/// Returns the row in the tile of one of the two tokens that this lane owns (`half` is 0 or 1).
 OASIS_DEVICE int own_row(int half) { return warp_index() * 16 + half * 8 + lane_index() / 4; }
 
-/// Which of its products with the tokens of a step a lane keeps, from the token `first` to the next
-/// multiple of 32.
+/// The mask bits that tell which of a lane's attention scores are kept. They cover the tokens of
+/// one step from `first` up to the next multiple of 32.
 struct LaneBits {
   std::uint32_t words[2];
 
@@ -54,7 +55,8 @@ struct LaneBits {
   }
 };
 
-/// Starts copying the first tokens into a tile; missing ones become zeros.
+/// Starts an asynchronous copy of the first `kTokens` tokens into `tile`. Empty slots are filled
+/// with zeros.
 template <int kDim, int kTokens = kMaskTile, class Half>
 OASIS_DEVICE void gather(const SharedPtr<Half>& tile, const TokenView& view, TokenList tokens) {
   constexpr int kChunks = kDim / kChunk;
@@ -81,8 +83,8 @@ OASIS_DEVICE void store_tile(const MutableTokenView& view, TokenList own,
   }
 }
 
-/// While the threads work on the scores the values arrive, while they work on the output the next
-/// keys.
+/// Loads overlap with computation: the values are loaded while the scores are computed, and the
+/// next keys while the output is accumulated.
 template <class Half, int kDim>
 OASIS_KERNEL(kThreads, 2)
 void masked_forward_kernel(WindowForward call, MaskTiles tiles, int tokens) {
@@ -99,12 +101,12 @@ void masked_forward_kernel(WindowForward call, MaskTiles tiles, int tokens) {
   float output[1][kDim / 8][4] = {};
   for (int step = first; step < end; ++step) {
     cp_async_wait<0>();
-    syncthreads();  // the keys are there, nobody reads value_tile any more
+    syncthreads();  // the keys have been loaded, and no thread still reads value_tile
     gather<kDim>(value_tile, call.v, tokens_of_step(tiles, step));
     float s[1][kMaskTile / 8][4] = {};
     multiply_by_channels<kDim>(s, query_tile + warp_index() * 16 * kDim, key_tile);
     cp_async_wait<0>();
-    syncthreads();  // the values are there, nobody reads key_tile any more
+    syncthreads();  // the values have been loaded, and no thread still reads key_tile
     const LaneBits low(tiles, step, 0), high(tiles, step, kWordBits);
     softmax.add(s[0], output[0], call.problem.scale * kLog2E, [=](int n, int half, int e) {
       return n < kWordBits / 8 ? low.keeps(n, half, e) : high.keeps(n - kWordBits / 8, half, e);
@@ -126,7 +128,7 @@ void masked_forward_kernel(WindowForward call, MaskTiles tiles, int tokens) {
   }
 }
 
-/// What the backward pass needs of a query beside its channels.
+/// The per-query scalars of the backward pass: the log-sum-exp, and delta = sum(dO * O).
 struct QuerySums {
   float lse, delta;
 };
@@ -136,11 +138,11 @@ OASIS_DEVICE QuerySums sums_of(const WindowBackward& call, int tokens, int query
   return {values_of_block(call.lse, tokens)[query], values_of_block(call.delta, tokens)[query]};
 }
 
-/// Shared memory of the backward kernel: two operands of the own tokens, and two stages, each with
-/// two operands and the sums of one slice of a step.
+/// The shared memory layout of the backward kernel: two operands of the block's own tokens, and two
+/// pipeline stages. Each stage holds two operands and the `QuerySums` of one slice of a step.
 template <int kDim>
 struct BackwardLayout {
-  static constexpr int kSlice = kDim == 128 ? 16 : 32;  ///< tokens
+  static constexpr int kSlice = kDim == 128 ? 16 : 32;  ///< tokens per slice
   static constexpr int kOwnElements = kMaskTile * kDim;
   static constexpr int kSliceElements = kSlice * kDim;
   static constexpr int kStagesAt = 2 * 2 * kOwnElements;
@@ -150,15 +152,15 @@ struct BackwardLayout {
   static_assert(2 * (kBytes + 1024) <= 100 * 1024, "two blocks must fit");
 };
 
-/// With P = exp(S - lse) and dS = P * (dO Vᵀ - delta): dQ = scale * dS K for tiles of queries, and
-/// with the roles exchanged dK = scale * dSᵀ Q and dV = Pᵀ dO for tiles of keys. While the threads
-/// work on one slice of the other tokens, the next arrives in the second stage.
+/// With P = exp(S - lse) and dS = P * (dO Vᵀ - delta), computes dQ = scale * dS K for tiles of
+/// queries or, if `kByKey`, dK = scale * dSᵀ Q and dV = Pᵀ dO for tiles of keys. The other tokens
+/// are double-buffered: the next slice is loaded while the current one is processed.
 template <class Half, int kDim, bool kByKey>
 OASIS_KERNEL(kThreads, 2)
 void masked_backward_kernel(WindowBackward call, MaskTiles tiles, int tokens) {
   using Layout = BackwardLayout<kDim>;
   constexpr int kSlice = Layout::kSlice, kSlices = kMaskTile / kSlice;
-  // The factors of S, and those of dO Vᵀ.
+  // The `*_s` tiles are the operands of S = Q Kᵀ, and the `*_dp` tiles those of dP = dO Vᵀ.
   const SharedPtr<Half> own_s = shared_array<Half>(0, 2 * Layout::kOwnElements);
   const SharedPtr<Half> own_dp = own_s + Layout::kOwnElements;
   const SharedPtr<Half> stages = shared_array<Half>(Layout::kStagesAt, 4 * Layout::kSliceElements);
@@ -166,7 +168,9 @@ void masked_backward_kernel(WindowBackward call, MaskTiles tiles, int tokens) {
   const auto other_s = [&](int slice) { return stages + slice % 2 * 2 * Layout::kSliceElements; };
   const auto other_dp = [&](int slice) { return other_s(slice) + Layout::kSliceElements; };
   const bool stages_sums = kByKey && thread_index() < kSlice;
-  QuerySums next_sums{};  // in registers until their slice begins, so that no thread waits for them
+  // The prefetched sums stay in registers until their slice begins, so no thread waits for the
+  // load.
+  QuerySums next_sums{};
   const auto prefetch = [&](int slice) {
     TokenList others = tokens_of_step(tiles, slice / kSlices);
     others.offsets += std::int64_t{slice % kSlices} * kSlice;
@@ -194,7 +198,7 @@ void masked_backward_kernel(WindowBackward call, MaskTiles tiles, int tokens) {
     const SharedPtr<QuerySums> other_sums = staged_sums + slice % 2 * kSlice;
     if (stages_sums) other_sums[thread_index()] = next_sums;
     cp_async_wait<0>();
-    syncthreads();  // this slice is there, nobody reads the last one any more
+    syncthreads();  // this slice has been loaded, and no thread still reads the previous one
     if (slice + 1 < end) prefetch(slice + 1);
     const LaneBits bits(tiles, slice / kSlices, slice % kSlices * kSlice);
     float p[1][kSlice / 8][4] = {}, ds[1][kSlice / 8][4] = {};
@@ -231,7 +235,7 @@ void require_operands(const WindowProblem& problem, bool aligned) {
   }
 }
 
-/// Calls `f` with tags of the element's type and of the head's channels.
+/// Calls `f` with compile-time tags for the element type and the head dimension.
 template <class F>
 void with_head(const WindowProblem& problem, const F& f) {
   with_half(problem.element, [&](auto type) {

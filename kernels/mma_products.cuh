@@ -6,11 +6,11 @@
 
 #include "kernels/mma_rows.cuh"
 
-/// The two products of flash attention, for a warp with kRowTiles x 16 own tokens and
-/// kColumnTiles x 8 other tokens. Each fragment of the others is loaded once for all own tokens.
+/// The two matmuls of flash attention, for a warp that owns kRowTiles x 16 tokens and pairs them
+/// with kColumnTiles x 8 other tokens. Each fragment of the other tokens is loaded only once.
 namespace oasis::kernels {
 
-/// s += own tokens times other tokens, summed over the channels.
+/// Computes s += own * othersᵀ, reducing over the channels (as in Q Kᵀ).
 template <int kDim, int kRowTiles, int kColumnTiles, class Half>
 OASIS_DEVICE void multiply_by_channels(float (&s)[kRowTiles][kColumnTiles][4],
                                        const SharedPtr<Half>& own, const SharedPtr<Half>& others) {
@@ -32,7 +32,7 @@ OASIS_DEVICE void multiply_by_channels(float (&s)[kRowTiles][kColumnTiles][4],
   }
 }
 
-/// output += weights times other tokens, summed over those tokens.
+/// Computes output += weights * others, reducing over the other tokens (as in P V).
 template <int kDim, int kRowTiles, int kColumnTiles, class Half>
 OASIS_DEVICE void multiply_by_tokens(float (&output)[kRowTiles][kDim / 8][4],
                                      const float (&weights)[kRowTiles][kColumnTiles][4],

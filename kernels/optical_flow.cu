@@ -19,13 +19,13 @@ using pixel_grid::blocks_for;
 using pixel_grid::own_pixel;
 using pixel_grid::Pixel;
 
-/// Eight lanes take a patch, one column each, so that they read neighbouring addresses.
+/// Eight lanes process one patch, one column each, so that their reads are coalesced.
 constexpr int kPatchThreads = 128;
 constexpr int kPatchesPerBlock = kPatchThreads / kSide;
 
 OASIS_DEVICE int inside(int i, int size) { return i < 0 ? 0 : (i < size ? i : size - 1); }
 
-/// Beyond its edges, an image repeats them.
+/// A single-channel image. Reads outside it return the nearest edge pixel.
 struct Image {
   const float* pixels;
   int height, width;
@@ -42,7 +42,7 @@ struct Motion {
   float x, y;
 };
 
-/// A patch's final motion, and by how much the other image is brighter there.
+/// A patch's final motion, and the mean brightness of the other image minus that of the patch.
 struct Match {
   Motion motion;
   float brightness;
@@ -52,9 +52,9 @@ struct Match {
 struct Level {
   Image here, there;
   int rows, columns;
-  const float* coarser_flow;  ///< `[pairs, 2, height / 2, width / 2]`; null at the top
-  Motion* descended;          ///< after half of the steps
-  Motion* exchanged;          ///< after the exchange between rows
+  const float* coarser_flow;  ///< `[pairs, 2, height / 2, width / 2]`; null at the coarsest level
+  Motion* descended;          ///< patch motions after the first half of the descent steps
+  Motion* exchanged;          ///< patch motions after propagation between rows
   Match* matches;
   float* flow;  ///< `[pairs, 2, height, width]`
 
@@ -67,7 +67,7 @@ struct Level {
 class ShiftedImage {
  public:
   OASIS_DEVICE ShiftedImage(const Image& image, const Motion& motion) : image_(image) {
-    constexpr float far = 1 << 20;  // keeps any motion, NaN too, within an int
+    constexpr float far = 1 << 20;  // clamps any motion, even NaN, to the range of an int
     const float x = floorf(motion.x), y = floorf(motion.y);
     dx_ = static_cast<int>(fminf(fmaxf(x, -far), far));
     dy_ = static_cast<int>(fminf(fmaxf(y, -far), far));
@@ -75,7 +75,7 @@ class ShiftedImage {
     down_ = motion.y - y;
   }
 
-  /// `count` pixels from (y, x) downwards.
+  /// Reads `count` pixels of one column, starting at (y, x) and going down.
   template <int count>
   OASIS_DEVICE void read_column(int y, int x, float (&values)[count]) const {
     float upper = in_row(y + dy_, x + dx_);
@@ -97,7 +97,7 @@ class ShiftedImage {
   float right_, down_;
 };
 
-// The functions below that sum over a patch are called by all lanes of a warp.
+// The functions below that sum over a patch use warp shuffles, so all lanes must call them.
 
 OASIS_DEVICE float patch_sum(float value) {
   OASIS_UNROLL for (int mask = kSide / 2; mask > 0; mask /= 2) value += shfl_xor(value, mask);
@@ -110,7 +110,7 @@ OASIS_DEVICE float patch_dot(const float (&a)[kSide], const float (&b)[kSide]) {
   return patch_sum(sum);
 }
 
-/// Subtracts the patch's mean, and returns it.
+/// Subtracts the patch's mean from `values`, and returns the mean.
 OASIS_DEVICE float centre(float (&values)[kSide]) {
   float sum = 0;
   OASIS_UNROLL for (int i = 0; i < kSide; ++i) sum += values[i];
@@ -121,10 +121,11 @@ OASIS_DEVICE float centre(float (&values)[kSide]) {
 
 struct PatchIndex {
   int pair, row, column;
-  bool stores;  ///< one lane of each patch
+  bool stores;  ///< true for the one lane per patch that writes the result
 };
 
-/// Lanes beyond the last patch repeat it, since they take part in the shuffles.
+/// Returns this lane's patch. Surplus lanes repeat the last patch, because they must take part in
+/// the warp shuffles.
 OASIS_DEVICE PatchIndex own_patch(const Level& level) {
   const Index3 block = block_index();
   const int count = level.rows * level.columns;
@@ -134,7 +135,7 @@ OASIS_DEVICE PatchIndex own_patch(const Level& level) {
           wanted < count && thread_index() % kSide == 0};
 }
 
-/// A lane's column of a patch, in registers.
+/// The column of a patch that one lane holds in registers.
 class Patch {
  public:
   OASIS_DEVICE Patch(const Level& level, const PatchIndex& site)
@@ -145,7 +146,7 @@ class Patch {
     OASIS_UNROLL for (int i = 0; i < kSide; ++i) pixels_[i] = here_.at(top_ + i, x_);
   }
 
-  /// The squared difference from the other image, but for brightness.
+  /// Returns the sum of squared differences from the other image, ignoring a brightness offset.
   OASIS_DEVICE float cost(const Motion& motion) const {
     float errors[kSide];
     errors_at(motion, errors);
@@ -164,7 +165,8 @@ class Patch {
     return other_cost < own_cost ? other : own;
   }
 
-  /// Half of the Gauss-Newton steps. The gradients have no mean, so brightness does not count.
+  /// Runs half of the Gauss-Newton steps. The gradients are made zero-mean, so a brightness offset
+  /// has no effect.
   OASIS_DEVICE Motion descend(Motion motion) const {
     float across[kSide], down[kSide];
     OASIS_UNROLL for (int i = 0; i < kSide; ++i) {
@@ -173,7 +175,7 @@ class Patch {
     }
     centre(across);
     centre(down);
-    // Damped: a patch without texture stays where the level above has put it.
+    // Adding kArea damps the step, so a textureless patch keeps the motion of the coarser level.
     const float xx = patch_dot(across, across) + kArea, yy = patch_dot(down, down) + kArea;
     const float xy = patch_dot(across, down), inverse = 1 / (xx * yy - xy * xy);
     for (int step = 0; step < kSteps / 2; ++step) {
@@ -196,7 +198,7 @@ class Patch {
   float pixels_[kSide];
 };
 
-/// A pixel of a flow `[pairs, 2, height, width]` that is upscaled by `scale`.
+/// Returns the motion at (y, x) of `flow` `[pairs, 2, height, width]` after upscaling by `scale`.
 OASIS_DEVICE Motion upscaled(const float* flow, int scale, int height, int width, int pair, int y,
                              int x) {
   const UpscaledPixel pixel(y, x, scale, height, width);
@@ -210,15 +212,16 @@ OASIS_DEVICE Motion start_of(const Level& level, const PatchIndex& site) {
                   kStride * site.row + kSide / 2, kStride * site.column + kSide / 2);
 }
 
-/// The patch `rows` down and `columns` to the right, by at most one; the grid wraps around.
+/// Returns the neighbouring patch at offset (`rows`, `columns`), each -1, 0 or 1. The grid wraps
+/// around.
 OASIS_DEVICE PatchIndex beside(const Level& level, const PatchIndex& site, int rows, int columns) {
   return {site.pair, (site.row + rows + level.rows) % level.rows,
           (site.column + columns + level.columns) % level.columns, false};
 }
 
-/// Two rounds along an axis: each patch adopts the motion of the next one if that fits it better,
-/// and then likewise that of the one before. Repeating the first round of the patch before spares a
-/// launch.
+/// Propagates motion along one axis in two rounds: each patch adopts the next patch's motion if
+/// that fits better, and then likewise the previous patch's. The previous patch's first round is
+/// recomputed here, which saves a kernel launch.
 OASIS_DEVICE Motion exchanged(const Level& level, const Motion* motions, const Patch& patch,
                               const PatchIndex& site, int rows, int columns) {
   const auto motion_of = [&](const PatchIndex& p) {
@@ -243,8 +246,8 @@ OASIS_KERNEL(kPatchThreads) void exchange_kernel(Level level) {
   if (site.stores) level.exchanged[level.patch_index(site.pair, site.row, site.column)] = motion;
 }
 
-/// The exchange between columns and the other half of the steps. A patch that ends up further than
-/// its side from its start is lost, and goes back there.
+/// Propagates motion between columns and runs the second half of the descent steps. A patch that
+/// has moved by more than its side length has diverged, and is reset to its initial motion.
 OASIS_KERNEL(kPatchThreads) void settle_kernel(Level level) {
   const PatchIndex site = own_patch(level);
   const Patch patch(level, site);
@@ -263,7 +266,8 @@ OASIS_DEVICE void store_motion(float* flow, int height, int width, const Pixel& 
   first[plane] = motion.y;
 }
 
-/// The mean motion of the up to four patches over a pixel, weighted by how well each explains it.
+/// Computes each pixel's flow as the mean motion of the up to four patches that cover it, weighted
+/// by the inverse of their photometric error at that pixel.
 OASIS_KERNEL(pixel_grid::kThreads) void densify_kernel(Level level) {
   const Pixel p = own_pixel();
   if (!p.within(level.here.height, level.here.width)) return;
@@ -284,8 +288,8 @@ OASIS_KERNEL(pixel_grid::kThreads) void densify_kernel(Level level) {
                {sum.x / weights, sum.y / weights});
 }
 
-/// Means of `by` x `by` pixels, 1 or 2, into `[2, pairs, height, width]`. Reading beyond the edges
-/// pads the frame.
+/// Downscales both images into `[2, pairs, height, width]` by averaging `by` x `by` pixels (`by` is
+/// 1 or 2). Reads beyond the edges are clamped, which pads the frame.
 OASIS_KERNEL(pixel_grid::kThreads)
 void reduce_kernel(Image here, Image there, int pairs, int by, float* out, int height, int width) {
   const Pixel p = own_pixel();
@@ -305,7 +309,7 @@ void upscale_kernel(Level finest, int scale, float* flow, int height, int width)
       upscaled(finest.flow, scale, finest.here.height, finest.here.width, p.plane, p.y, p.x));
 }
 
-/// Sizes of a level, and of its arrays in floats for all pairs.
+/// The dimensions of a pyramid level, and its numbers of pixels and patches over all pairs.
 struct LevelSizes {
   int height, width, rows, columns;
   std::int64_t pixels, patches;
@@ -318,11 +322,11 @@ struct LevelSizes {
         pixels(pairs * height * width),
         patches(pairs * rows * columns) {}
 
-  /// Two images and the flow; two `Motion`s and a `Match` for each patch.
+  /// Returns the workspace size: two images, the flow, and two `Motion`s and a `Match` per patch.
   std::int64_t floats() const { return 4 * pixels + 7 * patches; }
 };
 
-/// Lays out the workspace and queues the images of all levels. The finest comes first.
+/// Lays out the workspace and queues the downscaling for all levels. Returns them finest first.
 std::vector<Level> build_pyramid(const FlowProblem& problem, Stream stream) {
   const Pyramid pyramid = pyramid_for(problem.height, problem.width, problem.reduction);
   Image here{problem.here, problem.height, problem.width};

@@ -9,7 +9,7 @@
 namespace oasis::kernels {
 namespace {
 
-/// Each thread takes one column of a row of cells.
+/// Each thread checks one column of `scale` pixels, the height of a cell.
 OASIS_KERNEL(kRowBlockThreads)
 void replace_non_finite_kernel(float* pixels, const float* cells, int width, int scale,
                                float* intact) {
@@ -20,7 +20,7 @@ void replace_non_finite_kernel(float* pixels, const float* cells, int width, int
     float& pixel = pixels[(scale * y + row) * scale * width + at.x];
     if (pixel >= -FLT_MAX && pixel <= FLT_MAX) continue;
     pixel = cells[y * width + at.x / scale];
-    *intact = 0.0f;  // every thread that writes it writes the same
+    *intact = 0.0f;  // the race is harmless: all threads write the same value
   }
 }
 

@@ -2,7 +2,7 @@
 
 #include <device_intrinsics.h>
 
-/// Launches with one thread for each pixel, where a warp takes 32 neighbours in a row.
+/// Helpers for launches with one thread per pixel. A warp covers 32 adjacent pixels of a row.
 namespace oasis::kernels::pixel_grid {
 
 constexpr int kColumns = 32;

@@ -7,8 +7,8 @@
 namespace oasis::kernels {
 namespace {
 
-/// Each thread writes one column of the rows that an input row becomes, so that a block reads the
-/// details of its pixels whole.
+/// Each thread writes one column of the `scale` output rows that come from one input row, so a
+/// block reads all channels of `details` for its pixels.
 template <class T>
 OASIS_KERNEL(kRowBlockThreads)
 void pixel_shuffle_kernel(PixelShuffle p) {

@@ -12,7 +12,7 @@ inline int row_blocks(int width, int height) {
 }
 
 struct RowBlockPixel {
-  int x;  ///< may lie beyond the row
+  int x;  ///< may be >= width, which the kernel must check
   int y;
 };
 

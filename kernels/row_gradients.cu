@@ -10,8 +10,8 @@ namespace {
 
 constexpr int kRowGradientSharedBytes = 2 * kMaxWarps * 4;
 
-/// The rows of a block, and the thread's eight channels of them. A thread beyond the channels reads
-/// zeros and writes nothing.
+/// The rows that a block processes, and the eight channels of them that this thread handles. A
+/// thread beyond the last channel reads zeros and writes nothing.
 struct BlockRows {
   std::int64_t first;
   std::int64_t end;
@@ -37,8 +37,8 @@ struct BlockRows {
     if (inside()) store_floats(rows + row * channels + channel, values);
   }
 
-  /// The mean over the row of what the threads have summed. Successive calls must alternate between
-  /// the `turn`s 0 and 1: then no warp overwrites a sum that another still reads.
+  /// Adds up the threads' partial sums and returns the mean over the row. Successive calls must
+  /// alternate `turn` between 0 and 1, so that no warp overwrites a sum that another still reads.
   OASIS_DEVICE float mean(float sum, int turn) const {
     return block_sum(sum, shared_array<float>(turn * 4 * kMaxWarps, kMaxWarps)) /
            static_cast<float>(channels);
@@ -73,7 +73,7 @@ void modulated_norm_backward_kernel(const T* dy, const float* x, const float* ga
     const float mean = block.mean(sum_8(n), 0);
     OASIS_UNROLL for (float& value : n) value -= block.inside() ? mean : 0.0f;
     const float inverse = 1.0f / sqrtf(block.mean(dot_8(n, n), 1) + eps);
-    float gains[8];  // loaded for each row, to save registers
+    float gains[8];  // reloaded for each row, to save registers
     block.load(gain, 0, gains);
     OASIS_UNROLL for (int i = 0; i < 8; ++i) {
       n[i] *= inverse;
@@ -106,7 +106,7 @@ void norm_rope_backward_kernel(const T* dy, const T* x, const float* weight, Nor
     block.load(dy, row, d);
     load_floats(rotations + row % shape.tokens * shape.head_dim + block.channel % shape.head_dim,
                 turns);
-    OASIS_UNROLL for (int i = 0; i < 8; i += 2) {  // turned back
+    OASIS_UNROLL for (int i = 0; i < 8; i += 2) {  // apply the inverse rotation to the gradient
       const float real = d[i] * turns[i] + d[i + 1] * turns[i + 1];
       d[i + 1] = d[i + 1] * turns[i] - d[i] * turns[i + 1];
       d[i] = real;

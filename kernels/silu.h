@@ -15,7 +15,7 @@ OASIS_DEVICE float sigmoid_denominator(float x) {
 
 OASIS_DEVICE float silu(float x) { return divide_approx(x, sigmoid_denominator(x)); }
 
-/// The factor of the RMS norm, from a pixel's sum of squares.
+/// Returns the factor by which the RMS norm scales a pixel, given its sum of squares.
 OASIS_DEVICE float pixel_norm_scale(float squares, int channels) {
   return sqrtf(static_cast<float>(channels)) / fmaxf(sqrtf(squares), kLeastPixelNorm);
 }

@@ -62,7 +62,7 @@ OASIS_DEVICE Range range_around(const SharedTile& tile, int plane, int y, int x,
   return range;
 }
 
-// At the size of the source -----------------------------------------------------------------------
+// Kernels at the source resolution ----------------------------------------------------------------
 
 OASIS_KERNEL(kThreads)
 void luma_kernel(Planes first, Planes second, float* out, int height, int width) {
@@ -95,15 +95,16 @@ OASIS_KERNEL(kThreads) void noise_samples_kernel(Frame frame, int rows, int colu
 constexpr int kQuartileThreads = 1024;
 constexpr int kQuartileWarps = kQuartileThreads / 32;
 constexpr int kQuartileBins = 8;
-constexpr int kQuartileRounds = 6;  // to 2^-18 of kMostNoise: 6e-8
+constexpr int kQuartileRounds = 6;  // gives a resolution of 2^-18 * kMostNoise = 6e-8
 
 OASIS_DEVICE int warp_sum(int value) {
   OASIS_UNROLL for (int mask = 16; mask > 0; mask /= 2) value += shfl_xor(value, mask);
   return value;
 }
 
-/// One block narrows down the interval that holds the lower quartile, by counting in registers. A
-/// histogram would need atomics, which collide where all samples are equal, as in a still frame.
+/// Finds the lower quartile with a single block, which repeatedly narrows the interval that
+/// contains it by counting samples in registers. A histogram would need atomics, which contend when
+/// all samples are equal, as in a static frame.
 OASIS_KERNEL(kQuartileThreads) void quartile_kernel(const float* samples, int count, float* noise) {
   static_assert(kQuartileWarps == 32, "a lane adds up the count of each warp");
   const SharedPtr<int> counts = shared_array<int>(0, kQuartileBins * kQuartileWarps);
@@ -160,7 +161,7 @@ OASIS_DEVICE float tear_around(const Planes& motion, int y, int x) {
   return tear;
 }
 
-/// The weight of the history, and the next average of the source.
+/// Computes each pixel's history weight, and updates the running average of the source.
 OASIS_KERNEL(kThreads) void trust_kernel(Frame frame) {
   const Planes past = source_sized(frame, frame.past), source = source_sized(frame, frame.source);
   const SharedTile lumas = tile_with_halo(0, 2, kChangeReach + 1);
@@ -220,16 +221,16 @@ OASIS_KERNEL(kThreads) void gain_kernel(Frame frame) {
       kept_fraction(rows_around(source_sized(frame, frame.excess), 0, p.y), x, *frame.noise);
 }
 
-// At the size of the output -----------------------------------------------------------------------
+// Kernels at the output resolution ----------------------------------------------------------------
 
-/// The whole cells in 32x16 output pixels, which one block takes.
+/// The size in cells of one block's tile: as many whole cells as fit in 32x16 output pixels.
 struct CellTile {
   int rows, columns;
 };
 
-constexpr int kBlendThreads = 192;  // 33x17 pixels in three rounds
+constexpr int kBlendThreads = 192;  // covers a tile of 33x17 pixels in three iterations
 
-/// The mean of a plane of `tile` over a cell; plane 3 is the gradient energy.
+/// Returns the mean of one plane of `tile` over a cell. `plane` 3 selects the gradient energy.
 OASIS_DEVICE float cell_statistic(const SharedTile& tile, int plane, int row, int column,
                                   int scale) {
   const auto luma_at = [&](int y, int x) {
@@ -246,7 +247,7 @@ OASIS_DEVICE float cell_statistic(const SharedTile& tile, int plane, int row, in
 }
 
 /// Warps the history, clamps it and blends it with the new frame. Each block blends one more row
-/// and column than it stores, so the statistics of the cells need no pass of their own.
+/// and column than it stores, so the per-cell statistics need no separate pass.
 OASIS_KERNEL(kBlendThreads) void blend_kernel(Frame frame, CellTile cells) {
   const Index3 block = block_index();
   const int scale = frame.scale, reach = clamp_reach(scale);

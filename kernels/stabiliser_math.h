@@ -12,34 +12,40 @@ namespace oasis::kernels::stabiliser {
 constexpr float kCodeValue = 1.0F / 255;
 constexpr float kInertia = 0.85F;  // weight of the history where it is trusted
 
-// The history is trusted where its source differs from the new one by less than the sum of these
-// three tolerances.
+// The history is trusted where its warped source frame differs from the new source frame by less
+// than the sum of the following three tolerances.
 constexpr float kLeastTolerance = 2.5F * kCodeValue;
-constexpr float kNoiseTolerance = 6;    // times the noise level
-constexpr float kEdgeTolerance = 0.3F;  // times the local contrast: edges never warp exactly
-// A flow that tears can turn one letter into another. Its range in 3x3 pixels, times the contrast
-// and this, counts as a difference.
+constexpr float kNoiseTolerance = 6;  // multiplied by the noise level
+// This tolerance is multiplied by the local contrast, because edges never warp exactly.
+constexpr float kEdgeTolerance = 0.3F;
+// A discontinuity (tear) in the flow can turn one letter of text into another. The flow's range
+// over 3x3 pixels, times the contrast and this factor, is therefore added to the difference.
 constexpr float kTearCost = 2;
 
-// Around a clear change the network's output changes too, and the flow is unreliable.
-constexpr int kChangeReach = 3;  // source pixels
+// The history is also distrusted within this radius of a clear change, because the network's output
+// changes there too and the flow is unreliable.
+constexpr int kChangeReach = 3;  // in source pixels
 
-constexpr int kNoiseStep = 3;  // one pixel in nine is enough
-// Noise is everywhere, unlike rain or text, so its median is estimated from the lower quartile.
+constexpr int kNoiseStep = 3;  // the noise is estimated from every third row and column
+// Noise affects all pixels, unlike rain or text, so the median noise is estimated from the lower
+// quartile of the samples, which such content does not disturb.
 constexpr int kQuartile = 4;
 constexpr float kMedianOverQuartile = 1.6F;
-constexpr float kMostNoise = 4 * kCodeValue;  // more is content, such as rain
-constexpr float kSlack = 10;                  // times the noise level, around the clamped range
-constexpr float kMostDrift =
-    1.75F * kCodeValue;  // of cell means beside the noise, see `kept_fraction`
-constexpr float kKeptContrast =
-    0.95F;  // of the new frame's detail; the rest is noise that averaged out
-constexpr float kMostContrast = 1.5F;  // limits what restores that contrast
-constexpr float kFaintEnergy = 1e-6F;  // of detail, below which its contrast is left alone
+// The upper limit of the noise level. Larger differences are content, such as rain.
+constexpr float kMostNoise = 4 * kCodeValue;
+// The range to which the history is clamped is widened by this multiple of the noise level.
+constexpr float kSlack = 10;
+// How far blending may move a cell's mean from the source, besides noise; see `kept_fraction`.
+constexpr float kMostDrift = 1.75F * kCodeValue;
+// The fraction of the new frame's detail contrast that is restored after blending. The rest is
+// taken to be noise that averaged out.
+constexpr float kKeptContrast = 0.95F;
+constexpr float kMostContrast = 1.5F;  // the largest gain that is applied to restore contrast
+constexpr float kFaintEnergy = 1e-6F;  // detail with less gradient energy is not amplified
 
 constexpr float kLumaRed = 0.299F, kLumaGreen = 0.587F, kLumaBlue = 0.114F;  // BT.601
 
-constexpr int kMostKernelScale = 8;  // of the CUDA kernels, whose tiles hold whole cells
+constexpr int kMostKernelScale = 8;  // limit of the CUDA kernels, whose tiles hold whole cells
 
 /// One frame's arrays, all contiguous float32. `h` x `w` is the size of the source, `H` x `W` is
 /// `scale` times that.
@@ -59,16 +65,17 @@ struct Frame {
   // Intermediate results, in the order in which they are written.
   float* past = nullptr;           ///< `[3, h, w]`: `history_source`, warped
   float* noise_samples = nullptr;  ///< `[noise_samples_along(h), noise_samples_along(w)]`
-  float* noise = nullptr;          ///< one value: `noise_from` their lower quartile
-  float* weight = nullptr;         ///< `[h, w]`: of the history
+  float* noise = nullptr;          ///< one value: `noise_from` of the samples' lower quartile
+  float* weight = nullptr;         ///< `[h, w]`: the blend weight of the history
   float* fresh_cells = nullptr;    ///< `[4, h, w]`: RGB means and gradient energy of `upscaled`
-  float* blended_cells = nullptr;  ///< `[4, h, w]`: the same of its blend with the history
-  float* excess = nullptr;         ///< `[h, w]`: `excess_error`
-  float* gain = nullptr;           ///< `[h, w]`: of the blend's detail
-  float* kept = nullptr;           ///< `[h, w]`: `kept_fraction`
+  /// `[4, h, w]`: as `fresh_cells`, after blending with the history.
+  float* blended_cells = nullptr;
+  float* excess = nullptr;  ///< `[h, w]`: `excess_error`
+  float* gain = nullptr;    ///< `[h, w]`: `detail_gain`
+  float* kept = nullptr;    ///< `[h, w]`: `kept_fraction`
 };
 
-// These three return their first argument if either is NaN.
+// `least`, `most` and `clamped` return their first argument if any argument is NaN.
 
 template <class T>
 OASIS_SHARED_INLINE T least(T a, T b) {
@@ -95,7 +102,7 @@ OASIS_SHARED_INLINE float luma(float red, float green, float blue) {
   return kLumaRed * red + kLumaGreen * green + kLumaBlue * blue;
 }
 
-/// Luma in whole steps from 0 to 255, as the optical flow takes it.
+/// Returns luma rounded to an integer from 0 to 255, the input format of the optical flow.
 OASIS_SHARED_INLINE float luma_code(float red, float green, float blue) {
   return rintf(255 * saturated(luma(red, green, blue)));
 }
@@ -108,7 +115,7 @@ struct Planes {
   OASIS_SHARED_INLINE std::int64_t index(int plane, int y, int x) const {
     return (static_cast<std::int64_t>(plane) * height + y) * width + x;
   }
-  /// Rows beyond the edges repeat the edge.
+  /// Returns a pointer to row `y`, which is clamped to the frame.
   OASIS_SHARED_INLINE const float* row(int plane, int y) const {
     return values + index(plane, clamped(y, 0, height - 1), 0);
   }
@@ -118,9 +125,9 @@ struct Planes {
 
 // Warping -----------------------------------------------------------------------------------------
 
-/// Keys' cubic with a = -0.75, as in `grid_sampler`, along one axis.
+/// The bicubic interpolation weights along one axis (Keys, a = -0.75, as in `grid_sampler`).
 struct Cubic {
-  int first;  ///< offset of the first of four taps from the pixel that moves
+  int first;  ///< offset of the first of the four taps from the destination pixel
   float w0, w1, w2, w3;
 
   OASIS_SHARED_INLINE float of(float a, float b, float c, float d) const {
@@ -128,7 +135,7 @@ struct Cubic {
   }
 };
 
-/// Any value, NaN too, as a motion whose whole part fits an `int`.
+/// Clamps a motion, even NaN, to a range in which its integer part fits an `int`.
 OASIS_SHARED_INLINE float bounded_motion(float pixels) {
   constexpr float far = 1 << 20;
   return least(far, most(-far, pixels));
@@ -166,7 +173,7 @@ struct ThreeRows {
   const float *above, *middle, *below;
 };
 
-/// The same for columns.
+/// A column and its neighbours. At an edge, the missing neighbour is the column itself.
 struct ThreeColumns {
   int left, middle, right;
 };
@@ -193,7 +200,7 @@ OASIS_SHARED_INLINE ThreeTaps mean_taps(bool has_before, bool has_after) {
   return {before * each, each, after * each};
 }
 
-/// The mean of those neighbours that lie in the frame.
+/// Returns the mean of a 3x3 neighbourhood, leaving out pixels outside the frame.
 OASIS_SHARED_INLINE float mean_around(const ThreeRows& rows, const ThreeColumns& x) {
   const ThreeTaps across = mean_taps(x.left != x.middle, x.right != x.middle);
   const ThreeTaps down = mean_taps(rows.above != rows.middle, rows.below != rows.middle);
@@ -207,8 +214,8 @@ OASIS_SHARED_INLINE int noise_samples_along(int size) {
   return (size + kNoiseStep - 1) / kNoiseStep;
 }
 
-/// The distance of `a - b` from its 3x3 mean at the sample (`row`, `column`), in the worst of three
-/// channels. Never NaN.
+/// Returns how far `a - b` deviates from its 3x3 mean at the sample (`row`, `column`), as the
+/// maximum over the three channels. The result is never NaN.
 OASIS_SHARED_INLINE float noise_sample(const Planes& a, const Planes& b, int row, int column) {
   const ThreeColumns x = columns_around(a, kNoiseStep * column);
   float worst = 0;
@@ -225,9 +232,10 @@ OASIS_SHARED_INLINE float noise_from(float quartile) {
   return least(kMedianOverQuartile * quartile, kMostNoise);
 }
 
-/// A pixel's largest difference between the warped history and the source, in tolerances. The
-/// contrasts are the ranges of luma in 3x3 pixels: only an edge that both have excuses a
-/// difference. `tear` is the larger range of the motion's two components there.
+/// Returns a pixel's largest channel difference between the warped history and the source, divided
+/// by the tolerance. Each contrast is the range of luma over 3x3 pixels; the smaller is used, so
+/// only an edge in both frames raises the tolerance. `tear` is the larger of the ranges of the two
+/// motion components over the same pixels.
 OASIS_SHARED_INLINE float mismatch(float red, float green, float blue, float past_contrast,
                                    float source_contrast, float tear, float noise) {
   const float contrast = least(past_contrast, source_contrast);
@@ -237,28 +245,33 @@ OASIS_SHARED_INLINE float mismatch(float red, float green, float blue, float pas
          tolerance;
 }
 
-/// From the largest mismatch within 1 pixel, and within `kChangeReach`.
+/// Returns the blend weight of the history, given the largest mismatch within 1 pixel (`adjacent`)
+/// and within `kChangeReach` pixels (`nearby`).
 OASIS_SHARED_INLINE float history_weight(float adjacent, float nearby) {
   return kInertia * saturated(least(2 - adjacent, 3 - nearby));
 }
 
 // The output --------------------------------------------------------------------------------------
 
-/// The history is clamped to the range that the new frame has within so many output pixels.
+/// Returns the radius, in output pixels, of the neighbourhood in the new frame to whose value range
+/// the history is clamped.
 OASIS_SHARED_INLINE int clamp_reach(int scale) { return (scale + 1) / 2; }
 
-/// `fresh` and its range from `low` to `high` are saturated.
+/// Clamps the history to the new frame's local range from `low` to `high`, and blends the two.
+/// `fresh`, `low` and `high` must already be clamped to [0, 1].
 OASIS_SHARED_INLINE float blended(float fresh, float history, float low, float high, float noise,
                                   float weight) {
   return mixed(fresh, clamped(history, low - kSlack * noise, high + kSlack * noise), weight);
 }
 
-/// The squared length of the luma gradient. Warping and averaging take this detail first.
+/// Returns the squared magnitude of the luma gradient. It measures the fine detail that warping and
+/// averaging remove first.
 OASIS_SHARED_INLINE float gradient_energy(float here, float right, float below) {
   return (right - here) * (right - here) + (below - here) * (below - here);
 }
 
-/// What restores most of the new frame's gradient energy, averaged over 3x3 cells, to the blend.
+/// Returns the gain that gives the blend most of the new frame's gradient energy again. Energies
+/// are averaged over 3x3 cells.
 OASIS_SHARED_INLINE float detail_gain(const ThreeRows& fresh, const ThreeRows& blend,
                                       const ThreeColumns& x) {
   const float lost =
@@ -266,23 +279,23 @@ OASIS_SHARED_INLINE float detail_gain(const ThreeRows& fresh, const ThreeRows& b
   return clamped(kKeptContrast * sqrtf(lost), 1.0F, kMostContrast);
 }
 
-/// How much further the blend's cell mean lies from the source than the new frame's does, squared,
-/// in one channel.
+/// Returns the squared error of the blend's cell mean against the source, minus that of the new
+/// frame's cell mean, for one channel.
 OASIS_SHARED_INLINE float excess_error(float blend, float fresh, float source) {
   return (blend - source) * (blend - source) - (fresh - source) * (fresh - source);
 }
 
-/// The fraction of its change to the new frame that the blend keeps, so that `excess_error`,
-/// averaged over the channels and 3x3 cells, is about that of `kMostDrift` and the noise at most.
-/// Wrong flow thus leads back to the network's own frame. Nothing of the source is added, as that
-/// would bring its noise back.
+/// Returns the fraction of the difference between the blend and the new frame that is kept. It
+/// limits `excess_error`, averaged over the channels and 3x3 cells, to about `kMostDrift`² +
+/// `noise`², so the output falls back to the network's frame where the flow is wrong. The source
+/// itself is never mixed in, as that would bring its noise back.
 OASIS_SHARED_INLINE float kept_fraction(const ThreeRows& excess, const ThreeColumns& x,
                                         float noise) {
   const float allowed = kMostDrift * kMostDrift + noise * noise;
   return sqrtf(allowed / most(allowed, mean_around(excess, x)));
 }
 
-/// A pixel of the output. `mean`, `gain` and `kept` are interpolated between cells.
+/// Returns the final output pixel. `mean`, `gain` and `kept` are interpolated between cells.
 OASIS_SHARED_INLINE float finished(float upscaled, float blend, float mean, float gain,
                                    float kept) {
   return saturated(mixed(saturated(upscaled), mixed(mean, blend, gain), kept));

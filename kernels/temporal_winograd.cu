@@ -11,7 +11,8 @@ namespace {
 /// Eight channels of a pixel in four frames.
 using FrameChunks = float[kWinogradFrames][8];
 
-/// The thread's chunk `item` in a frame or plane; -1 if it lies beyond the pixels or channels.
+/// Returns the offset of this thread's chunk `item` within a frame or plane, or -1 if the chunk is
+/// beyond the last pixel or channel.
 OASIS_DEVICE std::int64_t chunk_offset(const WinogradPlanes& planes, int item, int log2_lanes) {
   const std::int64_t pixel = narrow_row(log2_lanes);
   const int channel = narrow_row_channel(item, log2_lanes);
@@ -19,7 +20,7 @@ OASIS_DEVICE std::int64_t chunk_offset(const WinogradPlanes& planes, int item, i
                                                             : -1;
 }
 
-/// The output transform of one chunk, times `scale`, plus the chunk's `bias`.
+/// Applies the output transform to one chunk, multiplies by `scale` and adds `bias`.
 template <class T>
 OASIS_DEVICE void load_products(const WinogradPlanes& products, std::int64_t offset, float scale,
                                 const T* bias, FrameChunks& frames) {
@@ -39,7 +40,8 @@ OASIS_DEVICE void load_products(const WinogradPlanes& products, std::int64_t off
   }
 }
 
-/// The input transform of one chunk of the two frames of `context` and four `frames`.
+/// Applies the input transform to one chunk of six frames (two of `context`, then four of
+/// `frames`), and stores the last two frames as the new context.
 template <class T>
 OASIS_DEVICE void store_planes(const FrameChunks& frames, T* context, const WinogradPlanes& planes,
                                std::int64_t offset) {
@@ -66,7 +68,7 @@ OASIS_DEVICE void store_planes(const FrameChunks& frames, T* context, const Wino
   }
 }
 
-/// Norm, SiLU and input transform of the thread's chunks. All threads must call it.
+/// Applies the norm, SiLU and input transform to this thread's chunks. All threads must call it.
 template <class T>
 OASIS_DEVICE void activate_into_planes(FrameChunks (&chunks)[kNarrowRowItems], const T* gain,
                                        T* context, const WinogradPlanes& planes, int log2_lanes) {

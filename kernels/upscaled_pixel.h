@@ -8,7 +8,7 @@
 
 namespace oasis::kernels {
 
-/// A pixel of the planes `[C, height, width]` upscaled by `scale`.
+/// Samples one pixel of the bilinear upscaling by `scale` of planes `[C, height, width]`.
 class UpscaledPixel {
  public:
   OASIS_DEVICE UpscaledPixel(int y, int x, int scale, int height, int width)

@@ -7,7 +7,8 @@
 namespace oasis::kernels {
 namespace {
 
-// A block of rgb_to_yuv writes a tile of chroma samples, one per thread, and their luma.
+// Each block of rgb_to_yuv writes a tile of chroma samples, one per thread, and the luma of the
+// pixels that they cover.
 constexpr int kTileColumns = 32;
 constexpr int kTileRows = 8;
 constexpr int kTileThreads = kTileColumns * kTileRows;
@@ -63,7 +64,7 @@ void yuv_to_rgb_kernel(YuvImage from, YuvCoefficients c, RgbImage<float> to) {
   }
 }
 
-/// The vertical or horizontal filter over values that lie `stride` apart.
+/// Applies the vertical or horizontal downsampling filter to values that are `stride` apart.
 OASIS_DEVICE Chroma filtered_chroma(const ChromaFilter& filter, SharedPtr<Chroma> values, int first,
                                     int stride) {
   Chroma sum = {};

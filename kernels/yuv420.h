@@ -5,11 +5,11 @@
 
 namespace oasis::kernels {
 
-/// Interpolates chroma and applies the matrix; RGB is not clamped.
+/// Upsamples chroma and applies the colour matrix. The RGB result is not clamped.
 void yuv_to_rgb(const YuvImage& from, const YuvCoefficients& coefficients,
                 const RgbImage<float>& to, Stream stream);
 
-/// Applies the matrix, filters and subsamples chroma, and rounds once.
+/// Applies the colour matrix, filters and subsamples chroma, and rounds once.
 void rgb_to_yuv(const RgbImage<const float>& from, const YuvCoefficients& coefficients,
                 const YuvImage& to, Stream stream);
 
