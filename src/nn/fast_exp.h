@@ -7,9 +7,11 @@
 
 namespace oasis::nn {
 
-/// e^x by 2^n * p(f), relative error below 2e-7 for |x| <= `limit` <= 87; clamped outside, NaN too.
+/// Approximates e^x as 2^n * p(f), with a relative error below 2e-7 for |x| <= `limit` <= 87. Other
+/// inputs, including NaN, are clamped to ±`limit`.
 [[gnu::always_inline]] inline float fast_exp(float x, float limit = 87) {
-  // On the bits: GCC turns a clamp of floats into branches, which it cannot vectorise for AVX2.
+  // Clamp the integer bit pattern, because GCC turns a clamp of floats into branches, which it
+  // cannot vectorise for AVX2.
   const std::int32_t magnitude =
       std::min(std::bit_cast<std::int32_t>(std::abs(x)), std::bit_cast<std::int32_t>(limit));
   const float clamped = std::copysign(std::bit_cast<float>(magnitude), x);
@@ -28,12 +30,13 @@ namespace oasis::nn {
   return value * std::bit_cast<float>(bits);
 }
 
-/// 2^x for |x| <= 126, relative error below 3e-7, in half the instructions. NaN stays NaN.
+/// Approximates 2^x for |x| <= 126, with a relative error below 3e-7 and half the instructions of
+/// `fast_exp`. NaN is propagated.
 [[gnu::always_inline]] inline float fast_exp2(float x) {
   constexpr float round_magic = 12582912.0F + 127;  // leaves the biased exponent in the low bits
   const float shifted = x + round_magic;
   const float f = x - (shifted - round_magic);
-  float p = 1.326473523e-3F;  // minimax on [-0.5, 0.5]
+  float p = 1.326473523e-3F;  // coefficients of a minimax polynomial on [-0.5, 0.5]
   p = p * f + 9.671517535e-3F;
   p = p * f + 5.550733769e-2F;
   p = p * f + 2.402224201e-1F;

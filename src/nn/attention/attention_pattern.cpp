@@ -44,11 +44,12 @@ class MaskOnlyPattern final : public AttentionPattern {
 struct PatternRegistry {
   std::recursive_mutex mutex;  ///< recursive: a factory may build on other patterns
   std::map<std::string, PatternFactory> factories = builtin_patterns();
-  /// By name with parameters.
+  /// The patterns created so far, keyed by their full name including parameters.
   std::map<std::string, std::unique_ptr<AttentionPattern>, std::less<>> instances;
 };
 
-/// Never destroyed: patterns cache GPU tensors, which cannot be freed after CUDA has shut down.
+/// The registry is never destroyed, because patterns cache GPU tensors, which cannot be freed after
+/// CUDA has shut down.
 PatternRegistry& pattern_registry() {
   static auto* const registry = new PatternRegistry;
   return *registry;
@@ -58,7 +59,8 @@ constexpr const char* kNameRule =
     "a name is a lowercase letter followed by lowercase letters, digits or underscores, and not "
     "'null'";
 
-/// Names appear unquoted in YAML, CSV and command lines. YAML reads "null" as no value.
+/// Names are restricted because they appear unquoted in YAML, CSV and command lines. "null" is
+/// excluded because YAML reads it as no value.
 bool is_pattern_name(const std::string& name) {
   const auto is_letter = [](char c) { return c >= 'a' && c <= 'z'; };
   const auto is_allowed = [&](char c) {

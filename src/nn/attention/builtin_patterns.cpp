@@ -39,7 +39,7 @@ class IntraFramePattern final : public AttentionPattern {
     return query.frame == key.frame;
   }
 
-  /// Dense attention with the frames as the batch.
+  /// Runs dense attention on each frame by folding the frames into the batch dimension.
   at::Tensor attend(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
                     const TokenGrid& grid) const override {
     check_attention_inputs(q, k, v, grid);
@@ -71,7 +71,8 @@ class WindowPattern final : public AttentionPattern {
                     const TokenGrid& grid) const override {
     if (!has_window_kernels(q.device())) return AttentionPattern::attend(q, k, v, grid);
     check_attention_inputs(q, k, v, grid);
-    // With other heads, 3x5x5 is small enough for the window kernels without tensor cores.
+    // The default 3x5x5 window is small enough to stay on the window kernels even for heads that
+    // neither the masked kernel nor tensor cores support.
     if (window_ != AttentionWindow{} ||
         window_runs_as_mask(window_, q.device(), q.scalar_type(), q.size(3))) {
       if (auto out = tiled_.attend(*this, q, k, v, grid)) return *out;
@@ -85,7 +86,7 @@ class WindowPattern final : public AttentionPattern {
   }
 
  private:
-  /// The pairs of positions on one axis that are at most window / 2 apart.
+  /// Returns the number of pairs of positions on one axis that are at most window / 2 apart.
   static double axis_pairs(std::int64_t extent, std::int64_t window) {
     const auto reach = std::min(window / 2, extent - 1);
     return static_cast<double>(extent * (2 * reach + 1) - reach * (reach + 1));

@@ -15,14 +15,14 @@ namespace oasis::nn {
 /// (eq. 6, 7). Each has a fast path and a closed-form pair count.
 std::map<std::string, PatternFactory> builtin_patterns();
 
-/// Whether an entry of a head map names one of those, with or without parameters.
+/// Whether an entry of a head map names a built-in pattern, with or without parameters.
 bool is_builtin_pattern(const std::string& entry);
 
 /// The extent of `pattern` if it is a built-in window.
 std::optional<AttentionWindow> window_of(const AttentionPattern& pattern);
 
-/// Whether the masked kernel takes such heads. The window kernels use tensor cores only for 3x5x5
-/// with 64 or 128 channels.
+/// Whether this window runs on the masked attention kernel instead of the window kernels, which use
+/// tensor cores only for 3x5x5 with 64 or 128 channels.
 bool window_runs_as_mask(const AttentionWindow& window, c10::Device device, at::ScalarType dtype,
                          std::int64_t head_dim);
 

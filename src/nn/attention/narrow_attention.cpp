@@ -27,7 +27,8 @@ struct NarrowBlock {
   std::array<Row, kMostChannels> output{};
   std::array<Row, kKeys> scores{};
   Row largest{}, sum{};
-  /// Keeps denormal weights out of the matmul. GCC does not vectorise a clamp to a constant.
+  /// The lowest exponent of a softmax weight, which keeps denormals out of the matmul. It is a
+  /// variable because GCC does not vectorise a clamp to a constant.
   float floor = -86;
 };
 
@@ -35,7 +36,7 @@ struct NarrowBlock {
 OASIS_CLONES void update_softmax(NarrowBlock& block, std::int64_t keys, std::int64_t channels) {
   constexpr std::int64_t width = NarrowBlock::kQueries;
   const auto weight = [floor = block.floor](float below) {
-    return fast_exp2(floor > below ? floor : below);  // in this order, NaN stays NaN
+    return fast_exp2(floor > below ? floor : below);  // this operand order propagates NaN
   };
   NarrowBlock::Row largest = block.largest, sum{}, factor{};
   for (std::int64_t key = 0; key < keys; ++key) {
@@ -59,8 +60,8 @@ OASIS_CLONES void update_softmax(NarrowBlock& block, std::int64_t keys, std::int
   block.largest = largest;
 }
 
-/// One head. q and out `[N, D]`, of which one block is computed; k `[M, D]` and v `[D, M]`, both
-/// contiguous.
+/// Computes one head's attention for the block of queries that starts at `first`. q and out are
+/// `[N, D]`. k `[M, D]` and v `[D, M]` must be contiguous.
 void attend_narrow_block(at::TensorAccessor<const float, 2> q, at::TensorAccessor<const float, 2> k,
                          const float* v, at::TensorAccessor<float, 2> out, std::int64_t first) {
   constexpr std::int64_t width = NarrowBlock::kQueries;

@@ -65,7 +65,7 @@ std::int64_t mask_cache_bytes(const HeadPatterns& heads, std::int64_t tokens) {
   std::set<std::string> masked;
   for (const auto& row : heads) masked.insert(row.begin(), row.end());
   std::erase_if(masked, is_builtin_pattern);
-  // A byte per pair, and less than another for the indices.
+  // A mask takes one byte per pair, and its indices take less than one more.
   const std::int64_t side = std::min(tokens, kMaskCacheBytes);
   return std::ssize(masked) * std::min(kMaskCacheBytes, 2 * side * side);
 }

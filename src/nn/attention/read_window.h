@@ -5,8 +5,8 @@
 
 namespace oasis::nn {
 
-/// The entry `window` of a head map or a model.yaml: [frames, rows, columns]. Throws `oasis::Error`
-/// (usage) with file and line for an even size.
+/// Reads the `window` entry, [frames, rows, columns], of a head map or a model.yaml. Throws
+/// `oasis::Error` (usage) with file and line if a size is even.
 AttentionWindow read_window(const config::ConfigNode& node);
 
 }  // namespace oasis::nn

@@ -6,13 +6,14 @@
 
 namespace oasis::nn {
 
-/// What follows a convolution, as `PictureConv` describes it. Images are `[H, W, O]`.
+/// The operands of the bias, activation and residual that follow a convolution (see `PictureConv`).
+/// Images are `[H, W, O]`.
 struct EpilogueOperands {
   at::Tensor sums;
-  at::Tensor out;          ///< may be `sums` or `residual`
-  at::Tensor bias = {};    ///< `[O]`; optional, as are the other tensors
+  at::Tensor out;          ///< may alias `sums` or `residual`
+  at::Tensor bias = {};    ///< `[O]`; this and the tensors below are optional
   at::Tensor slopes = {};  ///< `[O]`
-  double slope = 1;        ///< of all channels, without `slopes`
+  double slope = 1;        ///< the negative slope of all channels if `slopes` is undefined
   ConvActivation activation = ConvActivation::prelu;
   at::Tensor residual = {};
   at::Tensor again = {};

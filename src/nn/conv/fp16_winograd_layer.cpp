@@ -9,7 +9,8 @@
 namespace oasis::nn {
 namespace {
 
-/// `[6, out, in, 3, 3]` in float32.
+/// Applies the Winograd F(4,3) filter transform along time. Returns `[6, out, in, 3, 3]` in
+/// float32.
 at::Tensor filters_along_time(const at::Tensor& weight) {
   const auto tap = weight.to(at::kFloat).unbind(2);
   const at::Tensor near = tap[0] + tap[2], far = tap[0] + 4 * tap[2];
@@ -26,8 +27,9 @@ std::optional<Fp16WinogradLayer> make_fp16_winograd_layer(const at::Tensor& gain
   const at::NoGradGuard no_gradients;
   const at::Tensor filters = filters_along_time(weight);
   const at::Tensor gains = gain.to(at::kFloat).view({-1, 1, 1});
-  // A normalised pixel has length sqrt(in), SiLU shrinks each value, and the magnitudes in a row of
-  // the input transform add up to 10 at most. Cauchy-Schwarz then bounds each tap's product.
+  // Bound the values that are stored in fp16. A normalised pixel has length sqrt(in), SiLU never
+  // increases a magnitude, and the magnitudes in a row of the input transform add up to at most 10.
+  // Cauchy-Schwarz then bounds each tap's dot product.
   const double reach = 10 * std::sqrt(static_cast<double>(weight.size(1)));
   const at::Tensor products = reach * (filters * gains).square().sum(2).sqrt().sum({2, 3}).max();
   const at::Tensor bounds =

@@ -17,10 +17,10 @@ struct FrozenConvRelu::Weights : torch::CustomClassHolder {
   Weights(at::Tensor of_weight, at::Tensor of_bias)
       : weight(std::move(of_weight)), bias(std::move(of_bias)) {}
 
-  /// Made on first use, and again after the weight has changed.
+  /// Returns the transformed filters, which are computed on first use and after the weight changes.
   std::shared_ptr<const VideoConvFilters> filters(bool transposed) {
     const std::lock_guard lock(mutex);
-    // Tensors of inference mode do not count their changes.
+    // Inference tensors have no version counter, so their filters are recomputed on every call.
     if (weight.is_inference() || std::exchange(version, weight._version()) != weight._version()) {
       cached = {};
     }
@@ -54,7 +54,7 @@ struct FrozenConvRelu::Function : torch::autograd::Function<Function> {
         c10::static_intrusive_pointer_cast<Weights>(ctx->saved_data["weights"].toCapsule());
     const at::Tensor active =
         at::threshold_backward(gradients[0], ctx->get_saved_variables()[0], 0);
-    if (at::GradMode::is_enabled()) {  // for a second derivative
+    if (at::GradMode::is_enabled()) {  // a second derivative needs a differentiable operator
       return {at::conv_transpose2d(active, weights->weight, {}, 1, 1), {}};
     }
     const at::Tensor no_bias = at::zeros({weights->weight.size(1)}, at::kFloat);

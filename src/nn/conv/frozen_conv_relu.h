@@ -6,12 +6,13 @@
 namespace oasis::nn {
 
 /// A 3x3 convolution with zero padding and a ReLU, whose weights are not trained. In float32 on a
-/// CPU, `image_conv` computes it and its input's gradient. Each direction then keeps transformed
-/// filters of four times the weight's size: on small images, making them costs more than using
-/// them.
+/// CPU, `image_conv` computes the output and the input gradient. The forward and backward passes
+/// then each cache transformed filters of four times the weight's size, because on small images the
+/// transform costs more than the convolution.
 class FrozenConvRelu {
  public:
-  /// weight `[O, C, 3, 3]`, bias `[O]`. They are shared, and may be filled later.
+  /// `weight` is `[O, C, 3, 3]` and `bias` is `[O]`. Neither is copied, so their values may be
+  /// loaded later.
   FrozenConvRelu(at::Tensor weight, at::Tensor bias);
   FrozenConvRelu(FrozenConvRelu&&) noexcept;
   ~FrozenConvRelu();

@@ -17,18 +17,19 @@
 namespace oasis::nn::onednn {
 namespace {
 
-/// A convolution with an activation behind it, which compiled graphs use.
+/// Looks up the fused convolution and activation operator that PyTorch's compiled graphs use.
 const std::optional<c10::OperatorHandle>& pointwise_conv() {
   static const auto handle = [] {
     auto found = c10::Dispatcher::singleton().findSchema({"mkldnn::_convolution_pointwise", ""});
-    constexpr std::size_t arguments = 10;  // those that `activated_conv` gives
+    constexpr std::size_t arguments = 10;  // the number that `activated_conv` passes
     if (found && found->schema().arguments().size() != arguments) found.reset();
     return found;
   }();
   return handle;
 }
 
-/// It refuses bfloat16 on processors without AVX-512, where torch falls back to its own.
+/// Whether the fused convolution supports `type`. It rejects bfloat16 on CPUs without AVX-512,
+/// where LibTorch's regular convolution falls back to a native implementation.
 bool convolves(c10::ScalarType type) {
 #if defined(__x86_64__)
   if (!at::globalContext().userEnabledMkldnn() || !pointwise_conv()) return false;

@@ -4,16 +4,16 @@
 
 #include <cstdint>
 
-/// What LibTorch's oneDNN can do beyond the functions that LibTorch publishes. Nothing else calls
-/// it: where another LibTorch, or this processor, does not offer it, callers hear so and take the
-/// published functions.
+/// Wrappers for oneDNN features that LibTorch contains but does not expose in its public API. No
+/// other code calls them directly. If a LibTorch version or the CPU lacks a feature, the wrappers
+/// report that, and callers fall back to the public API.
 namespace oasis::nn::onednn {
 
 /// Whether `multiply` works for matrices of this type.
 bool multiplies(c10::ScalarType type);
 
-/// c `[rows, n]`, float32, = a `[rows, k]` times b `[k, n]`, both of `type`; of bf16 matrices b has
-/// pairs of rows side by side, `[k / 2, n, 2]`.
+/// Computes the float32 matmul c `[rows, n]` = a `[rows, k]` * b `[k, n]`, where a and b are of
+/// `type`. In bf16, b must have pairs of rows interleaved: `[k / 2, n, 2]`.
 void multiply(c10::ScalarType type, std::int64_t rows, std::int64_t n, std::int64_t k,
               const void* a, const void* b, float* c);
 
@@ -21,21 +21,22 @@ struct ProductShape {
   std::int64_t rows, n, k;
 };
 
-/// Columns of a wider row-major matrix.
+/// A range of columns of a wider row-major matrix.
 template <typename T>
 struct Submatrix {
   T* values;
   std::int64_t row_stride;
 };
 
-/// The same in float32 for parts of wider matrices a and c. With `accumulate`, adds to c.
+/// Computes c = a * b in float32, where a and c may be parts of wider matrices. With `accumulate`,
+/// adds to c.
 void multiply(ProductShape shape, Submatrix<const float> a, const float* b, Submatrix<float> c,
               bool accumulate);
 
-/// Gives back what this thread needed to multiply.
+/// Releases the resources that `multiply` acquired on this thread.
 void release();
 
-/// `nn::activated_conv` in one pass; undefined where it is not offered.
+/// Computes `nn::activated_conv` in one pass. Returns an undefined tensor if that is unsupported.
 at::Tensor activated_conv(const at::Tensor& frames, const at::Tensor& weight,
                           const at::Tensor& bias, double negative_slope);
 

@@ -20,7 +20,7 @@ struct StridedRow {
   int64_t stride;
 };
 
-/// One row of the result: `scale` neighbouring details of each of `count` pixels.
+/// Writes one output row. Each of `count` input pixels gives `scale` adjacent output pixels.
 template <int64_t scale>
 OASIS_CLONES void spread_row(StridedRow details, StridedRow pixels, int64_t count, float gain,
                              float offset, float* __restrict result) {
@@ -33,7 +33,7 @@ OASIS_CLONES void spread_row(StridedRow details, StridedRow pixels, int64_t coun
 
 using SpreadRow = void (*)(StridedRow, StridedRow, int64_t, float, float, float*);
 
-/// Null for a scale without one.
+/// Returns the `spread_row` specialisation for `scale`, or null if there is none.
 SpreadRow spread_row_for(int64_t scale) {
   if (scale == 1) return spread_row<1>;
   if (scale == 2) return spread_row<2>;

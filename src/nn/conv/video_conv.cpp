@@ -21,24 +21,29 @@
 namespace oasis::nn {
 namespace {
 
-constexpr std::int64_t kTileSide = winograd_side(at::kFloat);  ///< output pixels
-constexpr std::int64_t kTileSpan = kTileSide + 2;              ///< input pixels
+constexpr std::int64_t kTileSide = winograd_side(at::kFloat);  ///< in output pixels
+constexpr std::int64_t kTileSpan = kTileSide + 2;              ///< in input pixels
 constexpr std::int64_t kFloatBytes = sizeof(float);
 
-/// A panel of filters stays in the L1 cache while all rows of a block are multiplied by it.
+/// Input channels per matmul, chosen so that a panel of filters stays in the L1 cache while all
+/// rows of a block are multiplied by it.
 constexpr std::int64_t kPanelInputs = 96;
 
-/// Tiles times product planes per filter of a block. Every block reads all filters from memory.
+/// The target number of matmul rows (tiles times product planes) per filter in one block. Every
+/// block reads all filters from memory, so small blocks are inefficient.
 constexpr std::int64_t kBlockRows = 256;
-/// The same with Winograd along time, whose filters share no planes, so that blocks are larger.
+/// `kBlockRows` for Winograd along time. Its filters share no planes, so a block needs more memory
+/// per row.
 constexpr std::int64_t kWinogradBlockRows = 128;
 
-/// Tiles times channels of a strip whose frames are summed, which then stay in the L2 cache.
+/// The limit on tiles times channels in a strip whose frames are summed, so that the sums stay in
+/// the L2 cache.
 constexpr std::int64_t kSummedStripChannels = 768;
 
 std::atomic<bool> video_conv_groups_enabled{true};
 
-/// `[B, C, T, H, W]` -> `[B, T, H, W, C]` with contiguous rows, zero-padded to whole lanes.
+/// `[B, C, T, H, W]` -> `[B, T, H, W, C]` with contiguous rows, and with C zero-padded to a
+/// multiple of `lane_count`.
 at::Tensor in_whole_lanes(const at::Tensor& clip) {
   const at::Tensor pixels = clip.movedim(1, -1);
   const std::int64_t missing = whole_lanes(clip.size(1)) - clip.size(1);
@@ -46,7 +51,7 @@ at::Tensor in_whole_lanes(const at::Tensor& clip) {
   return pixels.stride(-1) == 1 && pixels.stride(-2) == clip.size(1) ? pixels : pixels.contiguous();
 }
 
-/// The reverse, in channels_last_3d.
+/// The inverse of `in_whole_lanes`. The result is in channels_last_3d.
 at::Tensor from_whole_lanes(const at::Tensor& pixels, std::int64_t channels) {
   return pixels.narrow(-1, 0, channels).contiguous().movedim(-1, 1);
 }
@@ -58,7 +63,7 @@ class FrameList {
     for (const at::Tensor& frame : part.unbind(1)) frames_.push_back(frame);
   }
   bool empty() const { return frames_.empty(); }
-  /// `[B, H, W, C]`.
+  /// Returns one frame as `[B, H, W, C]`.
   const at::Tensor& operator[](std::int64_t frame) const {
     return frames_[static_cast<std::size_t>(frame)];
   }
@@ -75,18 +80,18 @@ class FrameList {
 
 struct VideoConvOperands {
   FrameList input, output;
-  FrameList residual;  ///< empty, or like the output
-  at::Tensor bias;     ///< in whole lanes
+  FrameList residual;  ///< empty, or of the same shape as `output`
+  at::Tensor bias;     ///< zero-padded to a multiple of `lane_count`
   bool upsample = false;
-  bool relu = false;  ///< only where frames are product planes
+  bool relu = false;  ///< supported only if each output frame is a single product plane
 };
 
 bool is_single_term(const VideoConvPlan::Sum& sum) {
   return sum.size() == 1 && sum.front().factor == 1;
 }
 
-/// Executes a plan. Tiles are numbered by clip, row and column. A block is a range of them in all
-/// planes; at each Winograd point it is a matrix `[planes * tiles, channels]`.
+/// Executes a `VideoConvPlan`. Tiles are numbered by clip, row and column. A block is a range of
+/// tiles in all planes; at each Winograd point it is a matrix `[planes * tiles, channels]`.
 class VideoConvRun {
  public:
   VideoConvRun(const VideoConvPlan& plan, const VideoConvFilters& filters,
@@ -97,14 +102,14 @@ class VideoConvRun {
  private:
   /// Tiles of a block that are adjacent in one row.
   struct Strip {
-    std::int64_t clip, y, x;  ///< of its first output pixel
+    std::int64_t clip, y, x;  ///< the position of the strip's first output pixel
     std::int64_t tiles;
-    std::int64_t offset;  ///< tiles of the block before it
+    std::int64_t offset;  ///< the index of the strip's first tile within the block
   };
 
-  /// The memory of one thread.
+  /// The scratch memory of one thread.
   struct Workspace {
-    at::Tensor points;  ///< a `PointBuffer`
+    at::Tensor points;  ///< transformed inputs and products, laid out as in `PointBuffer`
     at::Tensor planes;  ///< pixels of one strip: an input plane, or all product planes
     std::vector<const void*> pixels;
     std::vector<WeightedArray> terms;
@@ -122,9 +127,9 @@ class VideoConvRun {
   const VideoConvPlan& plan_;
   const VideoConvFilters& filters_;
   const VideoConvOperands& operands_;
-  std::int64_t height_, width_;  ///< of the output
+  std::int64_t height_, width_;  ///< the output size in pixels
   std::int64_t tile_rows_, tile_columns_;
-  bool sums_;  ///< planes are not simply frames
+  bool sums_;  ///< whether some planes are weighted sums of frames (Winograd along time)
   std::int64_t strip_tiles_;
   at::Tensor bias_row_, zeros_, ones_;
 };
@@ -158,7 +163,7 @@ std::vector<VideoConvRun::Strip> VideoConvRun::strips(std::int64_t first,
   return all;
 }
 
-/// Fills `work.pixels` as `winograd_inputs` takes them.
+/// Fills `work.pixels` with pointers to the strip's input pixels, as `winograd_inputs` expects.
 void VideoConvRun::point_to_pixels(const VideoConvPlan::Sum& plane, const Strip& strip,
                                    Workspace& work) const {
   const int halvings = operands_.upsample ? 1 : 0;
@@ -206,7 +211,7 @@ void VideoConvRun::multiply(std::int64_t point, std::int64_t tiles, const float*
   }
 }
 
-/// A target for `winograd_outputs` that adds nothing.
+/// Describes `out` as a destination for `winograd_outputs`, without bias, activation or residual.
 PixelRows VideoConvRun::pixel_rows(const Strip& strip, float* out, std::int64_t row_stride) const {
   PixelRows to;
   to.out = out;
@@ -220,7 +225,7 @@ PixelRows VideoConvRun::pixel_rows(const Strip& strip, float* out, std::int64_t 
   return to;
 }
 
-/// The output of a strip, where each frame is a product plane.
+/// Writes the output of a strip when each output frame is a single product plane.
 void VideoConvRun::write_frames(const float* products, std::int64_t tiles,
                                 const Strip& strip) const {
   const TileRow made{strip.tiles, filters_.outputs(), plan_.product_planes * tiles,
@@ -242,7 +247,7 @@ void VideoConvRun::write_frames(const float* products, std::int64_t tiles,
   }
 }
 
-/// The same, where frames are sums of product planes.
+/// Writes the output of a strip when output frames are weighted sums of product planes.
 void VideoConvRun::write_sums(const float* products, std::int64_t tiles, const Strip& strip,
                               Workspace& work) const {
   const TileRow made{strip.tiles, filters_.outputs(), plan_.product_planes * tiles,
@@ -300,7 +305,7 @@ void VideoConvRun::run() const {
   const std::int64_t tiles = operands_.output[0].size(0) * tile_rows_ * tile_columns_;
   const std::int64_t planes =
       std::ranges::max(plan_.products, {}, &VideoConvPlan::Product::count).count;
-  // Every thread gets the same number of blocks, which differ by at most one tile.
+  // Every thread gets the same number of blocks, and block sizes differ by at most one tile.
   const std::int64_t wanted = at::ceil_div(tiles * planes, sums_ ? kWinogradBlockRows : kBlockRows);
   const std::int64_t blocks =
       std::min(tiles, at::round_up<std::int64_t>(wanted, at::get_num_threads()));

@@ -11,11 +11,11 @@ class VideoConvFilters;
 
 /// The input of `video_conv`: consecutive frames, which need not be in one tensor.
 struct VideoFrames {
-  /// Each `[B, C, frames, H, W]`, oldest first. Read in place if they are channels_last_3d and C is
-  /// a multiple of 16.
+  /// Tensors `[B, C, frames, H, W]`, oldest first. They are read without a copy if they are
+  /// channels_last_3d and C is a multiple of 16.
   std::vector<at::Tensor> parts;
-  std::int64_t context = 0;  ///< leading frames that are only read, and get no output frame
-  bool upsample = false;     ///< convolve their nearest-neighbour x2 upsampling instead
+  std::int64_t context = 0;  ///< the number of leading frames that are read but get no output
+  bool upsample = false;     ///< upsample the frames x2 (nearest neighbour) before convolving
   /// With 2 or 4, Winograd F(`group`, 3) along time computes that many output frames together,
   /// counted from the last. A frame's rounding then depends on the later frames of its group.
   std::int64_t group = 1;
@@ -35,13 +35,14 @@ void set_video_conv_temporal_winograd(bool enabled);
 /// weight `[O, C, K, 3, 3]`, bias `[O]`. `residual` is undefined or is added to the result, which
 /// is `[B, O, frames - context, H, W]` in channels_last_3d.
 ///
-/// Memory, all freed on return: `video_conv_filter_bytes`, and one block of transformed tiles per
-/// thread. Together the blocks take at most about 9/4 of the (upsampled) input or the result,
-/// whichever is larger; 27/8 in groups of 4, and 9/2 in groups of 2.
+/// Temporary memory, all freed on return, is `video_conv_filter_bytes` plus one block of
+/// transformed tiles per thread. Together the blocks take at most about 9/4 of the size of the
+/// (upsampled) input or the result, whichever is larger. That factor is 27/8 for a `group` of 4,
+/// and 9/2 for a `group` of 2.
 at::Tensor video_conv(const VideoFrames& input, const at::Tensor& weight, const at::Tensor& bias,
                       const at::Tensor& residual = {});
 
-/// `VideoFrames` without its values.
+/// The frame counts and options of a `VideoFrames`, without its tensors.
 struct VideoFramesLayout {
   std::vector<std::int64_t> part_frames;
   std::int64_t context = 0;
@@ -51,19 +52,20 @@ struct VideoFramesLayout {
 
 VideoFramesLayout layout_of(const VideoFrames& input);
 
-/// The gradient of each part of `video_conv`'s input, given that of its result, with the same
-/// number of multiplications.
+/// Returns the gradient of each part of `video_conv`'s input, given the gradient of its result. It
+/// takes as many multiplications as the forward pass.
 std::vector<at::Tensor> video_conv_input_gradients(const at::Tensor& gradient,
                                                    const VideoFramesLayout& input,
                                                    const at::Tensor& weight);
 
-/// The same convolution of images `[N, C, H, W]`, with the filters of one tap that the caller
-/// keeps. The result has the channels of `bias`, in channels last, and gets a ReLU if `relu`.
+/// The 2-D form of `video_conv`, for images `[N, C, H, W]`. The caller owns `filters`, which have
+/// one temporal tap. The result is channels last, has as many channels as `bias`, and goes through
+/// a ReLU if `relu` is set.
 at::Tensor image_conv(const at::Tensor& images, const VideoConvFilters& filters,
                       const at::Tensor& bias, bool relu);
 
-/// Bytes of the transformed filters of a call with 3 taps and whole groups: at most eight times the
-/// weight.
+/// Returns the size of the transformed filters for 3 temporal taps and whole groups of frames. It
+/// is at most eight times the size of the weight.
 std::int64_t video_conv_filter_bytes(std::int64_t in, std::int64_t out);
 
 }  // namespace oasis::nn

@@ -15,7 +15,8 @@ namespace {
 
 constexpr std::int64_t kFilterPixels = 9;
 
-/// G g G^T as a matrix `[points, 9]` that multiplies the flattened filter g.
+/// Returns the Winograd filter transform G g G^T as a matrix `[points, 9]` that multiplies the
+/// flattened filter g.
 const float* filter_transform() {
   static const auto matrix = [] {
     const at::Tensor units = at::eye(kFilterPixels, at::kDouble).view({kFilterPixels, 1, 3, 3});
@@ -30,8 +31,8 @@ const float* filter_transform() {
 
 /// The weights of `lane_count` input channels and one panel of output channels.
 struct WeightSlab {
-  std::int64_t input, output;  ///< the first of each
-  std::int64_t columns;        ///< output channels
+  std::int64_t input, output;  ///< the first input channel and the first output channel
+  std::int64_t columns;        ///< the number of output channels
 
   /// Fills `to` `[9, lane_count, columns]` from one tap, with zeros for missing channels.
   void gather(const at::TensorAccessor<const float, 5>& weight, std::int64_t tap, bool mirrored,

@@ -9,7 +9,8 @@ namespace {
 
 using PlanSum = VideoConvPlan::Sum;
 
-/// B^T, G and A^T of F(m, 3), at the points that winograd.cpp uses in space.
+/// The matrices B^T, G and A^T of Winograd F(m, 3), for the interpolation points that winograd.cpp
+/// uses in space.
 struct TimeTransform {
   std::vector<std::vector<float>> input, filter, output;
 };
@@ -39,7 +40,8 @@ TimeTransform time_transform(std::int64_t group) {
            {0, r / 4, -r / 4, 2 * r, -2 * r, 1}}};
 }
 
-/// Factor i applies to index `first` + i * `step`. Negative indices are the zeros before frame 0.
+/// Returns the sum in which factor i applies to index `first` + i * `step`. Zero factors are
+/// dropped, and so are negative indices, which stand for the zero padding before frame 0.
 PlanSum nonzero_terms(const std::vector<float>& factors, std::int64_t first, std::int64_t step) {
   PlanSum sum;
   std::int64_t index = first;
@@ -50,7 +52,8 @@ PlanSum nonzero_terms(const std::vector<float>& factors, std::int64_t first, std
   return sum;
 }
 
-/// Appends one plane's convolution, as part of the last product if it continues that.
+/// Appends the convolution of one plane to the plan, merging it into the last product if their
+/// planes are consecutive.
 void add_plane_product(VideoConvPlan& plan, std::int64_t filter, std::int64_t input,
                        std::int64_t output) {
   const bool accumulate = std::ranges::any_of(plan.products, [&](const auto& earlier) {
@@ -67,7 +70,7 @@ void add_plane_product(VideoConvPlan& plan, std::int64_t filter, std::int64_t in
   plan.products.push_back({filter, input, output, 1, accumulate});
 }
 
-/// Starts a plan with the outputs of frames `first` to `end` - 1.
+/// Fills an empty plan with the direct convolutions for output frames `first` to `end` - 1.
 void add_direct_frames(VideoConvPlan& plan, std::int64_t first, std::int64_t end,
                        std::int64_t taps) {
   const std::int64_t oldest = std::max<std::int64_t>(0, first - (taps - 1));
@@ -81,7 +84,8 @@ void add_direct_frames(VideoConvPlan& plan, std::int64_t first, std::int64_t end
   while (plan.product_planes < end - first) plan.outputs.push_back({{plan.product_planes++, 1}});
 }
 
-/// Adds the outputs from frame `first` on. The planes of one filter are consecutive.
+/// Adds the output frames from `first` to the last, computed by Winograd along time. The planes of
+/// one filter are consecutive.
 void add_winograd_groups(VideoConvPlan& plan, std::int64_t first, std::int64_t group) {
   const TimeTransform transform = time_transform(group);
   const std::int64_t groups = (plan.input_frames - first) / group;

@@ -5,8 +5,8 @@
 
 namespace oasis::nn {
 
-/// A convolution along time as 2-D convolutions of planes. A plane is a frame or, with Winograd's
-/// algorithm, a weighted sum of frames.
+/// Decomposes a 3-D convolution into 2-D convolutions of planes. An input plane is a frame or, with
+/// Winograd's algorithm, a weighted sum of frames. A product plane accumulates their convolutions.
 struct VideoConvPlan {
   struct Term {
     std::int64_t index;
@@ -19,13 +19,13 @@ struct VideoConvPlan {
     std::int64_t filter;
     std::int64_t input, output;  ///< the first input plane and the first product plane
     std::int64_t count;
-    bool accumulate;  ///< an earlier product has written these planes
+    bool accumulate;  ///< add to the output planes, because an earlier product has written them
   };
 
-  std::vector<Sum> inputs;   ///< each input plane, from input frames
-  std::vector<Sum> filters;  ///< each 2-D filter, from the weight's taps along time
+  std::vector<Sum> inputs;   ///< each input plane as a weighted sum of input frames
+  std::vector<Sum> filters;  ///< each 2-D filter as a weighted sum of the temporal taps
   std::vector<Product> products;
-  std::vector<Sum> outputs;  ///< each output frame, from product planes
+  std::vector<Sum> outputs;  ///< each output frame as a weighted sum of product planes
   std::int64_t input_frames = 0;
   std::int64_t product_planes = 0;
 };
@@ -37,8 +37,8 @@ struct VideoConvPlan {
 VideoConvPlan causal_conv_plan(std::int64_t frames, std::int64_t context, std::int64_t taps,
                                std::int64_t group);
 
-/// The adjoint: from gradients of the output frames to those of the input frames, with the same
-/// number of convolutions.
+/// Returns the adjoint plan, which maps gradients of the output frames to gradients of the input
+/// frames with the same number of convolutions.
 VideoConvPlan transposed_plan(const VideoConvPlan& plan);
 
 }  // namespace oasis::nn

@@ -12,13 +12,13 @@
 namespace oasis::nn {
 namespace {
 
-// The points are 0, 1, -1 and infinity for m = 2. For m = 4 they are 0, the roots of 1/2, those of
-// 2 and infinity, which round less than 0, 1, -1, 2, -2 do.
+// The interpolation points are 0, 1, -1 and infinity for m = 2. For m = 4 they are 0, ±sqrt(1/2),
+// ±sqrt(2) and infinity, which give less rounding error than the usual 0, ±1, ±2.
 
 constexpr float root_of_half = 0.70710678F;
 constexpr float root_of_two = 1.41421356F;
 
-/// B^T d for a row or a column of pixels.
+/// Applies the input transform B^T d to a row or a column of pixels.
 template <typename V>
 [[gnu::always_inline]] inline void to_points(const V (&d)[4], V (&to)[4]) {
   to[0] = d[0] - d[2];
@@ -39,7 +39,7 @@ template <typename V>
   to[5] = d[1] - 2.5F * d[3] + d[5];
 }
 
-/// A^T m for a row or a column of points.
+/// Applies the output transform A^T m to a row or a column of points.
 template <typename V>
 [[gnu::always_inline]] inline void from_points(const V (&m)[4], V (&to)[2]) {
   to[0] = m[0] + m[1] + m[2];
@@ -55,8 +55,8 @@ template <typename V>
   to[3] = 0.5F * odd + 2.0F * large_odd + m[5];
 }
 
-/// Twice as many channels at once: of bf16 values, which come two to a word, the even and the odd
-/// ones. Their order does not matter between reading and writing.
+/// Holds 2 * `lane_count` bf16 channels as floats. Two bf16 values share a 32-bit word, so they are
+/// unpacked into even and odd channels. Storing them restores the original order.
 struct LanePair {
   Lanes even, odd;
   [[gnu::always_inline]] friend LanePair operator+(const LanePair& a, const LanePair& b) {
@@ -81,15 +81,17 @@ using PairBits = LaneTypes<lane_count>::Bits;
       ((reinterpret_cast<PairBits>(from.odd) + 0x8000U) & 0xFFFF0000U);
 }
 
-/// Asks for what follows in each point's matrix. The hardware does not follow so many streams.
+/// Prefetches the next values of each point's matrix. The hardware prefetcher cannot track that
+/// many streams.
 template <int points, typename T>
 [[gnu::always_inline]] inline void prefetch_points(const T* first, std::int64_t stride) {
 #pragma GCC unroll 36
   for (int i = 0; i < points; ++i) __builtin_prefetch(first + i * stride + 2 * lane_count);
 }
 
-// Both transforms copy their descriptions and are unrolled, so that the compiler keeps
-// strides and points in registers: a store of lanes may alias anything that it can reach.
+// Both transforms copy their descriptor structs and unroll their loops, so that the compiler keeps
+// strides and points in registers. A vector store may alias any memory that is reachable by
+// pointer, which would force reloads.
 
 template <int side, typename V, typename T>
 OASIS_CLONES void inputs_of(const void* const* pixels, const TileRow row, T* to) {
@@ -112,7 +114,7 @@ OASIS_CLONES void inputs_of(const void* const* pixels, const TileRow row, T* to)
       if (row.prefetch && c % lane_count == 0) prefetch_points<points * points>(point, stride);
 #pragma GCC unroll 6
       for (int y = 0; y < points; ++y) {
-        // What only the next tile sees is fetched from memory while this one is worked on.
+        // Prefetch the pixels that only the next tile reads while this tile is transformed.
         if (has_next) {
 #pragma GCC unroll 4
           for (int x = points; x < points + side; ++x)
@@ -161,8 +163,9 @@ OASIS_CLONES void outputs_of(const float* products, const TileRow row, const Pix
   }
 }
 
-/// Whether a register holds all `Lanes`. Otherwise the 6x6 points of float32 would spill, and are
-/// transformed in halves. Follows LibTorch, so that ATEN_CPU_CAPABILITY=avx2 selects the halves.
+/// Whether a `Lanes` vector fits in one register. If not, the 6x6 float32 points would spill, so
+/// they are transformed in `HalfLanes`. This follows LibTorch's CPU capability, so
+/// ATEN_CPU_CAPABILITY=avx2 selects `HalfLanes`.
 bool has_wide_registers() {
   static const bool wide = at::get_cpu_capability() == "AVX512";
   return wide;

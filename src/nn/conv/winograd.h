@@ -7,9 +7,9 @@
 
 namespace oasis::nn {
 
-// Channels of a pixel side by side, for functions that are compiled for several processors
-// (`OASIS_CLONES`): the compiler cuts them to the width of the registers. In memory they are float,
-// or std::uint16_t for the bits of bf16 values.
+// SIMD vectors of adjacent channels of a pixel, for functions that are compiled for several
+// instruction sets (`OASIS_CLONES`). The compiler splits them to the register width. In memory the
+// channels are float, or std::uint16_t for the bits of bf16 values.
 
 template <std::int64_t count>
 struct LaneTypes {
@@ -18,7 +18,7 @@ struct LaneTypes {
   typedef std::uint16_t Halves __attribute__((vector_size(2 * count)));
 };
 
-constexpr std::int64_t lane_count = 16;  ///< channels of an image are a multiple of this
+constexpr std::int64_t lane_count = 16;  ///< channel counts must be a multiple of this
 
 using Lanes = LaneTypes<lane_count>::Floats;
 using HalfLanes = LaneTypes<lane_count / 2>::Floats;  ///< for steps that need many registers
@@ -26,8 +26,8 @@ using HalfLanes = LaneTypes<lane_count / 2>::Floats;  ///< for steps that need m
 template <typename V>
 constexpr std::int64_t width_of = sizeof(V) / sizeof(float);
 
-/// V at an address of any alignment. (`memcpy` would move it in pieces, and what is read back whole
-/// from pieces just written stalls the processor.)
+/// Accesses a V at any alignment. `memcpy` would copy it in pieces, and loading the whole vector
+/// right after those stores stalls store-to-load forwarding.
 template <typename V>
 struct __attribute__((packed, may_alias)) Unaligned {
   V value;
@@ -48,7 +48,7 @@ template <typename V>
 [[gnu::always_inline]] inline void store_lanes(const V& from, float* to) {
   reinterpret_cast<Unaligned<V>*>(to)->value = from;
 }
-/// To bf16 by rounding to the nearest.
+/// Stores the values as bf16, rounding to nearest.
 template <typename V>
 [[gnu::always_inline]] inline void store_lanes(const V& from, std::uint16_t* to) {
   using Types = LaneTypes<width_of<V>>;
@@ -57,18 +57,19 @@ template <typename V>
       __builtin_convertvector(rounded, typename Types::Halves);
 }
 
-/// 1 / (1 + e^-x) to about 1e-7, in place: e^-x = 2^n e^r, with a Taylor polynomial for |r| < 0.35.
+/// Computes 1 / (1 + e^-x) in place, to about 1e-7. It uses e^-x = 2^n e^r, with a Taylor
+/// polynomial for |r| < 0.35.
 template <typename V>
 [[gnu::always_inline]] inline void sigmoid_lanes(V& x) {
   using Bits = typename LaneTypes<width_of<V>>::Bits;
-  constexpr float rounder = 12582912.0F;  // 1.5 * 2^23: its last bits then hold n
-  const V limit = V{} + 30.0F;            // keeps denormal numbers out of the next layer
+  constexpr float rounder = 12582912.0F;  // 1.5 * 2^23: adding it leaves n in the low mantissa bits
+  const V limit = V{} + 30.0F;            // clamping keeps denormals out of the next layer
   V r = -x;
   r = r < -limit ? -limit : r;
   r = r > limit ? limit : r;
   const V shifted = r * 1.44269504F + rounder;
   const V n = shifted - rounder;
-  r = r - n * 0.693359375F + n * 2.12194440e-4F;  // ln 2 in two parts
+  r = r - n * 0.693359375F + n * 2.12194440e-4F;  // subtracts n ln 2, in two parts for precision
   V power = r * (1.0F / 720) + 1.0F / 120;
   power = power * r + 1.0F / 24;
   power = power * r + 1.0F / 6;
@@ -79,26 +80,27 @@ template <typename V>
   x = 1.0F / (power * reinterpret_cast<V>(two_to_n) + 1.0F);
 }
 
-/// Pixels that a convolution writes, and what it adds to them. Strides count values.
+/// The destination of a convolution, with its bias, activation and residual. Strides are in
+/// elements.
 struct PixelRows {
   void* out = nullptr;
   std::int64_t row_stride = 0;
   std::int64_t column_stride = 0;
-  const void* residual = nullptr;  ///< or null
+  const void* residual = nullptr;  ///< optional
   std::int64_t residual_row_stride = 0;
   std::int64_t residual_column_stride = 0;
   std::int64_t rows = 0;
   std::int64_t columns = 0;
   std::int64_t channels = 0;     ///< a multiple of `lane_count`
-  const float* bias = nullptr;   ///< of each channel, as the next
-  const float* slope = nullptr;  ///< null: the activation is `smooth`
-  bool gates = false;            ///< which smooth one: `ConvActivation::gate`, or else SiLU
-  void* again = nullptr;         ///< or null: a second place for the result
+  const float* bias = nullptr;   ///< one value per channel
+  const float* slope = nullptr;  ///< per-channel PReLU slopes, or null for SiLU or the gate
+  bool gates = false;            ///< if `slope` is null, use `ConvActivation::gate` instead of SiLU
+  void* again = nullptr;         ///< optional: receives a second copy of the result
   bool again_in_bf16 = false;
   std::int64_t again_row_stride = 0;
   std::int64_t again_column_stride = 0;
 
-  /// Bias, activation and residual for channels c, c + 1, ... of a pixel.
+  /// Applies bias, activation and residual to channels c, c + 1, ... of a pixel, and stores them.
   template <typename T, bool smooth, typename V>
   [[gnu::always_inline]] void finish(V& value, std::int64_t row, std::int64_t column,
                                      std::int64_t c) const {
@@ -130,36 +132,38 @@ struct PixelRows {
   }
 };
 
-// Winograd's minimal filtering F(m x m, 3x3) by Lavin and Gray 2016, "Fast Algorithms for
-// Convolutional Neural Networks", section 4: tiles of (m + 2) x (m + 2) input pixels and filters of
-// 3x3 are taken to as many points, where each m x m output pixels cost one product per point and
-// channel pair. d, g, B, G and A are theirs.
+// Winograd's minimal filtering F(m x m, 3x3), from Lavin and Gray 2016, "Fast Algorithms for
+// Convolutional Neural Networks", section 4. Tiles of (m + 2) x (m + 2) input pixels and 3x3
+// filters are both transformed to (m + 2)^2 points. A tile of m x m output pixels then costs one
+// multiplication per point and channel pair. The names d, g, B, G and A follow the paper.
 
-/// m: 4 in float32, and 2 in bf16, whose rounding larger tiles would magnify.
+/// Returns the output tile size m: 4 in float32, and 2 in bf16, because larger tiles amplify
+/// rounding errors.
 constexpr std::int64_t winograd_side(c10::ScalarType precision) {
   return precision == c10::ScalarType::Float ? 4 : 2;
 }
 
-/// G g G^T of every filter: weight `[O, C, 3, 3]` -> `[(m + 2)^2, C, O]`, float64.
+/// Applies the filter transform G g G^T: weight `[O, C, 3, 3]` -> `[(m + 2)^2, C, O]`, float64.
 at::Tensor winograd_filters(const at::Tensor& weight, std::int64_t side);
 
-/// Tiles that lie side by side, each m pixels further on.
+/// A row of adjacent tiles, spaced m pixels apart.
 struct TileRow {
   std::int64_t tiles = 0;
   std::int64_t channels = 0;
-  std::int64_t matrix_rows = tiles;  ///< more, if other tiles share the matrices
-  bool prefetch = false;             ///< the matrices are larger than the L2 cache
-  /// Values from a point's matrix `[tiles, channels]` to the next one's: a little more than it
-  /// holds, or all points would want the same few lines of the cache.
+  std::int64_t matrix_rows = tiles;  ///< exceeds `tiles` if other tiles share the matrices
+  bool prefetch = false;             ///< set if the matrices are larger than the L2 cache
+  /// The number of elements from one point's matrix `[tiles, channels]` to the next. It is padded,
+  /// because otherwise all points would map to the same few cache sets.
   std::int64_t stride() const { return matrix_rows * channels + lane_count; }
 };
 
-/// One buffer for the transformed inputs and the products of some tiles, in bytes. The products
-/// start at 0. If the points are multiplied in ascending order, they overwrite only inputs that
-/// have been used and are still in the cache. This halves the buffer.
+/// The layout, in bytes, of one buffer that holds both the transformed inputs and the matmul
+/// results of some tiles. The results start at offset 0. If the points are multiplied in ascending
+/// order, results overwrite only inputs that have been consumed and are still in the cache. This
+/// overlap halves the buffer.
 struct PointBuffer {
   std::int64_t inputs_offset;
-  std::int64_t bytes;  ///< also enough for fewer tiles
+  std::int64_t bytes;  ///< the total size, which also suffices for fewer tiles
 
   PointBuffer(const TileRow& read, const TileRow& made, c10::ScalarType precision) {
     const std::int64_t points = (winograd_side(precision) + 2) * (winograd_side(precision) + 2);
@@ -170,12 +174,14 @@ struct PointBuffer {
   }
 };
 
-/// B^T d B at `(m + 2)^2` points, `to`. pixels: m + 2 rows of m * tiles + 2 pointers to the
-/// channels of a pixel, which are of type `precision`, as the result: float32 or bf16.
+/// Writes the input transform B^T d B at `(m + 2)^2` points to `to`. `pixels` holds m + 2 rows of m
+/// * tiles + 2 pointers, each to the channels of one pixel. Input and result have the type
+/// `precision`: float32 or bf16.
 void winograd_inputs(const void* const* pixels, const TileRow& row, c10::ScalarType precision,
                      void* to);
 
-/// A^T products A, finished; `type` that of `to.out`.
+/// Applies the output transform A^T `products` A and then `PixelRows::finish`. `type` is the dtype
+/// of `to.out`.
 void winograd_outputs(const float* products, std::int64_t side, const TileRow& row,
                       const PixelRows& to, c10::ScalarType type);
 

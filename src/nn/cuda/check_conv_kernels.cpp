@@ -9,13 +9,13 @@
 namespace oasis::nn::self_check {
 namespace {
 
-/// 24 channels take vectors, and 3 do not.
+/// With 24 channels this exercises the vectorised kernel, and with 3 the scalar one.
 void check_epilogue_variant(Trial& trial, ConvActivation activation, std::int64_t channels,
                             at::ScalarType out_dtype) {
   const Operand sums = trial.random({5, 19, channels});
   const Operand bias = trial.random({channels}), slopes = trial.random({channels});
   const Operand residual = trial.random(sums.exact.sizes(), out_dtype);
-  // Parts of wider images, as in dense blocks.
+  // The outputs are channel slices of wider images, as in ESRGAN's dense blocks.
   const at::Tensor out = trial.random({5, 19, 2 * channels}, out_dtype).on_device.chunk(2, 2)[1];
   const at::Tensor again = trial.random({5, 19, 3 * channels}).on_device.chunk(3, 2)[0];
   fused_conv_epilogue({sums.on_device, out, bias.on_device, slopes.on_device, 1, activation,

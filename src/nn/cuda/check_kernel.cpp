@@ -23,30 +23,31 @@ namespace {
 
 constexpr double kNormEps = 1e-6;
 
-// Sizes are no multiples of a kernel's tiles, and span more than one of its blocks.
+// These sizes are not multiples of a kernel's tile size, and span more than one thread block.
 constexpr std::int64_t kTokens = 5;
 constexpr std::int64_t kChannels = 384;
 constexpr std::int64_t kPixelChannels = 96;
 constexpr TokenGrid kGrid{3, 5, 9};
 
-/// One of q, k and v out of a packed `[B, N, 3, ...]`, strided as the model passes them.
+/// Selects q, k or v from a packed `[B, N, 3, ...]`, as a strided view like those the model passes.
 Operand part_of(const Operand& packed, std::int64_t index) {
   return {packed.exact.select(2, index), packed.on_device.select(2, index)};
 }
 
-/// The residual stream is in the trial's dtype, or in float32 beside 16-bit branches.
+/// Returns the dtypes of the residual stream to test: the trial's dtype, and also float32 if the
+/// branches have 16 bits.
 std::vector<at::ScalarType> stream_dtypes(const Trial& trial) {
   if (trial.is_16_bit()) return {trial.dtype(), at::kFloat};
   return {at::kFloat};
 }
 
-/// 32 takes the plain attention kernels; 64 and 128 take tensor cores in 16 bits.
+/// Head dim 32 exercises the kernels without tensor cores; 64 and 128 use tensor cores in 16 bits.
 std::vector<std::int64_t> head_dims(const Trial& trial) {
   if (trial.is_16_bit()) return {32, 64, 128};
   return {32, 128};
 }
 
-/// `[B, T, H, W, C]` as `[B, C, T, H, W]` in channels_last_3d.
+/// Views `[B, T, H, W, C]` as `[B, C, T, H, W]` in channels_last_3d.
 at::Tensor as_video(const at::Tensor& x) { return x.permute({0, 4, 1, 2, 3}); }
 
 void check_modulated_norm(Trial& trial) {
@@ -119,8 +120,9 @@ void check_biased_residual(Trial& trial) {
   trial.expect("output", x.on_device, x.exact + bias.exact + y.exact);
 }
 
-/// The rolling kernel is chosen only where it fills the GPU, so small inputs reach it by claiming a
-/// single multiprocessor; claiming none rules it out. Both share one backward pass.
+/// The rolling kernel is chosen only if it fills the GPU, so this check forces it for small inputs
+/// by reporting one multiprocessor, and disables it by reporting none. Both forward kernels share
+/// one backward pass, which is checked only once.
 void check_window_variant(Trial& trial, std::int64_t head_dim, bool rolling) {
   const AttentionWindow window;
   const std::int64_t batch = head_dim == 64 ? 2 : 1;
@@ -159,7 +161,7 @@ void check_block_attention(Trial& trial) {
   const Operand q = trial.random({2, tokens, heads, head_dim});
   const Operand k = trial.random({3, tokens, heads, head_dim});
   const Operand v = trial.random({3, tokens, heads, head_dim});
-  // [heads, query blocks, key blocks]; one list is empty.
+  // The block mask is [heads, query blocks, key blocks]. One query block has no key blocks.
   const at::Tensor chosen =
       at::tensor({1, 0, 1, 0, 0, 0, 0, 1, 0, 0, 0, 1}).to(at::kBool).view({heads, 2, 3});
   const at::Tensor offsets = at::constant_pad_nd(chosen.sum(-1).flatten().cumsum(0), {1, 0});
@@ -179,7 +181,7 @@ void check_masked_variant(Trial& trial, std::int64_t head_dim) {
   const auto label = [&](const char* what) {
     return fmt::format("{} for head dim {}", what, head_dim);
   };
-  // Not symmetric, with several steps per tile, and with keys that no query attends to.
+  // This mask is asymmetric, needs several steps per tile, and has keys that no query attends to.
   const AttentionPattern& pattern = find_pattern("check=kx < 8 and (dx + 2 * dy + dt) % 5 < 3");
   const std::int64_t batch = head_dim == 128 ? 2 : 1;
   const Operand packed = trial.random({batch, kGrid.count(), 3, 2, head_dim});

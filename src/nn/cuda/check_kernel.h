@@ -8,8 +8,8 @@
 namespace oasis::nn::self_check {
 
 /// Runs the variants of `kernel` on `device` with small, fixed inputs in each dtype, and returns
-/// the largest deviation from the float64 reference. Stops at the first dtype that is not
-/// acceptable. Not for `KernelGroup::frame`, which `frame_ops::check_any_kernel` adds.
+/// the largest deviation from the float64 reference. Stops at the first dtype that fails. Kernels
+/// of `KernelGroup::frame` are checked by `frame_ops::check_any_kernel` instead.
 Deviation check_kernel(CudaKernel kernel, c10::Device device);
 
 }  // namespace oasis::nn::self_check

@@ -12,7 +12,8 @@ namespace oasis::nn::self_check {
 namespace {
 
 constexpr double kGradientEps = 1e-6;
-/// One whole block of rows and a part of one; the second warp is half idle.
+/// The 10 rows fill one thread block and part of another, and 384 channels leave the second warp
+/// half idle.
 constexpr std::array<std::int64_t, 3> kGradientRows = {2, 5, 384};
 
 at::Tensor sum_over_rows(const at::Tensor& x) { return x.flatten(0, 1).sum(0); }

@@ -13,7 +13,7 @@
 namespace oasis::nn::self_check {
 namespace {
 
-/// `matrix`, by rows, times `x` `[frames, H, W, C]` along the frames.
+/// Multiplies the row-major `matrix` by `x` `[frames, H, W, C]` along the frame dimension.
 at::Tensor mixed_frames(const std::vector<double>& matrix, const at::Tensor& x) {
   return at::tensordot(at::tensor(matrix, at::kDouble).view({-1, x.size(0)}), x, {1}, {0});
 }
@@ -36,14 +36,15 @@ at::Tensor reference_frames(const at::Tensor& products) {
                       products);
 }
 
-/// `[T, H, W, C]` as `[1, C, T, H, W]`.
+/// Views `[T, H, W, C]` as `[1, C, T, H, W]`.
 at::Tensor as_one_clip(const Operand& x) { return x.on_device.movedim(3, 0).unsqueeze(0); }
 
 }  // namespace
 
 void check_temporal_winograd(Trial& trial) {
   if (!trial.is_16_bit()) return;
-  constexpr std::int64_t channels = 88;  // the lanes of a pixel have 3, 3, 3 and 2 chunks
+  // The 11 chunks of 8 channels divide unevenly among the four lanes of a pixel: 3, 3, 3 and 2.
+  constexpr std::int64_t channels = 88;
   const auto frames = [&](std::int64_t count, at::ScalarType dtype) {
     return trial.random({count, 3, 13, channels}, dtype);
   };

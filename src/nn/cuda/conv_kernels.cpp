@@ -13,7 +13,8 @@ int int_size(const at::Tensor& x, std::int64_t axis) { return static_cast<int>(x
 
 void* data_or_null(const at::Tensor& x) { return x.defined() ? x.data_ptr() : nullptr; }
 
-/// Elements from one pixel of `[H, W, C]` to the next; 0 if undefined.
+/// Returns the number of elements from one pixel of `[H, W, C]` to the next, or 0 if `image` is
+/// undefined.
 std::int64_t pixel_stride(const at::Tensor& image) {
   return image.defined() ? image.stride(image.size(1) == 1 ? 0 : 1) : 0;
 }

@@ -48,7 +48,7 @@ struct FusedAddGated : torch::autograd::Function<FusedAddGated> {
   static at::Tensor forward(AutogradContext* ctx, const at::Tensor& x, const at::Tensor& y,
                             const at::Tensor& gate) {
     ctx->save_for_backward({y, gate});
-    return at::addcmul(x, y, gate);  // which widens y as it reads it
+    return at::addcmul(x, y, gate);  // addcmul promotes y to float32 without a separate copy
   }
 
   static variable_list backward(AutogradContext* ctx, const variable_list& gradients) {

@@ -4,8 +4,8 @@
 
 #include "kernels/element.h"
 
-/// All that calls of kernels need to know of CUDA. tests/kernels/self_check defines these functions
-/// for emulated kernels, and so runs the calls on CPU tensors.
+/// The only CUDA queries that the kernel wrappers make. tests/kernels/self_check redefines these
+/// functions for emulated kernels, so that the wrappers run on CPU tensors.
 namespace oasis::nn {
 
 /// Whether the tensor is on a GPU of a generation that the kernels are written for.

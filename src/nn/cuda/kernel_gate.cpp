@@ -86,7 +86,8 @@ self_check::VerdictCache cache_for(c10::Device device) {
                       nvidia_driver_version(), driver_api, kernels::build_id())};
 }
 
-/// `reported`: the kernels of an earlier decision, whose failures are not told again.
+/// Runs the self-check and enables the kernels that pass. `reported` holds the kernels of an
+/// earlier decision, whose failures are not logged again.
 Decision decide_by_check(c10::Device device, const KernelChecks& checks, UseCache use_cache,
                          KernelSet reported) {
   const self_check::VerdictCache cache = cache_for(device);
@@ -121,11 +122,11 @@ Decision decide_by_check(c10::Device device, const KernelChecks& checks, UseCach
 
 Decision decide(c10::Device device, const KernelChecks& checks, UseCache use_cache,
                 KernelSet reported) {
-  if (card_use(device) == CardUse::nothing) {  // `parse_device` has said so
+  if (card_use(device) == CardUse::nothing) {  // `parse_device` has already reported this GPU
     return {0, "not used: they need compute capability 7.5"};
   }
   const c10::cuda::CUDAGuard guard(device);
-  // Every build has the kernels for Turing.
+  // Every build includes the Turing kernels, so only newer GPUs can lack compiled code.
   if (runs_large_models(device) && !kernels::compiled_for_current_device()) {
     const std::string note = fmt::format(
         "this build has no CUDA kernels for {}, only for architectures {}; LibTorch's slower "

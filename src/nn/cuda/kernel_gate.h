@@ -10,16 +10,18 @@
 /// Decides once per GPU which custom kernels may run on it.
 namespace oasis::nn {
 
-/// How a library checks kernels. The references of `KernelGroup::frame` lie above `nn`.
+/// The self-check function that a library supplies. It is passed in because the reference
+/// implementations for `KernelGroup::frame` are in `frame_ops`, on which `nn` cannot depend.
 struct KernelChecks {
   self_check::Deviation (*check)(CudaKernel kernel, c10::Device device);
   bool include_frame_kernels;
 };
 
-/// `kernel_enabled` of custom_kernels.h. If `kernel` has no verdict yet, all of `checks` get one.
+/// Implements `kernel_enabled` of custom_kernels.h. If `kernel` has no verdict yet, all kernels
+/// that `checks` covers are checked together.
 bool kernel_enabled(CudaKernel kernel, c10::Device device, const KernelChecks& checks);
 
-/// Repeats `checks` on `device` whatever is cached, and describes the result in one line.
+/// Runs `checks` on `device` again, ignoring cached verdicts, and returns a one-line summary.
 std::string recheck_kernels(c10::Device device, const KernelChecks& checks);
 
 }  // namespace oasis::nn

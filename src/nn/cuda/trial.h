@@ -13,13 +13,13 @@
 
 namespace oasis::nn::self_check {
 
-/// The same values on both sides.
+/// A test input, with the same values for the reference and for the kernel.
 struct Operand {
   at::Tensor exact;      ///< float64 on the CPU
   at::Tensor on_device;  ///< in the kernel's dtype
 };
 
-/// `[C, H, W]` with each pixel `scale` times along both sides.
+/// Upscales `[C, H, W]` by `scale` with nearest-neighbour interpolation.
 inline at::Tensor repeated_pixels(const at::Tensor& planes, std::int64_t scale) {
   return planes.repeat_interleave(scale, 1).repeat_interleave(scale, 2);
 }
@@ -38,20 +38,20 @@ class Trial {
     return x.to(device_, x.scalar_type(), /*non_blocking=*/false, /*copy=*/true);
   }
 
-  /// Normally distributed, and new at each call: a kernel that writes nothing must not find the
-  /// right answer in recycled memory.
+  /// Returns normally distributed values that differ at each call, so that a kernel that writes
+  /// nothing cannot pass because recycled memory holds the right answer.
   Operand random(at::IntArrayRef sizes, at::ScalarType dtype) {
     const at::Tensor values = at::randn(sizes, generator_, at::kFloat).to(dtype);
     return {values.to(at::kDouble), upload(values)};
   }
   Operand random(at::IntArrayRef sizes) { return random(sizes, dtype_); }
 
-  /// With the tolerance of `compare`.
+  /// Compares `found` with `expected` within the tolerance of `compare`, and records the deviation.
   void expect(const std::string& what, const at::Tensor& found, const at::Tensor& expected) {
     record(what, compare(found.cpu(), expected));
   }
 
-  /// With the same absolute tolerance for all elements.
+  /// Like `expect`, but with one absolute tolerance for all elements.
   void expect_within(const std::string& what, const at::Tensor& found, const at::Tensor& expected,
                      double tolerance) {
     record(what, compare_within(found.cpu(), expected, tolerance));

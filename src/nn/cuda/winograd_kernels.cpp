@@ -23,7 +23,7 @@ kernels::WinogradPlanes plane_pointers(const TemporalPlanes& planes) {
   return result;
 }
 
-/// Each plane is freed as soon as its product exists.
+/// Replaces each plane by its 2-D convolution, which frees the input planes one by one.
 void convolve_planes(TemporalPlanes& planes, const Fp16WinogradLayer& layer) {
   work_step();
   const std::int64_t one_pixel[] = {1, 1};
@@ -87,7 +87,8 @@ at::Tensor fused_winograd_block(const at::Tensor& x, const at::Tensor& residual,
       convolve_planes(planes, layers[0]);
       fused_winograd_between(planes, layers[0], layers[1].gain, contexts[1].narrow(0, clip, 1));
       convolve_planes(planes, layers[1]);
-      // Allocated this late, a single group stays within the memory of the direct convolution.
+      // Allocating the output this late keeps the peak memory for a single group of frames within
+      // that of the direct convolution.
       if (!out.defined()) out = at::empty_like(added, at::MemoryFormat::ChannelsLast3d);
       fused_winograd_output(planes, layers[1], group(added), group(out));
     }

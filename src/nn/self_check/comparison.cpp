@@ -29,7 +29,8 @@ double rms_of_finite(std::span<const double> values) {
   return count > 0 ? std::sqrt(squares / count) : 0;
 }
 
-/// An element may be off by `absolute`, plus `relative` times (its magnitude + the RMS).
+/// Finds the element with the largest error relative to its tolerance, which is `absolute` +
+/// `relative` * (the expected magnitude + the RMS of `expected`).
 Deviation worst_element(const at::Tensor& found, const at::Tensor& expected, double relative,
                         double absolute) {
   constexpr double infinite = std::numeric_limits<double>::infinity();

@@ -16,10 +16,11 @@ struct Deviation {
 
 /// Compares a kernel's result with the exact one, both on the CPU. An element may be off by a
 /// fraction of (its own magnitude + the RMS of `expected`): 1e-4 if `found` is float32, and eight
-/// roundings if it is float16 (0.4%) or bfloat16 (3.1%). Infinities must match exactly.
+/// times the unit roundoff if it is float16 (0.4%) or bfloat16 (3.1%). Infinities must match
+/// exactly.
 Deviation compare(const at::Tensor& found, const at::Tensor& expected);
 
-/// The same with one absolute tolerance for all elements.
+/// Like `compare`, but with one absolute tolerance for all elements.
 Deviation compare_within(const at::Tensor& found, const at::Tensor& expected, double tolerance);
 
 }  // namespace oasis::nn::self_check

@@ -5,8 +5,8 @@
 
 namespace oasis::nn {
 
-/// The custom CUDA kernels (kernels/), as far as they are checked and disabled separately. Each
-/// stands for all its variants: dtypes, tensor-core and plain paths, forward and backward.
+/// The custom CUDA kernels (kernels/), in the units in which they are checked and disabled. Each
+/// value covers all variants: dtypes, tensor-core and plain paths, forward and backward.
 enum class CudaKernel {
   modulated_norm,
   norm_rope,
@@ -29,9 +29,9 @@ enum class CudaKernel {
 };
 
 enum class KernelGroup {
-  large_model,    ///< of transformers and the Wan VAE: needs compute capability 8.0
-  small_network,  ///< also compiled for 7.5 (kernels/CMakeLists.txt)
-  frame,          ///< likewise; those of `frame_ops`, only in float32
+  large_model,    ///< kernels of transformers and the Wan VAE; they need compute capability 8.0
+  small_network,  ///< kernels that are also compiled for 7.5 (kernels/CMakeLists.txt)
+  frame,          ///< the float32 kernels of `frame_ops`, also compiled for 7.5
 };
 
 struct NamedKernel {
@@ -40,7 +40,7 @@ struct NamedKernel {
   KernelGroup group = KernelGroup::large_model;
 };
 
-/// In the order of the enumeration.
+/// The entries must be in the order of `CudaKernel`, which indexes this array.
 inline constexpr std::array kCudaKernels = {
     NamedKernel{CudaKernel::modulated_norm, "modulated_norm"},
     NamedKernel{CudaKernel::norm_rope, "norm_rope"},

@@ -13,7 +13,7 @@ constexpr double kMasked = -std::numeric_limits<double>::infinity();
 
 double logit_scale(const at::Tensor& q) { return 1 / std::sqrt(static_cast<double>(q.size(-1))); }
 
-/// q and k with heads before tokens.
+/// Returns the scaled attention logits. q and k are `[B, heads, tokens, D]`.
 at::Tensor logits_of(const at::Tensor& q, const at::Tensor& k) {
   return at::matmul(q, k.mT()) * logit_scale(q);
 }

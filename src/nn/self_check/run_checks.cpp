@@ -26,7 +26,7 @@ std::string failure_of(const Subject& subject, CudaKernel kernel) {
     const ExitCode code = ours != nullptr ? ours->code() : ExitCode::failed;
     if (code == ExitCode::interrupted || code == ExitCode::terminated) throw;
     const std::string message = error.what();
-    // CUDA's own text, when there is no VRAM to load a kernel.
+    // CUDA reports this text when there is not enough VRAM to load a kernel.
     if (message.find("out of memory") != std::string::npos) throw;
     return fmt::format("error: {}", message.substr(0, message.find('\n')));
   }

@@ -7,9 +7,9 @@
 
 namespace oasis::nn::self_check {
 
-/// The GPU, as far as `run_checks` needs it.
+/// The interface through which `run_checks` uses the GPU under test.
 struct Subject {
-  /// Runs a kernel and compares its results.
+  /// Runs a kernel and compares its results with the reference.
   std::function<Deviation(CudaKernel)> check;
   /// Waits for the GPU, and throws if it is no longer usable.
   std::function<void()> synchronise;
@@ -21,10 +21,10 @@ struct Subject {
 
 /// Checks every kernel that `known` has no verdict for, stores all verdicts and returns them.
 ///
-/// A kernel fails if its result is wrong or it throws. Running out of memory says nothing about the
-/// kernel and is rethrown. A kernel that ruins the CUDA context, as an illegal access does, leaves
-/// nothing to fall back to in this process: it is recorded for the next, and `oasis::Error` says
-/// so.
+/// A kernel fails if its result is wrong or it throws. An out-of-memory error says nothing about
+/// the kernel and is rethrown. If a kernel corrupts the CUDA context, as an illegal access does,
+/// this process cannot fall back: the failure is cached for the next run, and `oasis::Error` is
+/// thrown.
 Verdicts run_checks(const Subject& subject, Verdicts known, const VerdictCache& cache);
 
 }  // namespace oasis::nn::self_check

@@ -18,7 +18,7 @@ std::int64_t pieces_of(std::int64_t whole, std::int64_t piece) {
   return (whole + piece - 1) / piece;
 }
 
-/// The keys of any number of queries.
+/// The keys that a set of queries attends to. Unlike `KeyFinder`, it takes any number of queries.
 struct KeysOfBlock {
   KeysOfBlock(const KeyFinder& finder, const at::Tensor& queries) {
     for (const at::Tensor& some : queries.split(KeyFinder::kMostQueries)) {
@@ -30,8 +30,8 @@ struct KeysOfBlock {
     }
   }
 
-  std::vector<std::vector<AttendedKey>> groups;  ///< of each 64 queries
-  std::vector<std::int64_t> tokens;              ///< their union, ascending
+  std::vector<std::vector<AttendedKey>> groups;  ///< the keys of each group of 64 queries
+  std::vector<std::int64_t> tokens;              ///< the union of all groups' keys, ascending
 };
 
 /// Writes the rows of one group of queries into `mask`, whose columns are the keys `tokens`.
@@ -71,7 +71,8 @@ MaskBlock BlockFinder::block(const at::Tensor& queries) const {
   return block;
 }
 
-/// Every `stride`-th token from `origin` on, `box` of them per axis or up to the border.
+/// Returns every `stride`-th token starting at `origin`: `box` tokens per axis, or fewer at the
+/// border of the grid.
 at::Tensor BlockFinder::tokens_in_box(const Axes& origin, const Axes& box,
                                       const Axes& stride) const {
   const auto end = [&](std::size_t axis) {
@@ -88,8 +89,9 @@ at::Tensor BlockFinder::tokens_in_box(const Axes& origin, const Axes& box,
   return at::tensor(tokens, at::kLong);
 }
 
-/// Per axis, the greatest common divisor of the offsets to the keys of three queries. Only queries
-/// that are a multiple of it apart share keys. It affects speed alone.
+/// Estimates the pattern's dilation per axis, as the greatest common divisor of the offsets from
+/// three sample queries to their keys. Only queries that are a multiple of this stride apart share
+/// keys. The estimate affects speed, not results.
 BlockFinder::Axes BlockFinder::choose_stride() const {
   Axes stride{};
   for (const std::int64_t query : {std::int64_t{0}, grid_.count() / 2, grid_.count() - 1}) {
@@ -125,7 +127,7 @@ BlockFinder::Axes BlockFinder::choose_box(const Axes& stride, std::int64_t wante
   for (std::int64_t tokens = 1; tokens < wanted; tokens = box[0] * box[1] * box[2]) {
     Axes best = box;
     double fewest = std::numeric_limits<double>::infinity();
-    for (std::size_t axis = 3; axis-- > 0;) {  // columns win ties: they are adjacent in memory
+    for (std::size_t axis = 3; axis-- > 0;) {  // prefer columns on a tie: they are contiguous
       Axes grown = box;
       grown[axis] = std::min({2 * box[axis], extent[axis], most * box[axis] / tokens});
       if (grown == box) continue;
@@ -137,7 +139,8 @@ BlockFinder::Axes BlockFinder::choose_box(const Axes& stride, std::int64_t wante
     if (best == box) break;
     box = best;
   }
-  for (std::size_t axis = 0; axis < 3; ++axis) {  // equal boxes instead of a sliver at the border
+  // Even out the box sizes, so that no thin box remains at the border.
+  for (std::size_t axis = 0; axis < 3; ++axis) {
     box[axis] = pieces_of(extent[axis], pieces_of(extent[axis], box[axis]));
   }
   return box;

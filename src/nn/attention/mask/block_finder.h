@@ -10,26 +10,27 @@
 
 namespace oasis::nn {
 
-/// Some queries with exactly the keys that at least one of them attends to.
+/// A group of queries, and exactly those keys that at least one of them attends to.
 struct MaskBlock {
   at::Tensor queries;      ///< `[Q]` token indices
   at::Tensor keys;         ///< `[K]` token indices, ascending
   at::Tensor mask;         ///< `[Q, K]` bool; undefined if every query attends to every key
-  std::int64_t pairs = 0;  ///< that the mask selects
+  std::int64_t pairs = 0;  ///< the number of (query, key) pairs that the mask selects
 };
 
-/// Cuts a pattern's mask on one grid into blocks, on the CPU. The pattern must outlive it.
+/// Splits a pattern's mask on one grid into blocks, on the CPU. The pattern must outlive the
+/// finder.
 class BlockFinder {
  public:
   /// If `transposed`, queries and keys exchange roles, and a block may have no keys.
   BlockFinder(const AttentionPattern& pattern, const TokenGrid& grid, bool transposed = false);
 
-  /// Groups all tokens into boxes of queries that share many keys: flat for a pattern that stays
-  /// within a frame, deep for one that follows time, strided for a dilated one. A box grows until
-  /// it has `wanted` tokens, and never beyond `most`.
+  /// Groups all tokens into boxes of queries that share many keys. Boxes are one frame deep for a
+  /// spatial pattern, span frames for a temporal one, and are strided for a dilated one. A box
+  /// grows until it has `wanted` tokens, and never beyond `most`.
   std::vector<at::Tensor> split(std::int64_t wanted, std::int64_t most) const;
 
-  /// Throws as `mask_rows`.
+  /// Returns the keys and the mask for `queries`. Throws the same errors as `mask_rows`.
   MaskBlock block(const at::Tensor& queries) const;
 
   const KeyFinder& keys() const { return keys_; }

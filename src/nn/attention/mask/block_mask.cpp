@@ -6,8 +6,8 @@
 namespace oasis::nn {
 namespace {
 
-/// Queries per box, at least; a box has fewer than twice as many. Small boxes waste less
-/// arithmetic on masked pairs, large ones need fewer kernel launches.
+/// The target number of queries per box; a box has fewer than twice as many. Small boxes waste less
+/// arithmetic on masked pairs, and large ones need fewer kernel launches.
 constexpr std::int64_t kCpuBlockQueries = 96;
 constexpr std::int64_t kGpuBlockQueries = 384;
 constexpr std::int64_t kMostMergedQueries = 4096;
@@ -17,7 +17,8 @@ MaskBlock block_on(c10::Device device, const MaskBlock& block) {
           block.mask.defined() ? block.mask.to(device) : block.mask, block.pairs};
 }
 
-/// Two dense blocks over the same keys waste nothing as one, and gather those keys once.
+/// Two unmasked blocks with the same keys can be merged: that adds no work, and the keys are
+/// gathered only once.
 bool can_merge(const MaskBlock& a, const MaskBlock& b) {
   return !a.mask.defined() && !b.mask.defined() &&
          a.queries.numel() + b.queries.numel() <= kMostMergedQueries && a.keys.equal(b.keys);

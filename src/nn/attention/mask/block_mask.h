@@ -21,25 +21,26 @@ class BlockMask {
  public:
   using Block = MaskBlock;
 
-  /// Throws as `mask_rows`, and for an empty grid.
+  /// Throws the same errors as `mask_rows`, and also throws for an empty grid.
   BlockMask(const AttentionPattern& pattern, const TokenGrid& grid, c10::Device device,
             std::int64_t cache_bytes = kMaskCacheBytes);
 
   const TokenGrid& grid() const { return grid_; }
   c10::Device device() const { return device_; }
   std::int64_t pairs() const { return pairs_; }  ///< (query, key) pairs in the mask
-  std::int64_t bytes() const { return bytes_; }  ///< of the stored blocks
+  std::int64_t bytes() const { return bytes_; }  ///< memory used by the stored blocks
 
-  /// Every token is a query of exactly one block. The tensors are on `device()`.
+  /// The number of blocks. Every token is a query of exactly one block, and the tensors of a block
+  /// are on `device()`.
   std::size_t size() const { return stored_.size() + unstored_.size(); }
   Block block(std::size_t index) const;
 
  private:
-  std::unique_ptr<const BlockFinder> finder_;  ///< kept only for unstored blocks
+  std::unique_ptr<const BlockFinder> finder_;  ///< null unless some blocks are not stored
   TokenGrid grid_;
   c10::Device device_;
-  std::vector<Block> stored_;         ///< the first blocks
-  std::vector<at::Tensor> unstored_;  ///< the queries of the others, on the CPU
+  std::vector<Block> stored_;         ///< the leading blocks that fit in `cache_bytes`
+  std::vector<at::Tensor> unstored_;  ///< the queries of the remaining blocks, on the CPU
   std::int64_t pairs_ = 0;
   std::int64_t bytes_ = 0;
 };

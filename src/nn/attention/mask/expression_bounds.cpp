@@ -36,7 +36,8 @@ class IntervalEvaluator {
     return comparison == Comparison::equal ? inverted(differs) : differs;
   }
 
-  /// For an operation that is monotonic in each operand.
+  /// Bounds `f` by evaluating it at the ends of both intervals. `f` must be monotonic in each
+  /// operand.
   template <class Operation>
   static Interval at_corners(Interval a, Interval b, Operation f) {
     const auto [low, high] =
@@ -87,7 +88,7 @@ class IntervalEvaluator {
     return holds;
   }
 
-  /// `and` and `or` return one of their operands.
+  /// As in Python, `and` and `or` return one of their operands, not a boolean.
   Interval logical(const MaskExpression& node, Interval left) {
     const bool is_and = node.kind == Kind::logical_and;
     const Interval takes_right = is_and ? truth(left) : inverted(truth(left));

@@ -5,7 +5,7 @@
 
 #include "nn/attention/mask/mask_expression.h"
 
-// Interval arithmetic on mask expressions, to decide whole boxes of tokens at once.
+// Interval arithmetic on mask expressions, which bounds the mask for whole boxes of tokens at once.
 namespace oasis::nn {
 
 /// Both ends are included.
@@ -17,8 +17,9 @@ using TokenBox = std::array<Interval, 3>;  ///< frames, rows, columns
 
 enum class Coverage { none, unknown, all };
 
-/// Which pairs of the two boxes the expression selects. It is `unknown` also where a pair might
-/// divide by zero. The expression must have passed `require_no_overflow`.
+/// Returns whether the expression selects none or all of the (query, key) pairs of the two boxes.
+/// The result is `unknown` if the bounds do not decide, or if a pair might divide by zero. The
+/// expression must have passed `require_no_overflow`.
 Coverage expression_coverage(const MaskExpression& expression, const TokenBox& queries,
                              const TokenBox& keys, const TokenGrid& grid);
 

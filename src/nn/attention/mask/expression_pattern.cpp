@@ -14,8 +14,8 @@
 namespace oasis::nn {
 namespace {
 
-/// Evaluates for many pairs of tokens at once. Operands broadcast, so each part of an expression is
-/// computed only along the axes that it depends on.
+/// Evaluates a mask expression for many pairs of tokens at once. Operands broadcast, so each
+/// subexpression is computed only along the axes that it depends on.
 class ExpressionEvaluator {
  public:
   ExpressionEvaluator(const TokenCoordinates& query, const TokenCoordinates& key,
@@ -38,11 +38,14 @@ class ExpressionEvaluator {
   using Kind = MaskExpression::Kind;
   using Comparison = MaskExpression::Comparison;
 
-  /// Python skips operands of `and`, `or` and chained comparisons. Here all are computed, so a
-  /// division by zero is recorded per element, and dropped where Python would not have reached it.
+  /// Python short-circuits `and`, `or` and chained comparisons, but here all operands are computed.
+  /// A division by zero is therefore recorded per element, and ignored where Python would have
+  /// skipped it.
   struct Values {
-    at::Tensor data;          ///< int64 or bool
-    at::Tensor failure = {};  ///< the column of a division by zero, else 0; undefined if none
+    at::Tensor data;  ///< int64 or bool
+    /// Per element, the position in the expression text of a division by zero, or 0. Undefined if
+    /// no element divides by zero.
+    at::Tensor failure = {};
 
     at::Tensor truth() const { return data.to(at::kBool); }
     at::Tensor integers() const { return data.to(at::kLong); }
@@ -84,7 +87,7 @@ class ExpressionEvaluator {
     return result;
   }
 
-  /// `and` and `or` return one of their operands.
+  /// As in Python, `and` and `or` return one of their operands, not a boolean.
   static Values logical(Kind kind, Values left, const Values& right) {
     const bool is_and = kind == Kind::logical_and;
     const at::Tensor takes_right = is_and ? left.truth() : ~left.truth();
@@ -137,7 +140,8 @@ class ExpressionEvaluator {
   std::array<std::int64_t, 3> extent_;
 };
 
-/// The offsets that occur on each axis, along three axes of their own.
+/// Returns all query-to-key offsets of the grid, shaped to broadcast to `[frames, rows, columns]`
+/// of offsets.
 TokenCoordinates all_offsets(const TokenGrid& grid) {
   const auto along = [](std::int64_t extent) { return at::arange(1 - extent, extent, at::kLong); };
   return {along(grid.frames).view({-1, 1, 1}), along(grid.rows).view({-1, 1}), along(grid.cols)};

@@ -15,16 +15,16 @@ inline bool is_definition(std::string_view entry) {
   return entry.find('=') != std::string_view::npos;
 }
 
-/// Throws as `parse_mask_expression`. The pattern's `mask` throws `oasis::Error` (usage) for an
-/// overflow or a division by zero.
+/// Creates a pattern from an expression, and throws the same errors as `parse_mask_expression`. The
+/// pattern's `mask` throws `oasis::Error` (usage) for an overflow or a division by zero.
 std::unique_ptr<AttentionPattern> make_expression_pattern(std::string_view expression);
 
-/// Null unless `pattern` is an expression.
+/// Returns the expression that defines `pattern`, or null if it is not defined by one.
 const MaskExpression* expression_of(const AttentionPattern& pattern);
 
-/// If `pattern` is a window or an expression of offsets only, its mask for every offset from a
-/// query to a key: bool `[2 frames - 1, 2 rows - 1, 2 cols - 1]`, centred on offset 0. Otherwise
-/// undefined.
+/// Returns the mask for every query-to-key offset: bool `[2 frames - 1, 2 rows - 1, 2 cols - 1]`,
+/// centred on offset 0. Returns an undefined tensor unless `pattern` is a window or an expression
+/// that depends only on offsets.
 at::Tensor offset_table(const AttentionPattern& pattern, const TokenGrid& grid);
 
 }  // namespace oasis::nn

@@ -21,7 +21,7 @@ TokenCoordinates coordinates_of(const at::Tensor& tokens, const TokenGrid& grid)
           tokens.div(grid.cols, "floor").remainder(grid.rows), tokens.remainder(grid.cols)};
 }
 
-/// `pattern.mask`, checked and expanded to `shape`.
+/// Calls `pattern.mask`, validates the result and expands it to `shape`.
 at::Tensor evaluate_mask(const AttentionPattern& pattern, const TokenCoordinates& query,
                          const TokenCoordinates& key, const TokenGrid& grid,
                          at::IntArrayRef shape) {
@@ -36,7 +36,8 @@ at::Tensor evaluate_mask(const AttentionPattern& pattern, const TokenCoordinates
   return mask.expand(shape).contiguous();
 }
 
-/// An expression is the user's input, whereas a registered mask is part of the program.
+/// This is a usage error for an expression, which the user wrote, and a failure for a registered
+/// mask, which is part of the program.
 [[noreturn]] void throw_no_key(const AttentionPattern& pattern, const TokenGrid& grid,
                                std::int64_t token) {
   throw Error(is_definition(pattern.name()) ? ExitCode::usage : ExitCode::failed,
@@ -47,10 +48,11 @@ at::Tensor evaluate_mask(const AttentionPattern& pattern, const TokenCoordinates
                           grid.cols));
 }
 
-/// A word whose lowest 1 to 64 bits are set.
+/// Returns a word whose lowest `count` bits are set. `count` is 1 to 64.
 std::uint64_t lowest_bits(std::size_t count) { return ~std::uint64_t{0} >> (64 - count); }
 
-/// 64 bools as bits. The product gathers the lowest bits of eight bytes in its highest byte.
+/// Packs 64 bools into bits. The multiplication gathers the lowest bits of eight bytes in the
+/// highest byte.
 std::uint64_t packed_bools(const bool* values) {
   static_assert(std::endian::native == std::endian::little);
   std::uint64_t word = 0;
@@ -62,7 +64,8 @@ std::uint64_t packed_bools(const bool* values) {
   return word;
 }
 
-/// `table` for runs of queries that lie `step` columns apart.
+/// Converts an offset table to 64-bit words for runs of queries that are `step` columns apart. Bit
+/// i of a word is the mask for query i of the run.
 std::vector<std::uint64_t> table_for_runs(const at::Tensor& table, std::int64_t step) {
   const bool* selected = table.const_data_ptr<bool>();
   std::vector<std::uint64_t> words(selected, selected + table.numel());
@@ -84,7 +87,8 @@ TokenBox bounding_box(TokenSpan tokens, const TokenGrid& grid) {
   return box;
 }
 
-/// What the bounds of an expression say about the keys of a box of queries.
+/// Narrows down which keys a box of queries can attend to, by interval arithmetic on the
+/// expression.
 struct KeyCandidates {
   KeyCandidates(const MaskExpression* expression, const TokenBox& queries, const TokenGrid& grid,
                 bool transposed) {
@@ -114,7 +118,8 @@ struct KeyCandidates {
   }
 
   std::vector<Coverage> frames;
-  /// The frames of unknown coverage, and the rows and columns outside which they have no keys.
+  /// The frames whose coverage is unknown, and the rows and columns in which those frames may have
+  /// keys.
   std::array<std::vector<std::int64_t>, 3> undecided;
 };
 
@@ -128,15 +133,16 @@ void require_tokens(const AttentionPattern& pattern, const TokenGrid& grid) {
 
 at::Tensor mask_rows(const AttentionPattern& pattern, const TokenGrid& grid,
                      const at::Tensor& queries) {
-  // Each key coordinate has an axis of its own, so a mask's integer arithmetic runs on
-  // Q x extent values and only its last logical operators on Q x N.
+  // Each key coordinate gets its own tensor dimension. The mask's integer arithmetic then runs on Q
+  // x extent values, and only its final logical operators run on all Q x N pairs.
   const TokenCoordinates key{at::arange(grid.frames, at::kLong).view({1, -1, 1, 1}),
                              at::arange(grid.rows, at::kLong).view({1, 1, -1, 1}),
                              at::arange(grid.cols, at::kLong).view({1, 1, 1, -1})};
   at::Tensor rows = evaluate_mask(pattern, coordinates_of(queries.view({-1, 1, 1, 1}), grid), key,
                                   grid, {queries.size(0), grid.frames, grid.rows, grid.cols})
                         .flatten(1);
-  const at::Tensor has_key = rows.view(at::kByte).amax(1);  // vectorised, unlike `any` of bools
+  // `amax` of bytes is vectorised, whereas `any` of bools is not.
+  const at::Tensor has_key = rows.view(at::kByte).amax(1);
   if (!has_key.min().item<bool>()) {
     throw_no_key(pattern, grid,
                  queries[has_key.argmin().item<std::int64_t>()].item<std::int64_t>());
@@ -150,7 +156,8 @@ KeyFinder::KeyFinder(const AttentionPattern& pattern, const TokenGrid& grid, boo
   at::Tensor table = offset_table(pattern, grid);
   if (!table.defined()) {
     const TokenCoordinates first = coordinates_of(at::zeros({1}, at::kLong), grid);
-    pattern.mask(first, first, grid);  // throws if an expression, and so its bounds, may overflow
+    // This call throws if the expression may overflow, in which case its bounds may overflow too.
+    pattern.mask(first, first, grid);
     return;
   }
   if (transposed) table = table.flip({0, 1, 2}).contiguous();
@@ -185,9 +192,9 @@ void KeyFinder::find(TokenSpan queries, std::vector<AttendedKey>& keys) const {
 
 void KeyFinder::look_up(TokenSpan queries, std::vector<AttendedKey>& keys) const {
   struct Run {
-    const char* row_selects;       ///< at the first row of keys
-    const std::uint64_t* entries;  ///< at the first key
-    std::size_t first, count;      ///< among the queries
+    const char* row_selects;       ///< points into `row_selects_`, at the grid's first row of keys
+    const std::uint64_t* entries;  ///< points into the offset table, at the grid's first key
+    std::size_t first, count;      ///< the run's range in `queries`
   };
   const auto [frames, rows, cols] = grid_;
   const std::int64_t height = 2 * rows - 1, width = 2 * cols - 1;
@@ -231,8 +238,9 @@ void KeyFinder::evaluate(TokenSpan queries, std::vector<AttendedKey>& keys) cons
   const auto& [frames, rows, cols] = candidates.undecided;
   at::Tensor mask = at::empty({0}, at::kBool);
   if (!rows.empty() && !cols.empty()) {
-    // As `mask_rows`, but with the queries along the last axis. Both operands of a mask's logical
-    // operators are then contiguous there, and LibTorch vectorises them: eight times as fast.
+    // As in `mask_rows`, but with the queries along the last axis. Both operands of the mask's
+    // logical operators are then contiguous, so LibTorch vectorises them, which is eight times as
+    // fast.
     std::vector<std::int64_t> padded(queries.begin(), queries.end());
     padded.resize(kMostQueries, queries.back());
     const TokenCoordinates own = coordinates_of(at::tensor(padded).view({1, 1, 1, -1}), grid_);

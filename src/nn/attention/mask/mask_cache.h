@@ -16,8 +16,8 @@ namespace oasis::nn {
 /// How much memory the masks of one pattern may keep on one device.
 inline constexpr std::int64_t kMaskCacheBytes = std::int64_t{256} << 20;
 
-/// The masks of one pattern by grid and device. The least recently used are dropped when those of
-/// a device exceed `cache_bytes`. Thread-safe.
+/// Caches the masks of one pattern by grid and device. The least recently used masks of a device
+/// are evicted when that device's masks exceed `cache_bytes`. Thread-safe.
 template <class Mask>
 class MaskCache {
  public:

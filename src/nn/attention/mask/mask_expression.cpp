@@ -197,12 +197,12 @@ class ExpressionParser {
   }
 
   std::string_view text_;
-  std::string_view token_;  ///< empty at the end
-  std::size_t start_ = 0;   ///< of the token
+  std::string_view token_;  ///< the current token; empty at the end of the text
+  std::size_t start_ = 0;   ///< the offset of `token_` in `text_`
   int depth_ = 0;
 };
 
-/// An upper bound of the absolute value.
+/// Returns an upper bound on the absolute value of `node`, and throws if it exceeds 2^62.
 double checked_magnitude(const MaskExpression& node, const TokenGrid& grid) {
   using Kind = MaskExpression::Kind;
   if (node.kind == Kind::number) return static_cast<double>(node.value);

@@ -11,7 +11,8 @@
 namespace oasis::nn {
 
 inline constexpr std::size_t kMaxExpressionLength = 1000;
-inline constexpr int kMaxExpressionDepth = 32;  ///< of parentheses, calls and unary operators
+/// The deepest allowed nesting of parentheses, calls and unary operators.
+inline constexpr int kMaxExpressionDepth = 32;
 
 struct MaskExpression {
   enum class Kind {
@@ -37,20 +38,21 @@ struct MaskExpression {
   enum class Comparison { less, less_equal, greater, greater_equal, equal, not_equal };
 
   Kind kind = Kind::number;
-  std::size_t column = 1;  ///< of the token in the text
+  std::size_t column = 1;  ///< the 1-based position of this node's token in the text
   std::int64_t value = 0;  ///< a number, or a variable's axis: 0 frames, 1 rows, 2 columns
   std::vector<MaskExpression> operands = {};
-  std::vector<Comparison> comparisons = {};  ///< between successive operands of `compare`
+  /// For `compare`, the operators between successive operands.
+  std::vector<Comparison> comparisons = {};
 };
 
-/// Throws `oasis::Error` (usage) that names the column.
+/// Parses `text`. For a syntax error, throws `oasis::Error` (usage) with the column of the error.
 MaskExpression parse_mask_expression(std::string_view text);
 
-/// Whether it uses neither the query's nor the key's own coordinates.
+/// Whether the expression uses no absolute coordinates of the query or the key.
 bool depends_on_offsets_only(const MaskExpression& expression);
 
-/// Throws `oasis::Error` (usage) if the magnitudes of its operands allow any part of the expression
-/// to exceed 2^62 on this grid. Otherwise evaluation in 64 bits is exact.
+/// Throws `oasis::Error` (usage) if any subexpression could exceed 2^62 on this grid, judged by the
+/// magnitudes of its operands. Otherwise evaluation in 64 bits is exact.
 void require_no_overflow(const MaskExpression& expression, const TokenGrid& grid);
 
 }  // namespace oasis::nn

@@ -17,7 +17,8 @@
 namespace oasis::nn {
 namespace {
 
-/// q, k and v. Contiguous, or `index_select` would copy all tokens for every block.
+/// Holds q, k and v as contiguous tensors. Otherwise `index_select` would copy all tokens for every
+/// block.
 struct MaskedOperands {
   MaskedOperands(const at::Tensor& queries, const at::Tensor& keys, const at::Tensor& values)
       : q(queries.contiguous()), k(keys.contiguous()), v(values.contiguous()) {}
@@ -55,8 +56,8 @@ at::Tensor masked_forward(const MaskedOperands& in, const BlockMask& mask) {
   return out;
 }
 
-/// The gradients of q, k and v. A key's gradient is summed over the blocks in their order, in
-/// float32 at least; a block holds each key once, so the order is fixed on a GPU too.
+/// Returns the gradients of q, k and v. A key's gradient is accumulated block by block, in at least
+/// float32. A block holds each key only once, so the sum is deterministic on a GPU too.
 std::vector<at::Tensor> masked_backward(const at::Tensor& grad, const MaskedOperands& in,
                                         const BlockMask& mask) {
   const at::ScalarType type = in.q.scalar_type(), sum_type = at::toOpMathType(type);
@@ -104,7 +105,7 @@ class MaskedAttentionFunction : public torch::autograd::Function<MaskedAttention
     const auto saved = context->get_saved_variables();
     auto gradients =
         masked_backward(grads[0].contiguous(), {saved[0], saved[1], saved[2]}, *holder->mask);
-    gradients.emplace_back();  // of the mask
+    gradients.emplace_back();  // the mask has no gradient
     return gradients;
   }
 };

@@ -14,16 +14,16 @@ namespace sparse_cpu {
 namespace {
 
 constexpr std::int64_t kVectorFloats = 8;
-constexpr std::int64_t kSums = 8;  ///< independent ones, which hide the latency of a multiply-add
-/// A single pair costs about so many pairs of a dense block.
+constexpr std::int64_t kSums = 8;  ///< independent accumulators, to hide multiply-add latency
+/// Computing one pair on its own costs about as much as this many pairs of a dense block.
 constexpr std::int64_t kPairCost = 3;
 
 using Floats [[gnu::vector_size(32), gnu::aligned(4), gnu::may_alias]] = float;
 
 /// The keys of one query.
 struct KeyList {
-  const std::int64_t* offsets;  ///< in elements; readable up to a multiple of `kSums`
-  float* weights;               ///< as many
+  const std::int64_t* offsets;  ///< element offsets of the keys, padded to a multiple of `kSums`
+  float* weights;               ///< scratch space with one weight per offset
   std::int64_t count;
 };
 
@@ -88,7 +88,7 @@ at::Tensor attend_sparse_block(const at::Tensor& q, const at::Tensor& k, const a
   const auto* const queries = block.queries.const_data_ptr<std::int64_t>();
   const auto* const keys = block.keys.const_data_ptr<std::int64_t>();
   const bool* const mask = block.mask.const_data_ptr<bool>();
-  // Queries run fastest, since neighbours share their keys in the cache.
+  // The query is the innermost index, because neighbouring queries reuse keys that are in cache.
   at::parallel_for(0, batch * heads * query_count, 1, [&](std::int64_t first, std::int64_t end) {
     const auto capacity = static_cast<std::size_t>(key_count + sparse_cpu::kSums);
     std::vector<std::int64_t> offsets(capacity);

@@ -9,11 +9,12 @@
 // Attention on the CPU pair by pair, for blocks whose mask is mostly empty.
 namespace oasis::nn {
 
-/// Whether `attend_sparse_block` takes such heads, and is faster on this block than a dense kernel.
+/// Whether `attend_sparse_block` supports this dtype and head dim, and is faster on this block than
+/// a dense kernel.
 bool is_sparse_block(const MaskBlock& block, at::ScalarType dtype, std::int64_t head_dim);
 
-/// The result `[B, Q, heads, D]` of the block's queries. q, k and v are `[B, N, heads, D]`,
-/// contiguous and in float32. It does not depend on the number of threads.
+/// Returns the attention output `[B, Q, heads, D]` for the block's queries. q, k and v are
+/// `[B, N, heads, D]`, contiguous and float32. The result does not depend on the number of threads.
 at::Tensor attend_sparse_block(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
                                const MaskBlock& block);
 

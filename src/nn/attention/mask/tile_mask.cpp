@@ -23,7 +23,7 @@ namespace {
 using kernels::kMaskTile;
 static_assert(kMaskTile == KeyFinder::kMostQueries);
 
-/// A table of rows in which each distinct row is stored once. Most masks repeat a few.
+/// A table that stores each distinct row once. Most masks consist of a few repeated rows.
 template <class Word>
 class RowPool {
  public:
@@ -71,7 +71,7 @@ void transpose_bits(std::array<std::uint64_t, kMaskTile>& words) {
 struct TileTables {
   std::vector<int> own, first_step = {0}, steps;
   RowPool<int> offsets;
-  RowPool<std::uint64_t> bits;  ///< a word for each key; the kernels read one for each query
+  RowPool<std::uint64_t> bits;  ///< one word per key; transposed later to one word per query
 
   std::int64_t bytes() const {
     return static_cast<std::int64_t>(sizeof(int) * (own.size() + first_step.size() + steps.size()) +
@@ -98,8 +98,8 @@ struct TileTables {
 /// The queries of each tile.
 using QueryTiles = std::vector<at::Tensor>;
 
-/// Finds the tiles' keys on all threads, and calls `visit(queries, keys)` for each in order, while
-/// that returns true.
+/// Finds the keys of the tiles in parallel, and calls `visit(queries, keys)` for each tile in
+/// order. Stops and returns false as soon as `visit` returns false.
 template <class Visit>
 bool visit_tiles(const KeyFinder& finder, const QueryTiles& tiles, const Visit& visit) {
   std::vector<std::vector<AttendedKey>> keys(static_cast<std::size_t>(2 * at::get_num_threads()));
@@ -123,8 +123,9 @@ TileMask::TileMask(const AttentionPattern& pattern, const TokenGrid& grid, c10::
     : grid_(grid), device_(device) {
   const c10::InferenceMode usable_in_training(false);
   const BlockFinder finder(pattern, grid, transposed);
-  // Boxes share the most keys, but may leave tiles part empty; runs through the boxes fill them.
-  // Runs through the grid never take more steps than a block-sparse kernel would.
+  // Try three tilings and keep the one with the fewest steps. Boxes share the most keys, but may
+  // leave tiles partly empty. Splitting the concatenated boxes fills the tiles. Splitting the
+  // tokens in grid order never takes more steps than a block-sparse kernel would.
   const QueryTiles boxes = finder.split(kMaskTile, kMaskTile);
   std::unique_ptr<TileTables> best;
   for (const QueryTiles& tiles : {boxes, at::cat(boxes).split(kMaskTile),

@@ -13,12 +13,13 @@ namespace oasis::nn {
 /// (`kernels::MaskTiles`). Immutable.
 class TileMask {
  public:
-  /// int32, on `device()`.
+  /// The arrays of `kernels::MaskTiles`, as int32 tensors on `device()`.
   struct Tables {
     at::Tensor own, first_step, steps, offsets, bits;
   };
 
-  /// Throws as `BlockMask`. If the tables would exceed `cache_bytes`, it keeps none.
+  /// Throws the same errors as `BlockMask`. If the tables would exceed `cache_bytes`, none are kept
+  /// and `fits()` is false.
   TileMask(const AttentionPattern& pattern, const TokenGrid& grid, c10::Device device,
            std::int64_t cache_bytes = kMaskCacheBytes / 2, bool transposed = false);
 
@@ -27,7 +28,8 @@ class TileMask {
   bool fits() const { return tables_.own.defined(); }
   const Tables& tables() const { return tables_; }
   std::int64_t bytes() const { return bytes_; }
-  /// The pairs whose logit a pass over the tiles computes, masked or not.
+  /// The number of (query, key) logits that one pass over the tiles computes, including masked
+  /// ones.
   std::int64_t computed_pairs() const { return computed_pairs_; }
 
  private:

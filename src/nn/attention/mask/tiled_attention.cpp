@@ -13,14 +13,15 @@
 namespace oasis::nn {
 namespace {
 
-/// On a smaller grid, padding makes most masks dense, and attention takes little time anyway.
+/// Smaller grids get no warning about a dense mask: padding makes most masks dense there, and
+/// attention takes little time anyway.
 constexpr std::int64_t kFewestTokensToWarn = 1024;
 
 struct TileMaskHolder : torch::CustomClassHolder {
   std::shared_ptr<const TileMask> by_query, by_key;
 };
 
-/// For a call that `has_tile_kernels` has allowed.
+/// Unwraps the result of a kernel call that `has_tile_kernels` has already allowed.
 template <class Result>
 Result result_of_kernel(const std::optional<Result>& result) {
   if (!result) throw Error("masked attention: its CUDA kernel is not available");

@@ -11,15 +11,15 @@
 
 namespace oasis::nn {
 
-/// Whether the CUDA kernels of masked attention run such heads on `device`.
+/// Whether the CUDA kernels of masked attention support this dtype and head dim on `device`.
 bool has_tile_kernels(c10::Device device, at::ScalarType dtype, std::int64_t head_dim);
 
-/// Attention under the mask of one pattern by the CUDA kernels: one launch forward, three backward.
-/// It caches the mask's tiles. Thread-safe.
+/// Runs one pattern's masked attention with the CUDA kernels (one launch forward, three backward),
+/// and caches the mask's tiles. Thread-safe.
 class TiledAttention {
  public:
-  /// As `AttentionPattern::attend`, or nothing if there is no kernel for the inputs or the mask.
-  /// On a GPU it warns once of that, and once of a mask that saves nothing.
+  /// Like `AttentionPattern::attend`, but returns nullopt if no kernel supports the inputs or the
+  /// mask. On a GPU it warns once about that case, and once about a mask that saves no work.
   std::optional<at::Tensor> attend(const AttentionPattern& pattern, const at::Tensor& q,
                                    const at::Tensor& k, const at::Tensor& v, const TokenGrid& grid);
 
