@@ -11,21 +11,23 @@
 
 namespace oasis::checkpoint {
 
-/// The header's `__metadata__`.
+/// The `__metadata__` entry of a safetensors header.
 using SafetensorsMetadata = std::map<std::string, std::string>;
 
-/// How tensors are written; they are taken one by one, so no second copy of a model is made.
+/// Options of `write_safetensors`. It converts and writes one tensor at a time, so it never holds a
+/// second copy of a model.
 struct WriteOptions {
-  /// Floating-point tensors are cast to it; none: every tensor as it is.
+  /// Floating-point tensors are cast to this dtype. If unset, every tensor keeps its dtype.
   std::optional<at::ScalarType> dtype;
-  SourcePages pages = SourcePages::keep;  ///< of mapped tensors, after each is written
+  /// Whether the pages of a memory-mapped tensor are released once it has been written.
+  SourcePages pages = SourcePages::keep;
 };
 
-/// Writes CPU copies of `tensors` to `path`: first into `path` + ".part" in the same folder, then
-/// flushed to disk and renamed, so that a reader never meets half a file and mapped tensors of the
-/// old file stay intact. Without metadata there is no `__metadata__`; Python loaders look for
-/// "format": "pt". `oasis::Error` if the file cannot be written, a dtype has no safetensors name or
-/// a finite value is beyond the range of the dtype asked for.
+/// Writes CPU copies of `tensors` to `path` atomically: the data goes to `path` + ".part", which is
+/// flushed to disk and renamed. Readers thus never see a partial file, and tensors mapped from the
+/// old file stay intact. Empty `metadata` omits `__metadata__`; Python loaders look for "format":
+/// "pt". Throws `oasis::Error` if the file cannot be written, a dtype has no safetensors name, or a
+/// finite value is out of range for the requested dtype.
 void write_safetensors(const std::filesystem::path& path, const StateDict& tensors,
                        const SafetensorsMetadata& metadata = {{"format", "pt"}},
                        const WriteOptions& options = {});

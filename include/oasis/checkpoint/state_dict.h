@@ -12,17 +12,17 @@ namespace oasis::checkpoint {
 /// Tensors by name, as in a Python state dict.
 using StateDict = std::map<std::string, at::Tensor>;
 
-/// What happens to the memory pages through which the tensors of a mapped file were read.
+/// Whether the pages of a memory-mapped file stay resident after its tensors have been read.
 enum class SourcePages {
   keep,
-  /// Released after each tensor, so that loading needs the memory of one copy. Only for state
-  /// dicts that were read from a file and not modified since.
+  /// The pages are released after each tensor, so that loading needs memory for only one copy of
+  /// the weights. Only valid for state dicts that were read from a file and not modified since.
   release,
 };
 
 /// Copies `source` into the tensors of `targets`, converting dtype and device, without recording
-/// gradients. Throws `oasis::Error` (unreadable_input), beginning with `what`, unless both have
-/// exactly the same names and shapes.
+/// gradients. Throws `oasis::Error` (unreadable_input), with `what` as the message prefix, unless
+/// both have exactly the same names and shapes.
 void load_strictly(const std::vector<std::pair<std::string, at::Tensor>>& targets,
                    const StateDict& source, const std::string& what,
                    SourcePages pages = SourcePages::keep);

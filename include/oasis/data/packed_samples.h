@@ -12,27 +12,28 @@
 
 namespace oasis::data {
 
-/// What is made of stored samples, which may be larger than the crop.
+/// How training samples are cropped and augmented from stored samples, which may be larger.
 struct PackedOptions {
-  std::int64_t frames = 17;   ///< of a sample
+  std::int64_t frames = 17;   ///< frames per sample
   std::int64_t width = 640;   ///< HQ pixels, a multiple of `scale`
   std::int64_t height = 320;  ///< HQ pixels, a multiple of `scale`
-  bool flip = true;           ///< half of the samples mirrored left to right
-  /// Half of the samples mirrored top to bottom, and, where the crop is square, half transposed.
+  bool flip = true;           ///< mirror half of the samples horizontally
+  /// Mirror half of the samples vertically and, if the crop is square, transpose half of them.
   bool turn = false;
   std::uint64_t seed = 0;
-  std::string teacher = {};  ///< the model that made the samples' targets; empty: HQ frames
-  std::int64_t scale = 4;    ///< of HQ over LQ
+  /// The model that produced the samples' targets; empty if the targets are real HQ frames.
+  std::string teacher = {};
+  std::int64_t scale = 4;  ///< ratio of HQ size to LQ size
 };
 
-/// Samples from the shards that `oasis-data pack` wrote to a folder and its subfolders, shuffled
-/// for each epoch. First frame, position (at whole LQ pixels) and orientation of a crop
-/// depend on (seed, uid) alone; a sample of the crop's size is taken as it is.
+/// Reads samples from the shards that `oasis-data pack` wrote to a folder and its subfolders,
+/// shuffled for each epoch. A crop's first frame, position (aligned to LQ pixels) and orientation
+/// depend only on (seed, uid). A stored sample that has the crop's size is not cropped.
 class PackedSource : public SampleSource {
  public:
-  /// Throws `oasis::Error`: (unreadable_input) if there is no shard, a shard cannot be read or
-  /// holds no samples, or a sample is smaller than the crop; (usage) if the crop has no LQ size, or
-  /// the samples another teacher.
+  /// Throws `oasis::Error` (unreadable_input) if there is no shard, a shard is unreadable or empty,
+  /// or a sample is smaller than the crop. Throws (usage) if the crop's sides are not multiples of
+  /// `options.scale`, or the samples were packed with a teacher other than `options.teacher`.
   PackedSource(const std::filesystem::path& folder, const PackedOptions& options);
 
   TrainingSample sample(std::uint64_t uid) const override;

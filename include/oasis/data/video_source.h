@@ -14,25 +14,28 @@ struct Clip;
 struct ClipIndex;
 class OpenVideos;
 
-/// Samples cut from videos and photos and degraded on the fly. A sample's clip, place,
-/// orientation and degradation depend on (seed, stage, uid) alone.
+/// Crops samples from videos and photos and degrades them on the fly. A sample's clip, position,
+/// orientation and degradation depend only on (seed, stage, uid).
 class VideoSource : public SampleSource {
  public:
   struct Options {
     CropOptions crop;
     std::uint64_t seed = 0;
-    int stage = 1;             ///< 1 or 2: sets the two stages' draws apart
-    bool still_motion = true;  ///< photos are seen by a camera that moves and zooms, not held still
-    std::int64_t scale = 4;    ///< of HQ over LQ
-    bool check_content = true;  ///< as `data.check_content`: pairs and copies are told by content
+    int stage = 1;  ///< training stage, 1 or 2; each stage draws different random numbers
+    bool still_motion = true;  ///< turn photos into clips with simulated camera motion and zoom
+    std::int64_t scale = 4;    ///< ratio of HQ size to LQ size
+    /// Compare thumbnails to verify LQ/HQ pairs and detect duplicates, as `data.check_content`
+    /// does.
+    bool check_content = true;
   };
 
-  /// Indexes `videos`: a folder, a list or one file, in any layout of docs/datasets.md. That
+  /// Indexes `videos`: a folder, a list or one file, in any layout of docs/datasets.md. Indexing
   /// decodes the frames once, so the result is cached in the JSON file `index_cache`. Files that
-  /// are damaged, HDR or smaller than the crop are skipped with a warning. Pairs have their own LQ.
-  /// Without a pipeline, the LQ of other clips is an antialiased bicubic downscale, rounded to 8
-  /// bits. Throws `oasis::Error` if the crop is invalid, the pipeline has another scale, a pair
-  /// does not match in size or length, most pairs clearly differ, or no file is usable.
+  /// are damaged, HDR or smaller than the crop are skipped with a warning. LQ/HQ pairs are not
+  /// degraded. Without a pipeline, the LQ of other clips is an antialiased bicubic downscale,
+  /// rounded to 8 bits. Throws `oasis::Error` if the crop is invalid, the pipeline has a different
+  /// scale, a pair does not match in size or length, most pairs clearly differ, or no file is
+  /// usable.
   VideoSource(const std::filesystem::path& videos, const std::filesystem::path& index_cache,
               const Options& options, std::shared_ptr<const degrade::Pipeline> pipeline);
 

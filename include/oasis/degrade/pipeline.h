@@ -18,10 +18,10 @@ struct DegradationOptions;
 struct DegradedClip;
 struct Plan;
 
-/// A clip and its degraded partner: float32 in [-1, 1], on the CPU.
+/// An HQ clip and its degraded version: float32 in [-1, 1], on the CPU.
 struct ClipPair {
   at::Tensor hq;  ///< `[3, T, H, W]`: the input, sharpened if the pipeline has `usm`
-  at::Tensor lq;  ///< `[3, T, H/4, W/4]`, in 8-bit steps; 4 is the default of the key `scale`
+  at::Tensor lq;  ///< `[3, T, H/scale, W/scale]`, quantised to 8 bits; `scale` defaults to 4
 };
 
 /// Makes low-quality clips from high-quality ones: blur, resize, noise, JPEG and video compression
@@ -33,10 +33,11 @@ struct ClipPair {
 /// (`cv::setNumThreads(1)`). To use more cores, degrade more clips at a time.
 class Pipeline {
  public:
-  /// The degradations of training stage 1 or 2. Throws `oasis::Error` (usage) for another stage, or
-  /// if FFmpeg lacks an encoder that may be drawn.
+  /// Returns the pipeline of training stage 1 or 2. Throws `oasis::Error` (usage) for any other
+  /// stage, or if FFmpeg lacks an encoder that the pipeline may choose.
   static Pipeline for_stage(int stage);
-  /// The block `degradation` of a YAML file. Also throws, with file and line, for an invalid one.
+  /// Reads the `degradation` block of a YAML file. Throws as `for_stage` does, and with file and
+  /// line if the block is invalid.
   static Pipeline from_file(const std::filesystem::path& file);
 
   /// Degrades hq `[3, T, H, W]`, floating point in [-1, 1], with H and W multiples of the scale.
@@ -45,17 +46,18 @@ class Pipeline {
 
   // Internal: for the library itself; may change.
 
-  /// Throws `Error` (usage) if nothing brings the clip to its target size or an encoder is missing.
+  /// Throws `Error` (usage) if no operator resizes to the target size, or an encoder is missing.
   explicit Pipeline(DegradationOptions options);
   const DegradationOptions& options() const { return *options_; }
-  /// Draws what will be done to a clip of so many frames.
+  /// Randomly draws the operators and their parameters for a clip of `frames` frames.
   Plan plan(const SampleKey& sample, int frames) const;
-  /// Degrades a clip as planned. `hq`: frames of one size, multiples of the scale, CV_8UC3 or
-  /// CV_32FC3 on the scale 0..255, as many as the plan has. `seconds`, if given, becomes what each
-  /// operator took, in the order of `plan.operators`. Throws `Error`.
+  /// Degrades a clip according to `plan`. `hq` holds as many frames as the plan, CV_8UC3 or
+  /// CV_32FC3 in 0..255, all of one size whose sides are multiples of the scale. `seconds`, if
+  /// given, receives the run time of each operator, in the order of `plan.operators`. Throws
+  /// `Error`.
   DegradedClip run(const std::vector<cv::Mat>& hq, const Plan& plan,
                    std::vector<double>* seconds = nullptr) const;
-  /// Draws and degrades.
+  /// Draws a plan for `sample` and degrades the clip with it.
   DegradedClip run(const std::vector<cv::Mat>& hq, const SampleKey& sample) const;
 
  private:

@@ -4,11 +4,11 @@
 
 namespace oasis::degrade {
 
-/// What a sample's random numbers depend on, and nothing else: not on the worker, the rank, the
-/// order of requests or what was drawn before.
+/// The key that fully determines a sample's random numbers. They do not depend on the worker, the
+/// rank, the order of requests or earlier draws.
 struct SampleKey {
-  std::uint64_t seed = 0;   ///< of the whole run
-  std::uint32_t stage = 1;  ///< of training, 1 or 2; any number sets streams apart
+  std::uint64_t seed = 0;   ///< the seed of the whole run
+  std::uint32_t stage = 1;  ///< training stage, 1 or 2; any other value gives its own random stream
   std::uint64_t uid = 0;    ///< global number of the sample, or (epoch << 32 | dataset index)
 };
 

@@ -5,9 +5,9 @@
 namespace oasis::flow {
 
 /// Dense inverse search (Kroeger et al., ECCV 2016) on the luma of the frames; needs no weights. On
-/// the CPU by OpenCV, medium preset; elsewhere, and in builds without OpenCV, by tensor
-/// operations, whose flows differ a little. Throws `oasis::Error` for frames below 12 pixels a
-/// side.
+/// the CPU it uses OpenCV's medium preset. On other devices, and in builds without OpenCV, it uses
+/// tensor operations, whose flows differ slightly. Throws `oasis::Error` if a side of the frames is
+/// below 12 pixels.
 class DisFlow : public FlowEstimator {
  public:
   ClipFlows estimate(const at::Tensor& clip) override;

@@ -15,20 +15,21 @@ namespace oasis::flow {
 
 struct RaftConfig;
 
-/// Where RAFT's padder puts what is missing to multiples of 8 (`core/utils/utils.py`).
+/// How frames are padded to multiples of 8, as in RAFT's `core/utils/utils.py`.
 enum class PadMode {
-  none,    ///< the sides must be multiples of 8
-  sintel,  ///< half on each side, the odd pixel right and below
-  kitti,   ///< columns as sintel, rows below only
+  none,    ///< no padding; the sides must be multiples of 8
+  sintel,  ///< half on each side; an odd pixel goes to the right or bottom
+  kitti,   ///< horizontally like `sintel`, vertically only at the bottom
 };
 
 /// How a `Raft` runs.
 struct RaftOptions {
-  std::int64_t iterations = 20;            ///< 20: the VSR repositories; 32: Sintel evaluation
-  PadMode pad = PadMode::sintel;           ///< to multiples of 8; the flow is cropped again
+  /// Refinement iterations. Video super-resolution repositories use 20, the Sintel evaluation 32.
+  std::int64_t iterations = 20;
+  PadMode pad = PadMode::sintel;           ///< pads to multiples of 8; the flow is cropped back
   std::int64_t most_corr_bytes = 1 << 30;  ///< larger correlation volumes are computed in strips
-  /// Of all clips, both directions; fewer where their correlation volumes would be larger than
-  /// that.
+  /// The maximum number of flows per batch, counted over all clips and both directions. Batches are
+  /// smaller if their correlation volumes would exceed `most_corr_bytes`.
   std::int64_t flows_at_once = 64;
 };
 
@@ -37,7 +38,7 @@ struct RaftOptions {
 /// 64x64 pixels; smaller ones throw `oasis::Error` (usage).
 class Raft : public FlowEstimator {
  public:
-  /// A flow at both resolutions.
+  /// A flow at full and at 1/8 resolution.
   struct Flow {
     at::Tensor full;  ///< [N, 2, H, W], pixels
     at::Tensor low;   ///< [N, 2, h, w], pixels of 1/8 resolution
@@ -50,23 +51,25 @@ class Raft : public FlowEstimator {
 
   RaftOptions& run_options() { return run_; }
 
-  /// The flow from image1 to image2 `[N, 3, H, W]` in [-1, 1], padded and cropped; `low` is that of
-  /// the padded size.
+  /// Returns the flow from `image1` to `image2`, both `[N, 3, H, W]` in [-1, 1]. The images are
+  /// padded, and `full` is cropped back; `low` covers the padded size.
   Flow flow(const at::Tensor& image1, const at::Tensor& image2) const;
 
-  /// Each frame is encoded once for its four pairings.
+  /// Encodes each frame once and reuses its features in the four flows that involve it.
   ClipFlows estimate(const at::Tensor& clip) override;
 
   // Internal: for the library itself; may change.
 
   struct Features;
   explicit Raft(const RaftConfig& config, const c10::TensorOptions& options = {});
-  /// Strict; both published namings. Throws `oasis::Error` that begins with `what`.
+  /// Loads strictly, from Princeton's or torchvision's parameter names. Throws `oasis::Error` with
+  /// `what` as the message prefix.
   void load(const checkpoint::StateDict& weights, const std::string& what);
   const RaftConfig& config() const;
-  /// Princeton's names, with `downsample.1` for the shortcut's norm.
+  /// The parameters under Princeton's names, with `downsample.1` for the shortcut's norm.
   const nn::NamedTensors& parameters() const;
-  /// frames `[N, 3, H, W]` in [-1, 1], sides multiples of 8 and at least `config().least_side()`.
+  /// Computes the features of `frames`, `[N, 3, H, W]` in [-1, 1]. H and W must be multiples of 8
+  /// and at least `config().least_side()`.
   Features encode(const at::Tensor& frames) const;
   /// The flow from the frames of `first` to those of `second`, not padded or cropped.
   Flow flow(const Features& first, const Features& second) const;

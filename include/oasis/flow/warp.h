@@ -4,16 +4,16 @@
 
 namespace oasis::flow {
 
-/// What a sample outside the frame sees.
+/// The value that is sampled at positions outside the frame.
 enum class WarpPadding {
   border,  ///< the nearest pixel (Resample2d of the E_warp scripts)
   zeros,   ///< 0
 };
 
-/// How a sample between pixels is made.
+/// The interpolation between pixels.
 enum class WarpFilter {
-  bilinear,  ///< what losses and E_warp use
-  bicubic,   ///< a = -0.75, as torch has it: keeps more of fine detail
+  bilinear,  ///< used by the losses and E_warp
+  bicubic,   ///< a = -0.75, as in PyTorch; preserves more fine detail
 };
 
 /// Backward warping: `result(x, y) = source(x + dx, y + dy)`, `align_corners` true.

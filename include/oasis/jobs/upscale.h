@@ -13,15 +13,15 @@ struct UpscaleOptions {
   std::string model = {};            ///< a name, folder or weight file; empty: chosen for the input
   std::string device = {};           ///< "cpu" or "cuda:N"; empty: a GPU if there is one
   std::string precision = {};        ///< "fp32", "bf16" or "fp16"; empty: the device's fastest
-  std::optional<double> scale = {};  ///< of the output; none: the model's
-  std::string codec = {};            ///< empty: by the output's extension
+  std::optional<double> scale = {};  ///< scale factor of the output; unset: the model's own
+  std::string codec = {};            ///< empty: chosen from the output's file extension
   bool overwrite = false;
   bool resume = false;
 };
 
 /// Upscales a video, a photo or a folder as `oasis-infer` does, with audio, subtitles and metadata.
-/// Downloads the model if need be, and sets LibTorch's number of threads. Throws `oasis::Error`
-/// with the program's exit code, also if the input was damaged and its decodable part was written.
+/// Downloads the model if necessary, and sets LibTorch's thread count. Throws `oasis::Error` with
+/// the program's exit code. It also throws for a damaged input, after writing the decodable part.
 infer::UpscaleReport upscale(const std::filesystem::path& input,
                              const std::filesystem::path& output,
                              const UpscaleOptions& options = {});

@@ -14,7 +14,7 @@ namespace oasis::losses {
 
 class Trunk;
 
-/// The trunk of LPIPS: AlexNet to compare with published numbers, VGG-16 as a training loss.
+/// The backbone of LPIPS: AlexNet to compare with published numbers, VGG-16 as a training loss.
 enum class LpipsNet { alex, vgg };
 
 /// LPIPS v0.1 (Zhang et al., CVPR 2018; PerceptualSimilarity `lpips.py`): the distance of two
@@ -22,12 +22,12 @@ enum class LpipsNet { alex, vgg };
 /// normalisation and sums run in float32 whatever the trunk's dtype.
 class Lpips {
  public:
-  /// Parameters are allocated without values: `load` them.
+  /// Allocates the parameters uninitialised; call `load` before use.
   explicit Lpips(LpipsNet net, const c10::TensorOptions& options = {});
 
-  /// `trunk`: torchvision's or timm's classifier (`features.<i>.weight`; the classifier's own
-  /// layers are ignored). `linear`: the released `lin<k>.model.1.weight`. Throws as
-  /// `checkpoint::load_strictly`.
+  /// Loads the weights. `trunk` is torchvision's or timm's classifier, of which only the `features`
+  /// layers are used. `linear` holds the released `lin<k>.model.1.weight` tensors. Throws as
+  /// `checkpoint::load_strictly` does.
   void load(const checkpoint::StateDict& trunk, const checkpoint::StateDict& linear,
             const std::string& what);
 
@@ -35,13 +35,13 @@ class Lpips {
   /// shapes differ or a side is below 31 pixels (AlexNet) or 16 (VGG).
   at::Tensor forward(const at::Tensor& pred, const at::Tensor& reference) const;
 
-  /// Trunk, then linear layers, by the names of `load`.
+  /// The backbone's parameters, then those of the linear layers, under the names that `load` reads.
   nn::NamedTensors parameters() const;
 
  private:
   LpipsNet net_;
   std::shared_ptr<const Trunk> trunk_;
-  nn::NamedTensors linear_;  ///< weights of the distances, per tap
+  nn::NamedTensors linear_;  ///< the channel weights of the distance, for each feature layer
 };
 
 }  // namespace oasis::losses

@@ -6,16 +6,16 @@
 
 namespace oasis::losses {
 
-/// How the pairs of frames are added.
+/// How the losses of the frame pairs are reduced to one value.
 enum class PairReduction {
   sum_pairs,   ///< eq. 10: the sum over pairs of the mean over pixels
-  mean_pairs,  ///< that divided by 2 (T - 1)
+  mean_pairs,  ///< the same sum divided by 2 (T - 1)
 };
 
-/// Which pixels count.
+/// Which pixels contribute to the loss.
 enum class OcclusionMask {
-  none,              ///< all (the paper)
-  forward_backward,  ///< where the flow and the opposite flow cancel
+  none,              ///< all pixels, as in the paper
+  forward_backward,  ///< only pixels where the forward and backward flows cancel out
 };
 
 struct WarpLossOptions {
@@ -24,16 +24,17 @@ struct WarpLossOptions {
   OcclusionMask occlusion = OcclusionMask::none;
 };
 
-/// The temporal loss of the paper (eq. 10): each frame, warped to its neighbour by the flow of the
-/// ground truth, against that neighbour, in both directions. pred `[B, 3, T, H, W]`; flow_forward
-/// and flow_backward `[B, T-1, 2, H, W]`: entry t goes from frame t to t+1, and from t+1 to t.
-/// Scalar; zero for T = 1 (the flows may then be undefined). No gradient reaches the flows or the
-/// mask.
+/// The temporal loss of the paper (eq. 10). Each predicted frame is warped to its neighbours by the
+/// flow of the ground truth and compared with them. `pred` is `[B, 3, T, H, W]`. `flow_forward` and
+/// `flow_backward` are `[B, T-1, 2, H, W]`; entry t goes from frame t to t+1, and from t+1 to t,
+/// respectively. Returns a scalar, which is zero for T = 1 (the flows may then be undefined). No
+/// gradient reaches the flows or the mask.
 at::Tensor warp_loss(const at::Tensor& pred, const at::Tensor& flow_forward,
                      const at::Tensor& flow_backward, const WarpLossOptions& options = {});
 
-/// Where a flow is consistent with the opposite one: |f + w|^2 < 0.01 (|f|^2 + |w|^2) + 0.5, w the
-/// opposite flow warped (zeros outside). flow, opposite `[N, 2, H, W]` -> bool `[N, 1, H, W]`.
+/// Returns a bool mask `[N, 1, H, W]` of the pixels where `flow` is consistent with `opposite`
+/// (both `[N, 2, H, W]`): |f + w|^2 < 0.01 (|f|^2 + |w|^2) + 0.5, where f is `flow` and w is
+/// `opposite` warped with zero padding.
 at::Tensor consistent_flow(const at::Tensor& flow, const at::Tensor& opposite);
 
 }  // namespace oasis::losses

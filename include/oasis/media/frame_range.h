@@ -16,7 +16,7 @@ namespace oasis::media {
 struct YuvImage;
 
 /// A part of a video: frames `[first_frame, end_frame)` counted from 0, or frames shown at times
-/// `[first_second, end_second)` counted from the first frame. All of it unless set.
+/// `[first_second, end_second)` counted from the first frame. The default is the whole video.
 struct FrameRange {
   std::int64_t first_frame = 0;
   std::int64_t end_frame = std::numeric_limits<std::int64_t>::max();
@@ -26,47 +26,49 @@ struct FrameRange {
   bool operator==(const FrameRange&) const = default;
 };
 
-/// "A:B", "A:" or ":B". Throws `oasis::Error` (usage).
+/// Parses a range of frame numbers: "A:B", "A:" or ":B". Throws `oasis::Error` (usage).
 FrameRange parse_frame_range(const std::string& text);
 
-/// "A-B", "A-" or "-B" with times as seconds, M:S or H:M:S, fractions allowed. Throws
-/// `oasis::Error` (usage).
+/// Parses a time range: "A-B", "A-" or "-B", with times as seconds, M:S or H:M:S, fractions
+/// allowed. Throws `oasis::Error` (usage).
 FrameRange parse_time_range(const std::string& text);
 
-/// The frames of a reader that lie in a range.
+/// Reads only those frames of a `VideoReader` that lie in a `FrameRange`.
 ///
-/// A frame is on screen until the next one. A range of times starts with the frame that is on
-/// screen then, with its timestamp moved there, and its last frame lasts until its end. Less than
-/// 1/20 s of a frame is not cut off or added, so that a constant frame rate stays constant.
+/// A frame is on screen until the next one begins. A time range starts with the frame that is on
+/// screen at the start time, whose timestamp is moved to that time, and its last frame lasts until
+/// the end time. Adjustments below 1/20 s are not made, so that a constant frame rate stays
+/// constant.
 class RangedReader {
  public:
-  /// Skips to the first frame. Throws `oasis::Error` (unreadable_input) if there is none. The
-  /// reader must outlive this.
+  /// Skips to the first frame of the range. Throws `oasis::Error` (unreadable_input) if the range
+  /// has no frame. `reader` must outlive this object.
   RangedReader(VideoReader& reader, const FrameRange& range);
 
-  /// The first frame, until `next` has given it.
+  /// The first frame of the range. Only valid until `next` has returned that frame.
   const Frame& first() const { return ahead_.empty() ? spare_ : ahead_.front().frame; }
 
   /// Fills `frame` with the next frame; false at the end.
   bool next(Frame& frame);
 
-  /// Frames there will be, by the reader's estimate; 0 if not known.
+  /// The number of frames in the range, based on the reader's estimate; 0 if unknown.
   std::int64_t expected_frames() const;
 
-  /// What a writer must know to cut sound to the part; nothing for the whole. The end is exact for
-  /// times, and for frames when the frame rate is constant.
+  /// The timestamps to which a writer must trim the audio; nullopt for the whole video. The end is
+  /// exact for a time range, and for a frame range if the frame rate is constant.
   std::optional<PtsRange> pts_range() const;
 
   // Internal: for the library itself; may change.
 
-  /// Releases up to 309a23f0 started at the next frame, and so must the jobs that they began.
+  /// The frame with which a time range starts. Releases up to 309a23f0 used `next_frame`, so jobs
+  /// that they began must resume with it.
   enum class Start { frame_on_screen, next_frame };
   RangedReader(VideoReader& reader, const FrameRange& range, Start start);
 
   /// Whether `Start::next_frame` has left out a frame.
   bool starts_late() const { return starts_late_; }
 
-  /// `StreamReader::last_yuv` of the frame that `next` gave last; null if it has none.
+  /// `StreamReader::last_yuv` for the frame that `next` returned last; null if there is none.
   const YuvImage* last_yuv() const { return yuv_.get(); }
 
  private:
@@ -81,20 +83,22 @@ class RangedReader {
   bool decode(Decoded& decoded);
   /// Appends the next frame to `ahead_` if it is in the range, and otherwise ends the range.
   void accept(Decoded&& decoded, bool exists);
-  /// Until when the video's last frame is on screen.
+  /// Returns the timestamp at which the video's last frame stops being displayed.
   std::int64_t end_of_video(const Frame& last) const;
 
   VideoReader& reader_;
   FrameRange range_;
-  std::deque<Decoded> ahead_;  ///< decoded, and not yet given
-  Frame spare_;                ///< memory for the next frame
+  std::deque<Decoded> ahead_;  ///< frames that are decoded but not yet returned
+  Frame spare_;                ///< a buffer that is reused for the next frame
   std::shared_ptr<const YuvImage> yuv_;
-  double rounding_;  ///< seconds, so that a frame exactly at a bound does not fall before it
+  /// Tolerance in seconds, so that rounding cannot move a frame that lies exactly on a bound to
+  /// before it.
+  double rounding_;
   bool starts_late_ = false;
   bool over_ = false;
-  std::int64_t index_ = 0;      ///< of the next frame the reader gives
-  std::int64_t zero_pts_ = 0;   ///< time of the video's first frame
-  std::int64_t first_pts_ = 0;  ///< time of the range's first frame
+  std::int64_t index_ = 0;      ///< index of the next frame that `reader_` returns
+  std::int64_t zero_pts_ = 0;   ///< timestamp of the video's first frame
+  std::int64_t first_pts_ = 0;  ///< timestamp of the range's first frame
 };
 
 }  // namespace oasis::media

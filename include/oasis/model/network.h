@@ -26,8 +26,8 @@ enum class WeightsChoice : std::uint8_t;
 /// one thread at a time.
 struct Network {
   /// Loads the weights that inference uses (the EMA, if the folder has one) and applies the head
-  /// map. Of `options`, device and precision count. Throws `oasis::Error` that names what is
-  /// missing or does not fit, such as an attention pattern that is not registered.
+  /// map. Only the device and precision of `options` are used. Throws `oasis::Error` that names
+  /// what is missing or mismatched, such as an attention pattern that is not registered.
   static Network load(const std::filesystem::path& folder, const LoadOptions& options = {});
 
   Network(Network&& other) noexcept;
@@ -43,19 +43,20 @@ struct Network {
   /// Eq. 4, one diffusion step: z_H = z_L - sigma * dit(z_L). Training, routing and inference all
   /// call this function; LibTorch's profiler shows it as "oasis::restore".
   at::Tensor restore(const at::Tensor& z_l) const;
-  /// The frames of z_H. A conditional decoder also looks at lq.
+  /// Decodes the latent z_H to frames. A conditional decoder also reads `lq`.
   at::Tensor decode(const at::Tensor& z_h, const at::Tensor& lq) const;
 
-  /// All parameters, as "projector.*", "dit.*" and "decoder.*". None requires a gradient at first.
+  /// All parameters, as "projector.*", "dit.*" and "decoder.*". Initially none requires a gradient.
   nn::NamedTensors parameters() const;
 
-  std::shared_ptr<Projector> projector;  ///< float32; float64 if that is the precision
+  std::shared_ptr<Projector> projector;  ///< in float32, unless the precision is float64
   std::shared_ptr<WanDit> dit;
-  at::Tensor prompt;  ///< [n, text_dim], like the projector
+  at::Tensor prompt;  ///< the prompt embedding [n, text_dim], in the projector's dtype
 
   // Internal: for the library itself; may change.
 
-  /// Leaves all heads global. Every file is loaded strictly, with the memory of one copy.
+  /// Loads without applying the head map, so all heads stay global. Every file is loaded strictly,
+  /// with memory for only one copy of the weights.
   static Network load(const ModelFolder& model, const LoadOptions& options, WeightsChoice choice,
                       bool with_decoder = true);
 
@@ -63,8 +64,8 @@ struct Network {
   /// longer differentiable, and the weights must not change.
   void fold_conditioning();
 
-  std::unique_ptr<Decoder> decoder;  ///< null if it was not asked for
-  /// Null unless the model `encodes_lq` or somebody else needs it.
+  std::unique_ptr<Decoder> decoder;  ///< null if loaded with `with_decoder` false
+  /// The VAE encoder. Null unless the model `encodes_lq` or a caller has loaded one.
   std::unique_ptr<Encoder> encoder;
   ModelDescription& about;
 

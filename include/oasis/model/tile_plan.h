@@ -13,7 +13,7 @@ struct Size {
   bool operator==(const Size&) const = default;
 };
 
-/// A stretch `[first, first + count)` of an axis: of frames, rows or columns.
+/// A range `[first, first + count)` of frames, rows or columns.
 struct Span {
   std::int64_t first = 0;
   std::int64_t count = 0;
@@ -24,9 +24,9 @@ struct Span {
 
 /// How a padded frame is cut into equal tiles. Tile (r, c) covers `rows[r]` x `cols[c]`.
 struct TilePlan {
-  Size frame;              ///< the frame's own size
-  Size padded;             ///< the size given to the tiles: multiples of `size_step`
-  std::vector<Span> rows;  ///< of the padded frame
+  Size frame;              ///< the frame size before padding
+  Size padded;             ///< the padded size that the tiles cover: multiples of `size_step`
+  std::vector<Span> rows;  ///< the tiles' row ranges in the padded frame
   std::vector<Span> cols;
 
   std::int64_t count() const { return static_cast<std::int64_t>(rows.size() * cols.size()); }
@@ -36,21 +36,21 @@ struct TilePlan {
 /// Smallest multiple of `step` that is at least `size` and at least `min_size`.
 std::int64_t padded_size(std::int64_t size, std::int64_t step, std::int64_t min_size);
 
-/// Equal spans of `tile` positions, starting at multiples of `step`, that cover `length` with at
-/// least `overlap` positions shared between neighbours; spread evenly. One span if `tile` is at
-/// least `length`. `length` and `tile` are multiples of `step`.
+/// Returns evenly spaced spans of `tile` positions that start at multiples of `step`, cover
+/// `length`, and overlap their neighbours by at least `overlap`. Returns one span if `tile` is at
+/// least `length`. `length` and `tile` must be multiples of `step`.
 std::vector<Span> plan_axis(std::int64_t length, std::int64_t tile, std::int64_t overlap,
                             std::int64_t step);
 
-/// Plans tiles of at most `tile` pixels (0 in a direction: the whole frame) that overlap by
-/// `overlap`, reduced to half a tile if it is more. Tiles are rounded down to the model's steps,
-/// but never below the smallest size it takes.
+/// Plans tiles of at most `tile` pixels; a side of 0 spans the whole frame. They overlap by
+/// `overlap`, but by at most half a tile. Tile sides are rounded down to multiples of `size_step`,
+/// but never below `min_size`.
 TilePlan plan_tiles(Size frame, Size tile, std::int64_t overlap, std::int64_t size_step,
                     std::int64_t min_size);
 
-/// Weight of the later of two pieces at position `i` of an overlap of `overlap` positions, in
-/// (0, 1): a straight line that reaches neither end, so that every position draws on both pieces.
-/// The earlier piece has one minus this.
+/// The cross-fade weight of the later of two overlapping pieces at position `i` of `overlap`
+/// positions. It rises linearly and stays strictly between 0 and 1, so both pieces contribute at
+/// every position. The earlier piece has one minus this weight.
 double fade_in_weight(std::int64_t i, std::int64_t overlap);
 
 /// Weights for joining `spans`, sorted by `first`, over an axis of `length` positions: for each

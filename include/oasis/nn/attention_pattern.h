@@ -59,7 +59,8 @@ class AttentionPattern {
   /// default counts them. Override it if there is a closed form.
   virtual double pairs(const TokenGrid& grid) const;
 
-  /// The name that `find_pattern` created it for, with parameters; "unnamed" for other objects.
+  /// The name, with parameters, under which `find_pattern` created this pattern; otherwise
+  /// "unnamed".
   const std::string& name() const;
 
  private:
@@ -83,7 +84,7 @@ using PatternFactory =
 /// `oasis::Error` (usage) if the name is invalid or taken, or the function is empty. Thread-safe.
 void register_pattern(const std::string& name, PatternFactory factory);
 
-/// The same for a pattern that is only a mask and has no parameters.
+/// Registers a pattern that is only a mask and has no parameters, under the same rules.
 void register_pattern(const std::string& name, MaskFunction mask);
 
 /// The pattern called `NAME` or `NAME:AxBx...`, where the parameters are non-negative integers, or

@@ -29,14 +29,14 @@ using HeadPatterns = std::vector<std::vector<std::string>>;
 /// The contents of a model's `head_map.yaml`. Only `window` and `layers` affect what the model
 /// computes; the other fields record how the map was found and may be empty.
 struct HeadMap {
-  AttentionWindow window;  ///< of the heads named "window" without parameters
+  AttentionWindow window;  ///< the extent for heads named "window" without parameters
   HeadPatterns layers;
 
   std::optional<double> rho;     ///< fraction of heads kept global, 0 to 1
   std::optional<double> budget;  ///< limit as a fraction of the all-global attention FLOPs, 0 to 1
   std::string score;             ///< the divergence measure, for example "forward_floor"
   std::int64_t videos = 0;       ///< number of videos scored
-  std::string videos_hash;       ///< of their names and sizes
+  std::string videos_hash;       ///< hash of the names and sizes of the scored videos
   std::string model;             ///< "sha256:..." of the routed weights
   std::string note;              ///< one line of free text
 };

@@ -7,23 +7,24 @@
 
 namespace oasis::routing {
 
-/// How the loss of restricting a head to fewer keys is measured. With p the attention of a query
-/// and m its mass on the keys that would be left; smaller means that less is lost.
+/// The measure of how much a head's attention changes when it is restricted to fewer keys; lower
+/// means less change. Below, p is a query's attention distribution and m its mass on the kept keys.
 enum class Score {
   forward_floor,  ///< KL(p || p restricted), with eps instead of 0 on the keys left out
   reverse,        ///< KL(p restricted || p) = -ln m
   leaked_mass,    ///< 1 - m
 };
 
-/// The candidates of the paper's Algorithm 1: "intra" and "window".
+/// The candidate patterns of the paper's Algorithm 1: "intra" and "window".
 std::vector<std::string> default_patterns();
 
-/// What the scores depend on beside queries and keys.
+/// Parameters of the head scores.
 struct ScoreOptions {
-  nn::AttentionWindow window;  ///< of the pattern "window" without parameters
-  /// Floor of `Score::forward_floor`; far below 1 / number of tokens, above 0 and below 1.
+  nn::AttentionWindow window;  ///< the extent of the pattern "window" without parameters
+  /// The floor of `Score::forward_floor`. It must be in (0, 1), and far below 1 / number of tokens.
   double eps = 1e-8;
-  std::vector<std::string> patterns = default_patterns();  ///< to score, without "global"
+  /// The patterns to score, without "global".
+  std::vector<std::string> patterns = default_patterns();
 };
 
 }  // namespace oasis::routing

@@ -17,14 +17,14 @@ namespace oasis::routing {
 
 struct RoutingModelOptions {
   c10::Device device = c10::Device(c10::kCPU);
-  c10::ScalarType precision = c10::kFloat;  ///< of the transformer's weights and matrix products
-  /// For base weights whose projector was never trained with them: the encoder if the folder has
-  /// one, else a projector that ridge regression has initialised.
+  c10::ScalarType precision = c10::kFloat;  ///< dtype of the transformer's weights and matmuls
+  /// Route base weights that were never trained with the projector. Latents then come from the VAE
+  /// encoder if the folder has one, otherwise from a projector initialised by ridge regression.
   bool on_base = false;
   ScoreOptions scores = {};
 };
 
-/// A model folder's transformer with all heads global, and what it needs to see a clip.
+/// A model folder's transformer with all heads global, and the projector or encoder that feeds it.
 /// One object serves one thread at a time.
 class RoutingModel {
  public:
@@ -46,18 +46,18 @@ class RoutingModel {
   /// `oasis::Error` if a score is not finite.
   at::Tensor score(const at::Tensor& lq) const;
 
-  /// The attention of every head in such a clip, `[layers, heads, side, side]` on the CPU
-  /// (`pooled_attention`).
+  /// Returns the pooled attention map (`pooled_attention`) of every head,
+  /// `[layers, heads, side, side]` on the CPU. `lq` is as for `score`.
   at::Tensor attention_maps(const at::Tensor& lq, std::int64_t side) const;
 
-  /// What the query in the middle of such a clip looks at, `[layers, heads, n+1, rows, cols]` of
-  /// tokens on the CPU.
+  /// Returns the attention of the query at the clip's centre over all tokens,
+  /// `[layers, heads, n+1, rows, cols]` on the CPU. `lq` is as for `score`.
   at::Tensor query_attention(const at::Tensor& lq) const;
 
  private:
   using OfLayer = std::function<at::Tensor(const at::Tensor& q, const at::Tensor& k)>;
   at::Tensor latent(const at::Tensor& lq) const;
-  /// What `of_layer` makes of each layer's queries and keys.
+  /// Runs the transformer and collects the results of `of_layer` on each layer's queries and keys.
   at::Tensor observe(const at::Tensor& latent, const OfLayer& of_layer) const;
 
   RoutingModelOptions options_;

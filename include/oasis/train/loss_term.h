@@ -13,14 +13,14 @@
 
 namespace oasis::train {
 
-/// For each sample, pixels down and to the right: 0 to `loss.shift`. Empty: no shift.
+/// A (down, right) offset in pixels for each sample, from 0 to `loss.shift`. Empty means no shift.
 using Shifts = std::vector<std::array<std::int64_t, 2>>;
 
 /// One micro-batch, on the training device.
 struct LossInputs {
   /// The prediction `[B, 3, T, H, W]`, float32, not clamped; undefined if the model has none.
   at::Tensor video;
-  at::Tensor hq;             ///< its target, in [-1, 1]
+  at::Tensor hq;             ///< the target of `video`, in [-1, 1]
   at::Tensor lq;             ///< the model's input `[B, 3, T, H/4, W/4]`, in [-1, 1]
   at::Tensor latent;         ///< the predicted latent; undefined if the model has none
   at::Tensor target_latent;  ///< the latent of hq; undefined unless `loss.latent` is on
@@ -35,8 +35,8 @@ struct LossValue {
   std::string name;
   at::Tensor value;  ///< 0-dimensional: a mean over the micro-batch
   double weight = 1;
-  /// Differentiated, but left out of the logged total: the loss of a helper network, such as a
-  /// discriminator.
+  /// If set, the value is backpropagated but left out of the logged total. This is for the loss of
+  /// a helper network, such as a discriminator.
   bool auxiliary = false;
 };
 
@@ -49,9 +49,9 @@ class LossTerm {
   /// depend only on `inputs`, `trained()` and LibTorch's default random generator.
   virtual std::vector<LossValue> forward(const LossInputs& inputs) const = 0;
 
-  /// Parameters that learn with the model, as `TrainableModel::trained`. They are averaged over
-  /// ranks and kept in checkpoints, but are no part of the finished model. The gradient of all
-  /// terms' parameters is clipped separately before that of the whole.
+  /// Parameters that are trained along with the model, like `TrainableModel::trained`. They are
+  /// averaged over ranks and saved in checkpoints, but not in the final model. The gradient of all
+  /// terms' parameters is clipped separately, before the global gradient clipping.
   virtual nn::NamedTensors trained() const { return {}; }
 };
 

@@ -31,40 +31,41 @@ class TrainableModel {
   /// its LQ frames.
   virtual Output forward(const at::Tensor& lq, const at::Tensor& condition = {}) = 0;
 
-  /// What the losses of a training step compare. Without `output.video`, only the latent loss and
-  /// custom terms apply.
+  /// The tensors that the losses of a training step compare. Without `output.video`, only the
+  /// latent loss and custom terms apply.
   struct Prediction {
     Output output;
-    at::Tensor target_latent;  ///< of `output.latent`; defined if `with_latent` was set
+    at::Tensor target_latent;  ///< the target of `output.latent`; defined if `with_latent` was set
   };
 
   /// The forward pass of a training step, for models that also need the HQ clip
-  /// `[B, 3, F, 4h, 4w]`. `with_latent`: `loss.latent` is on. By default `forward(lq, condition)`.
+  /// `[B, 3, F, 4h, 4w]`. `with_latent` is true if `loss.latent` is on. By default it calls
+  /// `forward(lq, condition)`.
   virtual Prediction predict_for_loss(const at::Tensor& lq, const at::Tensor& hq,
                                       const at::Tensor& condition, bool with_latent);
 
-  /// Internal: the frames of a latent, for `distil`, which only built-in models support.
+  /// Internal: decodes a latent to frames for `distil`, which only built-in models support.
   virtual at::Tensor decode_latent(const at::Tensor& latent, const at::Tensor& lq) const;
 
-  /// What the memory plan asks of a model.
+  /// The memory savings that the trainer's plan requests from a model.
   struct MemorySavings {
-    bool checkpoint_dit = false;      ///< gradient checkpointing
-    bool checkpoint_decoder = false;  ///< likewise
-    bool offload = false;             ///< keep in host RAM what a step can do without
+    bool checkpoint_dit = false;      ///< gradient checkpointing in the DiT
+    bool checkpoint_decoder = false;  ///< gradient checkpointing in the decoder
+    bool offload = false;             ///< offload to host RAM the tensors that a step does not need
   };
 
   /// Called once before the first step. By default does nothing.
   virtual void apply_memory_savings(const MemorySavings& /*savings*/) {}
 
-  /// What learns: leaf tensors on the model's device that require gradients, with unique names. The
-  /// log has a gradient norm for each name up to its first dot.
+  /// The trained parameters: leaf tensors on the model's device that require gradients, with unique
+  /// names. The log has one gradient norm for each name prefix up to the first dot.
   const nn::NamedTensors& trained() const { return trained_; }
-  /// The other parameters; only counted.
+  /// The frozen parameters. The trainer only counts them.
   const nn::NamedTensors& frozen() const { return frozen_; }
 
-  /// The initial values of trained parameters that were rounded when they were loaded, by the names
-  /// of `trained()`: the optimizer's float32 master weights start from these. Others start from the
-  /// parameter.
+  /// The full-precision initial values of trained parameters that were rounded on loading, keyed by
+  /// the names in `trained()`. The optimizer's float32 master weights start from these values, or
+  /// from the parameter itself if it has no entry.
   virtual checkpoint::StateDict unrounded() const { return {}; }
 
   /// The name of the model that training began from, for `provenance`.

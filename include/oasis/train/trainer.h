@@ -26,27 +26,29 @@ struct ValidationResult;
 /// What the per-step callback receives.
 struct StepInfo {
   std::int64_t step = 0;  ///< optimizer steps so far, this one included
-  int rank = 0;           ///< of this process
+  int rank = 0;           ///< the rank of this process
   /// The step's row of `log.csv`, averaged over all ranks: "loss", "loss/NAME", "rate",
   /// "grad_norm" and others.
   const std::map<std::string, double>& values;
-  /// With the updated weights. Changes to them are overwritten by the next step.
+  /// The model with the updated weights. The next step overwrites any changes to them.
   TrainableModel& model;
   /// Set it, on any rank, to make this step the last: the run validates, saves a checkpoint and
   /// writes the model. A resumed run continues to `train.steps`.
   bool stop = false;
 };
 
-/// What a program adds to a training run; each member is optional. Every rank must supply the same.
+/// Custom parts of a training run. Each is optional, and every rank must supply the same ones.
 ///
 /// With a custom model or custom losses, LibTorch's default generator is seeded from the run's
-/// `seed` before each factory, and from that and the sample's number before each micro-batch.
-/// Random initialisation and dropout are thus the same on all ranks and after resuming.
+/// `seed` before each factory is called, and from `seed` and the sample's number before each
+/// micro-batch. Random initialisation and dropout are thus the same on all ranks and after
+/// resuming.
 struct Extensions {
   /// Replaces OASIS. Receives the rank's device and the configuration's `precision`. The
   /// configuration must not have `start`, `head_map`, `loss.latent` or other keys of OASIS.
   std::function<std::unique_ptr<TrainableModel>(c10::Device, c10::ScalarType)> model = {};
-  /// Terms that are added to those of the configuration, which may then all be off.
+  /// Creates loss terms in addition to the configured ones. The configured ones may then all be
+  /// off.
   std::function<LossTerms(c10::Device)> losses = {};
   /// Replaces `data.train`.
   std::shared_ptr<const data::SampleSource> samples = {};
@@ -54,20 +56,20 @@ struct Extensions {
   std::function<void(StepInfo&)> on_step = {};
 };
 
-/// Where a run ended.
+/// The state of a run when it ended.
 struct TrainingResult {
   std::int64_t step = 0;
-  std::int64_t skipped = 0;  ///< steps without a finite gradient
+  std::int64_t skipped = 0;  ///< steps skipped because the gradient was not finite
   int signal = 0;            ///< SIGINT or SIGTERM if one ended the run; the state was saved
   double last_loss = 0;
 };
 
 /// Trains a model: samples in a fixed order, gradients averaged over micro-batches and ranks,
 /// AdamW, validation, checkpoints and logs (docs/training.md). With the same configuration and
-/// thread count a run gives the same bits on the CPU, wherever it was interrupted.
+/// thread count, a run on the CPU is bit-identical no matter where it was interrupted and resumed.
 ///
-/// Under torchrun, Slurm or MPI every process constructs one and makes the same calls. It installs
-/// no signal handlers; `cli::train_main` does, and can also start the ranks.
+/// Under torchrun, Slurm or MPI, every process constructs a `Trainer` and makes the same calls. It
+/// installs no signal handlers; `cli::train_main` does, and can also start the ranks.
 class Trainer {
  public:
   /// `config`: a YAML file, or a bundled one such as "stage1.yaml" (docs/configuration.md).
@@ -82,7 +84,7 @@ class Trainer {
   ~Trainer();
 
   /// Restores the newest good checkpoint of the output folder; false if there is none. Throws
-  /// `oasis::Error` if it belongs to other parameters.
+  /// `oasis::Error` if the checkpoint was saved for a different set of parameters.
   bool resume();
 
   /// Trains to the last step and writes the model to `<output>/model`. Call it once. Throws
@@ -92,12 +94,12 @@ class Trainer {
 
   // Internal: for the library itself; may change.
 
-  /// Loads model and helpers. `validation` may be empty. Ignores `extensions.samples`.
+  /// Loads the model and helper networks. `validation` may be empty. Ignores `extensions.samples`.
   Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> source, c10::Device device,
           std::shared_ptr<Comm> comm,
           std::function<ValidationResult(TrainableModel&, std::int64_t)> validation,
           const Extensions& extensions = {});
-  /// Three steps without saving anything.
+  /// Runs three training steps without saving anything.
   DryRun dry_run();
 
  private:
