@@ -12,20 +12,24 @@
 namespace oasis::infer {
 namespace {
 
-constexpr std::int64_t kCell = 8;        // pixels of a side
-constexpr std::int64_t kNextTo = 2;      // cells around one that has changed
-constexpr double kSeen = 0.5 / 255;      // of the light
-constexpr double kLight = 8.0 / 255;     // of a cell's mean
-constexpr std::int64_t kWorthwhile = 3;  // quarters of a frame, up to which areas pay
+constexpr std::int64_t kCell = 8;  // side of a square cell, in pixels
+// A changed cell also marks its neighbours within this many cells.
+constexpr std::int64_t kNextTo = 2;
+constexpr double kSeen = 0.5 / 255;   // the smallest brightness change that is visible
+constexpr double kLight = 8.0 / 255;  // a cell has changed if its mean changes by more than this
+// Partial upscaling pays off if the areas cover at most this many quarters of the frame.
+constexpr std::int64_t kWorthwhile = 3;
 
-/// A difference that is taken for noise.
+/// The largest difference that counts as noise, as a function of the measured noise level.
 struct NoiseLimit {
   double least, per_noise, most;
 
   double with(double noise) const { return std::min(least + per_noise * noise, most); }
 };
-constexpr NoiseLimit kPixel{2.5 / 255, 8, 24.0 / 255};  // of a pixel
-constexpr NoiseLimit kMoved{0.5 / 255, 1, 1.5 / 255};   // of 3x3 pixels, root mean square in a cell
+// The limit for the change of a single pixel.
+constexpr NoiseLimit kPixel{2.5 / 255, 8, 24.0 / 255};
+// The limit for the change of 3x3 means, as their root mean square over a cell.
+constexpr NoiseLimit kMoved{0.5 / 255, 1, 1.5 / 255};
 
 Span grown(const Span& span, std::int64_t margin, std::int64_t size) {
   const std::int64_t first = std::max<std::int64_t>(0, span.first - margin);
@@ -49,7 +53,7 @@ at::Tensor means_around(const at::Tensor& planes) {
   return sums.div_(9);
 }
 
-/// Values of cells -> `[1, C, h, w]`, without steps between them.
+/// Upsamples per-cell values bilinearly to `[1, C, h, w]`.
 at::Tensor spread(const at::Tensor& cells, std::int64_t h, std::int64_t w) {
   return at::upsample_bilinear2d(cells, {kCell * cells.size(2), kCell * cells.size(3)},
                                  /*align_corners=*/false)
@@ -58,8 +62,9 @@ at::Tensor spread(const at::Tensor& cells, std::int64_t h, std::int64_t w) {
       .contiguous();
 }
 
-/// `[rows, columns]`, 1 for cells that have changed and those next to them: by how much the mean of
-/// each is another, and each pixel beside that.
+/// Returns a mask `[rows, columns]` that is 1 for changed cells and their neighbours. It tests the
+/// change of each cell's mean (`means`), and each pixel's `change` minus the smooth brightness
+/// change (`light`).
 at::Tensor changed_cells(const at::Tensor& change, const at::Tensor& means,
                          const at::Tensor& light) {
   const at::Tensor fine = change - light;
@@ -75,8 +80,8 @@ at::Tensor changed_cells(const at::Tensor& change, const at::Tensor& means,
   return cells[0][0].to(at::kByte).contiguous();
 }
 
-/// Rectangles around all cells of `part` that are not 0. One is cut in two wherever both halves,
-/// each with a margin, are smaller than it.
+/// Appends to `found` rectangles that cover all non-zero cells of `part`. A rectangle is split in
+/// two whenever the halves together have a smaller area than the whole, margins included.
 void cover(const cv::Mat& cells, const cv::Rect& part, int margin, std::vector<cv::Rect>& found) {
   const auto box_of = [&cells](const cv::Rect& rect) {
     std::vector<cv::Point> positions;

@@ -26,7 +26,9 @@ struct Area {
 /// How a frame differs from the input that the previous output was computed from.
 struct Changes {
   std::vector<Area> areas;  ///< to be upscaled again
-  at::Tensor light;  ///< `[3, h, w]`: how much brighter all else is; undefined if nobody can see it
+  /// The brightness change outside `areas`, `[3, h, w]`; undefined if it is too small to be
+  /// visible.
+  at::Tensor light;
 };
 
 /// Detects which areas of a frame must be upscaled again, so that a per-frame model can reuse its

@@ -23,7 +23,7 @@
 namespace oasis::infer {
 namespace {
 
-/// A GPU's work is done, and has not failed, when its stream is through.
+/// Synchronises a GPU's current stream. Only then is its work known to have succeeded.
 void wait_for(c10::Device device) {
   if (device.is_cpu()) return;
   const c10::impl::VirtualGuardImpl guard(device.type());
@@ -40,11 +40,13 @@ ClipLine::ClipLine(model::ClipModel& model, const Tiling& tiling, bool ahead)
     copies_.push_back({ClipUpscaler(*copy, tiling)});
   }
   if (copies_.size() == 1) {
-    // Layer by layer threads wait for each other, and then the caller's have work.
+    // On the CPU, LibTorch's threads idle at the end of each layer. Running the model on a worker
+    // thread lets the caller's threads use that time.
     if (!ahead || !device().is_cpu() || at::get_num_threads() == 1) return;
   }
   for (Copy& copy : copies_) {
-    wait_for(copy.upscaler.device());  // for its weights, which another stream will read
+    // The worker's stream will read the weights, so their upload must have finished.
+    wait_for(copy.upscaler.device());
     workers_.emplace_back(
         [this, &copy, threads = at::get_num_threads()] { work_on(copy, threads); });
   }
@@ -54,8 +56,8 @@ void ClipLine::work_on(Copy& copy, int threads) {
   const c10::Device device = copy.upscaler.device();
   const c10::InferenceMode no_gradients;
   const c10::DeviceGuard guard(device);
-  // LibTorch queues a copy between GPUs in the caller's stream on both. With the models in streams
-  // of their own, no GPU waits for the other's clip.
+  // LibTorch queues a copy between GPUs in the caller's current stream on both devices. Each model
+  // therefore runs in its own stream, so that no GPU waits for another GPU's clip.
   c10::OptionalStreamGuard own_stream;
   if (device.is_cuda()) {
     own_stream.reset_stream(
@@ -71,7 +73,7 @@ void ClipLine::work_on(Copy& copy, int threads) {
       wait_for(device);
       job.promise.set_value(std::move(result));
     } catch (const std::exception& error) {
-      if (is_out_of_memory(error)) {  // a fault of the plan, not of the device
+      if (is_out_of_memory(error)) {  // the memory plan is at fault, so the device stays in use
         job.promise.set_exception(std::current_exception());
         continue;
       }
@@ -125,7 +127,7 @@ ModelWork ClipLine::work() const {
   for (const auto& job : under_way_) job->result.wait();
   ModelWork sum;
   for (const Copy& copy : copies_) {
-    if (copy.failed) continue;  // a GPU that has cannot tell its times either
+    if (copy.failed) continue;  // a failed GPU cannot report its timings
     const ModelWork work = copy.upscaler.work();
     sum.clips += work.clips;
     sum.tiles = std::max(sum.tiles, work.tiles);

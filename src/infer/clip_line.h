@@ -58,7 +58,7 @@ class ClipLine {
   };
   struct Job {
     Frames frames;
-    std::optional<c10::Event> ready;  ///< follows the work that makes `frames` on a GPU
+    std::optional<c10::Event> ready;  ///< recorded after the GPU work that produces `frames`
     std::int64_t padded = 0;
     Finish finish;
     std::promise<ClipResult> promise;

@@ -8,7 +8,7 @@
 /// The sizes of the queues of `upscale_frames`, which the memory planner counts.
 namespace oasis::infer {
 
-/// A stage may add frames to its queue while fewer than these wait there.
+/// A pipeline stage may add frames to its queue while the queue holds fewer than this many.
 inline constexpr std::size_t kQueueFrames = 4;
 
 /// YUV frames that a GPU holds for each of its two copy streams.

@@ -7,31 +7,32 @@ namespace oasis::infer {
 namespace {
 
 constexpr int kPq = 16;
-constexpr double kDarkest = 1e-6;  // below it a pixel has no colour
+constexpr double kDarkest = 1e-6;  // a darker pixel is treated as colourless
 
-// PQ's tone curve: two hyperbolas that meet at 50 cd/m2, from 0 to there and from there to 1.
+// The tone curve for PQ consists of two hyperbolas. They meet at 50 cd/m2, where the signal
+// `kMiddle` maps to `kShown` with slope `kContrast`.
 constexpr double kMiddle = 0.44, kShown = 0.53, kContrast = 1.9;
 constexpr double kToe = (1 - kContrast * kMiddle / kShown) / kMiddle;
 constexpr double kShoulder = (kContrast * (1 - kMiddle) / (1 - kShown) - 1) / (1 - kMiddle);
 
-/// How each value's hyperbola bends.
+/// Returns the curvature for each value: `kToe` below the curve's middle, `kShoulder` above it.
 at::Tensor bend(const at::Tensor& from_middle) {
   return at::where(from_middle < 0, kToe, kShoulder);
 }
 
-/// How much the colours of ordinary things fall short of those in BT.709's primaries.
+/// Returns the saturation boost that makes typical colours in these primaries look as in BT.709.
 double paleness(const media::ColorInfo& color) {
   if (color.primaries == 9) return 0.5;                             // BT.2020
   if (color.primaries == 11 || color.primaries == 12) return 0.25;  // P3
   return 0;
 }
 
-/// What the smallest component lacks to the largest one, as a share of that, `[1, h, w]`.
+/// Returns each pixel's saturation, (max - min) / max over its components, as `[1, h, w]`.
 at::Tensor purity(const at::Tensor& image, const at::Tensor& largest) {
   return (largest - image.amin(0, /*keepdim=*/true)).div_(largest.clamp_min(kDarkest));
 }
 
-/// Multiplies the distances of the components from the largest one.
+/// Scales saturation: multiplies each component's distance from the largest one by `factor`.
 at::Tensor spread(const at::Tensor& image, const at::Tensor& largest, const at::Tensor& factor) {
   return (image - largest).mul_(factor).add_(largest);
 }

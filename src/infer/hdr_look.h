@@ -22,7 +22,7 @@ namespace oasis::infer {
 /// signal `[3, h, w]` of PQ or HLG in [0, 1] -> `[3, h, w]` in [0, 1].
 at::Tensor to_ordinary(const at::Tensor& signal, const media::ColorInfo& color);
 
-/// The inverse.
+/// The inverse of `to_ordinary`.
 at::Tensor from_ordinary(const at::Tensor& image, const media::ColorInfo& color);
 
 /// `to_ordinary` for a frame in host memory. SDR frames are returned unchanged.

@@ -8,10 +8,10 @@
 namespace oasis::infer {
 namespace {
 
-constexpr double kPeak = 1000;        // cd/m2, of HLG's common screen
+constexpr double kPeak = 1000;        // cd/m2, the peak luminance of HLG's reference display
 constexpr double kFaintLight = 1e-6;  // cd/m2, below which colour does not matter
 
-// SMPTE ST 2084, and HLG of BT.2100.
+// Constants of the PQ (SMPTE ST 2084) and HLG (BT.2100) transfer functions.
 constexpr double kM1 = 2610.0 / 16384, kM2 = 2523.0 / 4096 * 128;
 constexpr double kC1 = 3424.0 / 4096, kC2 = 2413.0 / 4096 * 32, kC3 = 2392.0 / 4096 * 32;
 constexpr double kA = 0.17883277, kB = 0.28466892, kC = 0.55991073;
@@ -43,7 +43,7 @@ double pq_of_light(double light) {
   return pq_of_light(at::full({}, light, at::kDouble)).item<double>();
 }
 
-/// Light of the scene, 1 at HLG's peak.
+/// Converts an HLG signal to linear scene light, which is 1 at HLG's peak.
 at::Tensor scene_of_hlg(const at::Tensor& signal) {
   const at::Tensor code = signal.clamp_min(0);
   return at::where(code <= 0.5, code * code / 3, ((code - kC) / kA).exp_().add_(kB).div_(12));
@@ -61,7 +61,7 @@ at::Tensor in_bt709(const at::Tensor& light, int primaries) {
   return at::cat({sum_of(light, matrix[0]), sum_of(light, matrix[1]), sum_of(light, matrix[2])});
 }
 
-/// BT.2390's curve from a screen's peak down to `kPeak`, in cd/m2.
+/// Compresses luminance in cd/m2 from a display's `peak` to `kPeak`, with the curve of BT.2390.
 at::Tensor tone_mapped(const at::Tensor& light, double peak) {
   const double top = pq_of_light(peak), end = pq_of_light(kPeak) / top;
   const double knee = 1.5 * end - 0.5;
@@ -72,7 +72,7 @@ at::Tensor tone_mapped(const at::Tensor& light, double peak) {
   return light_of_pq(at::where(from < knee, from, curve) * top);
 }
 
-/// The scene that HLG's common screen would show as this light: the inverse of BT.2100's OOTF.
+/// Converts display light to scene light for HLG's reference display (BT.2100's inverse OOTF).
 at::Tensor scene_of_light(at::Tensor light, double peak) {
   if (peak > kPeak) {
     const at::Tensor largest = light.amax(0, /*keepdim=*/true).clamp_min_(kFaintLight);

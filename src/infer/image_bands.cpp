@@ -12,7 +12,8 @@
 namespace oasis::infer {
 namespace {
 
-constexpr std::int64_t kBandPixels = 1 << 21;  ///< of the source: 400 MB of a x4 result
+/// Source pixels per band. The x4 result of such a band takes 400 MB.
+constexpr std::int64_t kBandPixels = 1 << 21;
 constexpr std::int64_t kLeastRows = 128;
 constexpr std::int64_t kOverlap = 16;
 
@@ -40,7 +41,7 @@ ImageBands::ImageBands(SceneModel& model, const model::ClipRules& rules, at::Ten
   }
   weights_ = blend_weights(enlarged, scale_ * height);
   if (!rules.per_pixel_local) return;
-  // Bands differ at their edges alone: each row is then one band's, to the bit.
+  // Bands differ only at their edges, so each row is taken bit-exactly from one band, unblended.
   for (auto& weights : weights_) {
     for (double& weight : weights) weight = weight > 0.5 ? 1 : 0;
   }
@@ -52,7 +53,7 @@ at::Tensor ImageBands::next() {
   return whole ? next_enlarged() : next_resized();
 }
 
-/// `[3, h, w]` -> `[3, H, W]`, of some rows.
+/// Upscales the given rows of the image: `[3, h, w]` -> `[3, H, W]`.
 at::Tensor ImageBands::enlarge(const Span& rows) {
   const at::Tensor source =
       image_.narrow(1, rows.first, rows.count).contiguous().to(model_.device());

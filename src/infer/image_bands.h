@@ -17,13 +17,14 @@ namespace oasis::infer {
 /// model's: then the whole result is held for resizing.
 class ImageBands {
  public:
-  /// image `[3, h, w]`, in [0, 1]. `rules` are those of the network in `model`, which must live
-  /// as long as this.
+  /// `image` is `[3, h, w]` in [0, 1]. `rules` are those of the network in `model`, which must
+  /// outlive this object.
   ImageBands(SceneModel& model, const model::ClipRules& rules, at::Tensor image,
              const UpscaleSettings& settings);
 
-  /// The next rows `[3, n, settings.output.width]` of the result, in [0, 1] and on the host;
-  /// undefined at the end. Images of one size and settings are cut in the same way.
+  /// Returns the next rows `[3, n, settings.output.width]` of the result, in [0, 1] and on the
+  /// host; undefined at the end. Images with the same size and settings are split into the same
+  /// bands.
   at::Tensor next();
 
  private:
@@ -36,11 +37,11 @@ class ImageBands {
   std::int64_t scale_;
   Size output_;
   OutputChain chain_;
-  std::vector<Span> bands_;                   ///< of the image
-  std::vector<std::vector<double>> weights_;  ///< of each band's rows in the result
+  std::vector<Span> bands_;                   ///< the source rows of each band
+  std::vector<std::vector<double>> weights_;  ///< blend weights of each band's output rows
   std::size_t band_ = 0;
-  at::Tensor shared_;   ///< rows that the next band adds to
-  at::Tensor resized_;  ///< the whole result, if it has another size than the model's
+  at::Tensor shared_;   ///< weighted output rows that overlap the next band
+  at::Tensor resized_;  ///< the whole result, if it must be resized from the model's output size
   std::int64_t row_ = 0;
 };
 

@@ -22,7 +22,7 @@
 namespace oasis::infer {
 namespace {
 
-/// Asked before the first plan, and again after memory has run out.
+/// Returns the memory budget. It is called before the first plan, and after running out of memory.
 using BudgetSource = std::function<MemoryBudget()>;
 
 std::unique_ptr<SceneDriver> drive_chain(const ModelChain& models, const SceneSettings& settings,
@@ -35,7 +35,8 @@ std::unique_ptr<SceneDriver> drive_chain(const ModelChain& models, const SceneSe
                             models.back()->description(), models.front()->description()));
   }
   std::int64_t context = plans.back().chunk;
-  if (context == 0) context = std::numeric_limits<std::int64_t>::max();  // a stream
+  // A streaming model depends on all earlier frames.
+  if (context == 0) context = std::numeric_limits<std::int64_t>::max();
   // A per-frame model compares each frame with the one before, to recognise a repeat.
   if (models.back()->rules().frames_alone) context = reuses_in_chunks(*models[0], settings) ? 1 : 0;
   auto chain = std::make_unique<CleanedScenes>(
@@ -45,7 +46,7 @@ std::unique_ptr<SceneDriver> drive_chain(const ModelChain& models, const SceneSe
   return std::make_unique<RepeatResumer>(std::move(chain), plans.front().chunk + context);
 }
 
-/// False if `step` has run out of memory.
+/// Runs `step` and returns false if it ran out of memory.
 template <typename Step>
 bool has_memory_for(const Step& step) {
   try {
@@ -72,7 +73,8 @@ class PlannedScenes final : public SceneDriver {
     for (std::size_t i = 0; i < models_.size(); ++i) {
       plans.push_back(unconstrained_plan(*models_[i], settings_in_chain(models_, i, settings_)));
     }
-    follow(plans);  // checks the settings, and answers questions until the first frame comes
+    // This provisional driver validates the settings and answers queries until the first frame.
+    follow(plans);
     device_ = driver_->device();
     scale_ = driver_->scale();
     color_fix_ = driver_->color_fix();
@@ -121,11 +123,11 @@ class PlannedScenes final : public SceneDriver {
   /// A source frame that may have to be upscaled again.
   struct HeldFrame {
     at::Tensor frame;
-    std::int64_t number;  ///< in the video
+    std::int64_t number;  ///< the frame's index in the video
     std::int64_t scene;
   };
 
-  /// Frees all that the present plan holds.
+  /// Destroys the current driver to free its memory, and keeps its statistics.
   void retire() {
     retired_ = work();
     driver_.reset();
@@ -140,7 +142,7 @@ class PlannedScenes final : public SceneDriver {
     clips_at_start_ = driver_->work().clips;
   }
 
-  /// For the first frame, and for each image of another size.
+  /// Plans for frames of `size`. Called for the first frame, and whenever the frame size changes.
   void plan_for(Size size) {
     if (driver_ && settled_ < held_.size()) {
       const bool was_open = std::exchange(is_open_, false);
@@ -190,7 +192,8 @@ class PlannedScenes final : public SceneDriver {
     if (!has_memory_for(step)) recover();
   }
 
-  /// Brings a smaller plan to the point that the failed step should have reached.
+  /// After running out of memory, switches to ever smaller plans until the held frames replay
+  /// successfully, which also completes the failed step.
   void recover() {
     do {
       retire();
@@ -209,13 +212,13 @@ class PlannedScenes final : public SceneDriver {
     } while (!has_memory_for([&] { replay(); }));
   }
 
-  /// Gives the held frames to a new driver; the settled ones are only context.
+  /// Feeds the held frames to a new driver. Those already finished (`settled_`) only give context.
   void replay() {
     const std::int64_t first_scene = settled_ < held_.size() ? held_[settled_].scene : scene_;
     for (; settled_ > 0 && held_.front().scene != first_scene; --settled_) held_.pop_front();
     const std::deque<HeldFrame> frames = held_;
     auto done = static_cast<std::int64_t>(settled_);
-    std::int64_t scene = 0;  // none
+    std::int64_t scene = 0;  // 0: no scene has begun
     for (const HeldFrame& held : frames) {
       if (held.scene != scene) {
         if (scene != 0) driver_->end_scene();
@@ -232,7 +235,7 @@ class PlannedScenes final : public SceneDriver {
   const SceneSettings settings_;
   PlanRequest request_;
   const BudgetSource measure_;
-  const std::int64_t context_;  ///< finished frames that a new driver sees again
+  const std::int64_t context_;  ///< number of finished frames that are replayed as context
   const std::optional<MemoryPlan> given_;
   c10::Device device_ = c10::kCPU;
   std::int64_t scale_ = 0;
@@ -240,16 +243,17 @@ class PlannedScenes final : public SceneDriver {
 
   std::optional<MemoryBudget> budget_;
   MemoryPlan plan_;
-  ModelWork retired_;  ///< of earlier drivers
+  ModelWork retired_;  ///< statistics of earlier drivers
   std::int64_t clips_at_start_ = 0;
 
-  std::int64_t scene_ = 0;  ///< counted from 1
+  std::int64_t scene_ = 0;  ///< the current scene's number, counted from 1
   Scene rest_;              ///< the frames of the present scene that are still to come
   bool is_open_ = false;
   std::deque<HeldFrame> held_;
   std::size_t settled_ = 0;  ///< leading frames of `held_` that are finished or not wanted
 
-  std::unique_ptr<SceneDriver> driver_;  ///< null after an error; the last member: it uses others
+  /// Null after an error. It must be the last member, because it uses the others.
+  std::unique_ptr<SceneDriver> driver_;
 };
 
 }  // namespace

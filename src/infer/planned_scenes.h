@@ -19,7 +19,8 @@ std::unique_ptr<SceneModel> make_planned_scenes(const ModelChain& models,
                                                 const PlanRequest& request,
                                                 std::optional<MemoryPlan> plan);
 
-/// The same within `settings.tiles.memory_budget`, with the chunk of `settings`.
+/// Like `make_planned_scenes`, but within `settings.tiles.memory_budget` and without shortening
+/// `settings.chunk`.
 std::unique_ptr<SceneModel> make_budgeted_scenes(const ModelChain& models,
                                                  const SceneSettings& settings);
 

@@ -42,7 +42,7 @@ class RepeatResumer final : public SceneDriver {
     if (scene_.done > 0) driver_->flush();  // No result of an earlier scene may be discarded.
     unwanted_ = scene_.done - runs_.back().first;
     driver_->begin({scene_.first, runs_.back().first});
-    // The oldest kept frame stands in for those before it, which the driver only counts.
+    // The oldest kept frame replaces all earlier ones; the driver only needs to count them.
     for (std::int64_t number = 0; number < next_; ++number) {
       if (runs_.size() > 1 && runs_[1].first == number) runs_.pop_front();
       driver_->add_frame(runs_.front().second);
@@ -52,7 +52,7 @@ class RepeatResumer final : public SceneDriver {
 
   void end_scene() override {
     if (next_ > scene_.done) driver_->end_scene();
-    if (unwanted_ > 0) driver_->flush();  // Other devices may still owe the unwanted results.
+    if (unwanted_ > 0) driver_->flush();  // Unwanted results may still be pending on other devices.
   }
 
  private:

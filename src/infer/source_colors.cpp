@@ -8,7 +8,7 @@
 namespace oasis::infer {
 
 at::Tensor with_source_colors(const at::Tensor& lq, const at::Tensor& result, bool clamps) {
-  constexpr std::int64_t levels = 4;  // a reach of 15 pixels of the source
+  constexpr std::int64_t levels = 4;  // gives a blur radius of 15 source pixels
   return frame_ops::add_cells(
       frame_ops::low_frequencies(frame_ops::cell_errors(lq, result), levels), result, clamps);
 }

@@ -12,9 +12,10 @@
 namespace oasis::infer {
 namespace {
 
-/// White in a packed tile: the precision and range with which frames leave a GPU anyway.
+/// The value of white in a 16-bit tile. Frames are downloaded from a GPU with this precision and
+/// range anyway.
 constexpr double kPackedWhite = 1 << 14;
-/// The code for NaN, which the check of the output must still find. No number is packed as it.
+/// The 16-bit code for NaN, which must survive for the finite-output check. No number maps to it.
 constexpr double kPackedNan = -32768;
 
 }  // namespace

@@ -23,17 +23,19 @@ class ClipResult {
   struct Layout {
     TilePlan tiles;
     std::int64_t scale = 1;
-    c10::Device device = c10::kCPU;   ///< of the blended frames
+    c10::Device device = c10::kCPU;   ///< the device on which frames are blended
     std::vector<at::Tensor> weights;  ///< `tile_weights` on `device`; none for a single tile
   };
 
   ClipResult() = default;
   ClipResult(Layout layout, bool on_host);
 
-  /// The next tile, row by row: `[3, F, H, W]`, float32, black 0 and white 1. It is overwritten.
+  /// Adds the next tile in row-major order: `[3, F, H, W]`, float32, black 0 and white 1. The call
+  /// may overwrite `tile`.
   void add(const at::Tensor& tile);
 
-  /// Blends a frame and releases its tiles: `[3, H, W]`, float32, without padding. Once per frame.
+  /// Blends a frame, releases its tiles, and returns it as `[3, H, W]` in float32 without padding.
+  /// Each frame can be taken only once.
   at::Tensor take(std::int64_t frame);
 
   /// Releases all but the last `count` frames, which are then numbered from 0.
@@ -53,7 +55,7 @@ class ClipResult {
   Layout layout_;
   bool on_host_ = false;
   bool follows_damage_ = false;
-  std::vector<std::vector<at::Tensor>> pieces_;  ///< by frame and tile
+  std::vector<std::vector<at::Tensor>> pieces_;  ///< indexed by frame, then by tile
 };
 
 }  // namespace oasis::infer

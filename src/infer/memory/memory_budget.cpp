@@ -15,7 +15,7 @@ constexpr std::int64_t kFragmentationPercent = 15;
 
 std::int64_t free_host_memory() {
 #ifdef __GLIBC__
-  malloc_trim(0);  // what an earlier video has freed is free
+  malloc_trim(0);  // so that heap memory freed after an earlier video counts as available
 #endif
   const bool known = process_memory("VmRSS") > 0;
   return known ? available_memory() : MemoryBudget::kUnlimited;

@@ -56,7 +56,8 @@ std::string layout_of(const ModelPlan& plan, std::int64_t scale) {
   return text;
 }
 
-/// Whether `plan` is a clear step down from `failed`, whatever the models state of their cost.
+/// Whether `plan` is clearly smaller than `failed`, judged by chunk and tile sizes rather than by
+/// the models' cost estimates.
 bool is_step_down(const ModelPlan& plan, const ModelPlan& failed) {
   if (failed.chunk == 0) return plan.chunk > 0 || (plan.on_host && !failed.on_host);
   const auto volume = [](const ModelPlan& of) {
@@ -78,7 +79,8 @@ class PlanSearch {
     }
   }
 
-  /// Least work for the last model, then for the one before it.
+  /// Returns the accepted plan that fits and has the least work for the last model, and then for
+  /// the first model.
   std::optional<MemoryPlan> least_work(const PlanFilter& accepts, const PlanFit& fits) const {
     std::int64_t tried = MemoryBudget::kUnlimited;
     for (const CostedPlan& last : plans_.back()) {
@@ -86,7 +88,8 @@ class PlanSearch {
       const MemoryNeed alone = need_of(nullptr, last);
       if (!fits(alone)) continue;
       if (plans_.size() == 1) return plan_of(nullptr, last);
-      if (alone.device >= tried) continue;  // leaves no more to the first model
+      // Skip plans that leave the first model no more memory than one that was already tried.
+      if (alone.device >= tried) continue;
       tried = alone.device;
       for (const CostedPlan& first : plans_.front()) {
         if (accepts(0, first) && fits(need_of(&first, last))) return plan_of(&first, last);
@@ -100,7 +103,7 @@ class PlanSearch {
                       [&](const MemoryNeed& need) { return budget_.holds(need, of_margin); });
   }
 
-  /// Of the plans that the host can hold, if there are any.
+  /// Returns the accepted plan that needs the least memory, preferring plans that fit in host RAM.
   std::optional<MemoryPlan> least_memory(const PlanFilter& accepts) const {
     const auto least = [&](std::size_t index, const auto& need_with) {
       const auto rank = [&](const CostedPlan& plan) {
@@ -125,7 +128,8 @@ class PlanSearch {
   const std::vector<CostedPlan>& plans_of(std::size_t index) const { return plans_[index]; }
 
  private:
-  /// `first`: null without a chain. The last model works while the first one delivers a frame.
+  /// Returns the peak memory of a chain's plans; `first` is null for a single model. The last model
+  /// runs while the first one delivers a frame.
   MemoryNeed need_of(const CostedPlan* first, const CostedPlan& last) const {
     const ModelCost before = first == nullptr ? ModelCost() : first->cost;
     const ModelCost& cost = last.cost;
@@ -136,7 +140,7 @@ class PlanSearch {
             before.host + cost.host + queued, before.pinned + cost.pinned + (on_gpu_ ? queued : 0)};
   }
 
-  /// Temporary frames of `OutputChain` and `FrameTransfer`.
+  /// The bytes of the temporary frames in `OutputChain` and `FrameTransfer`.
   std::int64_t post_processing_bytes() const {
     const std::int64_t frame = frame_bytes(request_.frame, models_.back()->scale());
     const bool corrects = !settings_.color_fix.empty() && settings_.color_fix != "none";
@@ -145,26 +149,27 @@ class PlanSearch {
                     frame + frame_bytes(request_.output) / 2 * halves);
   }
 
-  /// YUV frames of a GPU's copy streams; a source has at most 3 bytes per pixel.
+  /// The bytes of the YUV frames in a GPU's copy streams. A source has at most 3 bytes per pixel.
   std::int64_t staged_bytes() const {
     if (!on_gpu_ || request_.output == Size{}) return 0;
     return static_cast<std::int64_t>(kStagedFrames) *
            (frame_bytes(request_.frame) / 4 + request_.yuv_bytes);
   }
 
-  /// Frames between the stages of `upscale_frames`, of which the model finishes `burst` together.
+  /// The bytes of the frames queued between the stages of `upscale_frames`, if the model finishes
+  /// `burst` frames at once.
   std::int64_t queued_bytes(std::int64_t burst) const {
     if (request_.output == Size{}) return 0;
     const auto in_transit = [this](Size size, std::int64_t yuv_bytes) {
       if (!on_gpu_) return yuv_bytes > 0 ? yuv_bytes : frame_bytes(size);
-      // RGB has 16 bits. The sizes of pinned blocks are powers of two.
+      // RGB is transferred in 16 bits. Pinned allocations are rounded up to powers of two.
       const auto bytes = yuv_bytes > 0 ? yuv_bytes + media::kYuvPadding : frame_bytes(size) / 2;
       return static_cast<std::int64_t>(std::bit_ceil(static_cast<std::uint64_t>(bytes)));
     };
     constexpr auto queue = static_cast<std::int64_t>(kQueueFrames);
     const std::int64_t batch = std::min(burst, frames_per_batch(request_.output));
     const std::int64_t frames = 2 * batch + queue;
-    // Source frames count as RGB, to which a video may change at any frame.
+    // Source frames are counted as RGB, because a video may switch to RGB at any frame.
     return (queue + 2) * in_transit(request_.frame, 0) +
            (request_.frames > 0 ? std::min(frames, request_.frames) : frames) *
                in_transit(request_.output, request_.yuv_bytes);
@@ -187,7 +192,7 @@ class PlanSearch {
   const MemoryBudget& budget_;
   const bool on_gpu_ = !models_.back()->device().is_cpu();
   const std::int64_t post_processing_ = post_processing_bytes();
-  std::vector<std::vector<CostedPlan>> plans_;  ///< by model
+  std::vector<std::vector<CostedPlan>> plans_;  ///< the possible plans of each model
 };
 
 PlanFilter chunk_filter(const PlanRequest& request) {
@@ -196,7 +201,8 @@ PlanFilter chunk_filter(const PlanRequest& request) {
   };
 }
 
-/// With the whole margin if possible. The CPU's margin is a courtesy, and can be given up.
+/// Returns a plan that fits with the whole margin, if there is one. On the CPU the margin is
+/// optional, and the fallback is the plan with the least memory.
 std::optional<MemoryPlan> fitting_plan(const PlanSearch& search, const PlanFilter& accepts,
                                        const MemoryBudget& budget) {
   if (auto plan = search.least_work(accepts)) return plan;
@@ -206,7 +212,8 @@ std::optional<MemoryPlan> fitting_plan(const PlanSearch& search, const PlanFilte
   return plan;
 }
 
-/// Remedies for a request that does not fit; those that depend on the plan are tried first.
+/// Returns advice for a request that does not fit. Advice that can be verified by planning again
+/// comes first.
 std::vector<std::string> remedies(const ModelChain& models, const SceneSettings& settings,
                                   const PlanRequest& request, const MemoryBudget& budget) {
   const auto fits = [&](const PlanRequest& other, const MemoryBudget& within) {
@@ -223,7 +230,8 @@ std::vector<std::string> remedies(const ModelChain& models, const SceneSettings&
     advice.push_back(
         fmt::format("use --chunk {} --overlap {}", chunk, std::min(settings.overlap, chunk / 2)));
   }
-  constexpr std::int64_t context = 600'000'000;  // of this process, which `others` includes
+  // This process's CUDA context, which `budget.others` includes.
+  constexpr std::int64_t context = 600'000'000;
   MemoryBudget emptied = budget;
   emptied.device += budget.others - context;
   if (budget.others > context && fits(request, emptied)) {
@@ -269,13 +277,13 @@ std::string shortage(const MemoryPlan& least) {
                      gigabytes(budget.weights), gigabytes(budget.device));
 }
 
-/// The recorded plan, or else one with its chunks.
+/// Returns the recorded plan if it fits, otherwise a plan with the same chunk length and overlap.
 std::optional<MemoryPlan> recorded_plan(const PlanSearch& search, const std::string& record,
                                         const MemoryBudget& budget) {
   const PlanFilter same = [&](std::size_t index, const CostedPlan& plan) {
     return record_of(plan.plan) == recorded_part(record, index);
   };
-  // Less margin, so that a little more memory in use does not change the result.
+  // The margin is reduced, so that slightly less free memory does not change the plan.
   if (auto plan = search.least_work(same, budget.kind == MemoryBudget::Kind::gpu ? 0.5 : 0.0)) {
     return plan;
   }

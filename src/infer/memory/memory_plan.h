@@ -10,31 +10,31 @@
 #include "infer/memory/model_plans.h"
 
 /// The memory planner of inference. For every model family it chooses the chunk length, the tiles
-/// and what waits in host RAM, such that the work is least and everything fits (docs/memory.md).
+/// and what is offloaded to host RAM, so that everything fits with the least work (docs/memory.md).
 namespace oasis::infer {
 
 /// One loaded model, or A and B of `--model A+B`.
 using ModelChain = std::vector<model::ClipModel*>;
 
 struct PlanRequest {
-  Size frame = {};          ///< of the source
-  Size output = {};         ///< of the frames that are queued for the encoder; 0: none are
-  std::int64_t frames = 0;  ///< of the video, at most; 0: unknown
+  Size frame = {};          ///< the size of the source frames
+  Size output = {};         ///< the size of frames queued for the encoder; 0: none are queued
+  std::int64_t frames = 0;  ///< an upper bound on the video's frame count; 0: unknown
   bool hdr = false;
-  bool keep_chunk = false;     ///< otherwise `SceneSettings::chunk` is an upper limit
+  bool keep_chunk = false;     ///< if false, the plan may shorten `SceneSettings::chunk`
   std::string recorded = {};   ///< `MemoryPlan::record` of a job that is resumed or split
   bool quiet = false;          ///< the plan is not logged
-  std::int64_t yuv_bytes = 0;  ///< of an output frame that is queued as YUV; 0: it is RGB
+  std::int64_t yuv_bytes = 0;  ///< size of an output frame queued as YUV; 0: it is queued as RGB
 };
 
 struct MemoryPlan {
   std::vector<ModelPlan> models;  ///< one for each model of the chain
   MemoryNeed need;
   MemoryBudget budget;
-  std::string layout;      ///< "33 frames at a time in 4 tiles of 1744x992"
+  std::string layout;      ///< for messages: "33 frames at a time in 4 tiles of 1744x992"
   bool shortened = false;  ///< a chunk is shorter than the settings say
 
-  /// One line for a journal: "33/8/436x248/device".
+  /// Returns the plan as one line for the resume journal, such as "33/8/436x248/device".
   std::string record() const;
 };
 
@@ -44,19 +44,19 @@ struct MemoryPlan {
 MemoryPlan plan_memory(const ModelChain& models, const SceneSettings& settings,
                        const PlanRequest& request, const MemoryBudget& budget);
 
-/// The same for what is free now.
+/// Like the overload above, with the memory that is currently free as the budget.
 MemoryPlan plan_memory(const ModelChain& models, const SceneSettings& settings,
                        const PlanRequest& request);
 
-/// What to try after `failed` has run out of memory; nothing if no plan is smaller.
+/// Returns the plan to try after `failed` has run out of memory; nullopt if no plan is smaller.
 std::optional<MemoryPlan> smaller_plan(const ModelChain& models, const SceneSettings& settings,
                                        const PlanRequest& request, const MemoryBudget& budget,
                                        const MemoryPlan& failed);
 
-/// The layout, the planned bytes, and apart from them the margin.
+/// Describes a plan for the log: its layout, its planned memory and, separately, the margin.
 std::string describe(const MemoryPlan& plan);
 
-/// Whether users want to see the plan: on a GPU, or if memory has shaped it.
+/// Whether the plan is worth logging: it is for a GPU, or it tiles, offloads or shortens chunks.
 bool is_notable(const MemoryPlan& plan);
 
 /// `measure_budget` for the devices of all copies of the models.

@@ -19,14 +19,15 @@ namespace {
 
 constexpr std::int64_t kShortestChunk = 5;
 
-// Surcharges on `CostedPlan::work`.
-constexpr double kHostWork = 1.1;   // results or caches cross the bus twice
-constexpr double kRunWork = 1.25;   // a streaming model forgets its past with every run
-constexpr double kTileWork = 1e-4;  // for each tile, so that of equal grids the coarser one wins
-constexpr double kDitWork = 0.4;    // the DiT's part of the arithmetic; the rest is the decoder's
+// Penalties and weights in the estimate `CostedPlan::work`.
+constexpr double kHostWork = 1.1;  // offloaded results or caches are copied to the host and back
+// A streaming model that runs in chunks loses its caches each time.
+constexpr double kRunWork = 1.25;
+constexpr double kTileWork = 1e-4;  // added per tile, so that ties go to the coarser grid
+constexpr double kDitWork = 0.4;  // the DiT's fraction of the arithmetic; the rest is the decoder's
 constexpr std::int64_t kChunkStartFrames = 4;  // a causal model pads the start of a clip
 
-/// A way to cut the frame.
+/// One way to split the frame into tiles.
 struct TileGrid {
   TilePlan tiles;
   bool as_requested = true;
@@ -61,7 +62,7 @@ std::vector<TileGrid> tile_grids(const model::ClipRules& rules, Size frame,
   return grids;
 }
 
-/// The grid with the least work among those whose tiles a DiT may take.
+/// Returns the grid with the least work among those whose tiles are small enough for a DiT.
 std::optional<TileGrid> coarsest_dit_grid(const std::vector<TileGrid>& grids) {
   std::optional<TileGrid> coarsest;
   for (const TileGrid& grid : grids) {
@@ -71,7 +72,7 @@ std::optional<TileGrid> coarsest_dit_grid(const std::vector<TileGrid>& grids) {
   return coarsest;
 }
 
-/// `longest`, and shorter chunks of the same form in steps of about an eighth.
+/// Returns `longest` and shorter valid chunk lengths, each about an eighth below the previous one.
 std::vector<std::int64_t> chunk_lengths(std::int64_t longest, std::int64_t frame_step) {
   const std::int64_t step = (4 + frame_step - 1) / frame_step * frame_step;
   std::vector<std::int64_t> lengths{longest};
@@ -81,8 +82,8 @@ std::vector<std::int64_t> chunk_lengths(std::int64_t longest, std::int64_t frame
   return lengths;
 }
 
-/// Source frames wait on the device until they are finished, for the colour correction. HDR also
-/// keeps what the model sees of them, and what it cannot carry.
+/// The bytes of source frames, which stay on the device for colour correction until their results
+/// are finished. HDR frames also keep the SDR-like model input and the residual that it omits.
 std::int64_t source_bytes(const VideoExtent& video, std::int64_t frames) {
   return frame_bytes(video.frame) * frames * (video.hdr ? 3 : 1);
 }
@@ -130,7 +131,7 @@ class PlanList {
     for (const CostedPlan& each : std::vector(plans_)) {
       if (each.plan.tiles > coarse->tiles.count()) add_with_dit(each, *coarse, stages);
     }
-    // A decoder that sees across the DiT's borders needs no margin at them.
+    // The decoder's tiles span the borders of the DiT's tiles, so those need less overlap.
     TileSettings closer = settings_.tiles;
     closer.overlap /= 2;
     const TileGrid close =
@@ -167,7 +168,7 @@ class PlanList {
   }
 
  private:
-  /// Adds `each` with its DiT on the tiles of `grid`.
+  /// Adds a copy of the plan `each` in which the DiT runs on the tiles of `grid`.
   void add_with_dit(CostedPlan each, const TileGrid& grid, const model::LatentModel& stages) {
     const Size tile = grid.tile(), whole = grid.tiles.padded;
     const std::int64_t frames = each.cost.burst;
@@ -185,8 +186,8 @@ class PlanList {
     plans_.push_back(each);
   }
 
-  /// For a model that limits its DiT to small tiles: plans with larger tiles than `dit`, which
-  /// decode the blended latent instead of every overlap twice.
+  /// For a model that limits its DiT to small tiles, returns plans whose decoder tiles are larger
+  /// than those of `dit`. They decode the blended latent, instead of decoding every overlap twice.
   std::vector<CostedPlan> wide_decoder_plans(const TileGrid& dit) const {
     model::ClipRules rules = rules_;
     rules.most_pixels = model::kMostDitPixels;
@@ -219,7 +220,7 @@ class PlanList {
     return settings_.ahead && rules_.frames_alone && model_.device().is_cpu();
   }
 
-  /// What `ClipUpscaler` and `ClipResult` hold.
+  /// Returns the memory that `ClipUpscaler` and `ClipResult` use under `plan`.
   ModelCost clip_cost(const ModelPlan& plan) const {
     const bool continues = video_.frames == 0 || video_.frames > plan.chunk;
     const std::int64_t frames =
@@ -234,7 +235,7 @@ class PlanList {
     cost.burst = frames;
     cost.held = source_bytes(video_, frames + earlier + 1);
     if (plan.tiles > 1) cost.held += plan.tiles * tile / 3;  // the blending weights
-    // A model that states no cost still has its result.
+    // Even a model that reports no peak memory needs room for its output.
     cost.working = frames * frame_bytes(plan.tile) +
                    std::max(model_.peak_bytes(frames, plan.tile.height, plan.tile.width),
                             frames * (packed ? tile + stored : tile));
@@ -249,7 +250,7 @@ class PlanList {
     return cost;
   }
 
-  /// The same for single frames, with the model's last result and the stabiliser.
+  /// `clip_cost` for a per-frame model, plus its previous output and the stabiliser's memory.
   ModelCost framewise_cost(const ModelPlan& plan) const {
     const std::int64_t frame = frame_bytes(video_.frame, rules_.scale);
     ModelCost cost = clip_cost(plan);
@@ -257,10 +258,11 @@ class PlanList {
     cost.delivering = 0;
     cost.held += frame;
     if (!settings_.stabilise || rules_.per_pixel_local) return cost;
-    // The new output, and on the CPU the relit frame. LibTorch's operators also hold the clamped
-    // frame, and the lower bound of each pixel while the upper one is pooled, with 64-bit indices.
+    // The stabiliser needs the new output and, on the CPU, the brightness-adjusted frame. Its
+    // unfused path also holds the clamped frame, and each pixel's lower bound while the upper bound
+    // is pooled with 64-bit indices.
     const c10::Device device = model_.device();
-    const bool present = !device.is_cuda() || at::hasCUDA();  // plans need no GPU
+    const bool present = !device.is_cuda() || at::hasCUDA();  // planning must work without a GPU
     const bool fused = present && frame_ops::stabilises_fused(device, rules_.scale);
     const std::int64_t stabilising = (device.is_cpu() ? 2 : fused ? 1 : 8) * frame;
     constexpr std::int64_t source_sized = 11;  // history, flow, masks and cell means
@@ -280,7 +282,8 @@ class PlanList {
 
 std::vector<CostedPlan> streaming_plans(model::StreamingModel& streaming,
                                         const SceneSettings& settings, const VideoExtent& video) {
-  constexpr std::int64_t overlap = 8;  // covers the frames that lack their past or their lookahead
+  // The overlap covers the frames at a chunk's ends, which lack past context or lookahead.
+  constexpr std::int64_t overlap = 8;
   const auto runs = streaming.runs(settings);
   PlanList list(*runs, 1, settings, video);
   list.add_streams(streaming);
@@ -306,7 +309,7 @@ std::vector<CostedPlan> possible_plans(model::ClipModel& model, const SceneSetti
   if (auto* streaming = dynamic_cast<model::StreamingModel*>(&model)) {
     return streaming_plans(*streaming, settings, video);
   }
-  // A model with scenes of its own and no stated cost looks after its memory itself.
+  // A model that implements `scenes` itself and reports no cost manages its own memory.
   if (model.scenes(settings)) return {CostedPlan{unconstrained_plan(model, settings), {}}};
   PlanList list(model, static_cast<std::int64_t>(model.copies().size()), settings, video);
   if (model.rules().frames_alone) {

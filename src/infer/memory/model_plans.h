@@ -15,12 +15,14 @@ struct ModelPlan {
   std::int64_t overlap = 0;  ///< frames that neighbouring chunks share
   Size tile = {};            ///< in source pixels, padded as the model needs it
   std::int64_t tiles = 1;    ///< per frame
-  /// A chunk's upscaled tiles, or the caches of a stream, wait in host RAM, in 16 bits.
+  /// Whether a chunk's upscaled tiles, or a stream's caches, are offloaded to host RAM in 16 bits.
   bool on_host = false;
-  /// Of a `LatentModel` whose DiT has other tiles than its decoder, which has `tile`; else 0.
+  /// The DiT's tile size, if a `LatentModel` tiles its DiT and its decoder differently (`tile` is
+  /// then the decoder's); otherwise 0.
   Size dit_tile = {};
-  std::int64_t dit_tiles = 0;                    ///< per frame
-  std::optional<std::int64_t> dit_overlap = {};  ///< if it is not `TileSettings::overlap`
+  std::int64_t dit_tiles = 0;  ///< DiT tiles per frame
+  /// The overlap of the DiT's tiles, if it differs from `TileSettings::overlap`.
+  std::optional<std::int64_t> dit_overlap = {};
 
   bool operator==(const ModelPlan&) const = default;
 };
@@ -28,8 +30,8 @@ struct ModelPlan {
 /// The memory use of a `ModelPlan`, excluding weights. The first three fields are bytes on the
 /// model's device.
 struct ModelCost {
-  std::int64_t held = 0;        ///< all the time: source frames, caches, the last chunk's tail
-  std::int64_t working = 0;     ///< while the model computes, in addition to `held`
+  std::int64_t held = 0;     ///< always allocated: source frames, caches, the previous chunk's tail
+  std::int64_t working = 0;  ///< while the model computes, in addition to `held`
   std::int64_t delivering = 0;  ///< while a finished frame is passed on, in addition to `held`
   std::int64_t host = 0;        ///< bytes of host RAM, `pinned` included
   std::int64_t pinned = 0;
@@ -39,18 +41,19 @@ struct ModelCost {
 struct CostedPlan {
   ModelPlan plan;
   ModelCost cost;
-  /// Pixels that are computed for each pixel of the video, with surcharges for copies to the host
-  /// and for what limits the model's view.
+  /// The estimated work, as pixels computed per pixel of the video, with penalties for copies to
+  /// the host and for limiting the model's context.
   double work = 0;
-  /// Whether chunk and tile are as the settings name them; an automatic tile always is.
+  /// Whether the plan has the requested chunk length and tile size. If no tile size was requested,
+  /// any tile counts as kept.
   bool keeps_chunk = true;
   bool keeps_tile = true;
 };
 
-/// The video that a model is given.
+/// The properties of the input video that affect memory use.
 struct VideoExtent {
   Size frame = {};
-  std::int64_t frames = 0;  ///< at most; 0: unknown
+  std::int64_t frames = 0;  ///< an upper bound on the frame count; 0: unknown
   bool hdr = false;
 };
 
