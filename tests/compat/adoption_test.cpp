@@ -1,4 +1,5 @@
-// A stage 2 that a release began from another run's model/ takes its own copy when it is resumed.
+// A stage 2 run that a release started from another run's model/ copies that start model into its
+// own folder when it is resumed.
 #include <gmock/gmock.h>
 
 #include "jobs/models.h"
@@ -52,7 +53,8 @@ TEST_P(Adoption, AChangedOrMissingStartNamesTheCheckpointThatStillMatches) {
   expect_released_losses();
 }
 
-// The release's journals and marks name a checkpoint by the hashes of the model that it rebuilt.
+// The release's journals and output marks identify a checkpoint by the hashes of the model that the
+// release rebuilt from it.
 TEST_P(Adoption, ACheckpointKeepsTheIdentityThatTheReleaseRecorded) {
   const auto identity = [](const char* name) {
     return jobs::model_identity(jobs::find_models(kept(name)));

@@ -1,4 +1,5 @@
-// Head maps with expressions, and diffusers exports of a model that has one, give the same frames.
+// A released model whose head map has expressions, and its diffusers export, still give the frames
+// that the release stored.
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>

@@ -1,4 +1,4 @@
-// Files of released versions open, and give the same numbers.
+// Files written by released versions still load, and give the same numbers.
 #include <gmock/gmock.h>
 #include <torch/torch.h>
 
@@ -34,7 +34,7 @@ TEST_P(Files, AreAsTheyWereMade) {
 TEST_P(Files, ModelsMakeTheSamePictures) {
   int models = 0;
   for (const auto& entry : fs::directory_iterator(kept("models"))) {
-    if (entry.is_directory()) continue;  // NAME.mkv is what NAME/ made
+    if (entry.is_directory()) continue;  // NAME.mkv is the stored output of the model NAME/
     const std::string name = entry.path().stem().string();
     jobs::FileOptions options;
     options.input = kept("set/lq/seed0/one.mkv");
@@ -44,12 +44,13 @@ TEST_P(Files, ModelsMakeTheSamePictures) {
     options.writing.overwrite = true;
     options.device = "cpu";
     options.precision = "fp32";
-    // Earlier releases left the model's colours.
+    // These releases applied no colour correction.
     if (GetParam() == "b7f2570" || GetParam() == "ec361b7") options.scene.color_fix = "none";
     upscale_file(options);
-    // After the first frame, the stored frames of these went through the stabiliser of their time.
+    // For these models, all stored frames but the first went through the release's stabiliser,
+    // which may have changed since.
     const bool stabilised = name == "rrdb" || name == "compact";
-    // As rounding falls.
+    // Rounding may differ by one code value.
     EXPECT_LT(difference(options.output, entry.path(), stabilised ? 1 : 100).most, 1.5) << name;
     ++models;
   }
@@ -62,7 +63,7 @@ TEST_P(Files, PackedSamplesHaveTheirValues) {
   options.width = options.height = 64;
   options.flip = false;
   const data::PackedSource source(kept("samples"), options);
-  std::map<std::int64_t, std::int64_t> sums;  // of a sample's bytes: HQ, LQ
+  std::map<std::int64_t, std::int64_t> sums;  // byte sum of each HQ clip -> that of its LQ clip
   const auto sum_of = [](const at::Tensor& clip) {
     return ((clip + 1) * 127.5).round().sum(at::kLong).item<std::int64_t>();
   };
@@ -102,7 +103,7 @@ TEST_P(Files, AnEvaluationSetIsGoneOnWith) {
   const std::string before = files();
   EXPECT_EQ(write_whole_clips(set, config, {1, 5}), 0);
   EXPECT_EQ(files(), before);
-  // b7f2570 wrote the list last: this is what it left when it was interrupted.
+  // b7f2570 wrote set.json last, so removing it imitates an interrupted run of that release.
   fs::remove(set / "set.json");
   EXPECT_EQ(write_whole_clips(set, config, {1, 5}), 0);
   EXPECT_EQ(files(), before);
@@ -136,7 +137,7 @@ TEST_P(Files, ARoutingIsGoneOnWithAndGivesTheSameMap) {
   options.device = "cpu";
   options.precision = "fp32";
   std::string map = read_file(options.out / "head_map.yaml");
-  if (map.find("note:") == std::string::npos) {  // new in 2a1c1b8
+  if (map.find("note:") == std::string::npos) {  // the note was added in 2a1c1b8
     map.insert(map.find("layers:"), "note: 'found with the weights of small on one.mkv'\n");
   }
   EXPECT_EQ(route(options).from_earlier_run, 1);
@@ -152,7 +153,7 @@ TEST_P(Files, ConfigurationsAreUnderstood) {
     if (entry.is_directory()) continue;
     try {
       train::load_train_config(entry.path(), {});
-    } catch (const Error& error) {  // what remains to be wished for
+    } catch (const Error& error) {  // the only acceptable error is that input files are missing
       EXPECT_THAT(error.what(),
                   testing::ContainsRegex("names (a file|files) that (is|are) missing"));
     }

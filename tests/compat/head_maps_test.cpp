@@ -1,4 +1,5 @@
-// Head maps whose patterns have parameters give the same frames, and their statistics are reused.
+// Released head maps whose patterns have parameters still give the same frames, and their routing
+// statistics are reused.
 #include <gmock/gmock.h>
 
 #include "released.h"

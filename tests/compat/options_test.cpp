@@ -16,10 +16,10 @@ namespace {
 
 struct Call {
   std::string arguments;
-  std::string answer;  ///< which is part of what the program says
+  std::string answer;  ///< text that the program's output must contain
 };
 
-/// What `--help` no longer shows, in use.
+/// Commands that use options which `--help` no longer lists.
 const std::vector<Call> kHiddenOptions = {
     {"oasis-bench model --size nano --width 16 --height 16 --frames 1 --repeat 1", "oasis-nano"},
     {"oasis-bench attention --batch 2 --grid 1 4 4 --heads 1 --head-dim 16 --repeat 1", "2"},
@@ -131,7 +131,7 @@ TEST_P(Calls, ScriptsLeadToWhatDoesItNow) {
 INSTANTIATE_TEST_SUITE_P(, Calls, testing::Values("ec361b7"),
                          [](const auto& version) { return version.param; });
 
-/// The options that all programs share, on the commands and files of the latest release.
+/// Tests the options that all programs share, on the commands and files of the latest release.
 class CommonOptions : public Released {
  protected:
   bool has_said(const std::string& text) const { return said().find(text) != std::string::npos; }

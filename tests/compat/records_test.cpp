@@ -1,4 +1,4 @@
-// What releases since 2a1c1b8 record of finished work still counts: none of it is done again.
+// Work that a release since 2a1c1b8 recorded as finished is recognised and not repeated.
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>
@@ -14,7 +14,7 @@ class Records : public Released {
     return shell("oasis-infer --offline --device cpu --threads 1 " + arguments);
   }
 
-  /// A copy of a job in parts, with a journal that names the copy of its input.
+  /// Copies a job that is split into parts, and points its journal at the copied input.
   fs::path copied_job(const std::string& name) const {
     fs::path folder = copied(name);
     const fs::path journal = folder / "out.mkv.part.d/journal.json";
@@ -63,7 +63,7 @@ TEST_P(Records, HevcPartsFromDifferentCpusAreJoined) {
   const fs::path folder = copied_job("two_cpus");
   const std::string job = "two_cpus/in.mkv two_cpus/out.mkv --model bicubic --codec hevc ";
   ASSERT_EQ(infer(job + "--join"), 0) << said();
-  // The single run has other keyframes, so its coding errors differ.
+  // The unsplit run has different keyframes, so its compression errors differ.
   EXPECT_LT(difference(folder / "out.mkv", folder / "whole.mkv").of_a_frame, 5);
 }
 

@@ -24,7 +24,7 @@ namespace oasis::compat {
 
 namespace fs = std::filesystem;
 
-/// The commits whose files are here.
+/// Returns the commits of the releases that have a folder in tests/compat.
 inline std::vector<std::string> released_versions() {
   std::vector<std::string> commits;
   for (const auto& entry : fs::directory_iterator(OASIS_SOURCE_DIR "/tests/compat")) {
@@ -34,18 +34,18 @@ inline std::vector<std::string> released_versions() {
   return commits;
 }
 
-/// What a released version left (README.md), and a folder that goes at the end.
+/// A fixture with the files that a release wrote (README.md) and a temporary folder.
 class Released : public test::FolderTest, public testing::WithParamInterface<std::string> {
  protected:
   void SetUp() override {
-    // What the user has installed makes no difference, and nothing is fetched.
+    // Ignore the user's installed models, and download nothing.
     setenv("OASIS_MODELS_DIR", (folder_ / "models").c_str(), 1);
     catalogue::allow_downloads(false);
     log::set_level(log::Level::warn);
     Progress::silence(true);
   }
 
-  /// A file or folder of the version, where it lies.
+  /// Returns the path of one of the release's files or folders in the source tree.
   static fs::path kept(const std::string& name) {
     return fs::path(OASIS_SOURCE_DIR "/tests/compat") / GetParam() / name;
   }
@@ -56,7 +56,7 @@ class Released : public test::FolderTest, public testing::WithParamInterface<std
                .find("start_identity") != std::string::npos;
   }
 
-  /// A copy of it that may be written to, with the times that files had when it was made.
+  /// Makes a writable copy of `kept(name)`, with the modification times that the release recorded.
   fs::path copied(const std::string& name) const {
     const fs::path copy = folder_ / fs::path(name).filename();
     fs::copy(kept(name), copy, fs::copy_options::recursive);
@@ -74,13 +74,13 @@ class Released : public test::FolderTest, public testing::WithParamInterface<std
     }
   }
 
-  /// How two videos or folders of images differ, in code values of 8 bits; infinite if lengths or
-  /// sizes do.
+  /// The difference between two videos or image folders, in 8-bit code values. It is infinite if
+  /// their lengths or sizes differ.
   struct Difference {
     double most = 0;
-    double of_a_frame = 0;  ///< the largest root mean square
+    double of_a_frame = 0;  ///< the largest root mean square difference of any frame
   };
-  /// `frames`: that are compared, if there are more.
+  /// Compares at most the first `frames` frames of `a` and `b`.
   static Difference difference(const fs::path& a, const fs::path& b,
                                std::int64_t frames = std::numeric_limits<std::int64_t>::max()) {
     const auto first = media::VideoReader::open(a, quiet());
@@ -103,7 +103,7 @@ class Released : public test::FolderTest, public testing::WithParamInterface<std
     return second->next(other) ? all : found;
   }
 
-  /// Two training logs have the same loss at each of the released log's four steps.
+  /// Expects that `log` has the same loss as `released_log` at each of that log's four steps.
   void expect_losses_of_4_steps(const fs::path& log, const fs::path& released_log) const {
     const auto now = losses(read_file(log));
     const auto then = losses(read_file(released_log));
@@ -115,7 +115,7 @@ class Released : public test::FolderTest, public testing::WithParamInterface<std
   }
 
  private:
-  /// Of lines "step,name,value".
+  /// Returns the loss of each step, from CSV lines "step,name,value".
   static std::map<std::string, double> losses(const std::string& csv) {
     std::map<std::string, double> values;
     std::istringstream lines(csv);

@@ -1,4 +1,4 @@
-// What released versions left of interrupted runs with --resume is gone on with.
+// Jobs that a released version started with --resume and left unfinished can still be resumed.
 #include <nlohmann/json.hpp>
 
 #include "jobs/distillation_job.h"
@@ -11,7 +11,7 @@ namespace {
 
 class Resume : public Released {
  protected:
-  /// The interrupted run `name` in its place, and the command that it was begun with.
+  /// Copies the interrupted run `name` into the test's folder, and returns its original options.
   jobs::FileOptions interrupted(const std::string& name) {
     copied("resume/" + name);
     const fs::path folder = folder_ / name;
@@ -70,9 +70,9 @@ TEST_P(Resume, GoesOnWithFinishedParts) {
     EXPECT_EQ(report.run.skipped, 2) << name;
     EXPECT_EQ(report.run.frames, 3) << name;
     const fs::path whole = kept("resume/" + name) / (name == "images" ? "whole" : "whole.mkv");
-    // The stabiliser may improve: of its frames, only those of the finished part are promised.
+    // The stabiliser may change between releases, so only the finished part's frames must match.
     const std::int64_t frames = name == "model" && chose_student() ? 2 : 5;
-    // Optical flow makes more of a rounding.
+    // The tolerance allows for optical flow, which amplifies rounding differences.
     EXPECT_LT(difference(options.output, whole, frames).of_a_frame, 1) << name;
     EXPECT_FALSE(fs::exists(journal_)) << name;
   }
@@ -93,7 +93,8 @@ TEST_P(Resume, SaysWhereAnEarlierStabiliserEnds) {
 TEST_P(Resume, DistillationSeesTheOptionsOfTheFirstRun) {
   auto options = interrupted("video");
   options.make_model = [](const jobs::DistillationJob& job) {
-    // Automatic deinterlacing as requested, not the reader's options for a released job.
+    // The fingerprint has the requested automatic deinterlacing, not the reader options with which
+    // a released job is resumed.
     EXPECT_TRUE(job.fingerprint.released.ends_with("\nfilters  1\n")) << job.fingerprint.released;
     return std::string("bicubic");
   };
@@ -113,7 +114,8 @@ TEST_P(Resume, SaysWhyNotAndLeavesTheParts) {
 TEST_P(Resume, KnowsTheModelThatTheProgramChose) {
   const auto options = interrupted("model");
   if (GetParam() == "ec361b7") {
-    fs::last_write_time(journal_, fs::file_time_type::min());  // the model was changed since
+    // The model now appears to have changed after the journal was written.
+    fs::last_write_time(journal_, fs::file_time_type::min());
   } else {
     change_journal(".safetensors=sha256:", ".safetensors=sha256:0");
   }

@@ -1,4 +1,4 @@
-// What `oasis-eval --dataset` of a release left is used again, and its summaries keep their fields.
+// The results of a release's `oasis-eval --dataset` are reused, and summaries keep their fields.
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>

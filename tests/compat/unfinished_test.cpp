@@ -1,4 +1,4 @@
-// Runs, packed samples and studies that a release began continue as they would have there.
+// Runs, packed samples and studies that a release began continue as they would in that release.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
@@ -25,7 +25,7 @@ class Unfinished : public Released {
   void expect_released_losses(const std::string& run) const {
     SCOPED_TRACE(run);
     resume(run, "--set train.steps=3");
-    resume(run);  // from a checkpoint of today's program
+    resume(run);  // this time from a checkpoint that the current program wrote
     expect_losses_of_4_steps(folder_ / run / "log.csv", folder_ / (run + ".csv"));
   }
 };
@@ -55,7 +55,7 @@ TEST_P(Unfinished, ALookAlikeOfAValidationClipIsTreatedAsInItsRelease) {
 }
 
 TEST_P(Unfinished, ARunKeepsTheWarpLossOfItsRelease) {
-  resume("warp");  // its losses depend on OpenCV's flow
+  resume("warp");  // The losses are not compared, because they depend on OpenCV's optical flow.
   const std::string state = read_file("warp/checkpoints/step-00000004/state.json");
   EXPECT_THAT(state, testing::HasSubstr(" warp: 0.1,"));
   EXPECT_THAT(state, testing::HasSubstr("warp_reduction: sum_pairs"));

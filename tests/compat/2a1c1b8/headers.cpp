@@ -1,5 +1,5 @@
-// Names what the public headers of 2a1c1b8 added, as programs may use it: this must keep compiling
-// and linking. Fields stand in their order, for designated initialisers.
+// Uses everything that release 2a1c1b8 added to the public headers. This file must keep compiling
+// and linking. Designated initialisers list the fields in their released order.
 #include <oasis/eval/results_file.h>
 #include <oasis/infer/frame_range.h>
 #include <oasis/infer/scene_model.h>
@@ -16,7 +16,7 @@ namespace release_2a1c1b8 {
 
 using namespace oasis;
 
-/// The expression has exactly this type.
+/// Asserts at compile time that the argument has exactly the type `Type`.
 template <typename Type, typename Value>
 void has_type(const Value&) {
   static_assert(std::is_same_v<Type, Value>);

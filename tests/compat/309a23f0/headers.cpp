@@ -1,5 +1,5 @@
-// Names what the public headers of 309a23f0 added, as programs may use it: this must keep compiling
-// and linking. Fields stand in their order, for designated initialisers.
+// Uses everything that release 309a23f0 added to the public headers. This file must keep compiling
+// and linking. Designated initialisers list the fields in their released order.
 #include <oasis/cli/eval.h>
 #include <oasis/data/video_source.h>
 #include <oasis/infer/upscaler.h>
@@ -16,7 +16,7 @@ namespace release_309a23f0 {
 using namespace oasis;
 using std::int64_t;
 
-/// The expression has exactly this type.
+/// Asserts at compile time that the argument has exactly the type `Type`.
 template <typename Type, typename Value>
 void has_type(const Value&) {
   static_assert(std::is_same_v<Type, Value>);

@@ -1,5 +1,5 @@
-// Names what the public headers of 7251765f added, as programs may use it: this must keep compiling
-// and linking. Fields stand in their order, for designated initialisers.
+// Uses everything that release 7251765f added to the public headers. This file must keep compiling
+// and linking. Designated initialisers list the fields in their released order.
 #include <oasis/checkpoint/safetensors.h>
 #include <oasis/checkpoint/state_dict.h>
 #include <oasis/checkpoint/weights_file.h>
@@ -48,7 +48,7 @@ using namespace oasis;
 using std::int64_t;
 using Path = std::filesystem::path;
 
-/// The expression has exactly this type.
+/// Asserts at compile time that the argument has exactly the type `Type`.
 template <typename Type, typename Value>
 void has_type(const Value&) {
   static_assert(std::is_same_v<Type, Value>);

@@ -1,5 +1,5 @@
-// Names what the public headers of 8480a6e9 added, as programs may use it: this must keep compiling
-// and linking. Fields stand in their order, for designated initialisers.
+// Uses everything that release 8480a6e9 added to the public headers. This file must keep compiling
+// and linking. Designated initialisers list the fields in their released order.
 #include <oasis/data/video_source.h>
 #include <oasis/media/video_reader.h>
 #include <oasis/model/clip_model.h>

@@ -1,4 +1,4 @@
-// Names what the public headers of be821bc3 added, as programs may use it: this must keep compiling
+// Uses everything that release be821bc3 added to the public headers. This file must keep compiling
 // and linking.
 #include <oasis/eval/evaluator.h>
 #include <oasis/eval/results.h>

@@ -1,5 +1,5 @@
-// Names all that the public headers of ec361b7 offered, as programs may use it: this must go on
-// compiling and linking. Fields stand in their order, for designated initialisers.
+// Uses everything in the public headers of release ec361b7. This file must keep compiling and
+// linking. Designated initialisers list the fields in their released order.
 #include <oasis/core/device.h>
 #include <oasis/core/error.h>
 #include <oasis/core/log.h>
@@ -29,7 +29,7 @@ namespace {
 namespace fs = std::filesystem;
 using Strings = std::vector<std::string>;
 
-/// The expression has exactly this type.
+/// Asserts at compile time that the argument has exactly the type `Type`.
 template <typename Type, typename Value>
 void is(Value&&) {
   static_assert(std::is_same_v<Type, std::remove_cvref_t<Value>>);
@@ -377,7 +377,7 @@ void eval() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc < 2) return 0;  // to link is all that is asked
+  if (argc < 2) return 0;  // the test only requires that this program links
   core();
   model();
   media();
