@@ -1,4 +1,4 @@
-// Which convolution the Wan decoder uses, in whole and in split jobs.
+// Tests which convolution algorithm the Wan decoder uses, in whole jobs and in split jobs.
 #include <string>
 
 #include "dry_run.h"

@@ -16,11 +16,11 @@ namespace mock {
 struct Outcome {
   int status = -1;
   std::string output;  ///< standard output and standard error
-  int processes = 0;   ///< that used a GPU
+  int processes = 0;   ///< number of processes that used a GPU
   std::map<std::string, double> totals, warm_up, peaks, kernels;
   std::vector<std::string> problems;
 
-  /// 0 for a figure that the reports do not have.
+  /// These return the reported figure `label`, or 0 if the reports do not have it.
   double total(const std::string& label) const;
   double peak(const std::string& label) const;
   /// The part of a total that follows the first training step, or the first frame's upload.
@@ -29,11 +29,11 @@ struct Outcome {
   /// Launches of all kernels whose name contains `part`.
   double launches(const std::string& part) const;
 
-  /// Launches of the kernels in kernels/.
+  /// The number of launches of OASIS's own kernels (kernels/).
   double custom_launches() const { return launches("5oasis7kernels"); }
 };
 
-/// Exit status 0 and no problem in any report.
+/// Succeeds if the exit status is 0 and no report lists a problem.
 testing::AssertionResult succeeded(const Outcome& outcome);
 
 /// Runs shell commands under the mock in a temporary folder, which holds their caches and
@@ -42,15 +42,15 @@ class DryRun : public oasis::test::FolderTest {
  protected:
   void SetUp() override;
 
-  /// On `gpus` GPUs of the oldest architecture that the build has kernels for. `variables` are
-  /// assignments such as "A=1 B=2".
+  /// Runs `command` on `gpus` mocked GPUs of the oldest architecture that the build has kernels
+  /// for. `variables` are environment assignments such as "A=1 B=2".
   Outcome run(const std::string& command, const std::string& variables = "", int gpus = 1) const;
 
-  /// On a GPU as `run` (the script) names it.
+  /// Runs `command` on the GPU model `gpu`, named as for the script tests/mock_cuda/run.
   Outcome run_on(const std::string& gpu, const std::string& command,
                  const std::string& variables = "") const;
 
-  /// Without the mock; returns the exit status.
+  /// Runs `command` without the mock, and returns its exit status.
   int shell(const std::string& command) const;
 
   bool exists(const std::string& name) const { return std::filesystem::exists(folder_ / name); }
@@ -68,7 +68,7 @@ inline const std::string kRunWan =
 inline const std::string kRunFlashVsr =
     "oasis-bench model --model flashvsr-plus-turbo --random --layers 1 --width 32 --height 32 "
     "--repeat 1";
-/// Needs `--set train.steps=N`.
+/// A training command. The caller must append `--set train.steps=N`.
 inline const std::string kTrain =
     "oasis-train --config \"$SOURCE/configs/nano-stage1.yaml\" --set output=run "
     "--set start=\"$SOURCE/models/oasis-tiny\" --set data.train=in.mp4 --set data.width=64 "

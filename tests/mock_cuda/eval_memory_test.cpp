@@ -13,7 +13,7 @@ TEST_F(EvalMemory, TheWarpingErrorOf4kFramesFits8Gigabytes) {
   ASSERT_EQ(shell("\"$SOURCE/tests/mock_cuda/zero_weights\" weights && ffmpeg -nostdin -v error "
                   "-f lavfi -i color=size=3840x2160 -frames:v 5 -preset ultrafast 4k.mp4"),
             0);
-  // The plain protocol takes the flow at full resolution.
+  // The plain protocol computes optical flow at full resolution.
   const Outcome outcome =
       run("oasis-eval --output 4k.mp4 --reference 4k.mp4 --weights weights --unchecked-weights "
           "--metrics ewarp,lpips,clipiqa",
@@ -57,7 +57,7 @@ TEST_F(EvalMemory, PlansAsInferDoesFromTheSameOptions) {
   EXPECT_THAT(tiled, testing::ContainsRegex("33 frames .* tiles"));
   EXPECT_EQ(plan_of(run_with(eval + " --chunk 33", 7500)), tiled);
 
-  // Too little for 33 frames: the default is shortened, and a requested length is refused.
+  // With too little VRAM for 33 frames, the default chunk is shortened and an explicit one refused.
   const std::string shortened = plan_of(run_with(infer, 7645));
   EXPECT_THAT(shortened, testing::Not(testing::HasSubstr("33 frames")));
   EXPECT_EQ(plan_of(run_with(eval, 7645)), shortened);

@@ -1,4 +1,4 @@
-// Commits the fault that its argument names, for the tests of the mock itself.
+// A program that triggers the fault named by its argument, for the tests of the mock itself.
 #include <cuda_runtime_api.h>
 
 #include <cstdio>
@@ -24,7 +24,7 @@ const void* register_kernel() {
   return &kernel;
 }
 
-/// Prints the host's RAM in GB: its size, and what is available afterwards.
+/// Allocates `bytes` of pinned memory, then prints the host's total and available RAM in GB.
 bool pin(std::size_t bytes) {
   void* pinned = nullptr;
   if (cudaHostAlloc(&pinned, bytes, 0) != cudaSuccess) return false;

@@ -1,4 +1,4 @@
-// What a frame of oasis-student costs the host, with default options.
+// Tests the host-side cost per frame of oasis-student, with default options.
 #include <string>
 
 #include "dry_run.h"
@@ -21,7 +21,7 @@ struct PerFrame {
 
 class FramePath : public DryRun {
  protected:
-  /// Moving content: no frame repeats another, and none is a scene cut.
+  /// Writes a clip with moving content, so that no frame is a repeat or a scene cut.
   void make_clip(const std::string& size, const std::string& format) const {
     ASSERT_EQ(shell("ffmpeg -v error -y -f lavfi -i testsrc2=size=" + size +
                     ",scroll=h=0.01 -frames:v 9 -strict -1 -pix_fmt " + format + " moving.y4m"),

@@ -1,5 +1,5 @@
-// The memory plan of inference against what LibTorch allocates. scripts/memory_table has more
-// cells; these use small GPUs instead of large frames.
+// Compares the memory plan of inference with what LibTorch allocates. scripts/memory_table covers
+// more cases; these tests use small GPUs instead of large frames.
 #include <algorithm>
 #include <regex>
 #include <string>
@@ -33,7 +33,7 @@ class InferenceMemory : public DryRun {
         << outcome.output;
     const double allocated = outcome.peak("allocated GB, cuda:0");
     EXPECT_NEAR(std::stod(found[1]), allocated, std::max(0.05, 0.15 * allocated)) << outcome.output;
-    constexpr double rounding = 0.005;  // of the printed plan
+    constexpr double rounding = 0.005;  // the printed plan is rounded to 0.01 GB
     EXPECT_LE(allocated, 1.05 * (std::stod(found[1]) + rounding)) << outcome.output;
   }
 };

@@ -93,9 +93,11 @@ TEST_F(Programs, WanUsesEveryKernelThatIsMeantForIt) {
   expect_launched(outcome, {"modulated_norm_kernel", "norm_rope_kernel", "window_forward_kernel",
                             "gated_residual_kernel", "gelu_kernel", "norm_silu_kernel",
                             "biased_residual_kernel"});
-  expect_launched(outcome, {"fmha_cutlassF"});  // the VAE's head, too wide for FlashAttention
+  // The VAE's attention head is too wide for FlashAttention.
+  expect_launched(outcome, {"fmha_cutlassF"});
   EXPECT_EQ(outcome.launches("softmax"), 0);
-  // The prompt's narrow GELU takes the kernel even if those of the blocks do not.
+  // The prompt's narrow GELU uses the custom kernel even if the blocks' GELUs do not, so also check
+  // that LibTorch's GELU never runs.
   EXPECT_EQ(outcome.launches("GeluCUDAKernelImpl"), 0);
 }
 
@@ -107,7 +109,7 @@ TEST_F(Programs, AMaskedHeadTakesTheSameLaunchesOnAnyGrid) {
   const std::string command =
       "sh -c '" + kTrainOneBlock +
       " --set output=run$SIDE --set data.width=$SIDE --set data.height=$SIDE'";
-  for (const std::string side : {"64", "128"}) {  // one tile of queries, and two
+  for (const std::string side : {"64", "128"}) {  // one and two tiles of queries, respectively
     const Outcome outcome = run(command, "SIDE=" + side);
     ASSERT_TRUE(succeeded(outcome));
     EXPECT_EQ(outcome.launches("masked_forward_kernel"), 1) << side;

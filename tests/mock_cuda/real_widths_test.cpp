@@ -1,4 +1,4 @@
-// Memory plans against allocations for the large models, at their real widths with two blocks.
+// Compares memory plans with allocations for the large models, at real widths but with two blocks.
 #include <regex>
 #include <string>
 
@@ -30,7 +30,8 @@ class RealWidths : public DryRun {
         "MOCK_CUDA_VRAM_MIB=" + std::to_string(vram_mib));
   }
 
-  /// `plan` finds the planned GB in the output. A plan must also be worth having.
+  /// Expects that the peak allocation is neither above the plan nor far below it. `plan` is a regex
+  /// that captures the planned GB from the output.
   static void expect_within(const char* plan, const Outcome& outcome) {
     ASSERT_TRUE(succeeded(outcome));
     EXPECT_EQ(outcome.peak("out-of-memory errors"), 0);
@@ -47,7 +48,7 @@ constexpr const char* kInferencePlan = R"(; VRAM ([\d.]+) GB)";
 
 TEST_F(RealWidths, WanStaysWithinItsPlan) {
   prepare("wan-1.3b", "320x180", 58);
-  // An 8 GB GPU, less the 28 blocks that this model lacks.
+  // The smaller GPU has 8 GB, minus the weights of the 28 blocks that this model lacks.
   const Outcome whole = upscale(24000), tiled = upscale(8192 - 2500);
   expect_within(kInferencePlan, whole);
   EXPECT_THAT(whole.output, HasSubstr("at a time, untiled"));

@@ -1,4 +1,5 @@
-// The kernels' self-check. The mock computes nothing, so without the skip every kernel fails it.
+// Tests the kernels' self-check. The mock computes nothing, so every kernel fails the check unless
+// the check is skipped.
 #include "dry_run.h"
 
 namespace mock {

@@ -18,11 +18,11 @@ TEST_F(StabiliserDryRun, AddsFewLaunchesAndNoWait) {
   const Outcome with = run(kStabilise), without = run(kStabilise + " --no-stabilise");
   ASSERT_TRUE(succeeded(with));
   ASSERT_TRUE(succeeded(without));
-  constexpr double frames = 8;  // after the first
-  constexpr double levels = 3;  // of the flow at 128x128
+  constexpr double frames = 8;  // all frames but the first
+  constexpr double levels = 3;  // pyramid levels of the optical flow at 128x128
   EXPECT_EQ(with.launches("7kernels10stabiliser"), frames * 9);
   EXPECT_EQ(with.launches("7kernels14inverse_search"), frames * (5 * levels + 1));
-  // The source is clamped in each frame, and the first output.
+  // The bound includes one clamp of each source frame, and one of the first output frame.
   EXPECT_LE(with.launches("") - without.launches(""), frames * (11 + 5 * levels) + 2);
   EXPECT_LE(with.total("synchronisations"), without.total("synchronisations"));
 }

@@ -35,7 +35,8 @@ TEST_F(TrainingMemory, AStepWaitsForTheGpuAtMostFourTimes) {
   EXPECT_GT(outcome.after_warm_up("MB downloaded, pinned"), 1) << "the optimizer state";
 }
 
-// RAFT samples its correlations in a batch of flows times positions, which exceeds cuDNN's limit.
+// RAFT samples its correlations with a batch size of flows x positions, which exceeds the limit of
+// cuDNN's grid sampler.
 TEST_F(TrainingMemory, AStepWithRaftRunsOnLargeCrops) {
   ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i testsrc2=s=512x384 -frames:v 17 -preset ultrafast "
                   "large.mp4"),

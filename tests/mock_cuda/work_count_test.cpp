@@ -1,5 +1,5 @@
-// What the 1.3B model executes, by `oasis-bench --count`. The DiT has 5 of its 30 blocks, the
-// fewest whose heads divide into 40/20/40, and counts six times.
+// Counts the work of the 1.3B model with `oasis-bench --count`. The DiT has 5 of its 30 blocks, the
+// fewest whose heads divide into 40/20/40, so its counts are multiplied by six.
 #include <nlohmann/json.hpp>
 #include <string>
 
@@ -15,7 +15,8 @@ class WorkCount : public DryRun {
     double gigabytes = 0;
   };
 
-  /// Without the optimizer, which runs once for a whole batch.
+  /// Returns the work of a benchmark command, without the optimizer, which runs only once per
+  /// batch.
   Work count(const std::string& command) const {
     EXPECT_TRUE(succeeded(run("oasis-bench " + command +
                                   " --model wan-1.3b --random --layers 5 --routed 40/20/40 --count "
@@ -38,7 +39,8 @@ class WorkCount : public DryRun {
 };
 
 TEST_F(WorkCount, ThirtyThreeFramesOf720pTakeAtMost310Tflop) {
-  // By hand: 72 in the DiT's linear layers, 82 in its attention and 244 in the decoder.
+  // The analytic count is 72 TFLOP in the DiT's linear layers, 82 in its attention and 244 in the
+  // decoder.
   EXPECT_NEAR(count("model --decoder-conv direct").tflop, 398, 2);
   EXPECT_LE(count("model").tflop, 310);
 }

@@ -10,16 +10,16 @@ namespace mock {
 constexpr int kPageable = -1;
 constexpr int kPinned = -2;
 
-/// `owner` is a device or `kPinned`. Null if the address space is exhausted.
+/// Allocates memory for `owner`, a device or `kPinned`. Returns null if out of address space.
 void* allocate(std::size_t bytes, int owner);
 
-/// False if `address` is not the start of an allocation.
+/// Frees an allocation. Returns false if `address` is not the start of one.
 bool release(void* address);
 
-/// Counts memory that the program has allocated itself, until `forget`.
+/// Tracks memory that the program has allocated itself, until `forget` is called.
 void adopt(void* address, std::size_t bytes, int owner);
 
-/// Returns the size, or 0 if `address` is not the start of an allocation.
+/// Stops tracking an allocation and returns its size, or 0 if `address` is not the start of one.
 std::size_t forget(void* address);
 
 /// The owner of the allocation that holds the whole range, or else `kPageable`.

@@ -37,7 +37,7 @@ MOCK_LAUNCHES(cublasDotEx)
 MOCK_LAUNCHES(cublasSgemv_v2)
 MOCK_LAUNCHES(cublasDgemv_v2)
 
-// All GEMMs begin with handle, two transpositions, m, n, k, alpha and A; `...` is what follows.
+// All GEMMs begin with handle, two transpose flags, m, n, k, alpha and A; `...` is the rest.
 #define MOCK_GEMM(name, matrices, ...)                                              \
   int name(void*, int, int, int m, int n, int k, Pointer, Pointer a, __VA_ARGS__) { \
     return matmul(#name, 1.0 * m * n * k * (matrices), {a, b});                     \

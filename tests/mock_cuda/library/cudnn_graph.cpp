@@ -35,7 +35,7 @@ struct Work {
 
 struct Descriptor {
   cudnnBackendDescriptorType_t kind;
-  Tensor tensor;  ///< of a tensor descriptor
+  Tensor tensor;  ///< set if this is a tensor descriptor
   std::map<cudnnBackendAttributeName_t, Tensor> operands;
   Work work;
 };
@@ -52,7 +52,8 @@ Work convolution(const char* pass, const Tensor& x, const Tensor& weight, const 
   work.flop = 2 * y.elements() * weight.elements() / static_cast<double>(weight.sizes[0]);
   mock::record_peak("largest convolution tensor, 2^31 elements",
                     std::max(x.elements(), y.elements()) / 0x1p31);
-  // A guess: tensor cores need channels last, so cuDNN transposes all three into its workspace.
+  // An assumption: tensor cores need channels-last, so cuDNN transposes input, weight and output
+  // into its workspace.
   if (!channels_last && mock::setting("MOCK_CUDNN_WORKSPACE", 0) != 0) {
     const double elements = x.elements() + weight.elements() + y.elements();
     work.workspace_bytes = static_cast<std::int64_t>((half ? 2 : 4) * elements);
@@ -143,7 +144,7 @@ cudnnStatus_t cudnnBackendGetAttribute(cudnnBackendDescriptor_t handle,
   const Work& work = unwrap(handle).work;
   const bool is_engine =
       name == CUDNN_ATTR_ENGINEHEUR_RESULTS || name == CUDNN_ATTR_ENGINECFG_ENGINE;
-  // Engines have no notes and no knobs.
+  // The mock's engines report empty lists for cuDNN's numerical notes and tuning knobs.
   if (count != nullptr) *count = is_engine || type == CUDNN_TYPE_INT64 ? 1 : 0;
   if (capacity == 0 || values == nullptr) return CUDNN_STATUS_SUCCESS;
   if (is_engine) unwrap(*static_cast<void**>(values)).work = work;

@@ -40,7 +40,8 @@ int cudnnSpatialTfSamplerBackward(void*, void*, void*, void* input_descriptor) {
   return launch_sampler("cudnnSpatialTfSamplerBackward", input_descriptor);
 }
 
-// `...` are the descriptors between the handle, mode and operations and the result.
+// Defines a size query that answers 0 bytes. `...` are the descriptor parameters between the first
+// three (handle, mode, operations) and the result.
 #define MOCK_NEEDS_NO_MEMORY(name, ...) \
   int name(void*, int, int, __VA_ARGS__, std::size_t* bytes) { return mock::output(bytes, 0U); }
 MOCK_NEEDS_NO_MEMORY(cudnnGetBatchNormalizationTrainingExReserveSpaceSize, void*, void*)

@@ -7,7 +7,7 @@
 namespace mock {
 namespace {
 
-// The leading fields of nvcc's structures. Only the first is declared in a header of the toolkit.
+// The leading fields of nvcc's structures. Only `Wrapper` is declared in a CUDA toolkit header.
 struct Wrapper {
   std::int32_t magic, version;
   const char* fat_binary;

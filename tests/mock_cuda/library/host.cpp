@@ -41,7 +41,7 @@ std::string meminfo() {
          line("MemAvailable", available);
 }
 
-/// With a descriptor, which C++ streams need.
+/// Returns an in-memory file that holds `text`. It has a file descriptor, which C++ streams need.
 std::FILE* file_with(const std::string& text) {
   std::FILE* file = fdopen(memfd_create("mock", MFD_CLOEXEC), "w+");
   if (file == nullptr) return nullptr;

@@ -2,10 +2,10 @@
 
 #include <cstddef>
 
-/// The simulated host. Programs see its size in /proc/meminfo and through `sysconf`.
+/// The simulated host. Programs see its RAM size in /proc/meminfo and through `sysconf`.
 namespace mock {
 
-/// Its RAM less the system's share and what this process holds, pinned memory included.
+/// The host's RAM minus the system's use and this process's use, which includes pinned memory.
 std::size_t available_host_bytes();
 
 /// Fills private anonymous memory with zeros and returns its whole pages to the system.

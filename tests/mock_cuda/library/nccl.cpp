@@ -1,4 +1,4 @@
-// NCCL: ranks exchange nothing and never wait for each other.
+// A mock of NCCL in which ranks exchange no data and never wait for each other.
 #include "library_status.h"
 
 using mock::library_launch;

@@ -48,7 +48,7 @@ void on_throw(void* object, std::type_info* type, void (*destroy)(void*)) {
   static const auto real = reinterpret_cast<decltype(&on_throw)>(dlsym(RTLD_NEXT, "__cxa_throw"));
   void* base = object;
   const std::string_view name = type->name();
-  // The ranks' store throws a DistNetworkError whenever a client disconnects.
+  // The distributed store throws a harmless DistNetworkError whenever a client disconnects.
   const bool is_relevant = name.starts_with("N3c10") && name != "N3c1016DistNetworkErrorE";
   if (is_relevant && typeid(std::exception).__do_catch(type, &base, 1)) {
     report_problem(std::string("THROWN: ") + static_cast<std::exception*>(base)->what());

@@ -25,11 +25,11 @@ using Table = std::map<std::string, double, std::less<>>;
 
 struct Tables {
   Table total;
-  Table warm_up;  ///< `total` when the warm-up ended
+  Table warm_up;  ///< a copy of `total` from the end of the warm-up
   Table peak;
-  Table sync;     ///< by call stack
-  Table launch;   ///< by call stack
-  Table problem;  ///< by text and call stack
+  Table sync;     ///< synchronisations, keyed by call stack
+  Table launch;   ///< kernel launches, keyed by call stack
+  Table problem;  ///< problems, keyed by text and call stack
   std::unordered_map<std::string, double> kernel;
 };
 
@@ -134,7 +134,7 @@ void write_report() {
 
 }  // namespace mock
 
-/// For `oasis-bench --count`: a figure of the table "total" so far.
+/// Returns the current value of a figure in the table "total", for `oasis-bench --count`.
 extern "C" double mock_cuda_total(const char* label) {
   const auto held = mock::lock();
   const auto found = mock::tables().total.find(label);

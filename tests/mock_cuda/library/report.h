@@ -11,22 +11,22 @@ void count(std::string_view label, double amount = 1);
 void record_peak(const std::string& label, double amount);
 void count_launch(const std::string& kernel);
 
-/// The host waits for the GPU here.
+/// Records that the host waits for the GPU at this point.
 void count_synchronisation();
 
-/// A crash, an exception of LibTorch, or a violation; recorded with the call stack.
+/// Records a crash, a LibTorch exception or a violation, with the call stack.
 void report_problem(const std::string& text);
 
-/// A call that a real GPU or library would reject.
+/// Records a call that a real GPU or library would reject.
 void report_violation(const std::string& text);
 
-/// Averages per frame or step start at the first call.
+/// Marks the end of the warm-up. Averages per frame or step start at the first call.
 void end_warm_up();
 
 /// CPU time of the calling thread.
 double thread_seconds();
 
-/// Does nothing in a process that has not used the GPU.
+/// Writes the report, unless the process has not used the GPU.
 void write_report();
 
 }  // namespace mock

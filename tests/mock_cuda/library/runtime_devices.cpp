@@ -115,7 +115,7 @@ cudaError_t cudaGetDriverEntryPointByVersion(const char* name, void** function,
                                              unsigned /*version*/, unsigned long long /*flags*/,
                                              cudaDriverEntryPointQueryResult* result) {
   *function = dlsym(RTLD_DEFAULT, name);
-  // LibTorch insists on finding many functions that it never calls.
+  // LibTorch requires many entry points that it never calls, so missing ones get a stub.
   if (*function == nullptr) *function = reinterpret_cast<void*>(&not_supported);
   return answer(result, cudaDriverEntryPointSuccess);
 }

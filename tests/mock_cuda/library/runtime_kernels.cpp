@@ -17,7 +17,8 @@ namespace {
 struct Kernel {
   const char* symbol = nullptr;
   const void* fat_binary = nullptr;
-  std::map<int, std::size_t> shared_limit;  ///< opted in to, by device
+  /// The shared memory limit that the kernel has opted in to, per device.
+  std::map<int, std::size_t> shared_limit;
 
   int architecture() const { return mock::best_architecture(fat_binary, mock::gpu().architecture); }
 };
@@ -30,7 +31,7 @@ struct Launch {
 
 using Kernels = std::unordered_map<const void*, Kernel>;
 
-/// Between `<<<...>>>` and the launch.
+/// Launch configurations that `<<<...>>>` has pushed and the launch has not yet popped.
 thread_local std::vector<Launch> pending_launches;
 
 std::string to_string(dim3 size) {

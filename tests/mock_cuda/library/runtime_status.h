@@ -6,22 +6,22 @@
 
 #include "report.h"
 
-/// How the functions of the CUDA runtime return.
+/// Helpers for the return values of the mocked CUDA runtime functions.
 namespace mock {
 
 inline thread_local cudaError_t last_error = cudaSuccess;
 
-/// Succeeds with an output parameter.
+/// Stores `value` in the output parameter `out` and returns success.
 template <class T, class Value>
 cudaError_t answer(T* out, Value value) {
   if (out != nullptr) *out = static_cast<T>(value);
   return cudaSuccess;
 }
 
-/// An error that a correct program can meet and handle.
+/// Returns an error that a correct program can encounter and handle.
 inline cudaError_t fail(cudaError_t error) { return last_error = error; }
 
-/// An error that is a bug of the program, and is reported even if the program ignores it.
+/// Returns an error caused by a bug in the program, and reports it even if the program ignores it.
 inline cudaError_t reject(cudaError_t error, const std::string& reason) {
   report_violation(reason);
   return fail(error);

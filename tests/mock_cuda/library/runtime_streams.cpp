@@ -35,8 +35,8 @@ int device_of(cudaStream_t stream) {
   return is_default ? mock::current_device : stream->device;
 }
 
-/// Work takes no time here, so one GPU's thread could empty a queue that all GPUs share. This holds
-/// it until `MOCK_CUDA_BUSY_GPUS` have work. False if they do not within a minute.
+/// Mocked work takes no time, so one GPU's thread could empty a queue that all GPUs share. This
+/// blocks the thread until `MOCK_CUDA_BUSY_GPUS` GPUs have work, or returns false after a minute.
 bool wait_for_other_gpus(int device) {
   static const auto wanted = static_cast<std::size_t>(mock::setting("MOCK_CUDA_BUSY_GPUS", 1));
   if (wanted <= 1 || mock::on_main_thread()) return true;

@@ -31,7 +31,7 @@ int gpu_count();
 /// The newest CUDA version that the driver supports, as `cudaDriverGetVersion` encodes it.
 int driver_cuda_version();
 
-/// A number from the environment.
+/// Returns the number in the environment variable `name`, or `fallback` if it is unset.
 double setting(const char* name, double fallback);
 
 }  // namespace mock

@@ -60,9 +60,9 @@ class SourceScope {
 /// returning it makes every rank agree with this one.
 thread_local std::int64_t last_uploaded_scalar = 1;
 
-/// A checkpoint's checksum is the sum of a float32 tensor's words, computed on the GPU. It must
-/// match the invented tensor, or the run could not be resumed. These are the words summed since the
-/// last int64 was downloaded.
+/// The number of words summed since the last int64 download. A checkpoint's checksum is the sum of
+/// a float32 tensor's 32-bit words, computed on the GPU. It must match the tensor values that the
+/// mock invents, or the run could not be resumed.
 thread_local std::int64_t checksummed_words = 0;
 
 std::int64_t invented_int64(double real, std::int64_t integer) {
@@ -92,7 +92,8 @@ bool is_frame(const at::TensorBase& tensor, bool non_blocking) {
   return non_blocking && (dtype == c10::kShort || (dtype == c10::kByte && tensor.dim() == 1));
 }
 
-/// Without MOCK_CUDA_FRAMES the buffer stays as it is: mostly zeros, which are green in YUV.
+/// Fills a downloaded frame from the file MOCK_CUDA_FRAMES. Without that variable the buffer is
+/// left unchanged: mostly zeros, which are green in YUV.
 void fill_frame(void* host, std::size_t bytes) {
   static const char* const path = std::getenv("MOCK_CUDA_FRAMES");
   static std::FILE* const file = path != nullptr ? std::fopen(path, "rb") : nullptr;
@@ -103,7 +104,8 @@ void fill_frame(void* host, std::size_t bytes) {
   report_problem("MOCK_CUDA_FRAMES is unreadable or shorter than one frame");
 }
 
-/// Mocked ranks run at their own pace, and the first to exit would take the others with it.
+/// Exits once all ranks have finished. Mocked ranks run at their own pace, and the first to exit
+/// would otherwise terminate the others.
 [[noreturn]] void end_with_all_ranks() {
   record_allocator_statistics();
   write_report();
@@ -136,7 +138,7 @@ void fill_doubles(void* host, std::size_t bytes, double value) {
   if (++steps == step_limit) end_with_all_ranks();
 }
 
-/// int32 tensors are offsets, which must ascend.
+/// Fills an int32 download with 0, 1, 2, ..., because such tensors are offsets, which must ascend.
 void fill_offsets(void* host, std::size_t bytes) {
   auto* first = static_cast<std::int32_t*>(host);
   const std::size_t count = bytes / sizeof(std::int32_t);
@@ -148,7 +150,8 @@ void fill_offsets(void* host, std::size_t bytes) {
 void fill_download(void* host, std::size_t bytes) {
   static const double real = setting("MOCK_CUDA_REAL", 1);
   static const auto integer = static_cast<std::int64_t>(setting("MOCK_CUDA_INTEGER", 1));
-  // Large ones are weights, optimizer state and FlashVSR's caches, which steer nothing.
+  // Large float downloads are weights, optimizer state or FlashVSR's caches, whose values do not
+  // affect control flow.
   if (c10::isFloatingType(source.dtype) && bytes > std::size_t{1} << 24) {
     return discard(host, bytes);
   }
@@ -217,7 +220,7 @@ at::TensorBase& on_copy(at::TensorBase& to, const at::TensorBase& from, bool non
       std::memcpy(&last_uploaded_scalar, from.const_data_ptr(), sizeof last_uploaded_scalar);
     }
   }
-  // A converting copy calls this again; the innermost call describes what is transferred.
+  // A copy that converts the dtype re-enters this hook; the innermost call is the actual transfer.
   const SourceScope scope({from.scalar_type(), from.dim() == 1, is_frame(from, non_blocking)});
   return real(to, from, non_blocking);
 }

@@ -26,7 +26,7 @@ from results import Results, differences, read_results, report_rows  # noqa: E40
 
 HERE = Path(__file__).resolve().parent
 SOURCE = HERE.parents[2]
-# Other stream orders and other garbage in new memory, which must not change a single value.
+# Variants with other stream orders and other garbage in new memory. None may change a single value.
 ORDERS = {
     "prompt": {"MOCK_VALUES_LATE": "none", "MOCK_VALUES_POISON": "0", "PYTORCH_NO_CUDA_MEMORY_CACHING": "1"},
     "late-default": {"MOCK_VALUES_LATE": "default", "MOCK_VALUES_POISON": "65"},
@@ -88,7 +88,7 @@ def read_cases() -> list[Case]:
 
 
 def on_cpu(line: str) -> str:
-    """The reference is computed in fp32, whatever this CPU's default is."""
+    """Rewrites a command for the CPU reference, which is computed in fp32 whatever this CPU's default is."""
     line = re.sub(r"--precision \w+|--devices? \S+", "", line).replace("--gpus", "--processes")
     return f"{line} --device cpu {REFERENCE_OPTIONS[line.split()[0]]}"
 
@@ -119,7 +119,7 @@ class Comparison:
         return read_results(folder)
 
     def same_flow(self) -> dict[str, str]:
-        """Also with a GPU, some flows are found on the CPU, such as those of validation."""
+        """Returns variables that preload same_flow.cpp. GPU runs also compute some flows on the CPU (validation)."""
         paths = [str(self.mock), *filter(None, [os.environ.get("LD_LIBRARY_PATH")])]
         return {"LD_LIBRARY_PATH": ":".join(paths), "LD_PRELOAD": "libmock_same_flow.so"}
 
@@ -130,7 +130,8 @@ class Comparison:
                     "NVIDIA_TF32_OVERRIDE": "0"}
             return self.run(lines, [], folder, real)
         variables = {"MOCK_CUDA_DIR": str(self.mock), "MOCK_CUDA_PRELOAD": "libmock_same_flow.so", "MOCK_CUDA_REPORTS": "reports"}
-        if case.gpu.startswith("rtx3060") and "MOCK_CUDA_ARCH" in os.environ:  # that which the build has kernels for
+        # Keep the architecture that the build has kernels for.
+        if case.gpu.startswith("rtx3060") and "MOCK_CUDA_ARCH" in os.environ:
             variables["MOCK_CUDA_ARCH"] = os.environ["MOCK_CUDA_ARCH"]
         launcher = [str(HERE.parent / "run"), "--values", case.gpu]
         return self.run(lines, launcher, folder, variables | dict(VARIABLE.findall(case.command)) | more)
@@ -172,7 +173,7 @@ class Comparison:
 
 
 def check_coverage(outcomes: list[Outcome]) -> Outcome:
-    """A mangled name holds the kernel's name behind its length."""
+    """Checks that every kernel was launched. A mangled name contains the kernel's name, preceded by its length."""
     launched = " ".join(name for outcome in outcomes for name in outcome.kernels if "5oasis7kernels" in name)
     sources = [path.read_text() for path in (SOURCE / "kernels").glob("*.cu") if path.name != "build_info.cu"]
     kernels = [name for text in sources for name in re.findall(r"OASIS_KERNEL\w*\(.*\)\s+void (\w+)\(", text)]

@@ -15,7 +15,7 @@
 #include "mocked_gpu.h"
 #include "model/flashvsr/flashvsr.h"
 
-// The way of frames beside a GPU, where the programs cannot show it.
+// Tests properties of frame processing on a GPU that the programs' output does not reveal.
 
 namespace oasis::infer {
 namespace {
@@ -24,8 +24,8 @@ std::unique_ptr<model::OasisModel> load(const std::filesystem::path& folder, c10
   return model::OasisModel::load(folder, {device});
 }
 
-/// Expects that only the scene's first frames, which make what depends on the size alone, make the
-/// model's thread wait.
+/// Expects that the model's thread waits for the GPU only during a scene's first frames, which set
+/// up the data that depends only on the frame size.
 void expect_no_waits(model::ClipModel& network, const SceneSettings& settings) {
   const c10::InferenceMode no_gradients;
   const auto model = make_scene_model(network, settings);
@@ -33,7 +33,8 @@ void expect_no_waits(model::ClipModel& network, const SceneSettings& settings) {
   model->begin({});
   std::size_t finished = 0;
   const auto push = [&](int frames) {
-    for (int i = 0; i < frames; ++i) finished += model->push(frame.clone()).size();  // no repeats
+    // Each frame is cloned, so that it does not count as a repeat.
+    for (int i = 0; i < frames; ++i) finished += model->push(frame.clone()).size();
   };
   push(5);
   const std::int64_t before = test::gpu_waits();
@@ -76,7 +77,8 @@ TEST(GpuPath, FlashVsrWaitsOnlyForItsListsOfBlocks) {
   const std::int64_t before = test::gpu_waits();
   push(16);
   EXPECT_EQ(finished, 61U);
-  // In fp32 its attention is LibTorch's operators, whose host code reads each layer's list.
+  // In fp32, attention uses LibTorch's operators, for which the host reads a list from the GPU once
+  // per layer.
   EXPECT_EQ(test::gpu_waits() - before, network->settings().dit.layers);
 }
 
@@ -88,7 +90,7 @@ TEST(GpuPath, StabilisesAsTheCpuDoes) {
     const at::Tensor upscaled = NearestModel::enlarge(source) + 0.02 * at::randn({3, 96, 128});
     const c10::Device device = test::mocked_gpu();
     const at::Tensor result = on_device.push(source.to(device), upscaled.to(device)).cpu();
-    // The two estimate the flow differently, so they agree to a code value only.
+    // CPU and GPU estimate the flow differently, so they agree only to within one code value.
     EXPECT_LT((result - on_cpu.push(source, upscaled)).abs().max().item<double>(), 1.0 / 255) << t;
   }
 }

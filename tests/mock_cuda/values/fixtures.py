@@ -66,7 +66,7 @@ def random_network(shapes: dict[str, list[int]], gain: float) -> Tensors:
 
 
 def enliven(model: pathlib.Path) -> None:
-    """New models have zeros in their last layers and biases, which would hide everything before them."""
+    """Randomises the all-zero last layers and biases of a new model, which would hide everything before them."""
     for path in sorted(model.glob("*.safetensors")):
         tensors = read_tensors(path)
         zeros = {name: shape for name, (shape, values) in tensors.items() if not any(values)}
@@ -76,7 +76,7 @@ def enliven(model: pathlib.Path) -> None:
 
 
 def strengthen_attention(path: pathlib.Path) -> None:
-    """A new transformer's self-attention is nearly uniform and nearly gated off, so its faults would not show."""
+    """Strengthens a new transformer's self-attention, which is too uniform and too weakly gated for faults to show."""
     tensors = read_tensors(path)
     for name, (shape, values) in tensors.items():
         if re.fullmatch(r"blocks\.\d+\.modulation", name):
@@ -87,14 +87,14 @@ def strengthen_attention(path: pathlib.Path) -> None:
 
 
 def make_wan64(folder: pathlib.Path) -> None:
-    """Window heads of 64 channels, for which a small GPU uses the rolling kernel."""
+    """Writes a model with window heads of 64 channels, for which a small GPU uses the rolling kernel."""
     model = shutil.copytree(folder / "wan", folder / "wan64")
     (model / "model.yaml").write_text((model / "model.yaml").read_text().replace("num_heads: 3", "num_heads: 6"))
     (model / "head_map.yaml").write_text(re.sub(r"- \[.*\]", f"- {['window'] * 6}", HEADS))
 
 
 def make_wan_masked(folder: pathlib.Path) -> None:
-    """Heads whose masks are expressions: one of offsets, and one of coordinates."""
+    """Writes a model with two expression masks: one uses offsets, the other coordinates."""
     model = shutil.copytree(folder / "wan", folder / "masked")
     heads = HEADS.replace("format: 1", "format: 2").replace("intra", "strided").replace("global]", "sink]")
     patterns = "patterns: {strided: dx % 2 == 0 and dy <= 1, sink: kt == 0 or dy == dx == 0}\n"
@@ -102,7 +102,7 @@ def make_wan_masked(folder: pathlib.Path) -> None:
 
 
 def make_flashvsr(oasis: pathlib.Path, folder: pathlib.Path) -> None:
-    """The transformer of the small Wan, between the projector and decoder of a golden case."""
+    """Writes a FlashVSR model from the small Wan's transformer and the projector and decoder of a golden case."""
     golden = read_tensors(oasis / "tests/golden/flashvsr_pipeline/plus_turbo.safetensors")
     model = folder / "flashvsr"
     model.mkdir()
@@ -124,7 +124,7 @@ def make_weight_files(oasis: pathlib.Path, folder: pathlib.Path) -> None:
             places = range(1009 * index, 1009 * index + math.prod(shape))
             tensors[name] = shape, array.array("f", ((i**3 % 65521 / 32760 - 1) * gain + offset for i in places))
         write_tensors(folder / path.name, tensors)
-    # Overflows in fp16 wherever the input is not black.
+    # This network overflows in fp16 wherever the input is not black.
     first = [3e4] * (8 * 3 * 9)
     write_tensors(folder / "overflow.safetensors", {
         "body.0.weight": ([8, 3, 3, 3], array.array("f", first)), "body.0.bias": noise([8], 0),
@@ -163,7 +163,7 @@ def make_models(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Pat
 
 
 def make_metric_weights(oasis: pathlib.Path, folder: pathlib.Path, commands: str) -> None:
-    """Random stand-ins, of the large ones only those that the commands need."""
+    """Writes random weights for the metrics. The large networks are written only if `commands` need them."""
     unused = ["realesr", "vgg16", "LPIPS_v0.1_vgg"]
     unused += [name for name, metric in (("DOVER", "dover"), ("clip", "clipiqa")) if metric not in commands]
     random.seed(0)
@@ -171,6 +171,6 @@ def make_metric_weights(oasis: pathlib.Path, folder: pathlib.Path, commands: str
     for name, shapes in runpy.run_path(str(oasis / "tests/mock_cuda/zero_weights"))["networks"]().items():
         if not name.startswith(tuple(unused)):
             tensors = random_network(shapes, 1)
-            if name.startswith("raft"):  # it stores these norms under two names
+            if name.startswith("raft"):  # RAFT stores these norms under two names
                 tensors = {key: tensors.get(key.replace("downsample.1", "norm3"), each) for key, each in tensors.items()}
             write_tensors(folder / f"weights/{name}.safetensors", tensors)

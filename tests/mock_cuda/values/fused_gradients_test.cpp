@@ -1,4 +1,4 @@
-// Each backward kernel against autograd of LibTorch's operators on the CPU.
+// Compares each backward kernel with autograd of LibTorch's operators on the CPU.
 #include <ATen/ATen.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -37,10 +37,12 @@ class GpuGradients : public testing::TestWithParam<at::ScalarType> {
  protected:
   void SetUp() override { at::manual_seed(4); }
 
-  /// 11 tokens fill no block evenly, and 264 channels no warp.
+  /// Returns a random input whose 11 tokens and 264 channels leave partial blocks and partial
+  /// warps.
   static at::Tensor rows(at::ScalarType dtype) { return (at::randn({2, 11, 264}) + 1).to(dtype); }
 
-  /// `node`: a part of the name of the node that must make the result on the GPU.
+  /// Compares `layer` on GPU and CPU. `node` is part of the name of the autograd node that must
+  /// produce the GPU's result.
   static void expect_as_autograd(const std::string& node, const Tensors& inputs,
                                  const std::function<at::Tensor(const Tensors&)>& layer) {
     Tensors on_cpu, on_gpu;

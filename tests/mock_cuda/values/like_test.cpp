@@ -1,5 +1,5 @@
-// `--like` chooses its number of steps from measured speeds, so a case of the program cannot be
-// compared.
+// `--like` chooses its number of steps from measured speeds, so the program's results on CPU and
+// GPU cannot be compared. This test calls the library with a fixed number of steps instead.
 #include <ATen/ATen.h>
 #include <gtest/gtest.h>
 

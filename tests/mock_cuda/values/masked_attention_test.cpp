@@ -25,13 +25,13 @@ TEST(MaskedAttentionOnGpu, RandomExpressionsAgreeWithDenseAttention) {
     } else {
       EXPECT_LT(error(channels, at::kHalf), 3e-3) << text;
     }
-    EXPECT_LT(error(16, at::kFloat), 1e-5) << text;  // without the kernel
+    EXPECT_LT(error(16, at::kFloat), 1e-5) << text;  // this case does not use the kernel
   }
   EXPECT_GE(compared, 8);
 }
 
 TEST(MaskedAttentionOnGpu, WindowsAgreeWithDenseAttention) {
-  // Each window is cut off along two axes at least.
+  // The grid truncates each window along at least two axes.
   for (const auto& [name, channels, grid] :
        {std::tuple("window:3x5x5", 32, TokenGrid{3, 5, 9}),
         std::tuple("window:5x9x9", 64, TokenGrid{4, 6, 7}),

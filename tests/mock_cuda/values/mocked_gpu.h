@@ -8,7 +8,7 @@
 
 namespace oasis::test {
 
-/// The second of two, so that work which names no device goes astray.
+/// Returns the second of two GPUs, so that work that omits the device lands on the wrong one.
 inline c10::Device mocked_gpu() { return {c10::kCUDA, 1}; }
 
 /// How often the calling thread has waited for a GPU.

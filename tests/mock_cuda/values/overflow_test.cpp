@@ -1,4 +1,4 @@
-// The fp16 guard of per-frame networks on a GPU, where it does not wait.
+// Tests the fp16 overflow guard of per-frame networks on a GPU, where it does not synchronise.
 #include <ATen/ATen.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

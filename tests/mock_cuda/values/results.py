@@ -27,7 +27,7 @@ def pixels(path: Path) -> list[float]:
 
 
 def page_pixels(page: Path) -> list[float]:
-    """Those of the JPEG images in an HTML page."""
+    """Returns the grey pixel values of the JPEG images embedded in an HTML page."""
     images = re.findall(r"data:image/jpeg;base64,([\w+/=]+)", page.read_text())
     decode = "ffmpeg -v error -f jpeg_pipe -i - -f rawvideo -pix_fmt gray -".split()
     return list(subprocess.check_output(decode, input=b"".join(map(base64.b64decode, images))))

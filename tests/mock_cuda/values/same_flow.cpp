@@ -1,5 +1,6 @@
-// Preloaded on both sides of a comparison. The CPU finds optical flow with OpenCV and a GPU with
-// OASIS's own search, so their results differ by design. This gives the CPU that search.
+// Preloaded into both runs of a CPU/GPU comparison. The CPU computes optical flow with OpenCV and a
+// GPU with OASIS's own implementation, so their results differ by design. This library makes the
+// CPU use OASIS's implementation too.
 #include <ATen/ops/from_blob.h>
 
 #include <opencv2/video/tracking.hpp>
@@ -8,7 +9,7 @@
 
 namespace {
 
-// Without `override`, because older versions of OpenCV lack some of these settings.
+// These methods omit `override`, because older versions of OpenCV lack some of the settings.
 #define OASIS_UNUSED_SETTING(Type, Name) \
   Type get##Name() const { return {}; }  \
   void set##Name(Type) {}

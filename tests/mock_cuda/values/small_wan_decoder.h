@@ -8,7 +8,7 @@
 
 namespace oasis::test {
 
-/// A Wan decoder with the same random weights on every device, all of which bf16 holds exactly.
+/// Returns a Wan decoder whose random weights are the same on every device and exact in bf16.
 inline model::WanVaeDecoder small_wan_decoder(c10::Device device, at::ScalarType dtype) {
   model::WanVaeDecoder decoder(
       {.dim = 8, .num_res_blocks = 1, .latents_mean = {}, .latents_std = {}},

@@ -1,4 +1,4 @@
-// The Wan decoder by Winograd along time, against fp32 on the CPU.
+// Compares the Wan decoder's temporal Winograd convolution with fp32 on the CPU.
 #include <ATen/ATen.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -29,7 +29,8 @@ class GpuWinograd : public testing::Test {
     ASSERT_EQ(found, 2);
   }
 
-  /// Two clips in steps of 1, 2 and 1 latent frames: a level gets 1, 8 and 4 frames, or 1, 4 and 2.
+  /// Decodes two clips by direct and by Winograd convolution, in steps of 1, 2 and 1 latent frames.
+  /// The upsampled levels thus get 1, 8 and 4 frames, or 1, 4 and 2.
   void decode_both_ways() {
     const at::Tensor latent = at::randn({2, 16, 4, 2, 3});
     const at::Tensor expected = exact_.decode(latent);

@@ -1,8 +1,8 @@
 #pragma once
 
-// The header of tests/kernels/emulation, with a `launch` that is compiled but never called: the
-// program's own host code launches. It only keeps each kernel in the library and notes its
-// parameters.
+// Wraps the header of tests/kernels/emulation and replaces its `launch`. The replacement is never
+// called, because the program's own host code launches the kernels. It is compiled only to keep
+// each kernel in the library and to record its parameter types.
 #define launch unused_launch
 #include_next <device_intrinsics.h>
 #undef launch
@@ -16,7 +16,8 @@ namespace {
 
 template <class T>
 T read_argument(const void* source) {
-  // Padding may look like a pointer. Only a copy is cleared: in arrays GCC 12 clears too much.
+  // Padding bytes may look like a pointer, so they are cleared before the check. This is done on a
+  // copy, because GCC 12 clears too much in arrays.
   T cleared = *static_cast<const T*>(source);
   __builtin_clear_padding(&cleared);
   values::check_pointers(&cleared, alignof(T) >= 8 ? sizeof(T) / 8 : 0);

@@ -30,8 +30,10 @@ struct Kernel {
   Binder bind;
 };
 
-using Binders = std::multimap<std::string, std::pair<std::string, Binder>>;  // by file: parameters
-using Symbols = std::unordered_map<const void*, const char*>;  // by the program's stub
+// Maps each source file to the parameter lists of its kernels and their binders.
+using Binders = std::multimap<std::string, std::pair<std::string, Binder>>;
+// Maps the program's host stub of each kernel to the kernel's mangled name.
+using Symbols = std::unordered_map<const void*, const char*>;
 
 std::string demangled(const char* symbol) {
   char* text = abi::__cxa_demangle(symbol, nullptr, nullptr, nullptr);
@@ -116,7 +118,7 @@ void check_pointers(const void* words, std::size_t count) {
 
 using namespace values;
 
-/// Every kernel of LibTorch, cuBLAS and cuDNN ends here. It replaces the mock's.
+/// Overrides the mock's function, which every kernel launch of LibTorch, cuBLAS and cuDNN reaches.
 void mock::count_launch(const std::string& kernel) {
   static const auto mocked = reinterpret_cast<decltype(&count_launch)>(dlsym(
       RTLD_NEXT, "_ZN4mock12count_launchERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE"));

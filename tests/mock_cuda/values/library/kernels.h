@@ -4,7 +4,7 @@
 #include <functional>
 #include <typeinfo>
 
-/// Joins the launches of the CUDA build to the same kernels, compiled for the emulation.
+/// Connects the kernel launches of the CUDA build to the same kernels compiled for host emulation.
 namespace values {
 
 /// Copies the arguments of a launch. The result is what each thread of the grid runs.
@@ -12,7 +12,7 @@ using Binder = std::function<void()> (*)(void* kernel, void** arguments);
 
 bool add_signature(const char* source_file, const std::type_info& function_type, Binder bind);
 
-/// Does nothing, but the compiler cannot know.
+/// An opaque no-op that keeps the compiler from discarding `kernel`.
 void keep(void* kernel);
 
 /// Ends the process if one of these 64-bit words points to memory that the current GPU cannot

@@ -1,4 +1,4 @@
-// Device memory is host memory that ends at a guard page, and copies take place.
+// Device memory is backed by host memory that ends at a guard page, and copies really move data.
 #include <sys/mman.h>
 
 #include <cstdint>
@@ -21,7 +21,7 @@ std::size_t round_up(std::size_t bytes, std::size_t unit) {
 
 }  // namespace
 
-// These three replace the mock's.
+// `allocate`, `release` and `fill_download` override the mock's definitions.
 void* mock::allocate(std::size_t bytes, int owner) {
   const std::size_t open = round_up(bytes, kPage);
   void* pages = mmap(nullptr, kPage + open + kPage, PROT_NONE,
@@ -54,7 +54,7 @@ cudaError_t cudaMemcpyAsync(void* to, const void* from, std::size_t bytes, cudaM
   const cudaError_t status = MOCKED(cudaMemcpyAsync)(to, from, bytes, kind, stream);
   if (status != cudaSuccess || Rehearsal::current != nullptr || (source < 0 && target < 0))
     return status;
-  if (source == mock::kPageable) {  // staged before the call returns
+  if (source == mock::kPageable) {  // CUDA stages pageable memory before the call returns
     const std::vector<char> staged(static_cast<const char*>(from),
                                    static_cast<const char*>(from) + bytes);
     enqueue(stream, "upload, pageable", [=] { std::memcpy(to, staged.data(), bytes); });

@@ -16,7 +16,7 @@ namespace {
 constexpr int kSum = 0, kFloat = 7, kDouble = 8;
 constexpr std::size_t kTypeBytes[] = {1, 1, 4, 4, 8, 8, 2, 4, 8, 2};
 
-/// The data of all ranks, end to end.
+/// Exchanges `own` with all ranks and returns their data concatenated.
 std::vector<char> exchange(const void* own, std::size_t bytes) {
   static int calls = 0;
   const auto world = static_cast<std::size_t>(mock::setting("WORLD_SIZE", 1));

@@ -30,7 +30,7 @@ IValue map_tensors(const IValue& value, const Change& change) {
   return list;
 }
 
-/// Undefined ones included, so that arguments and results keep their places.
+/// Returns all tensors in `values`, including undefined ones, so that positions are preserved.
 std::vector<Tensor> tensors_in(c10::ArrayRef<IValue> values) {
   std::vector<Tensor> all;
   for (const IValue& value : values) {
@@ -47,12 +47,13 @@ struct PlainDispatch {
   c10::InferenceMode inference;
 };
 
-/// A CUDA tensor's memory as a CPU tensor. What is on the host already is read at the launch.
+/// Returns a CPU view of a CUDA tensor. A CPU tensor is cloned instead, because a real launch reads
+/// its values immediately.
 Tensor on_host(const Tensor& x) {
   const PlainDispatch plain;
   Tensor view =
       at::from_blob(const_cast<void*>(x.const_data_ptr()), x.sizes(), x.strides(), x.scalar_type());
-  view._set_conj(x.is_conj());  // lazy, as in the backward pass of a complex product
+  view._set_conj(x.is_conj());  // conjugation is lazy, as in the backward pass of a complex product
   view._set_neg(x.is_neg());
   if (x.is_cuda()) return view;
   const Tensor copy = view.clone();
@@ -66,7 +67,8 @@ bool is_written(const c10::Argument& each) {
   return each.alias_info() != nullptr && each.alias_info()->isWrite();
 }
 
-/// Unless it is forbidden, cuDNN may round the factors of an fp32 convolution to TF32's 10 bits.
+/// Imitates cuDNN, which may round the operands of an fp32 convolution to TF32's 10 bits unless
+/// TF32 is disabled.
 void round_factors(const c10::OperatorHandle& op, Stack& arguments) {
   static const bool wanted = option("TF32", "0") != "0";
   if (!wanted || !op.schema().name().starts_with("aten::convolution")) return;
@@ -123,7 +125,8 @@ void fill_results(const c10::OperatorHandle& op, const Stack& arguments, const S
   }
 }
 
-/// For operators whose host code reads values. They wait for the stream on a GPU too.
+/// Computes immediately, for operators whose host code reads tensor values. On a real GPU these
+/// synchronise the stream too.
 Stack compute_now(const c10::OperatorHandle& op, const Stack& given, const Stack& arguments,
                   c10::Device device) {
   Stack results;
@@ -161,7 +164,7 @@ void intercept(const c10::OperatorHandle& op, c10::DispatchKeySet keys, Stack* s
   const std::vector<Tensor> tensors = tensors_in(given);
   const auto first =
       std::find_if(tensors.begin(), tensors.end(), [](const Tensor& x) { return x.is_cuda(); });
-  // Transfers are LibTorch's own, with its staging and its events for pinned memory.
+  // Transfers between devices use LibTorch's own code, with its staging and pinned-memory events.
   if (first == tensors.end() ||
       (op.schema().name() == "aten::copy_" && tensors[0].device() != tensors[1].device())) {
     return op.redispatchBoxed(keys, stack);
@@ -176,7 +179,7 @@ void intercept(const c10::OperatorHandle& op, c10::DispatchKeySet keys, Stack* s
   try {
     const Rehearsal rehearsal;
     op.redispatchBoxed(keys, stack);
-    if (rehearsal.launches == 0) return;  // views and questions
+    if (rehearsal.launches == 0) return;  // views and metadata queries need no computation
   } catch (const NeedsValues&) {
     cudaStreamSynchronize(stream);
     stack->resize(below);
@@ -194,9 +197,10 @@ void intercept(const c10::OperatorHandle& op, c10::DispatchKeySet keys, Stack* s
 /// BackendSelect is the last dispatch key before the backends, and active on every thread.
 const bool registered = [] {
   const std::set<std::string> also = {"aten::copy_",
-                                      "aten::convolution"};  // they launch without a CUDA key
+                                      // These launch kernels but have no CUDA dispatch key.
+                                      "aten::convolution"};
   const std::set<std::string> never = {"aten::_local_scalar_dense", "aten::resize_",
-                                       "aten::set_"};  // they only copy
+                                       "aten::set_"};  // these only copy memory
   auto& dispatcher = c10::Dispatcher::singleton();
   for (const c10::OperatorName& name : dispatcher.getAllOpNames()) {
     const auto op = dispatcher.findSchema(name);
@@ -211,7 +215,7 @@ const bool registered = [] {
   return true;
 }();
 
-/// The caching allocators hand out used memory, which is poisoned again in the order of its stream.
+/// Poisons a new tensor in stream order, because the caching allocators hand out used memory.
 at::TensorBase poisoned(at::TensorBase x) {
   if (Rehearsal::current != nullptr || !x.is_cuda() || x.storage().nbytes() == 0) return x;
   enqueue(c10::cuda::getCurrentCUDAStream(x.device().index()).stream(), "poison",

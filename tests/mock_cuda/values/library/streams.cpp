@@ -1,4 +1,5 @@
-// Streams as queues of work. A late stream runs only when something waits for it.
+// Implements streams as work queues. A "late" stream runs its work only when something waits for
+// it.
 #include <atomic>
 #include <cstdint>
 #include <cstdio>
@@ -18,12 +19,12 @@ namespace {
 
 struct Queue {
   bool late = false;
-  bool has_convolved = false;  ///< a model runs in it
+  bool has_convolved = false;  ///< a convolution was queued, so a model runs in this stream
   std::uint64_t queued = 0, done = 0;
   std::deque<std::pair<std::string, std::function<void()>>> work;
 };
 
-/// The place of an event: after the first `count` items of a queue.
+/// The position of a recorded event: after the first `count` items of `queue`.
 struct Mark {
   Queue* queue = nullptr;
   std::uint64_t count = 0;
@@ -37,8 +38,8 @@ struct Streams {
   std::map<cudaEvent_t, Mark> marks;
 };
 
-/// A wait for it orders a producer before its consumer. A wait for an older one guards a buffer's
-/// reuse.
+/// The event that this thread recorded last. A wait for it orders a producer before its consumer,
+/// whereas a wait for an older event guards a buffer's reuse.
 thread_local cudaEvent_t newest_event = nullptr;
 
 thread_local std::int64_t waits = 0;
@@ -72,7 +73,7 @@ void run_until(const Mark& mark) {
   }
 }
 
-/// A slow GPU: the other threads first queue all that they can.
+/// Imitates a slow GPU: sleeps until the other threads have stopped queuing work.
 void let_host_run_ahead(const Mark& mark) {
   if (mock::on_main_thread() || mark.queue == nullptr || (lock(), mark.queue->done >= mark.count))
     return;
@@ -161,7 +162,7 @@ cudaError_t cudaEventSynchronize(cudaEvent_t event) {
 }
 
 cudaError_t cudaEventQuery(cudaEvent_t event) {
-  constexpr int patience = 200;  // a loop that polls must end
+  constexpr int patience = 200;  // queries after which the work is run, so that polling loops end
   const auto held = lock();
   Mark& mark = streams().marks[event];
   if (++mark.queries > patience) run_until(mark);

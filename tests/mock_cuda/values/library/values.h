@@ -7,7 +7,7 @@
 #include <functional>
 #include <string>
 
-/// The definition that this library hides: the mock's.
+/// Looks up the mock's definition of `function`, which this library overrides.
 #define MOCKED(function) reinterpret_cast<decltype(&(function))>(dlsym(RTLD_NEXT, #function))
 
 namespace values {
@@ -15,13 +15,14 @@ namespace values {
 /// Prints the text and ends the process with status 70.
 [[noreturn]] void fatal(const std::string& text);
 
-/// The variable MOCK_VALUES_<name>.
+/// Returns the environment variable MOCK_VALUES_<name>, or `fallback` if it is unset.
 std::string option(const char* name, const char* fallback);
 
-/// A planted fault: true if the variable MOCK_VALUES_<name> is set and `text` contains it.
+/// Whether to inject a fault: true if the variable MOCK_VALUES_<name> is set and `text` contains
+/// it.
 bool planted(const char* name, const std::string& text);
 
-/// The name of that work in a stream.
+/// The name under which a peer-to-peer copy is queued in a stream.
 constexpr const char* kPeerCopy = "copy between GPUs";
 
 /// Queues work. It runs at once, or as late as CUDA allows (MOCK_VALUES_LATE).
@@ -41,7 +42,8 @@ struct Rehearsal {
   static inline thread_local Rehearsal* current = nullptr;
 };
 
-/// Ends a rehearsal in which the operator reads values, such as the count of `nonzero`.
+/// Thrown to abort a `Rehearsal` when the operator reads tensor values, such as the count of
+/// `nonzero`.
 struct NeedsValues {};
 
 }  // namespace values
