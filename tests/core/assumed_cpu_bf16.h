@@ -7,7 +7,7 @@
 namespace oasis::test {
 
 /// Sets OASIS_ASSUME_CPU_BF16 while it lives, for this process and the programs that it starts.
-/// It pins the precision of code that has no option for it.
+/// This fixes the precision of code that has no precision option.
 class AssumedCpuBf16 {
  public:
   explicit AssumedCpuBf16(const char* value) {

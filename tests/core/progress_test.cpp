@@ -63,7 +63,8 @@ TEST(Progress, NeverGoesBackwards) {
     Progress progress("upscaling", "frames", 10);
     work_step();
     progress.update(1);
-    for (int step = 0; step < 5; ++step) work_step();  // looks like five more frames
+    // The progress estimate counts five more frames.
+    for (int step = 0; step < 5; ++step) work_step();
     first = next_line();
     progress.update(2);
     second = next_line();

@@ -16,7 +16,7 @@ namespace oasis {
 namespace {
 
 TEST(ThreadCount, FollowsTheAffinityMask) {
-  std::thread([] {  // the mask belongs to a thread, so other tests keep theirs
+  std::thread([] {  // the affinity mask is per thread, so other tests are not affected
     cpu_set_t one;
     CPU_ZERO(&one);
     CPU_SET(sched_getcpu(), &one);
@@ -65,7 +65,8 @@ TEST_F(CpuQuota, ReadsVersion1InsideAContainer) {
 
 class Topology : public test::FolderTest {
  protected:
-  /// CPUs 0 to 7 are four cores with two threads each; 8 and 9 have one.
+  /// Reads a fake topology in which CPUs 0 to 7 are four cores with two threads each, and CPUs 8
+  /// and 9 are cores with one thread.
   CpuTopology of(const std::set<int>& mask) const {
     for (int cpu = 0; cpu < 10; ++cpu) {
       write_file("cpu" + std::to_string(cpu) + "/topology/thread_siblings_list",

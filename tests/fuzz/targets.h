@@ -12,7 +12,7 @@ namespace oasis::fuzz {
 void fuzz_safetensors(std::string_view input);
 /// A zip archive, also read as a `.pth` file.
 void fuzz_zip(std::string_view input);
-/// A `.pth` file in the legacy format: pickles and storages, without checksums in the fuzzer's way.
+/// A `.pth` file in the legacy format: pickles and storages, with no checksums to hinder fuzzing.
 void fuzz_pickle(std::string_view input);
 /// A `.param` file, a form feed, and the `.bin` file.
 void fuzz_ncnn(std::string_view input);
@@ -26,7 +26,7 @@ void fuzz_image_header(std::string_view input);
 void fuzz_journal(std::string_view input);
 /// A `.packets` file of `--resume`.
 void fuzz_packets(std::string_view input);
-/// An output file, with or without a mark.
+/// An output file, with or without the metadata that marks it as upscaled by OASIS.
 void fuzz_marks(std::string_view input);
 
 }  // namespace oasis::fuzz

@@ -8,7 +8,8 @@
 namespace oasis::nn {
 namespace {
 
-/// The same layer on the CPU in float32 and by the kernels, whose inputs are in `dtype`.
+/// Compares each layer on the CPU in float32 with its CUDA kernel, whose input dtype is the test
+/// parameter.
 class FusedOnDevice : public testing::TestWithParam<at::ScalarType> {
  protected:
   void SetUp() override {
@@ -17,7 +18,7 @@ class FusedOnDevice : public testing::TestWithParam<at::ScalarType> {
   }
 
   static at::Tensor on_device(const at::Tensor& x) { return x.to(at::kCUDA, GetParam()); }
-  /// As the kernels see it.
+  /// Rounds `x` to the dtype in which the kernels receive it.
   static at::Tensor rounded(const at::Tensor& x) { return x.to(GetParam()).to(at::kFloat); }
 
   static void expect_close(const at::Tensor& device, const at::Tensor& expected) {

@@ -21,7 +21,7 @@ using ::testing::HasSubstr;
 
 class Families : public ::testing::Test {
  protected:
-  /// What opening a model says of what is wrong.
+  /// Returns the message of the usage error that `open_model` throws.
   static std::string complaint(const ModelFolder& folder, const LoadOptions& options) {
     try {
       open_model(folder, options);

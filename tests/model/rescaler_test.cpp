@@ -15,7 +15,8 @@ namespace {
 
 class Rescaler : public ::testing::Test {
  protected:
-  /// With `zero` "head.", as a new model; with "", all layers are random.
+  /// Initialises randomly, except that layers with the prefix `zero` are zero. "head." gives a new
+  /// model's initialisation; "" makes all layers random.
   void initialise(const std::string& zero) {
     initialised(encoder_->parameters(), 1, zero);
     initialised(decoder_->parameters(), 2, zero);

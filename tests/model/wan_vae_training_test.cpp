@@ -51,7 +51,7 @@ TEST(WanVaeTraining, TheNormOfLargeFramesIsDifferentiatedFrameByFrame) {
   nn::ParameterStore store{at::TensorOptions(at::kFloat)};
   const NormSilu norm(store, "gamma", 4);
   const at::Tensor gamma = store.items().front().second.fill_(1.5);
-  // Copies of one small clip, together just too large for one part.
+  // The input repeats one small clip until it is just too large to be processed in one piece.
   const at::Tensor small = at::randn({1, 4, 2, 1, 8}).set_requires_grad(true);
   constexpr std::int64_t rows = (1 << 18) + 1;
   const at::Tensor found = norm.forward(small.expand({1, 4, 2, rows, 8})).narrow(3, rows - 1, 1);

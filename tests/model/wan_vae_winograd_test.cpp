@@ -20,7 +20,8 @@ class WanVaeWinograd : public ::testing::Test {
     if (!nn::supports_video_conv(latent_)) GTEST_SKIP() << "needs a CPU with AVX2";
   }
 
-  /// Widths of 16 to 64 channels, which need no padding; the same weights for every dtype.
+  /// Returns a decoder with 16 to 64 channels, which need no padding. Every dtype gets the same
+  /// weights.
   static WanVaeDecoder make(at::ScalarType dtype) {
     WanVaeConfig config;
     config.dim = 16;

@@ -18,7 +18,7 @@
 namespace oasis::model {
 namespace {
 
-/// A network and what spandrel made of some images with it: see spandrel/make_fixtures.py.
+/// A network with input images and spandrel's outputs for them; see spandrel/make_fixtures.py.
 class SpandrelFixture {
  public:
   explicit SpandrelFixture(const std::string& name)
@@ -128,7 +128,8 @@ TEST_F(WeightFiles, RunInHalfPrecision) {
 }
 
 TEST_F(WeightFiles, OfSpanMayHoldTheFusedConvolutionsAlone) {
-  // With no other branch than the skip, the fused convolution is that with zeros around it.
+  // If only the 1x1 skip branch is non-zero, the fused kernel is that branch's kernel zero-padded
+  // to 3x3.
   checkpoint::StateDict trained = SpandrelFixture("span_no_norm_x3").weights(), fused;
   for (const auto& [name, tensor] : trained) {
     if (name.find(".conv.2.") != std::string::npos) tensor.zero_();

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::uint64_t kFailingSample = 7;
 
-/// Its samples finish out of order.
+/// A sample source with varying delays, so that samples finish out of order.
 class NumberedSamples : public SampleSource {
  public:
   TrainingSample sample(std::uint64_t uid) const override {

@@ -31,7 +31,7 @@ class RepeatedPixels : public model::ClipModel {
     return {this, twin};
   }
 
-  ClipModel* twin = nullptr;  ///< as on a second GPU
+  ClipModel* twin = nullptr;  ///< a replica that imitates a second GPU
   int failing_call = 0;
 
  private:
@@ -45,7 +45,7 @@ SceneSettings short_chunks() {
   return settings;
 }
 
-/// The frame at which each of the caller's functions throws.
+/// The frame number at which each callback throws; -1 means never.
 struct Failures {
   int source = -1;
   int sink = -1;
@@ -91,7 +91,7 @@ TEST(PipelineRaces, YuvFrames) {
     native.yuv = media::packed_image(input, planes->data(), planes);
     return read++ < kRaceFrames;
   };
-  media::YuvImage held;  // as an encoder keeps a frame while the next ones are made
+  media::YuvImage held;  // imitates an encoder that holds a frame while later ones are produced
   const auto write = [&](const media::NativeFrame& native) {
     if (written++ > 0) {
       EXPECT_GT(*held.planes[0], 100);

@@ -12,7 +12,7 @@
 namespace oasis::test {
 namespace {
 
-/// An environment variable that is a list, with one more item.
+/// Returns the colon-separated list in an environment variable, with `item` appended.
 std::string variable_with(const char* variable, const std::string& item) {
   const char* list = std::getenv(variable);
   return list == nullptr ? item : std::string(list) + ":" + item;
@@ -58,7 +58,7 @@ testing::AssertionResult step_until(pid_t process, const std::function<bool()>& 
   siginfo_t state{};
   testing::AssertionResult settled = eventually([&] {
     state = {};
-    // WNOWAIT leaves the stop or the end to be seen again, by the next call or by `exit_status`.
+    // WNOWAIT leaves the stop or exit to be reported again, to the next call or to `exit_status`.
     constexpr int options = WSTOPPED | WEXITED | WNOHANG | WNOWAIT;
     if (::waitid(P_PID, static_cast<id_t>(process), &state, options) != 0) return true;
     if (state.si_pid == 0) return false;

@@ -42,11 +42,11 @@ pid_t start_stepping(const std::string& command, const std::filesystem::path& fo
 [[nodiscard]] testing::AssertionResult step_until(pid_t process,
                                                   const std::function<bool()>& condition);
 
-/// The same, until a file or folder exists.
+/// Like `step_until`, but runs until a file or folder exists.
 [[nodiscard]] testing::AssertionResult step_until_exists(pid_t process,
                                                          const std::filesystem::path& path);
 
-/// The same, for `count` more file operations.
+/// Like `step_until`, but runs for `count` more file operations.
 [[nodiscard]] testing::AssertionResult step_over(pid_t process, int count);
 
 }  // namespace oasis::test

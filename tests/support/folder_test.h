@@ -33,7 +33,7 @@ class FolderTest : public ::testing::Test {
     test::make_clip(name, arguments, folder_);
   }
 
-  /// The exit code of `run_shell`; `said` then returns its output.
+  /// Runs `command` in the test's folder and returns its exit code. `said` then returns its output.
   int shell(const std::string& command) const {
     Finished finished = run_shell(command, folder_);
     said_ = std::move(finished.output);

@@ -15,14 +15,15 @@ struct Finished {
 
 Finished run_shell(const std::string& command, const std::filesystem::path& folder = ".");
 
-/// Returns the shell's process id at once. After `exec PROGRAM`, that is the program's.
+/// Starts a command without waiting, and returns the shell's process id. After `exec PROGRAM`, that
+/// is the program's id.
 pid_t start_shell(const std::string& command, const std::filesystem::path& folder = ".");
 
 /// Has `ffmpeg` write a video or image from inputs and options. A failure fails the test.
 void make_clip(const std::filesystem::path& path, const std::string& arguments,
                const std::filesystem::path& folder = ".");
 
-/// Whether a file in the project's Git checkout is the user's own.
+/// Whether `file` is in the project's Git checkout but not tracked by Git.
 bool is_untracked(const std::filesystem::path& file);
 
 }  // namespace oasis::test

@@ -9,7 +9,7 @@
 /// Waiting for events, so that no test depends on how fast the machine is.
 namespace oasis::test {
 
-/// The bound of every wait. Only a failing test reaches it.
+/// The timeout of every wait. Only a failing test reaches it.
 inline constexpr std::chrono::seconds kLongestWait{300};
 
 /// Polls until `condition` holds. Use it in an assertion: it fails after `kLongestWait`.

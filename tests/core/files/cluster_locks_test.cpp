@@ -18,7 +18,7 @@
 #include "support/error_of.h"
 #include "support/folder_test.h"
 
-// This program's own flock and fstat imitate cluster file systems while a test asks for that.
+// This program overrides flock and fstat, so that tests can imitate cluster file systems.
 
 namespace {
 
@@ -35,7 +35,7 @@ extern "C" int flock(int file, int operation) noexcept {
 
 #if __GLIBC_PREREQ(2, 33)
 extern "C" int fstat(int file, struct stat* status) noexcept {
-#else  // where fstat is an inline function
+#else  // before glibc 2.33, fstat is an inline wrapper of __fxstat
 extern "C" int __fxstat(int /*version*/, int file, struct stat* status) noexcept {
 #endif
   if (failing_fstats == 0) return ::fstatat(file, "", status, AT_EMPTY_PATH);
@@ -101,13 +101,13 @@ TEST_F(ClusterFiles, RunsThatStartAtTheSameMomentGetDifferentParts) {
 TEST_F(ClusterFiles, APartThatAnotherRunTookOverIsNeitherRenamedNorRemoved) {
   {
     OutputClaim first(target());
-    // What version 2a1c1b8 does on another machine.
+    // Imitate version 2a1c1b8 taking over the output from another machine.
     write_file("out.mkv.oasis-lock", "1\n");
     write_file("out.mkv.part", "second");
     EXPECT_THAT(test::error_of([&] { first.keep(); }), ::testing::HasSubstr("taken over"));
   }
   EXPECT_EQ(read_file(folder_ / "out.mkv.part"), "second");
-  // Killed, it leaves that lock file, and the next run cleans up.
+  // If that run is killed, it leaves its lock file behind, and the next run cleans up.
   const OutputClaim next(target());
   EXPECT_EQ(next.part(), folder_ / "out.mkv.part");
   EXPECT_FALSE(std::filesystem::exists(next.part()));

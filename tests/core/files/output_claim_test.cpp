@@ -31,7 +31,7 @@ class OutputClaimTest : public test::FolderTest {
     return all;
   }
 
-  /// Runs something in a process that ends as if it had been killed.
+  /// Runs `work` in a child process that exits without cleanup, as if it had been killed.
   static void in_killed_process(const std::function<void()>& work) {
     const pid_t child = fork();
     if (child == 0) {

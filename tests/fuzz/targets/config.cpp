@@ -10,7 +10,8 @@
 namespace oasis::fuzz {
 namespace {
 
-/// Reads keys as every type. Most reads throw, which is slow, so `budget` counts the keys down.
+/// Reads each key as every type. Most reads throw, which is slow, so at most `budget` keys are
+/// read.
 void read_keys(const config::ConfigNode& node, int& budget) {
   accepts([&] { node.text("steps"); });
   accepts([&] { node.reject_unknown(); });
@@ -39,7 +40,8 @@ config::YamlPointer parse_part(std::string_view text) {
 
 }  // namespace
 
-// The steps of ConfigNode::load, which itself would open any path that the input names as its base.
+// Repeats the steps of ConfigNode::load instead of calling it, because it would open any path that
+// the input names as its base.
 void fuzz_config(std::string_view input) {
   const std::string_view file = next_part(input);
   const std::string_view base = next_part(input);

@@ -26,7 +26,7 @@ void rewrite_exif(const std::string& exif) {
 void fuzz_image_header(std::string_view input) {
   rewrite_exif(std::string(input));
   const auto path = scratch_file("image", input);
-  if (!media::heif_kind(path).empty()) return;  // parsed by libheif
+  if (!media::heif_kind(path).empty()) return;  // HEIF files are parsed by libheif, not by OASIS
   accepts([&] {
     const media::PictureHeader header = media::read_picture_header(path);
     media::explain_oversized(path, header);
@@ -34,7 +34,7 @@ void fuzz_image_header(std::string_view input) {
   });
 }
 
-// Not Journal::read, which would look up, and might download, any model that the input names.
+// Avoids Journal::read, which would look up, and might download, any model that the input names.
 void fuzz_journal(std::string_view input) {
   accepts([&] { jobs::Journal::read_stored(scratch_file("journal.json", input).parent_path()); });
 }

@@ -30,7 +30,7 @@ constexpr GpuLimits kH200{132, 227 * 1024};
 constexpr GpuLimits kRtx3060{28, 99 * 1024};
 GpuLimits emulated_gpu = kH200;
 
-/// Every launch in kernels/, and the kernel whose check must cover it.
+/// Maps the name of every launch in kernels/ to the kernel whose self-check must cover it.
 const std::map<std::string, CudaKernel> kLaunches = {
     {"modulated_norm", CudaKernel::modulated_norm},
     {"modulated_norm_backward", CudaKernel::modulated_norm},
@@ -89,7 +89,8 @@ class EmulatedSelfCheck : public testing::Test {
   void SetUp() override {
     launch_faults = {};
     emulated_gpu = kH200;
-    // Or a block that is left out could find the results of an earlier test in its memory.
+    // Fill new memory with junk. Otherwise the output of a skipped block could still hold the
+    // correct results of an earlier test.
     FLAGS_caffe2_cpu_allocator_do_junk_fill = true;
   }
 
@@ -97,7 +98,7 @@ class EmulatedSelfCheck : public testing::Test {
   static void expect_ample_margin(CudaKernel kernel) {
     const self_check::Deviation worst = frame_ops::check_any_kernel(kernel, c10::kCPU);
     RecordProperty(kernel_name(kernel), std::to_string(worst.ratio));
-    if (kernel != CudaKernel::overflow_guard) {  // which only copies values
+    if (kernel != CudaKernel::overflow_guard) {  // that kernel only copies values, so it is exact
       EXPECT_GT(worst.ratio, 0) << kernel_name(kernel) << ": nothing was compared";
     }
     EXPECT_LT(worst.ratio, 0.5) << kernel_name(kernel) << ", " << worst.description;

@@ -1,5 +1,5 @@
-// The emulated kernels for frames and small networks against the CPU's path, at sizes and scales
-// that the self-check leaves out.
+// Compares the emulated kernels for frames and small networks with the CPU implementation, at sizes
+// and scales that the self-check leaves out.
 #include "frame_ops/cuda/frame_kernels.h"
 
 #include <ATen/ATen.h>

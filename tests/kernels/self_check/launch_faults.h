@@ -5,10 +5,11 @@
 
 namespace oasis::kernels::emulation {
 
-/// Observes and sabotages the emulation's launches, which are known by the name given to `launch`.
+/// Records emulated kernel launches and injects faults. Kernels are identified by the name given to
+/// `launch`.
 struct LaunchFaults {
   std::set<std::string> launched;
-  std::string faulty;  ///< this kernel leaves out the blocks with the last x index
+  std::string faulty;  ///< the kernel with this name skips the blocks with the last x index
 };
 
 inline LaunchFaults launch_faults;

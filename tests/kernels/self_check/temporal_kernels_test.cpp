@@ -1,4 +1,4 @@
-// The emulated kernels of optical flow and the stabiliser, beside the CPU's path.
+// Compares the emulated kernels of optical flow and the stabiliser with the CPU implementation.
 #include "frame_ops/cuda/temporal_kernels.h"
 
 #include <ATen/ATen.h>
@@ -40,7 +40,7 @@ TEST(StabiliserKernels, EqualTheCpuAtEveryScale) {
 }
 
 TEST(StabiliserKernels, TakeFramesOfAnySize) {
-  // The last has more samples of noise than the quartile has threads.
+  // The last size has more noise samples than the quartile kernel has threads.
   for (const auto& [height, width] : {std::pair{1, 1}, {2, 67}, {33, 1}, {16, 32}, {97, 101}}) {
     SCOPED_TRACE(testing::Message() << width << "x" << height);
     expect_as_on_the_cpu(MovingScene(height, width, height > 50 ? 1 : 2));
@@ -78,7 +78,7 @@ TEST(StabiliserKernels, LumaEqualsTheCpus) {
             1);
 }
 
-/// Two pairs, forwards and backwards, in which the left and right halves move differently.
+/// Returns a frame pair in both orders, in which the left and right halves move differently.
 std::pair<at::Tensor, at::Tensor> parting_halves(std::int64_t height, std::int64_t width) {
   at::manual_seed(2);
   const at::Tensor texture = (255 * test::texture(1, height + 8, width + 8)).round();

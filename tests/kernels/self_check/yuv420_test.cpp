@@ -1,4 +1,4 @@
-// The three implementations of the YUV conversions against media::ColorConverter, which uses zimg.
+// Compares the three implementations of the YUV conversions with media::ColorConverter (zimg).
 #include "frame_ops/color/yuv420.h"
 
 #include <ATen/ATen.h>
@@ -48,7 +48,8 @@ at::Tensor all_codes(const YuvPlanes& planes) {
   return at::cat({planes.y.flatten(), planes.u.flatten(), planes.v.flatten()}).to(at::kFloat);
 }
 
-/// Noise is the hardest input: any other tap, site or edge changes it by many codes.
+/// Compares with zimg on noise, the hardest input: any difference in filter taps, chroma siting or
+/// edge handling changes the result by many code values.
 void expect_as_zimg(const YuvFormat& format, int width, int height) {
   SCOPED_TRACE(fmt::format("matrix {}, full range {}, {} bits, location {}, {}x{}", format.matrix,
                            format.full_range, format.depth, format.chroma_location, width, height));

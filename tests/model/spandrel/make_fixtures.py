@@ -83,7 +83,7 @@ def cases() -> Iterator[tuple[str, list[Spec]]]:
         specs = specs_of(network)
         for spec in specs:
             if norm and spec.name in ("conv_1.sk.weight", "conv_1.conv.0.weight"):
-                spec.gain /= 128  # as training would: activations in the hundreds make the gates chaotic
+                spec.gain /= 128  # Shrink as training would: activations in the hundreds make the gates chaotic.
         yield f"span{'' if norm else '_no_norm'}_x{scale}", specs
 
 

@@ -50,7 +50,7 @@ at::Tensor same_position(const TokenCoordinates& query, const TokenCoordinates& 
   return (query.row == key.row) & (query.col == key.col);
 }
 
-/// Not symmetric.
+/// A causal mask, as an example of one that is not symmetric.
 at::Tensor earlier_tokens(const TokenCoordinates& query, const TokenCoordinates& key,
                           const TokenGrid& grid) {
   const auto index = [&](const TokenCoordinates& x) {
@@ -59,13 +59,13 @@ at::Tensor earlier_tokens(const TokenCoordinates& query, const TokenCoordinates&
   return index(key) <= index(query);
 }
 
-/// Not a box.
+/// A mask whose keys do not form a box: the query's frame, and its position in all frames.
 at::Tensor frame_or_position(const TokenCoordinates& query, const TokenCoordinates& key,
                              const TokenGrid& grid) {
   return (query.frame == key.frame) | same_position(query, key, grid);
 }
 
-/// Independent of the query, which mostly does not see itself.
+/// A mask that is independent of the query, so most queries do not attend to themselves.
 at::Tensor first_frame(const TokenCoordinates& /*query*/, const TokenCoordinates& key,
                        const TokenGrid& /*grid*/) {
   return key.frame == 0;

@@ -17,7 +17,7 @@ using ::testing::HasSubstr;
 constexpr const char* kWindowExpression = "w=abs(dt) <= 1 and abs(dy) <= 2 and abs(dx) <= 2";
 constexpr const char* kDilatedExpression = "d=dy % 4 == 0 and dx % 4 == 0";
 
-/// The message of an error with exit code 2.
+/// Returns the message of the usage error (exit code 2) that `work` throws.
 template <class Work>
 std::string usage_error(const Work& work) {
   try {

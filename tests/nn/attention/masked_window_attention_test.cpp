@@ -1,4 +1,4 @@
-// Where a device has no window kernels, the pattern runs as any other mask.
+// On a device without window kernels, window attention runs through the generic masked path.
 #include <gtest/gtest.h>
 #include <torch/torch.h>
 

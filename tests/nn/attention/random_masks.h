@@ -16,7 +16,7 @@ namespace oasis::test {
 
 struct RandomMask {
   std::string expression;
-  at::Tensor mask;  ///< `[N, N]` by Python; undefined if Python divides by zero
+  at::Tensor mask;  ///< `[N, N]`, as evaluated by Python; undefined if Python divides by zero
 };
 
 inline std::vector<RandomMask> random_masks(int seed, int count, const TokenGrid& grid) {

@@ -13,7 +13,7 @@ COORDINATES = ["qt", "qy", "qx", "kt", "ky", "kx"]
 
 
 def integer(names: list[str], depth: int) -> str:
-    """Mostly without parentheses, so that precedence is tested too."""
+    """Returns a random integer expression, mostly without parentheses, so that precedence is tested too."""
     if depth == 0:
         return random.choice([*names, str(random.randrange(6))])
     a, b = integer(names, depth - 1), integer(names, random.randrange(depth))

@@ -13,7 +13,7 @@
 namespace oasis::nn {
 namespace {
 
-/// The pairs in those blocks of 64x64 consecutive tokens that are not empty.
+/// Counts the (query, key) pairs in all non-empty blocks of 64x64 consecutive tokens.
 std::int64_t block_sparse_pairs(const AttentionPattern& pattern, const TokenGrid& grid) {
   std::int64_t blocks = 0;
   for (const at::Tensor& queries : at::arange(grid.count()).split(64)) {
@@ -23,7 +23,8 @@ std::int64_t block_sparse_pairs(const AttentionPattern& pattern, const TokenGrid
   return blocks * 64 * 64;
 }
 
-/// How often the kernels would count each pair, `[own, other]`.
+/// Returns how often the kernels would visit each token pair under the mask's tables,
+/// `[own, other]`.
 at::Tensor pairs_in_tables(const TileMask& mask) {
   const auto& [own, first_step, steps, offsets, bits] = mask.tables();
   at::Tensor counts = at::zeros({mask.grid().count(), mask.grid().count()}, at::kLong);
@@ -62,7 +63,8 @@ TEST(TileMask, HoldsEachPairOfAnyMaskOnceAndBeatsPlainBlocks) {
 
 TEST(TileMask, TheExamplesComputeNoMorePairsThanPlainBlocks) {
   const HeadMap map = read_head_map(OASIS_SOURCE_DIR "/examples/patterns/head_map.yaml", 3, 4);
-  // As a fraction of what plain blocks compute: gathered tiles must keep their advantage.
+  // Upper bounds on the computed pairs, as a fraction of plain block-sparse attention. Gathered
+  // tiles must keep their advantage.
   const std::map<std::string, double> most = {{"temporal", 0.2},
                                               {"dilated", 0.2},
                                               {"sliding_tile", 0.6},

@@ -16,14 +16,14 @@ void expect_convolution_of_any_size(const std::vector<ConvMethod>& methods) {
   struct Size {
     std::int64_t height, width, in, out;
   };
-  // In bf16 without loss, so that every method may have the same to work on.
+  // The values are exact in bf16, so that every method gets identical inputs.
   const auto noise = [](at::IntArrayRef shape) {
     return torch::randn(shape).to(at::kBFloat16).to(at::kFloat);
   };
   for (const Size& size : {Size{7, 9, 3, 64}, {4, 135, 64, 32}, {1, 1, 40, 3}, {6, 5, 96, 48}}) {
     const at::Tensor weight = noise({size.out, size.in, 3, 3}) / 4;
     const at::Tensor bias = torch::randn({size.out}), slope = torch::rand({size.out});
-    // An image inside of a wider one, as dense blocks use them.
+    // The image is a channel slice of a larger tensor, as in dense blocks.
     const at::Tensor image = noise({size.height, size.width, size.in + 32}).narrow(2, 0, size.in);
     for (const ConvInput input : {ConvInput::picture, ConvInput::doubled}) {
       at::Tensor seen = image.permute({2, 0, 1}).unsqueeze(0).to(at::kDouble);

@@ -21,7 +21,7 @@ class VideoConv : public testing::Test {
     torch::manual_seed(7);
   }
 
-  /// The definition, in float64.
+  /// Computes the reference result with `conv3d` in float64.
   static at::Tensor reference(const VideoFrames& input, const at::Tensor& weight,
                               const at::Tensor& bias) {
     at::Tensor x = at::cat(input.parts, 2).to(at::kDouble);
@@ -36,7 +36,7 @@ class VideoConv : public testing::Test {
     EXPECT_LT(((found - expected).abs().max() / expected.abs().max()).item<double>(), 1e-5);
   }
 
-  /// The result with a residual, and the gradient of each part.
+  /// Checks the forward pass with a residual, and the gradient of each input part.
   static void expect_both_passes(const VideoFrames& input, const at::Tensor& weight,
                                  const at::Tensor& bias) {
     VideoFrames leaves = input;

@@ -8,7 +8,8 @@
 namespace oasis::nn {
 namespace {
 
-/// What the tiles of one row make of `image` `[m + 2, m * tiles + 2, C]`, `columns` pixels wide.
+/// Convolves `image` `[m + 2, m * tiles + 2, C]` as one row of Winograd tiles. The result is
+/// `columns` pixels wide.
 at::Tensor convolve_tiles(const at::Tensor& image, const at::Tensor& weight, std::int64_t columns) {
   const c10::ScalarType precision = image.scalar_type();
   const std::int64_t side = winograd_side(precision), points = (side + 2) * (side + 2);

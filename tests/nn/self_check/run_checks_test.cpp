@@ -20,7 +20,7 @@ class RunChecks : public test::FolderTest {
  protected:
   void SetUp() override { cache_ = {folder_ / "new" / "gpu.txt", "a GPU, a driver, a build"}; }
 
-  /// As a new process would, with `gelu_` deciding what the GELU kernel does.
+  /// Runs the checks as a new process would. `gelu_` supplies the outcome for the GELU kernel.
   Verdicts start() {
     checked_.clear();
     context_lost_ = false;

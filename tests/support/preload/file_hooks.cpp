@@ -20,7 +20,8 @@ bool named_file_exists(const char* variable) {
   return path != nullptr && ::access(path, F_OK) == 0;
 }
 
-/// False in the children of a stepped program, which nobody would continue.
+/// Whether a test steps this process. False in its children, which no test would continue once
+/// stopped.
 bool is_stepped() {
   const char* parent = std::getenv("OASIS_TEST_STEPPED_BY");
   return parent != nullptr && std::atoi(parent) == ::getppid();
@@ -58,7 +59,8 @@ std::FILE* fopen_with(const char* name, const char* path, const char* mode) {
 
 }  // namespace
 
-// The labels keep these apart from the declarations and inline wrappers in the system's headers.
+// The asm labels export the hooks under libc's names without clashing with the declarations and
+// inline wrappers in the system headers.
 #pragma GCC visibility push(default)
 int hooked_open(const char* path, int flags, ...) __asm__("open");
 int hooked_open64(const char* path, int flags, ...) __asm__("open64");
