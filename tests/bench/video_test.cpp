@@ -21,7 +21,7 @@ void work_for(double seconds) {
 TEST(PartTimer, ScopesWithinHaveTheirOwnPart) {
   std::atomic<double> outer = 0, inner = 0;
   const int threads = at::get_num_threads();
-  at::set_num_threads(1);  // others would wait for work, which takes time too
+  at::set_num_threads(1);  // Idle worker threads would also use CPU time while they wait.
   {
     const PartTimer whole(outer);
     work_for(0.02);
@@ -33,7 +33,7 @@ TEST(PartTimer, ScopesWithinHaveTheirOwnPart) {
   EXPECT_NEAR(inner, 0.06, 0.01);
 }
 
-/// Runs `oasis-bench video`; the exit status and all that it says.
+/// Runs `oasis-bench video`, and returns its exit status and output.
 std::pair<int, std::string> run_video(const std::string& arguments) {
   const auto [status, output] = test::run_shell("oasis-bench video " + arguments);
   return {status, output};

@@ -11,7 +11,7 @@
 namespace oasis::catalogue {
 namespace {
 
-/// A catalogue with a network and its twin that keeps noise, both on a local server.
+/// A catalogue with a network and its weakly denoising variant, both on a local server.
 class PublishedTwins : public CatalogueTest {
  protected:
   void SetUp() override {

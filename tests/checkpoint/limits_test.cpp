@@ -37,7 +37,7 @@ class WeightLimits : public test::FolderTest {
     return test::capped_refusal([&] { load_safetensors(file); });
   }
 
-  /// Of a checkpoint in the legacy format, without storages.
+  /// Returns the error for a legacy-format checkpoint that holds `object` and no storages.
   std::string pickle_refusal(const std::string& object) const {
     const auto file =
         write_file("x.pth", "\x80\x02\x8a\x0a\x6c\xfc\x9c\x46\xf9\x20\x6a\xa8\x50\x19.M" +
@@ -116,13 +116,13 @@ TEST_F(WeightLimits, NcnnFilesAreBounded) {
   const auto values = write_file("x.bin", "");
   const auto refusal = [&] { return test::capped_refusal([&] { read_ncnn_weights(param); }); };
   EXPECT_THAT(refusal(), ::testing::HasSubstr("inconsistent sizes"));
-  std::filesystem::resize_file(values, std::uint64_t{3} << 30);  // sparse
+  std::filesystem::resize_file(values, std::uint64_t{3} << 30);  // a sparse file
   EXPECT_THAT(refusal(), ::testing::HasSubstr("limit of 2048 MiB"));
   std::filesystem::resize_file(param, std::uint64_t{17} << 20);
   EXPECT_THAT(refusal(), ::testing::HasSubstr("limit of 16 MiB"));
 }
 
-// /dev/null stands for /dev/stdin, which would block the test if it were read.
+// /dev/null stands in for /dev/stdin, which would block the test if it were read.
 TEST_F(WeightLimits, LinksToDevicesAreNotRead) {
   const auto param = write_file("x.param", "7767517\n1 1\n");
   for (const char* name : {"x.bin", "y.param"}) {

@@ -23,7 +23,8 @@ class ZipMembers : public test::FolderTest {
     return result;
   }
 
-  // As PyTorch writes them: stored, with the sizes in the directory only.
+  // Returns a local file header as PyTorch writes it: the member is uncompressed, and its sizes are
+  // only in the central directory.
   static std::string local_header(const std::string& name) {
     return "PK\x03\x04" + number(0, 2) + number(8, 2) + std::string(18, '\0') +
            number(name.size(), 2) + number(0, 2) + name;
@@ -45,7 +46,7 @@ class ZipMembers : public test::FolderTest {
 TEST_F(ZipMembers, SizesAndOffsetsMayExceed4GiB) {
   constexpr std::uint64_t header = 31, large = std::uint64_t{5} << 30, second = header + large;
   const auto file = write_file("x.zip", local_header("a"));
-  std::filesystem::resize_file(file, second);  // sparse
+  std::filesystem::resize_file(file, second);  // a sparse file
   const std::string directory = zip64_entry("a", large, 0) + zip64_entry("b", 4, second);
   const std::uint64_t directory_offset = second + header + 4;
   std::ofstream(file, std::ios::binary | std::ios::app)

@@ -23,7 +23,8 @@ using ::testing::HasSubstr;
 
 class YamlFiles : public test::FolderTest {
  protected:
-  /// The refusal of `text` as the base of another file, which must equal that of the file itself.
+  /// Returns the error from loading `text` as the `base:` of another file. Loading `text` directly
+  /// must give the same error.
   std::string refusal(const std::string& text) const {
     const auto base = write_file("x.yaml", text);
     const auto own = write_file("own.yaml", "base: x.yaml\na: {}\n");
@@ -150,7 +151,7 @@ TEST_F(YamlFiles, ABaseMayBeABundledFile) {
               HasSubstr("mine.yaml:1: the base "));
 }
 
-// /dev/null stands for /dev/stdin, which would block the test if it were read.
+// /dev/null stands in for /dev/stdin, which would block the test if it were read.
 TEST_F(YamlFiles, ABaseMustBeARegularFile) {
   const auto file = write_file("mine.yaml", "base: /dev/null\n");
   EXPECT_THAT(capped_refusal([&] { ConfigNode::load(file); }),
@@ -185,7 +186,8 @@ TEST_F(YamlFiles, AnOverrideCreatesItsParents) {
   }
 }
 
-// Releases stored this text, and compare it when they add to packed samples.
+// Earlier releases stored the YAML library's dump with packed samples, and the stored text is
+// compared when samples are added.
 TEST(YamlValues, DumpsWhatTheLibraryDumps) {
   std::vector<std::string> texts = {
       "a: &x {b: [1, '2', \"x: y\"], c: }\nd: *x\n'e f': &y 1\ng:\n- *y\n- - h\n- {}\n"

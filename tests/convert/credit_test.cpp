@@ -15,7 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Converts a small network of Real-ESRGAN's shapes, with an own catalogue that may know it.
+/// Converts a small network with Real-ESRGAN's layout, which a user catalogue may list.
 class CreditTest : public test::FolderTest {
  protected:
   void SetUp() override {

@@ -30,7 +30,7 @@ class LoraFiles : public test::FolderTest {
     return checkpoint::load_safetensors(folder_ / name / "dit.safetensors");
   }
 
-  /// A model folder as training with a LoRA leaves it.
+  /// Creates a model folder like the one that LoRA training writes.
   void make_run(const std::string& name) const {
     const model::DitLora lora{4, 8, "", factors("blocks.0.self_attn.q")};
     std::filesystem::copy(folder_ / "base", folder_ / name);
@@ -45,7 +45,7 @@ class LoraFiles : public test::FolderTest {
             {layer + ".lora_B" + adapter + ".weight", at::randn({64, 4})}};
   }
 
-  /// Merges a file of these tensors into `base`, as `merged`.
+  /// Writes `tensors` as a LoRA file, and merges it with the model `base` into the folder `merged`.
   int merge_file(const Tensors& tensors, const checkpoint::SafetensorsMetadata& metadata = {},
                  const std::string& options = "") const {
     checkpoint::write_safetensors(folder_ / "lora.safetensors", tensors, metadata);

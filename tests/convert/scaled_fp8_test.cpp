@@ -16,7 +16,8 @@ using ::testing::HasSubstr;
 
 class ScaledFp8 : public test::FolderTest {
  protected:
-  /// Stores the matrices of blocks in fp8, and gives `plain` the values that they then stand for.
+  /// Returns a copy with the blocks' matrices quantised to fp8, and replaces those matrices in
+  /// `plain` with their dequantised values.
   static StateDict quantise(StateDict& plain, const std::string& scale_name) {
     StateDict scaled = plain;
     for (auto& [name, tensor] : plain) {
@@ -32,7 +33,7 @@ class ScaledFp8 : public test::FolderTest {
     return scaled;
   }
 
-  /// The weights of the DiT and the prompt.
+  /// Converts the checkpoints, and returns the bytes of the resulting DiT and prompt files.
   std::string converted(const StateDict& dit, const StateDict& t5) const {
     std::filesystem::remove_all(folder_ / "out");
     WanOptions options;

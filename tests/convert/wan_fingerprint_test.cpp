@@ -61,8 +61,8 @@ TEST(WanFingerprint, Vae) {
   EXPECT_TRUE(has_fingerprint(shapes, "ccc42284ea13e1ad04693284c7a09be6"));
 }
 
-// OASIS reads only a part of umT5. So the whole listing is written out and checked, and the encoder
-// must run on it, scaled down.
+// OASIS reads only a part of umT5. This test therefore lists all of its tensors, checks that list
+// against the fingerprint, and runs the encoder on scaled-down tensors.
 TEST(WanFingerprint, TextEncoder) {
   const std::int64_t width = wan_1_3b_description().dit.text_dim, hidden = 10240;
   TensorShapes shapes = {{"token_embedding.weight", {256384, width}}, {"norm.weight", {width}}};

@@ -1,4 +1,5 @@
-// What the content of clips decides: pairs, copies, validation clips, and which frames meet.
+// Tests the checks that read the content of clips: HQ/LQ pairing, duplicates, overlap with
+// validation clips, and frame alignment.
 #ifdef OASIS_WITH_MEDIA
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -23,7 +24,7 @@ using ::testing::IsEmpty;
 class ContentChecks : public test::FolderTest {
  protected:
   static constexpr const char* kQuarter = "scale=32:24:flags=area";
-  /// Another camera: softer, noisier, with a colour cast, and 4 pixels to the side.
+  /// A filter that imitates another camera: softer, noisier, tinted, and shifted by 4 pixels.
   static constexpr const char* kPhone =
       "crop=124:92:4:4,pad=128:96,fillborders=right=4:bottom=4,gblur=1.5,"
       "colorchannelmixer=rr=0.8:gg=0.9:bb=1.15,noise=alls=12:allf=t";
@@ -31,7 +32,8 @@ class ContentChecks : public test::FolderTest {
 
   ContentChecks() { options_.least_width = options_.least_height = 16; }
 
-  /// A pan of 128x96 over a texture that depends on `seed`: a video, or else a folder of frames.
+  /// Writes a 128x96 pan over a texture that depends on `seed`: a video if `name` ends in .mkv,
+  /// otherwise a folder of frames.
   void shoot(const std::string& name, int seed, const std::string& filter = "null",
              int frames = 7) const {
     const bool is_video = name.ends_with(".mkv");
@@ -75,7 +77,7 @@ class ContentChecks : public test::FolderTest {
     return paths;
   }
 
-  /// The largest difference between LQ and the mean of 4x4 HQ pixels, over some samples.
+  /// Returns the largest difference between LQ and 4x4-averaged HQ, over several samples.
   double pair_error(const std::string& source, std::int64_t width = 128,
                     std::int64_t height = 96) const {
     VideoSource::Options options;
@@ -226,7 +228,8 @@ TEST_F(ContentChecks, ClipsWithoutFeaturesDecideNothing) {
     for (const char* folder : {"s/sharp", "s/more", "val"}) shoot(folder + name, 1, look);
     shoot("s/blur" + name, 2, fmt::format("{},{},noise=alls=8:allf=t", look, kQuarter));
   }
-  shoot("s/blur/1.mkv", 2, kQuarter);  // as the blotches that a heavy degradation leaves
+  // This LQ imitates the blotches that a heavy degradation leaves in a black clip.
+  shoot("s/blur/1.mkv", 2, kQuarter);
   options_.validation = folder_ / "val";
   EXPECT_EQ(trained("s").size(), 6U);
   EXPECT_THAT(warnings("s"), IsEmpty());
@@ -257,7 +260,7 @@ TEST_F(ContentChecks, TrainingSamplesALargeTreeAndCheckReadsAll) {
   make_clip("s/%03d.bmp",
             "-f lavfi -i nullsrc=s=12x12,format=gray,geq=255*random\\(0\\) -s 48x48 -frames:v 600 "
             "-start_number 0");
-  // The sample has the clips 0, 2, 4, 7, 9, ...
+  // By default, the content check samples only the clips 0, 2, 4, 7, 9, ...
   make_clip("val/001.png", "-i s/001.bmp -s 64x64");
   make_clip("val/other.png", "-i s/005.bmp -s 64x64");
   std::filesystem::copy(folder_ / "s/003.bmp", folder_ / "val/copy.bmp");
@@ -299,7 +302,9 @@ TEST_F(ContentChecks, SignaturesAreCachedUntilTheFileChanges) {
 }
 
 TEST_F(ContentChecks, FramesPairByNumber) {
-  for (const int frames : {9, 20}) {  // the cuts of a short folder are found for each sample
+  // Both lengths are tested because a short folder's scene cuts are detected for each sample
+  // instead of being indexed.
+  for (const int frames : {9, 20}) {
     const std::string set = std::to_string(frames);
     shoot(set + "/hq/a", 1, "null", frames);
     shoot(set + "/lq/a", 1, kQuarter, frames);

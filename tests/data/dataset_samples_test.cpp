@@ -15,7 +15,7 @@ using ::testing::HasSubstr;
 
 class DatasetSamples : public test::FolderTest {
  protected:
-  /// Moving frames of 96x72, with a scene cut before frame 4.
+  /// Writes a moving 96x72 clip with a scene cut before frame 4.
   void make_video(const std::string& name, int frames, const std::string& filter = "null") const {
     make_clip(name, fmt::format("-f lavfi -i testsrc2=s=96x72 -frames:v {} -vf "
                                 "'format=gbrp,scroll=h=0.01,negate=enable=gte(n\\,4),{}' {}",
@@ -33,7 +33,9 @@ class DatasetSamples : public test::FolderTest {
 };
 
 TEST_F(DatasetSamples, FramesGiveTheSamplesOfTheirLosslessVideo) {
-  for (const int frames : {7, 20}) {  // the cuts of a short folder are found for each sample
+  // Both lengths are tested because a short folder's scene cuts are detected for each sample
+  // instead of being indexed.
+  for (const int frames : {7, 20}) {
     const std::string video = fmt::format("v{}", frames), images = fmt::format("f{}", frames);
     make_video(video + "/a.mkv", frames);
     make_clip(images + "/a/%08d.png", "-i " + video + "/a.mkv");
@@ -50,7 +52,8 @@ TEST_F(DatasetSamples, FramesGiveTheSamplesOfTheirLosslessVideo) {
 TEST_F(DatasetSamples, CropsOfAPairAreAlignedAtEveryScale) {
   for (const int scale : {1, 2, 3, 4}) {
     const std::string set = fmt::format("x{}", scale);
-    // HQ repeats each pixel of LQ, inverted, so that LQ cannot have been made from it.
+    // HQ is the negative of LQ with each pixel repeated, so that the stored LQ cannot be mistaken
+    // for one computed from HQ.
     make_video(set + "/lq/a.mkv", 7);
     make_video(set + "/hq/a.mkv", 7,
                fmt::format("negate,scale=iw*{0}:ih*{0}:flags=neighbor", scale));
@@ -105,7 +108,7 @@ TEST_F(DatasetSamples, ACutOffFrameOfAShortFolderIsFound) {
 
 TEST_F(DatasetSamples, AShortFolderIsIndexedOnceAndWithoutDecoding) {
   make_video("s/a/%d.png", 4);
-  // Pixels that no decoder accepts, between a whole header and a whole end.
+  // Corrupt the pixel data, but leave the PNG's header and trailer intact.
   std::string image = read_file("s/a/4.png");
   std::fill(image.begin() + 200, image.end() - 200, '\0');
   write_file("s/a/4.png", image);

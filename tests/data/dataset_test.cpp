@@ -17,7 +17,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using Lines = std::vector<std::string>;
 
-/// Empty files suffice for what names decide.
+/// Tests dataset discovery. It depends only on file names, so the files are empty.
 class Datasets : public test::FolderTest {
  protected:
   void files(const Lines& names) const {
@@ -27,7 +27,8 @@ class Datasets : public test::FolderTest {
     for (const std::string& name : folders) files({name + "/im1.png", name + "/im2.png"});
   }
 
-  /// "HQ" or "HQ < LQ" for each clip, with "/" behind a folder; "!PATH" for each problem.
+  /// Returns "HQ" or "HQ < LQ" for each clip, with "/" after a folder, and "!PATH" for each
+  /// problem.
   Lines read(const std::string& path, const DatasetOptions& options = {}) const {
     const auto name = [this](const FoundClip& clip) {
       return clip.path.lexically_relative(folder_).string() +

@@ -18,7 +18,7 @@ class LongVideos : public media::MediaTest {
   static constexpr const char* kMoving = "-f lavfi -i testsrc2=s=64x48:r=25:d=16 -c:v libx264 ";
   static constexpr const char* kFilm = "-f lavfi -i testsrc2=s=64x48:r=25:d=40 -c:v libx264 ";
 
-  // The one clip of a folder that holds a video, with an index beside it.
+  // Writes a dataset folder with one video, indexes it, and returns that video's clip.
   Clip indexed(const std::string& options, const std::string& source = kMoving) {
     std::filesystem::create_directories(folder_ / "set");
     make("set/film.mkv", source + options);
@@ -61,7 +61,7 @@ TEST_F(LongVideos, TheIndexKeepsTheirKeyFrames) {
   EXPECT_EQ(again.key_frames.back().pts, clip.key_frames.back().pts);
 }
 
-// An index of an earlier version has no key frames: videos are looked at again.
+// An index from an earlier version lists no key frames, so its videos are scanned again.
 TEST_F(LongVideos, AnOlderIndexLearnsOfKeyFrames) {
   indexed("-g 25 -bf 3", kFilm);
   std::string text = test::read_file(at("index.json"));
@@ -87,7 +87,8 @@ TEST_F(LongVideos, ATrialFindsWhatKeyFramesDoNotGive) {
   EXPECT_FALSE(other.passes(reader));
 }
 
-// Reading goes on from where it has ended: what lies before may be damaged by then.
+// Without key frames, an open reader is reused for later frames, so that the earlier part of the
+// video is not decoded again.
 TEST_F(LongVideos, WithoutKeyFramesReadingGoesOn) {
   const Clip clip = indexed("-g 1000 -sc_threshold 0");
   ASSERT_TRUE(clip.key_frames.empty());

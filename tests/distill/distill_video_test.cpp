@@ -33,7 +33,8 @@ using ::testing::HasSubstr;
 class DistillVideo : public ::testing::Test {
  protected:
   DistillVideo() {
-    if (!fs::exists(like_.start)) {  // else this is the process that a test has stopped
+    // The start model already exists in the child process of a death test.
+    if (!fs::exists(like_.start)) {
       realesrgan::convert_realesrgan(OASIS_SOURCE_DIR "/tests/model/realesrgan/small_compact.param",
                                      like_.start);
     }
@@ -47,14 +48,14 @@ class DistillVideo : public ::testing::Test {
 
   std::string learn() { return distill_video(jobs::distillation_job(job_), like_); }
 
-  /// What `learn` says.
+  /// Runs `learn`, and returns what it prints to stderr.
   std::string said() {
     ::testing::internal::CaptureStderr();
     learn();
     return ::testing::internal::GetCapturedStderr();
   }
 
-  /// Learns as the program does, and exits with its code.
+  /// Runs the distillation as the program does, and exits with the program's exit code.
   [[noreturn]] void learn_and_exit() {
     install_interrupt_handlers();
     try {
@@ -65,14 +66,14 @@ class DistillVideo : public ::testing::Test {
     std::_Exit(0);
   }
 
-  /// Learns in another process, which gets Ctrl-C as it creates `file`.
+  /// Runs the distillation in a child process, which gets Ctrl-C when it creates `file`.
   void learn_until(const fs::path& file) {
     const auto hooks = test::FileHooks::interrupt_after(file);
     EXPECT_EXIT(learn_and_exit(),
                 ::testing::ExitedWithCode(static_cast<int>(ExitCode::interrupted)), "to resume");
   }
 
-  // The same name in the processes of death tests.
+  // The name is fixed so that the child processes of death tests use the same folder.
   const fs::path folder_ = fs::path(::testing::TempDir()) / "oasis-learn-film";
   jobs::FileOptions job_;
   LikeOptions like_{"bicubic", folder_ / "start", LearningPlan{20, 40}};
@@ -166,7 +167,8 @@ TEST_F(DistillVideo, AStudentOfAnotherScaleStartsFromTheResampledNetwork) {
 }
 
 TEST_F(DistillVideo, PatchesAndTrainingEndAtTheDeadline) {
-  like_.plan = LearningPlan{60, 1'000'000};  // as if the estimates had been far too low
+  // The plan is far too large, as if the time estimates had been far too low.
+  like_.plan = LearningPlan{60, 1'000'000};
   job_.within = 0.001;
   const std::string log = said();
   EXPECT_THAT(log, HasSubstr("using 20 of 60 patches"));
@@ -187,10 +189,10 @@ TEST_F(DistillVideo, ADeadlineThatCannotBeMetIsRefusedBeforeTheWork) {
   EXPECT_FALSE(fs::exists(folder_ / "large.student.part"));
 }
 
-/// `oasis-infer --like bicubic`, as users start it.
+/// Runs `oasis-infer --like bicubic` from the shell.
 class LikeOption : public DistillVideo {
  protected:
-  /// What it says, and its exit code at the end: "... = 0".
+  /// Returns the program's output followed by its exit code, as in "... = 0".
   std::string answer(const std::string& arguments,
                      const std::string& program = OASIS_BIN_DIR "/oasis-infer") const {
     return test::run_shell(program + " " + arguments + " --like bicubic; echo = $?", folder_)
@@ -202,7 +204,8 @@ class LikeOption : public DistillVideo {
 
 TEST_F(LikeOption, EnlargesTheFilm) {
   const std::string said = answer(film_name_ + " large.mkv --filter scale=32:24 --frames 0:5");
-  EXPECT_THAT(said, HasSubstr("so it is used directly"));  // the trainer has measured that
+  // The trainer has timed the teacher, and found distillation not worthwhile.
+  EXPECT_THAT(said, HasSubstr("so it is used directly"));
   EXPECT_THAT(said, EndsWith("= 0\n"));
   EXPECT_EQ(media::VideoReader::open(folder_ / "large.mkv")->info().width, 128);
 }

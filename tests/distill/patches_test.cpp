@@ -12,7 +12,7 @@ namespace {
 constexpr int kWidth = 96, kHeight = 64;
 constexpr std::int64_t kSceneLength = 10;
 
-/// Scenes of their own grey, in whose right half there is texture.
+/// Returns `count` scenes, each with a different grey level and a textured right half.
 infer::FrameSource scenes(int count) {
   return [count, n = 0](media::Frame& frame) mutable {
     if (n == count * kSceneLength) return false;

@@ -21,7 +21,8 @@ namespace {
 namespace fs = std::filesystem;
 
 class Teaching : public test::FolderTest {
-  const test::AssumedCpuBf16 fp32_{"0"};  // a teacher runs in the default precision
+  // A teacher runs in the default precision, which this member pins to fp32.
+  const test::AssumedCpuBf16 fp32_{"0"};
 };
 
 TEST_F(Teaching, APictureIsThatOfTheModel) {
@@ -52,7 +53,8 @@ TEST_F(Teaching, ACheckpointTeachesAsTheModelOfItsStep) {
   EXPECT_FALSE(checkpoint.equal(upscaled("start")));
 }
 
-// The whole way of a student: samples with a teacher's images, training, a model for oasis-infer.
+// Distils end to end: packs samples with the teacher's targets, trains a student, and loads it for
+// inference.
 TEST_F(Teaching, AStudentLearnsFromSamplesOfItsTeacher) {
   const fs::path teacher = folder_ / "teacher";
   realesrgan::convert_realesrgan(
@@ -72,7 +74,7 @@ TEST_F(Teaching, AStudentLearnsFromSamplesOfItsTeacher) {
   const auto network = model::load_clip_model(teacher, {c10::kCPU, c10::kFloat});
   const at::Tensor expected = (network->upscale(lq)[0].to(at::kFloat) + 1) * 127.5;
   const at::Tensor error = packed.at("hq.00000001").to(at::kFloat) - expected.clamp(0, 255);
-  EXPECT_LE(error.abs().max().item<double>(), 0.6);  // rounding
+  EXPECT_LE(error.abs().max().item<double>(), 0.6);  // allows for rounding to 8 bits
 
   EXPECT_NE(shell("oasis-train" + settings + videos), 0);
   EXPECT_NE(said().find("oasis-data pack"), std::string::npos) << said();

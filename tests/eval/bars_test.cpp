@@ -13,7 +13,7 @@ class BarsTest : public EvalTest {
  protected:
   void SetUp() override {
     EvalTest::SetUp();
-    // Gains of 1 and 2 dB on x, 0 and 1 dB on y.
+    // In PSNR, "tiny" gains 1 and 2 dB over "base" on clip x, and 0 and 1 dB on clip y.
     save("base", 1, {30, 0.90, 1}, {20, 0.80, 2});
     save("base", 2, {32, 0.90, 1}, {22, 0.80, 2});
     save("tiny", 1, {31, 0.92, 1.2}, {20, 0.79, 2.2});
@@ -38,7 +38,7 @@ class BarsTest : public EvalTest {
     write_file(method + "/set/" + std::to_string(variant) + ".json", to_json(result));
   }
 
-  /// What becomes of one bar.
+  /// Judges "tiny" against "base" by one bar (a pass criterion), and returns the bar's report.
   nlohmann::json judged(const std::string& bar) const {
     write_file("bars.yaml", "name: small\nsets: [{name: set, about: text, bars: [{" + bar + "}]}]");
     const auto report =

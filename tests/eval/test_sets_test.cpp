@@ -26,7 +26,7 @@ using testing::Not;
 
 constexpr int kSetFrames = 2;
 
-/// Saturated colours with fine detail, which a detour through 4:2:0 would lose.
+/// Saturated colours with fine detail, which a conversion to 4:2:0 would lose.
 int colour_waves(int t, int c, int y, int x) {
   return static_cast<int>(127.5 + 90 * std::sin(0.21 * x + 0.13 * y + 0.5 * t + 2.1 * c) +
                           37 * std::sin(0.45 * x - 0.4 * y - 2.1 * c));
@@ -34,12 +34,12 @@ int colour_waves(int t, int c, int y, int x) {
 
 int quarter_waves(int t, int c, int y, int x) { return colour_waves(t, c, 4 * y + 2, 4 * x + 2); }
 
-/// Off by one code value in a checkerboard, which any resampling would change.
+/// `colour_waves`, off by one code value in a checkerboard that any resampling would change.
 int rough_waves(int t, int c, int y, int x) { return colour_waves(t, c, y, x) ^ (x + y) % 2; }
 /// DOVE's protocol adds 1e-8 to the mean squared error.
 const double kRoughWavesPsnr = -10 * std::log10(0.5 / (255 * 255) + 1e-8);
 
-// The independent computation: Keys' cubic and PSNR in double precision, without LibTorch.
+// An independent reference: Keys' cubic and PSNR in double precision, without LibTorch.
 
 using Rows = std::vector<std::vector<double>>;
 
@@ -49,8 +49,8 @@ double keys_cubic(double distance, double a) {
   return d < 2 ? a * (((d - 5) * d + 8) * d - 4) : 0;
 }
 
-/// Resamples each row to `size` values, and transposes. Enlarging repeats the edge (a = -0.75).
-/// Shrinking widens the kernel and renormalises it at the edge (a = -0.5).
+/// Resamples each row to `size` values, and transposes. Upscaling repeats the edge (a = -0.75).
+/// Downscaling widens the kernel and renormalises it at the edge (a = -0.5).
 Rows resample_and_transpose(const Rows& rows, std::size_t size) {
   const int length = static_cast<int>(rows.front().size());
   const double step = length / static_cast<double>(size);
@@ -87,7 +87,8 @@ Rows painted_square(const Paint& paint, int t, int c, int side) {
   return rows;
 }
 
-/// Of an LQ of `side` pixels, brought to 16 and enlarged to 64, against `colour_waves`.
+/// Returns the PSNR against `colour_waves` of an LQ clip with `side` pixels per side, after
+/// resizing it to 16 and upscaling it to 64.
 double bicubic_psnr(const Paint& lq, int side) {
   double decibels = 0;
   for (int t = 0; t < kSetFrames; ++t) {
@@ -117,15 +118,16 @@ class TestSets : public EvalTest {
   }
   std::string said() const { return read_file("said"); }
 
-  const test::AssumedCpuBf16 fp32_{"0"};  // also for scripts/rho_curve, which has no such option
+  // Selects fp32, also for scripts/rho_curve, which has no option for the precision.
+  const test::AssumedCpuBf16 fp32_{"0"};
 
-  /// One clip of DOVE's layout, as frames.
+  /// Adds one clip in DOVE's layout, as folders of frames.
   void add_clip(const std::string& set, const std::string& clip, int side, const Paint& lq) const {
     make_clip(fmt::format("{}/GT/{}", set, clip), kSetFrames, 64, 64, colour_waves);
     make_clip(fmt::format("{}/LQ/{}", set, clip), kSetFrames, side, side, lq);
   }
 
-  /// Moves clip 000 of `frames` to `frames`-Video.
+  /// Encodes clip 000 of the folder `frames` as a video in `frames`-Video, and removes the folder.
   void make_video(const std::string& frames) const {
     ASSERT_EQ(shell(fmt::format("mkdir {0}-Video && ffmpeg -nostdin -v error -i {0}/000/%d.png "
                                 "-c:v ffv1 {0}-Video/000.mkv && rm -r {0}",
@@ -175,7 +177,8 @@ TEST_F(TestSets, EachSeedOfAPackedSetIsScored) {
   ASSERT_EQ(shell(pack + "one --set degradation=bicubic"), 0) << said();
   ASSERT_EQ(shell(pack + "two --seeds 2"), 0) << said();
   ASSERT_EQ(run("--dataset one --dataset two"), 0) << said();
-  EXPECT_NEAR(psnr_of("one"), bicubic_psnr(colour_waves, 64), 0.05);  // its LQ is rounded
+  // The tolerance allows for the rounding of the packed LQ.
+  EXPECT_NEAR(psnr_of("one"), bicubic_psnr(colour_waves, 64), 0.05);
   EXPECT_LT(psnr_of("two-seed0"), psnr_of("one"));
   EXPECT_NE(psnr_of("two-seed0"), psnr_of("two-seed1"));
 }
@@ -313,7 +316,7 @@ TEST_F(TestSets, AProtocolAloneCropsAtMost16Pixels) {
   const std::string score = "oasis-eval --reference gt --protocol dove --metrics psnr --output ";
   EXPECT_EQ(shell(score + "near"), 0) << said();
   EXPECT_EQ(shell(score + "far --align crop"), 0) << said();
-  EXPECT_EQ(shell(score + "far"), 3) << said();  // in spite of the cached score
+  EXPECT_EQ(shell(score + "far"), 3) << said();  // fails although a score is cached
   EXPECT_THAT(said(), HasSubstr("crops at most 16 pixels"));
 }
 
@@ -321,7 +324,7 @@ TEST_F(TestSets, RhoCurveScoresASetsOwnInput) {
   add_clip("MVSR4x", "000", 64, colour_waves);
   make_video("MVSR4x/LQ");
   ASSERT_EQ(run("--dataset MVSR4x", "oasis-tiny"), 0) << said();
-  // The script finds the programs from its own place.
+  // The script finds the programs relative to its own path.
   ASSERT_EQ(shell(fmt::format("mkdir scripts build && ln -s '{0}' build/bin && "
                               "cp '{1}/scripts/rho_curve' scripts && "
                               "ln -s '{1}/models/oasis-tiny' model-0.4 && "
@@ -349,11 +352,13 @@ TEST_F(TestSets, TheSummarySaysIfOnlyThisRunDownscaledTheInput) {
 }
 
 TEST_F(TestSets, AModelThatBeginsByUpscalingGetsFullSizeInputUnchanged) {
-  make_clip("set/GT/a", kSetFrames, 70, 66, colour_waves);  // no multiple of the model's 16
+  // 70x66 is not a multiple of 16, which the model needs.
+  make_clip("set/GT/a", kSetFrames, 70, 66, colour_waves);
   make_clip("set/LQ/a", kSetFrames, 70, 66, rough_waves);
   model::ModelDescription about = model::nano_description();
   about.projector = model::ProjectorMode::upsampled_8x;
-  model::initialise_model_folder(folder_ / "untrained", about, 1);  // it adds nothing to its input
+  // An untrained model adds nothing to its input.
+  model::initialise_model_folder(folder_ / "untrained", about, 1);
   for (const std::string options : {"", " --tile 64x64"}) {
     ASSERT_EQ(run("--dataset set" + options, "untrained"), 0) << said();
     EXPECT_THAT(said(), HasSubstr("the model ran at scale 1"));

@@ -60,7 +60,8 @@ TEST(BudgetPolicy, EqualsBruteForce) {
     AssignmentProblem problem{
         {"a", "b", "c"}, torch::rand({2, 3, 3}, at::kDouble), {0.1, 0.2, 0.5}};
     if (round % 3 == 1) problem.divergence = (problem.divergence * 3).floor();  // ties and zeros
-    if (round % 3 == 2) {  // nearly proportional to the saving, where greedy choices are worst
+    // Make the divergence nearly proportional to the saving, the worst case for a greedy search.
+    if (round % 3 == 2) {
       for (double& cost : problem.cost) cost = torch::rand({}).item<double>();
       problem.cost[0] /= 10;
       problem.divergence = 1 - torch::tensor(problem.cost, at::kDouble) + problem.divergence / 50;
@@ -89,7 +90,8 @@ TEST(BudgetPolicy, IsNoWorseThanAlgorithm1AtItsCostOnAFullSizeModel) {
 }
 
 TEST(BudgetPolicy, SaysWhenTiesPreventAnExactSearch) {
-  // Uniform attention: a head loses exactly what it saves, so every assignment is on the front.
+  // With uniform attention a head's divergence equals its saving, so every assignment is on the
+  // Pareto front.
   AssignmentProblem problem;
   for (const double prime : {2.0, 3.0, 5.0, 7.0, 11.0, 13.0, 17.0, 19.0, 23.0}) {
     problem.patterns.push_back(std::to_string(prime));

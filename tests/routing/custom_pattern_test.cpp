@@ -1,4 +1,4 @@
-// A pattern that only this file knows goes all the way: scores, assignment, head map, model.
+// Tests a pattern registered only in this file end to end: scores, assignment, head map and model.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -41,7 +41,7 @@ class CustomPattern : public test::FolderTest {
     torch::manual_seed(9);
   }
 
-  /// Two layers of two heads, whose attention reaches the output.
+  /// Creates a model with two layers of two heads, whose attention affects the output.
   void make_model() const {
     auto about = model::nano_description();
     about.dit.layers = about.dit.num_heads = 2;
@@ -49,14 +49,15 @@ class CustomPattern : public test::FolderTest {
     model::initialise_model_folder(folder_, about, 7);
     auto tensors = checkpoint::load_safetensors(folder_ / "dit.safetensors");
     for (auto& [name, tensor] : tensors) tensor = tensor.clone();
-    tensors.at("head.head.weight").normal_(0, 0.1);  // zero in a new model
+    tensors.at("head.head.weight").normal_(0, 0.1);  // These weights are zero in a new model.
     checkpoint::write_safetensors(folder_ / "dit.safetensors", tensors);
     model::write_model_description(folder_, about);
   }
 };
 
 TEST_F(CustomPattern, TheWindowAsAMaskScoresLikeTheBuiltIn) {
-  for (const TokenGrid& grid : {TokenGrid{4, 14, 15}, TokenGrid{2, 2, 3}}) {  // 2 blocks; no rest
+  // The first grid is scored in two blocks of queries. In the second, the window covers every key.
+  for (const TokenGrid& grid : {TokenGrid{4, 14, 15}, TokenGrid{2, 2, 3}}) {
     const auto q = 3 * torch::randn({2, grid.count(), 2, 8}), k = torch::randn_like(q);
     const auto sums =
         score_sums(q, k, grid, {.window = {}, .patterns = {"masked_window", "window", "intra"}});
@@ -74,7 +75,7 @@ TEST_F(CustomPattern, ScoresDoNotDependOnTheOtherCandidates) {
     const auto alone = score_sums(q, k, grid, {.window = {}, .patterns = {names[i]}});
     EXPECT_TRUE(at::allclose(alone.squeeze(-1), all[i], 1e-12, 0)) << names[i];
   }
-  EXPECT_TRUE(at::allclose(all[1], all[2], 1e-12, 0));  // the same keys
+  EXPECT_TRUE(at::allclose(all[1], all[2], 1e-12, 0));  // Both patterns select the same keys.
 }
 
 TEST_F(CustomPattern, IsGivenToTheHeadThatAttendsThatWay) {
@@ -106,8 +107,8 @@ TEST_F(CustomPattern, IsScoredAssignedSavedLoadedAndTrained) {
                       pattern_costs(options, {grid})};
   nn::HeadMap map;
   map.layers = router.assign(scores);
-  ASSERT_EQ(count_heads(map, "temporal"), 2);  // 1/24 of global each
-  ASSERT_EQ(count_heads(map, "intra"), 2);     // 1/3 each
+  ASSERT_EQ(count_heads(map, "temporal"), 2);  // each costs 1/24 of a global head
+  ASSERT_EQ(count_heads(map, "intra"), 2);     // each costs 1/3 of a global head
   write_head_map(folder_ / "head_map.yaml", map);
 
   auto network = model::Network::load(folder_, {}, model::WeightsChoice::raw);
@@ -116,7 +117,7 @@ TEST_F(CustomPattern, IsScoredAssignedSavedLoadedAndTrained) {
   EXPECT_EQ(model::stage_macs(network.about, {3, 8, 12}).dit.self_attention,
             static_cast<double>(network.about.dit.head_dim() * 2 * 2 * 72 * (3 + 24)));
 
-  // The velocity and the gradients of all weights.
+  // `step` returns the DiT's predicted velocity and the gradients of all weights.
   const auto latent = network.project(lq).detach();
   const auto parameters = network.dit->parameters();
   for (const auto& parameter : parameters) parameter.requires_grad_();
@@ -134,7 +135,8 @@ TEST_F(CustomPattern, IsScoredAssignedSavedLoadedAndTrained) {
     for (auto& row : heads) std::ranges::replace(row, std::string("temporal"), name);
     return step(heads);
   };
-  const auto expected = with_temporal_as("window:5x1x1");  // the same keys by another kernel
+  // This window selects the same keys as "temporal", but runs on a different kernel.
+  const auto expected = with_temporal_as("window:5x1x1");
   EXPECT_FALSE(at::allclose(with_temporal_as("global").back(), expected.back(), 1e-4, 1e-5));
   for (const bool checkpointing : {false, true}) {
     network.dit->set_recompute(checkpointing);
