@@ -8,12 +8,12 @@
 
 namespace oasis::frame_ops::test {
 
-/// NaN if either holds one.
+/// Returns the largest absolute difference, or NaN if either tensor contains NaN.
 inline double largest_difference(const at::Tensor& a, const at::Tensor& b) {
   return (a - b).abs().max().item<double>();
 }
 
-/// Smooth detail of several sizes, mostly within [0, 1].
+/// Returns a smooth random texture with detail at several scales, mostly within [0, 1].
 inline at::Tensor texture(std::int64_t channels, std::int64_t height, std::int64_t width) {
   at::Tensor sum = at::full({1, channels, height, width}, 0.5F);
   for (const std::int64_t size : {4, 8, 16}) {
@@ -23,8 +23,8 @@ inline at::Tensor texture(std::int64_t channels, std::int64_t height, std::int64
   return sum.squeeze(0);
 }
 
-/// Arguments of `stabilise`: a noisy scene that moves by (2, -1) pixels, with a slightly wrong
-/// flow, a few pixels that change, and other detail in each upscaled frame.
+/// Inputs for `stabilise`: a noisy scene that moves by (2, -1) pixels, with a slightly wrong flow,
+/// a few pixels that change, and different detail in each upscaled frame.
 struct MovingScene {
   StabiliserHistory history;
   at::Tensor source, upscaled, motion;

@@ -50,7 +50,8 @@ TEST(Stabilise, EqualsTheOperatorsAtAnySize) {
 
 TEST(Stabilise, EqualsTheOperatorsWhereMotionIsRoughAndLeavesTheFrame) {
   MovingScene scene(13, 71, 4);
-  scene.source = scene.history.source = at::full_like(scene.source, 0.5);  // all is trusted
+  // With a flat source, the stabiliser trusts the history everywhere.
+  scene.source = scene.history.source = at::full_like(scene.source, 0.5);
   scene.motion = 3 * at::randn_like(scene.motion);
   expect_as_by_operators(scene);
 }
@@ -71,8 +72,8 @@ TEST(Stabilise, GivesTheSameBitsWhereverTheBandsMeet) {
   at::set_num_threads(before);
 }
 
-/// A network that removes all noise from a grey source, and adds detail that averages out in a
-/// cell.
+/// A grey source and the output of a network that removes all noise. The detail that it adds
+/// averages to zero within each source pixel.
 struct GreyScene {
   at::Tensor source = at::full({3, 9, 41}, 0.5F), upscaled;
 
@@ -118,7 +119,7 @@ TEST(Stabilise, LumaIsRoundedAndPadded) {
   const MovingScene scene(9, 35, 1);
   const at::Tensor difference = luma_pair(scene.source, scene.history.source, 48, 40) -
                                 luma_pair_by_operators(scene.source, scene.history.source, 48, 40);
-  EXPECT_LE(difference.abs().max().item<double>(), 1);  // at a tie
+  EXPECT_LE(difference.abs().max().item<double>(), 1);  // Rounding may differ at a tie.
   EXPECT_LT(difference.abs().mean().item<double>(), 0.01);
 }
 

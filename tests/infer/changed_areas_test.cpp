@@ -21,7 +21,7 @@ bool holds(const Area& area, std::int64_t row, std::int64_t column) {
          column < area.cols.end();
 }
 
-/// A smooth image with a camera's noise of 1.5 code values, another one each time.
+/// A smooth image, to which `seen` adds fresh camera noise of 1.5 code values on each call.
 class NoisyScene : public ::testing::Test {
  protected:
   NoisyScene() { torch::manual_seed(4); }
@@ -63,12 +63,13 @@ TEST_F(NoisyScene, FollowsTheLight) {
   next.narrow(1, 40, 10).narrow(2, 60, 10).fill_(1);
   const Changes both = changed_.push(next, kMargin);
   ASSERT_EQ(both.areas.size(), 1U);
-  EXPECT_EQ(both.areas[0].of(both.light).abs().max().item<double>(), 0);  // it was made in it
+  // The area is upscaled again at the new brightness, so it needs no offset.
+  EXPECT_EQ(both.areas[0].of(both.light).abs().max().item<double>(), 0);
   EXPECT_NEAR(both.light[0][150][300].item<double>(), 6.0 / 255, 1e-5);
   EXPECT_EQ(changed_.push(scene_ + 9.0 / 255, kMargin).areas[0].pixels(), 200 * 330);
 }
 
-/// Bicubic as a network that sees each frame by itself. Counts the pixels that it is given.
+/// Bicubic upscaling that acts as a per-frame network, and counts the pixels that it is given.
 class PixelCounter : public model::BicubicModel {
  public:
   at::Tensor upscale(const at::Tensor& lq) override {
@@ -88,7 +89,8 @@ TEST(ChangedAreas, GiveTheFramesOfWholeOnes) {
     for (std::int64_t y = 40; y < 60; ++y) {  // a bar that moves slowly
       std::fill_n(video[i].rgb.begin() + y * width + 100 + (i < 5 ? 1 : i), 10, 0.9F);
     }
-    for (float& value : video[i].rgb) value += i == 2 || i == 3 ? 5.0F / 255 : 0;  // a lamp
+    // A lamp brightens frames 2 and 3.
+    for (float& value : video[i].rgb) value += i == 2 || i == 3 ? 5.0F / 255 : 0;
   }
   SceneSettings settings;
   settings.part_frames = 6;

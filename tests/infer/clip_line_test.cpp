@@ -19,7 +19,7 @@
 namespace oasis::infer {
 namespace {
 
-/// A device that may wait for others, and may fail for good.
+/// A mock model on one device, which can wait for other devices and can fail permanently.
 struct SharedNearestModel final : NearestModel {
   at::Tensor upscale(const at::Tensor& lq) override {
     thread = std::this_thread::get_id();
@@ -33,14 +33,14 @@ struct SharedNearestModel final : NearestModel {
     return NearestModel::upscale(lq);
   }
 
-  std::function<bool()> may_work;  ///< each clip takes until this holds
-  std::atomic<int> begun = 0;      ///< clips
+  std::function<bool()> may_work;  ///< Each clip blocks until this returns true.
+  std::atomic<int> begun = 0;      ///< The number of clips started.
   std::atomic<bool> failed = false;
-  int lasts = 1'000'000;   ///< clips that it makes before it fails
-  std::thread::id thread;  ///< that it works on
+  int lasts = 1'000'000;   ///< The number of clips that succeed before the device fails.
+  std::thread::id thread;  ///< The thread that last called `upscale`.
 };
 
-/// Such devices, and the frames that they make together.
+/// `count` mock devices, combined into one `ModelCopies`.
 struct Devices {
   explicit Devices(int count, bool frames_alone = false) {
     std::vector<std::unique_ptr<model::ClipModel>> owned;
@@ -57,7 +57,7 @@ struct Devices {
   std::unique_ptr<model::ModelCopies> together;
 };
 
-/// Three scenes, of which one is as long as a chunk; a frame is repeated.
+/// Returns three scenes, one of which is exactly one chunk long. One frame is repeated.
 std::vector<media::Frame> three_scenes() {
   auto video = noise_video(31, 32, 24);
   const auto brighten = [&](std::size_t from, std::size_t to, float value) {
@@ -80,7 +80,7 @@ void expect_equal(const std::vector<media::Frame>& made, const std::vector<media
   }
 }
 
-/// With one thread each, so that the devices do not wait for each other.
+/// Limits LibTorch to one thread per device, so that the devices do not wait for each other.
 class ClipLines : public testing::Test {
  protected:
   void SetUp() override { at::set_num_threads(1); }
@@ -97,7 +97,8 @@ TEST_F(ClipLines, DevicesMakeTheFramesOfOne) {
       const auto scene = settings_of(5, 2, {16, 16});
       UpscaleSettings settings;
       settings.skip = skip;
-      if (frames_alone && skip > 0) continue;  // needs the parts of a run that was interrupted
+      // Skipping frames with a per-frame model needs the parts of an interrupted run.
+      if (frames_alone && skip > 0) continue;
       UpscaleReport alone, shared;
       const auto wanted =
           upscale_video(*Devices(1, frames_alone).together, video, scene, &alone, settings);
@@ -105,7 +106,8 @@ TEST_F(ClipLines, DevicesMakeTheFramesOfOne) {
       EXPECT_EQ(alone.scene_cuts, 2);
       for (const int count : {2, 3}) {
         Devices devices(count, frames_alone);
-        for (auto* model : devices.models) {  // or one may take all clips
+        // Each device waits until all have started, because one could otherwise take every clip.
+        for (auto* model : devices.models) {
           model->may_work = [&] {
             return std::ranges::all_of(devices.models, [](auto* each) { return each->begun > 0; });
           };
@@ -148,7 +150,8 @@ TEST_F(ClipLines, AFailingDeviceHandsItsClipToTheOthers) {
   for (const int lasts : {0, 2}) {
     Devices devices(3);
     devices.models[0]->lasts = lasts;
-    devices.models[1]->may_work = [&] {  // or it may take all clips
+    // Device 1 waits until the others have failed, because it could otherwise take every clip.
+    devices.models[1]->may_work = [&] {
       return devices.models[0]->failed && devices.models[2]->failed;
     };
     devices.models[2]->lasts = 1;

@@ -60,7 +60,7 @@ class Faithful : public ::testing::Test {
     return -10 * std::log10((a - b).square().mean().item<double>());
   }
 
-  /// With windows of 8x8 pixels.
+  /// Returns SSIM over windows of 8x8 pixels.
   static double ssim(const at::Tensor& a, const at::Tensor& b) {
     const auto mean = [](const at::Tensor& x) { return at::avg_pool2d(x, 8); };
     const at::Tensor products = mean(a) * mean(b), squares = mean(a).square() + mean(b).square();

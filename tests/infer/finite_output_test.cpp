@@ -1,4 +1,4 @@
-// A diverged model is an error, never black frames.
+// A diverged model must cause an error, not black frames.
 #include <gmock/gmock.h>
 #include <torch/torch.h>
 
@@ -14,7 +14,7 @@ namespace {
 
 class DivergedModel : public test::FolderTest {
  protected:
-  /// A small Compact network whose tensors of these names are filled with `value`.
+  /// Writes a small Compact network in which the tensors `names` are filled with `value`.
   void write_model(const std::vector<std::string>& names, double value) const {
     auto weights =
         checkpoint::load_safetensors(test::write_tiny_compact(folder_ / "sound.safetensors", 4));

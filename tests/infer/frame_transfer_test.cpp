@@ -20,7 +20,7 @@
 namespace oasis::infer {
 namespace {
 
-/// What `ColorConverter` makes of an RGB frame.
+/// Converts an RGB frame to `format` with `ColorConverter`.
 media::FrameHandle converted_frame(const media::Frame& frame, AVPixelFormat format, int matrix,
                                    bool full_range) {
   media::FrameHandle raster = media::new_picture(format, frame.width, frame.height);
@@ -75,7 +75,7 @@ TEST(YuvTransfer, DuplicatesAreUpscaledOnceAndFormatsMayChange) {
     if (image) image->layout.matrix = matrix;
     return media::NativeFrame{{}, image};
   };
-  // The same samples under another matrix are another frame.
+  // The same YUV samples with a different colour matrix count as a different frame.
   const std::vector<media::NativeFrame> frames = {yuv(0, 1), yuv(0, 1),  yuv(1, 1),  yuv(1, 1),
                                                   yuv(1, 5), {video[0]}, {video[0]}, yuv(0, 1)};
   NearestModel network;

@@ -18,7 +18,7 @@ media::ColorInfo hdr(int transfer, int primaries = kBt2020) {
   return {.matrix = primaries, .primaries = primaries, .transfer = transfer};
 }
 
-/// One pixel.
+/// Returns a `[3, 1, 1]` image.
 at::Tensor pixel(double red, double green, double blue) {
   return torch::tensor({red, green, blue}, at::kFloat).view({3, 1, 1});
 }
@@ -50,14 +50,14 @@ TEST(HdrLook, ShowsReferenceWhiteAlike) {
   }
 }
 
-/// What HLG makes of scene light.
+/// The HLG OETF: returns the signal for linear scene light.
 double hlg_code(double light) {
   return light <= 1.0 / 12 ? std::sqrt(3 * light)
                            : 0.17883277 * std::log(12 * light - 0.28466892) + 0.55991073;
 }
 
-/// Skin, sky, foliage and the like (linear BT.709) are as colourful in HLG of BT.2020 as BT.709
-/// would have shown them.
+/// Natural colours such as skin, sky and foliage (given in linear BT.709) must look as saturated
+/// when they come from BT.2020 HLG as they would in BT.709.
 TEST(HdrLook, OrdinaryThingsAreNotPale) {
   const std::array<std::array<double, 3>, 6> things = {{{0.171, 0.084, 0.058},
                                                         {0.539, 0.305, 0.223},
@@ -82,7 +82,7 @@ TEST(HdrLook, OrdinaryThingsAreNotPale) {
   EXPECT_NEAR(shown / wanted, 1, 0.05);
 }
 
-/// Levels above white and colours outside the cube too.
+/// Includes levels above white and colours outside the RGB cube.
 TEST(HdrUpscaling, ReturnsEveryColour) {
   for (const int transfer : {kHlgCode, kPqCode}) {
     for (const auto& [red, green, blue] :
@@ -109,8 +109,8 @@ TEST(HdrUpscaling, ReturnsEveryColour) {
 }
 
 TEST(HdrToSdr, ShowsGreysAsHlgDoes) {
-  // PQ codes of 10, 100, 203 and 1000 cd/m2, HLG's code for the same light on a screen of 1000, and
-  // for PQ graded at 4000, after BT.2390's curve.
+  // Each row has the PQ code of 10, 100, 203 or 1000 cd/m2, the HLG code of the same luminance on a
+  // 1000 cd/m2 display, and that HLG code after BT.2390 tone mapping from a 4000 cd/m2 master.
   const std::array<std::array<double, 3>, 4> points = {{{0.29970, 0.2542, 0.2542},
                                                         {0.50808, 0.6296, 0.6296},
                                                         {0.58069, 0.7499, 0.7499},

@@ -22,7 +22,8 @@ using ::testing::HasSubstr;
 
 constexpr std::int64_t kPlanGB = 1'000'000'000;
 
-/// Costs about as much as OASIS 1.3B: a decoder's working set, and the result.
+/// A mock that reports about the memory cost of OASIS 1.3B: the decoder's working set plus the
+/// output.
 struct StatedCostModel final : model::ClipModel {
   at::Tensor upscale(const at::Tensor&) override { return {}; }
   c10::Device device() const override { return c10::Device(c10::kCUDA, 0); }
@@ -46,7 +47,7 @@ double computed_over_frame(const ModelPlan& plan, Size frame) {
          static_cast<double>(frame_bytes(frame));
 }
 
-/// The message with which `request` is refused; empty if it is not.
+/// Returns the error message with which `request` is refused, or "" if it is accepted.
 std::string refusal_of(model::ClipModel& model, const SceneSettings& settings,
                        const PlanRequest& request, const MemoryBudget& budget) {
   try {
@@ -175,7 +176,7 @@ TEST(MemoryPlanner, KeepsARequestedTileIfItFits) {
   EXPECT_THAT(::testing::internal::GetCapturedStderr(), HasSubstr("--tile does not fit"));
 }
 
-/// FlashVSR+ Turbo's cost without its weights.
+/// A mock that reports the memory cost of FlashVSR+ Turbo, and loads no weights.
 struct StatedFlashVsr final : model::ClipModel, model::StreamingModel {
   at::Tensor upscale(const at::Tensor&) override { return {}; }
   c10::Device device() const override { return c10::Device(c10::kCUDA, 0); }

@@ -1,4 +1,4 @@
-// With default options, what changed in the source changes in the output, in that frame.
+// With default options, a change in the source must appear in the same frame of the output.
 #include <gtest/gtest.h>
 #include <torch/torch.h>
 
@@ -41,7 +41,7 @@ class NoGhosts : public ::testing::Test {
     return least + static_cast<std::int64_t>(random_()) % (most - least + 1);
   }
 
-  /// Coverage `[1, H, W]` of lines of glyphs, each some segments of a seven-segment display.
+  /// Returns a `[1, H, W]` mask of lines of text. Each glyph is a random seven-segment pattern.
   at::Tensor text(std::int64_t top, std::int64_t lines) {
     at::Tensor mask = at::zeros({1, kHeight, kWidth});
     for (std::int64_t y = top; y < top + 12 * lines; y += 12) {
@@ -59,7 +59,7 @@ class NoGhosts : public ::testing::Test {
     return mask;
   }
 
-  /// Coverage of `count` streaks of that length.
+  /// Returns a mask of `count` vertical streaks of `length` pixels.
   at::Tensor particles(std::int64_t count, std::int64_t length) {
     at::Tensor mask = at::zeros({1, kHeight, kWidth});
     for (std::int64_t i = 0; i < count; ++i) {
@@ -77,7 +77,7 @@ class NoGhosts : public ::testing::Test {
     std::vector<at::Tensor> source, stabilised, plain;
   };
 
-  /// What `oasis-student` makes of a scene in 8 bits, with default options and `--no-stabilise`.
+  /// Upscales an 8-bit scene with `oasis-student`, with default options and with `--no-stabilise`.
   static Outputs upscaled(const Scene& scene, std::int64_t frames) {
     static const auto model = model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-student", {});
     Outputs outputs;
@@ -114,7 +114,8 @@ class NoGhosts : public ::testing::Test {
     }
   }
 
-  /// The largest difference between both outputs of a frame, in code values of 8 bits.
+  /// Returns the largest difference between a frame's stabilised and plain outputs, in 8-bit code
+  /// values.
   static double trace(const Outputs& outputs, std::size_t frame) {
     return 255 * (outputs.stabilised[frame] - outputs.plain[frame]).abs().max().item<double>();
   }
@@ -127,7 +128,7 @@ TEST_F(NoGhosts, RandomOverlaysOnFootage) {
     SCOPED_TRACE(seed);
     random_.seed(seed);
     const auto frames = footage(12);
-    const bool frozen = seed % 2 == 0;  // so that areas are reused
+    const bool frozen = seed % 2 == 0;  // With a still background, unchanged areas are reused.
     const std::int64_t shown = between(2, 5), scroll = between(0, 2), fade_from = between(3, 9);
     const std::int64_t drops = between(0, 60), length = between(1, 6);
     const double ink = 0.25 * static_cast<double>(between(0, 4));
@@ -177,7 +178,7 @@ TEST_F(NoGhosts, ASlideShowsNothingOfTheLastOne) {
 
 TEST_F(NoGhosts, NothingRemainsOfAFadeToBlack) {
   const at::Tensor title = text(20, 1).expand({3, -1, -1});
-  for (const double step : {32.0, 2.0}) {  // code values a frame
+  for (const double step : {32.0, 2.0}) {  // code values per frame
     const auto scene = [&](std::int64_t t) {
       return title * (step * static_cast<double>(8 - t) / 255);
     };
@@ -185,7 +186,7 @@ TEST_F(NoGhosts, NothingRemainsOfAFadeToBlack) {
   }
 }
 
-// Too faint and small to count beside a camera's noise, but this source has none.
+// The star is too faint and small to be detected in camera noise, but this source has no noise.
 TEST_F(NoGhosts, AFaintStarAppearsAtOnce) {
   const at::Tensor night = at::full({3, kHeight, kWidth}, 0.1), star = particles(1, 1);
   const Outputs outputs =

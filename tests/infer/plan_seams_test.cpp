@@ -21,12 +21,12 @@
 #include "nearest_model.h"
 #include "oasis/media/video_reader.h"
 
-// Every kind of memory plan, with real values: tiles and chunks must join without a seam.
+// Runs every type of memory plan on real data: tiles and chunks must join without a seam.
 
 namespace oasis::infer {
 namespace {
 
-/// One scene `[F, 3, h, w]` -> `[F, 3, H, W]` on the CPU.
+/// Upscales one scene `[F, 3, h, w]`, and returns `[F, 3, H, W]` on the CPU.
 at::Tensor through_scenes(SceneModel& scenes, const at::Tensor& video) {
   const c10::InferenceMode no_gradients;
   std::vector<at::Tensor> frames;
@@ -44,7 +44,7 @@ at::Tensor by_plan(model::ClipModel& model, const at::Tensor& video, const Model
   return through_scenes(*drive_scenes(model, {}, plan), video);
 }
 
-/// A part of the sample video, `[F, 3, height, width]`.
+/// Returns a crop of the sample video, `[F, 3, height, width]`.
 at::Tensor sample_crop(std::size_t count, std::int64_t width, std::int64_t height) {
   const auto reader =
       media::VideoReader::open(std::filesystem::path(OASIS_SOURCE_DIR) / "samples" / "sample.mp4");
@@ -85,7 +85,7 @@ TEST(PlanSeams, TilesAndChunksThatDisagreeFadeIntoEachOtherOnCpuAndGpu) {
   }
 }
 
-/// Restores clips at scale 1, and has overflowed.
+/// A mock restorer at scale 1 that returns NaN, as after an overflow.
 struct OverflowingRestorer final : NearestModel {
   at::Tensor upscale(const at::Tensor& lq) override { return lq * NAN; }
   model::ClipRules rules() const override { return {.frame_step = 4, .scale = 1}; }
@@ -98,7 +98,7 @@ TEST(PlanSeams, RestoredTilesKeepNanForTheCheckOfTheOutput) {
   EXPECT_TRUE(result.isnan().all().item<bool>());
 }
 
-/// One value of its third result is not finite.
+/// A mock model that writes the non-finite value `damage` into its third result.
 struct DamagingModel final : NearestModel {
   at::Tensor upscale(const at::Tensor& lq) override {
     at::Tensor result = enlarge(lq);
@@ -195,7 +195,7 @@ TEST(PlanSeams, ASmallDitIsTiledAndItsLatentDecodedOnce) {
   const at::Tensor left = by_plan(*model, video.narrow(3, 0, 64), {5, 0, {64, 96}, 1});
   EXPECT_TRUE(at::allclose(by_plan(*model, video, plan).narrow(3, 0, 192), left.narrow(3, 0, 192),
                            0, 1e-4));
-  request.recorded = "33/8/68x96/device";  // as release 8480a6e9 planned it
+  request.recorded = "33/8/68x96/device";  // the plan that release 8480a6e9 recorded
   EXPECT_EQ(planned().record(), request.recorded);
 }
 
@@ -232,7 +232,8 @@ TEST(PlanSeams, FlashVsrStepsNoMoreThanInOneStream) {
       EXPECT_LT(largest_step(result, axis), 1.2 * largest_step(whole, axis)) << plan.chunk;
     }
     if (plan != runs) continue;
-    // Frame 9 is the third of six in which the second run fades in; only the left tile is here.
+    // Frame 9 is the third of the six frames in which the second run fades in. Only the left tile
+    // covers the compared columns.
     const auto left_of_run = [&](std::int64_t first) {
       const at::Tensor run = by_plan(*model, video.narrow(0, first, 13).narrow(3, 0, 64), {});
       return run[9 - first].narrow(2, 0, 128).clamp(-2, 2);
@@ -268,11 +269,12 @@ struct ShortOfMemoryModel final : NearestModel {
     if (fails_in-- == 0) throw std::bad_alloc();
     return NearestModel::upscale(lq);
   }
-  int fails_in = -1;  ///< calls from now
+  /// The number of calls that succeed before the failure; negative for no failure.
+  int fails_in = -1;
 };
 
-/// Upscales two scenes, of which the first `done` frames are not wanted, into a receiver that runs
-/// out of memory once, at frame `fails_at`. Expects each frame once, in order.
+/// Upscales two scenes, skipping the first `done` frames, into a receiver that runs out of memory
+/// once, at frame `fails_at`. Expects each frame once, in order.
 void expect_recovery(const ModelChain& models, std::int64_t done, std::size_t fails_at) {
   const c10::InferenceMode no_gradients;
   torch::manual_seed(1);
@@ -345,7 +347,8 @@ TEST(OutOfMemory, InAStreamLosesNoFrame) {
   const auto scenes = make_scene_model(*model, {});
   int frames = 0, failures = 0;
   scenes->deliver_to([&](const at::Tensor&) {
-    if (frames == 5 && ++failures <= 2) throw std::bad_alloc();  // then caches on the host, too
+    // Fail twice, so that the recovery also moves the caches to host memory.
+    if (frames == 5 && ++failures <= 2) throw std::bad_alloc();
     ++frames;
   });
   const c10::InferenceMode no_gradients;

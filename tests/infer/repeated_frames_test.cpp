@@ -19,7 +19,7 @@ namespace {
 
 using FrameList = std::vector<at::Tensor>;
 
-/// As with a real model, each result depends on its whole chunk and on its place there.
+/// As with a real model, each output frame depends on its whole chunk and on its position in it.
 struct MixingModel final : NearestModel {
   at::Tensor upscale(const at::Tensor& lq) override {
     const at::Tensor place = at::arange(lq.size(2), lq.options()).view({-1, 1, 1});
@@ -27,7 +27,7 @@ struct MixingModel final : NearestModel {
   }
 };
 
-/// One frame of noise per letter. A letter that follows itself gives the same tensor again.
+/// Returns one noise frame per letter. Consecutive equal letters share the same tensor.
 FrameList frames_like(const std::string& letters) {
   torch::manual_seed(0);
   FrameList frames;
@@ -38,7 +38,8 @@ FrameList frames_like(const std::string& letters) {
   return frames;
 }
 
-/// Runs that start at many places of a chunk, and some that are longer than two chunks.
+/// Runs of repeated frames that start at many positions in a chunk. Some are longer than two
+/// chunks.
 constexpr const char* kRuns = "abcdefghijkllllllllllllllllllllmnnooopqqqqqqqqqqqrsttttt";
 
 SceneSettings in_chunks(std::int64_t chunk, std::int64_t overlap, bool reuse = true) {

@@ -11,7 +11,7 @@ namespace {
 
 constexpr double kCode = 1.0 / 255;
 
-/// Brighter towards the right, with a dark square in it.
+/// Returns a frame that gets brighter towards the right and contains a dark square.
 at::Tensor dark_square() {
   at::Tensor frame = torch::linspace(0.2, 0.8, 48).expand({3, 40, 48}).clone();
   frame.narrow(1, 10, 12).narrow(2, 20, 12) *= 0.3;

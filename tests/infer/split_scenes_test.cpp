@@ -22,7 +22,7 @@ struct IdentityRestorer final : NearestModel {
   model::ClipRules rules() const override { return {.frame_step = 4, .scale = 1}; }
 };
 
-/// A `NearestModel` that splits, and counts the calls of its halves.
+/// A `NearestModel` that splits into a restorer and an upscaler. The upscaler counts its calls.
 struct SplittingModel final : NearestModel, model::LatentModel {
   bool has_latent() const override { return true; }
   at::Tensor latent_of(const at::Tensor& /*lq*/) override { return {}; }

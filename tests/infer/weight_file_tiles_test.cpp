@@ -14,7 +14,7 @@ namespace {
 class WeightFileTiles : public test::FolderTest {
  protected:
   /// Upscales a frame of odd size whole and in tiles, and compares both with the bare network.
-  /// Tiles may change a pixel by `largest`.
+  /// Tiling may change a pixel by at most `largest`.
   static void expect_no_seams(const std::filesystem::path& file, std::int64_t scale,
                               double largest) {
     const auto network = model::load_clip_model(file, {});
@@ -50,7 +50,8 @@ TEST_F(WeightFileTiles, KeepThePhaseAndThePaddingOfUnshuffledPixels) {
     auto weights = test::random_weights(shapes, 0.8, 1);
     weights["conv_last.bias"].fill_(0.5);
     checkpoint::write_safetensors(folder_ / "net.safetensors", weights);
-    // A random network weighs distant pixels as much as near ones, beyond the overlap too.
+    // The tolerance is wide because a random network weights distant pixels as much as near ones,
+    // even beyond the tile overlap.
     expect_no_seams(folder_ / "net.safetensors", scale, 8.0 / 255);
   }
 }

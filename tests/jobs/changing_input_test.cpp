@@ -1,4 +1,4 @@
-// Inputs that change midway through the whole program, and what --verify finds.
+// Runs oasis-infer on inputs whose format changes midway, and tests what --verify detects.
 #include <fmt/format.h>
 #include <sys/wait.h>
 
@@ -47,7 +47,7 @@ TEST_F(ChangingInput, PartsRangesAndPipesAgreeWithOneRun) {
   ASSERT_EQ(infer("- piped.mkv --codec ffv1 < in.ts"), 0) << said();
   expect_clean(watch(at("piped.mkv"), {}), 4.8, 0.006);
 
-  // 25 progressive frames and 10 fields.
+  // The range covers 25 progressive frames and 10 fields.
   ASSERT_EQ(infer("in.ts range.mkv --frames 5:40"), 0) << said();
   const std::string samples = run("ffmpeg -nostdin -i " + at("range.mkv") + " -ar 1000 -f s8 -");
   EXPECT_NEAR(static_cast<double>(samples.size()), 1200, 40);
@@ -63,7 +63,8 @@ TEST_F(ChangingInput, AGrowingVideoIsUpscaledFromItsLargestSize) {
   EXPECT_EQ(infer("in.ts out.mkv --verify"), 0) << said();
 }
 
-/// Its parts have the frames and the time base of one filter chain for the whole video.
+/// An earlier release applied one filter chain to the whole video. The remaining parts of its job
+/// must use the same chain, so that their frames and time base match.
 TEST_F(ChangingInput, AJobOfAnEarlierReleaseKeepsItsFilters) {
   make_video("in.mkv", {{hard_pulldown, 40}, {soft_pulldown, 20}});
   const std::string chain =

@@ -9,7 +9,7 @@ namespace {
 
 constexpr double kHour = 3600;
 
-/// Of a video that takes the student 9 hours.
+/// Returns the timings for a video that the student upscales in 9 hours.
 LearningSpeeds long_video() { return {1, 0.5, 9 * kHour, 450 * kHour}; }
 
 double before_video(const LearningPlan& plan, const LearningSpeeds& speeds) {

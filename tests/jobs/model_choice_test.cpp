@@ -26,10 +26,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// A small network of Real-ESRGAN in ncnn's files.
+/// A small Real-ESRGAN network in ncnn format.
 const fs::path kSmallNetwork = OASIS_SOURCE_DIR "/tests/model/realesrgan/small_rrdb.param";
 
-/// Settings and installed models of its own, and no network.
+/// Isolates the tests from the user's settings and installed models, and from the internet.
 class ChooseModel : public test::FolderTest {
  protected:
   ChooseModel() {
@@ -53,7 +53,8 @@ class ChooseModel : public test::FolderTest {
     std::ofstream(folder_ / "models" / name / "SHA256SUMS");
   }
 
-  /// Has the catalogue say that the published network is `file`, to be fetched from `address`.
+  /// Writes a user catalogue in which realesrgan-x4plus is `file`, downloaded from the URL
+  /// `address`.
   void publish(const fs::path& file, const std::string& address) const {
     fs::create_directories(folder_ / "config/oasis");
     std::ofstream(folder_ / "config/oasis/catalogue.yaml")
@@ -63,7 +64,7 @@ class ChooseModel : public test::FolderTest {
         << address << "\"}\n";
   }
 
-  /// An official checkpoint, as somebody may have it.
+  /// Writes a miniature checkpoint in the official format, as a user might have downloaded it.
   fs::path write_official() const {
     fs::create_directories(folder_ / "cache/oasis/downloads");
     realesrgan::convert_realesrgan(kSmallNetwork, folder_ / "small", {});

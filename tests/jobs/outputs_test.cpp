@@ -12,7 +12,7 @@
 
 #include "support/folder_test.h"
 
-// Which format, codec, name and frame rate an output gets, through the whole program.
+// Runs oasis-infer to test which format, codec, name and frame rate an output gets.
 
 namespace oasis::jobs {
 namespace {
@@ -28,7 +28,7 @@ class Outputs : public test::FolderTest {
     return shell(fmt::format(OASIS_BIN_DIR "/oasis-infer {} --model {}", arguments, model));
   }
 
-  /// Three frames of a test pattern, unless `options` say otherwise.
+  /// Writes three frames of a test pattern, unless `options` say otherwise.
   void put(const std::string& name, const std::string& options = "") const {
     fs::create_directories((folder_ / name).parent_path());
     make_clip(name, "-f lavfi -i testsrc2=s=32x32 -frames:v 3 " + options);
@@ -50,7 +50,7 @@ class Outputs : public test::FolderTest {
     return names;
   }
 
-  /// Makes the journal of an output one of release 2a1c1b8.
+  /// Rewrites an output's journal in the format of release 2a1c1b8.
   void make_journal_released(const std::string& output) const {
     const std::string name = output + ".part.d/journal.json";
     auto journal = nlohmann::json::parse(read_file(name));

@@ -13,7 +13,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-// What a reader sees.
+// A script that runs in the preview page and checks what the browser displays.
 constexpr const char* kPreviewProbe = R"js(
 <script>
 addEventListener('load', () => {
@@ -46,7 +46,7 @@ addEventListener('load', () => {
 class Preview : public ::testing::Test {
  protected:
   void SetUp() override {
-    // Only what ships is here.
+    // An empty models folder leaves only the bundled models available.
     setenv("OASIS_MODELS_DIR", (folder_ / "models").c_str(), 1);
     test::make_clip(video(), "-f lavfi -i testsrc2=s=64x48:r=25:d=4 -c:v ffv1 -g 25");
     options_.input = video();

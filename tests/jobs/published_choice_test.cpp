@@ -1,4 +1,5 @@
-// The automatic choice among the catalogue's models, which a local server publishes in miniature.
+// Tests the automatic choice among the catalogue's models. A local server serves miniatures of
+// them.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <stdlib.h>
@@ -138,7 +139,7 @@ TEST_F(PublishedChoice, AJobKeepsTheModelThatItBeganWith) {
   options.size.scale = 2;
   options.resume = true;
   options.video_shard.plan = 1;
-  options.model = "realesr-animevideov3";  // which earlier releases chose
+  options.model = "realesr-animevideov3";  // the automatic choice of earlier releases
   upscale_file(options);
   options.model.clear();
   options.video_shard = {.part = 1};

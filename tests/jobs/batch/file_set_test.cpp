@@ -19,7 +19,7 @@
 #include "support/folder_test.h"
 #include "support/waiting.h"
 
-// Folders of videos and photos through the whole program.
+// Runs oasis-infer on folders of videos and photos.
 
 namespace oasis::jobs {
 namespace {
@@ -31,7 +31,7 @@ class FileSet : public test::FolderTest {
  protected:
   void SetUp() override { fs::create_directory(folder_ / "in"); }
 
-  /// A clip or image of a test pattern, in the test's folder.
+  /// Writes a clip or image of a test pattern to the test's folder.
   void put(const std::string& name, int frames = 3, const std::string& size = "32x24") const {
     fs::create_directories((folder_ / name).parent_path());
     make_clip(name, fmt::format("-f lavfi -i testsrc=s={} -frames:v {}", size, frames));
@@ -45,7 +45,8 @@ class FileSet : public test::FolderTest {
     return shell(command(arguments) + " >/dev/null 2>log");
   }
 
-  /// Runs and returns how many files came to which end.
+  /// Runs the program, expects exit code `code`, and returns the number of files in each final
+  /// state.
   std::map<std::string, int> states_after(const std::string& arguments, int code) const {
     EXPECT_EQ(run(arguments + " --json report.json"), code) << log();
     std::map<std::string, int> states;
@@ -105,7 +106,7 @@ TEST_F(FileSet, VideosAndPhotosAreMadeWithTheirFolders) {
   for (const char* name : {"in/sub/broken.mp4", "in/empty.mov", "in/notes.txt"}) {
     EXPECT_NE(log().find(name), std::string::npos) << name << " is not named in\n" << log();
   }
-  // Again: nothing is done, whole or broken.
+  // A second run produces nothing: finished files are skipped, and broken ones fail again.
   const auto time = fs::last_write_time(folder_ / "out/a.mp4");
   EXPECT_EQ(states_after("in out --codec h264", 6),
             (std::map<std::string, int>{{"done before", 5}, {"failed", 2}}));
@@ -117,7 +118,7 @@ TEST_F(FileSet, OnlyWhatIsWholeAndOfTheseOptionsIsSkipped) {
   for (const char* name : {"in/1.mp4", "in/2.mkv", "in/3.webm", "in/4.mov"}) put(name);
   ASSERT_EQ(run("in out"), 0) << log();
   EXPECT_EQ(states_after("in out", 0), (std::map<std::string, int>{{"done before", 4}}));
-  // One was cut short, one is of another source by now, one is somebody's own.
+  // Output 1 is truncated, the source of 2 changes, 3 is deleted, and 4 becomes a user's own file.
   fs::resize_file(folder_ / "out/1.mp4", fs::file_size(folder_ / "out/1.mp4") - 1);
   put("in/2.mkv", 4);
   std::ofstream(folder_ / "out/4.mov") << "mine";
@@ -153,7 +154,7 @@ TEST_F(FileSet, TakesAPatternAndAnOutputInTheFolder) {
   EXPECT_EQ(run("'in/*.mkv' none --codec nonsense"), 6);
   EXPECT_NE(log().find("in/c.mkv: "), std::string::npos) << "not named in\n" << log();
   EXPECT_EQ(run("'in/*.mkv' one.mkv"), 2);
-  for (int i = 0; i < 2; ++i) {  // the second finds no sources in what the first has made
+  for (int i = 0; i < 2; ++i) {  // The second run must not take the first run's outputs as inputs.
     ASSERT_EQ(run("in in/large"), 0) << log();
     EXPECT_EQ(names_in("in/large"), (Names{"a.mp4", "b.mkv", "c.mkv", "sub/d.mkv"}));
   }
@@ -176,7 +177,8 @@ TEST_F(FileSet, TwoRunsShareAFolder) {
   }
   EXPECT_EQ(made.size(), 12);
   for (const auto& [name, times] : made) EXPECT_EQ(times, 1) << name;
-  EXPECT_TRUE(codes[0] == 0 || codes[1] == 0);  // 6: the other was still at the last one
+  // One run may exit with 6 if the other was still processing the last file.
+  EXPECT_TRUE(codes[0] == 0 || codes[1] == 0);
   EXPECT_EQ(names_in("out"), names);
 }
 

@@ -30,7 +30,7 @@ class PhotoSet : public test::FolderTest {
  protected:
   void SetUp() override { fs::create_directory(folder_ / "in"); }
 
-  /// An image of one gray, in the set or beside it.
+  /// Writes a uniformly gray image to `name`, relative to the test's folder.
   void put(const std::string& name, int width, int height, float gray = 0.5F) const {
     media::Frame frame;
     frame.resize(width, height);
@@ -55,7 +55,7 @@ class PhotoSet : public test::FolderTest {
 
   std::string log() const { return read_file(folder_ / "log"); }
 
-  /// Names and contents of what lies in a folder.
+  /// Returns the name and contents of each file in a folder.
   std::map<std::string, std::string> files_in(const std::string& folder) const {
     std::map<std::string, std::string> files;
     if (!fs::exists(folder_ / folder)) return files;
@@ -104,7 +104,7 @@ TEST_F(PhotoSet, GrayPhotosOfSixteenBitsKeepTheirLevel) {
   EXPECT_TRUE(result.gray);
   EXPECT_EQ(result.bit_depth, 16);
   EXPECT_NEAR(result.frame.rgb[100] * 65535, 12345, 1);
-  // A video of one frame, where a video is asked for.
+  // With a video extension for the output, a photo becomes a one-frame video.
   ASSERT_EQ(run("in.png out.mp4"), 0) << log();
   EXPECT_EQ(run("in.png out.mp4 --verify"), 0) << log();
 }
@@ -172,7 +172,7 @@ TEST_F(PhotoSet, OnlyItsOwnPhotosAreReplaced) {
   EXPECT_EQ(run("in out --overwrite --scale 2"), 0) << log();
   EXPECT_EQ(media::read_image(folder_ / "out/2.png").frame.width, 32);
   EXPECT_EQ(names_of("out").size(), 4);
-  // Neither is the input, by any name.
+  // The input folder is never overwritten, however its path is spelled.
   const auto source = files_in("in");
   for (const char* output : {"in", "in/", "."}) {
     EXPECT_EQ(run(std::string("in ") + output + " --overwrite"), 2) << output;
@@ -236,7 +236,7 @@ TEST_F(PhotoSet, OnePhotoGoesByTheNameOfItsOutput) {
 }
 
 TEST_F(PhotoSet, TransparencyIsEnlargedWithoutFringes) {
-  // A red disc of soft edge, with hidden green around it.
+  // A red disc with a soft edge, surrounded by fully transparent green.
   make_clip("logo.png",
             "-f lavfi -i \"color=red:s=64x48,format=rgba,"
             "geq=r='255*lt(hypot(X-32,Y-24),16)':g='255*gte(hypot(X-32,Y-24),16)':b=0:"

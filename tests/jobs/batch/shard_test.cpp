@@ -12,7 +12,7 @@
 namespace oasis::jobs {
 namespace {
 
-/// Reads a share where these variables are set, and no others that matter.
+/// Parses a shard specification with only `variables` set among the schedulers' variables.
 std::string share(const std::string& text,
                   const std::map<std::string, std::string>& variables = {}) {
   for (const char* name :
@@ -78,7 +78,7 @@ TEST(Shard, CostsAboutAsMuchAsTheOthers) {
   std::vector<FileJob> jobs(9);
   for (std::size_t i = 0; i < jobs.size(); ++i) {
     jobs[i].name = std::to_string(i);
-    jobs[i].cost = i == 4 ? 8 : 1;  // a video among clips
+    jobs[i].cost = i == 4 ? 8 : 1;  // one long video among short clips
   }
   std::map<std::string, int> seen;
   for (int number = 1; number <= 2; ++number) {

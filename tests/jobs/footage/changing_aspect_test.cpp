@@ -11,7 +11,7 @@ namespace {
 
 class ChangingAspect : public FootageTest {
  protected:
-  /// 0.4 s of 4:3, then 0.8 s of 16:9.
+  /// Writes 0.4 s of 4:3 video followed by 0.8 s of 16:9 video.
   void make_recording(const std::string& name, const std::string& options) const {
     make_clip("a", "-f lavfi -i testsrc2=s=90x72:d=0.4 -aspect 4:3 " + options);
     make_clip("b", "-f lavfi -i testsrc2=s=90x72:d=0.8 -aspect 16:9 " + options);

@@ -1,4 +1,4 @@
-// What DVDs and Blu-rays hold.
+// Tests with the stream formats of DVDs and Blu-rays.
 #include <string>
 
 #include "footage_fixture.h"

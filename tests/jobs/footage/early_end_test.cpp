@@ -1,4 +1,4 @@
-// Inputs that break off, and runs that cannot finish.
+// Truncated inputs, and runs that cannot finish.
 #include <fmt/format.h>
 
 #include <filesystem>
@@ -13,13 +13,14 @@ namespace {
 
 class EarlyEnd : public FootageTest {
  protected:
-  /// Writes the start of `whole`, up to somewhere inside a packet.
+  /// Copies the start of `whole` to `name`, cutting it off in the middle of a packet.
   void truncate(const std::string& whole, const std::string& name) const {
     const std::string bytes = read_file(whole);
     write_file(name, bytes.substr(0, bytes.size() / 188 * 6 / 10 * 188 + 3));
   }
 
-  /// The frames of `out.unfinished.EXTENSION`, which must be sound and all that is left.
+  /// Returns the frame count of `out.unfinished.EXTENSION` and removes the file. It must decode
+  /// without errors and be the only output left.
   int unfinished_frames(const std::string& extension) const {
     const std::string name = "out.unfinished." + extension;
     EXPECT_EQ(output_of("ls -d out.*"), name + "\n");
@@ -91,7 +92,7 @@ TEST_F(EarlyEnd, AFullDiskKeepsTheFinishedFrames) {
 }
 
 TEST_F(EarlyEnd, AnErrorOfTheModelKeepsTheFinishedFrames) {
-  make_model("T != 2");  // the last 3 frames
+  make_model("T != 2");  // The pattern fails on the last chunk, of 3 frames.
   EXPECT_EQ(run_model(), 2);
   EXPECT_THAT(said(), testing::HasSubstr("attends to no key"));
   EXPECT_EQ(unfinished_frames("mkv"), 9);

@@ -18,14 +18,14 @@ class FootageTest : public test::FolderTest {
 
   int infer(const std::string& arguments) const { return shell(kInfer + arguments); }
 
-  /// What a command prints; it must succeed.
+  /// Returns the output of a command, which must succeed.
   std::string output_of(const std::string& command) const {
     const test::Finished finished = test::run_shell(command, folder_);
     EXPECT_EQ(finished.status, 0) << command << "\n" << finished.output;
     return finished.output;
   }
 
-  /// One of ffprobe's entries for the first stream of a kind, "v" or "a".
+  /// Returns one ffprobe entry of the first video (`kind` "v") or audio ("a") stream.
   std::string stream_entry(const std::string& file, const std::string& entry,
                            const std::string& kind = "v") const {
     const std::string text =
@@ -38,13 +38,13 @@ class FootageTest : public test::FolderTest {
     return std::stoi(stream_entry(file, "nb_read_packets"));
   }
 
-  /// A line for each frame; `options` are for ffmpeg's output.
+  /// Returns one line with a hash for each frame. `options` are output options of ffmpeg.
   std::string frame_hashes(const std::string& file, const std::string& options = "") const {
     return output_of(kFfmpeg + "-i " + file + " -an -fps_mode passthrough " + options +
                      " -f framemd5 - | grep -v '^#' | cut -d, -f5-");
   }
 
-  /// 12 s at 10 fps with audio, and no new frame from 1 s to 8 s.
+  /// Writes 12 s of 10 fps video with audio, which has no new frame between 1 s and 8 s.
   void make_screen_recording(const std::string& name) const {
     make_clip(name,
               "-f lavfi -i testsrc2=s=64x48:r=10:d=12 -f lavfi -i sine=r=8000:d=12 "

@@ -1,4 +1,4 @@
-// --time on videos whose frames stay on screen for long.
+// Tests --time on videos whose frames stay on screen for a long time.
 #include <nlohmann/json.hpp>
 #include <string>
 

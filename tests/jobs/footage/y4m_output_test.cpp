@@ -8,7 +8,7 @@ namespace {
 
 class Y4mOutput : public FootageTest {
  protected:
-  /// Runs the pipeline of the manual, from in.mp4 to encoded.mkv, without loss.
+  /// Runs the manual's Y4M pipeline from in.mp4 to encoded.mkv, with a lossless codec.
   void run_documented_pipeline() const {
     const std::string page = read_file(OASIS_SOURCE_DIR "/docs/video-formats.md");
     const std::size_t begin = page.find('\n', page.find("```sh", page.find("### Y4M output")));
@@ -50,7 +50,7 @@ TEST_F(Y4mOutput, PipesAndFilesGetTheSameBytesAndOneNoteOnAudio) {
   ASSERT_EQ(infer("in.mp4 - --json report.json > redirected"), 0) << said();
   EXPECT_EQ(times_said("audio"), 1) << said();
   EXPECT_EQ(shell("cmp redirected file.y4m"), 0) << said();
-  // The shell's own opening ends the reader if the program never opens the pipe.
+  // The shell opens the pipe too (`3> pipe`), so that cat ends even if the program never opens it.
   ASSERT_EQ(shell("mkfifo pipe; cat pipe > piped & " + kInfer + "in.mp4 pipe 3> pipe; wait"), 0);
   EXPECT_EQ(shell("cmp piped file.y4m"), 0) << said();
   EXPECT_EQ(output_of("ls"), "file.y4m\nin.mp4\npipe\npiped\nredirected\nreport.json\n");

@@ -29,7 +29,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Jobs on six frames of 35x26, in this process.
+/// Runs jobs in this process, on six frames of 35x26.
 class PlannedJob : public test::FolderTest {
  protected:
   void SetUp() override {
@@ -217,7 +217,7 @@ TEST_F(PlannedJob, PartsAdoptTheRecordedTiles) {
   tiled.tile = {192, 192};
   step(options, {.plan = 1});
   step(tiled, {.plan = 1});
-  // As if a smaller GPU had begun the job.
+  // Edit the journal as if the job had been started on a GPU with less VRAM.
   const fs::path path = folder_ / "out.mkv.part.d/journal.json";
   auto journal = nlohmann::json::parse(std::ifstream(path));
   const auto smaller = Journal::read(folder_ / "tiled.mkv.part.d").settled.at("memory plan");
@@ -231,7 +231,7 @@ class PlannedJobAtScale : public PlannedJob, public testing::WithParamInterface<
 
 TEST_P(PlannedJobAtScale, PartsGiveTheFramesOfOneRun) {
   FileOptions options = job("whole.mkv", model_of(GetParam()));
-  options.scene.stabilise = false;  // else it is split at cuts only
+  options.scene.stabilise = false;  // With the stabiliser, a video is split only at scene cuts.
   upscale_file(options);
   options.output = folder_ / "joined.mkv";
   EXPECT_EQ(step(options, {.plan = 2}).parts, 2);

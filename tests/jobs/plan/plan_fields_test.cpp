@@ -126,7 +126,8 @@ TEST(PlanFields, ReleasedMarksCountOnlyForOptionsOfTheRelease) {
     };
     EXPECT_FALSE(fingerprint_after(overwriting, Product::video).matches(released)) << item.first;
   }
-  // The release accepted these two and did not record them: its command must still succeed.
+  // The earlier release accepted these two options without recording them, and rerunning its
+  // command must still succeed.
   EXPECT_THAT(still_valid, testing::UnorderedElementsAre("precision", "reuse"));
 }
 

@@ -14,8 +14,8 @@
 #include "support/folder_test.h"
 #include "support/waiting.h"
 
-// `--resume` against kill -9 in each phase of a run, and a disk that is full for a while.
-// OASIS_KILLS=20 does it longer than the tests do by themselves.
+// Tests `--resume` after kill -9 in each phase of a run, and after the disk was temporarily full.
+// Set OASIS_KILLS=20 for more kills than the default.
 
 namespace oasis::jobs {
 namespace {
@@ -27,8 +27,8 @@ constexpr int kReadAhead = 200;  ///< more frames than fit between the reader an
 
 struct KilledModel {
   const char* name;
-  const char* model;  ///< and more options
-  int chunks;         ///< that the model may have begun and not handed on
+  const char* model;  ///< The value of --model, and any further options.
+  int chunks;  ///< The number of chunks that the model may have started but not yet delivered.
 };
 
 class KilledRuns : public test::FolderTest, public testing::WithParamInterface<KilledModel> {
@@ -51,8 +51,8 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
     return wanted == nullptr ? 3 : std::atoi(wanted);
   }
 
-  /// Starts to make `output`. On a full disk, for which the limit of its files stands, no part
-  /// fits.
+  /// Starts a run that writes `output`. With `full`, a file size limit imitates a full disk, on
+  /// which no part fits.
   pid_t start(const std::string& output, bool full = false) const {
     fs::remove(folder_ / "said");
     return test::start_shell(
@@ -61,7 +61,7 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
         folder_);
   }
 
-  /// Frames in whole parts.
+  /// Returns the number of frames in the finished parts on disk.
   int kept() const {
     int parts = 0;
     std::error_code none;
@@ -75,7 +75,7 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
     return folder_ / fmt::format("out.mkv.part.d/{:06d}.packets", number);
   }
 
-  /// The frames that the last run had made, at each of its progress reports.
+  /// Returns the number of finished frames in each progress report of the last run.
   std::vector<double> reported() const {
     std::ifstream lines(folder_ / "said");
     std::vector<double> done;
@@ -102,7 +102,8 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
     EXPECT_GE(kept(), before) << "finished parts are lost";
   }
 
-  /// Stalls a run's input after a part. What it has made must then reach the disk.
+  /// Stalls a run's input after part `number`, expects the frames processed so far to reach the
+  /// disk, and then kills the run.
   void kill_when_stalled_after(int number) const {
     const auto hooks = test::FileHooks::stall_reads_after(part(number));
     const int before = kept();
@@ -154,7 +155,7 @@ TEST_P(KilledRuns, GiveTheSameFileAndLoseAPartAtMost) {
     if (killed % 3 == 1) {
       kill_when_stalled_after(number);
     } else if (killed % 3 == 0) {
-      kill_after(part(number), 1);  // in the next part
+      kill_after(part(number), 1);  // while it writes the next part
       run_on_a_full_disk();
     } else {
       kill_after(part(number));

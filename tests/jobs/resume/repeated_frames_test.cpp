@@ -89,7 +89,7 @@ TEST_F(StandingSlides, AreTheSameWhenAStabilisedChainResumes) {
   const std::string options = " --model oasis-small+oasis-student --resume --part-frames 6";
   const std::string job = "out.mkv" + options;
   ASSERT_EQ(upscale("whole.mkv" + options), 0) << said();
-  // A part that is not joined leaves its segments and the stabiliser's states behind.
+  // A part that has not been joined leaves its segments and the stabiliser's states on disk.
   for (const std::string step : {" --plan 1", " --part 1"}) {
     ASSERT_EQ(upscale(job + step), 0) << said();
   }

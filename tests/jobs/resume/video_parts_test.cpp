@@ -22,7 +22,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Where a video of 100 frames is divided whose scenes begin at `cuts`.
+/// Returns the boundaries of the parts of a 100-frame video whose scenes begin at `cuts`.
 std::vector<std::int64_t> divided(const std::vector<int>& cuts, int count, bool anywhere) {
   int number = 0, scene = 0;
   const auto next = [&](media::Frame& frame) {
@@ -51,7 +51,7 @@ class FilmProgram : public test::FolderTest {
     return shell(OASIS_BIN_DIR "/oasis-infer " + arguments);
   }
 
-  /// Hashes and times of what a file holds.
+  /// Returns the hashes and timestamps of all streams in a file.
   std::string content(const std::string& name) const {
     EXPECT_EQ(shell("ffmpeg -v error -i " + name + " -map 0 -c:s copy -f framehash -"), 0);
     return said();
@@ -77,7 +77,7 @@ TEST_F(FilmProgram, PartsGiveTheFilmOfOneRun) {
   ASSERT_EQ(run("film.mkv large.mkv --part 3" + options), 0) << said();
   EXPECT_EQ(run("film.mkv large.mkv --join" + options), 1);
   EXPECT_NE(said().find("not finished: 1 2"), std::string::npos) << said();
-  // Two at the same time.
+  // Run two parts concurrently.
   const std::string part = OASIS_BIN_DIR "/oasis-infer film.mkv large.mkv" + options + " --part ";
   ASSERT_EQ(shell("( " + part + "1 & " + part + "2 && wait $! )"), 0) << said();
   ASSERT_EQ(run("film.mkv large.mkv --join" + options), 0) << said();
@@ -87,7 +87,7 @@ TEST_F(FilmProgram, PartsGiveTheFilmOfOneRun) {
 }
 
 TEST_F(FilmProgram, TheExampleForSlurmMakesAFilm) {
-  // In place of Slurm's programs: jobs run at once, those of an array one after the other.
+  // Mocks of Slurm's programs: jobs run immediately, and the tasks of an array run sequentially.
   std::ofstream(folder_ / "srun") << "#!/bin/sh\nexec \"$@\"\n";
   std::ofstream(folder_ / "sbatch") << R"(#!/bin/bash
 last=0
