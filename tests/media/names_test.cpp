@@ -7,7 +7,7 @@
 #include "media_fixture.h"
 #include "oasis/core/error.h"
 
-// Names and sizes as people give them.
+// Tests file names and sizes as users specify them.
 
 namespace oasis::media {
 namespace {

@@ -11,7 +11,7 @@
 #include "oasis/core/error.h"
 #include "support/files.h"
 
-// What lies in a folder before and after something was written there.
+// Tests which files a folder contains before and after an output is written to it.
 
 namespace oasis::media {
 namespace {
@@ -100,7 +100,7 @@ TEST_F(PartPathTest, LeavesFilesOfOthersAlone) {
 
 TEST_F(PartPathTest, ReplacesAnEarlierResultWhole) {
   for (int i = 1; i <= 5; ++i) image("out/00000" + std::to_string(i) + ".png");
-  // As the versions wrote them that signed nothing.
+  // Remove the signature chunk, which earlier versions did not write.
   std::string old = files()["out/000001.png"];
   old.erase(33, 26);
   std::ofstream(at("out/000001.png"), std::ios::binary) << old;
@@ -166,7 +166,8 @@ TEST_F(PartPathTest, AFolderThatCannotBeWrittenToIsToldAtOnce) {
                                     fs::perms::others_read | fs::perms::others_exec);
   const auto before = files();
   const uid_t user = ::geteuid();
-  const bool administrator = user == 0;  // who may write anywhere
+  // Root may write anywhere, so the test switches to an unprivileged user.
+  const bool administrator = user == 0;
   ASSERT_EQ(::seteuid(administrator ? 65534 : user), 0);
   for (const char* out : {"closed/out.mkv", "closed/frames"}) {
     WriterOptions options;

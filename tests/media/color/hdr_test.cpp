@@ -19,7 +19,8 @@ class Hdr : public MediaTest {
   static constexpr const char* kTags =
       " -vf setparams=color_primaries=bt2020:colorspace=bt2020nc:range=tv:color_trc=";
 
-  /// Two frames as `transfer` in `format`, by any lossless or other encoder.
+  /// Writes two frames tagged with `transfer`, in the pixel format `format`. `more` is the encoder
+  /// and its options.
   std::string clip(const std::string& name, const std::string& transfer,
                    const std::string& format = "yuv420p10le", const std::string& more = "ffv1") {
     return make(name, "-f lavfi -i testsrc2=s=96x64:r=10,format=" + format + " -frames:v 2" +
@@ -83,7 +84,7 @@ TEST_F(Hdr, IsRefusedWhereACodecHasEightBits) {
   } catch (const Error& error) {
     EXPECT_EQ(error.code(), ExitCode::usage);
     const std::string what = error.what();
-    // Debian's FFmpeg has the encoder, others say that they lack it.
+    // Debian's FFmpeg has this encoder. Other builds report that it is not available.
     EXPECT_TRUE(what.find("--sdr") != std::string::npos ||
                 what.find("not available") != std::string::npos)
         << what;
@@ -94,11 +95,11 @@ TEST_F(Hdr, IsMarkedInPng) {
   const std::string source = clip("source.mkv", "smpte2084", "yuv420p");
   copy(source, at("frames"));
   const std::string png = test::read_file(at("frames/000001.png"));
-  // BT.2020, PQ, RGB, full range, and the checksum that zlib gives.
+  // The expected cICP chunk: BT.2020, PQ, RGB, full range, and the CRC as computed by zlib.
   const std::string mark =
       std::string("\0\0\0\x04", 4) + "cICP" + std::string("\x09\x10\0\x01\x4d\x23\x23\xfe", 8);
   EXPECT_NE(png.find(mark), std::string::npos);
-  EXPECT_EQ(png[24], 16);  // bits
+  EXPECT_EQ(png[24], 16);  // the bit depth in the PNG header
 }
 
 TEST_F(Hdr, RgbBecomesBt2020AndNotBt709) {
@@ -144,7 +145,7 @@ TEST_F(Hdr, TellsOfDolbyVisionThatIsLost) {
   EXPECT_NE(writer->warnings()[0].find("Dolby Vision"), std::string::npos);
 }
 
-/// Profile 5 has colours of its own, which would come out green and violet.
+/// Dolby Vision profile 5 uses its own colour space, which would come out green and violet.
 TEST_F(Hdr, RefusesDolbyVisionWithoutAPlainPicture) {
   const FrameHandle av_frame = dolby_frame(2);
   av_frame->colorspace = static_cast<AVColorSpace>(picture_kind(*av_frame, {}).color.matrix);

@@ -65,7 +65,7 @@ TEST_F(DeinterlacerTest, InterlacingLateInH264) {
   EXPECT_NEAR(VideoReader::open(in, automatically())->info().frame_rate.value(), 25, 0.1);
 }
 
-/// Broadcasts flag all frames alike, whatever they hold.
+/// Broadcasts flag all frames alike, whether their content is interlaced or not.
 TEST_F(DeinterlacerTest, ContentCountsWhereTheFlagsStayTheSame) {
   const struct {
     std::vector<Section> sections;
@@ -83,7 +83,7 @@ TEST_F(DeinterlacerTest, ContentCountsWhereTheFlagsStayTheSame) {
     expect_clean(shown, 150 * kNtscFrame, test.error);
     EXPECT_NEAR(count(shown), test.frames, 6);
     if (test.error == kFilmError) continue;
-    // Only the frames at the change may be a field off.
+    // Only the frames at the transition may be off by one field.
     const auto is_off = [](const Shown& frame) { return frame.error > kVideoError; };
     EXPECT_LE(std::ranges::count_if(shown, is_off), 4);
   }

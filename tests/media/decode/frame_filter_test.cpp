@@ -1,4 +1,4 @@
-// What comes of interlaced video, and of filters that the user names.
+// Tests deinterlacing and user-specified filters.
 #include <cmath>
 
 #include "../media_fixture.h"
@@ -18,7 +18,7 @@ class FrameFilterTest : public MediaTest {
     return frames;
   }
 
-  /// Mean difference of values.
+  /// Returns the mean absolute difference, or 1 if the sizes differ.
   static double distance(const Frame& a, const Frame& b) {
     if (a.rgb.size() != b.rgb.size()) return 1;
     double sum = 0;
@@ -26,7 +26,8 @@ class FrameFilterTest : public MediaTest {
     return sum / static_cast<double>(a.rgb.size());
   }
 
-  /// A lossless clip of whole frames, and the same in fields, with marks as cameras set them.
+  /// Writes a lossless progressive clip, and a copy in fields that is flagged as cameras flag it.
+  /// Returns the progressive frames.
   std::vector<Frame> make_fields(const std::string& rate, const std::string& seconds,
                                  const std::string& filters) {
     const std::string source = kMoving + rate + ":d=" + seconds;
@@ -101,7 +102,7 @@ TEST_F(FrameFilterTest, FieldsWithoutAMarkAreFoundWhenAskedFor) {
 
 TEST_F(FrameFilterTest, FiltersSeeUprightPictures) {
   make("plain.mp4", std::string(kMoving) + "25 -frames:v 5 -pix_fmt yuv444p -c:v libx264");
-  // The first way is that of FFmpeg 6 and later.
+  // The first command is for FFmpeg 6 and later, the second for older versions.
   run("cd " + folder_.string() +
       "; ffmpeg -display_rotation 90 -i plain.mp4 -c copy turned.mp4"
       " || ffmpeg -y -i plain.mp4 -c copy -metadata:s:v rotate=270 turned.mp4");

@@ -20,7 +20,7 @@ ReaderOptions quietly() {
   return options;
 }
 
-// The frames of a video in sequence, and what reading them has noted.
+// The frames of a video as decoded sequentially, and the key frames recorded while doing so.
 struct Film {
   explicit Film(const std::string& path) : path(path) {
     RandomAccessReader reader(path, quietly());
@@ -28,8 +28,8 @@ struct Film {
     key_frames = reader.key_frames();
   }
 
-  // Numbers of frames that differ when they are read from anywhere: the last ones first, and the
-  // one after each.
+  // Seeks to every `step`-th frame, from the end backwards, and reads it and the next one. Returns
+  // the numbers of the frames that differ from sequential decoding.
   std::vector<std::int64_t> wrong(std::int64_t step = 7) const {
     std::vector<std::int64_t> numbers;
     RandomAccessReader reader(path, quietly(), key_frames);
@@ -51,21 +51,23 @@ struct Film {
 };
 
 struct Coded {
-  const char* name;  // of the file
+  const char* name;  // the file name
   const char* options;
-  bool sought = true;  // false: it has no key frames after the first, or none that are noted
+  // False if the video has no key frames after the first, or if none are recorded.
+  bool sought = true;
 };
 
 class RandomAccess : public MediaTest {
  protected:
   static constexpr const char* kMoving = "-f lavfi -i testsrc2=s=64x64:r=25:d=5 ";
 
-  // Overwrites what lies between two key frames.
+  // Overwrites the data between two key frames with zeros.
   static void damage(const Film& film, std::size_t first, std::size_t last) {
     std::fstream file(film.path, std::ios::in | std::ios::out | std::ios::binary);
     const std::int64_t begin = film.key_frames.at(first).position + 16;
     file.seekp(begin);
-    const std::int64_t end = film.key_frames.at(last).position - 64;  // and its headers
+    // Stop early to spare the headers before the last key frame.
+    const std::int64_t end = film.key_frames.at(last).position - 64;
     file << std::string(static_cast<std::size_t>(end - begin), '\0');
   }
 };
@@ -119,7 +121,8 @@ INSTANTIATE_TEST_SUITE_P(
 
 TEST_F(RandomAccess, WhatAnEditListHidesDoesNotCount) {
   make("whole.mp4", kMoving + std::string("-c:v libx264 -g 20 -bf 3 -pix_fmt yuv420p"));
-  // Copied from the key frame before, and hidden up to 1.5 s.
+  // The stream copy starts at the preceding key frame, and an edit list hides the frames up to 1.5
+  // s.
   const Film film(make("cut.mp4", "-ss 1.5 -i " + at("whole.mp4") + " -c copy"));
   EXPECT_LT(film.frames.size(), 100U);
   EXPECT_GT(film.key_frames.size(), 1U);
@@ -136,7 +139,7 @@ TEST_F(RandomAccess, ClocksMayBeginAnew) {
   EXPECT_EQ(film.wrong(), std::vector<std::int64_t>());
 }
 
-// What lies before the key frame is not read: it may be damaged.
+// The data before the preceding key frame is not read, so damage there has no effect.
 TEST_F(RandomAccess, BeginsAtTheKeyFrameBefore) {
   for (const auto& [name, options] : std::map<std::string, std::string>{
            {"a.mp4", ""}, {"a.mkv", "-cluster_time_limit 400"}, {"a.ts", ""}, {"a.avi", ""}}) {

@@ -18,7 +18,7 @@ class SurveyTest : public MediaTest {
     return at(name);
   }
 
-  /// Ten frames of each size, joined without encoding them again.
+  /// Writes ten frames of each size, concatenated without re-encoding.
   std::string with_sizes(const std::string& name, const std::string& codec,
                          const std::string& container, const std::vector<std::string>& sizes) {
     std::ofstream list(at("list.txt"));

@@ -7,7 +7,7 @@
 #include "oasis/core/error.h"
 #include "support/files.h"
 
-// Times of broadcasts, of joined recordings and of frames that stand still.
+// Tests the timestamps of broadcasts, concatenated recordings and long-lasting frames.
 
 namespace oasis::media {
 namespace {
@@ -18,7 +18,7 @@ class TimelineTest : public MediaTest {
       "-f lavfi -i testsrc2=s=64x48:r=25:d=1 -f lavfi -i sine=d=1 ";
   static constexpr const char* kCodecs = "-c:v libx264 -pix_fmt yuv420p -g 12 -c:a aac ";
 
-  /// A second of television whose clock shows `seconds` at its start.
+  /// Writes one second of MPEG-TS whose timestamps start at `seconds`.
   std::string broadcast(const std::string& name, double seconds) {
     return make(name, fmt::format("{}{}-output_ts_offset {} -f mpegts", kSource, kCodecs, seconds));
   }
@@ -38,14 +38,15 @@ class TimelineTest : public MediaTest {
     return result;
   }
 
-  /// When the packets of a stream are shown, in seconds and in order.
+  /// Returns the sorted presentation times of a stream's packets, in seconds.
   static std::vector<double> times(const std::string& path, const std::string& stream) {
     auto result = numbers(probe(path, "packet=pts_time", "-select_streams " + stream));
     std::sort(result.begin(), result.end());
     return result;
   }
 
-  /// Both streams show `seconds` without a hole, and the frame starts `late` behind the sound.
+  /// Expects video and audio to span `seconds` without gaps, the earlier of them to start at 0, and
+  /// the video to have `av_frames` frames.
   static void expect_one_clock(const std::string& path, double seconds, std::size_t av_frames) {
     const auto video = times(path, "v:0"), sound = times(path, "a:0");
     ASSERT_EQ(video.size(), av_frames) << path;
@@ -111,7 +112,7 @@ TEST_F(TimelineTest, APictureThatStandsUnderSoundIsWhole) {
       "-f lavfi -i testsrc2=s=64x48:r=25:d=0.2 -f lavfi -i sine=d=14 "
       "-vf \"setpts='if(eq(N,4),12/TB,N/25/TB)'\" -fps_mode vfr -bf 0 ";
   for (const std::string name : {"in.mkv", "in.ts", "in.mp4"}) {
-    // FFmpeg 7 cuts the last frame off by an edit list, which only AAC needs.
+    // FFmpeg 7 cuts off the last frame with an edit list. Only AAC needs one, so the MP4 uses ALAC.
     const char* const sound = name == "in.mp4" ? "alac -use_editlist 0" : "aac";
     const std::string in =
         make(name, fmt::format("{}-c:v libx264 -pix_fmt yuv420p -c:a {}", slides, sound));
@@ -126,7 +127,7 @@ TEST_F(TimelineTest, APictureThatStandsUnderSoundIsWhole) {
   }
 }
 
-/// Parts of versions whose packets had the times of the file.
+/// Resumes from parts of earlier versions, whose packets kept the input file's timestamps.
 TEST_F(TimelineTest, PartsWithStoredTimesGoOn) {
   const auto write = [&](const std::string& in, const std::string& out, int frames) {
     WriterOptions options;
@@ -143,7 +144,8 @@ TEST_F(TimelineTest, PartsWithStoredTimesGoOn) {
     if (frames >= 25) writer->finish();
     return writer->frames_kept();
   };
-  // Turns a part into one of before: the mark, and the start of the file on all times.
+  // Converts a part to the old format: sets its version byte, and adds the input's start time to
+  // all timestamps.
   const auto age = [&](const std::string& part, std::int64_t start) {
     std::fstream file(part, std::ios::in | std::ios::out | std::ios::binary);
     file.seekp(7).put('2');

@@ -15,28 +15,29 @@
 
 namespace oasis::media {
 
-/// Videos of a moving wave, put together from sections with different field structure. The phase of
-/// the wave tells of which moment each row is, so one measurement finds combing, a wrong field
-/// order and lost synchronisation.
+/// Generates videos of a moving wave from sections with different field structures. The wave's
+/// phase gives the time at which each row was captured, so one measurement detects combing, a wrong
+/// field order and lost synchronisation.
 class WaveVideoTest : public MediaTest {
  protected:
   enum Structure { progressive, soft_pulldown, hard_pulldown, top_first, bottom_first };
 
   struct Section {
     Structure structure;
-    int frames;  ///< at the video's frame rate; of pulldown a multiple of 5
+    /// Counted at the video's frame rate. With pulldown, this must be a multiple of 5.
+    int frames;
     /// 1 or 0: flagged as interlaced, top or bottom field first; -1: as the structure suggests.
     int flag = -1;
   };
 
   struct Shown {
     double time;   ///< seconds from the first frame
-    double end;    ///< of its duration
-    double error;  ///< by how many seconds the content is of another moment
-    double comb;   ///< seconds between the moments of its two fields
+    double end;    ///< the time at which the frame ends
+    double error;  ///< seconds between the frame's timestamp and its capture time
+    double comb;   ///< seconds between the capture times of its two fields
   };
 
-  /// `name` tells the container. `codec`: mpeg2video or libx264.
+  /// The extension of `name` selects the container. `codec` is mpeg2video or libx264.
   std::string make_video(const std::string& name, const std::vector<Section>& sections,
                          const std::string& muxing = "", Rational rate = {30000, 1001},
                          const std::string& codec = "mpeg2video") {
@@ -75,7 +76,8 @@ class WaveVideoTest : public MediaTest {
     return options;
   }
 
-  /// No frame is combed or off its moment by more than `error` seconds.
+  /// Expects a duration of `seconds`, no combing, and no frame whose content is more than `error`
+  /// seconds from its timestamp.
   static void expect_clean(const std::vector<Shown>& shown, double seconds, double error) {
     ASSERT_FALSE(shown.empty());
     EXPECT_NEAR(shown.back().end, seconds, 0.04);
@@ -89,7 +91,7 @@ class WaveVideoTest : public MediaTest {
   static constexpr double kPeriod = 0.5;  // seconds
   static constexpr int kWavelength = 48;  // pixels
 
-  /// Modulo the period.
+  /// Returns the capture time of the even or odd rows, in seconds modulo the wave's period.
   static double moment(const Frame& frame, int parity) {
     constexpr double kTurn = 2 * std::numbers::pi;
     std::complex<double> sum;
@@ -130,7 +132,7 @@ class WaveVideoTest : public MediaTest {
     return stream;
   }
 
-  /// Makes progressive MPEG-2 of 24 frames a second ask the player to repeat fields.
+  /// Sets the repeat-field flags (soft pulldown) in a progressive 24 fps MPEG-2 stream.
   static void flag_pulldown(std::string& stream) {
     const auto change = [&](std::size_t index, int keep, int set) {
       stream[index] = static_cast<char>((stream[index] & keep) | set);
@@ -141,8 +143,8 @@ class WaveVideoTest : public MediaTest {
     for (auto i = stream.find(start_code); i != std::string::npos;
          i = stream.find(start_code, i + 3)) {
       const int code = stream[i + 3] & 0xff, extension = (stream[i + 4] & 0xff) >> 4;
-      if (code == 0xb3) change(i + 7, 0xf0, 4);                    // 29.97 frames a second
-      if (code == 0xb5 && extension == 1) change(i + 5, 0xf7, 0);  // no progressive sequence
+      if (code == 0xb3) change(i + 7, 0xf0, 4);                    // 29.97 fps
+      if (code == 0xb5 && extension == 1) change(i + 5, 0xf7, 0);  // clears progressive_sequence
       if (code == 0xb5 && extension == 8) change(i + 7, 0x7d, kTopFirstAndRepeat[frame++ % 4]);
     }
   }

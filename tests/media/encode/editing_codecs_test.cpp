@@ -1,4 +1,4 @@
-// Codecs and options for people who go on editing.
+// Tests the codecs and options for output that will be edited further.
 #include <cmath>
 #include <cstring>
 
@@ -24,14 +24,14 @@ class EditingCodecs : public MediaTest {
     return probe(at(out), "stream=codec_name,profile,pix_fmt");
   }
 
-  /// The message of the refusal; empty: there was none.
+  /// Returns the error message, or "" if the options are accepted.
   std::string refusal(const std::string& out, const std::string& codec,
                       const std::string& encoder_options = "") {
     WriterOptions options;
     options.codec = codec;
     options.encoder_options = encoder_options;
     try {
-      VideoWriter::claim(at(out), options);  // before any work
+      VideoWriter::claim(at(out), options);  // validates the options before any encoding
     } catch (const Error& error) {
       EXPECT_EQ(error.code(), ExitCode::usage);
       return error.what();
@@ -79,7 +79,8 @@ TEST_F(EditingCodecs, ExrHoldsLinearLight) {
              "-color_trc bt709");
   WriterOptions options;
   options.codec = "exr";
-  for (const bool again : {false, true}) {  // results are known again
+  // The second pass must recognise the first pass's frames as its own output, and overwrite them.
+  for (const bool again : {false, true}) {
     options.overwrite = again;
     copy(in_, at("frames"), options);
   }
@@ -99,11 +100,11 @@ TEST_F(EditingCodecs, TakesOptionsOfTheEncoder) {
   copy(in_, at("usual.mp4"), options, 4);
   options.encoder_options = "preset=ultrafast:tune=film:g=2:x264-params=qpmin=40\\:bframes=0";
   copy(in_, at("own.mp4"), options, 4);
-  // x264 notes its settings in the stream.
+  // x264 writes its settings into the stream.
   EXPECT_NE(run("cat " + at("own.mp4")).find("bframes=0"), std::string::npos);
   const std::string flags = probe(at("own.mp4"), "packet=flags");
   EXPECT_EQ(std::count(flags.begin(), flags.end(), 'K'), 3);
-  options.encoder_options = "b=20k";  // in the place of a constant quality
+  options.encoder_options = "b=20k";  // a bit rate instead of constant quality
   copy(in_, at("rate.mp4"), options, 4);
   EXPECT_LT(std::filesystem::file_size(at("rate.mp4")),
             std::filesystem::file_size(at("usual.mp4")));

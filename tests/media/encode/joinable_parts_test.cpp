@@ -42,7 +42,7 @@ TEST_F(JoinableParts, NewPartsDoNotNameTheCpu) {
 }
 
 TEST_F(JoinableParts, ReleasedPartsOfDifferentCpusJoin) {
-  // Releases wrote x265's info message; without assembly it names another CPU.
+  // Earlier releases wrote x265's info message. With asm=0, that message names a different CPU.
   write(*open("out.mp4", "info=1"), 0, 2);
   write(*open("out.mp4", "info=1\\:asm=0"), 2, 4);
   const auto cpu = [&](const std::string& part) {

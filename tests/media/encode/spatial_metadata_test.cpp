@@ -19,7 +19,7 @@ class SpatialVideo : public MediaTest {
     return make(name, "-f lavfi -i testsrc2=s=64x32 -frames:v 2 -c:v libx264 " + options);
   }
 
-  /// An MP4 whose track ends in a box of Spherical Video V1.
+  /// Writes an MP4 whose track ends with a Spherical Video V1 box.
   std::string sphere() {
     using std::string_literals::operator""s;
     std::string file = run("cat " + clip("sphere.mp4", ""));
@@ -83,13 +83,14 @@ TEST_F(SpatialVideo, KeepsTheStereoPackingOfABitstream) {
       EXPECT_THAT(stream, HasSubstr("sample_aspect_ratio=1:1")) << out;
       EXPECT_THAT(warnings_, IsEmpty()) << out;
     }
-    upscaled(in, "a.mov");  // only in the bitstream
+    upscaled(in, "a.mov");  // MOV keeps the stereo packing only in the bitstream.
     EXPECT_THAT(warnings_, IsEmpty());
     EXPECT_THAT(run("ffprobe -v error -show_frames " + at("a.mov")), HasSubstr("Stereo 3D"));
   }
 }
 
-// FFmpeg 7.1 writes such a file with a second box, and then reads no packing from its container.
+// FFmpeg 7.1 writes a second box when it remuxes such a file, and then reads no stereo packing from
+// the container.
 TEST_F(SpatialVideo, KeepsTheStereoPackingOfARemuxedMp4) {
   const std::string source =
       clip("in.mkv", "-x264-params frame-packing=3 -metadata:s:v stereo_mode=left_right");

@@ -31,7 +31,7 @@ class ColorProfile : public MediaTest {
                               conversion + " -c:v libaom-av1 -crf 0 -cpu-used 8 " + tags);
   }
 
-  /// Coordinate `index` of a tag of the type XYZ.
+  /// Returns coordinate `index` of an ICC tag of type XYZ.
   static double coordinate(const std::string& profile, const char* tag, std::size_t index) {
     const std::size_t element = stored_number(profile, profile.find(tag) + 4, 4, false);
     const std::uint32_t fixed = stored_number(profile, element + 8 + 4 * index, 4, false);

@@ -17,7 +17,7 @@ namespace {
 
 class ImageLimits : public test::FolderTest {
  protected:
-  /// A small image whose header states another size.
+  /// Writes a small image whose header claims a width and height of `side`.
   std::filesystem::path declaring(const std::string& name, std::uint32_t side) const {
     Frame frame;
     frame.resize(16, 16);

@@ -27,7 +27,7 @@ namespace {
 
 using std::string_literals::operator""s;
 
-/// EXIF data of a camera: orientation, and in the camera's directory the width.
+/// Returns a camera's EXIF data: the orientation, and an Exif sub-IFD with the image width.
 std::string camera_notes(int orientation, bool lowest_first = false) {
   const auto number = [&](std::uint32_t value, int bytes) {
     std::string text;
@@ -45,7 +45,7 @@ std::string camera_notes(int orientation, bool lowest_first = false) {
 
 class PhotoTest : public MediaTest {
  protected:
-  /// A photo of 24x16: red in its first row and column, blue at that row's end, else gray.
+  /// Writes a gray 24x16 photo with a red square at the top left and a blue one at the top right.
   std::string write_photo(const std::string& name, PhotoFormat format) {
     format.jpeg = name.ends_with("jpg");
     format.width = 24;
@@ -67,7 +67,7 @@ class PhotoTest : public MediaTest {
     return at(name);
   }
 
-  /// Which corner of a frame has a colour: "top left", ...; empty: none.
+  /// Returns the corner in which `channel` dominates, such as "top left", or "" if there is none.
   static std::string corner_of(const Frame& frame, int channel) {
     for (const bool bottom : {false, true}) {
       for (const bool right : {false, true}) {
@@ -83,7 +83,7 @@ class PhotoTest : public MediaTest {
 };
 
 TEST_F(PhotoTest, CamerasNotesTurnEveryFormatUpright) {
-  // Where the standard puts the first row's beginning and its end.
+  // For each EXIF orientation, the corners at which the first stored row begins and ends.
   const std::array<std::array<const char*, 2>, 8> corners = {{{"top left", "top right"},
                                                               {"top right", "top left"},
                                                               {"bottom right", "bottom left"},
@@ -112,7 +112,7 @@ TEST_F(PhotoTest, CamerasNotesTurnEveryFormatUpright) {
 TEST_F(PhotoTest, ATurnedTiffIsTurnedOnce) {
   const std::string path = make("a.tif", "-f lavfi -i testsrc2=s=52x38,format=rgb24 -frames:v 1");
   std::string bytes = test::read_file(path);
-  // That it is an image of its own may be left out, and gives room for a turn.
+  // Remove the optional NewSubfileType tag to make room for an Orientation tag.
   const std::size_t own = bytes.find("\xFE\0\x04\0\x01\0\0\0\0"s);
   const std::size_t strips = bytes.find("\x11\x01\x04\0"s, own);
   ASSERT_NE(strips, std::string::npos);
@@ -182,7 +182,7 @@ TEST_F(PhotoTest, OpaquePicturesAreNotTransparent) {
 }
 
 TEST_F(PhotoTest, HiddenColoursBecomeThoseAround) {
-  // A red square with hidden green around it.
+  // A red square surrounded by fully transparent green.
   const std::string path =
       make("a.png",
            "-f lavfi -i color=red:s=24x24,format=rgba -f lavfi -i color=lime:s=64x48,"
@@ -207,7 +207,7 @@ TEST_F(PhotoTest, AMarkHoldsUntilTheFileIsChanged) {
     EXPECT_EQ(work_of_result(path), "0123456789abcdef");
     EXPECT_EQ(samples(path, "rgb24"), before);
     EXPECT_NEAR(read_image(path).frame.plane(0)[0], 1, 0.02) << name;
-    // Another program puts in a comment, or a byte behind the end.
+    // Imitate another program that inserts a comment or appends a byte.
     std::string bytes = test::read_file(path);
     std::ofstream(at("b"), std::ios::binary) << bytes.insert(bytes.size() / 2, "comment");
     EXPECT_EQ(work_of_result(at("b")), "");
@@ -281,9 +281,9 @@ TEST_F(PhotoTest, SaysWhichPicturesThisFFmpegCannotDecode) {
 
   std::string strips =
       test::read_file(make("a.tif", "-f lavfi -i testsrc2=s=52x38,format=rgb24 -frames:v 1"));
-  const std::size_t height = strips.find("\x16\x01\x04\0"s);  // of a strip
+  const std::size_t height = strips.find("\x16\x01\x04\0"s);  // the RowsPerStrip tag
   ASSERT_NE(height, std::string::npos);
-  std::ofstream(at("b.tif")) << strips.replace(height, 1, "\x42");  // as a tile's width
+  std::ofstream(at("b.tif")) << strips.replace(height, 1, "\x42");  // Change that tag to TileWidth.
   EXPECT_EQ(reason("a.tif", true), "none");
   EXPECT_THAT(reason("b.tif", true), testing::HasSubstr("tiled TIFF"));
 }

@@ -10,15 +10,15 @@ namespace {
 
 class UnrelatedImages : public MediaTest {
  protected:
-  /// The verdict on four frames of a filter graph.
+  /// Returns whether four frames of a filter graph are classified as unrelated images.
   bool unrelated(const std::string& graph) {
     std::filesystem::create_directories(at("in"));
     make("in/%d.png", fmt::format("-f lavfi -i \"{}\" -frames:v 4", graph));
     return are_unrelated(pictures_in(at("in")));
   }
 
-  /// Lines of random glyphs on white, from a seed and with a shift that may depend on the frame
-  /// `N`.
+  /// Returns a filter graph that draws lines of random glyphs on white. `seed` and `shift` are
+  /// expressions that may use the frame number `N`.
   static std::string page(const std::string& seed, const std::string& shift = "0") {
     return fmt::format(
         "color=white:s=96x64,format=gray,geq=lum='255-255*lt(mod(Y,8),5)*"

@@ -5,7 +5,7 @@
 #include "../media_fixture.h"
 #include "support/files.h"
 
-// What becomes of a source's other streams, covers, captions and notes.
+// Tests how a source's other streams, cover art, captions and metadata are copied.
 
 namespace oasis::media {
 namespace {
@@ -14,7 +14,7 @@ constexpr const char* kPicture = "-f lavfi -i testsrc2=s=64x48:r=25:d=1 ";
 
 class StreamCopierTest : public MediaTest {
  protected:
-  /// A second of video with sound that begins in the middle.
+  /// Writes one second of video whose audio is silent for the first half.
   std::string with_sound(const std::string& name, const std::string& codec) {
     return make(name, std::string(kPicture) +
                           "-f lavfi -i \"aevalsrc='if(gt(t,0.5),sin(2764*t)/2,0)':s=48000:d=1\" "
@@ -22,7 +22,7 @@ class StreamCopierTest : public MediaTest {
                           codec);
   }
 
-  /// When the sound of a file becomes loud after the first frame, in seconds.
+  /// Returns the time from the first frame until the audio becomes loud, in seconds.
   static double onset(const std::string& path) {
     const std::string text =
         run("ffmpeg -nostdin -v error -copyts -i " + path +
@@ -35,9 +35,9 @@ class StreamCopierTest : public MediaTest {
            number(path, "packet=pts_time", "-select_streams v:0 -read_intervals %+#1");
   }
 
-  /// When a file ends. Sound may begin before 0, where nobody hears it.
+  /// Returns the time at which a file ends. Audio may start before 0, and that part is not played.
   static double end(const std::string& path) {
-    // The duration of Matroska includes that part, but newer FFmpeg's start time does not.
+    // Matroska's duration includes the part before 0, but the start time in newer FFmpeg does not.
     const std::string start =
         path.ends_with(".mkv")
             ? probe(path, "packet=pts_time", "-select_streams a:0 -read_intervals %+#1")
@@ -60,7 +60,8 @@ class StreamCopierTest : public MediaTest {
 
 TEST_F(StreamCopierTest, SoundIsKeptOrCodedForTheContainer) {
   const struct {
-    const char *name, *codec, *output, *result;  // no result: as this FFmpeg likes
+    // A null `result` means that the output codec depends on the FFmpeg version.
+    const char *name, *codec, *output, *result;
   } cases[] = {
       {"a.wmv", "wmav2", "mkv", "wmav2"},         {"a.wmv", "wmav2", "mp4", "aac"},
       {"a.wmv", "wmav2", "webm", "opus"},         {"a.avi", "adpcm_ms", "mkv", "adpcm_ms"},
@@ -173,7 +174,7 @@ TEST_F(StreamCopierTest, ClosedCaptionsStayOnTheirPictures) {
     frame.pts = i;
     frame.duration = 1;
     frame.captions.clear();
-    // A pair of letters of line 21 on every second frame.
+    // Every second frame carries a pair of line 21 (CEA-608) caption characters.
     if (i % 2 == 1) frame.captions = {0xfc, static_cast<std::uint8_t>(0x41 + i), 0x80};
     writer->write(frame);
   }
@@ -238,11 +239,12 @@ TEST_F(StreamCopierTest, SoundBeforeTheCutStaysUnheard) {
 }
 
 TEST_F(StreamCopierTest, DamagedSoundIsLeftOutAndTheRestKept) {
-  const std::string whole = committed("broadcast.ts");  // FFmpeg versions interleave differently
+  // This clip is committed, not generated, because FFmpeg versions interleave differently.
+  const std::string whole = committed("broadcast.ts");
   std::string bytes = test::read_file(whole);
   constexpr std::size_t kPacket = 188;
   const std::size_t count = bytes.size() / kPacket;
-  bytes.erase(count / 3 * kPacket, count / 6 * kPacket);  // the antenna moved
+  bytes.erase(count / 3 * kPacket, count / 6 * kPacket);  // Drop packets, as bad reception would.
   std::ofstream(at("in.ts"), std::ios::binary) << bytes;
   copy(at("in.ts"), at("out.mp4"));
   EXPECT_GT(packets(at("out.mp4"), "a:0"), packets(whole, "a:0") / 2);
