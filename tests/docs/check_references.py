@@ -27,7 +27,7 @@ def citing_sources() -> Iterator[tuple[str, str]]:
 
 
 def keys_read_by(source: Path, sections: set[str]) -> set[str]:
-    """The keys that a parser reads. Those of a section's reader are named `section.key`."""
+    """Returns the keys that a parser reads. Keys read within a section are named `section.key`."""
     keys = set()
     prefix = ""
     for line in source.read_text(encoding="utf-8").splitlines():
@@ -59,7 +59,7 @@ class References(unittest.TestCase):
         missing = [
             f"{page.name}: {name}"
             for page in pages()
-            if page.name != "CHANGELOG.md"  # describes earlier trees too
+            if page.name != "CHANGELOG.md"  # the changelog also names paths that no longer exist
             for name in named.findall(page.prose)
             if not (ROOT / name).exists()
         ]

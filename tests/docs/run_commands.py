@@ -20,7 +20,7 @@ from pathlib import Path
 import miniatures
 from manual import Page, pages
 
-OTHER_LANGUAGES = {"cmake", "cpp", "json", "python", "text", "yaml"}  # tests/python runs Python
+OTHER_LANGUAGES = {"cmake", "cpp", "json", "python", "text", "yaml"}  # tests/python runs the Python blocks
 
 
 def dvd_is_1080p(folder: Path) -> bool:
@@ -37,7 +37,7 @@ def resumed_with_new_learning_rate(folder: Path) -> bool:
     return close == [True] * len(expected)
 
 
-# What a page promises beyond exit code 0.
+# Checks of the results that a page promises, in addition to exit code 0.
 OUTCOMES: dict[str, Callable[[Path], bool]] = {
     "docs/inference.md": dvd_is_1080p,
     "docs/training.md": resumed_with_new_learning_rate,
@@ -54,7 +54,7 @@ def write_wrappers(programs: Path, folder: Path) -> None:
 
 
 def run_shell(code: str, folder: Path, wrappers: Path) -> subprocess.CompletedProcess[str]:
-    own_places = ("OASIS_", "XDG_", "HF_")  # the user's installed models must play no part
+    own_places = ("OASIS_", "XDG_", "HF_")  # these variables could expose the user's installed models
     environment = {k: v for k, v in os.environ.items() if k == "OASIS_ASSUME_CPU_BF16" or not k.startswith(own_places)}
     environment.update(HOME=str(folder), PATH=f"{wrappers}:{os.environ['PATH']}", OMP_NUM_THREADS="1")
     return subprocess.run(

@@ -1,4 +1,4 @@
-"""Keeps the tests apart from each other and from the user's installed models."""
+"""Isolates the tests from each other and from the user's installed models."""
 
 from pathlib import Path
 

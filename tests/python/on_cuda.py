@@ -1,4 +1,4 @@
-"""The operators on CUDA against the CPU. CTest runs this file in the CUDA build, under the mock that computes."""
+"""Compares the operators on CUDA and CPU. CTest runs this file in the CUDA build, under the mock that runs kernels."""
 
 import pytest
 import torch
@@ -8,14 +8,15 @@ import oasis_vsr as ov
 from support import make_clip, run
 from test_attention import GRID, masked, operands, routed, with_gradients
 
-GPU = torch.device("cuda", torch.cuda.device_count() - 1)  # not the current one, where there are two
+GPU = torch.device("cuda", torch.cuda.device_count() - 1)  # With two GPUs, this is not the current device.
 
 
 @pytest.mark.parametrize(("dtype", "dim", "tolerance"), [(torch.float32, 8, 1e-5), (torch.bfloat16, 128, 2e-2)])
 def test_attention_on_the_current_stream(dtype: torch.dtype, dim: int, tolerance: float) -> None:
     qkv = operands(dim=dim)
     with torch.cuda.stream(torch.cuda.Stream(GPU)):  # type: ignore[no-untyped-call]
-        # The mock runs streams late, so a kernel on another one would read these before they are computed.
+        # The mock defers each stream's work, so a kernel on the wrong stream would read these inputs before they are
+        # computed.
         inputs = [(x.detach().to(GPU) * 1).requires_grad_() for x in qkv]
         with torch.autocast("cuda", torch.bfloat16, enabled=dtype == torch.bfloat16):
             out = routed(*inputs)

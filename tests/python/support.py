@@ -40,7 +40,7 @@ def make_clip(frames: int, height: int, width: int) -> Tensor:
 
 
 def write_clip(path: Path, clip: Tensor) -> Path:
-    """As lossless RGB."""
+    """Writes the clip as lossless RGB video."""
     raw = ["-f", "rawvideo", "-pix_fmt", "rgb24", "-s", f"{clip.size(3)}x{clip.size(2)}", "-i", "-"]
     ffmpeg(*raw, "-c:v", "ffv1", "-pix_fmt", "bgr0", path, data=clip.permute(0, 2, 3, 1).numpy().tobytes())
     return path

@@ -1,4 +1,4 @@
-"""ov.degrade."""
+"""Tests of ov.degrade."""
 
 from pathlib import Path
 from typing import Any

@@ -67,7 +67,8 @@ def test_import_takes_the_new_dit_and_keeps_the_rest() -> None:
             weight.mul_(1.001)
     network.save("tuned")
     run("oasis-convert", "export", "--model", "tuned", "--out", "export")
-    # A training run has EMA weights: the old DiT's must not outlive the import, and the projector's are those in use.
+    # A training run has EMA weights. The import must drop the old DiT's EMA, and must take the projector's EMA rather
+    # than its raw weights.
     shutil.copytree(TINY, "run")
     shutil.copy(TINY / "dit.safetensors", "run/dit_ema.safetensors")
     shutil.copy(TINY / "projector.safetensors", "run/projector_ema.safetensors")

@@ -1,4 +1,4 @@
-"""Which versions of torch pip keeps, the build records and the import accepts. Nothing is compiled."""
+"""Tests which torch versions pip keeps, the build records, and the import accepts. Nothing is compiled."""
 
 import json
 import runpy
@@ -22,7 +22,8 @@ NIGHTLY = "2.11.0.dev20260115+cu130"
 @pytest.mark.parametrize("version", ["2.10.0", NIGHTLY, NVIDIA, "2.11.0+cpu", "2.11.1", "2.12.0a0+0123abc", "2.16.0"])
 def test_pip_keeps_every_torch_that_the_build_accepts(version: str) -> None:
     (dependency,) = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["dependencies"]
-    kept = Requirement(dependency).specifier.contains(version, prereleases=True)  # as pip asks of what is installed
+    # pip accepts a prerelease if it is already installed.
+    kept = Requirement(dependency).specifier.contains(version, prereleases=True)
     assert kept == (version != "2.10.0")
 
 
@@ -109,6 +110,6 @@ def test_an_isolated_build_finds_the_torch_of_the_environment(monkeypatch: pytes
     (packages,) = Path.cwd().glob("env/lib/*/site-packages")
     (packages / "torch.py").write_text("__version__ = '2.13.0'")
     Path("sitecustomize.py").write_text("import sys\nsys.path = [p for p in sys.path if 'site-packages' not in p]")
-    monkeypatch.setenv("PYTHONPATH", str(Path.cwd()))  # as pip isolates
+    monkeypatch.setenv("PYTHONPATH", str(Path.cwd()))  # imitates pip's build isolation
     monkeypatch.setenv("OASIS_WITH_CUDA", "OFF")
     assert json.loads(run("env/bin/python", ROOT / "python/describe_torch.py"))["version"] == "2.13.0"

@@ -20,7 +20,7 @@ WITHOUT_NETWORKS = [
 
 
 def scores_of_program(folder: Path, protocol: str, *options: object) -> Any:
-    """Not rounded, and with the changes of SETTINGS."""
+    """Returns the unrounded scores of oasis-eval, with the protocol changed to match SETTINGS."""
     text = (ROOT / f"configs/protocols/{protocol}.yaml").read_text()
     for key, value in ("decimals", -1), ("flow", "dis"), ("border", 2):
         text = re.sub(rf"(?m)^  {key}: \S+", f"  {key}: {value}", text)

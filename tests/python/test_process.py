@@ -1,4 +1,4 @@
-"""The package as a guest in Python's process: signals, threads, and the torch that it finds."""
+"""Tests how the package behaves in Python's process: signals, threads, and the installed torch."""
 
 import gc
 import os
@@ -45,7 +45,8 @@ class Interrupter:
 
     def send(self, clock: int, start: float) -> None:
         while not self.over.wait(0.005):
-            if time.clock_gettime(clock) > start + 0.1:  # of CPU time, which only the operator can have used
+            # The clock counts the calling thread's CPU time, so after 0.1 s that thread must be inside the operator.
+            if time.clock_gettime(clock) > start + 0.1:
                 return os.kill(os.getpid(), signal.SIGINT)
 
 
@@ -57,7 +58,8 @@ def interrupter(monkeypatch: pytest.MonkeyPatch) -> Iterator[Interrupter]:
     previous = signal.signal(signal.SIGINT, signal.default_int_handler)  # background jobs ignore SIGINT
     gc.disable()  # a collection would count as the operator's time
     threads = torch.get_num_threads()
-    torch.set_num_threads(2)  # with many, the calling thread's share could end before the signal
+    # With many threads, the calling thread could finish its part of the work before the signal.
+    torch.set_num_threads(2)
     yield stand_in
     torch.set_num_threads(threads)
     gc.enable()
@@ -74,7 +76,7 @@ def long_attention() -> object:
     return ov.attention(q, q, q, grid=(32, 32, 32), patterns="(dt + dy + dx) % 2 == 0")
 
 
-# Each would take several seconds.
+# Each of these calls would take several seconds if it were not interrupted.
 LONG_CALLS: dict[str, Callable[[], object]] = {
     "attention": long_attention,
     "degrade": lambda: ov.degrade(noise(100, 3, 256, 256), "stage2", seed=0),

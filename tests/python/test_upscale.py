@@ -9,7 +9,7 @@ import torch
 import oasis_vsr as ov
 from support import make_clip, read_clip, run, write_clip
 
-# Of no convenient size, and with a scene cut.
+# The clip has an odd size and a scene cut.
 LQ = torch.cat([make_clip(7, 36, 44), 255 - make_clip(4, 36, 44).flip(2) // 4])[:, :, :21, :43]
 
 

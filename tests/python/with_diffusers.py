@@ -1,4 +1,4 @@
-"""Checked by hand, in an environment with diffusers and oasis-vsr, and with build/bin on the PATH:
+"""Run manually, in an environment with diffusers and oasis-vsr, and with build/bin on the PATH:
 
 pytest tests/python/with_diffusers.py
 """

@@ -1,4 +1,4 @@
-"""A copy of scripts/ on an imitated machine: nothing is downloaded, installed or compiled."""
+"""Runs a copy of scripts/ on a mock machine: nothing is downloaded, installed or compiled."""
 
 import re
 import shutil

@@ -48,7 +48,7 @@ class MiniRecipe(unittest.TestCase):
         return self.run_program("oasis-train", "--config", "mini-stage1.yaml", "--threads", "1", *small, status=status)
 
     def psnr(self, model: str, lq: str | Path = PAIR / "lq/dogs.mp4") -> float:
-        """On the held-out pair, in dB. An empty `model` is the offline default."""
+        """Returns the PSNR-Y on the held-out pair, in dB. An empty `model` selects the offline default."""
         choice = ["--model", model] if model else ["--offline"]
         self.run_program("oasis-infer", lq, "out.mkv", *choice, "--frames", "0:9", "--codec", "ffv1",
                          "--precision", "fp32", "--threads", "1", "--overwrite")

@@ -9,9 +9,10 @@ from itertools import accumulate
 from pathlib import Path
 
 TABLE = Path(__file__).resolve().parents[2] / "models/oasis-mini/table"
-WIDTH, HEIGHT = 56, 8  # not a multiple of the grid's period, so that its phases have unequal numbers of columns
+# The width is not a multiple of the grid's period, so the grid's phases have unequal numbers of columns.
+WIDTH, HEIGHT = 56, 8
 
-Luma = Callable[[int, int], int]  # of a column and a row
+Luma = Callable[[int, int], int]  # maps a column and a row to a luma value
 
 
 class MiniTable(unittest.TestCase):
@@ -19,7 +20,7 @@ class MiniTable(unittest.TestCase):
         self.out = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def write_clip(self, folder: str, luma: Luma) -> None:
-        """Ten frames. Those that the table must not read are black."""
+        """Writes ten frames. The frames that the table must not read are black."""
         frame = bytes(luma(x, y) for y in range(HEIGHT) for x in range(WIDTH))
         video = b"".join(frame if number in (2, 9) else bytes(len(frame)) for number in range(10))
         self.write_video(f"{folder}/clip.mkv", video)
@@ -42,14 +43,14 @@ class MiniTable(unittest.TestCase):
     def test_gives_the_known_figures(self) -> None:
         for seed, (bicubic, model) in enumerate([(20.0, 20.5), (30.0, 30.7)]):
             self.write_sampling(f"bicubic/stage1/seed{seed}", lambda x, y: x + 9 * y, psnr_y=bicubic)
-            # One step of 17 and fifteen of 1, whose mean is 2.
+            # Every 16 columns have one step of 17 and fifteen steps of 1, so the mean step is 2.
             self.write_sampling(f"model/stage1/seed{seed}", lambda x, y: x + 16 * (x // 16), psnr_y=model)
         # Stripes of contrast c have a Laplacian of 2c in either direction, and a ramp has none.
         self.write_clip("sets/clean/hq", lambda x, y: 100 * (x % 2))
         self.write_sampling("bicubic/clean/seed0", lambda x, y: 2 * x + 3 * y, psnr_y=31.0)
         self.write_sampling("model/clean/seed0", lambda x, y: 40 * (y % 2), psnr_y=30.0)
         self.write_sampling("model/still/seed0", luma_pulse=0.9, luma_pulse_p4=0.25)
-        # The seams between chunks have a mean of 8. The largest single step is elsewhere.
+        # The brightness steps at chunk boundaries have a mean of 8. The largest single step is elsewhere.
         levels = accumulate([2, 2, 12, 2, 2, 2, 6, 2, 2, 2, 2, 2, 2, -10], initial=100)
         self.write_video("upscaled/model/still/seed0/clip.mkv", b"".join(bytes([level]) * WIDTH * HEIGHT for level in levels))
         *rows, jump = self.table().stdout.splitlines()

@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 
 RUNNER = Path(__file__).resolve().parents[2] / "scripts/lib/run_clang_tidy.py"
-# Finds fault with files named bad.cpp, never finishes slow.cpp, and logs each unit with its flags.
+# A mock clang-tidy that fails on bad.cpp, hangs on slow.cpp, and logs each translation unit with its flags.
 CLANG_TIDY = """#!/bin/bash
 unit=${!#}
 echo $(grep -o '[a-z]*[.]cpp' "$unit") $(grep -o -- '-D[A-Z_]*' "${unit%/*}/compile_commands.json") >> units

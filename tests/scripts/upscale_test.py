@@ -32,7 +32,7 @@ class AfterADriverUpgrade(MachineTest):
             start_new_session=True,
             stdout=subprocess.PIPE,
             text=True,
-            timeout=50,  # less than the script waits for an answer
+            timeout=50,  # shorter than the script's own wait for an answer
         ).stdout
 
     def test_the_first_run_explained_itself_on_standard_error(self) -> None:

@@ -8,7 +8,7 @@ FFMPEG = ["ffmpeg", "-v", "error"]
 
 
 def write_frame(png: Path, clip: str, frame: int, width: int, height: int, scale: int = 1) -> None:
-    """The top left corner, with each pixel repeated `scale` times."""
+    """Writes the top left corner of a frame as a PNG, with each pixel repeated `scale` times."""
     columns, rows = ((side // scale + 1) // 2 * 2 for side in (width, height))
     yuv = subprocess.check_output([*FFMPEG, "-nostdin", "-i", str(SAMPLES / clip), "-frames:v", "1", "-vf",
                                    f"trim=start_frame={frame},crop={columns}:{rows}:0:0", "-f", "rawvideo", "-"])

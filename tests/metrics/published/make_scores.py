@@ -23,7 +23,7 @@ def main() -> None:
     vgg = torchvision.models.vgg16()
     vgg.features.load_state_dict({name.removeprefix("features."): tensor for name, tensor in load_file(sys.argv[1]).items()
                                   if name.startswith("features.")})
-    with mock.patch("torchvision.models.vgg16", return_value=vgg):  # in place of their own download
+    with mock.patch("torchvision.models.vgg16", return_value=vgg):  # keeps the packages from downloading VGG-16
         perceptual = lpips.LPIPS(net="vgg", verbose=False)
         dists = DISTS_pytorch.DISTS(load_weights=False)
     head = torch.load(Path(DISTS_pytorch.__file__).with_name("weights.pt"))
@@ -32,7 +32,8 @@ def main() -> None:
     clip = import_module("pyiqa.archs.clip_model").build_model(load_file(sys.argv[2])).float()
     with mock.patch.object(clipiqa_arch, "load", return_value=clip):
         clipiqa = clipiqa_arch.CLIPIQA()
-    clipiqa.prompt_pairs = clipiqa_arch.clip.tokenize(["Good photo.", "Bad photo."])  # of the protocol plain
+    # These are the prompts of the protocol "plain".
+    clipiqa.prompt_pairs = clipiqa_arch.clip.tokenize(["Good photo.", "Bad photo."])
 
     scores = {}
     with tempfile.TemporaryDirectory() as folder:
