@@ -16,12 +16,12 @@ LossConfig adversarial_alone(double weight) {
   return config;
 }
 
-/// What a model might make of HQ: the same without its detail.
+/// Returns a blurred HQ clip, which stands in for a model's output.
 at::Tensor blurred(const at::Tensor& hq) {
   return at::avg_pool3d(hq, {1, 5, 5}, {1, 1, 1}, {0, 2, 2}).contiguous();
 }
 
-/// Gradients of the scalar of `config`, with respect to the video and to what learns.
+/// The gradients of the total loss with respect to the video and to the loss's trained parameters.
 struct Gradients {
   at::Tensor video;
   std::vector<at::Tensor> learning;
@@ -43,7 +43,8 @@ TEST(Adversarial, ModelAndDiscriminatorGetTheGradientsOfTheirOwnTermsAlone) {
   const TrainingLoss once(adversarial_alone(1), c10::kCPU, at::kFloat);
   const TrainingLoss eightfold(adversarial_alone(8), c10::kCPU, at::kFloat);
   const Gradients light = gradients_of(once, video, hq), heavy = gradients_of(eightfold, video, hq);
-  // Whatever reached the video from the discriminator's term would not grow with the weight.
+  // If the discriminator's own loss leaked gradient into the video, that part would not scale with
+  // the weight.
   EXPECT_GT(light.video.abs().max().item<double>(), 0);
   EXPECT_TRUE(heavy.video.equal(8 * light.video));
   ASSERT_EQ(light.learning.size(), 10U);

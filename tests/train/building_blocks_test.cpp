@@ -1,4 +1,4 @@
-// What the public headers add to the classes that training itself uses.
+// Tests the parts of the public API that go beyond what training itself uses.
 #include <gtest/gtest.h>
 #include <torch/torch.h>
 

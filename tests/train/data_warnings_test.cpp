@@ -1,4 +1,5 @@
-// Correct datasets that thumbnails misjudge are used whole, and the programs say what they saw.
+// Correct datasets that the thumbnail comparison misjudges are still used in full, and the programs
+// report what they found.
 #ifdef OASIS_WITH_MEDIA
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -23,7 +24,7 @@ class DataWarnings : public test::FolderTest {
                "loss: {lpips: off, warp: off}\noptimizer: {ema: off}\n");
   }
 
-  /// Seven frames of one endless shot, from frame 7 * `part` on.
+  /// Writes seven frames of one continuous shot, starting at frame 7 * `part`.
   void cut(const std::string& name, int part, const std::string& filter) const {
     make_clip(name, fmt::format("-f lavfi -i color=gray:s=16x12,noise=c0s=100 -frames:v 7 -vf "
                                 "'scale=128:96,{},trim=start_frame={},setpts=PTS-STARTPTS'",
@@ -76,7 +77,8 @@ TEST_F(DataWarnings, PackedPairsAreNeverChecked) {
   cut("videos/a.mkv", 0, "null");
   ASSERT_EQ(shell("oasis-data pack set --config c.yaml --set data.train=videos --whole"), 0)
       << said();
-  cut("set/lq/seed0/a.mkv", 0, "hflip,scale=32:24");  // as a degradation that leaves no likeness
+  // Imitate a degradation so strong that LQ no longer resembles HQ.
+  cut("set/lq/seed0/a.mkv", 0, "hflip,scale=32:24");
   ASSERT_EQ(train("--set data.validation=set/hq --set data.validation_lq=set/lq/seed0"), 0)
       << said();
   EXPECT_THAT(said(), Not(HasSubstr("different")));

@@ -1,4 +1,4 @@
-// The programs on data and weights as other projects ship them.
+// Runs the programs on datasets and weights in the formats of other projects.
 #ifdef OASIS_WITH_MEDIA
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -46,7 +46,7 @@ class DatasetPrograms : public test::FolderTest {
     add_clip("set/hq/a.mkv");
     add_clip("set/lq/a.mkv", "24x18");
   }
-  /// Footage that differs for each `seed`.
+  /// Writes a clip whose content depends on `seed`.
   void add_scene(const std::string& name, int seed, const std::string& size = "96x72") const {
     make_clip(name, fmt::format("-f lavfi -i color=gray:s=16x12,noise=alls=100:all_seed={} -s {} "
                                 "-frames:v 5 -c:v ffv1",
@@ -59,7 +59,7 @@ class DatasetPrograms : public test::FolderTest {
   int train(const std::string& config, const std::string& options = "") const {
     return run(fmt::format("oasis-train --threads 1 --config {}.yaml {}", config, options));
   }
-  /// The values of a name in the run's log.
+  /// Returns the values of `name` in the run's log.
   std::vector<double> logged(const std::string& name) const {
     const std::string log = read_file("run/log.csv");
     const std::regex row("," + name + ",(.*)");
@@ -69,7 +69,8 @@ class DatasetPrograms : public test::FolderTest {
     }
     return values;
   }
-  /// Makes a record look like one of a release before layouts.
+  /// Removes the key at `pointer` from a JSON file, to imitate a release from before dataset
+  /// layouts.
   void forget(const std::string& file, const std::string& pointer) const {
     auto json = nlohmann::json::parse(read_file(file));
     const nlohmann::json::json_pointer key(pointer);

@@ -14,9 +14,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Ends, kills and starves a run again and again, damages a checkpoint, and compares its result
-/// with that of a run that was left alone. OASIS_DISTURBANCES=20 build/bin/train_test
-/// --gtest_filter=DisturbedRun.* does it longer than the tests do by themselves.
+/// Repeatedly terminates or kills a run, fills its disk and damages a checkpoint, then compares the
+/// result with an undisturbed run. Set OASIS_DISTURBANCES=20 for more disturbances than the
+/// default, and run `build/bin/train_test --gtest_filter=DisturbedRun.*`.
 class DisturbedRun : public TrainProgram {
  protected:
   static constexpr std::int64_t kSteps = 200;
@@ -32,7 +32,8 @@ class DisturbedRun : public TrainProgram {
             "--set",    "batch.global=1"};
   }
 
-  /// While it is full, no file of the process grows beyond a size that checkpoints have.
+  /// Imitates a full disk: while `full`, the process's file size limit is too small for a
+  /// checkpoint.
   static void fill_disk(pid_t process, bool full) {
     rlimit limit{};
     prlimit(process, RLIMIT_FSIZE, nullptr, &limit);
@@ -61,7 +62,7 @@ class DisturbedRun : public TrainProgram {
     return count;
   }
 
-  /// How often each step stands in log.csv, by its loss.
+  /// Returns the number of loss rows that log.csv has for each step.
   std::map<std::int64_t, int> logged_steps() const {
     std::ifstream stream(folder_ / "run/log.csv");
     std::map<std::int64_t, int> steps;
@@ -82,7 +83,7 @@ TEST_F(DisturbedRun, EndsWithTheBitsOfOneThatWasLeftAlone) {
   for (int round = 0; round < count; ++round) {
     const std::int64_t before = newest("run");
     const pid_t process = start_stepping("run", arguments());
-    // The disturbances are spread over the first three quarters.
+    // The disturbances are spread over the first three quarters of the run.
     const std::int64_t until = std::max(before + 1, kSteps * 3 / 4 * (round + 1) / count);
     ASSERT_TRUE(test::step_until(process, [&] { return newest("run") >= until; })) << log("run");
     ASSERT_TRUE(test::step_over(process, some_operations())) << log("run");

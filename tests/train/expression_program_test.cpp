@@ -1,4 +1,4 @@
-// A pattern defined by an expression passes through the stock programs.
+// A pattern defined by an expression works in the unmodified programs.
 #ifdef OASIS_WITH_MEDIA
 #include <gmock/gmock.h>
 
@@ -65,7 +65,8 @@ TEST_F(ExpressionPrograms, RouteTrainResumeUpscaleScorePackAndExport) {
   EXPECT_THAT(read_file("packed/head_map.yaml"), HasSubstr(kDefinition));
   EXPECT_THAT(read_file("exported/head_map.yaml"), HasSubstr(kDefinition));
 
-  // The model's own definition is a candidate by its name, and when training routes again.
+  // A pattern that the model defines can be named as a routing candidate, and is also a candidate
+  // when training routes again.
   EXPECT_EQ(route("--model run/model --patterns strided --out again"), 0);
   EXPECT_THAT(read_file("again/head_map.yaml"), HasSubstr(kDefinition));
   ASSERT_EQ(shell("oasis-train --config train.yaml --set start=run/model --set head_map=start "

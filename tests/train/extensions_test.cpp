@@ -1,4 +1,4 @@
-// Training with a program's own parts, through the public headers.
+// Tests training with user-defined models, losses and samples, through the public headers.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <torch/torch.h>
@@ -36,7 +36,7 @@ class ShuffleModel : public TrainableModel {
   at::Tensor weight_ = at::randn({48, 3, 1, 1}).requires_grad_();
 };
 
-/// A Laplace likelihood whose scale learns; its weight grows with the step.
+/// A Laplace likelihood with a learned scale. The term's weight grows with the step.
 class LaplaceTerm : public LossTerm {
  public:
   std::vector<LossValue> forward(const LossInputs& in) const override {
@@ -133,7 +133,7 @@ TEST_F(ExtensionsTest, AStoppedRunResumesBitExactly) {
   EXPECT_TRUE(at::equal(weight("parts"), weight("whole")));
 }
 
-// The ranks are this program again, running this test with the variables of torchrun.
+// Each rank is a copy of this program that runs this test with torchrun's environment variables.
 TEST_F(ExtensionsTest, TwoProcessesTrainAsOneAndStopTogether) {
   Extensions extensions = everything();
   if (const char* output = std::getenv("OASIS_TEST_OUTPUT")) {

@@ -5,7 +5,7 @@
 
 namespace oasis::train::testing {
 
-/// Stands for a full disk: while it lives, no file of this process grows beyond `bytes`.
+/// Imitates a full disk: while this object lives, no file of this process can grow beyond `bytes`.
 class FileSizeLimit {
  public:
   explicit FileSizeLimit(rlim_t bytes) : handler_(::signal(SIGXFSZ, SIG_IGN)) {

@@ -1,4 +1,5 @@
-// Whole training runs with real values: every memory plan gives the weights of the plain one.
+// Runs real training: every memory plan must give the same weights as a run without gradient
+// checkpointing or offloading.
 #include <gtest/gtest.h>
 #include <torch/torch.h>
 
@@ -58,7 +59,7 @@ class MemoryPlans : public ::testing::Test {
     checkpoint::write_safetensors(config.loss.lpips_linear, linear);
   }
 
-  /// Returns whether it resumed.
+  /// Trains, and returns whether the run resumed from a checkpoint.
   static bool train(const TrainConfig& config) {
     Trainer trainer(config, std::make_shared<testing::WavesSource>(), c10::Device(c10::kCPU),
                     std::make_shared<Comm>(), {});
@@ -76,7 +77,8 @@ class MemoryPlans : public ::testing::Test {
     return at::cat(all);
   }
 
-  /// Relative to how far training moved the weights.
+  /// Expects the weights of the plain run, with a tolerance relative to how far training moved
+  /// them.
   void expect_like_plain(const std::string& output) const {
     for (const char* part : {"dit", "dit_ema"}) {
       const at::Tensor plain = weights("plain/model", part);
@@ -98,7 +100,7 @@ TEST_F(MemoryPlans, EachGivesThePlainWeightsAndResumesUnderAnother) {
     return train(config);
   };
   train_as("plain", Recompute::off, Offload::off, 2);
-  // Each plan makes a first step, and the second step of a run with the other placement.
+  // Each plan runs step 1 of one run, and step 2 of a run that began with the opposite offloading.
   const std::vector<std::pair<Recompute, Recompute>> pairs = {{Recompute::off, Recompute::all},
                                                               {Recompute::dit, Recompute::dit},
                                                               {Recompute::all, Recompute::off}};

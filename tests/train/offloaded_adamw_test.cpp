@@ -1,4 +1,5 @@
-// Where the optimizer's state lies, and in which windows it is processed, changes no result.
+// The results must not depend on where the optimizer's state is stored, or on the windows in which
+// it is processed.
 #include <gtest/gtest.h>
 #include <torch/torch.h>
 
@@ -16,7 +17,7 @@ namespace {
 
 using Shards = std::vector<checkpoint::StateDict>;
 
-/// 15 + 7 + 24 values; the last tensor has no flat view.
+/// Returns parameters of 15, 7 and 24 values. The last is channels-last, so it has no flat view.
 AdamW::Parameters mixed_layouts() {
   const auto ramp = [](at::IntArrayRef sizes) {
     return at::linspace(-1, 2, c10::multiply_integers(sizes)).view(sizes).clone();
@@ -37,7 +38,7 @@ AdamWOptions options_with_everything() {
 }
 
 struct PlacedRun {
-  at::Tensor parameters, ema;  ///< of rank 0, end to end
+  at::Tensor parameters, ema;  ///< Rank 0's values, flattened and concatenated.
   Shards shards;
 };
 

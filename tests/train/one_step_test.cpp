@@ -1,4 +1,4 @@
-// Eq. 4 stands once: training, routing and inference all pass through Network::restore.
+// Eq. 4 is implemented once: training, routing and inference all call Network::restore.
 #include <ATen/record_function.h>
 #include <gtest/gtest.h>
 #include <torch/torch.h>
@@ -14,7 +14,7 @@
 namespace oasis::train {
 namespace {
 
-/// How often `action` calls `Network::restore`, by its scope in LibTorch's profiler.
+/// Returns how often `action` calls `Network::restore`, counted by its LibTorch profiler scope.
 template <typename Action>
 int restore_calls(const Action& action) {
   static int calls = 0;

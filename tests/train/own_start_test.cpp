@@ -1,4 +1,4 @@
-// A run keeps its start model, whatever becomes of the original.
+// A run keeps its start model, even if the original is later replaced or deleted.
 #include <gmock/gmock.h>
 
 #include "saved_runs_fixture.h"

@@ -43,7 +43,7 @@ class PretrainingRun : public test::FolderTest {
         before, [&](const auto& item) { return at::equal(item.second, after.at(item.first)); });
   }
 
-  /// Of a model folder, on `hq_` with fixed noise.
+  /// Returns the prediction of one part of a model folder for `hq_`, with fixed noise.
   TrainableModel::Prediction predict(Pretraining part, const std::string& model) const {
     torch::manual_seed(1);
     return make_pretrained_part(part, folder_ / model, {})->predict_for_loss({}, hq_, {}, true);

@@ -9,7 +9,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// What can happen to a run that goes on for days.
+/// Tests the events that can affect a run that lasts for days.
 class Run : public TrainProgram {
  protected:
   static Arguments steps(std::int64_t count, const Arguments& settings = {}) {
@@ -60,7 +60,8 @@ TEST_F(Run, PassesOverADamagedCheckpointWhateverTheNumberOfRanks) {
 TEST_F(Run, SavesWhenTheTerminalIsClosed) {
   const pid_t process = start_endless("run");
   kill(process, SIGHUP);
-  kill(process, SIGHUP);  // from the shell and from the kernel
+  // A closed terminal sends SIGHUP twice: from the shell and from the kernel.
+  kill(process, SIGHUP);
   EXPECT_EQ(wait_for(process), 143) << log("run");
   EXPECT_EQ(checkpoints("run").size(), 1U);
 
@@ -75,7 +76,7 @@ TEST_F(Run, SavesWhenTheTerminalIsClosed) {
 }
 
 TEST_F(Run, GoesOnUnderNohup) {
-  const auto before = signal(SIGHUP, SIG_IGN);  // which a new process inherits
+  const auto before = signal(SIGHUP, SIG_IGN);  // The child process inherits the ignored signal.
   const pid_t process = start_endless("run");
   signal(SIGHUP, before);
   kill(process, SIGHUP);

@@ -10,7 +10,7 @@
 
 namespace oasis::train {
 
-/// Runs and checkpoints as models, and what `--resume` accepts.
+/// A fixture for loading runs and checkpoints as models, and for testing what `--resume` accepts.
 class SavedRuns : public TrainProgram {
  protected:
   /// Returns the command's output.
@@ -28,7 +28,7 @@ class SavedRuns : public TrainProgram {
                       config + " " + options);
   }
 
-  /// The description, hashes and head map of a packed copy.
+  /// Packs a model, and returns the copy's description, hashes and head map.
   std::string packed(const std::string& model) const {
     std::filesystem::remove_all(folder_ / "packed");
     return expect(
@@ -45,13 +45,13 @@ class SavedRuns : public TrainProgram {
     EXPECT_EQ(packed(kStep2), ended);
   }
 
-  /// Returns the frames that a model makes of a small clip.
+  /// Upscales a small clip with `model`, and returns the output as Y4M.
   std::string upscaled(const std::string& model, const std::string& variables = "") const {
     expect(0, variables + infer("frames.y4m --overwrite --model " + model));
     return test::read_file(folder_ / "frames.y4m");
   }
 
-  /// Returns the command that upscales that clip.
+  /// Returns the command that upscales the small clip, which is created if necessary.
   std::string infer(const std::string& arguments) const {
     if (!std::filesystem::exists(folder_ / "in.mkv")) {
       test::make_clip("in.mkv", "-f lavfi -i testsrc2=size=16x16 -frames:v 5 -c:v ffv1", folder_);

@@ -42,7 +42,7 @@ TEST_F(SavedRuns, ALiveRunMayDeleteTheCheckpointThatIsBeingRead) {
   train("--out run --set train.steps=4");
   const std::string early = packed(kStep2), late = packed(kStep4);
   expect(0, "rm -r run/model && mv run/checkpoints saved && mkdir run/checkpoints");
-  // The reader is held at `moment`, while step 4 replaces step 2 as it does in a live run.
+  // The reader is paused at `moment` while checkpoint 4 replaces checkpoint 2, as in a live run.
   const auto pack_while_saving = [&](const std::function<bool(pid_t)>& moment) {
     expect(0, "rm -rf out run/checkpoints/* && cp -r saved/step-00000002 run/checkpoints");
     const pid_t reader =
@@ -72,7 +72,8 @@ TEST_F(SavedRuns, ACheckpointIsTheModelOfItsStepInEveryKindOfRun) {
 
 TEST_F(SavedRuns, ACheckpointNeedsOnlyItsRun) {
   expect(0,
-         "sed -i 's/trained: false/trained: true/' start/model.yaml");  // so that it can be routed
+         // Routing refuses an untrained model.
+         "sed -i 's/trained: false/trained: true/' start/model.yaml");
   train("--out run --set head_map=start --set rho=0.5");
   const std::string ended = packed("run");
   expect(0, "rm -r samples start run/head_map.yaml run/model && mv run moved");
@@ -88,7 +89,8 @@ TEST_F(SavedRuns, ARunFolderMeansItsLatestStep) {
   EXPECT_THAT(expect(0, "oasis-convert pack run early"), HasSubstr("weights of run/model"));
   train("--out run --set train.steps=4");
   const std::string late = packed("run/model");
-  expect(0, "rm -r run/model && mv early run/model");  // as if the extension had been stopped
+  // Restore the earlier model, as if the extended run had been stopped before it wrote its own.
+  expect(0, "rm -r run/model && mv early run/model");
   EXPECT_EQ(packed("run"), late);
 }
 

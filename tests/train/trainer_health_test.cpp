@@ -16,7 +16,7 @@ namespace {
 namespace fs = std::filesystem;
 using Steps = std::vector<std::int64_t>;
 
-/// Waves, but some samples in a row are not finite, and neither are their gradients.
+/// A `WavesSource` whose samples in [first, end) are NaN, so that their gradients are too.
 class BrokenWaves : public testing::WavesSource {
  public:
   BrokenWaves(std::uint64_t first, std::uint64_t end) : first_(first), end_(end) {}
@@ -36,7 +36,7 @@ class TrainerHealth : public ::testing::Test {
     model::initialise_model_folder(scratch_ / "start", testing::smallest_model(), 3);
   }
 
-  /// One sample a step: sample n is that of step n + 1.
+  /// Each step uses one sample: step n + 1 uses sample n.
   TrainConfig config(std::int64_t steps) const {
     TrainConfig config;
     config.output = scratch_ / "run";

@@ -59,9 +59,8 @@ TEST_F(ValidationHistory, BestStartsAgainWithOtherClipsOrSettingsAndTheEarlierOn
   EXPECT_THAT(card_of("best"), HasSubstr(": 6 steps"));
 }
 
-// NCCL connects at its first collective, and gives up after ten minutes. However long rank 0 takes
-// to prepare validation, the others must therefore not go on to build their model before it is
-// done.
+// NCCL connects at its first collective, and times out after ten minutes. The other ranks must
+// therefore not build their model until rank 0 has prepared validation, however long that takes.
 TEST_F(ValidationHistory, OtherRanksWaitUntilRank0HasPreparedValidation) {
   test::write_file(folder_ / "custom.yaml",
                    fmt::format("output: {0}/run\nprecision: fp32\nbatch: {{global: 2}}\n"
@@ -75,7 +74,8 @@ TEST_F(ValidationHistory, OtherRanksWaitUntilRank0HasPreparedValidation) {
   const auto as_rank = [&](int rank) {
     Extensions extensions;
     extensions.model = [&](c10::Device device, c10::ScalarType precision) {
-      EXPECT_TRUE(fs::exists(config.output / "pictures")) << "rank " << rank;  // made last of all
+      // Rank 0 creates this folder as the last step of its preparation.
+      EXPECT_TRUE(fs::exists(config.output / "pictures")) << "rank " << rank;
       return std::make_unique<TrainableCompact>("", NetworkConfig{4, 0}, 0, device, precision);
     };
     const Placement placement{.rank = rank, .world = 2, .local_rank = rank, .port = port};

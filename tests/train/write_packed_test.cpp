@@ -17,7 +17,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Packs what is cut from other packed samples, which needs no videos.
+/// Packs crops of other packed samples, so that the tests need no videos.
 class WritePacked : public ::testing::Test {
  protected:
   void SetUp() override {
@@ -125,7 +125,7 @@ TEST_F(WritePacked, SharpeningIsLeftToTraining) {
 
 TEST_F(WritePacked, AFolderThatDoesNotKnowItsSettingsTrainsButTakesNoMore) {
   pack(3);
-  fs::remove(scratch_ / "packed" / "samples.json");  // as released versions left it
+  fs::remove(scratch_ / "packed" / "samples.json");  // Earlier releases did not write this file.
   EXPECT_EQ(samples(), 3U);
   EXPECT_EQ(refusal(3), "") << "nothing has to be added";
   EXPECT_NE(refusal(4).find("another folder"), std::string::npos);

@@ -13,7 +13,7 @@ namespace {
 
 class Cluster : public TrainProgram {
  protected:
-  /// A rank of two, whose torchrun agent has restarted its workers `restarts` times.
+  /// Starts one of two ranks, whose torchrun agent has restarted its workers `restarts` times.
   pid_t start_worker(int rank, int port, int restarts, int steps) {
     Variables variables = torchrun(rank, 2, port);
     variables["TORCHELASTIC_USE_AGENT_STORE"] = "True";
@@ -58,7 +58,8 @@ TEST_F(Cluster, GlooTakesAListOfInterfaces) {
   std::vector<pid_t> ranks;
   for (const int rank : {0, 1}) {
     Variables variables = torchrun(rank, 2, port);
-    variables["MASTER_ADDR"] = "127.0.0.2";  // loopback, but not taken for one machine
+    // This is a loopback address, but the trainer does not treat it as a single-machine run.
+    variables["MASTER_ADDR"] = "127.0.0.2";
     variables["GLOO_SOCKET_IFNAME"] = "lo,lo";
     ranks.push_back(start("run", {"--set", "train.steps=1"}, variables));
   }

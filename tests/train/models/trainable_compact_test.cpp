@@ -99,7 +99,7 @@ TEST_F(CompactTraining, GoesOnWithTheSameBits) {
     train(with(name + "broken", 5, adversarial));
     train(with(name + "broken", 8, adversarial), /*resume=*/true);
     const auto straight = result(name + "straight");
-    EXPECT_EQ(straight.size(), 8U);  // and nothing of a discriminator
+    EXPECT_EQ(straight.size(), 8U);  // The result has no discriminator weights.
     for (const auto& [key, tensor] : result(name + "broken")) {
       EXPECT_TRUE(tensor.equal(straight.at(key))) << key;
     }
@@ -110,7 +110,7 @@ TEST_F(CompactTraining, GoesOnWithTheSameBits) {
                    .equal(result("adversarial-straight").at("body.0.weight")));
 }
 
-/// The same clip again and again.
+/// Returns the same clip for every sample.
 class OneSample : public testing::WavesSource {
  public:
   data::TrainingSample sample(std::uint64_t uid) const override {

@@ -65,7 +65,7 @@ TEST_F(CheckpointFolderTest, ADivergedRunGoesBackToTheOneThatHasProvedGood) {
   EXPECT_EQ(folder_.steps(), (Steps{1, 2, 3}));
   EXPECT_EQ(folder_.load_newest()->step, 3);
   EXPECT_EQ(folder_.retreat(3, 3), 3) << "however often, and however soon, a later run diverges";
-  // The steps that were set aside are made again.
+  // Saving a step again removes its `.diverged` checkpoint.
   save(4, 9);
   EXPECT_FALSE(fs::exists(scratch_ / "checkpoints/step-00000004.diverged"));
   EXPECT_TRUE(fs::exists(scratch_ / "checkpoints/step-00000005.diverged"));
@@ -88,7 +88,7 @@ TEST_F(CheckpointFolderTest, ADamagedOneIsPassedOverAndSaid) {
     if (kind == 2) fs::resize_file(shard(step).parent_path() / "state.json", 20);
     if (kind != 3) return;
     std::fstream file(shard(step), std::ios::in | std::ios::out | std::ios::binary);
-    file.seekp(2000);  // zeros in place of ones
+    file.seekp(2000);  // Overwrite some of the stored ones with zeros.
     file.write(std::string(64, '\0').data(), 64);
   };
   for (int kind = 0; kind < 4; ++kind) {
@@ -116,7 +116,7 @@ TEST_F(CheckpointFolderTest, AReleasedVersionsCheckpointIsTaken) {
   const fs::path folder = shard(7).parent_path();
   fs::create_directories(folder);
   checkpoint::write_safetensors(shard(7), state(7).shards.front());
-  // As a run wrote it whose validation had given no number.
+  // This is the state of a run whose validation score was not a number.
   std::ofstream(folder / "state.json")
       << R"({"format": 1, "program": "0.1.0", "step": 7, "skipped": 0, "best_score": null,)"
       << R"( "seconds": 1.5, "shards": 1, "config": "output: run"})";

@@ -41,7 +41,7 @@ TEST(RunHealth, FiniteStepsFarFromTheBestProveNothing) {
     for (int i = 0; i < count; ++i) health.add(++step, true, gain);
   };
   add(20, 1.0);
-  add(1, -60.0);  // a black clip is no sign of anything
+  add(1, -60.0);  // One outlier, such as a black clip, does not mean that the run went astray.
   EXPECT_FALSE(health.astray());
   add(20, 0.0);
   const std::int64_t proved = health.proved_until();
@@ -50,7 +50,8 @@ TEST(RunHealth, FiniteStepsFarFromTheBestProveNothing) {
   EXPECT_TRUE(health.astray());
   add(15, std::numeric_limits<double>::quiet_NaN());
   EXPECT_TRUE(health.astray());
-  EXPECT_LE(health.proved_until(), 41);  // those seen before the median fell
+  // Only the steps before the median gain fell count as proof.
+  EXPECT_LE(health.proved_until(), 41);
   add(20, 0.5);
   EXPECT_FALSE(health.astray());
   EXPECT_GT(health.proved_until(), 71);

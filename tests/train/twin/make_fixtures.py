@@ -70,7 +70,7 @@ def value_range(name: str, tensor: Tensor) -> tuple[float, float]:
 
 
 class Twin:
-    """The networks. `recipes` tells, by file and tensor, the shape and range of the values."""
+    """The networks. `recipes` holds the shape and value range of each tensor, by file and name."""
 
     def __init__(self) -> None:
         self.recipes: dict[str, dict[str, Any]] = {}

@@ -40,8 +40,8 @@ class TwinRun {
     curves_ = read_curves(folder_ / "run");
   }
 
-  /// The largest relative difference of a step from PyTorch's fp32 run. `name`: "loss", one of its
-  /// terms, or "grad_norm".
+  /// Returns the largest relative difference from PyTorch's fp32 run over all steps. `name` is
+  /// "loss", one of its terms, or "grad_norm".
   double curve_error(const std::string& name) const {
     std::vector<double> values;
     for (const auto& point : curves_.at(curves_.contains(name) ? name : "loss/" + name)) {
@@ -50,13 +50,14 @@ class TwinRun {
     return error_of(at::tensor(values, at::kDouble), name);
   }
 
-  /// The same for PyTorch under bf16 autocast, in the case "mixed_precision".
+  /// Like `curve_error`, but for PyTorch's own run under bf16 autocast. Only the case
+  /// "mixed_precision" has such a run.
   double autocast_error(const std::string& name) const {
     return error_of(expected_.at("autocast.curve." + name), name);
   }
 
-  /// The distance of the final weights ("raw" or "ema") from PyTorch's, over the length of
-  /// PyTorch's update.
+  /// Returns the distance of the final weights ("raw" or "ema") from PyTorch's, divided by the norm
+  /// of PyTorch's update.
   double weight_error(const std::string& kind) const {
     run(
         fmt::format("oasis-convert export --to diffusers --model ./run/model --weights {0} "
@@ -84,7 +85,8 @@ class TwinRun {
     if (status != 0) throw std::runtime_error(fmt::format("{}: {}", command, output));
   }
 
-  /// As `Twin.fill`: one random stream per file, drawn in the order of the names.
+  /// Mirrors `Twin.fill` in make_fixtures.py: each file has one random stream, from which the
+  /// tensors are drawn in order of name.
   checkpoint::StateDict weights(const std::string& file) const {
     const at::Generator generator = at::detail::createCPUGenerator(1);
     checkpoint::StateDict tensors;
@@ -112,7 +114,7 @@ class TwinRun {
     model::write_model_description(folder_ / "start", about);
   }
 
-  /// As `make_sample`.
+  /// Mirrors `make_sample` in make_fixtures.py.
   void make_samples() const {
     const auto size = case_.at("size").get<std::int64_t>();
     const auto count = case_.at("samples").get<std::size_t>();
@@ -133,7 +135,7 @@ class TwinRun {
     writer.finish();
   }
 
-  /// JSON is YAML.
+  /// Writes the configuration as JSON, which is valid YAML.
   void write_config() const {
     using Json = nlohmann::json;
     Json loss = {{"lpips", "off"}, {"warp", "off"}};
