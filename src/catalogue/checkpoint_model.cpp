@@ -143,7 +143,7 @@ class CheckpointModel final : public model::CheckpointFiles {
   /// `TrainableModel::trained`, which is the order in the shards.
   void add_trained(const std::string& prefix, const nn::NamedTensors& layout) {
     for (const auto& [name, tensor] : layout) {
-      places_[prefix + name] = {trained_count_, tensor.sizes().vec()};
+      shard_offsets_[prefix + name] = {trained_count_, tensor.sizes().vec()};
       trained_count_ += tensor.numel();
     }
   }
@@ -263,7 +263,7 @@ class CheckpointModel final : public model::CheckpointFiles {
   }
 
   at::Tensor trained(const FileSource& file, const std::string& name) const {
-    const auto& [first, shape] = places_.at(file.prefix + name);
+    const auto& [first, shape] = shard_offsets_.at(file.prefix + name);
     return weights_.read(file.kind, first, shape);
   }
 
@@ -273,7 +273,8 @@ class CheckpointModel final : public model::CheckpointFiles {
     const auto rounding = recipe_.precision == "bf16" ? at::kBFloat16 : at::kFloat;
     at::Tensor weight = converted(stored, rounding).to(file.dtype);
     const std::string layer = name.substr(0, name.rfind('.'));
-    if (name != layer + ".weight" || !places_.contains(file.prefix + layer + ".lora_A.weight")) {
+    if (name != layer + ".weight" ||
+        !shard_offsets_.contains(file.prefix + layer + ".lora_A.weight")) {
       return weight;
     }
     weight = model::adapted_weight(weight, trained(file, layer + ".lora_A.weight"),
@@ -330,7 +331,7 @@ class CheckpointModel final : public model::CheckpointFiles {
   std::map<std::string, FileSource> files_;
   std::set<std::string> unchanged_;
   /// Holds the position in the shards and the shape of each trained parameter.
-  std::map<std::string, std::pair<std::int64_t, std::vector<std::int64_t>>> places_;
+  std::map<std::string, std::pair<std::int64_t, std::vector<std::int64_t>>> shard_offsets_;
   std::int64_t trained_count_ = 0;
 
   mutable std::mutex mutex_;

@@ -34,7 +34,7 @@ constexpr std::size_t kTogether = 5;   // frames per patch for a multi-frame tea
 constexpr std::size_t kKeptBack = 10;  // one patch in this many is held out for validation
 
 /// Returns the PSNR (dB) of `enlarge` against the teacher's targets, pooled over all samples.
-double nearness(const data::SampleSource& samples, const Enlarge& enlarge) {
+double psnr_against_teacher(const data::SampleSource& samples, const Enlarge& enlarge) {
   const torch::NoGradGuard no_grad;
   constexpr std::uint64_t parts = 4;  // random crops per sample
   double error = 1e-12;
@@ -111,7 +111,7 @@ train::TrainConfig DistillationRun::settings(const LearningPlan& plan,
   config.output = folder_ / "run";
   config.start = start;
   config.teacher = like_.teacher;
-  config.data.train = learned_folder();
+  config.data.train = training_folder();
   config.data.width = config.data.height =
       std::min(config.data.width, model::kScale * patches_.side);
   return config;
@@ -250,8 +250,8 @@ void DistillationRun::make_targets(std::size_t count) {
                             "{} to upscale without distillation",
                             job_.input.string(), patches_.frames, like_.teacher, like_.teacher));
   }
-  data::PackedWriter learned(learned_folder(), 1, like_.teacher);
-  data::PackedWriter kept(kept_folder(), 1, like_.teacher);
+  data::PackedWriter learned(training_folder(), 1, like_.teacher);
+  data::PackedWriter kept(validation_folder(), 1, like_.teacher);
   Progress progress("running the teacher", "patches", static_cast<std::int64_t>(patches.size()));
   // Training gets at least half of the time that remains for teacher targets and training.
   const jobs::Deadline& deadline = job_.deadline;
@@ -272,9 +272,9 @@ void DistillationRun::make_targets(std::size_t count) {
 
 fs::path DistillationRun::learn(const LearningPlan& plan) const {
   const train::TrainConfig config = settings(plan, start_folder());
-  const auto kept = samples(kept_folder(), config, /*augmented=*/false);
+  const auto kept = samples(validation_folder(), config, /*augmented=*/false);
   const auto validation = [&](train::TrainableModel& model, std::int64_t) {
-    const double psnr = nearness(*kept, [&](const at::Tensor& lq) {
+    const double psnr = psnr_against_teacher(*kept, [&](const at::Tensor& lq) {
       return model.forward(lq.unsqueeze(0).to(device_)).video[0].cpu();
     });
     return train::ValidationResult{psnr, {{"validation/psnr", psnr}}};
@@ -283,7 +283,7 @@ fs::path DistillationRun::learn(const LearningPlan& plan) const {
   extensions.on_step = [this](train::StepInfo& step) {
     step.stop = job_.deadline.is_within(reserve_);
   };
-  train::Trainer student = trainer(config, samples(learned_folder(), config, /*augmented=*/true),
+  train::Trainer student = trainer(config, samples(training_folder(), config, /*augmented=*/true),
                                    validation, extensions);
   student.resume();
   const train::TrainingResult result = student.run();
@@ -293,9 +293,9 @@ fs::path DistillationRun::learn(const LearningPlan& plan) const {
               plan.steps);
   }
   const auto measure = [&](const std::string& name) {
-    return nearness(*kept, open_clip_teacher(name, device_).clips.enlarge);
+    return psnr_against_teacher(*kept, open_clip_teacher(name, device_).clips.enlarge);
   };
-  const double bicubic = nearness(*kept, [this](const at::Tensor& lq) {
+  const double bicubic = psnr_against_teacher(*kept, [this](const at::Tensor& lq) {
     return model::bicubic_upscale(lq.unsqueeze(0), teacher_.scale())[0];
   });
   const fs::path best = config.output / "best";

@@ -40,8 +40,8 @@ class DistillationRun {
 
  private:
   std::filesystem::path start_folder() const { return folder_ / "start"; }
-  std::filesystem::path learned_folder() const { return folder_ / "places"; }
-  std::filesystem::path kept_folder() const { return folder_ / "kept"; }
+  std::filesystem::path training_folder() const { return folder_ / "places"; }
+  std::filesystem::path validation_folder() const { return folder_ / "kept"; }
 
   std::unique_ptr<media::VideoReader> open_video() const;
   train::TrainConfig settings(const LearningPlan& plan, const std::filesystem::path& start) const;

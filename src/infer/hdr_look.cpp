@@ -21,7 +21,7 @@ at::Tensor bend(const at::Tensor& from_middle) {
 }
 
 /// Returns the saturation boost that makes typical colours in these primaries look as in BT.709.
-double paleness(const media::ColorInfo& color) {
+double saturation_boost(const media::ColorInfo& color) {
   if (color.primaries == 9) return 0.5;                             // BT.2020
   if (color.primaries == 11 || color.primaries == 12) return 0.25;  // P3
   return 0;
@@ -45,7 +45,7 @@ at::Tensor to_ordinary(const at::Tensor& signal, const media::ColorInfo& color) 
     const at::Tensor from = signal - kMiddle;
     image = (from * kContrast).div_(bend(from).mul_(from).add_(1)).add_(kShown);
   }
-  const double pale = paleness(color);
+  const double pale = saturation_boost(color);
   if (pale == 0) return image;
   const at::Tensor largest = image.amax(0, /*keepdim=*/true);
   const at::Tensor factor = purity(image, largest).mul_(pale).add_(1).reciprocal_().mul_(1 + pale);
@@ -54,7 +54,7 @@ at::Tensor to_ordinary(const at::Tensor& signal, const media::ColorInfo& color) 
 
 at::Tensor from_ordinary(const at::Tensor& image, const media::ColorInfo& color) {
   at::Tensor signal = image;
-  const double pale = paleness(color);
+  const double pale = saturation_boost(color);
   if (pale != 0) {
     const at::Tensor largest = image.amax(0, /*keepdim=*/true);
     const at::Tensor factor = purity(image, largest).mul_(-pale).add_(1 + pale).reciprocal_();

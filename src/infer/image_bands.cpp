@@ -50,7 +50,7 @@ ImageBands::ImageBands(SceneModel& model, const model::ClipRules& rules, at::Ten
 at::Tensor ImageBands::next() {
   const Size source{image_.size(2), image_.size(1)};
   const bool whole = output_ == Size{scale_ * source.width, scale_ * source.height};
-  return whole ? next_enlarged() : next_resized();
+  return whole ? next_upscaled() : next_resized();
 }
 
 /// Upscales the given rows of the image: `[3, h, w]` -> `[3, H, W]`.
@@ -62,7 +62,7 @@ at::Tensor ImageBands::enlarge(const Span& rows) {
   return chain_.apply(source, std::move(results.front())).cpu();
 }
 
-at::Tensor ImageBands::next_enlarged() {
+at::Tensor ImageBands::next_upscaled() {
   if (band_ == bands_.size()) return {};
   const Span rows = bands_[band_];
   const at::Tensor weights = at::tensor(weights_[band_], at::kFloat).unsqueeze(1);
@@ -80,7 +80,7 @@ at::Tensor ImageBands::next_resized() {
   if (!resized_.defined()) {
     at::Tensor narrowed = at::empty({3, 1, scale_ * image_.size(1), output_.width}, at::kFloat);
     std::int64_t row = 0;
-    for (at::Tensor rows = next_enlarged(); rows.defined(); rows = next_enlarged()) {
+    for (at::Tensor rows = next_upscaled(); rows.defined(); rows = next_upscaled()) {
       const std::int64_t count = rows.size(1);
       narrowed.narrow(2, row, count)
           .copy_(resize_frames(rows.unsqueeze(1), {output_.width, count}));

@@ -29,7 +29,7 @@ class ImageBands {
 
  private:
   at::Tensor enlarge(const Span& rows);
-  at::Tensor next_enlarged();
+  at::Tensor next_upscaled();
   at::Tensor next_resized();
 
   SceneModel& model_;

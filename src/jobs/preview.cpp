@@ -101,7 +101,7 @@ std::vector<std::string> models_here(const catalogue::Catalogue& catalogue,
 }
 
 /// Returns each frame as a JPEG data URI.
-nlohmann::ordered_json addresses_of(const Clip& clip, const fs::path& folder) {
+nlohmann::ordered_json data_uris_of(const Clip& clip, const fs::path& folder) {
   auto addresses = nlohmann::ordered_json::array();
   for (const media::Frame& frame : clip) {
     media::write_jpeg(folder / "frame.jpg", frame, kJpegQuality);
@@ -245,7 +245,7 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
       auto images = nlohmann::ordered_json::array();
       for (const Clip& moment : moments) {
         const bool done = !moves && images.empty();
-        images.push_back(addresses_of(
+        images.push_back(data_uris_of(
             done ? first : model.enlarge(moves ? moment : Clip{moment.front()}), scratch.path()));
       }
       models.push_back({{"name", name},

@@ -146,7 +146,7 @@ class FileRun {
         total_(cost_of(jobs)) {
     report.device = device_names(loading_);
     report.precision = precision_name(loading_.precision);
-    shared_.share_done = [this](double share) {
+    shared_.fraction_done = [this](double share) {
       // The progress bar starts only now, because getting the model may show one of its own.
       if (!progress_) {
         progress_.emplace("upscaling", kind_ == Kind::files ? "kB" : "megapixels", total_);
@@ -237,8 +237,8 @@ class FileRun {
                   report_.device);
       }
     }
-    shared_.share_done(0);
-    photos_->make(job, claim_, shared_.share_done, made, report_);
+    shared_.fraction_done(0);
+    photos_->make(job, claim_, shared_.fraction_done, made, report_);
     ++report_.run.frames;
   }
 
@@ -280,7 +280,7 @@ void look_for_results(std::vector<FileJob>& jobs, Kind kind, const FileOptions& 
   for (FileJob& job : jobs) {
     if (kind == Kind::photo) {
       job.replace = options.writing.overwrite;
-      job.done = options.resume && job.work.matches(media::work_of_result(job.output));
+      job.done = options.resume && job.work.matches(media::stored_fingerprint(job.output));
       continue;
     }
     try {

@@ -214,7 +214,7 @@ media::NativeSource with_repeat_warning(const PlannedVideo& video, std::int64_t 
 /// Reads, upscales and writes the frames from `first` to `end`.
 infer::UpscaleReport run_frames(const PlannedVideo& video, const fs::path& output,
                                 media::VideoWriter& writer, std::int64_t first, std::int64_t end,
-                                const ShareDone& share_done) {
+                                const FractionDone& fraction_done) {
   const media::NativeSource frames = with_repeat_warning(video, first);
   const media::NativeSink sink =
       with_encoder_advice(media::native_sink(writer), output, video.plan);
@@ -222,8 +222,8 @@ infer::UpscaleReport run_frames(const PlannedVideo& video, const fs::path& outpu
   const std::int64_t expected =
       std::max<std::int64_t>(0, std::min(end, video.range->expected_frames()) - first);
   std::optional<Progress> progress;
-  if (!share_done) progress.emplace("upscaling", "frames", expected);
-  if (share_done) share_done(0);
+  if (!fraction_done) progress.emplace("upscaling", "frames", expected);
+  if (fraction_done) fraction_done(0);
   std::atomic<std::int64_t> next = first;
   infer::UpscaleReport run = video.run->run(
       // Reading continues until frame `end` is reached in the output, because the last frames may
@@ -239,7 +239,7 @@ infer::UpscaleReport run_frames(const PlannedVideo& video, const fs::path& outpu
         if (progress) {
           progress->update(done);
         } else if (expected > 0) {
-          share_done(std::min(1.0, static_cast<double>(done) / static_cast<double>(expected)));
+          fraction_done(std::min(1.0, static_cast<double>(done) / static_cast<double>(expected)));
         }
       },
       first);
@@ -284,7 +284,8 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
     writer->finish();
   } else {
     try {
-      report.run = run_frames(video, options.output, *writer, first, span.end, shared.share_done);
+      report.run =
+          run_frames(video, options.output, *writer, first, span.end, shared.fraction_done);
     } catch (const media::OutputClosed& closed) {
       report.output_closed = true;
       report.run.frames = closed.frames();

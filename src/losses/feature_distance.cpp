@@ -16,15 +16,15 @@ namespace {
 
 /// An epsilon under the square root, whose derivative is infinite at 0, where a position has no
 /// active channel. At all other positions it is smaller than the rounding error.
-constexpr float kUnderRoot = 1e-20F;
-constexpr float kBesideRoot = 1e-10F;  ///< added to the norm, as in the reference LPIPS
+constexpr float kSqrtEpsilon = 1e-20F;
+constexpr float kNormEpsilon = 1e-10F;  ///< added to the norm, as in the reference LPIPS
 constexpr std::int64_t kSumLanes = 8, kPositionsPerTask = 256;
 
 at::Tensor distance_by_operators(const at::Tensor& a, const at::Tensor& b,
                                  const at::Tensor& weight) {
   const auto unit = [](const at::Tensor& features) {
     const at::Tensor x = features.scalar_type() == at::kDouble ? features : features.to(at::kFloat);
-    return x / ((x * x).sum(1, /*keepdim=*/true).add(kUnderRoot).sqrt() + kBesideRoot);
+    return x / ((x * x).sum(1, /*keepdim=*/true).add(kSqrtEpsilon).sqrt() + kNormEpsilon);
   };
   const at::Tensor difference = unit(a) - unit(b);
   return (difference * difference * weight.to(difference.scalar_type())).sum(1);
@@ -48,13 +48,13 @@ struct Position {
     return total;
   }
   [[gnu::always_inline]] float length(const float* x) const {
-    return std::sqrt(sum([x](std::int64_t c) { return x[c] * x[c]; }) + kUnderRoot);
+    return std::sqrt(sum([x](std::int64_t c) { return x[c] * x[c]; }) + kSqrtEpsilon);
   }
 };
 
 // This is compiled without FMA, so that equal features have a distance of exactly 0.
 OASIS_CLONES_EXACT float distance_at(Position p) {
-  const float to_a = 1 / (p.length(p.a) + kBesideRoot), to_b = 1 / (p.length(p.b) + kBesideRoot);
+  const float to_a = 1 / (p.length(p.a) + kNormEpsilon), to_b = 1 / (p.length(p.b) + kNormEpsilon);
   return p.sum([&](std::int64_t c) {
     const float difference = p.a[c] * to_a - p.b[c] * to_b;
     return p.weight[c] * difference * difference;
@@ -64,7 +64,7 @@ OASIS_CLONES_EXACT float distance_at(Position p) {
 /// Writes the gradient of the distance with respect to `a`, times `scale`, to `out`.
 OASIS_CLONES_EXACT void gradient_at(Position p, float scale, float* __restrict out) {
   const float length = p.length(p.a);
-  const float to_a = 1 / (length + kBesideRoot), to_b = 1 / (p.length(p.b) + kBesideRoot);
+  const float to_a = 1 / (length + kNormEpsilon), to_b = 1 / (p.length(p.b) + kNormEpsilon);
   for (std::int64_t c = 0; c < p.channels; ++c)
     out[c] = 2 * scale * p.weight[c] * (p.a[c] * to_a - p.b[c] * to_b);
   const float along = p.sum([&](std::int64_t c) { return out[c] * p.a[c]; }) * to_a / length;

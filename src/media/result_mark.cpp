@@ -105,7 +105,7 @@ void mark_result(const fs::path& result, const std::string& work) {
   if (!file) throw Error(fmt::format("cannot write {}; is the disk full?", path.string()));
 }
 
-std::string work_of_result(const fs::path& result) {
+std::string stored_fingerprint(const fs::path& result) {
   const fs::path path = marked_file(result);
   std::error_code error;
   const std::uintmax_t size = fs::file_size(path, error);

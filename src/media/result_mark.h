@@ -15,6 +15,6 @@ void mark_result(const std::filesystem::path& result, const std::string& work);
 
 /// Returns the fingerprint that `mark_result` stored in an output, or an empty string if the output
 /// is unmarked or has changed since. Reads only the last bytes of the file.
-std::string work_of_result(const std::filesystem::path& result);
+std::string stored_fingerprint(const std::filesystem::path& result);
 
 }  // namespace oasis::media

@@ -374,7 +374,7 @@ TEST_F(TestSets, OutputsOfEarlierReleasesAreKeptOnlyWhereTheInputIsStillDownscal
     const std::string as_in_0_3 =
         fmt::format("0.1.0\n{}\n{}\n64x64 true {}", versions.at("model").get<std::string>(),
                     file_state(folder_ / "set/LQ/a"), media::FrameRange().end_frame);
-    EXPECT_EQ(media::work_of_result(folder_ / "out/set/a.mkv") ==
+    EXPECT_EQ(media::stored_fingerprint(folder_ / "out/set/a.mkv") ==
                   fmt::format("{:016x}", hash_text(as_in_0_3)),
               model == "oasis-tiny");
   }

@@ -62,7 +62,7 @@ double largest_step(const at::Tensor& video, std::int64_t axis) {
 }
 
 /// The worst case for blending: every tile of every chunk is flat, and either black or white.
-struct QuarrellingModel final : NearestModel {
+struct AlternatingModel final : NearestModel {
   at::Tensor upscale(const at::Tensor& lq) override {
     const at::Tensor result = NearestModel::upscale(lq);
     return at::full_like(result, calls % 2 == 0 ? 1 : -1);
@@ -73,7 +73,7 @@ TEST(PlanSeams, TilesAndChunksThatDisagreeFadeIntoEachOtherOnCpuAndGpu) {
   const at::Tensor video = at::zeros({17, 3, 80, 80});
   for (const c10::Device device : {c10::Device(c10::kCPU), last_device()}) {
     for (const bool on_host : {false, true}) {
-      QuarrellingModel model;
+      AlternatingModel model;
       model.place = device;
       const at::Tensor result = by_plan(model, video, {9, 4, {40, 40}, 9, on_host});
       ASSERT_EQ(model.calls, 27);

@@ -75,7 +75,7 @@ std::string resampling_note(const ClipSizes& sizes, std::int64_t scale) {
 /// not an unmodified output of oasis-eval, because such a file must not be replaced.
 bool is_up_to_date(const fs::path& output, const std::string& mark) {
   if (!fs::exists(fs::symlink_status(output))) return false;
-  const std::string found = fs::is_symlink(output) ? "" : media::work_of_result(output);
+  const std::string found = fs::is_symlink(output) ? "" : media::stored_fingerprint(output);
   if (found.empty()) {
     throw Error(ExitCode::unreadable_input,
                 fmt::format("{} exists and is not an unmodified output of oasis-eval; delete it, "

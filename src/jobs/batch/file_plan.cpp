@@ -123,7 +123,7 @@ void look_for_result(FileJob& job, const FileOptions& options, bool skip) {
   if (!is_taken(job.output)) return;
   std::error_code error;
   const std::string work =
-      fs::is_symlink(job.output, error) ? "" : media::work_of_result(job.output);
+      fs::is_symlink(job.output, error) ? "" : media::stored_fingerprint(job.output);
   const Fingerprint of_damaged{damaged_mark(job.work.text), damaged_mark(job.work.released)};
   job.damaged = skip && of_damaged.matches(work);
   job.done = job.damaged || (skip && job.work.matches(work));

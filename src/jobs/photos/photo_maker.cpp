@@ -64,7 +64,7 @@ PhotoMaker::PhotoMaker(const FileOptions& options, std::shared_ptr<const Models>
 }
 
 void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& claim,
-                      const ShareDone& share_done, FileResult& made, FileReport& report) {
+                      const FractionDone& fraction_done, FileResult& made, FileReport& report) {
   const c10::InferenceMode no_gradients;
   auto& times = report.run.times;
   const auto start = std::chrono::steady_clock::now();
@@ -99,7 +99,7 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
   const auto upscaling = std::chrono::steady_clock::now();
   times.write += upscale_photo(
       run_.scenes(), rules_, photo, settings, format, *writer,
-      [&](std::int64_t rows) { share_done(static_cast<double>(rows) / format.height); });
+      [&](std::int64_t rows) { fraction_done(static_cast<double>(rows) / format.height); });
   times.model += seconds_since(upscaling);
   const auto finishing = std::chrono::steady_clock::now();
   writer->finish();

@@ -16,7 +16,7 @@ class PhotoMaker {
   /// (unreadable_input), unless `claim`, the claim on the output, shows that it is the only input.
   /// Records sizes in `made`, and timings and warnings in `report`.
   void make(const FileJob& job, const std::shared_ptr<OutputClaim>& claim,
-            const ShareDone& share_done, FileResult& made, FileReport& report);
+            const FractionDone& fraction_done, FileResult& made, FileReport& report);
 
  private:
   const FileOptions& options_;

@@ -38,7 +38,7 @@ struct JobPlan {
 inline constexpr const char* kSourceColors = "source";
 
 /// Progress callback: receives the completed fraction of a file, from 0 to 1.
-using ShareDone = std::function<void(double)>;
+using FractionDone = std::function<void(double)>;
 
 /// State shared by all files of a batch.
 struct SharedRun {
@@ -47,7 +47,7 @@ struct SharedRun {
   /// The automatically chosen models, keyed by the result of `prefers_x2`.
   std::map<bool, std::string> chosen_models = {};
   double files = 1;  ///< The work of the whole batch, as a multiple of the current file's work.
-  ShareDone share_done = {};  ///< If empty, each file shows its own progress.
+  FractionDone fraction_done = {};  ///< If empty, each file shows its own progress.
 };
 
 /// A `JobPlan` with the reader and the models that were opened to resolve it.

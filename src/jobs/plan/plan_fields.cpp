@@ -65,7 +65,7 @@ const std::vector<PlanField>& plan_fields() {
   static const std::vector<PlanField> fields = {
     // Versions of the program's own processing.
     {.key = "pictures", .affects = kOfVideo,
-     .requested = [](Asked) -> Text { return kPictures; }},
+     .requested = [](Asked) -> Text { return kVideoVersion; }},
     {.key = "photos", .affects = kOfPhoto,
      .requested = [](Asked) -> Text { return kPhotoVersion; }},
     {.key = "reader",

@@ -10,9 +10,9 @@ namespace oasis::jobs {
 
 /// The version of video processing. Increase it when the same options give different frames, so
 /// that jobs begun by earlier versions are not resumed.
-inline constexpr const char* kPictures = "1";
+inline constexpr const char* kVideoVersion = "1";
 
-/// The version of photo processing, used like `kPictures`.
+/// The version of photo processing, used like `kVideoVersion`.
 inline constexpr const char* kPhotoVersion = "1";
 
 /// The state of a resumable run: `journal.json` in a folder next to the output, where the writer

@@ -46,7 +46,7 @@ std::string released_mark(const FileRequest& request, bool photo, const Journal:
       options.frames.source_colors, scene.color_fix, size.scale.value_or(0), sides(size.size),
       sides(size.fit), size.short_side.value_or(0), options.writing.crf, tile.width, tile.height);
   if (!photo) {
-    facts += fmt::format(" {} {} {} {} {} {} {} {} {}", kPictures, scene.chunk, scene.overlap,
+    facts += fmt::format(" {} {} {} {} {} {} {} {} {}", kVideoVersion, scene.chunk, scene.overlap,
                          scene.stabilise, media::codec_with_options(options.writing),
                          options.frames.to_sdr, static_cast<int>(options.reading.deinterlace),
                          options.reading.filter, values.at("range"));

@@ -124,7 +124,7 @@ void set_colors(const heif_image_handle& handle, const heif_image& image, AVFram
   if (profile != nullptr) heif_image_handle_get_raw_color_profile(&handle, profile->data);
 }
 
-std::string read_notes(const heif_image_handle& handle) {
+std::string read_exif_block(const heif_image_handle& handle) {
   heif_item_id id = 0;
   if (heif_image_handle_get_list_of_metadata_block_IDs(&handle, "Exif", &id, 1) != 1) return {};
   std::string notes(heif_image_handle_get_metadata_size(&handle, id), '\0');
@@ -157,7 +157,7 @@ void read_heif_header(const std::filesystem::path& path, PictureHeader& header) 
   const HeifObject<heif_image_handle> handle(first);
   header.width = heif_image_handle_get_width(first);
   header.height = heif_image_handle_get_height(first);
-  header.has_exif = !read_notes(*handle).empty();
+  header.has_exif = !read_exif_block(*handle).empty();
 }
 
 HeifImage read_heif(const std::filesystem::path& path) {
@@ -167,7 +167,7 @@ HeifImage read_heif(const std::filesystem::path& path) {
   check(heif_context_get_primary_image_handle(file.get(), &first), path);
   const HeifObject<heif_image_handle> handle(first);
   const HeifObject<heif_image> image = decode_heif(*handle, path);
-  HeifImage result{copy_planes(*image, path), read_notes(*handle)};
+  HeifImage result{copy_planes(*image, path), read_exif_block(*handle)};
   set_colors(*handle, *image, *result.image);
   return result;
 }

@@ -26,7 +26,7 @@ constexpr std::size_t kExrHeader = 1024;
 /// Whether the first chunk after the PNG header looks as in OASIS releases that wrote no signature:
 /// an IDAT chunk with zlib level 2 to 5 (https://www.rfc-editor.org/rfc/rfc1950). Other programs
 /// choose another level, or write other chunks first.
-bool is_coded_as_before(std::string_view chunk) {
+bool has_legacy_png_encoding(std::string_view chunk) {
   return chunk.substr(4, 4) == "IDAT" && (chunk[8] & 0x0F) == 8 && (chunk[9] & 0xC0) == 0x40;
 }
 
@@ -59,7 +59,7 @@ bool is_result_image(const std::filesystem::path& path) {
   const std::string head = first_bytes(path, kFirstChunk + kSoftware.size());
   if (head.size() < kFirstChunk + kSoftware.size()) return false;
   const auto chunk = std::string_view(head).substr(kFirstChunk);
-  return chunk == kSoftware || is_coded_as_before(chunk);
+  return chunk == kSoftware || has_legacy_png_encoding(chunk);
 }
 
 }  // namespace oasis::media

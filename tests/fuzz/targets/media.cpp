@@ -62,10 +62,10 @@ void fuzz_marks(std::string_view input) {
   media::is_result_image(scratch_file("000001.exr", exr));
   const auto path = scratch_file("000001.png", input);
   media::is_result_image(path);
-  media::work_of_result(path);
+  media::stored_fingerprint(path);
   const std::string work = "0123456789abcdef";
   if (!accepts([&] { media::mark_result(path, work); })) return;
-  require(media::work_of_result(path) == work, "a mark reads back");
+  require(media::stored_fingerprint(path) == work, "a mark reads back");
 }
 
 }  // namespace oasis::fuzz

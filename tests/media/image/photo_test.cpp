@@ -28,7 +28,7 @@ namespace {
 using std::string_literals::operator""s;
 
 /// Returns a camera's EXIF data: the orientation, and an Exif sub-IFD with the image width.
-std::string camera_notes(int orientation, bool lowest_first = false) {
+std::string camera_exif(int orientation, bool lowest_first = false) {
   const auto number = [&](std::uint32_t value, int bytes) {
     std::string text;
     for (int i = 0; i < bytes; ++i) text += static_cast<char>(value >> (8 * i));
@@ -95,7 +95,7 @@ TEST_F(PhotoTest, CamerasNotesTurnEveryFormatUpright) {
   for (int orientation = 1; orientation <= 8; ++orientation) {
     for (const std::string name : {"a.jpg", "a.png"}) {
       PhotoFormat format;
-      format.exif = camera_notes(orientation, orientation % 2 == 0);
+      format.exif = camera_exif(orientation, orientation % 2 == 0);
       const std::string path = write_photo(name, format);
       const Photo photo = read_photo(path);
       const Image image = read_image(path);
@@ -124,13 +124,13 @@ TEST_F(PhotoTest, ATurnedTiffIsTurnedOnce) {
 
 TEST_F(PhotoTest, NotesOfAnEnlargedPhotoAreOfItAlone) {
   for (const bool lowest_first : {false, true}) {
-    const std::string notes = upright_exif(camera_notes(6, lowest_first), 70000, 50);
-    ASSERT_EQ(notes.size(), camera_notes(6).size());
+    const std::string notes = upright_exif(camera_exif(6, lowest_first), 70000, 50);
+    ASSERT_EQ(notes.size(), camera_exif(6).size());
     EXPECT_EQ(exif_number(notes, 0x0112), 1);
     EXPECT_EQ(stored_number(notes, 34, 4, lowest_first), 0) << "the small picture is still there";
     EXPECT_EQ(stored_number(notes, 48, 4, lowest_first), 70000);
   }
-  const std::string notes = camera_notes(6);
+  const std::string notes = camera_exif(6);
   for (std::size_t length = 0; length < notes.size(); ++length) {
     upright_exif(notes.substr(0, length), 100, 50);
     exif_orientation(notes.substr(0, length));
@@ -202,19 +202,19 @@ TEST_F(PhotoTest, AMarkHoldsUntilTheFileIsChanged) {
   for (const std::string name : {"a.png", "a.jpg"}) {
     const std::string path = write_photo(name, {});
     const auto before = samples(path, "rgb24");
-    EXPECT_EQ(work_of_result(path), "");
+    EXPECT_EQ(stored_fingerprint(path), "");
     mark_result(path, "0123456789abcdef");
-    EXPECT_EQ(work_of_result(path), "0123456789abcdef");
+    EXPECT_EQ(stored_fingerprint(path), "0123456789abcdef");
     EXPECT_EQ(samples(path, "rgb24"), before);
     EXPECT_NEAR(read_image(path).frame.plane(0)[0], 1, 0.02) << name;
     // Imitate another program that inserts a comment or appends a byte.
     std::string bytes = test::read_file(path);
     std::ofstream(at("b"), std::ios::binary) << bytes.insert(bytes.size() / 2, "comment");
-    EXPECT_EQ(work_of_result(at("b")), "");
+    EXPECT_EQ(stored_fingerprint(at("b")), "");
     std::ofstream(path, std::ios::binary | std::ios::app) << 'x';
-    EXPECT_EQ(work_of_result(path), "");
+    EXPECT_EQ(stored_fingerprint(path), "");
   }
-  EXPECT_EQ(work_of_result(at("nowhere.png")), "");
+  EXPECT_EQ(stored_fingerprint(at("nowhere.png")), "");
 }
 
 TEST_F(PhotoTest, PlayersPassOverTheMarkOfAVideo) {
@@ -222,13 +222,13 @@ TEST_F(PhotoTest, PlayersPassOverTheMarkOfAVideo) {
     make(name, "-f lavfi -i testsrc=s=32x24 -frames:v 5");
     const std::string path = at(name);
     const auto before = samples(path, "rgb24");
-    EXPECT_EQ(work_of_result(path), "");
+    EXPECT_EQ(stored_fingerprint(path), "");
     mark_result(path, "0123456789abcdef");
-    EXPECT_EQ(work_of_result(path), "0123456789abcdef") << name;
+    EXPECT_EQ(stored_fingerprint(path), "0123456789abcdef") << name;
     EXPECT_EQ(samples(path, "rgb24"), before) << name;
     EXPECT_EQ(test::run_shell("ffmpeg -v warning -i '" + path + "' -f null -").output, "") << name;
     std::filesystem::resize_file(path, std::filesystem::file_size(path) - 1);
-    EXPECT_EQ(work_of_result(path), "") << name;
+    EXPECT_EQ(stored_fingerprint(path), "") << name;
   }
 }
 
@@ -254,7 +254,7 @@ TEST_F(PhotoTest, TellsPhotosFromFrames) {
   put("camera", {"1.jpg", "2.jpg"});
   EXPECT_FALSE(photos(at("camera")));
   PhotoFormat format;
-  format.exif = camera_notes(1);
+  format.exif = camera_exif(1);
   write_photo("camera/3.jpg", format);
   EXPECT_TRUE(photos(at("camera")));
 }
