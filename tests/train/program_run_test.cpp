@@ -9,7 +9,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Tests the events that can affect a run that lasts for days.
+/// Tests how `oasis-train` handles what a long run may meet, such as signals and damaged files.
 class Run : public TrainProgram {
  protected:
   static Arguments steps(std::int64_t count, const Arguments& settings = {}) {

@@ -20,8 +20,8 @@ bool named_file_exists(const char* variable) {
   return path != nullptr && ::access(path, F_OK) == 0;
 }
 
-/// Whether a test steps this process. False in its children, which no test would continue once
-/// stopped.
+/// Whether this process stops itself after each file operation, for its parent test to continue it.
+/// Its own child processes must not stop, because nothing would continue them.
 bool is_stepped() {
   const char* parent = std::getenv("OASIS_TEST_STEPPED_BY");
   return parent != nullptr && std::atoi(parent) == ::getppid();
