@@ -9,7 +9,7 @@ from pathlib import Path
 import cv2
 import numpy as np
 import safetensors
-import yaml
+import yaml  # type: ignore[import-untyped]
 from degradations import degrade
 from footage import Footage
 from numpy.random import Generator

@@ -44,7 +44,7 @@ std::optional<model::ModelFolder> open_if_recorded(const fs::path& path,
     }
     // A job that began with the run's `model/` identifies the weights by the hashes of its files.
     for (const bool by_file_hashes : {false, true}) {
-      const auto folder = catalogue::open_checkpoint(path, {.by_file_hashes = by_file_hashes});
+      auto folder = catalogue::open_checkpoint(path, {.by_file_hashes = by_file_hashes});
       if (is_recorded(folder)) return folder;
     }
   } catch (const Error& error) {
