@@ -17,6 +17,10 @@ loss:
   gradient: 1
   equivariance: 0.4
   lpips: off
+  lpips_trunk: vgg16-397923af.pth
+  lpips_linear: LPIPS_v0.1_vgg-a78928a0.pth
+  lpips_frames: 1
+  lpips_crop: 64
   warp: 0.1
   flow: dis
   warp_reduction: mean_pairs
