@@ -32,11 +32,14 @@ class CompareModels(unittest.TestCase):
         result = self.compare(f"{CLIP}:512")
         self.assertEqual(result.returncode, 0, result.stderr)
         self.assertEqual(sorted(clip.stem for clip in self.out.glob("model0/*.mkv")), ["clean-0", "noisy-0", "poor-0", "web-0"])
-        model, psnr, lpips, dists = result.stdout.splitlines()[-1].strip("| ").split(" | ")[:4]
+        model, psnr, lpips, dists = result.stdout.splitlines()[2].strip("| ").split(" | ")[:4]
         self.assertEqual((model, lpips, dists), ("`bicubic`", "0.600", "0.150"))
         table = subprocess.check_output([PROGRAMS / "oasis-eval", self.out / "model0", self.out / "hq", "--metrics", "psnr_y"],
                                         text=True)
         self.assertRegex(table, rf"(?i)mean.*\s{psnr}\b")
+        clean, web, noisy, poor = map(float, result.stdout.splitlines()[-1].strip("| ").split(" | ")[1:])
+        self.assertAlmostEqual((clean + web + noisy + poor) / 4, float(psnr), delta=0.006)
+        self.assertGreater(clean, poor)
 
     def test_errors_say_what_to_do(self) -> None:
         self.assertIn("append the width", self.compare(CLIP).stderr)
