@@ -31,7 +31,6 @@ TEST_F(ProgramThreads, ReplaceNoFunctionOfTheCLibrary) {
 }
 
 TEST_F(ProgramThreads, BindingLeavesThemAllCpus) {
-  if (cpu_count() < 2) GTEST_SKIP() << "binding changes nothing on one CPU";
   ASSERT_EQ(shell("OMP_PROC_BIND=true oasis-infer --doctor --offline --model bicubic"), 0)
       << said();
   EXPECT_THAT(said(),

@@ -12,7 +12,6 @@ namespace oasis::nn {
 namespace {
 
 TEST(CpuInference, NarrowHeadsAgreeWithFloat64) {
-  if (!onednn::multiplies(at::kFloat)) GTEST_SKIP() << "this CPU lacks oneDNN's small matmuls";
   const at::NoGradGuard no_grad;
   torch::manual_seed(1);
   for (const auto& [keys, channels, gain] :
@@ -22,9 +21,11 @@ TEST(CpuInference, NarrowHeadsAgreeWithFloat64) {
     const at::Tensor expected =
         dense_attention(q.to(at::kDouble), k.to(at::kDouble), v.to(at::kDouble));
     const at::Tensor narrow = try_narrow_attention(q, k, v);
-    ASSERT_TRUE(narrow.defined()) << keys;
-    EXPECT_LT((narrow - expected).abs().max().item<double>(), 5e-6 * gain) << keys;
-    EXPECT_TRUE(dense_attention(q, k, v).equal(narrow)) << "it must choose the narrow kernel";
+    // On a CPU without oneDNN's small matmuls, the narrow kernel must decline.
+    ASSERT_EQ(narrow.defined(), onednn::multiplies(at::kFloat)) << keys;
+    const at::Tensor chosen = dense_attention(q, k, v);
+    EXPECT_LT((chosen - expected).abs().max().item<double>(), 5e-6 * gain) << keys;
+    EXPECT_TRUE(!narrow.defined() || chosen.equal(narrow)) << "it must choose the narrow kernel";
     k[0][0][1][0] = NAN;
     if (keys > 1) {
       EXPECT_EQ(dense_attention(q, k, v).isnan().sum().item<int>(), 50 * channels);
