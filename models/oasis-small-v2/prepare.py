@@ -14,7 +14,7 @@ from degradations import degrade
 from footage import Footage
 from numpy.random import Generator
 from safetensors.numpy import save_file
-from synthetic import draw_items, drawn_clip, edit
+from synthetic import draw_items, draw_subtitles, drawn_clip, edit
 
 SAMPLES_PER_SHARD = 64
 
@@ -69,7 +69,7 @@ def steepen_edges(clip: np.ndarray, strength: float) -> np.ndarray:
     return np.stack(frames)
 
 
-def make_pair(footage: Footage, crispness: float, rng: Generator) -> tuple[np.ndarray, np.ndarray]:
+def make_pair(footage: Footage, crispness: float, subtitles: float, rng: Generator) -> tuple[np.ndarray, np.ndarray]:
     """Returns an HQ clip and its LQ frames. A quarter are drawn, and a tenth have drawings on real footage."""
     kind = rng.choice(["real", "overlaid", "drawn"], p=[0.65, 0.1, 0.25])
 
@@ -84,10 +84,15 @@ def make_pair(footage: Footage, crispness: float, rng: Generator) -> tuple[np.nd
     blur = 0 if is_screen_content else rng.choice([0, 0, 1, 1.5, 2, 2, 2.5, 3, 3.5, 4.5]) * rng.uniform(0.8, 1.2)
     # Only blurred samples get a crisper target. Sharpening the others would put sharp input below bicubic.
     target = steepen_edges(hq, crispness * min((blur - 1) / 2, 1)) if blur > 1 else hq
+    if subtitles and kind == "real" and rng.random() < subtitles:
+        # Subtitles are sharp even on soft footage, so they must not change how much the rest is sharpened.
+        hq = np.stack([cv2.GaussianBlur(frame, (0, 0), max(blur, 0.01)) for frame in hq])
+        blur = 0
+        draw_subtitles([target, hq], rng)
     return target, degrade(hq, blur, is_screen_content, rng)
 
 
-def write_samples(folder: Path, out: Path, shards: int, crispness: float, seed: int) -> None:
+def write_samples(folder: Path, out: Path, shards: int, crispness: float, subtitles: float, seed: int) -> None:
     """Writes the format of `oasis-data pack`, whose own search for clips would leave out the cuts."""
     rng = np.random.default_rng(seed)
     footage = Footage(folder, rng)
@@ -95,7 +100,7 @@ def write_samples(folder: Path, out: Path, shards: int, crispness: float, seed: 
     for shard in range(shards):
         tensors = {}
         for number in range(shard * SAMPLES_PER_SHARD, (shard + 1) * SAMPLES_PER_SHARD):
-            for name, clip in zip(("hq", "lq"), make_pair(footage, crispness, rng)):
+            for name, clip in zip(("hq", "lq"), make_pair(footage, crispness, subtitles, rng)):
                 tensors[f"{name}.{number:08}"] = np.ascontiguousarray(clip.transpose(3, 0, 1, 2))
         save_file(tensors, out / f"samples-{shard:06}.safetensors", {"format": "oasis-samples", "version": "1"})
 
@@ -111,13 +116,14 @@ def main() -> None:
     samples.add_argument("out", type=Path)
     samples.add_argument("--shards", type=int, required=True, help=f"files of {SAMPLES_PER_SHARD} samples, 174 MB each")
     samples.add_argument("--crispness", type=float, required=True, help="how much the targets of blurred samples are sharpened")
+    samples.add_argument("--subtitles", type=float, default=0, help="the fraction of real samples with sharp subtitles")
     samples.add_argument("--seed", type=int, required=True)
     arguments = parser.parse_args()
     cv2.setNumThreads(1)
     if arguments.command == "start":
         write_start(arguments.model, arguments.out)
     else:
-        write_samples(arguments.footage, arguments.out, arguments.shards, arguments.crispness, arguments.seed)
+        write_samples(arguments.footage, arguments.out, arguments.shards, arguments.crispness, arguments.subtitles, arguments.seed)
 
 
 if __name__ == "__main__":

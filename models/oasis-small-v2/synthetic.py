@@ -98,6 +98,16 @@ def draw_items(clip: np.ndarray, count: int, rng: Generator) -> np.ndarray:
     return clip
 
 
+def draw_subtitles(clips: list[np.ndarray], rng: Generator) -> None:
+    """Draws the same standing lines of text on each clip. Each line appears or vanishes at a random frame."""
+    for y in rng.uniform(0, SIDE / 3) + np.arange(3) * SIDE / 3:
+        paint = text_painter(make_palette(rng), rng)
+        times = np.split(np.arange(FRAMES), [rng.integers(1, FRAMES)])[rng.integers(2)]
+        for clip in clips:
+            for t in times:
+                paint(clip[t], np.array([SIDE / 2, y]))
+
+
 def drawn_clip(rng: Generator) -> np.ndarray:
     """Draws items on a flat or shaded background."""
     shade = (np.mgrid[:SIDE, :SIDE].T - SIDE / 2) @ rng.normal(0, rng.choice([0, 0, 0.05, 0.3]), (2, 1))
