@@ -1,4 +1,4 @@
-"""Writes what oasis-train needs for oasis-small-v2: the start model, and packed samples."""
+"""Writes the files of oasis-small-v2's recipe that no program writes: start model, packed samples and final model."""
 
 from __future__ import annotations
 
@@ -59,6 +59,15 @@ def write_start(source: Path, out: Path) -> None:
     (out / "model.yaml").write_text(yaml.safe_dump(about | {"precision": "fp32"}, sort_keys=False, default_flow_style=None))
 
 
+def write_softened(source: Path, out: Path, strength: float) -> None:
+    """Copies a model, and scales what its decoder adds to bicubic upscaling."""
+    shutil.copytree(source, out, dirs_exist_ok=True)
+    decoder = read_weights(source / "decoder.safetensors")
+    decoder["head.weight"] *= strength
+    decoder["head.bias"] *= strength
+    save_file(decoder, out / "decoder.safetensors")
+
+
 def steepen_edges(clip: np.ndarray, strength: float) -> np.ndarray:
     """Applies an unsharp mask, and removes most of its halo: the overshoot beyond a pixel's neighbours."""
     neighbours, frames = np.ones((5, 5), np.uint8), []
@@ -111,6 +120,10 @@ def main() -> None:
     start = commands.add_parser("start", help="write the start model; then run oasis-convert verify --update on it")
     start.add_argument("model", type=Path, help="a model folder with a rescaler")
     start.add_argument("out", type=Path)
+    soften = commands.add_parser("soften", help="write the final model; then run oasis-convert verify --update on it")
+    soften.add_argument("model", type=Path, help="a model folder with a rescaler")
+    soften.add_argument("out", type=Path)
+    soften.add_argument("--strength", type=float, required=True, help="the factor for the decoder's last layer")
     samples = commands.add_parser("samples", help="write packed samples")
     samples.add_argument("footage", type=Path, help="a folder of videos and photos")
     samples.add_argument("out", type=Path)
@@ -122,6 +135,8 @@ def main() -> None:
     cv2.setNumThreads(1)
     if arguments.command == "start":
         write_start(arguments.model, arguments.out)
+    elif arguments.command == "soften":
+        write_softened(arguments.model, arguments.out, arguments.strength)
     else:
         write_samples(arguments.footage, arguments.out, arguments.shards, arguments.crispness, arguments.subtitles, arguments.seed)
 

@@ -25,6 +25,18 @@ TEST_F(NamesTest, EveryEntryIsInTheListOfLicences) {
   }
 }
 
+TEST_F(NamesTest, TheDefaultIsListedFirstAndTheSupersededModelLast) {
+  const auto all = Catalogue::load();
+  std::vector<std::string> names;
+  for (const Entry& entry : all.entries()) {
+    if (entry.upscales) names.push_back(entry.name);
+  }
+  ASSERT_FALSE(names.empty());
+  EXPECT_EQ(names.front(), "oasis-small-v2");
+  EXPECT_EQ(names.back(), "oasis-small");
+  EXPECT_THAT(all.at("oasis-small").summary, HasSubstr("Superseded"));
+}
+
 TEST_F(NamesTest, TheUsersOwnEntriesComeFirst) {
   write_file("XDG_CONFIG_HOME/oasis/catalogue.yaml",
              "models:\n"
