@@ -1,4 +1,4 @@
-"""One tile of oasis-small against its architecture in PyTorch and OpenVINO, with random weights and global heads."""
+"""One tile of oasis-small-v2 against its architecture in PyTorch and OpenVINO, with random weights and global heads."""
 import argparse
 
 import diffusers
@@ -13,7 +13,7 @@ FRAMES, SIDE = 9, 96
 
 
 class SmallOasis(nn.Module):
-    """oasis-small in PyTorch. Omitting the fixed linear steps, latent basis and bicubic skip favours the peer."""
+    """oasis-small-v2 in PyTorch. Omitting the fixed linear steps, latent basis and bicubic skip favours the peer."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -38,5 +38,6 @@ def compare_bundled(options: argparse.Namespace) -> None:
     compiled = openvino.compile_model(openvino.convert_model(network, example_input=clip, input=list(clip.shape)), "CPU", settings)
     network.to(dtype)
     peers = {PEER: lambda: network(clip.to(dtype)), "OpenVINO": lambda: compiled(clip.numpy(), share_outputs=True)}
-    arguments = ["model", "--model", "oasis-small", "--frames", FRAMES, "--width", SIDE, "--height", SIDE, "--repeat", 1]
-    compare_sides(f"oasis-small, {FRAMES} frames of {SIDE}x{SIDE}", lambda: time_oasis(options, arguments, "stages", "all"), peers)
+    arguments = ["model", "--model", "oasis-small-v2", "--frames", FRAMES, "--width", SIDE, "--height", SIDE, "--repeat", 1]
+    workload = f"oasis-small-v2, {FRAMES} frames of {SIDE}x{SIDE}"
+    compare_sides(workload, lambda: time_oasis(options, arguments, "stages", "all"), peers)

@@ -1,0 +1,103 @@
+"""Artefacts of the offline default that no score shows, on generated inputs. Errors are in 8-bit code values."""
+
+import itertools
+import math
+import os
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+PROGRAMS = Path(os.environ["OASIS_BIN_DIR"])
+OPTIONS = ["--offline", "--no-reuse", "--precision", "fp32", "--threads", "1", "--codec", "ffv1"]
+EXACT = "flags=area+accurate_rnd+full_chroma_int"
+WIDTH, HEIGHT = 96, 64
+SLIDE = ("drawtext=text=Results:fontsize=15:x=5:y=5:fontcolor=0x8c1414,"
+         "drawtext=text=42 runs in May:fontsize=10:x=5:y=26")
+
+
+def ffmpeg(*arguments: object, data: bytes = b"") -> bytes:
+    command = ["ffmpeg", "-v", "error", "-y", "-threads", "1", *map(str, arguments)]
+    return subprocess.run(command, input=data, stdout=subprocess.PIPE, check=True).stdout
+
+
+def read(path: Path, filters: str = "null", pixels: str = "rgb24") -> bytes:
+    return ffmpeg("-i", path, "-vf", f"{filters},scale={EXACT}", "-f", "rawvideo", "-pix_fmt", pixels, "-")
+
+
+def split(data: bytes, size: int) -> list[bytes]:
+    return [data[first:first + size] for first in range(0, len(data), size)]
+
+
+def plain(colour: str, frames: int = 13, size: str = f"{WIDTH}x{HEIGHT}") -> str:
+    return f"color={colour}:s={size}:r=25,trim=end_frame={frames}"
+
+
+class Picture(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def generate(self, graph: str, name: str = "in") -> Path:
+        path = self.folder / f"{name}.mkv"
+        ffmpeg("-filter_complex", graph, "-pix_fmt", "yuv420p", "-c:v", "ffv1", path)
+        return path
+
+    def upscale(self, path: Path) -> Path:
+        out = path.with_name(f"{path.stem}-x4.mkv")
+        finished = subprocess.run([PROGRAMS / "oasis-infer", path, out, *OPTIONS], text=True,
+                                  capture_output=True, check=False)
+        self.assertEqual(finished.returncode, 0, finished.stderr)
+        return out
+
+    def assert_no_ghost(self, graph: str) -> None:
+        """Where an input frame is flat for four pixels around, the output must have its colour."""
+        path = self.generate(graph)
+        wider, narrower = ",".join(["dilation"] * 4), ",".join(["erosion"] * 4)
+        contrast = read(path, f"format=gbrp,split[a][b];[a]{wider}[c];[b]{narrower}[d];[c][d]blend=all_mode=difference")
+        before, after = read(path), read(self.upscale(path), f"scale=iw/4:ih/4:{EXACT}")
+        self.assertEqual(len(before), len(after))
+        flat = [first for first in range(0, len(before), 3) if max(contrast[first:first + 3]) < 5]
+        self.assertGreater(len(flat), len(before) / 3 / 2)
+        self.assertLessEqual(max(abs(before[i] - after[i]) for first in flat for i in range(first, first + 3)), 10)
+
+    def test_flat_colours_stay_flat(self) -> None:
+        frames = b"".join(bytes(colour) * 32 * 32 * 5 for colour in itertools.product((0, 85, 170, 255), repeat=3))
+        path = self.folder / "cube.mkv"
+        ffmpeg("-f", "rawvideo", "-pix_fmt", "rgb24", "-s", "32x32", "-i", "-", "-pix_fmt", "yuv420p", "-c:v", "ffv1",
+               path, data=frames)
+        lumas = split(read(self.upscale(path), "crop=96:96", "gray"), 96 * 96)
+        self.assertEqual(len(lumas), 64 * 5)
+        self.assertLessEqual(max(max(luma) - min(luma) for luma in lumas), 6)
+
+    def test_a_moving_coloured_figure_has_no_double(self) -> None:
+        figure = plain("0x2850dc", size="16x28") + ",drawbox=0:16:16:12:0xf07814:fill,drawbox=t=1"
+        self.assert_no_ghost(f"{plain('0xb4e68c')}[a];{figure}[b];[a][b]overlay=2+12*floor(n/2):10+n")
+
+    def test_a_flash_does_not_show_its_neighbours(self) -> None:
+        scene = plain("0x305070") + ",drawbox=12:10:30:22:0xe02828:fill,drawbox=56:30:26:24:0x28c850:fill"
+        self.assert_no_ghost(f"{scene},drawbox=c=white:t=fill:enable='eq(n,3)',drawbox=c=black:t=fill:enable='eq(n,9)'")
+
+    def test_an_undetected_cut_does_not_show_the_other_shot(self) -> None:
+        def bars(enable: str, *boxes: str) -> str:
+            return "".join(f",drawbox={box}:fill:enable='{enable}'" for box in boxes)
+
+        # Both shots have the same histogram.
+        self.assert_no_ghost(plain("0xf0f0e6") + bars("lt(n,6)", "8:8:16:22:0xc81e96", "66:36:22:18:0x14a0b4")
+                             + bars("gte(n,6)", "70:6:16:22:0xc81e96", "14:40:22:18:0x14a0b4"))
+
+    def test_a_subtitle_does_not_show_before_or_after_its_time(self) -> None:
+        self.assert_no_ghost(plain("0x283c64") + ",drawtext=text=Next stop:fontsize=16:x=8:y=40:fontcolor=yellow"
+                             ":borderw=1:enable='between(n,3,9)'")
+
+    def test_text_stands_still_beside_a_moving_cursor(self) -> None:
+        path = self.generate(f"{plain('white', 16)},{SLIDE}[a];{plain('black', 16, '4x6')}[b];[a][b]overlay=6+5*n:54")
+        frames = split(read(self.upscale(path), "crop=iw:160:0:0", "gray"), 4 * WIDTH * 160)
+        self.assertGreater(max(frames[0]) - min(frames[0]), 128)
+        self.assertLessEqual(max(abs(a - b) for pair in itertools.pairwise(frames) for a, b in zip(*pair)), 6)
+
+    def test_a_shifted_crop_gives_the_same_pixels(self) -> None:
+        scene = "testsrc2=size=400x272:rate=25,trim=end_frame=5,gblur=sigma=3,scale=100:68:flags=area"
+        whole = read(self.upscale(self.generate(scene, "whole")), "crop=320:192:40:40", "gray")
+        part = read(self.upscale(self.generate(f"{scene},crop=96:64:2:2", "part")), "crop=320:192:32:32", "gray")
+        self.assertEqual(len(whole), len(part))
+        self.assertLessEqual(math.dist(whole, part) / math.sqrt(len(whole)), 1.5)
