@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 #include <cstddef>
 #include <cstdint>
@@ -8,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "infer/memory/model_plans.h"
 #include "infer/scene_driver.h"
 #include "model/latent_model.h"
 #include "model/model_copies.h"
@@ -99,6 +101,21 @@ TEST(SplitScenes, GiveTheWholeModelsFramesAndTimeEachStage) {
   EXPECT_GT(work.times.decode, 0);
   const at::Tensor whole = model->upscale(2 * video.transpose(0, 1).unsqueeze(0) - 1);
   EXPECT_TRUE(at::allclose(split, (whole[0].transpose(0, 1) + 1) / 2, 0, 1e-4));
+}
+
+TEST(SplitScenes, ArePlannedWithoutAWholeChunkOfUpscaledFrames) {
+  const auto model = bundled_oasis();
+  const VideoExtent video{.frame = {96, 96}};
+  const auto bytes_for = [&](std::int64_t chunk) {
+    SceneSettings settings;
+    settings.chunk = chunk;
+    settings.overlap = 1;
+    const CostedPlan best = possible_plans(*model, settings, video).front();
+    EXPECT_EQ(best.plan.chunk, chunk);
+    return best.cost.held + best.cost.delivering;
+  };
+  EXPECT_GT(bytes_for(5), frame_bytes(video.frame, 4));
+  EXPECT_LT(bytes_for(9) - bytes_for(5), frame_bytes(video.frame, 4));
 }
 
 TEST(SplitScenes, GiveTheSameFramesOnSeveralDevices) {

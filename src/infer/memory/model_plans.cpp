@@ -91,9 +91,11 @@ std::int64_t source_bytes(const VideoExtent& video, std::int64_t frames) {
 /// Lists the plans of one model.
 class PlanList {
  public:
+  /// `halves` are given for a model that runs split in two (infer/split_scenes.h).
   PlanList(const model::ClipModel& model, std::int64_t copies, const SceneSettings& settings,
-           const VideoExtent& video)
+           const VideoExtent& video, std::optional<model::SplitModel> halves = {})
       : model_(model),
+        halves_(std::move(halves)),
         rules_(model.rules()),
         settings_(settings),
         video_(video),
@@ -220,15 +222,30 @@ class PlanList {
     return settings_.ahead && rules_.frames_alone && model_.device().is_cpu();
   }
 
-  /// Returns the memory that `ClipUpscaler` and `ClipResult` use under `plan`.
+  /// Returns the memory that the model uses under `plan`. A split model holds its chunk at the size
+  /// of the source, and upscales one frame of it at a time.
   ModelCost clip_cost(const ModelPlan& plan) const {
+    if (!halves_) return upscaler_cost(model_, plan);
+    const ModelCost chunk = upscaler_cost(*halves_->restorer, plan);
+    const ModelCost frame =
+        upscaler_cost(*halves_->upscaler, {1, 0, plan.tile, plan.tiles, plan.on_host});
+    const std::int64_t latest_result = frame_bytes(video_.frame, rules_.scale);
+    return {.held = chunk.held + frame.held + latest_result,
+            .working = std::max(chunk.working, chunk.delivering + frame.working),
+            .delivering = chunk.delivering + frame.delivering,
+            .host = chunk.host + frame.host,
+            .burst = chunk.burst};
+  }
+
+  /// Returns the memory that `ClipUpscaler` and `ClipResult` use to run `model` under `plan`.
+  ModelCost upscaler_cost(const model::ClipModel& model, const ModelPlan& plan) const {
+    const std::int64_t scale = model.rules().scale;
     const bool continues = video_.frames == 0 || video_.frames > plan.chunk;
     const std::int64_t frames =
         continues ? plan.chunk : padded_length(video_.frames, rules_.frame_step);
     const std::int64_t earlier = continues ? plan.overlap + frames * backlog_ : 0;
-    const bool packed =
-        packs_tiles(model_.device(), frames, plan.tiles, rules_.scale, plan.on_host);
-    const std::int64_t tile = frame_bytes(plan.tile, rules_.scale);
+    const bool packed = packs_tiles(model_.device(), frames, plan.tiles, scale, plan.on_host);
+    const std::int64_t tile = frame_bytes(plan.tile, scale);
     const std::int64_t stored = packed ? tile / 2 : tile;
 
     ModelCost cost;
@@ -237,9 +254,9 @@ class PlanList {
     if (plan.tiles > 1) cost.held += plan.tiles * tile / 3;  // the blending weights
     // Even a model that reports no peak memory needs room for its output.
     cost.working = frames * frame_bytes(plan.tile) +
-                   std::max(model_.peak_bytes(frames, plan.tile.height, plan.tile.width),
+                   std::max(model.peak_bytes(frames, plan.tile.height, plan.tile.width),
                             frames * (packed ? tile + stored : tile));
-    if (packed || plan.tiles > 1) cost.delivering = frame_bytes(video_.frame, rules_.scale);
+    if (packed || plan.tiles > 1) cost.delivering = frame_bytes(video_.frame, scale);
     if (plan.on_host) {
       cost.host = (earlier + frames) * plan.tiles * stored;
     } else {
@@ -272,6 +289,7 @@ class PlanList {
   }
 
   const model::ClipModel& model_;
+  const std::optional<model::SplitModel> halves_;
   const model::ClipRules rules_;
   const SceneSettings& settings_;
   const VideoExtent& video_;
@@ -311,16 +329,16 @@ std::vector<CostedPlan> possible_plans(model::ClipModel& model, const SceneSetti
   }
   // A model that implements `scenes` itself and reports no cost manages its own memory.
   if (model.scenes(settings)) return {CostedPlan{unconstrained_plan(model, settings), {}}};
-  PlanList list(model, static_cast<std::int64_t>(model.copies().size()), settings, video);
+  auto* stages = dynamic_cast<model::LatentModel*>(model.copies().front());
+  PlanList list(model, static_cast<std::int64_t>(model.copies().size()), settings, video,
+                stages == nullptr ? std::nullopt : stages->split());
   if (model.rules().frames_alone) {
     list.add_frames();
   } else {
     for (const std::int64_t chunk : chunk_lengths(settings.chunk, model.rules().frame_step)) {
       list.add_chunks(chunk, std::min(settings.overlap, chunk / 2), 1, chunk == settings.chunk);
     }
-    if (const auto* stages = dynamic_cast<const model::LatentModel*>(model.copies().front())) {
-      list.add_dit_tiles(*stages);
-    }
+    if (stages != nullptr) list.add_dit_tiles(*stages);
   }
   return std::move(list).sorted();
 }

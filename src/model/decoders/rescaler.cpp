@@ -1,6 +1,7 @@
 #include "model/decoders/rescaler.h"
 
 #include <ATen/ATen.h>
+#include <ATen/core/grad_mode.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -245,7 +246,8 @@ class RescalerConfig final : public DecoderConfig {
   /// Counts three copies of the downscaled clip and, for one group of frames, two hidden feature
   /// maps and five full-size copies.
   std::int64_t step_bytes(const ClipExtent& lq, std::int64_t element) const override {
-    const std::int64_t group = kRescalerGroup * (2 * width_ * element + 5 * kRescalerChannels * 4);
+    const std::int64_t group =
+        std::min(lq.frames, kRescalerGroup) * (2 * width_ * element + 5 * kRescalerChannels * 4);
     return lq.height * lq.width * (group + (lq.frames + 3) * 3 * 3 * 4);
   }
 

@@ -53,7 +53,9 @@ class OasisModel::Half final : public ClipModel {
 
   std::int64_t peak_bytes(std::int64_t frames, std::int64_t height,
                           std::int64_t width) const override {
-    return whole_.peak_bytes(frames, height, width);
+    if (!restores_) return whole_.decoder_bytes({frames, height, width});
+    const LatentCost dit = whole_.latent_cost(frames, height, width);
+    return dit.cached_bytes + dit.working_bytes;
   }
   c10::Device device() const override { return whole_.device(); }
   std::string description() const override { return whole_.description(); }
@@ -151,18 +153,20 @@ ClipRules OasisModel::rules() const {
 /// frames that are done).
 std::int64_t OasisModel::peak_bytes(std::int64_t frames, std::int64_t height,
                                     std::int64_t width) const {
-  const auto element = static_cast<std::int64_t>(c10::elementSize(options_.precision));
-  const ClipExtent clip{frames, height, width};
-  const DecoderConfig& decoder = *about().decoder;
-  const std::int64_t result = result_bytes(clip);
-  // On the CPU: the parts of the result and their sum; joining them, and adding bicubic, holds the
-  // result twice.
-  const std::int64_t decoding =
-      options_.device.is_cuda()
-          ? decoder.gpu_bytes(clip, element, card_use(options_.device) == CardUse::kernels)
-          : result + std::max(decoder.step_bytes(clip, element), result);
+  const std::int64_t decoding = decoder_bytes({frames, height, width});
   const LatentCost dit = latent_cost(frames, height, width);
   return dit.cached_bytes + std::max(dit.working_bytes, 4 * dit.latent_bytes + decoding);
+}
+
+std::int64_t OasisModel::decoder_bytes(const ClipExtent& clip) const {
+  const auto element = static_cast<std::int64_t>(c10::elementSize(options_.precision));
+  const DecoderConfig& decoder = *about().decoder;
+  if (options_.device.is_cuda())
+    return decoder.gpu_bytes(clip, element, card_use(options_.device) == CardUse::kernels);
+  // On the CPU: the parts of the result and their sum; joining them, and adding bicubic, holds the
+  // result twice.
+  const std::int64_t result = result_bytes(clip);
+  return result + std::max(decoder.step_bytes(clip, element), result);
 }
 
 LatentCost OasisModel::latent_cost(std::int64_t frames, std::int64_t height,

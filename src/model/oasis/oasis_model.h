@@ -56,6 +56,9 @@ class OasisModel : public ClipModel, public LatentModel, public FullSizeModel {
 
   OasisModel(Network network, const LoadOptions& options);
 
+  /// The decoder's peak memory for a clip, its result included.
+  std::int64_t decoder_bytes(const ClipExtent& clip) const;
+
   Network network_;
   LoadOptions options_;
   StageClocks times_;
