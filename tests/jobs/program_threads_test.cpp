@@ -2,7 +2,6 @@
 
 #include <string>
 
-#include "core/threads.h"
 #include "support/folder_test.h"
 
 namespace oasis::jobs {
@@ -31,10 +30,13 @@ TEST_F(ProgramThreads, ReplaceNoFunctionOfTheCLibrary) {
 }
 
 TEST_F(ProgramThreads, BindingLeavesThemAllCpus) {
-  ASSERT_EQ(shell("OMP_PROC_BIND=true oasis-infer --doctor --offline --model bicubic"), 0)
+  // The CPUs are simulated, so that there are some to lose on any machine.
+  ASSERT_EQ(shell("OMP_PROC_BIND=true OMP_PLACES='{0},{1},{2}' LD_PRELOAD='" OASIS_THREE_CPUS "' "
+                  "ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 "
+                  "oasis-infer --doctor --offline --model bicubic"),
+            0)
       << said();
-  EXPECT_THAT(said(),
-              ::testing::ContainsRegex("CPU cores:? +" + std::to_string(cpu_count()) + "\n"));
+  EXPECT_THAT(said(), ::testing::ContainsRegex("CPU cores:? +3\n"));
 }
 
 }  // namespace
