@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <fstream>
-#include <regex>
 #include <set>
 #include <utility>
 
@@ -15,6 +14,7 @@
 #include "config/words.h"
 #include "core/files/write_file.h"
 #include "core/program.h"
+#include "core/regex.h"
 #include "model/model_folder.h"
 #include "oasis/core/error.h"
 

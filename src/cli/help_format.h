@@ -2,11 +2,12 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <regex>
 #include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
+
+#include "core/regex.h"
 
 namespace oasis::cli {
 

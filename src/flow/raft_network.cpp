@@ -2,8 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <regex>
-
+#include "core/regex.h"
 #include "oasis/core/error.h"
 
 namespace oasis::flow {

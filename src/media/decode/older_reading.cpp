@@ -1,6 +1,6 @@
 #include "media/decode/older_reading.h"
 
-#include <regex>
+#include "core/regex.h"
 
 namespace oasis::media {
 namespace {

@@ -2,11 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <regex>
-
+#include "core/regex.h"
 #include "media/image/image_io.h"
-#include "oasis/core/error.h"
 #include "media/image/photo_folder.h"
+#include "oasis/core/error.h"
 
 namespace oasis::media {
 namespace {

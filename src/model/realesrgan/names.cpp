@@ -1,8 +1,9 @@
 #include "model/realesrgan/names.h"
 
-#include <regex>
 #include <string>
 #include <utility>
+
+#include "core/regex.h"
 
 namespace oasis::realesrgan {
 
