@@ -22,3 +22,5 @@ set(CMAKE_CXX_FLAGS_RELEASE "-O3 -DNDEBUG")
 if(OASIS_WITH_MEDIA)
   target_compile_definitions(oasis_flags INTERFACE OASIS_WITH_MEDIA)
 endif()
+# GCC's garbage collector first runs at twice this heap size (in KB). With the default, it takes a tenth of the build time.
+target_compile_options(oasis_flags INTERFACE $<$<COMPILE_LANG_AND_ID:CXX,GNU>:--param=ggc-min-heapsize=1048576>)
