@@ -2,7 +2,6 @@
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS quick.txt)
 file(STRINGS quick.txt lines REGEX "^[a-z]")
 add_custom_target(quick_tests)
-add_dependencies(quick_tests oasis_programs)
 list(LENGTH lines cost)
 set(number 0)
 foreach(line ${lines})

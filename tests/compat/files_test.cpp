@@ -1,6 +1,6 @@
 // Files written by released versions still load, and give the same numbers.
 #include <gmock/gmock.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <map>
 #include <nlohmann/json.hpp>

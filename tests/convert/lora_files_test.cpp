@@ -1,7 +1,8 @@
 // oasis-convert with the LoRA files of training runs and of other programs.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 #include <filesystem>
 #include <limits>

@@ -1,6 +1,6 @@
 // ComfyUI's scaled fp8 files of umT5 and of the DiT.
 #include <gmock/gmock.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include "../model/published_checkpoints.h"
 #include "checkpoint/safetensors.h"

@@ -3,7 +3,7 @@
 #ifdef OASIS_WITH_MEDIA
 #include <fmt/format.h>
 #include <gmock/gmock.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <filesystem>
 #include <string>

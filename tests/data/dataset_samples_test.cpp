@@ -1,7 +1,7 @@
 #ifdef OASIS_WITH_MEDIA
 #include <fmt/format.h>
 #include <gmock/gmock.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include "data/video_source.h"
 #include "support/error_of.h"

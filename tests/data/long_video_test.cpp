@@ -1,6 +1,6 @@
 #ifdef OASIS_WITH_MEDIA
 #include <fmt/format.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <fstream>
 

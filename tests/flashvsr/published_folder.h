@@ -1,7 +1,8 @@
 #pragma once
 
 #include <stdlib.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 #include <filesystem>
 #include <stdexcept>

@@ -1,7 +1,8 @@
 #include "flow/dis_flow.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 #ifdef OASIS_WITH_MEDIA
 #include <opencv2/core.hpp>
 #endif

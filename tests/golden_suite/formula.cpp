@@ -1,6 +1,6 @@
 #include "formula.h"
 
-#include <ATen/Functions.h>
+#include <ATen/ops/empty.h>
 
 #include <cmath>
 #include <cstdint>

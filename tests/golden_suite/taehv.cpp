@@ -1,6 +1,6 @@
 #include "model/decoders/taehv_net.h"
 
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include "golden_suite/fixture.h"
 #include "golden_suite/registry.h"

@@ -1,16 +1,18 @@
 // The tensors' side of the CUDA attention kernels. The kernels themselves are tested on the host
 // (tests/kernels); what is here needs a GPU.
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/cuda.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 #include <chrono>
 #include <vector>
 
 #include "core/clock.h"
-#include "nn/cuda/block_attention_cuda.h"
-#include "nn/cuda_kernels.h"
 #include "nn/attention/dense_attention.h"
 #include "nn/attention/routed_attention.h"
+#include "nn/cuda/block_attention_cuda.h"
+#include "nn/cuda_kernels.h"
 
 namespace oasis::nn {
 namespace {

@@ -1,6 +1,6 @@
 // A small case of scripts/measure_stabiliser: the default output against the clean original.
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <cmath>
 #include <cstdint>

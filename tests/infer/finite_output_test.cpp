@@ -1,6 +1,6 @@
 // A diverged model must cause an error, not black frames.
 #include <gmock/gmock.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <cmath>
 #include <filesystem>

@@ -1,6 +1,6 @@
 // With default options, a change in the source must appear in the same frame of the output.
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <algorithm>
 #include <cmath>

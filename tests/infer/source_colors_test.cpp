@@ -1,7 +1,7 @@
 #include "infer/source_colors.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include "nearest_model.h"
 #include "oasis/infer/upscaler.h"

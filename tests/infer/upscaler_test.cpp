@@ -1,7 +1,8 @@
 #include "oasis/infer/upscaler.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/nn/functional/upsampling.h>
+#include <torch/types.h>
 
 #include <stdexcept>
 #include <vector>

@@ -1,7 +1,7 @@
 #include "losses/warp_loss.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include "losses/picture_loss.h"
 

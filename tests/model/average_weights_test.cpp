@@ -1,7 +1,7 @@
 #include "model/oasis/average_weights.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include "oasis/core/error.h"
 

@@ -1,7 +1,7 @@
 #include "model/wan/dit_keys.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <set>
 

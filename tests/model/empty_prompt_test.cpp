@@ -1,7 +1,7 @@
 #include "model/wan/empty_prompt.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <map>
 

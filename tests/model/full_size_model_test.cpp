@@ -1,7 +1,8 @@
 #include "model/full_size_model.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 #include "model/bicubic_x4.h"
 #include "model/oasis/initialise_model.h"

@@ -1,7 +1,8 @@
 #include "model/oasis/initialise_model.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 #include "model/oasis/oasis_model.h"
 #include "oasis/core/error.h"

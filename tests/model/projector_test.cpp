@@ -1,7 +1,7 @@
 #include "model/oasis/projector.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include "model/bicubic_x4.h"
 #include "oasis/core/error.h"

@@ -1,7 +1,8 @@
 #include "model/decoders/rescaler.h"
 
 #include <gmock/gmock.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 #include <memory>
 

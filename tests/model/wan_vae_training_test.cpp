@@ -1,6 +1,8 @@
 // The memory savings of the Wan decoder in training leave its gradients exact.
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/csrc/autograd/autograd.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 #include "model/parameters.h"
 #include "model/wan/vae_layers.h"

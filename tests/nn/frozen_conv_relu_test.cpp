@@ -1,7 +1,9 @@
 #include "nn/conv/frozen_conv_relu.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/csrc/autograd/autograd.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 namespace oasis::nn {
 namespace {

@@ -3,7 +3,7 @@
 #include "routing/media/statistics_store.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 #include <unistd.h>
 
 #include <filesystem>

@@ -1,6 +1,6 @@
 // Tests the parts of the public API that go beyond what training itself uses.
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <memory>
 #include <opencv2/core.hpp>

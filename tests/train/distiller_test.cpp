@@ -1,7 +1,8 @@
 #include "train/distiller.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 #include "oasis/core/error.h"
 #include "tiny_training.h"

@@ -1,7 +1,7 @@
 // Tests training with user-defined models, losses and samples, through the public headers.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <cstdlib>
 #include <filesystem>

@@ -1,6 +1,7 @@
 // The gradients of a whole training step, in double, against central differences.
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 #include <cmath>
 

@@ -3,7 +3,8 @@
 #include "train/media/latent_image.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 #include <opencv2/core.hpp>
 

@@ -1,7 +1,7 @@
 // Runs real training: every memory plan must give the same weights as a run without gradient
 // checkpointing or offloading.
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <filesystem>
 #include <fstream>

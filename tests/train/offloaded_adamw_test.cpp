@@ -1,7 +1,7 @@
 // The results must not depend on where the optimizer's state is stored, or on the windows in which
 // it is processed.
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <memory>
 #include <thread>

@@ -1,7 +1,7 @@
 // Eq. 4 is implemented once: training, routing and inference all call Network::restore.
 #include <ATen/record_function.h>
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <memory>
 #include <string_view>

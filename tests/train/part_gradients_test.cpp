@@ -1,7 +1,7 @@
 #include "train/distributed/gradient_buckets.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 namespace oasis::train {
 namespace {

@@ -1,7 +1,7 @@
 #ifdef OASIS_WITH_MEDIA
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <nlohmann/json.hpp>
 #include <string>

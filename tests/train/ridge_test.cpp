@@ -1,7 +1,8 @@
 #include "train/ridge.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 #include "model/oasis/model_description.h"
 #include "oasis/core/error.h"

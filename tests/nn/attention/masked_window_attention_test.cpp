@@ -1,6 +1,7 @@
 // On a device without window kernels, window attention runs through the generic masked path.
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 #include "nn/attention/window_attention.h"
 #include "oasis/nn/attention_pattern.h"

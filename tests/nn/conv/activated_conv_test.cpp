@@ -1,7 +1,8 @@
 #include "nn/conv/activated_conv.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
 namespace oasis::nn {
 namespace {

@@ -1,13 +1,14 @@
 #include "train/distributed/gradient_buckets.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/csrc/autograd/autograd.h>
+#include <torch/types.h>
 
 #include <thread>
 #include <torch/csrc/distributed/c10d/HashStore.hpp>
 
-#include "nn/recompute.h"
 #include "../rank_threads.h"
+#include "nn/recompute.h"
 
 namespace oasis::train {
 namespace {

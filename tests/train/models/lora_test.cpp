@@ -1,11 +1,12 @@
 #include "trainable/lora.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
+#include <torch/utils.h>
 
+#include "../tiny_training.h"
 #include "checkpoint/safetensors.h"
 #include "oasis/core/error.h"
-#include "../tiny_training.h"
 #include "train/trainer.h"
 
 namespace oasis::train {

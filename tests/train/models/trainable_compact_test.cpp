@@ -1,7 +1,7 @@
 #include "trainable/trainable_compact.h"
 
 #include <gtest/gtest.h>
-#include <torch/torch.h>
+#include <torch/types.h>
 
 #include <set>
 
