@@ -95,14 +95,19 @@ function(oasis_embed_page folder)
   configure_file(${PROJECT_SOURCE_DIR}/src/${folder}/page_text.h.in ${PROJECT_BINARY_DIR}/generated/${folder}/page_text.h @ONLY)
 endfunction()
 
-# oasis_program(oasis-infer DEPS ...) builds tools/oasis-infer.cpp into build/bin.
+# oasis_program(oasis-infer DEPS ...) builds tools/oasis-infer.cpp into build/bin. TENSORS is as for oasis_library.
 function(oasis_program name)
-  cmake_parse_arguments(arg "" "" "DEPS;SOURCES" ${ARGN})
+  cmake_parse_arguments(arg "TENSORS" "" "DEPS;SOURCES" ${ARGN})
   add_executable(${name} ${name}.cpp ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE oasis_short_spin ${arg_DEPS} CLI11::CLI11 nlohmann_json::nlohmann_json oasis_flags)
   # Compiles faster; the work is in the libraries. At -O0, its copies of std::string's functions would replace LibTorch's.
   target_compile_options(${name} PRIVATE $<$<CONFIG:Release>:-Og>)
   set_target_properties(${name} PROPERTIES OASIS_HIDE_CUDA ON)
+  if(arg_TENSORS)
+    oasis_compile_library(${name})
+    target_compile_options(${name} PRIVATE -fPIC) # GCC rejects the precompiled header with -fPIE
+    target_precompile_headers(${name} REUSE_FROM oasis_precompiled)
+  endif()
   add_dependencies(oasis_programs ${name})
   if(PROJECT_IS_TOP_LEVEL)
     # Where CMake rewrites the RPATH on installation, it pads that of the build with empty entries, which the loader

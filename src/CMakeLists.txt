@@ -1,7 +1,8 @@
-# Parsing LibTorch's headers takes longer than compiling most folders, so it is done once.
+# Parsing LibTorch's headers takes longer than compiling most folders, so it is done once. torch/nn stays out: GCC
+# instantiates the header's templates again in every unit, and most units need only ATen.
 add_library(oasis_precompiled OBJECT precompiled.cpp)
 oasis_compile_library(oasis_precompiled)
-target_precompile_headers(oasis_precompiled PRIVATE <ATen/ATen.h> <ATen/Parallel.h> <torch/nn/module.h> <fmt/format.h>)
+target_precompile_headers(oasis_precompiled PRIVATE <ATen/ATen.h> <ATen/Parallel.h> <fmt/format.h>)
 set_target_properties(oasis_precompiled PROPERTIES UNITY_BUILD OFF)
 
 # From the ground up; a folder links only what stands above it (docs/architecture.md).
@@ -13,7 +14,8 @@ oasis_library(config GLUE DEPS oasis_core PRIVATE_DEPS yaml-cpp)
 oasis_library(checkpoint TENSORS GLUE DEPS oasis_core nlohmann_json::nlohmann_json PRIVATE_DEPS ZLIB::ZLIB)
 if(OASIS_WITH_MEDIA)
   oasis_library(media DEPS oasis_core PRIVATE_DEPS PkgConfig::FFMPEG PkgConfig::ZIMG opencv_core opencv_imgproc
-                PkgConfig::HEIF JPEG::JPEG PkgConfig::TURBOJPEG PNG::PNG ZLIB::ZLIB)
+                PkgConfig::HEIF JPEG::JPEG PkgConfig::TURBOJPEG PNG::PNG ZLIB::ZLIB
+                GLUE EXCEPT color/cell_means color/color_conversion color/video_to_bytes image/alpha scene_cut)
 endif()
 oasis_library(nn TENSORS DEPS oasis_core oasis_config)
 if(OASIS_WITH_CUDA)
@@ -30,7 +32,7 @@ set(flow_libraries)
 if(OASIS_WITH_MEDIA)
   set(flow_libraries opencv_core opencv_video)
 endif()
-oasis_library(flow TENSORS DEPS oasis_frame_ops oasis_nn oasis_checkpoint oasis_core PRIVATE_DEPS ${flow_libraries})
+oasis_library(flow TENSORS GLUE DEPS oasis_frame_ops oasis_nn oasis_checkpoint oasis_core PRIVATE_DEPS ${flow_libraries})
 oasis_library(model TENSORS DEPS oasis_flow oasis_frame_ops oasis_nn oasis_checkpoint oasis_config oasis_core
               GLUE EXCEPT decoders/warp_features flashvsr/network/block_attention flashvsr/noise flashvsr/pillow_bicubic
               wan/vae_norm)
@@ -43,7 +45,7 @@ if(OASIS_WITH_MEDIA)
   oasis_library(degrade TENSORS DEPS oasis_config oasis_media oasis_core opencv_core opencv_imgproc)
   list(APPEND data_deps oasis_degrade oasis_media)
 endif()
-oasis_library(data TENSORS DEPS ${data_deps})
+oasis_library(data TENSORS GLUE DEPS ${data_deps})
 set(routing_deps oasis_catalogue oasis_model oasis_nn oasis_core)
 if(OASIS_WITH_MEDIA)
   list(APPEND routing_deps oasis_data oasis_degrade oasis_media opencv_core opencv_imgproc)
@@ -71,7 +73,7 @@ if(OASIS_WITH_CUDA)
   target_include_directories(oasis_train_device SYSTEM PRIVATE ${nccl_headers})
 endif()
 if(OASIS_WITH_MEDIA)
-  oasis_library(infer TENSORS DEPS oasis_catalogue oasis_flow oasis_model oasis_media oasis_core PRIVATE_DEPS opencv_core opencv_imgproc)
+  oasis_library(infer TENSORS GLUE DEPS oasis_catalogue oasis_flow oasis_model oasis_media oasis_core PRIVATE_DEPS opencv_core opencv_imgproc)
   oasis_library(jobs TENSORS GLUE DEPS oasis_infer oasis_catalogue oasis_model oasis_media oasis_core PRIVATE_DEPS oasis_report
                 nlohmann_json::nlohmann_json)
   # Checked by every build. A new commit recompiles only this file.

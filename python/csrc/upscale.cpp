@@ -1,5 +1,6 @@
 // The pipeline of oasis-infer on a clip in memory.
 #include <ATen/ATen.h>
+#include <ATen/core/grad_mode.h>
 #include <c10/core/DeviceGuard.h>
 #include <c10/core/InferenceMode.h>
 #include <torch/custom_class.h>

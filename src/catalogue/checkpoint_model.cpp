@@ -21,9 +21,8 @@
 #include "core/precision.h"
 #include "model/family.h"
 #include "model/model_files.h"
-#include "model/parameters.h"
+#include "model/wan/dit_lora.h"
 #include "nn/attention/head_map_text.h"
-#include "trainable/lora.h"
 #include "trainable/trainable_compact.h"
 
 namespace oasis::catalogue {
@@ -202,8 +201,7 @@ class CheckpointModel final : public model::CheckpointFiles {
     const at::ScalarType stored = precision_from(about_.precision, at::kCPU);
     const at::TensorOptions meta(at::kMeta);
 
-    FileSource projector{layout_of(model::frozen_parameters(
-        model::Projector(about_.projector, about_.vae.z_dim, at::kFloat)))};
+    FileSource projector{layout_of(model::projector_layout(about_))};
     projector.metadata["origin"] = "trained";
     if (!projector_learns) projector.metadata = read_metadata(start_, "projector.safetensors");
     const FileSource dit{model::dit_targets(about_.dit), stored};

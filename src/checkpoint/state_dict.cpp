@@ -1,7 +1,7 @@
 #include "checkpoint/state_dict.h"
 
 #include <ATen/Functions.h>
-#include <c10/core/GradMode.h>
+#include <ATen/core/grad_mode.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 

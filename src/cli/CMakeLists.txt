@@ -4,6 +4,7 @@ function(oasis_command name)
   add_library(oasis_cli_${name} STATIC ${sources})
   target_link_libraries(oasis_cli_${name} PUBLIC ${ARGN} PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json)
   oasis_compile_library(oasis_cli_${name})
+  target_precompile_headers(oasis_cli_${name} REUSE_FROM oasis_precompiled)
   target_compile_options(oasis_cli_${name} PRIVATE $<$<CONFIG:Release>:-Og>) # as the programs
   set_target_properties(oasis_cli_${name} PROPERTIES EXPORT_NAME cli_${name})
   if(PROJECT_IS_TOP_LEVEL)

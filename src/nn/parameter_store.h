@@ -1,6 +1,7 @@
 #pragma once
 
-#include <torch/types.h>
+#include <ATen/Functions.h>
+#include <ATen/core/Tensor.h>
 
 #include <string>
 #include <utility>

@@ -17,10 +17,6 @@ namespace oasis::train {
 /// Whether `options` gives the layer "blocks.0.self_attn.q" factors.
 bool is_lora_target(const std::string& layer, const LoraOptions& options);
 
-/// Returns the names and shapes of `Lora::factors`, on the meta device, for a DiT with these
-/// parameters.
-nn::NamedTensors lora_layout(const nn::NamedTensors& dit, const LoraOptions& options);
-
 /// Low-rank factors beside the transformer's frozen weights. The factors learn, in float32 whatever
 /// the weights' dtype; a forward pass sees W + alpha / rank * B A, in the weights' dtype, so the
 /// result is the one that the merged weights give.

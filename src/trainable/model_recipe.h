@@ -36,6 +36,10 @@ struct LoraOptions {
   std::vector<std::string> targets;
 };
 
+/// Returns the names and shapes of `Lora::factors`, on the meta device, for a DiT with these
+/// parameters.
+nn::NamedTensors lora_layout(const nn::NamedTensors& dit, const LoraOptions& options);
+
 /// The section `network`, which selects a per-frame network: convolutions with a PReLU each, and a
 /// last convolution that predicts scale x scale residuals for each pixel, which are added to the
 /// nearest-neighbour upscale. These sizes apply only if there is no start model.

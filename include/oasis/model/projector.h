@@ -6,17 +6,13 @@
 #include <cstdint>
 #include <memory>
 
+#include "oasis/model/projector_mode.h"
+
 namespace oasis::nn {
 class LinearImpl;
 }
 
 namespace oasis::model {
-
-/// What the projector sees.
-enum class ProjectorMode {
-  native_2x,     ///< the LQ frames at their own size, unshuffled by 2: 48 inputs
-  upsampled_8x,  ///< the frames after bicubic x4, unshuffled by 8: 768 inputs
-};
 
 /// From low-quality frames to the latent that the transformer restores (eq. 3): unshuffle in time
 /// and space, then one linear map per position. Parameters `proj.weight` `[latent_channels, 48 or

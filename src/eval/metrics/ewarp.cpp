@@ -48,7 +48,7 @@ class EwarpMeter : public Meter {
     if (outputs_.size() > 1) measure(result.per_frame[key_]);
     const auto scores = result.per_frame.find(key_);
     if (scores == result.per_frame.end()) {
-      result.notes.push_back("no E_warp: it needs at least two frames");
+      result.notes.emplace_back("no E_warp: it needs at least two frames");
       return;
     }
     result.scores[key_] = mean_score(scores->second, -1);

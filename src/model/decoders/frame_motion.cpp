@@ -1,6 +1,7 @@
 #include "model/decoders/frame_motion.h"
 
 #include <ATen/ATen.h>
+#include <ATen/core/grad_mode.h>
 
 #include <algorithm>
 #include <cstdlib>

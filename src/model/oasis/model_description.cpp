@@ -4,6 +4,8 @@
 
 #include "core/files/special_file.h"
 #include "model/model_files.h"
+#include "model/oasis/projector.h"
+#include "model/parameters.h"
 #include "model/tiles.h"
 #include "nn/attention/read_window.h"
 #include "oasis/core/error.h"
@@ -36,6 +38,10 @@ void require_fit(const nn::HeadMap& map, const WanDitConfig& dit) {
 }
 
 }  // namespace
+
+nn::NamedTensors projector_layout(const ModelDescription& about) {
+  return frozen_parameters(Projector(about.projector, about.vae.z_dim, at::kFloat));
+}
 
 ModelDescription read_model_description(const ModelFolder& folder) {
   if (folder.checkpoint) return folder.checkpoint->description();

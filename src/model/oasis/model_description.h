@@ -7,8 +7,9 @@
 
 #include "model/decoders/decoder.h"
 #include "model/model_folder.h"
-#include "model/oasis/projector.h"
 #include "model/wan/wan_yaml.h"
+#include "oasis/model/clip_model.h"
+#include "oasis/model/projector_mode.h"
 #include "oasis/nn/head_map.h"
 
 namespace oasis::model {
@@ -33,6 +34,12 @@ struct ModelDescription : ModelCard {
   std::int64_t tile = 0;
   std::int64_t chunk = 0;
 };
+
+/// Returns the description of a loaded OASIS model, or null for a model of another family.
+const ModelDescription* description_of(const ClipModel& model);
+
+/// Returns the projector's parameters by name. Only their shapes are meaningful.
+nn::NamedTensors projector_layout(const ModelDescription& about);
 
 /// Reads and validates `folder/model.yaml` and, if present, `folder/head_map.yaml`, whose window
 /// takes precedence. Throws `oasis::Error` (usage) with the file and line.

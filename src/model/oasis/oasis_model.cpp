@@ -186,6 +186,11 @@ std::int64_t OasisModel::largest_tensor(std::int64_t frames, std::int64_t height
                    latent_cost(frames, height, width).largest_tensor});
 }
 
+const ModelDescription* description_of(const ClipModel& model) {
+  const auto* oasis_model = dynamic_cast<const OasisModel*>(&model);
+  return oasis_model == nullptr ? nullptr : &oasis_model->about();
+}
+
 std::string OasisModel::description() const {
   if (about().trained) return about().name;
   return fmt::format("{} (untrained: the output is {})", about().name,

@@ -1,6 +1,7 @@
 #include "model/realesrgan/frame_network.h"
 
 #include <ATen/ATen.h>
+#include <ATen/core/grad_mode.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
