@@ -17,7 +17,11 @@ if(OASIS_WITH_MEDIA)
                 PkgConfig::HEIF JPEG::JPEG PkgConfig::TURBOJPEG PNG::PNG ZLIB::ZLIB
                 GLUE EXCEPT color/cell_means color/color_conversion color/video_to_bytes image/alpha scene_cut)
 endif()
-oasis_library(nn TENSORS DEPS oasis_core oasis_config)
+oasis_library(nn TENSORS DEPS oasis_core oasis_config
+              GLUE EXCEPT cpu_gelu attention/dense_attention attention/narrow_attention attention/mask/block_finder
+              attention/mask/expression_bounds attention/mask/key_finder attention/mask/sparse_block attention/mask/tile_mask
+              conv/picture_conv conv/spread_pixels conv/tile_conv conv/video_conv conv/video_conv_filters conv/weighted_sum
+              conv/winograd)
 if(OASIS_WITH_CUDA)
   target_link_libraries(oasis_nn INTERFACE $<LINK_ONLY:oasis_kernels>)
 endif()
@@ -25,7 +29,7 @@ oasis_library(frame_ops TENSORS DEPS oasis_nn oasis_core)
 # The same bits on CPUs with and without FMA: optical flow turns the stabiliser's roundings into other motion.
 target_compile_options(oasis_frame_ops PRIVATE -ffp-contract=off)
 target_compile_options(oasis_frame_ops PRIVATE -fno-trapping-math) # or GCC turns clamps into branches
-foreach(library oasis_nn oasis_frame_ops) # CPU loops share arithmetic with kernels/
+foreach(library oasis_nn oasis_nn_loops oasis_frame_ops) # CPU loops share arithmetic with kernels/
   target_include_directories(${library} PRIVATE ${PROJECT_SOURCE_DIR})
 endforeach()
 set(flow_libraries)

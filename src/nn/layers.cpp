@@ -2,15 +2,13 @@
 
 #include <ATen/ATen.h>
 #include <ATen/CPUGeneratorImpl.h>
-#include <ATen/Parallel.h>
 #include <torch/nn/init.h>
 
 #include <cmath>
 
-#include "core/cpu_clones.h"
 #include "core/work_step.h"
+#include "nn/cpu_gelu.h"
 #include "nn/custom_kernels.h"
-#include "nn/fast_exp.h"
 #include "nn/recompute.h"
 
 namespace oasis::nn {
@@ -18,15 +16,6 @@ namespace {
 
 at::ScalarType statistics_dtype(const at::Tensor& x) {
   return x.scalar_type() == at::kDouble ? at::kDouble : at::kFloat;
-}
-
-/// x (1 + tanh u) / 2 = x / (1 + e^-2u), which is several times faster than LibTorch's tanh.
-OASIS_CLONES void gelu_in_place(float* x, std::int64_t count) {
-  constexpr float factor = -1.5957691216F, cubic = 0.044715F;  // the first is -2 sqrt(2 / pi)
-  constexpr float limit = 40;  // keeps denormal numbers out of the next layer
-  for (std::int64_t i = 0; i < count; ++i) {
-    x[i] /= 1 + fast_exp(factor * x[i] * (1 + cubic * x[i] * x[i]), limit);
-  }
 }
 
 }  // namespace
@@ -124,11 +113,7 @@ at::Tensor gelu_tanh(at::Tensor x) {
   if (is_training() || !x.is_cpu() || x.scalar_type() != at::kFloat || !x.is_contiguous()) {
     return at::gelu_(x, "tanh");
   }
-  float* values = x.mutable_data_ptr<float>();
-  at::parallel_for(0, x.numel(), /*grain_size=*/1 << 15,
-                   [values](std::int64_t begin, std::int64_t end) {
-                     gelu_in_place(values + begin, end - begin);
-                   });
+  cpu_gelu(x.mutable_data_ptr<float>(), x.numel());
   return x;
 }
 

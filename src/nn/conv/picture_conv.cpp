@@ -1,9 +1,9 @@
 #include "nn/conv/picture_conv.h"
 
+#include <ATen/ATen.h>
 #include <ATen/Parallel.h>
 #include <ATen/ceil_div.h>
 #include <ATen/record_function.h>
-#include <torch/types.h>
 
 #include <algorithm>
 #include <vector>

@@ -1,6 +1,6 @@
 #include "nn/conv/tile_conv.h"
 
-#include <torch/types.h>
+#include <ATen/ATen.h>
 #if defined(__x86_64__)
 #include <immintrin.h>
 #endif

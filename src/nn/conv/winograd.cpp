@@ -1,8 +1,8 @@
 #include "nn/conv/winograd.h"
 
+#include <ATen/ATen.h>
 #include <ATen/Functions.h>
 #include <ATen/Version.h>
-#include <torch/types.h>
 
 #include <algorithm>
 #include <cmath>
@@ -188,11 +188,10 @@ at::Tensor winograd_filters(const at::Tensor& weight, std::int64_t side) {
   const double half = std::sqrt(0.5) / 1.5, two = std::sqrt(2.0) / 6;
   const at::Tensor g =
       side == 2
-          ? torch::tensor({1.0, 0.0, 0.0, 0.5, 0.5, 0.5, 0.5, -0.5, 0.5, 0.0, 0.0, 1.0},
-                          torch::kDouble)
-          : torch::tensor({1.0, 0.0, 0.0, -1 / 1.5, -half, -0.5 / 1.5, -1 / 1.5, half, -0.5 / 1.5,
-                           1 / 6.0, two, 2 / 6.0, 1 / 6.0, -two, 2 / 6.0, 0.0, 0.0, 1.0},
-                          torch::kDouble);
+          ? at::tensor({1.0, 0.0, 0.0, 0.5, 0.5, 0.5, 0.5, -0.5, 0.5, 0.0, 0.0, 1.0}, at::kDouble)
+          : at::tensor({1.0, 0.0, 0.0, -1 / 1.5, -half, -0.5 / 1.5, -1 / 1.5, half, -0.5 / 1.5,
+                        1 / 6.0, two, 2 / 6.0, 1 / 6.0, -two, 2 / 6.0, 0.0, 0.0, 1.0},
+                       at::kDouble);
   const at::Tensor rows = g.view({side + 2, 3});
   return at::einsum("ai,bj,ocij->abco", {rows, rows, weight.to(at::kDouble)}).flatten(0, 1);
 }
