@@ -229,10 +229,11 @@ class PlanList {
     const ModelCost chunk = upscaler_cost(*halves_->restorer, plan);
     const ModelCost frame =
         upscaler_cost(*halves_->upscaler, {1, 0, plan.tile, plan.tiles, plan.on_host});
-    const std::int64_t latest_result = frame_bytes(video_.frame, rules_.scale);
-    return {.held = chunk.held + frame.held + latest_result,
-            .working = std::max(chunk.working, chunk.delivering + frame.working),
-            .delivering = chunk.delivering + frame.delivering,
+    // The latest upscaled frame is kept, and its tiles are freed before it is passed on.
+    return {.held = chunk.held + frame.held + frame_bytes(video_.frame, rules_.scale),
+            .working = std::max(chunk.working,
+                                chunk.delivering + std::max(frame.working, frame.delivering)),
+            .delivering = chunk.delivering,
             .host = chunk.host + frame.host,
             .burst = chunk.burst};
   }
