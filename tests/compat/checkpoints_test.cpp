@@ -29,7 +29,7 @@ TEST_P(Checkpoints, OnlyWarnOfAnotherPathToTheStartModel) {
       << said();
 }
 
-INSTANTIATE_TEST_SUITE_P(, Checkpoints, testing::ValuesIn(released_versions()),
+INSTANTIATE_TEST_SUITE_P(, Checkpoints, testing::ValuesIn(releases_with("run")),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

@@ -20,16 +20,21 @@
 namespace oasis::compat {
 namespace {
 
-class Files : public Released {};
+class StoredFiles : public Released {};
 
-TEST_P(Files, AreAsTheyWereMade) {
+TEST_P(StoredFiles, AreAsTheyWereMade) {
   std::istringstream sums(read_file(kept("SHA256SUMS")));
   int files = 0;
   for (std::string hash, name; sums >> hash >> name; ++files) {
     EXPECT_EQ(file_hash(kept(name)), "sha256:" + hash) << name;
   }
-  EXPECT_GT(files, 50);
+  EXPECT_GT(files, fs::exists(kept("run")) ? 50 : 10);
 }
+
+INSTANTIATE_TEST_SUITE_P(, StoredFiles, testing::ValuesIn(releases_with("SHA256SUMS")),
+                         [](const auto& version) { return version.param; });
+
+class Files : public Released {};
 
 TEST_P(Files, ModelsMakeTheSamePictures) {
   int models = 0;
@@ -162,7 +167,7 @@ TEST_P(Files, ConfigurationsAreUnderstood) {
   EXPECT_GE(files, 5);
 }
 
-INSTANTIATE_TEST_SUITE_P(, Files, testing::ValuesIn(released_versions()),
+INSTANTIATE_TEST_SUITE_P(, Files, testing::ValuesIn(releases_with("run")),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

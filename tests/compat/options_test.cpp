@@ -90,7 +90,7 @@ TEST_P(Options, AreInTheHelpOrCalledHere) {
   EXPECT_GT(count, 150);
 }
 
-INSTANTIATE_TEST_SUITE_P(, Options, testing::ValuesIn(released_versions()),
+INSTANTIATE_TEST_SUITE_P(, Options, testing::ValuesIn(releases_with("options.txt")),
                          [](const auto& version) { return version.param; });
 
 class Calls : public Options {};

@@ -24,11 +24,12 @@ namespace oasis::compat {
 
 namespace fs = std::filesystem;
 
-/// Returns the commits of the releases that have a folder in tests/compat.
-inline std::vector<std::string> released_versions() {
+/// Returns the commits of the releases whose folder in tests/compat has `name`. Since 6c8dceb2, a
+/// folder holds only what is new in its release.
+inline std::vector<std::string> releases_with(const std::string& name) {
   std::vector<std::string> commits;
   for (const auto& entry : fs::directory_iterator(OASIS_SOURCE_DIR "/tests/compat")) {
-    if (entry.is_directory()) commits.push_back(entry.path().filename().string());
+    if (fs::exists(entry.path() / name)) commits.push_back(entry.path().filename().string());
   }
   std::sort(commits.begin(), commits.end());
   return commits;

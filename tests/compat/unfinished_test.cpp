@@ -11,6 +11,7 @@ class Unfinished : public Released {
  protected:
   Unfinished() {
     fs::copy(kept("unfinished"), folder_, fs::copy_options::recursive);
+    if (!fs::exists(kept("start"))) return;
     for (const char* name : {"start", "set"}) copied(name);
   }
 
@@ -81,6 +82,16 @@ TEST_P(SecondStage, ResumesFromTheModelOfAnotherRun) {
 }
 
 INSTANTIATE_TEST_SUITE_P(, SecondStage, testing::Values("be821bc3"),
+                         [](const auto& version) { return version.param; });
+
+class OwnStart : public Unfinished {};
+
+TEST_P(OwnStart, ARunWithTheEquivarianceLossResumesWithoutItsFirstStage) {
+  EXPECT_EQ(shell("oasis-convert pack equivariance step2"), 0) << said();
+  expect_released_losses("equivariance");
+}
+
+INSTANTIATE_TEST_SUITE_P(, OwnStart, testing::Values("6c8dceb2"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

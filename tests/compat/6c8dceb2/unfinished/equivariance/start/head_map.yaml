@@ -1,0 +1,4 @@
+format: 1
+window: [3, 5, 5]
+layers:
+  - [window]
