@@ -273,7 +273,8 @@ void DistillationRun::make_targets(std::size_t count) {
 fs::path DistillationRun::learn(const LearningPlan& plan) const {
   const train::TrainConfig config = settings(plan, start_folder());
   const auto kept = samples(validation_folder(), config, /*augmented=*/false);
-  const auto validation = [&](train::TrainableModel& model, std::int64_t) {
+  const auto validation = [&](train::TrainableModel& model, std::int64_t step) {
+    if (step == 0) return train::ValidationResult{};  // The start model is measured below.
     const double psnr = psnr_against_teacher(*kept, [&](const at::Tensor& lq) {
       return model.forward(lq.unsqueeze(0).to(device_)).video[0].cpu();
     });

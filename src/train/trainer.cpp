@@ -249,6 +249,15 @@ bool Trainer::Loop::keep_earlier_best() {
   return comm_->all_gather(problem.empty() ? 1 : 0).front() == 1;
 }
 
+void Trainer::Loop::validate_start() {
+  if (!validation_ || state_.step > 0 || config_.start.empty()) return;
+  if (leads()) {
+    const torch::NoGradGuard no_grad;
+    log_->add(0, validation_(*model_, 0).row);
+  }
+  comm_->barrier();
+}
+
 void Trainer::Loop::validate() {
   if (!validation_) return;
   optimizer_.write_parameters("ema");  // what `oasis-infer` takes
@@ -337,6 +346,7 @@ TrainingResult Trainer::Loop::run() {
     log_ = std::make_unique<TrainingLog>(config_.output, state_.step);
   }
   start_loader();
+  validate_start();
   if (leads()) {
     progress_ = std::make_unique<Progress>("training", "steps", config_.steps, state_.step);
   }

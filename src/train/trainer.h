@@ -102,6 +102,8 @@ class Trainer::Loop {
 
   /// Whether it could be written, on all ranks.
   bool save();
+  /// Logs the scores of the start model as step 0. They do not count for `best/`.
+  void validate_start();
   void validate();
   void watch_for_blur();
   /// Whether the validation just logged is the first with other clips or settings. Only for rank 0.

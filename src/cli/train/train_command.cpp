@@ -35,6 +35,7 @@
 #include "train/memory_plan.h"
 #include "train/run/missing_files.h"
 #include "train/run/output_lock.h"
+#include "train/run/start_comparison.h"
 #include "train/start_model.h"
 
 namespace oasis::cli {
@@ -227,8 +228,17 @@ std::string registered_pattern(const train::TrainConfig& config) {
   return "";
 }
 
-void suggest_inference(const train::TrainConfig& config) {
-  const std::string model = as_typed(config.output / "model");
+void suggest_inference(const train::TrainConfig& config, std::int64_t last_step) {
+  const auto comparison =
+      train::compare_with_start(train::read_curves(config.output), config.best.metric, last_step);
+  const std::string folder = comparison ? comparison->recommended : "model";
+  if (comparison && folder == "model") {
+    log::info("{}", comparison->summary);
+  } else if (comparison) {
+    log::warn("{}", comparison->summary);
+  }
+  if (folder.empty()) return;
+  const std::string model = as_typed(config.output / folder);
   if (const std::string pattern = registered_pattern(config); !pattern.empty()) {
     log::info(
         "only a program that registers the pattern '{}' can load this model: call cli::infer_main "
@@ -282,7 +292,7 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   if (result.signal == SIGTERM) return static_cast<int>(ExitCode::terminated);
   if (result.signal == SIGINT) return static_cast<int>(ExitCode::interrupted);
   if (!config.supplied.model && config.pretrain == train::Pretraining::off && leads) {
-    suggest_inference(config);
+    suggest_inference(config, result.step);
   }
   log::info("done: {} steps, {} skipped; the model is in {}", result.step, result.skipped,
             (config.output / "model").string());

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 #include <cstdint>
 
@@ -28,7 +29,8 @@ double sum_of_steps(const Curve& curve, std::int64_t after, std::int64_t until) 
 
 std::string describe_blur(std::map<std::string, Curve> curves, const LossConfig& loss) {
   Curve& sharpness = curves["validation/sharpness"];
-  const std::int64_t since = comparable_since(curves);
+  // Step 0 is the start model, whose sharpness says nothing about the losses of this run.
+  const std::int64_t since = std::max<std::int64_t>(comparable_since(curves), 1);
   std::erase_if(sharpness, [since](const auto& point) { return point.first < since; });
   if (loss.warp == 0 || std::ssize(sharpness) <= kBlurIntervals) return {};
   const auto last = sharpness.end() - 1, first = last - kBlurIntervals;

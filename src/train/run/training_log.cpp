@@ -19,6 +19,9 @@ using Json = nlohmann::ordered_json;
 
 constexpr const char* kHeader = "step,name,value";
 
+/// A run that starts from scratch keeps nothing, not even the validation of step 0.
+std::int64_t last_kept_step(std::int64_t resumed_at) { return resumed_at > 0 ? resumed_at : -1; }
+
 /// The length of the whole lines up to the first one of a later step; 0 if there is no such file.
 std::uint64_t lines_until(const fs::path& path, std::int64_t last_step) {
   std::ifstream stream(path, std::ios::binary);
@@ -65,8 +68,8 @@ Json newest_pictures(const fs::path& output) {
 }  // namespace
 
 TrainingLog::TrainingLog(const fs::path& output, std::int64_t resumed_at)
-    : csv_(output / "log.csv", lines_until(output / "log.csv", resumed_at)),
-      events_(output / "tensorboard", resumed_at) {
+    : csv_(output / "log.csv", lines_until(output / "log.csv", last_kept_step(resumed_at))),
+      events_(output / "tensorboard", last_kept_step(resumed_at)) {
   if (fs::file_size(output / "log.csv") == 0) csv_.write(std::string(kHeader) + "\n");
   csv_.flush();
 }
