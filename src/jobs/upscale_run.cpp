@@ -15,10 +15,13 @@ UpscaleRun::UpscaleRun(const Models& models, const UpscaleRequest& request,
     : scene_(request.scene), frames_(request.frames), source_(std::move(source)) {
   for (const auto& each : models) models_.push_back(each.get());
   for (const model::ClipModel* each : models_) {
-    const std::int64_t most_frames = each->rules().most_frames;
-    if (request.keep_chunk || most_frames == 0 || most_frames >= scene_.chunk) continue;
-    scene_.chunk = most_frames;
-    scene_.overlap = std::min(scene_.overlap, most_frames / 4);
+    const model::ClipRules own = each->rules();
+    if (request.keep_chunk || own.most_frames == 0) continue;
+    if (own.most_frames < scene_.chunk) {
+      scene_.chunk = own.most_frames;
+      scene_.overlap = std::min(scene_.overlap, own.most_frames / 4);
+    }
+    if (own.chunk_overlap >= 0) scene_.overlap = std::min(own.chunk_overlap, scene_.chunk / 2);
   }
   const model::ClipRules rules = models.back()->rules();
   if (request.tile != Size{}) scene_.tiles.tile = divided_up(request.tile, rules.scale);

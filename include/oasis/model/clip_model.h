@@ -42,6 +42,8 @@ struct ClipRules {
   std::int64_t scale = kScale;   ///< output pixels per input pixel along a side: 1, 2, 3, 4 or 8
   bool reflects = false;  ///< frames are padded to `size_step` by reflection, not by repetition
   std::int64_t most_frames = 0;  ///< of a chunk whose length is not requested; 0: any number
+  /// Frames that such chunks share. If it is negative, they share a quarter of `most_frames`.
+  std::int64_t chunk_overlap = -1;
 };
 
 /// Seconds that a model spent in each stage since it was loaded.

@@ -274,10 +274,10 @@ void add_machine_options(CLI::App& app, jobs::FileOptions& options) {
   add_part_options(app, options);
   app.add_option("--chunk", options.scene.chunk,
                  "Frames the model processes at a time, of the form 4n+1 (default: the "
-                 "model's own length, such as 9, or else 33; fewer if memory is short)");
+                 "model's own length, such as 21, or else 33; fewer if memory is short)");
   app.add_option("--overlap", options.scene.overlap,
-                 "Frames of overlap between consecutive chunks, at most half a chunk (default 8, "
-                 "or a quarter of the model's own chunk)");
+                 "Frames of overlap between consecutive chunks, at most half a chunk (default: "
+                 "the model's own with its own chunk, or else 8)");
 }
 
 void add_options(CLI::App& app, jobs::FileOptions& options, std::string& like) {

@@ -72,6 +72,11 @@ ModelDescription read_model_description(const ModelFolder& folder) {
   if (about.chunk != 0 && about.chunk % 4 != 1) {
     node.fail("chunk", "'chunk' must be of the form 4n+1, such as 17");
   }
+  about.overlap = node.integer("overlap", about.overlap);
+  if (node.has("overlap") &&
+      (about.chunk == 0 || about.overlap < 0 || about.overlap > about.chunk / 2)) {
+    node.fail("overlap", "'overlap' needs 'chunk', and must be from 0 to half of it");
+  }
   node.reject_unknown();
   read_head_map(folder.path, about);
   return about;
@@ -96,6 +101,7 @@ void write_model_description(const std::filesystem::path& folder, ModelDescripti
   std::string text = architecture_text(about);
   if (about.tile > 0) text += fmt::format("tile: {}\n", about.tile);
   if (about.chunk > 0) text += fmt::format("chunk: {}\n", about.chunk);
+  if (about.overlap >= 0) text += fmt::format("overlap: {}\n", about.overlap);
   write_model_card(folder, about, text);
 }
 

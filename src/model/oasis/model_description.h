@@ -33,6 +33,7 @@ struct ModelDescription : ModelCard {
   /// tiles have at most `tile` x `tile` LQ pixels, and chunks at most `chunk` frames.
   std::int64_t tile = 0;
   std::int64_t chunk = 0;
+  std::int64_t overlap = -1;  ///< Frames that those chunks share; negative if it is not stated.
 };
 
 /// Returns the description of a loaded OASIS model, or null for a model of another family.

@@ -145,6 +145,7 @@ ClipRules OasisModel::rules() const {
   if (options_.device.is_cuda()) rules.most_pixels = kMostDitPixels;
   if (about().tile > 0) rules.most_pixels = about().tile * about().tile;
   rules.most_frames = about().chunk;
+  rules.chunk_overlap = about().overlap;
   return rules;
 }
 
