@@ -3,6 +3,7 @@
 
 #include "core/precision.h"
 #include "train/precision.h"
+#include "train/run/finished_work.h"
 #include "train/run/run_session.h"
 #include "train/trainer.h"
 
@@ -33,6 +34,7 @@ TrainingResult Trainer::run() {
     if (!std::exchange(session_->may_overwrite, false)) {
       refuse_to_overwrite(session_->output, "call Trainer::resume first");
     }
+    if (session_->placement.rank == 0) keep_finished_work(session_->output);
     result = loop_->run();
     if (session_->placement.rank == 0) write_report_page(session_->output);
     return 0;

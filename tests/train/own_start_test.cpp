@@ -59,8 +59,8 @@ TEST_F(OwnStart, ARunWithoutCheckpointsTakesTheOriginalAsItIsNowUnlessItIsGone) 
   train("--out run");
   model::initialise_model_folder(folder_ / "start", testing::smallest_model(), 4);
   train("--out direct");
-  for (const char* removed : {"run/checkpoints", "run/checkpoints run/model start"}) {
-    expect(0, std::string("rm -r ") + removed);
+  for (const char* removed : {"", "start"}) {
+    expect(0, std::string("rm -r run/checkpoints run/model ") + removed);
     train("--out run");
     expect_same_model("run", "direct");
   }

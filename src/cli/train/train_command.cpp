@@ -33,6 +33,7 @@
 #include "train/media/start_folder.h"
 #include "train/media/training_samples.h"
 #include "train/memory_plan.h"
+#include "train/run/finished_work.h"
 #include "train/run/missing_files.h"
 #include "train/run/output_lock.h"
 #include "train/run/start_comparison.h"
@@ -260,6 +261,7 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   std::optional<train::OutputLock> lock;
   if (leads && !options.dry_run) lock.emplace(config.output);
   if (leads && !options.dry_run) train::refuse_foreign_folders(config);
+  if (leads && !options.dry_run) train::refuse_finished_model(config.output);
   if (options.resume.empty() && !options.dry_run) {
     train::refuse_to_overwrite(config.output, "resume with --resume auto");
   }
@@ -280,6 +282,7 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
     return 0;
   }
   if (!options.resume.empty()) trainer.resume();
+  if (leads) train::keep_finished_work(config.output);
   const train::TrainingResult result = trainer.run();
   if (leads) train::write_report_page(config.output);
   if (leads && options.json.wanted) {

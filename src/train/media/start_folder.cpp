@@ -28,6 +28,7 @@
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
 #include "train/precision.h"
+#include "train/run/finished_work.h"
 #include "train/run/own_start.h"
 #include "train/run/resume_check.h"
 #include "train/run/run_session.h"
@@ -297,6 +298,7 @@ Trainer::Trainer(const std::filesystem::path& config, const std::vector<std::str
     if (session_->placement.rank == 0) {
       session_->lock.emplace(settings.output);
       refuse_foreign_folders(settings);
+      refuse_finished_model(settings.output);
     }
     loop_ = make_trainer(settings, session_->ranks, session_->placement, device, /*dry_run=*/false,
                          extensions)
