@@ -6,6 +6,7 @@
 #include <system_error>
 
 #include "checkpoint/safetensors.h"
+#include "core/files/copy_bytes.h"
 #include "core/files/file_hash.h"
 #include "oasis/core/error.h"
 
@@ -89,12 +90,7 @@ void copy_weight_file(const ModelFolder& model, const std::string& name,
     return;
   }
   std::error_code failed;
-  if (std::filesystem::equivalent(file, copy, failed)) return;
-  std::filesystem::remove(copy, failed);
-  std::filesystem::copy_file(file, copy, failed);
-  if (failed) {
-    throw Error(fmt::format("{}: cannot be written: {}", copy.string(), failed.message()));
-  }
+  if (!std::filesystem::equivalent(file, copy, failed)) copy_bytes(file, copy);
 }
 
 }  // namespace oasis::model

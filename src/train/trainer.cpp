@@ -12,6 +12,7 @@
 #include "catalogue/saved_runs.h"
 #include "config/words.h"
 #include "core/clock.h"
+#include "core/files/copy_bytes.h"
 #include "core/files/exchange_folders.h"
 #include "core/files/output_claim.h"
 #include "core/precision.h"
@@ -68,7 +69,7 @@ void copy_additions(const std::filesystem::path& from, const std::filesystem::pa
     const auto kind = entry.path().extension();
     const auto copy = to / entry.path().filename();
     if (kind == ".safetensors" || kind == ".yaml" || std::filesystem::exists(copy)) continue;
-    std::filesystem::copy(entry.path(), copy, std::filesystem::copy_options::recursive);
+    copy_bytes(entry.path(), copy);
   }
 }
 

@@ -84,5 +84,19 @@ TEST_F(OwnStart, SomebodyElsesFolderIsNotReplaced) {
   EXPECT_EQ(test::read_file(folder_ / "run/start/notes.txt"), "mine");
 }
 
+TEST_F(OwnStart, TrainingNeedsNeitherHardLinksNorChmod) {
+  const std::string on_share =
+      "ASAN_OPTIONS=verify_asan_link_order=0:$ASAN_OPTIONS LD_PRELOAD=" OASIS_NO_CHMOD
+      " oasis-train --config config.yaml --threads 1 --out run --resume --set batch.global=1 "
+      "--set train.parts=dit --set head_map=start --set train.steps=";
+  expect(0, on_share + "1");
+  EXPECT_EQ(fs::hard_link_count(folder_ / "run/start/dit.safetensors"), 1U);
+  expect(0, "cmp start/decoder.safetensors run/model/decoder.safetensors");
+  expect(0, "cmp run/routing/head_map.yaml run/head_map.yaml");
+  test::write_file(folder_ / "run/model/notes/mine.txt", "mine");
+  expect(0, on_share + "2");
+  EXPECT_EQ(test::read_file(folder_ / "run/model/notes/mine.txt"), "mine");
+}
+
 }  // namespace
 }  // namespace oasis::train

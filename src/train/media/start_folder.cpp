@@ -9,6 +9,7 @@
 
 #include "catalogue/saved_runs.h"
 #include "checkpoint/safetensors.h"
+#include "core/files/copy_bytes.h"
 #include "core/files/file_hash.h"
 #include "core/files/write_file.h"
 #include "core/precision.h"
@@ -209,8 +210,7 @@ std::string prepare_head_map(const TrainConfig& config,
   const nn::HeadMap map = videos ? route_training_videos(config, *videos, options)
                                  : route_samples(config, options, std::move(source), device);
   for (const char* name : {"head_map.png", "head_map.yaml"}) {
-    std::filesystem::copy_file(options.out / name, config.output / name,
-                               std::filesystem::copy_options::overwrite_existing);
+    copy_bytes(options.out / name, config.output / name);
   }
   log::info("{}; saved in {}, with a plot next to it",
             routing::summary_sentence(map, options.patterns), file.string());

@@ -4,14 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <cstdint>
-#include <fstream>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/files/copy_bytes.h"
 #include "core/files/home_path.h"
-#include "core/files/write_file.h"
 #include "model/model_folder.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -86,8 +84,7 @@ void keep_finished_work(const fs::path& output) {
   const bool keeps_log = !ahead.empty() || (step == 0 && fs::exists(output / kReportOfEndedRun));
   if (const fs::path log_file = output / "log.csv"; keeps_log && fs::exists(log_file)) {
     kept.push_back(unused_name(log_file, step).string());
-    std::ifstream rows(log_file, std::ios::binary);
-    write_file(kept.back(), std::string(std::istreambuf_iterator<char>(rows), {}));
+    copy_bytes(log_file, kept.back());
   }
   for (const fs::path& folder : ahead) {
     kept.push_back(unused_name(folder, step).string());

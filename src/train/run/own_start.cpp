@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "catalogue/saved_runs.h"
+#include "core/files/copy_bytes.h"
 #include "core/files/exchange_folders.h"
 #include "core/files/home_path.h"
 #include "core/files/output_claim.h"
@@ -36,14 +37,7 @@ void link_or_copy(const fs::path& file, const fs::path& folder) {
   const fs::path copy = folder / file.filename();
   std::error_code no_link;  // linking fails across file systems, or for another user's file
   fs::create_hard_link(fs::canonical(file), copy, no_link);
-  if (!no_link) return;
-  std::error_code failed;
-  fs::copy_file(file, copy, failed);
-  if (failed) {
-    throw Error(fmt::format("{} cannot be copied into the run's folder: {}", file.string(),
-                            failed.message()));
-  }
-  flush_to_disk(copy);
+  if (no_link) copy_bytes(file, copy);
 }
 
 /// Lists the start model's weight files that the run needs. Training starts from the non-EMA

@@ -1,0 +1,52 @@
+#include "core/files/copy_bytes.h"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <cstddef>
+#include <cstring>
+#include <fstream>
+#include <string>
+#include <system_error>
+#include <vector>
+
+#include "core/files/write_file.h"
+#include "oasis/core/error.h"
+
+namespace oasis {
+namespace fs = std::filesystem;
+
+void copy_bytes(const fs::path& from, const fs::path& to) {
+  const auto failure = [&](const std::string& reason) {
+    return Error(fmt::format("{} cannot be copied to {}: {}", from.string(), to.string(), reason));
+  };
+  std::error_code error;
+  const fs::file_status status = fs::status(from, error);
+  if (error) throw failure(error.message());
+  if (fs::is_directory(status)) {
+    fs::create_directory(to, error);
+    if (error) throw failure(error.message());
+    fs::directory_iterator entry(from, error);
+    for (; !error && entry != fs::directory_iterator(); entry.increment(error)) {
+      copy_bytes(entry->path(), to / entry->path().filename());
+    }
+    if (error) throw failure(error.message());
+  } else if (fs::is_regular_file(status)) {
+    std::ifstream source(from, std::ios::binary);
+    if (!source) throw failure(std::strerror(errno));
+    WholeFile copy(to);
+    std::vector<char> block(std::size_t{1} << 20);
+    while (source) {
+      source.read(block.data(), std::ssize(block));
+      if (source.bad()) throw failure(std::strerror(errno));
+      copy.write(block.data(), static_cast<std::size_t>(source.gcount()));
+    }
+    copy.finish();
+  } else {
+    throw failure("it is neither a file nor a folder");
+  }
+  std::error_code refused;  // the copy then keeps the permissions that the file system gave it
+  fs::permissions(to, status.permissions(), refused);
+}
+
+}  // namespace oasis
