@@ -45,6 +45,7 @@ std::string state_of(const Entry& entry) {
   if (!catalogue::installed(entry).empty()) {
     return "installed, " + catalogue::format_size(catalogue::installed_size(entry));
   }
+  if (!catalogue::saved_weights(entry).empty()) return "in " + entry.folder.string();
   if (entry.sources.empty()) return "missing from " + entry.folder.string();
   const auto size = catalogue::download_size(entry.sources.front());
   return size > 0 ? catalogue::format_size(size) + " to download" : "not installed";
@@ -70,10 +71,11 @@ void print_section(const Catalogue& all, bool upscales, const std::string& title
 nlohmann::json as_json(const Catalogue& all) {
   auto list = nlohmann::json::array();
   for (const Entry& entry : all.entries()) {
+    const std::filesystem::path saved = catalogue::saved_weights(entry);
     list.push_back({{"name", entry.name},
                     {"upscales", entry.upscales},
                     {"scale", entry.upscales ? nlohmann::json(entry.scale) : nlohmann::json()},
-                    {"folder", catalogue::installed(entry).string()},
+                    {"folder", (saved.empty() ? catalogue::installed(entry) : saved).string()},
                     {"download_bytes",
                      entry.sources.empty() ? 0 : catalogue::download_size(entry.sources.front())},
                     {"summary", entry.summary},

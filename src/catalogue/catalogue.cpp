@@ -12,6 +12,7 @@
 #include "config/config_node.h"
 #include "config/description.h"
 #include "config/words.h"
+#include "core/files/home_path.h"
 #include "core/files/write_file.h"
 #include "core/program.h"
 #include "core/regex.h"
@@ -81,7 +82,7 @@ Entry read_entry(const config::ConfigNode& node, const std::string& name, const 
     if (node.has(key)) entry.sources.push_back(read_files(node, key));
   }
   if (node.has("copies")) entry.copies = node.texts("copies");
-  if (entry.sources.empty()) entry.folder = beside / node.text("folder", name);
+  if (entry.sources.empty()) entry.folder = beside / path_from(node.text("folder", name));
   node.reject_unknown();
   return entry;
 }

@@ -223,8 +223,9 @@ fs::path ensure(const Entry& entry, const FetchOptions& options) {
   fs::path folder = installed_intact(entry);
   if (!folder.empty()) return folder;
   if (entry.sources.empty()) {
-    throw Error(fmt::format("{} should be in {}, but there is no model.yaml", entry.name,
-                            entry.folder.string()));
+    if (!saved_weights(entry).empty()) return entry.folder;
+    throw Error(fmt::format("{} should be in {}, but there is no model.yaml and no checkpoint",
+                            entry.name, entry.folder.string()));
   }
   const auto converter = options.converters.find(entry.convert);
   if (!entry.convert.empty() && converter == options.converters.end()) {

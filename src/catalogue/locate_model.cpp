@@ -3,10 +3,19 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <cstdint>
+#include <mutex>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "catalogue/install.h"
 #include "catalogue/saved_runs.h"
+#include "core/files/home_path.h"
+#include "model/family.h"
+#include "oasis/core/log.h"
+#include "trainable/run_origin.h"
+#include "trainable/saved_state.h"
 
 namespace oasis::catalogue {
 
@@ -19,18 +28,79 @@ ModelLocation location_of(const std::optional<model::ModelFolder>& saved) {
   return {saved->path, {}, saved->checkpoint ? saved : std::nullopt};
 }
 
+bool holds_card(const fs::path& folder) {
+  std::error_code error;
+  return fs::exists(folder / "model.yaml", error);
+}
+
+ModelLocation location_of(const Entry& entry) {
+  if (!entry.upscales) return {{}, entry};
+  const fs::path saved = saved_weights(entry);
+  ModelLocation location{saved.empty() ? installed(entry) : saved};
+  if (is_run_or_checkpoint(saved)) {
+    location = location_of(model_of_run(saved));
+  } else if (!location.path.empty()) {
+    warn_of_outdated_model(location.path);
+  }
+  location.entry = entry;
+  return location;
+}
+
 }  // namespace
+
+fs::path saved_weights(const Entry& entry) {
+  std::error_code error;
+  const bool is_saved =
+      fs::is_regular_file(entry.folder, error) || is_run_or_checkpoint(entry.folder);
+  return entry.upscales && is_saved ? entry.folder : fs::path();
+}
+
+fs::path run_of_name(const std::string& name) {
+  fs::path run = run_of(name);
+  const bool may_be_entry = !name.empty() && name.find('/') == std::string::npos &&
+                            model::family_without_files(name) == nullptr;
+  if (!run.empty() || !may_be_entry || holds_card(name)) return run;
+  const auto known = Catalogue::load();
+  const Entry* entry = known.find_loosely(name);
+  return entry == nullptr || entry->folder.empty() ? run : run_of(entry->folder);
+}
+
+void warn_of_outdated_model(const fs::path& folder) {
+  std::error_code error;
+  const fs::path typed = (folder.lexically_normal() / "").parent_path();
+  const fs::path real = fs::canonical(folder, error);
+  // The folder may be a link to a run's model/, or a model/ that links to another disk.
+  const fs::path named = fs::exists(typed.parent_path() / "checkpoints", error) ? typed : real;
+  if (named.filename() != "model" || !holds_card(folder)) return;
+  const fs::path run = run_of(named);
+  if (run.empty()) return;
+  const std::vector<std::int64_t> steps = train::checkpoint_steps(run / "checkpoints");
+  if (steps.empty()) return;
+  const std::int64_t step = train::step_in_provenance(model::ModelFolder(folder).card.provenance);
+  if (step == 0 || step >= steps.back()) return;
+  static std::mutex mutex;
+  static std::set<std::pair<fs::path, std::int64_t>> reported;
+  const std::lock_guard lock(mutex);
+  if (!reported.emplace(real, step).second) return;
+  log::warn(
+      "{} is from step {}, but its run has since saved checkpoints/{}: to use the latest step, "
+      "name the run folder, {}",
+      folder.string(), step, train::checkpoint_name(steps.back()), as_typed(run));
+}
 
 ModelLocation locate_model(const std::string& name) {
   if (const auto pinned = pinned_model(name)) return location_of(pinned);
   std::error_code error;
-  if (fs::exists(fs::path(name) / "model.yaml", error)) return {name, {}};
+  if (holds_card(name)) {
+    warn_of_outdated_model(name);
+    return {name, {}};
+  }
   const bool is_file = fs::is_regular_file(name, error);
   if (name.find('/') == std::string::npos) {
     // A file or run in the working directory does not hide the model of exactly that name.
     const auto known = Catalogue::load();
     const Entry* entry = fs::exists(name, error) ? known.find(name) : known.find_loosely(name);
-    if (entry != nullptr) return {entry->upscales ? installed(*entry) : fs::path(), *entry};
+    if (entry != nullptr) return location_of(*entry);
   }
   return is_file ? ModelLocation{name} : location_of(model_of_run(name));
 }

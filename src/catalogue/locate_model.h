@@ -23,6 +23,16 @@ struct ModelLocation {
 /// folder, a catalogue name, a weight file, a run folder or a checkpoint, and downloads nothing.
 ModelLocation locate_model(const std::string& name);
 
+/// Returns the `folder` of a catalogue entry if it is a run, a checkpoint or a weight file, which
+/// `installed` does not accept. Otherwise returns an empty path.
+std::filesystem::path saved_weights(const Entry& entry);
+
+/// Like `run_of`, for a model name that may also be in the catalogue.
+std::filesystem::path run_of_name(const std::string& name);
+
+/// Warns, once per process, if `folder` is the `model/` of a run that has saved a later step.
+void warn_of_outdated_model(const std::filesystem::path& folder);
+
 /// The model or run that was probably meant by a name that matches nothing, or an empty string.
 std::string nearest_model(const std::string& name);
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "catalogue/install.h"
+#include "catalogue/locate_model.h"
 #include "catalogue/saved_runs.h"
 #include "model/family.h"
 #include "model/model_files.h"
@@ -19,7 +20,7 @@ namespace {
 std::string steps_of_runs(const std::string& name, const std::vector<model::ModelFolder>& folders) {
   std::string steps;
   for (auto folder = folders.begin(); const std::string& part : names_in(name)) {
-    const bool of_run = folder->checkpoint || !catalogue::run_of(part).empty();
+    const bool of_run = folder->checkpoint || !catalogue::run_of_name(part).empty();
     steps += fmt::format("{} ", of_run ? train::step_in_provenance(folder->card.provenance) : 0);
     ++folder;
   }

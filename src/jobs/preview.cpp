@@ -11,6 +11,7 @@
 
 #include "catalogue/catalogue.h"
 #include "catalogue/install.h"
+#include "catalogue/locate_model.h"
 #include "core/files/staged_folder.h"
 #include "core/progress.h"
 #include "core/threads.h"
@@ -92,7 +93,9 @@ std::vector<std::string> models_here(const catalogue::Catalogue& catalogue,
   std::vector<std::string> names{"bicubic"};
   for (const auto& entry : catalogue.entries()) {
     const fs::path folder = entry.upscales ? catalogue::installed(entry) : fs::path();
-    if (!folder.empty() && !is_untrained(folder)) names.push_back(entry.name);
+    if (folder.empty() ? !catalogue::saved_weights(entry).empty() : !is_untrained(folder)) {
+      names.push_back(entry.name);
+    }
   }
   if (!wanted.empty() && std::find(names.begin(), names.end(), wanted) == names.end()) {
     names.push_back(wanted);

@@ -152,6 +152,53 @@ TEST_F(SavedRuns, XdgFoldersNeedNoHome) {
       HasSubstr("wan-mini"));
 }
 
+TEST_F(SavedRuns, AModelFolderThatItsRunHasOutgrownGivesOneWarning) {
+  train("--out run");
+  expect(0, "cp -r run/model step2");
+  train("--out run --set train.steps=4");
+  const std::string warning = "has since saved checkpoints/step-00000004";
+  EXPECT_EQ(expect(0, infer("new.mkv --model run/model")).find(warning), std::string::npos);
+  expect(0, "rm -r run/model && mv step2 run/model && ln -s run/model link");
+  for (const std::string& said :
+       {train("--out two --set stage=2 --set train.steps=1 --set start=run/model"),
+        expect(0, infer("old.mkv --model run/model/")),
+        expect(0, "oasis-convert pack link packed")}) {
+    EXPECT_THAT(said, HasSubstr(warning));
+    EXPECT_EQ(said.find(warning), said.rfind(warning)) << said;
+  }
+}
+
+TEST_F(SavedRuns, TheUsersCatalogueTakesRunsCheckpointsAndTheHomeFolder) {
+  train("--out run --set train.steps=4");
+  const std::string home = "HOME=$PWD XDG_CONFIG_HOME=$PWD/config ";
+  const auto name_mine = [&](const std::string& folder) {
+    test::write_file(
+        folder_ / "config/oasis/catalogue.yaml",
+        "models: {mine: {summary: s, author: a, licence: l, folder: '" + folder + "'}}");
+  };
+  const std::string step4 = upscaled("run/model");
+  name_mine("~/run/model");
+  EXPECT_EQ(upscaled("mine", home), step4);
+  name_mine("~/" + kStep2);
+  EXPECT_EQ(upscaled("mine", home), upscaled(kStep2));
+  fs::remove_all(folder_ / "run/model");
+  name_mine("../../run");
+  EXPECT_EQ(upscaled("mine", home), step4);
+  expect(0, home +
+                "oasis-train --config config.yaml --threads 1 --out two --set start=mine "
+                "--set train.steps=1");
+  EXPECT_EQ(expect(0, home + "oasis-models list").find("missing"), std::string::npos);
+  expect(0, home + "oasis-models get mine --offline");
+  expect(0, "oasis-convert export --model oasis-student --out net.safetensors");
+  name_mine("~/net.safetensors");
+  EXPECT_EQ(upscaled("mine", home), upscaled("net.safetensors"));
+}
+
+TEST_F(SavedRuns, ResumingANamedCheckpointIsRefusedWithTheWayBack) {
+  EXPECT_THAT(expect(2, "oasis-train --config config.yaml --resume " + kStep2),
+              HasSubstr("move the later ones out of checkpoints/"));
+}
+
 }  // namespace
 
 }  // namespace oasis::train

@@ -251,6 +251,7 @@ void take_defaults(routing::RouteOptions& options) {
                             "stage1.yaml, or without downloads with mini-stage1.yaml",
                             catalogue::suggest_models("")));
   }
+  catalogue::warn_of_outdated_model(options.model);
   if (options.videos.empty() && !std::filesystem::exists(catalogue::usual_videos())) {
     throw Error(ExitCode::usage, "there is no folder videos here: pass --videos");
   }

@@ -103,7 +103,14 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
                      "Resume from the latest checkpoint, or start from scratch if there is none")
           ->expected(0, 1)
           ->option_text("[auto]")
-          ->check(CLI::IsMember({"auto"}));
+          ->check([](const std::string& value) -> std::string {
+            if (value.empty() || value == "auto") return "";
+            return fmt::format(
+                "it takes no checkpoint, but continues from the newest one in the output. To go "
+                "back to {0}, move the later ones out of checkpoints/ and pass --resume; to start "
+                "a new run from its weights, pass --set start={0} and another --out",
+                as_typed(value));
+          });
   app.add_flag("--dry-run", options.dry_run,
                "Load everything, time three steps, and print the estimated run time and VRAM "
                "use; save nothing");

@@ -9,6 +9,7 @@
 
 #include "catalogue/catalogue.h"
 #include "catalogue/checkpoint_model.h"
+#include "catalogue/locate_model.h"
 #include "jobs/models.h"
 #include "jobs/resume/journal.h"
 #include "oasis/core/error.h"
@@ -20,7 +21,9 @@ namespace {
 
 /// Returns the folder of one of a batch's journals, or an empty path.
 fs::path journal_of_batch(const FileOptions& options) {
-  const auto is_of_run = [](const std::string& name) { return !catalogue::run_of(name).empty(); };
+  const auto is_of_run = [](const std::string& name) {
+    return !catalogue::run_of_name(name).empty();
+  };
   const std::string model = options.model.empty() ? catalogue::default_model() : options.model;
   if (std::ranges::none_of(names_in(model), is_of_run)) return {};
   std::error_code error;
@@ -57,7 +60,7 @@ std::optional<model::ModelFolder> open_if_recorded(const fs::path& path,
 /// journals of releases up to 0.3.0, and then every saved step is tried.
 std::optional<model::ModelFolder> find_begun_model(const fs::path& name, std::int64_t step,
                                                    const std::string& identity) {
-  const fs::path run = catalogue::run_of(name);
+  const fs::path run = catalogue::run_of_name(name);
   if (run.empty()) return std::nullopt;
   if (fs::exists(name / "state.json")) return open_if_recorded(name, identity);
   for (const catalogue::SavedStep& saved : catalogue::saved_steps(run, /*with_best=*/true)) {
