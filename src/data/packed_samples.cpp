@@ -9,6 +9,7 @@
 #include "checkpoint/safetensors.h"
 #include "core/philox.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 
 namespace oasis::data {
 namespace {
@@ -69,6 +70,39 @@ bool holds_crop(const at::Tensor& hq, const PackedOptions& options) {
          hq.size(3) >= options.width;
 }
 
+/// Returns the safetensors files below `folder`, sorted, without hidden files and folders.
+std::vector<fs::path> safetensors_below(const fs::path& folder) {
+  std::vector<fs::path> files;
+  if (!fs::is_directory(folder)) return files;
+  std::error_code error;
+  for (fs::recursive_directory_iterator item(folder, error), end; !error && item != end;
+       item.increment(error)) {
+    if (item->path().filename().string().starts_with('.')) {
+      item.disable_recursion_pending();
+    } else if (item->path().extension() == ".safetensors" && item->is_regular_file()) {
+      files.push_back(item->path());
+    }
+  }
+  if (error) {
+    throw Error(ExitCode::unreadable_input, fmt::format("{}: the folder cannot be searched: {}",
+                                                        folder.string(), error.message()));
+  }
+  std::sort(files.begin(), files.end());
+  return files;
+}
+
+/// Tells packed samples from other safetensors files, such as the latent caches of other trainers.
+/// A damaged file counts if it is named like a shard, so that reading it reports the damage.
+bool is_packed_shard(const fs::path& path) {
+  try {
+    return std::ranges::any_of(checkpoint::read_safetensors(path).entries(), [](const auto& entry) {
+      return entry.name.starts_with("hq.") && entry.dtype == at::kByte;
+    });
+  } catch (const Error&) {
+    return path.filename().string().starts_with("samples-");
+  }
+}
+
 }  // namespace
 
 PackedWriter::PackedWriter(fs::path folder, std::size_t per_shard, std::string teacher)
@@ -114,20 +148,8 @@ void PackedWriter::finish() {
 }
 
 std::vector<fs::path> packed_shards(const fs::path& folder) {
-  std::vector<fs::path> shards;
-  if (!fs::is_directory(folder)) return shards;
-  std::error_code error;
-  for (fs::recursive_directory_iterator item(folder, error), end; !error && item != end;
-       item.increment(error)) {
-    if (item->path().extension() == ".safetensors" && item->is_regular_file()) {
-      shards.push_back(item->path());
-    }
-  }
-  if (error) {
-    throw Error(ExitCode::unreadable_input, fmt::format("{}: the folder cannot be searched: {}",
-                                                        folder.string(), error.message()));
-  }
-  std::sort(shards.begin(), shards.end());
+  std::vector<fs::path> shards = safetensors_below(folder);
+  std::erase_if(shards, [](const fs::path& path) { return !is_packed_shard(path); });
   return shards;
 }
 
@@ -140,7 +162,14 @@ PackedSource::PackedSource(const fs::path& folder, const PackedOptions& options)
                 fmt::format("a crop of {} frames of {}x{} pixels: sides must be multiples of {}",
                             options.frames, options.width, options.height, scale));
   }
-  for (const fs::path& path : packed_shards(folder)) add_shard(path);
+  std::vector<fs::path> others;
+  for (const fs::path& path : safetensors_below(folder)) {
+    is_packed_shard(path) ? add_shard(path) : others.push_back(path);
+  }
+  if (!others.empty()) {
+    log::warn("skipped: {}{}: no readable packed samples", others.front().string(),
+              others.size() > 1 ? fmt::format(" and {} more", others.size() - 1) : "");
+  }
   if (entries_.empty()) {
     throw Error(ExitCode::unreadable_input,
                 fmt::format("{}: no packed samples found; create them with oasis-data pack",
@@ -169,12 +198,6 @@ void PackedSource::add_shard(const fs::path& path) {
     return found == file.metadata().end() ? std::string() : found->second;
   };
   const auto samples = checkpoint::below_prefix(tensors, "hq.");
-  if (samples.empty()) {
-    throw Error(ExitCode::unreadable_input,
-                fmt::format("{}: contains no packed samples; every safetensors file in a training "
-                            "folder is read as packed samples, so keep other files elsewhere",
-                            path.string()));
-  }
   require_teacher(path, text("teacher"));
   for (const auto& [name, hq] : samples) {
     const auto lq = tensors.find("lq." + name);

@@ -37,8 +37,9 @@ class PackedWriter {
   std::vector<std::pair<std::uint64_t, TrainingSample>> pending_;
 };
 
-/// The shards (`*.safetensors`) of a folder and of its subfolders, sorted by path; empty if there
-/// are none or `folder` is no folder. Throws `oasis::Error` if a subfolder cannot be searched.
+/// The shards of a folder and of its subfolders, sorted by path; empty if there are none or
+/// `folder` is no folder. Other safetensors files and hidden names are skipped. Throws
+/// `oasis::Error` if a subfolder cannot be searched.
 std::vector<std::filesystem::path> packed_shards(const std::filesystem::path& folder);
 
 }  // namespace oasis::data

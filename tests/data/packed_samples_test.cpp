@@ -12,6 +12,7 @@
 #include "checkpoint/safetensors.h"
 #include "oasis/core/error.h"
 #include "orientation_search.h"
+#include "support/files.h"
 
 namespace oasis::data {
 namespace {
@@ -226,10 +227,21 @@ TEST_F(PackedFolder, ASampleSmallerThanTheCropIsNamed) {
   }
 }
 
-TEST_F(PackedFolder, AFileWithoutSamplesOrWithUnequalPairsIsNamed) {
+TEST_F(PackedFolder, OtherSafetensorsFilesAndHiddenNamesAreSkipped) {
+  pack(folder_ / ".trash", 0, 1);
+  checkpoint::write_safetensors(folder_ / "latents.safetensors", {{"hq.latent", at::zeros({2})}});
+  test::write_file(folder_ / "unfinished.safetensors", "cut");
+  test::write_file(folder_ / "._samples-000000.safetensors", "from macOS");
+  EXPECT_TRUE(packed_shards(folder_).empty());
   pack(folder_, 0, 1);
-  checkpoint::write_safetensors(folder_ / "weights.safetensors", {{"w", at::zeros({2})}});
-  EXPECT_NE(refusal(folder_, crop_of(5, 16, 16)).find("weights.safetensors"), std::string::npos);
+  fs::rename(folder_ / "samples-000000.safetensors", folder_ / "renamed.safetensors");
+  EXPECT_EQ(PackedSource(folder_, crop_of(5, 16, 16)).epoch_size(), 1U);
+  test::write_file(folder_ / "samples-000001.safetensors", "cut");
+  EXPECT_NE(refusal(folder_, crop_of(5, 16, 16)).find("samples-000001"), std::string::npos);
+}
+
+TEST_F(PackedFolder, AFileWithUnequalPairsIsNamed) {
+  pack(folder_, 0, 1);
   checkpoint::write_safetensors(folder_ / "weights.safetensors",
                                 {{"hq.1", at::zeros({3, 5, 16, 16}, at::kByte)},
                                  {"lq.1", at::zeros({3, 5, 4, 8}, at::kByte)}});

@@ -265,6 +265,34 @@ TEST_F(DatasetPrograms, WhatIsMissingComesWithItsSizeAndTheSmallAlternative) {
   EXPECT_THAT(said(), HasSubstr("mini-stage1.yaml"));
 }
 
+TEST_F(DatasetPrograms, TheCheckAndTrainingAgreeOnSafetensorsFiles) {
+  add_clip("set/a.mkv");
+  for (const char* cache : {"set/cache/a.safetensors", "set/.cache/a.safetensors"}) {
+    write_file(cache, read_file("start/projector.safetensors"));
+  }
+  EXPECT_EQ(run("oasis-data check --config compact.yaml"), 0) << said();
+  EXPECT_EQ(train("compact"), 0) << said();
+
+  ASSERT_EQ(run("oasis-data pack packed --config compact.yaml --samples 2"), 0) << said();
+  const std::string check = "oasis-data check --config compact.yaml --set data.train=packed";
+  EXPECT_EQ(run(check), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("usable: 2 packed samples"));
+  write_file("set/samples-000000.safetensors", "cut");
+  EXPECT_EQ(run("oasis-data check --config compact.yaml"), 3) << said();
+  EXPECT_EQ(train("compact", "--out other"), 3) << said();
+}
+
+TEST_F(DatasetPrograms, SkippedHdrClipsNameTheKeyThatAdmitsThem) {
+  make_clip("set/a.mkv",
+            "-f lavfi -i testsrc2=s=96x72,setparams=color_trc=smpte2084 -frames:v 7 -c:v ffv1 "
+            "-color_trc smpte2084");
+  for (const char* command : {"oasis-train", "oasis-data check", "oasis-data pack whole --whole"}) {
+    EXPECT_NE(run(fmt::format("{} --config compact.yaml", command)), 0) << command;
+    EXPECT_THAT(said(), HasSubstr("1 HDR clip skipped: --set data.hdr=pass")) << command;
+  }
+  EXPECT_EQ(train("compact", "--set data.hdr=pass"), 0) << said();
+}
+
 }  // namespace
 }  // namespace oasis::train
 #endif  // OASIS_WITH_MEDIA

@@ -69,6 +69,14 @@ TEST_F(WritePacked, MoreSamplesAreAddedAsIfPackedAtOnce) {
   EXPECT_TRUE(in_two == files());
 }
 
+TEST_F(WritePacked, ADeletedShardIsRestoredAndLaterOnesKeepTheirSamples) {
+  pack(100);
+  const auto before = files();
+  fs::remove(scratch_ / "packed/samples-000000.safetensors");
+  pack(70);
+  EXPECT_TRUE(before == files());
+}
+
 TEST_F(WritePacked, OtherSettingsAreRefusedByName) {
   pack(3);
   const auto before = files();

@@ -10,6 +10,7 @@
 
 #include "cli/common_options.h"
 #include "data/media/checks/checked_dataset.h"
+#include "data/packed_samples.h"
 #include "distill/teacher.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
@@ -67,7 +68,16 @@ int check_data(const train::TrainConfig& config, const JsonOutput& output) {
   train::TrainConfig thorough = config;
   thorough.data.train_options.check = thorough.data.validation_options.check =
       data::ContentCheck::all;
-  const data::ClipIndex index = train::index_training_set(thorough);
+  // As in training, packed samples take the place of all other clips.
+  const std::size_t packed =
+      data::packed_shards(config.data.train).empty() ? 0 : train::make_source(config)->epoch_size();
+  data::ClipIndex index;
+  if (packed > 0) {
+    std::filesystem::create_directories(config.output);
+    index.summary = fmt::format("{} packed samples", packed);
+  } else {
+    index = train::index_training_set(thorough);
+  }
   const std::vector<std::string> warnings = all_warnings(thorough, index);
   for (const std::string& warning : warnings) log::warn("{}", warning);
   auto held_out = nlohmann::ordered_json::array();
@@ -97,6 +107,7 @@ int check_data(const train::TrainConfig& config, const JsonOutput& output) {
                                          {"frames", frames},
                                          {"photos", photos},
                                          {"pairs", pairs},
+                                         {"packed_samples", packed},
                                          {"deinterlaced", deinterlaced},
                                          {"skipped_photos", index.skipped_photos},
                                          {"found", index.summary},
@@ -106,6 +117,10 @@ int check_data(const train::TrainConfig& config, const JsonOutput& output) {
                                          {"warnings", warnings}};
     write_json(json.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n",
                output.file);
+  }
+  if (packed > 0) {
+    if (as_text) fmt::print("usable: {}\n", index.summary);
+    return static_cast<int>(ExitCode::done);
   }
   if (as_text) {
     if (index.hidden > 0) fmt::print("hidden, skipped: {}\n", index.hidden);
@@ -117,6 +132,7 @@ int check_data(const train::TrainConfig& config, const JsonOutput& output) {
                deinterlaced > 0 ? fmt::format("; {} deinterlaced", deinterlaced) : "");
     for (const auto& [kind, count] : counts) fmt::print("{}: {}\n", kind, count);
   }
+  train::advise_on_hdr(index);
   const std::string fitting = train::fitting_settings(index);
   if (!index.clips.empty() && !fitting.empty()) log::info("{}", fitting);
   if (index.clips.empty()) {

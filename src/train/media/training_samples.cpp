@@ -88,6 +88,7 @@ void log_index(const TrainConfig& config, const data::ClipIndex& index, const Wa
     log::warn("skipped: {}: {} ({})", problem.path.string(), data::to_string(problem.kind),
               problem.detail);
   }
+  advise_on_hdr(index);
   std::string rest;
   const auto deinterlaced = std::ranges::count_if(index.clips, &data::Clip::deinterlace);
   if (deinterlaced > 0) rest += fmt::format("; {} deinterlaced", deinterlaced);
@@ -184,6 +185,14 @@ std::string fitting_settings(const data::ClipIndex& index) {
   return "to use its photos, pass --set data.stills=motion, or --set data.layout=frames if they "
          "are "
          "the frames of videos";
+}
+
+void advise_on_hdr(const data::ClipIndex& index) {
+  const auto count =
+      std::ranges::count(index.problems, data::ClipProblem::Kind::hdr, &data::ClipProblem::kind);
+  if (count == 0) return;
+  log::warn("{} skipped: --set data.hdr=pass uses PQ and HLG clips without conversion",
+            data::counted(count, "HDR clip"));
 }
 
 void keep_released_layout(TrainConfig& config, const std::filesystem::path& what) {
@@ -318,11 +327,15 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
   }
   data::PackedWriter writer(folder, per_shard, asked.teacher);
   const OutputClaim claim(folder / "samples");
-  std::int64_t first = 0;
-  const auto last_of_shard = [&] { return std::min(first + per_shard, count) - 1; };
-  while (first < count && writer.has(static_cast<std::uint64_t>(last_of_shard()))) {
-    first += per_shard;
-  }
+  // Returns the first sample of the next shard, from `n` on, that is complete or is not.
+  const auto next_shard = [&](std::int64_t n, bool complete) {
+    for (; n < count; n += per_shard) {
+      const auto last = static_cast<std::uint64_t>(std::min(n + per_shard, count) - 1);
+      if (writer.has(last) == complete) return n;
+    }
+    return count;
+  };
+  std::int64_t first = next_shard(0, /*complete=*/false);
   if (first >= count && data::is_unmarked_pack(folder)) {
     log::warn("{}: contains {} samples, but no record of their settings: nothing is added",
               folder.string(), count);
@@ -341,11 +354,16 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
   // Whether the new reading continues an old folder is decided by its clips alone.
   if (reading == "") settings.erase(data::kReadingSetting);
   data::require_same_settings(folder, settings);
-  for_each_sample(source, std::min(first, count), count, config.data.threads, "packing",
-                  [&](data::TrainingSample sample) {
-                    if (taught) sample.hq = teacher.enlarge(sample.lq);
-                    writer.add(sample, sample.uid);
-                  });
+  // Complete shards after a missing one are left alone: the last may hold more than `count`.
+  do {
+    const std::int64_t end = next_shard(first, /*complete=*/true);
+    for_each_sample(source, first, end, config.data.threads, "packing",
+                    [&](data::TrainingSample sample) {
+                      if (taught) sample.hq = teacher.enlarge(sample.lq);
+                      writer.add(sample, sample.uid);
+                    });
+    first = next_shard(end, /*complete=*/false);
+  } while (first < count);
   writer.finish();
 }
 

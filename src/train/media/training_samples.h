@@ -30,6 +30,9 @@ data::ClipIndex index_training_set(const TrainConfig& config);
 /// Which settings would fit the clips that are too short or too small; empty if there are none.
 std::string fitting_settings(const data::ClipIndex& index);
 
+/// If clips were skipped because they are HDR, warns and names the key that admits them.
+void advise_on_hdr(const data::ClipIndex& index);
+
 /// What an earlier release began keeps `Layout::files`, unless `config` names a layout, so that its
 /// samples stay the same. Warns where today's detection would read the data differently. `what`:
 /// the run or folder, for that warning.

@@ -323,6 +323,7 @@ data::ClipIndex index_whole_clips(const fs::path& folder, const TrainConfig& tra
     log::warn("skipped: {}: {} ({})", problem.path.string(), data::to_string(problem.kind),
               problem.detail);
   }
+  advise_on_hdr(index);
   log::info("found {} in {}: {} HQ videos to degrade", index.summary, config.train.string(),
             index.clips.size());
   if (index.clips.empty()) {
