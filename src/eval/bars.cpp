@@ -24,32 +24,47 @@ namespace {
 namespace fs = std::filesystem;
 using Json = nlohmann::ordered_json;
 
-/// Merges the result files in `folder`, one per variant of a set, by averaging each clip's scores.
-EvaluationResult mean_over_variants(const fs::path& folder) {
+/// Lists the result files in `folder`, one per variant of a set.
+std::vector<fs::path> variant_files(const fs::path& folder) {
   std::vector<fs::path> files = read_folder(folder).files;
   std::erase_if(files, [](const fs::path& file) { return file.extension() != ".json"; });
   if (files.empty()) {
     throw Error(ExitCode::unreadable_input,
                 fmt::format("{}: contains no oasis-eval results (*.json)", folder.string()));
   }
-  EvaluationResult all;
+  return files;
+}
+
+/// Merges result files by averaging each clip's scores. A score that is not in `count` of them is
+/// dropped, because a mean over fewer variants is not comparable.
+EvaluationResult mean_over_variants(const std::vector<fs::path>& files, std::size_t count) {
+  std::vector<EvaluationResult> variants;
+  variants.reserve(files.size());
+  for (const fs::path& file : files) variants.push_back(read_results(file));
+  match_single_clips(variants);
+  EvaluationResult all = variants.front();
   // Keyed by clip, then metric.
   std::map<std::string, std::map<std::string, std::vector<double>>> scores;
-  for (const fs::path& file : files) {
-    EvaluationResult variant = read_results(file);
+  for (const EvaluationResult& variant : variants) {
     for (const ClipResult& clip : variant.clips) {
       for (const auto& [key, score] : clip.scores) scores[clip.name][key].push_back(score);
+      if (std::ranges::count(all.clips, clip.name, &ClipResult::name) == 0) {
+        all.clips.push_back(clip);
+      }
     }
-    if (all.clips.empty()) all = std::move(variant);
   }
   std::map<std::string, std::vector<double>> means;
   for (ClipResult& clip : all.clips) {
-    for (auto& [key, score] : clip.scores) {
-      score = mean_score(scores[clip.name][key], -1);
-      means[key].push_back(score);
+    clip.scores.clear();
+    for (const auto& [key, values] : scores[clip.name]) {
+      if (values.size() < count) continue;
+      clip.scores[key] = mean_score(values, -1);
+      means[key].push_back(clip.scores[key]);
     }
+    if (clip.scores.empty() && clip.error.empty()) clip.error = "not scored in every variant";
   }
-  for (auto& [key, mean] : all.means) mean = mean_score(means[key], -1);
+  all.means.clear();
+  for (const auto& [key, values] : means) all.means[key] = mean_score(values, -1);
   return all;
 }
 
@@ -78,11 +93,13 @@ const config::Words<BarRule> kBarRules = {
                  return method;
                }}}};
 
-/// Returns the value that `rule` compares with its bar, or NaN if a clip has no score for `metric`.
+/// Returns the value that `rule` compares with its bar, or NaN if either side lacks a clip or its
+/// score for `metric`.
 double measure_bar(const BarRule& rule, const std::string& metric, const EvaluationResult& base,
                    const EvaluationResult& method) {
   const auto info = std::ranges::find(base.metrics, metric, &MetricInfo::key);
   const double better = info != base.metrics.end() && info->higher_is_better ? 1 : -1;
+  if (base.clips.size() != method.clips.size()) return std::numeric_limits<double>::quiet_NaN();
   std::vector<double> values;
   for (const ClipResult& clip : method.clips) {
     const auto same = std::ranges::find(base.clips, clip.name, &ClipResult::name);
@@ -91,6 +108,7 @@ double measure_bar(const BarRule& rule, const std::string& metric, const Evaluat
       return std::numeric_limits<double>::quiet_NaN();
     }
     values.push_back(rule.value(same->scores.at(metric), clip.scores.at(metric), better));
+    if (rule.every_clip && std::isnan(values.back())) return values.back();
   }
   if (values.empty()) return std::numeric_limits<double>::quiet_NaN();
   if (!rule.every_clip) return rule.value(base.means.at(metric), method.means.at(metric), better);
@@ -140,14 +158,22 @@ Json judge_method(const config::ConfigNode& file, const fs::path& base, const fs
       table += fmt::format("| {} | | | not measured | **no** |\n", name);
       continue;
     }
-    const auto a = mean_over_variants(base / name), b = mean_over_variants(method / name);
+    const auto base_files = variant_files(base / name), files = variant_files(method / name);
+    const std::size_t variants = std::max(base_files.size(), files.size());
+    std::vector<EvaluationResult> both = {mean_over_variants(base_files, variants),
+                                          mean_over_variants(files, variants)};
+    match_single_clips(both);
     Json bars = Json::array();
     for (const auto& demand : demands) {
       table += fmt::format("| {} | ", name);
-      bars.push_back(judge_bar(demand, a, b, table));
+      bars.push_back(judge_bar(demand, both[0], both[1], table));
       passed = passed && bars.back().at("passed").get<bool>();
     }
-    const Comparison comparison = compare({a, b});
+    Comparison comparison = compare(std::move(both));
+    if (base_files.size() != files.size()) {
+      comparison.notes.push_back(fmt::format("the baseline has {} variants, but the method has {}",
+                                             base_files.size(), files.size()));
+    }
     comparisons += fmt::format("\n## {}: {}\n```\n{}```\n", name, about, to_text(comparison));
     sets.push_back({{"name", name},
                     {"about", about},

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <filesystem>
 #include <limits>
 #include <map>
 #include <random>
@@ -77,6 +78,22 @@ void note_metrics(const std::vector<EvaluationResult>& methods, std::vector<std:
   }
 }
 
+/// Names the clips with an infinite PSNR, which the differences leave out.
+void note_infinite_scores(const std::vector<EvaluationResult>& methods,
+                          std::vector<std::string>& notes) {
+  for (const auto& method : methods) {
+    for (const auto& [name, clip] : good_clips(method)) {
+      for (const auto& [key, score] : clip->scores) {
+        if (!std::isinf(score)) continue;
+        notes.push_back(fmt::format(
+            "{} of {} is infinite for {}, which has frames that equal the reference, such as black "
+            "ones: the difference leaves this clip out",
+            key, method.method, name));
+      }
+    }
+  }
+}
+
 // `compared` becomes true if a clip has a score by both, finite or not.
 PairedDifference paired_difference(const MetricInfo& metric, const EvaluationResult& first,
                                    const EvaluationResult& method, bool& compared) {
@@ -100,7 +117,36 @@ PairedDifference paired_difference(const MetricInfo& metric, const EvaluationRes
   return {metric.key, method.method, mean, low, high, wins, clips};
 }
 
+/// Results may have been written in another working directory or on another machine. Where a path
+/// leads nowhere, only the file names can be compared.
+bool may_be_same_reference(const std::filesystem::path& a, const std::filesystem::path& b) {
+  std::error_code error;
+  if (std::filesystem::exists(a, error) && std::filesystem::exists(b, error)) {
+    return std::filesystem::equivalent(a, b, error);
+  }
+  return (a / "").parent_path().filename() == (b / "").parent_path().filename();
+}
+
 }  // namespace
+
+void match_single_clips(std::vector<EvaluationResult>& methods) {
+  for (EvaluationResult& method : methods) {
+    if (method.clips.size() != 1 || method.clips.front().output.empty()) continue;
+    ClipResult& single = method.clips.front();
+    // A method with several clips keeps its names, so its match has priority.
+    const ClipResult* match = nullptr;
+    for (const EvaluationResult& other : methods) {
+      const auto is_same = [&](const ClipResult& clip) {
+        return may_be_same_reference(clip.reference, single.reference);
+      };
+      if (std::ranges::count_if(other.clips, is_same) != 1) continue;
+      if (match == nullptr || other.clips.size() > 1) {
+        match = &*std::ranges::find_if(other.clips, is_same);
+      }
+    }
+    if (match != nullptr) single.name = match->name;
+  }
+}
 
 Interval bootstrap_mean(const std::vector<double>& values, std::int64_t resamples) {
   if (values.empty()) {
@@ -131,9 +177,11 @@ Comparison compare(std::vector<EvaluationResult> methods) {
     const int count = ++seen[method.method];
     if (count > 1) method.method += fmt::format(" ({})", count);
   }
+  match_single_clips(methods);
   Comparison comparison;
   comparison.notes = notes_on(methods);
   note_metrics(methods, comparison.notes);
+  note_infinite_scores(methods, comparison.notes);
   comparison.empty = true;
   const auto& first = methods.front();
   for (const auto& metric : first.metrics) {

@@ -19,6 +19,10 @@ struct Interval {
 /// are always the same, so equal values give an equal interval. NaN without values.
 Interval bootstrap_mean(const std::vector<double>& values, std::int64_t resamples = 10000);
 
+/// A single clip is named after its output file, so two methods give it different names. This
+/// renames it like the other methods' clip that has the same reference, or that also has none.
+void match_single_clips(std::vector<EvaluationResult>& methods);
+
 /// Each method against the first, clip by clip, metric by metric: the clips that both have without
 /// error and with finite scores. What not all have, and protocols that differ, are in the notes.
 /// Throws `oasis::Error` (usage) for fewer than two methods.

@@ -46,6 +46,24 @@ std::string load(Metric& metric, WeightFolder& weights, c10::Device device, bool
   }
 }
 
+/// Explains a PSNR that is infinite because some frames equal their reference.
+void note_infinite_psnr(const std::vector<Metric>& metrics, ClipResult& clip) {
+  for (const Metric& metric : metrics) {
+    const MetricInfo& column = metric.columns.front();
+    const auto curve = clip.per_frame.find(column.key);
+    if (!column.key.starts_with("psnr") || curve == clip.per_frame.end()) continue;
+    std::vector<double> finite = curve->second;
+    const std::size_t equal = std::erase_if(finite, [](double db) { return std::isinf(db); });
+    if (equal == 0) continue;
+    const std::string rest =
+        finite.empty() ? "" : fmt::format("; the others average {:.2f} dB", mean_score(finite, -1));
+    clip.notes.push_back(fmt::format(
+        "{} is infinite because {} of {} frames equal the reference (often black "
+        "frames){}. Leave them out with --frames, or cap them at 80 dB with --protocol dove",
+        column.label, equal, curve->second.size(), rest));
+  }
+}
+
 // Scored anew or taken from an earlier run; what goes wrong is in its `error`.
 ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
                        const std::vector<Metric>& metrics, const std::string& weights,
@@ -61,12 +79,14 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
       if (auto kept = store.find(pair.name, key)) {
         log::info("{}: already done", pair.name);
         ++reused;
+        note_infinite_psnr(metrics, *kept);
         return *kept;
       }
       log::info("{}: {} against {}", pair.name, pair.output.string(),
                 pair.reference.empty() ? "no reference" : pair.reference.string());
       ClipResult result = evaluate_clip(pair, options, metrics);
       store.save(result, key);
+      note_infinite_psnr(metrics, result);
       for (const auto& note : result.notes) log::info("{}: {}", pair.name, note);
       return result;
     }

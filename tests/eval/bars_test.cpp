@@ -70,5 +70,33 @@ TEST_F(BarsTest, WhatWasNotMeasuredIsNotPassed) {
   EXPECT_THROW(judged("metric: psnr_y, rule: best"), Error);
 }
 
+TEST_F(BarsTest, ClipsAndVariantsThatOnlyOneSideHasMeetNoBar) {
+  const auto expect_all = [&](bool passed) {
+    for (const char* rule :
+         {"gain, bar: -9", "every_clip", "ratio, bar: 9", "excess, bar: 9", "limit, bar: 99"}) {
+      EXPECT_EQ(judged(std::string("metric: psnr_y, rule: ") + rule).at("passed"), passed) << rule;
+    }
+  };
+  expect_all(true);
+  for (const std::vector<std::string>& files :
+       std::vector<std::vector<std::string>>{{"tiny/set/1.json", "tiny/set/2.json"},
+                                             {"tiny/set/2.json"},
+                                             {"base/set/2.json"},
+                                             {"base/set/1.json", "tiny/set/1.json"}}) {
+    SCOPED_TRACE(files.front());
+    std::vector<std::string> complete;
+    for (const std::string& file : files) {
+      complete.push_back(read_file(file));
+      EvaluationResult result = read_results(folder_ / file);
+      result.clips.pop_back();
+      write_file(file, to_json(result));
+    }
+    expect_all(false);
+    for (std::size_t i = 0; i < files.size(); ++i) write_file(files[i], complete[i]);
+  }
+  std::filesystem::remove(folder_ / "tiny/set/1.json");
+  expect_all(false);
+}
+
 }  // namespace
 }  // namespace oasis::eval

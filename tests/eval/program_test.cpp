@@ -121,5 +121,36 @@ TEST_F(EvalProgram, PsnrIsThatOfFfmpegsFilter) {
   EXPECT_EQ(frames, 3U);
 }
 
+TEST_F(EvalProgram, ComparesSingleClipsThatHaveOneReference) {
+  make_clip("gt/clip", 2, 32, 32, pattern_reference);
+  make_clip("gt/other", 2, 32, 32, pattern_reference);
+  make_clip("a", 2, 32, 32, [](int, int, int, int) { return 77; });
+  for (const char* name : {"b", "all/clip", "all/other"}) {
+    make_clip(name, 2, 32, 32, pattern_distorted(32, 32));
+  }
+  for (const char* scored : {"a gt/clip --json a.json", "b ./gt/clip/ --json b.json",
+                             "b gt/other --json other.json", "all gt --json all.json"}) {
+    ASSERT_EQ(run(std::string(scored) + " --metrics psnr_y"), 0) << said();
+  }
+  for (const char* methods : {"a b --reference gt/clip", "a.json b.json", "a.json all.json",
+                              "a.json b --reference gt/clip", "a.json b.json all.json"}) {
+    EXPECT_EQ(run(std::string("--metrics psnr_y --compare ") + methods), 0) << said();
+    EXPECT_THAT(said(), HasSubstr("on 1 of 1 clip")) << methods;
+  }
+  EXPECT_EQ(run("--compare a.json other.json"), 3) << said();
+}
+
+TEST_F(EvalProgram, ExplainsAnInfinitePsnr) {
+  make_clip("gt/a", 3, 32, 32, [](int t, int, int, int) { return t == 0 ? 0 : 100; });
+  make_clip("out/a", 3, 32, 32, [](int t, int, int, int) { return t == 0 ? 0 : 101; });
+  for (const char* pass : {"scored", "cached"}) {
+    ASSERT_EQ(run("out gt --metrics psnr_rgb --quiet --json r.json"), 0) << said();
+    EXPECT_THAT(said(), HasSubstr("infinite because 1 of 3 frames")) << pass;
+    EXPECT_THAT(said(), HasSubstr("the others average 48.13 dB")) << pass;
+  }
+  run("--compare r.json r.json");
+  EXPECT_THAT(said(), HasSubstr("is infinite for a"));
+}
+
 }  // namespace
 }  // namespace oasis::eval

@@ -396,5 +396,15 @@ TEST(PlanClipSizes, FollowsTheSetAndTheModelsScale) {
   EXPECT_EQ(plan({320, 180}, {}, 3), "320x180 -> 960x540");
 }
 
+TEST_F(TestSets, ReplacingOtherScoresWarnsEvenIfTheirClipsAreDeleted) {
+  add_clip("set", "000", 16, quarter_waves);
+  ASSERT_EQ(run("--dataset set"), 0) << said();
+  for (const std::string& options : std::vector<std::string>{"", " --color-fix wavelet"}) {
+    std::filesystem::remove_all(folder_ / "out/set");
+    ASSERT_EQ(run("--dataset set" + options), 0) << said();
+    EXPECT_EQ(said().find("set.json holds the scores") == std::string::npos, options.empty());
+  }
+}
+
 }  // namespace
 }  // namespace oasis::eval

@@ -31,6 +31,21 @@ void create_output_folder(const fs::path& folder) {
                                            folder.string(), error.message()));
 }
 
+/// The upscaled clips may have been deleted, so only the results file shows whose scores these are.
+void warn_of_other_results(const fs::path& file, const std::string& identity) {
+  if (!fs::exists(file)) return;
+  try {
+    EvaluationResult earlier = read_results(file);
+    if (earlier.versions["model"] == identity) return;
+    log::warn(
+        "{} holds the scores of another model or other settings ({}), and will be replaced: to "
+        "keep it, stop now and choose another --output",
+        file.string(), earlier.method);
+  } catch (const Error& error) {
+    log::warn("{}; it will be replaced", error.what());
+  }
+}
+
 }  // namespace
 
 std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOptions options,
@@ -50,6 +65,9 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
   {  // This scope frees the model's VRAM before the metrics' networks are loaded.
     const SetUpscaler upscaler(job.model, options);
     identity = upscaler.identity();
+    for (const TestSet& set : sets) {
+      warn_of_other_results(job.output / (set.name + ".json"), identity);
+    }
     for (const TestSet& set : sets) {
       log::info("{}: input {}, ground truth {}", set.name, set.lq.string(),
                 set.gt.empty() ? "none" : set.gt.string());
