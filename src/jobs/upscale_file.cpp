@@ -18,6 +18,7 @@
 #include "jobs/batch/find_inputs.h"
 #include "jobs/batch/split_titles.h"
 #include "jobs/photos/photo_maker.h"
+#include "jobs/photos/video_options.h"
 #include "jobs/resume/begun_models.h"
 #include "jobs/resume/journal.h"
 #include "jobs/upscale_video.h"
@@ -115,19 +116,16 @@ FileOptions options_for(const FileJob& job, FileOptions options) {
 /// Warns about options that apply to only some files of a batch.
 void warn_of_unused_options(const std::vector<FileJob>& jobs, const FileOptions& options,
                             FileReport& report) {
-  const auto warn_if_any = [&](const auto& concerns, const char* text) {
-    if (std::none_of(jobs.begin(), jobs.end(), concerns)) return;
-    log::warn("{}", text);
-    report.warnings.emplace_back(text);
+  std::vector<std::string> warnings = warnings_about_video_options(jobs, options);
+  const auto is_video = [](const FileJob& job) {
+    return !job.photo && !fs::is_directory(job.input);
   };
-  if (options.writing.codec == "exr") {
-    warn_if_any([](const FileJob& job) { return job.photo; },
-                "--codec exr applies to videos and image sequences; photos stay PNG or JPEG");
+  if (options.reading.folder_frame_rate != kDefaultFrameRate &&
+      std::ranges::any_of(jobs, is_video)) {
+    warnings.emplace_back("--fps applies to image sequences; videos keep their own timestamps");
   }
-  if (options.reading.folder_frame_rate != kDefaultFrameRate) {
-    warn_if_any([](const FileJob& job) { return !job.photo && !fs::is_directory(job.input); },
-                "--fps applies to image sequences; videos keep their own timestamps");
-  }
+  for (const std::string& warning : warnings) log::warn("{}", warning);
+  report.warnings.insert(report.warnings.end(), warnings.begin(), warnings.end());
 }
 
 /// Upscales files one after the other, with shared models.
@@ -307,16 +305,7 @@ FileReport upscale_files(const FileOptions& options, const FoundInputs& found) {
   const auto start = std::chrono::steady_clock::now();
   const Kind kind = found.kind;
   media::WriterOptions writing = options.writing;
-  if (kind != Kind::files && !writing.codec.empty() && writing.codec != "png" &&
-      (writing.codec != "png16" || media::is_jpeg_name(options.output))) {
-    throw Error(ExitCode::usage,
-                fmt::format("codec {} is for videos; a photo's format follows from "
-                            "its name",
-                            writing.codec));
-  }
-  if (kind != Kind::files && !writing.encoder_options.empty()) {
-    throw Error(ExitCode::usage, "encoder options are for videos, not for photos");
-  }
+  if (kind != Kind::files) refuse_video_options(options);
   writing.source = searched_folder(options.input);
   if (kind == Kind::photos) {
     writing.claim = media::claim_output(options.output, writing, media::OutputKind::photo_folder);

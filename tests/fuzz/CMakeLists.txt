@@ -56,7 +56,8 @@ fuzzers(config config)
 parsers(patterns tests/fuzz/targets/mask_expression.cpp src/nn/attention/mask/mask_expression.cpp DEPS common)
 fuzzers(patterns mask_expression)
 
-parsers(media tests/fuzz/targets/media.cpp src/media/image/exif.cpp src/media/image/image_header.cpp
+parsers(media tests/fuzz/targets/media.cpp src/media/image/exif.cpp src/media/image/exif_thumbnail.cpp
+        src/media/image/image_header.cpp
         src/media/image/heif_reader.cpp src/media/image/result_image.cpp src/media/result_mark.cpp
         src/media/encode/packet_store.cpp src/media/encode/parameter_sets.cpp src/media/av_handles.cpp
         src/jobs/resume/journal.cpp DEPS common support PkgConfig::FFMPEG PkgConfig::HEIF ZLIB::ZLIB)

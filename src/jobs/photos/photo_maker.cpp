@@ -89,6 +89,14 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
                      job.output.string()),
          report);
   }
+  if (!photo.exif.empty() && format.exif.empty()) {
+    warn(fmt::format("{}: the EXIF data are damaged, and are dropped", job.input.string()), report);
+  } else if (format.jpeg && format.exif.size() > media::kLargestJpegExif) {
+    warn(fmt::format("{}: the EXIF data exceed the 64 KB that JPEG holds, and are dropped; a name "
+                     "that ends in .png keeps them",
+                     job.output.string()),
+         report);
+  }
   media::WriterOptions writing;
   writing.source = job.input;
   writing.overwrite = job.replace;

@@ -1,5 +1,6 @@
 #include "media/image/exif.h"
 
+#include "media/image/exif_thumbnail.h"
 #include "media/stored_bytes.h"
 
 namespace oasis::media {
@@ -68,6 +69,7 @@ std::string upright_exif(std::string exif, int width, int height) {
   const std::size_t first = number(exif, 4, 4);
   const std::size_t next = first + 2 + kEntryBytes * number(exif, first, 2);
   if (first == 0 || next + 4 > exif.size()) return {};
+  erase_exif_thumbnail(exif);
   put_number(exif, next, 4, 0);  // unlinks the thumbnail's IFD
   const auto wide = static_cast<std::uint32_t>(width), high = static_cast<std::uint32_t>(height);
   set_value(exif, find_entry(exif, first, kOrientation), kShort, 1);

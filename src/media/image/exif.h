@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -10,6 +11,9 @@
 /// maker note and breaks its internal offsets for vendors that libexif does not know, such as Sony.
 namespace oasis::media {
 
+/// The most EXIF data that a JPEG file holds, in bytes: one segment, less its 6-byte identifier.
+inline constexpr std::size_t kLargestJpegExif = 65527;
+
 /// The numeric value of a tag in the first IFD of EXIF data, or 0 if it is absent. The data are a
 /// TIFF structure (https://www.cipa.jp/std/documents/download_e.html?DC-008-Translation-2023-E).
 std::uint32_t exif_number(std::string_view exif, std::uint32_t tag);
@@ -17,8 +21,8 @@ std::uint32_t exif_number(std::string_view exif, std::uint32_t tag);
 /// Returns the rotation and mirroring that make the image upright.
 Orientation exif_orientation(std::string_view exif);
 
-/// Updates EXIF data for an image that was rotated upright and resized. Removes the thumbnail and
-/// keeps everything else.
+/// Updates EXIF data for an image that was rotated upright and resized. Erases the thumbnail and
+/// keeps everything else. Returns an empty string if the data are damaged.
 std::string upright_exif(std::string exif, int width, int height);
 
 }  // namespace oasis::media

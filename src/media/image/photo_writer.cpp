@@ -14,6 +14,7 @@
 #include <png.h>
 #include <zlib.h>
 
+#include "media/image/exif.h"
 #include "oasis/core/error.h"
 
 namespace oasis::media {
@@ -186,7 +187,6 @@ class JpegPhoto final : public PhotoWriter {
   }
 
   void write_header(const PhotoFormat& format) {
-    constexpr unsigned longest = 65533;  // the largest payload of a JPEG segment, in bytes
     jpeg_create_compress(&jpeg_);
     jpeg_stdio_dest(&jpeg_, output_.file());
     jpeg_.image_width = static_cast<JDIMENSION>(format.width);
@@ -204,7 +204,7 @@ class JpegPhoto final : public PhotoWriter {
     }
     jpeg_start_compress(&jpeg_, TRUE);
     const std::size_t exif = 6 + format.exif.size();
-    if (!format.exif.empty() && exif <= longest) {
+    if (!format.exif.empty() && format.exif.size() <= kLargestJpegExif) {
       jpeg_write_m_header(&jpeg_, JPEG_APP0 + 1, static_cast<unsigned>(exif));
       for (const char byte : {'E', 'x', 'i', 'f', '\0', '\0'}) jpeg_write_m_byte(&jpeg_, byte);
       for (const char byte : format.exif) {

@@ -18,7 +18,7 @@ namespace {
 void rewrite_exif(const std::string& exif) {
   media::exif_orientation(exif);
   const std::string upright = media::upright_exif(exif, 70000, 50);
-  require(upright.empty() || upright.size() == exif.size(), "EXIF data keep their offsets");
+  require(upright.size() <= exif.size(), "EXIF data are edited in place");
 }
 
 }  // namespace
