@@ -177,6 +177,19 @@ TEST_F(WeightFiles, OfOtherKindsGetOneLineThatSaysWhatIsSupported) {
   expect_refused(saved(quantised), "body.2.weight holds no floating-point values");
 }
 
+TEST_F(WeightFiles, ThatOnlyResembleAKnownArchitectureAreCalledUnknown) {
+  for (const char* lacking : {"upsampler.0.weight", "conv_cat.weight"}) {
+    auto weights = SpandrelFixture("span_x2").weights();
+    weights["upsampler.end_conv.weight"] = weights.at(lacking);
+    weights.erase(lacking);
+    expect_refused(saved(weights), "unknown architecture that resembles SPAN");
+    expect_refused(saved(weights), "1 unexpected: upsampler.end_conv.weight");
+  }
+  auto grey = SpandrelFixture("span_x2").weights();
+  grey["upsampler.0.weight"] = grey["upsampler.0.weight"].narrow(0, 0, 4);
+  expect_refused(saved(grey), "RGB to RGB");
+}
+
 TEST_F(WeightFiles, ThatLieBesideAnUpscalerAreNamedWithTheNextStep) {
   expect_refused(
       saved({{"conv0.weight", at::ones({4, 3, 3, 3})}, {"conv9.weight", at::ones({1, 4, 3, 3})}}),

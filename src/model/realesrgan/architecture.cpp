@@ -116,6 +116,27 @@ Architecture guess_architecture(const StateDict& weights) {
   return found;
 }
 
+nn::NamedTensors shapes_of_network(const Architecture& network, const StateDict& weights) {
+  if (network.network == "rrdb") return rrdb_shapes(network);
+  if (network.network == "span") return span_shapes(network, weights);
+  return compact_shapes(network.channels, network.depth, network.scale);
+}
+
+/// Throws unless the weights have exactly the tensor names of the guessed architecture. Otherwise
+/// they belong to a related one, and the scale and width that were guessed mean nothing.
+void require_known_names(Architecture guess, const StateDict& weights, const std::string& what) {
+  guess.scale = guess.channels = guess.growth = guess.unshuffle = 1;
+  nn::NamedTensors names = shapes_of_network(guess, weights);
+  for (auto& [name, shape] : names) {
+    if (weights.contains(name)) shape = weights.at(name);
+  }
+  const char* similar = guess.network == "rrdb"   ? "ESRGAN"
+                        : guess.network == "span" ? "SPAN"
+                                                  : "Compact";
+  checkpoint::require_fit(names, weights,
+                          fmt::format("{}: unknown architecture that resembles {}", what, similar));
+}
+
 }  // namespace
 
 StateDict read_network(const std::filesystem::path& file) {
@@ -136,6 +157,7 @@ Architecture detect_architecture(const StateDict& weights, const std::string& wh
     const std::string other = describe_other_network(weights);
     throw checkpoint::unreadable(what, "{}", other.empty() ? "unknown architecture" : other);
   }
+  require_known_names(found, weights, what);
   if (found.scale == 0) throw checkpoint::unreadable(what, "not a network from RGB to RGB");
   if (!model::is_scale(found.scale)) {
     throw checkpoint::unreadable(what, "a x{} network", found.scale);
@@ -143,11 +165,7 @@ Architecture detect_architecture(const StateDict& weights, const std::string& wh
   if (found.channels < 1 || std::max(found.channels, found.growth) > kMostChannels) {
     throw checkpoint::unreadable(what, "its layers should have 1 to {} channels", kMostChannels);
   }
-  checkpoint::require_fit(found.network == "rrdb" ? rrdb_shapes(found)
-                          : found.network == "span"
-                              ? span_shapes(found, weights)
-                              : compact_shapes(found.channels, found.depth, found.scale),
-                          weights, what);
+  checkpoint::require_fit(shapes_of_network(found, weights), weights, what);
   for (const auto& [name, tensor] : weights) {
     if (name != "no_norm" && (tensor.numel() == 0 || !tensor.is_floating_point())) {
       throw checkpoint::unreadable(what, "{} holds no floating-point values", name);

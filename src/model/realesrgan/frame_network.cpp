@@ -6,12 +6,16 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <mutex>
+#include <set>
 #include <vector>
 
 #include "checkpoint/safetensors.h"
 #include "model/model_files.h"
+#include "model/realesrgan/probe_image.h"
 #include "nn/custom_kernels.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 
 namespace oasis::realesrgan {
 namespace {
@@ -36,6 +40,16 @@ void blend_into(checkpoint::StateDict& weights, const model::WeightBlend& blend)
   for (auto& [name, tensor] : weights) {
     tensor = at::lerp(tensor.to(at::kFloat), others.at(name).to(at::kFloat), blend.fraction);
   }
+}
+
+/// Whether this is the first call for these weights. A model is loaded again for each device.
+bool is_first_load(const model::ModelFolder& folder) {
+  static std::mutex mutex;
+  static std::set<std::string> loaded;
+  std::string key = folder.path.string();
+  for (const auto& file : folder.card.files) key += file.second;
+  const std::lock_guard lock(mutex);
+  return loaded.insert(key).second;
 }
 
 }  // namespace
@@ -117,9 +131,14 @@ std::unique_ptr<FrameNetwork> make_frame_network(const model::ModelCard& card,
 
 std::unique_ptr<FrameNetwork> load_frame_network(const model::ModelFolder& folder,
                                                  const model::LoadOptions& options) {
-  checkpoint::StateDict weights =
-      folder.yaml || folder.checkpoint ? weights_of_folder(folder) : read_network(folder.path);
+  const bool is_file = !folder.yaml && !folder.checkpoint;
+  checkpoint::StateDict weights = is_file ? read_network(folder.path) : weights_of_folder(folder);
   if (!folder.card.blend.folder.empty()) blend_into(weights, folder.card.blend);
+  // A SPAN folder is always converted from a user's file, and is cheap to probe.
+  if ((is_file || folder.card.network == "span") && is_first_load(folder)) {
+    const std::string warning = probe_network(folder.card, weights);
+    if (!warning.empty()) log::warn("{}", warning);
+  }
   return make_frame_network(folder.card, weights, options);
 }
 
