@@ -22,6 +22,8 @@ void restart_with_short_spin(int /*argc*/, char** argv, char** environment) {
   for (; environment[count] != nullptr; ++count) {
     const std::string_view entry = environment[count];
     if (entry.starts_with("GOMP_SPINCOUNT=") || entry.starts_with("OMP_WAIT_POLICY=")) return;
+    // Valgrind does not follow execve by default, so it would check nothing.
+    if (entry.starts_with("LD_PRELOAD=") && entry.find("vgpreload") != entry.npos) return;
   }
   if (::getauxval(AT_BASE) == 0) return;  // started as "ld.so PROGRAM": the executable is ld.so
   std::array<char, PATH_MAX> program{};

@@ -24,6 +24,17 @@ TEST_F(ProgramThreads, SpinBrieflyUnlessTheUserHasChosen) {
   }
 }
 
+// Valgrind preloads a library of this name, and does not follow a restart.
+TEST_F(ProgramThreads, KeepTheDefaultUnderValgrind) {
+  ASSERT_EQ(shell("ln -s '" OASIS_THREE_CPUS "' vgpreload_core.so && "
+                  "env -u OMP_WAIT_POLICY -u GOMP_SPINCOUNT OMP_DISPLAY_ENV=verbose "
+                  "LD_PRELOAD=./vgpreload_core.so "
+                  "ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 oasis-infer --version"),
+            0)
+      << said();
+  EXPECT_THAT(said(), ::testing::HasSubstr("GOMP_SPINCOUNT = '300000'"));
+}
+
 TEST_F(ProgramThreads, ReplaceNoFunctionOfTheCLibrary) {
   ASSERT_EQ(shell("nm -D \"$(command -v oasis-infer)\" | grep -w getenv"), 0) << said();
   EXPECT_THAT(said(), ::testing::HasSubstr("U getenv"));
