@@ -16,6 +16,7 @@
 #include "core/gpu_generation.h"
 #include "core/cuda_runtime.h"
 #include "core/gpu_inventory.h"
+#include "core/pinned_memory.h"
 #include "core/precision.h"
 #include "core/threads.h"
 #include "oasis/core/error.h"
@@ -87,6 +88,7 @@ std::vector<c10::Device> parse_devices(const std::string& name, int gpus) {
     throw Error(fmt::format(
         "device '{}' is not available: {} CUDA device(s) found; use --device cpu", name, gpus));
   }
+  allow_pageable_fallback();
   std::vector<c10::Device> devices;
   for (int index = first; index < (indexed ? first + 1 : gpus); ++index) {
     devices.emplace_back(c10::kCUDA, static_cast<c10::DeviceIndex>(index));

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/cuda_runtime.h"
+#include "core/pinned_memory.h"
 #include "model/family.h"
 #include "model/model_copies.h"
 #include "oasis/core/error.h"
@@ -101,6 +102,7 @@ std::unique_ptr<ClipModel> open_model(const ModelFolder& folder, const LoadOptio
     folder.yaml->fail("scale", fmt::format("{} models support only scale 4", family.name));
   }
   limit_gpu_fragmentation(options.device);
+  if (options.device.is_cuda()) allow_pageable_fallback();
   auto model = family.open(folder, options);
   if (folder.yaml) folder.yaml->reject_unknown();
   if (options.others.empty()) return model;

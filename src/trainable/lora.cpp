@@ -9,6 +9,7 @@
 #include <cmath>
 
 #include "checkpoint/safetensors.h"
+#include "core/pinned_memory.h"
 #include "oasis/core/error.h"
 
 namespace oasis::train {
@@ -73,6 +74,7 @@ void Lora::apply() {
 void Lora::offload_base() {
   for (Adapted& each : layers_) {
     if (each.base.is_cpu()) continue;
+    allow_pageable_fallback();
     const auto pinned = each.base.options().device(at::kCPU).pinned_memory(true);
     // In place: the model's list of frozen parameters holds the same tensor.
     each.base.set_data(at::empty(each.base.sizes(), pinned).copy_(each.base));

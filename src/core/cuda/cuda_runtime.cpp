@@ -9,7 +9,7 @@
 
 #include <string>
 
-#include "oasis/core/log.h"
+#include "core/cuda/pinning_refused.h"
 
 namespace oasis {
 
@@ -48,8 +48,7 @@ bool try_pin_pages(void* address, std::size_t bytes, c10::Device device) {
   const cudaError_t status = cudaHostRegister(address, bytes, cudaHostRegisterPortable);
   if (status == cudaSuccess) return true;
   cudaGetLastError();  // clears the error, which the next kernel launch would otherwise report
-  log::warn("{:.1f} GB of host memory cannot be pinned ({}): copies to the GPU will be slower",
-            static_cast<double>(bytes) / 1e9, cudaGetErrorString(status));
+  warn_of_pageable_memory(status);
   return false;
 }
 

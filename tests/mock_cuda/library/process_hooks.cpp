@@ -7,9 +7,11 @@
 #include <string>
 #include <string_view>
 #include <typeinfo>
+#include <utility>
 
 #include "allocations.h"
 #include "report.h"
+#include "state.h"
 #include "torch_hooks.h"
 
 namespace mock {
@@ -50,7 +52,10 @@ void on_throw(void* object, std::type_info* type, void (*destroy)(void*)) {
   const std::string_view name = type->name();
   // The distributed store throws a harmless DistNetworkError whenever a client disconnects.
   const bool is_relevant = name.starts_with("N3c10") && name != "N3c1016DistNetworkErrorE";
-  if (is_relevant && typeid(std::exception).__do_catch(type, &base, 1)) {
+  // A program can handle a refusal to pin memory. If it does not, its exit status shows that.
+  const bool is_refusal =
+      name == "N3c1016AcceleratorErrorE" && std::exchange(pinning_refused, false);
+  if (is_relevant && !is_refusal && typeid(std::exception).__do_catch(type, &base, 1)) {
     report_problem(std::string("THROWN: ") + static_cast<std::exception*>(base)->what());
   }
   real(object, type, destroy);

@@ -1,5 +1,6 @@
 // The CUDA runtime: allocations and copies.
 #include <algorithm>
+#include <cmath>
 #include <cstring>
 
 #include "allocations.h"
@@ -25,6 +26,14 @@ cudaError_t allocate_for(int owner, void** address, std::size_t bytes) {
   return bytes == 0 || *address != nullptr ? cudaSuccess : mock::fail(cudaErrorMemoryAllocation);
 }
 
+bool can_pin(std::size_t bytes) {
+  const double limit = mock::setting("MOCK_CUDA_PINNED_GB", HUGE_VAL) * 1e9;
+  const bool fits = bytes <= mock::available_host_bytes() &&
+                    static_cast<double>(mock::allocated_bytes(kPinned) + bytes) <= limit;
+  if (!fits) mock::count("pinning refused");
+  return fits;
+}
+
 cudaMemcpyKind direction(int source, int target) {
   if (source >= 0) return target >= 0 ? cudaMemcpyDeviceToDevice : cudaMemcpyDeviceToHost;
   return target >= 0 ? cudaMemcpyHostToDevice : cudaMemcpyHostToHost;
@@ -43,12 +52,15 @@ cudaError_t cudaMalloc(void** address, std::size_t bytes) {
 }
 
 cudaError_t cudaHostAlloc(void** address, std::size_t bytes, unsigned /*flags*/) {
-  if (bytes > mock::available_host_bytes()) return mock::fail(cudaErrorMemoryAllocation);
+  const auto held = mock::lock();
+  mock::pinning_refused = !can_pin(bytes);
+  if (mock::pinning_refused) return mock::fail(cudaErrorMemoryAllocation);
   return allocate_for(kPinned, address, bytes);
 }
 
 cudaError_t cudaHostRegister(void* address, std::size_t bytes, unsigned /*flags*/) {
-  if (bytes > mock::available_host_bytes()) return mock::fail(cudaErrorMemoryAllocation);
+  const auto held = mock::lock();
+  if (!can_pin(bytes)) return mock::fail(cudaErrorMemoryAllocation);
   mock::adopt(address, bytes, kPinned);
   return cudaSuccess;
 }

@@ -20,4 +20,7 @@ inline std::unique_lock<std::recursive_mutex> lock() {
 /// What `cudaSetDevice` last chose on this thread.
 inline thread_local int current_device = 0;
 
+/// Set when this thread is refused pinned memory, until LibTorch throws its exception for that.
+inline thread_local bool pinning_refused = false;
+
 }  // namespace mock
