@@ -21,7 +21,7 @@ why_not_apt() {
     echo "this is not Debian or Ubuntu"
   elif [ "$glibc" -lt 36 ]; then
     echo "this system's packages are older than those of Debian 12"
-  elif [ "$with_cuda" = ON ] && [ "$glibc" -ge 43 ]; then
+  elif [ "$with_cuda" = ON ] && [ "$glibc" -ge 42 ]; then
     echo "nvcc 13.0 does not accept the headers of glibc 2.$glibc"
   elif [ -n "$(missing_packages "$@")" ] && ! can_become_root; then
     echo "installing Debian packages needs root"
@@ -59,7 +59,8 @@ provide_dependencies() {
   else
     provide_conda_environment
     mkdir -p "$(dirname "$(conda_record)")"
-    conda_prefix > "$(conda_record)"
+    # Written only if it differs, so that a read-only checkout can restore its environment.
+    grep -qsxF "$(conda_prefix)" "$(conda_record)" || conda_prefix > "$(conda_record)"
   fi
   use_dependencies
 }
