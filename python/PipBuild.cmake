@@ -26,3 +26,12 @@ message(STATUS "oasis-vsr: torch ${torch_version} in ${OASIS_LIBTORCH_DIR}, CUDA
 if(obstacle)
   message(WARNING "oasis-vsr is built without its CUDA kernels, and will use torch's slower operators on a GPU. ${obstacle}")
 endif()
+
+# pip starts Ninja itself, which would run a compiler on every CPU, whatever the RAM. A job pool limits that.
+if(NOT CMAKE_JOB_POOL_COMPILE)
+  execute_process(COMMAND bash ${CMAKE_CURRENT_LIST_DIR}/../scripts/lib/build_jobs
+                  OUTPUT_VARIABLE jobs OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
+  set_property(GLOBAL APPEND PROPERTY JOB_POOLS ${CMAKE_JOB_POOLS} oasis_compilers=${jobs})
+  set(CMAKE_JOB_POOL_COMPILE oasis_compilers)
+  message(STATUS "oasis-vsr: compiling at most ${jobs} files at once; CMAKE_BUILD_PARALLEL_LEVEL overrides that")
+endif()

@@ -30,6 +30,12 @@ python_with_pip() { if python3 -c 'import pip' 2> /dev/null; then echo python3; 
 # cache_value BUILD NAME: a variable of a configured build; empty if there is none.
 cache_value() { sed -n "s/^$2:[A-Z]*=//p" "$1/CMakeCache.txt" 2> /dev/null || true; }
 
+# cmake_build FOLDER OPTION...: cmake --build, with no more jobs than fit in RAM.
+cmake_build() {
+  local jobs; jobs=$(scripts/lib/build_jobs) || exit
+  CMAKE_BUILD_PARALLEL_LEVEL=$jobs cmake --build "$@"
+}
+
 # switch_value NAME: an environment variable as ON or OFF, in any of CMake's spellings; empty if it is not set.
 switch_value() {
   local value=${!1:-}

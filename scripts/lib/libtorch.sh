@@ -10,7 +10,14 @@
 
 libtorch=$(deps_dir)/libtorch-2.11.0
 
-has_tree() { [ -e "$libtorch-$1/complete" ]; }
+# has_tree KIND: whether the tree was completed, and still has the libraries that its file `complete` lists.
+has_tree() {
+  local library
+  [ -e "$libtorch-$1/complete" ] || return 1
+  while IFS= read -r library; do
+    [ -e "$libtorch-$1/$library" ] || return 1
+  done < "$libtorch-$1/complete"
+}
 
 # download_wheel FOLDER REQUIREMENT: pip verifies the hash, also of a file that FOLDER already holds.
 download_wheel() {
@@ -56,7 +63,8 @@ install_tree() {
     ln -s libcudart.so.13 "$work/nvidia/cu13/lib/libcudart.so"
     chmod -R a+X "$work/nvidia" # the wheels let only their owner run nvcc
   fi
-  touch "$work/complete"
+  rm -f "$work/complete" # may be a hard link into the tree that was copied
+  (cd "$work" && shopt -s nullglob && printf '%s\n' {torch,nvidia/*}/lib/*.so*) > "$work/complete"
   rm -rf "${libtorch:?}-$1"
   mv "$work" "$libtorch-$1"
   rm -rf "$wheels"
@@ -92,10 +100,13 @@ cuda_toolkit() { selected_toolkit || echo "$libtorch/nvidia/cu13"; }
 
 # configure_build FOLDER ON|OFF ARCHITECTURES CMAKE_OPTION...
 configure_build() {
-  local folder=$1 with_cuda=$2 architectures=$3 toolkit log detected compiler; shift 3
+  local folder=$1 with_cuda=$2 architectures=$3 toolkit log detected compiler configured_in; shift 3
   # CMake caches the compiler and the libraries that it found first, so a change of conda environment needs --fresh.
   compiler=$(cache_value "$folder" CMAKE_CXX_COMPILER)
   if [[ -n $compiler && $compiler != "${CXX:-}" && "$compiler ${CXX:-}" == *-conda-linux-* ]]; then set -- --fresh "$@"; fi
+  # CMake also refuses the cache of a checkout that has been moved or copied.
+  configured_in=$(cache_value "$folder" CMAKE_HOME_DIRECTORY)
+  if [[ -n $configured_in && ! $configured_in -ef . ]]; then set -- --fresh "$@"; fi
   if [ "$with_cuda" = ON ]; then
     toolkit=$(cuda_toolkit)
     # CMake caches the first nvcc that it was given, so its record is removed if the toolkit has changed.

@@ -52,6 +52,14 @@ class Unit:
     files: list[Path]
 
 
+def build_jobs() -> int:
+    """Returns how many compilers may run at once."""
+    result = subprocess.run([Path(__file__).with_name("build_jobs")], stdout=subprocess.PIPE, text=True)
+    if result.returncode != 0:
+        sys.exit(result.returncode)
+    return int(result.stdout)
+
+
 def read_commands(builds: list[Path]) -> list[CompileCommand]:
     return [
         CompileCommand(entry["directory"], entry["command"], Path(entry["file"]))
@@ -140,7 +148,7 @@ def main() -> int:
     deadline = time.monotonic() + arguments.seconds
     failed = False
     unread: list[Path] = []
-    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+    with ThreadPoolExecutor(build_jobs()) as pool:
         for unit, result in zip(units, pool.map(lambda unit: run_unit(unit, clang_tidy, deadline), units)):
             if result is None:
                 unread += unit.files

@@ -1,5 +1,6 @@
 """Runs a copy of scripts/ on a mock machine: nothing is downloaded, installed or compiled."""
 
+import os
 import re
 import shutil
 import subprocess
@@ -12,8 +13,8 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 REPOSITORY = HERE.parent.parent
 STAND_INS = "apt-get cmake ctest df dpkg-query getconf id python3 uname".split()
-REAL_TOOLS = """awk bash cat chmod cp cut dirname du env flock grep ln mkdir mv nproc paste realpath rm sed sha256sum sort
-                tail timeout touch tr unzip""".split()
+REAL_TOOLS = """awk bash cat chmod cp cut dirname du env flock grep ldd ln mkdir mv nproc paste realpath rm sed sha256sum
+                sort tail timeout touch tr unzip""".split()
 WHEEL_FILES = {
     "torch": ["torch/lib/libtorch_cpu.so", "torch/lib/libtorch_cuda.so"],
     "nvidia-cuda-runtime": ["nvidia/cu13/lib/libcudart.so.13"],
@@ -75,6 +76,12 @@ class MachineTest(unittest.TestCase):
         (root / "bin/nvcc").symlink_to(HERE / "stand_in")
         (root / "bin/release").write_text(release)
         return str(root)
+
+    def compile(self, output: Path, source: str, *options: str) -> None:
+        """Compiles C source text with the real compiler."""
+        output.parent.mkdir(parents=True, exist_ok=True)
+        command = [os.environ.get("CXX", "c++"), "-xc", "-", "-xnone", "-o", str(output), *options]
+        subprocess.run(command, input=source, text=True, check=True)
 
     def cache_tree(self, kind: str, *wheels: str) -> None:
         """Leaves a LibTorch in the dependency cache, as an earlier scripts/setup would have."""
