@@ -6,7 +6,7 @@ target_precompile_headers(oasis_precompiled PRIVATE <ATen/ATen.h> <ATen/Parallel
 set_target_properties(oasis_precompiled PROPERTIES UNITY_BUILD OFF)
 
 # From the ground up; a folder links only what stands above it (docs/architecture.md).
-oasis_library(core GLUE PRIVATE_DEPS spdlog::spdlog OpenSSL::Crypto nlohmann_json::nlohmann_json)
+oasis_library(core GLUE PRIVATE_DEPS spdlog::spdlog OpenSSL::Crypto nlohmann_json::nlohmann_json ${CMAKE_DL_LIBS})
 target_compile_definitions(oasis_core PRIVATE OASIS_VERSION="${PROJECT_VERSION}")
 oasis_embed_page(report)
 oasis_library(report GLUE DEPS oasis_core nlohmann_json::nlohmann_json PRIVATE_DEPS OpenSSL::Crypto)

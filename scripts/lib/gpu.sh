@@ -2,11 +2,49 @@
 # Detects this machine's NVIDIA driver, GPUs and CUDA toolkit.
 
 readonly minimum_driver=580     # for CUDA 13
+readonly minimum_cuda=13000     # as the driver library encodes 13.0
 readonly minimum_capability=75  # Turing, the oldest that CUDA 13 supports
 
 # sudo and ssh may leave WSL's folder out of the PATH.
 nvidia_smi() { command -v nvidia-smi || command -v /usr/lib/wsl/lib/nvidia-smi; }
 query_gpus() { timeout 30 "$(nvidia_smi)" "--query-gpu=$1" --format=csv,noheader 2>&1 < /dev/null; }
+
+# Sets driver_cuda to the newest CUDA version that the driver library supports, or to nothing if that is unknown. With
+# NVIDIA's compatibility package, the library is newer than the driver. It then refuses some GPUs and drivers, so it is
+# also initialised, and compat_refused says whether it did.
+probe_driver_library() {
+  local answer options=()
+  [ "${gpu_driver%%.*}" -ge "$minimum_driver" ] || options=(--initialise)
+  mapfile -t answer < <(timeout 30 python3 -I -S "${BASH_SOURCE[0]%/*}/driver_cuda.py" "${options[@]}" 2> /dev/null < /dev/null)
+  driver_cuda=${answer[0]:-} compat_refused=no
+  # CUDA_ERROR_SYSTEM_DRIVER_MISMATCH and CUDA_ERROR_COMPAT_NOT_SUPPORTED_ON_DEVICE
+  [[ ${answer[1]:-} != 80[34] ]] || compat_refused=yes
+  # A bare machine has no Python yet. nvidia-smi prints the version of the same library.
+  if [[ -z $driver_cuda && $(timeout 30 "$(nvidia_smi)" 2>&1 < /dev/null) =~ CUDA\ Version\ *:\ *([0-9]+)\.([0-9]+) ]]; then
+    driver_cuda=$((BASH_REMATCH[1] * 1000 + BASH_REMATCH[2] * 10))
+  fi
+}
+
+# Prints why the driver cannot run CUDA 13 and what to do about it, or nothing if it can.
+driver_problem() {
+  local driver_cuda compat_refused
+  probe_driver_library
+  if [ "${gpu_driver%%.*}" -ge "$minimum_driver" ]; then
+    [ "${driver_cuda:-$minimum_cuda}" -lt "$minimum_cuda" ] || return 0
+    echo "NVIDIA driver $gpu_driver can run CUDA 13, but the libcuda.so.1 in use supports only CUDA" \
+      "$((driver_cuda / 1000)).$((driver_cuda % 1000 / 10)). Remove its folder from LD_LIBRARY_PATH, or uninstall an older cuda-compat package."
+    return
+  fi
+  [ "${driver_cuda:-0}" -lt "$minimum_cuda" ] || [ "$compat_refused" = yes ] || return 0
+  printf %s "NVIDIA driver $gpu_driver is too old: CUDA 13 needs $minimum_driver or newer. "
+  if [ "${driver_cuda:-0}" -ge "$minimum_cuda" ]; then
+    printf %s "The compatibility package in use does not support this GPU or driver. "
+  elif [[ ! $(query_gpus name) =~ GeForce|TITAN ]]; then
+    printf %s "On a data-centre GPU with driver 535 or newer, NVIDIA's compatibility package is enough: install" \
+      " cuda-compat-13-0, add /usr/local/cuda-13.0/compat to LD_LIBRARY_PATH, and run scripts/setup again. "
+  fi
+  echo "To upgrade the driver, install one from your distribution or NVIDIA's repository, and reboot (docs/gpus.md, \"Driver\")."
+}
 
 # Sets gpu_state          ready, unusable, or absent (no driver is running)
 #      gpu_problem        unless ready: what was found, and what to do about it
@@ -40,10 +78,11 @@ probe_gpus() {
   local newest=${capabilities##*$'\n'}
   if [ -n "$newest" ] && [ "${newest/./}" -lt "$minimum_capability" ]; then
     gpu_problem="the GPU has compute capability $newest; CUDA 13 needs 7.5 (Turing) or newer."
-  elif [ "${gpu_driver%%.*}" -lt "$minimum_driver" ]; then
-    gpu_problem="NVIDIA driver $gpu_driver is too old: CUDA 13 needs $minimum_driver or newer. Debian 12 and 13 ship older"
-    gpu_problem+=" drivers; install one from NVIDIA's repository and reboot (docs/gpus.md, \"Driver\")."
-  elif [ -z "$newest" ]; then
+    return
+  fi
+  gpu_problem=$(driver_problem)
+  [ -z "$gpu_problem" ] || return 0
+  if [ -z "$newest" ]; then
     gpu_problem="nvidia-smi reports driver $gpu_driver, but no GPU's compute capability. Check the output of nvidia-smi."
   else
     gpu_state=ready

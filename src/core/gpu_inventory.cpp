@@ -38,7 +38,10 @@ int gpu_count() { return cuda_startup().gpus; }
 
 std::string missing_gpu_note() {
   if (gpu_count() > 0) return {};
-  return explain_missing_gpu(nvidia_driver_version(), built_with_cuda(), cuda_startup().error);
+  const std::string driver = nvidia_driver_version();
+  if (driver.empty()) return explain_missing_gpu(driver, built_with_cuda(), cuda_startup().error);
+  return explain_missing_gpu(driver, built_with_cuda(), cuda_startup().error,
+                             driver_library_cuda_version(), nvidia_gpu_names());
 }
 
 std::string describe_gpu(c10::Device device) {

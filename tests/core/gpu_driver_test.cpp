@@ -67,6 +67,30 @@ TEST(MissingGpu, AnOldDriverIsNamedWithTheWayToUpgrade) {
   }
 }
 
+TEST_F(GpuDriver, NamesTheGpus) {
+  nvidia_smi_runs("[ $1 = --query-gpu=name ] && echo NVIDIA H100");
+  EXPECT_EQ(nvidia_gpu_names(), "NVIDIA H100\n");
+}
+
+TEST(MissingGpu, TheCompatibilityPackageIsNamedExceptForConsumerGpus) {
+  const auto names_package =
+      testing::AllOf(testing::HasSubstr("cuda-compat-13-0"), testing::HasSubstr("LD_LIBRARY_PATH"));
+  EXPECT_THAT(explain_missing_gpu("570.86.15", true, "", 12080, "NVIDIA H100\n"), names_package);
+  EXPECT_THAT(explain_missing_gpu("570.86.15", false, ""), names_package);
+  EXPECT_THAT(explain_missing_gpu("570.86.15", true, "", 12080, "NVIDIA GeForce RTX 4090\n"),
+              testing::Not(testing::HasSubstr("compat")));
+}
+
+TEST(MissingGpu, TheDriverLibraryDecides) {
+  EXPECT_THAT(explain_missing_gpu("570.86.15", false, "", 13000),
+              testing::HasSubstr("build has no CUDA"));
+  EXPECT_EQ(explain_missing_gpu("570.86.15", true, "", 13000), "") << "the GPUs are hidden";
+  EXPECT_THAT(explain_missing_gpu("570.86.15", true, "Error 804", 13000),
+              testing::HasSubstr("through the compatibility package (Error 804)"));
+  EXPECT_THAT(explain_missing_gpu("580.65.06", true, "too old", 12040),
+              testing::HasSubstr("supports only CUDA 12.4"));
+}
+
 TEST(MissingGpu, ANewDriverLeavesTheBuildOrCudaToBlame) {
   EXPECT_THAT(explain_missing_gpu("580.65.06", false, ""), testing::HasSubstr("build has no CUDA"));
   EXPECT_THAT(explain_missing_gpu("1000.1", true, "unknown error"),

@@ -61,5 +61,21 @@ TEST_F(Unsupported, OldDriverIsExplained) {
   EXPECT_THAT(insisted.output, AllOf(advice, HasSubstr("--device cpu")));
 }
 
+TEST_F(Unsupported, TheDriverLibraryDecidesWhetherADriverIsTooOld) {
+  const auto install_driver = [&](const std::string& version) {
+    return shell("mkdir -p bin && printf '#!/bin/sh\\necho " + version +
+                 "\\n' > bin/nvidia-smi && chmod +x bin/nvidia-smi");
+  };
+  ASSERT_EQ(install_driver("570.86.15"), 0);
+  EXPECT_THAT(run("oasis-infer --doctor", "MOCK_CUDA_DRIVER_CUDA=12080").output,
+              HasSubstr("cuda-compat-13-0"));
+  const Outcome compatible = run(kUpscale);
+  ASSERT_TRUE(succeeded(compatible));
+  EXPECT_GT(compatible.total("launches"), 0);
+  ASSERT_EQ(install_driver("580.65.06"), 0);
+  EXPECT_THAT(run("oasis-infer --doctor", "MOCK_CUDA_DRIVER_CUDA=12080").output,
+              HasSubstr("supports only CUDA 12.8"));
+}
+
 }  // namespace
 }  // namespace mock

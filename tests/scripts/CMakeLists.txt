@@ -1,14 +1,16 @@
 # The decisions of scripts/, on an imitated machine (machine.py).
 find_program(OASIS_PYTHON python3 REQUIRED)
-foreach(subject setup dependencies upscale suites tidy slurm gpu_check limit_spills source_commit compare)
+foreach(subject setup dependencies build_jobs upscale suites tidy slurm gpu_check limit_spills source_commit compare)
   add_test(NAME scripts.${subject} COMMAND ${OASIS_PYTHON} -B -m unittest ${subject}_test
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(scripts.${subject} PROPERTIES TIMEOUT 300)
 endforeach()
 
-add_test(NAME scripts.compile_alone COMMAND ${OASIS_PYTHON} -B -m unittest compile_alone_test
-         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(scripts.compile_alone PROPERTIES TIMEOUT 300 ENVIRONMENT CXX=${CMAKE_CXX_COMPILER})
+foreach(subject compile_alone driver_library rebuild) # these run the real compiler
+  add_test(NAME scripts.${subject} COMMAND ${OASIS_PYTHON} -B -m unittest ${subject}_test
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(scripts.${subject} PROPERTIES TIMEOUT 300 ENVIRONMENT CXX=${CMAKE_CXX_COMPILER})
+endforeach()
 if(OASIS_WITH_MEDIA)
   add_test(NAME scripts.quick_list COMMAND ${OASIS_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/check_quick_list.py
                                            ${PROJECT_BINARY_DIR}/bin)

@@ -10,6 +10,7 @@ using mock::output;
 extern "C" {
 
 MOCK_SUCCEEDS(cuInit)
+int cuDriverGetVersion(int* version) { return output(version, mock::driver_cuda_version()); }
 MOCK_SUCCEEDS(cuCtxSetCurrent)
 MOCK_CREATES_HANDLE(cuCtxGetCurrent)
 MOCK_CREATES_HANDLE(cuDevicePrimaryCtxRetain)
