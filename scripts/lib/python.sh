@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Installs pytest and torch for Python, which the Python package's tests and type check import. Needs libtorch.sh.
+# Installs torch for Python, pytest, diffusers and the other packages that the tests and the type check import. Needs libtorch.sh.
 #
 # They get a separate folder, because torch's wheel depends on the Python version and the LibTorch trees hold only part
 # of a wheel. torch cannot be imported without NVIDIA's libraries, which are shared with the CUDA tree if there is one.
@@ -12,13 +12,13 @@ python_packages() {
 has_python_packages() { [ -e "$(python_packages)/nvidia" ]; }
 
 provide_python_packages() {
-  local folder lock sections=(python) download=0.6 disk=2; folder=$(python_packages)
+  local folder lock sections=(python) download=0.7 disk=3; folder=$(python_packages)
   if ! has_python_packages; then
     lock_dependencies lock "$folder.lock"
     if ! has_python_packages; then
-      has_tree cuda || { sections+=(cuda-runtime cuda-libraries); download=2.6 disk=7; }
+      has_tree cuda || { sections+=(cuda-runtime cuda-libraries); download=2.7 disk=8; }
       require_disk_space $disk "torch for Python needs"
-      say "torch for Python, and pytest: downloading $download GB into $folder"
+      say "torch for Python, pytest and diffusers: downloading $download GB into $folder"
       rm -rf "$folder" "$folder.partial"
       mkdir -p "$folder.partial/downloads" # for pip's temporary files, since /tmp may be too small
       TMPDIR=$folder.partial/downloads "$(python_with_pip)" -m pip install -q --disable-pip-version-check --no-cache-dir \
