@@ -4,7 +4,9 @@ set(results ${PROJECT_BINARY_DIR}/test-results)
 set(offline "http_proxy=http://127.0.0.1:9;https_proxy=http://127.0.0.1:9")
 
 add_test(NAME python COMMAND ${run} ${PROJECT_BINARY_DIR} tests/python --junit-xml=${results}/python.xml)
-set_tests_properties(python PROPERTIES TIMEOUT 900 COST 3 SKIP_RETURN_CODE 77 ENVIRONMENT "${offline}")
+add_test(NAME python_diffusers COMMAND ${run} ${PROJECT_BINARY_DIR} tests/python/with_diffusers.py tests/python/parity.py
+         --junit-xml=${results}/python_diffusers.xml)
+set_tests_properties(python python_diffusers PROPERTIES TIMEOUT 900 COST 3 SKIP_RETURN_CODE 77 ENVIRONMENT "${offline}")
 
 if(TARGET mock_values)
   add_dependencies(mock_cuda oasis_python oasis_python_without_kernels)

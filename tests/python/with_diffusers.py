@@ -1,19 +1,18 @@
-"""Run manually, in an environment with diffusers and oasis-vsr, and with build/bin on the PATH:
+"""Exports in diffusers itself. Not named test_*, since scripts/test_pip_install runs those without diffusers."""
 
-pytest tests/python/with_diffusers.py
-"""
-
+import importlib
 from pathlib import Path
 from typing import Any
 
 import pytest
+import safetensors.torch
 import torch
 from torch.testing import assert_close
 
 import oasis_vsr as ov
 from support import run, run_examples
 
-diffusers: Any = pytest.importorskip("diffusers")
+diffusers: Any = importlib.import_module("diffusers")  # hidden from mypy, which would read all of it
 
 HEAD_MAP = """format: 2
 window: [3, 3, 5]
@@ -31,8 +30,7 @@ def wan() -> Path:
     diffusers.WanTransformer3DModel(num_layers=2, **sizes).save_pretrained("published")
     diffusers.AutoencoderKLWan(base_dim=8).save_pretrained("vae")
     run("oasis-convert", "wan", "--dit", "published", "--vae", "vae", "wan")
-    safetensors = pytest.importorskip("safetensors.torch")
-    safetensors.save_file({"context": torch.randn(1, 8)}, "wan/empty_prompt.safetensors")
+    safetensors.torch.save_file({"context": torch.randn(1, 8)}, "wan/empty_prompt.safetensors")
     card = Path("wan/model.yaml")
     card.write_text(card.read_text().replace("prompt: zeros", "prompt: t5_empty"))
     Path("wan/head_map.yaml").write_text(HEAD_MAP)
