@@ -377,7 +377,17 @@ FileReport upscale_file(const FileOptions& options) {
         fmt::format("--shard: {} is a single video or photo; sharding needs a folder or pattern",
                     options.input.string()));
   }
-  const std::vector<std::string> warnings = split_title_warnings(found.inputs);
+  std::vector<std::string> warnings = split_title_warnings(found.inputs);
+  if (found.kind == Kind::video && options.photos == true && fs::is_directory(options.input)) {
+    warnings.emplace_back(
+        "--photos has no effect with --frames, --time or a video as output: the images are read "
+        "as the frames of a video");
+  }
+  if (found.kind == Kind::video && options.range != media::FrameRange{} &&
+      media::is_image_file(options.input) && media::is_written_picture(options.output)) {
+    warnings.emplace_back(
+        "with --frames or --time, an image is read as a video frame, which has no EXIF data");
+  }
   for (const std::string& warning : warnings) log::warn("{}", warning);
   const auto begun_models = pin_begun_models(options, /*batch=*/found.kind == Kind::files);
   SharedRun alone{{options.within}};

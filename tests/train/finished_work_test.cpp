@@ -63,5 +63,15 @@ TEST_F(FinishedWork, ANewerBestModelIsSetAsideUnlessTheRunHasCrashed) {
   EXPECT_THAT(train("--out crashed --set train.steps=3"), Not(HasSubstr("-before-")));
 }
 
+#ifdef OASIS_WITH_MEDIA
+TEST_F(FinishedWork, RoutingDoesNotReplaceTheHeadMapOfATrainedModelOrRun) {
+  train("--out run --set head_map=start");
+  for (const char* out : {"run", "run/model"}) {
+    EXPECT_THAT(expect(2, std::string("oasis-route --model start --videos samples --out ") + out),
+                HasSubstr("was trained with its own head map"));
+  }
+}
+#endif
+
 }  // namespace
 }  // namespace oasis::train

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "catalogue/locate_model.h"
+#include "catalogue/saved_runs.h"
 #include "catalogue/usual_paths.h"
 #include "cli/common_options.h"
 #include "core/interrupt.h"
@@ -16,6 +17,7 @@
 #include "core/program.h"
 #include "core/threads.h"
 #include "degrade/read_options.h"
+#include "model/model_folder.h"
 #include "oasis/cli/route.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
@@ -260,6 +262,19 @@ void take_defaults(routing::RouteOptions& options) {
   if (!taken.empty()) log::info("defaults: {}", fmt::join(taken, " "));
 }
 
+/// Throws if `out` is a trained model or a training run, whose weights depend on its head map.
+void refuse_trained_folder(const std::filesystem::path& out) {
+  const bool is_trained =
+      std::filesystem::exists(out / "model.yaml")
+          ? model::ModelFolder(out).card.trained
+          : std::filesystem::exists(out / "head_map.yaml") && catalogue::is_run_or_checkpoint(out);
+  if (!is_trained) return;
+  throw Error(ExitCode::usage,
+              fmt::format("--out: {} was trained with its own head map, which routing would "
+                          "replace; choose another folder",
+                          out.string()));
+}
+
 int run_route(int argc, char** argv, const routing::AssignmentPolicy& policy) {
   routing::RouteOptions options;
   options.policy = policy;
@@ -275,6 +290,7 @@ int run_route(int argc, char** argv, const routing::AssignmentPolicy& policy) {
   interpret(raw, options);
   add_definitions(raw.definitions, app.count("--patterns") > 0, options.patterns);
   take_defaults(options);
+  refuse_trained_folder(options.out);
   install_interrupt_handlers();
   keep_freed_memory();
   set_threads(thread_count(options.threads));

@@ -86,6 +86,10 @@ TEST_F(PhotoOptions, EveryOptionWithoutAnEffectIsNamed) {
   EXPECT_THAT(said(), ::testing::HasSubstr("warning: --codec png"));
   ASSERT_EQ(upscale("in out --photos --fps 24"), 0) << said();
   EXPECT_THAT(said(), ::testing::HasSubstr("warning: --fps"));
+  ASSERT_EQ(upscale("in frames --photos --frames 0:1"), 0) << said();
+  EXPECT_THAT(said(), ::testing::HasSubstr("warning: --photos"));
+  ASSERT_EQ(upscale("in/a.png out.png --frames 0:1"), 0) << said();
+  EXPECT_THAT(said(), ::testing::HasSubstr("has no EXIF data"));
 }
 
 TEST_F(PhotoOptions, TheThumbnailIsErasedAndOtherExifValuesStayInPlace) {
