@@ -35,7 +35,7 @@ TEST(StartComparison, UsesTheMetricThatSelectsTheBestModel) {
   EXPECT_EQ(recommended_folder(curves, BestMetric::lpips), "model");
   EXPECT_EQ(recommended_folder(curves, BestMetric::dists), "");
   EXPECT_THAT(compare_with_start(curves, BestMetric::psnr, 10).value_or(StartComparison()).summary,
-              testing::HasSubstr("validation/psnr_y went from 30.0000 to 29.0000 (-1.0000)"));
+              ::testing::HasSubstr("validation/psnr_y went from 30.0000 to 29.0000 (-1.0000)"));
 }
 
 TEST(StartComparison, NeedsScoresOfBothModelsOnTheSameClips) {
