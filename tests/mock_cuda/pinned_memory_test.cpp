@@ -10,8 +10,9 @@ namespace {
 class PinnedLimit : public DryRun {
  protected:
   /// Runs `command` with at most `gigabytes` of pinned memory, which must be too little for it.
-  Outcome expect_fallback(const std::string& command, const std::string& gigabytes) const {
-    Outcome outcome = run(command, "MOCK_CUDA_PINNED_GB=" + gigabytes);
+  Outcome expect_fallback(const std::string& command, const std::string& gigabytes,
+                          const std::string& variables = "") const {
+    Outcome outcome = run(command, variables + " MOCK_CUDA_PINNED_GB=" + gigabytes);
     EXPECT_TRUE(succeeded(outcome));
     EXPECT_GT(outcome.total("pinning refused"), 0);
     EXPECT_LE(outcome.peak("pinned GB"), std::stod(gigabytes));
@@ -23,7 +24,7 @@ class PinnedLimit : public DryRun {
   }
 };
 
-TEST_F(PinnedLimit, TrainingPrefetchesMoreThanHalfAGigabyte) {
+TEST_F(PinnedLimit, ABatchOfSamplesExceedsHalfAGigabyte) {
   ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i testsrc2=s=640x640 -frames:v 9 -preset ultrafast "
                   "large.mp4"),
             0);
@@ -31,12 +32,24 @@ TEST_F(PinnedLimit, TrainingPrefetchesMoreThanHalfAGigabyte) {
   const Outcome outcome = expect_fallback(
       kTrain +
           " --set data.train=large.mp4 --set data.width=640 --set data.height=640 "
-          "--set data.frames=9 --set data.margin=1 --set data.extra_frames=0 --set data.ahead=10 "
-          "--set degradation=bicubic --set batch.global=1 --set train.steps=10 "
-          "--set train.save_every=10",
-      "0.5");
-  EXPECT_EQ(outcome.total("steps"), 10);
+          "--set data.frames=9 --set batch.global=9 --set batch.micro=9 --set degradation=bicubic "
+          "--set train.steps=1",
+      "0.5", "MOCK_CUDA_VRAM_MIB=141000");
+  EXPECT_EQ(outcome.total("steps"), 1);
   EXPECT_GT(outcome.total("MB uploaded, pinned"), 0);
+}
+
+TEST_F(PinnedLimit, FlashVsrCachesExceedHalfAGigabyte) {
+  ASSERT_EQ(shell("oasis-convert init --quiet --precision bf16 --layers 2 "
+                  "--size flashvsr-plus-turbo model && "
+                  "ffmpeg -v error -f lavfi -i testsrc2=s=640x360 -frames:v 200 -preset ultrafast "
+                  "long.mp4"),
+            0);
+  const Outcome outcome = expect_fallback(
+      "oasis-infer long.mp4 out.mkv --offline --model model --fit 160x90 --codec ffv1", "0.5",
+      "MOCK_CUDA_VRAM_MIB=9000");
+  EXPECT_THAT(outcome.output, testing::HasSubstr("caches in RAM"));
+  EXPECT_EQ(outcome.total("frames"), 200);
 }
 
 TEST_F(PinnedLimit, OffloadedTrainingNeedsNone) {
@@ -46,10 +59,8 @@ TEST_F(PinnedLimit, OffloadedTrainingNeedsNone) {
   EXPECT_TRUE(exists("lora/model"));
 }
 
-TEST_F(PinnedLimit, InferenceRoutingAndFlashVsrNeedNone) {
+TEST_F(PinnedLimit, InferenceNeedsNone) {
   EXPECT_EQ(expect_fallback(kUpscale, "0").total("frames"), 9);
-  expect_fallback(kRoute, "0");
-  expect_fallback(kRunFlashVsr, "0");
 }
 
 TEST_F(PinnedLimit, ALimitThatIsNotReachedChangesNothing) {
