@@ -65,7 +65,8 @@ TEST_F(FinishedWork, ANewerBestModelIsSetAsideUnlessTheRunHasCrashed) {
 
 #ifdef OASIS_WITH_MEDIA
 TEST_F(FinishedWork, RoutingDoesNotReplaceTheHeadMapOfATrainedModelOrRun) {
-  train("--out run --set head_map=start");
+  train("--out run");
+  test::write_file(folder_ / "run/head_map.yaml", "");
   for (const char* out : {"run", "run/model"}) {
     EXPECT_THAT(expect(2, std::string("oasis-route --model start --videos samples --out ") + out),
                 HasSubstr("was trained with its own head map"));

@@ -88,10 +88,12 @@ TEST_F(OwnStart, TrainingNeedsNeitherHardLinksNorChmod) {
   const std::string on_share =
       "ASAN_OPTIONS=verify_asan_link_order=0:$ASAN_OPTIONS LD_PRELOAD=" OASIS_NO_CHMOD
       " oasis-train --config config.yaml --threads 1 --out run --resume --set batch.global=1 "
-      "--set train.parts=dit --set head_map=start --set train.steps=";
+      "--set start=one/model --set train.parts=dit --set head_map=start --set rho=0.5 "
+      "--set train.steps=";
+  train("--out one");
   expect(0, on_share + "1");
   EXPECT_EQ(fs::hard_link_count(folder_ / "run/start/dit.safetensors"), 1U);
-  expect(0, "cmp start/decoder.safetensors run/model/decoder.safetensors");
+  expect(0, "cmp one/model/dit.safetensors run/start/dit.safetensors");
   expect(0, "cmp run/routing/head_map.yaml run/head_map.yaml");
   test::write_file(folder_ / "run/model/notes/mine.txt", "mine");
   expect(0, on_share + "2");
