@@ -1,5 +1,5 @@
 # By name: a checkout's models/ also holds the user's own.
-set(OASIS_BUNDLED_MODELS oasis-small-v2 oasis-small oasis-student oasis-tiny oasis-mini wan-mini)
+set(OASIS_BUNDLED_MODELS oasis-small-v3 oasis-small-v2 oasis-small oasis-student oasis-tiny oasis-mini wan-mini)
 list(TRANSFORM OASIS_BUNDLED_MODELS PREPEND ${PROJECT_SOURCE_DIR}/models/)
 
 # Flags and include paths of all our libraries. They are the same with and without CUDA, so that ccache shares objects.

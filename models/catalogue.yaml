@@ -9,8 +9,8 @@
 # the twin of a network that --denoise blends it with.
 
 models:                          # for --model
-  oasis-small-v2:
-    summary: "The bundled OASIS, and the offline default. Denoises and sharpens."
+  oasis-small-v3:
+    summary: "The bundled OASIS, and the offline default. Faithful; denoises."
     author: "this project"
     licence: Apache-2.0
   oasis-student:
@@ -194,8 +194,12 @@ models:                          # for --model
         from: https://www.modelscope.cn/models/AI-ModelScope/FlashVSR/resolve/master/LQ_proj_in.ckpt
       - *flashvsr_decoder
       - *flashvsr_prompt
+  oasis-small-v2:
+    summary: "Superseded by oasis-small-v3. Crisper, but oversharpens soft footage."
+    author: "this project"
+    licence: Apache-2.0
   oasis-small:
-    summary: "Superseded by oasis-small-v2. Kept for unfinished jobs and runs."
+    summary: "Superseded by oasis-small-v3. Kept for unfinished jobs and runs."
     author: "this project"
     licence: Apache-2.0
 

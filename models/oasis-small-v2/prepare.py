@@ -78,7 +78,8 @@ def steepen_edges(clip: np.ndarray, strength: float) -> np.ndarray:
     return np.stack(frames)
 
 
-def make_pair(footage: Footage, crispness: float, subtitles: float, rng: Generator) -> tuple[np.ndarray, np.ndarray]:
+def make_pair(footage: Footage, crispness: float, subtitles: float, blur_scale: float,
+              rng: Generator) -> tuple[np.ndarray, np.ndarray]:
     """Returns an HQ clip and its LQ frames. A quarter are drawn, and a tenth have drawings on real footage."""
     kind = rng.choice(["real", "overlaid", "drawn"], p=[0.65, 0.1, 0.25])
 
@@ -90,7 +91,7 @@ def make_pair(footage: Footage, crispness: float, subtitles: float, rng: Generat
 
     hq = edit(scene(), scene, rng)
     is_screen_content = kind != "real" and rng.random() < 0.4
-    blur = 0 if is_screen_content else rng.choice([0, 0, 1, 1.5, 2, 2, 2.5, 3, 3.5, 4.5]) * rng.uniform(0.8, 1.2)
+    blur = 0 if is_screen_content else rng.choice([0, 0, 1, 1.5, 2, 2, 2.5, 3, 3.5, 4.5]) * rng.uniform(0.8, 1.2) * blur_scale
     # Only blurred samples get a crisper target. Sharpening the others would put sharp input below bicubic.
     target = steepen_edges(hq, crispness * min((blur - 1) / 2, 1)) if blur > 1 else hq
     if subtitles and kind == "real" and rng.random() < subtitles:
@@ -101,7 +102,7 @@ def make_pair(footage: Footage, crispness: float, subtitles: float, rng: Generat
     return target, degrade(hq, blur, is_screen_content, rng)
 
 
-def write_samples(folder: Path, out: Path, shards: int, crispness: float, subtitles: float, seed: int) -> None:
+def write_samples(folder: Path, out: Path, shards: int, crispness: float, subtitles: float, blur_scale: float, seed: int) -> None:
     """Writes the format of `oasis-data pack`, whose own search for clips would leave out the cuts."""
     rng = np.random.default_rng(seed)
     footage = Footage(folder, rng)
@@ -109,7 +110,7 @@ def write_samples(folder: Path, out: Path, shards: int, crispness: float, subtit
     for shard in range(shards):
         tensors = {}
         for number in range(shard * SAMPLES_PER_SHARD, (shard + 1) * SAMPLES_PER_SHARD):
-            for name, clip in zip(("hq", "lq"), make_pair(footage, crispness, subtitles, rng)):
+            for name, clip in zip(("hq", "lq"), make_pair(footage, crispness, subtitles, blur_scale, rng)):
                 tensors[f"{name}.{number:08}"] = np.ascontiguousarray(clip.transpose(3, 0, 1, 2))
         save_file(tensors, out / f"samples-{shard:06}.safetensors", {"format": "oasis-samples", "version": "1"})
 
@@ -130,6 +131,7 @@ def main() -> None:
     samples.add_argument("--shards", type=int, required=True, help=f"files of {SAMPLES_PER_SHARD} samples, 174 MB each")
     samples.add_argument("--crispness", type=float, required=True, help="how much the targets of blurred samples are sharpened")
     samples.add_argument("--subtitles", type=float, default=0, help="the fraction of real samples with sharp subtitles")
+    samples.add_argument("--blur-scale", type=float, default=1, help="a factor for the blur of the LQ frames")
     samples.add_argument("--seed", type=int, required=True)
     arguments = parser.parse_args()
     cv2.setNumThreads(1)
@@ -138,7 +140,8 @@ def main() -> None:
     elif arguments.command == "soften":
         write_softened(arguments.model, arguments.out, arguments.strength)
     else:
-        write_samples(arguments.footage, arguments.out, arguments.shards, arguments.crispness, arguments.subtitles, arguments.seed)
+        write_samples(arguments.footage, arguments.out, arguments.shards, arguments.crispness, arguments.subtitles,
+                      arguments.blur_scale, arguments.seed)
 
 
 if __name__ == "__main__":

@@ -32,7 +32,7 @@ TEST_F(NamesTest, TheDefaultIsListedFirstAndTheSupersededModelLast) {
     if (entry.upscales) names.push_back(entry.name);
   }
   ASSERT_FALSE(names.empty());
-  EXPECT_EQ(names.front(), "oasis-small-v2");
+  EXPECT_EQ(names.front(), "oasis-small-v3");
   EXPECT_EQ(names.back(), "oasis-small");
   EXPECT_THAT(all.at("oasis-small").summary, HasSubstr("Superseded"));
 }

@@ -45,6 +45,7 @@ SHORTHANDS = {
             "--weights {in}/weights --unchecked-weights",
     "train": TRAIN + " --config nano-stage1.yaml --set start={in}/nano",
     "train-mini": TRAIN + " --config mini-stage1.yaml --set projector_init_samples=2",
+    "finetune": TRAIN + " --config finetune.yaml",
     "pretrain": TRAIN + " --set start=wan-mini --config",
     "train-student": TRAIN + " --config student.yaml --set start=oasis-student",
     "fit": TRAIN + " --config nano-stage1.yaml --set start=start --set train.parts=dit --ridge",
