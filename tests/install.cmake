@@ -82,7 +82,7 @@ function(check_miniature)
   run(${in_empty}-infer samples/test/lq/dogs.mp4 mini.mkv --model runs/mini-stage2 --frames 0:1 ${common})
   run(${in_empty}-eval --output mini.mkv --reference samples/test/hq/dogs.mp4 --frames 0:1 --metrics psnr_y ${common})
   run(${in_empty}-infer samples/test/lq/dogs.mp4 default.mkv --offline --frames 0:1 --json report.json ${common})
-  expect_in_file(${work}/empty/report.json "oasis-small-v2")
+  expect_in_file(${work}/empty/report.json "oasis-small-v3")
 endfunction()
 
 if(PART STREQUAL "setup")

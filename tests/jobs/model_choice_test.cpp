@@ -93,14 +93,14 @@ media::Frame grey_frame() {
 TEST_F(ChooseModel, TheSharpestIfItsTimeIsShort) {
   install("realesrgan-x4plus");
   EXPECT_EQ(name_for(grey_frame(), 5), "realesrgan-x4plus");
-  EXPECT_EQ(name_for(grey_frame(), 0), "oasis-small-v2") << "the fast one cannot be had";
+  EXPECT_EQ(name_for(grey_frame(), 0), "oasis-small-v3") << "the fast one cannot be had";
   install("realesr-general-x4v3");
   EXPECT_EQ(name_for(grey_frame(), 1'000'000'000), "realesr-general-x4v3");
   EXPECT_EQ(choose_model(grey_frame(), 1'000'000'000, {}, 1e12).name, "realesrgan-x4plus")
       << "where somebody has the time";
   EXPECT_EQ(choose_model(grey_frame(), 5, {}, 1e-9).name, "realesr-general-x4v3");
   EXPECT_EQ(name_for(grey_frame(), 0), "realesr-general-x4v3") << "nobody knows how long it takes";
-  EXPECT_EQ(name_for(infer::noise_video(1, 40, 36)[0], 0), "oasis-small-v2+realesr-general-x4v3")
+  EXPECT_EQ(name_for(infer::noise_video(1, 40, 36)[0], 0), "oasis-small-v3+realesr-general-x4v3")
       << "for noise";
 }
 
@@ -132,7 +132,7 @@ TEST_F(ChooseModel, TheResultOfStage2OnAGpuUnlessAnotherIsSettled) {
   const model::LoadOptions gpu{c10::Device("cuda:0")};
   EXPECT_EQ(choose_model(grey_frame(), 5, gpu).name, folder_ / "runs/stage2/model");
   const ModelChoice on_cpu = choose_model(grey_frame(), 5, {});
-  EXPECT_EQ(on_cpu.name, "oasis-small-v2");
+  EXPECT_EQ(on_cpu.name, "oasis-small-v3");
   EXPECT_NE(on_cpu.other.find("--model runs/stage2/model"), std::string::npos);
   catalogue::set_default_model("oasis-tiny");
   EXPECT_EQ(choose_model(grey_frame(), 5, gpu).name, "oasis-tiny");
@@ -140,7 +140,7 @@ TEST_F(ChooseModel, TheResultOfStage2OnAGpuUnlessAnotherIsSettled) {
 }
 
 TEST_F(ChooseModel, TheShippedOneIfNoOtherCanBeHad) {
-  EXPECT_EQ(name_for(grey_frame(), 5), "oasis-small-v2");
+  EXPECT_EQ(name_for(grey_frame(), 5), "oasis-small-v3");
 }
 
 TEST_F(ChooseModel, OfflineAMissingModelIsNoWarning) {
@@ -153,7 +153,7 @@ TEST_F(ChooseModel, OfflineAMissingModelIsNoWarning) {
 
 TEST_F(ChooseModel, TheFastOneIfOnlyThatIsHere) {
   install("realesr-animevideov3");
-  EXPECT_EQ(name_for(grey_frame(), 5), "oasis-small-v2") << "a model for animation is no default";
+  EXPECT_EQ(name_for(grey_frame(), 5), "oasis-small-v3") << "a model for animation is no default";
   install("realesr-general-x4v3");
   EXPECT_EQ(name_for(grey_frame(), 5), "realesr-general-x4v3");
 }
@@ -170,7 +170,7 @@ TEST_F(ChooseModel, WaitsForNobodyWhoDoesNotAnswer) {
   fs::remove(file);
   catalogue::allow_downloads(true);
   ::testing::internal::CaptureStderr();
-  EXPECT_EQ(name_for(grey_frame(), 5), "oasis-small-v2");
+  EXPECT_EQ(name_for(grey_frame(), 5), "oasis-small-v3");
   const std::string said = ::testing::internal::GetCapturedStderr();
   EXPECT_NE(said.find(" within 3 s"), std::string::npos) << said;
   EXPECT_NE(said.find("put net.pth into " + file.parent_path().string()), std::string::npos)

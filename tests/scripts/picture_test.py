@@ -42,9 +42,9 @@ class Picture(unittest.TestCase):
         ffmpeg("-filter_complex", graph, "-pix_fmt", "yuv420p", "-c:v", "ffv1", path)
         return path
 
-    def upscale(self, path: Path) -> Path:
+    def upscale(self, path: Path, *options: str) -> Path:
         out = path.with_name(f"{path.stem}-x4.mkv")
-        finished = subprocess.run([PROGRAMS / "oasis-infer", path, out, *OPTIONS], text=True,
+        finished = subprocess.run([PROGRAMS / "oasis-infer", path, out, *OPTIONS, *options], text=True,
                                   capture_output=True, check=False)
         self.assertEqual(finished.returncode, 0, finished.stderr)
         return out
@@ -94,6 +94,16 @@ class Picture(unittest.TestCase):
         frames = split(read(self.upscale(path), "crop=iw:160:0:0", "gray"), 4 * WIDTH * 160)
         self.assertGreater(max(frames[0]) - min(frames[0]), 128)
         self.assertLessEqual(max(abs(a - b) for pair in itertools.pairwise(frames) for a, b in zip(*pair)), 6)
+
+    def test_a_soft_original_is_not_oversharpened(self) -> None:
+        clip = Path(__file__).resolve().parents[2] / "samples/test/hq/dogs.mp4"
+        original = self.generate(f"movie='{clip}',trim=end_frame=5,crop=384:256,gblur=sigma=2:steps=3", "original")
+        small = self.generate(f"movie='{original}',scale={WIDTH}:{HEIGHT}")
+        truth = read(original, pixels="gray")
+        ours = math.dist(truth, read(self.upscale(small), pixels="gray"))
+        bicubic = math.dist(truth, read(self.upscale(small, "--model", "bicubic", "--overwrite"), pixels="gray"))
+        # The original is so blurred that bicubic is nearly exact. oasis-small-v2 is 10 dB below it.
+        self.assertLessEqual(20 * math.log10(ours / bicubic), 3, "dB below bicubic")
 
     def test_a_shifted_crop_gives_the_same_pixels(self) -> None:
         scene = "testsrc2=size=400x272:rate=25,trim=end_frame=5,gblur=sigma=3,scale=100:68:flags=area"

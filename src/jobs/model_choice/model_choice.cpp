@@ -43,7 +43,7 @@ struct ModelTier {
 constexpr ModelTier kX2Models{"realesrgan-x2plus", "2xNomosUni_span_multijpg"};
 constexpr ModelTier kX4Models{"realesrgan-x4plus", "realesr-general-x4v3"};
 constexpr const char* kForAnimation = "--model realesr-animevideov3 is for animation";
-constexpr const char* kShipped = "oasis-small-v2";
+constexpr const char* kShipped = "oasis-small-v3";
 
 /// Returns the download options for automatically chosen models. Timeouts are short, so that an
 /// offline machine soon falls back to another model. A download that progresses is not limited.
