@@ -105,9 +105,8 @@ std::string read_degradation(const ConfigNode& node) {
   if (fs::exists(path_from(name)) && !fs::is_directory(path_from(name))) return path_from(name);
   const fs::path shipped = config::find_shipped_config("degrade/" + word);
   if (!shipped.empty()) return shipped;
-  node.fail("degradation",
-            fmt::format("degradation: '{}' is not an existing file or one of: {}", name,
-                        fmt::join(degradation_names(), ", ")));
+  node.fail("degradation", fmt::format("degradation: '{}' is not an existing file or one of: {}",
+                                       name, fmt::join(degradation_names(), ", ")));
 }
 
 }  // namespace oasis::train
