@@ -175,7 +175,7 @@ if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
   target_precompile_headers(compat_test REUSE_FROM oasis_test_precompiled)
   add_dependencies(compat_test oasis-infer oasis-train oasis-data oasis-route oasis-eval oasis-convert oasis-models
                    oasis-bench oasis-infer-like)
-  oasis_gtest(compat_test)
+  oasis_gtest(compat_test SHARDS 2)
   # With the flags of other programs. That of ec361b7 has main().
   add_executable(compat_headers compat/ec361b7/headers.cpp compat/2a1c1b8/headers.cpp compat/7251765f/headers.cpp
                  compat/309a23f0/headers.cpp compat/8480a6e9/headers.cpp compat/be821bc3/headers.cpp
