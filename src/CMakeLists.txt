@@ -17,11 +17,7 @@ if(OASIS_WITH_MEDIA)
                 PkgConfig::HEIF JPEG::JPEG PkgConfig::TURBOJPEG PNG::PNG ZLIB::ZLIB
                 GLUE EXCEPT color/cell_means color/color_conversion color/video_to_bytes image/alpha scene_cut)
 endif()
-oasis_library(nn TENSORS DEPS oasis_core oasis_config
-              GLUE EXCEPT cpu_gelu attention/dense_attention attention/narrow_attention attention/mask/block_finder
-              attention/mask/expression_bounds attention/mask/key_finder attention/mask/sparse_block attention/mask/tile_mask
-              conv/picture_conv conv/spread_pixels conv/tile_conv conv/video_conv conv/video_conv_filters conv/weighted_sum
-              conv/winograd)
+oasis_library(nn TENSORS DEPS oasis_core oasis_config)
 if(OASIS_WITH_CUDA)
   target_link_libraries(oasis_nn INTERFACE $<LINK_ONLY:oasis_kernels>)
 endif()

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <fstream>
+#include <regex>
 #include <set>
 #include <utility>
 
@@ -15,7 +16,6 @@
 #include "core/files/home_path.h"
 #include "core/files/write_file.h"
 #include "core/program.h"
-#include "core/regex.h"
 #include "model/model_folder.h"
 #include "oasis/core/error.h"
 

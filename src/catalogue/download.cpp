@@ -11,6 +11,7 @@
 #include <cstring>
 #include <memory>
 #include <new>
+#include <regex>
 #include <string>
 #include <system_error>
 #include <thread>
@@ -20,7 +21,6 @@
 #include "core/files/file_hash.h"
 #include "core/interrupt.h"
 #include "core/progress.h"
-#include "core/regex.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"

@@ -8,6 +8,7 @@
 #include <cmath>
 #include <cstdio>
 #include <cstring>
+#include <regex>
 #include <string_view>
 #include <system_error>
 #include <thread>
@@ -20,7 +21,6 @@
 #include "core/files/home_path.h"
 #include "core/files/staged_folder.h"
 #include "core/interrupt.h"
-#include "core/regex.h"
 #include "oasis/core/log.h"
 
 namespace oasis::catalogue {

@@ -2,12 +2,11 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <regex>
 #include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
-
-#include "core/regex.h"
 
 namespace oasis::cli {
 

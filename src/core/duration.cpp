@@ -7,8 +7,8 @@
 #include <cmath>
 #include <cstdint>
 #include <cstdlib>
+#include <regex>
 
-#include "core/regex.h"
 #include "oasis/core/error.h"
 
 namespace oasis {

@@ -1,9 +1,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <regex>
 #include <string>
 
-#include "core/regex.h"
 #include "eval/sets/set_results.h"
 #include "oasis/eval/results_file.h"
 

@@ -1,8 +1,9 @@
 #include "flow/raft_network.h"
 
+#include <regex>
+
 #include <fmt/format.h>
 
-#include "core/regex.h"
 #include "oasis/core/error.h"
 
 namespace oasis::flow {

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
+#include <regex>
 
-#include "core/regex.h"
 #include "oasis/core/error.h"
 
 namespace oasis::jobs {

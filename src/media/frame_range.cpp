@@ -4,11 +4,11 @@
 
 #include <algorithm>
 #include <cmath>
+#include <regex>
 #include <sstream>
 #include <utility>
 
 #include "core/interrupt.h"
-#include "core/regex.h"
 #include "media/decode/stream_reader.h"
 #include "oasis/core/error.h"
 

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <regex>
 
-#include "core/regex.h"
 #include "oasis/core/error.h"
 
 namespace oasis {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <regex>
 #include <span>
 #include <sstream>
 #include <system_error>
@@ -12,7 +13,6 @@
 #include "core/files/folder_search.h"
 #include "core/files/home_path.h"
 #include "core/files/path_list.h"
-#include "core/regex.h"
 #include "data/media/name_marks.h"
 #include "oasis/core/error.h"
 

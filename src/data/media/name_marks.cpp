@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <filesystem>
 #include <iterator>
+#include <regex>
 #include <utility>
 #include <vector>
 
 #include "config/words.h"
-#include "core/regex.h"
 
 namespace oasis::data {
 namespace {

@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <initializer_list>
 #include <map>
+#include <regex>
 #include <system_error>
 #include <utility>
 
 #include "core/files/folder_search.h"
-#include "core/regex.h"
 #include "data/media/checks/checked_dataset.h"
 #include "data/media/dataset.h"
 #include "media/image/photo_folder.h"

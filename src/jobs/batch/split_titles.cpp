@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <filesystem>
+#include <regex>
 #include <set>
 #include <system_error>
 
-#include "core/regex.h"
 #include "media/file_kind.h"
 
 namespace oasis::jobs {

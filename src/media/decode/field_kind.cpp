@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <new>
+#include <regex>
 #include <utility>
 #include <vector>
 
-#include "core/regex.h"
 #include "media/av_versions.h"
 #include "media/decode/stream_reader.h"
 #include "media/stream_address.h"

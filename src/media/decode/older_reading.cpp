@@ -1,6 +1,6 @@
 #include "media/decode/older_reading.h"
 
-#include "core/regex.h"
+#include <regex>
 
 namespace oasis::media {
 namespace {

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <cstring>
 #include <new>
+#include <regex>
 #include <string_view>
 
-#include "core/regex.h"
 #include "media/av_versions.h"
 
 namespace oasis::media {

@@ -1,8 +1,9 @@
 #include "media/image/image_folder_reader.h"
 
+#include <regex>
+
 #include <fmt/format.h>
 
-#include "core/regex.h"
 #include "media/image/image_io.h"
 #include "media/image/photo_folder.h"
 #include "oasis/core/error.h"

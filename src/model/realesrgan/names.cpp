@@ -1,9 +1,8 @@
 #include "model/realesrgan/names.h"
 
+#include <regex>
 #include <string>
 #include <utility>
-
-#include "core/regex.h"
 
 namespace oasis::realesrgan {
 

@@ -5,10 +5,10 @@
 #include <fmt/ranges.h>
 
 #include <array>
+#include <regex>
 #include <string_view>
 #include <utility>
 
-#include "core/regex.h"
 #include "nn/layers.h"
 #include "oasis/core/error.h"
 

@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <regex>
 
-#include "core/regex.h"
 #include "model/wan/wan_vae.h"
 
 namespace oasis::model {
