@@ -1,5 +1,6 @@
 """scripts/ablate on the real programs, with runs of one step."""
 
+import json
 import re
 import runpy
 import subprocess
@@ -71,6 +72,12 @@ class Ablate(unittest.TestCase):
             self.assertEqual((edited.returncode, edited.stdout), (1, ""))
             self.assertIn(message, edited.stderr)
             (self.folder / name).write_text(files[name] + "# A comment changes nothing.\n")
+        self.assertEqual(self.ablate("mine.yaml").stdout, first.stdout)
+        # Before version 0.5, a record had a default only if the configuration stated it.
+        record = self.folder / "out/mine/seed0/last.settings.json"
+        settings = json.loads(record.read_text())
+        del settings["optimizer.eps"]
+        record.write_text(json.dumps(settings))
         self.assertEqual(self.ablate("mine.yaml").stdout, first.stdout)
 
     def test_variants_with_other_crops_are_refused_before_training(self) -> None:

@@ -27,6 +27,7 @@
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
+#include "train/config/stated_settings.h"
 #include "train/distributed/launch_ranks.h"
 #include "train/distributed/rank_group.h"
 #include "train/extensions.h"
@@ -117,7 +118,8 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
   app.add_flag("--download-weights", options.download_weights,
                "Download the published weights that the configuration needs, and exit");
   app.add_flag("--print-config", options.print_config,
-               "Print each KEY=VALUE that the configuration, its bases and --set state, and exit");
+               "Print each KEY=VALUE of the configuration, its bases and --set, with the main "
+               "defaults, and exit");
   auto* ridge =
       app.add_option("--ridge", options.ridge,
                      "Fit the start model's projector to its VAE encoder by ridge regression on N "
@@ -353,7 +355,7 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
   if (options->print_config) {
     const auto root =
         config::ConfigNode::load(train::find_config(options->config), options->overrides);
-    for (const auto& [key, value] : root.flattened()) fmt::print("{}={}\n", key, value);
+    for (const auto& [key, value] : train::stated_settings(root)) fmt::print("{}={}\n", key, value);
     return 0;
   }
   if (options->download_weights) {

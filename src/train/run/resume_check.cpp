@@ -14,6 +14,7 @@
 #include "model/wan/dit_lora.h"
 #include "oasis/core/log.h"
 #include "train/bundled_start.h"
+#include "train/config/stated_settings.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/start_model.h"
 
@@ -43,7 +44,7 @@ std::vector<std::string> changed_keys(KeyValues before, KeyValues now) {
 }
 
 KeyValues stated_keys(const config::ConfigNode& root) {
-  KeyValues keys = root.flattened();
+  KeyValues keys = stated_settings(root);
   if (const auto other_spelling = keys.extract("optimizer.lr"))
     keys["optimizer.rate"] = other_spelling.mapped();
   return keys;
