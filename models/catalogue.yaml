@@ -13,14 +13,6 @@ models:                          # for --model
     summary: "The bundled OASIS, and the offline default. Faithful; denoises."
     author: "this project"
     licence: Apache-2.0
-  oasis-student:
-    summary: "Small and fast. Sharpens edges and denoises; no hallucinated detail."
-    author: "this project"
-    licence: Apache-2.0
-  oasis-tiny:
-    summary: "Miniature OASIS. Denoises and deblocks; no hallucinated detail."
-    author: "this project"
-    licence: Apache-2.0
   oasis-mini:
     summary: "The paper's recipe in miniature. Denoises; no hallucinated detail."
     author: "this project"
@@ -194,12 +186,20 @@ models:                          # for --model
         from: https://www.modelscope.cn/models/AI-ModelScope/FlashVSR/resolve/master/LQ_proj_in.ckpt
       - *flashvsr_decoder
       - *flashvsr_prompt
+  oasis-student:
+    summary: "Older model. Per frame and fast; --like starts from it."
+    author: "this project"
+    licence: Apache-2.0
+  oasis-tiny:
+    summary: "Older model. A miniature OASIS that denoises and deblocks."
+    author: "this project"
+    licence: Apache-2.0
   oasis-small-v2:
-    summary: "Superseded by oasis-small-v3. Crisper, but oversharpens soft footage."
+    summary: "Older model. Crisper than oasis-small-v3, but oversharpens soft footage."
     author: "this project"
     licence: Apache-2.0
   oasis-small:
-    summary: "Superseded by oasis-small-v3. Kept for unfinished jobs and runs."
+    summary: "Older model. Kept for unfinished jobs and runs."
     author: "this project"
     licence: Apache-2.0
 

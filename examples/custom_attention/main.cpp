@@ -5,7 +5,7 @@
 //   custom_attention infer in.mp4 out.mp4 --model run/model
 //   custom_attention eval --model run/model --dataset SET --output results
 //
-// MODEL is a model folder, such as share/oasis/models/oasis-tiny of the installation. The command
+// MODEL is a model folder, such as share/oasis/models/oasis-mini of the installation. The command
 // `route-own` is `route` with an assignment policy of this program.
 #include <ATen/TensorOperators.h>
 #include <oasis/cli/eval.h>

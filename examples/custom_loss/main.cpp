@@ -3,7 +3,7 @@
 //   custom_loss --config train.yaml --set start=MODEL --set data.train=VIDEOS --resume auto
 //   oasis-infer in.mp4 out.mp4 --model run/model
 //
-// MODEL is a model folder, such as share/oasis/models/oasis-tiny of the installation.
+// MODEL is a model folder, such as share/oasis/models/oasis-mini of the installation.
 #include <ATen/TensorOperators.h>
 #include <ATen/ops/fft_rfft2.h>
 #include <oasis/cli/train.h>

@@ -186,7 +186,7 @@ bool check_installation(const std::string& model, const std::string& device,
       good = good && (works || std::string(codec) != "h264");
     }
   }
-  const std::string name = model.empty() ? "oasis-tiny" : model;
+  const std::string name = model.empty() ? "oasis-small-v3" : model;
   for (const std::string& part : names_in(name)) good = report_model(part) && good;
   return report("inference", [&] { return try_model(name, device, precision); }) && good;
 }

@@ -92,7 +92,7 @@ Models open_models(const std::vector<model::ModelFolder>& folders,
     throw Error(
         ExitCode::usage,
         fmt::format("--model {}+{}: the first must be an x1 model, or a multi-frame model such as "
-                    "oasis-tiny followed by a per-frame model such as realesr-general-x4v3",
+                    "oasis-small-v3 followed by a per-frame model such as realesr-general-x4v3",
                     folders[0].card.name, folders[1].card.name));
   }
   return models;
