@@ -2,7 +2,7 @@
 # This is not part of the paper, which only identifies the VAE decoder as the remaining bottleneck.
 #   build/bin/oasis-convert student --model runs/stage2/model --widths 256,128,64,64 models/oasis-light
 #   build/bin/oasis-train --config configs/distil-decoder.yaml --device cuda
-# Keys without a comment are explained in stage1.yaml.
+# Keys without a comment are explained in docs/configuration.md.
 output: runs/distil-decoder
 start: models/oasis-light      # from oasis-convert student: trained projector and DiT, new decoder
 head_map: start

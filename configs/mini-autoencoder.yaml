@@ -1,7 +1,7 @@
 # Pretrains the autoencoder of wan-mini, the bundled base model, on HQ clips alone.
 #   oasis-convert init --size mini --precision bf16 runs/mini-initial
 #   oasis-train --config mini-autoencoder.yaml --set data.train=FOLDER
-# The keys are explained in stage1.yaml.
+# The keys are explained in docs/configuration.md.
 output: runs/mini-autoencoder
 start: runs/mini-initial
 pretrain: autoencoder

@@ -1,7 +1,7 @@
 # Stage 1 for a small model that trains from scratch in minutes on two CPU cores, with no downloads.
 #   build/bin/oasis-convert init --size nano models/nano
 #   build/bin/oasis-train --config configs/nano-stage1.yaml --set data.train=FOLDER
-# The keys are explained in stage1.yaml.
+# The keys are explained in docs/configuration.md.
 output: runs/nano-stage1
 start: models/nano
 head_map: start

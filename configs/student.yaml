@@ -1,5 +1,5 @@
 # A small per-frame network that runs fast on a laptop and trains on a CPU in minutes to hours.
-# Keys without a comment are explained in stage1.yaml.
+# Keys without a comment are explained in docs/configuration.md.
 #   build/bin/oasis-data pack packed --config student.yaml --set data.train=FOLDER --samples 2000
 #   build/bin/oasis-train --config student.yaml --set data.train=packed
 output: runs/student

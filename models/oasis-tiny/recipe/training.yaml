@@ -1,5 +1,5 @@
 # What all trainings of oasis-tiny have in common; `train`, beside this file, lists them and says what
-# differs. configs/stage1.yaml explains every key. Numbers are ours.
+# differs. docs/configuration.md explains every key. Numbers are ours.
 output: runs/oasis-tiny
 start: runs/oasis-tiny/init
 head_map: start
