@@ -14,7 +14,6 @@
 
 #include "core/interrupt.h"
 #include "infer/finite_output.h"
-#include "model/latent_model.h"
 #include "model/reflection_pad.h"
 #include "model/tiles.h"
 
@@ -90,8 +89,7 @@ at::Tensor ClipUpscaler::whole_latent(const std::vector<at::Tensor>& frames) {
   for (const Span& rows : tiles.rows) {
     for (const Span& cols : tiles.cols) {
       throw_if_interrupted();
-      at::Tensor part = dynamic_cast<model::LatentModel&>(model_).latent_of(
-          cut_tile(frames, rows, cols, rules.reflects));
+      at::Tensor part = stages_->latent_of(cut_tile(frames, rows, cols, rules.reflects));
       if (tiles.count() == 1) return part;
       if (!whole.defined()) {
         whole = at::zeros({1, part.size(1), part.size(2), tiles.padded.height / stride,
@@ -119,8 +117,7 @@ ClipResult ClipUpscaler::upscale_tiles(std::vector<at::Tensor> frames, std::int6
   const auto upscaled = [&](const Span& rows, const Span& cols) {
     const at::Tensor lq = cut_tile(frames, rows, cols, rules.reflects);
     if (!latent.defined()) return model_.upscale(lq);
-    return dynamic_cast<model::LatentModel&>(model_).decode(
-        latent_tile(latent, rows, cols).contiguous(), lq);
+    return stages_->decode(latent_tile(latent, rows, cols).contiguous(), lq);
   };
   ClipResult result(layout_, tiling_.on_host);
   for (const Span& rows : layout_.tiles.rows) {

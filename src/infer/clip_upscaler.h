@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "infer/capabilities.h"
 #include "infer/memory/clip_result.h"
 #include "infer/memory/model_plans.h"
 #include "oasis/infer/scene_model.h"
@@ -50,6 +51,7 @@ class ClipUpscaler {
   at::Tensor whole_latent(const std::vector<at::Tensor>& frames);
 
   model::ClipModel& model_;
+  model::LatentModel* stages_ = Capabilities(model_).latent;  ///< needed with `Tiling::dit_tile`
   Tiling tiling_;
   ClipResult::Layout layout_;  ///< of the last clip
   std::int64_t clips_ = 0;

@@ -9,9 +9,8 @@
 #include <utility>
 
 #include "frame_ops/temporal/stabilise.h"
+#include "infer/capabilities.h"
 #include "infer/clip_upscaler.h"
-#include "model/latent_model.h"
-#include "model/streaming_model.h"
 #include "model/tiles.h"
 
 namespace oasis::infer {
@@ -325,21 +324,19 @@ ModelPlan unconstrained_plan(model::ClipModel& model, const SceneSettings& setti
 
 std::vector<CostedPlan> possible_plans(model::ClipModel& model, const SceneSettings& settings,
                                        const VideoExtent& video) {
-  if (auto* streaming = dynamic_cast<model::StreamingModel*>(&model)) {
-    return streaming_plans(*streaming, settings, video);
-  }
+  const Capabilities offers(model);
+  if (offers.streaming != nullptr) return streaming_plans(*offers.streaming, settings, video);
   // A model that implements `scenes` itself and reports no cost manages its own memory.
   if (model.scenes(settings)) return {CostedPlan{unconstrained_plan(model, settings), {}}};
-  auto* stages = dynamic_cast<model::LatentModel*>(model.copies().front());
   PlanList list(model, static_cast<std::int64_t>(model.copies().size()), settings, video,
-                stages == nullptr ? std::nullopt : stages->split());
+                offers.split());
   if (model.rules().frames_alone) {
     list.add_frames();
   } else {
     for (const std::int64_t chunk : chunk_lengths(settings.chunk, model.rules().frame_step)) {
       list.add_chunks(chunk, std::min(settings.overlap, chunk / 2), 1, chunk == settings.chunk);
     }
-    if (stages != nullptr) list.add_dit_tiles(*stages);
+    if (offers.latent != nullptr) list.add_dit_tiles(*offers.latent);
   }
   return std::move(list).sorted();
 }
