@@ -10,15 +10,13 @@ namespace oasis::infer {
 CleanedScenes::CleanedScenes(std::unique_ptr<SceneDriver> cleaning,
                              std::unique_ptr<SceneDriver> enlarging, std::int64_t context)
     : cleaning_(std::move(cleaning)), enlarging_(std::move(enlarging)), context_(context) {
-  cleaning_->deliver_to([this, factor = cleaning_->scale()](const at::Tensor& frame) {
+  copy_output(*enlarging_);
+  cleaning_->send_to([this, factor = cleaning_->scale()](const SceneFrame& frame) {
+    if (!frame.repeats) reduced_ = at::avg_pool2d(frame.pixels, {factor, factor}).clamp_(0, 1);
     // Without context, a resumed run could not tell the second model of a repeat.
-    if (context_ == 0 || cleaned_.lock() != frame.getIntrusivePtr()) {
-      reduced_ = at::avg_pool2d(frame, {factor, factor}).clamp_(0, 1);
-      cleaned_ = WeakTensor(frame.getIntrusivePtr());
-    }
-    enlarging_->add_frame(reduced_);
+    enlarging_->add_frame({reduced_, frame.repeats && context_ > 0});
   });
-  enlarging_->deliver_to([this](const at::Tensor& frame) { emit(frame); });
+  enlarging_->send_to([this](const SceneFrame& frame) { emit(frame); });
 }
 
 void CleanedScenes::begin(const Scene& scene) {
@@ -27,7 +25,7 @@ void CleanedScenes::begin(const Scene& scene) {
   enlarging_->begin(scene);
 }
 
-void CleanedScenes::add_frame(const at::Tensor& frame) {
+void CleanedScenes::add_frame(const SceneFrame& frame) {
   if (done_ > 0) {
     --done_;
     enlarging_->add_frame(frame);

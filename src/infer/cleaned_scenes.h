@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <string>
 
 #include "infer/scene_driver.h"
 
@@ -17,21 +16,14 @@ class CleanedScenes : public SceneDriver {
   CleanedScenes(std::unique_ptr<SceneDriver> cleaning, std::unique_ptr<SceneDriver> enlarging,
                 std::int64_t context = 0);
 
-  c10::Device device() const override { return enlarging_->device(); }
-  std::int64_t scale() const override { return enlarging_->scale(); }
-  std::string color_fix() const override { return enlarging_->color_fix(); }
   void begin(const Scene& scene) override;
-  void add_frame(const at::Tensor& frame) override;
+  void add_frame(const SceneFrame& frame) override;
   void end_scene() override;
   void flush() override { enlarging_->flush(); }
   ModelWork work() const override;
 
  private:
-  using WeakTensor = c10::weak_intrusive_ptr<c10::TensorImpl, c10::UndefinedTensorImpl>;
-
   at::Tensor reduced_;  ///< the latest input of `enlarging_`
-  /// The frame that `reduced_` was made of. A strong reference could keep a whole chunk in memory.
-  WeakTensor cleaned_{reduced_.getIntrusivePtr()};
   std::unique_ptr<SceneDriver> cleaning_, enlarging_;
   std::int64_t context_;
   std::int64_t done_ = 0;  ///< frames of the scene that are still to be passed over

@@ -8,7 +8,6 @@
 #include <functional>
 #include <limits>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -75,14 +74,8 @@ class PlannedScenes final : public SceneDriver {
     }
     // This provisional driver validates the settings and answers queries until the first frame.
     follow(plans);
-    device_ = driver_->device();
-    scale_ = driver_->scale();
-    color_fix_ = driver_->color_fix();
+    copy_output(*driver_);
   }
-
-  c10::Device device() const override { return device_; }
-  std::int64_t scale() const override { return scale_; }
-  std::string color_fix() const override { return color_fix_; }
 
   void begin(const Scene& scene) override {
     // Frames of a scene that was not ended are abandoned.
@@ -96,8 +89,8 @@ class PlannedScenes final : public SceneDriver {
     if (driver_) driver_->begin(scene);
   }
 
-  void add_frame(const at::Tensor& frame) override {
-    const Size size{frame.size(2), frame.size(1)};
+  void add_frame(const SceneFrame& frame) override {
+    const Size size{frame.pixels.size(2), frame.pixels.size(1)};
     if (!budget_ || size != request_.frame || !driver_) plan_for(size);
     hold(frame);
     attempt([&] { driver_->add_frame(frame); });
@@ -122,7 +115,7 @@ class PlannedScenes final : public SceneDriver {
  private:
   /// A source frame that may have to be upscaled again.
   struct HeldFrame {
-    at::Tensor frame;
+    SceneFrame frame;
     std::int64_t number;  ///< the frame's index in the video
     std::int64_t scene;
   };
@@ -135,7 +128,7 @@ class PlannedScenes final : public SceneDriver {
 
   void follow(const std::vector<ModelPlan>& plans) {
     driver_ = drive_chain(models_, settings_, plans);
-    driver_->deliver_to([this](const at::Tensor& frame) {
+    driver_->send_to([this](const SceneFrame& frame) {
       emit(frame);
       settle_one();
     });
@@ -166,7 +159,7 @@ class PlannedScenes final : public SceneDriver {
     driver_->begin(rest_);
   }
 
-  void hold(const at::Tensor& frame) {
+  void hold(const SceneFrame& frame) {
     const std::int64_t number = rest_.first++;
     if (rest_.done == 0) {
       held_.push_back({frame, number, scene_});
@@ -237,9 +230,6 @@ class PlannedScenes final : public SceneDriver {
   const BudgetSource measure_;
   const std::int64_t context_;  ///< number of finished frames that are replayed as context
   const std::optional<MemoryPlan> given_;
-  c10::Device device_ = c10::kCPU;
-  std::int64_t scale_ = 0;
-  std::string color_fix_;
 
   std::optional<MemoryBudget> budget_;
   MemoryPlan plan_;

@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <string>
 #include <utility>
 
 #include "infer/scene_driver.h"
@@ -17,14 +16,13 @@ class RepeatResumer final : public SceneDriver {
   /// A frame's result depends on at most `context` distinct frames up to it, itself included.
   RepeatResumer(std::unique_ptr<SceneDriver> driver, std::int64_t context)
       : context_(context), driver_(std::move(driver)) {
-    driver_->deliver_to([this](const at::Tensor& frame) {
-      if (--unwanted_ < 0) emit(frame);
+    copy_output(*driver_);
+    driver_->send_to([this](const SceneFrame& frame) {
+      const bool follows_gap = std::exchange(discarded_, --unwanted_ >= 0);
+      if (!discarded_) emit({frame.pixels, frame.repeats && !follows_gap});
     });
   }
 
-  c10::Device device() const override { return driver_->device(); }
-  std::int64_t scale() const override { return driver_->scale(); }
-  std::string color_fix() const override { return driver_->color_fix(); }
   void flush() override { driver_->flush(); }
   ModelWork work() const override { return driver_->work(); }
 
@@ -34,9 +32,9 @@ class RepeatResumer final : public SceneDriver {
     runs_.clear();
   }
 
-  void add_frame(const at::Tensor& frame) override {
+  void add_frame(const SceneFrame& frame) override {
     if (next_ > scene_.done) return driver_->add_frame(frame);
-    if (runs_.empty() || !frame.is_same(runs_.back().second)) runs_.emplace_back(next_, frame);
+    if (runs_.empty() || !frame.repeats) runs_.emplace_back(next_, frame.pixels);
     if (std::ssize(runs_) > context_) runs_.pop_front();
     if (next_++ < scene_.done) return;
     if (scene_.done > 0) driver_->flush();  // No result of an earlier scene may be discarded.
@@ -45,7 +43,7 @@ class RepeatResumer final : public SceneDriver {
     // The oldest kept frame replaces all earlier ones; the driver only needs to count them.
     for (std::int64_t number = 0; number < next_; ++number) {
       if (runs_.size() > 1 && runs_[1].first == number) runs_.pop_front();
-      driver_->add_frame(runs_.front().second);
+      driver_->add_frame({runs_.front().second, /*repeats=*/number != runs_.front().first});
     }
     runs_.clear();
   }
@@ -60,6 +58,7 @@ class RepeatResumer final : public SceneDriver {
   Scene scene_;
   std::int64_t next_ = 0;      ///< frames received, up to the first wanted one
   std::int64_t unwanted_ = 0;  ///< results that are still to be discarded, if positive
+  bool discarded_ = false;     ///< whether the latest result was discarded
   std::deque<std::pair<std::int64_t, at::Tensor>> runs_;  ///< first number and frame of each run
   std::unique_ptr<SceneDriver> driver_;
 };

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -8,19 +10,37 @@
 
 namespace oasis::infer {
 
+/// An input or output frame of a `SceneDriver`.
+struct SceneFrame {
+  at::Tensor pixels;
+  /// Whether it equals the frame before it. A driver ignores this in the first input of a scene,
+  /// and never sets it in the first output.
+  bool repeats = false;
+};
+
 /// Base class for `SceneModel`s that output every finished frame through `emit`. It implements the
 /// public `push`, `end` and `finish`, which pass frames to the receiver if one is set, and
 /// otherwise return them.
 class SceneDriver : public SceneModel {
  public:
-  /// `push`, `end` and `finish`, for a caller that has set a receiver.
-  virtual void add_frame(const at::Tensor& frame) = 0;
+  using Sink = std::function<void(const SceneFrame&)>;
+
+  /// `deliver_to`, `push`, `end` and `finish`, for a driver that wraps this one.
+  void send_to(Sink sink) { sink_ = std::move(sink); }
+  virtual void add_frame(const SceneFrame& frame) = 0;
   virtual void end_scene() {}
   virtual void flush() {}
 
-  void deliver_to(const Receiver& receiver) final { receiver_ = receiver; }
+  c10::Device device() const final { return output_.device; }
+  std::int64_t scale() const final { return output_.scale; }
+  std::string color_fix() const final { return output_.color_fix; }
+  void deliver_to(const Receiver& receiver) final {
+    send_to(receiver ? [receiver](const SceneFrame& frame) { receiver(frame.pixels); } : Sink());
+  }
   std::vector<at::Tensor> push(const at::Tensor& frame) final {
-    return collect([&] { add_frame(frame); });
+    // The public interface marks a repeat by passing the same tensor again.
+    const bool repeats = frame.is_same(std::exchange(pushed_, frame));
+    return collect([&] { add_frame({frame, repeats}); });
   }
   std::vector<at::Tensor> end() final {
     return collect([&] { end_scene(); });
@@ -30,17 +50,27 @@ class SceneDriver : public SceneModel {
   }
 
  protected:
-  void emit(const at::Tensor& frame) { receiver_ ? receiver_(frame) : ready_.push_back(frame); }
+  struct Output {
+    c10::Device device = c10::kCPU;
+    std::int64_t scale = 0;
+    std::string color_fix;
+  };
+  /// Every constructor calls one of these two.
+  void set_output(Output output) { output_ = std::move(output); }
+  void copy_output(const SceneModel& of) { output_ = {of.device(), of.scale(), of.color_fix()}; }
+
+  void emit(const SceneFrame& frame) { sink_ ? sink_(frame) : ready_.push_back(frame.pixels); }
 
  private:
-  template <typename Step>
-  std::vector<at::Tensor> collect(const Step& step) {
+  std::vector<at::Tensor> collect(const std::function<void()>& step) {
     ready_.clear();
     step();
     return std::exchange(ready_, {});
   }
 
-  Receiver receiver_;
+  Output output_;
+  Sink sink_;
+  at::Tensor pushed_;
   std::vector<at::Tensor> ready_;
 };
 

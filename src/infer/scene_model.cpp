@@ -9,6 +9,7 @@
 
 #include "checkpoint/safetensors.h"
 #include "core/interrupt.h"
+#include "infer/capabilities.h"
 #include "infer/changed_areas.h"
 #include "infer/clip_line.h"
 #include "infer/planned_scenes.h"
@@ -16,7 +17,6 @@
 #include "infer/scene_driver.h"
 #include "infer/split_scenes.h"
 #include "infer/stabiliser.h"
-#include "model/streaming_model.h"
 #include "frame_ops/color/color_steps.h"
 #include "frame_ops/color/color_fix.h"
 #include "oasis/core/error.h"
@@ -50,9 +50,8 @@ class ChunkedModel : public SceneDriver {
         overlap_(plan.overlap),
         reuses_(settings.reuse),
         frame_step_(model.rules().frame_step),
-        scale_(model.scale()),
-        color_fix_(requested_color_fix(settings)),
         line_(model, tiling_of(settings, plan)) {
+    set_output({line_.device(), model.scale(), requested_color_fix(settings)});
     if (length_ < 1 || padded_length(length_, frame_step_) != length_) {
       throw Error(ExitCode::usage,
                   fmt::format("the model does not support chunks of {} frames: choose {} * n + 1",
@@ -65,10 +64,6 @@ class ChunkedModel : public SceneDriver {
     }
   }
 
-  c10::Device device() const override { return line_.device(); }
-  std::int64_t scale() const override { return scale_; }
-  std::string color_fix() const override { return color_fix_; }
-
   void begin(const Scene& scene) override {
     done_ = scene.done;
     first_ = 0;
@@ -77,11 +72,10 @@ class ChunkedModel : public SceneDriver {
     has_tail_ = false;
   }
 
-  void add_frame(const at::Tensor& frame) override {
+  void add_frame(const SceneFrame& frame) override {
     // The first wanted frame has no earlier result to reuse.
-    repeats_.push_back(reuses_ && first_ + std::ssize(frames_) > done_ && frame.is_same(source_));
-    source_ = frame;
-    frames_.push_back(frame);
+    repeats_.push_back(frame.repeats && reuses_ && first_ + std::ssize(frames_) > done_);
+    frames_.push_back(frame.pixels);
     if (static_cast<std::int64_t>(frames_.size()) >= length_) close_chunk(overlap_);
   }
 
@@ -136,7 +130,7 @@ class ChunkedModel : public SceneDriver {
                std::int64_t end, std::int64_t faded) {
     for (std::int64_t i = from; i < end; ++i) {
       if (repeats[i]) {
-        emit(reusable_);
+        emit({reusable_, /*repeats=*/true});
         continue;
       }
       at::Tensor frame = result.take(i);
@@ -149,7 +143,7 @@ class ChunkedModel : public SceneDriver {
       const bool keeps = i + 1 < std::ssize(repeats) ? repeats[i + 1] : reuses_ && overlap_ == 0;
       if (keeps && repeats.size() > 1) frame = frame.clone();  // A view would keep its whole chunk.
       reusable_ = keeps ? frame : at::Tensor();
-      emit(frame);
+      emit({frame});
     }
   }
 
@@ -158,13 +152,10 @@ class ChunkedModel : public SceneDriver {
   const std::int64_t overlap_;
   const bool reuses_;
   const std::int64_t frame_step_;
-  const std::int64_t scale_;
-  const std::string color_fix_;
   std::int64_t done_ = 0;           ///< leading frames of the scene that nobody needs
   std::int64_t first_ = 0;          ///< number in the scene of `frames_.front()`
   std::vector<at::Tensor> frames_;  ///< of the open chunk, `[3, h, w]` each
   std::vector<bool> repeats_;  ///< for each of `frames_`: it gets the result of the frame before
-  at::Tensor source_;          ///< the latest frame
   at::Tensor reusable_;        ///< the latest result, if the next frame may be a repeat
   bool has_tail_ = false;  ///< the chunk before was needed, and shares frames with this one
   ClipResult tail_;        ///< the last `overlap` frames of the chunk that was finished last
@@ -183,30 +174,25 @@ class FramewiseModel : public SceneDriver {
         parts_(settings.parts),
         part_frames_(settings.part_frames),
         state_tag_(settings.state_tag),
-        scale_(model.scale()),
-        color_fix_(requested_color_fix(settings)),
-        line_(model, tiling_of(settings, plan), settings.ahead) {}
-
-  c10::Device device() const override { return line_.device(); }
-  std::int64_t scale() const override { return scale_; }
-  std::string color_fix() const override { return color_fix_; }
+        stabiliser_(model.scale()),
+        line_(model, tiling_of(settings, plan), settings.ahead) {
+    set_output({line_.device(), model.scale(), requested_color_fix(settings)});
+  }
 
   void begin(const Scene& scene) override {
     scene_ = scene;
     next_ = 0;
-    source_.reset();
   }
 
-  void add_frame(const at::Tensor& frame) override {
+  void add_frame(const SceneFrame& input) override {
+    const at::Tensor& frame = input.pixels;
     const std::int64_t number = next_++;
-    const bool repeats = frame.is_same(source_);
-    source_ = frame;
     if (number < scene_.done) return;
     const bool begins = number == scene_.done;
     const std::int64_t place = scene_.first + number;
     const Stabiliser::History resumed =
         begins && stabilises_ && number > 0 ? stored_history(place) : Stabiliser::History();
-    const bool is_known = repeats && (!begins || resumed.output.defined());
+    const bool is_known = input.repeats && (!begins || resumed.output.defined());
     // A run that goes on from a part has the stabiliser's state alone, and must make the same
     // frames as one that was not interrupted.
     if (begins || place % part_frames_ == 0) changed_.reset();
@@ -217,14 +203,15 @@ class FramewiseModel : public SceneDriver {
         stabiliser_.restore(resumed);
         result_ = resumed.output;
       }
-      if (has_changed || (is_lit_ && !is_known)) {
+      const bool is_new = has_changed || (is_lit_ && !is_known);
+      if (is_new) {
         is_lit_ = light.defined();
         const at::Tensor made =
             is_lit_ ? frame_ops::add_cells(light, made_, /*clamps=*/false) : made_;
         result_ = stabilises_ ? stabiliser_.push(frame.clamp(0, 1), made) : made;
       }
       if (stabilises_) keep_state(place + 1);
-      emit(result_);
+      emit({result_, /*repeats=*/!is_new && !begins});
     };
     if (areas.empty()) line_.push({}, 0, [=](ClipResult&) { complete(); });
     const Size size{frame.size(2), frame.size(1)};
@@ -257,7 +244,7 @@ class FramewiseModel : public SceneDriver {
   void put(const Area& area, const Area& seen, const at::Tensor& result) {
     const Area within{{area.rows.first - seen.rows.first, area.rows.count},
                       {area.cols.first - seen.cols.first, area.cols.count}};
-    area.of(made_, scale_).copy_(within.of(result, scale_));
+    area.of(made_, scale()).copy_(within.of(result, scale()));
   }
 
   std::filesystem::path state_file(std::int64_t frame) const {
@@ -303,11 +290,8 @@ class FramewiseModel : public SceneDriver {
   const std::filesystem::path parts_;  ///< folder of the run's parts; empty: nothing is kept
   const std::int64_t part_frames_;
   const std::string state_tag_;
-  const std::int64_t scale_;
-  const std::string color_fix_;
-  Stabiliser stabiliser_{scale_};
+  Stabiliser stabiliser_;
   ChangedAreas changed_;
-  at::Tensor source_;    ///< the frame before
   at::Tensor made_;      ///< `[3, H, W]`: what the model has made last of each area
   bool is_lit_ = false;  ///< the last result is brighter or darker than `made_`
   at::Tensor result_;    ///< of the frame that was finished last
@@ -320,21 +304,19 @@ class FramewiseModel : public SceneDriver {
 class OwnScenes : public SceneDriver {
  public:
   explicit OwnScenes(std::unique_ptr<SceneModel> model) : model_(std::move(model)) {
-    model_->deliver_to([this](const at::Tensor& frame) { emit(frame); });
+    copy_output(*model_);
+    model_->deliver_to([this](const at::Tensor& frame) { emit({frame}); });
   }
 
-  c10::Device device() const override { return model_->device(); }
-  std::int64_t scale() const override { return model_->scale(); }
-  std::string color_fix() const override { return model_->color_fix(); }
   void begin(const Scene& scene) override { model_->begin(scene); }
-  void add_frame(const at::Tensor& frame) override { emit_all(model_->push(frame)); }
+  void add_frame(const SceneFrame& frame) override { emit_all(model_->push(frame.pixels)); }
   void end_scene() override { emit_all(model_->end()); }
   void flush() override { emit_all(model_->finish()); }
   ModelWork work() const override { return model_->work(); }
 
  private:
   void emit_all(const std::vector<at::Tensor>& frames) {
-    for (const at::Tensor& frame : frames) emit(frame);
+    for (const at::Tensor& frame : frames) emit({frame});
   }
 
   std::unique_ptr<SceneModel> model_;
@@ -344,7 +326,7 @@ class OwnScenes : public SceneDriver {
 
 std::unique_ptr<SceneDriver> drive_scenes(model::ClipModel& model, const SceneSettings& settings,
                                           const ModelPlan& plan) {
-  if (auto* streaming = dynamic_cast<model::StreamingModel*>(&model)) {
+  if (model::StreamingModel* streaming = Capabilities(model).streaming) {
     if (plan.chunk > 0) {
       SceneSettings corrected = settings;
       corrected.color_fix = "none";  // the runs do it
@@ -368,8 +350,7 @@ std::unique_ptr<SceneDriver> drive_scenes(model::ClipModel& model, const SceneSe
 }
 
 bool reuses_in_chunks(model::ClipModel& model, const SceneSettings& settings) {
-  return settings.reuse && !model.rules().frames_alone &&
-         dynamic_cast<model::StreamingModel*>(&model) == nullptr && !model.scenes(settings);
+  return settings.reuse && !model.rules().frames_alone && !model.scenes(settings);
 }
 
 std::vector<at::Tensor> upscale_scene(SceneModel& model, const std::vector<at::Tensor>& frames,
@@ -388,7 +369,7 @@ std::vector<at::Tensor> upscale_scene(SceneModel& model, const std::vector<at::T
 
 std::unique_ptr<SceneModel> make_scene_model(model::ClipModel& model,
                                              const SceneSettings& settings) {
-  if (dynamic_cast<model::StreamingModel*>(&model) == nullptr) {
+  if (Capabilities(model).streaming == nullptr) {
     if (auto scenes = model.scenes(settings)) return scenes;
   }
   return make_budgeted_scenes({&model}, settings);

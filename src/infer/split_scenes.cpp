@@ -1,12 +1,11 @@
 #include "infer/split_scenes.h"
 
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
+#include "infer/capabilities.h"
 #include "infer/clip_line.h"
-#include "model/latent_model.h"
 #include "model/model_copies.h"
 
 namespace oasis::infer {
@@ -35,28 +34,24 @@ class SplitScenes final : public SceneDriver {
         upscaler_(std::move(upscalers)),
         restoring_(drive_restorer(restorer_, settings, plan)),
         upscaling_(upscaler_, decoder_tiling(settings, plan)) {
-    restoring_->deliver_to([this](const at::Tensor& frame) {
-      const bool repeats = frame.is_same(std::exchange(restored_, frame));
-      upscaling_.push(repeats ? ClipLine::Frames() : ClipLine::Frames{frame}, 1,
-                      [this, repeats](ClipResult& result) {
+    set_output({restoring_->device(), upscaler_.scale(), restoring_->color_fix()});
+    restoring_->send_to([this](const SceneFrame& frame) {
+      upscaling_.push(frame.repeats ? ClipLine::Frames() : ClipLine::Frames{frame.pixels}, 1,
+                      [this, repeats = frame.repeats](ClipResult& result) {
                         if (!repeats) upscaled_ = result.take(0);
-                        emit(upscaled_);
+                        emit({upscaled_, repeats});
                       });
     });
   }
 
-  c10::Device device() const override { return restoring_->device(); }
-  std::int64_t scale() const override { return upscaler_.scale(); }
-  std::string color_fix() const override { return restoring_->color_fix(); }
-
   void begin(const Scene& scene) override { restoring_->begin(scene); }
-  void add_frame(const at::Tensor& frame) override { restoring_->add_frame(frame); }
+  void add_frame(const SceneFrame& frame) override { restoring_->add_frame(frame); }
   void end_scene() override { restoring_->end_scene(); }
 
   void flush() override {
     restoring_->flush();
     upscaling_.finish();
-    restored_ = upscaled_ = at::Tensor();
+    upscaled_.reset();
   }
 
   ModelWork work() const override {
@@ -69,7 +64,7 @@ class SplitScenes final : public SceneDriver {
 
  private:
   model::ModelCopies restorer_, upscaler_;
-  at::Tensor restored_, upscaled_;  ///< the latest result of each half
+  at::Tensor upscaled_;  ///< the latest result
   std::unique_ptr<SceneDriver> restoring_;
   ClipLine upscaling_;
 };
@@ -81,8 +76,7 @@ std::unique_ptr<SceneDriver> drive_split_model(model::ClipModel& model,
                                                const ModelPlan& plan) {
   Replicas restorers, upscalers;
   for (model::ClipModel* copy : model.copies()) {
-    auto* stages = dynamic_cast<model::LatentModel*>(copy);
-    std::optional<model::SplitModel> halves = stages == nullptr ? std::nullopt : stages->split();
+    std::optional<model::SplitModel> halves = Capabilities(*copy).split();
     if (!halves) return nullptr;
     restorers.push_back(std::move(halves->restorer));
     upscalers.push_back(std::move(halves->upscaler));

@@ -40,8 +40,9 @@ struct Times {
 };
 
 struct ReadFrame {
-  PackedFrame packed;  ///< the same tensor as that of the frame before, if it is a duplicate
+  PackedFrame packed;
   Times times;
+  bool repeats = false;  ///< whether it is bit-identical to the frame before
   bool after_cut = false;
 };
 
@@ -138,9 +139,8 @@ class Pipeline {
       }
       if (more) {
         const Times times{native.frame.pts, native.frame.duration, native.frame.captions};
-        PackedFrame packed = pack(std::move(native), model_.device());
-        if (latest && packed.equals(latest->packed)) packed = latest->packed;
-        latest = ReadFrame{packed, times};
+        const PackedFrame packed = pack(std::move(native), model_.device());
+        latest = ReadFrame{packed, times, latest && packed.equals(latest->packed)};
       }
     }
     input_.close();
@@ -164,34 +164,29 @@ class Pipeline {
       require_one_size(next->packed.size());
       if (number > 0 && next->after_cut) ++report_.scene_cuts;
       if (number == 0 || next->after_cut || settings_.separate_frames) begin_scene(number);
-      const at::Tensor lq = take(next->packed);
+      if (!next->repeats) take(next->packed);
       if (number < settings_.skip) {
         ++report_.skipped;
       } else {
         pending_.push_back({taken_.picture, taken_.beyond, std::move(next->times)});
       }
-      deliver([&] { return model_.push(lq); });
+      deliver([&] { return model_.push(seen_); });  // The same tensor again marks a repeat.
     }
     if (failed()) return;
     if (source_ != Size{}) deliver([&] { return model_.end(); });
     deliver([&] { return model_.finish(); });
   }
 
-  /// Brings a frame to the model's device. What the model is to see of it: the same tensor again
-  /// where the frame is that of the one before.
-  at::Tensor take(const PackedFrame& frame) {
-    if (!frame.samples.is_same(packed_)) {
-      packed_ = frame.samples;
-      taken_.picture = seen_ = transfer_.upload(frame);
-      if (is_hdr_ && settings_.to_sdr) {
-        taken_.picture = seen_ = to_sdr(seen_, settings_.color);
-      } else if (is_hdr_) {
-        taken_.picture = seen_.clamp(0, 1);
-        taken_.beyond = seen_ - taken_.picture;
-        seen_ = to_ordinary(taken_.picture, settings_.color);
-      }
+  /// Brings a frame to the model's device, as `taken_` and `seen_`.
+  void take(const PackedFrame& frame) {
+    taken_.picture = seen_ = transfer_.upload(frame);
+    if (is_hdr_ && settings_.to_sdr) {
+      taken_.picture = seen_ = to_sdr(seen_, settings_.color);
+    } else if (is_hdr_) {
+      taken_.picture = seen_.clamp(0, 1);
+      taken_.beyond = seen_ - taken_.picture;
+      seen_ = to_ordinary(taken_.picture, settings_.color);
     }
-    return seen_;
   }
 
   void require_one_size(Size size) {
@@ -252,7 +247,7 @@ class Pipeline {
   BoundedQueue<ReadFrame> input_{kQueueFrames};
   BoundedQueue<FinishedFrame> output_{kQueueFrames};
   std::deque<SourceFrame> pending_;  ///< that the model has not finished
-  at::Tensor packed_, seen_;         ///< the last frame as it came, and as the model saw it
+  at::Tensor seen_;                  ///< the last frame as the model saw it
   SourceFrame taken_;                ///< its pictures on the model's device
   Size source_;                      ///< of every frame; 0 before the first
   UpscaleReport report_;

@@ -14,6 +14,7 @@
 #include "infer/scene_driver.h"
 #include "model/model_copies.h"
 #include "nearest_model.h"
+#include "noise_video.h"
 
 namespace oasis::infer {
 namespace {
@@ -181,12 +182,48 @@ TEST(RepeatedFrames, CostTheSecondModelOfAChainNothing) {
 }
 
 TEST(RepeatedFrames, SurviveALackOfMemory) {
-  MixingModel network;
+  NearestModel network;  // Its results do not depend on the plan that the recovery chooses.
   network.fail_first = 1;
-  const FrameList frames = frames_like("aaaaaaaaaaaaaaaaaaaabb");
+  const FrameList frames = frames_like(std::string(40, 'a') + "bb");
+  FrameList expected;
+  for (const at::Tensor& frame : frames) expected.push_back(NearestModel::enlarge(frame));
   const FrameList results =
       results_of(*make_planned_scenes({&network}, in_chunks(9, 2), {}, {}), {frames});
-  expect_results_of_first_frames(frames, results, results);
+  EXPECT_TRUE(at::allclose(at::stack(results), at::stack(expected), 0, 1e-4));
+  EXPECT_EQ(network.calls, 3) << "the failed chunk, its retry, and the chunk with the new frame";
+}
+
+TEST(RepeatedFrames, AreReusedWhenADriverGetsCopies) {
+  const c10::InferenceMode no_gradients;
+  const FrameList frames = frames_like(kRuns);
+  for (const bool frames_alone : {false, true}) {
+    MixingModel shared, copied;
+    shared.frames_alone = copied.frames_alone = frames_alone;
+    const ModelPlan plan{.chunk = 9, .overlap = 2};
+    const FrameList expected = results_of(*drive_scenes(shared, in_chunks(9, 2), plan), {frames});
+    const auto driver = drive_scenes(copied, in_chunks(9, 2), plan);
+    std::size_t next = 0;
+    const auto repeats = [&](std::size_t i) { return i > 0 && kRuns[i] == kRuns[i - 1]; };
+    driver->send_to([&](const SceneFrame& result) {
+      EXPECT_TRUE(result.pixels.equal(expected.at(next))) << next;
+      EXPECT_EQ(result.repeats, repeats(next)) << next;
+      ++next;
+    });
+    driver->begin({});
+    for (std::size_t i = 0; i < frames.size(); ++i) {
+      driver->add_frame({frames[i].clone(), repeats(i)});
+    }
+    driver->end_scene();
+    EXPECT_EQ(next, frames.size());
+    EXPECT_EQ(copied.calls, shared.calls);
+  }
+}
+
+TEST(RepeatedFrames, AreReusedWhenTheSourceReturnsCopies) {
+  const std::vector<media::Frame> video(30, noise_video(1, 16, 16).front());
+  MixingModel network;
+  EXPECT_EQ(upscale_video(network, video, in_chunks(9, 2)).size(), video.size());
+  EXPECT_EQ(network.calls, 1);
 }
 
 }  // namespace
