@@ -89,10 +89,6 @@ class Trainer::Loop {
   /// `samples`: their numbers in the run.
   std::pair<at::Tensor, LossParts> forward_loss(const at::Tensor& lq, const at::Tensor& hq,
                                                 const std::vector<std::uint64_t>& samples);
-  /// Replaces the model's own forward pass for `train.decoded_frames` and `loss.equivariance`.
-  std::pair<at::Tensor, LossParts> framewise_loss(const at::Tensor& lq, const at::Tensor& hq,
-                                                  const Shifts& shifts,
-                                                  const std::vector<PhiloxCounter>& draws);
   /// The means over the ranks; also whether any rank was asked to stop or to save.
   LogRow share_among_ranks(const DeviceValues& values);
   /// Runs the per-step callback; whether it asked to stop on any rank.
@@ -128,6 +124,7 @@ class Trainer::Loop {
   std::optional<TrainingPlan> oasis_plan_;
   TrainingLoss loss_;
   std::unique_ptr<TrainableModel> model_;
+  ForwardPass forward_ = forward_pass_of(*model_, config_);
   AdamW::Parameters learning_;            ///< the model's, then those of `loss_`
   std::unique_ptr<Distiller> distiller_;  ///< none: the decoder learns in the whole model
   AdamW optimizer_;

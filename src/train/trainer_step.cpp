@@ -15,7 +15,6 @@
 #include "model/oasis/oasis_model.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
-#include "train/framewise_step.h"
 #include "train/sample_draws.h"
 #include "train/trainer.h"
 
@@ -54,7 +53,7 @@ Shifts draw_shifts(const TrainConfig& config, const std::vector<std::uint64_t>& 
   return shifts;
 }
 
-enum DrawPurpose : std::uint32_t { kLpipsDraws = 0x6c706970U, kFramewiseDraws = 0x6672616dU };
+enum DrawPurpose : std::uint32_t { kLpipsDraws = 0x6c706970U, kModelDraws = 0x6672616dU };
 
 std::vector<PhiloxCounter> draw_each(const TrainConfig& config,
                                      const std::vector<std::uint64_t>& samples,
@@ -111,48 +110,18 @@ std::pair<at::Tensor, LossParts> Trainer::Loop::forward_loss(
   loss_.set_lpips_draws(draw_each(config_, samples, kLpipsDraws));
   const Shifts shifts = draw_shifts(config_, samples);
   if (distiller_) return distiller_->loss(*model_, loss_, lq, hq, shifts);
-  if (config_.needs_framewise_decoder()) {
-    return framewise_loss(lq, hq, shifts, draw_each(config_, samples, kFramewiseDraws));
-  }
   at::Tensor condition = draw_conditions(config_, samples);
   if (condition.defined()) condition = condition.to(device_, /*non_blocking=*/true);
-  const auto [output, latent] =
-      model_->predict_for_loss(lq, hq, condition, config_.loss.latent > 0);
-  if (!output.video.defined() && output.latent.defined() && !config_.loss.needs_video()) {
-    return loss_.forward(output, hq, latent, shifts, lq);
-  }
-  if (!output.video.defined() || output.video.sizes() != hq.sizes()) {
+  const StepPrediction step = forward_(lq, hq, condition, draw_each(config_, samples, kModelDraws));
+  const at::Tensor& video = step.output.video;
+  const bool latent_suffices = step.output.latent.defined() && !config_.loss.needs_video();
+  if (video.defined() ? video.sizes() != step.hq.sizes() : !latent_suffices) {
     throw Error(fmt::format("the model's output is [{}], but its target is [{}]",
-                            fmt::join(output.video.sizes(), ", "), fmt::join(hq.sizes(), ", ")));
+                            fmt::join(video.sizes(), ", "), fmt::join(step.hq.sizes(), ", ")));
   }
-  auto result = loss_.forward(output, hq, latent, shifts, lq);
-  result.second.emplace_back(kGain, gain_over_bicubic(output.video, lq, hq));
-  return result;
-}
-
-std::pair<at::Tensor, LossParts> Trainer::Loop::framewise_loss(
-    const at::Tensor& lq, const at::Tensor& hq, const Shifts& shifts,
-    const std::vector<PhiloxCounter>& draws) {
-  auto& model = dynamic_cast<TrainableOasis&>(*model_);
-  const model::FramewiseDecoder& decoder = model.framewise_decoder();
-  const at::Tensor target = config_.loss.latent > 0 ? model.target_latent(hq) : at::Tensor();
-  const at::Tensor latent = model.restore(lq), restored = decoder.to_frames(latent);
-  const auto chosen = [&](const at::Tensor& video) {
-    return choose_frames(video, config_.decoded_frames, draws);
-  };
-  const at::Tensor video = decoder.upscale_frames(chosen(restored));
-  const at::Tensor chosen_lq = chosen(lq), chosen_hq = chosen(hq);
-  auto [total, parts] = loss_.forward({latent, video}, chosen_hq, target, shifts, chosen_lq);
-  if (config_.loss.equivariance > 0) {
-    const auto restore = [&](const at::Tensor& crop) {
-      return decoder.to_frames(model.restore_again(crop));
-    };
-    const at::Tensor value = equivariance_loss(restore, lq, restored, draws);
-    total = total + config_.loss.equivariance * value;
-    parts.emplace_back("equivariance", value.detach());
-  }
-  parts.emplace_back(kGain, gain_over_bicubic(video, chosen_lq, chosen_hq));
-  return {total, parts};
+  auto loss = loss_.forward(step.output, step.hq, step.target_latent, shifts, step.lq, step.terms);
+  if (video.defined()) loss.second.emplace_back(kGain, gain_over_bicubic(video, step.lq, step.hq));
+  return loss;
 }
 
 void Trainer::Loop::accumulate(DeviceValues& values, std::int64_t micro_batches) {

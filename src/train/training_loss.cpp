@@ -259,15 +259,16 @@ AdamW::Parameters TrainingLoss::trained() const {
 std::pair<at::Tensor, LossParts> TrainingLoss::forward(const TrainableModel::Output& output,
                                                        const at::Tensor& hq,
                                                        const at::Tensor& z_target,
-                                                       const Shifts& shifts,
-                                                       const at::Tensor& lq) const {
+                                                       const Shifts& shifts, const at::Tensor& lq,
+                                                       LossTerms more) const {
   const at::Tensor& predicted = output.video.defined() ? output.video : output.latent;
   const auto wide = predicted.scalar_type() == at::kDouble ? at::kDouble : at::kFloat;
   const at::Tensor video = output.video.defined() ? output.video.to(wide) : at::Tensor();
   const LossInputs inputs{video, hq, lq, output.latent, z_target, shifts, step_};
   at::Tensor total = at::zeros({}, predicted.options().dtype(wide));
   LossParts parts;
-  for (const auto& term : terms_) {
+  more.insert(more.begin(), terms_.begin(), terms_.end());
+  for (const auto& term : more) {
     for (const LossValue& part : term->forward(inputs)) {
       check_loss_value(part, parts);
       const at::Tensor weighted = part.weight * part.value;

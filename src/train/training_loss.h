@@ -50,11 +50,11 @@ class TrainingLoss {
   AdamW::Parameters trained() const;
 
   /// hq `[B, 3, T, H, W]`, z_target the latent of hq or undefined. The scalar to differentiate, and
-  /// its parts. `shifts`: where LPIPS and the discriminator begin to look.
+  /// its parts. `shifts`: where LPIPS and the discriminator begin to look. `more` terms come last.
   std::pair<at::Tensor, LossParts> forward(const TrainableModel::Output& output,
                                            const at::Tensor& hq, const at::Tensor& z_target,
-                                           const Shifts& shifts = {},
-                                           const at::Tensor& lq = {}) const;
+                                           const Shifts& shifts = {}, const at::Tensor& lq = {},
+                                           LossTerms more = {}) const;
 
  private:
   void add_builtin_terms(const LossConfig& config, std::unique_ptr<flow::FlowEstimator> flow);

@@ -6,7 +6,9 @@
 #include "core/precision.h"
 #include "model/oasis/model_description.h"
 #include "oasis/core/error.h"
+#include "train/framewise_step.h"
 #include "train/models/pretraining.h"
+#include "trainable/trainable_oasis.h"
 
 namespace oasis::train {
 namespace {
@@ -20,6 +22,28 @@ void require_framewise_decoder(const TrainConfig& config, const model::ModelFold
                           "decoder: remove the key",
                           config.decoded_frames > 0 ? "train.decoded_frames" : "loss.equivariance",
                           config.start.string(), decoder->kind()));
+}
+
+/// The pass for `train.decoded_frames` and `loss.equivariance`.
+ForwardPass framewise_pass(TrainableOasis& model, const TrainConfig& config) {
+  return [&model, &config, &decoder = model.framewise_decoder()](
+             const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& /*condition*/,
+             const std::vector<PhiloxCounter>& draws) -> StepPrediction {
+    const at::Tensor target = config.loss.latent > 0 ? model.target_latent(hq) : at::Tensor();
+    const at::Tensor latent = model.restore(lq), restored = decoder.to_frames(latent);
+    const auto chosen = [&](const at::Tensor& video) {
+      return choose_frames(video, config.decoded_frames, draws);
+    };
+    const FrameRestorer restore = [&model, &decoder](const at::Tensor& crop) {
+      return decoder.to_frames(model.restore_again(crop));
+    };
+    const auto term = make_loss_term("equivariance", config.loss.equivariance, [=](const auto&) {
+      return equivariance_loss(restore, lq, restored, draws);
+    });
+    const at::Tensor video = decoder.upscale_frames(chosen(restored));
+    const LossTerms terms = config.loss.equivariance > 0 ? LossTerms{term} : LossTerms{};
+    return {{{latent, video}, target}, chosen(lq), chosen(hq), terms};
+  };
 }
 
 }  // namespace
@@ -40,6 +64,15 @@ std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config,
   }
   return make_upscaler(config, start, device,
                        config.loss.latent > 0 ? LatentTarget::encoder : LatentTarget::none);
+}
+
+ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config) {
+  if (config.needs_framewise_decoder())
+    return framewise_pass(dynamic_cast<TrainableOasis&>(model), config);
+  return [&](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition, const auto&) {
+    const bool with_latent = config.loss.latent > 0;
+    return StepPrediction{model.predict_for_loss(lq, hq, condition, with_latent), lq, hq};
+  };
 }
 
 }  // namespace oasis::train

@@ -1,8 +1,12 @@
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <vector>
 
 #include "checkpoint/state_dict.h"
+#include "core/philox.h"
+#include "oasis/train/loss_term.h"
 #include "oasis/train/trainable_model.h"
 #include "train/adamw.h"
 
@@ -13,5 +17,19 @@ struct TrainConfig;
 /// Builds the model that `config` trains. Throws `oasis::Error` if something is missing or
 /// incompatible.
 std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config, c10::Device device);
+
+/// What the losses of a training step compare.
+struct StepPrediction : TrainableModel::Prediction {
+  at::Tensor lq, hq;     ///< the frames of the batch that `output.video` covers
+  LossTerms terms = {};  ///< further losses, which run the model again
+};
+
+/// Takes the tensors of `TrainableModel::predict_for_loss`, and random words for each sample.
+using ForwardPass = std::function<StepPrediction(const at::Tensor& lq, const at::Tensor& hq,
+                                                 const at::Tensor& condition,
+                                                 const std::vector<PhiloxCounter>& draws)>;
+
+/// Returns the pass that trains `model` under `config`. Both must outlive it.
+ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config);
 
 }  // namespace oasis::train
