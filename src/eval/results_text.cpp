@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <string_view>
 #include <utility>
 
 #include "eval/display_text.h"
@@ -108,6 +109,37 @@ std::vector<MetricInfo> summary_columns(const std::vector<SetResult>& sets) {
   return distinct_columns(published.empty() ? measured : published);
 }
 
+/// Whether a protocol line or a deviation from it, "SETTING: VALUE", affects a score of `result`.
+bool affects_scores(const std::string& choice, const EvaluationResult& result) {
+  // The settings of single metrics, each with the common beginning of those metrics' keys.
+  constexpr std::pair<std::string_view, std::string_view> kMetricSettings[] = {
+      {"PSNR:", "psnr"},     {"PSNR-Y:", "psnr_y"}, {"SSIM:", "ssim"},
+      {"SSIM-Y:", "ssim_y"}, {"LPIPS:", "lpips"},   {"CLIP-IQA:", "clipiqa"},
+      {"DOVER:", "dover"},   {"E_warp:", "ewarp"},  {"luma pulse:", "luma_pulse"}};
+  for (const auto& setting : kMetricSettings) {
+    if (!choice.starts_with(setting.first)) continue;
+    return std::ranges::any_of(
+        result.means, [&](const auto& mean) { return mean.first.starts_with(setting.second); });
+  }
+  const bool concerns_pairs = choice.starts_with("pairs:") || choice.starts_with("border:") ||
+                              choice.starts_with("sizes and lengths:");
+  return !concerns_pairs || std::ranges::any_of(result.clips, [](const ClipResult& clip) {
+    return !clip.reference.empty();
+  });
+}
+
+std::string protocol_summary(const EvaluationResult& result) {
+  std::string text = fmt::format("Protocol {}\n", result.protocol);
+  for (const auto& choice : result.protocol_text) {
+    if (affects_scores(choice, result)) text += fmt::format("  {}\n", display_text(choice));
+  }
+  for (const auto& choice : result.deviations) {
+    if (!affects_scores(choice, result)) continue;
+    text += fmt::format("deviation from the protocol: {}\n", display_text(choice));
+  }
+  return text;
+}
+
 /// What a reader must know before comparing a set's means with the published ones.
 std::string summary_remarks(const SetResult& set) {
   const EvaluationResult& result = set.result;
@@ -142,7 +174,7 @@ std::string to_text(const std::vector<SetResult>& sets) {
     }
     remarks += summary_remarks(set);
   }
-  return fmt::format("Summary\n{}{}{}", table(rows, 2), kDirections, remarks);
+  return fmt::format("Summary {}{}{}", kDirections, remarks, table(rows, 2));
 }
 
 std::string to_text(const EvaluationResult& result) {
@@ -162,15 +194,8 @@ std::string to_text(const EvaluationResult& result) {
     if (metric.reason.starts_with(kRunOasisModels)) continue;  // `evaluate` has warned of these
     remarks += fmt::format("{}: not computed: {}\n", metric.key, metric.reason);
   }
-  std::string text = table(rows) + kDirections + remarks + published_text(result, columns);
-  text += fmt::format("\nProtocol {}\n", result.protocol);
-  for (const auto& choice : result.protocol_text) {
-    text += fmt::format("  {}\n", display_text(choice));
-  }
-  for (const auto& choice : result.deviations) {
-    text += fmt::format("deviation from the protocol: {}\n", display_text(choice));
-  }
-  return text;
+  return fmt::format("{}{}{}\nScores {}{}", protocol_summary(result), remarks,
+                     published_text(result, columns), kDirections, table(rows));
 }
 
 std::string to_text(const Comparison& comparison) {

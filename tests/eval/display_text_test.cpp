@@ -22,6 +22,7 @@ TEST_F(EvalTest, ProtocolIsRewordedForDisplayButNotInJson) {
     result.protocol_text.push_back(setting + ": ");
     result.protocol_text.back() += value;
   }
+  result.means = {{"lpips", 0.2}, {"ewarp_dis", 1.0}};
   result.deviations = deviations(load_protocol("dove"), used);
   write_page(result, folder_ / "page.html");
   const std::string page = test::read_file(folder_ / "page.html");
