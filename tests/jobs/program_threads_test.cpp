@@ -36,8 +36,18 @@ TEST_F(ProgramThreads, KeepTheDefaultUnderValgrind) {
 }
 
 TEST_F(ProgramThreads, ReplaceNoFunctionOfTheCLibrary) {
-  ASSERT_EQ(shell("nm -D \"$(command -v oasis-infer)\" | grep -w getenv"), 0) << said();
-  EXPECT_THAT(said(), ::testing::HasSubstr("U getenv"));
+  // Prints the functions that both a file and the C library export.
+  write_file("replaced.sh", R"sh(set -eo pipefail
+functions() { nm -D --defined-only "$1" | awk '$2 ~ /^[TWi]$/ { sub(/@.*/, "", $3); print $3 }' | sort -u; }
+functions "$(ldd "$(command -v oasis-infer)" | awk '$1 ~ /^libc\.so/ { print $3 }')" > libc.txt
+functions "$1" | comm -12 - libc.txt
+)sh");
+  ASSERT_EQ(shell("bash replaced.sh '" OASIS_THREE_CPUS "'"), 0) << said();
+  EXPECT_THAT(said(), ::testing::HasSubstr("sched_getaffinity\n"));
+  for (const std::string program : {"infer", "models"}) {
+    ASSERT_EQ(shell("bash replaced.sh \"$(command -v oasis-" + program + ")\""), 0) << said();
+    EXPECT_EQ(said(), "") << program;
+  }
 }
 
 TEST_F(ProgramThreads, BindingLeavesThemAllCpus) {
