@@ -25,16 +25,19 @@ TEST_F(NamesTest, EveryEntryIsInTheListOfLicences) {
   }
 }
 
-TEST_F(NamesTest, TheDefaultIsListedFirstAndTheSupersededModelLast) {
+TEST_F(NamesTest, TheDefaultIsListedFirstAndTheOlderModelsLast) {
   const auto all = Catalogue::load();
   std::vector<std::string> names;
   for (const Entry& entry : all.entries()) {
     if (entry.upscales) names.push_back(entry.name);
   }
-  ASSERT_FALSE(names.empty());
-  EXPECT_EQ(names.front(), "oasis-small-v3");
-  EXPECT_EQ(names.back(), "oasis-small");
-  EXPECT_THAT(all.at("oasis-small").summary, HasSubstr("Superseded"));
+  ASSERT_GE(names.size(), 7U);
+  EXPECT_EQ(std::vector(names.begin(), names.begin() + 3),
+            (std::vector<std::string>{"oasis-small-v3", "oasis-mini", "wan-mini"}));
+  for (auto name = names.end() - 4; name != names.end(); ++name) {
+    EXPECT_THAT(*name, testing::StartsWith("oasis-"));
+    EXPECT_THAT(all.at(*name).summary, testing::StartsWith("Older model."));
+  }
 }
 
 TEST_F(NamesTest, TheUsersOwnEntriesComeFirst) {
