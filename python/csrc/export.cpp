@@ -13,7 +13,6 @@
 
 #include "call_scope.h"
 #include "checkpoint/safetensors.h"
-#include "model/bicubic_x4.h"
 #include "model/oasis/network.h"
 #include "model/parameters.h"
 #include "network_inputs.h"
@@ -83,7 +82,7 @@ class ExportedParts : public torch::CustomClassHolder {
     check_lq(lq, prompt_.device());
     const CallScope scope;
     if (!encoder_) return projector_->forward(lq);
-    return encoder_->encode_streamed(model::bicubic_x4(lq.to(wide_)));
+    return encoder_->encode_streamed(model::upscale_for_encoder(lq.to(wide_), about_));
   }
 
   at::Tensor decode(const at::Tensor& latent, const at::Tensor& lq) const {

@@ -119,7 +119,7 @@ at::Tensor on_each_frame(const at::Tensor& video, const Step& step) {
 class RescalerEncoder final : public Encoder {
  public:
   RescalerEncoder(const WanVaeConfig& latent, std::int64_t width, const at::TensorOptions& weights)
-      : basis_(latent), branch_({kRescalerChannels, width, 3}, weights) {}
+      : basis_(latent), branch_({kRescalerChannels, width, 3}, weights), width_(width) {}
 
   at::Tensor encode(const at::Tensor& video) const override {
     return basis_.to_latent(downscale(video));
@@ -130,6 +130,14 @@ class RescalerEncoder final : public Encoder {
     std::vector<at::Tensor> parts = video.split(kRescalerGroup, 2);
     for (at::Tensor& part : parts) part = downscale(part);
     return basis_.to_latent(at::cat(parts, 2));
+  }
+
+  /// A group has three copies of its frames and two hidden activations, at most in float32. The
+  /// downscaled clip exists five times while it is transformed.
+  EncoderCost cost(std::int64_t frames, std::int64_t pixels, bool /*fused*/) const override {
+    const std::int64_t small = pixels / (kScale * kScale);
+    const std::int64_t group = kRescalerGroup * small * (3 * kRescalerChannels + 2 * width_);
+    return {4 * (group + 5 * (frames + 3) * 3 * small), group};
   }
 
   const nn::NamedTensors& parameters() const override { return branch_.parameters(); }
@@ -145,6 +153,7 @@ class RescalerEncoder final : public Encoder {
 
   LatentBasis basis_;
   ResidualBranch branch_;
+  std::int64_t width_;
 };
 
 class RescalerDecoder final : public FramewiseDecoder {

@@ -46,7 +46,8 @@ class WanDecoder final : public Decoder {
 
 class WanEncoder final : public Encoder {
  public:
-  WanEncoder(const WanVaeConfig& vae, const at::TensorOptions& weights) : network_(vae, weights) {}
+  WanEncoder(const WanVaeConfig& vae, const at::TensorOptions& weights)
+      : network_(vae, weights), vae_(vae) {}
 
   at::Tensor encode(const at::Tensor& video) const override { return network_.encode(video); }
   at::Tensor encode_streamed(const at::Tensor& video) const override {
@@ -55,8 +56,24 @@ class WanEncoder final : public Encoder {
   }
   const nn::NamedTensors& parameters() const override { return network_.parameters(); }
 
+  /// The layers remember 14 frames of the outermost level. A step needs as much for each of its
+  /// frames as in the decoder (`step_bytes` and `gpu_bytes`).
+  EncoderCost cost(std::int64_t frames, std::int64_t pixels, bool fused) const override {
+    const at::Tensor& weight = parameters().front().second;
+    const std::int64_t element = weight.element_size(), frame = vae_.dim * pixels;
+    const std::int64_t step = std::clamp<std::int64_t>(frames - 1, 1, frames_per_latent);
+    std::int64_t per_frame = fused ? 3 : (element == 2 ? 10 : 6), filters = 0;
+    if (weight.is_cpu()) {
+      per_frame = element == 2 ? 4 : 10;
+      const std::int64_t widest = vae_.dim * std::ranges::max(vae_.dim_mult);
+      filters = element == 2 ? 0 : nn::video_conv_filter_bytes(widest, widest);
+    }
+    return {(14 + per_frame * step + 2) * frame * element + filters, (step + 2) * frame};
+  }
+
  private:
   WanVaeEncoder network_;
+  WanVaeConfig vae_;
 };
 
 /// A residual block of two 3x3x3 convolutions, with a 1x1x1 shortcut where the width changes.

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "config/words.h"
 #include "core/files/special_file.h"
 #include "model/model_files.h"
 #include "model/oasis/projector.h"
@@ -25,6 +26,24 @@ void read_head_map(const std::filesystem::path& folder, ModelDescription& about)
               window.frames, window.rows, window.cols);
   }
   about.window = window;
+}
+
+/// The key `encodes_lq` is a filter's name or a boolean, where true means bicubic.
+void read_lq_encoding(const config::ConfigNode& node, ModelDescription& about) {
+  const std::string filter = config::small_letters(node.text("encodes_lq", ""));
+  if (filter == "bilinear") about.lq_filter = LqFilter::bilinear;
+  try {
+    about.encodes_lq =
+        filter == "bilinear" || filter == "bicubic" || node.boolean("encodes_lq", false);
+  } catch (const Error&) {
+    node.fail("encodes_lq", "'encodes_lq' should be bilinear, bicubic, true or false");
+  }
+}
+
+/// Bicubic is written as true, because checkpoints identify their start model by this text.
+const char* lq_encoding_text(const ModelDescription& about) {
+  if (!about.encodes_lq) return "";
+  return about.lq_filter == LqFilter::bilinear ? "encodes_lq: bilinear\n" : "encodes_lq: true\n";
 }
 
 void require_fit(const nn::HeadMap& map, const WanDitConfig& dit) {
@@ -57,7 +76,7 @@ ModelDescription read_model_description(const ModelFolder& folder) {
   const config::ConfigNode projector = node.child("projector");
   about.projector = projector_mode_from(projector.text("mode"));
   projector.reject_unknown();
-  about.encodes_lq = node.boolean("encodes_lq", false);
+  read_lq_encoding(node, about);
   about.decoder = read_decoder(node.child("decoder"), about.vae);
   about.timestep = node.number("timestep", about.timestep);
   about.sigma = node.number("sigma", about.timestep / 1000);
@@ -86,7 +105,7 @@ std::string architecture_text(const ModelDescription& about) {
   const std::string text = sizes_text(about.dit, about.vae) +
                            fmt::format("projector: {{mode: {}}}\ndecoder: {}\n",
                                        to_string(about.projector), about.decoder->text()) +
-                           (about.encodes_lq ? "encodes_lq: true\n" : "");
+                           lq_encoding_text(about);
   const nn::AttentionWindow& window = about.head_map ? about.head_map->window : about.window;
   return text + fmt::format("timestep: {}\nsigma: {}\nwindow: [{}, {}, {}]\nprompt: {}\n",
                             about.timestep, about.sigma, window.frames, window.rows, window.cols,
@@ -127,8 +146,9 @@ std::string weights_name(const ModelFolder& model, const std::string& part, bool
 }
 
 bool projector_is_fit(const ModelFolder& model) {
-  if (read_model_description(model).trained) return true;
+  const ModelDescription about = read_model_description(model);
   const std::string origin = read_metadata(model, "projector.safetensors")["origin"];
+  if (origin.empty()) return about.trained && !about.encodes_lq;
   return origin == "ridge" || origin == "trained";
 }
 

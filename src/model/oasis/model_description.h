@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -14,14 +15,18 @@
 
 namespace oasis::model {
 
+/// The filter that upscales the LQ frames for the VAE encoder.
+enum class LqFilter : std::uint8_t { bicubic, bilinear };
+
 /// The contents of an OASIS model's `model.yaml` and `head_map.yaml` (docs/interfaces.md).
 struct ModelDescription : ModelCard {
   WanDitConfig dit;
   WanVaeConfig vae;  ///< Its `z_dim` and statistics describe the latent, whichever decoder is used.
   ProjectorMode projector = ProjectorMode::native_2x;
-  /// If true, the LQ latent z_L comes from encoding the bicubic x4 frames instead of from the
+  /// If true, the LQ latent z_L comes from encoding the upscaled frames instead of from the
   /// projector (Table 3b of the paper).
   bool encodes_lq = false;
+  LqFilter lq_filter = LqFilter::bicubic;  ///< Is stored only with `encodes_lq`.
   std::shared_ptr<const DecoderConfig> decoder;
   double timestep = 799;
   double sigma = 0.799;
@@ -71,8 +76,9 @@ std::filesystem::path averaged_weights_file(const std::filesystem::path& folder,
 std::string weights_name(const ModelFolder& model, const std::string& part, bool raw = false);
 
 /// Returns whether the projector has been fitted or trained, rather than randomly initialised:
-/// model.yaml says `trained: true`, or the metadata entry `origin` of `projector.safetensors` is
-/// `ridge` or `trained`. Throws `oasis::Error` if a file cannot be read.
+/// the metadata entry `origin` of `projector.safetensors` is `ridge` or `trained`. Without that
+/// entry, a trained model's projector counts as trained unless the model `encodes_lq`. Throws
+/// `oasis::Error` if a file cannot be read.
 bool projector_is_fit(const ModelFolder& model);
 
 }  // namespace oasis::model

@@ -76,7 +76,8 @@ Network Network::load(const ModelFolder& model, const LoadOptions& options, Weig
 }
 
 at::Tensor Network::project(const at::Tensor& lq) const {
-  return about.encodes_lq ? encoder->encode_streamed(bicubic_x4(lq)) : projector->forward(lq);
+  if (!about.encodes_lq) return projector->forward(lq);
+  return encoder->encode_streamed(upscale_for_encoder(lq, about));
 }
 
 at::Tensor Network::restore(const at::Tensor& z_l) const {
@@ -122,6 +123,13 @@ std::unique_ptr<Encoder> load_encoder(const ModelFolder& model, const ModelDescr
   auto encoder = about.decoder->make_encoder(about.vae, weights_options(options));
   load_weights_into(encoder->parameters(), model, path.filename());
   return encoder;
+}
+
+at::Tensor upscale_for_encoder(const at::Tensor& lq, const ModelDescription& about) {
+  if (about.lq_filter == LqFilter::bicubic) return bicubic_x4(lq);
+  return at::upsample_bilinear2d(lq.flatten(0, 1), {kScale * lq.size(3), kScale * lq.size(4)},
+                                 /*align_corners=*/false)
+      .unflatten(0, {lq.size(0), lq.size(1)});
 }
 
 std::unique_ptr<Decoder> load_decoder(const ModelFolder& model, const ModelDescription& about,

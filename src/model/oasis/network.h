@@ -28,6 +28,9 @@ Network load_for_use(const ModelFolder& model, const LoadOptions& options);
 std::unique_ptr<Encoder> load_encoder(const ModelFolder& model, const ModelDescription& about,
                                       const LoadOptions& options);
 
+/// Upscales `[B, 3, F, h, w]` by 4 with the model's `lq_filter`, which gives the encoder's input.
+at::Tensor upscale_for_encoder(const at::Tensor& lq, const ModelDescription& about);
+
 /// The decoder alone.
 std::unique_ptr<Decoder> load_decoder(const ModelFolder& model, const ModelDescription& about,
                                       const LoadOptions& options, WeightsChoice choice);

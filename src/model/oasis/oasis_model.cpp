@@ -176,8 +176,20 @@ LatentCost OasisModel::latent_cost(std::int64_t frames, std::int64_t height,
   const std::int64_t tokens = ((frames + 2) / 4 + 1) * height * width / 16;
   const std::int64_t latent = 4 * tokens * about().vae.z_dim * fp32_bytes;
   const auto& map = about().head_map;
-  return {latent, map ? nn::mask_cache_bytes(map->layers, tokens) : 0,
-          4 * latent + dit_bytes(about().dit, element, tokens), tokens * about().dit.ffn_dim};
+  LatentCost cost{latent, map ? nn::mask_cache_bytes(map->layers, tokens) : 0,
+                  4 * latent + dit_bytes(about().dit, element, tokens),
+                  tokens * about().dit.ffn_dim};
+  if (!about().encodes_lq) return cost;
+  // The encoder runs before the DiT, on the upscaled clip. Upscaling may hold that clip twice.
+  const std::int64_t upscaled = result_bytes({frames, height, width});
+  const bool fused = device().is_cuda() && card_use(device()) == CardUse::kernels;
+  const EncoderCost encoder =
+      network_.encoder->cost(frames, kScale * height * kScale * width, fused);
+  cost.working_bytes =
+      std::max({cost.working_bytes, 2 * upscaled, upscaled + encoder.bytes + 2 * latent});
+  cost.largest_tensor =
+      std::max({cost.largest_tensor, upscaled / fp32_bytes, encoder.largest_tensor});
+  return cost;
 }
 
 std::int64_t OasisModel::largest_tensor(std::int64_t frames, std::int64_t height,
