@@ -100,12 +100,29 @@ void add_init(CLI::App& command, convert::InitOptions& options) {
   add_out(command, options.out);
 }
 
+void add_one_step_options(CLI::App& command, convert::WanOptions& options) {
+  command
+      .add_flag("--trained", options.trained,
+                "The DiT is already a one-step x4 upscaler; needs --encode-lq")
+      ->needs("--dit");
+  command
+      .add_option("--encode-lq", options.encode_lq,
+                  "Instead of the projector, use the VAE encoder on the LQ frames, upscaled by "
+                  "this filter")
+      ->check(CLI::IsMember({"bicubic", "bilinear"}));
+  command.add_option("--timestep", options.timestep, "Timestep of the DiT (default: 799)");
+  command.add_option("--sigma", options.sigma,
+                     "Step size in latent - sigma * DiT(latent) (default: timestep / 1000)");
+}
+
 void add_wan(CLI::App& command, convert::WanOptions& options) {
   command
       .add_option("--dit", options.dit,
-                  "DiT weights: safetensors file, index or folder. Without --dit, the DiT, VAE "
-                  "and umT5 default to the files installed by oasis-models get")
+                  "DiT weights: .pth or safetensors file, index or folder. Without --dit, the DiT, "
+                  "VAE and umT5 default to the files installed by oasis-models get")
       ->option_text("PATH");
+  command.add_option("--dit-prefix", options.dit_prefix,
+                     "If the file holds several DiTs, the one to take, such as dit_ema");
   command
       .add_option("--vae", options.vae, "Wan VAE weights: .pth file, safetensors file or folder")
       ->option_text("PATH");
@@ -119,6 +136,13 @@ void add_wan(CLI::App& command, convert::WanOptions& options) {
                   "installed umT5 if "
                   "--dit is omitted too; with no umT5, the prompt embedding is zero)")
       ->option_text("PATH");
+  command
+      .add_option("--prompt", options.prompt,
+                  "Instead of --t5, a prompt embedding [n, 4096] or [1, n, 4096]: .pth or "
+                  "safetensors file")
+      ->option_text("FILE")
+      ->excludes("--t5");
+  add_one_step_options(command, options);
   command
       .add_option(
           "--heads", options.heads,
@@ -279,7 +303,7 @@ int run(int argc, char** argv) {
   add_init(
       *app.add_subcommand("init", "Create a randomly initialised model, to train from scratch"),
       init);
-  add_wan(*app.add_subcommand("wan", "Convert the published Wan2.1 checkpoints"), wan);
+  add_wan(*app.add_subcommand("wan", "Convert Wan2.1, or an upscaler trained from it"), wan);
   auto* realesrgan = app.add_subcommand("realesrgan", "Convert an ESRGAN, Compact or SPAN network");
   realesrgan
       ->add_option(

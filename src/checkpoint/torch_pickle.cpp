@@ -304,7 +304,52 @@ PthFile read_dictionary(const std::shared_ptr<const MappedFile>& file, PthArchiv
   return result;
 }
 
+/// Collects the tensors below a value of a pickle under their dotted paths.
+struct TensorCollector {
+  const PickleTree& tree;
+  TensorBuilder builder;
+  std::string where;
+  StateDict tensors = {};
+  /// A container is entered only once, since it may hold itself or stand under many keys.
+  std::set<std::uint32_t> entered = {};
+
+  void collect(std::uint32_t index, const std::string& name) {
+    constexpr std::size_t longest_name = 1024;  // this also limits the depth of the recursion
+    const PickleValue& value = tree[index];
+    const bool keyed = value.kind == PickleKind::dictionary;
+    const bool container =
+        keyed || value.kind == PickleKind::list || value.kind == PickleKind::tuple;
+    if (!is_tensor(tree, index) && !(container && entered.insert(index).second)) return;
+    if (name.size() > longest_name) {
+      throw unreadable(where, "a path of keys exceeds the limit of {} bytes", longest_name);
+    }
+    if (!container) {
+      const at::Tensor tensor = builder.build(index, where + ": " + quoted_name(name));
+      if (tensors.emplace(name, tensor).second) return;
+      throw unreadable(where, "the key {} occurs twice", quoted_name(name));
+    }
+    const std::string prefix = index == tree.root_index() ? "" : name + ".";
+    for (std::size_t i = keyed ? 1 : 0; i < value.items.size(); i += keyed ? 2 : 1) {
+      const auto key = keyed ? key_text(tree[value.items[i - 1]]) : std::to_string(i);
+      if (key) collect(value.items[i], prefix + *key);
+    }
+  }
+};
+
 }  // namespace
+
+AllTensors read_all_pth_tensors(const std::filesystem::path& path) {
+  const auto file = MappedFile::open(path);
+  PthArchive archive = open_pth_archive(file);
+  TensorCollector collector{archive.tree, TensorBuilder(file, archive), path.string()};
+  collector.collect(archive.tree.root_index(), "");
+  if (collector.tensors.empty()) {
+    throw unreadable(path, "it holds no tensor (is it a whole module?); save model.state_dict()");
+  }
+  std::set<std::pair<const PickleValue*, int>> searched;
+  return {std::move(collector.tensors),
+          path_to_weights(archive.tree, archive.tree.root(), searched).value_or("")};
+}
 
 PthFile read_pth(const std::filesystem::path& path, const std::string& select) {
   const auto file = MappedFile::open(path);

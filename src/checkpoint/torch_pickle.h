@@ -27,6 +27,16 @@ PthFile read_pth(const std::filesystem::path& path, const std::string& select = 
 /// first.
 PthFile read_pth_weights(const std::filesystem::path& path);
 
+/// Every tensor of a weight file.
+struct AllTensors {
+  /// Named by their dotted paths through dictionaries and lists. A lone tensor has an empty name.
+  StateDict tensors;
+  std::string usual = {};  ///< the path of the dictionary that `read_pth_weights` would select
+};
+
+/// Reads every tensor of a checkpoint, however its modules are nested. Other values are ignored.
+AllTensors read_all_pth_tensors(const std::filesystem::path& path);
+
 /// The same for a file that holds one tensor and no dictionary around it.
 at::Tensor read_pth_tensor(const std::filesystem::path& path);
 

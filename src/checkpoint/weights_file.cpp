@@ -21,19 +21,26 @@ std::string head_of(const std::filesystem::path& file) {
   return head;
 }
 
-}  // namespace
-
-bool is_safetensors(const std::filesystem::path& file) { return head_of(file).back() == '{'; }
-
-StateDict load_weights(const std::filesystem::path& path) {
+bool holds_safetensors(const std::filesystem::path& path) {
   std::error_code error;
   const std::string head = head_of(path);
   const bool pickled = head.starts_with("PK") || head.starts_with('\x80');
   // If the first bytes match neither format, the file extension decides.
   const bool named = path.extension() == ".safetensors" || path.extension() == ".json";
-  const bool plain =
-      std::filesystem::is_directory(path, error) || head.back() == '{' || (named && !pickled);
-  StateDict weights = plain ? load_safetensors(path) : read_pth_weights(path).tensors;
+  return std::filesystem::is_directory(path, error) || head.back() == '{' || (named && !pickled);
+}
+
+}  // namespace
+
+bool is_safetensors(const std::filesystem::path& file) { return head_of(file).back() == '{'; }
+
+AllTensors load_all_tensors(const std::filesystem::path& path) {
+  return holds_safetensors(path) ? AllTensors{load_safetensors(path)} : read_all_pth_tensors(path);
+}
+
+StateDict load_weights(const std::filesystem::path& path) {
+  StateDict weights =
+      holds_safetensors(path) ? load_safetensors(path) : read_pth_weights(path).tensors;
   // Strip the name prefixes that wrappers such as DistributedDataParallel, torch.compile and
   // Lightning modules add.
   while (!weights.empty()) {

@@ -202,8 +202,10 @@ void replace_decoder(const StudentOptions& options) {
   StagedFolder folder(options.out);
   // The encoder stays with the teacher: a folder tells its shape by the Wan decoder's.
   copy_weights(source, folder.path(), {"decoder", "vae_encoder"});
+  if (about.encodes_lq) model::copy_fixed_weights(source, folder.path());
   model::initialise_decoder(folder.path(), about, options.seed);
   model::write_model_description(folder.path(), about);
+  require_usable_encoder(folder.path());
   folder.finish();
   log::info("{}: {} with a new decoder ({}, widths {}); train it with train.parts: decoder",
             options.out.string(), about.name, options.kind, fmt::join(options.widths, ", "));
@@ -246,6 +248,15 @@ void copy_all_but_dit(const model::ModelFolder& from, const fs::path& to, bool r
                                   read_metadata(from, part + ".safetensors"));
   }
   model::copy_fixed_weights(from, to);
+}
+
+void require_usable_encoder(const fs::path& folder) {
+  const model::ModelDescription about = model::read_model_description(folder);
+  if (!about.encodes_lq) return;
+  checkpoint::require_fit(
+      about.decoder->make_encoder(about.vae, at::TensorOptions(at::kMeta))->parameters(),
+      model::read_weights(folder, "vae_encoder.safetensors"),
+      "a light decoder can be combined only with the published Wan encoder");
 }
 
 void update_hashes(const fs::path& folder) {

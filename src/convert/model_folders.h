@@ -63,6 +63,10 @@ void pack(const PackOptions& options);
 /// Of projector and decoder it takes the weights in use, or the `raw` ones, under plain names.
 void copy_all_but_dit(const model::ModelFolder& from, const std::filesystem::path& to, bool raw);
 
+/// Throws `oasis::Error` (unreadable_input) if the model in `folder` encodes its input, but its
+/// encoder does not have the shape that model.yaml implies.
+void require_usable_encoder(const std::filesystem::path& folder);
+
 /// Puts the hashes of a model folder's files as they are into its model.yaml.
 void update_hashes(const std::filesystem::path& folder);
 

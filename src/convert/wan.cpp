@@ -16,8 +16,10 @@
 #include "checkpoint/strict_json.h"
 #include "checkpoint/weights_file.h"
 #include "convert/credit.h"
+#include "convert/find_dit.h"
 #include "convert/model_folders.h"
 #include "convert/prompt_check.h"
+#include "convert/prompt_file.h"
 #include "core/files/staged_folder.h"
 #include "core/precision.h"
 #include "model/decoders/taehv_net.h"
@@ -128,6 +130,7 @@ fs::path transformer_path(const fs::path& dit) {
 model::Credit settle_credit(const WanOptions& options) {
   const fs::path file = checkpoint::model_file(transformer_path(options.dit));
   model::Credit credit = credit_of(file, options.out, options.credit);
+  if (options.trained) return credit;
   if (options.credit.name.empty()) credit.name = "oasis-from-wan";
   if (options.credit.provenance.empty()) {
     credit.provenance += "; projector initialised at random; not trained for upscaling";
@@ -137,11 +140,14 @@ model::Credit settle_credit(const WanOptions& options) {
 
 // Each of these writes its files into `folder` and fills in what `about` says of them.
 
-void convert_dit(const WanOptions& options, const fs::path& folder,
-                 model::ModelDescription& about) {
+/// Returns the file's other tensors.
+StateDict convert_dit(const WanOptions& options, const fs::path& folder,
+                      model::ModelDescription& about) {
   const fs::path path = transformer_path(options.dit);
-  Source source = open_source("DiT", path);
-  source.tensors = checkpoint::ScaledWeights(std::move(source.tensors), path).values();
+  if (!fs::exists(path)) throw unreadable(path, "no such file (for the DiT)");
+  FoundDit found = find_dit(path, {options.dit_prefix, /*takes_usual=*/!options.trained});
+  log::info("DiT: found {} tensors in {}", found.tensors.size(), path.string());
+  Source source{"DiT", path, checkpoint::ScaledWeights(std::move(found.tensors), path).values()};
   const bool diffusers = std::any_of(source.tensors.begin(), source.tensors.end(), [](auto& entry) {
     return entry.first.find(".attn1.to_q.") != std::string::npos;
   });
@@ -162,12 +168,13 @@ void convert_dit(const WanOptions& options, const fs::path& folder,
             about.dit.num_heads, model::parameter_count(about.dit));
   about.precision = precision_name(stored_precision(source.tensors, options));
   write_weights(folder / "dit.safetensors", source.tensors, options);
+  return std::move(found.left_out);
 }
 
 /// The encoder, which training needs and upscaling does not, and the decoder unless a TAEHV takes
 /// its place.
-void convert_vae(const WanOptions& options, const fs::path& folder,
-                 model::ModelDescription& about) {
+void convert_vae(const WanOptions& options, const fs::path& folder, model::ModelDescription& about,
+                 const StateDict& beside_dit) {
   Source source = open_source("Wan VAE", options.vae);
   const bool diffusers = model::has_diffusers_vae_names(source.tensors);
   if (diffusers) source.tensors = model::vae_from_diffusers(source.tensors, about.vae);
@@ -179,6 +186,7 @@ void convert_vae(const WanOptions& options, const fs::path& folder,
   auto all = decoder.parameters();
   all.insert(all.end(), encoder.parameters().begin(), encoder.parameters().end());
   checkpoint::require_fit(all, source.tensors, source.path);
+  if (options.trained) refuse_changed_vae(beside_dit, source.tensors, options.dit);
 
   const auto write_half = [&](const char* file, const auto& parameters) {
     StateDict half;
@@ -249,6 +257,44 @@ void convert_prompt(const WanOptions& options, const fs::path& folder,
               "not needed for the single token of the empty prompt");
 }
 
+void refuse_contradictions(const WanOptions& options) {
+  const auto require = [](bool holds, const char* message) {
+    if (!holds) throw Error(ExitCode::usage, message);
+  };
+  const auto within = [](std::optional<double> value, double most) {
+    return !value || (*value >= 0 && *value <= most);
+  };
+  require(within(options.timestep, 1000), "--timestep must be from 0 to 1000");
+  require(within(options.sigma, 1), "--sigma must be from 0 to 1");
+  require(!options.trained || !options.encode_lq.empty(),
+          "--trained needs --encode-lq bilinear or bicubic: otherwise the model would read its "
+          "input through a random projector");
+  require(options.encode_lq.empty() || !options.vae.empty(),
+          "--encode-lq needs the VAE's encoder: pass --vae");
+  require(!options.vae.empty() || !options.taehv.empty(),
+          "a decoder is required: pass --vae or --taehv");
+}
+
+/// Sets how the model takes its one step, and writes its random projector.
+void configure_step(const WanOptions& options, const fs::path& folder,
+                    model::ModelDescription& about) {
+  about.trained = options.trained;
+  about.encodes_lq = !options.encode_lq.empty();
+  if (options.encode_lq == "bilinear") about.lq_filter = model::LqFilter::bilinear;
+  about.timestep = options.timestep.value_or(about.timestep);
+  about.sigma = options.sigma.value_or(about.timestep / 1000);
+  model::initialise_projector(folder, about, options.seed);
+  if (!about.encodes_lq && !options.timestep && !options.sigma) return;
+  log::info("timestep {}, sigma {}; the latent comes from the {}", about.timestep, about.sigma,
+            about.encodes_lq ? "encoder, after " + options.encode_lq + " upscaling" : "projector");
+  // Resumed jobs and stored scores recognise a model by the hashes of its files. With the settings
+  // in this file, they can tell two conversions of one checkpoint apart.
+  const fs::path file = model::raw_weights_file(folder, "projector");
+  checkpoint::write_safetensors(
+      file, checkpoint::load_safetensors(file),
+      {{"origin", "random"}, {"converted_for", model::architecture_text(about)}});
+}
+
 /// What was not given is taken from what oasis-models has fetched.
 void add_fetched_files(WanOptions& options) {
   options.dit = catalogue::installed_file("diffusion_pytorch_model.safetensors");
@@ -260,7 +306,7 @@ void add_fetched_files(WanOptions& options) {
   if (options.vae.empty() && options.taehv.empty()) {
     options.vae = catalogue::installed_file("Wan2.1_VAE.pth");
   }
-  if (options.t5.empty()) {
+  if (options.t5.empty() && options.prompt.empty()) {
     options.t5 = catalogue::installed_file("models_t5_umt5-xxl-enc-bf16.pth");
   }
 }
@@ -270,26 +316,32 @@ void add_fetched_files(WanOptions& options) {
 void from_wan(WanOptions options) {
   const at::NoGradGuard no_grad;
   if (options.dit.empty()) add_fetched_files(options);
-  if (options.vae.empty() && options.taehv.empty()) {
-    throw Error(ExitCode::usage, "a decoder is required: pass --vae or --taehv");
-  }
+  refuse_contradictions(options);
   StagedFolder folder(options.out);
   model::ModelDescription about = model::wan_1_3b_description();
   about.projector = model::projector_mode_from(options.projector);
-  convert_dit(options, folder.path(), about);
-  if (!options.vae.empty()) convert_vae(options, folder.path(), about);
+  const StateDict beside_dit = convert_dit(options, folder.path(), about);
+  if (!options.vae.empty()) convert_vae(options, folder.path(), about, beside_dit);
   if (!options.taehv.empty()) convert_taehv(options, folder.path(), about);
-  if (options.t5.empty()) {
-    log::warn("no umT5 file: the model uses a zero prompt, which is not Wan's empty prompt");
+  if (!options.prompt.empty()) {
+    import_prompt(options.prompt, options.trained, folder.path(), about);
+  } else if (options.t5.empty()) {
+    log::warn(
+        "no umT5 file: the model uses a zero prompt, which is not Wan's empty prompt; pass "
+        "--prompt or --t5{}",
+        options.trained ? ", unless it was trained with a zero prompt" : "");
   } else {
     convert_prompt(options, folder.path(), about);
   }
-  model::initialise_projector(folder.path(), about, options.seed);
+  configure_step(options, folder.path(), about);
   static_cast<model::Credit&>(about) = settle_credit(options);
   model::write_model_description(folder.path(), about);
+  require_usable_encoder(folder.path());
   folder.finish();
   warn_of_licence(options.out, about);
-  log::info("{}: done; train it before use (the projector is random)", options.out.string());
+  log::info("{}: done; {}", options.out.string(),
+            options.trained ? "pass it to oasis-infer as --model"
+                            : "train it before use (the projector is random)");
 }
 
 void import_dit(const ImportOptions& options) {
