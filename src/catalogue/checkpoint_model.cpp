@@ -182,7 +182,7 @@ class CheckpointModel final : public model::CheckpointFiles {
   void describe_oasis(const std::string& teacher) {
     about_ = model::read_model_description(start_);
     about_.files.clear();
-    about_.encodes_lq = about_.encodes_lq || recipe_.encodes_lq;
+    train::apply_network_settings(recipe_, about_);
     about_.trained = about_.trained || recipe_.parts != train::TrainedParts::decoder ||
                      !about_.decoder->uses_latent();
     about_.provenance = train::run_provenance(state_.step, recipe_.stage, about_.name, teacher);

@@ -29,7 +29,8 @@ model::Network load_for_routing(const std::filesystem::path& path,
       folder, {options.device, options.precision},
       options.on_base ? model::WeightsChoice::raw : model::WeightsChoice::averaged,
       /*with_decoder=*/false);
-  if (encodes) {
+  if (options.timestep) network.about.timestep = *options.timestep;
+  if (encodes && options.on_base) {
     network.about.encodes_lq = true;
     network.encoder = model::load_encoder(folder, network.about, {options.device});
   }
@@ -39,6 +40,7 @@ model::Network load_for_routing(const std::filesystem::path& path,
 }  // namespace
 
 bool starts_from_encoder(const model::ModelFolder& folder, bool on_base) {
+  if (model::read_model_description(folder).encodes_lq) return true;
   if (!on_base) return false;
   if (has_file(folder, "vae_encoder.safetensors")) return true;
   if (model::projector_is_fit(folder)) return false;

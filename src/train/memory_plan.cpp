@@ -83,11 +83,15 @@ double flow_bytes(const TrainConfig& config) {
   return (32 + 300 / static_cast<double>(config.micro_batch)) * output_pixels(config) + volumes;
 }
 
-double encoder_bytes(const model::WanVaeConfig& vae, const TrainConfig& config) {
-  if (!config.needs_encoder()) return 0;
+bool runs_encoder(const model::ModelDescription& about, const TrainConfig& config) {
+  return config.needs_encoder() || (about.encodes_lq && !config.replaces_encoder);
+}
+
+double encoder_bytes(const model::ModelDescription& about, const TrainConfig& config) {
+  if (!runs_encoder(about, config)) return 0;
   // Four frames at a time, and the causal state.
   const double frames = std::min(1.0, 8 / static_cast<double>(config.data.frames));
-  return frames * output_pixels(config) * static_cast<double>(vae.dim) *
+  return frames * output_pixels(config) * static_cast<double>(about.vae.dim) *
          (2 * kFp32 + static_cast<double>(element_bytes(config)));
 }
 
@@ -112,7 +116,7 @@ std::int64_t helper_bytes(const model::ModelDescription& about, const TrainConfi
   }
   if (uses_raft(config)) bytes += 4 * kRaft;
   bytes += mask_bytes(about, config);
-  if (config.needs_encoder()) {
+  if (runs_encoder(about, config)) {
     const auto encoder = about.decoder->make_encoder(about.vae, at::TensorOptions(c10::kMeta));
     bytes += element_bytes(config) * element_count(encoder->parameters());
   }
@@ -181,9 +185,9 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
   // The optimizer's windows, when the step's other tensors are gone.
   const double gathering =
       kFp32 * (4 + world) * static_cast<double>(std::min(trained, StatePlacement().window));
-  const double most = std::max({encoder_bytes(about.vae, config), dit.peak + frames,
-                                dit.kept + frames + decoder.peak, kept + lpips_bytes(config),
-                                kept + flow_bytes(config), gathering});
+  const double most =
+      std::max({encoder_bytes(about, config), dit.peak + frames, dit.kept + frames + decoder.peak,
+                kept + lpips_bytes(config), kept + flow_bytes(config), gathering});
   plan.dit = static_cast<std::int64_t>(dit.kept);
   plan.decoder = static_cast<std::int64_t>(decoder.kept);
   plan.losses = static_cast<std::int64_t>(frames);

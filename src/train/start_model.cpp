@@ -10,6 +10,7 @@
 #include "core/files/home_path.h"
 #include "model/family.h"
 #include "model/model_files.h"
+#include "train/bundled_start.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/own_start.h"
 
@@ -73,6 +74,17 @@ model::ModelDescription describe_start(const TrainConfig& config) {
   return model::read_model_description(catalogue::folder_at(config.start));
 }
 
+model::ModelDescription describe_start(const TrainConfig& config, const ModelRecipe& settings) {
+  model::ModelDescription about = describe_start(config);
+  apply_network_settings(settings, about);
+  return about;
+}
+
+bool fits_projector_only_in_copy(const TrainConfig& config) {
+  return is_bundled_model(config.start) ||
+         (config.replaces_encoder && !model::projector_is_fit(catalogue::folder_at(config.start)));
+}
+
 fs::path original_start(const TrainConfig& config) {
   const fs::path found = catalogue::locate_model(stated_start(config)).path;
   if (!found.empty()) return found;
@@ -95,6 +107,10 @@ MissingFile missing_start(const TrainConfig& config) {
     const fs::path name = run.string() + ".yaml";
     const bool ships = fs::exists(name) || !config::find_shipped_config(name).empty();
     return {config.start, use, ships ? "oasis-train --config " + name.string() : ""};
+  }
+  if (config.replaces_encoder) {
+    return {config.start,
+            "start: a trained model, made by oasis-convert wan --trained (docs/training.md)"};
   }
   const bool mistyped = start != catalogue::kWanStart && config.parts == TrainedParts::dit &&
                         config.pretrain == Pretraining::off &&

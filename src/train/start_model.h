@@ -28,6 +28,13 @@ bool has_wan_encoder(const std::filesystem::path& model);
 /// Returns the description of `config.start`, an OASIS model, which may be a checkpoint.
 model::ModelDescription describe_start(const TrainConfig& config);
 
+/// Returns that description after `apply_network_settings`.
+model::ModelDescription describe_start(const TrainConfig& config, const ModelRecipe& settings);
+
+/// Whether the projector of the run's copy may have been fitted while that of `config.start` was
+/// not, so that the two differ.
+bool fits_projector_only_in_copy(const TrainConfig& config);
+
 /// Returns the model that the key `start` names, even where `config.start` is the run's own copy.
 std::filesystem::path original_start(const TrainConfig& config);
 

@@ -134,12 +134,13 @@ void read_heads(const ConfigNode& root, TrainConfig& config, Missing& missing) {
 /// What may be done otherwise than in the paper, which depends on the parts that learn.
 void read_variants(const ConfigNode& root, TrainConfig& config, Missing& missing) {
   const bool decoder_alone = config.parts == TrainedParts::decoder;
-  read(root, "projector_init", config.projector_init.ridge, {{"keep", false}, {"ridge", true}});
+  read(root, "projector_init", config.projector_init.ridge,
+       {{"keep", false}, {"ridge", true}, {"replace_encoder", true}});
   read(root, "projector_init_samples", config.projector_init.samples, 1);
   read(root, "projector", config.projector_learns, {{"learns", true}, {"frozen", false}});
-  config.encodes_lq = root.boolean("encodes_lq", false);
   if (config.projector_init.ridge && decoder_alone) {
-    root.fail("projector_init", "projector_init: ridge needs train.parts: dit or all");
+    root.fail("projector_init", fmt::format("projector_init: {} needs train.parts: dit or all",
+                                            root.text("projector_init")));
   }
   if (!config.supplied.samples) read_target_sharpening(root, config);
   if (config.decoded_frames == 1 && config.loss.warp > 0) {
@@ -240,7 +241,10 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
       read(root, "pretrain", config.pretrain, pretraining_names());
     }
   }
-  if (config.trains_oasis()) read_heads(root, config, missing);
+  if (config.trains_oasis()) {
+    read_heads(root, config, missing);
+    read_network_settings(root, config);
+  }
   config.precision = "bf16";
   read(root, "precision", config.precision, {{"auto", "auto"}, {"fp32", "fp32"}, {"bf16", "bf16"}});
   read_train(section("train"), config);

@@ -62,6 +62,26 @@ NetworkConfig read_network(const ConfigNode& node, bool has_start, std::int64_t&
   return network;
 }
 
+void read_network_settings(const ConfigNode& root, ModelRecipe& recipe) {
+  recipe.encodes_lq = root.boolean("encodes_lq", false);
+  recipe.replaces_encoder =
+      config::small_letters(root.text("projector_init", "")) == "replace_encoder";
+  if (recipe.encodes_lq && recipe.replaces_encoder) {
+    root.fail("encodes_lq", "encodes_lq contradicts projector_init: replace_encoder; remove one");
+  }
+  if (root.has("timestep")) read(root, "timestep", recipe.timestep.emplace(), 0, 1000);
+  if (root.has("sigma")) read(root, "sigma", recipe.sigma.emplace(), 0, 1);
+}
+
+void apply_network_settings(const ModelRecipe& recipe, model::ModelDescription& about) {
+  about.encodes_lq = recipe.encodes_lq || (about.encodes_lq && !recipe.replaces_encoder);
+  if (recipe.timestep) {
+    about.timestep = *recipe.timestep;
+    about.sigma = about.timestep / 1000;
+  }
+  about.sigma = recipe.sigma.value_or(about.sigma);
+}
+
 ModelRecipe read_saved_recipe(const ConfigNode& root) {
   ModelRecipe recipe;
   recipe.start = path_from(root.text("start", ""));
@@ -73,7 +93,7 @@ ModelRecipe read_saved_recipe(const ConfigNode& root) {
   if (root.has("rho")) recipe.rho = root.number("rho");
   read(root, "pretrain", recipe.pretrain, pretraining_names());
   read(root, "projector", recipe.projector_learns, {{"learns", true}, {"frozen", false}});
-  recipe.encodes_lq = root.boolean("encodes_lq", false);
+  read_network_settings(root, recipe);
   const std::string map = root.text("head_map", ""), word = config::small_letters(map);
   recipe.head_map = is_named_head_map(word) ? word : path_from(map).string();
   return recipe;
@@ -122,10 +142,8 @@ std::unique_ptr<TrainableModel> make_upscaler(const ModelRecipe& recipe,
                                               recipe.scale);
   }
   if (recipe.network) return std::make_unique<TrainableCompact>(start, device, precision);
-  const bool with_encoder = recipe.encodes_lq || target == LatentTarget::encoder;
-  auto model =
-      std::make_unique<TrainableOasis>(start, recipe.parts, with_encoder, device, precision);
-  if (recipe.encodes_lq) model->encode_lq();
+  auto model = std::make_unique<TrainableOasis>(
+      start, recipe.parts, target == LatentTarget::encoder, device, precision, recipe);
   if (target == LatentTarget::projector) model->use_projected_target();
   if (!recipe.projector_learns) model->freeze("projector");
   if (recipe.lora) model->add_lora(*recipe.lora, recipe.seed);

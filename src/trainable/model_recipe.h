@@ -75,7 +75,18 @@ struct ModelRecipe {
   /// Replaces the projector with the Wan encoder, run on bicubic x4 frames (the paper's Table 3b).
   /// The start model's description can also enable this.
   bool encodes_lq = false;
+  /// `projector_init: replace_encoder`: the run uses the projector, even if its start model encodes
+  /// the LQ frames.
+  bool replaces_encoder = false;
+  /// These replace the start model's values. Without `sigma`, a `timestep` implies timestep / 1000.
+  std::optional<double> timestep, sigma;
 };
+
+/// Reads the keys `encodes_lq`, `timestep` and `sigma`, and whether the encoder is replaced.
+void read_network_settings(const config::ConfigNode& root, ModelRecipe& recipe);
+
+/// Applies those settings to the description of the start model.
+void apply_network_settings(const ModelRecipe& recipe, model::ModelDescription& about);
 
 const config::Words<TrainedParts>& part_names();
 const config::Words<Pretraining>& pretraining_names();

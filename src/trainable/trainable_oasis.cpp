@@ -48,11 +48,15 @@ model::Network load_network(const model::ModelFolder& folder, TrainedParts parts
 }  // namespace
 
 TrainableOasis::TrainableOasis(const model::ModelFolder& folder, TrainedParts parts,
-                               bool with_encoder, c10::Device device, c10::ScalarType precision)
+                               bool with_encoder, c10::Device device, c10::ScalarType precision,
+                               const ModelRecipe& settings)
     : folder_(folder),
       network_(load_network(folder, parts, {device, precision})),
       dit_learns_(parts != TrainedParts::decoder) {
-  if (with_encoder && !has_encoder()) {
+  apply_network_settings(settings, network_.about);
+  if (!with_encoder && !about().encodes_lq) {
+    network_.encoder.reset();
+  } else if (!has_encoder()) {
     network_.encoder = model::load_encoder(folder, about(), {device, precision});
   }
   const bool decoder_learns = parts != TrainedParts::dit;
@@ -62,11 +66,6 @@ TrainableOasis::TrainableOasis(const model::ModelFolder& folder, TrainedParts pa
   append(decoder_learns ? trained_ : frozen_, "decoder.", network_.decoder->parameters(),
          decoder_learns);
   if (about().encodes_lq) freeze("projector");
-}
-
-void TrainableOasis::encode_lq() {
-  network_.about.encodes_lq = true;
-  freeze("projector");
 }
 
 void TrainableOasis::freeze(const std::string& part) {

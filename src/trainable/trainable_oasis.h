@@ -17,9 +17,10 @@ class TrainableOasis final : public TrainableModel {
  public:
   /// Loads a model folder. `with_encoder`: also `vae_encoder.safetensors`, the source of latent
   /// targets. Weights of DiT and decoder take `precision`; the optimizer keeps their float32
-  /// masters. `oasis::Error` names what is missing or does not fit.
+  /// masters. `settings` is passed to `apply_network_settings`. `oasis::Error` names what is
+  /// missing or does not fit.
   TrainableOasis(const model::ModelFolder& folder, TrainedParts parts, bool with_encoder,
-                 c10::Device device, c10::ScalarType precision);
+                 c10::Device device, c10::ScalarType precision, const ModelRecipe& settings = {});
 
   /// The kinds of the heads: "all_global", "all_intra", "all_window", "start" or a file.
   /// `oasis::Error` if it does not fit.
@@ -50,10 +51,6 @@ class TrainableOasis final : public TrainableModel {
   /// What is computed again in the backward pass instead of being kept: `WanDit::set_recompute` and
   /// `Decoder::set_recompute`.
   void set_recompute(bool dit, bool decoder);
-
-  /// The encoder, which must have been asked for, takes the projector's place (Table 3b). To be
-  /// called before `trained()` is handed on.
-  void encode_lq();
 
   /// "projector", "dit" or "decoder" no longer learns. To be called before `trained()` is handed
   /// on.

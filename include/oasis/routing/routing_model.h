@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "oasis/model/network.h"
@@ -22,6 +23,7 @@ struct RoutingModelOptions {
   /// encoder if the folder has one, otherwise from a projector initialised by ridge regression.
   bool on_base = false;
   ScoreOptions scores = {};
+  std::optional<double> timestep = {};  ///< if set, it replaces the model's
 };
 
 /// A model folder's transformer with all heads global, and the projector or encoder that feeds it.

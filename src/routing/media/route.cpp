@@ -66,7 +66,7 @@ std::string fingerprint(const RouteOptions& options, const RoutingModelOptions& 
       {"encoder", options.on_base ? hash_if_there(folder, "vae_encoder.safetensors") : ""},
       {"prompt", hash_if_there(folder, "empty_prompt.safetensors")},
       {"on_base", options.on_base},
-      {"timestep", about.timestep},
+      {"timestep", options.timestep.value_or(about.timestep)},
       {"window", {window.frames, window.rows, window.cols}},
       {"eps", options.eps},
       {"frames", clip.frames},
@@ -74,6 +74,9 @@ std::string fingerprint(const RouteOptions& options, const RoutingModelOptions& 
       {"lq", clip.lq},
       {"device", model.device.is_cuda() ? "cuda" : "cpu"},
       {"precision", precision_name(model.precision)}};
+  if (about.lq_filter == model::LqFilter::bilinear) {
+    json["bilinear"] = hash_if_there(folder, "vae_encoder.safetensors");
+  }
   if (clip.pipeline) {
     json["degradation"] = {options.degradation, hash_if_there(options.degradation), options.seed};
   }
@@ -210,8 +213,9 @@ RouteReport route(const RouteOptions& requested) {
   for (const std::string& entry : nn::defined_patterns(about.head_map.value_or(nn::HeadMap()))) {
     std::ranges::replace(patterns, nn::pattern_name(entry), entry);
   }
-  const RoutingModelOptions model_options{
+  RoutingModelOptions model_options{
       devices.front(), precision, options.on_base, {about.window, options.eps, patterns}};
+  model_options.timestep = options.timestep;
   check_score_options(model_options.scores);
   const auto videos = list_videos(options.videos, options.dataset, options.clip);
   const auto weights = hash_of_file(folder, weights_name(folder, "dit", options.on_base));

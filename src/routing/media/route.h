@@ -37,6 +37,7 @@ struct RouteOptions {
   std::string precision;  ///< as `parse_precision` takes it
   int threads = 0;
   data::DatasetOptions dataset = {};  ///< how `videos` is read
+  std::optional<double> timestep = {};  ///< see `RoutingModelOptions`
 };
 
 struct SkippedVideo {

@@ -62,7 +62,8 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
   for_each_sample(std::move(source), 0, samples, config.data.threads, "fitting the projector",
                   [&](const data::TrainingSample& sample) {
                     const at::Tensor lq = sample.lq.unsqueeze(0).to(device);
-                    const at::Tensor latent = encoder->encode_streamed(model::bicubic_x4(lq));
+                    const at::Tensor latent =
+                        encoder->encode_streamed(model::upscale_for_encoder(lq, about));
                     regression.add(projector.unshuffle(lq).flatten(0, 3),
                                    latent.permute({0, 2, 3, 4, 1}).flatten(0, 3));
                   });
@@ -85,39 +86,48 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
 namespace {
 
 /// `fit_projector` as the first step of a run whose configuration says `projector_init: ridge`, if
-/// the projector was never initialised nor trained; otherwise nothing.
+/// the run uses the projector and it was never initialised nor trained; otherwise nothing. A new
+/// run that replaces the encoder always fits, since the start model has not used its projector.
 void prepare_projector(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
-                       c10::Device device) {
-  if (!config.trains_oasis() || !config.projector_init.ridge || config.encodes_lq) return;
-  if (model::projector_is_fit(config.start)) return;
+                       c10::Device device, bool is_new) {
+  if (!config.trains_oasis() || !config.projector_init.ridge) return;
+  if (describe_start(config, config).encodes_lq) return;
+  const bool is_unused = is_new && describe_start(config).encodes_lq;
+  if (!is_unused && model::projector_is_fit(config.start)) return;
   const RidgeFit fit =
       fit_projector(config, std::move(source), config.projector_init.samples, device);
   log::info(
-      "{}: the projector was random and is now fitted to the encoder's latents of {} samples (R2 "
+      "{}: the projector was {} and is now fitted to the encoder's latents of {} samples (R2 "
       "{:.3f}, RMSE {:.3f}, latent std {:.3f})",
-      config.start.string(), config.projector_init.samples, fit.all.r2, fit.all.rmse,
-      fit.all.deviation);
+      config.start.string(), is_unused ? "unused" : "random", config.projector_init.samples,
+      fit.all.r2, fit.all.rmse, fit.all.deviation);
 }
 
 /// Gives the run its own copy of the start model, with a fitted projector. The fit is saved in the
-/// original too, for other runs, unless that is a bundled model or a checkpoint.
+/// original too, for other runs, unless that is a bundled model or a checkpoint, or the run
+/// replaces the encoder.
 void prepare_start(TrainConfig config, const std::shared_ptr<const data::SampleSource>& source,
                    c10::Device device) {
   const bool is_new = CheckpointFolder(config.output).steps().empty();
-  const bool is_bundled = is_bundled_model(config.start);
-  if (is_new && !is_bundled && !catalogue::model_at(config.start).checkpoint) {
-    prepare_projector(config, source, device);
+  const bool only_in_copy = config.replaces_encoder || is_bundled_model(config.start);
+  if (is_new && !only_in_copy && !catalogue::model_at(config.start).checkpoint) {
+    prepare_projector(config, source, device, is_new);
   }
   keep_start(config);
   config.start = own_start_path(config.output, config.start);
-  if (is_new || is_bundled) prepare_projector(config, source, device);
+  if (is_new || only_in_copy) prepare_projector(config, source, device, is_new);
 }
 
 /// Without an encoder there is nothing to fit it to: such a model is trained from scratch.
 void warn_of_random_projector(const TrainConfig& config, const Warn& warn) {
-  if (config.encodes_lq || model::projector_is_fit(config.start)) return;
-  const model::ModelDescription about = describe_start(config);
-  if (about.encodes_lq || !about.decoder->is_vae()) return;
+  const model::ModelDescription about = describe_start(config, config);
+  if (about.encodes_lq && config.projector_init.ridge && !config.encodes_lq) {
+    warn(
+        "the start model encodes its LQ frames, so no projector is fitted and the result keeps the "
+        "encoder: to replace it, use adapt.yaml or set projector_init=replace_encoder");
+  }
+  if (about.encodes_lq || model::projector_is_fit(config.start)) return;
+  if (!about.decoder->is_vae()) return;
   warn(
       fmt::format("the projector of {} is still random, so training starts far below bicubic: "
                   "start from the result of stage 1, or set projector_init=ridge",
@@ -157,7 +167,8 @@ nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions
   const routing::RoutingModel model(config.start, {device,
                                                    precision_from(config.precision, device),
                                                    options.on_base,
-                                                   {about.window, options.eps, options.patterns}});
+                                                   {about.window, options.eps, options.patterns},
+                                                   options.timestep});
   const auto count =
       std::min(options.count, static_cast<std::int64_t>(source->epoch_size()));  // each once
   at::Tensor scores = at::zeros(
@@ -204,6 +215,7 @@ std::string prepare_head_map(const TrainConfig& config,
   options.model = config.start;
   options.out = config.output / "routing";
   options.on_base = !about.trained;
+  options.timestep = config.timestep;
   options.device = device.str();
   options.precision = config.precision;
   const auto videos = index_with_videos(config);

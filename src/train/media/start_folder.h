@@ -17,7 +17,7 @@
 namespace oasis::train {
 
 /// Initialises the projector of the start folder (docs/method.md): ridge regression of what
-/// the Wan encoder makes of the bicubic x4 LQ, normalised, on the projector's inputs. It puts z_L
+/// the Wan encoder makes of the upscaled LQ, normalised, on the projector's inputs. It puts z_L
 /// close to the latents that the pretrained transformer knows, which random weights do not.
 ///
 /// Writes `projector.safetensors` with `origin: ridge` in its metadata, takes an older moving

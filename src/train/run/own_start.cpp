@@ -15,8 +15,8 @@
 #include "core/files/write_file.h"
 #include "model/family.h"
 #include "model/model_files.h"
-#include "train/bundled_start.h"
 #include "train/run/checkpoint_folder.h"
+#include "train/start_model.h"
 
 namespace oasis::train {
 namespace {
@@ -100,12 +100,12 @@ fs::path changed_file(const fs::path& copy, const fs::path& output) {
 }
 
 /// Whether `copy` is the run's start model. Without a saved identity, it is compared with
-/// `config.start`; a bundled model's projector may differ, since it is fitted in the copy.
+/// `config.start`; the projector may differ if it is fitted only in the copy.
 bool is_copy_of_start(const fs::path& copy, const TrainConfig& config, const ModelIdentity& saved) {
   if (!saved.empty()) return has_identity(model::model_at(copy), saved);
   ModelIdentity ours = identity_of(model::model_at(copy));
   ModelIdentity original = identity_of(catalogue::model_at(config.start));
-  if (is_bundled_model(config.start)) {
+  if (fits_projector_only_in_copy(config)) {
     ours.erase("projector.safetensors");
     original.erase("projector.safetensors");
   }
@@ -167,7 +167,7 @@ void keep_start(const TrainConfig& config) {
   const fs::path made = copy_start(config, claim.part());
   // Earlier checks compared only the hashes listed in model.yaml. Compare again now that the files
   // have been read.
-  if (!saved.empty() && !is_bundled_model(config.start) &&
+  if (!saved.empty() && !fits_projector_only_in_copy(config) &&
       !has_identity(model::model_at(made), saved)) {
     throw Error(ExitCode::usage,
                 fmt::format("start: the weights in {} have changed since the run began: restore "

@@ -13,7 +13,6 @@
 #include "model/oasis/model_description.h"
 #include "model/wan/dit_lora.h"
 #include "oasis/core/log.h"
-#include "train/bundled_start.h"
 #include "train/config/stated_settings.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/start_model.h"
@@ -58,6 +57,7 @@ KeyValues fixed_keys(const ModelRecipe& recipe) {
       {"train.parts", part_names()[static_cast<std::size_t>(recipe.parts)].first},
       {"projector", recipe.projector_learns ? "learns" : "frozen"},
       {"encodes_lq", recipe.encodes_lq ? "true" : "false"}};
+  if (recipe.replaces_encoder) keys["projector_init"] = "replace_encoder";
   if (recipe.lora) {
     const auto& targets =
         recipe.lora->targets.empty() ? model::lora_targets() : recipe.lora->targets;
@@ -73,11 +73,17 @@ KeyValues fixed_keys(const ModelRecipe& recipe) {
   return keys;
 }
 
+/// The timestep and sigma with which `recipe` trains the start model of `config`.
+KeyValues step_keys(const TrainConfig& config, const ModelRecipe& recipe) {
+  const model::ModelDescription about = describe_start(config, recipe);
+  return {{"timestep", fmt::to_string(about.timestep)}, {"sigma", fmt::to_string(about.sigma)}};
+}
+
 bool is_saved_start(const TrainConfig& config, const RunOrigin& origin) {
   if (config.start.empty()) return false;
   const model::ModelFolder start = catalogue::model_at(config.start);
   ModelIdentity saved = origin.identity;
-  if (origin.start_from_run == kOwnStart && is_bundled_model(config.start)) {
+  if (origin.start_from_run == kOwnStart && fits_projector_only_in_copy(config)) {
     // The projector may have been fitted in the copy.
     constexpr const char* projector = "projector.safetensors";
     if (saved.contains(projector)) saved[projector] = identity_of(start)[projector];
@@ -129,6 +135,9 @@ void require_same_run(const TrainConfig& config, bool reports) {
         before.start == now.start
             ? fmt::format("start: {} has changed", now.start.string())
             : fmt::format("start: {} -> {}", before.start.string(), now.start.string()));
+  }
+  if (conflicts.empty() && config.trains_oasis()) {
+    conflicts = changed_keys(step_keys(config, before), step_keys(config, now));
   }
   if (conflicts.empty() && config.trains_oasis() &&
       (identified || before.head_map != now.head_map || before.rho != now.rho)) {

@@ -1,0 +1,44 @@
+// The memory plans of a model that encodes its LQ frames.
+#include <gtest/gtest.h>
+
+#include "model/oasis/oasis_model.h"
+#include "support/folder_test.h"
+#include "tiny_training.h"
+#include "train/memory_plan.h"
+
+namespace oasis::train {
+namespace {
+
+using EncoderMemory = test::FolderTest;
+
+TEST_F(EncoderMemory, TrainingCountsTheStartModelsEncoderUnlessItIsReplaced) {
+  model::ModelDescription about = model::wan_1_3b_description();
+  TrainConfig config;
+  config.loss.latent = 0;
+  const std::int64_t with_projector = plan_memory(about, config, 1).helpers;
+  about.encodes_lq = true;
+  constexpr double encoder_in_fp32 = 4 * 53.6e6;
+  EXPECT_NEAR(static_cast<double>(plan_memory(about, config, 1).helpers - with_projector),
+              encoder_in_fp32, 1e6);
+  config.replaces_encoder = true;
+  EXPECT_EQ(plan_memory(about, config, 1).helpers, with_projector);
+}
+
+TEST_F(EncoderMemory, InferenceCountsTheUpscaledClipAndTheActivations) {
+  model::ModelDescription about = testing::smallest_with_vae();
+  const auto cost = [&](bool encodes_lq) {
+    about.encodes_lq = encodes_lq;
+    const auto folder = folder_ / (encodes_lq ? "encoder" : "projector");
+    model::initialise_model_folder(folder, about, 1);
+    return model::OasisModel::load(folder, {})->latent_cost(5, 180, 320);
+  };
+  const std::int64_t upscaled = model::result_bytes({5, 180, 320});
+  const std::int64_t activation = 4 * about.vae.dim * 720 * 1280;  // of four frames, in elements
+  EXPECT_LT(cost(false).working_bytes, upscaled);
+  const model::LatentCost encoded = cost(true);
+  EXPECT_GT(encoded.working_bytes, upscaled + 3 * activation * 4);
+  EXPECT_GE(encoded.largest_tensor, activation);
+}
+
+}  // namespace
+}  // namespace oasis::train
