@@ -1,0 +1,10 @@
+# adapt.yaml in miniature (docs/method.md). This makes its start model:
+#   oasis-train --config mini-stage1.yaml --set encodes_lq=true --set head_map=all_global --out mini-encoder
+#   oasis-train --config mini-adapt.yaml --set start=mini-encoder/model
+base: mini-stage1.yaml
+output: runs/mini-adapt
+start: mini-encoder/model
+rho: 0.4
+projector_init: replace_encoder
+lora: {rank: 32}
+train: {steps: 200}
