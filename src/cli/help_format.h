@@ -2,7 +2,6 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <regex>
 #include <sstream>
 #include <string>
 #include <utility>
@@ -78,7 +77,9 @@ class HelpFormat : public CLI::Formatter {
       }
       if (shown) text += line + "\n";
     }
-    return std::regex_replace(text, std::regex("^Examples:\n(?! )"), "");
+    const std::string heading = "Examples:\n";
+    const bool is_empty = text.starts_with(heading) && !text.starts_with(heading + " ");
+    return is_empty ? text.substr(heading.size()) : text;
   }
 
  private:
@@ -91,10 +92,13 @@ class HelpFormat : public CLI::Formatter {
     const std::string type = option.get_type_name();  // "TEXT:{a,b}", "INT:POSITIVE", ""
     if (type.empty() || option.get_items_expected_max() == 0) return "";
     if (const auto begin = type.find('{'); begin != std::string::npos) {
-      const std::string choice = type.substr(begin + 1, type.find('}') - begin - 1);
-      const std::string names =
-          std::regex_replace(choice, std::regex("->[^,]*"), "");  // strips an enum's values
-      return " " + std::regex_replace(names, std::regex(","), "|");
+      std::istringstream choices(type.substr(begin + 1, type.find('}') - begin - 1));
+      std::string names;
+      for (std::string choice; std::getline(choices, choice, ',');) {
+        names += names.empty() ? ' ' : '|';
+        names += choice.substr(0, choice.find("->"));  // strips an enum's value
+      }
+      return names;
     }
     if (type.starts_with("INT") || type.starts_with("UINT")) return " N";
     return type.starts_with("FLOAT") ? " X" : " NAME";

@@ -105,7 +105,9 @@ void refuse_changed_vae(const checkpoint::StateDict& left_out, const checkpoint:
       // A file may hold one half under a name of its own, so "encoder" and "decoder" are ignored.
       const std::size_t half =
           layer.starts_with("encoder.") || layer.starts_with("decoder.") ? 8 : 0;
-      if (!name.ends_with("." + layer.substr(half)) || tensor.sizes() != stock.sizes()) continue;
+      const std::string ending = "." + layer.substr(half);
+      const auto match = std::mismatch(ending.rbegin(), ending.rend(), name.rbegin(), name.rend());
+      if (match.first != ending.rend() || tensor.sizes() != stock.sizes()) continue;
       is_of_vae = true;
       // The tolerance allows for a copy that was rounded to 16 bits.
       is_same = is_same || tensor.to(at::kFloat).allclose(stock.to(at::kFloat), 1.0 / 128, 1e-7);
