@@ -2,6 +2,7 @@
 
 #include <device_intrinsics.h>
 
+#include "kernels/row_math.h"
 #include "kernels/vector_access.h"
 
 namespace oasis::kernels {
@@ -11,9 +12,7 @@ constexpr int kGeluThreads = 256;
 constexpr std::int64_t kElementsPerBlock = 8 * kGeluThreads;
 
 OASIS_DEVICE float gelu_tanh_value(float x) {
-  constexpr float kMinusTwoSlopesLog2e = -2.0f * 0.7978845608028654f * 1.4426950408889634f;
-  constexpr float kCubic = 0.044715f * kMinusTwoSlopesLog2e;
-  return divide_approx(x, 1.0f + exp2_approx(x * (kMinusTwoSlopesLog2e + kCubic * (x * x))));
+  return divide_approx(x, 1.0f + exp2_approx(gelu_exponent(x)));
 }
 
 template <class T, int chunk>

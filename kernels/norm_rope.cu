@@ -2,6 +2,7 @@
 
 #include <device_intrinsics.h>
 
+#include "kernels/row_math.h"
 #include "kernels/row_threads.h"
 #include "kernels/vector_access.h"
 
@@ -27,11 +28,7 @@ OASIS_DEVICE void rotate(float (&values)[chunk], const float* rotations) {
   float turns[chunk];
   load_floats(rotations, turns);
   OASIS_UNROLL for (int i = 0; i < chunk; i += 2) {
-    const float cosine = turns[i];
-    const float sine = turns[i + 1];
-    const float real = values[i] * cosine - values[i + 1] * sine;
-    values[i + 1] = values[i] * sine + values[i + 1] * cosine;
-    values[i] = real;
+    rotate_pair(values[i], values[i + 1], turns[i], turns[i + 1]);
   }
 }
 
@@ -56,9 +53,8 @@ void norm_rope_kernel(NormRopePair pair, NormRopeShape shape, const float* rotat
     load_floats(in + channel, values[item]);
     OASIS_UNROLL for (float value : values[item]) squares += value * value;
   }
-  const float mean =
-      block_sum(squares, shared_array<float>(0, kMaxWarps)) / static_cast<float>(shape.channels);
-  const float inverse = 1.0f / sqrtf(mean + shape.eps);
+  const float inverse =
+      inverse_rms(block_sum(squares, shared_array<float>(0, kMaxWarps)), shape.channels, shape.eps);
 
   const std::int64_t token = row % static_cast<int>(shape.tokens);
   OASIS_UNROLL for (int item = 0; item < kItems; ++item) {

@@ -2,6 +2,7 @@
 
 #include <device_intrinsics.h>
 
+#include "kernels/row_math.h"
 #include "kernels/row_threads.h"
 #include "kernels/vector_access.h"
 
@@ -27,9 +28,8 @@ OASIS_DEVICE void normalise_row(float (&values)[items][chunk], int channels, con
     if (chunk_channel<chunk>(item) >= channels) continue;
     OASIS_UNROLL for (float value : values[item]) squares += (value - mean) * (value - mean);
   }
-  const float variance = block_sum(squares, shared_array<float>(4 * kMaxWarps, kMaxWarps)) /
-                         static_cast<float>(channels);
-  const float inverse = 1.0f / sqrtf(variance + eps);
+  const float inverse =
+      inverse_rms(block_sum(squares, shared_array<float>(4 * kMaxWarps, kMaxWarps)), channels, eps);
   OASIS_UNROLL for (int item = 0; item < items; ++item) {
     const int channel = chunk_channel<chunk>(item);
     if (channel >= channels) continue;

@@ -7,14 +7,18 @@
 
 namespace oasis::nn {
 
+/// Clamps x, also NaN, to ±`limit`. It compares bit patterns, because GCC turns a clamp of floats
+/// into branches, which it cannot vectorise for AVX2.
+[[gnu::always_inline]] inline float clamp_magnitude(float x, float limit) {
+  const std::int32_t magnitude =
+      std::min(std::bit_cast<std::int32_t>(std::abs(x)), std::bit_cast<std::int32_t>(limit));
+  return std::copysign(std::bit_cast<float>(magnitude), x);
+}
+
 /// Approximates e^x as 2^n * p(f), with a relative error below 2e-7 for |x| <= `limit` <= 87. Other
 /// inputs, including NaN, are clamped to ±`limit`.
 [[gnu::always_inline]] inline float fast_exp(float x, float limit = 87) {
-  // Clamp the integer bit pattern, because GCC turns a clamp of floats into branches, which it
-  // cannot vectorise for AVX2.
-  const std::int32_t magnitude =
-      std::min(std::bit_cast<std::int32_t>(std::abs(x)), std::bit_cast<std::int32_t>(limit));
-  const float clamped = std::copysign(std::bit_cast<float>(magnitude), x);
+  const float clamped = clamp_magnitude(x, limit);
   constexpr float round_magic = 12582912.0F;  // 1.5 * 2^23: adding it rounds to a whole number
   const float shifted = clamped * 1.44269504F + round_magic;
   const float n = shifted - round_magic;

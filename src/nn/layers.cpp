@@ -7,8 +7,9 @@
 #include <cmath>
 
 #include "core/work_step.h"
-#include "nn/cpu_gelu.h"
+#include "nn/cpu_rows.h"
 #include "nn/custom_kernels.h"
+#include "nn/packed_linear.h"
 #include "nn/recompute.h"
 
 namespace oasis::nn {
@@ -46,7 +47,12 @@ LinearImpl::LinearImpl(std::int64_t in, std::int64_t out, const at::TensorOption
 
 at::Tensor LinearImpl::forward(const at::Tensor& x) const {
   work_step();
+  if (is_packed()) return packed_linear(x, weight, bias).to(x.scalar_type());
   return at::linear(x, weight.to(x.scalar_type()), bias.to(x.scalar_type()));
+}
+
+void LinearImpl::pack_weight() {
+  if (can_pack_linear(weight)) replace_weight(pack_linear_weight(weight));
 }
 
 void LinearImpl::replace_weight(const at::Tensor& value) {
@@ -66,6 +72,10 @@ at::Tensor layer_norm(const at::Tensor& x, const at::Tensor& scale, const at::Te
     return at::addcmul(shift, at::layer_norm(x, {x.size(-1)}, {}, {}, eps), scale).to(wanted);
   }
   if (auto fused = try_layer_norm(x, scale, shift, eps, wanted)) return *fused;
+  if (cpu_rows_serve(x) && x.scalar_type() == at::kFloat &&
+      (wanted == at::kFloat || wanted == at::kBFloat16)) {
+    return cpu_layer_norm(x, scale, shift, eps, wanted);
+  }
   return at::layer_norm(x, {x.size(-1)}, scale, shift, eps).to(wanted);
 }
 
@@ -110,16 +120,19 @@ void RmsNormImpl::reset_parameters() { torch::nn::init::ones_(weight); }
 at::Tensor gelu_tanh(at::Tensor x) {
   if (try_gelu_tanh(x)) return x;
   if (at::GradMode::is_enabled()) return at::gelu(x, "tanh");
-  if (is_training() || !x.is_cpu() || x.scalar_type() != at::kFloat || !x.is_contiguous()) {
-    return at::gelu_(x, "tanh");
-  }
-  cpu_gelu(x.mutable_data_ptr<float>(), x.numel());
+  if (!cpu_rows_serve(x)) return at::gelu_(x, "tanh");
+  cpu_gelu(x);
   return x;
 }
 
 at::Tensor add_gated(at::Tensor x, const at::Tensor& y, const at::Tensor& gate) {
   if (auto fused = gate.dim() == 1 ? try_add_gated(x, y, gate) : std::nullopt) return *fused;
   if (at::GradMode::is_enabled()) return at::addcmul(x, y.to(x.scalar_type()), gate);
+  if (cpu_rows_serve(x) && x.scalar_type() == at::kFloat && cpu_rows_serve(y) && gate.dim() == 1 &&
+      x.sizes() == y.sizes()) {
+    cpu_add_gated(x, y, gate);
+    return x;
+  }
   return x.addcmul_(y.to(x.scalar_type()), gate);
 }
 

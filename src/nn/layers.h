@@ -27,6 +27,11 @@ class LinearImpl : public torch::nn::Module {
   /// it came from.
   void replace_weight(const at::Tensor& value);
 
+  /// Replaces the weight by its packed form, if `can_pack_linear` allows it. A packed layer serves
+  /// only for inference.
+  void pack_weight();
+  bool is_packed() const { return weight.dim() > 2; }
+
   at::Tensor weight;
   at::Tensor bias;
 };

@@ -6,6 +6,7 @@
 
 #include <tuple>
 
+#include "nn/cpu_rows.h"
 #include "nn/custom_kernels.h"
 #include "oasis/core/error.h"
 
@@ -61,6 +62,10 @@ QueriesKeys norm_rope(const at::Tensor& q, const at::Tensor& k, const RmsNorm& n
     return {split(fused->first), split(fused->second)};
   }
   const auto turned = [&](const at::Tensor& x, const RmsNorm& norm) {
+    if (cpu_rows_serve(x) && rotations.scalar_type() == at::kComplexFloat) {
+      cpu_norm_rope(x, norm->weight, norm->eps(), rotations);
+      return split(x);
+    }
     return apply_rope(split(norm->forward(x)), rotations).to(x.scalar_type());
   };
   return {turned(q, norm_q), turned(k, norm_k)};

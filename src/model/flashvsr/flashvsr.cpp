@@ -42,6 +42,7 @@ std::shared_ptr<model::WanDit> load_dit(model::WanDitConfig config, const Weight
   checkpoint::load_strictly(model::frozen_parameters(*dit), transformer_names(weights.dit),
                             "FlashVSR's transformer", checkpoint::SourcePages::release);
   dit->fold_conditioning(settings.timestep, without_last_zeros(weights.prompt));
+  model::pack_block_weights(*dit);
   return dit;
 }
 

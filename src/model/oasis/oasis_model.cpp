@@ -79,6 +79,7 @@ std::unique_ptr<OasisModel> OasisModel::load(const ModelFolder& folder,
     network.dit->sort_heads();
   }
   network.fold_conditioning();
+  pack_block_weights(*network.dit);
   network.decoder->pack_weights();
   if (!options.direct_convolution) network.decoder->use_temporal_winograd();
   return std::unique_ptr<OasisModel>(new OasisModel(std::move(network), options));

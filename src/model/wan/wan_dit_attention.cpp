@@ -85,6 +85,12 @@ at::Tensor WanSelfAttention::forward(const at::Tensor& y, const at::Tensor& rota
     std::sort(sorted.begin(), sorted.end());
     return sorted_by(patterns).forward(y, rotations, grid, sorted, window);
   }
+  return o->forward(mix(y, rotations, grid, patterns, window));
+}
+
+at::Tensor WanSelfAttention::mix(const at::Tensor& y, const at::Tensor& rotations,
+                                 const TokenGrid& grid, const std::vector<std::string>& patterns,
+                                 const nn::AttentionWindow& window) const {
   const auto split = [&](const at::Tensor& x) {
     return x.view({x.size(0), x.size(1), heads_, x.size(2) / heads_});
   };
@@ -94,7 +100,7 @@ at::Tensor WanSelfAttention::forward(const at::Tensor& y, const at::Tensor& rota
   const auto values = split(v->forward(y));
   const auto mixed = attend ? attend(queries, keys, values)
                             : nn::routed_attention(queries, keys, values, grid, patterns, window);
-  return o->forward(mixed.reshape(y.sizes()));
+  return mixed.reshape(y.sizes());
 }
 
 CrossContext WanCrossAttention::context(const ContextRows& rows) const {

@@ -55,6 +55,10 @@ class WanSelfAttention : public WanAttention {
                      const std::vector<std::string>& patterns,
                      const nn::AttentionWindow& window) const;
 
+  /// As `forward`, but without the output layer, and with the heads in their stored order.
+  at::Tensor mix(const at::Tensor& y, const at::Tensor& rotations, const TokenGrid& grid,
+                 const std::vector<std::string>& patterns, const nn::AttentionWindow& window) const;
+
   /// Puts the heads of a pattern side by side for good: parameters and `patterns` change their
   /// order alike, so the result stays and `forward` has nothing left to sort.
   void sort_heads(std::vector<std::string>& patterns);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "nn/layers.h"
+#include "nn/packed_linear.h"
 
 namespace oasis::model {
 namespace {
@@ -64,7 +65,22 @@ FoldedBlock WanDitBlock::fold(const at::Tensor& time_rows, const ContextRows& ro
 void WanDitBlock::forward_folded(at::Tensor& x, const FoldedBlock& folded,
                                  const BlockInputs& inputs) const {
   const auto m = folded.modulation.unbind(0);
-  x = add_self_attention(std::move(x), m, inputs);
+  if (!self_attn->o->is_packed()) {
+    x = add_self_attention(std::move(x), m, inputs);
+    add_folded_rest(x, folded, m, inputs);
+    return;
+  }
+  const auto mixed = self_attn->mix(modulated(x, m[0], m[1], eps_, inputs.compute_dtype),
+                                    inputs.rotations, inputs.grid, head_patterns, inputs.window);
+  nn::for_token_blocks(x, [&](std::int64_t first, std::int64_t count) {
+    const auto added = self_attn->o->forward(mixed.narrow(1, first, count));
+    add_folded_rest(nn::add_gated(x.narrow(1, first, count), added, m[2]), folded, m, inputs);
+  });
+}
+
+void WanDitBlock::add_folded_rest(at::Tensor x, const FoldedBlock& folded,
+                                  const std::vector<at::Tensor>& m,
+                                  const BlockInputs& inputs) const {
   // With one key, cross-attention adds a constant and never reads its input.
   const auto n = folded.context.keys.size(0) == 1 ? x : norm3_->forward(x, inputs.compute_dtype);
   if (WanCrossAttention::foldable(folded.context)) {
@@ -72,7 +88,16 @@ void WanDitBlock::forward_folded(at::Tensor& x, const FoldedBlock& folded,
   } else {
     x.add_(cross_attn_->forward(n, folded.context));
   }
-  x = add_feed_forward(std::move(x), m, inputs);
+  add_feed_forward(std::move(x), m, inputs);
+}
+
+void pack_block_weights(torch::nn::Module& dit) {
+  for (const auto& part : dit.modules(/*include_self=*/false)) {
+    if (part->as<WanDitBlock>() == nullptr) continue;
+    part->apply([](torch::nn::Module& layer) {
+      if (auto* linear = layer.as<nn::LinearImpl>()) linear->pack_weight();
+    });
+  }
 }
 
 void WanDitBlock::reset_parameters(at::Generator& generator) {

@@ -55,11 +55,18 @@ class WanDitBlock : public torch::nn::Module {
                                 const BlockInputs& inputs) const;
   at::Tensor add_feed_forward(at::Tensor x, const std::vector<at::Tensor>& m,
                               const BlockInputs& inputs) const;
+  /// Adds cross-attention and the feed-forward network to x in place. Tokens are independent here.
+  void add_folded_rest(at::Tensor x, const FoldedBlock& folded, const std::vector<at::Tensor>& m,
+                       const BlockInputs& inputs) const;
 
   nn::LayerNorm norm3_{nullptr};
   std::shared_ptr<WanCrossAttention> cross_attn_;
   std::shared_ptr<TwoLayerPerceptron> ffn_;
   double eps_;
 };
+
+/// Packs the linear layers of a DiT's blocks for CPU inference, in place of their weights. Call it
+/// after `sort_heads` and `fold_conditioning`; only `forward_folded` can be used from then on.
+void pack_block_weights(torch::nn::Module& dit);
 
 }  // namespace oasis::model
