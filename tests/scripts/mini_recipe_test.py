@@ -48,7 +48,7 @@ class MiniRecipe(unittest.TestCase):
         return self.run_program("oasis-train", "--config", "mini-stage1.yaml", "--threads", "1", *small, status=status)
 
     def psnr(self, model: str, lq: str | Path = PAIR / "lq/dogs.mp4") -> float:
-        """Returns the PSNR-Y on the held-out pair, in dB. An empty `model` selects the offline default."""
+        """Returns the PSNR-Y on the sample pair, in dB. An empty `model` selects the offline default."""
         choice = ["--model", model] if model else ["--offline"]
         self.run_program("oasis-infer", lq, "out.mkv", *choice, "--frames", "0:9", "--codec", "ffv1",
                          "--precision", "fp32", "--threads", "1", "--overwrite")
@@ -57,7 +57,7 @@ class MiniRecipe(unittest.TestCase):
         with (self.folder / "scores.csv").open() as scores:
             return float(next(csv.DictReader(scores))["psnr_y"])
 
-    def test_stage_1_learns_to_beat_bicubic_through_the_transformer(self) -> None:
+    def test_stage_1_trains_the_dit_and_beats_bicubic(self) -> None:
         self.run_program("oasis-data", "pack", "packed", "--config", "mini-stage1.yaml", "--samples", "96", *settings(
             f"data.train={ROOT / 'samples/train'}", "data.width=96", "data.height=96", "data.frames=5"))
         bundled = fingerprint(BASE)
@@ -67,12 +67,14 @@ class MiniRecipe(unittest.TestCase):
         heads = re.findall(r"global|intra|window", (self.folder / "run/model/head_map.yaml").read_text().split("layers:")[1])
         self.assertEqual((len(heads), heads.count("global")), (24, 10))
 
-        # One short run cannot show that the DiT improves the score, only that it takes part in the result.
-        disable_dit(shutil.copytree(self.folder / "run/model", self.folder / "bypassed"))
-        trained, bypassed, bicubic = map(self.psnr, ("run/model", "bypassed", "bicubic"))
-        print(f"PSNR-Y {trained:.2f} dB; with the DiT bypassed {bypassed:.2f} dB; bicubic {bicubic:.2f} dB")
+        # The projector learns too, so the run's DiT is exchanged for its start's to show what the DiT has learned.
+        shutil.copytree(self.folder / "run/model", self.folder / "untrained_dit")
+        shutil.copy(BASE / "dit.safetensors", self.folder / "untrained_dit")
+        self.run_program("oasis-convert", "verify", "--update", "untrained_dit")
+        trained, untrained_dit, bicubic = map(self.psnr, ("run/model", "untrained_dit", "bicubic"))
+        print(f"PSNR-Y {trained:.2f} dB; with the untrained DiT {untrained_dit:.2f} dB; bicubic {bicubic:.2f} dB")
         self.assertGreater(trained, bicubic)
-        self.assertNotEqual(trained, bypassed)
+        self.assertLess(untrained_dit, bicubic - 3)
 
     def test_the_bundled_result_beats_bicubic_with_the_bases_decoder(self) -> None:
         model = ROOT / "models/oasis-mini"
@@ -83,8 +85,14 @@ class MiniRecipe(unittest.TestCase):
     def test_the_offline_default_beats_bicubic_on_clean_and_degraded_input(self) -> None:
         subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-i", PAIR / "hq/dogs.mp4", "-s", "128x96", "-c:v", "ffv1", "clean.mkv"],
                        cwd=self.folder, check=True)
-        for lq in ("clean.mkv", PAIR / "lq/dogs.mp4"):
-            self.assertGreater(self.psnr("", lq), self.psnr("bicubic", lq) + 0.1, lq)
+        # oasis-small-v3 was neither trained nor tuned on this clip. It gains 1.65 and 0.91 dB.
+        self.assertGreater(self.psnr("", "clean.mkv"), self.psnr("bicubic", "clean.mkv") + 1.2)
+        self.assertGreater(self.psnr(""), self.psnr("bicubic") + 0.5)
+
+    def test_the_defaults_dit_restores_degraded_input(self) -> None:
+        """This is what the README's picture shows."""
+        disable_dit(shutil.copytree(ROOT / "models/oasis-small-v3", self.folder / "without_dit"))
+        self.assertGreater(self.psnr("oasis-small-v3"), self.psnr("without_dit") + 0.4)
 
     def test_a_preview_leaves_out_the_untrained_base(self) -> None:
         self.enterContext(mock.patch.dict(os.environ, OASIS_MODELS_DIR=str(self.folder / "none")))

@@ -1,4 +1,7 @@
-"""Artefacts of the offline default that no score shows, on generated inputs. Errors are in 8-bit code values."""
+"""Artefacts of the offline default that no score shows, on generated inputs. Errors are in 8-bit code values.
+
+Each test also runs a model that is known to have the artefact, and so shows that it would be found.
+"""
 
 import itertools
 import math
@@ -6,10 +9,11 @@ import os
 import subprocess
 import tempfile
 import unittest
+from collections.abc import Callable
 from pathlib import Path
 
 PROGRAMS = Path(os.environ["OASIS_BIN_DIR"])
-OPTIONS = ["--offline", "--no-reuse", "--precision", "fp32", "--threads", "1", "--codec", "ffv1"]
+OPTIONS = ["--offline", "--no-reuse", "--precision", "fp32", "--threads", "1", "--codec", "ffv1", "--overwrite"]
 EXACT = "flags=area+accurate_rnd+full_chroma_int"
 WIDTH, HEIGHT = 96, 64
 SLIDE = ("drawtext=text=Results:fontsize=15:x=5:y=5:fontcolor=0x8c1414,"
@@ -42,32 +46,50 @@ class Picture(unittest.TestCase):
         ffmpeg("-filter_complex", graph, "-pix_fmt", "yuv420p", "-c:v", "ffv1", path)
         return path
 
-    def upscale(self, path: Path, *options: str) -> Path:
+    def upscale(self, path: Path, model: str) -> Path:
+        """An empty `model` selects the offline default."""
         out = path.with_name(f"{path.stem}-x4.mkv")
-        finished = subprocess.run([PROGRAMS / "oasis-infer", path, out, *OPTIONS, *options], text=True,
+        choice = ["--model", model] if model else []
+        finished = subprocess.run([PROGRAMS / "oasis-infer", path, out, *OPTIONS, *choice], text=True,
                                   capture_output=True, check=False)
         self.assertEqual(finished.returncode, 0, finished.stderr)
         return out
+
+    def assert_within(self, limit: float, error_of: Callable[[str], float], faulty: str = "oasis-small") -> None:
+        """The default's error is within `limit`, and that of the model `faulty` is not."""
+        ours, theirs = error_of(""), error_of(faulty)
+        print(f"{self.id().rpartition('.')[2]}: default {ours:.1f}, limit {limit}, {faulty} {theirs:.1f}")
+        self.assertLessEqual(ours, limit)
+        self.assertGreater(theirs, limit, f"the test does not catch {faulty}")
 
     def assert_no_ghost(self, graph: str) -> None:
         """Where an input frame is flat for four pixels around, the output must have its colour."""
         path = self.generate(graph)
         wider, narrower = ",".join(["dilation"] * 4), ",".join(["erosion"] * 4)
         contrast = read(path, f"format=gbrp,split[a][b];[a]{wider}[c];[b]{narrower}[d];[c][d]blend=all_mode=difference")
-        before, after = read(path), read(self.upscale(path), f"scale=iw/4:ih/4:{EXACT}")
-        self.assertEqual(len(before), len(after))
+        before = read(path)
         flat = [first for first in range(0, len(before), 3) if max(contrast[first:first + 3]) < 5]
         self.assertGreater(len(flat), len(before) / 3 / 2)
-        self.assertLessEqual(max(abs(before[i] - after[i]) for first in flat for i in range(first, first + 3)), 10)
+
+        def ghost(model: str) -> float:
+            after = read(self.upscale(path, model), f"scale=iw/4:ih/4:{EXACT}")
+            self.assertEqual(len(before), len(after))
+            return max(abs(before[i] - after[i]) for first in flat for i in range(first, first + 3))
+
+        self.assert_within(10, ghost)
 
     def test_flat_colours_stay_flat(self) -> None:
         frames = b"".join(bytes(colour) * 32 * 32 * 5 for colour in itertools.product((0, 85, 170, 255), repeat=3))
         path = self.folder / "cube.mkv"
         ffmpeg("-f", "rawvideo", "-pix_fmt", "rgb24", "-s", "32x32", "-i", "-", "-pix_fmt", "yuv420p", "-c:v", "ffv1",
                path, data=frames)
-        lumas = split(read(self.upscale(path), "crop=96:96", "gray"), 96 * 96)
-        self.assertEqual(len(lumas), 64 * 5)
-        self.assertLessEqual(max(max(luma) - min(luma) for luma in lumas), 6)
+
+        def pattern(model: str) -> float:
+            lumas = split(read(self.upscale(path, model), "crop=96:96", "gray"), 96 * 96)
+            self.assertEqual(len(lumas), 64 * 5)
+            return max(max(luma) - min(luma) for luma in lumas)
+
+        self.assert_within(6, pattern)
 
     def test_a_moving_coloured_figure_has_no_double(self) -> None:
         figure = plain("0x2850dc", size="16x28") + ",drawbox=0:16:16:12:0xf07814:fill,drawbox=t=1"
@@ -91,23 +113,45 @@ class Picture(unittest.TestCase):
 
     def test_text_stands_still_beside_a_moving_cursor(self) -> None:
         path = self.generate(f"{plain('white', 16)},{SLIDE}[a];{plain('black', 16, '4x6')}[b];[a][b]overlay=6+5*n:54")
-        frames = split(read(self.upscale(path), "crop=iw:160:0:0", "gray"), 4 * WIDTH * 160)
-        self.assertGreater(max(frames[0]) - min(frames[0]), 128)
-        self.assertLessEqual(max(abs(a - b) for pair in itertools.pairwise(frames) for a, b in zip(*pair)), 6)
+
+        def shimmer(model: str) -> float:
+            frames = split(read(self.upscale(path, model), "crop=iw:160:0:0", "gray"), 4 * WIDTH * 160)
+            self.assertGreater(max(frames[0]) - min(frames[0]), 128)
+            return max(abs(a - b) for pair in itertools.pairwise(frames) for a, b in zip(*pair))
+
+        self.assert_within(6, shimmer)
 
     def test_a_soft_original_is_not_oversharpened(self) -> None:
         clip = Path(__file__).resolve().parents[2] / "samples/test/hq/dogs.mp4"
         original = self.generate(f"movie='{clip}',trim=end_frame=5,crop=384:256,gblur=sigma=2:steps=3", "original")
         small = self.generate(f"movie='{original}',scale={WIDTH}:{HEIGHT}")
         truth = read(original, pixels="gray")
-        ours = math.dist(truth, read(self.upscale(small), pixels="gray"))
-        bicubic = math.dist(truth, read(self.upscale(small, "--model", "bicubic", "--overwrite"), pixels="gray"))
-        # The original is so blurred that bicubic is nearly exact. oasis-small-v2 is 10 dB below it.
-        self.assertLessEqual(20 * math.log10(ours / bicubic), 3, "dB below bicubic")
+
+        def error(model: str) -> float:
+            return math.dist(truth, read(self.upscale(small, model), pixels="gray"))
+
+        # The original is so blurred that bicubic is nearly exact. The limit is in dB below it.
+        bicubic = error("bicubic")
+        self.assert_within(3, lambda model: 20 * math.log10(error(model) / bicubic), faulty="oasis-small-v2")
 
     def test_a_shifted_crop_gives_the_same_pixels(self) -> None:
         scene = "testsrc2=size=400x272:rate=25,trim=end_frame=5,gblur=sigma=3,scale=100:68:flags=area"
-        whole = read(self.upscale(self.generate(scene, "whole")), "crop=320:192:40:40", "gray")
-        part = read(self.upscale(self.generate(f"{scene},crop=96:64:2:2", "part")), "crop=320:192:32:32", "gray")
-        self.assertEqual(len(whole), len(part))
-        self.assertLessEqual(math.dist(whole, part) / math.sqrt(len(whole)), 1.5)
+        whole_input, part_input = self.generate(scene, "whole"), self.generate(f"{scene},crop=96:64:2:2", "part")
+
+        def grid(model: str) -> float:
+            whole = read(self.upscale(whole_input, model), "crop=320:192:40:40", "gray")
+            part = read(self.upscale(part_input, model), "crop=320:192:32:32", "gray")
+            self.assertEqual(len(whole), len(part))
+            return math.dist(whole, part) / math.sqrt(len(whole))
+
+        self.assert_within(1.5, grid)
+
+    def test_noise_does_not_flicker(self) -> None:
+        """Bicubic interpolation has none of the artefacts above, but must not pass for the default."""
+        path = self.generate(f"{plain('gray', 9)},noise=alls=14:allf=t")
+
+        def flicker(model: str) -> float:
+            frames = split(read(self.upscale(path, model), pixels="gray"), 16 * WIDTH * HEIGHT)
+            return max(math.dist(*pair) for pair in itertools.pairwise(frames)) / math.sqrt(len(frames[0]))
+
+        self.assert_within(4, flicker, faulty="bicubic")
