@@ -10,7 +10,7 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import accelerate  # noqa: F401  (from_pretrained needs it; this import reports its absence early)
 import cv2
@@ -26,8 +26,6 @@ from peers.wan import PEER
 # The largest accepted RMS difference of the frames, as a fraction of the reference's standard deviation.
 TOLERANCES = {"fp32": 2e-4, "fp16": 2e-2, "bf16": 1e-1}
 
-# The paper's settings. They are not passed to the converter, so that its defaults are checked too.
-TIMESTEP, SIGMA = 799, 0.799
 PROMPT_TOKENS = 512  # Wan pads each prompt with zeros to this length
 WINDOW = (3, 5, 5)
 PATTERNS = ("global", "intra", "window")
@@ -40,6 +38,18 @@ SIZES: dict[str, tuple[dict[str, int], dict[str, int]]] = {
 }
 
 HeadMap = list[list[str]]  # the pattern of each head of each layer
+
+
+class Step(NamedTuple):
+    """The settings of the reference's one step."""
+
+    filter: str  # that upscales the clip for the encoder
+    timestep: int
+    sigma: float
+
+
+# The timestep and sigma are not passed to the converter, so that its defaults are checked too.
+PAPER = Step("bicubic", 799, 0.799)
 
 
 def save_random_weights(size: str, folder: Path, shard_size: str = "2GB") -> Path:
@@ -85,18 +95,19 @@ def pass_mask(masks: list[Tensor], _attention: torch.nn.Module, arguments: tuple
 
 
 @torch.no_grad()
-def run_diffusers(weights: Path, clip: Tensor, prompt: Tensor, head_map: HeadMap, grid: Grid, device: str) -> dict[str, Tensor]:
+def run_diffusers(weights: Path, clip: Tensor, prompt: Tensor, head_map: HeadMap, grid: Grid, device: str,
+                  step: Step = PAPER) -> dict[str, Tensor]:
     """Returns the frames for global and for routed heads: [frames, height, width, 3] in [-1, 1]."""
     torch.backends.cuda.matmul.allow_tf32 = torch.backends.cudnn.allow_tf32 = False
     dit = diffusers.WanTransformer3DModel.from_pretrained(weights / "transformer", local_files_only=True).to(device)
     vae = diffusers.AutoencoderKLWan.from_pretrained(weights / "vae", local_files_only=True).to(device)
     mean, std = (torch.tensor(vae.config[key], device=device).view(-1, 1, 1, 1) for key in ("latents_mean", "latents_std"))
-    upscaled = functional.interpolate(clip.to(device).permute(3, 0, 1, 2) / 127.5 - 1, scale_factor=4, mode="bicubic")
+    upscaled = functional.interpolate(clip.to(device).permute(3, 0, 1, 2) / 127.5 - 1, scale_factor=4, mode=step.filter)
     latent = (vae.encode(upscaled[None]).latent_dist.mode() - mean) / std
     context = functional.pad(prompt, (0, 0, 0, PROMPT_TOKENS - len(prompt)))[None].to(device)
 
     def restore() -> Tensor:
-        restored = latent - SIGMA * dit(latent, torch.tensor([TIMESTEP], device=device), context).sample
+        restored = latent - step.sigma * dit(latent, torch.tensor([step.timestep], device=device), context).sample
         return vae.decode(restored * std + mean).sample[0].permute(1, 2, 3, 0).cpu()
 
     with_global_heads = restore()
@@ -116,12 +127,10 @@ def run(*command: object) -> None:
 
 def convert(programs: Path, weights: Path, prompt: Tensor, model: Path) -> None:
     """Creates a model that encodes its input with the VAE and is conditioned on `prompt`."""
-    run(programs / "oasis-convert", "wan", "--dit", weights / "transformer", "--vae", weights / "vae", model)
-    # The converter has no options for these two settings, so the rest of this function edits its result.
-    safetensors.torch.save_file({"context": prompt}, model / "empty_prompt.safetensors")
-    card = model / "model.yaml"
-    card.write_text(card.read_text().replace("prompt: zeros", "prompt: t5_empty\nencodes_lq: true"))
-    run(programs / "oasis-convert", "verify", "--update", model)
+    prompt_file = model.with_name("prompt.safetensors")
+    safetensors.torch.save_file({"prompt": prompt}, prompt_file)
+    run(programs / "oasis-convert", "wan", "--dit", weights / "transformer", "--vae", weights / "vae",
+        "--prompt", prompt_file, "--encode-lq", PAPER.filter, model)
 
 
 def run_oasis(options: argparse.Namespace, model: Path, clip: Tensor) -> Tensor:
