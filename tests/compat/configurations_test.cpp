@@ -97,14 +97,16 @@ TEST_P(Configurations, EveryKeyThatWasLeftOutCanBeSet) {
   // clang-format on
   const fs::path now = bundled("stage1.yaml"), then = kept("configs/stage1.yaml");
   const Settings stated = config::ConfigNode::load(now).flattened();
+  const Settings unchanged = resolve(now);
   std::size_t left_out = 0;
   for (const auto& [key, released_value] : config::ConfigNode::load(then).flattened()) {
     if (stated.contains(key)) continue;
     ++left_out;
     ASSERT_TRUE(other_values.contains(key)) << key;
     const std::string change = fmt::format("{}={}", key, other_values.at(key));
-    EXPECT_NE(resolve(now, {change}), resolve(now)) << change;
-    EXPECT_EQ(resolve(now, {change}), resolve(then, {change})) << change;
+    const Settings changed = resolve(now, {change});
+    EXPECT_NE(changed, unchanged) << change;
+    EXPECT_EQ(changed, resolve(then, {change})) << change;
   }
   EXPECT_EQ(left_out, other_values.size());
 }

@@ -59,7 +59,7 @@ TEST_P(Unfinished, ARunKeepsTheWarpLossOfItsRelease) {
   resume("warp");  // The losses are not compared, because they depend on OpenCV's optical flow.
   const std::string state = read_file("warp/checkpoints/step-00000004/state.json");
   EXPECT_THAT(state, testing::HasSubstr(" warp: 0.1,"));
-  EXPECT_THAT(state, testing::HasSubstr("warp_reduction: sum_pairs"));
+  EXPECT_THAT(said(), testing::Not(testing::HasSubstr("changed since step 2: loss.")));
 }
 
 TEST_P(Unfinished, AStudyKeepsItsScores) {
