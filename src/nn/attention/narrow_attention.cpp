@@ -20,7 +20,7 @@ namespace {
 /// A block of queries with a running softmax. Every matrix has one column per query, so that
 /// maxima and sums are elementwise. Scores are in base 2.
 struct NarrowBlock {
-  static constexpr std::int64_t kQueries = 48, kKeys = 96, kMostChannels = 64;
+  static constexpr std::int64_t kQueries = 64, kKeys = 96, kMostChannels = 64;
   using Row = std::array<float, kQueries>;
 
   alignas(64) std::array<Row, kMostChannels> queries{};
