@@ -32,7 +32,7 @@ class RealWidths : public DryRun {
 
   /// Expects that the peak allocation is neither above the plan nor far below it. `plan` is a regex
   /// that captures the planned GB from the output.
-  static void expect_within(const char* plan, const Outcome& outcome) {
+  static void expect_within(const char* plan, const Outcome& outcome, double least = 0.75) {
     ASSERT_TRUE(succeeded(outcome));
     EXPECT_EQ(outcome.peak("out-of-memory errors"), 0);
     EXPECT_LT(outcome.peak("largest convolution tensor, 2^31 elements"), 1) << outcome.output;
@@ -40,7 +40,7 @@ class RealWidths : public DryRun {
     ASSERT_TRUE(std::regex_search(outcome.output, found, std::regex(plan))) << outcome.output;
     const double planned = std::stod(found[1]), allocated = outcome.peak("allocated GB, cuda:0");
     EXPECT_LE(allocated, kMostExcess * planned) << outcome.output;
-    EXPECT_GE(allocated, 0.75 * planned) << outcome.output;
+    EXPECT_GE(allocated, least * planned) << outcome.output;
   }
 };
 
@@ -88,6 +88,30 @@ TEST_F(RealWidths, TrainingStaysWithinItsPlan) {
                 plan,
             "MOCK_CUDA_STEPS=2 MOCK_CUDA_VRAM_MIB=141000"));
   }
+}
+
+// The GPUs have 12 and 24 GB, minus what the 28 blocks that this model lacks would take.
+TEST_F(RealWidths, AConvertedUpscalerRunsAndAdaptsWithinItsPlans) {
+  prepare("wan-1.3b", "320x180", 33);
+  ASSERT_EQ(shell("mv model base && \"$SOURCE/tests/mock_cuda/published_files\" base && "
+                  "oasis-convert wan --quiet --dit base/dit.safetensors --vae base/vae.index.json "
+                  "--prompt base/prompt.safetensors --trained --encode-lq bilinear --timestep 556 "
+                  "--sigma 0.5555556 model && \"$SOURCE/tests/mock_cuda/zero_weights\" weights && "
+                  "ffmpeg -v error -i noise.y4m -vf scale=640:320 -frames:v 17 hq.y4m"),
+            0);
+  expect_within(kInferencePlan, upscale(12288 - 2500));
+  // On a smaller GPU, it is the encoder that limits the DiT's tiles.
+  expect_within(kInferencePlan, upscale(4500));
+  expect_within(
+      R"(; about ([\d.]+) )",
+      run("oasis-train --config adapt.yaml --set start=model --set projector_init_samples=1 "
+          "--set data.train=hq.y4m --set batch.global=1 --set data.threads=1 --set data.ahead=1 "
+          "--set data.extra_frames=0 --set degradation=bicubic "
+          "--set loss.raft=weights/raft-things.safetensors "
+          "--set loss.lpips_trunk=weights/vgg16-397923af.safetensors "
+          "--set loss.lpips_linear=weights/LPIPS_v0.1_vgg-a78928a0.safetensors",
+          "MOCK_CUDA_STEPS=2 MOCK_CUDA_VRAM_MIB=" + std::to_string(24564 - 7000)),
+      /*least=*/0.65);
 }
 
 }  // namespace

@@ -56,7 +56,7 @@ class WanEncoder final : public Encoder {
   }
   const nn::NamedTensors& parameters() const override { return network_.parameters(); }
 
-  /// The layers remember 14 frames of the outermost level. A step needs as much for each of its
+  /// The layers remember 15 frames of the outermost level. A step needs as much for each of its
   /// frames as in the decoder (`step_bytes` and `gpu_bytes`).
   EncoderCost cost(std::int64_t frames, std::int64_t pixels, bool fused) const override {
     const at::Tensor& weight = parameters().front().second;
@@ -68,7 +68,7 @@ class WanEncoder final : public Encoder {
       const std::int64_t widest = vae_.dim * std::ranges::max(vae_.dim_mult);
       filters = element == 2 ? 0 : nn::video_conv_filter_bytes(widest, widest);
     }
-    return {(14 + per_frame * step + 2) * frame * element + filters, (step + 2) * frame};
+    return {(15 + per_frame * step + 2) * frame * element + filters, (step + 2) * frame};
   }
 
  private:
