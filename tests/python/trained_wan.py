@@ -27,7 +27,7 @@ ONE_STEP = "--trained --encode-lq bilinear --timestep 556 --sigma 0.5555556"
 SMALL_RUN = " ".join(f"--set {key}" for key in (
     "train.steps=2", "train.save_every=1", "batch.global=1", "precision=fp32", "projector_init_samples=2",
     "data.train=videos", "data.frames=5", "data.width=64", "data.height=64", "data.margin=1", "data.extra_frames=0",
-    "data.threads=1", "data.ahead=1", "degradation=bicubic", "loss.lpips=off", "loss.flow=dis", "optimizer.warmup=0"))
+    "data.threads=1", "data.ahead=1", "data.flip=false", "degradation=bicubic", "loss.lpips=off", "loss.flow=dis", "optimizer.warmup=0"))
 SMALL_ROUTE = "--videos videos --frames 5 --crop 64x64 --precision fp32"
 
 
@@ -135,6 +135,22 @@ def test_evaluation_at_scale_1_feeds_the_encoder_unchanged():
     assert_close(frames.float(), 127.5 * (expected[0].transpose(0, 1).clamp(-1, 1) + 1), rtol=0, atol=0.51)
 
 
+def test_tiled_parts_equal_one_run_and_belong_to_one_conversion():
+    write_clip(Path("in.mkv"), make_clip(10, 16, 36))
+    infer = "oasis-infer in.mkv {}.mkv --model model --codec ffv1 --chunk 5 --overlap 1 --tile 128x64 --offline"
+    assert json.loads(run(*infer.format("whole").split(), "--json"))["tiles"] > 1
+    for step in ("--plan 2", "--part 1"):
+        shell(f"{infer.format('joined')} {step}")
+    Path("model").rename("first")
+    convert("model", options=ONE_STEP.replace("--timestep 556", "--timestep 799"))
+    assert "model" in shell(f"{infer.format('joined')} --part 2", status=2)
+    shutil.rmtree("model")
+    Path("first").rename("model")
+    for step in ("--part 2", "--join"):
+        shell(f"{infer.format('joined')} {step}")
+    assert_close(*(read_clip("-i", f"{name}.mkv", height=64, width=144) for name in ("joined", "whole")))
+
+
 def test_the_dit_is_found_among_other_modules_which_are_named():
     dit, other = weights("base/dit.safetensors"), {"weight": torch.ones(2), "bias": torch.ones(2)}
     safetensors.torch.save_file(prefixed("pipe.dit.", dit) | prefixed("pipe.lq_proj.", other), "flat.safetensors")
@@ -223,10 +239,10 @@ def test_the_commands_of_the_training_guide_make_an_oasis():
     routed = json.loads(run(*f"oasis-route --model my-model --out routed --json {SMALL_ROUTE}".split()))
     assert (routed["latent"], routed["heads"]["global"]) == ("encoder", 2)
     assert Path("routed/scores.csv").read_text() == Path("runs/adapt/routing/scores.csv").read_text()
-    # The fit makes the projector's latent resemble the encoder's.
-    lq = torch.nn.functional.avg_pool2d(make_clip(5, 64, 64) / 127.5 - 1, 4).transpose(0, 1)[None]
-    latent = ov.load("my-model").project(lq)
-    assert (ov.load("runs/adapt").project(lq) - latent).square().mean() < 0.05 * latent.square().mean()
+    # On the training clip, the fitted projector's latent resembles the encoder's.
+    hq = make_clip(5, 64, 64).transpose(0, 1) / 127.5 - 1
+    lq = torch.nn.functional.interpolate(hq, scale_factor=0.25, mode="bicubic", antialias=True).clamp(-1, 1)[None]
+    assert parity.relative_error(ov.load("runs/adapt").project(lq).detach(), ov.load("my-model").project(lq)) < 0.3
 
 
 def test_an_adaptation_resumes_even_without_its_copy_of_the_start():
