@@ -19,13 +19,7 @@ namespace oasis::nn {
 namespace {
 
 constexpr std::int64_t kPanelWidth = 32;
-constexpr std::int64_t kMostBlockRows = 192;
-
-/// Returns the rows of a block. Narrow rows stay in the L2 cache. Wide ones come with weights that
-/// do not fit in it, and more rows then share each load of a panel.
-std::int64_t block_rows(std::int64_t channels) {
-  return channels <= 1024 ? kMostBlockRows / 2 : kMostBlockRows;
-}
+constexpr std::int64_t kTokenBlock = 96;
 
 /// Adds the bias to the products of one panel, and stores them in rows that are `stride` apart.
 template <typename T>
@@ -40,16 +34,16 @@ template <typename T>
 void multiply_panels(const at::Tensor& x, const at::Tensor& packed, const at::Tensor& bias,
                      const at::Tensor& result) {
   const std::int64_t panels = packed.size(0), in = packed.size(1), out = panels * kPanelWidth;
-  const std::int64_t rows = x.numel() / in, block = block_rows(in);
+  const std::int64_t rows = x.numel() / in;
   const T *inputs = x.const_data_ptr<T>(), *weights = packed.const_data_ptr<T>();
   const auto* offsets = bias.const_data_ptr<float>();
   T* outputs = result.mutable_data_ptr<T>();
-  const std::int64_t tasks = at::ceil_div(rows, block) * panels;
+  const std::int64_t tasks = at::ceil_div(rows, kTokenBlock) * panels;
   at::parallel_for(0, tasks, 1, [&](std::int64_t begin, std::int64_t end) {
-    alignas(64) std::array<float, kMostBlockRows * kPanelWidth> products;
+    alignas(64) std::array<float, kTokenBlock * kPanelWidth> products;
     for (std::int64_t task = begin; task < end; ++task) {
-      const std::int64_t row = task / panels * block, column = task % panels * kPanelWidth;
-      const std::int64_t count = std::min(block, rows - row);
+      const std::int64_t row = task / panels * kTokenBlock, column = task % panels * kPanelWidth;
+      const std::int64_t count = std::min(kTokenBlock, rows - row);
       onednn::multiply(x.scalar_type(), count, kPanelWidth, in, inputs + row * in,
                        weights + column * in, products.data());
       store_panel(products.data(), offsets + column, count, outputs + row * out + column, out);
@@ -61,11 +55,11 @@ void multiply_panels(const at::Tensor& x, const at::Tensor& packed, const at::Te
 }  // namespace
 
 bool can_pack_linear(const at::Tensor& weight) {
-  // AMX outruns the caches, so large bf16 layers are left to oneDNN's own blocking.
-  constexpr std::int64_t most_bf16_values = 1 << 20;
-  return weight.is_cpu() && weight.dim() == 2 && onednn::multiplies(weight.scalar_type()) &&
-         weight.size(0) % kPanelWidth == 0 && weight.size(1) % kPanelWidth == 0 &&
-         (weight.scalar_type() == at::kFloat || weight.numel() <= most_bf16_values);
+  // Larger layers do not stay in the cache, and LibTorch's own blocking is as fast or faster.
+  constexpr std::int64_t most_values = 1 << 20;
+  return weight.is_cpu() && weight.dim() == 2 && weight.is_contiguous() &&
+         onednn::multiplies(weight.scalar_type()) && weight.size(0) % kPanelWidth == 0 &&
+         weight.size(1) % kPanelWidth == 0 && weight.numel() <= most_values;
 }
 
 at::Tensor pack_linear_weight(const at::Tensor& weight) {
@@ -73,7 +67,7 @@ at::Tensor pack_linear_weight(const at::Tensor& weight) {
   return weight.detach()
       .reshape({-1, kPanelWidth, in / interleaved, interleaved})
       .transpose(1, 2)
-      .contiguous()
+      .clone(at::MemoryFormat::Contiguous)
       .view({-1, in, kPanelWidth});
 }
 
@@ -89,20 +83,22 @@ at::Tensor packed_linear(const at::Tensor& x, const at::Tensor& packed, const at
   return result;
 }
 
+bool fills_token_blocks(const at::Tensor& x) {
+  constexpr std::int64_t least_per_thread = 8;
+  return x.size(0) == 1 && x.size(1) / kTokenBlock >= least_per_thread * at::get_num_threads();
+}
+
 void for_token_blocks(const at::Tensor& x,
                       const std::function<void(std::int64_t first, std::int64_t count)>& work) {
-  constexpr std::int64_t least_blocks_per_thread = 8;
-  const std::int64_t tokens = x.size(1), block = block_rows(x.size(2));
-  const std::int64_t blocks = at::ceil_div(tokens, block);
-  if (x.size(0) > 1 || blocks < least_blocks_per_thread * at::get_num_threads()) {
-    return work(0, tokens);
-  }
-  at::parallel_for(0, blocks, 1, [&](std::int64_t begin, std::int64_t end) {
-    const c10::InferenceMode no_gradients;  // each thread has its own mode
-    for (std::int64_t first = begin * block; first < end * block; first += block) {
-      work(first, std::min(block, tokens - first));
-    }
-  });
+  const std::int64_t tokens = x.size(1);
+  at::parallel_for(0, at::ceil_div(tokens, kTokenBlock), 1,
+                   [&](std::int64_t begin, std::int64_t end) {
+                     const c10::InferenceMode no_gradients;  // each thread has its own mode
+                     for (std::int64_t first = begin * kTokenBlock; first < end * kTokenBlock;
+                          first += kTokenBlock) {
+                       work(first, std::min(kTokenBlock, tokens - first));
+                     }
+                   });
 }
 
 }  // namespace oasis::nn

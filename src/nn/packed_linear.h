@@ -4,8 +4,9 @@
 
 #include <functional>
 
-/// Linear layers for CPU inference. LibTorch's `linear` packs the weight again for every call;
-/// here it is packed once, into panels of output channels that oneDNN's kernels read directly.
+/// Small linear layers for CPU inference. LibTorch's `linear` packs the weight again for every
+/// call; here it is packed once, into panels of output channels that oneDNN's kernels read
+/// directly.
 namespace oasis::nn {
 
 /// Whether this CPU multiplies faster with `weight` `[out, in]` after `pack_linear_weight`.
@@ -18,9 +19,11 @@ at::Tensor pack_linear_weight(const at::Tensor& weight);
 /// result depends neither on the other rows nor on the number of threads.
 at::Tensor packed_linear(const at::Tensor& x, const at::Tensor& packed, const at::Tensor& bias);
 
+/// Whether x `[B, N, channels]` is one clip with enough tokens to give each thread several blocks.
+bool fills_token_blocks(const at::Tensor& x);
+
 /// Calls `work(first, count)` without gradients for blocks of the tokens of x `[B, N, channels]`,
 /// one thread per block, so that a chain of per-token operators keeps its results in the cache.
-/// With too few tokens to occupy the threads, it is one call, whose operators use them.
 void for_token_blocks(const at::Tensor& x,
                       const std::function<void(std::int64_t first, std::int64_t count)>& work);
 

@@ -22,7 +22,7 @@ TEST(PackedDit, GivesTheUnpackedResultForEachKindOfPrompt) {
     for (at::Tensor& parameter : dit.parameters()) parameter.normal_(0, 0.3);
     dit.set_head_patterns({{"window", "intra"}, {"window", "window"}}, {});
     // The longer clip has enough tokens to be processed in blocks.
-    const at::Tensor clip = at::randn({1, 4, 7 * at::get_num_threads(), 22, 26});
+    const at::Tensor clip = at::randn({1, 4, 7L * at::get_num_threads(), 22, 26});
     const at::Tensor frame = clip.narrow(2, 0, 1), prompt = at::randn({prompt_rows, 8});
     const at::Tensor of_clip = dit.forward(clip, 799, prompt);
     const at::Tensor of_frame = dit.forward(frame, 799, prompt);

@@ -80,7 +80,8 @@ at::Tensor WanSelfAttention::forward(const at::Tensor& y, const at::Tensor& rota
                                      const TokenGrid& grid,
                                      const std::vector<std::string>& patterns,
                                      const nn::AttentionWindow& window) const {
-  if (!observer && !attend && !std::is_sorted(patterns.begin(), patterns.end())) {
+  if (!observer && !attend && !o->is_packed() &&
+      !std::is_sorted(patterns.begin(), patterns.end())) {
     auto sorted = patterns;
     std::sort(sorted.begin(), sorted.end());
     return sorted_by(patterns).forward(y, rotations, grid, sorted, window);

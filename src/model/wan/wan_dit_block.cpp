@@ -65,7 +65,7 @@ FoldedBlock WanDitBlock::fold(const at::Tensor& time_rows, const ContextRows& ro
 void WanDitBlock::forward_folded(at::Tensor& x, const FoldedBlock& folded,
                                  const BlockInputs& inputs) const {
   const auto m = folded.modulation.unbind(0);
-  if (!self_attn->o->is_packed()) {
+  if (!self_attn->o->is_packed() || !nn::fills_token_blocks(x)) {
     x = add_self_attention(std::move(x), m, inputs);
     add_folded_rest(x, folded, m, inputs);
     return;

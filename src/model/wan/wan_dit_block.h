@@ -65,7 +65,7 @@ class WanDitBlock : public torch::nn::Module {
   double eps_;
 };
 
-/// Packs the linear layers of a DiT's blocks for CPU inference, in place of their weights. Call it
+/// Packs the small linear layers of a DiT's blocks in place, for CPU inference. Call it
 /// after `sort_heads` and `fold_conditioning`; only `forward_folded` can be used from then on.
 void pack_block_weights(torch::nn::Module& dit);
 
