@@ -34,8 +34,8 @@ if(OASIS_WITH_MEDIA)
 endif()
 oasis_library(flow TENSORS GLUE DEPS oasis_frame_ops oasis_nn oasis_checkpoint oasis_core PRIVATE_DEPS ${flow_libraries})
 oasis_library(model TENSORS DEPS oasis_flow oasis_frame_ops oasis_nn oasis_checkpoint oasis_config oasis_core
-              GLUE EXCEPT decoders/warp_features flashvsr/network/block_attention flashvsr/noise flashvsr/pillow_bicubic
-              wan/vae_norm)
+              GLUE EXCEPT decoders/packed_rescaler decoders/warp_features flashvsr/network/block_attention flashvsr/noise
+              flashvsr/pillow_bicubic wan/vae_norm)
 oasis_library_name(flashvsr model)
 oasis_library(trainable TENSORS GLUE DEPS oasis_model oasis_checkpoint oasis_config oasis_core)
 oasis_library(catalogue TENSORS GLUE DEPS oasis_trainable oasis_model oasis_checkpoint oasis_config oasis_core PRIVATE_DEPS CURL::libcurl)

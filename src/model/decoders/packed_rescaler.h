@@ -21,7 +21,7 @@ class PackedRescaler {
 
  private:
   c10::ScalarType precision_;
-  at::Tensor bicubic_;  ///< `[48, 3, 5, 5]`: bicubic x4 as a convolution before the pixel shuffle
+  at::Tensor bicubic_;  ///< `[25, 16]`: the weight of each of 5x5 taps in each output subpixel
   std::vector<nn::PictureConv> convs_;
 };
 

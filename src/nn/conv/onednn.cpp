@@ -54,6 +54,14 @@ bool multiplies(c10::ScalarType type) {
 
 void multiply(c10::ScalarType type, std::int64_t rows, std::int64_t n, std::int64_t k,
               const void* a, const void* b, float* c) {
+  // oneDNN's AVX2 kernel is faster on two halves of 48 columns than on all of them.
+  if (type == at::kFloat && n == 48 && !__builtin_cpu_supports("avx512f")) {
+    for (const std::int64_t column : {0, 24}) {
+      at::native::cpublas::brgemm(rows, n / 2, k, k, n, n, false, static_cast<const float*>(a),
+                                  static_cast<const float*>(b) + column, c + column);
+    }
+    return;
+  }
   const auto run = [&]<typename T>(const T* first) {
     at::native::cpublas::brgemm(rows, n, k, k, n, n, false, first, static_cast<const T*>(b), c);
   };
