@@ -188,7 +188,7 @@ TEST_F(ModelFolder, FixedWeightsAreCopiedOverOldOnesAndNothingElseIs) {
   EXPECT_EQ(std::distance(fs::directory_iterator(to), fs::directory_iterator()), 2);
   const std::string message =
       error_of(ExitCode::failed, [&] { copy_fixed_weights(folder_, folder_ / "nowhere"); });
-  EXPECT_NE(message.find("empty_prompt.safetensors: cannot be written"), std::string::npos)
+  EXPECT_NE(message.find("empty_prompt.safetensors cannot be written"), std::string::npos)
       << message;
 }
 
