@@ -164,7 +164,7 @@ template <class T, class S>
 void transpose_out(const S* from, const S* factor, std::int64_t first, std::int64_t dim,
                    GridRow<T> row, std::int64_t stride = kLanes) {
   using L = Lanes<S>;
-  for (int part = 0; part < kVecs<S>; ++part) {
+  for (int part = 0; part < kVecs<S> && row.has(first + part * L::count); ++part) {
     const auto lane = part * L::count;
     const auto scale = load<Vec<S>>(factor + lane);
     std::int64_t d = 0;

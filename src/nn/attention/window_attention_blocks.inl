@@ -14,6 +14,7 @@ struct Neighbours {
   const S* data;
   std::int64_t stride;
   std::int64_t dim;
+  std::int64_t used_lanes = kLanes;  ///< vectors beyond these are skipped
 };
 
 /// out[row][shift][lane] = sum over channels of own[row][channel][lane] *
@@ -22,7 +23,7 @@ struct Dot {
   template <int Rows, int Shifts, class S>
   OASIS_INLINE static void block(TileRows<const S> own, Neighbours<S> near, TileRows<S> out) {
     constexpr int lanes = Lanes<S>::count;
-    for (int lane = 0; lane < kLanes; lane += lanes) {
+    for (int lane = 0; lane < near.used_lanes; lane += lanes) {
       Vec<S> sum[Rows][Shifts] = {};
       for (std::int64_t d = 0; d < near.dim; ++d) {
         Vec<S> a[Rows];
@@ -54,7 +55,7 @@ struct Add {
   template <int Rows, int Shifts, class S>
   OASIS_INLINE static void block(TileRows<S> own, Neighbours<S> near, TileRows<const S> weight) {
     constexpr int lanes = Lanes<S>::count;
-    for (int lane = 0; lane < kLanes; lane += lanes) {
+    for (int lane = 0; lane < near.used_lanes; lane += lanes) {
       Vec<S> w[Rows][Shifts];
 #pragma GCC unroll 8
       for (int r = 0; r < Rows; ++r) {

@@ -5,7 +5,7 @@ template <class S>
 struct RowLogits {
   S* data;
   std::int64_t frames, frame_stride;
-  std::int64_t rows, shifts;
+  std::int64_t rows, shifts, used_lanes;
 };
 
 /// Scaled and biased logits in place; returns the greatest of each lane.
@@ -28,7 +28,7 @@ OASIS_INLINE Vec<S> bias_logits(RowLogits<S> logits, int lane, const S* bias, S 
 /// Logits to weights that still lack the division by their sum; lse and 1 / sum: kLanes each.
 template <class S>
 void soften(RowLogits<S> logits, const S* bias, S scale, S* lse, S* inverse) {
-  for (int lane = 0; lane < kLanes; lane += Lanes<S>::count) {
+  for (int lane = 0; lane < logits.used_lanes; lane += Lanes<S>::count) {
     const auto most = bias_logits(logits, lane, bias, scale);
     auto sum = Vec<S>{};
     for (std::int64_t t = 0; t < logits.frames; ++t) {
@@ -69,7 +69,7 @@ void for_all_pairs(const TileView& view, const Workspace& space, const Tokens<co
                    Own* own, Pairs* logits) {
   const auto& shape = view.shape;
   const auto frames = view.near_frames(), rows = view.near_rows();
-  const Neighbours<S> neighbours{near, space.neighbour_stride, shape.dim};
+  const Neighbours<S> neighbours{near, space.neighbour_stride, shape.dim, view.tile.cols.size()};
   for (auto t = frames.first; t < frames.end; ++t) {
     for (auto h = rows.first; h < rows.end; ++h) {
       view.transpose_near(x, t, h, near, space.neighbour_stride);
@@ -99,7 +99,11 @@ void soften_tile(const ForwardArgs<T>& args, const TileView& view, const Workspa
       const auto place = view.place(t, h);
       const RowLogits<S> logits{
           memory.logits + place * space.logits_stride + view.slot(t, frames.first, rows.first),
-          frames.size(), view.frame_slots(), rows.size(), view.shifts()};
+          frames.size(),
+          view.frame_slots(),
+          rows.size(),
+          view.shifts(),
+          tile.cols.size()};
       S lse[kLanes];
       soften(logits, memory.bias, static_cast<S>(shape.scale), lse,
              memory.inverse + place * kLanes);

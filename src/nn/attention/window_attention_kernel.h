@@ -79,7 +79,7 @@ struct Tile {
   Span shifts;  ///< the offsets from a token's column to its neighbours' columns that can occur
 };
 
-/// Tile `index` of `shape.tiles()`; neighbours in the grid have neighbouring indices.
+/// Tile `index` of `shape.tiles()`. Heads change fastest, because they are adjacent in memory.
 inline Tile tile_at(const Shape& shape, std::int64_t index) {
   const auto next = [&index](std::int64_t extent, std::int64_t size) {
     const auto count = (extent + size - 1) / size, first = index % count * size;
@@ -87,11 +87,11 @@ inline Tile tile_at(const Shape& shape, std::int64_t index) {
     return Span{first, std::min(extent, first + size)};
   };
   Tile tile;
+  tile.head = next(shape.heads, 1).first;
   tile.cols = next(shape.cols, kLanes);
   tile.rows = next(shape.rows, shape.tile_rows);
   tile.frames = next(shape.frames, shape.tile_frames);
-  tile.head = index % shape.heads;
-  tile.batch = index / shape.heads;
+  tile.batch = index;
   tile.shifts = {std::max(-shape.reach_cols, -(tile.cols.first + kLanes - 1)),
                  std::min(shape.reach_cols, shape.cols - 1 - tile.cols.first) + 1};
   return tile;

@@ -41,6 +41,14 @@ struct TileView {
   template <class T, class S>
   void transpose_near(const Tokens<const T>& x, std::int64_t t, std::int64_t h, S* to,
                       std::int64_t stride) const {
+    // The hardware does not prefetch the next row, whose tokens are far apart.
+    const auto next = row(x, t, std::min(h + 1, shape.rows - 1));
+    const auto cols = around(tile.cols, shape.reach_cols, shape.cols);
+    for (auto c = cols.first; c < cols.end; ++c) {
+      for (std::int64_t d = 0; d < shape.dim; d += 64 / sizeof(T)) {
+        __builtin_prefetch(next.data + c * next.stride + d);
+      }
+    }
     transpose_in(row(x, t, h), first_near(), near_width(), shape.dim, to, stride);
   }
   /// The logits of one near frame, and where those of a row in frame `own_t` with row (t, h) start.
