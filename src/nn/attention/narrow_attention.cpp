@@ -6,116 +6,137 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cmath>
-#include <limits>
 #include <numbers>
+#include <numeric>
 
 #include "core/cpu_clones.h"
 #include "nn/conv/onednn.h"
 #include "nn/fast_exp.h"
+#include "nn/sum_row.h"
 
 namespace oasis::nn {
 namespace {
 
-/// A block of queries with a running softmax. Every matrix has one column per query, so that
-/// maxima and sums are elementwise. Scores are in base 2.
-struct NarrowBlock {
-  static constexpr std::int64_t kQueries = 64, kKeys = 96, kMostChannels = 64;
-  using Row = std::array<float, kQueries>;
+constexpr std::int64_t kNarrowQueries = 96, kNarrowKeys = 192, kSumLanes = 16;
+/// Base-2 scores within this bound cannot overflow, so the softmax need not subtract their maximum.
+constexpr float kMostScore = 80;
 
-  alignas(64) std::array<Row, kMostChannels> queries{};
-  std::array<Row, kMostChannels> output{};
-  std::array<Row, kKeys> scores{};
-  Row largest{}, sum{};
-  /// The lowest exponent of a softmax weight, which keeps denormals out of the matmul. It is a
-  /// variable because GCC does not vectorise a clamp to a constant.
-  float floor = -86;
-};
+using HeadRows = at::TensorAccessor<const float, 2>;  ///< `[tokens, D]`, with adjacent channels
 
-/// Turns the scores of `keys` more keys into weights, and rescales what has been summed so far.
-OASIS_CLONES void update_softmax(NarrowBlock& block, std::int64_t keys, std::int64_t channels) {
-  constexpr std::int64_t width = NarrowBlock::kQueries;
-  const auto weight = [floor = block.floor](float below) {
-    return fast_exp2(floor > below ? floor : below);  // this operand order propagates NaN
-  };
-  NarrowBlock::Row largest = block.largest, sum{}, factor{};
-  for (std::int64_t key = 0; key < keys; ++key) {
-    for (std::int64_t i = 0; i < width; ++i) {
-      const float score = block.scores[key][i], before = largest[i];
-      largest[i] = score > before ? score : before;
-    }
+/// Returns the largest Euclidean norm of the rows from `first` to `end`, or NaN if a row has one.
+OASIS_CLONES float largest_norm(HeadRows x, std::int64_t first, std::int64_t end) {
+  float largest = 0;
+  for (std::int64_t row = first; row < end && !std::isnan(largest); ++row) {
+    const auto square = [](float value) { return value * value; };
+    largest = std::max(sum_row(x[row].data(), static_cast<int>(x.size(1)), square), largest);
   }
-  for (std::int64_t key = 0; key < keys; ++key) {
-    for (std::int64_t i = 0; i < width; ++i) {
-      sum[i] += block.scores[key][i] = weight(block.scores[key][i] - largest[i]);
-    }
-  }
-  for (std::int64_t i = 0; i < width; ++i) {
-    factor[i] = weight(block.largest[i] - largest[i]);
-    block.sum[i] = block.sum[i] * factor[i] + sum[i];
-  }
-  for (std::int64_t c = 0; c < channels; ++c) {
-    for (std::int64_t i = 0; i < width; ++i) block.output[c][i] *= factor[i];
-  }
-  block.largest = largest;
+  return std::sqrt(largest);
 }
 
-/// Computes one head's attention for the block of queries that starts at `first`. q and out are
-/// `[N, D]`. k `[M, D]` and v `[D, M]` must be contiguous.
-void attend_narrow_block(at::TensorAccessor<const float, 2> q, at::TensorAccessor<const float, 2> k,
-                         const float* v, at::TensorAccessor<float, 2> out, std::int64_t first) {
-  constexpr std::int64_t width = NarrowBlock::kQueries;
-  const std::int64_t count = std::min(width, q.size(0) - first), channels = q.size(1);
+/// The keys and values of one head, as oneDNN's matmuls read them.
+struct NarrowHead {
+  std::int64_t count = 0;
+  float longest_key = 0;
+  float* keys = nullptr;    ///< panels `[D, width]`, scaled to give base-2 scores
+  float* values = nullptr;  ///< `[count, D]`
+
+  /// The width of the panel that starts at key `first`. The last one is padded to whole vectors.
+  std::int64_t width(std::int64_t first) const {
+    return std::min(kNarrowKeys, at::round_up(count - first, kSumLanes));
+  }
+};
+
+NarrowHead pack_narrow_head(HeadRows k, HeadRows v, float* keys, float* values) {
+  const std::int64_t count = k.size(0), channels = k.size(1);
   const float scale = std::numbers::log2e_v<float> / std::sqrt(static_cast<float>(channels));
-  NarrowBlock block;
-  block.largest.fill(std::numeric_limits<float>::lowest());
-  for (std::int64_t i = 0; i < count; ++i) {
-    for (std::int64_t c = 0; c < channels; ++c) block.queries[c][i] = scale * q[first + i][c];
+  const NarrowHead head{count, scale * largest_norm(k, 0, count), keys, values};
+  for (std::int64_t i = 0; i < at::round_up(count, kSumLanes); ++i) {
+    const std::int64_t first = i - i % kNarrowKeys, width = head.width(first);
+    const float* key = k[std::min(i, count - 1)].data();
+    float* to = keys + first * channels + i - first;
+    for (std::int64_t c = 0; c < channels; ++c) to[c * width] = scale * key[c];
+    if (i < count) std::copy_n(v[i].data(), channels, values + i * channels);
   }
-  for (std::int64_t key = 0; key < k.size(0); key += NarrowBlock::kKeys) {
-    const std::int64_t keys = std::min(NarrowBlock::kKeys, k.size(0) - key);
-    onednn::multiply({keys, width, channels}, {k.data() + key * channels, channels},
-                     block.queries[0].data(), {block.scores[0].data(), width},
+  return head;
+}
+
+/// Turns base-2 scores `[rows, width]` into softmax weights, and adds those to `sums`
+/// `[rows, kSumLanes]`. Only the first `keys` columns count.
+OASIS_CLONES void exponentiate(float* __restrict scores, std::int64_t rows, std::int64_t width,
+                               std::int64_t keys, float* __restrict sums) {
+  for (std::int64_t row = 0; row < rows; ++row, scores += width, sums += kSumLanes) {
+    std::fill(scores + keys, scores + width, -126.0F);
+    for (std::int64_t key = 0; key < width; key += kSumLanes) {
+#pragma omp simd
+      for (int i = 0; i < kSumLanes; ++i) sums[i] += scores[key + i] = fast_exp2(scores[key + i]);
+    }
+  }
+}
+
+/// Computes one head's attention for `rows` queries. `out` has adjacent channels.
+void attend_narrow_block(onednn::Submatrix<const float> q, std::int64_t rows, std::int64_t channels,
+                         const NarrowHead& head, onednn::Submatrix<float> out) {
+  alignas(64) std::array<float, kNarrowQueries * kNarrowKeys> scores;
+  alignas(64) std::array<float, kNarrowQueries * kSumLanes> sums{};
+  for (std::int64_t key = 0; key < head.count; key += kNarrowKeys) {
+    const std::int64_t keys = std::min(kNarrowKeys, head.count - key), width = head.width(key);
+    onednn::multiply({rows, width, channels}, q, head.keys + key * channels, {scores.data(), width},
                      /*accumulate=*/false);
-    update_softmax(block, keys, channels);
-    onednn::multiply({channels, width, keys}, {v + key, k.size(0)}, block.scores[0].data(),
-                     {block.output[0].data(), width}, /*accumulate=*/true);
+    exponentiate(scores.data(), rows, width, keys, sums.data());
+    onednn::multiply({rows, channels, keys}, {scores.data(), width}, head.values + key * channels,
+                     out, /*accumulate=*/key > 0);
   }
-  for (std::int64_t i = 0; i < count; ++i) {
-    for (std::int64_t c = 0; c < channels; ++c)
-      out[first + i][c] = block.output[c][i] / block.sum[i];
+  for (std::int64_t row = 0; row < rows; ++row, out.values += out.row_stride) {
+    const float* lanes = &sums[row * kSumLanes];
+    const float inverse = 1 / std::reduce(lanes, lanes + kSumLanes);
+    for (std::int64_t c = 0; c < channels; ++c) out.values[c] *= inverse;
   }
 }
 
 }  // namespace
 
 at::Tensor try_narrow_attention(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v) {
-  constexpr std::int64_t most_keys = 4096;
+  constexpr std::int64_t most_keys = 4096, most_channels = 64;
   const auto fits = [&q](const at::Tensor& x) {
     return x.is_cpu() && x.scalar_type() == at::kFloat && x.dim() == 4 && x.numel() > 0 &&
-           x.size(0) == q.size(0) && x.sizes().slice(2) == q.sizes().slice(2);
+           x.size(0) == q.size(0) && x.sizes().slice(2) == q.sizes().slice(2) && x.stride(3) == 1;
   };
   if (!fits(q) || !fits(k) || !fits(v) || k.size(1) != v.size(1) || k.size(1) > most_keys ||
-      q.size(3) > NarrowBlock::kMostChannels || !onednn::multiplies(at::kFloat)) {
+      q.size(3) > most_channels || q.stride(1) < q.size(3) || !onednn::multiplies(at::kFloat)) {
     return {};
   }
   at::Tensor out = at::empty(q.sizes(), q.options());
-  const at::Tensor queries = q.transpose(1, 2), results = out.transpose(1, 2);
-  const at::Tensor keys = k.transpose(1, 2).contiguous(),
-                   values = v.permute({0, 2, 3, 1}).contiguous();
-  const std::int64_t heads = q.size(2), blocks = at::ceil_div(q.size(1), NarrowBlock::kQueries);
+  const at::Tensor queries = q.transpose(1, 2), keys = k.transpose(1, 2),
+                   values = v.transpose(1, 2);
+  const std::int64_t heads = q.size(2), blocks = at::ceil_div(q.size(1), kNarrowQueries);
+  const std::int64_t channels = q.size(3), packed = at::round_up(k.size(1), kSumLanes) * channels;
+  std::atomic<bool> bounded = true;
   at::parallel_for(0, q.size(0) * heads * blocks, 1, [&](std::int64_t begin, std::int64_t end) {
-    for (std::int64_t i = begin; i < end; ++i) {
-      const std::int64_t clip = i / blocks / heads, head = i / blocks % heads;
-      attend_narrow_block(queries.accessor<const float, 4>()[clip][head],
-                          keys.accessor<const float, 4>()[clip][head],
-                          values.accessor<const float, 4>()[clip][head].data(),
-                          results.accessor<float, 4>()[clip][head],
-                          i % blocks * NarrowBlock::kQueries);
+    const at::Tensor memory = at::empty({2 * packed}, at::kFloat);
+    float* const buffer = memory.data_ptr<float>();
+    NarrowHead head;
+    for (std::int64_t i = begin; i < end && bounded; ++i) {
+      const std::int64_t clip = i / blocks / heads, number = i / blocks % heads;
+      const auto rows_of = [&](const at::Tensor& x) {
+        return x.accessor<const float, 4>()[clip][number];
+      };
+      const std::int64_t first = i % blocks * kNarrowQueries;
+      const std::int64_t rows = std::min(kNarrowQueries, q.size(1) - first);
+      if (i == begin || first == 0) {
+        head = pack_narrow_head(rows_of(keys), rows_of(values), buffer, buffer + packed);
+      }
+      if (head.longest_key * largest_norm(rows_of(queries), first, first + rows) <= kMostScore) {
+        attend_narrow_block({rows_of(queries)[first].data(), q.stride(1)}, rows, channels, head,
+                            {out.accessor<float, 4>()[clip][first][number].data(), out.stride(1)});
+      } else {
+        bounded = false;
+      }
     }
     onednn::release();
   });
-  return out;
+  return bounded ? out : at::Tensor();
 }
 
 }  // namespace oasis::nn
