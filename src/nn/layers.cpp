@@ -52,10 +52,7 @@ at::Tensor LinearImpl::forward(const at::Tensor& x) const {
 }
 
 void LinearImpl::pack_weight() {
-  if (!can_pack_linear(weight)) return;
-  const at::Tensor packed = pack_linear_weight(weight);
-  // Reusing the storage keeps the heap from growing by the size of the model.
-  replace_weight(weight.detach().view(packed.sizes()).copy_(packed));
+  if (can_pack_linear(weight)) replace_weight(pack_linear_weight(weight));
 }
 
 void LinearImpl::replace_weight(const at::Tensor& value) {

@@ -2,6 +2,7 @@
 
 #include <ATen/Functions.h>
 #include <ATen/Parallel.h>
+#include <ATen/Version.h>
 #include <ATen/ceil_div.h>
 #include <ATen/record_function.h>
 #include <c10/core/InferenceMode.h>
@@ -9,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <type_traits>
 #include <vector>
 
 #include "core/cpu_clones.h"
@@ -19,14 +21,18 @@ namespace oasis::nn {
 namespace {
 
 constexpr std::int64_t kPanelWidth = 32;
-constexpr std::int64_t kTokenBlock = 96;
+constexpr std::int64_t kPanelDepth = 1536;  // input channels at a time, which fit in the L2 cache
+constexpr std::int64_t kTokenBlock = 144;
+constexpr std::int64_t kRowBlock = 288;  // amortises reading a panel of a large layer from RAM
 
 /// Adds the bias to the products of one panel, and stores them in rows that are `stride` apart.
 template <typename T>
-OASIS_CLONES void store_panel(const float* products, const float* bias, std::int64_t rows,
-                              T* __restrict out, std::int64_t stride) {
-  for (std::int64_t row = 0; row < rows; ++row, products += kPanelWidth, out += stride) {
-    for (std::int64_t c = 0; c < kPanelWidth; ++c) store_value(products[c] + bias[c], out[c]);
+OASIS_CLONES void store_panel(onednn::Submatrix<float> products, const float* bias,
+                              std::int64_t rows, T* out, std::int64_t stride) {
+  for (std::int64_t row = 0; row < rows; ++row, out += stride) {
+    const float* from = products.values + row * products.row_stride;
+#pragma omp simd  // `out` may be `from`
+    for (std::int64_t c = 0; c < kPanelWidth; ++c) store_value(from[c] + bias[c], out[c]);
   }
 }
 
@@ -38,37 +44,49 @@ void multiply_panels(const at::Tensor& x, const at::Tensor& packed, const at::Te
   const T *inputs = x.const_data_ptr<T>(), *weights = packed.const_data_ptr<T>();
   const auto* offsets = bias.const_data_ptr<float>();
   T* outputs = result.mutable_data_ptr<T>();
-  const std::int64_t tasks = at::ceil_div(rows, kTokenBlock) * panels;
+  const std::int64_t tasks = at::ceil_div(rows, kRowBlock) * panels;
+  const std::int64_t block = at::ceil_div(rows * panels, std::max<std::int64_t>(tasks, 1));
   at::parallel_for(0, tasks, 1, [&](std::int64_t begin, std::int64_t end) {
-    alignas(64) std::array<float, kTokenBlock * kPanelWidth> products;
+    alignas(64) std::array<float, kRowBlock * kPanelWidth> unrounded;
     for (std::int64_t task = begin; task < end; ++task) {
-      const std::int64_t row = task / panels * kTokenBlock, column = task % panels * kPanelWidth;
-      const std::int64_t count = std::min(kTokenBlock, rows - row);
-      onednn::multiply(x.scalar_type(), count, kPanelWidth, in, inputs + row * in,
-                       weights + column * in, products.data());
-      store_panel(products.data(), offsets + column, count, outputs + row * out + column, out);
+      const std::int64_t row = task / panels * block, column = task % panels * kPanelWidth;
+      const std::int64_t count = std::min(block, rows - row);
+      T* to = outputs + row * out + column;
+      // Writing float32 directly hides the cache misses of the output behind the multiplications.
+      onednn::Submatrix<float> products{unrounded.data(), kPanelWidth};
+      if constexpr (std::is_same_v<T, float>) products = {to, out};
+      for (std::int64_t c = 0; c < in; c += kPanelDepth) {
+        onednn::multiply({count, kPanelWidth, std::min(kPanelDepth, in - c)},
+                         {inputs + row * in + c, in}, weights + column * in + c * kPanelWidth,
+                         products, /*accumulate=*/c > 0);
+      }
+      store_panel(products, offsets + column, count, to, out);
     }
     onednn::release();
   });
 }
 
+/// Wide tokens meet weights that do not stay in the cache, so their blocks must be longer.
+std::int64_t token_block(const at::Tensor& x) { return x.size(2) > 512 ? kRowBlock : kTokenBlock; }
+
 }  // namespace
 
 bool can_pack_linear(const at::Tensor& weight) {
-  // Larger layers do not stay in the cache, and LibTorch's own blocking is as fast or faster.
-  constexpr std::int64_t most_values = 1 << 20;
+  // For larger layers, packing was measured to beat LibTorch's own blocking only with AVX2.
+  const bool gains = weight.numel() <= 1 << 20 || at::get_cpu_capability() == "AVX2";
   return weight.is_cpu() && weight.dim() == 2 && weight.is_contiguous() &&
          onednn::multiplies(weight.scalar_type()) && weight.size(0) % kPanelWidth == 0 &&
-         weight.size(1) % kPanelWidth == 0 && weight.numel() <= most_values;
+         weight.size(1) % kPanelWidth == 0 && gains;
 }
 
 at::Tensor pack_linear_weight(const at::Tensor& weight) {
   const std::int64_t in = weight.size(1), interleaved = weight.scalar_type() == at::kFloat ? 1 : 2;
-  return weight.detach()
-      .reshape({-1, kPanelWidth, in / interleaved, interleaved})
-      .transpose(1, 2)
-      .clone(at::MemoryFormat::Contiguous)
-      .view({-1, in, kPanelWidth});
+  at::Tensor packed = weight.detach().view({-1, in, kPanelWidth});
+  for (const at::Tensor& panel : packed.unbind()) {
+    const at::Tensor rows = panel.view({kPanelWidth, -1, interleaved}).clone();
+    panel.view({-1, kPanelWidth, interleaved}).copy_(rows.transpose(0, 1));
+  }
+  return packed;
 }
 
 at::Tensor packed_linear(const at::Tensor& x, const at::Tensor& packed, const at::Tensor& bias) {
@@ -84,21 +102,18 @@ at::Tensor packed_linear(const at::Tensor& x, const at::Tensor& packed, const at
 }
 
 bool fills_token_blocks(const at::Tensor& x) {
-  constexpr std::int64_t least_per_thread = 8;
-  return x.size(0) == 1 && x.size(1) / kTokenBlock >= least_per_thread * at::get_num_threads();
+  return x.size(0) == 1 && x.size(1) >= 2 * token_block(x) * at::get_num_threads();
 }
 
 void for_token_blocks(const at::Tensor& x,
                       const std::function<void(std::int64_t first, std::int64_t count)>& work) {
-  const std::int64_t tokens = x.size(1);
-  at::parallel_for(0, at::ceil_div(tokens, kTokenBlock), 1,
-                   [&](std::int64_t begin, std::int64_t end) {
-                     const c10::InferenceMode no_gradients;  // each thread has its own mode
-                     for (std::int64_t first = begin * kTokenBlock; first < end * kTokenBlock;
-                          first += kTokenBlock) {
-                       work(first, std::min(kTokenBlock, tokens - first));
-                     }
-                   });
+  at::parallel_for(0, x.size(1), 1, [&](std::int64_t begin, std::int64_t end) {
+    const c10::InferenceMode no_gradients;  // each thread has its own mode
+    const std::int64_t block = at::ceil_div(end - begin, at::ceil_div(end - begin, token_block(x)));
+    for (std::int64_t first = begin; first < end; first += block) {
+      work(first, std::min(block, end - first));
+    }
+  });
 }
 
 }  // namespace oasis::nn

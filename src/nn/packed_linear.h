@@ -4,7 +4,7 @@
 
 #include <functional>
 
-/// Small linear layers for CPU inference. LibTorch's `linear` packs the weight again for every
+/// Linear layers for CPU inference. LibTorch's `linear` packs the weight again for every
 /// call; here it is packed once, into panels of output channels that oneDNN's kernels read
 /// directly.
 namespace oasis::nn {
@@ -12,7 +12,7 @@ namespace oasis::nn {
 /// Whether this CPU multiplies faster with `weight` `[out, in]` after `pack_linear_weight`.
 bool can_pack_linear(const at::Tensor& weight);
 
-/// Returns `weight` as `[out / 32, in, 32]`. In bf16, pairs of input channels are interleaved.
+/// Reorders `weight` in place to `[out / 32, in, 32]`. In bf16, input channels are paired.
 at::Tensor pack_linear_weight(const at::Tensor& weight);
 
 /// Computes x Wᵀ + b for x `[..., in]`, in the dtype of the weight and without gradients. A row's

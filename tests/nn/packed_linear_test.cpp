@@ -14,12 +14,15 @@ TEST(PackedLinear, AgreesWithFloat64AndLeavesOtherShapesUnpacked) {
   const at::NoGradGuard no_grad;
   torch::manual_seed(1);
   for (const at::ScalarType dtype : {at::kFloat, at::kBFloat16}) {
-    for (const auto& [in, out, fits] :
-         {std::tuple{64, 96, true}, {768, 32, true}, {48, 32, false}, {32, 40, false}}) {
+    for (const auto& [in, out, fits] : {std::tuple{64, 96, true},
+                                        {768, 32, true},
+                                        {3104, 64, true},
+                                        {48, 32, false},
+                                        {32, 40, false}}) {
       Linear layer(in, out, at::TensorOptions(dtype));
       layer->weight.normal_(0, 0.1);
       layer->bias.normal_();
-      const at::Tensor x = at::randn({2, 101, in + 1}).to(dtype).narrow(2, 1, in);
+      const at::Tensor x = at::randn({3, 101, in + 1}).to(dtype).narrow(2, 1, in);
       const at::Tensor exact = layer->forward(x.to(at::kDouble));
       layer->pack_weight();
       EXPECT_EQ(layer->is_packed(), fits && onednn::multiplies(dtype));
@@ -35,8 +38,8 @@ TEST(PackedLinear, AgreesWithFloat64AndLeavesOtherShapesUnpacked) {
 
 TEST(TokenBlocks, CoverEachTokenOnce) {
   const at::NoGradGuard no_grad;
-  for (const std::int64_t tokens : {1, 96, 1001}) {
-    const at::Tensor x = at::zeros({1, tokens, 2});
+  for (const auto& [tokens, channels] : {std::pair{1, 2}, {144, 2}, {1001, 2}, {1001, 513}}) {
+    const at::Tensor x = at::zeros({1, tokens, channels});
     for_token_blocks(
         x, [&](std::int64_t first, std::int64_t count) { x.narrow(1, first, count).add_(1); });
     EXPECT_TRUE(x.equal(at::ones_like(x))) << tokens;

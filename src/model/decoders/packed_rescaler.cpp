@@ -50,7 +50,9 @@ OASIS_CLONES void bicubic_row(const float* padded, std::int64_t plane_stride, st
 
 PackedRescaler::PackedRescaler(const nn::NamedTensors& parameters, double negative_slope)
     : precision_(parameters.front().second.scalar_type()), bicubic_(bicubic_filters()) {
-  const nn::ConvMethod method = nn::fastest_conv(precision_, c10::kCPU);
+  nn::ConvMethod method = nn::fastest_conv(precision_, c10::kCPU);
+  // The branch only adds detail to bicubic upscaling, so its rounding errors matter little.
+  if (method == nn::ConvMethod::winograd) method = nn::ConvMethod::large_winograd;
   const std::int64_t width = parameters.front().second.size(0);
   const std::int64_t padding = nn::whole_channels(width, precision_, method) - width;
   for (std::size_t i = 0; i < parameters.size(); i += 2) {

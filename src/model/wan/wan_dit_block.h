@@ -46,7 +46,7 @@ class WanDitBlock : public torch::nn::Module {
 
   void reset_parameters(at::Generator& generator);
 
-  at::Tensor modulation;                 ///< [1, 6, dim]
+  at::Tensor modulation;                   ///< [1, 6, dim]
   std::vector<std::string> head_patterns;  ///< one per head; global at first
   std::shared_ptr<WanSelfAttention> self_attn;
 
@@ -65,7 +65,7 @@ class WanDitBlock : public torch::nn::Module {
   double eps_;
 };
 
-/// Packs the small linear layers of a DiT's blocks in place, for CPU inference. Call it
+/// Packs the linear layers of a DiT's blocks in place, for CPU inference. Call it
 /// after `sort_heads` and `fold_conditioning`; only `forward_folded` can be used from then on.
 void pack_block_weights(torch::nn::Module& dit);
 

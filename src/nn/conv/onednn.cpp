@@ -52,24 +52,18 @@ bool multiplies(c10::ScalarType type) {
   return type == at::kFloat && __builtin_cpu_supports("avx2");
 }
 
-void multiply(c10::ScalarType type, std::int64_t rows, std::int64_t n, std::int64_t k,
-              const void* a, const void* b, float* c) {
-  // oneDNN's AVX2 kernel is faster on two halves of 48 columns than on all of them.
-  if (type == at::kFloat && n == 48 && !__builtin_cpu_supports("avx512f")) {
-    for (const std::int64_t column : {0, 24}) {
-      at::native::cpublas::brgemm(rows, n / 2, k, k, n, n, false, static_cast<const float*>(a),
-                                  static_cast<const float*>(b) + column, c + column);
-    }
-    return;
-  }
-  const auto run = [&]<typename T>(const T* first) {
-    at::native::cpublas::brgemm(rows, n, k, k, n, n, false, first, static_cast<const T*>(b), c);
-  };
-  type == at::kFloat ? run(static_cast<const float*>(a)) : run(static_cast<const at::BFloat16*>(a));
-}
-
 void multiply(ProductShape shape, Submatrix<const float> a, const float* b, Submatrix<float> c,
               bool accumulate) {
+  // oneDNN's AVX2 kernel is faster on two halves of 48 columns than on all of them.
+  const std::int64_t n = shape.n == 48 && !__builtin_cpu_supports("avx512f") ? 24 : shape.n;
+  for (std::int64_t column = 0; column < shape.n; column += n) {
+    at::native::cpublas::brgemm(shape.rows, n, shape.k, a.row_stride, shape.n, c.row_stride,
+                                accumulate, a.values, b + column, c.values + column);
+  }
+}
+
+void multiply(ProductShape shape, Submatrix<const at::BFloat16> a, const at::BFloat16* b,
+              Submatrix<float> c, bool accumulate) {
   at::native::cpublas::brgemm(shape.rows, shape.n, shape.k, a.row_stride, shape.n, c.row_stride,
                               accumulate, a.values, b, c.values);
 }
@@ -77,8 +71,8 @@ void multiply(ProductShape shape, Submatrix<const float> a, const float* b, Subm
 void release() { at::native::cpublas::brgemm_release(); }
 #else
 bool multiplies(c10::ScalarType) { return false; }
-void multiply(c10::ScalarType, std::int64_t, std::int64_t, std::int64_t, const void*, const void*,
-              float*) {}
+void multiply(ProductShape, Submatrix<const at::BFloat16>, const at::BFloat16*, Submatrix<float>,
+              bool) {}
 void multiply(ProductShape, Submatrix<const float>, const float*, Submatrix<float>, bool) {}
 void release() {}
 #endif

@@ -12,11 +12,6 @@ namespace oasis::nn::onednn {
 /// Whether `multiply` works for matrices of this type.
 bool multiplies(c10::ScalarType type);
 
-/// Computes the float32 matmul c `[rows, n]` = a `[rows, k]` * b `[k, n]`, where a and b are of
-/// `type`. In bf16, b must have pairs of rows interleaved: `[k / 2, n, 2]`.
-void multiply(c10::ScalarType type, std::int64_t rows, std::int64_t n, std::int64_t k,
-              const void* a, const void* b, float* c);
-
 struct ProductShape {
   std::int64_t rows, n, k;
 };
@@ -28,10 +23,12 @@ struct Submatrix {
   std::int64_t row_stride;
 };
 
-/// Computes c = a * b in float32, where a and c may be parts of wider matrices. With `accumulate`,
-/// adds to c.
+/// Computes the float32 matmul c `[rows, n]` = a `[rows, k]` * b `[k, n]`, or with `accumulate`
+/// adds it to c. In bf16, b must have pairs of rows interleaved: `[k / 2, n, 2]`.
 void multiply(ProductShape shape, Submatrix<const float> a, const float* b, Submatrix<float> c,
               bool accumulate);
+void multiply(ProductShape shape, Submatrix<const at::BFloat16> a, const at::BFloat16* b,
+              Submatrix<float> c, bool accumulate);
 
 /// Releases the resources that `multiply` acquired on this thread.
 void release();

@@ -6,6 +6,7 @@
 #include <ATen/record_function.h>
 
 #include <algorithm>
+#include <cmath>
 #include <vector>
 
 #include "core/cpu_clones.h"
@@ -47,30 +48,26 @@ at::Tensor padded_values(const at::Tensor& values) {
 struct ConvRun {
   at::Tensor in, out, residual, again;
   at::Tensor weight, bias, slope;
-  int halvings = 0;  ///< 1: every pixel of `in` is seen twice in both directions
+  std::int64_t used_channels;  ///< of `in`; the others are zero
+  int halvings = 0;            ///< 1: every pixel of `in` is seen twice in both directions
   bool gates = false;
 
   void direct() const;
   void winograd() const;
 
  private:
-  static constexpr std::int64_t winograd_tiles = 40;  ///< at once, so that they stay in the caches
-  std::int64_t side() const { return winograd_side(in.scalar_type()); }  ///< of a tile's result
+  std::int64_t side() const { return std::lround(std::sqrt(weight.size(0))) - 2; }  ///< of a tile
 
-  /// `to` `[rows, O]` = `from` `[rows, C]` times the filters of a point.
-  void multiply(std::int64_t point, std::int64_t rows, const void* from, float* to) const;
+  /// The layout of the transformed `tiles` of `in` or `out`.
+  TileRow tile_row(std::int64_t tiles, const at::Tensor& of) const {
+    const std::int64_t slot = side() > 2 ? std::max(in.size(2), out.size(2)) : 0;
+    return {tiles, of.size(2), tiles, /*prefetch=*/false, slot, weight.size(0) + 1};
+  }
   const char* pixel(std::int64_t y, std::int64_t x) const;
   PixelRows target(std::int64_t y, std::int64_t x, std::int64_t rows, std::int64_t columns) const;
   PixelWindow window(std::int64_t y, std::int64_t first, at::BFloat16* border) const;
   void winograd_part(std::int64_t row, std::int64_t first, std::int64_t tiles, float* buffer) const;
 };
-
-void ConvRun::multiply(std::int64_t point, std::int64_t rows, const void* from, float* to) const {
-  const std::int64_t c = in.size(2), o = out.size(2);
-  const auto* filters = static_cast<const char*>(weight.const_data_ptr()) +
-                        point * c * o * static_cast<std::int64_t>(weight.element_size());
-  onednn::multiply(in.scalar_type(), rows, o, c, from, filters, to);
-}
 
 const char* ConvRun::pixel(std::int64_t y, std::int64_t x) const {
   return static_cast<const char*>(in.const_data_ptr()) +
@@ -180,21 +177,27 @@ void ConvRun::winograd_part(std::int64_t row, std::int64_t first, std::int64_t t
       seen[j] = line + ((left + j) >> halvings) * step;
     }
   }
-  const TileRow read{tiles, in.size(2)}, made{tiles, out.size(2)};
+  const TileRow read = tile_row(tiles, in), made = tile_row(tiles, out);
   float* products = buffer;
   char* inputs =
       reinterpret_cast<char*>(buffer) + PointBuffer(read, made, in.scalar_type()).inputs_offset;
-  winograd_inputs(pixels.data(), read, in.scalar_type(), inputs);
-  const std::int64_t bytes = read.stride() * static_cast<std::int64_t>(in.element_size());
-  for (std::int64_t point = 0; point < points * points; ++point) {
-    float* to = products + point * made.stride();
-    // Where pixels repeat, the difference of the middle two is 0, and so are these products.
-    if (halvings == 1 && side() == 2 && (point % 4 == 2 || point / 4 == 2)) {
-      std::fill_n(to, made.stride(), 0.0F);
-    } else {
-      multiply(point, tiles, inputs + point * bytes, to);
+  winograd_inputs(pixels.data(), side(), read, inputs);
+  const auto multiply = [&]<typename T>(const T* from, std::int64_t channels) {
+    const T* filters = weight.const_data_ptr<T>();
+    for (std::int64_t point = 0; point < points * points; ++point) {
+      float* to = products + point * made.stride();
+      // Where pixels repeat, the difference of the middle two is 0, and so are these products.
+      if (halvings == 1 && points == 4 && (point % 4 == 2 || point / 4 == 2)) {
+        std::fill_n(to, made.stride(), 0.0F);
+        continue;
+      }
+      onednn::multiply(
+          {tiles, made.channels, channels}, {from + point * read.stride(), read.tile_stride()},
+          filters + point * read.channels * made.channels, {to, made.tile_stride()}, false);
     }
-  }
+  };
+  side() > 2 ? multiply(reinterpret_cast<const float*>(inputs), used_channels)
+             : multiply(reinterpret_cast<const at::BFloat16*>(inputs), read.channels);
   winograd_outputs(products, side(), made,
                    target(side() * row, side() * first, side(), side() * tiles), out.scalar_type());
 }
@@ -203,14 +206,15 @@ void ConvRun::winograd() const {
   RECORD_FUNCTION("oasis::winograd_conv", std::vector<c10::IValue>());
   const std::int64_t rows = at::ceil_div(out.size(0), side());
   const std::int64_t columns = at::ceil_div(out.size(1), side());
-  const std::int64_t parts = at::ceil_div(columns, winograd_tiles);
+  // Enough tiles to amortise a matmul call, and few enough to stay in the caches.
+  const std::int64_t most = side() > 2 && std::max(in.size(2), out.size(2)) <= 64 ? 80 : 40;
+  const std::int64_t parts = at::ceil_div(columns, most), tiles = at::ceil_div(columns, parts);
   at::parallel_for(0, rows * parts, 1, [&](std::int64_t begin, std::int64_t end) {
-    const PointBuffer largest({winograd_tiles, in.size(2)}, {winograd_tiles, out.size(2)},
-                              in.scalar_type());
+    const PointBuffer largest(tile_row(tiles, in), tile_row(tiles, out), in.scalar_type());
     const at::Tensor buffer = at::empty({largest.bytes}, at::kByte);
     for (std::int64_t part = begin; part < end; ++part) {
-      const std::int64_t first = part % parts * winograd_tiles;
-      winograd_part(part / parts, first, std::min(winograd_tiles, columns - first),
+      const std::int64_t first = part % parts * tiles;
+      winograd_part(part / parts, first, std::min(tiles, columns - first),
                     static_cast<float*>(buffer.mutable_data_ptr()));
     }
     onednn::release();
@@ -251,9 +255,11 @@ PictureConv::PictureConv(const at::Tensor& weight, const at::Tensor& bias, const
     if (slope.defined()) slope_ = slope.to(device, precision);
     return;
   }
+  const bool large = method == ConvMethod::large_winograd && precision == at::kFloat;
   weight_ = method == ConvMethod::direct
                 ? tile_conv_filters(weight)
-                : packed_filters(winograd_filters(weight, winograd_side(precision)), precision);
+                : packed_filters(winograd_filters(weight, large ? 6 : winograd_side(precision)),
+                                 precision);
   bias_ = padded_values(bias);
   if (activation != ConvActivation::prelu) return;
   slope_ = padded_values(slope.defined() ? slope : at::ones_like(bias));
@@ -264,12 +270,12 @@ void PictureConv::operator()(const at::Tensor& in, const at::Tensor& out,
   work_step();
   if (method_ == ConvMethod::torch) return run_torch(in, out, residual, again);
   const bool twice = input_ == ConvInput::doubled;
-  ConvRun run{in, out, residual, again, weight_, bias_, slope_};
+  ConvRun run{in, out, residual, again, weight_, bias_, slope_, in_channels_};
   run.gates = activation_ == ConvActivation::gate;
   const std::int64_t missing =
       at::round_up(in_channels_, inner_step(in.scalar_type())) - in_channels_;
   if (missing > 0) run.in = at::constant_pad_nd(in, {0, missing});
-  if (twice && method_ == ConvMethod::winograd) run.halvings = 1;
+  if (twice && method_ != ConvMethod::direct) run.halvings = 1;
   if (twice && method_ == ConvMethod::direct) run.in = every_pixel_twice(run.in);
   const bool fits = out_channels_ % lane_count == 0;
   if (!fits) {
@@ -281,7 +287,7 @@ void PictureConv::operator()(const at::Tensor& in, const at::Tensor& out,
             : at::Tensor();
     run.again.reset();
   }
-  method_ == ConvMethod::winograd ? run.winograd() : run.direct();
+  method_ == ConvMethod::direct ? run.direct() : run.winograd();
   if (fits) return;
   const at::Tensor made = run.out.narrow(2, 0, out_channels_);
   out.copy_(residual.defined() && !run.gates ? made + residual : made);

@@ -12,6 +12,8 @@ enum class ConvMethod {
   torch,     ///< by torch's convolution: any device and precision
   direct,    ///< by the processor's matrix units: bf16 only
   winograd,  ///< by oneDNN's small matrix products, 4 of 9 that direct ones would take
+  /// `winograd` with 6x6 tiles in float32: faster, but with four times the rounding error.
+  large_winograd,
 };
 
 /// The fastest for a processor: matrix units (AMX) finish direct products sooner than the steps

@@ -289,7 +289,7 @@ void VideoConvRun::run_block(std::int64_t first, std::int64_t tiles, Workspace& 
     float* to = inputs + strip.offset * read.channels;
     for (const VideoConvPlan::Sum& plane : plan_.inputs) {
       point_to_pixels(plane, strip, work);
-      winograd_inputs(work.pixels.data(), read, at::kFloat, to);
+      winograd_inputs(work.pixels.data(), kTileSide, read, to);
       to += tiles * read.channels;
     }
   }

@@ -137,7 +137,7 @@ struct PixelRows {
 // filters are both transformed to (m + 2)^2 points. A tile of m x m output pixels then costs one
 // multiplication per point and channel pair. The names d, g, B, G and A follow the paper.
 
-/// Returns the output tile size m: 4 in float32, and 2 in bf16, because larger tiles amplify
+/// Returns the usual output tile size m: 4 in float32, and 2 in bf16, because larger tiles amplify
 /// rounding errors.
 constexpr std::int64_t winograd_side(c10::ScalarType precision) {
   return precision == c10::ScalarType::Float ? 4 : 2;
@@ -152,9 +152,14 @@ struct TileRow {
   std::int64_t channels = 0;
   std::int64_t matrix_rows = tiles;  ///< exceeds `tiles` if other tiles share the matrices
   bool prefetch = false;             ///< set if the matrices are larger than the L2 cache
+  /// If positive, each tile has `slots` adjacent slots of `slot` floats: one for each point and a
+  /// spare one. The transforms then access memory in order, and the matmuls hide the strides.
+  std::int64_t slot = 0, slots = 0;
   /// The number of elements from one point's matrix `[tiles, channels]` to the next. It is padded,
   /// because otherwise all points would map to the same few cache sets.
-  std::int64_t stride() const { return matrix_rows * channels + lane_count; }
+  std::int64_t stride() const { return slot > 0 ? slot : matrix_rows * channels + lane_count; }
+  /// The number of elements from one tile to the next; with slots, an odd number of cache lines.
+  std::int64_t tile_stride() const { return slot > 0 ? (slots * slot) | lane_count : channels; }
 };
 
 /// The layout, in bytes, of one buffer that holds both the transformed inputs and the matmul
@@ -170,15 +175,14 @@ struct PointBuffer {
     const std::int64_t in = read.stride() * static_cast<std::int64_t>(c10::elementSize(precision));
     const std::int64_t out = made.stride() * std::int64_t{sizeof(float)};
     inputs_offset = std::max(out, points * out - (points - 1) * in);
-    bytes = inputs_offset + points * in;
+    bytes = read.slot > 0 ? read.tiles * read.tile_stride() * 4 : inputs_offset + points * in;
   }
 };
 
 /// Writes the input transform B^T d B at `(m + 2)^2` points to `to`. `pixels` holds m + 2 rows of m
-/// * tiles + 2 pointers, each to the channels of one pixel. Input and result have the type
-/// `precision`: float32 or bf16.
-void winograd_inputs(const void* const* pixels, const TileRow& row, c10::ScalarType precision,
-                     void* to);
+/// * tiles + 2 pointers, each to the channels of one pixel. Input and result are bf16 if
+/// `side` is 2, and otherwise float32.
+void winograd_inputs(const void* const* pixels, std::int64_t side, const TileRow& row, void* to);
 
 /// Applies the output transform A^T `products` A and then `PixelRows::finish`. `type` is the dtype
 /// of `to.out`.

@@ -13,7 +13,7 @@ namespace {
 /// `columns` pixels wide.
 at::Tensor convolve_tiles(const at::Tensor& image, const at::Tensor& weight, std::int64_t columns) {
   const c10::ScalarType precision = image.scalar_type();
-  const std::int64_t side = winograd_side(precision), points = (side + 2) * (side + 2);
+  const std::int64_t side = image.size(0) - 2, points = (side + 2) * (side + 2);
   const TileRow read{(image.size(1) - 2) / side, image.size(2)};
   const TileRow made{read.tiles, weight.size(0)};
   std::vector<const void*> pixels;
@@ -21,7 +21,7 @@ at::Tensor convolve_tiles(const at::Tensor& image, const at::Tensor& weight, std
     for (std::int64_t x = 0; x < image.size(1); ++x) pixels.push_back(image[y][x].data_ptr());
   }
   const at::Tensor inputs = torch::zeros({points, read.stride()}, precision);
-  winograd_inputs(pixels.data(), read, precision, inputs.data_ptr());
+  winograd_inputs(pixels.data(), side, read, inputs.data_ptr());
   const auto matrices = [](const at::Tensor& of, const TileRow& row) {
     return of.narrow(1, 0, row.tiles * row.channels).view({-1, row.tiles, row.channels});
   };
@@ -49,17 +49,19 @@ TEST(Winograd, TilesAreAConvolution) {
   torch::manual_seed(5);
   struct Case {
     c10::ScalarType precision;
+    std::int64_t side;
     double error;  // relative, root mean square
   };
-  for (const Case& with : {Case{at::kFloat, 1e-6}, Case{at::kBFloat16, 4e-3}}) {
-    const std::int64_t side = winograd_side(with.precision), columns = 5 * side - 1;
-    const at::Tensor image = torch::randn({side + 2, 5 * side + 2, 32}).to(with.precision);
-    const at::Tensor weight = torch::randn({16, 32, 3, 3});
+  for (const Case& with :
+       {Case{at::kFloat, 4, 1e-6}, Case{at::kFloat, 6, 4e-6}, Case{at::kBFloat16, 2, 4e-3}}) {
+    const std::int64_t side = with.side, columns = 5 * side - 1;
+    const at::Tensor image = torch::randn({side + 2, 5 * side + 2, 96}).to(with.precision);
+    const at::Tensor weight = torch::randn({80, 96, 3, 3});
     const at::Tensor seen = image.to(at::kDouble).permute({2, 0, 1}).unsqueeze(0);
     const at::Tensor expected = at::conv2d(seen, weight.to(at::kDouble))[0].permute({1, 2, 0});
     const at::Tensor error =
         convolve_tiles(image, weight, columns) - expected.narrow(1, 0, columns);
-    EXPECT_LE((error.norm() / expected.norm()).item<double>(), with.error) << with.precision;
+    EXPECT_LE((error.norm() / expected.norm()).item<double>(), with.error) << side;
   }
 }
 
