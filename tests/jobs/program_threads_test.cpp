@@ -24,6 +24,25 @@ TEST_F(ProgramThreads, SpinBrieflyUnlessTheUserHasChosen) {
   }
 }
 
+TEST_F(ProgramThreads, RestartWithoutSmallBlockCachesUnlessTheUserTunesGlibc) {
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+  GTEST_SKIP() << "programs with sanitizers do not restart";
+#endif
+  // Opening the pipe returns when the program opens it too, which is after the restart.
+  write_file("tunables.sh", R"sh(rm -f in.y4m && mkfifo in.y4m
+env -u OMP_WAIT_POLICY -u GOMP_SPINCOUNT -u GLIBC_TUNABLES "$@" \
+  oasis-infer in.y4m out.y4m --model bicubic --offline > /dev/null 2>&1 &
+exec 3> in.y4m
+tr '\0' '\n' < /proc/$!/environ | grep ^GLIBC_TUNABLES
+kill -KILL $!
+)sh");
+  ASSERT_EQ(shell("timeout 300 bash tunables.sh"), 0) << said();
+  EXPECT_THAT(said(), ::testing::HasSubstr("tcache_count=0"));
+  ASSERT_EQ(shell("timeout 300 bash tunables.sh GLIBC_TUNABLES=glibc.malloc.arena_max=2"), 0);
+  EXPECT_THAT(said(), ::testing::HasSubstr("arena_max=2"));
+  EXPECT_THAT(said(), ::testing::Not(::testing::HasSubstr("tcache_count")));
+}
+
 // Valgrind preloads a library of this name, and does not follow a restart.
 TEST_F(ProgramThreads, KeepTheDefaultUnderValgrind) {
   ASSERT_EQ(shell("ln -s '" OASIS_THREE_CPUS "' vgpreload_core.so && "
