@@ -26,7 +26,9 @@ TEST_F(ProgramThreads, SpinBrieflyUnlessTheUserHasChosen) {
 
 TEST_F(ProgramThreads, RestartWithoutSmallBlockCachesUnlessTheUserTunesGlibc) {
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-  GTEST_SKIP() << "programs with sanitizers do not restart";
+  constexpr bool restarts = false;
+#else
+  constexpr bool restarts = true;
 #endif
   // Opening the pipe returns when the program opens it too, which is after the restart.
   write_file("tunables.sh", R"sh(rm -f in.y4m && mkfifo in.y4m
@@ -37,7 +39,7 @@ tr '\0' '\n' < /proc/$!/environ | grep ^GLIBC_TUNABLES
 kill -KILL $!
 )sh");
   ASSERT_EQ(shell("timeout 300 bash tunables.sh"), 0) << said();
-  EXPECT_THAT(said(), ::testing::HasSubstr("tcache_count=0"));
+  EXPECT_EQ(said().find("tcache_count=0") != std::string::npos, restarts) << said();
   ASSERT_EQ(shell("timeout 300 bash tunables.sh GLIBC_TUNABLES=glibc.malloc.arena_max=2"), 0);
   EXPECT_THAT(said(), ::testing::HasSubstr("arena_max=2"));
   EXPECT_THAT(said(), ::testing::Not(::testing::HasSubstr("tcache_count")));
