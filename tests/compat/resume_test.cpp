@@ -127,20 +127,21 @@ TEST_P(Resume, KnowsTheModelThatTheProgramChose) {
 INSTANTIATE_TEST_SUITE_P(, Resume, testing::ValuesIn(releases_with("resume/video")),
                          [](const auto& version) { return version.param; });
 
-/// The release chose `oasis-small-v2` for the job `model`.
-class ResumeSmallV2 : public Resume {};
+/// The release chose its version of `oasis-small` for the job `model`.
+class ResumeSmall : public Resume {};
 
-TEST_P(ResumeSmallV2, ContinuesWithThatModelAndGivesTheSameFrames) {
+TEST_P(ResumeSmall, ContinuesWithThatModelAndGivesTheSameFrames) {
   const auto options = interrupted("model");
   const auto report = upscale_file(options);
-  EXPECT_TRUE(report.model.starts_with("oasis-small-v2")) << report.model;
+  const char* chosen = GetParam() == "6c8dceb2" ? "oasis-small-v2" : "oasis-small-v3";
+  EXPECT_TRUE(report.model.starts_with(chosen)) << report.model;
   EXPECT_EQ(report.run.skipped, 2);
   EXPECT_EQ(report.run.frames, 3);
   // Rounding may differ by one code value.
   EXPECT_LT(difference(options.output, kept("resume/model/whole.mkv")).most, 1.5);
 }
 
-INSTANTIATE_TEST_SUITE_P(, ResumeSmallV2, testing::Values("6c8dceb2"),
+INSTANTIATE_TEST_SUITE_P(, ResumeSmall, testing::Values("6c8dceb2", "d0a70380"),
                          [](const auto& version) { return version.param; });
 
 /// The input of the job `repeats` shows each of three frames four times.

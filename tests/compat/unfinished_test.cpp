@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
+#include "checkpoint/safetensors.h"
+#include "model/oasis/model_description.h"
 #include "released.h"
 
 namespace oasis::compat {
@@ -92,6 +94,36 @@ TEST_P(OwnStart, ARunWithTheEquivarianceLossResumesWithoutItsFirstStage) {
 }
 
 INSTANTIATE_TEST_SUITE_P(, OwnStart, testing::Values("6c8dceb2"),
+                         [](const auto& version) { return version.param; });
+
+class LatentLoss : public Unfinished {};
+
+TEST_P(LatentLoss, AValidatedRunResumesToTheWeightsOfItsRelease) {
+  expect_released_losses("latent");
+  const auto now = checkpoint::load_safetensors(folder_ / "latent/model/dit.safetensors");
+  const auto then = checkpoint::load_safetensors(folder_ / "dit_after_4_steps.safetensors");
+  double squares = 0;  // of all differences; another CPU may round differently
+  for (const auto& [name, tensor] : then) {
+    squares += (now.at(name) - tensor).square().sum().item<double>();
+  }
+  EXPECT_LT(std::sqrt(squares), 1e-2);
+  const auto about = model::read_model_description(folder_ / "latent/model");
+  EXPECT_EQ(about.timestep, 556);
+  EXPECT_EQ(about.overlap, 2);
+  EXPECT_EQ(about.lq_filter, model::LqFilter::bilinear);
+}
+
+TEST_P(LatentLoss, TheOptionsOfItsReleaseRemain) {
+  ASSERT_EQ(shell("oasis-convert wan --help"), 0);
+  std::istringstream options(read_file(kept("new_options.txt")));
+  int count = 0;
+  for (std::string line; std::getline(options, line); ++count) {
+    EXPECT_THAT(said(), testing::ContainsRegex("\n " + line.substr(line.rfind(' ')) + "[ \n]"));
+  }
+  EXPECT_GT(count, 4);
+}
+
+INSTANTIATE_TEST_SUITE_P(, LatentLoss, testing::Values("d0a70380"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace
