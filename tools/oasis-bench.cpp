@@ -240,6 +240,17 @@ Measure add_train_step_command(CLI::App& command, RunOptions& run) {
   command.add_option("--recompute", config.recompute, "Gradient checkpointing (default auto)")
       ->transform(CLI::CheckedTransformer(train::recompute_names()));
   add_loss_options(command, config.loss);
+  command
+      .add_flag_callback(
+          "--latent-only",
+          [&loss = config.loss] {
+            loss.pixel = train::PixelLoss::off;
+            loss.lpips.reset();
+            loss.flow = train::FlowKind::off;
+            loss.warp = 0;
+          },
+          "A step of fast-stage1.yaml: only the latent loss, so the decoder does not run")
+      ->excludes("--lpips");
   auto plan = std::make_shared<bool>(false);
   command.add_flag("--plan", *plan, "Print the VRAM estimates for common GPUs and exit");
   add_count_option(command, options->count);

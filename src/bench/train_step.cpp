@@ -2,6 +2,7 @@
 #include <ATen/ATen.h>
 #include <torch/utils.h>
 
+#include <algorithm>
 #include <cmath>
 #include <memory>
 
@@ -16,6 +17,7 @@
 #include "model/oasis/initialise_model.h"
 #include "model/stages.h"
 #include "oasis/core/device.h"
+#include "oasis/core/error.h"
 #include "train/distributed/gradient_buckets.h"
 #include "train/memory_plan.h"
 #include "train/models/trainable_model.h"
@@ -73,6 +75,10 @@ void choose_parts(train::TrainConfig& config, const model::ModelDescription& abo
                   bool has_encoder) {
   config.parts = about.decoder->is_vae() ? train::TrainedParts::dit : train::TrainedParts::all;
   if (!has_encoder) config.loss.latent = 0;
+  if (config.is_latent_only() && config.loss.latent == 0) {
+    throw Error(ExitCode::usage,
+                "--latent-only needs the latent loss: choose a model with a VAE encoder");
+  }
 }
 
 /// One step cut at the latent and at the frames, so that each part's backward pass is its own.
@@ -156,35 +162,42 @@ std::vector<model::Stage> CutStep::parts() {
   const double dit_back = config_.recompute == Recompute::off ? 2 : 3;
   const double decoder_back =
       (frozen_decoder ? 1 : 2) + (frozen_decoder && config_.recompute == Recompute::all ? 1 : 0);
-  return {{"encode", 0,
-           [this] {
-             if (config_.loss.latent > 0) target_ = model_->encode(hq_);
-           }},
-          {"DiT forward", dit,
-           [this] {
-             latent_ = model_->restore(lq_);
-             latent_leaf_ = latent_.detach().set_requires_grad(true);
-             finite_ = at::ones({}, hq_.options().dtype(at::kBool));
-           }},
-          {"decoder forward", decoder,
-           [this] {
-             video_ = model_->decode(latent_leaf_, lq_);
-             video_leaf_ = video_.detach().set_requires_grad(true);
-           }},
-          {"pixels, latent", 0, [this] { add_loss(*pixels_); }},
-          {"LPIPS", 0, [this] { add_loss(*lpips_); }},
-          {"flow, warp", 0, [this] { add_loss(*warp_); }},
-          {"decoder backward", decoder_back * decoder,
-           [this] {
-             video_.backward(video_leaf_.grad());
-             video_ = video_leaf_ = at::Tensor();
-           }},
-          {"DiT backward", dit_back * dit,
-           [this] {
-             latent_.backward(latent_leaf_.grad());
-             latent_ = latent_leaf_ = target_ = at::Tensor();
-           }},
-          {"optimizer", 0, [this] { report_ = optimizer_->step(gradients_->finish()); }}};
+  std::vector<model::Stage> all = {
+      {"encode", 0,
+       [this] {
+         if (config_.loss.latent > 0) target_ = model_->encode(hq_);
+       }},
+      {"DiT forward", dit,
+       [this] {
+         latent_ = model_->restore(lq_);
+         latent_leaf_ = latent_.detach().set_requires_grad(true);
+         finite_ = at::ones({}, hq_.options().dtype(at::kBool));
+       }},
+      {"decoder forward", decoder,
+       [this] {
+         video_ = model_->decode(latent_leaf_, lq_);
+         video_leaf_ = video_.detach().set_requires_grad(true);
+       }},
+      {"pixels, latent", 0, [this] { add_loss(*pixels_); }},
+      {"LPIPS", 0, [this] { add_loss(*lpips_); }},
+      {"flow, warp", 0, [this] { add_loss(*warp_); }},
+      {"decoder backward", decoder_back * decoder,
+       [this] {
+         video_.backward(video_leaf_.grad());
+         video_ = video_leaf_ = at::Tensor();
+       }},
+      {"DiT backward", dit_back * dit,
+       [this] {
+         latent_.backward(latent_leaf_.grad());
+         latent_ = latent_leaf_ = target_ = at::Tensor();
+       }},
+      {"optimizer", 0, [this] { report_ = optimizer_->step(gradients_->finish()); }}};
+  if (!config_.is_latent_only()) return all;
+  std::erase_if(all, [](const model::Stage& part) {
+    return part.name.starts_with("decoder") || part.name == "LPIPS" || part.name == "flow, warp";
+  });
+  std::ranges::find(all, "pixels, latent", &model::Stage::name)->name = "latent";
+  return all;
 }
 
 }  // namespace

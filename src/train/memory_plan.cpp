@@ -95,6 +95,18 @@ double encoder_bytes(const model::ModelDescription& about, const TrainConfig& co
          (2 * kFp32 + static_cast<double>(element_bytes(config)));
 }
 
+/// Decoding without gradients: a validation clip, or a micro-batch for `gain_db`.
+double decoding_bytes(const model::ModelDescription& about, const TrainConfig& config) {
+  const DataConfig& data = config.data;
+  const auto of_clip = [&](std::int64_t frames) {
+    return about.decoder->gpu_bytes({frames, data.height / 4, data.width / 4},
+                                    element_bytes(config), /*fused=*/false);
+  };
+  return static_cast<double>(
+      std::max(config.is_latent_only() ? config.micro_batch * of_clip(data.frames) : 0,
+               data.validation.empty() ? 0 : of_clip(config.validation_frames)));
+}
+
 constexpr std::int64_t kVggTrunk = 14714688;
 constexpr std::int64_t kAlexTrunk = 2469696;
 constexpr std::int64_t kRaft = 5257536;
@@ -174,9 +186,10 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
   plan.helpers = helper_bytes(about, config);
 
   const model::TrainingBytes dit = dit_bytes(about.dit, config);
-  const model::TrainingBytes decoder =
+  model::TrainingBytes decoder =
       about.decoder->training_bytes({output_pixels(config), config.data.frames,
                                      element_bytes(config), config.recompute == Recompute::all});
+  if (config.is_latent_only()) decoder = {};
   // HQ, LQ, the result in both precisions, its gradient, and three pictures of differences.
   const double frames =
       3 * output_pixels(config) * (6 * kFp32 + static_cast<double>(element_bytes(config))) +
@@ -187,7 +200,8 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
       kFp32 * (4 + world) * static_cast<double>(std::min(trained, StatePlacement().window));
   const double most =
       std::max({encoder_bytes(about, config), dit.peak + frames, dit.kept + frames + decoder.peak,
-                kept + lpips_bytes(config), kept + flow_bytes(config), gathering});
+                kept + lpips_bytes(config), kept + flow_bytes(config), gathering,
+                frames + decoding_bytes(about, config)});
   plan.dit = static_cast<std::int64_t>(dit.kept);
   plan.decoder = static_cast<std::int64_t>(decoder.kept);
   plan.losses = static_cast<std::int64_t>(frames);
@@ -202,9 +216,10 @@ double least_cpu_days(const TrainConfig& config) {
   const auto macs =
       model::stage_macs(about, model::latent_of(data.frames, data.height / 4, data.width / 4));
   const double dit = config.parts == TrainedParts::decoder ? 0 : macs.dit.total();
+  const double decoder = config.is_latent_only() ? 0 : macs.decode;
   const double samples = static_cast<double>(config.steps * config.global_batch);
   // A backward pass computes at least as much as the forward pass.
-  return samples * 2 * 2 * (dit + macs.decode) / 1e12 / 86400;
+  return samples * 2 * 2 * (dit + decoder) / 1e12 / 86400;
 }
 
 std::string describe_cards(const model::ModelDescription& about, TrainConfig config, int world) {

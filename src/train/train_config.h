@@ -181,6 +181,11 @@ struct TrainConfig : ModelRecipe {
     return options;
   }
 
+  /// Whether no loss reads frames, so that a step of OASIS does not run the decoder.
+  bool is_latent_only() const {
+    return trains_oasis() && !supplied.losses && !loss.needs_video() && loss.equivariance == 0;
+  }
+
   bool needs_framewise_decoder() const { return decoded_frames > 0 || loss.equivariance > 0; }
 
   /// Whether the start folder must have the Wan encoder.

@@ -306,6 +306,10 @@ void Trainer::Loop::judge_health() {
     if (leads()) checkpoints_.prove(unproved_.front());
     unproved_.pop_front();
   }
+  // A checkpoint whose own steps have collapsed stays unproved, even if the run recovers later.
+  std::erase_if(unproved_, [this](std::int64_t step) {
+    return health_.astray() && step + RunHealth::kWindow <= state_.step;
+  });
   if (health_.astray() && !warned_astray_ && leads()) {
     log::warn(
         "step {}: the gain over bicubic has fallen by more than 10 dB from its best, {:+.1f} dB: "
@@ -318,7 +322,8 @@ void Trainer::Loop::judge_health() {
 void Trainer::Loop::wait_for_finite_gradient() {
   while (health_.skipping()) {
     DeviceValues unused;
-    health_.add(state_.step, optimizer_.takes(mean_gradient(unused)), std::nullopt);
+    const at::Tensor gradient = mean_gradient(unused, /*with_gain=*/false);
+    health_.add(state_.step, optimizer_.takes(gradient), std::nullopt);
     judge_health();
   }
 }
@@ -346,6 +351,7 @@ TrainingResult Trainer::Loop::run() {
     report_disk_use();
     log_ = std::make_unique<TrainingLog>(config_.output, state_.step);
   }
+  if (config_.is_latent_only()) health_.expect_sparse_gains();
   start_loader();
   validate_start();
   if (leads()) {
@@ -356,7 +362,7 @@ TrainingResult Trainer::Loop::run() {
   bool due_to_save = false, saved = true, last = false;
   while (state_.step < config_.steps && !last && result.signal == 0) {
     const auto start = Clock::now();
-    const LogRow row = train_step();
+    const LogRow row = train_step(gain_is_due());
     const double seconds = seconds_since(start);
     state_.seconds += seconds;
     if (leads()) report(row, seconds);
@@ -402,10 +408,10 @@ TrainingResult Trainer::Loop::run() {
 
 DryRun Trainer::Loop::dry_run() {
   start_loader();
-  train_step();  // the first call is slower
+  train_step(/*with_gain=*/true);  // the first call is slower, and needs the most memory
   constexpr int measured = 3;
   const auto start = Clock::now();
-  for (int i = 0; i < measured; ++i) train_step();
+  for (int i = 0; i < measured; ++i) train_step(/*with_gain=*/false);
   DryRun result;
   result.trained = element_count(model_->trained());
   result.frozen = element_count(model_->frozen());

@@ -82,13 +82,18 @@ class Trainer::Loop {
   void prepare_oasis(const TrainingPlan& plan);
 
   // A step (trainer_step.cpp).
-  LogRow train_step();
+  /// `with_gain`: whether a latent-only step decodes a micro-batch to measure `gain_db`.
+  LogRow train_step(bool with_gain);
+  /// Whether the next step must measure `gain_db`, even if it is latent-only.
+  bool gain_is_due() const;
   /// The mean over the step's samples and the ranks, as `AdamW::step` takes it.
-  at::Tensor mean_gradient(DeviceValues& values);
-  void accumulate(DeviceValues& values, std::int64_t micro_batches);
-  /// `samples`: their numbers in the run.
+  at::Tensor mean_gradient(DeviceValues& values, bool with_gain);
+  /// `gain_weight`: this micro-batch's weight in `gain_db` of a latent-only step; 0 skips decoding.
+  void accumulate(DeviceValues& values, std::int64_t micro_batches, double gain_weight);
+  /// `samples`: their numbers in the run. `latent` receives the restored latent, if there is one.
   std::pair<at::Tensor, LossParts> forward_loss(const at::Tensor& lq, const at::Tensor& hq,
-                                                const std::vector<std::uint64_t>& samples);
+                                                const std::vector<std::uint64_t>& samples,
+                                                at::Tensor& latent);
   /// The means over the ranks; also whether any rank was asked to stop or to save.
   LogRow share_among_ranks(const DeviceValues& values);
   /// Runs the per-step callback; whether it asked to stop on any rank.

@@ -14,6 +14,8 @@ Trainer::Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> s
                  const Extensions& extensions) {
   config.precision = training_precision(config, device);
   set_tf32_for(config.precision);
+  config.supplied.model = extensions.model != nullptr;
+  config.supplied.losses = extensions.losses != nullptr;
   loop_ = std::make_unique<Loop>(std::move(config), std::move(source), device, std::move(comm),
                                  std::move(validation), extensions);
 }

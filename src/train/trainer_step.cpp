@@ -103,7 +103,8 @@ std::int64_t peak_memory(c10::Device device) {
 }
 
 std::pair<at::Tensor, LossParts> Trainer::Loop::forward_loss(
-    const at::Tensor& lq, const at::Tensor& hq, const std::vector<std::uint64_t>& samples) {
+    const at::Tensor& lq, const at::Tensor& hq, const std::vector<std::uint64_t>& samples,
+    at::Tensor& latent) {
   if (config_.supplied.model || config_.supplied.losses || config_.pretrain != Pretraining::off)
     seed_default_generator(config_, samples.front());
   loss_.set_step(state_.step);
@@ -113,6 +114,7 @@ std::pair<at::Tensor, LossParts> Trainer::Loop::forward_loss(
   at::Tensor condition = draw_conditions(config_, samples);
   if (condition.defined()) condition = condition.to(device_, /*non_blocking=*/true);
   const StepPrediction step = forward_(lq, hq, condition, draw_each(config_, samples, kModelDraws));
+  latent = step.output.latent;
   const at::Tensor& video = step.output.video;
   const bool latent_suffices = step.output.latent.defined() && !config_.loss.needs_video();
   if (video.defined() ? video.sizes() != step.hq.sizes() : !latent_suffices) {
@@ -124,7 +126,8 @@ std::pair<at::Tensor, LossParts> Trainer::Loop::forward_loss(
   return loss;
 }
 
-void Trainer::Loop::accumulate(DeviceValues& values, std::int64_t micro_batches) {
+void Trainer::Loop::accumulate(DeviceValues& values, std::int64_t micro_batches,
+                               double gain_weight) {
   std::vector<at::Tensor> hq;
   std::vector<at::Tensor> lq;
   std::vector<std::uint64_t> numbers;
@@ -134,31 +137,45 @@ void Trainer::Loop::accumulate(DeviceValues& values, std::int64_t micro_batches)
     lq.push_back(is_drawn_clean(config_, sample.uid) ? clean_lq(sample) : sample.lq);
     numbers.push_back(sample.uid);
   }
-  const auto [total, parts] =
-      forward_loss(batch_on(device_, std::move(lq)), batch_on(device_, std::move(hq)), numbers);
+  const at::Tensor lq_batch = batch_on(device_, std::move(lq));
+  const at::Tensor hq_batch = batch_on(device_, std::move(hq));
+  at::Tensor latent;
+  const auto [total, parts] = forward_loss(lq_batch, hq_batch, numbers, latent);
   if (!total.requires_grad()) throw Error("no term of the loss depends on a trained parameter");
   const double share = 1.0 / static_cast<double>(micro_batches);
   (total * share).backward();
-  const auto add = [&](const std::string& name, const at::Tensor& value) {
+  const auto add = [&](const std::string& name, const at::Tensor& value, double weight) {
     at::Tensor& sum = values[name];
-    sum = sum.defined() ? sum + share * value : share * value;
+    sum = sum.defined() ? sum + weight * value : weight * value;
   };
-  add("loss", total.detach());
-  for (const auto& [name, value] : parts) add(name == kGain ? name : "loss/" + name, value);
+  add("loss", total.detach(), share);
+  for (const auto& [name, value] : parts) add(name == kGain ? name : "loss/" + name, value, share);
+  if (gain_weight == 0 || !config_.is_latent_only()) return;
+  // The backward pass has freed the DiT's activations, which leaves their memory to the decoder.
+  const torch::NoGradGuard no_grad;
+  const at::Tensor video = model_->decode_latent(latent, lq_batch);
+  add(kGain, gain_over_bicubic(video, lq_batch, hq_batch), gain_weight);
 }
 
-at::Tensor Trainer::Loop::mean_gradient(DeviceValues& values) {
+at::Tensor Trainer::Loop::mean_gradient(DeviceValues& values, bool with_gain) {
   const std::int64_t micro_batches = local_batch() / config_.micro_batch;
+  // A callback gets the gain of the whole batch in every step, whatever the losses are.
+  const std::int64_t decoded = on_step_ ? micro_batches : (with_gain ? 1 : 0);
   for (std::int64_t i = 0; i < micro_batches; ++i) {
     gradients_.begin(i == 0, i + 1 == micro_batches);
-    accumulate(values, micro_batches);
+    accumulate(values, micro_batches, i < decoded ? 1.0 / static_cast<double>(decoded) : 0.0);
   }
   return gradients_.finish();
 }
 
-LogRow Trainer::Loop::train_step() {
+bool Trainer::Loop::gain_is_due() const {
+  constexpr std::int64_t every = 25;
+  return (state_.step + 1) % every == 0 || !health_.has_median() || !unproved_.empty();
+}
+
+LogRow Trainer::Loop::train_step(bool with_gain) {
   DeviceValues values;
-  const at::Tensor mean = mean_gradient(values);
+  const at::Tensor mean = mean_gradient(values, with_gain);
   values.merge(part_gradients_.norms(mean));
   clip_alone(mean.narrow(0, element_count(model_->trained()), element_count(loss_.trained())),
              config_.optimizer.max_grad_norm);

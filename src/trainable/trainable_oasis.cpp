@@ -121,6 +121,10 @@ void TrainableOasis::apply_memory_savings(const MemorySavings& savings) {
 
 at::Tensor TrainableOasis::decode(const at::Tensor& z_h, const at::Tensor& lq,
                                   const at::Tensor& condition) const {
+  // Validation and `gain_db` need no gradients, and decode in parts to stay within the memory plan.
+  if (!at::GradMode::is_enabled() && !condition.defined()) {
+    return network_.decoder->decode_streamed(z_h, lq);
+  }
   return network_.decoder->decode(z_h, lq, condition);
 }
 

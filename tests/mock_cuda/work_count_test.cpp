@@ -52,6 +52,12 @@ TEST_F(WorkCount, ATrainingSampleMovesAtMost60PercentOfTheUnfusedBytes) {
   EXPECT_GE(work.gigabytes, 0.4 * unfused_gigabytes) << "the count has lost operators";
 }
 
+TEST_F(WorkCount, ALatentOnlySampleTakesAtMost58Tflop) {
+  const Work work = count("train-step --latent-only --recompute off");
+  EXPECT_LE(work.tflop, 58);
+  EXPECT_GE(work.tflop, 45) << "the count has lost the encoder or a pass of the DiT";
+}
+
 TEST_F(WorkCount, IsRefusedWithoutAMockedGpu) {
   const Outcome outcome = run("oasis-bench model --count --device cpu");
   EXPECT_EQ(outcome.status, 2);

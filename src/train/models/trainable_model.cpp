@@ -24,6 +24,14 @@ void require_framewise_decoder(const TrainConfig& config, const model::ModelFold
                           config.start.string(), decoder->kind()));
 }
 
+/// The pass of a latent-only step, which leaves `output.video` undefined.
+ForwardPass latent_pass(TrainableOasis& model) {
+  return [&model](const at::Tensor& lq, const at::Tensor& hq, const auto&, const auto&) {
+    const at::Tensor target = model.target_latent(hq);
+    return StepPrediction{{{model.restore(lq), {}}, target}, lq, hq};
+  };
+}
+
 /// The pass for `train.decoded_frames` and `loss.equivariance`.
 ForwardPass framewise_pass(TrainableOasis& model, const TrainConfig& config) {
   return [&model, &config, &decoder = model.framewise_decoder()](
@@ -67,6 +75,7 @@ std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config,
 }
 
 ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config) {
+  if (config.is_latent_only()) return latent_pass(dynamic_cast<TrainableOasis&>(model));
   if (config.needs_framewise_decoder())
     return framewise_pass(dynamic_cast<TrainableOasis&>(model), config);
   return [&](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition, const auto&) {

@@ -11,11 +11,11 @@ void RunHealth::add(std::int64_t step, bool finite, std::optional<double> gain) 
   if (finite) last_finite_ = step;
   if (finite && gain) judge(*gain);
   sound_ = finite && !astray_ ? sound_ + 1 : 0;
-  if (sound_ >= patience_) proved_until_ = step - patience_;
+  if (sound_ >= proof_steps_) proved_until_ = step - proof_steps_;
 }
 
 void RunHealth::judge(double gain) {
-  constexpr std::size_t steps = 10;
+  constexpr auto steps = static_cast<std::size_t>(kWindow);
   constexpr double most_lost = 10;
   gains_.push_back(std::isnan(gain) ? -std::numeric_limits<double>::infinity() : gain);
   if (gains_.size() > steps) gains_.pop_front();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <limits>
@@ -17,6 +18,15 @@ class RunHealth {
   explicit RunHealth(std::int64_t patience, std::int64_t step = 0,
                      double best_gain = -std::numeric_limits<double>::infinity())
       : patience_(patience), last_finite_(step), best_gain_(best_gain) {}
+
+  /// The number of gains whose median is judged.
+  static constexpr std::int64_t kWindow = 10;
+
+  /// For a run that measures its gain only in some steps. A checkpoint then needs at least
+  /// `kWindow` healthy steps, so that no gain from before it counts towards its proof.
+  void expect_sparse_gains() { proof_steps_ = std::max(patience_, kWindow); }
+  /// Whether there are enough gains to judge the run.
+  bool has_median() const { return std::ssize(gains_) == kWindow; }
 
   /// Records a finished step. `gain` is the PSNR gain of its output over bicubic x4 in dB, if
   /// known.
@@ -41,6 +51,7 @@ class RunHealth {
   void judge(double gain);
 
   std::int64_t patience_;
+  std::int64_t proof_steps_ = patience_;
   std::int64_t skipped_ = 0;  ///< the number of consecutive steps without a finite gradient
   std::int64_t sound_ = 0;    ///< the number of consecutive healthy steps
   std::int64_t last_finite_;
