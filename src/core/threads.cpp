@@ -24,24 +24,6 @@ void omp_get_place_proc_ids(int place, int* ids) noexcept;
 namespace oasis {
 namespace {
 
-/// Returns the CPUs of the calling thread's affinity mask and of OpenMP's places. The places
-/// preserve the mask from before OpenMP pinned the thread.
-std::set<int> allowed_cpus() {
-  std::set<int> cpus;
-  cpu_set_t mask;
-  const bool fits = ::sched_getaffinity(0, sizeof(mask), &mask) == 0;
-  const int end = fits ? CPU_SETSIZE : static_cast<int>(std::thread::hardware_concurrency());
-  for (int cpu = 0; cpu < end; ++cpu) {
-    if (!fits || CPU_ISSET(cpu, &mask)) cpus.insert(cpu);
-  }
-  for (int place = 0; place < omp_get_num_places(); ++place) {
-    std::vector<int> ids(static_cast<std::size_t>(omp_get_place_num_procs(place)));
-    omp_get_place_proc_ids(place, ids.data());
-    cpus.insert(ids.begin(), ids.end());
-  }
-  return cpus;
-}
-
 int process_quota() {
   static const int quota = [] {
     std::ifstream groups("/proc/self/cgroup");
@@ -110,6 +92,22 @@ int thread_count(int wanted) {
   const char* variable = std::getenv("OMP_NUM_THREADS");
   return choose_threads(wanted, variable == nullptr ? "" : variable,
                         wanted > 0 ? CpuTopology() : process_topology());
+}
+
+std::set<int> allowed_cpus() {
+  std::set<int> cpus;
+  cpu_set_t mask;
+  const bool fits = ::sched_getaffinity(0, sizeof(mask), &mask) == 0;
+  const int end = fits ? CPU_SETSIZE : static_cast<int>(std::thread::hardware_concurrency());
+  for (int cpu = 0; cpu < end; ++cpu) {
+    if (!fits || CPU_ISSET(cpu, &mask)) cpus.insert(cpu);
+  }
+  for (int place = 0; place < omp_get_num_places(); ++place) {
+    std::vector<int> ids(static_cast<std::size_t>(omp_get_place_num_procs(place)));
+    omp_get_place_proc_ids(place, ids.data());
+    cpus.insert(ids.begin(), ids.end());
+  }
+  return cpus;
 }
 
 int cpu_count() { return within_quota(allowed_cpus().size(), process_quota()); }

@@ -25,6 +25,10 @@ int choose_threads(int wanted, std::string_view omp_num_threads, const CpuTopolo
 /// `choose_threads` for this process.
 int thread_count(int wanted);
 
+/// Returns the CPUs of the calling thread's affinity mask and of OpenMP's places. The places
+/// preserve the mask from before OpenMP pinned the thread.
+std::set<int> allowed_cpus();
+
 /// The logical CPUs within the affinity mask (taskset, Slurm) and the quota (containers).
 int cpu_count();
 

@@ -11,8 +11,11 @@
 #include "config/shipped_config.h"
 #include "config/words.h"
 #include "core/files/home_path.h"
+#include "core/memory.h"
+#include "core/threads.h"
 #include "oasis/core/error.h"
 #include "train/config/sections.h"
+#include "train/loader_plan.h"
 #include "train/run/missing_files.h"
 #include "train/start_model.h"
 
@@ -332,6 +335,8 @@ TrainConfig load_train_config(const fs::path& name, const std::vector<std::strin
     missing.clear();
   }
   if (!missing.empty()) throw Error(ExitCode::usage, describe_missing(file.string(), missing));
+  // This serves the work of a single process. `Trainer` sizes its loader again, for each rank.
+  size_loader(config, cpu_count(), available_memory() / 2);
   return config;
 }
 

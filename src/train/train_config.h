@@ -51,6 +51,8 @@ struct DataConfig : data::CropOptions {
   StillUse stills = StillUse::motion;
   std::int64_t threads = 2;  ///< that make samples
   std::int64_t ahead = 4;    ///< samples kept ready
+  bool automatic_threads = false, automatic_ahead = false;  ///< `auto`; see `size_loader`
+  bool packed = false;  ///< no key: whether `train` holds packed samples
 };
 
 /// What selects `best/`.

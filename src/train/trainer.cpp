@@ -154,6 +154,7 @@ void Trainer::Loop::prepare_oasis(const TrainingPlan& plan) {
 }
 
 void Trainer::Loop::start_loader() {
+  waited_before_ = 0;
   const data::LoaderOptions options{config_.data.threads, config_.data.ahead, device_.is_cuda()};
   const auto global = static_cast<std::uint64_t>(config_.global_batch);
   const auto local = static_cast<std::uint64_t>(local_batch());
@@ -358,7 +359,6 @@ TrainingResult Trainer::Loop::run() {
     progress_ = std::make_unique<Progress>("training", "steps", config_.steps, state_.step);
   }
   TrainingResult result;
-  const auto begin = Clock::now();
   bool due_to_save = false, saved = true, last = false;
   while (state_.step < config_.steps && !last && result.signal == 0) {
     const auto start = Clock::now();
@@ -379,16 +379,7 @@ TrainingResult Trainer::Loop::run() {
     saved = save();
     due_to_save = false;
   }
-  if (leads()) {
-    progress_->finish();
-    const double all = seconds_since(begin), waited = loader_->waited();
-    if (all > 5 && waited > 0.05 * all) {
-      log::warn(
-          "training waited {:.0f}% of the time for data: more data.threads, or packed samples "
-          "(oasis-data pack) would help",
-          100.0 * waited / all);
-    }
-  }
+  if (leads()) progress_->finish();
   loader_.reset();
   if (result.signal == 0) {
     if (!write_model(config_.output / "model")) {

@@ -15,6 +15,7 @@
 #include "oasis/train/trainer.h"
 #include "train/distiller.h"
 #include "train/distributed/gradient_buckets.h"
+#include "train/loader_plan.h"
 #include "train/models/trainable_model.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/run_health.h"
@@ -149,6 +150,8 @@ class Trainer::Loop {
   int signal_raised_ = 0;    ///< on any rank, by the end of the last step
   bool save_asked_ = false;  ///< likewise
   double waited_before_ = 0;
+  double waited_ = 0;  ///< seconds that the last step waited for data, as the mean over the ranks
+  LoaderWatch loader_watch_;
 };
 
 }  // namespace oasis::train

@@ -8,6 +8,7 @@
 #include <array>
 #include <csignal>
 #include <optional>
+#include <utility>
 
 #include "core/interrupt.h"
 #include "core/memory.h"
@@ -202,7 +203,8 @@ LogRow Trainer::Loop::train_step(bool with_gain) {
 LogRow Trainer::Loop::share_among_ranks(const DeviceValues& values) {
   std::vector<at::Tensor> all;
   for (const auto& item : values) all.push_back(item.second.to(at::kDouble));
-  const std::array<double, 3> asked = {static_cast<double>(pending_signal() == SIGTERM),
+  const double waited = loader_->waited() - std::exchange(waited_before_, loader_->waited());
+  const std::array<double, 4> asked = {waited, static_cast<double>(pending_signal() == SIGTERM),
                                        static_cast<double>(pending_signal() == SIGINT),
                                        static_cast<double>(take_save_request())};
   all.push_back(
@@ -214,6 +216,7 @@ LogRow Trainer::Loop::share_among_ranks(const DeviceValues& values) {
   const double* next = sums.const_data_ptr<double>();
   LogRow row;
   for (const auto& item : values) row[item.first] = *next++ / comm_->world();
+  waited_ = *next++ / comm_->world();
   signal_raised_ = next[0] > 0 ? SIGTERM : next[1] > 0 ? SIGINT : 0;
   save_asked_ = next[2] > 0;
   return row;
@@ -227,8 +230,8 @@ void Trainer::Loop::report(const LogRow& row, double step_seconds) {
   }
   const auto gain = row.find(kGain);
   if (gain != row.end()) parts += fmt::format(" gain {:+.2f} dB", gain->second);
-  const double waited = loader_->waited() - waited_before_;
-  waited_before_ = loader_->waited();
+  const std::string starving = loader_watch_.add(step_seconds, waited_, config_.data);
+  if (!starving.empty()) log::warn("{}", starving);
   // On the CPU without the packed samples, which are mapped files and leave when others need the
   // memory.
   const auto memory = device_.is_cpu() ? process_memory("RssAnon") : peak_memory(device_);
@@ -237,7 +240,7 @@ void Trainer::Loop::report(const LogRow& row, double step_seconds) {
       "for data",
       row.at("loss"), parts.substr(std::min<std::size_t>(1, parts.size())), row.at("rate"),
       row.at("grad_norm"), static_cast<double>(config_.global_batch) / step_seconds,
-      static_cast<double>(memory) * 1e-9, 100.0 * waited / std::max(step_seconds, 1e-9));
+      static_cast<double>(memory) * 1e-9, 100.0 * waited_ / std::max(step_seconds, 1e-9));
   progress_->note(line);
   progress_->update(state_.step);
   log::debug("step {}: {}", state_.step, line);

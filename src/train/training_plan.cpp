@@ -14,6 +14,7 @@
 #include "model/oasis/flop_count.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/loader_plan.h"
 #include "train/memory_plan.h"
 #include "train/start_model.h"
 
@@ -26,16 +27,23 @@ constexpr double kBusBytesPerSecond = 20e9;
 
 double in_gb(std::int64_t bytes) { return static_cast<double>(bytes) / 1e9; }
 
-/// Returns the host RAM in bytes for the offloaded optimizer state, the prefetched samples, and the
-/// copies of the weights from which rank 0 writes a model.
+/// Returns `TrainingPlan::loader`.
+std::int64_t loader_need(const TrainConfig& config, const TrainingRoom& budget) {
+  const DataConfig& data = config.data;
+  return budget.local_ranks * (std::min(data.threads, data.ahead) * loader_thread_bytes(config) +
+                               (data.automatic_ahead ? data.ahead * sample_bytes(data) : 0));
+}
+
+/// Returns the host RAM in bytes for the offloaded optimizer state, the data loader, and the copies
+/// of the weights from which rank 0 writes a model.
 std::int64_t host_need(std::int64_t trained, const TrainConfig& config, bool offload,
                        const TrainingRoom& budget) {
   const DataConfig& data = config.data;
-  const std::int64_t sample = 16 * data.frames * data.height * data.width;
+  const std::int64_t prefetch = data.automatic_ahead ? 0 : data.ahead * sample_bytes(data);
   const std::int64_t state = offload ? optimizer_bytes(trained, config, budget.world) : 0;
   const std::int64_t sets = config.optimizer.ema_decay ? 2 : 1;
   const std::int64_t gathered = offload && budget.world == 1 ? 0 : 4 * sets * trained;
-  return budget.local_ranks * (state + (data.ahead + data.threads) * sample) + gathered +
+  return budget.local_ranks * (state + prefetch) + loader_need(config, budget) + gathered +
          2 * trained;
 }
 
@@ -174,7 +182,8 @@ TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfi
       // offloaded.
       const std::int64_t lora = counts.adapted * (4 + (in_host ? 3 * budget.local_ranks : 0));
       plans.push_back({recompute, in_host, plan_memory(about, fixed, budget.world).reserved(),
-                       host_need(counts.trained, config, in_host, budget) + lora});
+                       host_need(counts.trained, config, in_host, budget) + lora,
+                       loader_need(config, budget)});
     }
   }
   return std::ranges::min(plans, {}, [&](const TrainingPlan& plan) {
@@ -188,9 +197,9 @@ TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& c
   const std::int64_t count = element_count(trained), gradients = 4 * count;
   const std::int64_t state = optimizer_bytes(count, config, budget.world);
   const TrainingPlan resident{Recompute::off, false, gradients + state,
-                              host_need(count, config, false, budget)};
+                              host_need(count, config, false, budget), loader_need(config, budget)};
   const TrainingPlan offloaded{Recompute::off, true, gradients,
-                               host_need(count, config, true, budget)};
+                               host_need(count, config, true, budget), loader_need(config, budget)};
   if (config.offload != Offload::automatic) {
     return config.offload == Offload::on ? offloaded : resident;
   }
@@ -239,6 +248,11 @@ TrainingPlan plan_training(const TrainConfig& config, c10::Device device, Comm& 
   if (!plan.fits(budget)) {
     log::warn("{}; starting anyway, because train.recompute and train.offload are both set",
               plan_shortage(plan, budget));
+  } else if (budget.host > 0 && plan.host > budget.host && plan.host - plan.loader <= budget.host) {
+    log::warn(
+        "the data loader may need {:.1f} GB of RAM, but only {:.1f} GB are left for it: if the run "
+        "is killed, lower data.threads",
+        in_gb(plan.loader), in_gb(budget.host - plan.host + plan.loader));
   }
   return plan;
 }
@@ -262,6 +276,26 @@ TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& 
       "activations, {:.1f} GB of host RAM",
       state_location(plan), in_gb(plan.vram), in_gb(budget.vram), in_gb(plan.host));
   return plan;
+}
+
+void plan_loader(TrainConfig& config, c10::Device device, Comm& comm) {
+  if (!config.data.automatic_threads) return;
+  const MachineShare share = share_of_machine(comm);
+  const std::int64_t ram = available_memory();
+  std::int64_t others = ram / 2;  // the needs of a model other than OASIS are unknown
+  if (config.trains_oasis() && device.is_cpu()) {
+    TrainConfig planned = config;
+    planned.recompute = plan_for_cpu(config).recompute;
+    others = share.ranks * plan_memory(describe_start(config), planned, comm.world()).peak();
+  } else if (config.trains_oasis()) {
+    const TrainingPlan plan =
+        fastest_plan(describe_start(config), config, budget_of_all_ranks(device, comm));
+    others = plan.host - plan.loader;
+  }
+  size_loader(config, share.cpus, (ram - ram / 10 - others) / share.ranks);
+  if (comm.rank() != 0) return;
+  log::info("data loader: {} threads and {} prefetched samples per process", config.data.threads,
+            config.data.ahead);
 }
 
 void require_training_room(const TrainConfig& config, c10::Device device, int world) {

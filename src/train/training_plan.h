@@ -34,11 +34,14 @@ struct TrainingPlan {
   bool offload = false;
   std::int64_t vram = 0;  ///< bytes per GPU, including the allocator's cache
   std::int64_t host = 0;  ///< bytes of RAM per machine, while a model is saved
+  /// The part of `host` that never refuses a run: the loader's working memory, which is a rough
+  /// estimate, and an automatic prefetch, which shrinks to fit.
+  std::int64_t loader = 0;
 
   /// Host RAM is checked only for plans that offload. The other plans need it briefly, and can
   /// swap.
   bool fits(const TrainingRoom& budget) const {
-    return vram <= budget.vram && (!offload || budget.host == 0 || host <= budget.host);
+    return vram <= budget.vram && (!offload || budget.host == 0 || host - loader <= budget.host);
   }
 };
 
@@ -65,6 +68,10 @@ TrainingPlan plan_training(const TrainConfig& config, c10::Device device, Comm& 
 /// Like the overload above, but for a model other than OASIS, after that model is loaded.
 TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& config,
                            c10::Device device, Comm& comm);
+
+/// Resolves `data.threads: auto` with this rank's CPUs and the RAM that the rest of the run leaves.
+/// All ranks must call this, before `plan_training`.
+void plan_loader(TrainConfig& config, c10::Device device, Comm& comm);
 
 /// Throws if `plan_training` would throw for OASIS, but does not involve the other ranks. Call it
 /// before slow preparations to fail early.

@@ -92,8 +92,13 @@ DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing)
   read(node, "extra_frames", data.extra_frames, 0);
   data.flip = node.boolean("flip", data.flip);
   data.turn = node.boolean("turn", data.turn);
-  read(node, "threads", data.threads, 1, 256);
-  read(node, "ahead", data.ahead, 1, 4096);
+  const auto is_auto = [&node](const char* key, bool otherwise) {
+    return node.has(key) ? config::small_letters(node.text(key)) == "auto" : otherwise;
+  };
+  data.automatic_threads = is_auto("threads", false);
+  data.automatic_ahead = is_auto("ahead", data.automatic_threads);
+  if (!data.automatic_threads) read(node, "threads", data.threads, 1, 256);
+  if (!data.automatic_ahead) read(node, "ahead", data.ahead, 1, 4096);
   node.reject_unknown();
   return data;
 }

@@ -270,6 +270,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
     resume_layout(prepared);
     source = source_of(prepared, extensions, warn);
   });
+  prepared.data.packed = !data::packed_shards(config.data.train).empty();
   c10::Device device = parse_device(device_name);
   if (placement.world > 1 && device.is_cuda() && !device_name.starts_with("cuda:")) {
     device = parse_device(fmt::format("cuda:{}", placement.local_rank));

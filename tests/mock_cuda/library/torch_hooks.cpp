@@ -123,10 +123,10 @@ void fill_frame(void* host, std::size_t bytes) {
   _exit(0);
 }
 
-/// A training step ends by downloading a short vector of doubles. Its last three values are the
-/// signals that any rank has received: anything but 0 would stop the run.
+/// A training step ends by downloading a short vector of doubles. Its last four values are the time
+/// spent waiting for data and the signals that any rank has received, which would stop the run.
 void fill_doubles(void* host, std::size_t bytes, double value) {
-  constexpr std::size_t fewest = 6, most = 32, signals = 3;
+  constexpr std::size_t fewest = 6, most = 32, signals = 4;
   static const int step_limit = static_cast<int>(setting("MOCK_CUDA_STEPS", 0));
   static std::atomic<int> steps = 0;
   fill<double>(host, bytes, value);

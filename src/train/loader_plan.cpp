@@ -1,0 +1,71 @@
+#include "train/loader_plan.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <functional>
+
+#include "core/threads.h"
+
+namespace oasis::train {
+
+std::int64_t loader_thread_bytes(const TrainConfig& config) {
+  const DataConfig& data = config.data;
+  if (data.packed || config.supplied.samples) return sample_bytes(data);
+  // Decoding and degrading the 27 frames of 960x480 of stage1.yaml take about 350 MB.
+  constexpr double bytes_per_pixel = 28;
+  const std::int64_t pixels = (data.frames + data.extra_frames) * data.height * data.width;
+  return std::llround(bytes_per_pixel * data.margin * data.margin * static_cast<double>(pixels));
+}
+
+void size_loader(TrainConfig& config, std::int64_t cpus, std::int64_t ram) {
+  constexpr std::int64_t most_threads = 16, ahead_per_thread = 2;
+  DataConfig& data = config.data;
+  if (data.automatic_threads) {
+    const std::int64_t sample = sample_bytes(data), thread = loader_thread_bytes(config);
+    // Each thread works on one of the prefetched samples, so further threads would be idle.
+    const std::int64_t fit = data.automatic_ahead
+                                 ? ram / (thread + ahead_per_thread * sample)
+                                 : std::min(data.ahead, (ram - data.ahead * sample) / thread);
+    data.threads = std::clamp<std::int64_t>(std::min(cpus, fit), 1, most_threads);
+  }
+  if (data.automatic_ahead) data.ahead = ahead_per_thread * data.threads;
+}
+
+MachineShare share_of_machine(Comm& comm) {
+  const auto ranks_with_same = [&comm](const std::string& text) {
+    const auto hash = static_cast<std::int64_t>(std::hash<std::string>()(text));
+    return std::ranges::count(comm.all_gather(hash), hash);
+  };
+  std::array<char, 256> host{};
+  gethostname(host.data(), host.size() - 1);
+  const std::int64_t ranks = ranks_with_same(host.data());
+  // Launchers that bind their ranks have already given each its own CPUs.
+  const std::string cpus = fmt::format("{} {}", host.data(), fmt::join(allowed_cpus(), ","));
+  return {cpu_count() / ranks_with_same(cpus), static_cast<int>(ranks)};
+}
+
+std::string LoaderWatch::add(double seconds, double waited, const DataConfig& data) {
+  constexpr std::int64_t least_steps = 3;
+  constexpr double least_seconds = 5, tolerated = 0.1;
+  if (warned_ || steps_++ == 0) return {};
+  seconds_ += seconds;
+  waited_ += waited;
+  if (steps_ <= least_steps || seconds_ < least_seconds || waited_ < tolerated * seconds_)
+    return {};
+  warned_ = true;
+  // While training waits, all threads are busy. More of them would have to fit into the other time.
+  const std::int64_t busy = std::min(data.threads, data.ahead);
+  const double fraction = std::min(waited_ / seconds_, 0.999);
+  return fmt::format(
+      "training waits {:.0f}% of the time for data: it needs about {:.0f} loader threads per "
+      "process, each with a CPU of its own, and has {}. Raise data.threads and data.ahead, or use "
+      "packed samples (oasis-data pack)",
+      100 * fraction, std::ceil(static_cast<double>(busy) / (1 - fraction)), busy);
+}
+
+}  // namespace oasis::train

@@ -1,0 +1,88 @@
+#include "train/loader_plan.h"
+
+#include <gmock/gmock.h>
+
+#include <thread>
+#include <torch/csrc/distributed/c10d/HashStore.hpp>
+
+#include "core/threads.h"
+#include "model/oasis/initialise_model.h"
+#include "rank_threads.h"
+#include "train/training_plan.h"
+
+namespace oasis::train {
+namespace {
+
+constexpr std::int64_t kMegabyte = 1'000'000;
+
+TrainConfig with_loader_keys(std::vector<std::string> keys, const char* file = "fast-stage1") {
+  keys.emplace_back("data.train=" OASIS_SOURCE_DIR "/samples/train");
+  return load_train_config(file, keys, ConfigUse::data);
+}
+
+/// Returns the threads and the prefetch.
+std::pair<int, int> sized_loader(TrainConfig config, std::int64_t cpus, std::int64_t megabytes) {
+  size_loader(config, cpus, megabytes * kMegabyte);
+  return {config.data.threads, config.data.ahead};
+}
+
+TEST(LoaderPlan, AutoTakesTheCpusUpTo16AndWhatFitsInRam) {
+  const TrainConfig config = with_loader_keys({});
+  EXPECT_EQ(loader_thread_bytes(config) / (10 * kMegabyte), 34);
+  EXPECT_EQ(sized_loader(config, 10, 100'000), std::pair(10, 20));
+  EXPECT_EQ(sized_loader(config, 128, 100'000), std::pair(16, 32));
+  EXPECT_EQ(sized_loader(config, 128, 2'000), std::pair(4, 8));
+  EXPECT_EQ(sized_loader(config, 0, -5), std::pair(1, 2));
+}
+
+TEST(LoaderPlan, StatedNumbersStay) {
+  EXPECT_EQ(sized_loader(with_loader_keys({"data.ahead=6"}), 10, 100'000), std::pair(6, 6));
+  EXPECT_EQ(sized_loader(with_loader_keys({"data.threads=20"}), 2, 1), std::pair(20, 40));
+  EXPECT_EQ(sized_loader(with_loader_keys({}, "stage1"), 64, 1), std::pair(8, 16));
+  EXPECT_EQ(sized_loader(with_loader_keys({}, "finetune"), 64, 100'000), std::pair(2, 4));
+  EXPECT_EQ(sized_loader(with_loader_keys({"data.threads=auto"}, "finetune"), 5, 100'000),
+            std::pair(5, 10));
+}
+
+TEST(LoaderPlan, TheMemoryPlanCountsTheThreadsButNeverRefusesForThem) {
+  TrainConfig config = with_loader_keys({"precision=bf16", "data.ahead=16", "data.threads=1"});
+  TrainingRoom machine{22'000 * kMegabyte, 64'000 * kMegabyte};
+  const auto plan = [&] { return fastest_plan(model::wan_1_3b_description(), config, machine); };
+  const std::int64_t with_one = plan().host;
+  config.data.threads = 11;
+  EXPECT_EQ((plan().host - with_one) / (100 * kMegabyte), 34);
+  machine.host = with_one;
+  EXPECT_TRUE(plan().offload && plan().fits(machine));
+  config.data.packed = true;
+  EXPECT_LT(plan().host - with_one, 300 * kMegabyte);
+}
+
+TEST(LoaderPlan, RanksWithTheSameCpusDivideThem) {
+  const auto store = c10::make_intrusive<c10d::HashStore>();
+  const auto as_rank = [&store](int rank) {
+    Comm comm(gloo_group(store, rank, 2));
+    const MachineShare share = share_of_machine(comm);
+    EXPECT_EQ(share.ranks, 2);
+    EXPECT_EQ(share.cpus, cpu_count() / 2);
+  };
+  const std::jthread other(as_rank, 1);
+  as_rank(0);
+}
+
+TEST(LoaderWatch, WarnsOnceAndEarlyWithTheThreadsThatItNeeds) {
+  const DataConfig data = with_loader_keys({}, "stage1").data;  // 8 threads
+  LoaderWatch watch;
+  std::vector<std::string> warnings(50);
+  for (std::string& warning : warnings) warning = watch.add(4, 1, data);
+  EXPECT_THAT(warnings[3], ::testing::HasSubstr("25% of the time for data: it needs about 11 "));
+  EXPECT_EQ(std::ranges::count(warnings, ""), 49);
+}
+
+TEST(LoaderWatch, StartUpDoesNotCount) {
+  LoaderWatch watch;
+  EXPECT_EQ(watch.add(100, 99, {}), "");
+  for (int step = 0; step < 50; ++step) EXPECT_EQ(watch.add(4, 0.1, {}), "");
+}
+
+}  // namespace
+}  // namespace oasis::train
