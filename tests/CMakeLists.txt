@@ -73,7 +73,7 @@ foreach(folder flow losses routing data metrics bench)
 endforeach()
 add_dependencies(bench_test oasis-bench)
 oasis_test(train TENSORS SHARDS 3 LONG TrainTiny.ShortMakesATrainedModelOnce Resume.TwentyKillsLoseNothing
-           Rehearsal.TheDocumentedWayWorksTheFirstTime)
+           Rehearsal.TheDocumentedWayWorksTheFirstTime Rehearsal.TheFastRecipeWorksAsDocumented)
 if(OASIS_WITH_MEDIA)
   # GCC 12 takes string concatenation for overlapping memory (GCC bug 105651).
   target_compile_options(media_test PRIVATE -Wno-restrict)

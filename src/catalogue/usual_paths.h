@@ -1,6 +1,8 @@
 #pragma once
 
 #include <filesystem>
+#include <string>
+#include <vector>
 
 #include "core/program.h"
 
@@ -8,7 +10,6 @@
 namespace oasis::catalogue {
 
 constexpr const char* kWanStart = "models/oasis-wan-1.3b";  ///< the start model of stage 1
-constexpr const char* kFinalModel = "runs/stage2/model";
 
 /// `data/train` if it exists, else `videos`.
 inline std::filesystem::path usual_videos() {
@@ -28,12 +29,32 @@ inline std::filesystem::path sample_path(const std::filesystem::path& path) {
   return bundled.empty() ? path : bundled;
 }
 
+/// Returns the existing results of `stage` (1 or 2) of the full-size recipes. That of the paper's
+/// recipe comes first, and then the newer of the others.
+inline std::vector<std::filesystem::path> stage_results(int stage) {
+  const std::string name = "stage" + std::to_string(stage);
+  std::vector<std::filesystem::path> results = {"runs/" + name + "/model",
+                                                "runs/fast-" + name + "/model",
+                                                "runs/" + name + "-lsgquant/model"};
+  std::error_code error;
+  const auto written = [&error](const auto& model) {
+    return last_write_time(model / "model.yaml", error);
+  };
+  if (written(results[1]) < written(results[2])) results[1].swap(results[2]);
+  std::erase_if(results,
+                [&error](const auto& model) { return !exists(model / "model.yaml", error); });
+  return results;
+}
+
 /// Returns the model of the latest finished training stage, or else the start model of stage 1. The
-/// paper's recipe takes precedence over the small ones. Returns an empty path if none exists.
+/// full-size recipes take precedence over the small ones. Returns an empty path if none exists.
 inline std::filesystem::path newest_stage_model() {
+  for (const int stage : {2, 1}) {
+    if (const auto results = stage_results(stage); !results.empty()) return results.front();
+  }
   for (const std::filesystem::path folder :
-       {kFinalModel, "runs/stage1/model", "runs/nano-stage2/model", "runs/nano-stage1/model",
-        kWanStart, "runs/mini-stage2/model", "runs/mini-stage1/model"}) {
+       {"runs/nano-stage2/model", "runs/nano-stage1/model", kWanStart, "runs/mini-stage2/model",
+        "runs/mini-stage1/model"}) {
     if (std::error_code error; std::filesystem::exists(folder / "model.yaml", error)) return folder;
   }
   return {};

@@ -139,6 +139,23 @@ TEST_F(ChooseModel, TheResultOfStage2OnAGpuUnlessAnotherIsSettled) {
   fs::current_path(before);
 }
 
+TEST_F(ChooseModel, OnAGpuTheNewestStage2OfAnyRecipeButFirstThePapers) {
+  const fs::path before = fs::current_path();
+  fs::current_path(folder_);
+  const auto chosen = [] { return choose_model(grey_frame(), 5, {c10::Device("cuda:0")}); };
+  write_file("runs/stage2-lsgquant/model/model.yaml");
+  EXPECT_EQ(chosen().name, folder_ / "runs/stage2-lsgquant/model");
+  const fs::path fast = write_file("runs/fast-stage2/model/model.yaml");
+  fs::last_write_time(fast, fs::last_write_time(fast) - std::chrono::hours(1));
+  EXPECT_EQ(chosen().name, folder_ / "runs/stage2-lsgquant/model");
+  fs::last_write_time(fast, fs::last_write_time(fast) + std::chrono::hours(2));
+  EXPECT_EQ(chosen().name, folder_ / "runs/fast-stage2/model");
+  write_file("runs/stage2/model/model.yaml");
+  EXPECT_EQ(chosen().name, folder_ / "runs/stage2/model");
+  EXPECT_NE(chosen().other.find("runs/fast-stage2/model"), std::string::npos);
+  fs::current_path(before);
+}
+
 TEST_F(ChooseModel, TheShippedOneIfNoOtherCanBeHad) {
   EXPECT_EQ(name_for(grey_frame(), 5), "oasis-small-v3");
 }

@@ -27,6 +27,7 @@
 #include "support/file_steps.h"
 #include "support/waiting.h"
 #include "tiny_training.h"
+#include "train/run/training_log.h"
 
 namespace oasis::train {
 namespace {
@@ -70,6 +71,8 @@ class Rehearsal : public ::testing::Test {
                        ", sha256: " + file_hash(file).substr(7) + ", from: \"https://localhost/" +
                        name + "\"}\n";
   }
+
+  void offer_published_files();
 
   void write_catalogue() const {
     std::ofstream file(here("config/oasis/catalogue.yaml"));
@@ -115,9 +118,11 @@ checkpoint::StateDict random_weights(
   return weights;
 }
 
-/// The commands of the first block of a document.
-std::vector<std::string> documented_lines(const fs::path& document) {
-  std::ifstream file(document);
+/// The commands of the first block below a heading of docs/training.md.
+std::vector<std::string> documented_lines(const std::string& heading) {
+  std::ifstream file(fs::path(OASIS_SOURCE_DIR) / "docs/training.md");
+  for (std::string line; std::getline(file, line) && line != heading;) {
+  }
   std::vector<std::string> lines;
   bool inside = false;
   for (std::string line; std::getline(file, line);) {
@@ -128,7 +133,7 @@ std::vector<std::string> documented_lines(const fs::path& document) {
   return lines;
 }
 
-TEST_F(Rehearsal, TheDocumentedWayWorksTheFirstTime) {
+void Rehearsal::offer_published_files() {
   using model::testing::write_pth;
   model::WanDitConfig dit = model::testing::small_dit();
   dit.dim = 256;  // two heads of 128, as no config.json says otherwise
@@ -154,9 +159,54 @@ TEST_F(Rehearsal, TheDocumentedWayWorksTheFirstTime) {
   offer("raft", "raft-things.pth", [](const fs::path& file) {
     write_pth(file, random_weights(flow::Raft(flow::RaftConfig::large()).parameters()));
   });
+  offer("taew2_1", "taew2_1.safetensors", [](const fs::path& file) {
+    checkpoint::write_safetensors(file, model::testing::taehv_checkpoint());
+  });
   write_catalogue();
+}
 
-  const auto lines = documented_lines(fs::path(OASIS_SOURCE_DIR) / "docs/training.md");
+TEST_F(Rehearsal, TheFastRecipeWorksAsDocumented) {
+  offer_published_files();
+  ASSERT_EQ(run("oasis-infer videos/sample.mp4 in.mp4 --model bicubic --frames 0:5 --size 64x48"),
+            0)
+      << log();
+  const auto lines = documented_lines("## The fast recipe");
+  ASSERT_EQ(lines.size(), 5U);
+  // The loader keeps its `auto`.
+  const std::string small =
+      " --device cpu --set train.steps=2 --set batch.global=1 --set data.frames=5 "
+      "--set data.width=128 --set data.height=128 --set precision=fp32 --set data.extra_frames=0 "
+      "--set data.margin=1 --set projector_init_samples=2 --set train.validation_frames=5";
+  for (const std::string& line : lines) {
+    ASSERT_EQ(run(line.starts_with("oasis-train") ? line + small : line), 0) << line << log();
+    EXPECT_EQ(log().find("is not the catalogue's"), std::string::npos) << log();
+  }
+  EXPECT_GT(fs::file_size(here("out.mp4")), 1000U);
+  auto first = read_curves(here("runs/fast-stage1")),
+       second = read_curves(here("runs/fast-stage2"));
+  for (const char* name : {"loss/latent", "gain_db", "validation/psnr_y"}) {
+    EXPECT_EQ(first[name].size(), 2U) << name;
+  }
+  for (const char* name : {"loss/pixel", "loss/lpips", "loss/warp"}) {
+    EXPECT_EQ(first[name].size(), 0U) << name;
+    EXPECT_EQ(second[name].size(), 2U) << name;
+  }
+
+  fs::create_directories(here("runs/stage1/model"));  // an earlier stage of the paper's recipe
+  std::ofstream(here("runs/stage1/model/model.yaml")) << "format: 1\n";
+  ASSERT_EQ(run("oasis-route " + kSmall.at("oasis-route")), 0) << log();
+  EXPECT_NE(log().find("defaults: --model runs/fast-stage2/model"), std::string::npos) << log();
+  // Stage 1 needs neither LPIPS, RAFT nor validation clips, and takes the copy as its start.
+  ASSERT_EQ(run("oasis-models remove lpips-vgg raft"), 0) << log();
+  EXPECT_EQ(run("oasis-train --config fast-stage1.yaml --out again --set start=models/oasis-fast" +
+                small),
+            0)
+      << log();
+}
+
+TEST_F(Rehearsal, TheDocumentedWayWorksTheFirstTime) {
+  offer_published_files();
+  const auto lines = documented_lines("# Training");
   ASSERT_GE(lines.size(), 5U);
   for (const char* made : {"in.mp4 --size 128x96", "original.mp4 --size 512x384"}) {
     ASSERT_EQ(run("oasis-infer videos/sample.mp4 --model bicubic --frames 0:5 --quiet " +

@@ -103,14 +103,16 @@ class ModelChooser {
       return {kX4Models.fast, "selected by --denoise", ""};
     }
     if (settled) return *settled;
-    std::error_code error;
-    const auto trained = std::filesystem::absolute(catalogue::kFinalModel, error);
-    if (!std::filesystem::exists(trained / "model.yaml", error)) return choose_available(patience);
-    if (options_.device.is_cuda()) return {trained, "the result of stage 2", ""};
+    const auto trained = catalogue::stage_results(2);
+    if (trained.empty()) return choose_available(patience);
+    if (options_.device.is_cuda()) {
+      return {std::filesystem::absolute(trained.front()), "the result of stage 2",
+              trained.size() == 1 ? "" : "you also trained --model " + trained[1].string()};
+    }
     ModelChoice choice = choose_available(patience);
     choice.other +=
         fmt::format("{}--model {} runs the model that you trained, the default on a GPU",
-                    choice.other.empty() ? "" : "; ", catalogue::kFinalModel);
+                    choice.other.empty() ? "" : "; ", trained.front().string());
     return choice;
   }
 

@@ -28,7 +28,7 @@ struct ModelWishes {
 bool prefers_x2(Size source, std::optional<Size> output);
 
 /// Chooses the first of these that applies: the model set with `oasis-models default`; on a GPU,
-/// `runs/stage2/model`; an installed, trained, full-size OASIS; the sharpest published model, if it
+/// a finished stage 2; an installed, trained, full-size OASIS; the sharpest published model, if it
 /// finishes the video in `within` seconds (default: ten minutes); a fast general model, after a
 /// denoiser if `first` is noisy; the bundled model. Published x2 models come before the x4 ones if
 /// `prefers_x2`. With `wishes.denoise`, only models that satisfy `takes_denoise` are considered.

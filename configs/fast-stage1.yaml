@@ -1,0 +1,11 @@
+# Stage 1 of the fast recipe: only the latent loss, so the decoder does not run (docs/training.md).
+#   oasis-train --config fast-stage1.yaml --set data.validation=videos/val
+# Its quality is untested. The schedule is that of DOVE (arXiv 2505.16239), which reaches a DOVER
+# score of 0.781 on UDM10 with it, against 0.786 for the paper's 50,000 steps with all losses.
+base: stage1.yaml              # supplies every key that is not set here
+output: runs/fast-stage1
+
+train: {steps: 10000, keep_last: 1}
+data: {threads: auto, ahead: auto}   # a step is short, so the loader needs every CPU
+loss: {pixel: off, lpips: off, warp: off, flow: off}
+optimizer: {ema: off}
