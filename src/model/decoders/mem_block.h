@@ -23,6 +23,10 @@ class MemBlock {
   at::Tensor forward(const at::Tensor& frames, std::int64_t batch, at::Tensor& memory,
                      const at::Tensor& motion = {}) const;
 
+  /// `forward` without motion. With `uses_video_conv` and ReLU, it is a causal convolution that
+  /// reads each frame and the one before without joining them.
+  at::Tensor forward_causal(const at::Tensor& frames, std::int64_t batch, at::Tensor& memory) const;
+
  private:
   double negative_slope_;
   std::vector<at::Tensor> weights_;

@@ -9,6 +9,7 @@
 #include "config/config_node.h"
 #include "model/bicubic_x4.h"
 #include "model/decoders/decoder.h"
+#include "nn/conv/video_conv.h"
 #include "oasis/core/error.h"
 
 namespace oasis::model {
@@ -145,7 +146,10 @@ std::int64_t TaehvDecoderConfig::step_values() const {
 std::int64_t TaehvDecoderConfig::step_bytes(const ClipExtent& lq, std::int64_t element) const {
   constexpr std::int64_t fp32 = 4;
   const std::int64_t pixels = lq.height * lq.width;
-  const std::int64_t bytes = light_latents_per_step * step_values() * pixels * element;
+  const std::int64_t widest = std::ranges::max(config_.widths);
+  const bool transforms_filters = element == fp32 && !conditional_;
+  const std::int64_t bytes = light_latents_per_step * step_values() * pixels * element +
+                             (transforms_filters ? nn::video_conv_filter_bytes(widest, widest) : 0);
   if (!config_.condition_frames) return bytes;
   const std::int64_t all = ((lq.frames + 2) / 4 + 1) * 4 * pixels;
   // Every frame's neighbours, apart and joined, and the flows to them and back.

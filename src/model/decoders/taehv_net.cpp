@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "model/decoders/frame_conv.h"
 #include "model/decoders/frame_joins.h"
 #include "model/decoders/frame_motion.h"
 #include "model/decoders/mem_block.h"
@@ -42,10 +43,14 @@ struct Surroundings {
 struct TaehvDecoder::Network {
   Network(const TaehvConfig& made_for, c10::TensorOptions options);
 
-  /// Untrimmed frames of a part of a clip; `memories` holds one frame per MemBlock between the
-  /// parts.
+  /// The frames of a part of a clip, without the first `trim`; `memories` holds one frame per
+  /// MemBlock between the parts.
   at::Tensor step(const at::Tensor& latent, const at::Tensor& condition, const Surroundings& around,
-                  std::vector<at::Tensor>& memories) const;
+                  std::vector<at::Tensor>& memories, std::int64_t trim) const;
+
+  /// The last upsampling and the layers behind it, of a published TAEHV on the CPU. They have no
+  /// memory, so trimmed frames are skipped, and each frame passes through both while it is cached.
+  at::Tensor finish_frames(const at::Tensor& x, std::int64_t batch, std::int64_t trim) const;
 
   /// What the frames of a clip are seen beside at the full frame rate, from its condition.
   Surroundings surroundings(const at::Tensor& condition) const;
@@ -137,16 +142,29 @@ TaehvDecoder::TaehvDecoder(const TaehvConfig& config, c10::TensorOptions options
 
 at::Tensor TaehvDecoder::Network::step(const at::Tensor& latent, const at::Tensor& condition,
                                        const Surroundings& around,
-                                       std::vector<at::Tensor>& memories) const {
+                                       std::vector<at::Tensor>& memories, std::int64_t trim) const {
   const std::int64_t batch = latent.size(0);
   const at::ScalarType dtype = in_weight.scalar_type();
   at::Tensor x = at::tanh(as_frames(latent, dtype) / 3) * 3;
   x = nn::activated_conv(x, in_weight, in_bias, config.negative_slope);
+  // Only the published layout folds: a light decoder has its own head, and may see the LQ frames.
+  const bool folds = !config.named_head && !condition.defined() && config.negative_slope == 0 &&
+                     last_blocks.empty() && config.head_upscale == 1 && uses_video_conv(x);
   std::size_t slot = 0;
   for (const Step& part : steps) {
-    for (const MemBlock& block : part.blocks) x = block.forward(x, batch, memories[slot++]);
+    for (const MemBlock& block : part.blocks) {
+      at::Tensor& memory = memories[slot++];
+      x = folds ? block.forward_causal(x, batch, memory) : block.forward(x, batch, memory);
+    }
     // 1x1, so it commutes with the upsampling and is 4x cheaper before it.
     x = one_behind_another(nn::conv_same(x, part.grow), part.time);
+    if (folds && &part == &steps.back()) {
+      return finish_frames(x, batch, trim).to(latent.scalar_type());
+    }
+    if (folds) {
+      x = frame_conv(x, part.narrow, {}, {.upsample = part.space});
+      continue;
+    }
     if (part.space) x = at::upsample_nearest2d(x, {2 * x.size(2), 2 * x.size(3)});
     if (&part == &steps.front() && condition.defined()) {
       x = at::cat({x, as_frames(condition, dtype)}, 1);
@@ -161,7 +179,19 @@ at::Tensor TaehvDecoder::Network::step(const at::Tensor& latent, const at::Tenso
   for (const MemBlock& block : last_blocks) x = block.forward(x, batch, memories[slot++], motion);
   x = nn::conv_same(x, out_weight, out_bias);
   if (config.head_upscale > 1) x = at::pixel_shuffle(x, config.head_upscale);
-  return x.unflatten(0, {batch, x.size(0) / batch}).transpose(1, 2).to(latent.scalar_type());
+  x = x.unflatten(0, {batch, x.size(0) / batch}).transpose(1, 2).to(latent.scalar_type());
+  return x.slice(2, trim);
+}
+
+at::Tensor TaehvDecoder::Network::finish_frames(const at::Tensor& x, std::int64_t batch,
+                                                std::int64_t trim) const {
+  const Step& last = steps.back();
+  std::vector<at::Tensor> frames;
+  for (const at::Tensor& frame : x.unflatten(0, {batch, -1}).slice(1, trim).unbind(1)) {
+    const at::Tensor y = frame_conv(frame, last.narrow, {}, {.upsample = last.space, .relu = true});
+    frames.push_back(frame_conv(y, out_weight, out_bias));
+  }
+  return at::stack(frames, 2);
 }
 
 Surroundings TaehvDecoder::Network::surroundings(const at::Tensor& condition) const {
@@ -202,10 +232,9 @@ at::Tensor TaehvDecoder::decode_streamed(const at::Tensor& latent, std::int64_t 
     const std::int64_t count = std::min(latents_per_step, latent.size(2) - at);
     const at::Tensor seen = condition.defined() ? condition.narrow(2, at, count) : condition;
     const Surroundings of_part = around.part(at * per_latent, count * per_latent);
-    parts.push_back(net.step(latent.narrow(2, at, count), seen, of_part, memories));
+    const std::int64_t trim = at == 0 ? per_latent - 1 : 0;
+    parts.push_back(net.step(latent.narrow(2, at, count), seen, of_part, memories, trim));
   }
-  const std::int64_t trim = per_latent - 1;
-  parts.front() = parts.front().narrow(2, trim, parts.front().size(2) - trim);
   return parts.size() == 1 ? parts.front() : at::cat(parts, 2);
 }
 

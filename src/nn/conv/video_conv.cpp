@@ -349,7 +349,7 @@ VideoFramesLayout layout_of(const VideoFrames& input) {
 }
 
 at::Tensor video_conv(const VideoFrames& input, const at::Tensor& weight, const at::Tensor& bias,
-                      const at::Tensor& residual) {
+                      const at::Tensor& residual, bool relu) {
   RECORD_FUNCTION("oasis::video_conv", std::vector<c10::IValue>({input.parts.back(), weight}));
   const at::Tensor& first = input.parts.front();
   VideoConvOperands operands;
@@ -374,6 +374,7 @@ at::Tensor video_conv(const VideoFrames& input, const at::Tensor& weight, const 
   }
   operands.bias = at::constant_pad_nd(bias, {0, filters.outputs() - bias.size(0)});
   operands.upsample = input.upsample;
+  operands.relu = relu;
   VideoConvRun(plan, filters, operands).run();
   return from_whole_lanes(out, weight.size(0));
 }

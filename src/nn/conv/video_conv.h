@@ -33,14 +33,15 @@ void set_video_conv_temporal_winograd(bool enabled);
 /// between groups.
 ///
 /// weight `[O, C, K, 3, 3]`, bias `[O]`. `residual` is undefined or is added to the result, which
-/// is `[B, O, frames - context, H, W]` in channels_last_3d.
+/// is `[B, O, frames - context, H, W]` in channels_last_3d. `relu` applies before the residual is
+/// added, and needs a `group` of 1.
 ///
 /// Temporary memory, all freed on return, is `video_conv_filter_bytes` plus one block of
 /// transformed tiles per thread. Together the blocks take at most about 9/4 of the size of the
 /// (upsampled) input or the result, whichever is larger. That factor is 27/8 for a `group` of 4,
 /// and 9/2 for a `group` of 2.
 at::Tensor video_conv(const VideoFrames& input, const at::Tensor& weight, const at::Tensor& bias,
-                      const at::Tensor& residual = {});
+                      const at::Tensor& residual = {}, bool relu = false);
 
 /// The frame counts and options of a `VideoFrames`, without its tensors.
 struct VideoFramesLayout {

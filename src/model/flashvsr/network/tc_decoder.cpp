@@ -3,6 +3,7 @@
 #include <ATen/ATen.h>
 #include <ATen/core/grad_mode.h>
 
+#include "model/decoders/frame_conv.h"
 #include "model/decoders/frame_joins.h"
 #include "nn/conv/activated_conv.h"
 #include "oasis/core/error.h"
@@ -10,8 +11,7 @@
 namespace oasis::flashvsr {
 namespace {
 
-using nn::activated_conv;
-using nn::conv_same;
+using model::frame_conv;
 
 constexpr std::int64_t kFrames = 4;  ///< that one latent frame becomes
 constexpr std::int64_t kPixels = 8;  ///< along each side that one latent pixel becomes
@@ -23,10 +23,6 @@ at::Tensor unshuffled(const at::Tensor& lq) {
   return lq.reshape({3, n, kFrames, h, kPixels, w, kPixels})
       .permute({1, 0, 2, 4, 6, 3, 5})
       .reshape({n, 3 * kFrames * kPixels * kPixels, h, w});
-}
-
-at::Tensor doubled(const at::Tensor& x) {
-  return at::upsample_nearest2d(x, {2 * x.size(2), 2 * x.size(3)});
 }
 
 }  // namespace
@@ -96,25 +92,25 @@ at::Tensor TcDecoder::decode_one(const at::Tensor& input) {
   auto x = (at::tanh(input / 3) * 3)
                .to(in_weight_.scalar_type())
                .contiguous(at::MemoryFormat::ChannelsLast);
-  x = activated_conv(x, in_weight_, in_bias_, 0);
-  x = activated_conv(x, second_weight_, {}, 0);
+  x = frame_conv(x, in_weight_, in_bias_, {.relu = true});
+  x = frame_conv(x, second_weight_, {}, {.relu = true});
   past_.cursor = 0;
   for (const Level& level : levels_) {
     for (const auto& block : level.blocks) {
       at::Tensor& memory = past_.next_slot();
-      x = block.forward(x, 1, memory, {});
+      x = block.forward_causal(x, 1, memory);
       memory = memory.clone();  // not a part of all frames
     }
     // 1x1, so it commutes with the upsampling and is 4x cheaper before it.
-    x = model::one_behind_another(conv_same(x, level.grow), level.time);
-    if (&level != &levels_.back()) x = conv_same(doubled(x), level.narrow);
+    x = model::one_behind_another(nn::conv_same(x, level.grow), level.time);
+    if (&level != &levels_.back()) x = frame_conv(x, level.narrow, {}, {.upsample = true});
   }
   // The largest layers frame by frame: they hardly need time, but much memory.
   std::vector<at::Tensor> frames;
   for (const auto& frame : x.split(1)) {
-    auto y = activated_conv(doubled(frame), levels_.back().narrow, {}, 0);
-    y = activated_conv(y, last_weight_, {}, 0);
-    frames.push_back(conv_same(y, out_weight_, out_bias_).to(at::kFloat) * 2 - 1);
+    auto y = frame_conv(frame, levels_.back().narrow, {}, {.upsample = true, .relu = true});
+    y = frame_conv(y, last_weight_, {}, {.relu = true});
+    frames.push_back(frame_conv(y, out_weight_, out_bias_).to(at::kFloat) * 2 - 1);
   }
   return at::cat(frames);
 }
