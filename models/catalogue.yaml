@@ -227,6 +227,15 @@ weights:                         # for training and evaluation
         size: 11361920418
         sha256: 7cace0da2b446bbbbc57d031ab6cf163a3d59b366da94e5afe36745b746fd81d
         from: https://huggingface.co/Wan-AI/Wan2.1-T2V-1.3B/resolve/37ec512624d61f7aa208f7ea8140a131f93afc9a/models_t5_umt5-xxl-enc-bf16.pth
+  taew2_1:
+    summary: "TAEHV, a fast decoder for Wan2.1's latent (oasis-convert decoder)."
+    author: "madebyollin"
+    licence: MIT
+    files:
+      - name: taew2_1.safetensors
+        size: 22642902
+        sha256: 04766eac0221b5390b985ae3fdcca652cbb4b1e8b82b28ea7ff89dfad1b1a93f
+        from: https://raw.githubusercontent.com/madebyollin/taehv/a1c8e6a2ba77b91f284ef98935ec5bd21a41d786/safetensors/taew2_1.safetensors
   lpips-alex:
     summary: "LPIPS with AlexNet, for the lpips metric."
     author: "Richard Zhang et al.; torchvision"

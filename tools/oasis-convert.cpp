@@ -45,6 +45,7 @@ constexpr const char* kConvertExamples = R"(Examples:
   oasis-convert export --to diffusers --model oasis-mini --out transformer
   oasis-convert import --model oasis-mini --dit fine-tuned oasis-tuned
   oasis-convert merge --model oasis-mini --lora dit_lora.safetensors merged
+  oasis-convert decoder --model runs/fast-stage2 --weights taew2_1 oasis-fast
   oasis-convert student --model runs/stage2/model models/oasis-light
   oasis-convert average runs/seed1/model runs/seed2/model --out my-mean
   oasis-convert pack runs/stage2/model packed --precision bf16 --name my-name
@@ -227,6 +228,17 @@ void add_merge(CLI::App& command, convert::MergeOptions& options) {
   add_out(command, options.out);
 }
 
+void add_decoder(CLI::App& command, fs::path& model, std::string& weights, fs::path& out) {
+  add_model_option(command, model)->required();
+  command
+      .add_option("--weights", weights,
+                  "TAEHV weights: taew2_1, which is downloaded, or a .pth or safetensors file")
+      ->option_text("NAME|FILE")
+      ->required();
+  add_offline_option(command);
+  add_out(command, out);
+}
+
 void add_student(CLI::App& command, convert::StudentOptions& options) {
   add_model_option(command, options.model)->required();
   command
@@ -278,7 +290,7 @@ void verify(const fs::path& folder, const JsonOutput& output) {
 
 int run(int argc, char** argv) {
   bool update = false;
-  std::string json;
+  std::string json, weights;
   int threads = 0;
   convert::InitOptions init;
   convert::WanOptions wan;
@@ -321,6 +333,8 @@ int run(int argc, char** argv) {
   add_import(*app.add_subcommand("import", "Copy a model with a DiT that was fine-tuned elsewhere"),
              imported);
   add_merge(*app.add_subcommand("merge", "Merge a LoRA into a model's transformer"), merge);
+  add_decoder(*app.add_subcommand("decoder", "Copy a model with the fast, published TAEHV decoder"),
+              source, weights, out);
   add_student(*app.add_subcommand("student", "Copy a model with a new, untrained light decoder"),
               student);
   auto* average = app.add_subcommand(
@@ -370,6 +384,7 @@ int run(int argc, char** argv) {
   if (command == "export") convert::export_weights(exported);
   if (command == "import") convert::import_dit(imported);
   if (command == "merge") convert::merge(merge);
+  if (command == "decoder") convert::use_taehv(source, weights, out);
   if (command == "student") convert::replace_decoder(student);
   if (command == "average") convert::average(trained, out);
   if (command == "pack") convert::pack(pack);

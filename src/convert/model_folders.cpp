@@ -30,16 +30,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Copies the safetensors files whose names begin with none of `left_out`.
-void copy_weights(const model::ModelFolder& from, const fs::path& to,
-                  std::initializer_list<std::string_view> left_out) {
-  for (const std::string& name : weight_files(from)) {
-    const bool is_left_out = std::any_of(left_out.begin(), left_out.end(),
-                                         [&](auto start) { return name.starts_with(start); });
-    if (!is_left_out) copy_weight_file(from, name, to);
-  }
-}
-
 /// The LoRAs in the raw and the EMA weights of these models.
 MergedAdapters adapters_in(const std::vector<model::ModelFolder>& models) {
   MergedAdapters adapters;
@@ -239,6 +229,15 @@ void pack(const PackOptions& options) {
   model::write_model_description(folder.path(), about);
   folder.finish();
   log::info("{}: {} in {}", options.out.string(), about.name, about.precision);
+}
+
+void copy_weights(const model::ModelFolder& from, const fs::path& to,
+                  std::initializer_list<std::string_view> left_out) {
+  for (const std::string& name : weight_files(from)) {
+    const bool is_left_out = std::any_of(left_out.begin(), left_out.end(),
+                                         [&](auto start) { return name.starts_with(start); });
+    if (!is_left_out) copy_weight_file(from, name, to);
+  }
 }
 
 void copy_all_but_dit(const model::ModelFolder& from, const fs::path& to, bool raw) {

@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <initializer_list>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "model/model_folder.h"
@@ -58,6 +60,10 @@ struct PackOptions {
 
 /// A trained model without what only training needs: raw weights, adapters, the encoder.
 void pack(const PackOptions& options);
+
+/// Copies the safetensors files whose names begin with none of `left_out`.
+void copy_weights(const model::ModelFolder& from, const std::filesystem::path& to,
+                  std::initializer_list<std::string_view> left_out);
 
 /// Copies the projector, the decoder, the encoder and the prompt into the existing folder `to`.
 /// Of projector and decoder it takes the weights in use, or the `raw` ones, under plain names.

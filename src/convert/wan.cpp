@@ -80,8 +80,8 @@ std::int64_t extent(const Source& source, const std::string& name, std::int64_t 
 void require_latent_channels(const Source& source, std::int64_t channels,
                              const model::ModelDescription& about) {
   if (channels == about.vae.z_dim) return;
-  throw unreadable(source.path, "a {} of {} latent channels; Wan2.1's has {}", source.part,
-                   channels, about.vae.z_dim);
+  throw unreadable(source.path, "a {} of {} latent channels; the model's latent has {}",
+                   source.part, channels, about.vae.z_dim);
 }
 
 /// The requested precision, or else one that holds every value of `tensors` unrounded: training
@@ -203,22 +203,14 @@ void convert_vae(const WanOptions& options, const fs::path& folder, model::Model
   log_mapping(source, used, diffusers ? "diffusers" : "official", "TAEHV replaces the decoder");
 }
 
-void convert_taehv(const WanOptions& options, const fs::path& folder,
-                   model::ModelDescription& about) {
-  const Source source = open_source("TAEHV", options.taehv);
-  const std::array<const char*, 4> wide = {"decoder.1.weight", "decoder.8.weight",
-                                           "decoder.14.weight", "decoder.20.weight"};
-  model::TaehvConfig config;
-  for (std::size_t i = 0; i < wide.size(); ++i) config.widths[i] = extent(source, wide[i], 0);
-  config.latent_channels = extent(source, wide[0], 1);
-  require_latent_channels(source, config.latent_channels, about);
-  const model::TaehvDecoder decoder(config, at::TensorOptions().device(at::kMeta));
-  const StateDict tensors = model::taehv_decoder_weights(source.tensors, decoder);
-  checkpoint::require_fit(decoder.parameters(), tensors, source.path);
-  write_weights(folder / "decoder.safetensors", tensors, options);
-  about.decoder = model::decoder_from_text(
-      fmt::format("{{kind: taehv, widths: [{}]}}", fmt::join(config.widths, ", ")), about.vae);
-  log_mapping(source, tensors, "TAEHV's own", "the encoder");
+/// Returns the text of a TAEHV decoder for model.yaml. If the encoder does not have the published
+/// sizes, it states them, since no Wan decoder implies them any longer.
+std::string taehv_text(const model::TaehvConfig& config, model::WanVaeConfig vae) {
+  model::WanVaeConfig published;
+  const std::string encoder = model::decoder_from_text("{kind: wan_vae}", vae)->text();
+  const bool is_usual = encoder == model::decoder_from_text("{kind: wan_vae}", published)->text();
+  return fmt::format("{{kind: taehv, widths: [{}]{}}}", fmt::join(config.widths, ", "),
+                     is_usual ? "" : ", encoder: " + encoder);
 }
 
 void convert_prompt(const WanOptions& options, const fs::path& folder,
@@ -312,6 +304,32 @@ void add_fetched_files(WanOptions& options) {
 }
 
 }  // namespace
+
+model::Credit convert_taehv(const WanOptions& options, const fs::path& folder,
+                            model::ModelDescription& about) {
+  const Source source = open_source("TAEHV", options.taehv);
+  const std::array<const char*, 4> wide = {"decoder.1.weight", "decoder.8.weight",
+                                           "decoder.14.weight", "decoder.20.weight"};
+  model::TaehvConfig config;
+  for (std::size_t i = 0; i < wide.size(); ++i) config.widths[i] = extent(source, wide[i], 0);
+  config.latent_channels = extent(source, wide[0], 1);
+  require_latent_channels(source, config.latent_channels, about);
+  const model::TaehvDecoder decoder(config, at::TensorOptions().device(at::kMeta));
+  const StateDict tensors = model::taehv_decoder_weights(source.tensors, decoder);
+  checkpoint::require_fit(decoder.parameters(), tensors, source.path);
+  for (const auto& [name, tensor] : tensors) checkpoint::require_finite(name, tensor, source.path);
+  write_weights(folder / "decoder.safetensors", tensors, options);
+  about.decoder = model::decoder_from_text(taehv_text(config, about.vae), about.vae);
+  log_mapping(source, tensors, "TAEHV's own", "the encoder");
+  model::Credit credit = credit_of(source.path, "unknown", {});
+  if (credit.name != kTaehvEntry) {
+    log::warn(
+        "{} is not the catalogue's {}: TAEHV files for other video models can have the same "
+        "shapes, and would decode wrong frames",
+        source.path.string(), kTaehvEntry);
+  }
+  return credit;
+}
 
 void from_wan(WanOptions options) {
   const at::NoGradGuard no_grad;

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "model/credit.h"
+#include "model/oasis/model_description.h"
 
 namespace oasis::convert {
 
@@ -35,6 +35,19 @@ struct WanOptions {
 /// needs `encode_lq`. `oasis::Error` names what does not fit; the folder appears only when it is
 /// complete.
 void from_wan(WanOptions options);
+
+/// The catalogue's name of the published TAEHV for Wan2.1.
+constexpr const char* kTaehvEntry = "taew2_1";
+
+/// Checks `options.taehv`, writes its decoder into `folder`, and makes it the decoder of `about`.
+/// Returns its attribution, and warns if it is not the catalogue's file.
+model::Credit convert_taehv(const WanOptions& options, const std::filesystem::path& folder,
+                            model::ModelDescription& about);
+
+/// Writes the model folder `out`: `model` with the TAEHV decoder `weights`, a file or
+/// `kTaehvEntry`. `oasis::Error` names what does not fit; the folder appears only when complete.
+void use_taehv(const std::filesystem::path& model, const std::string& weights,
+               const std::filesystem::path& out);
 
 struct ImportOptions {
   std::filesystem::path model;  ///< a model folder, or the `kExportedParts` of its export

@@ -25,7 +25,7 @@ NOT_RUN = {
     r"--device cuda|--gpus ": "needs a GPU",
     r"^oasis-train --config stage1.yaml": "needs the published weights of the losses",
     r"--metrics dover": "needs the published weights of the metric",
-    r"^oasis-convert (wan|realesrgan|flashvsr|clip) ": "converts published files",
+    r"^oasis-convert (wan|decoder|realesrgan|flashvsr|clip) ": "converts published files",
 }
 
 # The inputs that the examples name, as copies of the manual's miniatures.

@@ -5,6 +5,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "config/config_node.h"
 #include "model/bicubic_x4.h"
@@ -52,8 +53,8 @@ class Taehv final : public Decoder {
 
 class TaehvDecoderConfig final : public DecoderConfig {
  public:
-  TaehvDecoderConfig(const TaehvConfig& config, bool conditional)
-      : config_(config), conditional_(conditional) {}
+  TaehvDecoderConfig(const TaehvConfig& config, bool conditional, std::string encoder = "")
+      : config_(config), conditional_(conditional), encoder_(std::move(encoder)) {}
 
   std::string kind() const override { return conditional_ ? "light_conditional" : "taehv"; }
   std::string text() const override;
@@ -78,6 +79,7 @@ class TaehvDecoderConfig final : public DecoderConfig {
 
   TaehvConfig config_;
   bool conditional_;
+  std::string encoder_;  ///< the sizes of the Wan encoder; empty if they are the published ones
 };
 
 std::string TaehvDecoderConfig::text() const {
@@ -97,6 +99,7 @@ std::string TaehvDecoderConfig::text() const {
   if (config_.negative_slope != 0) {
     line += fmt::format(", negative_slope: {}", config_.negative_slope);
   }
+  if (!encoder_.empty()) line += ", encoder: " + encoder_;
   return line + "}";
 }
 
@@ -209,7 +212,14 @@ TaehvConfig read_widths(const config::ConfigNode& node, const WanVaeConfig& vae)
 }  // namespace
 
 std::shared_ptr<const DecoderConfig> read_taehv(const config::ConfigNode& node, WanVaeConfig& vae) {
-  return std::make_shared<TaehvDecoderConfig>(read_widths(node, vae), /*conditional=*/false);
+  std::string encoder;
+  if (node.has("encoder")) {
+    const config::ConfigNode sizes = node.child("encoder");
+    if (sizes.text("kind") != "wan_vae") sizes.fail("kind", "the encoder's kind must be wan_vae");
+    encoder = read_decoder(sizes, vae)->text();
+  }
+  return std::make_shared<TaehvDecoderConfig>(read_widths(node, vae), /*conditional=*/false,
+                                              encoder);
 }
 
 std::shared_ptr<const DecoderConfig> read_light_conditional(const config::ConfigNode& node,

@@ -249,6 +249,7 @@ checkpoint::StateDict taehv_decoder_weights(const checkpoint::StateDict& weights
   for (const auto& [name, parameter] : decoder.parameters()) {
     const auto found = fitted.find(name);
     if (found == fitted.end() || !name.ends_with(".conv.weight")) continue;
+    if (found->second.dim() != parameter.dim()) continue;  // reported when it is loaded
     const std::int64_t extra = found->second.size(0) - parameter.size(0);
     if (extra > 0) found->second = found->second.narrow(0, extra, parameter.size(0));
   }

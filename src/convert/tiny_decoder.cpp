@@ -1,0 +1,76 @@
+// Gives a model the published TAEHV decoder.
+#include <fmt/format.h>
+
+#include "catalogue/install.h"
+#include "catalogue/saved_runs.h"
+#include "convert/model_folders.h"
+#include "convert/wan.h"
+#include "core/files/staged_folder.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+
+namespace oasis::convert {
+namespace {
+
+/// Returns the file that `--weights` names, after a download if necessary.
+std::filesystem::path find_taehv(const std::string& name) {
+  if (name != kTaehvEntry || std::filesystem::is_regular_file(name)) return name;
+  const auto known = catalogue::Catalogue::load();
+  const catalogue::Entry& entry = known.at(name);
+  const std::filesystem::path folder = catalogue::ensure(entry);
+  std::filesystem::path file =
+      entry.sources.empty() ? folder : folder / entry.sources.front().front().name;
+  const std::string damage = catalogue::describe_damage(entry, file);
+  if (!damage.empty()) throw Error(ExitCode::unreadable_input, damage);
+  return file;
+}
+
+void check_latent_space(const model::DecoderConfig& decoder, const std::filesystem::path& model) {
+  if (decoder.is_pretrainable() || !decoder.uses_latent()) {
+    throw Error(ExitCode::usage,
+                fmt::format("{} has a {} decoder, which does not read Wan2.1's latent: choose a "
+                            "model that was trained with Wan's VAE",
+                            model.string(), decoder.kind()));
+  }
+  if (decoder.is_vae()) return;
+  log::warn("{} has a {} decoder: the copy works only if its DiT was trained with Wan's VAE",
+            model.string(), decoder.kind());
+}
+
+/// The new hashes of `copy` must not vouch for a damaged file of `source`.
+void require_intact_copy(const model::ModelFolder& source, const model::ModelFolder& copy) {
+  if (source.checkpoint) return;  // it was verified when it was opened
+  for (const auto& [name, hash] : source.card.files) {
+    const auto copied = copy.card.files.find(name);
+    if (name.starts_with("decoder") || copied == copy.card.files.end()) continue;
+    if (copied->second == hash) continue;
+    throw Error(ExitCode::unreadable_input,
+                fmt::format("{}: its hash differs from the one in model.yaml: restore the file",
+                            (source.path / name).string()));
+  }
+}
+
+}  // namespace
+
+void use_taehv(const std::filesystem::path& model, const std::string& weights,
+               const std::filesystem::path& out) {
+  const model::ModelFolder source = catalogue::folder_at(model);
+  model::ModelDescription about = model::read_model_description(source);
+  model::check_files(source);
+  check_latent_space(*about.decoder, model);
+  StagedFolder folder(out);
+  WanOptions files;
+  files.taehv = find_taehv(weights);
+  const model::Credit taehv = convert_taehv(files, folder.path(), about);
+  copy_weights(source, folder.path(), {"decoder"});
+  const auto stated = [](const std::string& text) { return text.empty() ? "not stated" : text; };
+  about.licence = fmt::format("{}; decoder: {}", stated(about.licence), stated(taehv.licence));
+  about.provenance += "; decoder replaced by TAEHV: " + taehv.provenance;
+  model::write_model_description(folder.path(), about);
+  require_intact_copy(source, folder.path());
+  require_usable_encoder(folder.path());
+  folder.finish();
+  log::info("{}: {} with the TAEHV decoder {}", out.string(), model.string(), weights);
+}
+
+}  // namespace oasis::convert
