@@ -329,4 +329,10 @@ void AdamW::mend_average() {
   }
 }
 
+std::string describe_rates(const AdamWOptions& options, const std::string& key) {
+  const std::string adamw = fmt::format("{} (now {})", key, options.rate.base);
+  if (options.muon_rate == 0) return adamw;
+  return fmt::format("{} and optimizer.muon (now {})", adamw, options.muon_rate);
+}
+
 }  // namespace oasis::train

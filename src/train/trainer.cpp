@@ -22,6 +22,7 @@
 #include "train/run/blur_watch.h"
 #include "train/run/disk_space.h"
 #include "train/run/failure_of.h"
+#include "train/run/finished_work.h"
 #include "train/run/validation_history.h"
 #include "train/start_model.h"
 
@@ -243,8 +244,9 @@ bool Trainer::Loop::keep_earlier_best() {
   std::string problem;
   if (leads() && std::filesystem::exists(config_.output / "best")) {
     problem = failure_of([&] {
-      log::info("the earlier best model is kept in {}",
-                set_best_aside(config_.output, state_.step).string());
+      const std::filesystem::path aside = unused_name(config_.output / "best", state_.step);
+      std::filesystem::rename(config_.output / "best", aside);
+      log::info("the earlier best model is kept in {}", aside.string());
     });
     if (!problem.empty()) log::warn("best/ cannot be renamed, and is not replaced ({})", problem);
   }
@@ -291,12 +293,12 @@ void Trainer::Loop::end_diverged() const {
       ExitCode::failed,
       fmt::format(
           "{} consecutive steps without a finite gradient: the run has diverged. {}; with the same "
-          "settings it would diverge again: lower optimizer.rate (now {}) or {}",
+          "settings it would diverge again: lower {}, or {}",
           config_.stop_after_skipped,
           good > 0
               ? fmt::format("--resume auto resumes from the last good checkpoint, step {}", good)
               : "No good checkpoint is left: --resume auto starts from scratch",
-          optimizer.rate.base,
+          describe_rates(optimizer),
           optimizer.max_grad_norm ? fmt::format("optimizer.clip (now {})", *optimizer.max_grad_norm)
                                   : "set optimizer.clip (now off)"));
 }
@@ -314,8 +316,8 @@ void Trainer::Loop::judge_health() {
   if (health_.astray() && !warned_astray_ && leads()) {
     log::warn(
         "step {}: the gain over bicubic has fallen by more than 10 dB from its best, {:+.1f} dB: "
-        "the run seems to be diverging; lower optimizer.rate (now {})",
-        state_.step, health_.best_gain(), config_.optimizer.rate.base);
+        "the run seems to be diverging; lower {}",
+        state_.step, health_.best_gain(), describe_rates(config_.optimizer));
   }
   warned_astray_ = health_.astray();
 }
@@ -349,6 +351,10 @@ bool Trainer::Loop::call_on_step(const LogRow& row) {
 TrainingResult Trainer::Loop::run() {
   if (leads()) {
     warn_of_slow_average(config_);
+    if (config_.optimizer.muon_rate > 0) {
+      log::info("learning rates: {}; Muon trains the matrices, and AdamW the other parameters",
+                describe_rates(config_.optimizer, "optimizer.lr"));
+    }
     report_disk_use();
     log_ = std::make_unique<TrainingLog>(config_.output, state_.step);
   }

@@ -195,6 +195,9 @@ LogRow Trainer::Loop::train_step(bool with_gain) {
         PartGradients::patience, part);
   }
   row["rate"] = done.rate;
+  if (const AdamWOptions& options = config_.optimizer; options.muon_rate > 0) {
+    row["muon_rate"] = done.rate * options.muon_rate / options.rate.base;
+  }
   row["grad_norm"] = done.grad_norm;
   return row;
 }
@@ -228,7 +231,7 @@ void Trainer::Loop::report(const LogRow& row, double step_seconds) {
   for (const auto& [name, value] : row) {
     if (name.starts_with("loss/")) parts += fmt::format(" {} {:.4g}", name.substr(5), value);
   }
-  const auto gain = row.find(kGain);
+  const auto gain = row.find(kGain), muon = row.find("muon_rate");
   if (gain != row.end()) parts += fmt::format(" gain {:+.2f} dB", gain->second);
   const std::string starving = loader_watch_.add(step_seconds, waited_, config_.data);
   if (!starving.empty()) log::warn("{}", starving);
@@ -236,11 +239,12 @@ void Trainer::Loop::report(const LogRow& row, double step_seconds) {
   // memory.
   const auto memory = device_.is_cpu() ? process_memory("RssAnon") : peak_memory(device_);
   const std::string line = fmt::format(
-      "loss {:.4g} ({}), lr {:.2g}, grad norm {:.2g}, {:.2f} samples/s, {:.1f} GB, waited {:.0f}% "
-      "for data",
+      "loss {:.4g} ({}), lr {:.2g}{}, grad norm {:.2g}, {:.2f} samples/s, {:.1f} GB, waited "
+      "{:.0f}% for data",
       row.at("loss"), parts.substr(std::min<std::size_t>(1, parts.size())), row.at("rate"),
-      row.at("grad_norm"), static_cast<double>(config_.global_batch) / step_seconds,
-      static_cast<double>(memory) * 1e-9, 100.0 * waited_ / std::max(step_seconds, 1e-9));
+      muon == row.end() ? "" : fmt::format(", Muon {:.2g}", muon->second), row.at("grad_norm"),
+      static_cast<double>(config_.global_batch) / step_seconds, static_cast<double>(memory) * 1e-9,
+      100.0 * waited_ / std::max(step_seconds, 1e-9));
   progress_->note(line);
   progress_->update(state_.step);
   log::debug("step {}: {}", state_.step, line);

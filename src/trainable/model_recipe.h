@@ -80,6 +80,7 @@ struct ModelRecipe {
   bool replaces_encoder = false;
   /// These replace the start model's values. Without `sigma`, a `timestep` implies timestep / 1000.
   std::optional<double> timestep, sigma;
+  bool loads_ema = false;  ///< no key: load the weights that inference uses, not the raw ones
 };
 
 /// Reads the keys `encodes_lq`, `timestep` and `sigma`, and whether the encoder is replaced.

@@ -40,9 +40,10 @@ void require_fit(const model::DecoderConfig& decoder, TrainedParts parts, const 
 
 /// What does not fit is said before gigabytes are read.
 model::Network load_network(const model::ModelFolder& folder, TrainedParts parts,
-                            const model::LoadOptions& options) {
+                            const model::LoadOptions& options, bool ema) {
   require_fit(*model::read_model_description(folder).decoder, parts, folder.path);
-  return model::Network::load(folder, options, model::WeightsChoice::raw);
+  return model::Network::load(folder, options,
+                              ema ? model::WeightsChoice::averaged : model::WeightsChoice::raw);
 }
 
 }  // namespace
@@ -51,7 +52,7 @@ TrainableOasis::TrainableOasis(const model::ModelFolder& folder, TrainedParts pa
                                bool with_encoder, c10::Device device, c10::ScalarType precision,
                                const ModelRecipe& settings)
     : folder_(folder),
-      network_(load_network(folder, parts, {device, precision})),
+      network_(load_network(folder, parts, {device, precision}, settings.loads_ema)),
       dit_learns_(parts != TrainedParts::decoder) {
   apply_network_settings(settings, network_.about);
   if (!with_encoder && !about().encodes_lq) {

@@ -113,6 +113,15 @@ TEST_P(LatentLoss, AValidatedRunResumesToTheWeightsOfItsRelease) {
   EXPECT_EQ(about.lq_filter, model::LqFilter::bilinear);
 }
 
+// The release gave its flat validation clip full weight, and scored step 0 with the run's timestep.
+TEST_P(LatentLoss, ScoresOfTheReleaseAreNotComparedWithNewOnes) {
+  const std::string best = read_file("latent/best/model.yaml");
+  resume("latent");
+  EXPECT_EQ(read_file("latent/best-before-4/model.yaml"), best);
+  EXPECT_THAT(read_file("latent/best/model.yaml"), testing::HasSubstr(": 4 steps"));
+  EXPECT_THAT(said(), testing::Not(testing::HasSubstr("its start model: validation")));
+}
+
 TEST_P(LatentLoss, TheOptionsOfItsReleaseRemain) {
   ASSERT_EQ(shell("oasis-convert wan --help"), 0);
   std::istringstream options(read_file(kept("new_options.txt")));

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <csignal>
 #include <fstream>
 #include <nlohmann/json.hpp>
@@ -37,6 +38,7 @@
 #include "train/run/finished_work.h"
 #include "train/run/missing_files.h"
 #include "train/run/output_lock.h"
+#include "train/run/own_start.h"
 #include "train/run/start_comparison.h"
 #include "train/start_model.h"
 
@@ -238,11 +240,34 @@ std::string registered_pattern(const train::TrainConfig& config) {
   return "";
 }
 
-void suggest_inference(const train::TrainConfig& config, std::int64_t last_step) {
-  const auto comparison =
-      train::compare_with_start(train::read_curves(config.output), config.best.metric, last_step);
+/// Warns if `--set` changes AdamW's learning rate but not Muon's, which most parameters follow.
+void warn_of_unchanged_muon(const TrainOptions& options, const train::TrainConfig& config) {
+  const auto is_set = [&options](const char* key) {
+    return std::ranges::any_of(options.overrides, [key](const std::string& text) {
+      return text.starts_with("optimizer") && text.find(key) != std::string::npos;
+    });
+  };
+  const double muon = config.optimizer.muon_rate;
+  if (muon == 0 || is_set("muon") || !(is_set("lr") || is_set("rate"))) return;
+  log::warn("optimizer.lr does not affect Muon's matrices: set optimizer.muon (now {}) too", muon);
+}
+
+nlohmann::json comparison_json(const train::TrainConfig& config,
+                               const std::optional<train::StartComparison>& comparison) {
+  if (!comparison) return nullptr;
+  const std::string& folder = comparison->recommended;
+  return {{"verdict", comparison->verdict},
+          {"metric", comparison->metric},
+          {"start", comparison->start},
+          {"final", comparison->last},
+          {"recommended",
+           (folder.empty() ? train::stated_start(config) : config.output / folder).string()}};
+}
+
+void suggest_inference(const train::TrainConfig& config,
+                       const std::optional<train::StartComparison>& comparison) {
   const std::string folder = comparison ? comparison->recommended : "model";
-  if (comparison && folder == "model") {
+  if (comparison && comparison->verdict == "better") {
     log::info("{}", comparison->summary);
   } else if (comparison) {
     log::warn("{}", comparison->summary);
@@ -281,6 +306,7 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   }
   log::info("start: {}; output: {}", config.start.empty() ? "a new model" : config.start.string(),
             config.output.string());
+  if (leads) warn_of_unchanged_muon(options, config);
   train::Trainer trainer =
       make_trainer(config, ranks, placement, options.device, options.dry_run, extensions);
   // Close the start checkpoint, so that deleting it during the run frees its disk space.
@@ -294,17 +320,20 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   if (leads) train::keep_finished_work(config.output);
   const train::TrainingResult result = trainer.run();
   if (leads) train::write_report_page(config.output);
+  const auto comparison =
+      leads && result.signal == 0 ? train::compare_with_start(config, result.step) : std::nullopt;
   if (leads && options.json.wanted) {
     const nlohmann::json report = {{"step", result.step},
                                    {"skipped", result.skipped},
                                    {"loss", result.last_loss},
-                                   {"model", (config.output / "model").string()}};
+                                   {"model", (config.output / "model").string()},
+                                   {"comparison", comparison_json(config, comparison)}};
     write_json(report.dump() + "\n", options.json.file);
   }
   if (result.signal == SIGTERM) return static_cast<int>(ExitCode::terminated);
   if (result.signal == SIGINT) return static_cast<int>(ExitCode::interrupted);
   if (!config.supplied.model && config.pretrain == train::Pretraining::off && leads) {
-    suggest_inference(config, result.step);
+    suggest_inference(config, comparison);
   }
   log::info("done: {} steps, {} skipped; the model is in {}", result.step, result.skipped,
             (config.output / "model").string());

@@ -8,4 +8,12 @@ namespace oasis::train {
 /// Laplacians. 1 is as sharp as the truth; blur lowers it, and noise or ringing raises it.
 double relative_sharpness(const at::Tensor& video, const at::Tensor& truth);
 
+/// Returns how much each frame of a ground truth `[3, T, H, W]` in [-1, 1] counts in validation:
+/// `[T]`, float64, above 0 and at most 1.
+///
+/// A frame counts fully if bicubic x4 down- and upscaling leaves a PSNR-Y of at most 35 dB. Above
+/// that, its weight is proportional to the squared error, because a flat frame's PSNR moves by many
+/// dB with a change that nobody could see. The weights do not depend on any model.
+at::Tensor detail_weights(const at::Tensor& truth);
+
 }  // namespace oasis::train

@@ -229,6 +229,15 @@ std::string prepare_head_map(const TrainConfig& config,
   return file.string();
 }
 
+/// Returns the model that a new run is compared with, or an empty path. That is the original, since
+/// the run's `copy` has no EMA weights, unless only the copy has a usable projector.
+std::filesystem::path start_to_score(const TrainConfig& config, const std::filesystem::path& copy) {
+  if (config.data.validation.empty() || !CheckpointFolder(config.output).steps().empty()) return {};
+  const bool is_random = config.trains_oasis() && !describe_start(config).encodes_lq &&
+                         !model::projector_is_fit(catalogue::folder_at(config.start));
+  return is_random && config.projector_init.ridge ? copy : config.start;
+}
+
 /// A run that read its data as earlier releases did keeps doing so.
 void resume_layout(TrainConfig& config) {
   const auto newest = CheckpointFolder(config.output).newest_layout();
@@ -291,7 +300,8 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
         prepared.head_map = prepare_head_map(prepared, source, device);
       }
       // This can take longer than NCCL waits for a connection, so the other ranks must wait here.
-      validation = make_validation(prepared, device, placement.rank, warn);
+      validation = make_validation(prepared, device, placement.rank, warn,
+                                   start_to_score(config, prepared.start));
     });
   } else if (config.trains_oasis() && !describe_start(config).head_map &&
              config.head_map == "start") {

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "checkpoint/weights_file.h"
+#include "data/sample_source.h"
 #include "data/video_source.h"
 #include "flow/dis_flow.h"
 #include "media/image/image_bytes.h"
@@ -22,6 +23,8 @@
 #include "train/media/latent_image.h"
 #include "train/media/sharpness.h"
 #include "train/media/training_samples.h"
+#include "train/run/failure_of.h"
+#include "train/run/validation_history.h"
 #include "trainable/trainable_oasis.h"
 
 namespace oasis::train {
@@ -34,8 +37,8 @@ constexpr std::uint64_t kFirstUid = std::uint64_t{1} << 40;
 
 /// Of `[3, T, H, W]` in [-1, 1] as 8-bit pictures, means over the frames: PSNR (dB) and SSIM of
 /// BT.601 luma; E* in `clean` mode with the flow of the clip itself by DIS, 0 for a single frame;
-/// `relative_sharpness`.
-at::Tensor scores_of(const at::Tensor& video, const at::Tensor& truth) {
+/// `relative_sharpness`. All are multiplied by the frames' `weights`.
+at::Tensor scores_of(const at::Tensor& video, const at::Tensor& truth, const at::Tensor& weights) {
   const auto frames = [](const at::Tensor& v) {
     const at::Tensor code_values = ((v.to(at::kFloat) + 1.0) * 127.5).round().clamp(0, 255);
     return code_values.to(at::kByte).transpose(0, 1).contiguous();
@@ -48,9 +51,13 @@ at::Tensor scores_of(const at::Tensor& video, const at::Tensor& truth) {
     ewarp = 1000 *
             metrics::ewarp(ours, flows.forward, flows.backward, metrics::EwarpMode::clean).mean();
   }
-  return at::tensor({metrics::psnr(ours, frames(truth), luma).clamp_max(100).mean().item<double>(),
-                     metrics::ssim(ours, frames(truth), luma).mean().item<double>(), ewarp,
-                     relative_sharpness(video, truth)},
+  const auto mean = [&](const at::Tensor& values) {
+    return (weights * values).mean().item<double>();
+  };
+  const auto weight = weights.mean().item<double>();
+  return at::tensor({mean(metrics::psnr(ours, frames(truth), luma).clamp_max(100)),
+                     mean(metrics::ssim(ours, frames(truth), luma)), weight * ewarp,
+                     weight * relative_sharpness(video, truth)},
                     at::kDouble);
 }
 
@@ -128,8 +135,10 @@ class Clips {
   Clips(const TrainConfig& config, c10::Device device, const Warn& warn)
       : device_(device),
         folder_(config.output / "pictures"),
-        source_(index_validation_set(config, warn), validation_options(config),
-                make_pipeline(config)),
+        index_(index_validation_set(config, warn)),
+        options_(validation_options(config)),
+        pipeline_(make_pipeline(config)),
+        source_(index_, options_, pipeline_),
         sharpen_(config.trains_oasis() ? std::nullopt : config.sharpen),
         metric_(config.best.metric),
         distance_(make_distance(config.best, device)) {
@@ -141,8 +150,7 @@ class Clips {
 
   ValidationResult score(TrainableModel& model, std::int64_t step) const {
     at::Tensor sums = at::zeros({2, 4}, at::kDouble);  // of the model and of bicubic
-    double distance = 0;
-    const auto count = static_cast<double>(source_.epoch_size());
+    double distance = 0, count = 0;
     for (std::size_t i = 0; i < source_.epoch_size(); ++i) {
       const data::TrainingSample sample = i < kKept ? samples_[i] : make_sample(i);
       const at::Tensor lq = sample.lq.unsqueeze(0).to(device_);
@@ -150,8 +158,11 @@ class Clips {
       const at::Tensor output = restored.video[0].cpu();
       const at::Tensor bicubic =
           model::bicubic_upscale(lq, sample.hq.size(-1) / lq.size(-1))[0].cpu();
-      sums += at::stack({scores_of(output, sample.hq), scores_of(bicubic, sample.hq)});
-      if (distance_) distance += distance_of(restored.video[0], sample.hq) / count;
+      const at::Tensor weights = detail_weights(sample.hq);
+      count += weights.mean().item<double>();
+      sums += at::stack(
+          {scores_of(output, sample.hq, weights), scores_of(bicubic, sample.hq, weights)});
+      if (distance_) distance += distance_of(restored.video[0], sample.hq, weights);
       if (i >= kKept) continue;
       const std::int64_t middle = sample.hq.size(1) / 2;
       cv::Mat row;
@@ -169,6 +180,7 @@ class Clips {
       media::write_png(folder_ / fmt::format("clip{:02}-step{:07}.png", i, step), row);
     }
     const at::Tensor means = sums / count;
+    distance /= count;
     const auto mean = means.accessor<double, 2>();
     const auto ours = mean[0], plain = mean[1];
     log::info(
@@ -183,7 +195,8 @@ class Clips {
                              {"validation/ewarp", ours[2]},
                              {"validation/ewarp_bicubic", plain[2]},
                              {"validation/sharpness", ours[3]},
-                             {"validation/sharpness_bicubic", plain[3]}}};
+                             {"validation/sharpness_bicubic", plain[3]},
+                             {kValidationWeight, count}}};
     if (!distance_) return result;
     const std::string& name = best_metric_names()[static_cast<std::size_t>(metric_)].first;
     log::info("step {}: {} {:.4f}", step, name, distance);
@@ -198,25 +211,47 @@ class Clips {
 
   data::TrainingSample make_sample(std::size_t i) const {
     const std::size_t count = source_.epoch_size();
-    data::TrainingSample sample = source_.sample(kFirstUid / count * count + i);
+    const std::uint64_t uid = kFirstUid / count * count + i;
+    data::TrainingSample sample = source_.sample(uid);
+    if (is_flat(sample)) find_detail(index_.clips[data::clip_of_sample(uid, count, 0)], sample);
     if (sharpen_) sample.hq = data::sharpen(sample.hq, *sharpen_);
     return sample;
   }
 
-  /// The mean over the frames, one at a time to bound the memory.
-  double distance_of(const at::Tensor& video, const at::Tensor& truth) const {
+  static bool is_flat(const data::TrainingSample& sample) {
+    return detail_weights(sample.hq).mean().item<double>() < kFlatWeight;
+  }
+
+  /// Replaces `sample` with another crop of `clip` that is not flat, if a few draws find one.
+  void find_detail(const data::Clip& clip, data::TrainingSample& sample) const {
+    constexpr std::uint64_t draws = 8;
+    data::ClipIndex alone;
+    alone.clips = {clip};
+    const data::VideoSource crops(std::move(alone), options_, pipeline_);
+    for (std::uint64_t draw = 0; draw < draws && is_flat(sample); ++draw) {
+      data::TrainingSample other = crops.sample(kFirstUid + draw);
+      if (!is_flat(other)) sample = std::move(other);
+    }
+  }
+
+  /// The weighted mean over the frames, one at a time to bound the memory.
+  double distance_of(const at::Tensor& video, const at::Tensor& truth,
+                     const at::Tensor& weights) const {
     double sum = 0;
     for (std::int64_t t = 0; t < video.size(1); ++t) {
       const auto frame = [&](const at::Tensor& clip) {
         return clip.select(1, t).unsqueeze(0).to(device_, at::kFloat).clamp(-1, 1);
       };
-      sum += distance_(frame(video), frame(truth)).item<double>();
+      sum += weights[t].item<double>() * distance_(frame(video), frame(truth)).item<double>();
     }
     return sum / static_cast<double>(video.size(1));
   }
 
   c10::Device device_;
   fs::path folder_;
+  data::ClipIndex index_;
+  data::VideoSource::Options options_;
+  std::shared_ptr<const degrade::Pipeline> pipeline_;
   data::VideoSource source_;
   std::optional<data::SharpenOptions> sharpen_;
   BestMetric metric_;
@@ -224,16 +259,34 @@ class Clips {
   std::vector<data::TrainingSample> samples_;
 };
 
+ValidationResult score_start(const Clips& clips, TrainConfig config, const fs::path& start,
+                             c10::Device device) {
+  config.start = start;
+  std::unique_ptr<TrainableModel> model;
+  // It may not load by itself: the run could replace a custom pattern that this program lacks.
+  const std::string problem = failure_of([&] { model = load_start_model(config, device); });
+  if (!model) {
+    log::warn("the start model is not scored, so the result cannot be compared: {}", problem);
+    return {};
+  }
+  const at::NoGradGuard no_grad;
+  return clips.score(*model, 0);
+}
+
 }  // namespace
 
 Validation make_validation(const TrainConfig& config, c10::Device device, int rank,
-                           const Warn& warn) {
+                           const Warn& warn, const fs::path& start) {
   if (config.data.validation.empty()) return {};
   if (rank != 0) {
     return [](TrainableModel&, std::int64_t) { return ValidationResult{}; };
   }
   const auto clips = std::make_shared<Clips>(config, device, warn);
-  return [clips](TrainableModel& model, std::int64_t step) { return clips->score(model, step); };
+  const ValidationResult of_start =
+      start.empty() ? ValidationResult() : score_start(*clips, config, start, device);
+  return [clips, of_start](TrainableModel& model, std::int64_t step) {
+    return step == 0 ? of_start : clips->score(model, step);
+  };
 }
 
 }  // namespace oasis::train

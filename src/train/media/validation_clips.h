@@ -12,7 +12,10 @@ namespace oasis::train {
 /// them the latents of input (by the projector), output and reference (by the encoder). Empty if
 /// the configuration names no clips. Rank 0 alone validates; the others get a function that is
 /// never called.
+///
+/// The model at `start`, if that is not empty, is scored at once, while the device is still free.
+/// The function then returns that score for step 0.
 Validation make_validation(const TrainConfig& config, c10::Device device, int rank,
-                           const Warn& warn);
+                           const Warn& warn, const std::filesystem::path& start = {});
 
 }  // namespace oasis::train

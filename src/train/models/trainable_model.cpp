@@ -74,6 +74,19 @@ std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config,
                        config.loss.latent > 0 ? LatentTarget::encoder : LatentTarget::none);
 }
 
+std::unique_ptr<TrainableModel> load_start_model(const TrainConfig& config, c10::Device device) {
+  const model::ModelFolder start = catalogue::model_at(config.start);
+  ModelRecipe own;
+  own.network = config.network;
+  own.precision = config.precision;
+  own.parts = config.parts;
+  own.loads_ema = true;
+  own.head_map = !own.network && read_model_description(start).head_map ? "start" : "all_global";
+  // The encoder adds the latents to the validation images.
+  return make_upscaler(own, start, device,
+                       config.needs_encoder() ? LatentTarget::encoder : LatentTarget::none);
+}
+
 ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config) {
   if (config.is_latent_only()) return latent_pass(dynamic_cast<TrainableOasis&>(model));
   if (config.needs_framewise_decoder())

@@ -18,6 +18,10 @@ struct TrainConfig;
 /// incompatible.
 std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config, c10::Device device);
 
+/// Loads `config.start` as inference runs it: with its own encoder, head map, timestep and EMA
+/// weights. It computes like a model in training, so that equal weights get equal scores.
+std::unique_ptr<TrainableModel> load_start_model(const TrainConfig& config, c10::Device device);
+
 /// What the losses of a training step compare.
 struct StepPrediction : TrainableModel::Prediction {
   at::Tensor lq, hq;     ///< the frames of the batch that `output.video` covers

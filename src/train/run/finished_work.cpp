@@ -49,6 +49,8 @@ bool has_ended_since_best(const fs::path& output) {
          fs::last_write_time(report_file) >= fs::last_write_time(card);
 }
 
+}  // namespace
+
 fs::path unused_name(const fs::path& path, std::int64_t step) {
   const std::string stem = fmt::format("{}-before-{}", path.stem().string(), step);
   const std::string extension = path.extension().string();
@@ -58,8 +60,6 @@ fs::path unused_name(const fs::path& path, std::int64_t step) {
   }
   return aside;
 }
-
-}  // namespace
 
 void refuse_finished_model(const fs::path& output) {
   const fs::path finished = output / "model";

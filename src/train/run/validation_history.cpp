@@ -1,7 +1,5 @@
 #include "train/run/validation_history.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cmath>
 
@@ -35,16 +33,6 @@ std::int64_t comparable_since(std::map<std::string, Curve> curves) {
     }
   }
   return std::max(last_change(bicubic_psnr), last_change(curves["validation/sharpness_bicubic"]));
-}
-
-std::filesystem::path set_best_aside(const std::filesystem::path& output, std::int64_t step) {
-  const std::string name = fmt::format("best-before-{}", step);
-  std::filesystem::path aside = output / name;
-  for (int number = 2; std::filesystem::exists(aside); ++number) {
-    aside = output / fmt::format("{}-{}", name, number);
-  }
-  std::filesystem::rename(output / "best", aside);
-  return aside;
 }
 
 }  // namespace oasis::train

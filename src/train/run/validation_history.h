@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <filesystem>
 #include <map>
 #include <string>
 
@@ -9,13 +8,15 @@
 
 namespace oasis::train {
 
+/// The logged sum of the validation clips' weights, each from 0 if it is flat to 1 if it has
+/// detail. Releases up to 0.5.0 did not log it.
+constexpr const char* kValidationWeight = "validation/weight";
+/// Below this weight, a clip is too flat to tell two models apart.
+constexpr double kFlatWeight = 0.01;
+
 /// Returns the step of the first validation after the validation clips or their settings last
 /// changed, or 0 if they never have. A change is detected from the scores of bicubic upscaling,
 /// which depend on nothing else.
 std::int64_t comparable_since(std::map<std::string, Curve> curves);
-
-/// Renames the run's `best/`, whose score cannot be compared with that of `step`, and returns its
-/// new path. Throws if it cannot be renamed.
-std::filesystem::path set_best_aside(const std::filesystem::path& output, std::int64_t step);
 
 }  // namespace oasis::train

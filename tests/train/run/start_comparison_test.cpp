@@ -38,6 +38,22 @@ TEST(StartComparison, UsesTheMetricThatSelectsTheBestModel) {
               ::testing::HasSubstr("validation/psnr_y went from 30.0000 to 29.0000 (-1.0000)"));
 }
 
+TEST(StartComparison, WithTheLpipsLossALowerPsnrAloneDoesNotRecommendTheStart) {
+  LossConfig loss;
+  loss.lpips = losses::LpipsNet::vgg;
+  const auto verdict = [&loss](BestMetric metric, double psnr) {
+    const std::map<std::string, Curve> curves = {{"validation/psnr_y", {{0, 30}, {10, psnr}}},
+                                                 {"validation/lpips", {{0, 0.3}, {10, 0.4}}}};
+    const auto result = compare_with_start(curves, metric, 10, loss).value_or(StartComparison());
+    return result.verdict + " " + result.recommended;
+  };
+  EXPECT_EQ(verdict(BestMetric::psnr, 29), "inconclusive model");
+  EXPECT_EQ(verdict(BestMetric::psnr, NAN), "not_better ");
+  EXPECT_EQ(verdict(BestMetric::lpips, 29), "not_better ");
+  loss.lpips_weight = 0;
+  EXPECT_EQ(verdict(BestMetric::psnr, 29), "not_better ");
+}
+
 TEST(StartComparison, NeedsScoresOfBothModelsOnTheSameClips) {
   EXPECT_EQ(recommended_folder({}), "no comparison");
   EXPECT_EQ(recommended_folder({{"validation/psnr_y", {{5, 30}, {10, 29}}}}), "no comparison");

@@ -1,0 +1,96 @@
+"""What oasis-train says about its result, for a few steps on small crops."""
+
+import csv
+import json
+import os
+import signal
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+TRAIN = Path(os.environ["OASIS_BIN_DIR"]) / "oasis-train"
+SMALL = ("data.train=videos", "data.validation=held", "data.width=64", "data.height=64", "data.frames=5", "data.threads=1",
+         "train.validation_frames=5", "train.steps=2", "batch.global=1", "batch.micro=1", "optimizer.warmup=0",
+         "precision=fp32", "degradation=bicubic")
+FLAT = "color=0x96c8f0:size=64x64"
+
+
+class Advice(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.make_clip("videos/a.mkv", "testsrc2=size=64x64")
+        self.make_clip("held/b.mkv", "testsrc=size=64x64")
+
+    def make_clip(self, name: str, graph: str) -> None:
+        (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+        subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-f", "lavfi", "-i", graph, "-frames:v", "5", "-c:v", "ffv1", name],
+                       cwd=self.folder, check=True)
+
+    def command(self, config: str, output: str, *keys: str) -> list[str]:
+        return [str(TRAIN), "--config", config, "--out", output, "--threads", "1", "--json", f"{output}.json", "--resume", "auto",
+                *(f"--set={key}" for key in (*SMALL, *keys))]
+
+    def train(self, config: str, output: str, *keys: str) -> str:
+        finished = subprocess.run(self.command(config, output, *keys), cwd=self.folder, text=True, stderr=subprocess.PIPE, check=False)
+        self.assertEqual(finished.returncode, 0, finished.stderr)
+        return finished.stderr
+
+    def logged(self, output: str, name: str = "validation/psnr_y") -> list[float]:
+        with (self.folder / output / "log.csv").open() as log:
+            return [float(row["value"]) for row in csv.DictReader(log) if row["name"] == name]
+
+    def comparison(self, output: str) -> dict[str, object]:
+        return json.loads((self.folder / f"{output}.json").read_text())["comparison"]
+
+    def test_step_0_has_the_encoder_heads_timestep_and_ema_of_the_start(self) -> None:
+        self.train("mini-stage1.yaml", "first", "start=oasis-mini", "encodes_lq=true", "head_map=all_global", "optimizer.ema=0.9")
+        self.train("mini-stage1.yaml", "second", "start=first/model", "projector_init=replace_encoder", "projector_init_samples=2",
+                   "head_map=all_intra", "timestep=300")
+        start = self.logged("first")[-1]
+        self.assertAlmostEqual(self.logged("second")[0], start, delta=0.01)  # the saved weights are rounded to bf16
+        self.assertAlmostEqual(float(str(self.comparison("second")["start"])), start, delta=0.01)
+
+    def test_a_flat_clip_changes_neither_psnr_nor_sharpness(self) -> None:
+        self.train("finetune.yaml", "without")
+        self.make_clip("held/slide.mkv", FLAT)
+        self.train("finetune.yaml", "with")
+        for name in ("validation/psnr_y", "validation/sharpness"):
+            for found, expected in zip(self.logged("with", name), self.logged("without", name), strict=True):
+                self.assertAlmostEqual(found, expected, places=3, msg=name)
+
+    def test_a_flat_crop_is_drawn_again(self) -> None:
+        self.make_clip("slides/a.mkv", "testsrc=size=128x64,pad=512:64:0:0:white")
+        self.train("finetune.yaml", "run", "data.validation=slides")
+        self.assertGreater(self.logged("run", "validation/weight")[0], 0.5)
+
+    def test_only_flat_clips_give_no_verdict(self) -> None:
+        self.make_clip("flat/a.mkv", FLAT)
+        self.assertIn("the validation clips are flat", self.train("finetune.yaml", "run", "data.validation=flat"))
+        self.assertIsNone(self.comparison("run"))
+
+    def test_a_step_0_of_an_earlier_version_gives_no_verdict(self) -> None:
+        self.train("finetune.yaml", "run")
+        log = self.folder / "run/log.csv"
+        log.write_text("".join(line for line in log.read_text().splitlines(keepends=True) if "validation/weight" not in line))
+        self.assertIn("an earlier version scored step 0", self.train("finetune.yaml", "run", "train.steps=3"))
+        self.assertIsNone(self.comparison("run"))
+
+    def test_the_advice_and_the_log_name_both_learning_rates(self) -> None:
+        said = self.train("finetune.yaml", "run", "optimizer.lr=0.02", "optimizer.schedule=constant")
+        self.assertIn("a lower optimizer.lr (now 0.02) and optimizer.muon (now 0.001)", said)
+        self.assertIn("set optimizer.muon (now 0.001) too", said)
+        self.assertEqual(self.logged("run", "muon_rate"), [0.001, 0.001])
+        verdict = self.comparison("run")
+        self.assertEqual((verdict["verdict"], verdict["recommended"]), ("not_better", "oasis-small-v3"))
+
+    def test_a_stopped_run_says_where_it_saved(self) -> None:
+        command = [*self.command("finetune.yaml", "run", "train.steps=1000000"), "--verbose"]
+        with subprocess.Popen(command, cwd=self.folder, text=True, stderr=subprocess.PIPE) as process:
+            assert process.stderr is not None
+            next(line for line in process.stderr if "step 1: loss" in line)
+            process.send_signal(signal.SIGTERM)
+            said = process.stderr.read()
+        self.assertEqual(process.returncode, 143, said)
+        (checkpoint,) = (self.folder / "run/checkpoints").glob("step-*[0-9]")
+        self.assertRegex(said, rf"stopped at step {int(checkpoint.name[5:])} .*{checkpoint.name}.*--resume auto")
