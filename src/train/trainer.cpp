@@ -397,6 +397,10 @@ TrainingResult Trainer::Loop::run() {
     throw Error(
         "the run was stopped, but its last steps could not be saved: free some disk space, then "
         "resume from the latest checkpoint with --resume auto");
+  } else if (leads()) {
+    log::info(
+        "stopped at step {} and saved it in {}: to resume, repeat the command with --resume auto",
+        state_.step, (config_.output / "checkpoints" / checkpoint_name(state_.step)).string());
   }
   result.step = state_.step;
   result.skipped = state_.skipped;
