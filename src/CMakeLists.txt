@@ -42,6 +42,14 @@ oasis_library(catalogue TENSORS GLUE DEPS oasis_trainable oasis_model oasis_chec
 oasis_library(losses TENSORS DEPS oasis_flow oasis_nn oasis_checkpoint oasis_core GLUE EXCEPT feature_distance)
 set(data_deps oasis_checkpoint oasis_config oasis_core)
 if(OASIS_WITH_MEDIA)
+  foreach(stage 1 2) # for programs that have no configs/ folder
+    set(file ${PROJECT_SOURCE_DIR}/configs/degrade/stage${stage}.yaml)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
+    file(READ ${file} text)
+    string(APPEND stage_texts "inline constexpr const char* kStage${stage}Text = R\"yaml(${text})yaml\";\n")
+  endforeach()
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/degrade/stage_texts.h @ONLY
+       CONTENT "#pragma once\nnamespace oasis::degrade {\n@stage_texts@}\n")
   oasis_library(degrade TENSORS DEPS oasis_config oasis_media oasis_core opencv_core opencv_imgproc)
   list(APPEND data_deps oasis_degrade oasis_media)
 endif()

@@ -1,6 +1,7 @@
 # Degradations of training stage 1: all frames of a clip share the same types and severities.
-# Every key is optional, and the values shown are the stage 1 defaults. They come from RealBasicVSR's
-# published configuration; the paper specifies only the scale.
+# `degradation: stage1` reads this file; stage2.yaml and realbasicvsr.yaml inherit from it.
+# The values come from RealBasicVSR's published configuration; the paper specifies only the scale.
+# Every key is optional. An omitted key has its default (docs/degradations.md), whatever is written here.
 degradation:
   scale: 4                     # ratio of HQ size to LQ size
   poisson: unit                # Poisson noise: unit (as in RealBasicVSR) or byte (16 times weaker,
@@ -34,7 +35,7 @@ degradation:
        sigma: {range: [1, 30], step: 0.1}, poisson_scale: {range: [0.05, 3.0], step: 0.005}}
     - {op: jpeg, quality: {range: [30, 95], step: 3}}
     - {op: video, codec: {libx264: 2, mpeg4: 1}, bitrate: [10000, 100000], fps: 1}   # bits per second
-    # From here on, omitted keys take the defaults shown for the first operator of each type.
+    # From here on, omitted keys take their defaults. Editing the operators above does not change them.
     - {op: blur, prob: 0.8, sigma_x: {range: [0.2, 1.5], step: 0.02},
        sigma_y: {range: [0.2, 1.5], step: 0.02}}
     - {op: resize, modes: {up: 0.3, down: 0.4, keep: 0.3}, scale: {range: [0.3, 1.2], step: 0.03}}

@@ -1,10 +1,6 @@
 #include "degrade/options.h"
 
-#include <fmt/format.h>
-
 #include <numbers>
-
-#include "oasis/core/error.h"
 
 namespace oasis::degrade {
 
@@ -14,13 +10,8 @@ Walk BlurOptions::omega_for(std::int64_t kernel_size) const {
   return {kernel_size < 13 ? pi / 3 : pi / 5, pi, omega.step};
 }
 
-DegradationOptions stage_options(int stage) {
-  if (stage != 1 && stage != 2) {
-    throw Error(ExitCode::usage,
-                fmt::format("degradation: there is no stage {}; choose 1 or 2", stage));
-  }
+DegradationOptions default_options() {
   DegradationOptions options;
-  if (stage == 2) options.temporal = {0.1, 1.0, false, 0.1};
   options.operators = {
       {"blur1", 1, BlurOptions{}},
       {"resize1", 1, ResizeOptions{}},

@@ -121,8 +121,11 @@ struct DegradationOptions {
   std::vector<ShuffledGroups> steps;  ///< in order; every operator in exactly one
 };
 
-/// The pipeline of configs/degrade/stage1.yaml with the `temporal` block of stage 1 or 2. Throws
-/// `Error` (usage) for any other stage.
+/// The values of the keys that a file omits. They do not follow edits of the shipped files.
+DegradationOptions default_options();
+
+/// Reads stage1.yaml or stage2.yaml of configs/degrade, or its built-in copy if the program has no
+/// such file. Throws `Error` (usage) for any other stage.
 DegradationOptions stage_options(int stage);
 
 }  // namespace oasis::degrade

@@ -12,9 +12,16 @@ namespace oasis::degrade {
 /// by their sum. Throws `Error` (usage) with file and line for unknown keys and names, ranges the
 /// wrong way round and whatever else cannot be meant.
 DegradationOptions read_options(const config::ConfigNode& block,
-                                const DegradationOptions& defaults = stage_options(1));
+                                const DegradationOptions& defaults = default_options());
 
 /// The block `degradation` of a file, such as `configs/degrade/stage1.yaml`.
 DegradationOptions load_options(const std::filesystem::path& file);
+
+/// Whether `name` is "stage1" or "stage2". The functions below take any other name for a file.
+bool is_stage(const std::string& name);
+DegradationOptions named_options(const std::string& name);
+
+/// Returns `name` with a hash of its values, or alone if it is a stage with its released values.
+std::string recorded_name(const std::string& name);
 
 }  // namespace oasis::degrade

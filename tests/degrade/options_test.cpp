@@ -53,6 +53,16 @@ TEST(DegradationOptions, PresetsAreTheDefaultsOfTheStages) {
   EXPECT_EQ(published.temporal.p_severity, 1);
 }
 
+// Packs and runs of earlier releases record only these names.
+TEST(DegradationOptions, TheShippedStagesHaveTheirReleasedValues) {
+  EXPECT_EQ(recorded_name("stage1"), "stage1");
+  EXPECT_EQ(recorded_name("stage2"), "stage2");
+  auto released = default_options();
+  EXPECT_EQ(plans(stage_options(1)), plans(released));
+  released.temporal = {0.1, 1.0, false, 0.1};
+  EXPECT_EQ(plans(stage_options(2)), plans(released));
+}
+
 TEST(DegradationOptions, FramesOfTheSecondStageDifferVisibly) {
   const auto spread = [](const DegradationOptions& options) {
     double sum = 0;

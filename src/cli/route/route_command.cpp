@@ -199,9 +199,7 @@ void interpret(const RawOptions& raw, routing::RouteOptions& options) {
   clip.seed = options.seed;
   clip.stage = name == "stage2" ? 2 : 1;
   if (name != "bicubic") {
-    clip.pipeline = std::make_shared<degrade::Pipeline>(
-        name == "stage1" || name == "stage2" ? degrade::stage_options(static_cast<int>(clip.stage))
-                                             : degrade::load_options(name));
+    clip.pipeline = std::make_shared<degrade::Pipeline>(degrade::named_options(name));
   }
   int length = 0;
   const bool read = std::sscanf(raw.crop.c_str(), "%5ldx%5ld%n", &clip.crop_width,

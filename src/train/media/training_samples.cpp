@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "config/config_node.h"
-#include "core/interrupt.h"
 #include "core/files/output_claim.h"
+#include "core/interrupt.h"
 #include "core/progress.h"
 #include "data/media/checks/checked_dataset.h"
 #include "data/media/dataset.h"
@@ -26,6 +26,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "routing/media/pictures.h"
+#include "train/run/checkpoint_folder.h"
 #include "train/run/event_file.h"
 #include "train/sample_draws.h"
 
@@ -123,8 +124,8 @@ std::string describe_clips(const TrainConfig& config) {
 
 /// Of a file all that it says, wherever it lies.
 std::string describe_degradation(const std::string& name) {
-  const bool is_file = name != "bicubic" && name != "stage1" && name != "stage2";
-  return is_file ? config::ConfigNode::load(name).dump() : name;
+  if (degrade::is_stage(name)) return degrade::recorded_name(name);
+  return name == "bicubic" ? name : config::ConfigNode::load(name).dump();
 }
 
 data::PackSettings sample_settings(const TrainConfig& config, const data::SampleSource& source) {
@@ -249,11 +250,35 @@ void report_warnings(const data::ClipIndex& index, const Warn& warn, const std::
 std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config) {
   const std::string& name = config.degradation;
   if (name == "bicubic") return nullptr;
-  const bool is_stage = name == "stage1" || name == "stage2";
-  degrade::DegradationOptions options =
-      is_stage ? degrade::stage_options(name == "stage1" ? 1 : 2) : degrade::load_options(name);
+  degrade::DegradationOptions options = degrade::named_options(name);
+  // The stages state the default scale, and serve models of any scale.
+  if (options.scale != degrade::DegradationOptions().scale && options.scale != config.scale) {
+    throw Error(
+        ExitCode::usage,
+        fmt::format("degradation {} has scale {}, but the model is x{}: remove its key scale", name,
+                    options.scale, config.scale));
+  }
   options.scale = config.scale;
   return std::make_shared<degrade::Pipeline>(std::move(options));
+}
+
+std::string check_degradation(const TrainConfig& config, const Warn& warn) {
+  const std::string& name = config.degradation;
+  std::string now = name == "bicubic" ? name : degrade::recorded_name(name);
+  const std::filesystem::path newest = CheckpointFolder(config.output).newest_readable();
+  if (newest.empty()) return now;
+  const TrainingState saved = read_state(newest);
+  // Older checkpoints have no record, but their stages always had the released values.
+  const std::string before =
+      saved.degradation.empty()
+          ? config::ConfigNode::parse(saved.config, newest).text("degradation", "")
+          : saved.degradation;
+  if (before != now &&
+      (before.starts_with(name + " (") || (before == name && degrade::is_stage(name)))) {
+    warn(fmt::format("degradation {} has changed since step {}: using its new values", name,
+                     saved.step));
+  }
+  return now;
 }
 
 std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config, const Warn& warn) {

@@ -52,6 +52,9 @@ void report_warnings(const data::ClipIndex& index, const Warn& warn,
 /// The pipeline of `TrainConfig::degradation`; nothing for "bicubic".
 std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config);
 
+/// Returns what checkpoints record of the degradation's values. Warns if the newest one has others.
+std::string check_degradation(const TrainConfig& config, const Warn& warn);
+
 /// Packed samples if the folder holds them, else videos and photos degraded on the fly; HQ as the
 /// configuration wants it sharpened.
 std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config,

@@ -1,0 +1,58 @@
+// Resolves the name of a degradation, and identifies its values for the records of packs and runs.
+#include <fmt/format.h>
+
+#include "config/shipped_config.h"
+#include "degrade/named_sample.h"
+#include "degrade/read_options.h"
+#include "degrade/stage_texts.h"
+#include "oasis/core/error.h"
+
+namespace oasis::degrade {
+namespace {
+
+struct Named {
+  DegradationOptions options = default_options();
+  std::map<std::string, std::string> values = {};
+};
+
+Named read_named(const std::string& name) {
+  const std::filesystem::path file =
+      is_stage(name) ? config::find_shipped_config("degrade/" + name).string() : name;
+  if (!is_stage(name) || !file.empty()) {
+    return {load_options(file), config::ConfigNode::load(file).flattened()};
+  }
+  const auto root = config::ConfigNode::parse(name == "stage1" ? kStage1Text : kStage2Text,
+                                              "the built-in " + name + ".yaml");
+  const bool inherits = name == "stage2" && root.text("base", "") == "stage1.yaml";
+  if (root.has("base") && !inherits) root.fail("base", "its base is missing: install configs/");
+  Named base = inherits ? read_named("stage1") : Named();
+  const config::ConfigNode block = root.child("degradation");
+  root.reject_unknown();
+  Named named{read_options(block, base.options), block.flattened()};
+  named.values.merge(base.values);
+  return named;
+}
+
+}  // namespace
+
+bool is_stage(const std::string& name) { return name == "stage1" || name == "stage2"; }
+
+DegradationOptions named_options(const std::string& name) { return read_named(name).options; }
+
+DegradationOptions stage_options(int stage) {
+  if (stage == 1 || stage == 2) return named_options(fmt::format("stage{}", stage));
+  throw Error(ExitCode::usage,
+              fmt::format("degradation: there is no stage {}; choose 1 or 2", stage));
+}
+
+std::string recorded_name(const std::string& name) {
+  std::string text;
+  for (const auto& [key, value] : read_named(name).values) text.append(key).append(value);
+  std::erase(text, ' ');  // Spacing is up to the version of yaml-cpp.
+  std::string recorded = fmt::format("{} (values {:08x})", name, uid_of_name(text) >> 32);
+  // Up to version 0.5.0, records held only the names of the stages, which stood for these values.
+  if (recorded == "stage1 (values 6a396183)" || recorded == "stage2 (values 9d20387c)") return name;
+  return recorded;
+}
+
+}  // namespace oasis::degrade
