@@ -161,6 +161,7 @@ struct TrainConfig : ModelRecipe {
 
   DataConfig data;
   std::string degradation = "stage1";  ///< makes LQ clips: also "stage2", "bicubic" or a file
+  std::string degradation_values;      ///< the result of `check_degradation`
   LossConfig loss;
   AdamWOptions optimizer;
   std::optional<DistilConfig> distil;  ///< none: the decoder learns in the whole model

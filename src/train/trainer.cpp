@@ -123,6 +123,7 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
     state_.origin = run_origin(config_, config_.output);
   }
   state_.config = config_.text;
+  state_.degradation = config_.degradation_values;
   state_.best_metric = best_metric_names()[static_cast<std::size_t>(config_.best.metric)].first;
 }
 
@@ -178,6 +179,7 @@ bool Trainer::Loop::resume() {
   saved->best_metric = state_.best_metric;
   saved->config = config_.text;
   saved->origin = state_.origin;
+  saved->degradation = state_.degradation;
   state_ = std::move(*saved);
   begun_ = state_.step;
   unproved_ = {begun_};

@@ -129,6 +129,7 @@ void write_state(const fs::path& folder, const TrainingState& state, int world) 
                      {"start_identity", state.origin.identity},
                      {"head_map", state.origin.head_map},
                      {"known_by_checksums", true},
+                     {"degradation", state.degradation},
                      {"config", state.config}};
   write_file(folder / "state.json",
              json.dump(1, ' ', false, Json::error_handler_t::replace) + "\n");
@@ -177,6 +178,7 @@ TrainingState read_state(const fs::path& folder) {
     state.origin.identity = json.value("start_identity", ModelIdentity());
     state.origin.head_map = json.value("head_map", "");
     state.known_by_checksums = json.value("known_by_checksums", false);
+    state.degradation = json.value("degradation", "");
     world = json.at("shards");
   } catch (const Json::exception& error) {
     throw Damaged(fmt::format("{}: cannot be read ({})", path.string(), error.what()));

@@ -32,6 +32,7 @@ struct TrainingState {
   /// those releases identified a checkpoint's model by the hashes of the model files rebuilt from
   /// it, and not by the checkpoint's checksums.
   bool known_by_checksums = true;
+  std::string degradation = {};  ///< identifies the degradation's values; empty up to 0.5.0
 };
 
 /// Thrown if a checkpoint, or a part of it, is corrupt.

@@ -277,6 +277,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   if (placement.rank == 0) warn = dry_run ? log_warning : keep_warnings(config.output);
   ranks.rank_0_first([&] {
     resume_layout(prepared);
+    prepared.degradation_values = check_degradation(config, warn);
     source = source_of(prepared, extensions, warn);
   });
   prepared.data.packed = !data::packed_shards(config.data.train).empty();

@@ -18,6 +18,7 @@
 #include "data/clip_index.h"
 #include "data/media/clip_frames.h"
 #include "degrade/named_sample.h"
+#include "degrade/read_options.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
@@ -135,6 +136,9 @@ class EvaluationSet {
       entry["variants"].push_back(pipeline_ ? degrade::describe(plan(clip, name, seed))
                                             : fmt::format("bicubic / {}, antialiased", scale()));
     }
+    const std::string& stage = config_.degradation;
+    const std::string recorded = degrade::is_stage(stage) ? degrade::recorded_name(stage) : stage;
+    if (recorded != stage) entry["edited_stage"] = recorded;
     require_same(entry, name);
     if (!listed_.contains(name)) require_files_of(clip, name);
     listed_[name] = entry;
@@ -232,6 +236,9 @@ class EvaluationSet {
                       seed, name));
     }
     if (!files || before.empty()) return;
+    if (before.value("edited_stage", "") != entry.value("edited_stage", "")) {
+      refuse(fmt::format("the degradation's file has changed since clip {} was created", name));
+    }
     for (const char* key : {"source", "bytes", "frames", "width", "height"}) {
       const Json was = before.value(key, entry[key]);
       if (was == entry[key]) continue;
