@@ -11,6 +11,7 @@
 #include "catalogue/install.h"
 #include "catalogue/usual_paths.h"
 #include "cli/command_line.h"
+#include "config/yaml_merge.h"
 #include "core/progress.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -116,8 +117,10 @@ inline JsonOutput json_output(const CLI::App& app, const std::string& value) {
 inline void add_output_key_option(CLI::App& app, std::vector<std::string>& overrides) {
   app.add_option_function<std::string>(
          "--out,--output",
-         [&overrides](const std::string& folder) { overrides.push_back("output=" + folder); },
-         "Output folder; equivalent to --set output=FOLDER")
+         [&overrides](const std::string& folder) {
+           overrides.push_back("output=" + (folder.empty() ? "" : config::quoted_yaml(folder)));
+         },
+         "Output folder; overrides the key output")
       ->option_text("FOLDER");
 }
 

@@ -183,7 +183,9 @@ T ConfigNode::get(const std::string& key, const char* type) const {
   T result{};
   if (decode_value(value, result)) return result;
   const char* empty = value.kind == YamlKind::null ? ", but has no value (empty, ~ or null)" : "";
-  fail(key, fmt::format("'{}{}' should be {}{}", state_->path, key, type, empty));
+  const std::string advice =
+      std::is_same_v<T, std::string> ? quoting_advice(value.origin, state_->path + key + "=") : "";
+  fail(key, fmt::format("'{}{}' should be {}{}{}", state_->path, key, type, empty, advice));
 }
 
 std::string ConfigNode::text(const std::string& key) const { return get<std::string>(key, "text"); }

@@ -2,12 +2,58 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
+#include <regex>
 #include <sstream>
 
+#include "core/files/home_path.h"
 #include "core/files/input_limits.h"
+#include "oasis/core/error.h"
 
 namespace oasis::config {
+namespace {
+
+/// Parses the value of a `--set`. If YAML would drop a part of it, such as a comment, a tag or an
+/// unused anchor, a scalar is taken literally, and a list or mapping is refused.
+YamlPointer parse_value(const std::string& text, const YamlOrigin& origin) try {
+  bool has_rest = false;
+  YamlPointer value = parse_yaml(text, origin, &has_rest);
+  const std::string kept = dump_yaml(*value);
+  const auto lost = [&](char c) {
+    return std::ranges::count(text, c) > std::ranges::count(kept, c);
+  };
+  static const std::regex own_tag("!<(?!tag:yaml.org,2002:(str|int|float|bool|null|seq|map)>)");
+  const bool marked =
+      text.starts_with("--- ") || text.starts_with("! ") || std::regex_search(kept, own_tag);
+  if (!has_rest && !marked && !lost('#') && !lost('%') && !lost('&')) return value;
+  if (value->kind == YamlKind::list || value->kind == YamlKind::mapping) {
+    origin.fail("YAML drops a part");
+  }
+  return std::make_shared<YamlValue>(YamlValue{YamlKind::scalar, origin, text});
+} catch (const Error& error) {
+  throw Error(error.code(), error.what() + quoting_advice(origin));
+}
+
+}  // namespace
+
+std::string quoted_yaml(const std::string& text) {
+  std::string quoted = "\"";
+  for (const char c : text) {
+    if (c == '"' || c == '\\') quoted += '\\';
+    quoted += static_cast<unsigned char>(c) < ' ' ? fmt::format("\\x{:02x}", c) : std::string(1, c);
+  }
+  return quoted + '"';
+}
+
+std::string quoting_advice(const YamlOrigin& origin, const std::string& key) {
+  if (origin.line > 0 || !origin.source->starts_with("--set " + key)) return {};
+  const std::string given = origin.source->substr(origin.source->find(' ') + 1);
+  const std::size_t value = given.find('=') + 1;
+  if (value == given.size()) return {};
+  return "; for text, write --set " +
+         as_typed(given.substr(0, value) + quoted_yaml(given.substr(value)));
+}
 
 YamlPointer inherit(const YamlValue& own, const YamlValue& base, const std::string& path) {
   auto merged = std::make_shared<YamlValue>(own);
@@ -32,7 +78,7 @@ void apply_override(YamlValue& root, const std::string& assignment) {
   const YamlOrigin origin{std::make_shared<const std::string>("--set " + assignment), 0};
   const auto equals = assignment.find('=');
   if (equals == std::string::npos || equals == 0) origin.fail("expected key.key=value");
-  const YamlPointer value = parse_yaml(assignment.substr(equals + 1), origin);
+  const YamlPointer value = parse_value(assignment.substr(equals + 1), origin);
 
   std::istringstream keys(assignment.substr(0, equals));
   YamlValue* node = &root;

@@ -14,4 +14,10 @@ YamlPointer inherit(const YamlValue& own, const YamlValue& base, const std::stri
 /// errors about the added entries cite the `--set` as their source.
 void apply_override(YamlValue& root, const std::string& assignment);
 
+/// Returns `text` as a quoted YAML scalar, which is read back unchanged.
+std::string quoted_yaml(const std::string& text);
+
+/// If `origin` is a `--set` that begins with `key`, returns advice on how to quote its value.
+std::string quoting_advice(const YamlOrigin& origin, const std::string& key = "");
+
 }  // namespace oasis::config

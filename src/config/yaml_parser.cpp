@@ -196,14 +196,16 @@ class YamlBuilder final : public YAML::EventHandler {
 
 }  // namespace
 
-YamlPointer parse_yaml(std::string text, const YamlOrigin& start) {
+YamlPointer parse_yaml(std::string text, const YamlOrigin& start, bool* has_rest) {
   if (text.size() > limits::kYamlBytes) start.fail(beyond_size_limit(limits::kYamlBytes, "YAML"));
   // YAML allows CR as a line end, but yaml-cpp does not. Text with a NUL byte is UTF-16 or UTF-32.
   if (text.find('\0') == std::string::npos) convert_cr_line_ends(text);
   YamlBuilder builder(start);
   try {
     std::istringstream stream(text);
-    YAML::Parser(stream).HandleNextDocument(builder);
+    YAML::Parser parser(stream);
+    parser.HandleNextDocument(builder);
+    if (has_rest != nullptr) *has_rest = static_cast<bool>(parser);
   } catch (const YAML::Exception& error) {
     const YamlMistake mistake = explain_syntax_error(text, {error.mark.line + 1, error.msg});
     builder.origin_at(mistake.line).fail(mistake.message);

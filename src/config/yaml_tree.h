@@ -59,8 +59,8 @@ struct YamlValue {
 /// Parses the first document of `text` in linear time. `start` is the origin that errors cite: its
 /// line is 1 for a file and 0 for a `--set`. Throws `oasis::Error` (usage) for a syntax error, a
 /// duplicate key, a cyclic alias, or a document beyond the limits of core/files/input_limits.h once
-/// aliases are expanded.
-YamlPointer parse_yaml(std::string text, const YamlOrigin& start);
+/// aliases are expanded. `has_rest` is set to whether more than comments follows the document.
+YamlPointer parse_yaml(std::string text, const YamlOrigin& start, bool* has_rest = nullptr);
 
 /// Serialises `value` with yaml-cpp. Checkpoints and packed samples store this text.
 std::string dump_yaml(const YamlValue& value);
