@@ -76,7 +76,11 @@ inline bool parse_command_line(CLI::App& app, const char* program, int argc, cha
   const auto end = std::find(words.begin(), words.end(), "--");
   const auto known = known_words(app);
   for (auto word = words.begin(); word != end; ++word) {
-    if (is_file_with_dash(*word, known)) word->insert(0, "./");
+    // CLI11 would read a name such as "[2019]" as a list.
+    std::error_code error;
+    const bool bracketed =
+        word->starts_with('[') && word->ends_with(']') && std::filesystem::exists(*word, error);
+    if (bracketed || is_file_with_dash(*word, known)) word->insert(0, "./");
   }
   std::reverse(words.begin(), words.end());
   try {

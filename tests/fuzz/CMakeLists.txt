@@ -46,7 +46,8 @@ function(fuzzers library)
 endfunction()
 
 parsers(common tests/fuzz/harness.cpp tests/support/temporary_folder.cpp src/core/files/read_file.cpp
-        src/core/files/json_file.cpp src/core/files/stand_in.cpp DEPS fmt::fmt nlohmann_json::nlohmann_json)
+        src/core/files/json_file.cpp src/core/files/stand_in.cpp src/core/files/home_path.cpp
+        DEPS fmt::fmt nlohmann_json::nlohmann_json)
 parsers(support src/core/log.cpp src/core/files/write_file.cpp DEPS spdlog::spdlog)
 target_compile_options(support PRIVATE -O0 -fno-sanitize=all) # parses nothing, and is slow to instrument
 
