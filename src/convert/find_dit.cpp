@@ -11,6 +11,7 @@
 
 #include "checkpoint/strict_json.h"
 #include "checkpoint/weights_file.h"
+#include "model/wan/dit_keys.h"
 #include "oasis/core/log.h"
 
 namespace oasis::convert {
@@ -21,7 +22,8 @@ std::vector<std::string> dit_prefixes(const checkpoint::StateDict& tensors) {
   std::vector<std::string> prefixes;
   for (const auto& [name, tensor] : tensors) {
     for (const std::string_view marker :
-         {"blocks.0.self_attn.q.weight", "blocks.0.attn1.to_q.weight"}) {
+         {"blocks.0.self_attn.q.weight", "blocks.0.attn1.to_q.weight",
+          "blocks.0.self_attn.q.base_layer.weight", "blocks.0.attn1.to_q.base_layer.weight"}) {
       if (!name.ends_with(marker)) continue;
       const std::string prefix = name.substr(0, name.size() - marker.size());
       if (prefix.empty() || prefix.ends_with('.')) prefixes.push_back(prefix);
@@ -46,6 +48,10 @@ std::string choose_prefix(const std::vector<std::string>& prefixes, const std::s
     options.push_back("--dit-prefix " + module_name(prefix));
   }
   if (chosen.size() == 1) return chosen.front();
+  // The user may name the DiT as the file does, with its wrappers.
+  const std::string named = choice.prefix.value_or("");
+  const std::string plain = model::without_wrappers(named.ends_with('.') ? named : named + ".");
+  if (std::ranges::count(prefixes, plain) == 1) return plain;
   throw Error(ExitCode::usage,
               fmt::format("{} holds {}: pass {}", path.string(),
                           choice.prefix ? "no DiT named " + quoted_name(*choice.prefix)
@@ -75,6 +81,7 @@ void warn_of_left_out(const checkpoint::StateDict& left_out, const std::string& 
 
 FoundDit find_dit(const std::filesystem::path& path, const DitChoice& choice) {
   auto [tensors, usual] = checkpoint::load_all_tensors(path);
+  tensors = model::without_wrappers(tensors);
   const std::vector<std::string> prefixes = dit_prefixes(tensors);
   if (prefixes.empty()) return {std::move(tensors), {}};
   const std::string prefix = choose_prefix(prefixes, usual, choice, path);

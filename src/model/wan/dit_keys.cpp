@@ -81,6 +81,12 @@ void refuse_variants(const checkpoint::StateDict& tensors) {
         contains(name, "image_embedder.") || contains(name, ".add_k_proj.")) {
       refuse(fmt::format("this is an image-to-video checkpoint ('{}'); use Wan2.1-T2V", name));
     }
+    if (contains(name, ".base_layer.")) {
+      refuse(
+          fmt::format("the checkpoint has an unmerged PEFT LoRA ('{}'); merge it first, with "
+                      "merge_and_unload()",
+                      name));
+    }
     if (name.starts_with("vace_")) {
       refuse(fmt::format("this is a VACE checkpoint ('{}'); use Wan2.1-T2V", name));
     }
@@ -158,9 +164,26 @@ std::vector<std::pair<std::string, std::vector<std::int64_t>>> dit_shapes(
   return shapes;
 }
 
+std::string without_wrappers(const std::string& name) {
+  std::string plain = "." + name;
+  for (const std::string_view wrapper :
+       {"._orig_mod.", "._fsdp_wrapped_module.", "._fpw_module.", "._checkpoint_wrapped_module."}) {
+    while (contains(plain, wrapper)) plain.erase(plain.find(wrapper), wrapper.size() - 1);
+  }
+  return plain.substr(1);
+}
+
+checkpoint::StateDict without_wrappers(const checkpoint::StateDict& tensors) {
+  checkpoint::StateDict plain;
+  for (const auto& [name, tensor] : tensors) {
+    if (!plain.emplace(without_wrappers(name), tensor).second) return tensors;
+  }
+  return plain;
+}
+
 checkpoint::StateDict to_official_dit(checkpoint::StateDict tensors) {
   tensors = checkpoint::strip_common_prefix(
-      std::move(tensors), {"model.diffusion_model.", "diffusion_model.", "module."});
+      without_wrappers(tensors), {"model.diffusion_model.", "diffusion_model.", "module."});
   refuse_variants(tensors);
   std::erase_if(tensors, [](const auto& entry) { return contains(entry.first, ".norm_added_q."); });
   if (tensors.contains("blocks.0.self_attn.q.weight")) return tensors;

@@ -33,6 +33,11 @@ nn::NamedTensors dit_targets(const WanDitConfig& config);
 std::vector<std::pair<std::string, std::vector<std::int64_t>>> dit_shapes(
     const WanDitConfig& config);
 
+/// Drops the modules that torch.compile, FSDP and gradient checkpointing insert into a name. A
+/// state dict is returned unchanged if two of its names would become equal.
+std::string without_wrappers(const std::string& name);
+checkpoint::StateDict without_wrappers(const checkpoint::StateDict& tensors);
+
 /// The state dict under official names: strips the prefixes that repackaged files carry, drops
 /// `*.norm_added_q.*` and renames. Names that the table does not know are kept, so that a strict
 /// load reports them. Throws `oasis::Error` (unreadable_input) for a file that is no Wan
