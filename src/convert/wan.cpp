@@ -46,7 +46,7 @@ struct Source {
 
 Source open_source(const std::string& part, const fs::path& path) {
   if (!fs::exists(path)) throw unreadable(path, "no such file (for the {})", part);
-  Source source{part, path, checkpoint::load_weights(path)};
+  Source source{part, path, model::without_wrappers(checkpoint::load_weights(path))};
   log::info("{}: found {} tensors in {}", part, source.tensors.size(), path.string());
   return source;
 }
@@ -270,6 +270,11 @@ void refuse_contradictions(const WanOptions& options) {
 /// Sets how the model takes its one step, and writes its random projector.
 void configure_step(const WanOptions& options, const fs::path& folder,
                     model::ModelDescription& about) {
+  if (options.trained && !options.timestep) {
+    log::warn(
+        "--trained without --timestep assumes {}: pass the timestep that the DiT was trained with",
+        about.timestep);
+  }
   about.trained = options.trained;
   about.encodes_lq = !options.encode_lq.empty();
   if (options.encode_lq == "bilinear") about.lq_filter = model::LqFilter::bilinear;

@@ -205,7 +205,7 @@ DitLora read_lora(const std::filesystem::path& path) {
   const auto file = checkpoint::model_file(path);
   checkpoint::SafetensorsMetadata metadata;
   if (checkpoint::is_safetensors(file)) metadata = checkpoint::read_safetensors(file).metadata();
-  Found found = sort_tensors(checkpoint::load_weights(path), path.string());
+  Found found = sort_tensors(without_wrappers(checkpoint::load_weights(path)), path.string());
   const bool ours = metadata.contains("alpha") && metadata.contains("rank");
   DitLora lora;
   if (metadata.contains("base")) lora.base = metadata.at("base");
