@@ -171,6 +171,17 @@ std::optional<model::ModelFolder> pinned_model(const fs::path& name) {
   return found->second;
 }
 
+std::string reported_name(const model::ModelFolder& model) {
+  const std::string& provenance = model.card.provenance;
+  const auto says = [&](const std::string& text) {
+    return provenance.find(text) != std::string::npos;
+  };
+  const bool inherited =
+      (train::step_in_provenance(provenance) > 0 && says(" from " + model.card.name)) ||
+      says("; LoRA ") || says("; DiT imported") || says("; loaded and saved");
+  return inherited ? model.path.string() : model.card.name;
+}
+
 std::string advice_on_lost_start(const fs::path& checkpoint) {
   const train::RunOrigin origin = train::read_state(checkpoint).origin;
   if (origin.identity.empty()) return "";

@@ -65,4 +65,8 @@ std::string advice_on_lost_start(const std::filesystem::path& checkpoint);
 /// The runs and checkpoints in `runs/`, in the working directory, and in or beside `name`.
 std::vector<std::string> runs_near(const std::filesystem::path& name);
 
+/// The model's name for logs and reports, or its path if it has only inherited the name of the
+/// model that it was made from. Stored records identify it by its name in either case.
+std::string reported_name(const model::ModelFolder& model);
+
 }  // namespace oasis::catalogue

@@ -153,7 +153,8 @@ Json measure_film(const FilmOptions& options) {
   media::RangedReader frames(*reader, options.range);
 
   Seconds network = 0, scenes = 0, colors = 0;
-  jobs::Models models = jobs::open_models(jobs::find_models(options.model), loading);
+  const auto folders = jobs::find_models(options.model);
+  jobs::Models models = jobs::open_models(folders, loading);
   for (auto& model : models) model = std::make_unique<TimedNetwork>(std::move(model), network);
 
   jobs::UpscaleRequest request;
@@ -228,7 +229,7 @@ Json measure_film(const FilmOptions& options) {
   const double model_ms = model_thread.own_ms_per_frame();
   const double writer_ms = writer_thread.own_ms_per_frame();
   const int cores = cpu_count();
-  return {{"model", jobs::describe(models)},
+  return {{"model", jobs::describe(models, folders)},
           {"frames", run.frames},
           {"output_size", {width, height}},
           {"wall_seconds", wall},

@@ -114,7 +114,8 @@ SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
                           scene.color_fix.empty() ? "auto" : scene.color_fix, scene.chunk,
                           scene.overlap, model_.tile.width, model_.tile.height);
   if (loading.direct_convolution) identity_ += ", decoder-conv direct";
-  log::info("upscaling with {} on {}", jobs::describe(models_), jobs::device_names(loading));
+  log::info("upscaling with {} on {}", jobs::describe(models_, folders),
+            jobs::device_names(loading));
 }
 
 UpscaledSet SetUpscaler::upscale(const TestSet& set, const fs::path& folder, bool resume) const {
