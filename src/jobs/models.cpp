@@ -98,9 +98,14 @@ Models open_models(const std::vector<model::ModelFolder>& folders,
   return models;
 }
 
-std::string describe(const Models& models) {
+std::string describe(const Models& models, const std::vector<model::ModelFolder>& folders) {
   std::string text;
-  for (const auto& model : models) text += (text.empty() ? "" : ", then ") + model->description();
+  for (std::size_t i = 0; i < models.size(); ++i) {
+    std::string one = models[i]->description();
+    const std::string& name = folders[i].card.name;
+    if (one.starts_with(name)) one.replace(0, name.size(), catalogue::reported_name(folders[i]));
+    text += (i == 0 ? "" : ", then ") + one;
+  }
   return text;
 }
 
@@ -119,6 +124,7 @@ std::shared_ptr<const Models> OpenModels::open(const std::string& name,
   identity_ = model_identity(folders);
   steps_ = steps_of_runs(name, folders);
   models_ = std::make_shared<const Models>(open_models(folders, options));
+  description_ = describe(*models_, folders);
   return models_;
 }
 

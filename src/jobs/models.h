@@ -43,7 +43,7 @@ using Models = std::vector<std::unique_ptr<model::ClipModel>>;
 Models open_models(const std::vector<model::ModelFolder>& folders,
                    const model::LoadOptions& options);
 
-std::string describe(const Models& models);
+std::string describe(const Models& models, const std::vector<model::ModelFolder>& folders);
 
 /// Caches the models shared by the files of a batch. They are loaded on first use.
 class OpenModels {
@@ -53,6 +53,7 @@ class OpenModels {
                                      std::optional<double> denoise);
   /// See `model_identity`.
   const std::string& identity() const { return identity_; }
+  const std::string& description() const { return description_; }
   /// Returns the training step of each model, or 0 for one that is not taken from a run: "1200 0".
   const std::string& steps() const { return steps_; }
   /// Whether loading has failed, which affects every file of the batch.
@@ -61,6 +62,7 @@ class OpenModels {
  private:
   std::string name_;
   std::string identity_;
+  std::string description_;
   std::string steps_;
   std::optional<double> denoise_;
   model::LoadOptions options_;

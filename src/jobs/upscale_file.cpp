@@ -227,7 +227,7 @@ class FileRun {
     if (!photos_ || model != photo_model_) {
       photos_.reset();
       const auto models = shared_.models.open(model, loading_, options_.denoise);
-      report_.model = describe(*models);
+      report_.model = shared_.models.description();
       photos_.emplace(options_, models);
       photo_model_ = model;
       if (kind_ != Kind::files) {

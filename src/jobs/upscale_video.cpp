@@ -133,12 +133,12 @@ void log_start(const VideoShard& video_shard, const std::optional<Journal>& jour
 
 /// Logs the plan in one line, and returns a report that describes it and has no results yet.
 FileReport announce_plan(const FileOptions& options, const PlannedVideo& video,
-                         const std::string& codec) {
+                         const std::string& codec, const SharedRun& shared) {
   const JobPlan& plan = video.plan;
   const Size source{plan.source.width, plan.source.height};
   FileReport report{options.input,
                     options.output,
-                    describe(*video.models),
+                    shared.models.description(),
                     device_names(plan.loading),
                     precision_name(plan.loading.precision),
                     codec,
@@ -275,7 +275,7 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
   const auto writer = open_writer(options, plan, span, journal);
   const std::int64_t first = span.first + writer->frames_kept();
   log_start(options.video_shard, journal, span, first);
-  FileReport report = announce_plan(options, video, writer->codec());
+  FileReport report = announce_plan(options, video, writer->codec(), shared);
   if (options.video_shard.join) {
     report.run.skipped = writer->frames_kept();
     report.run.output = plan.frames.output;

@@ -109,8 +109,10 @@ std::string computed_pairs_sentence(const RouteReport& report) {
     shares.push_back(fmt::format("{} {:.2f}%", pattern_label(report.patterns[i]),
                                  100 * report.computed_pairs[i]));
   }
-  return fmt::format("on {} in {}, a head computes this share of all pairs: {}", report.device,
-                     report.precision, fmt::join(shares, ", "));
+  const bool padded = std::ranges::any_of(report.computed_pairs, [](double x) { return x > 1; });
+  return fmt::format("on {} in {}, a head computes this share of all pairs: {}{}", report.device,
+                     report.precision, fmt::join(shares, ", "),
+                     padded ? " (above 100% because the kernels pad these small clips)" : "");
 }
 
 std::vector<std::string> sentences(const RouteReport& report) {

@@ -18,6 +18,7 @@
 #include "core/precision.h"
 #include "core/progress.h"
 #include "degrade/named_sample.h"
+#include "degrade/read_options.h"
 #include "model/model_files.h"
 #include "nn/attention/mask/block_mask.h"
 #include "nn/attention/mask/expression_pattern.h"
@@ -78,7 +79,9 @@ std::string fingerprint(const RouteOptions& options, const RoutingModelOptions& 
     json["bilinear"] = hash_if_there(folder, "vae_encoder.safetensors");
   }
   if (clip.pipeline) {
-    json["degradation"] = {options.degradation, hash_if_there(options.degradation), options.seed};
+    const std::string& name = options.degradation;
+    json["degradation"] = {degrade::is_stage(name) ? degrade::recorded_name(name) : name,
+                           hash_if_there(name), options.seed};
   }
   if (model.scores.patterns != default_patterns()) {
     for (const std::string& name : model.scores.patterns) {
@@ -225,13 +228,13 @@ RouteReport route(const RouteOptions& requested) {
 
   RouteReport report;
   report.patterns = patterns;
-  report.model_name = about.name;
+  report.model_name = catalogue::reported_name(folder);
   report.model_is_trained = about.trained;
   report.latent = starts_from_encoder(folder, options.on_base) ? "encoder" : "projector";
   report.device = devices.front().is_cuda() ? "cuda" : "cpu";
   report.precision = precision_name(precision);
-  log::info("scoring the heads of {} on {} of {} videos, with latents from the {}", about.name,
-            std::min<std::int64_t>(options.count, static_cast<std::int64_t>(videos.size())),
+  log::info("scoring the heads of {} on {} of {} videos, with latents from the {}",
+            report.model_name, std::min<std::int64_t>(options.count, std::ssize(videos)),
             videos.size(), report.latent);
   VideoScorer scorer(videos, devices, options, model_options, store);
   const auto all = static_cast<std::int64_t>(videos.size());
