@@ -69,6 +69,7 @@ ModelDescription read_model_description(const ModelFolder& folder) {
     node.fail(node.has("network") ? "network" : "family",
               "an OASIS model is needed here; this one can only upscale (oasis-infer)");
   }
+  if (folder.card.scale != kScale) node.fail("scale", "oasis models support only scale 4");
   ModelDescription about;
   static_cast<ModelCard&>(about) = folder.card;
   about.dit = read_dit(node.child("dit"));
