@@ -5,12 +5,13 @@ start: oasis-small-v3
 head_map: all_window           # as good as routed heads at this size, and faster
 projector: frozen              # it is exact; a projector that learns mixes frames
 precision: fp32
-degradation: finetune          # or light, stage1, or your own file; pairs are not degraded
+degradation: finetune          # or light, stage1, or your own file; it is not applied to pairs
 train:
   steps: 500
   parts: all                   # the DiT and the decoder
   decoded_frames: 2            # of each sample, which makes a step cheaper
-  clean_fraction: 0.35         # keeps clean input from being smoothed or oversharpened
+  clean_fraction: 0.35         # these samples get a bicubic downscale of HQ as their LQ, so that clean input
+                               # is not smoothed. That includes pairs: set 0 to train only on your own LQ
   validate_every: 100
   keep_last: 1
 batch: {global: 4, micro: 4}
