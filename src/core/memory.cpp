@@ -58,7 +58,8 @@ void limit_memory(std::int64_t bytes) { own_limit = bytes; }
 
 void keep_freed_memory() {
 #ifdef __GLIBC__
-  mallopt(M_MMAP_THRESHOLD, 1 << 30);
+  // Older glibc refuses a threshold above 32 MiB. There, mmap is turned off for all sizes instead.
+  if (mallopt(M_MMAP_THRESHOLD, 1 << 30) == 0) mallopt(M_MMAP_MAX, 0);
   mallopt(M_TRIM_THRESHOLD, 2000 << 20);
   mallopt(M_TOP_PAD, 64 << 20);
 #endif
