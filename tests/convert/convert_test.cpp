@@ -227,12 +227,17 @@ TEST_F(Convert, AnEncoderOfThePublishedWidthIsComparedWithTheKnownEmbedding) {
   const Outcome right = run(command + "right");
   EXPECT_TRUE(right.says("matches the six known values")) << right.text;
 
-  embedding[-1].fill_(-0.003);
+  embedding[0].fill_(-0.0012);  // the bf16 and fp16 copies of the published weights differ
+  write_official();
+  const Outcome rounded = run(command + "rounded");
+  EXPECT_TRUE(rounded.says("matches the six known values")) << rounded.text;
+
+  embedding[-1].fill_(-0.004);
   write_official();
   const Outcome wrong = run(command + "wrong");
   EXPECT_EQ(wrong.code, 0);
   EXPECT_TRUE(wrong.says("differs from that of the published umT5")) << wrong.text;
-  EXPECT_TRUE(wrong.says("-0.0261, -0.0030 instead of")) << wrong.text;
+  EXPECT_TRUE(wrong.says("-0.0261, -0.0040 instead of")) << wrong.text;
 }
 
 TEST_F(Convert, RepackagedFilesMixTypesAndCarryAPrefix) {
