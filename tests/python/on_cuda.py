@@ -1,5 +1,7 @@
 """Compares the operators on CUDA and CPU. CTest runs this file in the CUDA build, under the mock that runs kernels."""
 
+from pathlib import Path
+
 import pytest
 import torch
 from torch.testing import assert_close
@@ -54,3 +56,11 @@ def test_a_wrong_device_is_named() -> None:
     q = torch.zeros(1, 60, 1, 8)
     with pytest.raises(ValueError, match=r"^k must be on the device"):
         ov.attention(q.to(GPU), q, q, grid=GRID, patterns="window")
+
+
+@pytest.mark.skipif(Path("/dev/dxg").exists(), reason="under WSL the package falls back to pageable memory")
+def test_the_pinned_allocator_of_torch_is_kept(monkeypatch: pytest.MonkeyPatch) -> None:
+    ov.upscale(torch.zeros(1, 3, 16, 16, device=GPU), "oasis-tiny")
+    monkeypatch.setenv("MOCK_CUDA_PINNED_GB", "0")
+    with pytest.raises(RuntimeError):  # The programs' allocator would return pageable memory.
+        torch.empty(1 << 28, dtype=torch.uint8, pin_memory=True)

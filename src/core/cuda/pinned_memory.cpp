@@ -3,6 +3,7 @@
 #include <ATen/core/CachingHostAllocator.h>
 #include <c10/core/CPUAllocator.h>
 #include <c10/util/Exception.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <bit>
@@ -12,6 +13,7 @@
 #include <mutex>
 #include <utility>
 
+#include "core/cuda/inside_python.h"
 #include "core/cuda/pinning_refused.h"
 #include "oasis/core/log.h"
 
@@ -87,6 +89,9 @@ void warn_of_pageable_memory(cudaError_t reason) {
 void allow_pageable_fallback() {
   static std::once_flag once;
   std::call_once(once, [] {
+    // The wrapper would hide what newer versions of torch have added to their allocator.
+    const bool under_wsl = ::access("/dev/dxg", F_OK) == 0;
+    if (inside_python() && !under_wsl) return;
     // Never destroyed: LibTorch may allocate until the process ends.
     static auto* const allocator = new PinnedOrPageable(*at::getHostAllocator(at::kCUDA));
     at::setHostAllocator(at::kCUDA, allocator);
