@@ -29,15 +29,42 @@ export MASTER_ADDR MASTER_PORT
 # From Slurm 22.05 until 23.11, srun does not inherit --cpus-per-task.
 export SRUN_CPUS_PER_TASK=${SLURM_CPUS_PER_TASK:-1}
 
+# The user's own --device and --resume replace the defaults.
+device=(--device cuda) resume=(--resume auto)
+for argument in "$@"; do
+  case ${argument%%=*} in
+    --device | --gpus) device=() ;;
+    --resume) resume=() ;;
+  esac
+done
+
+# When a rank fails, srun sends SIGTERM to the others, and it returns the highest exit code. Their
+# 143 would hide the failure, so a rank that fails before any SIGTERM exits with 200 plus its code.
+# Codes above 50 become 1. Slurm signals this shell too, which must outlive the rank.
+# shellcheck disable=SC2016 # each task expands this itself
+rank='
+  terminated=no
+  trap terminated=yes TERM
+  trap : HUP INT USR1
+  "$@" && exit 0
+  code=$?
+  if [ $terminated = yes ] || [ $code -eq 143 ]; then exit 143; fi
+  exit $((200 + (code > 50 ? 1 : code)))'
+
 # Rank, number of ranks and GPU of a task come from SLURM's own variables. All tasks must see all
 # GPUs of their machine (no --gpus-per-task: NCCL would lose the direct way between two GPUs), and
 # the output folder must be one for all machines. The other tasks end by themselves with the name of
 # a task that has died; --kill-on-bad-exit makes sure.
 status=0
-srun --kill-on-bad-exit=1 "$home/build/bin/oasis-train" --device cuda --resume auto "$@" || status=$?
+srun --kill-on-bad-exit=1 bash -c "$rank" oasis-train \
+  "$home/build/bin/oasis-train" "${device[@]}" "${resume[@]}" "$@" || status=$?
+if ((status > 200 && status <= 250)); then exit $((status - 200)); fi
+[ "$status" -eq 143 ] || exit "$status"
 
-# Out of time: go on in a new job from the checkpoint just saved.
-if [ "$status" -eq 143 ]; then
-  scontrol requeue "$SLURM_JOB_ID"
-fi
-exit "$status"
+# Stopped by SIGTERM. With less than an hour left, that is the time limit or preemption, and the
+# requeued job resumes from the checkpoint just saved.
+case $(squeue --noheader --jobs "$SLURM_JOB_ID" --format '%T %L') in
+  COMPLETING* | *:*:* | *UNLIMITED) echo "not requeued: the job was stopped before its time limit" >&2 ;;
+  *) scontrol requeue "$SLURM_JOB_ID" ;;
+esac
+exit 143

@@ -10,7 +10,7 @@
 #   NODES   machines (default 1)
 #   HEAD    name of one of them, the meeting point (default: this machine)
 #   PORT    free port of HEAD (default 29400)
-#   GPUS    of each machine (default: all)
+#   GPUS    of each machine (default: all); with --device cpu, the number of processes (default 1)
 #   TRAIN   the program (default: build/bin/oasis-train of this repository)
 #
 # The output folder must be one folder for all machines, since every rank writes its piece of a
@@ -28,8 +28,18 @@ if usage=$(torchrun --help 2> /dev/null) && [[ $usage != *--shutdown-timeout* ]]
 fi
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 nodes=${NODES:-1}
+# The user's own --device and --resume replace the defaults.
+device=(--device cuda) resume=(--resume auto) processes=gpu previous=
+for argument in "$@"; do
+  case ${argument%%=*} in
+    --device | --gpus) device=() ;;
+    --resume) resume=() ;;
+  esac
+  if [[ $argument = --device=cpu || "$previous $argument" = '--device cpu' ]]; then processes=1; fi
+  previous=$argument
+done
 exec torchrun --no-python \
-  --nnodes "$nodes" --nproc-per-node "${GPUS:-gpu}" \
+  --nnodes "$nodes" --nproc-per-node "${GPUS:-$processes}" \
   --rdzv-backend c10d --rdzv-endpoint "${HEAD:-$(hostname)}:${PORT:-29400}" --rdzv-id oasis \
   --max-restarts 3 \
-  "${TRAIN:-$here/build/bin/oasis-train}" --device cuda --resume auto "$@"
+  "${TRAIN:-$here/build/bin/oasis-train}" "${device[@]}" "${resume[@]}" "$@"

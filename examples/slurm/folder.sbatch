@@ -23,10 +23,15 @@ export SRUN_CPUS_PER_TASK=${SLURM_CPUS_PER_TASK:-1}
 shard=${SHARDS:+$SLURM_ARRAY_TASK_ID/$SHARDS}
 
 status=0
-srun oasis-infer "$@" --shard "${shard:-auto}" --resume || status=$?
-if [ "$status" -eq 143 ]; then # out of time: go on in a new job
-  # The last task of an array has the array's ID, which would requeue all of its tasks.
-  job=${SLURM_ARRAY_JOB_ID:+${SLURM_ARRAY_JOB_ID}_$SLURM_ARRAY_TASK_ID}
-  scontrol requeue "${job:-$SLURM_JOB_ID}"
-fi
-exit "$status"
+srun --nodes=1 --ntasks=1 oasis-infer "$@" --shard "${shard:-auto}" --resume || status=$?
+[ "$status" -eq 143 ] || exit "$status"
+
+# The last task of an array has the array's ID, which would name all of its tasks.
+job=${SLURM_ARRAY_JOB_ID:+${SLURM_ARRAY_JOB_ID}_$SLURM_ARRAY_TASK_ID}
+job=${job:-$SLURM_JOB_ID}
+# Stopped by SIGTERM. With less than an hour left, that is the time limit or preemption.
+case $(squeue --noheader --jobs "$job" --format '%T %L') in
+  COMPLETING* | *:*:* | *UNLIMITED) echo "not requeued: the job was stopped before its time limit" >&2 ;;
+  *) scontrol requeue "$job" ;;
+esac
+exit 143

@@ -21,7 +21,7 @@ parts=${PARTS:-8} # at most; a video with few scene cuts can have fewer
 
 case ${STEP:-plan} in
   plan)
-    count=$(srun oasis-infer "$@" --plan "$parts" --json | sed -n 's/.*"parts": \([0-9]*\).*/\1/p')
+    count=$(srun --nodes=1 --ntasks=1 oasis-infer "$@" --plan "$parts" --json | sed -n 's/.*"parts": \([0-9]*\).*/\1/p')
     array=$(STEP="part" sbatch --parsable --array="1-$count" "$0" "$@")
     STEP="join" sbatch --dependency="afterok:$array" --kill-on-invalid-dep=yes "$0" "$@"
     exit
@@ -31,10 +31,15 @@ case ${STEP:-plan} in
 esac
 
 status=0
-srun oasis-infer "$@" || status=$?
-if [ "$status" -eq 143 ]; then # out of time: go on in a new job
-  # The last task of an array has the array's ID, which would requeue all of its tasks.
-  job=${SLURM_ARRAY_JOB_ID:+${SLURM_ARRAY_JOB_ID}_$SLURM_ARRAY_TASK_ID}
-  scontrol requeue "${job:-$SLURM_JOB_ID}"
-fi
-exit "$status"
+srun --nodes=1 --ntasks=1 oasis-infer "$@" || status=$?
+[ "$status" -eq 143 ] || exit "$status"
+
+# The last task of an array has the array's ID, which would name all of its tasks.
+job=${SLURM_ARRAY_JOB_ID:+${SLURM_ARRAY_JOB_ID}_$SLURM_ARRAY_TASK_ID}
+job=${job:-$SLURM_JOB_ID}
+# Stopped by SIGTERM. With less than an hour left, that is the time limit or preemption.
+case $(squeue --noheader --jobs "$job" --format '%T %L') in
+  COMPLETING* | *:*:* | *UNLIMITED) echo "not requeued: the job was stopped before its time limit" >&2 ;;
+  *) scontrol requeue "$job" ;;
+esac
+exit 143
