@@ -139,7 +139,10 @@ RankGroup::~RankGroup() = default;
 int RankGroup::run(const std::function<int()>& work) {
   if (!watch_) return work();
   try {
-    return work();
+    const int result = work();
+    // srun terminates all ranks once one exits with 143, but rank 0 may still be writing reports.
+    Comm(group_).barrier();
+    return result;
   } catch (const LostPeer& error) {
     // The watch knows which one, and ends this process.
     std::this_thread::sleep_for(std::chrono::duration<double>(timeout_seconds_ + 5));

@@ -45,7 +45,7 @@ class RankGroup {
   RankGroup& operator=(const RankGroup&) = delete;
 
   /// Runs the work of this rank. What it throws is told to the other ranks, which end too, and
-  /// comes out with the rank's number in the message.
+  /// comes out with the rank's number in the message. Returns when all ranks have finished.
   int run(const std::function<int()>& work);
 
   /// Runs `work` on rank 0, then on the others: what rank 0 leaves in files need not be made again.

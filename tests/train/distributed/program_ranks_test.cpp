@@ -102,6 +102,13 @@ TEST_F(Ranks, AFailedOneEndsTheOthersWithItsMessage) {
   }
 }
 
+TEST_F(Ranks, NoneLeavesBeforeRank0HasFinished) {
+  // Rank 0 writes this report last, after all collective work.
+  const auto processes =
+      start_three({"--set", "train.steps=1", "--json", (folder_ / "absent/report.json").string()});
+  for (const pid_t process : processes) EXPECT_EQ(wait_for(process), 1) << log_of(0);
+}
+
 TEST_F(Ranks, TheLauncherNamesAKilledOne) {
   const pid_t launcher = start(
       "run", endless({"--processes", "3", "--set", "train.save_every=1", "--set", kNoRankTimeout}));
