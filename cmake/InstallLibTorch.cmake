@@ -35,6 +35,12 @@ foreach(path ${candidates})
     list(APPEND installed ${name})
   endif()
 endforeach()
+foreach(library ${cudnn_libraries}) # LibTorch.cmake explains these links
+  cmake_path(REPLACE_EXTENSION library .so.${cudnn_version} OUTPUT_VARIABLE link)
+  install(CODE "
+    file(CREATE_LINK ${library} \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/lib/oasis/${link}\" SYMBOLIC)
+    list(APPEND CMAKE_INSTALL_MANIFEST_FILES \"\${CMAKE_INSTALL_PREFIX}/lib/oasis/${link}\")")
+endforeach()
 install(DIRECTORY ${torch_root}/include DESTINATION lib/oasis PATTERN pybind11 EXCLUDE PATTERN google EXCLUDE)
 
 # CMake strips only targets. Symbols are a fifth of LibTorch; NVIDIA's licence demands its libraries unchanged.

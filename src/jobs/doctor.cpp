@@ -24,6 +24,7 @@ extern "C" {
 
 #include "catalogue/install.h"
 #include "core/cuda_runtime.h"
+#include "core/cudnn_version.h"
 #include "core/files/staged_folder.h"
 #include "core/gpu_driver.h"
 #include "core/gpu_inventory.h"
@@ -167,6 +168,7 @@ bool check_installation(const std::string& model, const std::string& device,
   report("oasis", [] { return version(); });
   report("commit", [] { return std::string(source_commit()); });
   report("LibTorch", [] { return torch_version(); });
+  if (built_with_cuda()) report("cuDNN", cudnn_version);
   report("FFmpeg", describe_ffmpeg);
 #ifdef CV_VERSION
   report("OpenCV", [] { return std::string(CV_VERSION); });

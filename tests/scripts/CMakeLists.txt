@@ -28,8 +28,10 @@ endif()
 
 add_test(NAME rpath COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/rpath.cmake)
 if(OASIS_WITH_CUDA AND OASIS_WITH_MEDIA)
-  add_test(NAME install_cuda COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
-                                     -P ${CMAKE_CURRENT_SOURCE_DIR}/install_cuda.cmake)
-  set_tests_properties(rpath install_cuda PROPERTIES LABELS mock_cuda)
-  oasis_isolate_tests(install_cuda)
+  foreach(script install_cuda cudnn)
+    add_test(NAME ${script} COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
+                                    -DCXX=${CMAKE_CXX_COMPILER} -P ${CMAKE_CURRENT_SOURCE_DIR}/${script}.cmake)
+  endforeach()
+  set_tests_properties(rpath install_cuda cudnn PROPERTIES LABELS mock_cuda)
+  oasis_isolate_tests(install_cuda cudnn)
 endif()

@@ -1,6 +1,7 @@
 # Installs a CUDA build, and upscales with the installation under the mock:
-#   cmake -DSOURCE=... -DBUILD=... -P tests/scripts/install_cuda.cmake
+#   cmake -DSOURCE=... -DBUILD=... -DCXX=... -P tests/scripts/install_cuda.cmake
 include(${CMAKE_CURRENT_LIST_DIR}/../run.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/other_cudnn.cmake)
 set(work ${BUILD}/install_cuda_test)
 file(REMOVE_RECURSE ${work})
 run(${CMAKE_COMMAND} --install ${BUILD} --prefix ${work})
@@ -13,6 +14,8 @@ foreach(library libtorch_cuda_linalg.so libcaffe2_nvrtc.so libnvrtc.so.13 libnvr
     message(FATAL_ERROR "${library} is not installed.")
   endif()
 endforeach()
+
+check_own_cudnn(${work}/bin/oasis-infer ${work}/other_cudnn)
 
 set(ENV{MOCK_CUDA_DIR} ${BUILD}/mock_cuda)
 set(ENV{XDG_CACHE_HOME} ${work}/cache)
