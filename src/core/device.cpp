@@ -15,6 +15,7 @@
 
 #include "core/gpu_generation.h"
 #include "core/cuda_runtime.h"
+#include "core/cudnn_version.h"
 #include "core/gpu_inventory.h"
 #include "core/pinned_memory.h"
 #include "core/precision.h"
@@ -88,6 +89,7 @@ std::vector<c10::Device> parse_devices(const std::string& name, int gpus) {
     throw Error(fmt::format(
         "device '{}' is not available: {} CUDA device(s) found; use --device cpu", name, gpus));
   }
+  refuse_old_cudnn();
   allow_pageable_fallback();
   std::vector<c10::Device> devices;
   for (int index = first; index < (indexed ? first + 1 : gpus); ++index) {
