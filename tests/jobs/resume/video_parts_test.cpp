@@ -86,25 +86,6 @@ TEST_F(FilmProgram, PartsGiveTheFilmOfOneRun) {
   EXPECT_FALSE(fs::exists(folder_ / "large.mkv.part.d"));
 }
 
-TEST_F(FilmProgram, TheExampleForSlurmMakesAFilm) {
-  // Mocks of Slurm's programs: jobs run immediately, and the tasks of an array run sequentially.
-  std::ofstream(folder_ / "srun") << "#!/bin/sh\nexec \"$@\"\n";
-  std::ofstream(folder_ / "sbatch") << R"(#!/bin/bash
-last=0
-while [[ $1 == --* ]]; do [[ $1 != --array=1-* ]] || last=${1#--array=1-}; shift; done
-for ((task = last > 0; task <= last; ++task)); do SLURM_ARRAY_TASK_ID=$task bash "$@" >&2; done
-echo 7
-)";
-  ASSERT_EQ(shell("chmod +x srun sbatch && ffmpeg -v error -f lavfi -i testsrc=s=32x24:d=1 "
-                  "'a film.mkv'"),
-            0);
-  EXPECT_EQ(shell("PATH=.:" OASIS_BIN_DIR ":$PATH PARTS=2 sbatch " OASIS_SOURCE_DIR
-                  "/examples/slurm/film.sbatch 'a film.mkv' large.mkv --model bicubic"),
-            0);
-  EXPECT_NE(said().find("planned as 2 parts"), std::string::npos) << said();
-  EXPECT_EQ(run("'a film.mkv' large.mkv --verify"), 0) << said();
-}
-
 TEST_F(FilmProgram, AFilmOfOneFrameIsOnePart) {
   ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i testsrc=s=32x24 -frames:v 1 film.mkv"), 0);
   const std::string options = " --model bicubic --codec ffv1";

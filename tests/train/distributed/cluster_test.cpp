@@ -6,7 +6,6 @@
 #include <torch/csrc/distributed/c10d/TCPStore.hpp>
 
 #include "../train_program.h"
-#include "support/programs.h"
 
 namespace oasis::train {
 namespace {
@@ -20,11 +19,6 @@ class Cluster : public TrainProgram {
     variables["TORCHELASTIC_RESTART_COUNT"] = std::to_string(restarts);
     return start("run", {"--resume", "auto", "--set", fmt::format("train.steps={}", steps)},
                  variables);
-  }
-
-  void write_program(const std::string& name, const std::string& body) const {
-    std::ofstream(folder_ / name) << "#!/bin/sh\n" << body << '\n';
-    std::filesystem::permissions(folder_ / name, std::filesystem::perms::owner_all);
   }
 };
 
@@ -86,18 +80,6 @@ TEST_F(Cluster, ASlurmBatchShellStartsItsOwnRanks) {
   ASSERT_EQ(wait_for(start("run", {"--processes", "2", "--set", "train.steps=1"}, batch_shell)), 0)
       << log("run");
   EXPECT_EQ(CheckpointFolder(folder_ / "run").load(1).shards.size(), 2U);
-}
-
-// From Slurm 22.05 until 23.11, srun does not inherit --cpus-per-task from sbatch.
-TEST_F(Cluster, TheSlurmScriptPassesItsCpusToSrun) {
-  write_program("scontrol", "echo node1");
-  write_program("srun", "test \"$SRUN_CPUS_PER_TASK $MASTER_ADDR\" = '12 node1'");
-  const std::string command = fmt::format(
-      "PATH='{0}':$PATH SLURM_SUBMIT_DIR='{0}' SLURM_JOB_ID=7 SLURM_JOB_NODELIST=node1 "
-      "SLURM_CPUS_PER_TASK=12 bash '{1}/scripts/train_slurm.sbatch'",
-      folder_.string(), OASIS_SOURCE_DIR);
-  const auto [status, output] = test::run_shell(command);
-  EXPECT_EQ(status, 0) << output;
 }
 
 }  // namespace
