@@ -24,8 +24,8 @@ YamlPointer parse_value(const std::string& text, const YamlOrigin& origin) try {
     return std::ranges::count(text, c) > std::ranges::count(kept, c);
   };
   static const std::regex own_tag("!<(?!tag:yaml.org,2002:(str|int|float|bool|null|seq|map)>)");
-  const bool marked =
-      text.starts_with("--- ") || text.starts_with("! ") || std::regex_search(kept, own_tag);
+  const bool lost_tag = text.starts_with('!') && text != "!!null" && !kept.starts_with('!');
+  const bool marked = lost_tag || text.starts_with("--- ") || std::regex_search(kept, own_tag);
   if (!has_rest && !marked && !lost('#') && !lost('%') && !lost('&')) return value;
   if (value->kind == YamlKind::list || value->kind == YamlKind::mapping) {
     origin.fail("YAML drops a part");

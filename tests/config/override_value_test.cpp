@@ -38,7 +38,8 @@ TEST_F(OverrideValue, CompleteYamlKeepsItsMeaning) {
   EXPECT_EQ(with(R"("a\tb")").text("a"), "a\tb");
   EXPECT_EQ(with("!!str 5").text("a"), "5");
   EXPECT_EQ(with(" 5 ").integer("a"), 5);
-  for (const char* nothing : {"", "~", "null"}) EXPECT_EQ(with(nothing).text("a", "none"), "none");
+  for (const char* nothing : {"", "~", "null", "!!null"})
+    EXPECT_EQ(with(nothing).text("a", "none"), "none");
   EXPECT_THAT(with("[x, 'y #2', R&D]").texts("a"), ::testing::ElementsAre("x", "y #2", "R&D"));
   EXPECT_EQ(with("{b: &n 3, c: *n}").child("a").integer("c"), 3);
   EXPECT_EQ(with("b: 3").child("a").integer("b"), 3);

@@ -1,4 +1,5 @@
 // Checkpoints of models whose modules were compiled, sharded or adapted with PEFT.
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <torch/types.h>
 
