@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 /// Wrappers for all CUDA runtime calls outside the kernels; cuda/ and no_cuda/ each define them. A
@@ -13,6 +14,13 @@
 namespace oasis {
 
 bool built_with_cuda();
+
+/// The version of the cuDNN that this process has loaded, such as "9.19.0". Empty without cuDNN.
+std::string cudnn_version();
+
+/// Throws `oasis::Error` if that cuDNN is older than the one LibTorch was built for. Does nothing
+/// without cuDNN, or in Python, where torch has its own check.
+void refuse_old_cudnn();
 
 struct GpuProperties {
   std::string_view name;

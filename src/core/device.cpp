@@ -15,7 +15,6 @@
 
 #include "core/gpu_generation.h"
 #include "core/cuda_runtime.h"
-#include "core/cudnn_version.h"
 #include "core/gpu_inventory.h"
 #include "core/pinned_memory.h"
 #include "core/precision.h"

@@ -24,7 +24,6 @@ extern "C" {
 
 #include "catalogue/install.h"
 #include "core/cuda_runtime.h"
-#include "core/cudnn_version.h"
 #include "core/files/staged_folder.h"
 #include "core/gpu_driver.h"
 #include "core/gpu_inventory.h"

@@ -6,14 +6,35 @@
 #include <c10/cuda/CUDACachingAllocator.h>
 #include <c10/cuda/CUDAGuard.h>
 #include <cuda_runtime_api.h>
+#include <fmt/format.h>
 
 #include <string>
 
+#include "core/cuda/inside_python.h"
 #include "core/cuda/pinning_refused.h"
+#include "oasis/core/error.h"
 
 namespace oasis {
 
 bool built_with_cuda() { return true; }
+
+std::string cudnn_version() {
+  const auto& cuda = at::detail::getCUDAHooks();
+  if (!cuda.hasCuDNN()) return {};
+  const auto number = cuda.versionRuntimeCuDNN();  // 91900 for 9.19.0
+  return fmt::format("{}.{}.{}", number / 10000, number / 100 % 100, number % 100);
+}
+
+void refuse_old_cudnn() {
+  const auto& cuda = at::detail::getCUDAHooks();
+  if (inside_python() || !cuda.hasCuDNN()) return;
+  const auto needed = cuda.versionCuDNN() / 100;  // without the patch level
+  if (cuda.versionRuntimeCuDNN() / 100 >= needed) return;
+  throw Error(
+      fmt::format("cuDNN {} was loaded, but LibTorch needs {}.{} or newer: remove the older one "
+                  "from LD_LIBRARY_PATH and LD_PRELOAD, or use --device cpu",
+                  cudnn_version(), needed / 100, needed % 100));
+}
 
 std::optional<GpuProperties> try_gpu_properties(c10::Device device) {
   const c10::DeviceIndex index = device.has_index() ? device.index() : c10::DeviceIndex{0};

@@ -4,6 +4,10 @@ namespace oasis {
 
 bool built_with_cuda() { return false; }
 
+std::string cudnn_version() { return {}; }
+
+void refuse_old_cudnn() {}
+
 std::optional<GpuProperties> try_gpu_properties(c10::Device) { return std::nullopt; }
 
 void limit_gpu_fragmentation(c10::Device) {}
