@@ -69,7 +69,7 @@ endif()
 if(OASIS_WITH_MEDIA)
   list(APPEND train_libraries opencv_core opencv_imgproc)
 endif()
-oasis_library(train TENSORS GLUE DEPS oasis_data oasis_routing oasis_metrics oasis_losses oasis_flow oasis_catalogue oasis_model oasis_nn oasis_checkpoint oasis_config
+oasis_library(train TENSORS GLUE DEPS oasis_convert oasis_data oasis_routing oasis_metrics oasis_losses oasis_flow oasis_catalogue oasis_model oasis_nn oasis_checkpoint oasis_config
               oasis_report oasis_core PRIVATE_DEPS nlohmann_json::nlohmann_json ${train_libraries})
 target_compile_definitions(oasis_train PRIVATE USE_C10D_GLOO)
 foreach(header algorithm common/error context rendezvous/store transport/device) # that ProcessGroupGloo.hpp includes
