@@ -15,7 +15,7 @@
 namespace oasis::convert {
 
 void save_network(const model::Network& network, const model::ModelFolder& source,
-                  const std::filesystem::path& out) {
+                  const std::filesystem::path& out, bool as_trained) {
   const at::NoGradGuard no_grad;
   StagedFolder folder(out);
   std::map<std::string, checkpoint::StateDict> parts;
@@ -26,10 +26,13 @@ void save_network(const model::Network& network, const model::ModelFolder& sourc
   for (const auto& [part, tensors] : parts) {
     // The projector's metadata says whether it has been fitted.
     const auto original = part + ".safetensors";
-    checkpoint::write_safetensors(model::raw_weights_file(folder.path(), part), tensors,
-                                  has_file(source, original)
-                                      ? read_metadata(source, original)
-                                      : checkpoint::SafetensorsMetadata{{"format", "pt"}});
+    checkpoint::SafetensorsMetadata metadata = {{"format", "pt"}};
+    if (as_trained && part == "projector" && !network.about.encodes_lq) {
+      metadata["origin"] = "trained";
+    } else if (has_file(source, original)) {
+      metadata = read_metadata(source, original);
+    }
+    checkpoint::write_safetensors(model::raw_weights_file(folder.path(), part), tensors, metadata);
   }
 
   // Training may have deleted `source` since it was loaded. The weights must be saved even then.
@@ -45,7 +48,9 @@ void save_network(const model::Network& network, const model::ModelFolder& sourc
               out.string());
   }
   about.precision = precision_name(parts.at("dit").begin()->second.scalar_type());
-  about.provenance += "; loaded and saved again by a user's program";
+  about.trained = about.trained || as_trained;
+  about.provenance +=
+      as_trained ? "; trained by a user's program" : "; loaded and saved again by a user's program";
   model::write_model_description(folder.path(), about);
   folder.finish();
 }

@@ -7,6 +7,7 @@
 
 #include <cmath>
 
+#include "model/oasis/network.h"
 #include "oasis/core/error.h"
 
 namespace oasis::train {
@@ -66,6 +67,20 @@ RidgeFit RidgeRegression::solve(double strength) const {
   }
   fit.all = quality(residual.sum(), about_mean.sum(), count * static_cast<double>(outputs));
   return fit;
+}
+
+void add_projector_clip(RidgeRegression& regression, const model::ModelDescription& about,
+                        const model::Encoder& encoder, const at::Tensor& lq) {
+  const at::Tensor inputs = model::Projector(about.projector, about.vae.z_dim).unshuffle(lq);
+  const at::Tensor latent = encoder.encode_streamed(model::upscale_for_encoder(lq, about));
+  regression.add(inputs.flatten(0, 3), latent.permute({0, 2, 3, 4, 1}).flatten(0, 3));
+}
+
+// The penalty shrinks what is rare in the samples, such as a colour that lasts one frame, so it is
+// small. Upsampled frames need a larger one: they lack the fine detail that the same weights meet
+// in `project_full_size`.
+double projector_penalty(const model::ModelDescription& about) {
+  return about.projector == model::ProjectorMode::native_2x ? 3e-6 : 1e-3;
 }
 
 }  // namespace oasis::train

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "model/oasis/model_description.h"
+
 namespace oasis::train {
 
 /// How well a linear map explains its targets.
@@ -41,5 +43,13 @@ class RidgeRegression {
   at::Tensor cross_;    ///< [inputs + 1, outputs]
   at::Tensor squares_;  ///< [outputs], sums of y^2
 };
+
+/// Adds the projector's inputs for the clip `lq`, with the encoder's latent of the upscaled clip as
+/// their targets.
+void add_projector_clip(RidgeRegression& regression, const model::ModelDescription& about,
+                        const model::Encoder& encoder, const at::Tensor& lq);
+
+/// The `strength` with which the regression of a projector is solved.
+double projector_penalty(const model::ModelDescription& about);
 
 }  // namespace oasis::train

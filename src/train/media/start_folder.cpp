@@ -55,26 +55,16 @@ RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
   const auto about = describe_start(config);
   const auto encoder = model::load_encoder(
       config.start, about, {device, precision_from(training_precision(config, device), device)});
-  // Only its view of the frames is used, not its weights.
-  const model::Projector projector(about.projector, about.vae.z_dim,
-                                   at::TensorOptions().dtype(at::kFloat));
   RidgeRegression regression;
   for_each_sample(std::move(source), 0, samples, config.data.threads, "fitting the projector",
                   [&](const data::TrainingSample& sample) {
-                    const at::Tensor lq = sample.lq.unsqueeze(0).to(device);
-                    const at::Tensor latent =
-                        encoder->encode_streamed(model::upscale_for_encoder(lq, about));
-                    regression.add(projector.unshuffle(lq).flatten(0, 3),
-                                   latent.permute({0, 2, 3, 4, 1}).flatten(0, 3));
+                    add_projector_clip(regression, about, *encoder,
+                                       sample.lq.unsqueeze(0).to(device));
                   });
-  // The penalty shrinks what is rare in the samples, such as a colour that lasts one frame, so it
-  // is small. Upsampled frames need a larger one: they lack the fine detail that the same weights
-  // meet in `project_full_size`.
-  const RidgeFit fit =
-      regression.solve(about.projector == model::ProjectorMode::native_2x ? 3e-6 : 1e-3);
+  const RidgeFit fit = regression.solve(projector_penalty(about));
   const checkpoint::StateDict weights = {{"proj.weight", fit.weight.to(at::kFloat)},
                                          {"proj.bias", fit.bias.to(at::kFloat)}};
-  checkpoint::require_fit(model::frozen_parameters(projector), weights, config.start.string());
+  checkpoint::require_fit(model::projector_layout(about), weights, config.start.string());
   checkpoint::write_safetensors(
       config.start / "projector.safetensors", weights,
       {{"format", "pt"}, {"origin", "ridge"}, {"r2", fmt::format("{:.6f}", fit.all.r2)}});
