@@ -1,10 +1,15 @@
 #include "nn/cpu_rows.h"
 
+#include <ATen/record_function.h>
 #include <gtest/gtest.h>
 #include <torch/types.h>
 #include <torch/utils.h>
 
+#include <algorithm>
 #include <cmath>
+#include <memory>
+#include <string>
+#include <vector>
 
 #include "nn/layers.h"
 #include "nn/rope.h"
@@ -21,6 +26,22 @@ void expect_rounded_once(const at::Tensor& actual, const at::Tensor& exact, at::
       << dtype << ", " << exact.size(-1) << " channels";
 }
 
+/// Returns the result of `action`, and expects it to run the row kernel `name` `times` times.
+template <typename Action>
+auto by_row_kernel(const std::string& name, int times, const Action& action) {
+  static std::vector<std::string> called;
+  called.clear();
+  const auto handle = at::addThreadLocalCallback(at::RecordFunctionCallback(
+      [](const at::RecordFunction& scope) -> std::unique_ptr<at::ObserverContext> {
+        called.emplace_back(scope.name());
+        return nullptr;
+      }));
+  auto result = action();
+  at::removeCallback(handle);
+  EXPECT_EQ(std::ranges::count(called, "oasis::" + name), times) << name;
+  return result;
+}
+
 TEST(CpuRows, LayerNormAgreesWithFloat64) {
   const at::NoGradGuard no_grad;
   torch::manual_seed(1);
@@ -31,7 +52,9 @@ TEST(CpuRows, LayerNormAgreesWithFloat64) {
       const at::Tensor scale = at::randn({channels}), shift = at::randn({channels});
       const at::Tensor exact = at::layer_norm(x.to(at::kDouble), {channels}, scale.to(at::kDouble),
                                               shift.to(at::kDouble), 1e-2);
-      expect_rounded_once(layer_norm(x, scale, shift, 1e-2, dtype), exact, dtype);
+      const at::Tensor fused =
+          by_row_kernel("layer_norm", 1, [&] { return layer_norm(x, scale, shift, 1e-2, dtype); });
+      expect_rounded_once(fused, exact, dtype);
     }
   }
 }
@@ -49,8 +72,10 @@ TEST(CpuRows, NormAndRotationAgreeWithFloat64) {
         const at::Tensor rotations = rope_rotations(grid, head_dim, angles, at::kCPU);
         return norm_rope(x.to(values).clone(), x.to(values).neg(), norm, norm, 3, rotations);
       };
-      const QueriesKeys fused = rotated(dtype, at::kFloat);
-      const QueriesKeys exact = rotated(at::kDouble, at::kDouble);
+      const QueriesKeys fused =
+          by_row_kernel("norm_rope", 2, [&] { return rotated(dtype, at::kFloat); });
+      const QueriesKeys exact =
+          by_row_kernel("norm_rope", 0, [&] { return rotated(at::kDouble, at::kDouble); });
       expect_rounded_once(fused.q, exact.q, dtype);
       expect_rounded_once(fused.k, exact.k, dtype);
     }
@@ -62,9 +87,12 @@ TEST(CpuRows, GeluAndGatedSumAgreeWithFloat64InBf16) {
   torch::manual_seed(3);
   const at::Tensor y = (4 * at::randn({2, 300, 70})).to(at::kBFloat16);
   y[0][0][0] = NAN;
-  expect_rounded_once(gelu_tanh(y.clone()), at::gelu(y.to(at::kDouble), "tanh"), at::kBFloat16);
+  const at::Tensor gelu = by_row_kernel("gelu", 1, [&] { return gelu_tanh(y.clone()); });
+  expect_rounded_once(gelu, at::gelu(y.to(at::kDouble), "tanh"), at::kBFloat16);
   const at::Tensor x = at::randn(y.sizes()), gate = at::randn({70});
-  expect_rounded_once(add_gated(x.clone(), y, gate), x + gate * y.to(at::kDouble), at::kFloat);
+  const at::Tensor sum =
+      by_row_kernel("add_gated", 1, [&] { return add_gated(x.clone(), y, gate); });
+  expect_rounded_once(sum, x + gate * y.to(at::kDouble), at::kFloat);
 }
 
 TEST(CpuRows, LeaveTrainingAndStridedTensorsToLibTorch) {

@@ -1,6 +1,10 @@
 // The memory plans of a model that encodes its LQ frames.
 #include <gtest/gtest.h>
+#include <malloc.h>
 
+#include <fstream>
+
+#include "core/memory.h"
 #include "model/oasis/oasis_model.h"
 #include "support/folder_test.h"
 #include "tiny_training.h"
@@ -38,6 +42,27 @@ TEST_F(EncoderMemory, InferenceCountsTheUpscaledClipAndTheActivations) {
   const model::LatentCost encoded = cost(true);
   EXPECT_GT(encoded.working_bytes, upscaled + 3 * activation * 4);
   EXPECT_GE(encoded.largest_tensor, activation);
+}
+
+TEST_F(EncoderMemory, InferenceUsesWhatItPlans) {
+  model::ModelDescription about = testing::smallest_model();
+  about.decoder =
+      model::decoder_from_text("{kind: wan_vae, dim: 32, num_res_blocks: 1}", about.vae);
+  about.encodes_lq = true;
+  model::initialise_model_folder(folder_ / "model", about, 1);
+  const auto model = model::OasisModel::load(folder_ / "model", {});
+  const at::NoGradGuard no_grad;
+  const at::Tensor lq = at::rand({1, 3, 9, 48, 64});
+  model->latent_of(lq.narrow(3, 0, 4));  // What is allocated only once does not count.
+  malloc_trim(0);
+  std::ofstream("/proc/self/clear_refs") << 5;  // resets the peak
+  const std::int64_t before = process_memory("VmRSS");
+  model->latent_of(lq);
+  const auto used = static_cast<double>(process_memory("VmHWM") - before);
+  const auto planned = static_cast<double>(model->latent_cost(9, 48, 64).working_bytes);
+  RecordProperty("used_over_planned", std::to_string(used / planned));
+  EXPECT_LT(used, 1.15 * planned);
+  EXPECT_GT(used, 0.3 * planned);
 }
 
 }  // namespace
