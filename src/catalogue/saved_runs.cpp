@@ -178,7 +178,8 @@ std::string reported_name(const model::ModelFolder& model) {
   };
   const bool inherited =
       (train::step_in_provenance(provenance) > 0 && says(" from " + model.card.name)) ||
-      says("; LoRA ") || says("; DiT imported") || says("; loaded and saved");
+      says("; LoRA ") || says("; DiT imported") || says("; loaded and saved") ||
+      says("; trained by a user") || says("; decoder replaced");
   return inherited ? model.path.string() : model.card.name;
 }
 
