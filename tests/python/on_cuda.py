@@ -1,5 +1,7 @@
 """Compares the operators on CUDA and CPU. CTest runs this file in the CUDA build, under the mock that runs kernels."""
 
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -11,6 +13,15 @@ from support import make_clip, run
 from test_attention import GRID, masked, operands, routed, with_gradients
 
 GPU = torch.device("cuda", torch.cuda.device_count() - 1)  # With two GPUs, this is not the current device.
+PIN_BEYOND_THE_LIMIT = """
+import os, torch, oasis_vsr as ov
+ov.upscale(torch.zeros(1, 3, 16, 16).cuda(), "oasis-tiny")
+os.environ["MOCK_CUDA_PINNED_GB"] = "0"
+try:
+    torch.empty(1 << 28, dtype=torch.uint8, pin_memory=True)
+except RuntimeError:
+    print("refused", flush=True)
+"""
 
 
 @pytest.mark.parametrize(("dtype", "dim", "tolerance"), [(torch.float32, 8, 1e-5), (torch.bfloat16, 128, 2e-2)])
@@ -59,8 +70,8 @@ def test_a_wrong_device_is_named() -> None:
 
 
 @pytest.mark.skipif(Path("/dev/dxg").exists(), reason="under WSL the package falls back to pageable memory")
-def test_the_pinned_allocator_of_torch_is_kept(monkeypatch: pytest.MonkeyPatch) -> None:
-    ov.upscale(torch.zeros(1, 3, 16, 16, device=GPU), "oasis-tiny")
-    monkeypatch.setenv("MOCK_CUDA_PINNED_GB", "0")
-    with pytest.raises(RuntimeError):  # The programs' allocator would return pageable memory.
-        torch.empty(1 << 28, dtype=torch.uint8, pin_memory=True)
+def test_the_pinned_allocator_of_torch_is_kept() -> None:
+    # In a process of its own, so that the refused allocation cannot affect other tests.
+    command = [sys.executable, "-c", PIN_BEYOND_THE_LIMIT]
+    done = subprocess.run(command, cwd=Path(ov.__file__).parents[1], capture_output=True, text=True, check=False)
+    assert "refused" in done.stdout, done.stderr  # The programs' allocator would return pageable memory.
