@@ -18,7 +18,7 @@ using ::testing::HasSubstr;
 class WrappedKeys : public test::FolderTest {
  protected:
   void SetUp() override {
-    save("vae", model::testing::vae_checkpoint());
+    save("vae", vae_);
     save("plain", dit_);
     ASSERT_EQ(convert("plain", "base"), 0) << said();
   }
@@ -52,10 +52,11 @@ class WrappedKeys : public test::FolderTest {
   }
 
   StateDict dit_ = model::testing::dit_checkpoint(model::testing::small_dit());
+  StateDict vae_ = model::testing::vae_checkpoint();
 };
 
 TEST_F(WrappedKeys, AreDroppedWhereverTheyOccur) {
-  save("vae", replaced(model::testing::vae_checkpoint(), R"(^decoder\.)", "$&_orig_mod."));
+  save("vae", replaced(vae_, R"(^decoder\.)", "$&_orig_mod."));
   save("dit", wrapped("_orig_mod.", "_fsdp_wrapped_module._checkpoint_wrapped_module._orig_mod."));
   ASSERT_EQ(convert("dit", "out"), 0) << said();
   EXPECT_TRUE(is_as_base() && is_as_base("decoder"));
