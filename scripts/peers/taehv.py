@@ -13,7 +13,7 @@ BLOCKS = 3
 
 
 class Decoder:
-    """Decodes latents [T, 16, h, w] to frames [4T - 3, 3, 8h, 8w], in TAEHV's order of operations."""
+    """Decodes latents [T, 16, h, w] to frames [4T - 3, 3, 8h, 8w], one frame at a time, which is fastest on a CPU."""
 
     def __init__(self, dtype: torch.dtype, layout: torch.memory_format) -> None:
         def conv(inputs: int, outputs: int, side: int = 3, *, bias: bool = True) -> torch.nn.Module:
@@ -29,26 +29,26 @@ class Decoder:
         self.grow = [conv(width, times * width, 1, bias=False) for width, times in zip(WIDTHS, TIME_UPSCALE)]
         self.narrow = [conv(width, narrower, bias=False) for width, narrower in zip(WIDTHS, WIDTHS[1:])]
 
-    def __call__(self, latents: torch.Tensor, *, frame_by_frame: bool) -> torch.Tensor:
+    def __call__(self, latents: torch.Tensor) -> torch.Tensor:
         memory: dict[torch.nn.Module, torch.Tensor] = {}
+        frames = []
 
-        def parts(x: torch.Tensor) -> list[torch.Tensor]:
-            return [part.contiguous(memory_format=self.layout) for part in x.split(1 if frame_by_frame else len(x))]
-
-        def from_level(level: int, x: torch.Tensor) -> torch.Tensor:
+        def from_level(level: int, x: torch.Tensor) -> None:
             if level == len(self.blocks):
-                return self.last(x.relu_())
+                frames.append(self.last(x.relu_()))
+                return
             for block in self.blocks[level]:
-                before = memory[block] if block in memory else torch.zeros_like(x[:1])
-                if len(x) > 1:
-                    before = torch.cat([before, x[:-1]])
-                memory[block] = x[-1:]
+                before = memory[block] if block in memory else torch.zeros_like(x)
+                memory[block] = x
                 x = block(torch.cat([x, before], 1)).add_(x).relu_()
-            x = self.grow[level](torch.nn.functional.interpolate(x, scale_factor=2))
-            frames = parts(x.reshape(-1, WIDTHS[level], *x.shape[2:]))
-            return torch.cat([from_level(level + 1, self.narrow[level](frame)) for frame in frames])
+            # TAEHV upsamples before its 1x1 convolution. This order gives the same frames, and is faster.
+            for frame in self.grow[level](x).split(WIDTHS[level], 1):
+                doubled = torch.nn.functional.interpolate(frame.contiguous(memory_format=self.layout), scale_factor=2)
+                from_level(level + 1, self.narrow[level](doubled))
 
-        return torch.cat([from_level(0, self.first(torch.tanh(part / 3) * 3).relu_()) for part in parts(latents)])[3:]
+        for latent in latents.split(1):
+            from_level(0, self.first(torch.tanh(latent.contiguous(memory_format=self.layout) / 3) * 3).relu_())
+        return torch.cat(frames[3:])
 
 
 @torch.no_grad()
@@ -56,9 +56,8 @@ def compare_taehv(options: argparse.Namespace) -> None:
     (frames, rows, columns), dtype = options.grid or (5, 16, 16), torch_dtype(options)
     latents = torch.randn(frames, 16, 2 * rows, 2 * columns, dtype=dtype)
     peers: dict[str, Callable[[], object]] = {
-        f"PyTorch {torch.__version__}, {layout_name}, {order},": functools.partial(Decoder(dtype, layout), latents, frame_by_frame=each)
-        for layout_name, layout in (("contiguous", torch.contiguous_format), ("channels last", torch.channels_last))
-        for order, each in (("all frames at once", False), ("frame by frame", True))
+        f"PyTorch {torch.__version__}, {name},": functools.partial(Decoder(dtype, layout), latents)
+        for name, layout in (("contiguous", torch.contiguous_format), ("channels last", torch.channels_last))
     }
     arguments: list[object] = ["model", "--model", "nano", "--random", "--decoder", f"{{kind: taehv, widths: {list(WIDTHS)}}}"]
     arguments += ["--frames", 4 * frames - 3, "--height", 4 * rows, "--width", 4 * columns, "--repeat", 1]
