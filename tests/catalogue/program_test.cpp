@@ -113,7 +113,7 @@ TEST_F(ModelsProgramTest, ListsWhatThereIs) {
 
   EXPECT_EQ(run("default realesrgan-x4plus"), 0);
   EXPECT_EQ(run("list --json"), 0);
-  EXPECT_EQ(nlohmann::json::parse(output_).size(), 26U);
+  EXPECT_EQ(nlohmann::json::parse(output_).size(), 27U);
   EXPECT_EQ(run("list"), 0);
   EXPECT_THAT(output_, HasSubstr("(your default)"));
 }
