@@ -214,7 +214,7 @@ TEST_P(CommonOptions, VerifyTellsTheJsonFileFromTheModelFolder) {
 
 TEST_P(CommonOptions, VersionKeepsItsFormatAndDoctorAddsTheCommit) {
   ASSERT_EQ(shell("oasis-infer --version"), 0);
-  EXPECT_EQ(said(), "oasis-infer 0.5.0\n");
+  EXPECT_EQ(said(), "oasis-infer 0.6.0\n");
   shell("oasis-infer --doctor --device cpu --offline");
   EXPECT_TRUE(std::regex_search(said(), std::regex("\ncommit +([0-9a-f]{12,}|unknown)\n")))
       << said();
