@@ -6,7 +6,6 @@
 #include <torch/utils.h>
 
 #include "model/decoders/taehv_net.h"
-#include "nn/conv/video_conv.h"
 
 namespace oasis::model {
 namespace {
@@ -15,7 +14,7 @@ TEST(FrameConv, InferenceInFloat32TakesTheVideoConvolution) {
   const at::Tensor frames = at::zeros({1, 3, 4, 4});
   EXPECT_FALSE(uses_video_conv(frames)) << "it is not differentiable";
   const torch::NoGradGuard no_grad;
-  EXPECT_EQ(uses_video_conv(frames), nn::supports_video_conv(frames));
+  EXPECT_EQ(uses_video_conv(frames), __builtin_cpu_supports("avx2") != 0);
   EXPECT_FALSE(uses_video_conv(frames.to(at::kDouble)));
 }
 
