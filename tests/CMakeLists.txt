@@ -7,13 +7,13 @@ set_source_files_properties(support/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSI
 target_include_directories(oasis_test_support PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include)
 target_link_libraries(oasis_test_support PUBLIC GTest::gtest GTest::gmock oasis_flags)
 target_compile_options(oasis_test_support PUBLIC -O0) # compiles faster; the libraries under test stay optimised
-target_compile_definitions(oasis_test_support PUBLIC OASIS_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-  $<$<NOT:$<BOOL:$<TARGET_PROPERTY:OASIS_HIDE_CUDA>>>:OASIS_BIN_DIR="${PROJECT_BINARY_DIR}/bin">)
+set_source_files_properties(support/paths.cpp PROPERTIES COMPILE_DEFINITIONS
+                            "OASIS_SOURCE_DIR=\"${PROJECT_SOURCE_DIR}\";OASIS_BUILD_DIR=\"${PROJECT_BINARY_DIR}\"")
 
 add_library(oasis_test_precompiled OBJECT ${PROJECT_SOURCE_DIR}/src/precompiled.cpp)
 target_link_libraries(oasis_test_precompiled PRIVATE oasis_torch fmt::fmt oasis_test_support)
 target_precompile_headers(oasis_test_precompiled PRIVATE <torch/nn/module.h> <torch/utils.h> <gmock/gmock.h> <fmt/format.h>)
-# Without CUDA's folder and that of the programs, build-gpu finds its objects in the compiler cache.
+# Without CUDA's folder, build-gpu finds its objects in the compiler cache.
 set_target_properties(oasis_test_precompiled PROPERTIES OASIS_HIDE_CUDA ON)
 
 # The CUDA kernels' own sources, run on the host by an emulation of the GPU's threads.
@@ -121,7 +121,6 @@ foreach(folder flashvsr flow losses routing degrade metrics train infer eval)
   endif()
 endforeach()
 add_executable(oasis_golden_test ${golden_sources})
-target_compile_definitions(oasis_golden_test PRIVATE OASIS_DEFAULT_GOLDEN_DIR="${PROJECT_SOURCE_DIR}/tests/golden")
 target_link_libraries(oasis_golden_test PRIVATE ${golden_deps} nlohmann_json::nlohmann_json ZLIB::ZLIB
                       oasis_test_support)
 target_precompile_headers(oasis_golden_test REUSE_FROM oasis_test_precompiled)
@@ -168,6 +167,13 @@ if(OASIS_WITH_MEDIA AND NOT OASIS_SANITIZE)
 endif()
 
 # What released versions wrote and offered (compat/README.md).
+find_program(OASIS_PYTHON python3 REQUIRED)
+file(GLOB_RECURSE compat_files CONFIGURE_DEPENDS compat/*/SHA256SUMS compat/*.py)
+add_custom_command(OUTPUT compat.stamp DEPENDS ${compat_files} COMMENT "Restoring the files of earlier releases" VERBATIM
+                   COMMAND ${OASIS_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/compat/store.py restore ${PROJECT_BINARY_DIR}/compat
+                   COMMAND ${CMAKE_COMMAND} -E touch compat.stamp)
+add_custom_target(compat_files DEPENDS compat.stamp)
+add_dependencies(oasis_test_support compat_files)
 if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
   file(GLOB compat_tests CONFIGURE_DEPENDS compat/*_test.cpp)
   add_executable(compat_test ${compat_tests})

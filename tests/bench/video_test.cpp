@@ -9,6 +9,7 @@
 #include <string>
 
 #include "bench/media/part_timer.h"
+#include "support/paths.h"
 #include "support/programs.h"
 
 namespace oasis::bench {
@@ -39,11 +40,11 @@ std::pair<int, std::string> run_video(const std::string& arguments) {
   return {status, output};
 }
 
-constexpr const char* kSample = OASIS_SOURCE_DIR "/samples/sample.mp4";
+const std::string kSample = test::source_dir() + "/samples/sample.mp4";
 
 TEST(Film, PartsAddUpToTheWhole) {
   const auto [status, text] =
-      run_video(std::string(kSample) + " --quiet --frames 2:8 --offline --threads 2 --json");
+      run_video(kSample + " --quiet --frames 2:8 --offline --threads 2 --json");
   ASSERT_EQ(status, 0) << text;
   const Json report = Json::parse(text);
   EXPECT_EQ(report.at("frames"), 6);
@@ -73,9 +74,9 @@ TEST(Film, SaysWhatIsWrong) {
   const auto [no_file, why] = run_video("nowhere.mp4 --model bicubic");
   EXPECT_EQ(no_file, 3) << why;
   EXPECT_THAT(why, testing::HasSubstr("nowhere.mp4"));
-  const auto [no_frames, range] = run_video(std::string(kSample) + " --model bicubic --frames 90:");
+  const auto [no_frames, range] = run_video(kSample + " --model bicubic --frames 90:");
   EXPECT_EQ(no_frames, 3) << range;
-  const auto [no_model, name] = run_video(std::string(kSample) + " --model nothing --offline");
+  const auto [no_model, name] = run_video(kSample + " --model nothing --offline");
   EXPECT_NE(no_model, 0);
   EXPECT_THAT(name, testing::HasSubstr("nothing"));
 }

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "catalogue_fixture.h"
+#include "support/paths.h"
 
 namespace oasis::catalogue {
 namespace {
@@ -13,7 +14,7 @@ using testing::HasSubstr;
 using NamesTest = CatalogueTest;
 
 TEST_F(NamesTest, EveryEntryIsInTheListOfLicences) {
-  const std::string table = read_file(OASIS_SOURCE_DIR "/third_party/README.md");
+  const std::string table = read_file(test::source_dir() + "/third_party/README.md");
   const auto all = Catalogue::load();
   for (const Entry& entry : all.entries()) {
     const auto begin = table.find("| `" + entry.name + "` |");
@@ -74,8 +75,8 @@ TEST_F(NamesTest, KeepsTheUsersChoice) {
 
 TEST_F(NamesTest, AModelIsAFolderOrAName) {
   EXPECT_THAT(model_folder("oasis-tiny").string(), HasSubstr("models/oasis-tiny"));
-  EXPECT_EQ(model_folder(OASIS_SOURCE_DIR "/models/oasis-tiny"),
-            OASIS_SOURCE_DIR "/models/oasis-tiny");
+  EXPECT_EQ(model_folder(test::source_dir() + "/models/oasis-tiny"),
+            test::source_dir() + "/models/oasis-tiny");
   EXPECT_THAT(error_of([] { model_folder("raft"); }), HasSubstr("not an upscaling model"));
   EXPECT_THAT(error_of([] { model_folder("some/folder"); }), HasSubstr("no model.yaml"));
 }

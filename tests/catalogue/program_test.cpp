@@ -10,6 +10,7 @@
 
 #include "catalogue/places.h"
 #include "catalogue_fixture.h"
+#include "support/paths.h"
 #include "support/waiting.h"
 
 namespace oasis::catalogue {
@@ -22,8 +23,8 @@ class ModelsProgramTest : public CatalogueTest {
   /// The exit code; the output is in `output_`.
   int run(const std::string& arguments) {
     const std::string log = folder_ / "log";
-    const int status =
-        std::system((OASIS_BIN_DIR "/oasis-models " + arguments + " >" + log + " 2>&1").c_str());
+    const int status = std::system(
+        (test::bin_dir() + "/oasis-models " + arguments + " >" + log + " 2>&1").c_str());
     output_ = read_file(log);
     return WEXITSTATUS(status);
   }
@@ -32,7 +33,8 @@ class ModelsProgramTest : public CatalogueTest {
   static void get_until(const std::filesystem::path& part, std::uintmax_t size) {
     const pid_t program = ::fork();
     if (program == 0) {
-      ::execl(OASIS_BIN_DIR "/oasis-models", "oasis-models", "--quiet", "get", "mine", nullptr);
+      ::execl((test::bin_dir() + "/oasis-models").c_str(), "oasis-models", "--quiet", "get", "mine",
+              nullptr);
       ::_exit(1);
     }
     EXPECT_TRUE(test::eventually([&] {
@@ -113,14 +115,16 @@ TEST_F(ModelsProgramTest, ListsWhatThereIs) {
 
   EXPECT_EQ(run("default realesrgan-x4plus"), 0);
   EXPECT_EQ(run("list --json"), 0);
-  EXPECT_EQ(nlohmann::json::parse(output_).size(), 27U);
+  const Catalogue catalogue = Catalogue::load();
+  EXPECT_EQ(nlohmann::json::parse(output_).size(), catalogue.entries().size());
   EXPECT_EQ(run("list"), 0);
   EXPECT_THAT(output_, HasSubstr("(your default)"));
 }
 
 TEST_F(ModelsProgramTest, AFolderCanBeTheDefault) {
   std::filesystem::create_directories(folder_ / "my run");
-  std::filesystem::create_symlink(OASIS_SOURCE_DIR "/models/oasis-tiny", folder_ / "my run/model");
+  std::filesystem::create_symlink(test::source_dir() + "/models/oasis-tiny",
+                                  folder_ / "my run/model");
   const auto before = std::filesystem::current_path();
   std::filesystem::current_path(folder_ / "my run");
   EXPECT_EQ(run("default model"), 0) << output_;

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "released.h"
+#include "support/paths.h"
 #include "train/config/stated_settings.h"
 #include "train/train_config.h"
 
@@ -55,7 +56,9 @@ Settings resolved_members(const train::TrainConfig& config) {
 
 class Configurations : public Released {
  protected:
-  static fs::path bundled(const fs::path& name) { return OASIS_SOURCE_DIR "/configs" / name; }
+  static fs::path bundled(const fs::path& name) {
+    return fs::path(test::source_dir()) / "configs" / name;
+  }
 
   Settings resolve(const fs::path& file, std::vector<std::string> overrides = {}) const {
     overrides.push_back("data.train=" + folder_.string());

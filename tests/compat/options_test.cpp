@@ -10,6 +10,7 @@
 
 #include "eval/clip_store.h"
 #include "released.h"
+#include "support/paths.h"
 
 namespace oasis::compat {
 namespace {
@@ -115,7 +116,7 @@ TEST_P(Calls, DoWhatTheyDid) {
 }
 
 TEST_P(Calls, ScriptsLeadToWhatDoesItNow) {
-  const std::string scripts = OASIS_SOURCE_DIR "/scripts/";
+  const std::string scripts = test::source_dir() + "/scripts/";
   for (const char* script : {"train_tiny", "evaluate_tiny", "ablate_tiny"}) {
     EXPECT_EQ(shell(scripts + script + " --help"), 0) << said();
     EXPECT_NE(said().find("OUT"), std::string::npos) << said();
@@ -214,7 +215,7 @@ TEST_P(CommonOptions, VerifyTellsTheJsonFileFromTheModelFolder) {
 
 TEST_P(CommonOptions, VersionKeepsItsFormatAndDoctorAddsTheCommit) {
   ASSERT_EQ(shell("oasis-infer --version"), 0);
-  EXPECT_EQ(said(), "oasis-infer 0.6.0\n");
+  EXPECT_TRUE(std::regex_match(said(), std::regex(R"(oasis-infer \d+\.\d+\.\d+\n)"))) << said();
   shell("oasis-infer --doctor --device cpu --offline");
   EXPECT_TRUE(std::regex_search(said(), std::regex("\ncommit +([0-9a-f]{12,}|unknown)\n")))
       << said();

@@ -19,6 +19,7 @@
 #include "oasis/core/log.h"
 #include "oasis/media/video_reader.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 
 namespace oasis::compat {
 
@@ -28,7 +29,7 @@ namespace fs = std::filesystem;
 /// folder holds only what is new in its release.
 inline std::vector<std::string> releases_with(const std::string& name) {
   std::vector<std::string> commits;
-  for (const auto& entry : fs::directory_iterator(OASIS_SOURCE_DIR "/tests/compat")) {
+  for (const auto& entry : fs::directory_iterator(test::compat_dir())) {
     if (fs::exists(entry.path() / name)) commits.push_back(entry.path().filename().string());
   }
   std::sort(commits.begin(), commits.end());
@@ -46,9 +47,9 @@ class Released : public test::FolderTest, public testing::WithParamInterface<std
     Progress::silence(true);
   }
 
-  /// Returns the path of one of the release's files or folders in the source tree.
+  /// Returns the path of one of the release's files or folders.
   static fs::path kept(const std::string& name) {
-    return fs::path(OASIS_SOURCE_DIR "/tests/compat") / GetParam() / name;
+    return fs::path(test::compat_dir()) / GetParam() / name;
   }
 
   /// Whether the version's checkpoints identify their start model by hashes.

@@ -5,6 +5,7 @@
 #include "checkpoint/safetensors.h"
 #include "model/oasis/model_description.h"
 #include "released.h"
+#include "support/paths.h"
 
 namespace oasis::compat {
 namespace {
@@ -34,7 +35,7 @@ class Unfinished : public Released {
 };
 
 TEST_P(Unfinished, ARunFromWanMiniResumes) {
-  fs::copy(OASIS_SOURCE_DIR "/models/wan-mini", folder_ / "mini/start",
+  fs::copy(test::source_dir() + "/models/wan-mini", folder_ / "mini/start",
            fs::copy_options::recursive | fs::copy_options::skip_existing);
   ASSERT_EQ(shell("oasis-convert pack mini step2"), 0) << said();
   EXPECT_EQ(said().find("mini/start, unchanged") != std::string::npos, !has_hashes_of_start())
@@ -66,7 +67,8 @@ TEST_P(Unfinished, ARunKeepsTheWarpLossOfItsRelease) {
 
 TEST_P(Unfinished, AStudyKeepsItsScores) {
   const std::string table = read_file("study/table.md");
-  ASSERT_EQ(shell("OASIS_BIN_DIR=" OASIS_BIN_DIR " " OASIS_SOURCE_DIR "/scripts/ablate study "
+  ASSERT_EQ(shell("OASIS_BIN_DIR=" + test::bin_dir() + " " + test::source_dir() +
+                  "/scripts/ablate study "
                   "warp.yaml --hq set/hq --lq set/lq/seed0 --seeds 2 --time 16x16x1"),
             0)
       << said();

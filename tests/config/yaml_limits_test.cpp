@@ -11,6 +11,7 @@
 #include "config/config_node.h"
 #include "config/description.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 #include "support/programs.h"
 #include "support/resource_cap.h"
 
@@ -193,7 +194,7 @@ TEST(YamlValues, DumpsWhatTheLibraryDumps) {
       "a: &x {b: [1, '2', \"x: y\"], c: }\nd: *x\n'e f': &y 1\ng:\n- *y\n- - h\n- {}\n"
       "- k: !!str 1\n  l: [m: 1]\ni: |\n  two\n  lines\nj: ''\nn: &z\n  - 'null'\no: *z\n"};
   for (const auto& file :
-       std::filesystem::recursive_directory_iterator(OASIS_SOURCE_DIR "/configs")) {
+       std::filesystem::recursive_directory_iterator(test::source_dir() + "/configs")) {
     if (file.path().extension() != ".yaml" || test::is_untracked(file.path())) continue;
     texts.push_back(test::read_file(file.path()));
   }

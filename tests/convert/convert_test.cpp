@@ -15,6 +15,7 @@
 #include "model/oasis/oasis_model.h"
 #include "model/wan/empty_prompt.h"
 #include "model/wan/wan_dit.h"
+#include "support/paths.h"
 
 namespace oasis::model {
 namespace {
@@ -46,8 +47,8 @@ class Convert : public ::testing::Test {
       arguments.replace(at, 2, folder_.string());
     }
     const std::string log = folder_ / "log.txt";
-    const int status =
-        std::system((OASIS_BIN_DIR "/oasis-convert " + arguments + " >" + log + " 2>&1").c_str());
+    const int status = std::system(
+        (test::bin_dir() + "/oasis-convert " + arguments + " >" + log + " 2>&1").c_str());
     Outcome outcome{WIFEXITED(status) ? WEXITSTATUS(status) : -1, {}};
     std::ifstream stream(log);
     outcome.text.assign(std::istreambuf_iterator<char>(stream), {});
@@ -302,7 +303,7 @@ TEST_F(Convert, ExportIsTheInverse) {
 }
 
 TEST_F(Convert, ExportOfASmallNetworkHasThePublishedNames) {
-  const std::string source = OASIS_SOURCE_DIR "/tests/model/realesrgan/small_compact.param";
+  const std::string source = test::source_dir() + "/tests/model/realesrgan/small_compact.param";
   ASSERT_EQ(run("realesrgan " + source + " {}/small").code, 0);
   ASSERT_EQ(run("export --model {}/small --out {}/small.safetensors").code, 0);
   EXPECT_TRUE(

@@ -9,6 +9,7 @@
 #include "core/files/file_hash.h"
 #include "model/model_folder.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 
 namespace oasis::convert {
 namespace {
@@ -32,7 +33,7 @@ class CreditTest : public test::FolderTest {
   }
 
   static inline const std::string kParam =
-      OASIS_SOURCE_DIR "/tests/model/realesrgan/small_compact.param";
+      test::source_dir() + "/tests/model/realesrgan/small_compact.param";
 };
 
 TEST_F(CreditTest, OnesOwnNetworkIsNobodyElses) {

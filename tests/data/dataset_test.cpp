@@ -9,6 +9,7 @@
 #include "data/media/name_marks.h"
 #include "support/error_of.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 
 namespace oasis::data {
 namespace {
@@ -56,7 +57,7 @@ TEST_F(Datasets, FramesAreFoundAtAnyDepthBesideVideosAndPhotos) {
 }
 
 TEST_F(Datasets, NumberedPhotosAreToldFromFramesByTheirContent) {
-  const std::string clip = "-i " OASIS_SOURCE_DIR "/samples/sample.mp4";
+  const std::string clip = "-i " + test::source_dir() + "/samples/sample.mp4";
   make_clip("s/frames/%04d.png", clip + " -vf scale=96:64 -frames:v 4");
   int number = 0;
   for (const char* view : {"null", "negate", "vflip,hue=h=120", "hflip,negate"}) {

@@ -9,6 +9,7 @@
 #include "degrade/plan.h"
 #include "degrade/read_options.h"
 #include "oasis/core/error.h"
+#include "support/paths.h"
 
 namespace oasis::degrade {
 namespace {
@@ -38,7 +39,7 @@ std::string plans(const DegradationOptions& options) {
 }
 
 TEST(DegradationOptions, PresetsAreTheDefaultsOfTheStages) {
-  const std::string folder = std::string(OASIS_SOURCE_DIR) + "/configs/degrade/";
+  const std::string folder = test::source_dir() + "/configs/degrade/";
   auto stage1 = load_options(folder + "stage1.yaml");
   const auto stage2 = load_options(folder + "stage2.yaml");
   EXPECT_EQ(plans(stage1), plans(stage_options(1)));
@@ -83,7 +84,7 @@ TEST(DegradationOptions, FramesOfTheSecondStageDifferVisibly) {
 }
 
 TEST(DegradationOptions, LightIsReadAndIsLighter) {
-  const std::string folder = std::string(OASIS_SOURCE_DIR) + "/configs/degrade/";
+  const std::string folder = test::source_dir() + "/configs/degrade/";
   const auto light = load_options(folder + "light.yaml");
   EXPECT_LT(light.operators.size(), load_options(folder + "stage1.yaml").operators.size());
   EXPECT_EQ(light.temporal.p_severity, 0);
@@ -92,7 +93,7 @@ TEST(DegradationOptions, LightIsReadAndIsLighter) {
 TEST(DegradationOptions, NumbersOperatorsInTheFilesOrder) {
   std::vector<std::string> names;
   for (const auto& of :
-       load_options(std::string(OASIS_SOURCE_DIR) + "/configs/degrade/stage1.yaml").operators) {
+       load_options(test::source_dir() + "/configs/degrade/stage1.yaml").operators) {
     names.push_back(of.name);
   }
   EXPECT_EQ(names,

@@ -20,6 +20,7 @@
 #include "oasis/media/video_reader.h"
 #include "support/file_steps.h"
 #include "support/files.h"
+#include "support/paths.h"
 #include "support/programs.h"
 
 namespace oasis::distill {
@@ -35,10 +36,10 @@ class DistillVideo : public ::testing::Test {
   DistillVideo() {
     // The start model already exists in the child process of a death test.
     if (!fs::exists(like_.start)) {
-      realesrgan::convert_realesrgan(OASIS_SOURCE_DIR "/tests/model/realesrgan/small_compact.param",
-                                     like_.start);
+      realesrgan::convert_realesrgan(
+          test::source_dir() + "/tests/model/realesrgan/small_compact.param", like_.start);
     }
-    job_.input = OASIS_SOURCE_DIR "/samples/sample.mp4";
+    job_.input = test::source_dir() + "/samples/sample.mp4";
     job_.output = folder_ / "large/";
     job_.reading.filter = "scale=32:24";
     job_.range.end_frame = 5;
@@ -194,7 +195,7 @@ class LikeOption : public DistillVideo {
  protected:
   /// Returns the program's output followed by its exit code, as in "... = 0".
   std::string answer(const std::string& arguments,
-                     const std::string& program = OASIS_BIN_DIR "/oasis-infer") const {
+                     const std::string& program = test::bin_dir() + "/oasis-infer") const {
     return test::run_shell(program + " " + arguments + " --like bicubic; echo = $?", folder_)
         .output;
   }
@@ -212,7 +213,7 @@ TEST_F(LikeOption, EnlargesTheFilm) {
 
 TEST_F(LikeOption, SaysWhichProgramIsMissing) {
   const fs::path alone = folder_ / "oasis-infer";
-  fs::copy_file(OASIS_BIN_DIR "/oasis-infer", alone);
+  fs::copy_file(test::bin_dir() + "/oasis-infer", alone);
   const std::string said = answer(film_name_ + " large.mkv", alone.string());
   EXPECT_THAT(said, HasSubstr(alone.string() + "-like cannot be started"));
   EXPECT_THAT(said, HasSubstr("scripts/setup oasis-infer-like"));

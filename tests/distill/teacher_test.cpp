@@ -14,6 +14,7 @@
 #include "model/oasis/oasis_model.h"
 #include "model/realesrgan/convert.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 
 namespace oasis::distill {
 namespace {
@@ -46,7 +47,7 @@ TEST_F(Teaching, AModelThatSeesSeveralFramesGetsThemTogether) {
 TEST_F(Teaching, ACheckpointTeachesAsTheModelOfItsStep) {
   const at::Tensor lq = torch::rand({3, 5, 16, 16}) * 2 - 1;
   const auto upscaled = [&](const std::string& name) {
-    return open_teacher(OASIS_SOURCE_DIR "/tests/compat/8480a6e9/" + name, c10::kCPU).enlarge(lq);
+    return open_teacher(test::compat_dir() + "/8480a6e9/" + name, c10::kCPU).enlarge(lq);
   };
   const at::Tensor checkpoint = upscaled("run/checkpoints/step-00000002");
   EXPECT_TRUE(checkpoint.equal(upscaled("run/model")));
@@ -58,12 +59,12 @@ TEST_F(Teaching, ACheckpointTeachesAsTheModelOfItsStep) {
 TEST_F(Teaching, AStudentLearnsFromSamplesOfItsTeacher) {
   const fs::path teacher = folder_ / "teacher";
   realesrgan::convert_realesrgan(
-      fs::path(OASIS_SOURCE_DIR) / "tests/model/realesrgan/small_compact.param", teacher);
+      fs::path(test::source_dir()) / "tests/model/realesrgan/small_compact.param", teacher);
   const std::string settings =
       " --config student.yaml --set data.width=64 --set data.height=64 --set network.channels=8"
       " --set train.steps=3 --set output=" +
       (folder_ / "run").string() + " --set teacher=" + teacher.string();
-  const std::string videos = " --set data.train=" OASIS_SOURCE_DIR "/samples/train";
+  const std::string videos = " --set data.train=" + test::source_dir() + "/samples/train";
   const std::string samples = " --set data.train=" + (folder_ / "packed").string();
   ASSERT_EQ(shell("oasis-data pack " + (folder_ / "packed").string() + " --samples 4" + settings +
                   videos),

@@ -15,6 +15,7 @@
 #include "eval_fixture.h"
 #include "media/result_mark.h"
 #include "model/oasis/initialise_model.h"
+#include "support/paths.h"
 #include "support/programs.h"
 
 namespace oasis::eval {
@@ -329,7 +330,7 @@ TEST_F(TestSets, RhoCurveScoresASetsOwnInput) {
                               "cp '{1}/scripts/rho_curve' scripts && "
                               "ln -s '{1}/models/oasis-tiny' model-0.4 && "
                               "scripts/rho_curve 'model-{{}}' MVSR4x 0.4",
-                              OASIS_BIN_DIR, OASIS_SOURCE_DIR)),
+                              test::bin_dir(), test::source_dir())),
             0)
       << said();
   EXPECT_THAT(said(), HasSubstr(fmt::format("0.4\t{:.2f}\t", psnr_of("MVSR4x"))));

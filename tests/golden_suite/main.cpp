@@ -12,6 +12,7 @@
 #include "dynamic_test.h"
 #include "fixture.h"
 #include "registry.h"
+#include "support/paths.h"
 
 // Compares this project with golden cases made by the reference implementations: one test per file
 // below the folder that OASIS_GOLDEN_DIR names.
@@ -93,6 +94,7 @@ int main(int argc, char** argv) {
   ::testing::InitGoogleTest(&argc, argv);
   const char* named = std::getenv("OASIS_GOLDEN_DIR");
   const bool is_default = named == nullptr || *named == '\0';
-  oasis::golden::register_all(is_default ? OASIS_DEFAULT_GOLDEN_DIR : named, is_default);
+  oasis::golden::register_all(is_default ? oasis::test::source_dir() + "/tests/golden" : named,
+                              is_default);
   return RUN_ALL_TESTS();
 }

@@ -9,6 +9,7 @@
 #include "infer/stabiliser.h"
 #include "noise_video.h"
 #include "oasis/media/video_reader.h"
+#include "support/paths.h"
 
 namespace oasis::infer {
 namespace {
@@ -21,7 +22,7 @@ class Faithful : public ::testing::Test {
   /// is known: one pixel to the left.
   static at::Tensor original() {
     media::Frame frame;
-    EXPECT_TRUE(media::VideoReader::open(OASIS_SOURCE_DIR "/samples/sample.mp4")->next(frame));
+    EXPECT_TRUE(media::VideoReader::open(test::source_dir() + "/samples/sample.mp4")->next(frame));
     const at::Tensor image = at::tensor(frame.rgb).view({3, frame.height, frame.width}).clamp(0, 1);
     std::vector<at::Tensor> frames(kFrames);
     std::int64_t left = 0;
@@ -48,7 +49,7 @@ class Faithful : public ::testing::Test {
     options.stabilise = stabilise;
     UpscaleSettings settings;
     settings.source_colors = true;
-    const auto model = model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-student", {});
+    const auto model = model::load_clip_model(test::source_dir() + "/models/oasis-student", {});
     std::vector<at::Tensor> outputs;
     for (const media::Frame& frame : upscale_video(*model, video, options, nullptr, settings)) {
       outputs.push_back(at::tensor(frame.rgb).view({3, kHeight, kWidth}));

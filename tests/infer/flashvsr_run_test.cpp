@@ -19,6 +19,7 @@
 #include "noise_video.h"
 #include "oasis/media/video_reader.h"
 #include "support/file_steps.h"
+#include "support/paths.h"
 #include "support/waiting.h"
 
 namespace oasis::infer {
@@ -35,7 +36,7 @@ class FlashVsrRun : public ::testing::Test {
   }
 
   static int run(const std::string& arguments) {
-    return shell(OASIS_BIN_DIR "/oasis-infer " + arguments);
+    return shell(test::bin_dir() + "/oasis-infer " + arguments);
   }
 
   /// A new folder with a video as images.
@@ -111,7 +112,7 @@ TEST_F(FlashVsrRun, WorksThroughTheProgram) {
 
 TEST_F(FlashVsrRun, KilledAndGoneOnWithItGivesTheSameFile) {
   const auto out = (published_->path() / "killed.mkv").string(), whole = out + ".whole.mkv";
-  const auto command = OASIS_BIN_DIR "/oasis-infer " + images("long", video_with_cut(20, 60)) +
+  const auto command = test::bin_dir() + "/oasis-infer " + images("long", video_with_cut(20, 60)) +
                        " --codec ffv1 --resume --part-frames 8 --threads 1 --precision fp32"
                        " --model " +
                        published_->converted("v1.1").string() + " ";

@@ -2,13 +2,15 @@
 #include <gmock/gmock.h>
 
 #include "oasis/model/clip_model.h"
+#include "support/paths.h"
 
 namespace oasis::infer {
 namespace {
 
 TEST(Fp16Overflow, GuardsLoadedNetworks) {
   const auto student = [](at::ScalarType precision) {
-    return model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-student", {at::kCPU, precision});
+    return model::load_clip_model(test::source_dir() + "/models/oasis-student",
+                                  {at::kCPU, precision});
   };
   const at::Tensor lq = 1e6 * at::rand({1, 3, 1, 4, 4});
   ::testing::internal::CaptureStderr();

@@ -11,6 +11,7 @@
 
 #include "noise_video.h"
 #include "oasis/media/video_reader.h"
+#include "support/paths.h"
 
 namespace oasis::infer {
 namespace {
@@ -26,7 +27,7 @@ class NoGhosts : public ::testing::Test {
 
   /// A crop of the first frames of the sample clip.
   std::vector<at::Tensor> footage(std::size_t count) {
-    const auto reader = media::VideoReader::open(OASIS_SOURCE_DIR "/samples/sample.mp4");
+    const auto reader = media::VideoReader::open(test::source_dir() + "/samples/sample.mp4");
     const std::int64_t top = between(0, reader->info().height - kHeight);
     const std::int64_t left = between(0, reader->info().width - kWidth);
     std::vector<at::Tensor> frames;
@@ -79,7 +80,8 @@ class NoGhosts : public ::testing::Test {
 
   /// Upscales an 8-bit scene with `oasis-student`, with default options and with `--no-stabilise`.
   static Outputs upscaled(const Scene& scene, std::int64_t frames) {
-    static const auto model = model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-student", {});
+    static const auto model =
+        model::load_clip_model(test::source_dir() + "/models/oasis-student", {});
     Outputs outputs;
     std::vector<media::Frame> video(static_cast<std::size_t>(frames));
     for (media::Frame& frame : video) {

@@ -21,6 +21,7 @@
 #include "model/tiles.h"
 #include "nearest_model.h"
 #include "oasis/media/video_reader.h"
+#include "support/paths.h"
 
 // Runs every type of memory plan on real data: tiles and chunks must join without a seam.
 
@@ -47,8 +48,8 @@ at::Tensor by_plan(model::ClipModel& model, const at::Tensor& video, const Model
 
 /// Returns a crop of the sample video, `[F, 3, height, width]`.
 at::Tensor sample_crop(std::size_t count, std::int64_t width, std::int64_t height) {
-  const auto reader =
-      media::VideoReader::open(std::filesystem::path(OASIS_SOURCE_DIR) / "samples" / "sample.mp4");
+  const auto reader = media::VideoReader::open(std::filesystem::path(test::source_dir()) /
+                                               "samples" / "sample.mp4");
   std::vector<at::Tensor> frames;
   for (media::Frame frame; frames.size() < count && reader->next(frame);) {
     const at::Tensor whole = at::from_blob(frame.rgb.data(), {3, frame.height, frame.width});
@@ -137,8 +138,8 @@ TEST(PlanSeams, InfinitySurvivesTheStabiliserOnGpu) {
 }
 
 TEST(PlanSeams, OasisTinyLooksAsInOnePiece) {
-  const auto model =
-      model::load_clip_model(std::filesystem::path(OASIS_SOURCE_DIR) / "models" / "oasis-tiny", {});
+  const auto model = model::load_clip_model(
+      std::filesystem::path(test::source_dir()) / "models" / "oasis-tiny", {});
   const at::Tensor video = sample_crop(9, 78, 46);
   const at::Tensor whole = by_plan(*model, video, {9, 0, {}, 1, false});
   const at::Tensor staged = by_plan(*model, video, {9, 0, {}, 1, true});
@@ -162,7 +163,7 @@ TEST(PlanSeams, OasisTinyLooksAsInOnePiece) {
 }
 
 TEST(PlanSeams, TilingOneStageIsNearerToTheUntiledResultThanTilingBoth) {
-  const auto model = model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-tiny", {});
+  const auto model = model::load_clip_model(test::source_dir() + "/models/oasis-tiny", {});
   const at::Tensor video = sample_crop(5, 62, 30);
   const at::Tensor whole = by_plan(*model, video, {5, 0, {}, 1, false});
   const auto error_with = [&](Size decoder_tile, Size dit_tile) {
@@ -179,7 +180,7 @@ TEST(PlanSeams, TilingOneStageIsNearerToTheUntiledResultThanTilingBoth) {
 }
 
 TEST(PlanSeams, ASmallDitIsTiledAndItsLatentDecodedOnce) {
-  const auto model = model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-mini", {});
+  const auto model = model::load_clip_model(test::source_dir() + "/models/oasis-mini", {});
   PlanRequest request{.frame = {120, 96}};
   const auto planned = [&] {
     return plan_memory({model.get()}, {}, request, fixed_budget(std::int64_t{1} << 34));
@@ -201,7 +202,7 @@ TEST(PlanSeams, ASmallDitIsTiledAndItsLatentDecodedOnce) {
 }
 
 TEST(PlanSeams, OnlyAutomaticTilesSpareTheDitAndRecordedPlansStay) {
-  const auto model = model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-tiny", {});
+  const auto model = model::load_clip_model(test::source_dir() + "/models/oasis-tiny", {});
   const MemoryBudget budget = fixed_budget(model->peak_bytes(33, 180, 320));
   PlanRequest request{.frame = {320, 180}, .keep_chunk = true};
   const auto plan_with = [&](const SceneSettings& settings) {
@@ -247,7 +248,8 @@ TEST(PlanSeams, FlashVsrStepsNoMoreThanInOneStream) {
 TEST(PlanSeams, TilesStagedInRamAreThoseOfTheGpu) {
   if (last_device().is_cpu()) GTEST_SKIP() << "no GPU; mock_values_test runs it";
   const auto on = [](c10::Device device, bool on_host) {
-    const auto network = model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-tiny", {device});
+    const auto network =
+        model::load_clip_model(test::source_dir() + "/models/oasis-tiny", {device});
     return by_plan(*network, sample_crop(7, 40, 16), {5, 2, {32, 16}, 2, on_host});
   };
   EXPECT_TRUE(on(last_device(), true).equal(on(last_device(), false)));

@@ -9,6 +9,7 @@
 
 #include "model/oasis/oasis_model.h"
 #include "oasis/media/video_reader.h"
+#include "support/paths.h"
 
 // The folder models/oasis-tiny of this repository, as users get it.
 
@@ -17,14 +18,14 @@ namespace {
 
 namespace fs = std::filesystem;
 
-const fs::path shipped = fs::path(OASIS_SOURCE_DIR) / "models" / "oasis-tiny";
+const fs::path shipped = fs::path(test::source_dir()) / "models" / "oasis-tiny";
 
 /// The first frames of the sample clip: `[3, count, H, W]` in [-1, 1].
 at::Tensor sample_frames(int count) {
   media::ReaderOptions options;
   options.quiet = true;
   const auto reader =
-      media::VideoReader::open(fs::path(OASIS_SOURCE_DIR) / "samples" / "sample.mp4", options);
+      media::VideoReader::open(fs::path(test::source_dir()) / "samples" / "sample.mp4", options);
   std::vector<at::Tensor> frames;
   for (media::Frame frame; static_cast<int>(frames.size()) < count && reader->next(frame);) {
     frames.push_back(

@@ -14,6 +14,7 @@
 #include "model/latent_model.h"
 #include "model/model_copies.h"
 #include "nearest_model.h"
+#include "support/paths.h"
 
 namespace oasis::infer {
 namespace {
@@ -48,7 +49,7 @@ at::Tensor in_one_scene(SceneModel& scenes, const at::Tensor& video) {
 }
 
 std::unique_ptr<model::ClipModel> bundled_oasis() {
-  return model::load_clip_model(OASIS_SOURCE_DIR "/models/oasis-small", {});
+  return model::load_clip_model(test::source_dir() + "/models/oasis-small", {});
 }
 
 TEST(SplitScenes, DecodeAFrameThatChunksShareOnce) {

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "../media/decode/wave_video.h"
+#include "support/paths.h"
 #include "support/programs.h"
 
 namespace oasis::jobs {
@@ -17,7 +18,8 @@ class ChangingInput : public media::WaveVideoTest {
     return test::run_shell("{ " + command + "; } >log 2>&1", folder_).status;
   }
   int infer(const std::string& arguments) const {
-    return shell(OASIS_BIN_DIR "/oasis-infer --model bicubic --scale 1 --threads 1 " + arguments);
+    return shell(test::bin_dir() + "/oasis-infer --model bicubic --scale 1 --threads 1 " +
+                 arguments);
   }
   void ffmpeg(const std::string& arguments) const {
     ASSERT_EQ(shell("ffmpeg -nostdin -v error -y " + arguments), 0) << said();

@@ -20,6 +20,7 @@
 #include "model/realesrgan/convert.h"
 #include "oasis/core/error.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 
 namespace oasis::jobs {
 namespace {
@@ -27,7 +28,7 @@ namespace {
 namespace fs = std::filesystem;
 
 /// A small Real-ESRGAN network in ncnn format.
-const fs::path kSmallNetwork = OASIS_SOURCE_DIR "/tests/model/realesrgan/small_rrdb.param";
+const fs::path kSmallNetwork = test::source_dir() + "/tests/model/realesrgan/small_rrdb.param";
 
 /// Isolates the tests from the user's settings and installed models, and from the internet.
 class ChooseModel : public test::FolderTest {

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "oasis/media/video_reader.h"
+#include "support/paths.h"
 
 // Unusual and damaged clips through the whole program, judged from outside with ffprobe.
 
@@ -22,7 +23,7 @@ namespace {
 namespace fs = std::filesystem;
 using nlohmann::json;
 
-const fs::path kClips = fs::path(OASIS_SOURCE_DIR) / "tests/clips";
+const fs::path kClips = fs::path(oasis::test::source_dir()) / "tests/clips";
 
 /// GoogleTest fails a suite that gets no names.
 std::vector<std::string> names_in(const std::string& folder) {
@@ -178,8 +179,8 @@ class OddClips : public testing::TestWithParam<std::string> {
                                                             : ".mkv"));
     return exit_code(std::system(fmt::format("'{}/oasis-infer' '{}' '{}' {} --overwrite --quiet "
                                              "--deinterlace off >/dev/null 2>'{}/messages'",
-                                             OASIS_BIN_DIR, input_.string(), output_.string(),
-                                             options, folder_.string())
+                                             oasis::test::bin_dir(), input_.string(),
+                                             output_.string(), options, folder_.string())
                                      .c_str()));
   }
 

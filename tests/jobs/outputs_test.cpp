@@ -11,6 +11,7 @@
 #include <string>
 
 #include "support/folder_test.h"
+#include "support/paths.h"
 
 // Runs oasis-infer to test which format, codec, name and frame rate an output gets.
 
@@ -25,7 +26,7 @@ using testing::UnorderedElementsAre;
 class Outputs : public test::FolderTest {
  protected:
   int run(const std::string& arguments, const std::string& model = "bicubic") const {
-    return shell(fmt::format(OASIS_BIN_DIR "/oasis-infer {} --model {}", arguments, model));
+    return shell(fmt::format("oasis-infer {} --model {}", arguments, model));
   }
 
   /// Writes three frames of a test pattern, unless `options` say otherwise.
@@ -177,7 +178,7 @@ TEST_F(Outputs, NumberedPagesDoNotAffectEachOther) {
 
 TEST_F(Outputs, ThePreviewRepeatsTheOptions) {
   put("in.mkv", "-frames:v 1");
-  ASSERT_EQ(shell("OASIS_MODELS_DIR=none " OASIS_BIN_DIR
+  ASSERT_EQ(shell("OASIS_MODELS_DIR=none " + test::bin_dir() +
                   "/oasis-infer in.mkv --preview --overwrite --filter 'hqdn3d=4, crop=16:16' "
                   "--no-stabilise --model bicubic --codec exr --scale=2 --deinterlace"),
             0)

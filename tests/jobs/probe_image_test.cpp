@@ -7,6 +7,7 @@
 #include "../model/tiny_weights.h"
 #include "model/realesrgan/convert.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 
 namespace oasis::jobs {
 namespace {
@@ -54,7 +55,7 @@ TEST_F(ProbeImage, ASpanOfAnotherInputRangeGivesOneWarning) {
 TEST_F(ProbeImage, OnlyUnrelatedResultsGiveAWarning) {
   write_span("usual.safetensors", 255);
   EXPECT_EQ(said_with("usual.safetensors"), "");
-  EXPECT_EQ(said_with(OASIS_SOURCE_DIR "/models/oasis-student/network.safetensors"), "");
+  EXPECT_EQ(said_with(test::source_dir() + "/models/oasis-student/network.safetensors"), "");
   checkpoint::write_safetensors(folder_ / "random.safetensors",
                                 test::random_weights(realesrgan::compact_shapes(8, 3, 2), 3, 1));
   EXPECT_THAT(said_with("random.safetensors"), ::testing::HasSubstr("something unrelated"));

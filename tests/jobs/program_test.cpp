@@ -18,6 +18,7 @@
 #include "media/image/image_io.h"
 #include "oasis/media/video_reader.h"
 #include "support/file_steps.h"
+#include "support/paths.h"
 #include "support/waiting.h"
 
 namespace {
@@ -53,7 +54,7 @@ class InferProgram : public testing::Test {
       arguments.replace(at, 2, folder_.string());
     }
     const std::string command =
-        std::string(OASIS_BIN_DIR "/oasis-infer ") + arguments + " >/dev/null 2>&1";
+        oasis::test::bin_dir() + "/oasis-infer " + arguments + " >/dev/null 2>&1";
     const int status = std::system(command.c_str());
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   }
@@ -69,7 +70,7 @@ class InferProgram : public testing::Test {
     std::vector<char*> raw;
     for (std::string& argument : arguments) raw.push_back(argument.data());
     raw.push_back(nullptr);
-    execv(OASIS_BIN_DIR "/oasis-infer", raw.data());
+    execv((oasis::test::bin_dir() + "/oasis-infer").c_str(), raw.data());
     _exit(99);
   }
 
@@ -248,7 +249,7 @@ TEST_F(InferProgram, TakesAPipeAndNamesWithADash) {
   make_input(4);
   ASSERT_EQ(run("{}/in {}/clip.mkv --model bicubic --codec ffv1 --scale 1"), 0);
   const std::string cd = "cd '" + folder_.string() + "' && ";
-  const std::string program = OASIS_BIN_DIR "/oasis-infer ";
+  const std::string program = oasis::test::bin_dir() + "/oasis-infer ";
   const std::string rest = " --model bicubic --quiet 2>/dev/null";
   ASSERT_EQ(
       std::system(
@@ -271,7 +272,7 @@ TEST_F(InferProgram, TakesAPipeAndNamesWithADash) {
 TEST_F(InferProgram, SuggestsTheOptionThatWasMeant) {
   for (const char* wrong : {"--overwite", "-overwrite", "--Over_write", "--modle=bicubic"}) {
     const std::string log = folder_ / "log";
-    const std::string command = std::string(OASIS_BIN_DIR "/oasis-infer in.mp4 out.mp4 ") + wrong;
+    const std::string command = oasis::test::bin_dir() + "/oasis-infer in.mp4 out.mp4 " + wrong;
     EXPECT_EQ(WEXITSTATUS(std::system((command + " 2>'" + log + "'").c_str())), 2);
     const std::string right =
         std::string(wrong).find("mod") != std::string::npos ? "--model" : "--overwrite";

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "support/folder_test.h"
+#include "support/paths.h"
 
 namespace oasis::jobs {
 namespace {
@@ -47,7 +48,8 @@ kill -KILL $!
 
 // Valgrind preloads a library of this name, and does not follow a restart.
 TEST_F(ProgramThreads, KeepTheDefaultUnderValgrind) {
-  ASSERT_EQ(shell("ln -s '" OASIS_THREE_CPUS "' vgpreload_core.so && "
+  ASSERT_EQ(shell("ln -s '" + test::preload_library("three_cpus") +
+                  "' vgpreload_core.so && "
                   "env -u OMP_WAIT_POLICY -u GOMP_SPINCOUNT OMP_DISPLAY_ENV=verbose "
                   "LD_PRELOAD=./vgpreload_core.so "
                   "ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 oasis-infer --version"),
@@ -63,7 +65,7 @@ functions() { nm -D --defined-only "$1" | awk '$2 ~ /^[TWi]$/ { sub(/@.*/, "", $
 functions "$(ldd "$(command -v oasis-infer)" | awk '$1 ~ /^libc\.so/ { print $3 }')" > libc.txt
 functions "$1" | comm -12 - libc.txt
 )sh");
-  ASSERT_EQ(shell("bash replaced.sh '" OASIS_THREE_CPUS "'"), 0) << said();
+  ASSERT_EQ(shell("bash replaced.sh '" + test::preload_library("three_cpus") + "'"), 0) << said();
   EXPECT_THAT(said(), ::testing::HasSubstr("sched_getaffinity\n"));
   for (const std::string program : {"infer", "models"}) {
     ASSERT_EQ(shell("bash replaced.sh \"$(command -v oasis-" + program + ")\""), 0) << said();
@@ -73,7 +75,9 @@ functions "$1" | comm -12 - libc.txt
 
 TEST_F(ProgramThreads, BindingLeavesThemAllCpus) {
   // The CPUs are simulated, so that there are some to lose on any machine.
-  ASSERT_EQ(shell("OMP_PROC_BIND=true OMP_PLACES='{0},{1},{2}' LD_PRELOAD='" OASIS_THREE_CPUS "' "
+  ASSERT_EQ(shell("OMP_PROC_BIND=true OMP_PLACES='{0},{1},{2}' LD_PRELOAD='" +
+                  test::preload_library("three_cpus") +
+                  "' "
                   "ASAN_OPTIONS=$ASAN_OPTIONS:verify_asan_link_order=0 "
                   "oasis-infer --doctor --offline --model bicubic"),
             0)

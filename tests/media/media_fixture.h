@@ -13,6 +13,7 @@
 
 #include "oasis/media/video_reader.h"
 #include "oasis/media/video_writer.h"
+#include "support/paths.h"
 
 namespace oasis::media {
 
@@ -111,7 +112,7 @@ class MediaTest : public ::testing::Test {
 
   /// A file or folder of tests/clips.
   static std::string committed(const std::string& name) {
-    return OASIS_SOURCE_DIR "/tests/clips/" + name;
+    return test::source_dir() + "/tests/clips/" + name;
   }
 
   std::filesystem::path folder_;

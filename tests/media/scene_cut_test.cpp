@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "oasis/media/video_reader.h"
+#include "support/paths.h"
 
 namespace oasis::media {
 namespace {
@@ -67,7 +68,7 @@ TEST(SceneCut, FindsACutAtTheLastFrame) {
 }
 
 TEST(SceneCut, FindsTheCutOfARealClip) {
-  const auto reader = VideoReader::open(OASIS_SOURCE_DIR "/tests/clips/real_cut.mp4");
+  const auto reader = VideoReader::open(test::source_dir() + "/tests/clips/real_cut.mp4");
   std::vector<Frame> frames;
   for (Frame frame; reader->next(frame);) frames.push_back(frame);
   EXPECT_EQ(cuts_of(frames), (std::vector<int>{21}));

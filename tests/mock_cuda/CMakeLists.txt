@@ -45,7 +45,7 @@ list(GET architectures 0 oldest_architecture)
 file(GLOB tests CONFIGURE_DEPENDS *_test.cpp)
 add_executable(mock_cuda_test dry_run.cpp ${tests})
 target_link_libraries(mock_cuda_test PRIVATE oasis_test_support nlohmann_json::nlohmann_json)
-target_compile_definitions(mock_cuda_test PRIVATE MOCK_CUDA_DIR="${mock_folder}" OLDEST_ARCHITECTURE=${oldest_architecture})
+target_compile_definitions(mock_cuda_test PRIVATE OLDEST_ARCHITECTURE=${oldest_architecture})
 add_dependencies(mock_cuda mock_cuda_test mock_faulty_program oasis-infer oasis-train oasis-route oasis-eval oasis-bench
                  oasis-convert)
 oasis_gtest(mock_cuda_test SHARDS 2)

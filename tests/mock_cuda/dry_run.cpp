@@ -8,6 +8,8 @@
 #include <iostream>
 #include <sstream>
 
+#include "support/paths.h"
+
 namespace mock {
 namespace {
 
@@ -64,8 +66,10 @@ void DryRun::SetUp() {
 int DryRun::shell(const std::string& command) const {
   const int status = FolderTest::shell(
       "unset OASIS_SKIP_KERNEL_CHECK OASIS_MODELS_DIR OASIS_DOWNLOADS_DIR && export "
-      "SOURCE='" OASIS_SOURCE_DIR "' MOCK_CUDA_DIR='" MOCK_CUDA_DIR
-      "' PATH=\"$PWD/bin:$PATH\" XDG_CACHE_HOME=\"$PWD/cache\" XDG_CONFIG_HOME=\"$PWD/config\" "
+      "SOURCE='" +
+      oasis::test::source_dir() + "' MOCK_CUDA_DIR='" + oasis::test::build_dir() +
+      "/mock_cuda' PATH=\"$PWD/bin:$PATH\" XDG_CACHE_HOME=\"$PWD/cache\" "
+      "XDG_CONFIG_HOME=\"$PWD/config\" "
       "OMP_NUM_THREADS=1 && " +
       command);
   if (status != 0) std::cerr << said();

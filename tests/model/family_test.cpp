@@ -13,6 +13,7 @@
 #include "model/realesrgan/convert.h"
 #include "oasis/core/error.h"
 #include "oasis/model/scene_model.h"
+#include "support/paths.h"
 
 namespace oasis::model {
 namespace {
@@ -38,7 +39,7 @@ class Families : public ::testing::Test {
 TEST_F(Families, AreKnownByTheirFolders) {
   const auto path = published_.path();
   initialise_model_folder(path / "oasis", nano_description(), 1);
-  realesrgan::convert_realesrgan(OASIS_SOURCE_DIR "/tests/model/realesrgan/small_rrdb.param",
+  realesrgan::convert_realesrgan(test::source_dir() + "/tests/model/realesrgan/small_rrdb.param",
                                  path / "realesrgan", {});
   std::set<std::string> names;
   for (const ModelFolder& folder :

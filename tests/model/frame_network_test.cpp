@@ -20,6 +20,7 @@
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "pth_writer.h"
+#include "support/paths.h"
 
 namespace oasis::model {
 namespace {
@@ -28,7 +29,7 @@ namespace fs = std::filesystem;
 
 /// Small networks with random weights in ncnn's files, and beside each what ncnn 1.0.20261020 made
 /// of a picture, computed in float32 without Winograd.
-const fs::path small_networks = fs::path(OASIS_SOURCE_DIR) / "tests/model/realesrgan";
+const fs::path small_networks = fs::path(test::source_dir()) / "tests/model/realesrgan";
 
 class FrameNetworks : public ::testing::TestWithParam<std::string> {
  protected:

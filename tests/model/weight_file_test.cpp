@@ -13,6 +13,7 @@
 #include "pth_writer.h"
 #include "support/error_of.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 #include "tiny_weights.h"
 
 namespace oasis::model {
@@ -22,7 +23,7 @@ namespace {
 class SpandrelFixture {
  public:
   explicit SpandrelFixture(const std::string& name)
-      : file_(checkpoint::read_safetensors(OASIS_SOURCE_DIR "/tests/model/spandrel/" + name +
+      : file_(checkpoint::read_safetensors(test::source_dir() + "/tests/model/spandrel/" + name +
                                            ".safetensors")) {}
 
   checkpoint::StateDict weights(const std::string& prefix = "") const {
@@ -200,12 +201,11 @@ TEST_F(WeightFiles, ThatLieBesideAnUpscalerAreNamedWithTheNextStep) {
                                                         {"archive/version", "3\n"}})),
                  "a training state");
   expect_refused(
-      OASIS_SOURCE_DIR
-      "/tests/compat/7251765f/run/checkpoints/step-00000002/optimizer-0-of-1.safetensors",
+      test::compat_dir() + "/7251765f/run/checkpoints/step-00000002/optimizer-0-of-1.safetensors",
       "a training state");
   for (const char* extension : {".param", ".bin"}) {
     const std::string file =
-        std::string(OASIS_SOURCE_DIR "/tests/model/realesrgan/small_compact") + extension;
+        test::source_dir() + "/tests/model/realesrgan/small_compact" + extension;
     EXPECT_THAT(test::error_of([&] { load_clip_model(file, {}); }),
                 ::testing::ContainsRegex("ncnn.*oasis-convert realesrgan .*small_compact.param"));
   }

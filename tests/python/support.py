@@ -17,6 +17,12 @@ def run(*command: object) -> str:
     return result.stdout
 
 
+def restore_release(commit: str) -> Path:
+    """Restores the files of earlier releases in the working directory, and returns the folder of one."""
+    run(sys.executable, "-B", ROOT / "tests/compat/store.py", "restore", "releases")
+    return Path("releases", commit).resolve()
+
+
 def write_program(path: Path, script: str) -> Path:
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(f"#!/bin/sh\n{script}\n")

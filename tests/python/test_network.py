@@ -11,7 +11,7 @@ import torch
 from torch.testing import assert_close
 
 import oasis_vsr as ov
-from support import ROOT, make_clip, run
+from support import ROOT, make_clip, restore_release, run
 
 LQ = (make_clip(5, 16, 24) / 127.5 - 1).transpose(0, 1)[None]
 
@@ -124,7 +124,7 @@ def test_a_wrong_argument_is_named() -> None:
 
 
 def test_a_checkpoint_loads_as_the_model_of_its_step(monkeypatch: pytest.MonkeyPatch) -> None:
-    release = ROOT / "tests/compat/8480a6e9"
+    release = restore_release("8480a6e9")
     monkeypatch.setenv("TMPDIR", "/dev/null/none")
     copy.deepcopy(ov.load(release / "run/checkpoints/step-00000002")).save("from_checkpoint")
     output = ov.load("from_checkpoint")(LQ)

@@ -6,12 +6,12 @@ import shutil
 
 import pytest
 
-from support import ROOT
+from support import restore_release
 
 
 @pytest.mark.parametrize("release", ["309a23f0", "8480a6e9"])
 def test_calls_give_the_released_results(release: str, capsys: pytest.CaptureFixture[str]) -> None:
-    folder = ROOT / "tests/compat" / release
+    folder = restore_release(release)
     shutil.copytree(folder, ".", dirs_exist_ok=True)
     runpy.run_path("calls.py", run_name="__main__")
     now = json.loads(capsys.readouterr().out)

@@ -17,6 +17,7 @@
 #include "model/oasis/oasis_model.h"
 #include "oasis/nn/head_map.h"
 #include "support/file_steps.h"
+#include "support/paths.h"
 #include "support/waiting.h"
 
 namespace {
@@ -72,7 +73,7 @@ class RouteProgram : public testing::Test {
     for (size_t at; (at = arguments.find("{}")) != std::string::npos;) {
       arguments.replace(at, 2, folder_.string());
     }
-    return std::string(OASIS_BIN_DIR "/oasis-route --precision fp32 --model ") +
+    return oasis::test::bin_dir() + "/oasis-route --precision fp32 --model " +
            (folder_ / "model").string() + " " + arguments;
   }
 

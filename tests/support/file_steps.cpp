@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdlib>
 
+#include "support/paths.h"
 #include "support/programs.h"
 #include "support/waiting.h"
 
@@ -32,7 +33,7 @@ FileHooks FileHooks::stall_reads_after(const std::filesystem::path& file) {
 
 FileHooks::FileHooks(const std::string& variable, const std::string& value) {
   set(variable, value);
-  set("LD_PRELOAD", variable_with("LD_PRELOAD", OASIS_FILE_HOOKS));
+  set("LD_PRELOAD", variable_with("LD_PRELOAD", preload_library("file_hooks")));
   // AddressSanitizer otherwise insists on being the first library.
   set("ASAN_OPTIONS", variable_with("ASAN_OPTIONS", "verify_asan_link_order=0"));
 }

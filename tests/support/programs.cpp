@@ -10,6 +10,7 @@
 #include <system_error>
 
 #include "support/files.h"
+#include "support/paths.h"
 #include "support/temporary_folder.h"
 
 namespace oasis::test {
@@ -25,7 +26,7 @@ std::string shell_word(const std::string& text) {
 
 pid_t start_shell(const std::string& command, const std::filesystem::path& folder) {
   std::string shell = "sh", option = "-c";
-  std::string script = "exec </dev/null; PATH=" + shell_word(OASIS_BIN_DIR) + ":$PATH; cd " +
+  std::string script = "exec </dev/null; PATH=" + shell_word(bin_dir()) + ":$PATH; cd " +
                        shell_word(folder) + " || exit 127\n" + command;
   const std::array<char*, 4> arguments = {shell.data(), option.data(), script.data(), nullptr};
   pid_t process = 0;
@@ -55,7 +56,7 @@ void make_clip(const std::filesystem::path& path, const std::string& arguments,
 
 bool is_untracked(const std::filesystem::path& file) {
   const Finished git =
-      run_shell("test -e .git && git ls-files --others -- " + shell_word(file), OASIS_SOURCE_DIR);
+      run_shell("test -e .git && git ls-files --others -- " + shell_word(file), source_dir());
   return git.status == 0 && !git.output.empty();
 }
 

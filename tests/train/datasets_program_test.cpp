@@ -12,6 +12,7 @@
 #include "model/model_folder.h"
 #include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 #include "support/waiting.h"
 #include "tiny_training.h"
 
@@ -39,8 +40,9 @@ class DatasetPrograms : public test::FolderTest {
   }
 
   void add_clip(const std::string& name, const std::string& size = "96x72", int frames = 7) const {
-    make_clip(name, fmt::format("-i " OASIS_SOURCE_DIR "/samples/sample.mp4 -s {} -frames:v {} {}",
-                                size, frames, name.ends_with(".mkv") ? "-c:v ffv1" : ""));
+    make_clip(name,
+              fmt::format("-i {}/samples/sample.mp4 -s {} -frames:v {} {}", test::source_dir(),
+                          size, frames, name.ends_with(".mkv") ? "-c:v ffv1" : ""));
   }
   void add_pair() const {
     add_clip("set/hq/a.mkv");

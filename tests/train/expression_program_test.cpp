@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "support/folder_test.h"
+#include "support/paths.h"
 #include "tiny_training.h"
 
 namespace oasis::train {
@@ -19,7 +20,7 @@ class ExpressionPrograms : public test::FolderTest {
   ExpressionPrograms() {
     model::initialise_model_folder(folder_ / "start", testing::smallest_model(), 3);
     make_clip("videos/a.mkv",
-              "-i " OASIS_SOURCE_DIR "/samples/sample.mp4 -s 64x64 -frames:v 5 -c:v ffv1");
+              "-i " + test::source_dir() + "/samples/sample.mp4 -s 64x64 -frames:v 5 -c:v ffv1");
     make_clip("in.mkv", "-i videos/a.mkv -s 16x16 -c:v ffv1");
     write_file("train.yaml",
                "output: run\nstart: start\nhead_map: routing/head_map.yaml\nprecision: fp32\n"

@@ -8,6 +8,7 @@
 #include "core/threads.h"
 #include "model/oasis/initialise_model.h"
 #include "rank_threads.h"
+#include "support/paths.h"
 #include "train/training_plan.h"
 
 namespace oasis::train {
@@ -16,7 +17,7 @@ namespace {
 constexpr std::int64_t kMegabyte = 1'000'000;
 
 TrainConfig with_loader_keys(std::vector<std::string> keys, const char* file = "fast-stage1") {
-  keys.emplace_back("data.train=" OASIS_SOURCE_DIR "/samples/train");
+  keys.emplace_back("data.train=" + test::source_dir() + "/samples/train");
   return load_train_config(file, keys, ConfigUse::data);
 }
 

@@ -7,6 +7,7 @@
 
 #include "data/video_source.h"
 #include "model/oasis/oasis_model.h"
+#include "support/paths.h"
 #include "train/trainer.h"
 
 // Learns one clip by heart: a trainer whose gradients are wrong, or do not reach some part, cannot.
@@ -24,7 +25,7 @@ data::TrainingSample sample_clip(const fs::path& folder) {
   data::IndexOptions indexing;
   indexing.least_width = kSide;
   indexing.least_height = kSide;
-  const auto index = data::index_clips(fs::path(OASIS_SOURCE_DIR) / "samples" / "sample.mp4",
+  const auto index = data::index_clips(fs::path(test::source_dir()) / "samples" / "sample.mp4",
                                        indexing, folder / "index.json");
   data::VideoSource::Options options;
   options.crop = {.frames = kFrames,

@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "saved_runs_fixture.h"
+#include "support/paths.h"
 
 namespace oasis::train {
 namespace {
@@ -86,7 +87,8 @@ TEST_F(OwnStart, SomebodyElsesFolderIsNotReplaced) {
 
 TEST_F(OwnStart, TrainingNeedsNeitherHardLinksNorChmod) {
   const std::string on_share =
-      "ASAN_OPTIONS=verify_asan_link_order=0:$ASAN_OPTIONS LD_PRELOAD=" OASIS_NO_CHMOD
+      "ASAN_OPTIONS=verify_asan_link_order=0:$ASAN_OPTIONS LD_PRELOAD=" +
+      test::preload_library("no_chmod") +
       " oasis-train --config config.yaml --threads 1 --out run --resume --set batch.global=1 "
       "--set start=one/model --set train.parts=dit --set head_map=start --set rho=0.5 "
       "--set train.steps=";

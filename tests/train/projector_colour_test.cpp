@@ -7,6 +7,7 @@
 
 #include "model/oasis/network.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 
 namespace oasis::train {
 namespace {
@@ -14,7 +15,7 @@ namespace {
 using FittedProjector = test::FolderTest;
 
 TEST_F(FittedProjector, KeepsAColourInTheFrameThatHasIt) {
-  std::filesystem::copy(OASIS_SOURCE_DIR "/models/wan-mini", folder_ / "base");
+  std::filesystem::copy(test::source_dir() + "/models/wan-mini", folder_ / "base");
   ASSERT_EQ(shell("oasis-train --config mini-stage1.yaml --set start=base --ridge 32"), 0)
       << said();
   const auto network = model::Network::load(folder_ / "base");

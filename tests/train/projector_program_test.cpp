@@ -12,6 +12,7 @@
 
 #include "data/packed_samples.h"
 #include "model/oasis/model_description.h"
+#include "support/paths.h"
 #include "tiny_training.h"
 
 namespace oasis::train {
@@ -56,7 +57,7 @@ class ProjectorPrograms : public ::testing::Test {
     }
     const std::string log = (scratch_ / "log.txt").string();
     const int status =
-        std::system((OASIS_BIN_DIR "/" + line + " --quiet >" + log + " 2>&1").c_str());
+        std::system((test::bin_dir() + "/" + line + " --quiet >" + log + " 2>&1").c_str());
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   }
 

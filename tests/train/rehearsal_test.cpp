@@ -25,6 +25,7 @@
 #include "model/oasis/model_description.h"
 #include "oasis/nn/head_map.h"
 #include "support/file_steps.h"
+#include "support/paths.h"
 #include "support/waiting.h"
 #include "tiny_training.h"
 #include "train/run/training_log.h"
@@ -55,9 +56,9 @@ class Rehearsal : public ::testing::Test {
     fs::create_directories(here("config/oasis"));
     fs::create_directories(here("videos"));
     for (const char* name : {"sample.mp4", "noisy.mp4"}) {
-      fs::copy(fs::path(OASIS_SOURCE_DIR) / "samples" / name, here("videos") / name);
+      fs::copy(fs::path(test::source_dir()) / "samples" / name, here("videos") / name);
     }
-    fs::copy(OASIS_SOURCE_DIR "/samples/test/hq", here("videos/val"));
+    fs::copy(test::source_dir() + "/samples/test/hq", here("videos/val"));
   }
 
   fs::path here(const std::string& name) const { return scratch_ / name; }
@@ -85,10 +86,9 @@ class Rehearsal : public ::testing::Test {
   }
 
   std::string in_scratch(const std::string& line) const {
-    return "cd '" + here("").string() +
-           "' && export PATH=" OASIS_BIN_DIR
-           ":$PATH HOME=$PWD XDG_CACHE_HOME=$PWD/cache XDG_CONFIG_HOME=$PWD/config && " +
-           line + " > log.txt 2>&1";
+    return "cd '" + here("").string() + "' && export PATH=" + test::bin_dir() +
+           ":$PATH HOME=$PWD XDG_CACHE_HOME=$PWD/cache XDG_CONFIG_HOME=$PWD/config && " + line +
+           " > log.txt 2>&1";
   }
   int run(const std::string& line) const {
     const int status = std::system(in_scratch(line).c_str());
@@ -120,7 +120,7 @@ checkpoint::StateDict random_weights(
 
 /// The commands of the first block below a heading of docs/training.md.
 std::vector<std::string> documented_lines(const std::string& heading) {
-  std::ifstream file(fs::path(OASIS_SOURCE_DIR) / "docs/training.md");
+  std::ifstream file(fs::path(test::source_dir()) / "docs/training.md");
   for (std::string line; std::getline(file, line) && line != heading;) {
   }
   std::vector<std::string> lines;

@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "support/paths.h"
 #include "train/run/training_log.h"
 #include "train_program.h"
 
@@ -22,7 +23,7 @@ TEST(Sharpness, IsTheRatioOfFineDetail) {
 }
 
 TEST_F(TrainProgram, ValidationLogsSharpness) {
-  const std::string clip = OASIS_SOURCE_DIR "/samples/sample.mp4";
+  const std::string clip = test::source_dir() + "/samples/sample.mp4";
   ASSERT_EQ(run("out", {"--set", "data.validation=" + clip, "--set", "train.steps=1", "--set",
                         "train.validation_frames=1"}),
             0)

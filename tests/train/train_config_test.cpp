@@ -8,6 +8,7 @@
 
 #include "oasis/core/error.h"
 #include "support/error_of.h"
+#include "support/paths.h"
 #include "support/programs.h"
 
 namespace oasis::train {
@@ -139,7 +140,7 @@ std::string complaint(const fs::path& file) {
 }
 
 TEST_F(ConfigFile, OfTheShippedOnesOnlyFilesAreMissing) {
-  const fs::path source = OASIS_SOURCE_DIR;
+  const fs::path source = test::source_dir();
   std::vector<fs::path> files = {source / "models/oasis-tiny/recipe/training.yaml"};
   for (const char* folder : {"configs", "configs/ablation"}) {
     for (const auto& entry : fs::directory_iterator(source / folder)) {

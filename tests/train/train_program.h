@@ -24,6 +24,7 @@
 #include "data/packed_samples.h"
 #include "model/oasis/oasis_model.h"
 #include "support/file_steps.h"
+#include "support/paths.h"
 #include "support/waiting.h"
 #include "tiny_training.h"
 #include "train/run/checkpoint_folder.h"
@@ -76,7 +77,7 @@ class TrainProgram : public ::testing::Test {
     for (const auto& [name, value] : variables) setenv(name.c_str(), value.c_str(), 1);
     const int file = open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0644);
     dup2(file, STDERR_FILENO);
-    execv(OASIS_BIN_DIR "/oasis-train", raw.data());
+    execv((test::bin_dir() + "/oasis-train").c_str(), raw.data());
     _exit(99);
   }
 

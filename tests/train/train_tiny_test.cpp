@@ -17,6 +17,7 @@
 
 #include "lossless_clip.h"
 #include "model/oasis/oasis_model.h"
+#include "support/paths.h"
 #include "tiny_training.h"
 
 namespace oasis::train {
@@ -38,10 +39,11 @@ class TrainTiny : public ::testing::Test {
   }
 
   int run(const std::string& arguments) const {
-    const int status = std::system(
-        fmt::format("cd {} && GOMP_SPINCOUNT=0 OASIS_BIN_DIR={} {}/models/oasis-tiny/recipe/train {} >said 2>&1",
-                    (scratch_ / "").string(), OASIS_BIN_DIR, OASIS_SOURCE_DIR, arguments)
-            .c_str());
+    const int status = std::system(fmt::format("cd {} && GOMP_SPINCOUNT=0 OASIS_BIN_DIR={} "
+                                               "{}/models/oasis-tiny/recipe/train {} >said 2>&1",
+                                               (scratch_ / "").string(), test::bin_dir(),
+                                               test::source_dir(), arguments)
+                                       .c_str());
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   }
   std::string said() const {

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "oasis/core/error.h"
+#include "support/paths.h"
 #include "tiny_training.h"
 
 namespace oasis::train {
@@ -19,7 +20,8 @@ class VariantConfig : public ::testing::Test {
  protected:
   void SetUp() override {
     fs::create_directories(scratch_ / "start");
-    fs::copy_file(OASIS_SOURCE_DIR "/models/oasis-tiny/model.yaml", scratch_ / "start/model.yaml");
+    fs::copy_file(test::source_dir() + "/models/oasis-tiny/model.yaml",
+                  scratch_ / "start/model.yaml");
     std::ofstream(scratch_ / "start/vae_encoder.safetensors") << "x";
   }
 

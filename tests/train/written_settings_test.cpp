@@ -7,6 +7,7 @@
 #include <string>
 
 #include "support/folder_test.h"
+#include "support/paths.h"
 
 namespace oasis::train {
 namespace {
@@ -33,9 +34,8 @@ class WrittenSettings : public test::FolderTest {
 
   /// Copies a program to where it finds this test's own configs/, and returns its path.
   std::string checkout_of(const std::string& program) const {
-    succeeds("mkdir -p build/bin configs && cp -r '" OASIS_SOURCE_DIR
-             "/configs/degrade' configs && cp \"$(command -v " +
-             program + ")\" build/bin");
+    succeeds("mkdir -p build/bin configs && cp -r '" + test::source_dir() +
+             "/configs/degrade' configs && cp \"$(command -v " + program + ")\" build/bin");
     return "build/bin/" + program;
   }
   void edit(const std::string& file, const std::string& expression) const {

@@ -2,6 +2,7 @@
 #include <string>
 
 #include "footage_fixture.h"
+#include "support/paths.h"
 
 namespace oasis::jobs {
 namespace {
@@ -10,7 +11,7 @@ class Y4mOutput : public FootageTest {
  protected:
   /// Runs the manual's Y4M pipeline from in.mp4 to encoded.mkv, with a lossless codec.
   void run_documented_pipeline() const {
-    const std::string page = read_file(OASIS_SOURCE_DIR "/docs/video-formats.md");
+    const std::string page = read_file(test::source_dir() + "/docs/video-formats.md");
     const std::size_t begin = page.find('\n', page.find("```sh", page.find("### Y4M output")));
     std::string commands = page.substr(begin, page.find("```", begin) - begin);
     commands.insert(commands.find("encoded.mkv"), "-y -c:v ffv1 ");

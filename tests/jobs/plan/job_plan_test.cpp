@@ -23,6 +23,7 @@
 #include "jobs/upscale_file.h"
 #include "media/image/image_io.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 
 namespace oasis::jobs {
 namespace {
@@ -210,7 +211,7 @@ TEST_F(PlannedJob, PartsAdoptTheRecordedTiles) {
   FileOptions options = job("out.mkv", model_of(2));
   options.size.scale = 2;
   options.reading.filter = "scale=160:96";
-  options.input = OASIS_SOURCE_DIR "/samples/sample.mp4";
+  options.input = test::source_dir() + "/samples/sample.mp4";
   options.range.end_frame = 1;
   FileOptions tiled = options;
   tiled.output = folder_ / "tiled.mkv";

@@ -9,13 +9,14 @@
 #include <string>
 
 #include "core/files/file_hash.h"
+#include "support/paths.h"
 
 namespace oasis::jobs {
 namespace {
 
 using OptionChanges = std::map<std::string, std::function<void(FileOptions&)>>;
 
-constexpr const char* kFingerprintedInput = OASIS_SOURCE_DIR "/samples/sample.mp4";
+const std::filesystem::path kFingerprintedInput = test::source_dir() + "/samples/sample.mp4";
 
 Fingerprint fingerprint_after(const std::function<void(FileOptions&)>& change, Product product) {
   FileOptions options;

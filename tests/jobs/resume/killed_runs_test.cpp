@@ -12,6 +12,7 @@
 
 #include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 #include "support/waiting.h"
 
 // Tests `--resume` after kill -9 in each phase of a run, and after the disk was temporarily full.
@@ -27,7 +28,7 @@ constexpr int kReadAhead = 200;  ///< more frames than fit between the reader an
 
 struct KilledModel {
   const char* name;
-  const char* model;  ///< The value of --model, and any further options.
+  std::string model;  ///< The value of --model, and any further options.
   int chunks;  ///< The number of chunks that the model may have started but not yet delivered.
 };
 
@@ -174,13 +175,10 @@ TEST_P(KilledRuns, GiveTheSameFileWhenKilledAtTheEnd) {
 
 INSTANTIATE_TEST_SUITE_P(
     Models, KilledRuns,
-    testing::Values(KilledModel{"SingleFrames",
-                                OASIS_SOURCE_DIR "/tests/compat/ec361b7/models/compact --threads 1",
-                                1},
-                    KilledModel{"Chunks",
-                                OASIS_SOURCE_DIR
-                                "/tests/compat/ec361b7/models/taehv --threads 2 --devices cpu,cpu",
-                                4}),
+    testing::Values(
+        KilledModel{"SingleFrames", test::compat_dir() + "/ec361b7/models/compact --threads 1", 1},
+        KilledModel{"Chunks",
+                    test::compat_dir() + "/ec361b7/models/taehv --threads 2 --devices cpu,cpu", 4}),
     [](const auto& each) { return std::string(each.param.name); });
 
 }  // namespace

@@ -15,6 +15,7 @@
 
 #include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 #include "support/waiting.h"
 
 namespace oasis::jobs {
@@ -48,7 +49,7 @@ TEST(VideoParts, BeginAtCutsWhereThereAreAny) {
 class FilmProgram : public test::FolderTest {
  protected:
   int run(const std::string& arguments) const {
-    return shell(OASIS_BIN_DIR "/oasis-infer " + arguments);
+    return shell(test::bin_dir() + "/oasis-infer " + arguments);
   }
 
   /// Returns the hashes and timestamps of all streams in a file.
@@ -78,7 +79,8 @@ TEST_F(FilmProgram, PartsGiveTheFilmOfOneRun) {
   EXPECT_EQ(run("film.mkv large.mkv --join" + options), 1);
   EXPECT_NE(said().find("not finished: 1 2"), std::string::npos) << said();
   // Run two parts concurrently.
-  const std::string part = OASIS_BIN_DIR "/oasis-infer film.mkv large.mkv" + options + " --part ";
+  const std::string part =
+      test::bin_dir() + "/oasis-infer film.mkv large.mkv" + options + " --part ";
   ASSERT_EQ(shell("( " + part + "1 & " + part + "2 && wait $! )"), 0) << said();
   ASSERT_EQ(run("film.mkv large.mkv --join" + options), 0) << said();
   EXPECT_EQ(content("large.mkv"), content("whole.mkv"));
@@ -120,8 +122,8 @@ TEST_F(FilmProgram, DevicesMakeTheFilmOfOne) {
       0)
       << said();
   const std::string options = " --codec ffv1 --precision fp32 --threads 2 --part-frames 8";
-  for (const std::string model :
-       {" --model " OASIS_SOURCE_DIR "/tests/compat/ec361b7/models/compact", " --model bicubic"}) {
+  for (const std::string& model : {" --model " + test::compat_dir() + "/ec361b7/models/compact",
+                                   std::string(" --model bicubic")}) {
     ASSERT_EQ(run(fmt::format("film.mkv one.mkv --overwrite --device cpu{}{}", model, options)), 0)
         << said();
     ASSERT_EQ(run(fmt::format("film.mkv two.mkv --overwrite --devices cpu,cpu --json two.json{}{}",

@@ -18,6 +18,7 @@
 #include "frame_ops/cuda/check_kernel.h"
 #include "launch_faults.h"
 #include "nn/cuda/kernel_device.h"
+#include "support/paths.h"
 
 C10_DECLARE_bool(caffe2_cpu_allocator_do_junk_fill);
 
@@ -131,7 +132,7 @@ TEST_F(EmulatedSelfCheck, AFaultInAnyLaunchIsFound) {
 TEST_F(EmulatedSelfCheck, NoKernelIsMissingFromTheCheck) {
   const std::regex launch_call("\\blaunch\\(\\s*\"(\\w+)\"");
   std::set<std::string> found;
-  for (const auto& file : std::filesystem::directory_iterator(OASIS_SOURCE_DIR "/kernels")) {
+  for (const auto& file : std::filesystem::directory_iterator(test::source_dir() + "/kernels")) {
     if (file.path().extension() != ".cu") continue;
     std::string source;
     std::getline(std::ifstream(file.path()), source, '\0');

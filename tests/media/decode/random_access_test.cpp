@@ -7,6 +7,7 @@
 
 #include "../media_fixture.h"
 #include "support/files.h"
+#include "support/paths.h"
 
 namespace oasis::media {
 namespace {
@@ -52,7 +53,7 @@ struct Film {
 
 struct Coded {
   const char* name;  // the file name
-  const char* options;
+  std::string options;
   // False if the video has no key frames after the first, or if none are recorded.
   bool sought = true;
 };
@@ -75,7 +76,7 @@ class RandomAccess : public MediaTest {
 class RandomAccessTo : public RandomAccess, public ::testing::WithParamInterface<Coded> {};
 
 TEST_P(RandomAccessTo, GivesTheFramesOfTheSequence) {
-  const std::string path = make(GetParam().name, kMoving + std::string(GetParam().options));
+  const std::string path = make(GetParam().name, kMoving + GetParam().options);
   const Film film(path);
   ASSERT_GE(film.frames.size(), 60U);
   EXPECT_EQ(film.key_frames.size() > 1, GetParam().sought) << film.key_frames.size();
@@ -107,7 +108,8 @@ INSTANTIATE_TEST_SUITE_P(
         Coded{"vp9.webm", "-c:v libvpx-vp9 -g 20 -deadline realtime -cpu-used 8"},
         Coded{"av1.mkv", "-c:v libsvtav1 -g 20 -preset 12"},
         // The FFmpeg of conda-forge has no Theora encoder.
-        Coded{"theora.ogv", "-i " OASIS_SOURCE_DIR "/tests/clips/theora.ogv -map 1:v -c copy"},
+        Coded{"theora.ogv",
+              "-i " + test::source_dir() + "/tests/clips/theora.ogv -map 1:v -c copy"},
         Coded{"lossless.mkv", "-c:v ffv1"}, Coded{"stream.h264", "-c:v libx264 -g 20"},
         Coded{"refreshed.mkv", "-c:v libx264 -x264-params intra-refresh=1:keyint=20",
               /*sought=*/false},

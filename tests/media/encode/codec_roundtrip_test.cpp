@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "oasis/core/error.h"
+#include "support/paths.h"
 
 namespace oasis::media {
 namespace {
@@ -217,7 +218,7 @@ TEST(CodecRoundtrip, RepeatsItselfInEveryProcess) {
     const std::string command = fmt::format(
         "env -u GTEST_TOTAL_SHARDS -u GTEST_SHARD_INDEX MALLOC_PERTURB_={} '{}/media_test' "
         "--gtest_filter=CodecRoundtrip.PrintsAHash",
-        fill, OASIS_BIN_DIR);
+        fill, test::bin_dir());
     std::FILE* pipe = popen(command.c_str(), "r");
     ASSERT_NE(pipe, nullptr);
     std::string hash;

@@ -14,6 +14,7 @@
 #include "infer/stabiliser.h"
 #include "mocked_gpu.h"
 #include "model/flashvsr/flashvsr.h"
+#include "support/paths.h"
 
 // Tests properties of frame processing on a GPU that the programs' output does not reveal.
 
@@ -58,7 +59,7 @@ TEST(GpuPath, AModelEndsWithoutGoingToTheHost) {
 }
 
 TEST(GpuPath, NothingWaitsForTheMotionOfFrames) {
-  const auto shipped = std::filesystem::path(OASIS_SOURCE_DIR) / "models" / "oasis-tiny";
+  const auto shipped = std::filesystem::path(test::source_dir()) / "models" / "oasis-tiny";
   expect_no_waits(*load(shipped, test::mocked_gpu()), settings_of(5, 2, {}));
 }
 

@@ -8,6 +8,7 @@
 #include "jobs/plan/job_plan.h"
 #include "model/realesrgan/convert.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 
 namespace oasis::distill {
 namespace {
@@ -16,7 +17,7 @@ using GpuDistillation = test::FolderTest;
 
 TEST_F(GpuDistillation, TrainsTheStudentOfTheCpu) {
   const LikeOptions like{"bicubic", folder_ / "start", LearningPlan{20, 4}};
-  realesrgan::convert_realesrgan(OASIS_SOURCE_DIR "/tests/model/realesrgan/small_compact.param",
+  realesrgan::convert_realesrgan(test::source_dir() + "/tests/model/realesrgan/small_compact.param",
                                  like.start);
   const auto weights = [](const std::filesystem::path& model) {
     std::vector<at::Tensor> all;
@@ -27,7 +28,7 @@ TEST_F(GpuDistillation, TrainsTheStudentOfTheCpu) {
   };
   const auto update_on = [&](const std::string& device) {
     jobs::FileOptions video;
-    video.input = OASIS_SOURCE_DIR "/samples/sample.mp4";
+    video.input = test::source_dir() + "/samples/sample.mp4";
     video.output = folder_ / (device + ".mkv");
     video.reading.filter = "scale=32:24";
     video.range.end_frame = 5;

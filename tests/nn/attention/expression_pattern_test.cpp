@@ -8,6 +8,7 @@
 #include "nn/attention/pattern_cost.h"
 #include "random_masks.h"
 #include "support/folder_test.h"
+#include "support/paths.h"
 
 namespace oasis::nn {
 namespace {
@@ -190,7 +191,7 @@ TEST_F(DefinedHeadMap, ErrorsNameTheLine) {
 }
 
 TEST(ExamplePatterns, WorkOnAnyGrid) {
-  const HeadMap map = read_head_map(OASIS_SOURCE_DIR "/examples/patterns/head_map.yaml", 3, 4);
+  const HeadMap map = read_head_map(test::source_dir() + "/examples/patterns/head_map.yaml", 3, 4);
   EXPECT_EQ(defined_patterns(map).size(), 5U);
   for (const std::string& entry : defined_patterns(map)) {
     EXPECT_EQ(BlockMask(find_pattern(entry), {1, 1, 1}, at::kCPU).pairs(), 1) << entry;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "oasis/nn/attention_pattern.h"
+#include "support/paths.h"
 #include "support/programs.h"
 
 namespace oasis::test {
@@ -21,9 +22,9 @@ struct RandomMask {
 };
 
 inline std::vector<RandomMask> random_masks(int seed, int count, const TokenGrid& grid) {
-  const Finished python = run_shell(fmt::format(
-      "python3 '" OASIS_SOURCE_DIR "/tests/nn/attention/random_masks.py' {} {} {} {} {}", seed,
-      count, grid.frames, grid.rows, grid.cols));
+  const Finished python =
+      run_shell(fmt::format("python3 '{}/tests/nn/attention/random_masks.py' {} {} {} {} {}",
+                            source_dir(), seed, count, grid.frames, grid.rows, grid.cols));
   EXPECT_EQ(python.status, 0) << python.output;
   std::vector<RandomMask> masks;
   std::istringstream lines(python.output);

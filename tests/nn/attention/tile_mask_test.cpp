@@ -9,6 +9,7 @@
 #include "nn/attention/mask/key_finder.h"
 #include "oasis/nn/head_map.h"
 #include "random_masks.h"
+#include "support/paths.h"
 
 namespace oasis::nn {
 namespace {
@@ -62,7 +63,7 @@ TEST(TileMask, HoldsEachPairOfAnyMaskOnceAndBeatsPlainBlocks) {
 }
 
 TEST(TileMask, TheExamplesComputeNoMorePairsThanPlainBlocks) {
-  const HeadMap map = read_head_map(OASIS_SOURCE_DIR "/examples/patterns/head_map.yaml", 3, 4);
+  const HeadMap map = read_head_map(test::source_dir() + "/examples/patterns/head_map.yaml", 3, 4);
   // Upper bounds on the computed pairs, as a fraction of plain block-sparse attention. Gathered
   // tiles must keep their advantage.
   const std::map<std::string, double> most = {{"temporal", 0.2},

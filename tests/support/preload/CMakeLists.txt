@@ -1,16 +1,13 @@
 # The library that support/file_steps.h preloads into programs. Without oasis_flags, which may add a sanitizer.
 add_library(oasis_file_hooks MODULE file_hooks.cpp)
 target_link_libraries(oasis_file_hooks PRIVATE ${CMAKE_DL_LIBS})
-target_compile_definitions(oasis_test_support PRIVATE OASIS_FILE_HOOKS="$<TARGET_FILE:oasis_file_hooks>")
 add_dependencies(oasis_test_support oasis_file_hooks)
 
 add_library(oasis_no_chmod MODULE no_chmod.cpp)
-target_compile_definitions(train_test PRIVATE OASIS_NO_CHMOD="$<TARGET_FILE:oasis_no_chmod>")
 add_dependencies(train_test oasis_no_chmod)
 
 if(TARGET jobs_test)
   add_library(oasis_three_cpus MODULE three_cpus.cpp)
   target_link_libraries(oasis_three_cpus PRIVATE ${CMAKE_DL_LIBS})
-  target_compile_definitions(jobs_test PRIVATE OASIS_THREE_CPUS="$<TARGET_FILE:oasis_three_cpus>")
   add_dependencies(jobs_test oasis_three_cpus)
 endif()

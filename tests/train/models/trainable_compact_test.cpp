@@ -9,6 +9,7 @@
 #include "checkpoint/safetensors.h"
 #include "model/realesrgan/convert.h"
 #include "oasis/core/error.h"
+#include "support/paths.h"
 #include "train/trainer.h"
 
 namespace oasis::train {
@@ -57,7 +58,7 @@ TEST_F(CompactTraining, ANewNetworkRepeatsPixels) {
 TEST_F(CompactTraining, SeesAPublishedNetworkAsInferenceDoesAndSavesItWhole) {
   const fs::path start = scratch_ / "start";
   realesrgan::convert_realesrgan(
-      fs::path(OASIS_SOURCE_DIR) / "tests/model/realesrgan/small_compact.param", start);
+      fs::path(test::source_dir()) / "tests/model/realesrgan/small_compact.param", start);
   TrainableCompact model(start, {}, 1, c10::kCPU, at::kFloat);
   model.save(scratch_ / "saved", {model.trained().begin(), model.trained().end()}, {}, "a test");
   const at::Tensor lq = at::rand({2, 3, 2, 9, 11}) * 2 - 1;
@@ -142,7 +143,7 @@ TEST_F(CompactTraining, SeesASampleFromAnotherPlaceOnEachTime) {
 TEST_F(CompactTraining, RefusesAnotherNetwork) {
   const fs::path start = scratch_ / "large";
   realesrgan::convert_realesrgan(
-      fs::path(OASIS_SOURCE_DIR) / "tests/model/realesrgan/small_rrdb.param", start);
+      fs::path(test::source_dir()) / "tests/model/realesrgan/small_rrdb.param", start);
   EXPECT_THROW(TrainableCompact(start, {}, 1, c10::kCPU, at::kFloat), Error);
 }
 

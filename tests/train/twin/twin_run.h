@@ -19,6 +19,7 @@
 #include "checkpoint/safetensors.h"
 #include "data/packed_samples.h"
 #include "model/oasis/oasis_model.h"
+#include "support/paths.h"
 #include "support/programs.h"
 #include "train/run/training_log.h"
 
@@ -78,7 +79,7 @@ class TwinRun {
   }
 
  private:
-  static constexpr const char* kFixtures = OASIS_SOURCE_DIR "/tests/train/twin/";
+  static inline const std::string kFixtures = test::source_dir() + "/tests/train/twin/";
 
   void run(const std::string& command) const {
     const auto [status, output] = test::run_shell(command, folder_ / "");
@@ -149,7 +150,7 @@ class TwinRun {
     std::ofstream(folder_ / "heads.yaml")
         << Json{{"format", 1}, {"window", {3, 5, 5}}, {"layers", setup_.at("heads")}};
     std::ofstream(folder_ / "twin.yaml") << Json{
-        {"base", OASIS_SOURCE_DIR "/configs/stage1.yaml"},
+        {"base", test::source_dir() + "/configs/stage1.yaml"},
         {"output", "run"},
         {"start", "start"},
         {"projector_init", "keep"},
