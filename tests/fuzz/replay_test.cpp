@@ -7,13 +7,21 @@
 #include <string_view>
 
 #include "support/files.h"
+#include "support/paths.h"
+#include "support/programs.h"
+#include "support/temporary_folder.h"
 #include "targets.h"
 
 namespace oasis::fuzz {
 namespace {
 
 void replay(const char* name, void (*target)(std::string_view)) {
-  const auto corpus = std::filesystem::path(OASIS_SOURCE_DIR) / "tests/fuzz/corpus" / name;
+  const std::string named_inputs = test::source_dir() + "/tests/fuzz/corpus/" + name;
+  const test::TemporaryFolder folder;
+  const std::filesystem::path& corpus = folder.path();
+  const auto unpacked = test::run_shell("tar -xzf '" + named_inputs + ".tar.gz'", corpus);
+  ASSERT_EQ(unpacked.status, 0) << unpacked.output;
+  if (std::filesystem::exists(named_inputs)) std::filesystem::copy(named_inputs, corpus);
   ASSERT_FALSE(std::filesystem::is_empty(corpus));
   for (const auto& entry : std::filesystem::directory_iterator(corpus)) {
     const std::string input = test::read_file(entry.path());

@@ -4,7 +4,7 @@
 
 /// One entry point per parser, shared by the libFuzzer programs and the replay test. Each returns
 /// if the parser accepts the input or throws `oasis::Error`. Any other outcome is a finding.
-/// `fuzz_NAME` has its inputs in `corpus/NAME`.
+/// `fuzz_NAME` has its inputs in `corpus/NAME.tar.gz`, and its findings in `corpus/NAME/`.
 namespace oasis::fuzz {
 
 /// A safetensors file. Input that starts with a brace is also read as a shard index, and as a
