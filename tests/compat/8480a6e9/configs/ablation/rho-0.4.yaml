@@ -1,4 +1,0 @@
-# 40% of the heads global (Fig. 10).
-base: routed.yaml
-output: runs/ablation/rho-0.4
-rho: 0.4

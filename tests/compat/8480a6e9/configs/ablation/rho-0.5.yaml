@@ -1,4 +1,0 @@
-# 50% of the heads global (Fig. 10).
-base: routed.yaml
-output: runs/ablation/rho-0.5
-rho: 0.5

@@ -1,4 +1,0 @@
-# The first half of both-stages.yaml.
-base: stage1.yaml
-output: runs/ablation/both-stages-first
-train: {steps: 15000}

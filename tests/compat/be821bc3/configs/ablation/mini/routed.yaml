@@ -1,4 +1,0 @@
-# Table 3a: the heads are routed before training.
-base: baseline.yaml
-output: runs/ablation/mini/routed
-head_map: start

@@ -1,4 +1,0 @@
-# 20% of the heads global (Fig. 10).
-base: routed.yaml
-output: runs/ablation/rho-0.2
-rho: 0.2

@@ -1,4 +1,0 @@
-# 60% of the heads global (Fig. 10).
-base: routed.yaml
-output: runs/ablation/rho-0.6
-rho: 0.6

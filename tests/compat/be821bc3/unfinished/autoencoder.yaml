@@ -1,9 +1,0 @@
-base: mini-autoencoder.yaml
-output: autoencoder
-precision: fp32
-train: {steps: 4, validation_frames: 5}
-batch: {global: 1, micro: 1}
-data: {train: videos, frames: 5, width: 64, height: 64, margin: 1, extra_frames: 0, threads: 1}
-degradation: bicubic
-optimizer: {warmup: 1, schedule: constant, ema: off}
-start: base

@@ -1,4 +1,0 @@
-# The degradations of stage 1 alone.
-base: baseline.yaml
-output: runs/ablation/stage1
-degradation: stage1

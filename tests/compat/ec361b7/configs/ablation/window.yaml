@@ -1,4 +1,0 @@
-# All heads window.
-base: baseline.yaml
-output: runs/ablation/window
-head_map: all_window
