@@ -162,17 +162,16 @@ std::vector<model::Stage> CutStep::parts() {
   const double dit_back = config_.recompute == Recompute::off ? 2 : 3;
   const double decoder_back =
       (frozen_decoder ? 1 : 2) + (frozen_decoder && config_.recompute == Recompute::all ? 1 : 0);
-  std::vector<model::Stage> all = {
-      {"encode", 0,
-       [this] {
-         if (config_.loss.latent > 0) target_ = model_->encode(hq_);
-       }},
-      {"DiT forward", dit,
-       [this] {
-         latent_ = model_->restore(lq_);
-         latent_leaf_ = latent_.detach().set_requires_grad(true);
-         finite_ = at::ones({}, hq_.options().dtype(at::kBool));
-       }},
+  std::vector<model::Stage> all = {{"encode", 0,
+                                    [this] {
+                                      if (config_.loss.latent > 0) target_ = model_->encode(hq_);
+                                    }},
+                                   {"DiT forward", dit, [this] {
+                                      latent_ = model_->restore(lq_);
+                                      latent_leaf_ = latent_.detach().set_requires_grad(true);
+                                      finite_ = at::ones({}, hq_.options().dtype(at::kBool));
+                                    }}};
+  const std::vector<model::Stage> with_frames = {
       {"decoder forward", decoder,
        [this] {
          video_ = model_->decode(latent_leaf_, lq_);
@@ -181,22 +180,20 @@ std::vector<model::Stage> CutStep::parts() {
       {"pixels, latent", 0, [this] { add_loss(*pixels_); }},
       {"LPIPS", 0, [this] { add_loss(*lpips_); }},
       {"flow, warp", 0, [this] { add_loss(*warp_); }},
-      {"decoder backward", decoder_back * decoder,
-       [this] {
+      {"decoder backward", decoder_back * decoder, [this] {
          video_.backward(video_leaf_.grad());
          video_ = video_leaf_ = at::Tensor();
-       }},
-      {"DiT backward", dit_back * dit,
-       [this] {
-         latent_.backward(latent_leaf_.grad());
-         latent_ = latent_leaf_ = target_ = at::Tensor();
-       }},
-      {"optimizer", 0, [this] { report_ = optimizer_->step(gradients_->finish()); }}};
-  if (!config_.is_latent_only()) return all;
-  std::erase_if(all, [](const model::Stage& part) {
-    return part.name.starts_with("decoder") || part.name == "LPIPS" || part.name == "flow, warp";
-  });
-  std::ranges::find(all, "pixels, latent", &model::Stage::name)->name = "latent";
+       }}};
+  if (config_.is_latent_only()) {
+    all.push_back({"latent", 0, [this] { add_loss(*pixels_); }});
+  } else {
+    all.insert(all.end(), with_frames.begin(), with_frames.end());
+  }
+  all.push_back({"DiT backward", dit_back * dit, [this] {
+                   latent_.backward(latent_leaf_.grad());
+                   latent_ = latent_leaf_ = target_ = at::Tensor();
+                 }});
+  all.push_back({"optimizer", 0, [this] { report_ = optimizer_->step(gradients_->finish()); }});
   return all;
 }
 
