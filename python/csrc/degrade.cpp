@@ -7,8 +7,9 @@
 
 #include "arguments.h"
 #include "call_scope.h"
-#include "config/shipped_config.h"
-#include "degrade/options.h"
+#include "config/degradation_file.h"
+#include "degrade/read_options.h"
+#include "oasis/core/error.h"
 #include "oasis/degrade/pipeline.h"
 
 namespace oasis::python {
@@ -16,10 +17,16 @@ namespace {
 
 degrade::Pipeline find_pipeline(const std::string& name) {
   if (std::filesystem::is_regular_file(name)) return degrade::Pipeline::from_file(name);
-  const auto shipped = config::find_shipped_config("degrade/" + name);
-  TORCH_CHECK_VALUE(!shipped.empty(), "pipeline must be stage1, stage2, realbasicvsr, light or a ",
-                    "YAML file, but is '", name, "'");
-  return degrade::Pipeline::from_file(shipped);
+  std::string found;
+  try {
+    found = config::find_degradation(name);
+  } catch (const Error&) {
+    found.clear();  // Python reports a wrong argument as ValueError.
+  }
+  TORCH_CHECK_VALUE(!found.empty() && found != "bicubic",
+                    "pipeline must be stage1, stage2, realbasicvsr, light or a YAML file, but is '",
+                    name, "'");
+  return degrade::Pipeline(degrade::named_options(found));
 }
 
 at::Tensor degrade_clip(const at::Tensor& hq, const std::string& name, std::int64_t seed) {

@@ -47,13 +47,15 @@ bool decode_value(const YamlValue& value, std::vector<T>& result) {
 
 /// What `base: name` means in `file`: another file relative to it, or else a bundled one.
 std::filesystem::path find_base(const std::filesystem::path& file,
-                                const std::filesystem::path& name) {
+                                const std::filesystem::path& name,
+                                const std::filesystem::path& bundled_folder) {
   std::filesystem::path beside = file.parent_path() / name;
   std::error_code error;
   if (std::filesystem::exists(beside, error) && !std::filesystem::equivalent(beside, file, error)) {
     return beside;
   }
-  const std::filesystem::path shipped = find_shipped_config(name);
+  std::filesystem::path shipped = find_shipped_config(bundled_folder / name);
+  if (shipped.empty()) shipped = find_shipped_config(name);
   return shipped.empty() ? beside : shipped;
 }
 
@@ -71,7 +73,8 @@ ConfigNode::ConfigNode(std::unique_ptr<State> state) : state_(std::move(state)) 
 ConfigNode::~ConfigNode() = default;
 ConfigNode::ConfigNode(ConfigNode&&) noexcept = default;
 
-ConfigNode ConfigNode::load_with_base(const std::filesystem::path& path, int depth) {
+ConfigNode ConfigNode::load_with_base(const std::filesystem::path& path,
+                                      const std::filesystem::path& bundled_folder, int depth) {
   ConfigNode root =
       parse(read_bounded_file(path, limits::kYamlBytes, "YAML", ExitCode::usage), path.string());
   if (!root.has("base")) return root;
@@ -81,7 +84,8 @@ ConfigNode ConfigNode::load_with_base(const std::filesystem::path& path, int dep
         fmt::format("'base' is nested deeper than the limit of {} files; do they form a cycle?",
                     limits::kYamlBases));
   }
-  const std::filesystem::path base_path = find_base(path, path_from(root.text("base")));
+  const std::filesystem::path base_path =
+      find_base(path, path_from(root.text("base")), bundled_folder);
   if (std::error_code error; !std::filesystem::exists(base_path, error)) {
     root.fail("base", fmt::format("the base {} does not exist, and no bundled file has that name",
                                   base_path.string()));
@@ -90,15 +94,16 @@ ConfigNode ConfigNode::load_with_base(const std::filesystem::path& path, int dep
     // Reading a pipe or /dev/stdin may block for ever.
     root.fail("base", fmt::format("the base {} is not a regular file", base_path.string()));
   }
-  const ConfigNode base = load_with_base(base_path, depth + 1);
+  const ConfigNode base = load_with_base(base_path, bundled_folder, depth + 1);
   root.state_->node->mapping.remove("base");
   root.state_->node = inherit(*root.state_->node, *base.state_->node);
   return root;
 }
 
 ConfigNode ConfigNode::load(const std::filesystem::path& path,
-                            const std::vector<std::string>& overrides) {
-  ConfigNode root = load_with_base(path, 0);
+                            const std::vector<std::string>& overrides,
+                            const std::filesystem::path& bundled_folder) {
+  ConfigNode root = load_with_base(path, bundled_folder, 0);
   for (const std::string& assignment : overrides) apply_override(*root.state_->node, assignment);
   return root;
 }

@@ -33,9 +33,11 @@ class ConfigNode {
  public:
   /// `base: other.yaml` in the file adds what only that one has, mappings joined key by key; its
   /// place is relative to the file, or else it is a bundled file. The values of `overrides`,
-  /// "a.b=c" with c in YAML, are put in place of the file's or added to them.
+  /// "a.b=c" with c in YAML, are put in place of the file's or added to them. A bundled base
+  /// is first looked for in `configs/BUNDLED_FOLDER`.
   static ConfigNode load(const std::filesystem::path& path,
-                         const std::vector<std::string>& overrides = {});
+                         const std::vector<std::string>& overrides = {},
+                         const std::filesystem::path& bundled_folder = {});
   /// `name` stands for the file in messages.
   static ConfigNode parse(const std::string& text, const std::string& name);
   ~ConfigNode();
@@ -109,7 +111,8 @@ class ConfigNode {
  private:
   struct State;
   explicit ConfigNode(std::unique_ptr<State> state);
-  static ConfigNode load_with_base(const std::filesystem::path& path, int depth);
+  static ConfigNode load_with_base(const std::filesystem::path& path,
+                                   const std::filesystem::path& bundled_folder, int depth);
   /// Throws if the key is not there, and names the one that may be meant by it.
   void require(const std::string& key) const;
   template <typename T>

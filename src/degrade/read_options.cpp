@@ -6,6 +6,7 @@
 #include <limits>
 #include <utility>
 
+#include "config/degradation_file.h"
 #include "config/words.h"
 #include "degrade/operator_names.h"
 
@@ -251,7 +252,7 @@ DegradationOptions read_options(const ConfigNode& block, const DegradationOption
 }
 
 DegradationOptions load_options(const std::filesystem::path& file) {
-  const ConfigNode root = ConfigNode::load(file);
+  const ConfigNode root = config::load_degradation(file);
   DegradationOptions options = read_options(root.child("degradation"));
   root.reject_unknown();
   return options;

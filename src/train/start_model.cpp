@@ -6,6 +6,7 @@
 #include "catalogue/locate_model.h"
 #include "catalogue/saved_runs.h"
 #include "catalogue/usual_paths.h"
+#include "config/degradation_file.h"
 #include "config/shipped_config.h"
 #include "core/files/home_path.h"
 #include "model/family.h"
@@ -134,7 +135,7 @@ void apply_scale(const config::ConfigNode& root, TrainConfig& config) {
   const std::string& name = config.degradation;
   if (name == "stage1" || name == "stage2" || name == "bicubic") return;
   const std::int64_t scale =
-      config::ConfigNode::load(name).child("degradation").integer("scale", config.scale);
+      config::load_degradation(name).child("degradation").integer("scale", config.scale);
   if (scale == config.scale) return;
   root.fail("degradation",
             fmt::format("{} has scale {}, but the model is x{}: remove its key scale{}", name,

@@ -259,7 +259,8 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
   read_batch(section("batch"), config);
   config.data =
       read_data(supplied.samples ? section("data") : root.child("data"), supplied.samples, missing);
-  if (!supplied.samples || root.has("degradation")) config.degradation = read_degradation(root);
+  if (!supplied.samples || root.has("degradation"))
+    config.degradation = read_degradation(root, file);
   const bool pretrains = config.pretrain != Pretraining::off;
   config.loss =
       read_loss(root.child("loss"), config.trains_oasis() || pretrains, supplied.losses, missing);

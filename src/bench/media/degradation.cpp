@@ -7,6 +7,7 @@
 #include <opencv2/imgproc.hpp>
 
 #include "bench/benchmarks.h"
+#include "config/degradation_file.h"
 #include "core/interrupt.h"
 #include "data/media/clip_frames.h"
 #include "degrade/pipeline.h"
@@ -55,8 +56,9 @@ degrade::Frames read_clip(const DegradeBench& options) {
 }  // namespace
 
 Json measure_degradation(const DegradeBench& options) {
-  const degrade::Pipeline pipeline(options.config.empty() ? degrade::stage_options(options.stage)
-                                                          : degrade::load_options(options.config));
+  const degrade::Pipeline pipeline(
+      options.config.empty() ? degrade::stage_options(options.stage)
+                             : degrade::named_options(config::find_degradation(options.config)));
   const auto hq = options.input.empty() ? drifting_texture(options) : read_clip(options);
   const auto draws = static_cast<std::size_t>(options.draws);
   std::vector<double> clips(draws);

@@ -12,6 +12,7 @@
 #include "catalogue/saved_runs.h"
 #include "catalogue/usual_paths.h"
 #include "cli/common_options.h"
+#include "config/degradation_file.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
 #include "core/program.h"
@@ -95,9 +96,8 @@ void add_video_options(CLI::App& app, routing::RouteOptions& options, RawOptions
   auto* lq = app.add_flag("--lq", options.clip.lq,
                           "The videos are already low-quality: do not degrade or downscale them");
   app.add_option("--degrade", options.degradation,
-                 "Degradation of the videos: bicubic (x4 downscale, default), stage1 or stage2 as "
-                 "in training, or a YAML file with a 'degradation' block")
-      ->check(CLI::IsMember({"bicubic", "stage1", "stage2"}) | CLI::ExistingFile)
+                 "Degradation of the videos: bicubic (x4 downscale, default), or a name or YAML "
+                 "file as in training, such as stage1")
       ->option_text("NAME")
       ->excludes(lq);
   app.add_option("--crop", raw.crop,
@@ -195,6 +195,7 @@ std::vector<routing::HeadPlace> read_heads(const std::string& text) {
 void interpret(const RawOptions& raw, routing::RouteOptions& options) {
   options.heads = read_heads(raw.heads);
   auto& clip = options.clip;
+  options.degradation = config::find_degradation(options.degradation);
   const std::string& name = options.degradation;
   clip.seed = options.seed;
   clip.stage = name == "stage2" ? 2 : 1;

@@ -65,6 +65,7 @@ void add_pack_options(CLI::App& app, PackOptions& options) {
 
 int check_data(const train::TrainConfig& config, const JsonOutput& output) {
   const bool as_text = output.prints_text();
+  train::make_pipeline(config);  // refuses a degradation that training would refuse
   train::TrainConfig thorough = config;
   thorough.data.train_options.check = thorough.data.validation_options.check =
       data::ContentCheck::all;

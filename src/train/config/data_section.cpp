@@ -1,14 +1,12 @@
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
-#include <set>
 #include <string_view>
 
 #include "catalogue/usual_paths.h"
+#include "config/degradation_file.h"
 #include "config/read_value.h"
-#include "config/shipped_config.h"
 #include "core/files/home_path.h"
-#include "core/program.h"
+#include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/config/sections.h"
 
@@ -16,19 +14,6 @@ namespace oasis::train {
 
 using config::ConfigNode;
 namespace fs = std::filesystem;
-
-namespace {
-
-std::set<std::string> degradation_names() {
-  std::set<std::string> names = {"bicubic", "stage1", "stage2"};
-  std::error_code none_shipped;
-  for (const auto& file : fs::directory_iterator(shipped_path("configs/degrade"), none_shipped)) {
-    if (file.path().extension() == ".yaml") names.insert(file.path().stem());
-  }
-  return names;
-}
-
-}  // namespace
 
 void read_frames(const ConfigNode& node, const std::string& key, std::int64_t& frames) {
   read(node, key, frames, 1);
@@ -103,15 +88,13 @@ DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing)
   return data;
 }
 
-std::string read_degradation(const ConfigNode& node) {
+std::string read_degradation(const ConfigNode& node, const fs::path& file) {
   const std::string name = node.text("degradation");
-  std::string word = config::small_letters(name);
-  if (word == "stage1" || word == "stage2" || word == "bicubic") return word;
-  if (fs::exists(path_from(name)) && !fs::is_directory(path_from(name))) return path_from(name);
-  const fs::path shipped = config::find_shipped_config("degrade/" + word);
-  if (!shipped.empty()) return shipped;
-  node.fail("degradation", fmt::format("degradation: '{}' is not an existing file or one of: {}",
-                                       name, fmt::join(degradation_names(), ", ")));
+  try {
+    return config::find_degradation(name, file);
+  } catch (const Error& error) {
+    node.fail("degradation", error.what());
+  }
 }
 
 }  // namespace oasis::train

@@ -26,7 +26,7 @@ std::filesystem::path existing(const config::ConfigNode& node, const std::string
 /// `has_samples` is true if the calling program supplies its own training samples.
 DataConfig read_data(const config::ConfigNode& node, bool has_samples, Missing& missing);
 
-std::string read_degradation(const config::ConfigNode& node);
+std::string read_degradation(const config::ConfigNode& node, const std::filesystem::path& file);
 
 /// `has_latent` is true if the model has a latent. `has_more` is true if the calling program adds
 /// its own loss terms.

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "config/config_node.h"
+
+// How every program finds a degradation.
+namespace oasis::config {
+
+/// Returns "bicubic", "stage1", "stage2" or the path of a file. Other names are tried as a path, in
+/// the bundled `configs/degrade/`, and beside `configuration`, the file that names the degradation.
+/// Warns once if a different file beside it goes unused. Throws `oasis::Error` (usage).
+std::string find_degradation(const std::string& name,
+                             const std::filesystem::path& configuration = {});
+
+/// Loads a degradation file, whose `base` may be a bundled degradation.
+inline ConfigNode load_degradation(const std::filesystem::path& file) {
+  return ConfigNode::load(file, {}, "degrade");
+}
+
+}  // namespace oasis::config
