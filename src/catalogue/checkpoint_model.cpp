@@ -186,6 +186,7 @@ class CheckpointModel final : public model::CheckpointFiles {
     about_.trained = about_.trained || recipe_.parts != train::TrainedParts::decoder ||
                      !about_.decoder->uses_latent();
     about_.provenance = train::run_provenance(state_.step, recipe_.stage, about_.name, teacher);
+    about_.origin = model::ModelOrigin{state_.step};
     try {
       train::set_head_map(about_, recipe_.head_map, start_.path);
     } catch (const Error& error) {
@@ -223,6 +224,7 @@ class CheckpointModel final : public model::CheckpointFiles {
             : train::TrainableCompact(start_, at::kCPU, at::kFloat);
     static_cast<model::ModelCard&>(about_) = network.trained_card(
         train::run_provenance(state_.step, recipe_.stage, network.origin(), teacher));
+    about_.origin = model::ModelOrigin{state_.step};
     FileSource file{.layout = layout_of(network.trained()), .kind = kind_in_use()};
     file.prefix = "network.";
     for (auto& item : file.layout) item.first.erase(0, file.prefix.size());

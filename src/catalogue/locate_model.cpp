@@ -14,6 +14,7 @@
 #include "core/files/home_path.h"
 #include "model/family.h"
 #include "oasis/core/log.h"
+#include "trainable/legacy_facts.h"
 #include "trainable/run_origin.h"
 #include "trainable/saved_state.h"
 
@@ -76,7 +77,7 @@ void warn_of_outdated_model(const fs::path& folder) {
   if (run.empty()) return;
   const std::vector<std::int64_t> steps = train::checkpoint_steps(run / "checkpoints");
   if (steps.empty()) return;
-  const std::int64_t step = train::step_in_provenance(model::ModelFolder(folder).card.provenance);
+  const std::int64_t step = train::origin_of(model::ModelFolder(folder).card).step.value_or(0);
   if (step == 0 || step >= steps.back()) return;
   static std::mutex mutex;
   static std::set<std::pair<fs::path, std::int64_t>> reported;

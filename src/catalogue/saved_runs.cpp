@@ -14,6 +14,7 @@
 #include "catalogue/checkpoint_recipe.h"
 #include "model/family.h"
 #include "oasis/core/log.h"
+#include "trainable/legacy_facts.h"
 
 namespace oasis::catalogue {
 namespace {
@@ -113,8 +114,7 @@ std::vector<SavedStep> saved_steps(const fs::path& run, bool with_best) {
   std::vector<SavedStep> steps;
   const auto add_folder = [&](const fs::path& folder) {
     if (!holds(folder, "model.yaml")) return;
-    steps.push_back(
-        {train::step_in_provenance(model::ModelFolder(folder).card.provenance), folder});
+    steps.push_back({train::origin_of(model::ModelFolder(folder).card).step.value_or(0), folder});
   };
   add_folder(run / "model");
   for (const std::int64_t step : train::checkpoint_steps(run / "checkpoints")) {
@@ -172,15 +172,7 @@ std::optional<model::ModelFolder> pinned_model(const fs::path& name) {
 }
 
 std::string reported_name(const model::ModelFolder& model) {
-  const std::string& provenance = model.card.provenance;
-  const auto says = [&](const std::string& text) {
-    return provenance.find(text) != std::string::npos;
-  };
-  const bool inherited =
-      (train::step_in_provenance(provenance) > 0 && says(" from " + model.card.name)) ||
-      says("; LoRA ") || says("; DiT imported") || says("; loaded and saved") ||
-      says("; trained by a user") || says("; decoder replaced");
-  return inherited ? model.path.string() : model.card.name;
+  return train::origin_of(model.card).inherits_name ? model.path.string() : model.card.name;
 }
 
 std::string advice_on_lost_start(const fs::path& checkpoint) {

@@ -24,6 +24,7 @@
 #include "model/wan/dit_lora.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "trainable/legacy_facts.h"
 
 namespace oasis::convert {
 namespace {
@@ -99,12 +100,18 @@ model::ModelDescription common_description(const std::vector<model::ModelFolder>
   return first;
 }
 
+void apply_credit(const model::Credit& stated, model::ModelCard& card) {
+  card.origin = train::origin_of(card);
+  if (!stated.name.empty()) card.origin->inherits_name = false;
+  card.take(stated);
+}
+
 /// A per-frame network is small, so it keeps its precision.
 void pack_frame_network(const model::ModelFolder& source, const PackOptions& options) {
   model::ModelCard card = source.card;
   StagedFolder folder(options.out);
   copy_weights(source, folder.path(), {});
-  card.take(options.credit);
+  apply_credit(options.credit, card);
   model::write_model_card(folder.path(), card);
   folder.finish();
   log::info("{}: {} in {}", options.out.string(), card.name, card.precision);
@@ -126,6 +133,7 @@ void initialise(const InitOptions& options) {
   auto about = options.like.empty() ? model::description_of_size(options.size)
                                     : model::read_model_description(options.like);
   about.provenance = "initial weights; not trained";
+  about.origin.reset();
   about.precision = options.precision;
   if (options.layers > 0 && options.layers != about.dit.layers) {
     about.dit.layers = options.layers;
@@ -171,6 +179,7 @@ void merge(const MergeOptions& options) {
   for (const char* file : {"dit.safetensors", "dit_ema.safetensors"}) {
     if (has_file(source, file)) write_merged(source, file, lora, options, folder.path());
   }
+  about.origin = model::ModelOrigin{train::origin_of(about).step};
   about.provenance += fmt::format("; LoRA {} merged", options.lora.filename().string());
   model::write_model_description(folder.path(), about);
   folder.finish();
@@ -225,7 +234,7 @@ void pack(const PackOptions& options) {
   copy_weights(source, folder.path(), {"projector", "dit", "decoder", "vae_encoder"});
   if (about.encodes_lq) model::copy_fixed_weights(source, folder.path());
   about.precision = options.precision;
-  about.take(options.credit);
+  apply_credit(options.credit, about);
   model::write_model_description(folder.path(), about);
   folder.finish();
   log::info("{}: {} in {}", options.out.string(), about.name, about.precision);

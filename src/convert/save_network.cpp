@@ -11,6 +11,7 @@
 #include "model/oasis/network.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
+#include "trainable/legacy_facts.h"
 
 namespace oasis::convert {
 
@@ -49,6 +50,7 @@ void save_network(const model::Network& network, const model::ModelFolder& sourc
   }
   about.precision = precision_name(parts.at("dit").begin()->second.scalar_type());
   about.trained = about.trained || as_trained;
+  about.origin = model::ModelOrigin{train::origin_of(about).step};
   about.provenance +=
       as_trained ? "; trained by a user's program" : "; loaded and saved again by a user's program";
   model::write_model_description(folder.path(), about);

@@ -29,6 +29,7 @@
 #include "model/wan/empty_prompt.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
+#include "trainable/legacy_facts.h"
 
 namespace oasis::convert {
 namespace {
@@ -384,6 +385,7 @@ void import_dit(const ImportOptions& options) {
   write_weights(folder.path() / "dit.safetensors", tensors, {});
   copy_all_but_dit(source, folder.path(), /*raw=*/false);
   about.precision = precision_name(stored_precision(tensors, {}));
+  about.origin = model::ModelOrigin{train::origin_of(about).step};
   about.provenance += "; DiT imported from another program";
   model::write_model_description(folder.path(), about);
   folder.finish();

@@ -1,6 +1,7 @@
 // Resolves the name of a degradation, and identifies its values for the records of packs and runs.
 #include <fmt/format.h>
 
+#include "config/degradation_file.h"
 #include "config/shipped_config.h"
 #include "degrade/named_sample.h"
 #include "degrade/read_options.h"
@@ -19,7 +20,7 @@ Named read_named(const std::string& name) {
   const std::filesystem::path file =
       is_stage(name) ? config::find_shipped_config("degrade/" + name).string() : name;
   if (!is_stage(name) || !file.empty()) {
-    return {load_options(file), config::ConfigNode::load(file).flattened()};
+    return {load_options(file), config::load_degradation(file).flattened()};
   }
   const auto root = config::ConfigNode::parse(name == "stage1" ? kStage1Text : kStage2Text,
                                               "the built-in " + name + ".yaml");
@@ -45,14 +46,15 @@ DegradationOptions stage_options(int stage) {
               fmt::format("degradation: there is no stage {}; choose 1 or 2", stage));
 }
 
-std::string recorded_name(const std::string& name) {
+std::uint32_t values_hash(const std::map<std::string, std::string>& values) {
   std::string text;
-  for (const auto& [key, value] : read_named(name).values) text.append(key).append(value);
+  for (const auto& [key, value] : values) text.append(key).append(value);
   std::erase(text, ' ');  // Spacing is up to the version of yaml-cpp.
-  std::string recorded = fmt::format("{} (values {:08x})", name, uid_of_name(text) >> 32);
-  // Up to version 0.5.0, records held only the names of the stages, which stood for these values.
-  if (recorded == "stage1 (values 6a396183)" || recorded == "stage2 (values 9d20387c)") return name;
-  return recorded;
+  return static_cast<std::uint32_t>(uid_of_name(text) >> 32);
+}
+
+std::uint32_t values_hash(const std::string& name) {
+  return name == "bicubic" ? 0 : values_hash(read_named(name).values);
 }
 
 }  // namespace oasis::degrade

@@ -21,7 +21,8 @@ DegradationOptions load_options(const std::filesystem::path& file);
 bool is_stage(const std::string& name);
 DegradationOptions named_options(const std::string& name);
 
-/// Returns `name` with a hash of its values, or alone if it is a stage with its released values.
-std::string recorded_name(const std::string& name);
+/// Identifies the values of a degradation and its bases, by name or as a flattened file.
+std::uint32_t values_hash(const std::string& name);
+std::uint32_t values_hash(const std::map<std::string, std::string>& values);
 
 }  // namespace oasis::degrade

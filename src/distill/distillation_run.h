@@ -11,7 +11,7 @@
 #include "distill/patches.h"
 #include "distill/teacher.h"
 #include "jobs/distillation_job.h"
-#include "train/trainer.h"
+#include "train/loop/training_loop.h"
 
 namespace oasis::distill {
 

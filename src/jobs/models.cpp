@@ -12,7 +12,7 @@
 #include "model/family.h"
 #include "model/model_files.h"
 #include "oasis/core/error.h"
-#include "trainable/run_origin.h"
+#include "trainable/legacy_facts.h"
 
 namespace oasis::jobs {
 namespace {
@@ -21,7 +21,7 @@ std::string steps_of_runs(const std::string& name, const std::vector<model::Mode
   std::string steps;
   for (auto folder = folders.begin(); const std::string& part : names_in(name)) {
     const bool of_run = folder->checkpoint || !catalogue::run_of_name(part).empty();
-    steps += fmt::format("{} ", of_run ? train::step_in_provenance(folder->card.provenance) : 0);
+    steps += fmt::format("{} ", of_run ? train::origin_of(folder->card).step.value_or(0) : 0);
     ++folder;
   }
   steps.pop_back();

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cstdint>
+#include <fstream>
 #include <string_view>
 
 #include "config/description.h"
@@ -65,7 +66,19 @@ ModelCard read_card(const ConfigNode& node) {
   card.scale = node.integer("scale", card.scale);
   if (!is_scale(card.scale)) node.fail("scale", "scale should be 1, 2, 3, 4 or 8");
   if (node.has("files")) card.files = read_files(node.child("files"));
+  if (node.has("origin")) {
+    const ConfigNode origin = node.child("origin");
+    card.origin = ModelOrigin{.inherits_name = origin.boolean("inherits_name")};
+    if (origin.has("step")) card.origin->step = origin.integer("step");
+    origin.reject_unknown();
+  }
   return card;
+}
+
+std::string origin_line(const ModelOrigin& origin) {
+  return fmt::format("origin: {{{}inherits_name: {}}}\n",
+                     origin.step ? fmt::format("step: {}, ", *origin.step) : "",
+                     origin.inherits_name);
 }
 
 }  // namespace
@@ -95,6 +108,7 @@ void write_model_card(const std::filesystem::path& folder, ModelCard card,
       "format: 1\nname: {:?}\ntrained: {}\nlicence: {:?}\nprovenance: {:?}\nprecision: {}\nscale: "
       "{}\n",
       card.name, card.trained, card.licence, card.provenance, card.precision, card.scale);
+  if (card.origin) text += origin_line(*card.origin);
   if (!card.network.empty()) {
     text += fmt::format("network: {}\n", card.network);
   } else if (card.family != "oasis") {
@@ -105,6 +119,15 @@ void write_model_card(const std::filesystem::path& folder, ModelCard card,
   for (const auto& [name, hash] : card.files) text += fmt::format("  {}: {}\n", name, hash);
 
   write_file(folder / "model.yaml", text);
+}
+
+void record_training_step(const std::filesystem::path& folder, std::int64_t step) {
+  std::string text;
+  std::getline(std::ifstream(folder / "model.yaml"), text, '\0');
+  const std::string line = origin_line({});
+  const std::size_t position = text.find(line);
+  if (position == std::string::npos) return;
+  write_file(folder / "model.yaml", text.replace(position, line.size(), origin_line({step})));
 }
 
 std::vector<FileStatus> verify_files(const ModelFolder& model) {

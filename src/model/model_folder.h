@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,12 @@ struct WeightBlend {
   double fraction = 0;           ///< of its weights
 };
 
+/// How a model was made from another one.
+struct ModelOrigin {
+  std::optional<std::int64_t> step = {};  ///< the step at which `oasis-train` wrote it
+  bool inherits_name = true;              ///< its name is still that of the other model
+};
+
 /// What every model folder says about itself in `model.yaml`, whatever it holds.
 struct ModelCard : Credit {
   bool trained = false;
@@ -31,6 +38,7 @@ struct ModelCard : Credit {
   std::string family = "oasis";              ///< one of `families()`
   std::int64_t scale = 4;
   WeightBlend blend = {};  ///< never stored
+  std::optional<ModelOrigin> origin = {};  ///< read it through `train::origin_of`
 };
 
 class CheckpointFiles;
@@ -59,6 +67,10 @@ struct ModelFolder {
 /// safetensors files that lie in the folder, and the lines of `architecture`.
 void write_model_card(const std::filesystem::path& folder, ModelCard card,
                       const std::string& architecture = {});
+
+/// Adds `step` to a `model.yaml` that was written with the default `ModelOrigin`, without hashing
+/// the weights again. Leaves any other folder as it is, such as that of a custom model.
+void record_training_step(const std::filesystem::path& folder, std::int64_t step);
 
 /// How a file of a model folder compares with the hash that model.yaml has of it.
 enum class FileState { good, changed, missing, unlisted };

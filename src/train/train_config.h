@@ -66,6 +66,8 @@ struct BestConfig {
   BestMetric metric = BestMetric::psnr;
   losses::LpipsNet lpips = losses::LpipsNet::alex;  ///< that of the loss, if it has one
   std::filesystem::path trunk, head;
+
+  std::string name() const { return best_metric_names()[static_cast<std::size_t>(metric)].first; }
 };
 
 /// The pixel term.
@@ -161,7 +163,7 @@ struct TrainConfig : ModelRecipe {
 
   DataConfig data;
   std::string degradation = "stage1";  ///< makes LQ clips: also "stage2", "bicubic" or a file
-  std::string degradation_values;      ///< the result of `check_degradation`
+  std::uint32_t degradation_hash = 0;  ///< the result of `check_degradation`
   LossConfig loss;
   AdamWOptions optimizer;
   std::optional<DistilConfig> distil;  ///< none: the decoder learns in the whole model

@@ -2,10 +2,9 @@
 #include <utility>
 
 #include "core/precision.h"
+#include "train/loop/training_loop.h"
 #include "train/precision.h"
-#include "train/run/finished_work.h"
 #include "train/run/run_session.h"
-#include "train/trainer.h"
 
 namespace oasis::train {
 
@@ -37,7 +36,6 @@ TrainingResult Trainer::run() {
     if (!std::exchange(session_->may_overwrite, false)) {
       refuse_to_overwrite(session_->output, "call Trainer::resume first");
     }
-    if (session_->placement.rank == 0) keep_finished_work(session_->output);
     result = loop_->run();
     if (session_->placement.rank == 0) write_report_page(session_->output);
     return 0;
@@ -46,5 +44,6 @@ TrainingResult Trainer::run() {
 }
 
 DryRun Trainer::dry_run() { return loop_->dry_run(); }
+RunScores Trainer::scores() const { return loop_->scores(); }
 
 }  // namespace oasis::train

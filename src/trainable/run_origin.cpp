@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdlib>
 #include <fstream>
 #include <iterator>
 
@@ -16,8 +15,6 @@
 namespace oasis::train {
 
 namespace fs = std::filesystem;
-
-constexpr std::string_view kTrainedBy = "trained by oasis-train: ";
 
 namespace {
 
@@ -92,13 +89,8 @@ std::string saved_head_map(const RunOrigin& origin, const fs::path& checkpoint) 
 
 std::string run_provenance(std::int64_t step, int stage, const std::string& start,
                            const std::string& teacher) {
-  return fmt::format("{}{} steps of stage {} from {}{}", kTrainedBy, step, stage, start,
+  return fmt::format("trained by oasis-train: {} steps of stage {} from {}{}", step, stage, start,
                      teacher.empty() ? "" : ", taught by " + teacher);
-}
-
-std::int64_t step_in_provenance(const std::string& provenance) {
-  if (!provenance.starts_with(kTrainedBy)) return 0;
-  return std::strtoll(provenance.c_str() + kTrainedBy.size(), nullptr, 10);
 }
 
 }  // namespace oasis::train

@@ -57,7 +57,4 @@ std::string saved_head_map(const RunOrigin& origin, const std::filesystem::path&
 std::string run_provenance(std::int64_t step, int stage, const std::string& start,
                            const std::string& teacher);
 
-/// Returns the step in a text from `run_provenance`, or 0 for any other text.
-std::int64_t step_in_provenance(const std::string& provenance);
-
 }  // namespace oasis::train

@@ -13,6 +13,7 @@
 #include "core/files/json_file.h"
 #include "core/files/write_file.h"
 #include "oasis/core/version.h"
+#include "trainable/legacy_facts.h"
 
 namespace oasis::train {
 namespace {
@@ -129,7 +130,10 @@ void write_state(const fs::path& folder, const TrainingState& state, int world) 
                      {"start_identity", state.origin.identity},
                      {"head_map", state.origin.head_map},
                      {"known_by_checksums", true},
-                     {"degradation", state.degradation},
+                     {"degradation", degradation_label(state.degradation)},
+                     {"degradation_name", state.degradation.name},
+                     {"degradation_hash", state.degradation.values_hash},
+                     {"validation", state.validation.value_or(ValidationRecord())},
                      {"config", state.config}};
   write_file(folder / "state.json",
              json.dump(1, ' ', false, Json::error_handler_t::replace) + "\n");
@@ -178,7 +182,12 @@ TrainingState read_state(const fs::path& folder) {
     state.origin.identity = json.value("start_identity", ModelIdentity());
     state.origin.head_map = json.value("head_map", "");
     state.known_by_checksums = json.value("known_by_checksums", false);
-    state.degradation = json.value("degradation", "");
+    if (json.contains("validation")) {
+      state.validation = json.at("validation").get<ValidationRecord>();
+      state.degradation = {json.at("degradation_name"), json.at("degradation_hash")};
+    } else {
+      state.degradation = legacy_degradation(json.value("degradation", ""), state.config);
+    }
     world = json.at("shards");
   } catch (const Json::exception& error) {
     throw Damaged(fmt::format("{}: cannot be read ({})", path.string(), error.what()));

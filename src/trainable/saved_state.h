@@ -8,6 +8,7 @@
 #include "checkpoint/safetensors.h"
 #include "checkpoint/state_dict.h"
 #include "oasis/core/error.h"
+#include "trainable/run_facts.h"
 #include "trainable/run_origin.h"
 
 namespace oasis::train {
@@ -32,7 +33,8 @@ struct TrainingState {
   /// those releases identified a checkpoint's model by the hashes of the model files rebuilt from
   /// it, and not by the checkpoint's checksums.
   bool known_by_checksums = true;
-  std::string degradation = {};  ///< identifies the degradation's values; empty up to 0.5.0
+  DegradationRecord degradation = {};
+  std::optional<ValidationRecord> validation = {};  ///< none up to 0.6.0
 };
 
 /// Thrown if a checkpoint, or a part of it, is corrupt.

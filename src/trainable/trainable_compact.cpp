@@ -119,6 +119,7 @@ model::ModelCard TrainableCompact::trained_card(const std::string& provenance) c
   card.trained = true;
   card.precision = "fp32";
   card.provenance = provenance;
+  card.origin.emplace();
   return card;
 }
 

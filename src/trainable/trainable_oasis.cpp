@@ -205,6 +205,7 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
   // A decoder that learnt alone does not make a trained model of the rest, where that matters.
   about.trained = about.trained || dit_learns_ || !about.decoder->uses_latent();
   about.provenance = provenance;
+  about.origin.emplace();
   model::write_model_description(folder, about);
 }
 

@@ -56,8 +56,8 @@ TEST(DegradationOptions, PresetsAreTheDefaultsOfTheStages) {
 
 // Packs and runs of earlier releases record only these names.
 TEST(DegradationOptions, TheShippedStagesHaveTheirReleasedValues) {
-  EXPECT_EQ(recorded_name("stage1"), "stage1");
-  EXPECT_EQ(recorded_name("stage2"), "stage2");
+  EXPECT_EQ(values_hash("stage1"), 0x6a396183U);
+  EXPECT_EQ(values_hash("stage2"), 0x9d20387cU);
   auto released = default_options();
   EXPECT_EQ(plans(stage_options(1)), plans(released));
   released.temporal = {0.1, 1.0, false, 0.1};

@@ -73,6 +73,8 @@ class Advice(unittest.TestCase):
         self.train("finetune.yaml", "run")
         log = self.folder / "run/log.csv"
         log.write_text("".join(line for line in log.read_text().splitlines(keepends=True) if "validation/weight" not in line))
+        state = self.folder / "run/checkpoints/step-00000002/state.json"
+        state.write_text(json.dumps({key: value for key, value in json.loads(state.read_text()).items() if key != "validation"}))
         self.assertIn("an earlier version scored step 0", self.train("finetune.yaml", "run", "train.steps=3"))
         self.assertIsNone(self.comparison("run"))
 

@@ -6,7 +6,7 @@
 
 #include "oasis/core/log.h"
 #include "tiny_training.h"
-#include "train/trainer.h"
+#include "train/loop/training_loop.h"
 
 namespace oasis::train {
 namespace {
@@ -50,7 +50,7 @@ TEST(BlurWatch, StartsAgainWhenTheValidationClipsChange) {
     curves["validation/sharpness"].emplace_back(step, is_new ? 0.1 : 0.4);
     curves["validation/sharpness_bicubic"].emplace_back(step, is_new ? 0.2 : 0.8);
     curves["validation/gain_db"].emplace_back(step, -1);
-    EXPECT_EQ(describe_blur(curves, {}).empty(), step < 6) << step;
+    EXPECT_EQ(describe_blur(curves, {}, is_new ? 3 : 0).empty(), step < 6) << step;
   }
 }
 

@@ -6,7 +6,7 @@
 
 #include "oasis/core/error.h"
 #include "tiny_training.h"
-#include "train/trainer.h"
+#include "train/loop/training_loop.h"
 
 namespace oasis::train {
 namespace {

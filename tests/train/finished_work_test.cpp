@@ -4,11 +4,11 @@
 #include "oasis/train/trainer.h"
 #include "saved_runs_fixture.h"
 #include "support/error_of.h"
+#include "train/run/run_results.h"
 
 namespace oasis::train {
 namespace {
 
-namespace fs = std::filesystem;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
@@ -40,8 +40,8 @@ TEST_F(FinishedWork, ABestModelWithoutCheckpointsIsSetAsideAndTheRunRestarts) {
 TEST_F(FinishedWork, ARunThatWasKilledBeforeItsFirstCheckpointRestartsQuietly) {
   train("--out run");
   expect(0,
-         "cd run && rm -r checkpoints report.html && mv model best && "
-         "sed -i 's/: 2 steps/: 0 steps/' best/model.yaml");
+         "cd run && rm -r checkpoints report.html run.json && mv model best && "
+         "sed -i 's/{step: 2/{step: 0/' best/model.yaml");
   EXPECT_THAT(train("--out run"), Not(HasSubstr("-before-")));
 }
 
@@ -58,7 +58,9 @@ TEST_F(FinishedWork, AModelThatIsNewerThanTheRemainingCheckpointsIsSetAside) {
 TEST_F(FinishedWork, ANewerBestModelIsSetAsideUnlessTheRunHasCrashed) {
   train("--out run --set train.steps=4");
   expect(0, "mv run/model run/best && rm -r " + kStep4 + " && cp -a run crashed");
-  fs::remove(folder_ / "crashed/report.html");
+  record_end(folder_ / "crashed", 2);
+  // Neither a file's date nor the provenance decides.
+  expect(0, "rm run/report.html && sed -i 's/: 4 steps/: 1 steps/' run/best/model.yaml");
   EXPECT_THAT(train("--out run --set train.steps=3"), HasSubstr("run/best-before-2"));
   EXPECT_THAT(train("--out crashed --set train.steps=3"), Not(HasSubstr("-before-")));
 }

@@ -6,8 +6,8 @@
 #include "model/bicubic_x4.h"
 #include "support/files.h"
 #include "tiny_training.h"
+#include "train/loop/training_loop.h"
 #include "train/memory_plan.h"
-#include "train/trainer.h"
 
 namespace oasis::train {
 namespace {

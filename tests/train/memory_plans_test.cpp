@@ -15,7 +15,7 @@
 #include "model/bicubic_x4.h"
 #include "model/parameters.h"
 #include "tiny_training.h"
-#include "train/trainer.h"
+#include "train/loop/training_loop.h"
 
 namespace oasis::train {
 namespace {

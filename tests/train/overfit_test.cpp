@@ -8,7 +8,7 @@
 #include "data/video_source.h"
 #include "model/oasis/oasis_model.h"
 #include "support/paths.h"
-#include "train/trainer.h"
+#include "train/loop/training_loop.h"
 
 // Learns one clip by heart: a trainer whose gradients are wrong, or do not reach some part, cannot.
 

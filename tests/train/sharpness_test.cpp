@@ -1,4 +1,4 @@
-#include "train/media/sharpness.h"
+#include "train/sharpness.h"
 
 #include <gtest/gtest.h>
 #include <torch/types.h>

@@ -7,8 +7,8 @@
 #include "file_size_limit.h"
 #include "oasis/core/error.h"
 #include "tiny_training.h"
+#include "train/loop/training_loop.h"
 #include "train/run/disk_space.h"
-#include "train/trainer.h"
 
 namespace oasis::train {
 namespace {

@@ -1,4 +1,4 @@
-#include "train/trainer.h"
+#include "train/loop/training_loop.h"
 
 #include <gtest/gtest.h>
 #include <torch/types.h>

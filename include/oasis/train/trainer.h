@@ -19,6 +19,7 @@ namespace oasis::train {
 
 class Comm;
 struct DryRun;
+struct RunScores;
 struct RunSession;
 struct TrainConfig;
 struct ValidationResult;
@@ -101,6 +102,8 @@ class Trainer {
           const Extensions& extensions = {});
   /// Runs three training steps without saving anything.
   DryRun dry_run();
+  /// The validation scores after `run`, on rank 0.
+  RunScores scores() const;
 
  private:
   class Loop;

@@ -10,6 +10,7 @@
 
 #include "catalogue/usual_paths.h"
 #include "cli/common_options.h"
+#include "cli/train/closing_advice.h"
 #include "cli/train/data_commands.h"
 #include "convert/download_weights.h"
 #include "convert/wan.h"
@@ -22,8 +23,6 @@
 #include "core/progress.h"
 #include "core/threads.h"
 #include "model/oasis/model_description.h"
-#include "nn/attention/builtin_patterns.h"
-#include "nn/attention/mask/expression_pattern.h"
 #include "oasis/cli/train.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
@@ -35,11 +34,9 @@
 #include "train/media/start_folder.h"
 #include "train/media/training_samples.h"
 #include "train/memory_plan.h"
-#include "train/run/finished_work.h"
 #include "train/run/missing_files.h"
 #include "train/run/output_lock.h"
-#include "train/run/own_start.h"
-#include "train/run/start_comparison.h"
+#include "train/run/run_results.h"
 #include "train/start_model.h"
 
 namespace oasis::cli {
@@ -226,20 +223,6 @@ void refuse_endless_run(const train::TrainConfig& config) {
                                            time));
 }
 
-/// Returns an attention pattern of the trained model that only this program has registered, or an
-/// empty string.
-std::string registered_pattern(const train::TrainConfig& config) {
-  if (!config.trains_oasis()) return "";
-  const auto map = model::read_model_description(config.output / "model").head_map;
-  if (!map) return "";
-  for (const auto& row : map->layers) {
-    for (const std::string& entry : row) {
-      if (!nn::is_builtin_pattern(entry) && !nn::is_definition(entry)) return entry;
-    }
-  }
-  return "";
-}
-
 /// Warns if `--set` changes AdamW's learning rate but not Muon's, which most parameters follow.
 void warn_of_unchanged_muon(const TrainOptions& options, const train::TrainConfig& config) {
   const auto is_set = [&options](const char* key) {
@@ -250,40 +233,6 @@ void warn_of_unchanged_muon(const TrainOptions& options, const train::TrainConfi
   const double muon = config.optimizer.muon_rate;
   if (muon == 0 || is_set("muon") || !(is_set("lr") || is_set("rate"))) return;
   log::warn("optimizer.lr does not affect Muon's matrices: set optimizer.muon (now {}) too", muon);
-}
-
-nlohmann::json comparison_json(const train::TrainConfig& config,
-                               const std::optional<train::StartComparison>& comparison) {
-  if (!comparison) return nullptr;
-  const std::string& folder = comparison->recommended;
-  return {{"verdict", comparison->verdict},
-          {"metric", comparison->metric},
-          {"start", comparison->start},
-          {"final", comparison->last},
-          {"recommended",
-           (folder.empty() ? train::stated_start(config) : config.output / folder).string()}};
-}
-
-void suggest_inference(const train::TrainConfig& config,
-                       const std::optional<train::StartComparison>& comparison) {
-  const std::string folder = comparison ? comparison->recommended : "model";
-  if (comparison && comparison->verdict == "better") {
-    log::info("{}", comparison->summary);
-  } else if (comparison) {
-    log::warn("{}", comparison->summary);
-  }
-  if (folder.empty()) return;
-  const std::string model = as_typed(config.output / folder);
-  if (const std::string pattern = registered_pattern(config); !pattern.empty()) {
-    log::info(
-        "only a program that registers the pattern '{}' can load this model: call cli::infer_main "
-        "or cli::eval_main with --model {}",
-        pattern, model);
-    return;
-  }
-  log::info("to make this model the default of oasis-infer and try it:");
-  log::info("  oasis-models default {}", model);
-  log::info("  oasis-infer in.mp4 out.mp4");
 }
 
 int train_model(const TrainOptions& options, const train::TrainConfig& config,
@@ -317,24 +266,20 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
     return 0;
   }
   if (!options.resume.empty()) trainer.resume();
-  if (leads) train::keep_finished_work(config.output);
   const train::TrainingResult result = trainer.run();
   if (leads) train::write_report_page(config.output);
-  const auto comparison =
-      leads && result.signal == 0 ? train::compare_with_start(config, result.step) : std::nullopt;
+  nlohmann::json comparison;
+  if (leads && result.signal == 0) comparison = give_advice(config, trainer.scores());
   if (leads && options.json.wanted) {
     const nlohmann::json report = {{"step", result.step},
                                    {"skipped", result.skipped},
                                    {"loss", result.last_loss},
                                    {"model", (config.output / "model").string()},
-                                   {"comparison", comparison_json(config, comparison)}};
+                                   {"comparison", comparison}};
     write_json(report.dump() + "\n", options.json.file);
   }
   if (result.signal == SIGTERM) return static_cast<int>(ExitCode::terminated);
   if (result.signal == SIGINT) return static_cast<int>(ExitCode::interrupted);
-  if (!config.supplied.model && config.pretrain == train::Pretraining::off && leads) {
-    suggest_inference(config, comparison);
-  }
   log::info("done: {} steps, {} skipped; the model is in {}", result.step, result.skipped,
             (config.output / "model").string());
   return 0;

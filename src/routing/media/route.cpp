@@ -30,16 +30,13 @@
 #include "routing/media/statistics_store.h"
 #include "routing/media/video_scorer.h"
 #include "routing/routing_model.h"
+#include "trainable/legacy_facts.h"
 
 namespace oasis::routing {
 namespace {
 
 std::string hash_if_there(const model::ModelFolder& folder, const std::string& name) {
   return has_file(folder, name) ? hash_of_file(folder, name) : "";
-}
-
-std::string hash_if_there(const std::filesystem::path& path) {
-  return std::filesystem::exists(path) ? file_hash(path) : "";
 }
 
 /// Goes up when the same videos give other scores: those of earlier runs are then not used.
@@ -80,8 +77,9 @@ std::string fingerprint(const RouteOptions& options, const RoutingModelOptions& 
   }
   if (clip.pipeline) {
     const std::string& name = options.degradation;
-    json["degradation"] = {degrade::is_stage(name) ? degrade::recorded_name(name) : name,
-                           hash_if_there(name), options.seed};
+    // The empty field keeps the stored scores of earlier releases valid.
+    json["degradation"] = {train::degradation_label({name, degrade::values_hash(name)}), "",
+                           options.seed};
   }
   if (model.scores.patterns != default_patterns()) {
     for (const std::string& name : model.scores.patterns) {

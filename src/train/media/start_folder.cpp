@@ -29,9 +29,9 @@
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
 #include "train/precision.h"
-#include "train/run/finished_work.h"
 #include "train/run/own_start.h"
 #include "train/run/resume_check.h"
+#include "train/run/run_results.h"
 #include "train/run/run_session.h"
 #include "train/start_model.h"
 #include "train/training_plan.h"
@@ -267,7 +267,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   if (placement.rank == 0) warn = dry_run ? log_warning : keep_warnings(config.output);
   ranks.rank_0_first([&] {
     resume_layout(prepared);
-    prepared.degradation_values = check_degradation(config, warn);
+    prepared.degradation_hash = check_degradation(config, warn);
     source = source_of(prepared, extensions, warn);
   });
   prepared.data.packed = !data::packed_shards(config.data.train).empty();

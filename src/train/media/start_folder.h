@@ -8,9 +8,9 @@
 
 #include "data/sample_source.h"
 #include "train/distributed/rank_group.h"
+#include "train/loop/training_loop.h"
 #include "train/ridge.h"
 #include "train/run/run_warnings.h"
-#include "train/trainer.h"
 
 // The start of a run, and what a model lacks that was just converted: made of training samples.
 

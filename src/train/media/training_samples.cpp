@@ -10,7 +10,7 @@
 #include <sstream>
 #include <vector>
 
-#include "config/config_node.h"
+#include "config/degradation_file.h"
 #include "core/files/output_claim.h"
 #include "core/interrupt.h"
 #include "core/progress.h"
@@ -29,6 +29,7 @@
 #include "train/run/checkpoint_folder.h"
 #include "train/run/event_file.h"
 #include "train/sample_draws.h"
+#include "trainable/legacy_facts.h"
 
 namespace oasis::train {
 namespace {
@@ -124,8 +125,8 @@ std::string describe_clips(const TrainConfig& config) {
 
 /// Of a file all that it says, wherever it lies.
 std::string describe_degradation(const std::string& name) {
-  if (degrade::is_stage(name)) return degrade::recorded_name(name);
-  return name == "bicubic" ? name : config::ConfigNode::load(name).dump();
+  if (degrade::is_stage(name)) return degradation_label({name, degrade::values_hash(name)});
+  return name == "bicubic" ? name : config::load_degradation(name).dump();
 }
 
 data::PackSettings sample_settings(const TrainConfig& config, const data::SampleSource& source) {
@@ -262,19 +263,14 @@ std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config
   return std::make_shared<degrade::Pipeline>(std::move(options));
 }
 
-std::string check_degradation(const TrainConfig& config, const Warn& warn) {
+std::uint32_t check_degradation(const TrainConfig& config, const Warn& warn) {
   const std::string& name = config.degradation;
-  std::string now = name == "bicubic" ? name : degrade::recorded_name(name);
+  const std::uint32_t now = degrade::values_hash(name);
   const std::filesystem::path newest = CheckpointFolder(config.output).newest_readable();
   if (newest.empty()) return now;
   const TrainingState saved = read_state(newest);
-  // Older checkpoints have no record, but their stages always had the released values.
-  const std::string before =
-      saved.degradation.empty()
-          ? config::ConfigNode::parse(saved.config, newest).text("degradation", "")
-          : saved.degradation;
-  if (before != now &&
-      (before.starts_with(name + " (") || (before == name && degrade::is_stage(name)))) {
+  const DegradationRecord& before = saved.degradation;
+  if (before.name == name && before.values_hash != 0 && before.values_hash != now) {
     warn(fmt::format("degradation {} has changed since step {}: using its new values", name,
                      saved.step));
   }

@@ -53,7 +53,7 @@ void report_warnings(const data::ClipIndex& index, const Warn& warn,
 std::shared_ptr<const degrade::Pipeline> make_pipeline(const TrainConfig& config);
 
 /// Returns what checkpoints record of the degradation's values. Warns if the newest one has others.
-std::string check_degradation(const TrainConfig& config, const Warn& warn);
+std::uint32_t check_degradation(const TrainConfig& config, const Warn& warn);
 
 /// Packed samples if the folder holds them, else videos and photos degraded on the fly; HQ as the
 /// configuration wants it sharpened.

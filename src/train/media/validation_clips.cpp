@@ -21,10 +21,9 @@
 #include "oasis/metrics/ewarp.h"
 #include "routing/media/pictures.h"
 #include "train/media/latent_image.h"
-#include "train/media/sharpness.h"
 #include "train/media/training_samples.h"
 #include "train/run/failure_of.h"
-#include "train/run/validation_history.h"
+#include "train/sharpness.h"
 #include "trainable/trainable_oasis.h"
 
 namespace oasis::train {
@@ -196,7 +195,7 @@ class Clips {
                              {"validation/ewarp_bicubic", plain[2]},
                              {"validation/sharpness", ours[3]},
                              {"validation/sharpness_bicubic", plain[3]},
-                             {kValidationWeight, count}}};
+                             {"validation/weight", count}}};
     if (!distance_) return result;
     const std::string& name = best_metric_names()[static_cast<std::size_t>(metric_)].first;
     log::info("step {}: {} {:.4f}", step, name, distance);

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "train/loop/training_loop.h"
 #include "train/run/run_warnings.h"
-#include "train/trainer.h"
 
 namespace oasis::train {
 

@@ -26,6 +26,7 @@
 #include "oasis/media/video_writer.h"
 #include "train/media/training_samples.h"
 #include "train/run/failure_of.h"
+#include "trainable/legacy_facts.h"
 
 namespace oasis::train {
 namespace {
@@ -137,7 +138,8 @@ class EvaluationSet {
                                             : fmt::format("bicubic / {}, antialiased", scale()));
     }
     const std::string& stage = config_.degradation;
-    const std::string recorded = degrade::is_stage(stage) ? degrade::recorded_name(stage) : stage;
+    const std::string recorded =
+        degrade::is_stage(stage) ? degradation_label({stage, degrade::values_hash(stage)}) : stage;
     if (recorded != stage) entry["edited_stage"] = recorded;
     require_same(entry, name);
     if (!listed_.contains(name)) require_files_of(clip, name);

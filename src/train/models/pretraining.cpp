@@ -65,6 +65,7 @@ class PretrainedBase : public TrainableModel {
     about.head_map.reset();
     about.trained = false;
     about.provenance = provenance;
+    about.origin.emplace();
     model::write_model_description(folder, about);
   }
 

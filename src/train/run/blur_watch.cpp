@@ -6,8 +6,6 @@
 #include <cmath>
 #include <cstdint>
 
-#include "train/run/validation_history.h"
-
 namespace oasis::train {
 namespace {
 
@@ -27,10 +25,11 @@ double sum_of_steps(const Curve& curve, std::int64_t after, std::int64_t until) 
 
 }  // namespace
 
-std::string describe_blur(std::map<std::string, Curve> curves, const LossConfig& loss) {
+std::string describe_blur(std::map<std::string, Curve> curves, const LossConfig& loss,
+                          std::int64_t same_set_since) {
   Curve& sharpness = curves["validation/sharpness"];
   // Step 0 is the start model, whose sharpness says nothing about the losses of this run.
-  const std::int64_t since = std::max<std::int64_t>(comparable_since(curves), 1);
+  const std::int64_t since = std::max<std::int64_t>(same_set_since, 1);
   std::erase_if(sharpness, [since](const auto& point) { return point.first < since; });
   if (loss.warp == 0 || std::ssize(sharpness) <= kBlurIntervals) return {};
   const auto last = sharpness.end() - 1, first = last - kBlurIntervals;
@@ -50,7 +49,7 @@ std::string describe_blur(std::map<std::string, Curve> curves, const LossConfig&
   return fmt::format(
       "the model seems to blur: since step {}, {}, and "
       "validation/sharpness went from {:.2f} to {:.2f}. Try --resume --set loss.warp={:.2g} "
-      "(docs/training.md, "
+      "(docs/runs.md, "
       "\"If the model blurs\")",
       first->first,
       too_smooth ? "loss/warp has stayed far below loss/warp_truth"

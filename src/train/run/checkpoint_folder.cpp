@@ -66,8 +66,8 @@ std::optional<std::pair<std::string, int>> CheckpointFolder::newest_layout() con
   return std::pair{state.layout, state.reading};
 }
 
-bool CheckpointFolder::save(const TrainingState& state, std::int64_t keep_last, Comm& comm,
-                            std::int64_t hold) const {
+bool CheckpointFolder::save(const TrainingState& state, const Retention& retention,
+                            Comm& comm) const {
   const fs::path final_path = path_of(state.step);
   // Without leftovers the claim gets this name, so the other ranks need not be told.
   const fs::path part = name_beside(final_path, ".part");
@@ -84,6 +84,7 @@ bool CheckpointFolder::save(const TrainingState& state, std::int64_t keep_last, 
     }
     return !failed;
   };
+  if (leads) prune(retention, state.step);
   const bool saved = all_do([&] {
                        if (!leads) return;
                        fs::create_directories(folder_);
@@ -97,25 +98,18 @@ bool CheckpointFolder::save(const TrainingState& state, std::int64_t keep_last, 
                        if (leads) replace_folder(part, final_path);
                      });
   claim.reset();
-  if (leads && saved) {
-    const std::string problem = failure_of([&] {
-      remove_surplus(keep_last, hold);
-      remove_leftovers(state.step);
-    });
-    if (!problem.empty()) log::warn("{}", problem);
-  }
+  if (leads && saved) prune(retention, state.step);
   comm.barrier();
   return saved;
 }
 
 // A folder that is being removed has another name, so that one under the name is complete.
-void CheckpointFolder::remove_surplus(std::int64_t keep_last, std::int64_t hold) const {
-  const auto all = steps();
-  const std::int64_t good = proved();
-  const auto next = std::lower_bound(all.begin(), all.end(), good > 0 ? good + 1 : hold);
-  for (auto step = all.begin(); all.end() - step > keep_last; ++step) {
-    if (*step != good && step != next) set_aside(*step, ".old");
-  }
+void CheckpointFolder::prune(const Retention& retention, std::int64_t step) const {
+  const std::string problem = failure_of([&] {
+    for (const std::int64_t old : surplus_checkpoints(facts(), retention)) set_aside(old, ".old");
+    remove_leftovers(step);
+  });
+  if (!problem.empty()) log::warn("{}", problem);
 }
 
 // What has been replaced, what processes that were killed left unfinished, and what was set aside
@@ -147,30 +141,18 @@ void CheckpointFolder::prove(std::int64_t step) const {
   if (fs::exists(path_of(step))) write_mark(path_of(step) / kProved);
 }
 
-std::int64_t CheckpointFolder::proved() const {
-  const auto all = steps();
-  const auto newest = std::find_if(all.rbegin(), all.rend(), [this](std::int64_t step) {
-    return fs::exists(path_of(step) / kProved);
-  });
-  return newest == all.rend() ? 0 : *newest;
-}
-
-std::int64_t CheckpointFolder::best_unproved(std::int64_t begun, std::int64_t last_finite) const {
-  auto all = steps();
-  std::erase_if(all, [last_finite](std::int64_t step) { return step >= last_finite; });
-  if (all.empty()) return 0;
-  const auto chosen = std::find_if(all.rbegin(), all.rend(), [&](std::int64_t step) {
-    return step <= begun && !fs::exists(path_of(step) / kDoubted);
-  });
-  const std::int64_t step = chosen == all.rend() ? all.front() : *chosen;
-  write_mark(path_of(step) / kDoubted);
-  return step;
+std::vector<CheckpointFacts> CheckpointFolder::facts() const {
+  std::vector<CheckpointFacts> all;
+  for (const std::int64_t step : steps()) {
+    all.push_back({step, exists(path_of(step) / kProved), exists(path_of(step) / kDoubted)});
+  }
+  return all;
 }
 
 std::int64_t CheckpointFolder::retreat(std::int64_t begun, std::int64_t last_finite) const {
   const auto all = steps();
-  std::int64_t good = proved();
-  if (good == 0) good = best_unproved(begun, last_finite);
+  const auto [good, proved, doubted] = restart_after_divergence(facts(), begun, last_finite);
+  if (good > 0 && !proved) write_mark(path_of(good) / kDoubted);
   // From the newest: a process that is killed in between leaves good ones before bad ones.
   for (auto step = all.rbegin(); step != all.rend() && *step > good; ++step) {
     set_aside(*step, kDiverged);

@@ -10,6 +10,7 @@
 
 #include "checkpoint/state_dict.h"
 #include "train/distributed/comm.h"
+#include "train/run/run_rules.h"
 #include "trainable/saved_state.h"
 
 namespace oasis::train {
@@ -27,20 +28,14 @@ class CheckpointFolder {
   explicit CheckpointFolder(const std::filesystem::path& output);
 
   /// Every rank gives its own piece as the only shard of `state`; rank 0 writes the rest, renames,
-  /// and then removes all but the newest `keep_last`, the newest one that has proved good and the
-  /// one after it, which may be the next to do so; while none has, the first one from step `hold`
-  /// on. Where a rank cannot write its part, on a full disk, that rank warns, the earlier
-  /// checkpoints stay as they are, and all ranks return false.
-  bool save(const TrainingState& state, std::int64_t keep_last, Comm& comm,
-            std::int64_t hold = std::numeric_limits<std::int64_t>::max()) const;
+  /// and removes `surplus_checkpoints` before and after. If a rank cannot write its part, it warns,
+  /// and all ranks return false.
+  bool save(const TrainingState& state, const Retention& retention, Comm& comm) const;
 
   /// Notes that a checkpoint has proved good, if it is still there.
   void prove(std::int64_t step) const;
 
-  /// After a run has diverged: chooses where to go on, and gives the later checkpoints the ending
-  /// `.diverged`. That is the newest one that has proved good. Where none has, it is the one that
-  /// the run went on from, at step `begun`, the next time one before it, and at last the oldest; 0
-  /// if the run had no finite gradient after it either. `last_finite`: the last step that had one.
+  /// Returns the step of `restart_after_divergence`, and renames later checkpoints to `.diverged`.
   std::int64_t retreat(std::int64_t begun, std::int64_t last_finite) const;
 
   /// The steps of complete checkpoints, or of folders with an ending, ascending.
@@ -64,10 +59,8 @@ class CheckpointFolder {
   std::optional<TrainingState> load_newest(Comm comm = {}) const;
 
  private:
-  /// The newest that has proved good; 0: none.
-  std::int64_t proved() const;
-  std::int64_t best_unproved(std::int64_t begun, std::int64_t last_finite) const;
-  void remove_surplus(std::int64_t keep_last, std::int64_t hold) const;
+  std::vector<CheckpointFacts> facts() const;
+  void prune(const Retention& retention, std::int64_t step) const;
   void remove_leftovers(std::int64_t step) const;
   /// Gives a folder another ending; it is no checkpoint from then on.
   void set_aside(std::int64_t step, const char* ending) const;

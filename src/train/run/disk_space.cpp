@@ -7,6 +7,8 @@
 
 #include "catalogue/download.h"
 #include "oasis/core/log.h"
+#include "train/run/run_health.h"
+#include "train/run/run_rules.h"
 
 namespace oasis::train {
 namespace {
@@ -58,16 +60,21 @@ std::string describe_shortage(const fs::path& output, const DiskNeed& need, std:
 }
 
 DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint) {
-  const std::int64_t saves = (config.steps - 1) / config.save_every + 1;
+  RunHealth health(config.stop_after_skipped);
+  if (config.is_latent_only()) health.expect_sparse_gains();
   // The EMA is one of the four tensors per parameter in a checkpoint. A model folder may store it
   // at a lower precision.
   const std::int64_t ema = config.optimizer.ema_decay ? checkpoint / 4 : 0;
   const std::int64_t start = bytes_without_ema(config.start);
   const std::int64_t weights = start > 0 ? start : (checkpoint - ema) / 3;
   const std::int64_t model = weights + std::min(weights, ema);
+  // A model is written beside the one that it replaces.
+  const int copies =
+      (config.data.validation.empty() ? 1 : 2) + (fs::exists(config.output / "model") ? 1 : 0);
   return {.checkpoint = checkpoint,
-          .checkpoints = std::min(saves - 1, config.keep_last) + 1,
-          .models = model * (config.data.validation.empty() ? 1 : 2)};
+          .checkpoints = peak_checkpoints(config.steps, config.save_every, config.keep_last,
+                                          health.proof_steps()),
+          .models = model * copies};
 }
 
 void report_disk_need(const TrainConfig& config, std::int64_t checkpoint) {

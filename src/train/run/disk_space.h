@@ -11,7 +11,7 @@ namespace oasis::train {
 /// The disk space that a run needs in its output folder, in bytes.
 struct DiskNeed {
   std::int64_t checkpoint = 0;   ///< the size of one checkpoint
-  std::int64_t checkpoints = 0;  ///< the peak number of checkpoints, at most `keep_last` + 1
+  std::int64_t checkpoints = 0;  ///< the peak number of checkpoints
   std::int64_t models = 0;       ///< the size of `model/` and `best/` together
 
   std::int64_t all() const { return checkpoint * checkpoints + models; }

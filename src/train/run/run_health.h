@@ -25,6 +25,7 @@ class RunHealth {
   /// For a run that measures its gain only in some steps. A checkpoint then needs at least
   /// `kWindow` healthy steps, so that no gain from before it counts towards its proof.
   void expect_sparse_gains() { proof_steps_ = std::max(patience_, kWindow); }
+  std::int64_t proof_steps() const { return proof_steps_; }
   /// Whether there are enough gains to judge the run.
   bool has_median() const { return std::ssize(gains_) == kWindow; }
 

@@ -7,7 +7,7 @@
 #include "../tiny_training.h"
 #include "checkpoint/safetensors.h"
 #include "oasis/core/error.h"
-#include "train/trainer.h"
+#include "train/loop/training_loop.h"
 
 namespace oasis::train {
 namespace {

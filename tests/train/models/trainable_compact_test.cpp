@@ -10,7 +10,7 @@
 #include "model/realesrgan/convert.h"
 #include "oasis/core/error.h"
 #include "support/paths.h"
-#include "train/trainer.h"
+#include "train/loop/training_loop.h"
 
 namespace oasis::train {
 namespace {

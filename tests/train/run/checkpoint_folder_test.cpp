@@ -29,7 +29,7 @@ class CheckpointFolderTest : public ::testing::Test {
     return state;
   }
   bool save(std::int64_t step, std::int64_t keep_last = 2, std::int64_t hold = 1000) {
-    return folder_.save(state(step), keep_last, alone_, hold);
+    return folder_.save(state(step), {keep_last, hold}, alone_);
   }
   fs::path shard(std::int64_t step) const {
     return scratch_ / ("checkpoints/step-0000000" + std::to_string(step)) /
@@ -108,7 +108,7 @@ TEST_F(CheckpointFolderTest, ADamagedOneIsPassedOverAndSaid) {
 
 TEST_F(CheckpointFolderTest, WeightsThatAreNotFiniteAreNoState) {
   save(4);
-  folder_.save(state(6, std::nan("")), 2, alone_);
+  folder_.save(state(6, std::nan("")), {2}, alone_);
   EXPECT_EQ(folder_.load_newest()->step, 4);
 }
 

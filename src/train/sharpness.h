@@ -8,7 +8,10 @@ namespace oasis::train {
 /// Laplacians. 1 is as sharp as the truth; blur lowers it, and noise or ringing raises it.
 double relative_sharpness(const at::Tensor& video, const at::Tensor& truth);
 
-/// Returns how much each frame of a ground truth `[3, T, H, W]` in [-1, 1] counts in validation:
+/// Below this detail weight, frames are too flat to tell two models apart.
+constexpr double kFlatWeight = 0.01;
+
+/// Returns how much each frame of a ground truth `[3, T, H, W]` in [-1, 1] counts in a score:
 /// `[T]`, float64, above 0 and at most 1.
 ///
 /// A frame counts fully if bicubic x4 down- and upscaling leaves a PSNR-Y of at most 35 dB. Above

@@ -1,4 +1,4 @@
-#include "train/media/sharpness.h"
+#include "train/sharpness.h"
 
 #include <ATen/Functions.h>
 #include <ATen/TensorOperators.h>
@@ -25,6 +25,9 @@ double relative_sharpness(const at::Tensor& video, const at::Tensor& truth) {
 at::Tensor detail_weights(const at::Tensor& truth) {
   constexpr double full_error = 4 * 3.1623e-4;  // 35 dB, for values from -1 to 1
   constexpr double least_weight = 1e-6;
+  if (truth.size(2) < 4 || truth.size(3) < 4) {
+    return at::ones({truth.size(1)}, truth.options().dtype(at::kDouble));
+  }
   const at::Tensor whole =
       truth.slice(2, 0, truth.size(2) / 4 * 4).slice(3, 0, truth.size(3) / 4 * 4).unsqueeze(0);
   const at::Tensor lost = whole - model::bicubic_x4(model::bicubic_downscale(whole, 4));

@@ -1,0 +1,111 @@
+#include "cli/train/closing_advice.h"
+
+#include <fmt/format.h>
+
+#include <array>
+
+#include "core/files/home_path.h"
+#include "model/family.h"
+#include "model/oasis/model_description.h"
+#include "nn/attention/builtin_patterns.h"
+#include "nn/attention/mask/expression_pattern.h"
+#include "oasis/core/log.h"
+#include "train/run/own_start.h"
+#include "trainable/run_origin.h"
+
+namespace oasis::cli {
+namespace {
+
+/// Returns an attention pattern of the trained model that only this program has registered, or an
+/// empty string.
+std::string registered_pattern(const train::TrainConfig& config) {
+  if (!config.trains_oasis()) return "";
+  const auto map = model::read_model_description(config.output / "model").head_map;
+  if (!map) return "";
+  for (const auto& row : map->layers) {
+    for (const std::string& entry : row) {
+      if (!nn::is_builtin_pattern(entry) && !nn::is_definition(entry)) return entry;
+    }
+  }
+  return "";
+}
+
+void explain_verdict(const train::TrainConfig& config, train::Verdict verdict,
+                     const nlohmann::json& comparison, const train::RunScores& scores) {
+  const double start = comparison["start"], last = comparison["final"];
+  const std::string change =
+      fmt::format("{} went from {:.4f} to {:.4f} ({:+.4f})",
+                  comparison["metric"].get<std::string>(), start, last, last - start);
+  const bool failed = comparison["failed"];
+  switch (verdict) {
+    case train::Verdict::better:
+      return log::info("the trained model beats its start model: {}", change);
+    case train::Verdict::inconclusive:
+      return log::warn(
+          "{}, but the LPIPS loss trades PSNR for detail. Compare the two models by eye or by "
+          "LPIPS; train.best_metric=lpips does so in a new run",
+          change);
+    case train::Verdict::best_is_better:
+      return log::warn(
+          "the final model is not the best: {}. Use best/, which had {:.4f} at step {}; to start "
+          "the next stage from it, pass --set start={}",
+          change, std::abs(scores.best->merit(scores.last->metric)), scores.best->step,
+          as_typed(config.output / "best"));
+    case train::Verdict::not_better:
+      return log::warn(
+          "the trained model does not beat its start model: {}. {} train again with more clips or "
+          "a lower {}",
+          change,
+          failed ? "That model is untrained, so training failed:" : "Keep the start model, or",
+          describe_rates(config.optimizer, "optimizer.lr"));
+  }
+}
+
+void suggest_inference(const train::TrainConfig& config, const train::Advice& advice,
+                       const std::string& model) {
+  if (advice.below_bicubic) {
+    log::warn("{} is over 2 dB below bicubic on the validation clips: look at {} before using it",
+              model, as_typed(config.output / "pictures"));
+  }
+  if (!advice.as_default) return;
+  if (const std::string pattern = registered_pattern(config); !pattern.empty()) {
+    return log::info(
+        "only a program that registers the pattern '{}' can load this model: call cli::infer_main "
+        "or cli::eval_main with --model {}",
+        pattern, model);
+  }
+  log::info("to make this model the default of oasis-infer and try it:");
+  log::info("  oasis-models default {}", model);
+  log::info("  oasis-infer in.mp4 out.mp4");
+}
+
+}  // namespace
+
+nlohmann::json give_advice(const train::TrainConfig& config, const train::RunScores& scores) {
+  const train::Advice advice = advise(scores, config.loss.lpips && config.loss.lpips_weight > 0);
+  const bool keeps_start = advice.folder.empty();
+  const auto recommended =
+      keeps_start ? train::stated_start(config) : config.output / advice.folder;
+  const bool is_upscaler = !config.supplied.model && config.pretrain == train::Pretraining::off;
+  nlohmann::json comparison;
+  if (advice.verdict) {
+    constexpr std::array names = {"better", "inconclusive", "best_is_better", "not_better"};
+    const std::string& metric = scores.last->metric;
+    const bool is_distance = metric != "psnr" && metric != "ssim";
+    const double sign = is_distance ? -1 : 1;
+    const auto start = train::own_start_path(config.output);
+    comparison = {{"verdict", names.at(static_cast<std::size_t>(*advice.verdict))},
+                  {"metric", "validation/" + config.best.name() + (is_distance ? "" : "_y")},
+                  {"start", sign * scores.start->merits.at(metric)},
+                  {"final", sign * scores.last->merits.at(metric)},
+                  {"recommended", recommended.string()},
+                  {"failed", keeps_start && !model::model_at(start).card.trained}};
+    if (is_upscaler) explain_verdict(config, *advice.verdict, comparison, scores);
+  } else if (!advice.obstacle.empty()) {
+    log::warn("the result is not compared with its start model: {}", advice.obstacle);
+  }
+  if (is_upscaler) suggest_inference(config, advice, as_typed(recommended));
+  return comparison;
+}
+
+}  // namespace oasis::cli

@@ -1,0 +1,91 @@
+#include "train/loop/checkpointer.h"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+
+#include "oasis/core/log.h"
+
+namespace oasis::train {
+
+Checkpointer::Checkpointer(const TrainConfig& config, Comm& comm)
+    : config_(config), comm_(comm), folder_(config.output), health_(config.stop_after_skipped) {
+  continue_from({});
+}
+
+void Checkpointer::continue_from(const TrainingState& state) {
+  resumed_at_ = state.step;
+  if (resumed_at_ > 0) unproved_ = {resumed_at_};
+  health_ = RunHealth(config_.stop_after_skipped, resumed_at_, state.best_gain);
+  if (config_.is_latent_only()) health_.expect_sparse_gains();
+}
+
+void Checkpointer::judge(std::int64_t step, bool finite, std::optional<double> gain_db) {
+  const bool had_collapsed = health_.astray();
+  health_.add(step, finite, gain_db);
+  if (health_.diverged()) end_diverged();
+  for (; !unproved_.empty() && unproved_.front() <= health_.proved_until(); unproved_.pop_front()) {
+    if (comm_.rank() == 0) folder_.prove(unproved_.front());
+  }
+  if (!health_.astray()) return;
+  // A checkpoint whose own steps have collapsed stays unproved, even if the run recovers later.
+  std::erase_if(unproved_, [&](std::int64_t saved) { return saved + RunHealth::kWindow <= step; });
+  if (had_collapsed || comm_.rank() != 0) return;
+  log::warn(
+      "step {}: the gain over bicubic has fallen by more than 10 dB from its best, {:+.1f} dB: "
+      "the run seems to be diverging; lower {}",
+      step, health_.best_gain(), describe_rates(config_.optimizer));
+}
+
+bool Checkpointer::needs_gain(std::int64_t step) const {
+  constexpr std::int64_t interval = 25;
+  return step % interval == 0 || !health_.has_median() || !unproved_.empty();
+}
+
+bool Checkpointer::is_due(std::int64_t step, bool requested) {
+  due_ = due_ || requested || step % config_.save_every == 0;
+  return due_ && may_save();
+}
+
+void Checkpointer::save(TrainingState state, checkpoint::StateDict shard) {
+  state.best_gain = health_.best_gain();
+  state.shards = {std::move(shard)};
+  // The first few steps of a new run are cheaper to repeat than to keep.
+  const Retention retention{
+      .keep_last = config_.keep_last,
+      .fallback_from = resumed_at_ > 0 ? resumed_at_ : config_.stop_after_skipped,
+      .provable_from = unproved_.empty() ? state.step : unproved_.front()};
+  if (folder_.save(state, retention, comm_)) unproved_.push_back(state.step);
+  due_ = false;
+}
+
+void Checkpointer::confirm_stop(std::int64_t step) const {
+  if (unproved_.empty() || unproved_.back() != step) {
+    // A scheduler's script can ask for a distinct exit code, since a full disk allows no report.
+    const char* requested = std::getenv("OASIS_UNSAVED_EXIT_CODE");
+    const int code = requested == nullptr ? 0 : std::atoi(requested);
+    throw Error(code > 0 && code < 126 ? static_cast<ExitCode>(code) : ExitCode::failed,
+                "the run was stopped, but its last steps could not be saved: free some disk space, "
+                "then resume from the latest checkpoint with --resume auto");
+  }
+  if (comm_.rank() != 0) return;
+  log::info(
+      "stopped at step {} and saved it in {}: to resume, repeat the command with --resume auto",
+      step, (config_.output / "checkpoints" / checkpoint_name(step)).string());
+}
+
+void Checkpointer::end_diverged() const {
+  std::int64_t good = comm_.rank() == 0 ? folder_.retreat(resumed_at_, health_.last_finite()) : 0;
+  good = comm_.all_gather(good).front();
+  const std::optional<double>& clip = config_.optimizer.max_grad_norm;
+  throw Error(fmt::format(
+      "{} consecutive steps without a finite gradient: the run has diverged. {}; with the same "
+      "settings it would diverge again: lower {}, or {}",
+      config_.stop_after_skipped,
+      good > 0 ? fmt::format("--resume auto resumes from the last good checkpoint, step {}", good)
+               : "No good checkpoint is left: --resume auto starts from scratch",
+      describe_rates(config_.optimizer),
+      clip ? fmt::format("optimizer.clip (now {})", *clip) : "set optimizer.clip (now off)"));
+}
+
+}  // namespace oasis::train

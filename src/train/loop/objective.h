@@ -1,0 +1,49 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "oasis/train/trainer.h"
+#include "train/distiller.h"
+#include "train/models/trainable_model.h"
+#include "train/training_loss.h"
+#include "train/training_plan.h"
+
+namespace oasis::train {
+
+/// Values to log, by name. They are summed over micro-batches on the device.
+using DeviceValues = std::map<std::string, at::Tensor>;
+
+/// The sums from which `gain_db` is computed: of the samples' weighted gains, and of their weights.
+constexpr const char* kWeightedGain = "weighted_gain";
+constexpr const char* kGainWeight = "gain_weight";
+
+/// The model and its losses: turns samples into gradients.
+class Objective {
+ public:
+  /// `plan` is given for OASIS, whose memory is planned before it is loaded.
+  Objective(const TrainConfig& config, c10::Device device, const Extensions& extensions,
+            const std::optional<TrainingPlan>& plan);
+
+  TrainableModel& model() const { return *model_; }
+  /// The trained parameters: the model's, then those of the losses.
+  AdamW::Parameters parameters() const;
+
+  /// Runs the forward and backward pass of a micro-batch that is `fraction` of this rank's batch.
+  /// `with_gain` measures the gain even if the losses need no frames.
+  void backward(const std::vector<data::TrainingSample>& samples, std::int64_t step,
+                double fraction, bool with_gain, DeviceValues& values);
+
+ private:
+  const TrainConfig& config_;
+  c10::Device device_;
+  TrainingLoss loss_;
+  std::unique_ptr<TrainableModel> model_;
+  ForwardPass forward_ = forward_pass_of(*model_, config_);
+  std::unique_ptr<Distiller> distiller_;  ///< only with `distil`
+};
+
+}  // namespace oasis::train

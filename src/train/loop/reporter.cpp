@@ -1,0 +1,79 @@
+#include "train/loop/reporter.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cmath>
+
+#include "oasis/core/log.h"
+#include "train/run/blur_watch.h"
+
+namespace oasis::train {
+
+void Reporter::begin(std::int64_t step) {
+  const double decay = config_.optimizer.ema_decay.value_or(0);
+  const double initial = std::pow(decay, static_cast<double>(config_.steps));
+  if (decay > 0 && initial >= 0.1) {
+    log::warn(
+        "after {} steps the EMA (optimizer.ema: {}) will still be {:.0f}% the initial weights: use "
+        "a smaller decay, or 'ema: off'",
+        config_.steps, decay, 100 * initial);
+  }
+  if (config_.optimizer.muon_rate > 0) {
+    log::info("learning rates: {}; Muon trains the matrices, and AdamW the other parameters",
+              describe_rates(config_.optimizer, "optimizer.lr"));
+  }
+  log_.emplace(config_.output, step);
+  progress_.emplace("training", "steps", config_.steps, step);
+}
+
+void Reporter::add_step(std::int64_t step, const StepResult& result) {
+  if (!log_) return;
+  LogRow row = result.row;
+  if (!result.gain_db) row.erase("gain_db");
+  log_->add(step, row);
+  std::vector<std::string> terms;
+  for (const auto& [name, value] : row) {
+    if (name.starts_with("loss/")) terms.push_back(fmt::format("{} {:.4g}", name.substr(5), value));
+  }
+  if (result.gain_db) terms.push_back(fmt::format("gain {:+.2f} dB", *result.gain_db));
+  const std::string starving = loader_watch_.add(result.seconds, result.waited, config_.data);
+  if (!starving.empty()) log::warn("{}", starving);
+  const std::string line = fmt::format(
+      "loss {:.4g} ({}), lr {:.2g}{}, grad norm {:.2g}, {:.2f} samples/s, {:.1f} GB, waited "
+      "{:.0f}% for data",
+      row.at("loss"), fmt::join(terms, " "), row.at("rate"),
+      row.contains("muon_rate") ? fmt::format(", Muon {:.2g}", row.at("muon_rate")) : "",
+      row.at("grad_norm"), static_cast<double>(config_.global_batch) / result.seconds,
+      static_cast<double>(result.memory) * 1e-9,
+      100 * result.waited / std::max(result.seconds, 1e-9));
+  progress_->note(line);
+  progress_->update(step);
+  log::debug("step {}: {}", step, line);
+}
+
+void Reporter::add_validation(std::int64_t step, const LogRow& row, std::int64_t same_set_since) {
+  log_->add(step, row);
+  if (step > 0 && step == same_set_since) {
+    log::info(
+        "step {}: the validation clips or their settings have changed, so earlier scores are not "
+        "comparable: best/ and the blur check start again",
+        step);
+  }
+  if (warned_of_blur_ || config_.loss.warp == 0) return;
+  flush();  // Only the file has the steps before a resume.
+  const auto warning = describe_blur(read_curves(config_.output), config_.loss, same_set_since);
+  warned_of_blur_ = !warning.empty();
+  if (warned_of_blur_) log::warn("step {}: {}", step, warning);
+}
+
+void Reporter::flush() {
+  if (log_) log_->flush();
+}
+
+void Reporter::finish() {
+  if (progress_) progress_->finish();
+}
+
+}  // namespace oasis::train

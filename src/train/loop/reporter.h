@@ -1,0 +1,32 @@
+#pragma once
+
+#include <optional>
+
+#include "core/progress.h"
+#include "train/loader_plan.h"
+#include "train/loop/train_step.h"
+#include "train/run/training_log.h"
+
+namespace oasis::train {
+
+/// Writes the log, the progress line and the warnings about a run's course.
+class Reporter {
+ public:
+  explicit Reporter(const TrainConfig& config) : config_(config) {}
+
+  /// Opens the log for the steps after `step`. Only rank 0 calls this; the others report nothing.
+  void begin(std::int64_t step);
+  void add_step(std::int64_t step, const StepResult& result);
+  void add_validation(std::int64_t step, const LogRow& row, std::int64_t same_set_since);
+  void flush();
+  void finish();
+
+ private:
+  const TrainConfig& config_;
+  std::optional<TrainingLog> log_;
+  std::optional<Progress> progress_;
+  LoaderWatch loader_watch_;
+  bool warned_of_blur_ = false;
+};
+
+}  // namespace oasis::train

@@ -1,0 +1,150 @@
+#include "train/loop/train_step.h"
+
+#include <ATen/ATen.h>
+#include <c10/core/CachingDeviceAllocator.h>
+#include <fmt/format.h>
+
+#include <csignal>
+
+#include "core/clock.h"
+#include "core/interrupt.h"
+#include "core/memory.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+#include "train/sharpness.h"
+
+namespace oasis::train {
+
+TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
+                     c10::Device device, std::shared_ptr<Comm> comm, const Extensions& extensions)
+    : config_(config),
+      source_(std::move(source)),
+      device_(device),
+      comm_(std::move(comm)),
+      oasis_plan_(config.trains_oasis() ? std::optional(plan_training(config, device, *comm_))
+                                        : std::nullopt),
+      objective_(config, device, extensions, oasis_plan_) {
+  if (config.global_batch % (comm_->world() * config.micro_batch) != 0) {
+    throw Error(
+        ExitCode::usage,
+        fmt::format("batch.global {} is not a multiple of {} processes times batch.micro {}",
+                    config.global_batch, comm_->world(), config.micro_batch));
+  }
+  const TrainingPlan plan = oasis_plan_.value_or(TrainingPlan{.offload = optimizer_.offloads()});
+  model().apply_memory_savings({.checkpoint_dit = plan.recompute != Recompute::off,
+                                .checkpoint_decoder = plan.recompute == Recompute::all,
+                                .offload = plan.offload});
+}
+
+// Vectors and modulation tables have no weight decay. Muon, if it is on, trains the matrices of
+// self-attention and feed-forward layers, and a rescaler's hidden convolutions.
+AdamW TrainStep::make_optimizer() const {
+  AdamWOptions options = config_.optimizer;
+  for (const auto& parameter : parameters_) {
+    const std::string& name = parameter.first;
+    const auto has = [&name](const char* part) { return name.find(part) != std::string::npos; };
+    if (parameter.second.dim() < 2 || has("modulation")) {
+      options.no_decay.insert(name);
+    } else if (options.muon_rate > 0 &&
+               (name.starts_with("decoder.body.") || has(".self_attn.") || has(".ffn."))) {
+      options.muon.insert(name);
+    }
+  }
+  StatePlacement placement;
+  placement.offload =
+      (oasis_plan_ ? *oasis_plan_ : plan_training(parameters_, config_, device_, *comm_)).offload;
+  return {parameters_, options, comm_, placement, model().unrounded()};
+}
+
+std::int64_t TrainStep::peak_memory() const {
+  if (device_.is_cpu()) return process_memory("VmHWM");
+  const auto index = device_.has_index() ? device_.index() : c10::DeviceIndex{0};
+  return at::getDeviceAllocator(device_.type())->getDeviceStats(index).allocated_bytes[0].peak;
+}
+
+void TrainStep::start_loader(std::int64_t steps_done) {
+  const std::uint64_t global = config_.global_batch, local = global / comm_->world();
+  const std::uint64_t first = steps_done * global + comm_->rank() * local;
+  const data::LoaderOptions options{config_.data.threads, config_.data.ahead, device_.is_cuda()};
+  loader_ = std::make_unique<data::SampleLoader>(
+      source_, [=](std::uint64_t n) { return first + n / local * global + n % local; }, options);
+}
+
+at::Tensor TrainStep::mean_gradient(std::int64_t steps_done, std::int64_t decoded,
+                                    DeviceValues& values) {
+  const std::int64_t count = config_.global_batch / comm_->world() / config_.micro_batch;
+  for (std::int64_t i = 0; i < count; ++i) {
+    gradients_.begin(i == 0, i + 1 == count);
+    std::vector<data::TrainingSample> samples(config_.micro_batch);
+    for (data::TrainingSample& sample : samples) sample = loader_->next();
+    objective_.backward(samples, steps_done, 1.0 / static_cast<double>(count), i < decoded, values);
+  }
+  return gradients_.finish();
+}
+
+bool TrainStep::has_finite_gradient(std::int64_t steps_done) {
+  DeviceValues unused;
+  return optimizer_.takes(mean_gradient(steps_done, /*decoded=*/0, unused));
+}
+
+StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
+  const auto start = std::chrono::steady_clock::now();
+  const double waited_before = loader_->waited();
+  const AdamWOptions& options = config_.optimizer;
+  DeviceValues values;
+  const at::Tensor gradient = mean_gradient(steps_done, decoded, values);
+  values.merge(part_gradients_.norms(gradient));
+  // A discriminator's gradient is clipped first, or it would dominate the norm that AdamW clips.
+  const at::Tensor of_losses =
+      gradient.slice(0, element_count(model().trained()), element_count(parameters_));
+  if (options.max_grad_norm && of_losses.numel() > 0) {
+    of_losses.mul_((*options.max_grad_norm / of_losses.norm()).clamp_max(1));
+  }
+  const StepReport update = optimizer_.step(gradient);
+
+  StepResult result = reduce_over_ranks(values, loader_->waited() - waited_before);
+  LogRow& row = result.row;
+  for (const std::string& part : part_gradients_.silent(row)) {
+    if (comm_->rank() != 0) continue;
+    log::warn(
+        "for {} steps almost no gradient has reached '{}': later layers ignore its output, so it "
+        "no longer learns (docs/runs.md, \"What a healthy run looks like\")",
+        PartGradients::patience, part);
+  }
+  row["rate"] = update.rate;
+  if (options.muon_rate > 0) row["muon_rate"] = update.rate * options.muon_rate / options.rate.base;
+  row["grad_norm"] = update.grad_norm;
+  result.finite = !update.skipped;
+  // RssAnon leaves out packed samples, which are mapped files that the kernel can evict.
+  result.memory = device_.is_cpu() ? process_memory("RssAnon") : peak_memory();
+  result.seconds = seconds_since(start);
+  return result;
+}
+
+// All values share one collective operation and one transfer to the host.
+StepResult TrainStep::reduce_over_ranks(const DeviceValues& values, double waited) const {
+  const std::vector<double> events = {waited, static_cast<double>(pending_signal() == SIGTERM),
+                                      static_cast<double>(pending_signal() == SIGINT),
+                                      static_cast<double>(take_save_request())};
+  std::vector<at::Tensor> all;
+  for (const auto& item : values) all.push_back(item.second.to(at::kDouble).reshape({-1}));
+  all.push_back(at::tensor(events, at::kDouble).to(device_, /*non_blocking=*/true));
+  at::Tensor sums = at::cat(all);
+  comm_->all_reduce_sum(sums);
+  sums = sums.cpu();
+
+  const double* next = sums.const_data_ptr<double>();
+  StepResult result;
+  for (const auto& item : values) result.row[item.first] = *next++ / comm_->world();
+  result.waited = next[0] / comm_->world();
+  result.signal = next[1] > 0 ? SIGTERM : next[2] > 0 ? SIGINT : 0;
+  result.save_requested = next[3] > 0;
+  if (const auto weight = result.row.extract(kGainWeight)) {
+    const double gain = result.row.extract(kWeightedGain).mapped() / weight.mapped();
+    result.row["gain_db"] = gain;
+    if (weight.mapped() * comm_->world() >= kFlatWeight) result.gain_db = gain;
+  }
+  return result;
+}
+
+}  // namespace oasis::train

@@ -1,0 +1,61 @@
+#pragma once
+
+#include "data/sample_loader.h"
+#include "train/distributed/gradient_buckets.h"
+#include "train/loop/objective.h"
+#include "train/run/training_log.h"
+
+namespace oasis::train {
+
+/// The outcome of a step. All but `seconds` and `memory` are the same on every rank.
+struct StepResult {
+  LogRow row;
+  std::optional<double> gain_db;  ///< none if it was not measured, or if all samples were flat
+  bool finite = true;             ///< false if the update was skipped
+  double seconds = 0;
+  double waited = 0;        ///< the seconds spent waiting for data
+  std::int64_t memory = 0;  ///< bytes of VRAM, or of RAM on the CPU
+  int signal = 0;           ///< SIGINT or SIGTERM, if any rank has received one
+  bool save_requested = false;
+};
+
+/// One optimizer step: loads samples, averages their gradients over all ranks, and updates the
+/// weights. It touches no file of the run.
+class TrainStep {
+ public:
+  TrainStep(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
+            c10::Device device, std::shared_ptr<Comm> comm, const Extensions& extensions);
+
+  TrainableModel& model() const { return objective_.model(); }
+  AdamW& optimizer() { return optimizer_; }
+  /// The peak memory of the device so far, or on the CPU that of the process, in bytes.
+  std::int64_t peak_memory() const;
+
+  /// Starts to prefetch the samples that follow `steps_done` steps.
+  void start_loader(std::int64_t steps_done);
+  void stop_loader() { loader_.reset(); }
+
+  /// A latent-only step measures its gain on the first `decoded` micro-batches.
+  StepResult run(std::int64_t steps_done, std::int64_t decoded);
+  /// Whether the next batch has a finite gradient. The weights do not change.
+  bool has_finite_gradient(std::int64_t steps_done);
+
+ private:
+  AdamW make_optimizer() const;
+  at::Tensor mean_gradient(std::int64_t steps_done, std::int64_t decoded, DeviceValues& values);
+  StepResult reduce_over_ranks(const DeviceValues& values, double waited) const;
+
+  const TrainConfig& config_;
+  std::shared_ptr<const data::SampleSource> source_;
+  c10::Device device_;
+  std::shared_ptr<Comm> comm_;
+  std::optional<TrainingPlan> oasis_plan_;  ///< other models are planned after they are loaded
+  Objective objective_;
+  AdamW::Parameters parameters_ = objective_.parameters();
+  AdamW optimizer_ = make_optimizer();
+  GradientBuckets gradients_{parameters_, comm_};
+  PartGradients part_gradients_{parameters_};
+  std::unique_ptr<data::SampleLoader> loader_;
+};
+
+}  // namespace oasis::train

@@ -1,0 +1,128 @@
+#include "train/loop/training_loop.h"
+
+#include <ATen/core/grad_mode.h>
+
+#include <algorithm>
+
+#include "catalogue/saved_runs.h"
+#include "oasis/core/log.h"
+#include "train/loop/write_model.h"
+#include "train/run/disk_space.h"
+#include "train/run/run_results.h"
+
+namespace oasis::train {
+
+TrainingResult Trainer::Loop::run() {
+  begin();
+  TrainingResult result{state_.step, state_.skipped};
+  for (bool last = state_.step >= config_.steps; !last && result.signal == 0;) {
+    const StepResult outcome = take_step();
+    const std::int64_t step = state_.step;
+    reporter_.add_step(step, outcome);
+    checkpointer_.judge(step, outcome.finite, outcome.gain_db);
+
+    last = callback_stops(outcome.row) || step == config_.steps;
+    while (last && !checkpointer_.may_save()) {
+      checkpointer_.judge(step, training_.has_finite_gradient(step), std::nullopt);
+    }
+    if (last || step % config_.validate_every == 0) {
+      validator_.validate(training_, reporter_, step, checkpointer_.may_save());
+    }
+    result = {.step = step, .skipped = state_.skipped, .last_loss = outcome.row.at("loss")};
+    if (checkpointer_.is_due(step, last || outcome.save_requested || outcome.signal != 0)) {
+      reporter_.flush();
+      checkpointer_.save(validator_.recorded_in(state_), training_.optimizer().shard());
+      result.signal = outcome.signal;
+    }
+  }
+  end(/*was_stopped=*/result.signal != 0);
+  return result;
+}
+
+Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource> source,
+                    c10::Device device, std::shared_ptr<Comm> comm, Validation validation,
+                    const Extensions& extensions)
+    : config_(std::move(config)),
+      comm_(std::move(comm)),
+      on_step_(extensions.on_step),
+      training_(config_, std::move(source), device, comm_, extensions),
+      validator_(config_, *comm_, std::move(validation)) {
+  // Only a dry run, which saves nothing, starts from a checkpoint and not from a copy of it.
+  if (!extensions.model && !config_.start.empty() &&
+      !catalogue::model_at(config_.start).checkpoint) {
+    state_.origin = run_origin(config_, config_.output);
+  }
+  state_.config = config_.text;
+  state_.precision = config_.precision;
+  state_.layout = to_string(config_.dataset({}).layout);
+  state_.reading = static_cast<int>(config_.data.reading);
+  state_.degradation = {config_.degradation, config_.degradation_hash};
+}
+
+bool Trainer::Loop::resume() {
+  std::optional<TrainingState> saved = checkpointer_.load();
+  if (!saved) return false;
+  training_.optimizer().restore(saved->shards, saved->step);
+  validator_.restore(*saved);
+  checkpointer_.continue_from(*saved);
+  state_.step = saved->step;
+  state_.skipped = saved->skipped;
+  state_.seconds = saved->seconds;
+  log::info("resuming from step {} of {}", state_.step, config_.steps);
+  return true;
+}
+
+void Trainer::Loop::begin() {
+  if (comm_->rank() == 0) {
+    keep_finished_work(config_.output, state_.step);
+    std::size_t shard_bytes = 0;
+    for (const auto& item : training_.optimizer().shard()) shard_bytes += item.second.nbytes();
+    report_disk_need(config_, static_cast<std::int64_t>(shard_bytes) * comm_->world());
+    reporter_.begin(state_.step);
+  }
+  training_.start_loader(state_.step);
+  if (state_.step == 0) validator_.validate_start(training_, reporter_);
+}
+
+StepResult Trainer::Loop::take_step() {
+  // A callback gets the gain of the whole batch in every step, whatever the losses are.
+  const bool needs_gain = checkpointer_.needs_gain(state_.step + 1);
+  const std::int64_t decoded = on_step_ ? config_.global_batch : needs_gain ? 1 : 0;
+  StepResult outcome = training_.run(state_.step++, decoded);
+  state_.skipped += outcome.finite ? 0 : 1;
+  state_.seconds += outcome.seconds;
+  return outcome;
+}
+
+bool Trainer::Loop::callback_stops(const LogRow& row) {
+  if (!on_step_) return false;
+  StepInfo info{state_.step, comm_->rank(), row, training_.model()};
+  const at::NoGradGuard no_grad;
+  on_step_(info);
+  return std::ranges::count(comm_->all_gather(info.stop ? 1 : 0), 1) > 0;
+}
+
+void Trainer::Loop::end(bool was_stopped) {
+  reporter_.finish();
+  training_.stop_loader();
+  if (was_stopped) {
+    checkpointer_.confirm_stop(state_.step);
+  } else if (!write_model(config_.output / "model", training_, config_, *comm_, state_.step)) {
+    throw Error(
+        "the finished model could not be written: free some disk space, then run again with "
+        "--resume auto");
+  }
+  if (comm_->rank() == 0) record_end(config_.output, state_.step);
+}
+
+DryRun Trainer::Loop::dry_run() {
+  training_.start_loader(0);
+  training_.run(0, /*decoded=*/1);  // The first step is slower, and needs the most memory.
+  constexpr int measured = 3;
+  double seconds = 0;
+  for (int step = 1; step <= measured; ++step) seconds += training_.run(step, 0).seconds / measured;
+  return {element_count(training_.model().trained()), element_count(training_.model().frozen()),
+          seconds, seconds * static_cast<double>(config_.steps), training_.peak_memory()};
+}
+
+}  // namespace oasis::train

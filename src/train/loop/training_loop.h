@@ -1,0 +1,45 @@
+#pragma once
+
+#include "oasis/train/trainer.h"
+#include "train/loop/checkpointer.h"
+#include "train/loop/validator.h"
+
+namespace oasis::train {
+
+/// What a run will need, from a few measured steps.
+struct DryRun {
+  std::int64_t trained = 0, frozen = 0;  ///< numbers of parameters
+  double step_seconds = 0, total_seconds = 0;
+  std::int64_t peak_bytes = 0;  ///< see `TrainStep::peak_memory`
+};
+
+/// Directs a run: step, log, validate, save. Its parts own their state and their rules, and
+/// `Trainer` documents its functions.
+class Trainer::Loop {
+ public:
+  Loop(TrainConfig config, std::shared_ptr<const data::SampleSource> source, c10::Device device,
+       std::shared_ptr<Comm> comm, Validation validation, const Extensions& extensions);
+
+  bool resume();
+  TrainingResult run();
+  DryRun dry_run();
+  RunScores scores() const { return validator_.scores(state_.step); }
+
+ private:
+  void begin();
+  StepResult take_step();
+  /// Runs the user's callback, and returns whether it asked to stop on any rank.
+  bool callback_stops(const LogRow& row);
+  void end(bool was_stopped);
+
+  TrainConfig config_;
+  std::shared_ptr<Comm> comm_;
+  std::function<void(StepInfo&)> on_step_;
+  TrainStep training_;
+  Validator validator_;
+  Checkpointer checkpointer_{config_, *comm_};
+  Reporter reporter_{config_};
+  TrainingState state_;
+};
+
+}  // namespace oasis::train

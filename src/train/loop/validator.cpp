@@ -1,0 +1,88 @@
+#include "train/loop/validator.h"
+
+#include <ATen/core/grad_mode.h>
+
+#include "oasis/core/log.h"
+#include "train/loop/write_model.h"
+#include "train/run/failure_of.h"
+#include "train/run/run_results.h"
+#include "train/run/run_rules.h"
+#include "trainable/legacy_facts.h"
+
+namespace oasis::train {
+
+Validator::Validator(const TrainConfig& config, Comm& comm, Validation validation)
+    : config_(config),
+      comm_(comm),
+      validation_(std::move(validation)),
+      metric_(selection_metric(config.best.name(), config.text)) {}
+
+void Validator::restore(TrainingState& state) {
+  if (!state.validation) {
+    const auto best = derive_validation(state, read_curves(config_.output), step_of_model(best_));
+    // If this fails, best/ has no score, and is set aside instead of being replaced.
+    if (best && comm_.rank() == 0 && !read_score(best_)) {
+      failure_of([&] { write_score(best_, *best); });
+    }
+  }
+  record_ = *state.validation;
+  const std::string before = selection_metric(state.best_metric, state.config);
+  if (before == metric_) return;
+  log::info("train.best_metric was {}: the next validation replaces best/", before);
+}
+
+TrainingState Validator::recorded_in(TrainingState state) const {
+  state.validation = record_;
+  state.best_metric = config_.best.name();
+  if (const auto best = read_score(best_)) state.best_score = best->merit(metric_);
+  return state;
+}
+
+void Validator::score(TrainableModel& model, Reporter& reporter, std::int64_t step) {
+  const at::NoGradGuard no_grad;
+  const ValidationResult result = validation_(model, step);
+  if (step == 0 && result.row.empty()) return;
+  record_.add(make_score(step, metric_, result.score, result.row));
+  reporter.add_validation(step, result.row, record_.same_set_since);
+}
+
+void Validator::validate_start(TrainStep& training, Reporter& reporter) {
+  if (!validation_ || config_.start.empty()) return;
+  if (comm_.rank() == 0) score(training.model(), reporter, 0);
+  comm_.barrier();
+}
+
+void Validator::validate(TrainStep& training, Reporter& reporter, std::int64_t step,
+                         bool may_save) {
+  if (!validation_) return;
+  training.optimizer().write_parameters("ema");
+  if (comm_.rank() == 0) score(training.model(), reporter, step);
+  training.optimizer().write_parameters("master");
+  const bool is_best = comm_.rank() == 0 && may_save && make_way_for(*record_.latest);
+  if (comm_.all_gather(is_best ? 1 : 0).front() == 0) return;
+  write_model(best_, training, config_, comm_, step, record_.latest);
+}
+
+bool Validator::make_way_for(const ModelScore& candidate) const {
+  const BestAction action = best_action(read_score(best_), candidate);
+  if (action != BestAction::restart || !exists(best_)) return action != BestAction::keep;
+  const std::string problem = failure_of([&] {
+    if (is_empty(best_)) return;
+    const std::filesystem::path aside = unused_name(best_, candidate.step);
+    std::filesystem::rename(best_, aside);
+    log::info("the earlier best model is kept in {}", aside.string());
+  });
+  if (!problem.empty()) log::warn("best/ cannot be renamed, and is not replaced ({})", problem);
+  return problem.empty();
+}
+
+RunScores Validator::scores(std::int64_t step) const {
+  RunScores all{record_.start, read_score(best_)};
+  if (record_.latest && record_.latest->step == step && record_.latest->merits.contains(metric_)) {
+    all.last = record_.latest;
+    all.last->metric = metric_;
+  }
+  return all;
+}
+
+}  // namespace oasis::train

@@ -1,0 +1,14 @@
+#pragma once
+
+#include "train/loop/train_step.h"
+#include "trainable/run_facts.h"
+
+namespace oasis::train {
+
+/// Gathers the weights from all ranks, and atomically replaces `folder` with the model of `step`.
+/// The user's own files in it stay. On failure it warns, and returns false on all ranks.
+bool write_model(const std::filesystem::path& folder, TrainStep& training,
+                 const TrainConfig& config, Comm& comm, std::int64_t step,
+                 const std::optional<ModelScore>& score = {});
+
+}  // namespace oasis::train

@@ -1,0 +1,56 @@
+#include "train/run/advice.h"
+
+#include <algorithm>
+
+#include "train/sharpness.h"
+
+namespace oasis::train {
+namespace {
+
+constexpr double kToleratedDecibels = 2;
+
+Verdict verdict_of(const std::string& metric, double start, double best, double last,
+                   bool has_lpips_loss) {
+  if (metric == "psnr" && has_lpips_loss && std::max(start, best) - last <= kToleratedDecibels) {
+    return last > start ? Verdict::better : Verdict::inconclusive;
+  }
+  const double near_tie = metric == "psnr" ? 0.1 : metric == "ssim" ? 0.002 : 0.005;
+  if (last > start && best - last <= near_tie) return Verdict::better;
+  return best > start ? Verdict::best_is_better : Verdict::not_better;
+}
+
+}  // namespace
+
+Advice advise(const RunScores& scores, bool has_lpips_loss) {
+  Advice advice;
+  if (!scores.last) return advice;
+  ModelScore chosen = *scores.last;
+  const std::string metric = chosen.metric;
+  const auto is_comparable = [&](const std::optional<ModelScore>& score) {
+    return score && score->merits.contains(metric) && score->set.matches(scores.last->set);
+  };
+  if (chosen.weight < kFlatWeight) {
+    advice.obstacle = "the validation clips are flat; choose clips with detail";
+    return advice;
+  }
+  if (is_comparable(scores.start) && std::isnan(scores.start->weight)) {
+    advice.obstacle = "an earlier version scored step 0, and not as oasis-infer runs that model";
+  } else if (is_comparable(scores.start)) {
+    const double best = is_comparable(scores.best) ? scores.best->merit(metric) : -HUGE_VAL;
+    advice.verdict =
+        verdict_of(metric, scores.start->merit(metric), best, chosen.merit(metric), has_lpips_loss);
+  }
+  if (advice.verdict == Verdict::best_is_better) {
+    advice.folder = "best";
+    chosen = *scores.best;
+  } else if (advice.verdict == Verdict::not_better) {
+    advice.folder = "";
+    chosen = *scores.start;
+  }
+  advice.below_bicubic = chosen.gain_db < -kToleratedDecibels;
+  const bool seeks_fidelity = metric == "psnr" || metric == "ssim";
+  advice.as_default = !advice.folder.empty() && !(advice.below_bicubic && seeks_fidelity);
+  return advice;
+}
+
+}  // namespace oasis::train

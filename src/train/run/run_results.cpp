@@ -1,0 +1,99 @@
+#include "train/run/run_results.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "core/files/copy_bytes.h"
+#include "core/files/home_path.h"
+#include "core/files/json_file.h"
+#include "core/files/write_file.h"
+#include "oasis/core/log.h"
+#include "train/run/checkpoint_folder.h"
+#include "train/run/failure_of.h"
+#include "trainable/legacy_facts.h"
+
+namespace oasis::train {
+namespace {
+
+namespace fs = std::filesystem;
+
+bool has_content(const fs::path& folder) { return fs::exists(folder) && !fs::is_empty(folder); }
+
+ResultSteps read_result_steps(const fs::path& output) {
+  std::optional<std::int64_t> ended;
+  failure_of([&] { ended = read_json(output / "run.json").at("ended_step").get<std::int64_t>(); });
+  const auto step_of = [&](const fs::path& folder) -> std::int64_t {
+    if (!has_content(folder)) return 0;
+    return step_of_model(folder).value_or(std::max<std::int64_t>(ended.value_or(0), 1));
+  };
+  return {step_of(output / "model"), step_of(output / "best"),
+          ended ? *ended : legacy_ended_step(output)};
+}
+
+}  // namespace
+
+void refuse_finished_model(const fs::path& output) {
+  const fs::path finished = output / "model";
+  if (!has_content(finished) || !CheckpointFolder(output).steps().empty()) return;
+  throw Error(ExitCode::usage,
+              fmt::format("{0} is a finished model, and there is no checkpoint to resume from, so "
+                          "training would replace it. To train it further, pass --set start={0} "
+                          "and another --out; to start from scratch, choose another output",
+                          as_typed(finished)));
+}
+
+void keep_finished_work(const fs::path& output, std::int64_t step) {
+  fs::create_directories(output);
+  const ResultSteps results = read_result_steps(output);
+  const SetAside aside = results_to_set_aside(results, step);
+  std::vector<std::string> kept;
+  const auto new_name = [&](const char* name) {
+    return kept.emplace_back(unused_name(output / name, step));
+  };
+  const fs::path log_file = output / "log.csv";
+  if (aside.log && fs::exists(log_file)) copy_bytes(log_file, new_name("log.csv"));
+  if (aside.best) fs::rename(output / "best", new_name("best"));
+  if (aside.model) fs::rename(output / "model", new_name("model"));
+  record_end(output, std::min(results.ended, step));
+  if (kept.empty()) return;
+  log::warn("{} has results from after step {}, where training begins; they are kept in {}",
+            output.string(), step, fmt::join(kept, ", "));
+}
+
+void record_end(const fs::path& output, std::int64_t step) {
+  const nlohmann::json record = {{"format", 1}, {"ended_step", step}};
+  const auto problem = failure_of([&] { write_file(output / "run.json", record.dump() + "\n"); });
+  if (!problem.empty()) log::warn("{}", problem);
+}
+
+fs::path unused_name(const fs::path& path, std::int64_t step) {
+  const std::string stem = fmt::format("{}-before-{}", path.stem().string(), step);
+  const std::string extension = path.extension().string();
+  fs::path aside = path.parent_path() / (stem + extension);
+  for (int number = 2; fs::exists(fs::symlink_status(aside)); ++number) {
+    aside.replace_filename(fmt::format("{}-{}{}", stem, number, extension));
+  }
+  return aside;
+}
+
+std::optional<std::int64_t> step_of_model(const fs::path& folder) {
+  std::optional<std::int64_t> step;
+  failure_of([&] { step = origin_of(model::ModelFolder(folder).card).step; });
+  if (const auto score = read_score(folder); score && !step) return score->step;
+  return step;
+}
+
+void write_score(const fs::path& folder, const ModelScore& score) {
+  write_file(folder / "validation_score.json", nlohmann::ordered_json(score).dump(1) + "\n");
+}
+
+std::optional<ModelScore> read_score(const fs::path& folder) {
+  const fs::path file = folder / "validation_score.json";
+  std::optional<ModelScore> score;
+  failure_of([&] { score = read_json<nlohmann::ordered_json>(file).get<ModelScore>(); });
+  return score;
+}
+
+}  // namespace oasis::train

@@ -1,0 +1,84 @@
+#include "trainable/run_facts.h"
+
+#include <nlohmann/json.hpp>
+
+#include "config/config_node.h"
+#include "config/words.h"
+
+namespace oasis::train {
+
+bool ValidationSet::matches(const ValidationSet& other) const {
+  const auto differ = [](double a, double b) { return std::abs(a - b) > 1e-4; };
+  return !differ(bicubic_psnr, other.bicubic_psnr) &&
+         !differ(bicubic_sharpness, other.bicubic_sharpness);
+}
+
+double ModelScore::merit(const std::string& name) const {
+  return merits.contains(name) && !std::isnan(merits.at(name)) ? merits.at(name) : -HUGE_VAL;
+}
+
+ModelScore make_score(std::int64_t step, const std::string& metric, double merit,
+                      const std::map<std::string, double>& row) {
+  const auto value = [&row](const std::string& name) {
+    const auto found = row.find("validation/" + name);
+    return found == row.end() ? NAN : found->second;
+  };
+  ModelScore score{.step = step,
+                   .metric = metric,
+                   .merits = {{"psnr", value("psnr_y")}, {"ssim", value("ssim_y")}},
+                   .gain_db = value("gain_db"),
+                   .weight = value("weight"),
+                   .set = {value("psnr_y") - value("gain_db"), value("sharpness_bicubic")}};
+  score.merits[metric] = merit;
+  return score;
+}
+
+std::string selection_metric(const std::string& best_metric, const std::string& config_text) {
+  if (best_metric != "lpips") return best_metric;
+  auto keys = config::ConfigNode::parse(config_text, "the configuration").flattened();
+  keys.emplace("loss.lpips", "vgg");
+  return config::small_letters(keys["loss.lpips"]) == "vgg" ? "lpips_vgg" : best_metric;
+}
+
+void ValidationRecord::add(const ModelScore& score) {
+  if (score.step == 0) start = score;
+  if (latest && !latest->set.matches(score.set)) same_set_since = score.step;
+  latest = score;
+}
+
+void to_json(nlohmann::ordered_json& json, const ModelScore& score) {
+  json = {{"step", score.step},
+          {"metric", score.metric},
+          {"merits", score.merits},
+          {"gain_db", score.gain_db},
+          {"weight", score.weight},
+          {"bicubic_psnr", score.set.bicubic_psnr},
+          {"bicubic_sharpness", score.set.bicubic_sharpness}};
+}
+
+void from_json(const nlohmann::ordered_json& json, ModelScore& score) {
+  const auto number = [](const nlohmann::ordered_json& value) {
+    return value.is_null() ? NAN : value.get<double>();
+  };
+  score.step = json.at("step");
+  score.metric = json.at("metric");
+  for (const auto& item : json.at("merits").items())
+    score.merits[item.key()] = number(item.value());
+  score.gain_db = number(json.at("gain_db"));
+  score.weight = number(json.at("weight"));
+  score.set = {number(json.at("bicubic_psnr")), number(json.at("bicubic_sharpness"))};
+}
+
+void to_json(nlohmann::ordered_json& json, const ValidationRecord& record) {
+  json["same_set_since"] = record.same_set_since;
+  if (record.start) json["start"] = *record.start;
+  if (record.latest) json["latest"] = *record.latest;
+}
+
+void from_json(const nlohmann::ordered_json& json, ValidationRecord& record) {
+  record.same_set_since = json.at("same_set_since");
+  if (json.contains("start")) record.start = json.at("start").get<ModelScore>();
+  if (json.contains("latest")) record.latest = json.at("latest").get<ModelScore>();
+}
+
+}  // namespace oasis::train
