@@ -50,6 +50,26 @@ std::string difference(const std::string& key, const std::string& before, const 
 
 }  // namespace
 
+std::uintmax_t clip_bytes(const fs::path& clip) {
+  std::error_code error;
+  if (!fs::is_directory(clip, error)) return fs::file_size(clip, error);
+  std::uintmax_t bytes = 0;
+  for (const auto& frame : fs::directory_iterator(clip, error)) bytes += frame.file_size(error);
+  return bytes;
+}
+
+PackedClips recorded_clips(const fs::path& folder) {
+  return read_json(record_of(folder)).value("clips", PackedClips());
+}
+
+void record_clips(const fs::path& folder, PackedClips clips) {
+  auto json = read_json<nlohmann::ordered_json>(record_of(folder));
+  clips.merge(recorded_clips(folder));
+  json["clips"] = clips;
+  write_file(record_of(folder),
+             json.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
+}
+
 bool is_unmarked_pack(const fs::path& folder) {
   return !fs::exists(record_of(folder)) && holds_shards(folder);
 }

@@ -30,4 +30,7 @@ std::string degradation_label(const DegradationRecord& degradation);
 /// Returns the degradation of a checkpoint that has only such a `label`, or none.
 DegradationRecord legacy_degradation(std::string label, const std::string& config_text);
 
+/// Returns the file names of a shard's clips, for a pack that does not record its clips.
+std::vector<std::string> legacy_packed_clips(const checkpoint::SafetensorsFile& shard);
+
 }  // namespace oasis::train

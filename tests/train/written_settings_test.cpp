@@ -51,6 +51,64 @@ class WrittenSettings : public test::FolderTest {
   }
 };
 
+TEST_F(WrittenSettings, APackWarnsOfTheSettingsThatItOverrides) {
+  succeeds("oasis-data pack p/one --config c.yaml --samples 2 && mkdir other && cp '" +
+           test::source_dir() + "/configs/degrade/stage1.yaml' copy.yaml");
+  make_clip("other/a.mkv", "-f lavfi -i testsrc=s=96x96 -frames:v 9 -c:v ffv1");
+  const std::string check = "oasis-data check --config c.yaml --set data.train=p ";
+  succeeds(check + "--set degradation=copy.yaml --set data.validation=other --set train.steps=200");
+  EXPECT_THAT(said(), Not(HasSubstr("warning")));
+
+  const std::string overridden = check +
+                                 "--set degradation=stage2 --set data.validation=clips --set "
+                                 "data.exclude=a --set train.steps=202";
+  succeeds(overridden);
+  for (const char* text : {"stage2 has no effect", "of data.validation, such as clips/a.mkv",
+                           "of data.exclude", "seen 101 times"}) {
+    EXPECT_THAT(said(), HasSubstr(text));
+  }
+  succeeds("oasis-data pack p/two --config c.yaml --samples 1 --set degradation=bicubic && " +
+           overridden);
+  EXPECT_THAT(said(), Not(HasSubstr("has no effect"))) << "a mixed pack";
+  succeeds("rm p/*/samples.json && " + overridden);
+  EXPECT_THAT(said(), Not(HasSubstr("has no effect"))) << "an unrecorded pack";
+  EXPECT_THAT(said(), HasSubstr("of data.validation, such as a.mkv"));
+}
+
+TEST_F(WrittenSettings, CopiesOfDegradationsAreFoundOrReportedAsUnused) {
+  succeeds("cp -r '" + test::source_dir() +
+           "/configs/degrade' . && cp degrade/stage2.yaml mine.yaml");
+  EXPECT_TRUE(sample("oasis-data", "mine.yaml") == sample("oasis-data", "stage2"));
+  EXPECT_THAT(said(), Not(HasSubstr("warning")));
+  succeeds(
+      "sed -i 's/30, 95/1, 2/' degrade/stage1.yaml && cp degrade/stage1.yaml degrade/own.yaml");
+  const std::string bundled = sample("oasis-data", "stage1");
+  EXPECT_THAT(said(), HasSubstr("degrade/stage1.yaml, which differs"));
+  EXPECT_TRUE(sample("oasis-data", "own") != bundled);
+
+  write_file("unusable.yaml", "degradation: {pipeline: [{op: jpeg}]}");
+  EXPECT_EQ(shell("oasis-data check --config c.yaml --set degradation=unusable.yaml"), 2);
+}
+
+TEST_F(WrittenSettings, RoutingTakesBundledDegradationsAndNoticesAnEditedBase) {
+  const std::string route =
+      "oasis-route --model start --videos clips --crop 64x64 --frames 5 --out r --degrade ";
+  write_file("own.yaml", "base: first.yaml");
+  write_file("first.yaml", "base: light.yaml");
+  succeeds(route + "light && " + route + "own.yaml");
+  write_file("first.yaml", "base: stage1.yaml");
+  succeeds(route + "own.yaml");
+  EXPECT_THAT(said(), Not(HasSubstr("1 from an earlier run")));
+}
+
+TEST_F(WrittenSettings, ANameFromPackHoldsAfterAnImport) {
+  succeeds(
+      "oasis-convert import --model start --dit start/dit.safetensors imported && "
+      "oasis-convert pack imported named --name my-name");
+  EXPECT_EQ(catalogue::reported_name(folder_ / "imported"), folder_ / "imported");
+  EXPECT_EQ(catalogue::reported_name(folder_ / "named"), "my-name");
+}
+
 TEST_F(WrittenSettings, TheStagesAreTheirFilesAndTheDefaultsStay) {
   const std::string program = checkout_of("oasis-data");
   write_file("own.yaml", "degradation: {}\n");

@@ -26,6 +26,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "routing/media/pictures.h"
+#include "train/media/pack_warnings.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/event_file.h"
 #include "train/sample_draws.h"
@@ -121,6 +122,16 @@ std::string describe_clips(const TrainConfig& config) {
     if (clip.lq) all += clip.lq->path.filename().string() + "\n";
   }
   return fmt::format("{} clips ({:08x})", index.clips.size(), crc32c(all));
+}
+
+data::PackedClips sampled_clips(const TrainConfig& config, std::size_t samples) {
+  const std::vector<data::Clip> clips = index_training_set(config).clips;
+  data::PackedClips sampled;
+  for (std::size_t n = 0; n < std::min(samples, clips.size()); ++n) {
+    const auto& path = clips[data::clip_of_sample(n, clips.size(), config.seed)].path;
+    sampled.emplace(path, data::clip_bytes(path));
+  }
+  return sampled;
 }
 
 /// Of a file all that it says, wherever it lies.
@@ -284,6 +295,7 @@ std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config,
         data.train, data::PackedOptions{data.frames, data.width, data.height, data.flip, data.turn,
                                         config.seed, config.teacher, config.scale});
     log::info("{} packed samples", packed->epoch_size());
+    warn_of_packed_samples(config, packed->epoch_size(), warn);
     return as_learnt(std::move(packed), config);
   }
   data::ClipIndex index = index_training_set(config);
@@ -375,6 +387,9 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
   // Whether the new reading continues an old folder is decided by its clips alone.
   if (reading == "") settings.erase(data::kReadingSetting);
   data::require_same_settings(folder, settings);
+  if (first < count && data::packed_shards(config.data.train).empty()) {
+    data::record_clips(folder, sampled_clips(config, count));
+  }
   // Complete shards after a missing one are left alone: the last may hold more than `count`.
   do {
     const std::int64_t end = next_shard(first, /*complete=*/true);

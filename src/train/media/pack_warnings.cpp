@@ -1,0 +1,97 @@
+#include "train/media/pack_warnings.h"
+
+#include <fmt/format.h>
+
+#include <set>
+
+#include "checkpoint/safetensors.h"
+#include "data/media/dataset.h"
+#include "data/media/exclusion.h"
+#include "data/pack_record.h"
+#include "data/packed_samples.h"
+#include "degrade/read_options.h"
+#include "train/run/failure_of.h"
+#include "trainable/legacy_facts.h"
+
+namespace oasis::train {
+namespace {
+
+/// A pack records the label of a stage, "bicubic", or the text of a degradation file.
+bool has_values(const std::string& recorded, std::uint32_t hash) {
+  bool same = false;
+  for (const char* name : {"stage1", "stage2", "bicubic"}) {
+    same |= recorded == degradation_label({name, hash});
+  }
+  failure_of([&] {
+    same |= degrade::values_hash(config::ConfigNode::parse(recorded, "").flattened()) == hash;
+  });
+  return same;
+}
+
+void warn_of_packed_clips(const TrainConfig& config, const data::PackedClips& clips,
+                          const Warn& warn) {
+  data::PackedClips validation;
+  if (!config.data.validation.empty()) {
+    const auto options = config.dataset(config.data.validation_options);
+    for (const auto& clip : data::find_dataset(config.data.validation, options).clips) {
+      validation.emplace(clip.hq.path.filename(), data::clip_bytes(clip.hq.path));
+      validation.emplace(clip.hq.path.filename(), 0);
+    }
+  }
+  data::Exclusion exclusion(config.data.train_options.exclude);
+  std::map<std::string, std::vector<std::string>> found;
+  for (const auto& [name, bytes] : clips) {
+    const std::filesystem::path path = name;
+    if (validation.contains({path.filename(), bytes})) found["data.validation"].push_back(name);
+    if (exclusion.covers({.path = path, .relative = name, .name = path.stem()})) {
+      found["data.exclude"].push_back(name);
+    }
+  }
+  for (const auto& [key, names] : found) {
+    warn(fmt::format(
+        "{} seems to have samples of {} of {}, such as {}, and they are trained on: "
+        "pack again with that key set",
+        config.data.train.string(), data::counted(std::ssize(names), "clip"), key, names.front()));
+  }
+}
+
+}  // namespace
+
+void warn_of_packed_samples(const TrainConfig& config, std::size_t count, const Warn& warn) {
+  std::set<std::string> degradations;
+  std::map<std::filesystem::path, data::PackedClips> packs;
+  data::PackedClips clips;
+  for (const std::filesystem::path& shard : data::packed_shards(config.data.train)) {
+    const std::filesystem::path folder = shard.parent_path();
+    if (packs.try_emplace(folder).second) {
+      std::string recorded;  // A damaged record counts as none, since the samples are still usable.
+      failure_of([&] {
+        recorded = data::recorded_setting(folder, "degradation").value_or("");
+        packs[folder] = data::recorded_clips(folder);
+      });
+      degradations.insert(recorded);
+      clips.insert(packs[folder].begin(), packs[folder].end());
+    }
+    if (!packs[folder].empty()) continue;
+    for (const auto& name : legacy_packed_clips(checkpoint::read_safetensors(shard))) {
+      clips.emplace(name, 0);
+    }
+  }
+  if (degradations.size() == 1 && !degradations.contains("") &&
+      !has_values(*degradations.begin(), degrade::values_hash(config.degradation))) {
+    warn(
+        fmt::format("degradation {} has no effect, because {} was packed with another one: pack "
+                    "again with this configuration, or train on the videos",
+                    config.degradation, config.data.train.string()));
+  }
+  warn_of_packed_clips(config, clips, warn);
+  const double visits =
+      static_cast<double>(config.steps * config.global_batch) / static_cast<double>(count);
+  if (visits <= 100) return;
+  warn(
+      fmt::format("each of the {} packed samples will be seen {:.0f} times, so the model may "
+                  "overfit: pack more with --samples, or train on the videos",
+                  count, visits));
+}
+
+}  // namespace oasis::train
