@@ -41,6 +41,8 @@ done
 # When a rank fails, srun sends SIGTERM to the others, and it returns the highest exit code. Their
 # 143 would hide the failure, so a rank that fails before any SIGTERM exits with 200 plus its code.
 # Codes above 50 become 1. Slurm signals this shell too, which must outlive the rank.
+# After SIGTERM, only a failed save counts as a failure: a requeued job would repeat its work.
+export OASIS_UNSAVED_EXIT_CODE=74
 # shellcheck disable=SC2016 # each task expands this itself
 rank='
   terminated=no
@@ -48,6 +50,7 @@ rank='
   trap : HUP INT USR1
   "$@" && exit 0
   code=$?
+  if [ $code -eq $OASIS_UNSAVED_EXIT_CODE ]; then exit 201; fi
   if [ $terminated = yes ] || [ $code -eq 143 ]; then exit 143; fi
   exit $((200 + (code > 50 ? 1 : code)))'
 
@@ -61,10 +64,11 @@ srun --kill-on-bad-exit=1 bash -c "$rank" oasis-train \
 if ((status > 200 && status <= 250)); then exit $((status - 200)); fi
 [ "$status" -eq 143 ] || exit "$status"
 
-# Stopped by SIGTERM. With less than an hour left, that is the time limit or preemption, and the
-# requeued job resumes from the checkpoint just saved.
-case $(squeue --noheader --jobs "$SLURM_JOB_ID" --format '%T %L') in
-  COMPLETING* | *:*:* | *UNLIMITED) echo "not requeued: the job was stopped before its time limit" >&2 ;;
-  *) scontrol requeue "$SLURM_JOB_ID" ;;
-esac
+# Stopped by SIGTERM. A preempted job has a date, and with less than an hour left it is the time limit.
+read -r state left preempted <<< "$(SLURM_TIME_FORMAT=standard squeue --noheader --jobs "$SLURM_JOB_ID" --Format State,TimeLeft,PreemptTime)"
+if [[ $state != COMPLETING && ($preempted == [0-9]* || ($left != *:*:* && $left != UNLIMITED)) ]]; then
+  scontrol requeue "$SLURM_JOB_ID"
+else
+  echo "not requeued: the job was stopped before its time limit" >&2
+fi
 exit 143

@@ -29,9 +29,11 @@ srun --nodes=1 --ntasks=1 oasis-infer "$@" --shard "${shard:-auto}" --resume || 
 # The last task of an array has the array's ID, which would name all of its tasks.
 job=${SLURM_ARRAY_JOB_ID:+${SLURM_ARRAY_JOB_ID}_$SLURM_ARRAY_TASK_ID}
 job=${job:-$SLURM_JOB_ID}
-# Stopped by SIGTERM. With less than an hour left, that is the time limit or preemption.
-case $(squeue --noheader --jobs "$job" --format '%T %L') in
-  COMPLETING* | *:*:* | *UNLIMITED) echo "not requeued: the job was stopped before its time limit" >&2 ;;
-  *) scontrol requeue "$job" ;;
-esac
+# Stopped by SIGTERM. A preempted job has a date, and with less than an hour left it is the time limit.
+read -r state left preempted <<< "$(SLURM_TIME_FORMAT=standard squeue --noheader --jobs "$job" --Format State,TimeLeft,PreemptTime)"
+if [[ $state != COMPLETING && ($preempted == [0-9]* || ($left != *:*:* && $left != UNLIMITED)) ]]; then
+  scontrol requeue "$job"
+else
+  echo "not requeued: the job was stopped before its time limit" >&2
+fi
 exit 143

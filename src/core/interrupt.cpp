@@ -7,6 +7,7 @@
 #include <array>
 #include <atomic>
 #include <csignal>
+#include <cstdlib>
 #include <string>
 #include <string_view>
 
@@ -97,7 +98,9 @@ void remove_when_ended(const std::filesystem::path& part, const std::filesystem:
 
 void install_interrupt_handlers() {
   std::signal(SIGINT, on_signal);
-  std::signal(SIGTERM, on_signal);
+  // Slurm sends a preempted job both its own SIGTERM and that of --signal. The second one must not
+  // end a save, and SIGKILL follows in any case.
+  std::signal(SIGTERM, std::getenv("SLURM_STEP_ID") == nullptr ? on_signal : on_hangup);
 }
 
 void install_hangup_handler() {

@@ -2,6 +2,7 @@
 
 import os
 import re
+import resource
 import signal
 from pathlib import Path
 from unittest import mock
@@ -38,6 +39,9 @@ class SlurmTest(TrainingTest):
         """Waits until the job ends or is requeued, and returns its state or REQUEUED."""
         self.wait_until(lambda: self.field(job, "JobState") in ENDED or self.field(job, "Restarts") != "0")
         return "REQUEUED" if self.field(job, "Restarts") != "0" else self.field(job, "JobState")
+
+    def preempt(self) -> None:
+        self.submit("--partition=high", "--nodes=2", "--exclusive", "--wrap=true")
 
     def assert_fails(self, job: str, code: int) -> None:
         self.assertEqual((self.outcome(job), self.field(job, "ExitCode")), ("FAILED", f"{code}:0"), self.output())
@@ -96,6 +100,44 @@ class Training(SlurmTest):
         self.wait_until(lambda: (self.folder / "run/log.csv").exists() or self.field(job, "JobState") in ENDED)
         return job
 
+    def test_preemption_saves_and_requeues_the_job(self) -> None:
+        job = self.start_without_saving(minutes=1440)
+        self.preempt()
+        self.assertEqual(self.outcome(job), "REQUEUED", self.output())
+        self.assertGreater(self.saved_step(), 0, self.output())
+
+    def limit_file_size(self, size: int) -> None:
+        for rank in self.ranks():
+            resource.prlimit(rank, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
+
+    def test_a_failed_save_at_the_stop_fails_the_job(self) -> None:
+        job = self.start_training(minutes=30)
+        self.limit_file_size(100_000)
+        self.call("scancel", "--signal=TERM", job)
+        self.assert_fails(job, 1)
+        self.assertIn("its last steps could not be saved", self.output())
+
+    def test_neither_an_earlier_failed_save_nor_a_second_sigterm_loses_the_last_steps(self) -> None:
+        job = self.start_training(minutes=30)
+        self.limit_file_size(100_000)
+        self.wait_until(lambda: "could not be saved" in self.output())
+        self.limit_file_size(resource.RLIM_INFINITY)
+        first, second = self.ranks()
+        os.kill(second, signal.SIGSTOP)  # The first rank cannot end without it.
+        for _ in range(2):
+            os.kill(first, signal.SIGTERM)
+            self.wait_until(lambda: not has_pending_sigterm(first))
+        os.kill(second, signal.SIGCONT)
+        self.assertEqual(self.outcome(job), "REQUEUED", self.output())
+        self.assertIn(f"stopped at step {self.saved_step()} ", self.output())
+
+    def test_another_failure_after_sigterm_is_requeued(self) -> None:
+        self.put_before("oasis-train", "trap 'exit 1' TERM; touch on-$SLURMD_NODENAME; sleep 600 & wait; exit 1")
+        job = self.train(minutes=30)
+        self.wait_until(lambda: len(list(self.folder.glob("on-*"))) == 2)
+        self.call("scancel", "--signal=TERM", job)
+        self.assertEqual(self.outcome(job), "REQUEUED", self.output())
+
     def test_scancel_saves_and_ends_the_job(self) -> None:
         job = self.start_without_saving(minutes=30)
         self.call("scancel", job)
@@ -129,6 +171,15 @@ class Examples(SlurmTest):
             job = self.submit("--array=1", "--nodes=2", "--time=30", ROOT / "examples/slurm" / script, "in", "out", "--modle")
             self.assert_fails(job, 2)
         self.assertEqual(self.output().count("started"), 2)
+
+    def test_preempted_jobs_are_requeued(self) -> None:
+        self.put_before("oasis-infer", "echo started; exec sleep 600")
+        os.environ.update(STEP="part")
+        jobs = [self.submit("--array=1", ROOT / "examples/slurm" / script, "in", "out")
+                for script in ("folder.sbatch", "video.sbatch")]
+        self.wait_until(lambda: self.output().count("started") == 2)
+        self.preempt()
+        self.assertEqual([self.outcome(job) for job in jobs], ["REQUEUED"] * 2, self.output())
 
     def test_only_the_array_task_near_its_time_limit_is_requeued(self) -> None:
         self.put_before("oasis-infer", 'echo "$*"; exec sleep 600')
