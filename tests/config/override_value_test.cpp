@@ -22,11 +22,18 @@ class OverrideValue : public test::FolderTest {
 };
 
 TEST_F(OverrideValue, TextThatYamlWouldShortenIsLiteral) {
-  for (const char* text :
-       {"clips #2", "#2", "clips\t#2", "null #2", "&co clips", "&co", "!new clips", "!new",
-        "! clips", "!!new clips", "'90s' clips", "\"best\" of", ", more", "--- old", "%done",
-        "a\n---\nb", "R&D #2", "!\xC3\xA9t\xC3\xA9 2019"}) {
+  for (const char* text : {"clips #2", "#2", "clips\t#2", "null #2", "&co clips", "&co",
+                           "!new clips", "!new", "! clips", "!!new clips", "--- old", "%done",
+                           "a\n---\nb", "R&D #2", "!\xC3\xA9t\xC3\xA9 2019"}) {
     EXPECT_EQ(with(text).text("a"), text);
+  }
+}
+
+// yaml-cpp 0.9 rejects these, and earlier versions shorten them.
+TEST_F(OverrideValue, MalformedYamlIsLiteralOrRefusedWithAdvice) {
+  for (const char* text : {"'90s' clips", "\"best\" of", ", more"}) {
+    const std::string error = test::error_of([&] { EXPECT_EQ(with(text).text("a"), text); });
+    EXPECT_TRUE(error.empty() || error.find("quot") != std::string::npos) << error;
   }
 }
 
