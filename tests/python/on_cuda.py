@@ -1,5 +1,6 @@
 """Compares the operators on CUDA and CPU. CTest runs this file in the CUDA build, under the mock that runs kernels."""
 
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -75,3 +76,11 @@ def test_the_pinned_allocator_of_torch_is_kept() -> None:
     command = [sys.executable, "-c", PIN_BEYOND_THE_LIMIT]
     done = subprocess.run(command, cwd=Path(ov.__file__).parents[1], capture_output=True, text=True, check=False)
     assert "refused" in done.stdout, done.stderr  # The programs' allocator would return pageable memory.
+    assert done.returncode == 0, done.stderr
+
+
+def test_python_copies_tensors_under_the_mock_without_values() -> None:
+    preload = os.environ.get("LD_PRELOAD", "").replace("libmock_values.so:", "")
+    command = [sys.executable, "-c", "import torch; torch.ones(4).cuda().cpu()"]
+    done = subprocess.run(command, env=os.environ | {"LD_PRELOAD": preload}, capture_output=True, check=False)
+    assert done.returncode == 0, done.stderr

@@ -37,6 +37,17 @@
 namespace mock {
 namespace {
 
+/// Python loads LibTorch with RTLD_LOCAL, which hides it from RTLD_NEXT.
+void* torch_function(const char* symbol) {
+  if (void* next = dlsym(RTLD_NEXT, symbol)) return next;
+  for (const char* name : {"libtorch_cpu.so", "libtorch_cuda.so"}) {
+    void* library = dlopen(name, RTLD_LAZY | RTLD_NOLOAD);
+    if (void* found = library == nullptr ? nullptr : dlsym(library, symbol)) return found;
+  }
+  std::fprintf(stderr, "mock_cuda: no loaded LibTorch has %s\n", symbol);
+  std::abort();
+}
+
 /// The tensor that this thread is copying.
 struct Source {
   c10::ScalarType dtype = c10::ScalarType::Undefined;
@@ -213,7 +224,7 @@ void record_allocator_statistics() {
 at::TensorBase& on_copy(at::TensorBase& to, const at::TensorBase& from,
                         bool non_blocking) asm(MOCK_COPY_SYMBOL);
 at::TensorBase& on_copy(at::TensorBase& to, const at::TensorBase& from, bool non_blocking) {
-  static const auto real = reinterpret_cast<decltype(&on_copy)>(dlsym(RTLD_NEXT, MOCK_COPY_SYMBOL));
+  static const auto real = reinterpret_cast<decltype(&on_copy)>(torch_function(MOCK_COPY_SYMBOL));
   if (to.is_cuda() && from.is_cpu()) {
     if (is_frame(from, non_blocking)) begin_steady_state();
     if (from.scalar_type() == c10::kLong && from.numel() == 1) {
@@ -227,7 +238,7 @@ at::TensorBase& on_copy(at::TensorBase& to, const at::TensorBase& from, bool non
 
 c10::Scalar on_item(const at::TensorBase& tensor) asm(MOCK_ITEM_SYMBOL);
 c10::Scalar on_item(const at::TensorBase& tensor) {
-  static const auto real = reinterpret_cast<decltype(&on_item)>(dlsym(RTLD_NEXT, MOCK_ITEM_SYMBOL));
+  static const auto real = reinterpret_cast<decltype(&on_item)>(torch_function(MOCK_ITEM_SYMBOL));
   const SourceScope scope({tensor.scalar_type(), false, false});
   return real(tensor);
 }
@@ -235,7 +246,7 @@ c10::Scalar on_item(const at::TensorBase& tensor) {
 at::TensorBase on_sum(const at::TensorBase& tensor,
                       std::optional<c10::ScalarType> dtype) asm(MOCK_SUM_SYMBOL);
 at::TensorBase on_sum(const at::TensorBase& tensor, std::optional<c10::ScalarType> dtype) {
-  static const auto real = reinterpret_cast<decltype(&on_sum)>(dlsym(RTLD_NEXT, MOCK_SUM_SYMBOL));
+  static const auto real = reinterpret_cast<decltype(&on_sum)>(torch_function(MOCK_SUM_SYMBOL));
   if (tensor.is_cuda() && tensor.scalar_type() == c10::kInt && dtype == c10::kLong) {
     checksummed_words += tensor.numel();
   }
