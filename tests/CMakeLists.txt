@@ -81,6 +81,13 @@ if(OASIS_WITH_MEDIA)
   target_link_libraries(flow_test PRIVATE opencv_core)
   target_compile_options(train_test PRIVATE -Wno-restrict)
 endif()
+# A program of its own, since it replaces functions of the C library.
+add_executable(histories_test train/histories/histories.cpp train/histories/file_faults.cpp)
+set_source_files_properties(train/histories/file_faults.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON SKIP_PRECOMPILE_HEADERS ON)
+target_link_libraries(histories_test PRIVATE oasis_train oasis_test_support ${CMAKE_DL_LIBS})
+target_precompile_headers(histories_test REUSE_FROM oasis_test_precompiled)
+oasis_gtest(histories_test)
+set_property(TEST histories_test.0 APPEND PROPERTY ENVIRONMENT OMP_NUM_THREADS=1)
 foreach(shard RANGE 2) # steps of models this small take longer with two threads than with one
   set_property(TEST train_test.${shard} APPEND PROPERTY ENVIRONMENT OMP_NUM_THREADS=1)
 endforeach()
