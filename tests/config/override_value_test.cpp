@@ -33,7 +33,7 @@ TEST_F(OverrideValue, TextThatYamlWouldShortenIsLiteral) {
 TEST_F(OverrideValue, MalformedYamlIsLiteralOrRefusedWithAdvice) {
   for (const char* text : {"'90s' clips", "\"best\" of", ", more"}) {
     const std::string error = test::error_of([&] { EXPECT_EQ(with(text).text("a"), text); });
-    EXPECT_TRUE(error.empty() || error.find("quot") != std::string::npos) << error;
+    EXPECT_TRUE(error.empty() || error.find("for text, write") != std::string::npos) << error;
   }
 }
 

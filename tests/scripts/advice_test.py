@@ -59,6 +59,24 @@ class Advice(unittest.TestCase):
             for found, expected in zip(self.logged("with", name), self.logged("without", name), strict=True):
                 self.assertAlmostEqual(found, expected, places=3, msg=name)
 
+    def test_flat_training_samples_do_not_decide_the_gain(self) -> None:
+        self.make_clip("videos/black.mkv", "color=black:size=64x64")
+        keys = ("optimizer.warmup=100000", "data.check_content=false")
+        self.train("finetune.yaml", "apart", *keys)
+        self.train("finetune.yaml", "together", *keys, "batch.global=2", "train.steps=1")
+        (with_detail,) = self.logged("apart", "gain_db")
+        self.assertAlmostEqual(self.logged("together", "gain_db")[0], with_detail, delta=0.05)
+
+    def test_a_collapse_recommends_best_or_fails_an_untrained_start(self) -> None:
+        keys = ("projector_init_samples=2", "head_map=all_global", "optimizer.schedule=constant", "optimizer.ema=off")
+        self.train("mini-stage1.yaml", "late", *keys)
+        said = self.train("mini-stage1.yaml", "late", *keys, "train.steps=4", "optimizer.lr=1")
+        self.assertIn("--set start=late/best", said)
+        self.assertIn("late/best is over 2 dB below bicubic", said)
+        self.assertNotIn("oasis-models default", said)
+        self.assertIn("training failed", self.train("mini-stage1.yaml", "early", *keys, "optimizer.lr=1"))
+        self.assertEqual([self.comparison(run)["failed"] for run in ("late", "early")], [False, True])
+
     def test_a_flat_crop_is_drawn_again(self) -> None:
         self.make_clip("slides/a.mkv", "testsrc=size=128x64,pad=512:64:0:0:white")
         self.train("finetune.yaml", "run", "data.validation=slides")

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <string>
 
+#include "catalogue/saved_runs.h"
 #include "support/folder_test.h"
 #include "support/paths.h"
 
