@@ -1,6 +1,7 @@
 // Runs, packed samples and studies that a release began continue as they would in that release.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
+#include <nlohmann/json.hpp>
 
 #include "checkpoint/safetensors.h"
 #include "model/oasis/model_description.h"
@@ -135,6 +136,52 @@ TEST_P(LatentLoss, TheOptionsOfItsReleaseRemain) {
 }
 
 INSTANTIATE_TEST_SUITE_P(, LatentLoss, testing::Values("d0a70380"),
+                         [](const auto& version) { return version.param; });
+
+class Validated : public Unfinished {};
+
+TEST_P(Validated, ARunResumesWithItsIndexBestModelAndStartScore) {
+  const std::string index = read_file("validated/index.json");
+  expect_released_losses("validated");
+  EXPECT_EQ(read_file("validated/index.json"), index);
+  EXPECT_FALSE(fs::exists(folder_ / "validated/best-before-4"));
+  EXPECT_THAT(said(), testing::Not(testing::HasSubstr("has changed")));
+  ASSERT_EQ(shell("oasis-train --config validated.yaml --resume --json now.json"), 0) << said();
+  const auto now = nlohmann::json::parse(read_file("now.json")).at("comparison");
+  const auto then = nlohmann::json::parse(read_file("whole.json")).at("comparison");
+  EXPECT_EQ(now.at("verdict"), then.at("verdict"));
+  EXPECT_NEAR(now.at("start").get<double>(), then.at("start").get<double>(), 1e-6);
+}
+
+TEST_P(Validated, ItsBestGainSignalsNoDivergenceAndAnEditedDegradationIsNoticed) {
+  write_file("resize.yaml", "degradation: {scale: 4, pipeline: [{op: resize_to_target}]}");
+  ASSERT_EQ(shell("sed -i 's/\"best_gain\": [^,]*/\"best_gain\": 60/' "
+                  "validated/checkpoints/*/state.json && "
+                  "oasis-train --config validated.yaml --threads 1 --resume --set train.steps=13"),
+            0)
+      << said();
+  EXPECT_THAT(said(), testing::Not(testing::HasSubstr("diverging")));
+  EXPECT_THAT(said(), testing::HasSubstr("resize.yaml has changed since step 2"));
+}
+
+TEST_P(Validated, OutputsOfAnAutomaticChoiceCountAsFinished) {
+  const auto written = fs::last_write_time(folder_ / "upscaled/a.png");
+  for (const std::string model : {"", " --model auto"}) {
+    EXPECT_EQ(shell("oasis-infer photos upscaled --offline --device cpu --resume" + model), 0)
+        << said();
+  }
+  EXPECT_TRUE(fs::last_write_time(folder_ / "upscaled/a.png") == written);
+}
+
+TEST_P(Validated, TheOptionsOfItsReleaseRemain) {
+  ASSERT_EQ(shell("oasis-convert decoder --help && oasis-bench train-step --help"), 0);
+  std::istringstream options(read_file(kept("new_options.txt")));
+  for (std::string line; std::getline(options, line);) {
+    EXPECT_THAT(said(), testing::HasSubstr(line.substr(line.rfind(' '))));
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(, Validated, testing::Values("09519b27"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace

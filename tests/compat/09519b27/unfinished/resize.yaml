@@ -1,0 +1,1 @@
+degradation: {pipeline: [{op: resize_to_target}]}
