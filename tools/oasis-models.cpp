@@ -54,7 +54,7 @@ std::string state_of(const Entry& entry) {
 void print_section(const Catalogue& all, bool upscales, const std::string& title) {
   const std::string chosen = catalogue::default_model();
   fmt::print("{}\n", title);
-  if (upscales && std::filesystem::path(chosen).is_absolute()) {
+  if (upscales && (chosen == "auto" || std::filesystem::path(chosen).is_absolute())) {
     fmt::print("\n  {}  (your default)\n", chosen);
   }
   for (const Entry& entry : all.entries()) {
@@ -114,8 +114,11 @@ void remove(const Catalogue& all, const std::vector<std::string>& names) {
 }
 
 void choose(const Catalogue& all, const std::string& name) {
-  const bool known = name == "auto" || model::family_without_files(name) != nullptr;
-  if (!known && !catalogue::locate_model(name).entry) {
+  const auto location = catalogue::locate_model(name);
+  const bool is_word =
+      (name == "auto" || name == "none") && location.path.empty() && !location.entry;
+  const bool known = is_word || model::family_without_files(name) != nullptr;
+  if (!known && !location.entry) {
     catalogue::find_model(name);  // complains if it is none
     catalogue::set_default_model(std::filesystem::absolute(name).lexically_normal());
     return;
@@ -123,7 +126,7 @@ void choose(const Catalogue& all, const std::string& name) {
   if (!known && !all.at(name).upscales) {
     throw Error(ExitCode::usage, fmt::format("{} is not an upscaling model", name));
   }
-  catalogue::set_default_model(name == "auto" ? "" : name);
+  catalogue::set_default_model(is_word && name == "none" ? "" : name);
 }
 
 int run_models(int argc, char** argv) {
@@ -147,7 +150,8 @@ int run_models(int argc, char** argv) {
   }
   auto* settle =
       app.add_subcommand("default", "Set the model that oasis-infer uses without --model");
-  settle->add_option("NAME", choice, "Model name, model folder, weight file, bicubic, or auto")
+  settle
+      ->add_option("NAME", choice, "Model name, model folder, weight file, bicubic, auto, or none")
       ->required();
   if (!parse_command_line(app, "oasis-models", argc, argv)) return 0;
   install_interrupt_handlers();

@@ -331,7 +331,8 @@ model::Credit convert_taehv(const WanOptions& options, const fs::path& folder,
   if (credit.name != kTaehvEntry) {
     log::warn(
         "{} is not the catalogue's {}: TAEHV files for other video models can have the same "
-        "shapes, and would decode wrong frames",
+        "shapes, and would decode wrong frames. So would LightTAE (lighttaew2_1), which needs "
+        "another latent scale",
         source.path.string(), kTaehvEntry);
   }
   return credit;

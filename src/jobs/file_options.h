@@ -35,7 +35,8 @@ struct VideoShard {
 struct FileOptions : UpscaleRequest {
   std::filesystem::path input;
   std::filesystem::path output;
-  std::string model;  ///< See `find_models`. If empty, `choose_model` selects the model.
+  std::string model;  ///< See `find_models`. If empty, `automatic_model` selects the model.
+  bool published_model = false;  ///< `--model auto`, for which `model` is empty
   /// If set, creates the model for one video (`--like`), and returns the name to use as `model`.
   std::function<std::string(const DistillationJob&)> make_model;
   /// The time limit for the whole job, in seconds. Without it there is no deadline, and the

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "jobs/model_choice/model_choice.h"
 #include "jobs/upscale_file.h"
 
 namespace oasis {
@@ -11,7 +12,8 @@ infer::UpscaleReport upscale(const std::filesystem::path& input,
   jobs::FileOptions job;
   job.input = input;
   job.output = output;
-  job.model = options.model;
+  job.published_model = jobs::means_auto(options.model);
+  if (!job.published_model) job.model = options.model;
   job.device = options.device;
   job.precision = options.precision;
   job.size.scale = options.scale;

@@ -163,10 +163,42 @@ TEST_F(ChooseModel, TheShippedOneIfNoOtherCanBeHad) {
 
 TEST_F(ChooseModel, OfflineAMissingModelIsNoWarning) {
   make_clip("in.png", "-f lavfi -i testsrc2=size=16x16 -frames:v 1");
-  ASSERT_EQ(shell("oasis-infer --offline in.png out.png"), 0) << said();
+  ASSERT_EQ(shell("oasis-infer --offline in.png out.png --model auto"), 0) << said();
   EXPECT_NE(said().find("(the bundled model)"), std::string::npos) << said();
   EXPECT_NE(said().find("oasis-models get realesr"), std::string::npos) << said();
   EXPECT_EQ(said().find("warning"), std::string::npos) << said();
+}
+
+TEST_F(ChooseModel, TheBareCommandRunsOasisAndMakesNoRequest) {
+  make_clip("in.mkv", "-f lavfi -i testsrc2=size=16x16 -frames:v 2 -c:v ffv1");
+  make_clip("in.png", "-i in.mkv -frames:v 1");
+  const catalogue::HttpServer proxy(
+      [](const auto&) { return catalogue::Reply{"HTTP/1.1 403 No\r\n\r\n"}; });
+  const auto runs = [&](const std::string& arguments, const std::string& model) {
+    EXPECT_EQ(shell("https_proxy=" + proxy.address() + " oasis-infer --overwrite " + arguments), 0);
+    EXPECT_NE(said().find("model: " + model), std::string::npos) << arguments << "\n" << said();
+  };
+  runs("in.mkv out.mkv --scale 2", "oasis-small-v3 (the bundled model); --model auto");
+  EXPECT_TRUE(proxy.requests().empty());
+  runs("in.png out.png --model auto", "oasis-small-v3");
+  EXPECT_FALSE(proxy.requests().empty());
+
+  install("realesrgan-x4plus");
+  runs("in.png out.png", "oasis-small-v3");
+  runs("in.mkv out.mkv --within 100h", "realesrgan-x4plus");
+  catalogue::set_default_model("oasis-tiny");
+  runs("in.png out.png --model auto --within 100h", "realesrgan-x4plus");
+  ASSERT_EQ(shell("oasis-models default auto"), 0);
+  runs("in.png out.png", "realesrgan-x4plus");
+  ASSERT_EQ(shell("oasis-models default none"), 0);
+  EXPECT_EQ(catalogue::default_model(), "");
+}
+
+TEST_F(ChooseModel, AModelNamedAutoWins) {
+  EXPECT_TRUE(means_auto("auto"));
+  realesrgan::convert_realesrgan(kSmallNetwork, "auto", {});
+  EXPECT_FALSE(means_auto("auto"));
+  fs::remove_all("auto");
 }
 
 TEST_F(ChooseModel, TheFastOneIfOnlyThatIsHere) {

@@ -10,7 +10,7 @@ namespace oasis {
 
 /// Options of `oasis-infer`, under the same names and with the same defaults.
 struct UpscaleOptions {
-  std::string model = {};            ///< a name, folder or weight file; empty: chosen for the input
+  std::string model = {};            ///< as for `--model`; empty: your default, or else an OASIS
   std::string device = {};           ///< "cpu" or "cuda:N"; empty: a GPU if there is one
   std::string precision = {};        ///< "fp32", "bf16" or "fp16"; empty: the device's fastest
   std::optional<double> scale = {};  ///< scale factor of the output; unset: the model's own

@@ -19,6 +19,7 @@
 #include "core/progress.h"
 #include "core/work_step.h"
 #include "jobs/doctor.h"
+#include "jobs/model_choice/model_choice.h"
 #include "jobs/plan/encoder_threads.h"
 #include "jobs/preview.h"
 #include "jobs/size_request.h"
@@ -83,9 +84,8 @@ void add_model_options(CLI::App& app, jobs::FileOptions& options, std::string& l
   app.add_option(
       "--model", options.model,
       "Model name (see oasis-models list), model or run folder, checkpoint, .pth or .safetensors "
-      "file, "
-      "bicubic, or A+B to restore with A and upscale with B (default: the one set with "
-      "oasis-models default, otherwise the best model estimated to finish in ten minutes)");
+      "file, bicubic, A+B to restore with A and upscale with B, or auto for the sharpest published "
+      "model that finishes in ten minutes (default: that of oasis-models default, else an OASIS)");
   app.add_option("--like", like,
                  "Distil MODEL into a small, fast network on patches of IN, then upscale with that "
                  "network. It is saved next to OUT as a .student folder, which --model accepts for "
@@ -95,7 +95,7 @@ void add_model_options(CLI::App& app, jobs::FileOptions& options, std::string& l
          "--within",
          [&options](const std::string& time) { options.within = parse_duration("--within", time); },
          "Time for the whole job, such as 10h or 1h30m. The model is chosen to fit it, and --like "
-         "ends its training in time. Cannot be combined with --model")
+         "ends its training in time. Implies --model auto")
       ->option_text("TIME");
   app.add_option_function<double>(
          "--denoise",
@@ -359,6 +359,8 @@ int run_infer(int argc, char** argv, const LearnLike& learn_like) {
     throw Error(ExitCode::usage,
                 "--prescale needs an output size: add --scale, --size, --fit or --short-side");
   }
+  options.published_model = app.count("--like") == 0 && jobs::means_auto(options.model);
+  if (options.published_model) options.model.clear();
   if (doctor) {
     const bool good = jobs::check_installation(options.model, options.device, options.precision);
     return static_cast<int>(good ? ExitCode::done : ExitCode::failed);

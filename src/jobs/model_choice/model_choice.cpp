@@ -16,6 +16,7 @@
 
 #include "catalogue/catalogue.h"
 #include "catalogue/install.h"
+#include "catalogue/locate_model.h"
 #include "catalogue/saved_runs.h"
 #include "catalogue/usual_paths.h"
 #include "core/duration.h"
@@ -75,7 +76,7 @@ std::optional<ModelChoice> installed_choice() {
 std::optional<ModelChoice> settled_choice() {
   const std::string name = catalogue::default_model();
   std::error_code none;
-  if (name.empty()) return std::nullopt;
+  if (name.empty() || means_auto(name)) return std::nullopt;
   if (std::filesystem::path(name).is_absolute() && !std::filesystem::is_regular_file(name, none) &&
       !catalogue::is_run_or_checkpoint(name) &&
       !std::filesystem::exists(std::filesystem::path(name) / "model.yaml", none)) {
@@ -83,6 +84,26 @@ std::optional<ModelChoice> settled_choice() {
     return std::nullopt;
   }
   return ModelChoice{name, "set with oasis-models default", ""};
+}
+
+void add_hint(ModelChoice& choice, const std::string& hint) {
+  choice.other += (choice.other.empty() ? "" : "; ") + hint;
+}
+
+/// Returns the user's default, else their trained OASIS, else the result of `otherwise`.
+ModelChoice own_choice(c10::Device device, const std::function<ModelChoice()>& otherwise) {
+  if (const auto settled = settled_choice()) return *settled;
+  const auto trained = catalogue::stage_results(2);
+  if (!trained.empty() && device.is_cuda()) {
+    return {std::filesystem::absolute(trained.front()), "the result of stage 2",
+            trained.size() == 1 ? "" : "you also trained --model " + trained[1].string()};
+  }
+  const auto installed = installed_choice();
+  ModelChoice choice = installed ? *installed : otherwise();
+  if (trained.empty()) return choice;
+  add_hint(choice, fmt::format("--model {} runs the model that you trained, the default on a GPU",
+                               trained.front().string()));
+  return choice;
 }
 
 /// Chooses the model for one video.
@@ -97,23 +118,13 @@ class ModelChooser {
 
   /// `patience`: seconds that the sharpest model may take.
   ModelChoice choose(double patience) {
-    auto settled = settled_choice();
     if (wishes_.denoise) {
+      const auto settled = wishes_.published ? std::nullopt : settled_choice();
       if (settled && takes_denoise(settled->name)) return *settled;
       return {kX4Models.fast, "selected by --denoise", ""};
     }
-    if (settled) return *settled;
-    const auto trained = catalogue::stage_results(2);
-    if (trained.empty()) return choose_available(patience);
-    if (options_.device.is_cuda()) {
-      return {std::filesystem::absolute(trained.front()), "the result of stage 2",
-              trained.size() == 1 ? "" : "you also trained --model " + trained[1].string()};
-    }
-    ModelChoice choice = choose_available(patience);
-    choice.other +=
-        fmt::format("{}--model {} runs the model that you trained, the default on a GPU",
-                    choice.other.empty() ? "" : "; ", trained.front().string());
-    return choice;
+    const auto published = [&] { return choose_available(patience); };
+    return wishes_.published ? published() : own_choice(options_.device, published);
   }
 
   /// Returns the estimated seconds that the model `name` takes for all frames. Each model is timed
@@ -131,7 +142,6 @@ class ModelChooser {
 
  private:
   ModelChoice choose_available(double patience) {
-    if (const auto installed = installed_choice()) return *installed;
     if (prefers_x2({first_.width, first_.height}, wishes_.output)) {
       if (const auto x2 = choose_published(kX2Models, patience)) return *x2;
     }
@@ -189,6 +199,20 @@ class ModelChooser {
 };
 
 }  // namespace
+
+bool means_auto(const std::string& name) {
+  if (name != "auto") return false;
+  const auto location = catalogue::locate_model(name);
+  return location.path.empty() && !location.entry;
+}
+
+std::optional<ModelChoice> default_choice(c10::Device device) {
+  if (means_auto(catalogue::default_model())) return std::nullopt;
+  return own_choice(device, [] {
+    return ModelChoice{kShipped, "the bundled model",
+                       "--model auto picks a sharper third-party one"};
+  });
+}
 
 bool prefers_x2(Size source, std::optional<Size> output) {
   return output && output->width <= 2 * source.width && output->height <= 2 * source.height;

@@ -22,10 +22,18 @@ struct ModelWishes {
   std::optional<Size> output = {};  ///< the requested size; none: the model's scale decides
   bool prescale = false;            ///< see `SizeRequest`
   bool denoise = false;             ///< a denoising strength was requested
+  bool published = false;           ///< `--model auto`: skip the user's default and trained models
 };
 
 /// Whether an x2 model reaches the requested size.
 bool prefers_x2(Size source, std::optional<Size> output);
+
+/// Whether `name` is "auto", and the user has no model of that name.
+bool means_auto(const std::string& name);
+
+/// Returns the user's default, else their trained OASIS, else the bundled one. It downloads and
+/// times nothing. Returns nothing if the default is `auto`, which means `choose_model`.
+std::optional<ModelChoice> default_choice(c10::Device device);
 
 /// Chooses the first of these that applies: the model set with `oasis-models default`; on a GPU,
 /// a finished stage 2; an installed, trained, full-size OASIS; the sharpest published model, if it

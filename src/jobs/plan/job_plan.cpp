@@ -250,9 +250,13 @@ std::string automatic_model(const FileOptions& options, const model::LoadOptions
                             Size source, std::optional<Size> output, std::int64_t frames,
                             const std::function<media::Frame()>& sample, SharedRun& shared) {
   std::string& name = shared.chosen_models[prefers_x2(source, output)];
+  if (name.empty() && !options.published_model && !options.within && !options.denoise) {
+    if (const auto choice = default_choice(loading.device)) name = tell(*choice);
+  }
   if (name.empty()) {
     const std::int64_t all = std::llround(static_cast<double>(frames) * shared.files);
-    const ModelWishes wishes{output, options.size.prescale, options.denoise.has_value()};
+    const ModelWishes wishes{output, options.size.prescale, options.denoise.has_value(),
+                             options.published_model};
     name = tell(choose_model(sample(), all, loading, options.within, wishes));
   }
   return name;
