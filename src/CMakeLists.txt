@@ -95,7 +95,7 @@ if(OASIS_WITH_MEDIA)
   oasis_library(distill TENSORS GLUE DEPS oasis_jobs oasis_train oasis_infer oasis_core)
   oasis_library_name(teach distill)
   oasis_library(eval TENSORS DEPS oasis_data oasis_jobs oasis_infer oasis_catalogue oasis_model oasis_metrics oasis_losses oasis_flow oasis_media oasis_config
-                oasis_report oasis_core PRIVATE_DEPS nlohmann_json::nlohmann_json opencv_core opencv_imgproc
+                oasis_report oasis_core PRIVATE_DEPS nlohmann_json::nlohmann_json opencv_core opencv_imgproc opencv_video
                 GLUE EXCEPT frame_stream metrics/ewarp)
 endif()
 set(bench_deps oasis_train oasis_model oasis_nn)

@@ -37,9 +37,11 @@ void settle_size(const ClipPair& pair, const media::VideoInfo& reference, const 
   if (!can_align(protocol, difference)) {
     const std::string limit =
         fmt::format("; the protocol {} crops at most {} pixels", protocol.name, kMaxProtocolCrop);
-    refuse(fmt::format(
-        "{}{}. Check the scale factor, or pass --align crop or --align resize to score them anyway",
-        sizes, crop ? limit : ""));
+    refuse(
+        fmt::format("{}{}. Check the scale factor, or pass --align crop or --align resize to score "
+                    "them anyway; "
+                    "--align centre is for outputs that were cropped at the centre",
+                    sizes, crop ? limit : ""));
   }
   result.width = crop ? std::min(result.width, reference.width) : reference.width;
   result.height = crop ? std::min(result.height, reference.height) : reference.height;

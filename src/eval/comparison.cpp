@@ -1,6 +1,7 @@
 #include "eval/comparison.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cmath>
@@ -28,6 +29,30 @@ ClipsByName good_clips(const EvaluationResult& method) {
   return clips;
 }
 
+void note_other_frames(const EvaluationResult& first, const EvaluationResult& method,
+                       std::vector<std::string>& notes) {
+  const auto extent = [](const ClipResult* clip) {
+    return fmt::format("{} frames of {}x{}", clip->frames, clip->width, clip->height);
+  };
+  const ClipsByName baseline = good_clips(first);
+  std::vector<std::string> clips;
+  for (const auto& [name, clip] : good_clips(method)) {
+    if (!baseline.contains(name) || extent(clip) == extent(baseline.at(name))) continue;
+    clips.push_back(
+        fmt::format("{}: {} against {}", name, extent(clip), extent(baseline.at(name))));
+  }
+  if (!clips.empty()) {
+    notes.push_back(fmt::format(
+        "{} and {} were scored on different frames or crops, which are not comparable ({}{})",
+        method.method, first.method, clips.front(),
+        clips.size() > 1 ? fmt::format("; {} clips in all", clips.size()) : ""));
+  }
+  if (method.deviations == first.deviations || method.protocol_text != first.protocol_text) return;
+  notes.push_back(fmt::format("{} and {} were scored with different options: [{}] against [{}]",
+                              method.method, first.method, fmt::join(method.deviations, "; "),
+                              fmt::join(first.deviations, "; ")));
+}
+
 // Clips that some methods lack are named; so are differing protocols.
 std::vector<std::string> notes_on(const std::vector<EvaluationResult>& methods) {
   std::vector<std::string> notes;
@@ -40,6 +65,7 @@ std::vector<std::string> notes_on(const std::vector<EvaluationResult>& methods) 
     for (const auto& name : names) {
       if (!clips.contains(name)) notes.push_back(fmt::format("{} has no {}", method.method, name));
     }
+    note_other_frames(methods.front(), method, notes);
     if (method.protocol_text != methods.front().protocol_text) {
       notes.push_back(fmt::format(
           "{} was evaluated with a different protocol from {}: the scores are not comparable",

@@ -12,6 +12,7 @@
 
 #include "catalogue/install.h"
 #include "core/full_float32.h"
+#include "eval/alignment.h"
 #include "eval/clip_evaluation.h"
 #include "eval/clip_store.h"
 #include "eval/frame_match.h"
@@ -115,6 +116,21 @@ std::string scores_line(const EvaluationResult& result, const ClipResult& clip) 
   return fmt::format("{}", fmt::join(scores, ", "));
 }
 
+void warn_of_centre_crops(const std::vector<ClipPair>& pairs, const Protocol& protocol,
+                          EvaluationResult& result) {
+  if (protocol.align != Align::crop || protocol.centred) return;
+  for (std::size_t i = 0; i < pairs.size(); ++i) {
+    // Every cropped clip has a note, so the others need not be read again.
+    const bool may_be_cropped = !pairs[i].reference.empty() && !result.clips[i].notes.empty();
+    if (!may_be_cropped || !centre_fits_better(pairs[i])) continue;
+    result.warnings.push_back(fmt::format(
+        "{} was scored at the top left of its reference, but fits the centre clearly better: "
+        "pass --align centre",
+        pairs[i].output.string()));
+    return log::warn("{}", result.warnings.back());
+  }
+}
+
 // Over the clips without error.
 std::map<std::string, double> means_of(const std::vector<ClipResult>& clips, int decimals) {
   std::map<std::string, std::vector<double>> scores;
@@ -190,6 +206,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
                 clip.frames, scores_line(result, clip));
     }
   }
+  warn_of_centre_crops(pairs, options.protocol, result);
   result.means = means_of(result.clips, options.protocol.decimals);
   return evaluation;
 }

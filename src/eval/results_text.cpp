@@ -215,6 +215,10 @@ std::string to_text(const Comparison& comparison) {
   std::string text = fmt::format("{}{}\nAgainst {}\n{}", table(means), kDirections, first.method,
                                  table(differences));
   for (const auto& note : comparison.notes) text += fmt::format("note: {}\n", note);
+  for (const auto& method : comparison.methods) {
+    for (const auto& note : method.warnings)
+      text += fmt::format("note: {}: {}\n", method.method, note);
+  }
   return text;
 }
 

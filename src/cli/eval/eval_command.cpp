@@ -200,9 +200,17 @@ bool parse(int argc, char** argv, Options& options) {
   app.add_option("--protocol", protocol,
                  "Evaluation protocol: plain, dove, or a YAML file (default: dove with "
                  "--dataset, otherwise plain)");
-  add_change("--align", "frames.align",
-             "How to handle an output and a reference that differ in size or length")
-      ->check(CLI::IsMember({"refuse", "crop", "resize"}, CLI::ignore_case));
+  app.add_option_function<std::string>(
+         "--align",
+         [&changes](const std::string& how) {
+           const bool centred = how == "centre" || how == "center";
+           changes.push_back("frames.align=" + (centred ? "crop" : how));
+           if (centred) changes.emplace_back("frames.centred=true");
+         },
+         "How to handle an output and a reference that differ in size or length: refuse, crop, "
+         "centre (crop at the centre, as SeedVR2 and FlashVSR do) or resize")
+      ->transform(CLI::IsMember({"refuse", "crop", "centre", "center", "resize"}, CLI::ignore_case))
+      ->option_text("HOW");
   add_change("--border", "frames.border",
              "Pixels to crop from each side for full-reference metrics")
       ->check(CLI::NonNegativeNumber)

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/files/write_file.h"
+#include "eval/alignment.h"
 #include "eval/published.h"
 #include "eval/sets/test_set.h"
 #include "oasis/core/error.h"
@@ -46,6 +47,18 @@ void warn_of_other_results(const fs::path& file, const std::string& identity) {
   }
 }
 
+/// Adds what limits the meaning of a set's scores to its reports, and to the summary's `notes`.
+void add_cautions(const TestSet& set, const std::string& shift, EvaluationResult& result,
+                  std::vector<std::string>& notes) {
+  for (const auto& text : summarise(set.findings, /*all=*/true)) result.warnings.push_back(text);
+  if (!shift.empty()) notes.push_back(result.warnings.emplace_back(shift));
+  if (set.has_dove_layout || result.published.empty()) return;
+  notes.push_back(result.warnings.emplace_back(
+      "the published rows are not comparable: they were measured on DOVE's LQ clips, and this set "
+      "does not have DOVE's layout (GT or GT-Video, and LQ or LQ-Video)"));
+  for (PublishedRow& row : result.published) row.source += " (other LQ clips: not comparable)";
+}
+
 }  // namespace
 
 std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOptions options,
@@ -59,6 +72,12 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
   std::vector<std::vector<PublishedRow>> published;
   published.reserve(sets.size());
   for (const TestSet& set : sets) published.push_back(rows_to_show(job, set));
+
+  std::vector<std::string> shifts;
+  for (const TestSet& set : sets) {
+    shifts.push_back(describe_shift(set.clips));
+    if (!shifts.back().empty()) log::warn("{}: {}", set.name, shifts.back());
+  }
 
   std::vector<UpscaledSet> upscaled;
   std::string identity;
@@ -85,8 +104,8 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
     // The first set with ground truth has already reported all missing weight files.
     if (!sets[i].gt.empty()) options.warn_of_missing_weights = false;
     done.result.versions["model"] = identity;
-    done.result.warnings = summarise(sets[i].findings, /*all=*/true);
     done.result.published = std::move(published[i]);
+    add_cautions(sets[i], shifts[i], done.result, upscaled[i].notes);
     if (upscaled[i].downscaled && !done.result.published.empty()) {
       done.result.deviations.emplace_back("input downscaled");
       upscaled[i].notes.emplace_back(

@@ -162,6 +162,7 @@ std::vector<TestSet> sets_in_folder(const fs::path& folder, data::ContentCheck c
     sets.push_back(
         {variants.size() == 1 ? name : fmt::format("{}-{}", name, variant.filename().string()),
          variant, gt, pair_inputs(variant, gt)});
+    sets.back().has_dove_layout = variant == lq && lq.filename() != "lq" && gt.filename() != "hq";
   }
   if (!gt.empty()) check_sets(sets, check);
   return sets;

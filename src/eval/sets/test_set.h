@@ -16,6 +16,7 @@ struct TestSet {
   std::filesystem::path gt;     ///< empty if the set has no ground truth, like VideoLQ
   std::vector<ClipPair> clips;  ///< `input` and `reference` are set, `output` is empty
   std::vector<data::Finding> findings = {};
+  bool has_dove_layout = false;
 };
 
 /// The sets in `folders`, in their order. Each folder has one of these layouts:

@@ -1,0 +1,92 @@
+// oasis-eval says when a comparison is unfair, and changes no score unasked.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+#include <nlohmann/json.hpp>
+
+#include "eval/alignment.h"
+#include "eval/comparison.h"
+#include "support/folder_test.h"
+#include "support/paths.h"
+
+namespace oasis::eval {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class Fairness : public test::FolderTest {
+ protected:
+  /// Writes two frames of a real clip through `filters`.
+  std::filesystem::path filtered(const std::string& name, const std::string& filters) const {
+    std::filesystem::create_directories((folder_ / name).parent_path());
+    make_clip(name, fmt::format(
+                        "-i '{}/samples/test/hq/dogs.mp4' -frames:v 2 -c:v ffv1 -vf format=gbrp,{}",
+                        test::source_dir(), filters));
+    return folder_ / name;
+  }
+  std::filesystem::path shifted_lq(const std::string& name, int pixels) const {
+    return filtered(name, fmt::format("crop=192:160:{}:100,scale=48:40", 100 - pixels));
+  }
+  nlohmann::json scored(const std::string& arguments) const {
+    EXPECT_EQ(
+        shell("oasis-eval --metrics psnr --protocol dove --json r.json --html r.html " + arguments),
+        0)
+        << said();
+    return nlohmann::json::parse(read_file("r.json"));
+  }
+
+  const std::filesystem::path truth_ = filtered("UDM10/hq/a.mkv", "crop=192:160:100:100");
+};
+
+TEST_F(Fairness, ACentreCropIsNoticedAndAlignedOnRequest) {
+  filtered("centre.mkv", "crop=192:149:100:105");
+  const auto unaligned = scored("centre.mkv UDM10/hq/a.mkv");
+  EXPECT_LT(unaligned["means"]["psnr_rgb"], 30);
+  for (const std::string& text : {said(), unaligned["warnings"].dump(), read_file("r.html")}) {
+    EXPECT_THAT(text, HasSubstr("pass --align centre"));
+  }
+  const auto aligned = scored("centre.mkv UDM10/hq/a.mkv --align centre");
+  EXPECT_EQ(aligned["means"]["psnr_rgb"], 80);
+  EXPECT_TRUE(aligned["warnings"].empty());
+  EXPECT_FALSE(
+      centre_fits_better({"a", filtered("corner.mkv", "crop=192:149:100:100"), truth_, {}, ""}));
+}
+
+TEST_F(Fairness, AShiftOfOnePixelOrMoreIsNoticed) {
+  const auto warning = [&](int pixels) {
+    return describe_shift(
+        {{"a", {}, truth_, shifted_lq(fmt::format("by{}.mkv", pixels), pixels), ""}});
+  };
+  EXPECT_EQ(warning(0), "");
+  EXPECT_THAT(warning(1), HasSubstr("(+1.0, "));
+  EXPECT_THAT(warning(-8), HasSubstr("(-8.0, "));
+}
+
+TEST_F(Fairness, PublishedRowsAreComparableOnlyInDovesLayout) {
+  shifted_lq("UDM10/lq/a.mkv", 2);
+  const std::string arguments = "--model bicubic --dataset UDM10 --output out";
+  const std::string warnings = scored(arguments)["sets"][0]["warnings"].dump();
+  for (const std::string& text : {said(), warnings, read_file("r.html")}) {
+    EXPECT_THAT(text, ::testing::AllOf(HasSubstr("rows are not comparable"), HasSubstr("shifted")));
+  }
+  ASSERT_EQ(shell("cd UDM10 && mv hq GT && mv lq LQ"), 0);
+  scored(arguments);
+  EXPECT_THAT(said(), Not(HasSubstr("not comparable")));
+}
+
+TEST(ComparisonNotes, NameOtherFramesCropsAndRanges) {
+  EvaluationResult first;
+  first.clips.emplace_back().frames = 40;
+  std::vector others(4, first);
+  others[1].clips[0].frames = 29;
+  others[2].clips[0].width = 128;
+  others[3].deviations = {"frames 5:45 only"};
+  for (std::size_t i = 0; i < others.size(); ++i) {
+    const std::string notes = nlohmann::json(compare({first, others[i]}).notes).dump();
+    EXPECT_EQ(notes.find("frames") != std::string::npos, i > 0) << notes;
+  }
+}
+
+}  // namespace
+}  // namespace oasis::eval
