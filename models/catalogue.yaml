@@ -249,6 +249,20 @@ weights:                         # for training and evaluation
         size: 244408911
         sha256: 7be5be791159472b1fbf3c69796f7cb30dca7ad8466c2df70058c37116cdee02
         from: https://download.pytorch.org/models/alexnet-owt-7be5be79.pth
+    or:
+      - name: LPIPS_v0.1_alex-df73285e.pth
+        size: 6009
+        sha256: df73285e35b22355a2df87cdb6b70b343713b667eddbda73e1977e0c860835c0
+        member: lpips/weights/v0.1/alex.pth
+        archive:
+          name: lpips-0.1.4-py3-none-any.whl
+          size: 53763
+          sha256: fd537af5828b69d2e6ffc0a397bd506dbc28ca183543617690844c08e102ec5e
+          from: "pypi:lpips==0.1.4"
+      - name: alexnet-owt-7be5be79.pth
+        size: 244408911
+        sha256: 7be5be791159472b1fbf3c69796f7cb30dca7ad8466c2df70058c37116cdee02
+        from: https://download.pytorch.org/models/alexnet-owt-7be5be79.pth
   lpips-vgg:
     summary: "LPIPS with VGG-16, for the perceptual loss (eq. 9) and lpips_vgg metric."
     author: "Richard Zhang et al.; torchvision"
@@ -308,6 +322,11 @@ weights:                         # for training and evaluation
         size: 239729097
         sha256: f4a42c0bbc94c94dd7409e7f40887d44c5c30314d1d09e7edf03cc35813b4838
         from: https://github.com/VQAssessment/DOVER/releases/download/v0.1.0/DOVER.pth
+    or:                          # the authors' own copy
+      - name: DOVER.pth
+        size: 239729097
+        sha256: f4a42c0bbc94c94dd7409e7f40887d44c5c30314d1d09e7edf03cc35813b4838
+        from: https://huggingface.co/teowu/DOVER/resolve/main/DOVER.pth
   clip-iqa:
     summary: "CLIP RN50, converted for the clipiqa metric."
     author: "Alec Radford et al., OpenAI"

@@ -6,11 +6,14 @@
 
 #include "catalogue/install.h"
 #include "convert/clip.h"
+#include "core/interrupt.h"
+#include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
 namespace oasis::convert {
 
-std::vector<std::filesystem::path> install_weights(const std::vector<std::string>& names) {
+std::vector<std::filesystem::path> install_weights(const std::vector<std::string>& names,
+                                                   bool print) {
   catalogue::FetchOptions options;
   options.converters["clip_iqa"] = [](const auto& archive, const auto& folder, const auto&) {
     std::filesystem::create_directory(folder);
@@ -22,13 +25,26 @@ std::vector<std::filesystem::path> install_weights(const std::vector<std::string
   for (const std::string& name : names) entries.push_back(&known.at(name));
   std::vector<std::filesystem::path> folders;
   folders.reserve(entries.size());
-  for (const auto* entry : entries) folders.push_back(catalogue::ensure(*entry, options));
+  std::exception_ptr failure;
+  std::string reason;
+  for (const auto* entry : entries) {
+    try {
+      folders.push_back(catalogue::ensure(*entry, options));
+      if (print) fmt::print("{}\n", folders.back().string());
+    } catch (const Error& error) {
+      throw_if_interrupted();
+      if (failure) log::error("{}", reason);
+      failure = std::current_exception();
+      reason = error.what();
+    }
+  }
+  if (failure) std::rethrow_exception(failure);
   return folders;
 }
 
 void download_weights(const std::vector<std::string>& names) {
   if (names.empty()) log::info("there is nothing to download");
-  for (const auto& folder : install_weights(names)) fmt::print("{}\n", folder.string());
+  install_weights(names, /*print=*/true);
 }
 
 }  // namespace oasis::convert

@@ -58,6 +58,9 @@ std::string clip_key(const ClipPair& pair, const EvaluationOptions& options,
     key += fmt::format("{}: {}\n", what, which);
   }
   if (options.protocol.limited_crop) key += "limited crop\n";
+  if (options.protocol.dover_antialias && std::ranges::count(options.metrics, "dover") > 0) {
+    key += "both variants of DOVER\n";
+  }
   key += fmt::format("metrics {}\nframes {}:{}\ndevice {}\npictures {}\n{}",
                      fmt::join(options.metrics, ","), options.frames.first_frame,
                      options.frames.end_frame, options.device.str(), options.pictures, weights);

@@ -178,6 +178,12 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
         log::info("{}: not computed: {}", name, problem);
       }
       result.missing.push_back({name, problem});
+      if (name.starts_with("ewarp") && options.warn_of_missing_weights) {
+        log::info("{}: {}", name,
+                  metric.needs_reference && !references
+                      ? "--metrics ewarp_evalcrafter, the paper's mode, needs no reference"
+                      : "--flow dis needs no weights, but is not comparable with published values");
+      }
       continue;
     }
     result.metrics.insert(result.metrics.end(), metric.columns.begin(), metric.columns.end());
@@ -191,6 +197,12 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   if (metrics.empty()) {
     throw Error(ExitCode::unreadable_input,
                 "none of the metrics can be computed: see oasis-eval --weights-help");
+  }
+  // Columns keep the positions that they have in the CSV files of earlier releases.
+  std::ranges::stable_partition(result.metrics,
+                                [](const auto& column) { return column.key != kDoverNoAntialias; });
+  for (const std::string& name : weights.unverified()) {
+    result.deviations.push_back(name + " is not the published weight file");
   }
   result.versions = weights.hashes();
   const std::string hashes = fmt::format("weights {}", fmt::join(result.versions, " "));

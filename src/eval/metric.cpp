@@ -77,6 +77,11 @@ std::vector<Metric> all_metrics(const Protocol& protocol) {
 }
 
 Metric metric_named(const std::string& name, const Protocol& protocol) {
+  if (name == kEwarpByDis) {
+    Protocol with_dis = protocol;
+    with_dis.ewarp_dis = true;
+    return metric_named("ewarp", with_dis);
+  }
   for (Metric& metric : all_metrics(protocol)) {
     if (metric.name == name) return std::move(metric);
   }

@@ -58,6 +58,16 @@ struct Metric {
 /// All of them, in the order of the tables.
 std::vector<Metric> all_metrics(const Protocol& protocol);
 
+/// For `metric_named`: `ewarp` with DIS flow, whatever flow the protocol has.
+inline constexpr const char* kEwarpByDis = "ewarp_dis";
+
+/// A protocol that antialiases DOVER's input also reports the score without, under this key.
+inline constexpr const char* kDoverNoAntialias = "dover_no_antialias";
+inline constexpr const char* kDoverAdvice =
+    "compare \"DOVER no AA\" (without antialiasing) with the rows of the OASIS and DOVE papers, "
+    "and "
+    "\"DOVER\" with reproduced rows. This is an inference: the papers do not say";
+
 /// The one of a name that `select_metrics` gave out.
 Metric metric_named(const std::string& name, const Protocol& protocol);
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "eval/display_text.h"
+#include "eval/metric.h"
 #include "eval/sets/set_results.h"
 #include "eval/weights.h"
 #include "oasis/eval/results_file.h"
@@ -102,7 +103,7 @@ std::vector<MetricInfo> summary_columns(const std::vector<SetResult>& sets) {
   std::erase_if(published, [&](const MetricInfo& metric) {
     return std::ranges::none_of(sets, [&](const SetResult& set) {
       return std::ranges::any_of(set.result.published, [&](const PublishedRow& row) {
-        return row.values.contains(metric.key);
+        return row.values.contains(metric.key == kDoverNoAntialias ? "dover" : metric.key);
       });
     });
   });
@@ -126,6 +127,10 @@ bool affects_scores(const std::string& choice, const EvaluationResult& result) {
   return !concerns_pairs || std::ranges::any_of(result.clips, [](const ClipResult& clip) {
     return !clip.reference.empty();
   });
+}
+
+std::string dover_note(const EvaluationResult& result) {
+  return result.means.contains(kDoverNoAntialias) ? fmt::format("note: {}\n", kDoverAdvice) : "";
 }
 
 std::string protocol_summary(const EvaluationResult& result) {
@@ -166,7 +171,7 @@ std::string to_text(const std::vector<SetResult>& sets) {
     rows.push_back(std::move(row));
   };
   add("set", header("method", columns));
-  std::string remarks;
+  std::string remarks = sets.empty() ? "" : dover_note(sets.front().result);
   for (const SetResult& set : sets) {
     add(set.name, line(set.result.method + " (this run)", set.result.means, columns));
     for (const PublishedRow& published : set.result.published) {
@@ -180,7 +185,7 @@ std::string to_text(const std::vector<SetResult>& sets) {
 std::string to_text(const EvaluationResult& result) {
   const auto columns = filled_columns(result);
   std::vector<Row> rows = {header(result.method, columns)};
-  std::string remarks;
+  std::string remarks = dover_note(result);
   for (const auto& clip : result.clips) {
     if (clip.error.empty()) {
       rows.push_back(line(clip.name, clip.scores, columns));

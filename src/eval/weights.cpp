@@ -22,17 +22,9 @@ std::vector<catalogue::File> files_of_all_sources(const catalogue::Entry& entry)
   return files;
 }
 
-/// The user may have converted the published .pth file themselves, so another hash proves no
-/// damage.
-void warn_of_other_copy(const std::vector<catalogue::File>& files,
-                        const std::filesystem::path& path, const std::string& hash) {
-  const auto published = std::ranges::find(files, path.filename().string(), &catalogue::File::name);
-  if (path.extension() != ".safetensors" || published == files.end()) return;
-  if (hash == "sha256:" + published->sha256) return;
-  log::warn(
-      "{} differs from the published file of that name: unless you converted it yourself, it is "
-      "damaged and its scores are wrong",
-      path.string());
+bool is_published(const std::vector<catalogue::File>& files, const std::string& hash) {
+  return std::ranges::any_of(files,
+                             [&](const auto& file) { return hash == "sha256:" + file.sha256; });
 }
 
 }  // namespace
@@ -77,8 +69,14 @@ WeightFolder::Found WeightFolder::find(const WeightFile& file) {
     if (checked_ && is_installed) {
       const std::string damage = catalogue::describe_damage(entry, path);
       if (!damage.empty()) return {{}, damage, true};
-    } else if (checked_ && is_new) {
-      warn_of_other_copy(files, path, hash);
+    } else if (checked_ && is_new && official != files.end() &&
+               path.extension() == ".safetensors" && !is_published(files, hash)) {
+      // The user may have converted the published file, so another hash is no reason to refuse it.
+      unverified_.insert(name);
+      log::warn(
+          "{} differs from the published file: unless you converted {} yourself, it is damaged or "
+          "another network, and its scores are not the protocol's",
+          path.string(), file.names.front());
     }
     // The published hash is that of the .pth; a copy in another container has its own, and a file
     // that is made of the published one has none.

@@ -41,6 +41,9 @@ class WeightFolder {
   /// The catalogue's entries that were looked for and are not installed.
   const std::set<std::string>& absent() const { return absent_; }
 
+  /// The names of accepted files whose hashes are not published ones.
+  const std::set<std::string>& unverified() const { return unverified_; }
+
   /// Hashes of the files found so far, "sha256:..." by name.
   const std::map<std::string, std::string>& hashes() const { return hashes_; }
 
@@ -48,7 +51,7 @@ class WeightFolder {
   std::filesystem::path folder_;
   bool checked_;
   std::map<std::string, std::string> hashes_;
-  std::set<std::string> absent_;
+  std::set<std::string> absent_, unverified_;
 };
 
 }  // namespace oasis::eval

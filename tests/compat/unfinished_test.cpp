@@ -141,6 +141,7 @@ INSTANTIATE_TEST_SUITE_P(, LatentLoss, testing::Values("d0a70380"),
 class Validated : public Unfinished {};
 
 TEST_P(Validated, ARunResumesWithItsIndexBestModelAndStartScore) {
+  set_times(folder_ / "videos");
   const std::string index = read_file("validated/index.json");
   expect_released_losses("validated");
   EXPECT_EQ(read_file("validated/index.json"), index);
@@ -165,6 +166,7 @@ TEST_P(Validated, ItsBestGainSignalsNoDivergenceAndAnEditedDegradationIsNoticed)
 }
 
 TEST_P(Validated, OutputsOfAnAutomaticChoiceCountAsFinished) {
+  set_times(folder_ / "photos");
   const auto written = fs::last_write_time(folder_ / "upscaled/a.png");
   for (const std::string model : {"", " --model auto"}) {
     EXPECT_EQ(shell("oasis-infer photos upscaled --offline --device cpu --resume" + model), 0)

@@ -87,6 +87,7 @@ struct Options {
   /// and the file for the report of that check.
   fs::path bars, markdown;
   bool fresh = false;  ///< Ignore the cached results of earlier runs.
+  bool download = false, default_metrics = false;
 
   bool prints_tables() const { return !json || !json_file.empty(); }
 };
@@ -142,12 +143,12 @@ void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& 
 }
 
 /// Parses the command line. Returns false if nothing is left to do, as after `--help` or
-/// `--download-weights`. Throws `oasis::Error` (usage).
+/// `--download-weights` without clips. Throws `oasis::Error` (usage).
 bool parse(int argc, char** argv, Options& options) {
   eval::EvaluationOptions& evaluation = options.evaluation;
   std::string metrics, frames, device, precision, protocol, decoder_conv, color_fix = "none";
   std::vector<std::string> changes;  // KEY=VALUE overrides of the protocol
-  bool weights_help = false, download = false, unchecked = false;
+  bool weights_help = false, unchecked = false;
   CLI::App app(kEvalAbout, "oasis-eval");
   const auto add_change = [&](const char* option, const char* key, const char* what) {
     return app.add_option_function<std::string>(
@@ -236,8 +237,8 @@ bool parse(int argc, char** argv, Options& options) {
       ->option_text("FOLDER");
   app.add_flag("--weights-help", weights_help,
                "List the weight files that each metric needs, and exit");
-  app.add_flag("--download-weights", download,
-               "Download the weights that --metrics and --protocol need, and exit");
+  app.add_flag("--download-weights", options.download,
+               "Download the weights that --metrics and --protocol need, then score any clips");
   app.add_flag("--unchecked-weights", unchecked,
                "Accept weight files whose hash differs from the published one");
   begin_group(app, "Results");
@@ -272,7 +273,7 @@ bool parse(int argc, char** argv, Options& options) {
   }
   const bool upscales = !options.sets.datasets.empty();
   if (protocol.empty()) protocol = upscales ? "dove" : "plain";
-  if (download) {
+  if (options.download && options.output.empty() && options.compare.empty()) {
     install_interrupt_handlers();
     convert::download_weights(
         eval::weights_of(eval::select_metrics(metrics), eval::load_protocol(protocol, changes)));
@@ -294,6 +295,7 @@ bool parse(int argc, char** argv, Options& options) {
   options.sets.output = options.output;
   options.sets.published = options.published;
   options.sets.resume = !options.fresh;
+  options.default_metrics = metrics.empty();
   options.json = app.count("--json") > 0;
   evaluation.pictures = !options.html.empty();
   evaluation.device = parse_device(device);
@@ -400,10 +402,19 @@ void judge(const Options& options) {
   if (options.prints_tables()) fmt::print("{}", report.text);
 }
 
-int run(int argc, char** argv) {
-  Options options;
-  if (!parse(argc, argv, options)) return 0;
-  install_interrupt_handlers();
+/// Gives the default metrics of the plain protocol a warping error that needs no weights.
+void add_ewarp_without_raft(Options& options) {
+  eval::EvaluationOptions& evaluation = options.evaluation;
+  const eval::Metric ewarp = eval::metric_named("ewarp", evaluation.protocol);
+  if (!options.default_metrics || evaluation.protocol.name != "plain" || ewarp.files.empty())
+    return;
+  if (ewarp.needs_reference && options.reference.empty() && options.sets.datasets.empty()) return;
+  eval::WeightFolder weights(evaluation.weights, /*checked=*/false);
+  if (weights.find(ewarp.files.front()).path.empty())
+    evaluation.metrics.emplace_back(eval::kEwarpByDis);
+}
+
+int score(const Options& options) {
   keep_freed_memory();
   set_threads(thread_count(options.evaluation.threads));
   if (!options.sets.datasets.empty()) {
@@ -435,6 +446,24 @@ int run(int argc, char** argv) {
   write(comparison, options);
   if (!options.html.empty()) eval::write_page(comparison, options.html);
   return static_cast<int>(comparison.empty ? ExitCode::unreadable_input : code);
+}
+
+int run(int argc, char** argv) {
+  Options options;
+  if (!parse(argc, argv, options)) return 0;
+  install_interrupt_handlers();
+  auto download = ExitCode::done;
+  try {
+    const eval::EvaluationOptions& asked = options.evaluation;
+    if (options.download) convert::install_weights(eval::weights_of(asked.metrics, asked.protocol));
+  } catch (const Error& error) {
+    throw_if_interrupted();
+    log::error("{}", error.what());
+    download = error.code();
+  }
+  add_ewarp_without_raft(options);
+  const int code = score(options);
+  return download == ExitCode::done ? code : static_cast<int>(download);
 }
 
 }  // namespace

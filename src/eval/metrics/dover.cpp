@@ -34,6 +34,7 @@ class DoverMeter : public Meter {
   c10::Device device_;
   std::int64_t frames_;
   std::vector<metrics::DoverViews> views_;  // a draw each
+  std::vector<metrics::DoverViews> aliased_;  // The same draws, if `views_` are antialiased.
 };
 
 void DoverMeter::add(const FramePair& pair, ClipResult&) {
@@ -44,35 +45,45 @@ void DoverMeter::add(const FramePair& pair, ClipResult&) {
     }
     const std::int64_t draws = protocol_.dover_centre ? 1 : protocol_.dover_repeats;
     for (std::int64_t i = 0; i < draws; ++i) {
-      views_.emplace_back(
-          metrics::plan_dover(frames_, pair.output.size(1), pair.output.size(2), generator),
-          protocol_.dover_antialias);
+      auto plan = metrics::plan_dover(frames_, pair.output.size(1), pair.output.size(2), generator);
+      views_.emplace_back(plan, protocol_.dover_antialias);
+      plan.technical.clear();  // Antialiasing affects only the aesthetic view.
+      if (protocol_.dover_antialias) aliased_.emplace_back(plan, /*antialias=*/false);
     }
   }
   // DOVER takes 8-bit frames; deeper ones are rounded.
   const at::Tensor frame = to_bytes(pair.output);
   for (auto& views : views_) views.add(pair.index, frame);
+  for (auto& views : aliased_) views.add(pair.index, frame);
 }
 
 void DoverMeter::finish(ClipResult& result) {
   double technical = 0;
-  double aesthetic = 0;
   for (const auto& views : views_) {
     // The clips one by one: a third of the memory. Their maps are of one size, so the mean of the
     // means is the mean.
     for (const at::Tensor& clip : views.technical().split(1)) {
       technical += network_->technical->forward(clip.to(device_)).score.item<double>() / 3;
     }
-    aesthetic += network_->aesthetic->forward(views.aesthetic().to(device_)).score.item<double>();
   }
   technical /= static_cast<double>(views_.size());
-  aesthetic /= static_cast<double>(views_.size());
+  const auto mean_aesthetic = [this](const std::vector<metrics::DoverViews>& draws) {
+    double sum = 0;
+    for (const auto& views : draws) {
+      sum += network_->aesthetic->forward(views.aesthetic().to(device_)).score.item<double>();
+    }
+    return sum / static_cast<double>(draws.size());
+  };
+  const double aesthetic = mean_aesthetic(views_);
   const auto scores = metrics::fuse_dover(technical, aesthetic);
   result.scores["dover"] = scores.overall;
   result.scores["dover_technical"] = scores.technical;
   result.scores["dover_aesthetic"] = scores.aesthetic;
   result.scores["dover_raw_technical"] = technical;
   result.scores["dover_raw_aesthetic"] = aesthetic;
+  if (aliased_.empty()) return;
+  result.scores[kDoverNoAntialias] =
+      metrics::fuse_dover(technical, mean_aesthetic(aliased_)).overall;
 }
 
 MetricInfo score_column(const char* key, const char* label, const char* what) {
@@ -97,6 +108,9 @@ Metric dover_metric(const std::string&, const Protocol& protocol) {
       score_column("dover_aesthetic", "DOVER aesthetic", "the aesthetic branch alone"),
       raw_column("dover_raw_technical", "DOVER raw T"),
       raw_column("dover_raw_aesthetic", "DOVER raw A")};
+  if (protocol.dover_antialias) {
+    metric.columns.push_back({kDoverNoAntialias, "DOVER no AA", "", kDoverAdvice, true, 4});
+  }
   metric.files = {{"dover", {"DOVER.pth", "DOVER.safetensors"}}};
   metric.load = [=](const auto& files, c10::Device device) -> MakeMeter {
     const auto network = std::make_shared<Dover>(
