@@ -121,9 +121,9 @@ function(oasis_program name)
   endif()
 endfunction()
 
-# Hides the user's models, default model and catalogue from tests that do not start in tests/support/main.cpp.
+# Hides the user's models, default model, catalogue and clip cache from tests that do not start in tests/support/main.cpp.
 function(oasis_isolate_tests)
-  foreach(variable OASIS_MODELS_DIR OASIS_DOWNLOADS_DIR XDG_CONFIG_HOME HF_HUB_CACHE)
+  foreach(variable OASIS_MODELS_DIR OASIS_DOWNLOADS_DIR OASIS_CLIP_CACHE_DIR XDG_CONFIG_HOME HF_HUB_CACHE)
     set_property(TEST ${ARGN} APPEND PROPERTY ENVIRONMENT ${variable}=${PROJECT_BINARY_DIR}/test-home/${variable})
   endforeach()
 endfunction()

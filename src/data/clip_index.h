@@ -89,6 +89,7 @@ struct IndexOptions {
   bool pairs = true;  ///< false: only the HQ clip of a pair
   std::filesystem::path validation = {};  ///< a dataset whose clips are left out
   DatasetOptions validation_options = {};
+  bool shared = false;  ///< whether readings also go through the user's cache
 };
 
 /// A sample's extent; 0: no limit.

@@ -18,8 +18,8 @@ int main(int argc, char** argv) {
   }
   ::setenv("HOME", folder.path().c_str(), /*overwrite=*/1);
   for (const char* variable :
-       {"XDG_CACHE_HOME", "XDG_CONFIG_HOME", "OASIS_MODELS_DIR", "OASIS_DOWNLOADS_DIR", "HF_HOME",
-        "HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE"}) {
+       {"XDG_CACHE_HOME", "XDG_CONFIG_HOME", "OASIS_MODELS_DIR", "OASIS_DOWNLOADS_DIR",
+        "OASIS_CLIP_CACHE_DIR", "HF_HOME", "HF_HUB_CACHE", "HUGGINGFACE_HUB_CACHE"}) {
     ::unsetenv(variable);
   }
   std::filesystem::current_path(folder.path());

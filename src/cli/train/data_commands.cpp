@@ -33,8 +33,8 @@ std::vector<std::string> all_warnings(const train::TrainConfig& config,
   add(summarise(training.findings, /*all=*/true, "data.train", config.data.train_options.exclude));
   if (config.data.validation.empty()) return all;
   const data::Dataset validation = data::read_checked_dataset(
-      config.data.validation, {.dataset = config.dataset(config.data.validation_options)},
-      config.output);
+      config.data.validation,
+      {.dataset = config.dataset(config.data.validation_options), .shared = true}, config.output);
   add(validation.warnings);
   add(summarise(validation.findings, /*all=*/true, "data.validation"));
   for (const data::DatasetClip& clip : validation.clips) {

@@ -23,6 +23,7 @@
 #include "data/media/frame_pairing.h"
 #include "data/media/image_sequence.h"
 #include "data/media/look_at_file.h"
+#include "data/media/shared_readings.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -34,6 +35,63 @@ using Json = nlohmann::json;
 
 // What is known of files, by their keys.
 using Known = std::map<std::string, Found>;
+
+Found found_of(const Json& item) {
+  const std::string file = item.at("path");
+  Found found{{file, item.at("width"), item.at("height"), item.at("frames"), item.at("still"),
+               item.at("cuts").get<std::vector<std::int64_t>>()},
+              std::nullopt};
+  for (const auto& [number, pts, position] :
+       item.value("key_frames", std::vector<std::array<std::int64_t, 3>>())) {
+    found.clip.key_frames.push_back({number, pts, position});
+  }
+  found.clip.cuts_known = item.value("cuts_known", true);
+  found.clip.deinterlace = item.value("deinterlace", false);
+  if (item.contains("matrix")) {
+    found.matrix = MatrixTag{item.at("matrix"), item.at("matrix_guessed")};
+  }
+  if (item.contains("problem")) {
+    found.problem = {file, item.at("problem").get<ClipProblem::Kind>(), item.at("detail")};
+  }
+  return found;
+}
+
+Json item_of(const std::string& key, const Found& found) {
+  const auto& [clip, problem, tag] = found;
+  Json item = {{"key", key},
+               {"path", clip.path.string()},
+               {"width", clip.width},
+               {"height", clip.height},
+               {"frames", clip.frames},
+               {"still", clip.still},
+               {"cuts", clip.cuts}};
+  if (clip.still) item["whole"] = true;
+  if (!clip.cuts_known) item["cuts_known"] = false;
+  if (clip.deinterlace) item["deinterlace"] = true;
+  if (!clip.still) item["key_frames"] = Json::array();
+  for (const auto& [number, pts, position] : clip.key_frames) {
+    item["key_frames"].push_back({number, pts, position});
+  }
+  if (tag) item.update({{"matrix", tag->matrix}, {"matrix_guessed", tag->guessed}});
+  if (problem) item.update({{"problem", problem->kind}, {"detail", problem->detail}});
+  return item;
+}
+
+/// Like `look_at`, but shares successful readings with other runs if `options` allow it.
+Found look_up(const fs::path& path, const IndexOptions& options, const Json& settings) {
+  const auto read = [&] {
+    return look_at(path, options.pass_hdr, options.dataset.layout != Layout::files);
+  };
+  if (std::error_code error; !options.shared || !fs::exists(path, error)) return read();
+  const std::string key =
+      fmt::format("{} {} {}", fs::canonical(path).string(), file_state(path), settings.dump());
+  const auto shared = find_shared_reading(key);
+  Found found = shared ? found_of(Json::parse(*shared)) : read();
+  found.clip.path.clear();  // Another run may name the clip differently.
+  if (!shared && !found.problem) share_reading(key, item_of("", found).dump());
+  found.clip.path = path;
+  return found;
+}
 
 // What an earlier run has found; a cache that cannot be read counts as empty.
 Known read_cache(const fs::path& path, const Json& settings) {
@@ -48,23 +106,7 @@ Known read_cache(const fs::path& path, const Json& settings) {
       if (item.at("still") ? !item.contains("whole") : is_film && !item.contains("key_frames")) {
         continue;
       }
-      const std::string file = item.at("path");
-      Found found{{file, item.at("width"), item.at("height"), item.at("frames"), item.at("still"),
-                   item.at("cuts").get<std::vector<std::int64_t>>()},
-                  std::nullopt};
-      for (const auto& [number, pts, position] :
-           item.value("key_frames", std::vector<std::array<std::int64_t, 3>>())) {
-        found.clip.key_frames.push_back({number, pts, position});
-      }
-      found.clip.cuts_known = item.value("cuts_known", true);
-      found.clip.deinterlace = item.value("deinterlace", false);
-      if (item.contains("matrix")) {
-        found.matrix = MatrixTag{item.at("matrix"), item.at("matrix_guessed")};
-      }
-      if (item.contains("problem")) {
-        found.problem = {file, item.at("problem").get<ClipProblem::Kind>(), item.at("detail")};
-      }
-      known.emplace(item.at("key"), std::move(found));
+      known.emplace(item.at("key"), found_of(item));
     }
   } catch (const std::exception&) {
     log::warn("{}: the index cannot be read; rebuilding it", path.string());
@@ -76,25 +118,8 @@ Known read_cache(const fs::path& path, const Json& settings) {
 void write_cache(const fs::path& path, const Json& settings, const Known& known) {
   Json clips = Json::array();
   for (const auto& [key, found] : known) {
-    const auto& [clip, problem, tag] = found;
-    if (key == clip.path.string()) continue;  // whether it changes cannot be seen
-    Json item = {{"key", key},
-                 {"path", clip.path.string()},
-                 {"width", clip.width},
-                 {"height", clip.height},
-                 {"frames", clip.frames},
-                 {"still", clip.still},
-                 {"cuts", clip.cuts}};
-    if (clip.still) item["whole"] = true;
-    if (!clip.cuts_known) item["cuts_known"] = false;
-    if (clip.deinterlace) item["deinterlace"] = true;
-    if (!clip.still) item["key_frames"] = Json::array();
-    for (const auto& [number, pts, position] : clip.key_frames) {
-      item["key_frames"].push_back({number, pts, position});
-    }
-    if (tag) item.update({{"matrix", tag->matrix}, {"matrix_guessed", tag->guessed}});
-    if (problem) item.update({{"problem", problem->kind}, {"detail", problem->detail}});
-    clips.push_back(std::move(item));
+    if (key == found.clip.path.string()) continue;  // whether it changes cannot be seen
+    clips.push_back(item_of(key, found));
   }
   try {
     write_file(path, Json{{"settings", settings}, {"clips", clips}}.dump() + "\n");
@@ -117,8 +142,7 @@ void look_at_all(const std::vector<std::pair<std::string, fs::path>>& files,
   std::exception_ptr failure;
   try {
     on_threads(options.threads, files.size(), [&](std::size_t i, std::size_t) {
-      Found found =
-          look_at(files[i].second, options.pass_hdr, options.dataset.layout != Layout::files);
+      Found found = look_up(files[i].second, options, settings);
       const std::lock_guard lock(mutex);
       known.insert_or_assign(files[i].first, std::move(found));
       progress.update(++done);

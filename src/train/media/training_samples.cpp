@@ -52,6 +52,7 @@ data::IndexOptions training_indexing(const TrainConfig& config) {
   options.least_height = static_cast<int>(config.data.height);
   options.least_frames = std::max<std::int64_t>(options.least_frames, config.data.frames);
   options.stills = config.data.stills != StillUse::skip;
+  options.shared = true;
   options.pass_hdr = config.data.pass_hdr;
   options.threads = static_cast<int>(config.data.threads);
   options.dataset = config.dataset(config.data.train_options);

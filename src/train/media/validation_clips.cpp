@@ -82,7 +82,7 @@ data::ClipIndex index_validation_set(const TrainConfig& config, const Warn& warn
   indexing.least_width = static_cast<int>(config.data.width);
   indexing.least_height = static_cast<int>(config.data.height);
   indexing.stills = false;
-  indexing.each_once = true;
+  indexing.each_once = indexing.shared = true;
   indexing.threads = static_cast<int>(config.data.threads);
   indexing.dataset = config.dataset(config.data.validation_options);
   const auto indexed = [&] {

@@ -326,6 +326,7 @@ data::ClipIndex index_whole_clips(const fs::path& folder, const TrainConfig& tra
   indexing.threads = static_cast<int>(config.threads);
   indexing.each_once = true;
   fs::create_directories(folder);
+  indexing.shared = true;
   data::ClipIndex index = data::index_clips(config.train, indexing, folder / "index.json");
   report_warnings(index, log_warning);
   for (const auto& problem : index.problems) {

@@ -44,3 +44,4 @@ add_test(NAME mock_values_cases COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/c
 set_tests_properties(mock_values_test mock_values_cases PROPERTIES LABELS mock_cuda TIMEOUT 1800
                      ENVIRONMENT "MOCK_CUDA_DIR=${mock_folder};MOCK_CUDA_ARCH=${oldest_architecture};OMP_NUM_THREADS=1")
 set_tests_properties(mock_values_cases PROPERTIES PROCESSORS 2)
+oasis_isolate_tests(mock_values_cases)

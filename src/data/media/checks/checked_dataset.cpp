@@ -118,7 +118,7 @@ void check_stated_pairs(Dataset& dataset, ContentCheck check, Signatures& signat
 
 Dataset read_checked_dataset(const fs::path& source, const IndexOptions& options,
                              const fs::path& cache_folder) {
-  Signatures signatures(cache_folder / "signatures.cache", options.threads);
+  Signatures signatures(cache_folder / "signatures.cache", options.threads, options.shared);
   const ContentCheck check = options.dataset.content_check();
   Dataset dataset = find_dataset(source, options.dataset, signatures);
   dataset.sampled = is_sampled(dataset.clips.size(), check);

@@ -20,6 +20,7 @@
 #include "core/progress.h"
 #include "data/media/image_sequence.h"
 #include "data/media/open_videos.h"
+#include "data/media/shared_readings.h"
 #include "media/image/image_io.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -67,6 +68,21 @@ class SignatureFrames {
     }
   }
 
+  /// Like `read`, but through the user's cache.
+  std::optional<Thumbnail> read_shared(std::int64_t place, std::uint64_t key) {
+    const std::string name = fmt::format("{}{}", kSignatureFormat, key);
+    std::optional<Thumbnail> thumbnail;
+    if (const auto bytes = find_shared_reading(name)) {
+      bytes->copy(reinterpret_cast<char*>(&thumbnail.emplace()), sizeof(Thumbnail));
+      return thumbnail;
+    }
+    thumbnail = read(place);
+    if (thumbnail && !(reader_ && reader_->damaged())) {
+      share_reading(name, {reinterpret_cast<const char*>(&*thumbnail), sizeof(Thumbnail)});
+    }
+    return thumbnail;
+  }
+
  private:
   Thumbnail read_from_video(std::int64_t place) {
     if (!reader_) {
@@ -88,8 +104,8 @@ class SignatureFrames {
 
 }  // namespace
 
-Signatures::Signatures(fs::path cache, std::int64_t threads)
-    : cache_(std::move(cache)), threads_(threads) {}
+Signatures::Signatures(fs::path cache, std::int64_t threads, bool shared)
+    : cache_(std::move(cache)), threads_(threads), shared_(shared) {}
 
 Signatures::~Signatures() {
   try {
@@ -114,7 +130,7 @@ std::vector<Thumbnail> Signatures::of(const FoundClip& clip,
       continue;
     }
     lock.unlock();
-    const auto thumbnail = frames.read(places[i]);
+    const auto thumbnail = shared_ ? frames.read_shared(places[i], *key) : frames.read(places[i]);
     lock.lock();
     if (thumbnail) {
       known_[*key] = thumbnails[i] = *thumbnail;

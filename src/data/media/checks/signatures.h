@@ -18,8 +18,9 @@ namespace oasis::data {
 class Signatures {
  public:
   /// Thumbnails are stored in the file `cache`, and stay valid until their source changes. If
-  /// `cache` is empty, they are not saved.
-  explicit Signatures(std::filesystem::path cache = {}, std::int64_t threads = 2);
+  /// `cache` is empty, they are not saved there. `shared` also uses the user's cache.
+  explicit Signatures(std::filesystem::path cache = {}, std::int64_t threads = 2,
+                      bool shared = false);
   /// Saves the cache.
   ~Signatures();
   Signatures(const Signatures&) = delete;
@@ -38,6 +39,7 @@ class Signatures {
 
   std::filesystem::path cache_;
   std::int64_t threads_;
+  bool shared_;
   std::mutex mutex_;
   std::unordered_map<std::uint64_t, Thumbnail> known_;
   /// Keys of frames that failed to decode; not saved, since the cause may be temporary.

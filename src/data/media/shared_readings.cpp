@@ -1,0 +1,56 @@
+#include "data/media/shared_readings.h"
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
+#include "core/files/file_hash.h"
+#include "oasis/core/log.h"
+#include "oasis/core/version.h"
+
+namespace oasis::data {
+namespace {
+
+std::filesystem::path file_of_reading(const std::string& key) {
+  for (const auto& [variable, below] : {std::pair{"OASIS_CLIP_CACHE_DIR", ""},
+                                        {"XDG_CACHE_HOME", "oasis/clips"},
+                                        {"HOME", ".cache/oasis/clips"}}) {
+    const char* folder = std::getenv(variable);
+    if (folder == nullptr || *folder == '\0') continue;
+    return std::filesystem::path(folder) / below / fmt::format("{:016x}", hash_text(key));
+  }
+  return {};
+}
+
+/// Another version of OASIS may read clips differently, so its entries do not match.
+std::string reading_checksum(const std::string& key, const std::string& bytes) {
+  return fmt::format("{:016x}", hash_text(version() + key + bytes));
+}
+
+}  // namespace
+
+std::optional<std::string> find_shared_reading(const std::string& key) {
+  const std::filesystem::path path = file_of_reading(key);
+  if (std::error_code error; !is_regular_file(path, error)) return std::nullopt;
+  std::ifstream file(path, std::ios::binary);
+  std::string checksum;
+  std::getline(file, checksum);
+  std::ostringstream bytes;
+  bytes << file.rdbuf();
+  return checksum == reading_checksum(key, bytes.str()) ? std::optional(bytes.str()) : std::nullopt;
+}
+
+void share_reading(const std::string& key, const std::string& bytes) {
+  const std::filesystem::path path = file_of_reading(key);
+  std::error_code error;
+  create_directories(path.parent_path(), error);
+  std::filesystem::remove(path, error);
+  std::ofstream file(path, std::ios::binary);
+  file << reading_checksum(key, bytes) << '\n' << bytes << std::flush;
+  if (!file) log::debug("the clip cache cannot store {}", path.string());
+}
+
+}  // namespace oasis::data
