@@ -2,6 +2,7 @@
 #include "cli/common_options.h"
 #include "cli/train/data_commands.h"
 #include "core/interrupt.h"
+#include "core/memory.h"
 #include "core/program.h"
 #include "core/threads.h"
 #include "oasis/core/device.h"
@@ -62,6 +63,7 @@ int run(int argc, char** argv) {
   if (!parse_command_line(app, "oasis-data", argc, argv)) return 0;
   set_threads(thread_count(threads));
   install_interrupt_handlers();
+  keep_freed_memory();
   const auto settings = train::load_train_config(config, overrides, train::ConfigUse::data);
   if (*check) return check_data(settings, json_output(*check, json));
   return *preview ? preview_data(settings, samples) : pack_data(settings, packing);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstring>
 #include <opencv2/core/utility.hpp>
 #include <opencv2/imgproc.hpp>
 #include <vector>
@@ -55,28 +56,54 @@ bool is_product(const cv::Mat& kernel) {
 constexpr int kRows = 4;    // of the output, computed together: a loaded input serves all of them
 constexpr int kWidth = 24;  // floats of a row, kept with the others in registers
 
-// Sums of kRows x kWidth outputs. `source` is the top left input of the first output, `weights` the
-// kernel with kRows - 1 empty rows before it and after it.
-OASIS_CLONES
-void correlate_strip(const float* source, std::ptrdiff_t source_step, float* target,
-                     std::ptrdiff_t target_step, int blocks, const float* weights, int size,
-                     int channels) {
-  for (int block = 0; block < blocks; ++block) {
-    float sums[kRows][kWidth] = {};
-    for (int i = 0; i < size + kRows - 1; ++i) {
-      const float* line = source + i * source_step + block * kWidth;
-      for (int j = 0; j < size; ++j) {
-        const float* values = line + j * channels;
-        for (int r = 0; r < kRows; ++r) {
-          const float weight = weights[(i - r + kRows - 1) * size + j];
-          for (int x = 0; x < kWidth; ++x) sums[r][x] += weight * values[x];
+/// One strip of `kRows` output rows. `source` is the top left input of its first output, and
+/// `weights` is the kernel with `kRows - 1` empty rows before and after it.
+struct Strip {
+  const float* source;
+  float* target;
+  std::ptrdiff_t source_step, target_step;
+  const float* weights;
+  int size, channels;
+};
+
+/// Computes blocks of `kCount` vectors from column `x` on, while they end at or before `end`.
+/// Returns the next column. Each output is summed in the same order for every vector type.
+template <typename Vector, int kCount>
+[[gnu::always_inline]] inline int correlate_blocks(const Strip& strip, int x, int end) {
+  constexpr int lanes = sizeof(Vector) / sizeof(float);
+  for (; x + kCount * lanes <= end; x += kCount * lanes) {
+    Vector sums[kRows][kCount] = {};
+    for (int i = 0; i < strip.size + kRows - 1; ++i) {
+      for (int j = 0; j < strip.size; ++j) {
+        const float* values = strip.source + i * strip.source_step + x + j * strip.channels;
+#pragma GCC unroll 8
+        for (int v = 0; v < kCount; ++v) {
+          Vector value;
+          std::memcpy(&value, values + v * lanes, sizeof value);
+#pragma GCC unroll 4
+          for (int r = 0; r < kRows; ++r) {
+            sums[r][v] += strip.weights[(i - r + kRows - 1) * strip.size + j] * value;
+          }
         }
       }
     }
-    for (int r = 0; r < kRows; ++r) {
-      std::copy(sums[r], sums[r] + kWidth, target + r * target_step + block * kWidth);
+#pragma GCC unroll 32
+    for (int n = 0; n < kRows * kCount; ++n) {
+      const Vector sum = sums[n / kCount][n % kCount];
+      std::memcpy(strip.target + n / kCount * strip.target_step + x + n % kCount * lanes, &sum,
+                  sizeof sum);
     }
   }
+  return x;
+}
+
+/// `width` is a multiple of `kWidth`.
+OASIS_CLONES void correlate_strip(const Strip& strip, int width) {
+  using Floats16 = float __attribute__((vector_size(64)));
+  using Floats8 = float __attribute__((vector_size(32)));
+  const int x =
+      __builtin_cpu_supports("avx512f") ? correlate_blocks<Floats16, 6>(strip, 0, width) : 0;
+  correlate_blocks<Floats8, kWidth / 8>(strip, x, width);
 }
 
 // Direct correlation of a CV_32FC3 frame with a CV_32F kernel, border reflect-101. From 13 taps a
@@ -95,11 +122,14 @@ cv::Mat correlate(const cv::Mat& frame, const cv::Mat& kernel) {
               weights.begin() + (i + kRows - 1) * size);
   }
   cv::Mat result(rows, columns, frame.type());
-  const int blocks = cv::divUp(frame.cols * channels, kWidth);
+  // Subnormal weights are far too small to reach a sum, but they slow down every multiplication.
+  std::ranges::replace_if(
+      weights, [](float weight) { return std::fpclassify(weight) == FP_SUBNORMAL; }, 0.0F);
   for (int y = 0; y < rows; y += kRows) {
-    correlate_strip(padded.ptr<float>(y), static_cast<std::ptrdiff_t>(padded.step1()),
-                    result.ptr<float>(y), static_cast<std::ptrdiff_t>(result.step1()), blocks,
-                    weights.data(), size, channels);
+    correlate_strip(
+        {padded.ptr<float>(y), result.ptr<float>(y), static_cast<std::ptrdiff_t>(padded.step1()),
+         static_cast<std::ptrdiff_t>(result.step1()), weights.data(), size, channels},
+        cv::roundUp(frame.cols * channels, kWidth));
   }
   return result(cv::Rect(0, 0, frame.cols, frame.rows));
 }

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/cpu_clones.h"
 #include "degrade/frames.h"
 
 namespace oasis::degrade {
@@ -39,7 +40,7 @@ class PoissonTable {
     ends_.back() = last_end;
     std::size_t place = 0;
     for (std::size_t bin = 0; bin < guide_.size(); ++bin) {
-      while (ends_[place] <= bin << 24) ++place;
+      while (ends_[place] <= bin << 22) ++place;
       guide_[bin] = static_cast<std::uint16_t>(place);
     }
   }
@@ -47,7 +48,8 @@ class PoissonTable {
   // The count whose share of [0, 2^32) holds `word`.
   std::int32_t count(std::uint32_t word) const {
     const std::uint32_t below_last = std::min(word, last_end - 1);
-    std::size_t place = guide_[word >> 24];
+    std::size_t place = guide_[word >> 22];
+    place += below_last >= ends_[place] ? 1 : 0;  // This step is too random for a branch.
     while (below_last >= ends_[place]) ++place;
     return first_ + static_cast<std::int32_t>(place);
   }
@@ -57,7 +59,7 @@ class PoissonTable {
 
   std::int32_t first_ = 0;
   std::vector<std::uint32_t> ends_;            // of count first_ + i
-  std::array<std::uint16_t, 256> guide_ = {};  // where to begin, by a word's first 8 bits
+  std::array<std::uint16_t, 1024> guide_ = {};  // where to begin, by a word's first 10 bits
 };
 
 // The tables of the values 0..255, made once for each convention and number of levels.
@@ -78,6 +80,20 @@ std::shared_ptr<const PoissonTables> poisson_tables(int levels, PoissonConventio
 
 double count_unit(int levels, PoissonConvention convention) {
   return (convention == PoissonConvention::unit ? 255.0 : 1.0) / levels;
+}
+
+/// Each drawn value serves `shared` consecutive values of `x`: all channels, if the noise is grey.
+OASIS_CLONES_EXACT void add_poisson_row(const float* x, const std::uint8_t* v,
+                                        const std::int32_t* count, int drawn, int shared,
+                                        double unit, double scale, float* __restrict y) {
+  const auto add = [&](int channels) {
+    for (int j = 0; j < drawn; ++j) {
+      const double noise = scale * (count[j] * unit - v[j]);
+      for (int c = 0; c < channels; ++c)
+        y[j * channels + c] = static_cast<float>(x[j * channels + c] + noise);
+    }
+  };
+  shared == 1 ? add(1) : shared == 3 ? add(3) : add(shared);  // Constants let the loop vectorise.
 }
 
 }  // namespace
@@ -108,7 +124,7 @@ PoissonField poisson_field(const cv::Mat& frame, bool gray) {
   std::array<bool, 256> seen{};
   for (int row = 0; row < values.rows; ++row) {
     const auto* line = values.ptr<std::uint8_t>(row);
-    for (int i = 0; i < values.cols * values.channels(); ++i) seen[line[i]] = true;
+    for (int i = 0, end = values.cols * values.channels(); i < end; ++i) seen[line[i]] = true;
   }
   const auto distinct = static_cast<unsigned>(std::count(seen.begin(), seen.end(), true));
   return {values, static_cast<int>(std::bit_ceil(distinct))};
@@ -124,7 +140,7 @@ cv::Mat poisson_counts(const PoissonField& field, PoissonConvention convention, 
   for (int row = 0; row < counts.rows; ++row) {
     const auto* v = field.values.ptr<std::uint8_t>(row);
     auto* count = counts.ptr<std::int32_t>(row);
-    for (int i = 0; i < counts.cols * counts.channels(); ++i) {
+    for (int i = 0, end = counts.cols * counts.channels(); i < end; ++i) {
       count[i] = (*tables)[v[i]].count(generator.next());
     }
   }
@@ -137,14 +153,9 @@ cv::Mat add_poisson(const cv::Mat& frame, const PoissonField& field, const cv::M
   const int channels = frame.channels(), drawn = field.values.channels();
   cv::Mat result(frame.size(), frame.type());
   for (int row = 0; row < frame.rows; ++row) {
-    const auto* x = frame.ptr<float>(row);
-    const auto* v = field.values.ptr<std::uint8_t>(row);
-    const auto* count = counts.ptr<std::int32_t>(row);
-    auto* y = result.ptr<float>(row);
-    for (int i = 0; i < frame.cols * channels; ++i) {
-      const int j = drawn == 1 ? i / channels : i;
-      y[i] = static_cast<float>(x[i] + scale * (count[j] * unit - v[j]));
-    }
+    add_poisson_row(frame.ptr<float>(row), field.values.ptr<std::uint8_t>(row),
+                    counts.ptr<std::int32_t>(row), frame.cols * drawn, channels / drawn, unit,
+                    scale, result.ptr<float>(row));
   }
   return result;
 }

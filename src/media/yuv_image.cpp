@@ -10,6 +10,8 @@ extern "C" {
 
 #include "core/yuv_coding.h"
 #include "media/av_handles.h"
+#include "media/color/color_conversion.h"
+#include "oasis/core/error.h"
 
 namespace oasis::media {
 namespace {
@@ -49,6 +51,19 @@ std::optional<YuvImage> yuv_image_of(const AVFrame& frame) {
   std::copy_n(reference->linesize, image.strides.size(), image.strides.begin());
   image.owner = std::shared_ptr<const AVFrame>(std::move(reference));
   return image;
+}
+
+void convert_region(const YuvImage& image, int left, int top, int width, int height, Frame& rgb) {
+  const FrameHandle part(av_frame_clone(static_cast<const AVFrame*>(image.owner.get())));
+  if (!part) throw std::bad_alloc();
+  part->crop_left = left;
+  part->crop_top = top;
+  part->crop_right = part->width - left - width;
+  part->crop_bottom = part->height - top - height;
+  if (av_frame_apply_cropping(part.get(), AV_FRAME_CROP_UNALIGNED) < 0) {
+    throw Error("a region lies outside its frame");
+  }
+  ColorConverter().to_frame(*part, rgb);
 }
 
 void pack_planes(const YuvImage& image, void* packed) {

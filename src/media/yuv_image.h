@@ -11,6 +11,8 @@ struct AVFrame;
 /// YUV 4:2:0 of 8 or 10 bits, as decoders deliver it and encoders take it.
 namespace oasis::media {
 
+struct Frame;
+
 struct YuvLayout {
   int width = 0;
   int height = 0;
@@ -51,6 +53,10 @@ std::optional<YuvLayout> yuv_layout_of(const AVFrame& frame);
 
 /// Returns a reference to the planes of `frame`, or nullopt if `yuv_layout_of` does not support it.
 std::optional<YuvImage> yuv_image_of(const AVFrame& frame);
+
+/// Converts a rectangle of an image from `yuv_image_of` to RGB. `left` and `top` must be even. Only
+/// the four pixels next to a cut edge differ from a conversion of the whole image.
+void convert_region(const YuvImage& image, int left, int top, int width, int height, Frame& rgb);
 
 /// Copies the planes to `packed`, which holds `layout.bytes()` bytes, contiguously and without
 /// padding.

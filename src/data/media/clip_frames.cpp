@@ -10,12 +10,13 @@
 #include <utility>
 
 #include "media/image/image_io.h"
+#include "media/native_frames.h"
 #include "oasis/core/error.h"
 
 namespace oasis::data {
 namespace {
 
-void check_size(const Clip& clip, const media::Frame& frame) {
+void check_size(const Clip& clip, const auto& frame) {
   if (frame.width == clip.width && frame.height == clip.height) return;
   throw Error(ExitCode::unreadable_input,
               fmt::format("{}: a frame of {}x{} in a clip of {}x{}", clip.path.string(),
@@ -51,6 +52,26 @@ degrade::Frames read_either(OpenVideos& videos, const Clip& clip, std::int64_t f
   return frames;
 }
 
+/// Converts only the pixels around `block` to RGB, with `native.frame` as the buffer.
+cv::Mat cut_native(const Clip& clip, media::NativeFrame& native, const cv::Rect& block) {
+  if (!native.yuv) {
+    check_size(clip, native.frame);
+    return cut_picture(native.frame, block);
+  }
+  check_size(clip, native.yuv->layout);
+  // The margin covers the chroma filter, and the grid keeps each pixel in the same SIMD lane.
+  constexpr int margin = 16, grid = 32;
+  const auto before = [](int position) { return std::max(position - margin, 0) / grid * grid; };
+  const auto after = [](int position, int end) {
+    return std::min(cv::roundUp(position + margin, grid), end);
+  };
+  const cv::Rect around(
+      cv::Point(before(block.x), before(block.y)),
+      cv::Point(after(block.br().x, clip.width), after(block.br().y, clip.height)));
+  media::convert_region(*native.yuv, around.x, around.y, around.width, around.height, native.frame);
+  return cut_picture(native.frame, block - around.tl());
+}
+
 cv::Rect scaled(const cv::Rect& block, int scale) {
   return {block.tl() * scale, block.size() * scale};
 }
@@ -64,7 +85,7 @@ cv::Mat cut_picture(const media::Frame& frame, const cv::Rect& part) {
                               const_cast<float*>(frame.plane(channel)))(part);
   }
   cv::merge(planes, 3, picture);
-  return picture * 255.0;
+  return picture *= 255.0;
 }
 
 degrade::Frames read_block(OpenVideos& videos, const Clip& clip, std::int64_t first,
@@ -72,11 +93,10 @@ degrade::Frames read_block(OpenVideos& videos, const Clip& clip, std::int64_t fi
   const std::int64_t place =
       clip.places.empty() ? first : clip.places.at(static_cast<std::size_t>(first));
   OpenVideos::Reader reader = videos.open_at(clip, place);
-  media::Frame frame;
+  media::NativeFrame frame;
   degrade::Frames frames;
   while (static_cast<std::int64_t>(frames.size()) < count && reader->next(frame)) {
-    check_size(clip, frame);
-    frames.push_back(cut_picture(frame, block));
+    frames.push_back(cut_native(clip, frame, block));
   }
   // Behind an image that was skipped, the others have the wrong numbers.
   if (frames.empty() || (reader->video().info().image_folder && reader->video().damaged())) {

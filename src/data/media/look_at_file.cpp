@@ -93,7 +93,7 @@ Found look_at_video(const fs::path& path, bool pass_hdr, media::Deinterlace dein
   clip.deinterlace = deinterlaces;
   media::SceneCutDetector detector;
   SeekTrial trial;
-  media::Frame frame;
+  media::NativeFrame frame;
   std::int64_t asked = 0;
   const auto note = [&](std::optional<bool> starts) {
     if (!starts) return;

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "media/decode/random_access.h"
+#include "media/native_frames.h"
 
 namespace oasis::data {
 
@@ -12,7 +13,7 @@ namespace oasis::data {
 class SeekTrial {
  public:
   /// Records a hash of the next frame. Call it for every frame in order, from the first.
-  void add(const media::Frame& frame);
+  void add(const media::NativeFrame& frame);
   /// Seeks to two of the reader's key frames, and compares the frames there with the recorded
   /// hashes. Returns false on a mismatch, or if there are no key frames.
   bool passes(media::RandomAccessReader& reader) const;

@@ -96,14 +96,21 @@ std::pair<std::int64_t, std::int64_t> draw_stretch(const Clip& clip, std::int64_
 
 // Frames [first, first + count) cut to `part`, as [3, T, H, W] in [-1, 1].
 at::Tensor to_tensor(const degrade::Frames& frames, std::int64_t first, std::int64_t count,
-                     const cv::Rect& part) {
-  at::Tensor clip = at::empty({count, part.height, part.width, 3});
+                     const cv::Rect& part, const Orientation& orientation) {
+  at::Tensor clip = at::empty({3, count, part.height, part.width});
+  cv::Mat values, planes[3];
   for (std::int64_t t = 0; t < count; ++t) {
     const cv::Mat& frame = frames[static_cast<std::size_t>(first + t)];
-    cv::Mat target(part.height, part.width, CV_32FC3, clip[t].data_ptr<float>());
-    frame(part).convertTo(target, CV_32FC3, 1.0 / 127.5, -1.0);
+    frame(part).convertTo(values, CV_32FC3, 1.0 / 127.5, -1.0);
+    for (int c = 0; c < 3; ++c) planes[c] = cv::Mat(part.size(), CV_32F, clip[c][t].data_ptr());
+    cv::split(values, planes);
+    for (cv::Mat& plane : planes) {
+      if (orientation.left_right) cv::flip(plane, plane, 1);
+      if (orientation.top_bottom) cv::flip(plane, plane, 0);
+      if (orientation.transposed) cv::transpose(plane, plane);
+    }
   }
-  return clip.permute({3, 0, 1, 2}).contiguous();
+  return clip;
 }
 
 Orientation draw_orientation(const CropOptions& crop, const RandomSource& random) {
@@ -211,8 +218,7 @@ TrainingSample VideoSource::cut_pair(const Clip& clip, std::uint64_t uid) const 
   const Orientation orientation = draw_orientation(crop, random);
   const auto cut = [&](degrade::Frames& frames) {
     while (std::ssize(frames) < crop.frames) frames.push_back(frames.back());
-    return orient(to_tensor(frames, 0, crop.frames, {{}, frames[0].size()}), orientation)
-        .contiguous();
+    return to_tensor(frames, 0, crop.frames, {{}, frames[0].size()}, orientation);
   };
   return {uid, cut(pair.hq), cut(pair.lq),
           fmt::format("{} frame {} at {},{}", clip.path.filename().string(), first,
@@ -260,7 +266,7 @@ TrainingSample VideoSource::cut_from(const Clip& clip, std::uint64_t uid) const 
   sample.uid = uid;
   const Orientation orientation = draw_orientation(crop, random);
   const auto cut = [&](const degrade::Frames& from, const cv::Rect& part) {
-    return orient(to_tensor(from, inner, crop.frames, part), orientation).contiguous();
+    return to_tensor(from, inner, crop.frames, part, orientation);
   };
   sample.hq = cut(degraded.hq, high);
   sample.lq = cut(degraded.lq, low);

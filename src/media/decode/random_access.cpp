@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "media/decode/stream_reader.h"
+#include "media/native_frames.h"
 
 namespace oasis::media {
 
@@ -48,6 +49,16 @@ bool RandomAccessReader::next(Frame& frame) {
   }
   ++number_;
   return true;
+}
+
+bool RandomAccessReader::next(NativeFrame& native) {
+  native.yuv.reset();
+  if (stream_ == nullptr) return next(native.frame);
+  stream_->leave_yuv_unconverted();
+  const bool has_frame = next(native.frame);
+  stream_->leave_yuv_unconverted(false);
+  native.yuv = stream_->last_yuv();
+  return has_frame;
 }
 
 bool RandomAccessReader::go_to(std::int64_t number) {

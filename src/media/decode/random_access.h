@@ -10,6 +10,7 @@
 namespace oasis::media {
 
 class StreamReader;
+struct NativeFrame;
 
 /// A frame at which decoding can begin.
 struct KeyFrame {
@@ -44,6 +45,8 @@ class RandomAccessReader {
   std::int64_t number() const { return number_; }
   /// Decodes the next frame. Returns false at the end of the video.
   bool next(Frame& frame);
+  /// The same, but leaves a YUV 4:2:0 frame unconverted.
+  bool next(NativeFrame& native);
   /// Positions the reader at frame `number`, by decoding forward or by seeking to a closer key
   /// frame. False if the video ends before it.
   bool go_to(std::int64_t number);

@@ -38,7 +38,7 @@ class StreamReader final : public VideoReader {
   double end_of_all_streams() const;
 
   /// From now on, `next` fills in only the timestamps and captions of frames that have `last_yuv`.
-  void leave_yuv_unconverted() { converts_yuv_ = false; }
+  void leave_yuv_unconverted(bool leave = true) { converts_yuv_ = !leave; }
 
   /// The next picture without converting it, until another is asked for; null at the end.
   const AVFrame* next_picture();
