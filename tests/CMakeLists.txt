@@ -103,7 +103,7 @@ if(OASIS_WITH_MEDIA)
     add_dependencies(routing_test oasis-route)
   endif()
   add_dependencies(train_test oasis-train oasis-data oasis-convert oasis-route oasis-eval oasis-infer
-                   oasis-models)
+                   oasis-models oasis-bench)
   oasis_test(distill TENSORS)
   add_dependencies(distill_test oasis-train oasis-data oasis-infer oasis-infer-like)
   file(GLOB eval_tests CONFIGURE_DEPENDS eval/*_test.cpp)

@@ -299,6 +299,17 @@ Measure add_degrade_command(CLI::App& command, RunOptions&) {
   return [=] { return measure_degradation(*options); };
 }
 
+Measure add_samples_command(CLI::App& command, RunOptions&) {
+  auto options = std::make_shared<bench::SamplesBench>();
+  command.add_option("--config", options->config, "Training configuration")->capture_default_str();
+  command.add_option("--set", options->overrides, "Override a key, such as data.train=videos")
+      ->option_text("KEY=VALUE")
+      ->allow_extra_args(false);
+  add_number(command, "--blocks", options->blocks,
+             "Blocks to degrade; each gives data.repeats samples");
+  return [=] { return measure_samples(*options); };
+}
+
 Measure add_film_command(CLI::App& command, RunOptions&) {
   auto options = std::make_shared<bench::FilmOptions>();
   options->model = "oasis-student";  // which ships with the program
@@ -345,6 +356,7 @@ int run(int argc, char** argv) {
       &add_train_step_command);
 #ifdef OASIS_WITH_MEDIA
   add("degrade", "Time each operator of the degradation pipeline", &add_degrade_command);
+  add("samples", "Measure the CPU time of whole training samples", &add_samples_command);
   add("video", "Measure the CPU time of each stage of upscaling a video", &add_film_command);
   app.get_subcommand("video")->alias("film");
 #endif

@@ -109,4 +109,13 @@ struct DegradeBench {
 /// The degradation pipeline, operator by operator.
 Json measure_degradation(const DegradeBench& options);
 
+struct SamplesBench {
+  std::string config = "stage1.yaml";
+  std::vector<std::string> overrides;
+  int blocks = 32;
+};
+
+/// The CPU time of a configuration's index and of its whole samples, decoding included.
+Json measure_samples(const SamplesBench& options);
+
 }  // namespace oasis::bench

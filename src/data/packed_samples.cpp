@@ -17,7 +17,7 @@ namespace {
 namespace fs = std::filesystem;
 
 at::Tensor to_bytes(const at::Tensor& clip) {
-  return ((clip + 1.0) * 127.5).round().clamp(0, 255).to(at::kByte).contiguous();
+  return (clip + 1.0).mul_(127.5).round_().clamp_(0, 255).to(at::kByte).contiguous();
 }
 
 at::Tensor to_floats(const at::Tensor& bytes) {

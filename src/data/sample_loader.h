@@ -3,9 +3,9 @@
 #include <c10/core/thread_pool.h>
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <future>
+#include <map>
 #include <memory>
 
 #include "data/sample_source.h"
@@ -16,6 +16,11 @@ struct LoaderOptions {
   std::int64_t threads = 2;  ///< samples made at the same time
   std::int64_t ahead = 4;    ///< samples kept ready, at most
   bool pin_memory = false;   ///< page-locked tensors, whose copies to a GPU run beside other work
+  /// Samples per block; `threads` and `ahead` then count blocks. A block serves one slot of the
+  /// batch in consecutive steps. The slots take turns, so that every step begins equally many
+  /// blocks.
+  std::uint64_t repeats = 1;
+  std::uint64_t global_batch = 1, local_batch = 1;  ///< of all ranks, and of this loader
 };
 
 /// Makes samples ahead of their use in worker threads and hands them out in order.
@@ -34,13 +39,17 @@ class SampleLoader {
   double waited() const { return waited_; }
 
  private:
-  void begin_sample();
+  void begin_block();
 
   std::shared_ptr<const SampleSource> source_;
   Numbering numbering_;
-  bool pin_memory_;
-  std::uint64_t begun_ = 0;
-  std::deque<std::future<TrainingSample>> samples_;  ///< begun and not handed out yet, in order
+  LoaderOptions options_;
+  std::uint64_t next_block_ = 0;  ///< all samples before this position have been begun
+  struct Pending {
+    std::future<TrainingSample> sample;
+    bool first_of_block;
+  };
+  std::map<std::uint64_t, Pending> pending_;  ///< by position; not handed out yet
   double waited_ = 0;
   c10::ThreadPool workers_;  ///< the last member, for its threads use the others
 };

@@ -27,4 +27,13 @@ TrainingSample SharpenedSource::sample(std::uint64_t uid) const {
   return sample;
 }
 
+std::vector<TrainingSample> SharpenedSource::samples_of_block(
+    std::uint64_t block, const std::vector<std::uint64_t>& uids) const {
+  std::vector<TrainingSample> samples = source_->samples_of_block(block, uids);
+  for (TrainingSample& each : samples) {
+    if (!exempt_(each.uid)) each.hq = sharpen(each.hq, options_);
+  }
+  return samples;
+}
+
 }  // namespace oasis::data

@@ -31,6 +31,9 @@ class SharpenedSource : public SampleSource {
 
   TrainingSample sample(std::uint64_t uid) const override;
   std::size_t epoch_size() const override { return source_->epoch_size(); }
+  bool can_repeat() const override { return source_->can_repeat(); }
+  std::vector<TrainingSample> samples_of_block(
+      std::uint64_t block, const std::vector<std::uint64_t>& uids) const override;
 
  private:
   std::shared_ptr<const SampleSource> source_;

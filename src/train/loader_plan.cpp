@@ -13,6 +13,16 @@
 
 namespace oasis::train {
 
+std::int64_t prefetch_bytes(const TrainConfig& config, std::int64_t blocks, int world) {
+  const std::int64_t repeats = config.data.repeats,
+                     held = config.global_batch / world * (repeats - 1);
+  return (blocks * repeats + held) * sample_bytes(config.data);
+}
+
+std::int64_t untimed_steps(const TrainConfig& config, int world) {
+  return 10 + (config.data.ahead * config.data.repeats * world - 1) / config.global_batch + 1;
+}
+
 std::int64_t loader_thread_bytes(const TrainConfig& config) {
   const DataConfig& data = config.data;
   if (data.packed || config.supplied.samples) return sample_bytes(data);
@@ -22,16 +32,18 @@ std::int64_t loader_thread_bytes(const TrainConfig& config) {
   return std::llround(bytes_per_pixel * data.margin * data.margin * static_cast<double>(pixels));
 }
 
-void size_loader(TrainConfig& config, std::int64_t cpus, std::int64_t ram) {
-  constexpr std::int64_t most_threads = 16, ahead_per_thread = 2;
+void size_loader(TrainConfig& config, std::int64_t cpus, std::int64_t ram, int world) {
+  constexpr std::int64_t ahead_per_thread = 2;
   DataConfig& data = config.data;
   if (data.automatic_threads) {
-    const std::int64_t sample = sample_bytes(data), thread = loader_thread_bytes(config);
+    ram -= prefetch_bytes(config, 0, world);
+    const std::int64_t sample = data.repeats * sample_bytes(data),
+                       thread = loader_thread_bytes(config);
     // Each thread works on one of the prefetched samples, so further threads would be idle.
     const std::int64_t fit = data.automatic_ahead
                                  ? ram / (thread + ahead_per_thread * sample)
                                  : std::min(data.ahead, (ram - data.ahead * sample) / thread);
-    data.threads = std::clamp<std::int64_t>(std::min(cpus, fit), 1, most_threads);
+    data.threads = std::max<std::int64_t>(std::min(cpus, fit), 1);
   }
   if (data.automatic_ahead) data.ahead = ahead_per_thread * data.threads;
 }
@@ -61,11 +73,18 @@ std::string LoaderWatch::add(double seconds, double waited, const DataConfig& da
   // While training waits, all threads are busy. More of them would have to fit into the other time.
   const std::int64_t busy = std::min(data.threads, data.ahead);
   const double fraction = std::min(waited_ / seconds_, 0.999);
+  const double repeats =
+      std::min(4.0, std::ceil(static_cast<double>(data.repeats) / (1 - fraction)));
+  const std::string or_repeats =
+      can_repeat_ && data.repeats < 4
+          ? fmt::format(
+                ". Without more CPUs, try data.repeats={:.0f}, whose effect on quality is untested",
+                repeats)
+          : "";
   return fmt::format(
       "training waits {:.0f}% of the time for data: it needs about {:.0f} loader threads per "
-      "process, each with a CPU of its own, and has {}. Raise data.threads and data.ahead, or use "
-      "packed samples (oasis-data pack)",
-      100 * fraction, std::ceil(static_cast<double>(busy) / (1 - fraction)), busy);
+      "process, each with a CPU of its own, and has {}. Raise data.threads and data.ahead{}",
+      100 * fraction, std::ceil(static_cast<double>(busy) / (1 - fraction)), busy, or_repeats);
 }
 
 }  // namespace oasis::train

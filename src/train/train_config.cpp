@@ -246,6 +246,7 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
   }
   if (config.trains_oasis()) {
     read_heads(root, config, missing);
+    read(root, "routing_samples", config.routing_samples, 1);
     read_network_settings(root, config);
   }
   config.precision = "bf16";

@@ -51,6 +51,7 @@ struct DataConfig : data::CropOptions {
   StillUse stills = StillUse::motion;
   std::int64_t threads = 2;  ///< that make samples
   std::int64_t ahead = 4;    ///< samples kept ready
+  std::int64_t repeats = 1;  ///< samples per degraded block
   bool automatic_threads = false, automatic_ahead = false;  ///< `auto`; see `size_loader`
   bool packed = false;  ///< no key: whether `train` holds packed samples
 };
@@ -168,6 +169,7 @@ struct TrainConfig : ModelRecipe {
   AdamWOptions optimizer;
   std::optional<DistilConfig> distil;  ///< none: the decoder learns in the whole model
   ProjectorInit projector_init;
+  std::int64_t routing_samples = 50;  ///< the clips on which an untrained start is routed
 
   std::string text;  ///< the file as read, with the overrides: kept in checkpoints
 

@@ -45,5 +45,6 @@ TrainingResult Trainer::run() {
 
 DryRun Trainer::dry_run() { return loop_->dry_run(); }
 RunScores Trainer::scores() const { return loop_->scores(); }
+StepTimes Trainer::times() const { return loop_->times(); }
 
 }  // namespace oasis::train

@@ -30,8 +30,9 @@ double in_gb(std::int64_t bytes) { return static_cast<double>(bytes) / 1e9; }
 /// Returns `TrainingPlan::loader`.
 std::int64_t loader_need(const TrainConfig& config, const TrainingRoom& budget) {
   const DataConfig& data = config.data;
-  return budget.local_ranks * (std::min(data.threads, data.ahead) * loader_thread_bytes(config) +
-                               (data.automatic_ahead ? data.ahead * sample_bytes(data) : 0));
+  return budget.local_ranks *
+         (std::min(data.threads, data.ahead) * loader_thread_bytes(config) +
+          (data.automatic_ahead ? prefetch_bytes(config, data.ahead, budget.world) : 0));
 }
 
 /// Returns the host RAM in bytes for the offloaded optimizer state, the data loader, and the copies
@@ -39,7 +40,8 @@ std::int64_t loader_need(const TrainConfig& config, const TrainingRoom& budget) 
 std::int64_t host_need(std::int64_t trained, const TrainConfig& config, bool offload,
                        const TrainingRoom& budget) {
   const DataConfig& data = config.data;
-  const std::int64_t prefetch = data.automatic_ahead ? 0 : data.ahead * sample_bytes(data);
+  const std::int64_t prefetch =
+      data.automatic_ahead ? 0 : prefetch_bytes(config, data.ahead, budget.world);
   const std::int64_t state = offload ? optimizer_bytes(trained, config, budget.world) : 0;
   const std::int64_t sets = config.optimizer.ema_decay ? 2 : 1;
   const std::int64_t gathered = offload && budget.world == 1 ? 0 : 4 * sets * trained;
@@ -292,10 +294,10 @@ void plan_loader(TrainConfig& config, c10::Device device, Comm& comm) {
         fastest_plan(describe_start(config), config, budget_of_all_ranks(device, comm));
     others = plan.host - plan.loader;
   }
-  size_loader(config, share.cpus, (ram - ram / 10 - others) / share.ranks);
+  size_loader(config, share.cpus, (ram - ram / 10 - others) / share.ranks, comm.world());
   if (comm.rank() != 0) return;
   log::info("data loader: {} threads and {} prefetched samples per process", config.data.threads,
-            config.data.ahead);
+            config.data.ahead * config.data.repeats);
 }
 
 void require_training_room(const TrainConfig& config, c10::Device device, int world) {

@@ -78,9 +78,9 @@ TEST_F(LongVideos, ATrialFindsWhatKeyFramesDoNotGive) {
   options.quiet = true;
   media::RandomAccessReader reader(folder_ / "set/film.mkv", options);
   SeekTrial trial, other;
-  for (media::Frame frame; reader.next(frame);) {
+  for (media::NativeFrame frame; reader.next(frame);) {
     trial.add(frame);
-    frame.rgb[10] += reader.number() == 380 ? 1 : 0;
+    frame.yuv.value().planes[0] += reader.number() == 380 ? 1 : 0;
     other.add(frame);
   }
   EXPECT_TRUE(trial.passes(reader));

@@ -27,11 +27,11 @@ std::pair<int, int> sized_loader(TrainConfig config, std::int64_t cpus, std::int
   return {config.data.threads, config.data.ahead};
 }
 
-TEST(LoaderPlan, AutoTakesTheCpusUpTo16AndWhatFitsInRam) {
+TEST(LoaderPlan, AutoTakesTheCpusAndWhatFitsInRam) {
   const TrainConfig config = with_loader_keys({});
   EXPECT_EQ(loader_thread_bytes(config) / (10 * kMegabyte), 34);
   EXPECT_EQ(sized_loader(config, 10, 100'000), std::pair(10, 20));
-  EXPECT_EQ(sized_loader(config, 128, 100'000), std::pair(16, 32));
+  EXPECT_EQ(sized_loader(config, 128, 100'000), std::pair(128, 256));
   EXPECT_EQ(sized_loader(config, 128, 2'000), std::pair(4, 8));
   EXPECT_EQ(sized_loader(config, 0, -5), std::pair(1, 2));
 }
@@ -77,6 +77,25 @@ TEST(LoaderWatch, WarnsOnceAndEarlyWithTheThreadsThatItNeeds) {
   for (std::string& warning : warnings) warning = watch.add(4, 1, data);
   EXPECT_THAT(warnings[3], ::testing::HasSubstr("25% of the time for data: it needs about 11 "));
   EXPECT_EQ(std::ranges::count(warnings, ""), 49);
+}
+
+TEST(LoaderPlan, RepeatsCountInMemoryAndInTheUntimedSteps) {
+  const TrainConfig config = with_loader_keys({"data.repeats=4"}, "stage1");  // batch 8, 16 ahead
+  EXPECT_EQ(prefetch_bytes(config, 16, 2) / sample_bytes(config.data), 16 * 4 + 4 * 3);
+  EXPECT_EQ(untimed_steps(config, 2), 10 + 16);
+  EXPECT_EQ(sized_loader(with_loader_keys({"data.repeats=4"}), 128, 4'000), std::pair(3, 6));
+}
+
+TEST(LoaderWatch, NamesUpToFourRepeatsWhereTheyCanHelp) {
+  const auto warning = [](bool can_repeat, double waited) {
+    LoaderWatch watch(can_repeat);
+    std::string text;
+    for (int step = 0; step < 9; ++step) text += watch.add(10, waited, {});
+    return text;
+  };
+  EXPECT_THAT(warning(true, 3), ::testing::ContainsRegex("data.threads.*repeats=2.*untested"));
+  EXPECT_THAT(warning(true, 9), ::testing::HasSubstr("repeats=4"));
+  EXPECT_THAT(warning(false, 9), ::testing::EndsWith("data.ahead"));
 }
 
 TEST(LoaderWatch, StartUpDoesNotCount) {

@@ -102,6 +102,21 @@ TEST_F(WrittenSettings, RoutingTakesBundledDegradationsAndNoticesAnEditedBase) {
   EXPECT_THAT(said(), Not(HasSubstr("1 from an earlier run")));
 }
 
+TEST_F(WrittenSettings, RepeatsTakeEffectOrGiveAWarning) {
+  const std::string train =
+      "oasis-train --config c.yaml --set train.steps=2 --set optimizer.warmup=0 ";
+  succeeds(train + "--set data.repeats=2");
+  EXPECT_THAT(said(), HasSubstr("data.repeats cannot help"));
+  succeeds(train + "--set data.margin=1.5 --out one && " + train +
+           "--set data.margin=1.5 --out two --set data.repeats=2");
+  EXPECT_THAT(said(), Not(HasSubstr("cannot help")));
+  EXPECT_EQ(shell("cmp one/model/decoder.safetensors two/model/decoder.safetensors"), 1);
+  succeeds(
+      "oasis-bench samples --config c.yaml --set data.margin=1.5 --set data.repeats=3 --blocks 2 "
+      "--json");
+  EXPECT_THAT(said(), HasSubstr("\"samples\": 6"));
+}
+
 TEST_F(WrittenSettings, ANameFromPackHoldsAfterAnImport) {
   succeeds(
       "oasis-convert import --model start --dit start/dit.safetensors imported && "

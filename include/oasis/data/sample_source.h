@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace oasis::data {
 
@@ -45,6 +46,18 @@ class SampleSource {
 
   /// The number of samples after which every clip has been used once.
   virtual std::size_t epoch_size() const = 0;
+
+  // Internal: for `data.repeats`; may change.
+
+  /// Whether several samples can share the work of one block, and still differ.
+  virtual bool can_repeat() const { return false; }
+  /// Cuts a sample for each of `uids` from the degraded block that `sample(block)` is cut from.
+  virtual std::vector<TrainingSample> samples_of_block(
+      std::uint64_t /*block*/, const std::vector<std::uint64_t>& uids) const {
+    std::vector<TrainingSample> samples(uids.size());
+    for (std::size_t i = 0; i < uids.size(); ++i) samples[i] = sample(uids[i]);
+    return samples;
+  }
 };
 
 }  // namespace oasis::data

@@ -47,9 +47,13 @@ class VideoSource : public SampleSource {
   /// Throws `oasis::Error` (usage) if the index is empty.
   VideoSource(ClipIndex index, const Options& options,
               std::shared_ptr<const degrade::Pipeline> pipeline);
+  bool can_repeat() const override;
+  std::vector<TrainingSample> samples_of_block(
+      std::uint64_t block, const std::vector<std::uint64_t>& uids) const override;
 
  private:
-  TrainingSample cut_from(const Clip& clip, std::uint64_t uid) const;
+  std::vector<TrainingSample> cut_from(const Clip& clip, std::uint64_t number,
+                                       const std::vector<std::uint64_t>& uids) const;
   TrainingSample cut_pair(const Clip& clip, std::uint64_t uid) const;
 
   std::shared_ptr<const ClipIndex> index_;

@@ -21,6 +21,7 @@ class Comm;
 struct DryRun;
 struct RunScores;
 struct RunSession;
+struct StepTimes;
 struct TrainConfig;
 struct ValidationResult;
 
@@ -102,8 +103,9 @@ class Trainer {
           const Extensions& extensions = {});
   /// Runs three training steps without saving anything.
   DryRun dry_run();
-  /// The validation scores after `run`, on rank 0.
+  /// The validation scores and the speed after `run`, on rank 0.
   RunScores scores() const;
+  StepTimes times() const;
 
  private:
   class Loop;

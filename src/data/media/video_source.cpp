@@ -189,16 +189,34 @@ VideoSource::VideoSource(ClipIndex index, const Options& options,
 
 std::size_t VideoSource::epoch_size() const { return index_->clips.size(); }
 
+bool VideoSource::can_repeat() const {
+  const CropOptions& crop = options_.crop;
+  return std::ranges::any_of(index_->clips, [&](const Clip& clip) {
+    const bool wider = crop.margin > 1 && std::max(clip.width - crop.width,
+                                                   clip.height - crop.height) >= options_.scale;
+    const bool longer = crop.extra_frames > 0 && (clip.still || clip.frames > crop.frames);
+    return !clip.lq && (wider || longer);
+  });
+}
+
 TrainingSample VideoSource::sample(std::uint64_t uid) const {
+  return VideoSource::samples_of_block(uid, {uid}).front();
+}
+
+std::vector<TrainingSample> VideoSource::samples_of_block(
+    std::uint64_t block, const std::vector<std::uint64_t>& uids) const {
   const std::size_t count = index_->clips.size();
   for (std::size_t attempt = 0; attempt < count; ++attempt) {
-    const std::uint64_t position = uid / count * count + (uid % count + attempt) % count;
+    const std::uint64_t position = block / count * count + (block % count + attempt) % count;
     const Clip& clip = index_->clips[clip_of_sample(position, count, options_.seed)];
     try {
-      return clip.lq ? cut_pair(clip, uid) : cut_from(clip, uid);
+      if (!clip.lq) return cut_from(clip, block, uids);
+      std::vector<TrainingSample> samples;
+      for (const std::uint64_t uid : uids) samples.push_back(cut_pair(clip, uid));
+      return samples;
     } catch (const Error& error) {
       if (error.code() != ExitCode::unreadable_input) throw;
-      log::warn("sample {}: {}; using the next clip instead", uid, error.what());
+      log::warn("sample {}: {}; using the next clip instead", uids.front(), error.what());
     }
   }
   throw Error(ExitCode::unreadable_input, "none of the training clips is readable any longer");
@@ -226,9 +244,10 @@ TrainingSample VideoSource::cut_pair(const Clip& clip, std::uint64_t uid) const 
           "paired with " + clip.lq->path.string()};
 }
 
-TrainingSample VideoSource::cut_from(const Clip& clip, std::uint64_t uid) const {
+std::vector<TrainingSample> VideoSource::cut_from(const Clip& clip, std::uint64_t number,
+                                                  const std::vector<std::uint64_t>& uids) const {
   const CropOptions& crop = options_.crop;
-  const degrade::SampleKey key{options_.seed, static_cast<std::uint32_t>(options_.stage), uid};
+  const degrade::SampleKey key{options_.seed, static_cast<std::uint32_t>(options_.stage), number};
   const RandomSource random(key);
   const auto scale = static_cast<int>(options_.scale);
   const int reduction = draw_reduction(clip, crop, random);
@@ -255,26 +274,24 @@ TrainingSample VideoSource::cut_from(const Clip& clip, std::uint64_t uid) const 
   }
 
   const auto [degraded, description] = degrade_block(pipeline_.get(), frames, key, scale);
-  const std::int64_t inner = random.integer(place(kInnerStart), 0, crop.extra_frames);
-  const cv::Rect low(
-      static_cast<int>(random.integer(place(kInnerX), 0, (width - size.width) / scale)),
-      static_cast<int>(random.integer(place(kInnerY), 0, (height - size.height) / scale)),
-      size.width / scale, size.height / scale);
-  const cv::Rect high(low.tl() * scale, size);
-
-  TrainingSample sample;
-  sample.uid = uid;
-  const Orientation orientation = draw_orientation(crop, random);
-  const auto cut = [&](const degrade::Frames& from, const cv::Rect& part) {
-    return to_tensor(from, inner, crop.frames, part, orientation);
-  };
-  sample.hq = cut(degraded.hq, high);
-  sample.lq = cut(degraded.lq, low);
-  sample.origin =
-      fmt::format("{} frame {} at {},{}{}", clip.path.filename().string(), first + inner,
-                  block.x + high.x, block.y + high.y, reduction == 1 ? "" : " of half the size");
-  sample.degradation = description;
-  return sample;
+  std::vector<TrainingSample> samples;
+  for (const std::uint64_t uid : uids) {
+    const RandomSource own({options_.seed, static_cast<std::uint32_t>(options_.stage), uid});
+    const std::int64_t inner = own.integer(place(kInnerStart), 0, crop.extra_frames);
+    const cv::Rect low(
+        static_cast<int>(own.integer(place(kInnerX), 0, (width - size.width) / scale)),
+        static_cast<int>(own.integer(place(kInnerY), 0, (height - size.height) / scale)),
+        size.width / scale, size.height / scale);
+    const cv::Rect high(low.tl() * scale, size);
+    const Orientation orientation = draw_orientation(crop, own);
+    samples.push_back(
+        {uid, to_tensor(degraded.hq, inner, crop.frames, high, orientation),
+         to_tensor(degraded.lq, inner, crop.frames, low, orientation),
+         fmt::format("{} frame {} at {},{}{}", clip.path.filename().string(), first + inner,
+                     block.x + high.x, block.y + high.y, reduction == 1 ? "" : " of half the size"),
+         description});
+  }
+  return samples;
 }
 
 }  // namespace oasis::data

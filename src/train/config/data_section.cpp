@@ -75,6 +75,7 @@ DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing)
   read(node, "shrink", data.shrink, 0, 1);
   read(node, "margin", data.margin, 1, 4);
   read(node, "extra_frames", data.extra_frames, 0);
+  read(node, "repeats", data.repeats, 1, 64);
   data.flip = node.boolean("flip", data.flip);
   data.turn = node.boolean("turn", data.turn);
   const auto is_auto = [&node](const char* key, bool otherwise) {

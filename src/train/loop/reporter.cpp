@@ -30,6 +30,9 @@ void Reporter::begin(std::int64_t step) {
 
 void Reporter::add_step(std::int64_t step, const StepResult& result) {
   if (!log_) return;
+  if (untimed_-- <= 0) {
+    times_ = {times_.steps + 1, times_.seconds + result.seconds, times_.waited + result.waited};
+  }
   LogRow row = result.row;
   if (!result.gain_db) row.erase("gain_db");
   log_->add(step, row);

@@ -9,10 +9,17 @@
 
 namespace oasis::train {
 
+/// Sums over the steps of this process that follow its `untimed_steps`.
+struct StepTimes {
+  std::int64_t steps = 0;
+  double seconds = 0, waited = 0;
+};
+
 /// Writes the log, the progress line and the warnings about a run's course.
 class Reporter {
  public:
-  explicit Reporter(const TrainConfig& config) : config_(config) {}
+  Reporter(const TrainConfig& config, int world, bool can_repeat)
+      : config_(config), loader_watch_(can_repeat), untimed_(untimed_steps(config, world)) {}
 
   /// Opens the log for the steps after `step`. Only rank 0 calls this; the others report nothing.
   void begin(std::int64_t step);
@@ -20,12 +27,15 @@ class Reporter {
   void add_validation(std::int64_t step, const LogRow& row, std::int64_t same_set_since);
   void flush();
   void finish();
+  const StepTimes& times() const { return times_; }
 
  private:
   const TrainConfig& config_;
   std::optional<TrainingLog> log_;
   std::optional<Progress> progress_;
   LoaderWatch loader_watch_;
+  std::int64_t untimed_;
+  StepTimes times_;
   bool warned_of_blur_ = false;
 };
 

@@ -65,7 +65,12 @@ std::int64_t TrainStep::peak_memory() const {
 void TrainStep::start_loader(std::int64_t steps_done) {
   const std::uint64_t global = config_.global_batch, local = global / comm_->world();
   const std::uint64_t first = steps_done * global + comm_->rank() * local;
-  const data::LoaderOptions options{config_.data.threads, config_.data.ahead, device_.is_cuda()};
+  const data::LoaderOptions options{config_.data.threads,
+                                    config_.data.ahead,
+                                    device_.is_cuda(),
+                                    static_cast<std::uint64_t>(config_.data.repeats),
+                                    global,
+                                    local};
   loader_ = std::make_unique<data::SampleLoader>(
       source_, [=](std::uint64_t n) { return first + n / local * global + n % local; }, options);
 }

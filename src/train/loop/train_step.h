@@ -33,6 +33,7 @@ class TrainStep {
 
   /// Starts to prefetch the samples that follow `steps_done` steps.
   void start_loader(std::int64_t steps_done);
+  bool can_repeat() const { return source_->can_repeat(); }
   void stop_loader() { loader_.reset(); }
 
   /// A latent-only step measures its gain on the first `decoded` micro-batches.

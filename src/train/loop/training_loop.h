@@ -24,6 +24,7 @@ class Trainer::Loop {
   TrainingResult run();
   DryRun dry_run();
   RunScores scores() const { return validator_.scores(state_.step); }
+  StepTimes times() const { return reporter_.times(); }
 
  private:
   void begin();
@@ -38,7 +39,7 @@ class Trainer::Loop {
   TrainStep training_;
   Validator validator_;
   Checkpointer checkpointer_{config_, *comm_};
-  Reporter reporter_{config_};
+  Reporter reporter_{config_, comm_->world(), training_.can_repeat()};
   TrainingState state_;
 };
 

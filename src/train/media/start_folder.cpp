@@ -185,9 +185,9 @@ nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions
 
 /// The map with which the run trains. `head_map: start` without a map in the start folder is that
 /// of a trained model, all global. For an untrained one, or where the configuration asks for
-/// another share of global heads, `routing::route` finds a map on 50 of the training videos (packed
-/// samples or photos, if there are no videos). Its files are kept in `<output>/routing`, map and
-/// picture also in the output folder, where a resumed run finds them again.
+/// another share of global heads, `routing::route` finds a map on some of the training videos
+/// (packed samples or photos, if there are no videos). Its files are kept in `<output>/routing`,
+/// map and picture also in the output folder, where a resumed run finds them again.
 std::string prepare_head_map(const TrainConfig& config,
                              std::shared_ptr<const data::SampleSource> source, c10::Device device) {
   const model::ModelDescription about = describe_start(config);
@@ -202,6 +202,7 @@ std::string prepare_head_map(const TrainConfig& config,
   for (const std::string& entry : nn::defined_patterns(about.head_map.value_or(nn::HeadMap()))) {
     options.patterns.push_back(entry);
   }
+  options.count = config.routing_samples;
   options.model = config.start;
   options.out = config.output / "routing";
   options.on_base = !about.trained;
@@ -271,6 +272,13 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
     source = source_of(prepared, extensions, warn);
   });
   prepared.data.packed = !data::packed_shards(config.data.train).empty();
+  if (config.data.repeats > 1 && !source->can_repeat()) {
+    warn(
+        "data.repeats cannot help, and is ignored: it needs videos or photos that are degraded in "
+        "blocks "
+        "larger than the crop (data.margin, data.extra_frames), not pairs or packed samples");
+    prepared.data.repeats = 1;
+  }
   c10::Device device = parse_device(device_name);
   if (placement.world > 1 && device.is_cuda() && !device_name.starts_with("cuda:")) {
     device = parse_device(fmt::format("cuda:{}", placement.local_rank));
