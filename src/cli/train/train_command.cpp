@@ -12,6 +12,7 @@
 #include "cli/common_options.h"
 #include "cli/train/closing_advice.h"
 #include "cli/train/data_commands.h"
+#include "cli/train/run_plan.h"
 #include "convert/download_weights.h"
 #include "convert/wan.h"
 #include "core/duration.h"
@@ -70,6 +71,7 @@ struct TrainOptions {
   std::vector<std::string> overrides;  ///< "a.b=c"
   std::string resume;                  ///< "auto", or empty without `--resume`
   bool dry_run = false;
+  bool plan = false;
   bool download_weights = false;
   bool print_config = false;
   bool check_data = false;
@@ -114,6 +116,10 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
   app.add_flag("--dry-run", options.dry_run,
                "Load everything, time three steps, and print the estimated run time and VRAM "
                "use; save nothing");
+  auto* plan = app.add_flag(
+      "--plan", options.plan,
+      "Check that the weights exist and that the run fits in memory, print the RAM and disk "
+      "that it needs, and exit; read no clip");
   app.add_flag("--download-weights", options.download_weights,
                "Download the published weights that the configuration needs, and exit");
   app.add_flag("--print-config", options.print_config,
@@ -149,6 +155,7 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
       app.add_option("--degrade-to", options.packing.folder, "Equivalent to oasis-data pack");
   add_pack_options(app, options.packing);
   begin_group(app, "Options");
+  plan->excludes(check, preview, pack, ridge);
   for (auto* count : {processes, gpus}) {
     count->check(CLI::Range(1, 1024));
     for (auto* other : {check, preview, pack, ridge}) count->excludes(other);
@@ -271,11 +278,14 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   nlohmann::json comparison;
   if (leads && result.signal == 0) comparison = give_advice(config, trainer.scores());
   if (leads && options.json.wanted) {
-    const nlohmann::json report = {{"step", result.step},
-                                   {"skipped", result.skipped},
-                                   {"loss", result.last_loss},
-                                   {"model", (config.output / "model").string()},
-                                   {"comparison", comparison}};
+    const train::StepTimes times = trainer.times();
+    const nlohmann::json report = {
+        {"step", result.step},
+        {"skipped", result.skipped},
+        {"loss", result.last_loss},
+        {"model", (config.output / "model").string()},
+        {"timed", {{"steps", times.steps}, {"seconds", times.seconds}, {"waited", times.waited}}},
+        {"comparison", comparison}};
     write_json(report.dump() + "\n", options.json.file);
   }
   if (result.signal == SIGTERM) return static_cast<int>(ExitCode::terminated);
@@ -349,6 +359,11 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
       train::load_train_config(options->config, options->overrides,
                                makes_data ? train::ConfigUse::data : train::ConfigUse::training,
                                train::supplied_by(extensions));
+  if (options->plan) {
+    const auto plan = plan_run(config, parse_device(options->device), options->processes);
+    if (options->json.wanted) write_json(plan.dump() + "\n", options->json.file);
+    return 0;
+  }
   const train::Placement placement = train::find_placement(train::process_environment);
   if (options->processes > 1 && !train::is_launched_rank()) {
     if (placement.world > 1) {

@@ -77,19 +77,19 @@ DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint) {
           .models = model * copies};
 }
 
-void report_disk_need(const TrainConfig& config, std::int64_t checkpoint) {
+std::int64_t report_disk_need(const TrainConfig& config, std::int64_t checkpoint) {
   const DiskNeed need = disk_need(config, checkpoint);
   log::info("disk: the run will need about {}", describe_need(need));
   std::error_code error;
   const fs::space_info space = fs::space(config.output, error);
-  if (error) return;
   std::int64_t present = 0;
   for (const char* name : {"checkpoints", "model", "best"}) {
     present += bytes_in(config.output / name);
   }
   const std::string shortage = describe_shortage(config.output, need, std::min(present, need.all()),
                                                  static_cast<std::int64_t>(space.available));
-  if (!shortage.empty()) log::warn("{}", shortage);
+  if (!error && !shortage.empty()) log::warn("{}", shortage);
+  return std::max<std::int64_t>(need.all() - present, 0);
 }
 
 }  // namespace oasis::train

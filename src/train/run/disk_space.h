@@ -26,6 +26,7 @@ std::string describe_shortage(const std::filesystem::path& output, const DiskNee
 DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint);
 
 /// Logs the estimate of `disk_need`, and warns if the output's file system has too little space.
-void report_disk_need(const TrainConfig& config, std::int64_t checkpoint);
+/// Returns the bytes that the run has yet to write.
+std::int64_t report_disk_need(const TrainConfig& config, std::int64_t checkpoint);
 
 }  // namespace oasis::train

@@ -1,0 +1,13 @@
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include "train/train_config.h"
+
+namespace oasis::cli {
+
+/// Checks that a run of OASIS on `processes` ranks fits the memory of `device`, without reading
+/// clips or weights, and returns what it needs. Throws `oasis::Error` (out_of_memory) otherwise.
+nlohmann::json plan_run(train::TrainConfig config, c10::Device device, int processes);
+
+}  // namespace oasis::cli
