@@ -15,6 +15,7 @@
 #include <sstream>
 #include <string>
 
+#include "../catalogue/http_server.h"
 #include "../model/pth_writer.h"
 #include "../model/published_checkpoints.h"
 #include "checkpoint/safetensors.h"
@@ -25,7 +26,9 @@
 #include "model/oasis/model_description.h"
 #include "oasis/nn/head_map.h"
 #include "support/file_steps.h"
+#include "support/files.h"
 #include "support/paths.h"
+#include "support/programs.h"
 #include "support/waiting.h"
 #include "tiny_training.h"
 #include "train/run/training_log.h"
@@ -38,10 +41,10 @@ namespace fs = std::filesystem;
 /// Added to the documented line of each program, so that it takes seconds.
 const std::map<std::string, std::string> kSmall = {
     {"oasis-models", ""},
-    {"oasis-route", "--frames 5 --crop 128x128 --device cpu"},
+    {"oasis-route", "--frames 5 --crop 64x64 --device cpu"},
     {"oasis-train",
      "--device cpu --set train.steps=2 --set train.save_every=1 --set batch.global=1 "
-     "--set data.frames=5 --set data.width=128 --set data.height=128 --set data.threads=2 "
+     "--set data.frames=5 --set data.width=64 --set data.height=64 --set data.threads=2 "
      "--set precision=fp32 --set data.ahead=2 --set data.extra_frames=0 --set data.margin=1 "
      "--set projector_init_samples=2 "
      "--set train.validation_frames=5"},
@@ -69,11 +72,13 @@ class Rehearsal : public ::testing::Test {
     const fs::path file = here("cache/oasis/downloads") / name;
     write(file);
     entries_[entry] += "      - {name: " + name + ", size: " + std::to_string(fs::file_size(file)) +
-                       ", sha256: " + file_hash(file).substr(7) + ", from: \"https://localhost/" +
-                       name + "\"}\n";
+                       ", sha256: " + file_hash(file).substr(7) + ", from: \"" +
+                       server_.address(name) + "\"}\n";
   }
 
   void offer_published_files();
+  /// Runs `scripts/reproduce fast` in the folder script/, first without RAFT.
+  void expect_reproduce_to_finish(const std::string& options) const;
 
   void write_catalogue() const {
     std::ofstream file(here("config/oasis/catalogue.yaml"));
@@ -99,6 +104,8 @@ class Rehearsal : public ::testing::Test {
     return {std::istreambuf_iterator<char>(file), {}};
   }
 
+  catalogue::HttpServer server_{
+      [](const auto&) { return catalogue::status_reply("404 Not Found"); }};
   testing::Scratch scratch_;
   std::map<std::string, std::string> entries_;  ///< files by name
 };
@@ -162,7 +169,33 @@ void Rehearsal::offer_published_files() {
   offer("taew2_1", "taew2_1.safetensors", [](const fs::path& file) {
     checkpoint::write_safetensors(file, model::testing::taehv_checkpoint());
   });
+  for (const char* metric : {"lpips-alex", "dover", "clip-iqa"}) {  // Their downloads fail.
+    entries_[metric] = "      - {name: absent, from: \"" + server_.address("absent") + "\"}\n";
+  }
   write_catalogue();
+}
+
+void Rehearsal::expect_reproduce_to_finish(const std::string& options) const {
+  for (const auto& [folder, size] : {std::pair{"GT", "64x64"}, {"LQ", "16x16"}}) {
+    fs::create_directories(here("script/UDM10") / folder);
+    test::make_clip(here("script/UDM10") / folder / "a.mkv",
+                    std::string("-f lavfi -i testsrc2 -frames:v 2 -c:v ffv1 -s ") + size);
+  }
+  const std::string command = "(cd script && OASIS_BIN_DIR=" + test::bin_dir() + " " +
+                              test::source_dir() +
+                              "/scripts/reproduce fast ../videos --test UDM10" + options + ")";
+  const fs::path raft = here("cache/oasis/downloads/raft-things.pth");
+  fs::rename(raft, here("absent"));
+  EXPECT_EQ(run(command), 1) << log();
+  EXPECT_FALSE(fs::exists(here("script/runs/fast-stage1")));
+  fs::rename(here("absent"), raft);
+  EXPECT_EQ(run(command), 0) << log();
+  const std::string report = test::read_file(here("script/runs/reproduce-fast/report.md"));
+  for (const char* text :
+       {"some metrics have no weights", "| bicubic |", "| OASIS (published) | 25.63",
+        "| 1 | validation/psnr_y", "| 2 | validation/lpips", "2 global (50%)"}) {
+    EXPECT_NE(report.find(text), std::string::npos) << text << "\n" << report;
+  }
 }
 
 TEST_F(Rehearsal, TheFastRecipeWorksAsDocumented) {
@@ -175,13 +208,16 @@ TEST_F(Rehearsal, TheFastRecipeWorksAsDocumented) {
   // The loader keeps its `auto`.
   const std::string small =
       " --device cpu --set train.steps=2 --set batch.global=1 --set data.frames=5 "
-      "--set data.width=128 --set data.height=128 --set precision=fp32 --set data.extra_frames=0 "
+      "--set data.width=64 --set data.height=64 --set precision=fp32 --set data.extra_frames=0 "
       "--set data.margin=1 --set projector_init_samples=2 --set train.validation_frames=5";
+  expect_reproduce_to_finish(small);
   for (const std::string& line : lines) {
     ASSERT_EQ(run(line.starts_with("oasis-train") ? line + small : line), 0) << line << log();
     EXPECT_EQ(log().find("is not the catalogue's"), std::string::npos) << log();
   }
   EXPECT_GT(fs::file_size(here("out.mp4")), 1000U);
+  EXPECT_EQ(file_hash(here("script/runs/fast-stage2/model/dit.safetensors")),
+            file_hash(here("runs/fast-stage2/model/dit.safetensors")));
   auto first = read_curves(here("runs/fast-stage1")),
        second = read_curves(here("runs/fast-stage2"));
   for (const char* name : {"loss/latent", "gain_db", "validation/psnr_y"}) {
@@ -206,9 +242,9 @@ TEST_F(Rehearsal, TheFastRecipeWorksAsDocumented) {
 
 TEST_F(Rehearsal, TheDocumentedWayWorksTheFirstTime) {
   offer_published_files();
-  const auto lines = documented_lines("# Training");
+  const auto lines = documented_lines("## The paper's recipe");
   ASSERT_GE(lines.size(), 5U);
-  for (const char* made : {"in.mp4 --size 128x96", "original.mp4 --size 512x384"}) {
+  for (const char* made : {"in.mp4 --size 32x24", "original.mp4 --size 128x96"}) {
     ASSERT_EQ(run("oasis-infer videos/sample.mp4 --model bicubic --frames 0:5 --quiet " +
                   std::string(made)),
               0)
@@ -249,14 +285,14 @@ TEST_F(Rehearsal, TheDocumentedWayWorksTheFirstTime) {
   EXPECT_TRUE(fs::exists(here("runs/stage1/head_map.png")));
   fs::remove_all(here("videos/val"));  // which training has not routed on
   ASSERT_EQ(run("oasis-route --model models/oasis-wan-1.3b --videos videos --out routed "
-                "--frames 5 --crop 128x128 --device cpu --precision fp32"),
+                "--frames 5 --crop 64x64 --device cpu --precision fp32"),
             0)
       << log();
   EXPECT_EQ(file_hash(here("routed/head_map.yaml")), file_hash(here("runs/stage1/head_map.yaml")));
   const media::Frame picture =
       media::read_image(here("runs/stage2/pictures/clip00-step0000002.png")).frame;
-  EXPECT_EQ(picture.width, 3 * 128);   // three clips,
-  EXPECT_EQ(picture.height, 2 * 128);  // and their latents
+  EXPECT_EQ(picture.width, 3 * 64);   // three clips,
+  EXPECT_EQ(picture.height, 2 * 64);  // and their latents
   std::ifstream losses(here("runs/stage2/log.csv"));
   const std::string values{std::istreambuf_iterator<char>(losses), {}};
   for (const char* term :

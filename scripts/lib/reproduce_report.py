@@ -1,0 +1,104 @@
+"""Writes the report.md of scripts/reproduce from whatever it has finished: `reproduce_report.py WORK_FOLDER EXIT_CODE`."""
+
+from __future__ import annotations
+
+import json
+import os
+import platform
+import re
+import subprocess
+import sys
+from collections import Counter
+from datetime import timedelta
+from pathlib import Path
+
+from reproduce_facts import STAGES, hours, planned, read_json
+
+ROOT = Path(__file__).resolve().parents[2]
+
+
+def output_of(*command: str | Path) -> str:
+    try:
+        return subprocess.run(command, capture_output=True, text=True, check=True, timeout=30).stdout.strip()
+    except (OSError, subprocess.SubprocessError):
+        return ""
+
+
+def table(header: list[str], rows: list[list[str]]) -> str:
+    lines = [header, ["---"] * len(header), *rows]
+    return "\n".join("| " + " | ".join(cell.replace("|", r"\|") for cell in line) + " |" for line in lines)
+
+
+def machine(_: Path) -> str:
+    cpu = re.findall(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())[0]
+    ram = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    gpus = output_of("nvidia-smi", "--query-gpu=name,memory.total,driver_version", "--format=csv,noheader")
+    return (f"- Commit: {output_of('git', '-C', ROOT, 'describe', '--always', '--dirty', '--abbrev=12') or 'unknown'}\n"
+            f"- Host: {len(os.sched_getaffinity(0))} CPUs ({cpu}), {ram / 1e9:.0f} GB of RAM, {platform.platform()}\n"
+            f"- GPUs: {'; '.join(gpus.splitlines()) or 'none'}")
+
+
+def commands(work: Path) -> str:
+    rows = []
+    for line in (work / "commands.tsv").read_text().strip().splitlines():
+        command, *end = line.split("\t")
+        rows.append([f"`{command}`", *([str(timedelta(seconds=int(end[0]))), end[1]] if end else ["", "interrupted"])])
+    return table(["Command", "Time", "Exit code"], rows)
+
+
+def projector(work: Path) -> str:
+    with Path(planned(work, "1", "output"), "start/projector.safetensors").open("rb") as file:
+        metadata = json.loads(file.read(int.from_bytes(file.read(8), "little"))).get("__metadata__", {})
+    return f"R² of the fit: {float(metadata['r2']):.3f}" if "r2" in metadata else "It was not fitted."
+
+
+def heads(work: Path) -> str:
+    output = Path(planned(work, "1", "output"))
+    routed = output / "head_map.yaml"
+    layers = (routed if routed.exists() else output / "model/head_map.yaml").read_text().partition("\nlayers:")[2]
+    counts = Counter(re.findall(r"[\[,] *[\"']?([a-z]\w*)", re.sub(r"#.*|\(.*?\)", "", layers)))
+    return ", ".join(f"{count} {name} ({count / sum(counts.values()):.0%})" for name, count in sorted(counts.items()))
+
+
+def validation(work: Path) -> str:
+    keys = ["metric", "start", "final", "verdict", "recommended"]
+    results = {stage: Path(planned(work, stage, "output"), "result.json") for stage in STAGES}
+    rows = [[stage, *(f"{comparison[key]:.4f}" if isinstance(comparison[key], float) else str(comparison[key]) for key in keys)]
+            for stage, file in results.items() if file.exists() and (comparison := read_json(file)["comparison"])]
+    return table(["stage", *keys], rows) if rows else "No stage has ended with a comparison."
+
+
+def scores(work: Path) -> str:
+    ours, bicubic = (read_json(work / f"{name}.json") for name in ("oasis", "bicubic"))
+    parts = []
+    for result, baseline in zip(ours.get("sets", [ours]), bicubic.get("sets", [bicubic])):
+        columns = [metric for metric in result["metrics"] if metric["key"] in result["means"]]
+        methods = [(each["method"], each["means"]) for each in (result, baseline)]
+        methods += [(f"{row['method']} (published)", row["values"]) for row in result["published"]]
+        rows = [[name, *(f"{float(values[column['key']]):.{column['decimals']}f}" if column["key"] in values else ""
+                         for column in columns)] for name, values in methods]
+        notes = [f"protocol {result['protocol']}", *result.get("notes", []), *result["warnings"], *result["deviations"]]
+        notes += [f"{metric['key']} was not computed: {metric['reason']}" for metric in result["missing"]]
+        notes += [column["definition"] for column in columns if column["key"] == "dover_no_antialias"]
+        parts.append(table([result.get("set", "sample clip"), *(column["label"] for column in columns)], rows))
+        parts.append("\n".join(f"- {note}" for note in dict.fromkeys(notes)))
+    return "\n\n".join(parts)
+
+
+def main(work: Path, status: int) -> None:
+    parts = [f"# {work.name}", f"**Stopped with exit code {status}.**" if status else "Ended with exit code 0."]
+    parts += (work / "messages.txt").read_text().splitlines()
+    sections = {"Scores": scores, "Validation": validation, "Projector": projector, "Attention heads": heads,
+                "Estimates from the rehearsal": hours, "Machine": machine, "Commands": commands}
+    for title, section in sections.items():
+        try:
+            text = section(work)
+        except FileNotFoundError:
+            text = "Not reached."
+        parts += [f"## {title}", text]
+    (work / "report.md").write_text("\n\n".join(parts) + "\n", encoding="utf-8")
+    print(f"[reproduce] the report is in {work / 'report.md'}")
+
+
+if __name__ == "__main__":
+    main(Path(sys.argv[1]), int(sys.argv[2]))
