@@ -33,9 +33,10 @@ def run(*command: str | Path, status: int = 0) -> str:
     return finished.stdout
 
 
-def example_loss(out: str, *files: str) -> float:
+def example_losses(out: str, *files: str) -> list[float]:
+    """Returns the first loss of each stage."""
     said = run(WORK / "build/paper", BASE, VIDEOS, out, *files)
-    return float(re.findall(r"stage 1, step 1: loss (\S+)", said)[0])
+    return [float(loss) for loss in re.findall(r"step 1: loss (\S+)", said)]
 
 
 def trainer_loss(out: str, *settings: str) -> float:
@@ -68,6 +69,8 @@ def tensors_of_fixture(name: str) -> dict[str, tuple[list[int], float, float]]:
 
 class PaperExample(unittest.TestCase):
     loss: float
+    second_loss: float
+    same_loss: float
     head_map = "head_map=offline/model/head_map.yaml"  # the trainer would route on other crops
 
     @classmethod
@@ -81,13 +84,19 @@ class PaperExample(unittest.TestCase):
         source.write_text(text)
         run(CMAKE, "-S", "source", "-B", "build", f"-DCMAKE_PREFIX_PATH={PREFIX}")
         run(CMAKE, "--build", "build")
-        cls.loss = example_loss("offline")
+        cls.loss, cls.second_loss = example_losses("offline")
+        cls.same_loss = trainer_loss("same", cls.head_map)
 
     def test_it_is_short(self) -> None:
         self.assertLessEqual(len((ROOT / "examples/paper/main.cpp").read_text().splitlines()), 200)
 
     def test_the_first_loss_is_the_trainers(self) -> None:
-        self.assertAlmostEqual(self.loss / trainer_loss("same", self.head_map), 1, delta=ROUNDING)
+        self.assertAlmostEqual(self.loss / self.same_loss, 1, delta=ROUNDING)
+
+    def test_training_lowers_the_loss(self) -> None:
+        # Stage 2's first loss, with the trained model and with the start that the same fit gives.
+        untrained = trainer_loss("start2", self.head_map, "stage=2", "degradation=stage2", "start=same/start")
+        self.assertLess(self.second_loss, 0.99 * untrained)
 
     def test_a_wrong_timestep_gives_another_loss(self) -> None:
         wrong = trainer_loss("wrong", self.head_map, "timestep=789", "sigma=0.799")
@@ -102,7 +111,7 @@ class PaperExample(unittest.TestCase):
         write_random_weights(raft, tensors_of_fixture("raft/small_full_width_princeton_keys"))
         expected = trainer_loss("all", self.head_map, "loss.lpips=vgg", f"loss.lpips_trunk={vgg}",
                                 f"loss.lpips_linear={linear}", "loss.flow=raft", f"loss.raft={raft}")
-        self.assertAlmostEqual(example_loss("with_files", *files) / expected, 1, delta=ROUNDING)
+        self.assertAlmostEqual(example_losses("with_files", *files)[0] / expected, 1, delta=ROUNDING)
 
     def test_the_result_is_routed_and_runs(self) -> None:
         layers = (WORK / "offline/model/head_map.yaml").read_text().partition("\nlayers:")[2]

@@ -1,11 +1,11 @@
-// OASIS (arXiv 2509.23980) in one file: fit the projector, route the heads, train both stages and
-// save the model. Copy it and edit it. In the repository's root:
+// The training loop of OASIS (arXiv 2509.23980): fit the projector, route the heads, train both
+// stages and save the model. Copy it and edit it. In the repository's root:
 //
 //   paper models/wan-mini samples/train runs/paper [VGG16_FILE LPIPS_FILE [RAFT_FILE]]
 //   oasis-infer samples/test/lq/dogs.mp4 out.mkv --model runs/paper/model
 //
 // Without those files there is no LPIPS loss, and DIS replaces RAFT. This is one process in fp32,
-// with no resume, ranks, EMA or memory plan; oasis-train has those.
+// with no resume, ranks, EMA or memory plan. The full-size model needs those, and so oasis-train.
 #include <oasis/checkpoint/weights_file.h>
 #include <oasis/data/video_source.h>
 #include <oasis/flow/dis_flow.h>
@@ -129,24 +129,25 @@ void train_stage(int stage, train::TrainingNetwork& model, const LossNetworks& f
 
   const int steps = kSteps.at(stage - 1);
   for (int step = 0; step < steps; ++step) {
-    std::vector<at::Tensor> lq, hq;
-    for (int i = 0; i < kBatch; ++i) {
+    optimizer.zero_grad();
+    double loss = 0;
+    for (int i = 0; i < kBatch; ++i) {  // One sample at a time needs the least memory.
       const data::TrainingSample sample = samples.sample(step * kBatch + i);
-      lq.push_back(sample.lq.to(kDevice));
-      hq.push_back(sample.hq.to(kDevice));
+      const at::Tensor lq = sample.lq.unsqueeze(0).to(kDevice);
+      const at::Tensor hq = sample.hq.unsqueeze(0).to(kDevice);
+      const at::Tensor term = training_loss(model, frozen, lq, hq) / kBatch;
+      term.backward();
+      loss += term.item<double>();
     }
-    const at::Tensor loss = training_loss(model, frozen, at::stack(lq), at::stack(hq));
 
     // The learning rate warms up, and decays linearly to 0.
     const double warmup = std::min(1.0, (step + 1.0) / kWarmupSteps);
     const double decay = 1 - static_cast<double>(step) / steps;
     optimizer.param_groups()[0].options().set_lr(kRate.at(stage - 1) * warmup * decay);
-    optimizer.zero_grad();
-    loss.backward();
     torch::nn::utils::clip_grad_norm_(parameters, kMaxGradientNorm, 2, /*error_if_nonfinite=*/true);
     optimizer.step();
     if (step % 20 == 0) {
-      std::fprintf(stderr, "stage %d, step %d: loss %.7g\n", stage, step + 1, loss.item<double>());
+      std::fprintf(stderr, "stage %d, step %d: loss %.7g\n", stage, step + 1, loss);
     }
   }
 }
