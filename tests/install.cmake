@@ -10,6 +10,14 @@ set(common --device cpu --threads 1)
 set(small_run --set start=${tiny} --set data.train=${video} --set data.width=64 --set data.height=64 ${common})
 set(few_frames ${video} out.mkv --model run/model --frames 0:5 --filter crop=32:32 --offline ${common})
 
+# The examples and headers are compiled again only when they have changed.
+load_cache(${BUILD} READ_WITH_PREFIX "" OASIS_CCACHE)
+if(OASIS_CCACHE)
+  set(ENV{CMAKE_CXX_COMPILER_LAUNCHER} ${OASIS_CCACHE})
+  set(ENV{CCACHE_BASEDIR} ${SOURCE})
+  set(ENV{CCACHE_SLOPPINESS} pch_defines,time_macros)
+endif()
+
 # Builds a project of the source tree against the installation, without optimisation, and makes ${folder} its build
 # folder and ${there} a prefix for commands that run in it.
 function(build_project path)

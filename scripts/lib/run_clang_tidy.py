@@ -4,6 +4,7 @@ Parsing LibTorch's headers takes most of the time, so files are read in a few la
 """
 
 import argparse
+import hashlib
 import json
 import os
 import re
@@ -97,7 +98,25 @@ def nearest_command(file: Path, commands: list[CompileCommand]) -> CompileComman
     return max(commands, key=closeness)
 
 
-def run_unit(unit: Unit, clang_tidy: list[str], deadline: float) -> "subprocess.CompletedProcess[str] | None":
+def unit_key(compile_command: list[str], directory: str, clang_tidy: list[str]) -> "str | None":
+    """Hashes all that a unit's findings depend on, except where the checkout is. None if it cannot be preprocessed."""
+    listed = subprocess.run([*compile_command, "-M"], cwd=directory, capture_output=True, text=True)
+    if listed.returncode != 0:
+        return None
+    headers = shlex.split(listed.stdout.replace("\\\n", " "))[2:]
+    # Only the unit's own part of the line filter counts, so a new file elsewhere does not change the key.
+    *options, line_filter = clang_tidy
+    reported = [header for header in headers if json.dumps(os.path.relpath(Path(directory, header))) in line_filter]
+    settings = " ".join([*compile_command[:-1], *options, *headers, *reported]).replace(str(Path.cwd()), "")
+    digest = hashlib.sha256(settings.encode() + Path(".clang-tidy").read_bytes())
+    for header in headers:
+        digest.update(Path(directory, header).read_bytes())
+    return digest.hexdigest()
+
+
+def run_unit(
+    unit: Unit, clang_tidy: list[str], deadline: float, cache: "Path | None"
+) -> "subprocess.CompletedProcess[str] | None":
     """Runs clang-tidy on a unit. Returns None if the deadline passes before it finishes."""
     if time.monotonic() >= deadline:
         return None
@@ -108,12 +127,19 @@ def run_unit(unit: Unit, clang_tidy: list[str], deadline: float) -> "subprocess.
         arguments = [shlex.split(unit.compiled_like[0].command)[0], *(word for flag in flags for word in flag), "-c", str(source)]
         entry = {"directory": unit.compiled_like[0].directory, "file": str(source), "arguments": arguments}
         Path(folder, "compile_commands.json").write_text(json.dumps([entry]))
+        key = cache and unit_key(arguments, unit.compiled_like[0].directory, clang_tidy)
+        if cache and key and (cache / key).exists():
+            return subprocess.CompletedProcess(clang_tidy, 0)
         try:
-            return subprocess.run(
+            result = subprocess.run(
                 [*clang_tidy, "-p", folder, str(source)], capture_output=True, text=True, timeout=deadline - time.monotonic()
             )
         except subprocess.TimeoutExpired:
             return None
+    if cache and key and result.returncode == 0:
+        cache.mkdir(parents=True, exist_ok=True)
+        (cache / key).touch()
+    return result
 
 
 def names(files: list[Path]) -> str:
@@ -125,6 +151,7 @@ def main() -> int:
     parser.add_argument("--clang-tidy", required=True)
     parser.add_argument("--build", type=Path, action="append", required=True, help="a configured build; may be repeated")
     parser.add_argument("--seconds", type=float, required=True)
+    parser.add_argument("--cache", type=Path, help="a folder that remembers which units had no findings")
     parser.add_argument("files", type=Path, nargs="+", help="sources and headers; findings in other files are ignored")
     arguments = parser.parse_args()
 
@@ -141,15 +168,15 @@ def main() -> int:
         "--checks=-bugprone-suspicious-include,-bugprone-unchecked-optional-access",
         "--warnings-as-errors=*",
         "--header-filter=.*",
-        "--line-filter=" + json.dumps([{"name": str(file)} for file in arguments.files]),
         "--extra-arg=-fno-openmp",
         "--extra-arg=-w",  # compiler warnings are the build's job
+        "--line-filter=" + json.dumps([{"name": str(file)} for file in arguments.files]),  # last, for unit_key
     ]
     deadline = time.monotonic() + arguments.seconds
     failed = False
     unread: list[Path] = []
     with ThreadPoolExecutor(build_jobs()) as pool:
-        for unit, result in zip(units, pool.map(lambda unit: run_unit(unit, clang_tidy, deadline), units)):
+        for unit, result in zip(units, pool.map(lambda unit: run_unit(unit, clang_tidy, deadline, arguments.cache), units)):
             if result is None:
                 unread += unit.files
             elif result.returncode != 0:

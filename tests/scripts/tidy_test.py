@@ -60,6 +60,19 @@ class Tidy(unittest.TestCase):
     def test_without_a_cuda_build_its_files_are_named(self) -> None:
         self.assertRegex(self.tidy("src/a.cpp src/cuda/c.cpp", 0), "did not read.*src/cuda/c.cpp")
 
+    def test_only_a_clean_and_unchanged_unit_is_skipped(self) -> None:
+        (self.root / "src").mkdir()
+        for name, text in {".clang-tidy": "", "src/a.cpp": '#include "a.h"', "src/a.h": "", "src/bad.cpp": ""}.items():
+            (self.root / name).write_text(text)
+        for edited, runs in (("other", 1), ("other", 1), ("src/a.h", 2), (".clang-tidy", 3)):
+            (self.root / edited).write_text("\n")
+            self.tidy("--cache=cache src/a.cpp", 0)
+            self.assertEqual(len(self.units()), runs, edited)
+        self.tidy("--cache=cache src/a.cpp src/a.h", 0)
+        self.assertEqual(len(self.units()), 4, "findings in a.h now count")
+        for _ in range(2):
+            self.tidy("--cache=cache src/bad.cpp", 1)
+
     def test_a_finding_fails(self) -> None:
         self.assertIn("bad.cpp", self.tidy("src/bad.cpp", 1))
 
