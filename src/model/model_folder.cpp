@@ -68,17 +68,18 @@ ModelCard read_card(const ConfigNode& node) {
   if (node.has("files")) card.files = read_files(node.child("files"));
   if (node.has("origin")) {
     const ConfigNode origin = node.child("origin");
-    card.origin = ModelOrigin{.inherits_name = origin.boolean("inherits_name")};
+    // The file stores the inherited name, so that a name that the user has edited counts as new.
+    card.origin = ModelOrigin{.inherits_name = origin.text("inherited_name", "") == card.name};
     if (origin.has("step")) card.origin->step = origin.integer("step");
     origin.reject_unknown();
   }
   return card;
 }
 
-std::string origin_line(const ModelOrigin& origin) {
-  return fmt::format("origin: {{{}inherits_name: {}}}\n",
+std::string origin_line(const ModelOrigin& origin, const std::string& name) {
+  return fmt::format("origin: {{{}inherited_name: {:?}}}\n",
                      origin.step ? fmt::format("step: {}, ", *origin.step) : "",
-                     origin.inherits_name);
+                     origin.inherits_name ? name : "");
 }
 
 }  // namespace
@@ -108,7 +109,7 @@ void write_model_card(const std::filesystem::path& folder, ModelCard card,
       "format: 1\nname: {:?}\ntrained: {}\nlicence: {:?}\nprovenance: {:?}\nprecision: {}\nscale: "
       "{}\n",
       card.name, card.trained, card.licence, card.provenance, card.precision, card.scale);
-  if (card.origin) text += origin_line(*card.origin);
+  if (card.origin) text += origin_line(*card.origin, card.name);
   if (!card.network.empty()) {
     text += fmt::format("network: {}\n", card.network);
   } else if (card.family != "oasis") {
@@ -124,10 +125,11 @@ void write_model_card(const std::filesystem::path& folder, ModelCard card,
 void record_training_step(const std::filesystem::path& folder, std::int64_t step) {
   std::string text;
   std::getline(std::ifstream(folder / "model.yaml"), text, '\0');
-  const std::string line = origin_line({});
-  const std::size_t position = text.find(line);
+  const std::string lead = "\norigin: {";
+  const std::size_t position = text.find(lead + "inherited_name");
   if (position == std::string::npos) return;
-  write_file(folder / "model.yaml", text.replace(position, line.size(), origin_line({step})));
+  write_file(folder / "model.yaml",
+             text.insert(position + lead.size(), fmt::format("step: {}, ", step)));
 }
 
 std::vector<FileStatus> verify_files(const ModelFolder& model) {

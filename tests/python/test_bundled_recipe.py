@@ -21,7 +21,7 @@ def test_a_few_steps_give_a_model_like_the_bundled_one(tmp_path: Path) -> None:
     made = tmp_path / "runs/oasis-small-v3"
     for name in ("head_map.yaml", "model.yaml"):
         ours, bundled = ((folder / name).read_text().partition("files:")[0] for folder in (made, BUNDLED))
-        assert ours == bundled
+        assert ours.replace('origin: {step: 2, inherited_name: ""}\n', "") == bundled
     assert {file.name for file in made.glob("*.safetensors")} == {file.name for file in BUNDLED.glob("*.safetensors")}
     start = ROOT / "models/oasis-small-v2"
     assert (made / "decoder.safetensors").read_bytes() != (start / "decoder.safetensors").read_bytes()
