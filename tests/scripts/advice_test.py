@@ -68,7 +68,8 @@ class Advice(unittest.TestCase):
         self.assertAlmostEqual(self.logged("together", "gain_db")[0], with_detail, delta=0.05)
 
     def test_a_collapse_recommends_best_or_fails_an_untrained_start(self) -> None:
-        keys = ("projector_init_samples=2", "head_map=all_global", "optimizer.schedule=constant", "optimizer.ema=off")
+        # With its random projector, the start is so poor that two steps improve it.
+        keys = ("projector_init=keep", "head_map=all_global", "optimizer.schedule=constant", "optimizer.ema=off")
         self.train("mini-stage1.yaml", "late", *keys)
         said = self.train("mini-stage1.yaml", "late", *keys, "train.steps=4", "optimizer.lr=1")
         self.assertIn("--set start=late/best", said)

@@ -103,8 +103,9 @@ class FineTuning(unittest.TestCase):
         self.assertEqual([step for step, _ in self.logged("validation/psnr_y")], [0, 2, 3])
 
     def test_a_better_model_is_recommended(self) -> None:
-        # The untrained base model scores far below bicubic, so a few steps improve it.
-        said = self.train(VALIDATED, "start=wan-mini", "projector=learns", "train.steps=6", "optimizer.lr=1e-3")
+        # The validation clip continues the training clip, so a few steps improve its score.
+        self.make_clip("later/b.mkv", "testsrc2=size=96x96,trim=start_frame=9")
+        said = self.train("data.validation=later", "train.steps=6", "degradation=bicubic", "optimizer.ema=off", "precision=fp32")
         self.assertIn("the trained model beats its start model", said)
         self.assertIn(f"{SUGGESTION}/model", said)
 
