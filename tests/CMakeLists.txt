@@ -88,7 +88,8 @@ target_link_libraries(histories_test PRIVATE oasis_train oasis_test_support ${CM
 target_precompile_headers(histories_test REUSE_FROM oasis_test_precompiled)
 oasis_gtest(histories_test)
 set_property(TEST histories_test.0 APPEND PROPERTY ENVIRONMENT OMP_NUM_THREADS=1)
-foreach(shard RANGE 2) # steps of models this small take longer with two threads than with one
+# Steps of models this small take longer with two threads than with one.
+foreach(shard 0 1 2 TrainTiny.ShortMakesATrainedModelOnce Resume.TwentyKillsLoseNothing)
   set_property(TEST train_test.${shard} APPEND PROPERTY ENVIRONMENT OMP_NUM_THREADS=1)
 endforeach()
 if(OASIS_WITH_MEDIA)
@@ -132,7 +133,8 @@ target_link_libraries(oasis_golden_test PRIVATE ${golden_deps} nlohmann_json::nl
                       oasis_test_support)
 target_precompile_headers(oasis_golden_test REUSE_FROM oasis_test_precompiled)
 set_target_properties(oasis_golden_test PROPERTIES OASIS_HIDE_CUDA ON)
-set_source_files_properties(golden_suite/formula.cpp PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
+set_source_files_properties(golden_suite/formula.cpp golden_suite/plan_sample.cpp golden_suite/plan_statistics.cpp
+                            PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
 add_test(NAME golden COMMAND oasis_golden_test --gtest_output=xml:${PROJECT_BINARY_DIR}/test-results/golden.xml)
 set_tests_properties(golden PROPERTIES TIMEOUT 900 COST 3)
 

@@ -100,7 +100,7 @@ function(check_miniature)
   set(in_empty ${CMAKE_COMMAND} -E chdir ${work}/empty ${prefix}/bin/oasis)
   foreach(stage 1 2)
     run(${in_empty}-train --config mini-stage${stage}.yaml --set train.steps=1 --set data.width=64 --set data.height=64
-        --set data.frames=5 ${common})
+        --set data.frames=5 --set projector_init_samples=2 --set routing_samples=2 ${common})
   endforeach()
   run(${in_empty}-route --videos samples/train --crop 64x64 --frames 5 ${common})
   run(${in_empty}-infer samples/test/lq/dogs.mp4 mini.mkv --model runs/mini-stage2 --frames 0:1 ${common})

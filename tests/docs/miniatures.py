@@ -74,6 +74,8 @@ def shrink(program: str, arguments: list[str]) -> list[str]:
     """The arguments of a documented command, made small and offline."""
     crop = settings("data.width=64", "data.height=64")
     if program == "oasis-train":
+        if any(word.endswith("stage1.yaml") for word in arguments):
+            crop += settings("projector_init_samples=2", "routing_samples=2")
         steps = 3 if "--resume" in arguments else 2
         return arguments + crop + settings(
             f"train.steps={steps}", "batch.global=1", "batch.micro=1", "precision=fp32",

@@ -19,15 +19,14 @@ namespace fs = std::filesystem;
 /// default, and run `build/bin/train_test --gtest_filter=DisturbedRun.*`.
 class DisturbedRun : public TrainProgram {
  protected:
-  static constexpr std::int64_t kSteps = 200;
-
   static int disturbances() {
     const char* wanted = std::getenv("OASIS_DISTURBANCES");
     return wanted == nullptr ? 4 : std::atoi(wanted);
   }
+  static std::int64_t length() { return 20 * std::int64_t{disturbances()}; }
   static Arguments arguments() {
     return {"--resume", "auto",
-            "--set",    "train.steps=" + std::to_string(kSteps),
+            "--set",    "train.steps=" + std::to_string(length()),
             "--set",    "train.save_every=3",
             "--set",    "batch.global=1"};
   }
@@ -84,7 +83,7 @@ TEST_F(DisturbedRun, EndsWithTheBitsOfOneThatWasLeftAlone) {
     const std::int64_t before = newest("run");
     const pid_t process = start_stepping("run", arguments());
     // The disturbances are spread over the first three quarters of the run.
-    const std::int64_t until = std::max(before + 1, kSteps * 3 / 4 * (round + 1) / count);
+    const std::int64_t until = std::max(before + 1, length() * 3 / 4 * (round + 1) / count);
     ASSERT_TRUE(test::step_until(process, [&] { return newest("run") >= until; })) << log("run");
     ASSERT_TRUE(test::step_over(process, some_operations())) << log("run");
     const Kind kind = static_cast<Kind>(round % 4);
@@ -101,13 +100,13 @@ TEST_F(DisturbedRun, EndsWithTheBitsOfOneThatWasLeftAlone) {
     ASSERT_EQ(wait_for(process), signal == SIGKILL ? -SIGKILL : 143) << log("run");
     if (round == count / 2) damage_newest();
   }
-  ASSERT_LT(newest("run"), kSteps) << "the disturbances came too late";
+  ASSERT_LT(newest("run"), length()) << "the disturbances came too late";
   ASSERT_EQ(run("run", arguments()), 0) << log("run");
   expect_same_model("straight", "run");
   EXPECT_NE(log("run").find("is damaged"), std::string::npos) << log("run");
   EXPECT_EQ(refused_checkpoints() > 0, count > kFullDisk);
   const auto steps = logged_steps();
-  EXPECT_EQ(steps.size(), static_cast<std::size_t>(kSteps));
+  EXPECT_EQ(steps.size(), static_cast<std::size_t>(length()));
   for (const auto& [step, times] : steps) EXPECT_EQ(times, 1) << "step " << step;
 }
 

@@ -30,7 +30,7 @@ class Run : public TrainProgram {
 };
 
 TEST_F(Run, GoesOnFromTheLastGoodStateAfterItHasDiverged) {
-  const Arguments often = {"train.save_every=2", "train.keep_last=2"};
+  const Arguments often = {"train.save_every=2", "train.keep_last=2", "batch.global=2"};
   ASSERT_EQ(run("run", steps(6, often)), 0) << log("run");
   Arguments wild = often;
   wild.insert(wild.end(), {"optimizer.rate=1", "optimizer.clip=off"});
