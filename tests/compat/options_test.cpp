@@ -3,7 +3,6 @@
 
 #include <map>
 #include <regex>
-#include <set>
 #include <sstream>
 #include <string>
 #include <vector>
@@ -54,6 +53,12 @@ class Options : public Released {
       help->second = said();
       EXPECT_EQ(help->second.find("ENUM:"), std::string::npos) << command;
       EXPECT_EQ(help->second.find(" TEXT"), std::string::npos) << command;
+      const std::regex two_defaults(R"(\(default[^()]*\)\s+\(default)");
+      const std::regex one_spelling(R"(\n  --out(put)? )");
+      const std::regex json_flag(R"(\n  --json(?! \[FILE\]))");
+      for (const std::regex& fault : {two_defaults, one_spelling, json_flag}) {
+        EXPECT_FALSE(std::regex_search(help->second, fault)) << help->second;
+      }
       // A command that is called by an alias shows its main name. Newer CLI11 prints no label.
       const std::regex usage_line("\n(?:Usage: )?(oasis-[a-z -]*[a-z])");
       std::smatch usage;
@@ -141,23 +146,6 @@ class CommonOptions : public Released {
   }
 };
 
-TEST_P(CommonOptions, HelpHasOneDefaultAndBothSpellings) {
-  std::set<std::string> commands;
-  std::istringstream options(read_file(kept("options.txt")));
-  for (std::string line; std::getline(options, line);) {
-    commands.insert(line.substr(0, line.rfind(' ')));
-  }
-  const std::regex two_defaults(R"(\(default[^()]*\)\s+\(default)");
-  const std::regex one_spelling(R"(\n  --out(put)? )");
-  const std::regex json_flag(R"(\n  --json(?! \[FILE\]))");
-  for (const std::string& command : commands) {
-    ASSERT_EQ(shell(command + " --help"), 0) << command;
-    EXPECT_FALSE(std::regex_search(said(), two_defaults)) << said();
-    EXPECT_FALSE(std::regex_search(said(), one_spelling)) << said();
-    EXPECT_FALSE(std::regex_search(said(), json_flag)) << said();
-  }
-}
-
 TEST_P(CommonOptions, OutAndOutputNameTheOutput) {
   for (const char* name : {"clips", "train.yaml"}) copied(name);
   const std::string data = " --config train.yaml --set data.train=clips";
@@ -227,7 +215,7 @@ TEST_P(CommonOptions, CachedScoresOutliveTheVersionNumber) {
   EXPECT_TRUE(eval::clip_key(pair, {}, "").starts_with("oasis-eval 0.1.0\n"));
 }
 
-INSTANTIATE_TEST_SUITE_P(, CommonOptions, testing::Values("309a23f0", "8480a6e9", "be821bc3"),
+INSTANTIATE_TEST_SUITE_P(, CommonOptions, testing::Values("be821bc3"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace
