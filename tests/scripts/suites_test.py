@@ -11,7 +11,7 @@ class Suites(MachineTest):
 
     def test_a_toolkit_adds_the_cuda_build_with_the_same_libtorch(self) -> None:
         self.script("test", CUDA_HOME=self.install_toolkit("13.0"), OASIS_WARNINGS_AS_ERRORS="ON")
-        self.assertEqual(self.suites(), ["--test-dir build", "--test-dir build-gpu -L mock_cuda"])
+        self.assertEqual(self.suites(), ["--test-dir build-gpu -L mock_cuda", "--test-dir build"])
         self.assertEqual(self.calls("download").count("torch"), 1)
         self.assertEqual(self.option("OASIS_WITH_CUDA"), "OFF")
         self.assertEqual(self.option("CMAKE_CUDA_ARCHITECTURES", "build-gpu"), "86")
