@@ -10,7 +10,7 @@
 
 models:                          # for --model
   oasis-small-v3:
-    summary: "The bundled OASIS, and the offline default. Faithful; denoises."
+    summary: "The bundled OASIS, and the default. Faithful; denoises."
     author: "this project"
     licence: Apache-2.0
   oasis-mini:

@@ -144,7 +144,7 @@ TEST_F(ConfigFile, OfTheShippedOnesOnlyFilesAreMissing) {
   std::vector<fs::path> files = {source / "models/oasis-tiny/recipe/training.yaml"};
   for (const char* folder : {"configs", "configs/ablation"}) {
     for (const auto& entry : fs::directory_iterator(source / folder)) {
-      if (entry.is_regular_file() && entry.path().filename() != "student.yaml" &&
+      if (entry.path().extension() == ".yaml" && entry.path().filename() != "student.yaml" &&
           !test::is_untracked(entry.path())) {
         files.push_back(entry.path());
       }
