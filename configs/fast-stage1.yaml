@@ -1,7 +1,6 @@
 # Stage 1 of the fast recipe: only the latent loss, so the decoder does not run (docs/training.md).
 #   oasis-train --config fast-stage1.yaml --set data.validation=videos/val
-# Its quality is untested. The schedule is that of DOVE (arXiv 2505.16239), which reaches a DOVER
-# score of 0.781 on UDM10 with it, against 0.786 for the paper's 50,000 steps with all losses.
+# Its quality is untested.
 base: stage1.yaml              # supplies every key that is not set here
 output: runs/fast-stage1
 

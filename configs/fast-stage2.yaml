@@ -1,7 +1,6 @@
 # Stage 2 of the fast recipe: a short run with all of the paper's losses (docs/training.md).
 #   oasis-train --config fast-stage2.yaml --set data.validation=videos/val --set train.best_metric=lpips
-# Its quality is untested. In DOVE (arXiv 2505.16239), 500 such steps after the latent-only ones
-# lower LPIPS on UDM10 from 0.304 to 0.270, and raise DOVER from 0.615 to 0.781.
+# Its quality is untested.
 base: stage2.yaml              # supplies every key that is not set here
 output: runs/fast-stage2
 start: runs/fast-stage1/model

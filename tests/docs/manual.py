@@ -62,5 +62,6 @@ def project_files(pattern: str) -> list[Path]:
 
 
 def pages() -> list[Page]:
-    patterns = ["*.md", "docs/*.md", "models/*/README.md", "samples/README.md"]
+    patterns = ["*.md", "docs/*.md", "models/*/README.md", "samples/README.md",
+                *(f"{folder}/README.md" for folder in ("configs", "kernels", "models", "scripts"))]
     return [Page(path) for pattern in patterns for path in project_files(pattern)]

@@ -40,7 +40,7 @@ def resumed_with_new_learning_rate(folder: Path) -> bool:
 # Checks of the results that a page promises, in addition to exit code 0.
 OUTCOMES: dict[str, Callable[[Path], bool]] = {
     "docs/inference.md": dvd_is_1080p,
-    "docs/training.md": resumed_with_new_learning_rate,
+    "docs/runs.md": resumed_with_new_learning_rate,
 }
 
 
