@@ -68,9 +68,11 @@ class Advice(unittest.TestCase):
         self.assertAlmostEqual(self.logged("together", "gain_db")[0], with_detail, delta=0.05)
 
     def test_a_collapse_recommends_best_or_fails_an_untrained_start(self) -> None:
-        # With its random projector, the start is so poor that two steps improve it.
-        keys = ("projector_init=keep", "head_map=all_global", "optimizer.schedule=constant", "optimizer.ema=off")
-        self.train("mini-stage1.yaml", "late", *keys)
+        # With its random projector, the start is so poor that two small steps improve it on a similar clip.
+        self.make_clip("later/b.mkv", "testsrc2=size=64x64,trim=start_frame=9")
+        keys = ("projector_init=keep", "head_map=all_global", "optimizer.schedule=constant", "optimizer.ema=off",
+                "data.validation=later")
+        self.train("mini-stage1.yaml", "late", *keys, "optimizer.lr=1e-4")
         said = self.train("mini-stage1.yaml", "late", *keys, "train.steps=4", "optimizer.lr=1")
         self.assertIn("--set start=late/best", said)
         self.assertIn("late/best is over 2 dB below bicubic", said)
