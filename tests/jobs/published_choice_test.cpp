@@ -125,7 +125,7 @@ TEST_F(PublishedChoice, ABatchChoosesForEachScale) {
   frame_.resize(20, 18);
   media::write_png(folder_ / "in/2.png", frame_);
   FileOptions options = job("out");
-  options.model = "auto";
+  options.published_model = true;
   options.photos = true;
   options.size.fit = Size{80, 72};
   testing::internal::CaptureStderr();
