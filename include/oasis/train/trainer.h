@@ -67,7 +67,7 @@ struct TrainingResult {
 };
 
 /// Trains a model: samples in a fixed order, gradients averaged over micro-batches and ranks,
-/// AdamW, validation, checkpoints and logs (docs/training.md). With the same configuration and
+/// AdamW, validation, checkpoints and logs (docs/runs.md). With the same configuration and
 /// thread count, a run on the CPU is bit-identical no matter where it was interrupted and resumed.
 ///
 /// Under torchrun, Slurm or MPI, every process constructs a `Trainer` and makes the same calls. It
