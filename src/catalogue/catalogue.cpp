@@ -37,8 +37,9 @@ File read_file(const config::ConfigNode& node) {
   File file;
   file.name = plain_name(node, "name", node.text("name"));
   file.size = node.integer("size", 0);
+  static const std::regex hash("([0-9a-f]{64})?"), address("^(https?://|pypi:)");
   file.sha256 = node.text("sha256", "");
-  if (!std::regex_match(file.sha256, std::regex("([0-9a-f]{64})?"))) {
+  if (!std::regex_match(file.sha256, hash)) {
     node.fail("sha256", "sha256 should be 64 lowercase hexadecimal digits");
   }
   if (node.has("archive")) {
@@ -46,7 +47,7 @@ File read_file(const config::ConfigNode& node) {
     file.member = node.text("member");
   } else {
     file.from = node.text("from");
-    if (!std::regex_search(file.from, std::regex("^(https?://|pypi:)"))) {
+    if (!std::regex_search(file.from, address)) {
       node.fail("from", "from should be a URL (https://...) or pypi:NAME==VERSION");
     }
     if (file.from.starts_with(hub_address) && file.sha256.empty()) {
