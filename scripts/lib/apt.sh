@@ -1,14 +1,13 @@
 # shellcheck shell=bash
 # Functions that check for and install Debian packages.
 
-is_installed() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2> /dev/null)" = installed ]; }
-
 # After Debian 12, libheif has its decoders in packages of their own.
 heif_plugins() { [ "$(glibc_version)" -le 36 ] || printf '%s\n' libheif-plugin-libde265 libheif-plugin-dav1d; }
 
 missing_packages() {
-  local package
-  for package in "$@"; do is_installed "$package" || echo "$package"; done
+  local package known
+  known=$(dpkg-query -W -f ' ${Package}=${db:Status-Status} ' "$@" 2> /dev/null) || true # fails if one is unknown
+  for package in "$@"; do [[ $known == *" $package=installed "* ]] || echo "$package"; done
 }
 
 # Whether the user is root or may use sudo. On clusters, sudo is often installed but not allowed. Members of the groups
