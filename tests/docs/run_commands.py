@@ -47,7 +47,7 @@ OUTCOMES: dict[str, Callable[[Path], bool]] = {
 def write_wrappers(programs: Path, folder: Path) -> None:
     folder.mkdir()
     for program in programs.glob("oasis-*"):
-        command = shlex.join([sys.executable, "-B", miniatures.__file__, str(program)])
+        command = shlex.join([sys.executable, "-BS", miniatures.__file__, str(program)])
         wrapper = folder / program.name
         wrapper.write_text(f'#!/bin/sh\nexec {command} "$@"\n', encoding="utf-8")
         wrapper.chmod(0o755)

@@ -22,9 +22,10 @@ struct RandomMask {
 };
 
 inline std::vector<RandomMask> random_masks(int seed, int count, const TokenGrid& grid) {
-  const Finished python =
-      run_shell(fmt::format("python3 '{}/tests/nn/attention/random_masks.py' {} {} {} {} {}",
-                            source_dir(), seed, count, grid.frames, grid.rows, grid.cols));
+  // A preloaded mock GPU would load LibTorch into Python and into any wrapper script around it.
+  const Finished python = run_shell(
+      fmt::format("LD_PRELOAD= python3 '{}/tests/nn/attention/random_masks.py' {} {} {} {} {}",
+                  source_dir(), seed, count, grid.frames, grid.rows, grid.cols));
   EXPECT_EQ(python.status, 0) << python.output;
   std::vector<RandomMask> masks;
   std::istringstream lines(python.output);
