@@ -13,9 +13,11 @@ namespace {
 /// Thrown through a thread that must not go on.
 struct Cancelled {};
 
+bool same_text(const char* a, const char* b) { return a == b || std::strcmp(a, b) == 0; }
+
 bool same_place(const Location& a, const Location& b) {
   return a.line() == b.line() && a.column() == b.column() &&
-         std::strcmp(a.file_name(), b.file_name()) == 0;
+         same_text(a.file_name(), b.file_name());
 }
 
 std::string line_of(const Location& where) {
@@ -129,7 +131,7 @@ bool BlockRun::complete_operation(int warp) {
       other = &thread;
     } else if (waiting == nullptr) {
       waiting = &thread;
-    } else if (std::strcmp(waiting->operation.name, thread.operation.name) != 0 ||
+    } else if (!same_text(waiting->operation.name, thread.operation.name) ||
                !same_place(waiting->where, thread.where)) {
       other = &thread;
     }

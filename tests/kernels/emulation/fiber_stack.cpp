@@ -56,7 +56,12 @@ void FiberStack::start(std::function<void()> body) {
   constexpr std::size_t guard = 4096;
   forget_frames(static_cast<const std::byte*>(bottom_of(stack_)) + guard, stack_.size - guard);
   body_ = std::move(body);
-  const boost::context::preallocated place(stack_.sp, stack_.size, stack_);
+  // Stacks that all began at a page boundary would compete for the same few sets of the CPU's
+  // cache.
+  static std::size_t started = 0;
+  const std::size_t offset = started++ % 16 * 256;
+  const boost::context::preallocated place(static_cast<std::byte*>(stack_.sp) - offset,
+                                           stack_.size - offset, stack_);
   fiber_ = boost::context::fiber(std::allocator_arg, place, KeepStack{},
                                  [this](boost::context::fiber&& caller) {
                                    caller_ = std::move(caller);

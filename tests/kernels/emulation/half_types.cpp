@@ -26,9 +26,9 @@ float widen(Fp16 x) {
   const int fraction = x.bits & 1023;
   const float sign = (x.bits & 0x8000) != 0 ? -1.0f : 1.0f;
   if (exponent == 31) return fraction != 0 ? NAN : sign * INFINITY;
-  const int significand = exponent == 0 ? fraction : fraction + 1024;
-  const int scale = (exponent == 0 ? 1 : exponent) - 15 - kFp16Fraction;
-  return sign * std::ldexp(static_cast<float>(significand), scale);
+  if (exponent == 0) return sign * static_cast<float>(fraction) * 0x1p-24f;
+  return sign *
+         std::bit_cast<float>((exponent - 15 + 127) << 23 | fraction << (23 - kFp16Fraction));
 }
 
 Fp16 round_to_fp16(float x) {

@@ -67,14 +67,18 @@ void complete_mma(const Lanes& lanes) {
   float a[16][16];
   float b[16][8];
   gather_fragments<Half>(lanes, a, b);
+  float sums[16][8] = {};
+  for (int k = 0; k < 16; ++k) {
+    for (int row = 0; row < 16; ++row) {
+      for (int column = 0; column < 8; ++column) sums[row][column] += a[row][k] * b[k][column];
+    }
+  }
   for (int lane = 0; lane < kWarpSize; ++lane) {
     auto& operands = *static_cast<MmaOperands*>(lanes[static_cast<std::size_t>(lane)]);
     for (int i = 0; i < 4; ++i) {
       const int row = (lane >> 2) + 8 * (i >> 1);
       const int column = 2 * (lane & 3) + (i & 1);
-      float sum = 0.0f;
-      for (int k = 0; k < 16; ++k) sum += a[row][k] * b[k][column];
-      operands.d[i] += sum;
+      operands.d[i] += sums[row][column];
     }
   }
 }

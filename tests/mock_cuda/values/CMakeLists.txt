@@ -7,6 +7,7 @@ file(GLOB kernels CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/kernels/*.cu)
 list(FILTER kernels EXCLUDE REGEX /build_info.cu$)
 file(GLOB emulator CONFIGURE_DEPENDS ${emulation}/*.cpp)
 set_source_files_properties(${kernels} PROPERTIES LANGUAGE CXX)
+set_source_files_properties(${emulator} PROPERTIES COMPILE_OPTIONS -O3)
 add_library(mock_emulated_kernels OBJECT ${kernels} ${emulator})
 target_include_directories(mock_emulated_kernels PUBLIC library ${emulation} ${PROJECT_SOURCE_DIR})
 target_compile_options(mock_emulated_kernels PRIVATE -O1 -fno-strict-aliasing -fvisibility=hidden)
@@ -43,5 +44,4 @@ add_test(NAME mock_values_cases COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/c
          --junit ${results}/mock_values_cases.xml)
 set_tests_properties(mock_values_test mock_values_cases PROPERTIES LABELS mock_cuda TIMEOUT 1800
                      ENVIRONMENT "MOCK_CUDA_DIR=${mock_folder};MOCK_CUDA_ARCH=${oldest_architecture};OMP_NUM_THREADS=1")
-set_tests_properties(mock_values_cases PROPERTIES PROCESSORS 2)
 oasis_isolate_tests(mock_values_cases)

@@ -49,7 +49,8 @@ def read_results(folder: Path) -> Results:
         elif path.suffix == ".csv":
             found["numbers"] += numbers(path)
         elif path.suffix == ".safetensors":
-            found["weights"] += [x for _, (_, values) in sorted(read_tensors(path).items()) for x in values]
+            for _, (_, values) in sorted(read_tensors(path).items()):
+                found["weights"] += values
     for path in sorted(folder.glob("out/checkpoints/*/optimizer-*.safetensors")):
         found["gradients"] += read_tensors(path)["exp_avg"][1]
     return {kind: values for kind, values in found.items() if values}
@@ -61,14 +62,15 @@ def differences(cpu: Results, gpu: Results) -> dict[str, float]:
         raise RuntimeError("the results are missing or differ in size")
     measures: dict[str, float] = {}
     for kind in cpu:
+        if kind in ("weights", "gradients"):  # millions of values; a NaN fails every limit
+            measures[kind] = math.dist(cpu[kind], gpu[kind]) / math.hypot(*cpu[kind])
+            continue
         errors = [0 if a == b else math.inf if math.isnan(a - b) else abs(a - b) for a, b in zip(cpu[kind], gpu[kind])]
         rms = math.sqrt(sum(error * error for error in errors) / len(errors))
         if kind == "pixels":
             measures |= {"max": max(errors), "rms": rms}
-        elif kind == "numbers":
-            measures[kind] = max(error and error / (abs(a) + 1e-4) for error, a in zip(errors, cpu[kind]))
         else:
-            measures[kind] = rms / math.sqrt(sum(a * a for a in cpu[kind]) / len(errors))
+            measures[kind] = max(error and error / (abs(a) + 1e-4) for error, a in zip(errors, cpu[kind]))
     return measures
 
 
