@@ -48,7 +48,7 @@ target_link_libraries(mock_cuda_test PRIVATE oasis_test_support nlohmann_json::n
 target_compile_definitions(mock_cuda_test PRIVATE OLDEST_ARCHITECTURE=${oldest_architecture})
 add_dependencies(mock_cuda mock_cuda_test mock_faulty_program oasis-infer oasis-train oasis-route oasis-eval oasis-bench
                  oasis-convert)
-oasis_gtest(mock_cuda_test SHARDS 2)
-set_tests_properties(mock_cuda_test.0 mock_cuda_test.1 PROPERTIES LABELS mock_cuda)
+oasis_gtest(mock_cuda_test) # one process, whose cases share their large models
+set_tests_properties(mock_cuda_test.0 PROPERTIES LABELS mock_cuda TIMEOUT 1800)
 
 add_subdirectory(values)

@@ -76,6 +76,14 @@ int DryRun::shell(const std::string& command) const {
   return status;
 }
 
+int DryRun::link_large_model(const std::string& size, int layers) const {
+  const fs::path shared = fs::temp_directory_path() / (size + "-" + std::to_string(layers));
+  const std::string quoted = "'" + shared.string() + "'";
+  const std::string init = "oasis-convert init --quiet --precision bf16 --size " + size +
+                           " --layers " + std::to_string(layers) + " " + quoted + " && ";
+  return shell((fs::exists(shared) ? "" : init) + "cp -rl " + quoted + " model");
+}
+
 Outcome DryRun::run(const std::string& command, const std::string& variables, int gpus) const {
   return run_on("rtx4090:" + std::to_string(gpus), command,
                 "MOCK_CUDA_ARCH=" + std::to_string(OLDEST_ARCHITECTURE) + " " + variables);

@@ -53,6 +53,10 @@ class DryRun : public oasis::test::FolderTest {
   /// Runs `command` without the mock, and returns its exit status.
   int shell(const std::string& command) const;
 
+  /// Makes the folder `model` with random bf16 weights, and returns the exit status. Each size is
+  /// generated once per process and then hard-linked, so a test must not write to these files.
+  int link_large_model(const std::string& size, int layers = 2) const;
+
   bool exists(const std::string& name) const { return std::filesystem::exists(folder_ / name); }
 };
 
@@ -65,9 +69,8 @@ inline const std::string kRoute =
 inline const std::string kRunWan =
     "oasis-bench model --model wan-1.3b --random --layers 1 --routed 40/20/40 --frames 5 "
     "--width 32 --height 32 --repeat 1";
-inline const std::string kRunFlashVsr =
-    "oasis-bench model --model flashvsr-plus-turbo --random --layers 1 --width 32 --height 32 "
-    "--repeat 1";
+/// A benchmark of FlashVSR. The caller must append `--model`.
+inline const std::string kRunFlashVsr = "oasis-bench model --width 32 --height 32 --repeat 1";
 /// A training command. The caller must append `--set train.steps=N`.
 inline const std::string kTrain =
     "oasis-train --config \"$SOURCE/configs/nano-stage1.yaml\" --set output=run "

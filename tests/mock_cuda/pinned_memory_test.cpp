@@ -40,9 +40,8 @@ TEST_F(PinnedLimit, ABatchOfSamplesExceedsHalfAGigabyte) {
 }
 
 TEST_F(PinnedLimit, FlashVsrCachesExceedHalfAGigabyte) {
-  ASSERT_EQ(shell("oasis-convert init --quiet --precision bf16 --layers 2 "
-                  "--size flashvsr-plus-turbo model && "
-                  "ffmpeg -v error -f lavfi -i testsrc2=s=640x360 -frames:v 200 -preset ultrafast "
+  ASSERT_EQ(link_large_model("flashvsr-plus-turbo"), 0);
+  ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i testsrc2=s=640x360 -frames:v 200 -preset ultrafast "
                   "long.mp4"),
             0);
   const Outcome outcome = expect_fallback(

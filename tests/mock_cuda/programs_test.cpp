@@ -134,7 +134,7 @@ TEST_F(Programs, OtherWindowsAndNarrowHeadsUseTheMaskedKernel) {
 }
 
 TEST_F(Programs, FlashVsrUsesBlockAttention) {
-  const Outcome outcome = run(kRunFlashVsr);
+  const Outcome outcome = run(kRunFlashVsr + " --model flashvsr-plus-turbo --random --layers 1");
   ASSERT_TRUE(succeeded(outcome));
   expect_launched(outcome, {"block_attention_kernel"});
 }

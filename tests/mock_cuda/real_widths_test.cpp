@@ -15,8 +15,8 @@ class RealWidths : public DryRun {
 
   /// Makes the folder `model`, and a video of noise.
   void prepare(const std::string& architecture, const std::string& size, int frames) const {
-    ASSERT_EQ(shell("oasis-convert init --quiet --precision bf16 --layers 2 --size " +
-                    architecture + " model && ffmpeg -v error -f lavfi -i color=gray:size=" + size +
+    ASSERT_EQ(link_large_model(architecture), 0);
+    ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i color=gray:size=" + size +
                     ",format=yuv420p,noise=c0_strength=12:c0_flags=t -frames:v " +
                     std::to_string(frames) + " noise.y4m"),
               0);

@@ -36,8 +36,9 @@ TEST_F(SelfCheck, WrongKernelsAreNamedAndReplaced) {
   EXPECT_EQ(first.launches("gelu_kernel"), 1) << "by the check alone";
   EXPECT_GT(first.launches("GeluCUDAKernelImpl"), 0);
 
-  for (const std::string& command :
-       {kUpscale, kTrain + " --set train.steps=1", kRoute, kRunWan, kRunFlashVsr}) {
+  ASSERT_EQ(link_large_model("flashvsr-plus-turbo"), 0);
+  for (const std::string& command : {kUpscale, kTrain + " --set train.steps=1", kRoute, kRunWan,
+                                     kRunFlashVsr + " --model model"}) {
     const Outcome cached = run_checked(command);
     EXPECT_TRUE(succeeded(cached));
     EXPECT_THAT(cached.output, HasSubstr("failed its self-check"));

@@ -2,6 +2,7 @@
 // fewest whose heads divide into 40/20/40, so its counts are multiplied by six.
 #include <nlohmann/json.hpp>
 #include <string>
+#include <utility>
 
 #include "dry_run.h"
 
@@ -15,13 +16,26 @@ class WorkCount : public DryRun {
     double gigabytes = 0;
   };
 
+  /// Makes the folder `model`, with the heads of `--routed 40/20/40`.
+  void make_routed_model() const {
+    ASSERT_EQ(link_large_model("wan-1.3b", 5), 0);
+    std::string map = "format: 1\nwindow: [3, 5, 5]\nlayers:\n";
+    for (const auto& [global, intra] : {std::pair{4, 3}, {5, 2}, {5, 2}, {5, 2}, {5, 3}}) {
+      map += "  -\n";
+      for (int head = 0; head < 12; ++head) {
+        const char* local = head < global + intra ? "intra" : "window";
+        map += std::string("    - ") + (head < global ? "global" : local) + "\n";
+      }
+    }
+    write_file("model/head_map.yaml", map);
+  }
+
   /// Returns the work of a benchmark command, without the optimizer, which runs only once per
   /// batch.
-  Work count(const std::string& command) const {
-    EXPECT_TRUE(succeeded(run("oasis-bench " + command +
-                                  " --model wan-1.3b --random --layers 5 --routed 40/20/40 --count "
-                                  "--json count.json",
-                              "MOCK_CUDA_VRAM_MIB=81920")));
+  Work count(const std::string& command, const std::string& model = "model") const {
+    EXPECT_TRUE(
+        succeeded(run("oasis-bench " + command + " --count --json count.json --model " + model,
+                      "MOCK_CUDA_VRAM_MIB=81920")));
     const auto report = nlohmann::json::parse(read_file("count.json"));
     Work work;
     for (const auto& row : report.at("counts")) {
@@ -41,18 +55,22 @@ class WorkCount : public DryRun {
 TEST_F(WorkCount, ThirtyThreeFramesOf720pTakeAtMost310Tflop) {
   // The analytic count is 72 TFLOP in the DiT's linear layers, 82 in its attention and 244 in the
   // decoder.
-  EXPECT_NEAR(count("model --decoder-conv direct").tflop, 398, 2);
+  const std::string generated = "wan-1.3b --random --layers 5 --routed 40/20/40";
+  EXPECT_NEAR(count("model --decoder-conv direct", generated).tflop, 398, 2);
+  make_routed_model();
   EXPECT_LE(count("model").tflop, 310);
 }
 
 TEST_F(WorkCount, ATrainingSampleMovesAtMost60PercentOfTheUnfusedBytes) {
   constexpr double unfused_gigabytes = 1585;  // with LibTorch's operators in both passes
+  make_routed_model();
   const Work work = count("train-step --recompute off");
   EXPECT_LE(work.gigabytes, 0.6 * unfused_gigabytes);
   EXPECT_GE(work.gigabytes, 0.4 * unfused_gigabytes) << "the count has lost operators";
 }
 
 TEST_F(WorkCount, ALatentOnlySampleTakesAtMost58Tflop) {
+  make_routed_model();
   const Work work = count("train-step --latent-only --recompute off");
   EXPECT_LE(work.tflop, 58);
   EXPECT_GE(work.tflop, 45) << "the count has lost the encoder or a pass of the DiT";
