@@ -54,6 +54,9 @@ def make_inputs(folder: Path) -> None:
             copy = folder / path.relative_to(ROOT)
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(path, copy)
+    for clip in (folder / "samples/train").iterdir():  # Indexing would decode them all, for each page.
+        if clip.stem not in ("cat", "drum"):
+            clip.unlink()
     for name, like in (("SPMCS", "UDM10"), ("YouHQ40", "UDM10"), ("RealVSR", "MVSR4x")):
         shutil.copytree(folder / like, folder / name)
     shutil.copytree(folder / "models/oasis-tiny", folder / "runs/stage2/model")
@@ -81,7 +84,8 @@ def shrink(program: str, arguments: list[str]) -> list[str]:
             f"train.steps={steps}", "batch.global=1", "batch.micro=1", "precision=fp32",
             "data.threads=1", "data.ahead=1")
     if program == "oasis-data":
-        small = with_option(arguments, "--samples", "2") if "--samples" in arguments else arguments
+        makes_samples = "check" not in arguments and "--whole" not in arguments
+        small = with_option(arguments, "--samples", "2") if makes_samples else arguments
         return small + crop
     if program == "oasis-route":
         frames = "17" if "--budget" in arguments else "5"  # With 5 frames, no pattern saves more than half.
