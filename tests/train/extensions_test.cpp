@@ -69,6 +69,8 @@ class UnnumberedWaves : public data::SampleSource {
 
 class ExtensionsTest : public TrainProgram {
  protected:
+  int global_batch() const override { return 6; }  // several samples for each of two ranks
+
   void SetUp() override {
     TrainProgram::SetUp();
     std::ofstream(folder_ / "own.yaml")

@@ -17,10 +17,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int kSide = 128;
+constexpr int kSide = 64;
 constexpr int kFrames = 5;
 
-// 5 frames of 128x128 of samples/sample.mp4; LQ is antialiased bicubic / 4 in 8 bits.
+// 5 frames of 64x64 of samples/sample.mp4; LQ is antialiased bicubic / 4 in 8 bits.
 data::TrainingSample sample_clip(const fs::path& folder) {
   data::IndexOptions indexing;
   indexing.least_width = kSide;
@@ -72,7 +72,7 @@ TEST(Overfit, OneClipIsLearntByHeart) {
   config.start = folder / "start";
   config.head_map = "start";
   config.parts = TrainedParts::all;
-  config.steps = 120;
+  config.steps = 80;
   config.save_every = 1000;
   config.validate_every = 1000;
   config.global_batch = 1;

@@ -13,8 +13,7 @@ namespace fs = std::filesystem;
 class Resume : public TrainProgram {
  protected:
   static Arguments steps(std::int64_t count, const Arguments& more = {}) {
-    Arguments arguments = {"--set", "batch.global=2", "--set",
-                           "train.steps=" + std::to_string(count)};
+    Arguments arguments = {"--set", "train.steps=" + std::to_string(count)};
     arguments.insert(arguments.end(), more.begin(), more.end());
     return arguments;
   }

@@ -53,6 +53,8 @@ class TrainProgram : public ::testing::Test {
     std::filesystem::remove_all(folder_);
   }
 
+  virtual int global_batch() const { return 2; }
+
   /// Starts the program on the output folder `output`; standard error goes to `output` + ".log".
   pid_t start(const std::string& output, const Arguments& more, const Variables& variables = {}) {
     Arguments arguments = {"oasis-train",
@@ -203,7 +205,9 @@ class TrainProgram : public ::testing::Test {
         << "\nhead_map: all_global\nseed: 5\nprecision: fp32\n"
            "train: {parts: all, steps: 5, save_every: 100000, keep_last: 3,"
            " validate_every: 100000}\n"
-           "batch: {global: 6, micro: 1}\n"
+           "batch: {global: "
+        << global_batch()
+        << ", micro: 1}\n"
            "data: {train: "
         << (folder_ / "samples").string()
         << ", frames: 5, width: 64, height: 64, threads: 1}\n"

@@ -34,12 +34,13 @@ struct KilledModel {
 
 class KilledRuns : public test::FolderTest, public testing::WithParamInterface<KilledModel> {
  protected:
-  void SetUp() override {
+  /// Makes the film, and the result of an uninterrupted run.
+  void prepare(int frames) {
     options_ =
         fmt::format("--model {} --precision fp32 --resume --part-frames {} --chunk {} --overlap 3",
                     GetParam().model, kPart, kChunk);
     // Uncompressed, so that the program cannot buffer much of it.
-    constexpr double seconds = kFrames / 25.0;
+    const double seconds = frames / 25.0;
     make_clip("film.mkv",
               fmt::format("-f lavfi -i 'testsrc=s=48x32:d={}[a];testsrc2=s=48x32:d={}[b];[a][b]"
                           "concat' -f lavfi -i sine=d={} -pix_fmt yuv420p -c:v rawvideo",
@@ -147,6 +148,7 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
 };
 
 TEST_P(KilledRuns, GiveTheSameFileAndLoseAPartAtMost) {
+  ASSERT_NO_FATAL_FAILURE(prepare(kFrames));
   std::mt19937 random(42);
   kill_after(folder_ / "out.mkv.part.d/journal.json");
   for (int killed = 0; killed < kills() && !HasFailure(); ++killed) {
@@ -167,7 +169,9 @@ TEST_P(KilledRuns, GiveTheSameFileAndLoseAPartAtMost) {
 }
 
 TEST_P(KilledRuns, GiveTheSameFileWhenKilledAtTheEnd) {
-  kill_after(part(kFrames / kPart), 3);  // while it joins the parts
+  constexpr int parts = 10;
+  ASSERT_NO_FATAL_FAILURE(prepare(parts * kPart));
+  kill_after(part(parts), 3);  // while it joins the parts
   EXPECT_FALSE(fs::exists(folder_ / "out.mkv"));
   kill_after(folder_ / "out.mkv");
   EXPECT_TRUE(read_file("out.mkv") == read_file("whole.mkv"));

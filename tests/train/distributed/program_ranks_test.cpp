@@ -15,6 +15,8 @@ constexpr const char* kNoRankTimeout = "train.rank_timeout_seconds=3600";
 
 class Ranks : public TrainProgram {
  protected:
+  int global_batch() const override { return 6; }  // for one, two or three ranks
+
   static Arguments endless(const Arguments& more = {}) {
     Arguments arguments = {"--set", "train.steps=100000"};
     arguments.insert(arguments.end(), more.begin(), more.end());
