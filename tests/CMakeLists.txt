@@ -5,7 +5,7 @@ file(GLOB support_sources CONFIGURE_DEPENDS support/*.cpp)
 add_library(oasis_test_support STATIC ${support_sources})
 set_source_files_properties(support/main.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON) # for programs with their own
 target_include_directories(oasis_test_support PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/include)
-target_link_libraries(oasis_test_support PUBLIC GTest::gtest GTest::gmock oasis_flags)
+target_link_libraries(oasis_test_support PUBLIC GTest::gtest GTest::gmock ZLIB::ZLIB oasis_flags)
 target_compile_options(oasis_test_support PUBLIC -O0) # compiles faster; the libraries under test stay optimised
 set_source_files_properties(support/paths.cpp PROPERTIES COMPILE_DEFINITIONS
                             "OASIS_SOURCE_DIR=\"${PROJECT_SOURCE_DIR}\";OASIS_BUILD_DIR=\"${PROJECT_BINARY_DIR}\"")
@@ -190,7 +190,7 @@ if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
   target_precompile_headers(compat_test REUSE_FROM oasis_test_precompiled)
   add_dependencies(compat_test oasis-infer oasis-train oasis-data oasis-route oasis-eval oasis-convert oasis-models
                    oasis-bench oasis-infer-like)
-  oasis_gtest(compat_test SHARDS 2)
+  oasis_gtest(compat_test) # one process, which reads each --help once
   # With the flags of other programs. That of ec361b7 has main().
   add_executable(compat_headers compat/ec361b7/headers.cpp compat/2a1c1b8/headers.cpp compat/7251765f/headers.cpp
                  compat/309a23f0/headers.cpp compat/8480a6e9/headers.cpp compat/be821bc3/headers.cpp

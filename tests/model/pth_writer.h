@@ -2,6 +2,7 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <zlib.h>
 #include <cstdint>
 #include <cstring>
 #include <filesystem>
@@ -23,12 +24,8 @@ inline std::string number(std::uint64_t value, int bytes) {
 }
 
 inline std::uint32_t crc32(const std::string& bytes) {
-  std::uint32_t crc = 0xFFFFFFFFU;
-  for (const char byte : bytes) {
-    crc ^= static_cast<unsigned char>(byte);
-    for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1) ^ (0xEDB88320U & (0U - (crc & 1U)));
-  }
-  return ~crc;
+  return static_cast<std::uint32_t>(
+      ::crc32_z(0, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size()));
 }
 
 /// A zip file of stored members, as APPNOTE.TXT sections 4.3.7, 4.3.12 and 4.3.16 describe it.
