@@ -58,9 +58,13 @@ testing::AssertionResult succeeded(const Outcome& outcome) {
 }
 
 void DryRun::SetUp() {
-  ASSERT_EQ(shell("ffmpeg -v error -i \"$SOURCE/samples/sample.mp4\" -frames:v 9 -an "
-                  "-vf crop=128:128 -preset ultrafast in.mp4"),
-            0);
+  const fs::path shared = fs::temp_directory_path() / "in.mp4";
+  if (!fs::exists(shared)) {
+    make_clip(shared,
+              "-i '" + oasis::test::source_dir() +
+                  "/samples/sample.mp4' -frames:v 9 -an -vf crop=128:128 -preset ultrafast");
+  }
+  fs::copy(shared, folder_);
 }
 
 int DryRun::shell(const std::string& command) const {
