@@ -84,8 +84,9 @@ def shrink(program: str, arguments: list[str]) -> list[str]:
             f"train.steps={steps}", "batch.global=1", "batch.micro=1", "precision=fp32",
             "data.threads=1", "data.ahead=1")
     if program == "oasis-data":
-        makes_samples = "check" not in arguments and "--whole" not in arguments
-        small = with_option(arguments, "--samples", "2") if makes_samples else arguments
+        small = with_option(arguments, "--samples", "2") if "--samples" in arguments else arguments
+        if "pack" in arguments and not {"--samples", "--whole"} & set(arguments):  # hundreds of samples
+            crop += settings("degradation=bicubic", "data.frames=1", "data.extra_frames=0")
         return small + crop
     if program == "oasis-route":
         frames = "17" if "--budget" in arguments else "5"  # With 5 frames, no pattern saves more than half.
