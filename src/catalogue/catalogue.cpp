@@ -138,12 +138,14 @@ Catalogue Catalogue::load() {
   Catalogue catalogue;
   const fs::path own = settings_folder() / "catalogue.yaml";
   if (fs::exists(own)) catalogue = read(own);
-  const fs::path shipped = shipped_path("models/catalogue.yaml");
-  if (shipped.empty()) {
-    throw Error("cannot find models/catalogue.yaml: reinstall OASIS");
-  }
-  for (Entry& entry : read(shipped).entries_) {
-    if (catalogue.find(entry.name) == nullptr) catalogue.entries_.push_back(std::move(entry));
+  // Unlike the user's file, this one does not change while a program runs.
+  static const Catalogue shipped = [] {
+    const fs::path file = shipped_path("models/catalogue.yaml");
+    if (file.empty()) throw Error("cannot find models/catalogue.yaml: reinstall OASIS");
+    return read(file);
+  }();
+  for (const Entry& entry : shipped.entries_) {
+    if (catalogue.find(entry.name) == nullptr) catalogue.entries_.push_back(entry);
   }
   return catalogue;
 }
