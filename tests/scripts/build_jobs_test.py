@@ -17,8 +17,6 @@ class BuildJobs(MachineTest):
         (self.root / "bin/nproc").unlink()
         self.write({"bin/nproc": '#!/bin/sh\necho "${OMP_NUM_THREADS:-32}"', "proc/self/cgroup": "0::/"})
         (self.root / "bin/nproc").chmod(0o755)
-        script = self.checkout / "scripts/lib/build_jobs"
-        script.write_text(script.read_text().replace("=/proc ", '="$HOME/proc" ').replace("=/sys/fs/cgroup", '="$HOME/cgroup"'))
         self.set_available(8)
 
     def write(self, files: dict[str, object]) -> None:

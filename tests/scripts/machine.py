@@ -41,6 +41,9 @@ class MachineTest(unittest.TestCase):
         self.log = self.root / "log"
         shutil.copytree(REPOSITORY / "scripts", self.checkout / "scripts")
         shutil.copy(REPOSITORY / "environment.yml", self.checkout)
+        # The real machine's RAM and cgroups play no part.
+        jobs = self.checkout / "scripts/lib/build_jobs"
+        jobs.write_text(jobs.read_text().replace("=/proc ", f'="{self.root}/proc" ').replace("=/sys/fs/cgroup", f'="{self.root}/cgroup"'))
 
         (self.root / "bin").mkdir()
         for name in STAND_INS:
