@@ -237,7 +237,7 @@ def main() -> int:
         inputs.mkdir(parents=True)
         with ProcessPoolExecutor(options.jobs) as pool:
             commands = " ".join(case.command for case in cases)
-            for made in [pool.submit(fixtures.make_models, SOURCE, options.build / "bin", inputs),
+            for made in [pool.submit(fixtures.make_models, SOURCE, options.build / "bin", inputs, commands),
                          pool.submit(fixtures.make_videos, SOURCE, inputs),
                          pool.submit(fixtures.make_metric_weights, SOURCE, inputs, commands)]:
                 made.result()

@@ -116,9 +116,11 @@ def make_flashvsr(oasis: pathlib.Path, folder: pathlib.Path) -> None:
     (model / "model.yaml").write_text(re.sub(r"(?m)^(projector|decoder|prompt):.*\n", "", WAN) + FLASHVSR)
 
 
-def make_weight_files(oasis: pathlib.Path, folder: pathlib.Path) -> None:
-    """The ESRGAN, Compact and SPAN networks of tests/model/spandrel, by the formula of its make_fixtures.py."""
+def make_weight_files(oasis: pathlib.Path, folder: pathlib.Path, commands: str) -> None:
+    """Writes the networks of tests/model/spandrel that `commands` name, by the formula of its make_fixtures.py."""
     for path in (oasis / "tests/model/spandrel").glob("*.safetensors"):
+        if path.name not in commands:
+            continue
         tensors = {}
         for index, (name, shape, gain, offset) in enumerate(json.loads(read_safetensors(path)[0]["__metadata__"]["tensors"]), 1):
             places = range(1009 * index, 1009 * index + math.prod(shape))
@@ -145,7 +147,7 @@ def make_videos(oasis: pathlib.Path, folder: pathlib.Path) -> None:
     subprocess.run([*ffmpeg, "-frames:v", "1", "-vf", alpha, "-pix_fmt", "rgba64be", folder / "alpha.png"], check=True)
 
 
-def make_models(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Path) -> None:
+def make_models(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Path, commands: str) -> None:
     random.seed(0)
     (folder / "like").mkdir()
     (folder / "like/model.yaml").write_text(WAN)
@@ -159,7 +161,7 @@ def make_models(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Pat
     untrained = shutil.copytree(folder / "wan", folder / "untrained")
     (untrained / "model.yaml").write_text((untrained / "model.yaml").read_text().replace("trained: true", "trained: false"))
     make_flashvsr(oasis, folder)
-    make_weight_files(oasis, folder)
+    make_weight_files(oasis, folder, commands)
 
 
 def make_metric_weights(oasis: pathlib.Path, folder: pathlib.Path, commands: str) -> None:

@@ -3,6 +3,7 @@
 import array
 import base64
 import math
+import operator
 import re
 import subprocess
 from pathlib import Path
@@ -64,12 +65,11 @@ def differences(cpu: Results, gpu: Results) -> dict[str, float]:
     for kind in cpu:
         if kind in ("weights", "gradients"):  # millions of values; a NaN fails every limit
             measures[kind] = math.dist(cpu[kind], gpu[kind]) / math.hypot(*cpu[kind])
-            continue
-        errors = [0 if a == b else math.inf if math.isnan(a - b) else abs(a - b) for a, b in zip(cpu[kind], gpu[kind])]
-        rms = math.sqrt(sum(error * error for error in errors) / len(errors))
-        if kind == "pixels":
-            measures |= {"max": max(errors), "rms": rms}
+        elif kind == "pixels":  # decoded from integers, so never NaN
+            measures["max"] = max(map(abs, map(operator.sub, cpu[kind], gpu[kind])))
+            measures["rms"] = math.dist(cpu[kind], gpu[kind]) / math.sqrt(len(cpu[kind]))
         else:
+            errors = [0 if a == b else math.inf if math.isnan(a - b) else abs(a - b) for a, b in zip(cpu[kind], gpu[kind])]
             measures[kind] = max(error and error / (abs(a) + 1e-4) for error, a in zip(errors, cpu[kind]))
     return measures
 
