@@ -49,14 +49,13 @@ def make_inputs(folder: Path) -> None:
         inputs += ["-f", "lavfi", "-i", f"testsrc2=size={size}:rate=25,trim=end_frame={frames}"]
         outputs += ["-map", str(number), *options.split(), "-threads", "1", name]
     subprocess.run(["ffmpeg", "-nostdin", "-v", "error", *inputs, *outputs], cwd=folder, check=True)
-    for pattern in ("configs/**/*.yaml", "samples/**/*.mp4", "models/oasis-tiny/*.*"):
+    # Two training clips are enough. Each page would index them all.
+    samples = ("samples/*.mp4", "samples/test/*/*.mp4", "samples/train/cat.mp4", "samples/train/drum.mp4")
+    for pattern in ("configs/**/*.yaml", *samples, "models/oasis-tiny/*.*"):
         for path in project_files(pattern):
             copy = folder / path.relative_to(ROOT)
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(path, copy)
-    for clip in (folder / "samples/train").iterdir():  # Indexing would decode them all, for each page.
-        if clip.stem not in ("cat", "drum"):
-            clip.unlink()
     for name, like in (("SPMCS", "UDM10"), ("YouHQ40", "UDM10"), ("RealVSR", "MVSR4x")):
         shutil.copytree(folder / like, folder / name)
     shutil.copytree(folder / "models/oasis-tiny", folder / "runs/stage2/model")

@@ -1,6 +1,7 @@
 """A very small training run for the launchers to start, and ways to watch it."""
 
 import os
+import shutil
 import signal
 import subprocess
 import tempfile
@@ -31,12 +32,20 @@ optimizer: {lr: 1.0e-3, warmup: 2, schedule: constant, ema: 0.9}
 
 
 class TrainingTest(unittest.TestCase):
+    inputs: str
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        cls.inputs = cls.enterClassContext(tempfile.TemporaryDirectory())
+        subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-f", "lavfi", "-i", "testsrc2=size=96x96", "-frames:v", "12",
+                        "-c:v", "ffv1", "clip.mkv"], cwd=cls.inputs, check=True)
+        subprocess.run([PROGRAMS / "oasis-convert", "init", "--size", "nano", "--layers", "1", "start"], cwd=cls.inputs,
+                       check=True)
+
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
         self.addCleanup(self.signal_ranks, signal.SIGKILL)
-        self.call("ffmpeg", "-v", "error", "-f", "lavfi", "-i", "testsrc2=size=96x96", "-frames:v", "12", "-c:v", "ffv1",
-                  "clip.mkv")
-        self.call(PROGRAMS / "oasis-convert", "init", "--size", "nano", "--layers", "1", "start")
+        shutil.copytree(self.inputs, self.folder, dirs_exist_ok=True)
         self.set_steps(ENDLESS)
 
     def call(self, *command: str | Path) -> str:

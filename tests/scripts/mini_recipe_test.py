@@ -33,6 +33,8 @@ def disable_dit(model: Path) -> None:
 
 
 class MiniRecipe(unittest.TestCase):
+    bicubic_score: float | None = None
+
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
@@ -57,6 +59,12 @@ class MiniRecipe(unittest.TestCase):
         with (self.folder / "scores.csv").open() as scores:
             return float(next(csv.DictReader(scores))["psnr_y"])
 
+    def bicubic_psnr(self) -> float:
+        """Scores bicubic on the sample pair, once for all tests."""
+        if MiniRecipe.bicubic_score is None:
+            MiniRecipe.bicubic_score = self.psnr("bicubic")
+        return MiniRecipe.bicubic_score
+
     def test_stage_1_trains_the_dit_and_beats_bicubic(self) -> None:
         self.run_program("oasis-data", "pack", "packed", "--config", "mini-stage1.yaml", "--samples", "96", *settings(
             f"data.train={ROOT / 'samples/train'}", "data.width=96", "data.height=96", "data.frames=5"))
@@ -71,7 +79,7 @@ class MiniRecipe(unittest.TestCase):
         shutil.copytree(self.folder / "run/model", self.folder / "untrained_dit")
         shutil.copy(BASE / "dit.safetensors", self.folder / "untrained_dit")
         self.run_program("oasis-convert", "verify", "--update", "untrained_dit")
-        trained, untrained_dit, bicubic = map(self.psnr, ("run/model", "untrained_dit", "bicubic"))
+        trained, untrained_dit, bicubic = self.psnr("run/model"), self.psnr("untrained_dit"), self.bicubic_psnr()
         print(f"PSNR-Y {trained:.2f} dB; with the untrained DiT {untrained_dit:.2f} dB; bicubic {bicubic:.2f} dB")
         self.assertGreater(trained, bicubic)
         self.assertLess(untrained_dit, bicubic - 3)
@@ -80,14 +88,14 @@ class MiniRecipe(unittest.TestCase):
         model = ROOT / "models/oasis-mini"
         self.run_program("oasis-convert", "verify", model)
         self.assertEqual(fingerprint(model)["decoder.safetensors"], fingerprint(BASE)["decoder.safetensors"])
-        self.assertGreater(self.psnr("oasis-mini"), self.psnr("bicubic") + 0.4)
+        self.assertGreater(self.psnr("oasis-mini"), self.bicubic_psnr() + 0.4)
 
     def test_the_offline_default_beats_bicubic_on_clean_and_degraded_input(self) -> None:
         subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-i", PAIR / "hq/dogs.mp4", "-s", "128x96", "-c:v", "ffv1", "clean.mkv"],
                        cwd=self.folder, check=True)
         # oasis-small-v3 was neither trained nor tuned on this clip. It gains 1.65 and 0.91 dB.
         self.assertGreater(self.psnr("", "clean.mkv"), self.psnr("bicubic", "clean.mkv") + 1.2)
-        self.assertGreater(self.psnr(""), self.psnr("bicubic") + 0.5)
+        self.assertGreater(self.psnr(""), self.bicubic_psnr() + 0.5)
 
     def test_the_defaults_dit_restores_degraded_input(self) -> None:
         """This is what the README's picture shows."""

@@ -31,7 +31,7 @@ TEST_F(SampledLpips, ResumesToTheSameBitsAndAgreesBetweenRanks) {
     Arguments arguments;
     for (const std::string& setting :
          Arguments{"loss.lpips=vgg", "loss.lpips_frames=2", "loss.lpips_crop=32", "loss.pixel=off",
-                   "loss.gradient=off", "batch.global=2", "train.steps=3",
+                   "loss.gradient=off", "train.steps=3",
                    "loss.lpips_trunk=" + (folder_ / "trunk.safetensors").string(),
                    "loss.lpips_linear=" + (folder_ / "linear.safetensors").string()}) {
       arguments.insert(arguments.end(), {"--set", setting});

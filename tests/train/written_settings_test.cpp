@@ -7,6 +7,7 @@
 #include <string>
 
 #include "catalogue/saved_runs.h"
+#include "model/oasis/oasis_model.h"
 #include "support/folder_test.h"
 #include "support/paths.h"
 
@@ -26,7 +27,7 @@ class WrittenSettings : public test::FolderTest {
                "degradation: stage1\ntrain: {parts: all, steps: 1}\nbatch: {global: 1}\n"
                "data: {train: clips, frames: 5, width: 64, height: 64, margin: 1, extra_frames: 0,"
                " threads: 1}\nloss: {latent: off, lpips: off, warp: off, flow: off}\n");
-    succeeds("oasis-convert init --size nano start");
+    model::initialise_model_folder(folder_ / "start", model::nano_description(), 0);
   }
 
   void succeeds(const std::string& command) const {
