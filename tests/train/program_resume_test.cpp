@@ -36,14 +36,15 @@ TEST_F(Resume, AKilledRunEndsWithTheBitsOfAStraightOne) {
 }
 
 TEST_F(Resume, TwentyKillsLoseNothing) {
+  const std::string one_sample = "--set=batch.global=1";
   constexpr std::size_t keep = 3;
   std::mt19937 random(20);
   std::uniform_int_distribution<int> operations(0, 30);  // on files: some two checkpoints
   std::vector<std::int64_t> before;
   for (int round = 0; round < 20; ++round) {
     const pid_t process = start_stepping(
-        "run", steps(100000, {"--resume", "auto", "--set", "train.save_every=2", "--set",
-                              "data.threads=" + std::to_string(1 + round % 3)}));
+        "run", steps(100000, {one_sample, "--resume", "auto", "--set", "train.save_every=2",
+                              "--set", "data.threads=" + std::to_string(1 + round % 3)}));
     // From when it has begun to work: loading the program takes longer than the rest.
     const fs::path events = folder_ / "run" / "tensorboard";
     const auto files = [&] {
@@ -76,8 +77,8 @@ TEST_F(Resume, TwentyKillsLoseNothing) {
   }
   const std::int64_t last = newest("run") + 3;
   EXPECT_GT(last, 20);
-  ASSERT_EQ(run("run", steps(last, {"--resume", "auto"})), 0) << log("run");
-  ASSERT_EQ(run("straight", steps(last)), 0) << log("straight");
+  ASSERT_EQ(run("run", steps(last, {one_sample, "--resume", "auto"})), 0) << log("run");
+  ASSERT_EQ(run("straight", steps(last, {one_sample})), 0) << log("straight");
   expect_same_model("straight", "run");
   for (const auto& entry : fs::directory_iterator(folder_ / "run" / "checkpoints")) {
     EXPECT_TRUE(entry.path().extension().empty()) << entry.path();
