@@ -24,7 +24,11 @@ class ModelProperties : public testing::Test {
     // Such small clips are slower on several threads, much so on a busy machine.
     threads_ = at::get_num_threads();
     at::set_num_threads(1);
-    models_ = new NanoModels;
+    // A narrow decoder is faster, and only the memory test depends on its width.
+    auto narrow = model::nano_description();
+    narrow.decoder = model::decoder_from_text(
+        "{kind: light_conditional, widths: [8, 8, 8, 8], negative_slope: 0.1}", narrow.vae);
+    models_ = new NanoModels(narrow);
     untrained_ = NanoModels::load(models_->untrained()).release();
     random_ = NanoModels::load(models_->random()).release();
   }
@@ -105,7 +109,8 @@ TEST_F(ModelProperties, RandomWeightsGiveEverySizeFinitePictures) {
     ASSERT_EQ(result.size(), 2U);
     ASSERT_EQ(result[1].width, 4 * size.width);
     ASSERT_EQ(result[1].height, 4 * size.height);
-    for (const float value : result[1].rgb) ASSERT_TRUE(value >= 0 && value <= 1);
+    const at::Tensor values = at::tensor(result[1].rgb);
+    ASSERT_TRUE((values.ge(0) & values.le(1)).all().item<bool>());
     apart = std::max<double>(apart,
                              largest_difference(result[1], upscale_video(bicubic, video, {})[1]));
   }
@@ -190,15 +195,17 @@ std::int64_t own_memory(const std::string& key) {
 }
 
 TEST_F(ModelProperties, MemoryIsWhatThePlanSays) {
+  const NanoModels models;
+  const auto nano = NanoModels::load(models.random());
   const auto clip = torch::rand({1, 3, 9, 96, 128});
-  random_->upscale(clip);  // what is allocated once
+  nano->upscale(clip);  // what is allocated once
   malloc_trim(0);
   ASSERT_TRUE(std::ofstream("/proc/self/clear_refs") << "5" << std::flush)
       << "the peak of memory cannot be reset: this needs Linux's /proc/self/clear_refs";
   const std::int64_t before = own_memory("VmRSS");
-  random_->upscale(clip);
+  nano->upscale(clip);
   const double used = static_cast<double>(own_memory("VmHWM") - before);
-  const auto planned = static_cast<double>(random_->peak_bytes(9, 96, 128));
+  const auto planned = static_cast<double>(nano->peak_bytes(9, 96, 128));
   EXPECT_LT(used, 1.15 * planned) << "planned " << planned / 1e6 << " MB";
   EXPECT_GT(used, 0.4 * planned) << "planned " << planned / 1e6 << " MB";
   RecordProperty("used_over_planned", std::to_string(used / planned));

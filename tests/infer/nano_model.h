@@ -17,13 +17,13 @@ namespace oasis::infer {
 /// Model folders as `oasis-convert init --size nano` makes them, in a folder that goes at the end.
 class NanoModels {
  public:
-  NanoModels() {
+  explicit NanoModels(const model::ModelDescription& about = model::nano_description()) {
     std::string name =
         (std::filesystem::temp_directory_path() / "oasis-nano-models-XXXXXX").string();
     if (mkdtemp(name.data()) == nullptr) throw std::runtime_error("no temporary folder");
     folder_ = name;
-    model::initialise_model_folder(untrained(), model::nano_description(), 1);
-    model::initialise_model_folder(random(), model::nano_description(), 2);
+    model::initialise_model_folder(untrained(), about, 1);
+    model::initialise_model_folder(random(), about, 2);
     randomise("dit.safetensors", "head.");
     randomise("decoder.safetensors", "head.");
     model::write_model_description(random(), model::read_model_description(random()));

@@ -11,7 +11,7 @@ using testing::HasSubstr;
 class DecoderConv : public DryRun {
  protected:
   void SetUp() override {
-    DryRun::SetUp();
+    make_clip("in.mp4", "-f lavfi -i testsrc2=size=32x32 -frames:v 9");
     ASSERT_EQ(shell("oasis-convert init --quiet --size nano like && sed -i 's/^decoder:.*/decoder: "
                     "{kind: wan_vae, dim: 8, num_res_blocks: 1}/' like/model.yaml && "
                     "oasis-convert init --quiet --like like wan"),

@@ -31,7 +31,8 @@ class Reproduce(unittest.TestCase):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name in ("bin", "my videos"):
             (self.folder / name).mkdir()
-        shutil.copy(ROOT / "samples/train/cat.mp4", self.folder / "my videos")
+        subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-i", ROOT / "samples/train/cat.mp4", "-vf", "crop=128:96",
+                        "-frames:v", "9", "my videos/cat.mp4"], cwd=self.folder, check=True)
         for name in ("oasis-infer", "oasis-eval"):
             (self.folder / "bin" / name).symlink_to(PROGRAMS / name)
         self.put_before_trainer("")
