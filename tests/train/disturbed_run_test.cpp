@@ -23,7 +23,7 @@ class DisturbedRun : public TrainProgram {
     const char* wanted = std::getenv("OASIS_DISTURBANCES");
     return wanted == nullptr ? 4 : std::atoi(wanted);
   }
-  static std::int64_t length() { return 10 * std::int64_t{disturbances()}; }
+  static std::int64_t length() { return 10 * std::int64_t{std::max(disturbances(), 2)}; }
   static Arguments arguments() {
     return {"--resume", "auto",
             "--set",    "train.steps=" + std::to_string(length()),
