@@ -48,7 +48,7 @@ class Preview : public ::testing::Test {
   void SetUp() override {
     // An empty models folder leaves only the bundled models available.
     setenv("OASIS_MODELS_DIR", (folder_ / "models").c_str(), 1);
-    test::make_clip(video(), "-f lavfi -i testsrc2=s=32x24:r=25:d=4 -c:v ffv1 -g 25");
+    test::make_clip(video(), "-f lavfi -i testsrc2=s=64x48:r=25:d=4 -c:v ffv1 -g 25");
     options_.input = video();
   }
   void TearDown() override { unsetenv("OASIS_MODELS_DIR"); }
@@ -67,7 +67,7 @@ TEST_F(Preview, ShowsAFilmByTheModelsThatAreHere) {
   const auto data =
       nlohmann::json::parse(text.substr(begin, text.find("</script>", begin) - begin));
   ASSERT_GE(data["models"].size(), 2U) << "bicubic and what ships";
-  EXPECT_EQ(data["width"], 128);
+  EXPECT_EQ(data["width"], 256);
   for (const auto& model : data["models"]) {
     EXPECT_EQ(model["pictures"].size(), 3U);
     EXPECT_GT(model["seconds"], 0);
