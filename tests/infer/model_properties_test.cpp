@@ -11,6 +11,7 @@
 #include "model/bicubic/bicubic_model.h"
 #include "nano_model.h"
 #include "noise_video.h"
+#include "train/tiny_training.h"
 
 // Properties of the whole way from frames to frames with a real model, fresh from its
 // initialisation: they do not depend on what the shipped model has learnt.
@@ -26,8 +27,7 @@ class ModelProperties : public testing::Test {
     at::set_num_threads(1);
     // A narrow decoder is faster, and only the memory test depends on its width.
     auto narrow = model::nano_description();
-    narrow.decoder = model::decoder_from_text(
-        "{kind: light_conditional, widths: [8, 8, 8, 8], negative_slope: 0.1}", narrow.vae);
+    narrow.decoder = train::testing::smallest_model().decoder;
     models_ = new NanoModels(narrow);
     untrained_ = NanoModels::load(models_->untrained()).release();
     random_ = NanoModels::load(models_->random()).release();
