@@ -10,19 +10,17 @@
 #include <system_error>
 
 #include "support/files.h"
+#include "support/forked.h"
 #include "support/paths.h"
 #include "support/temporary_folder.h"
 
 namespace oasis::test {
-namespace {
 
 std::string shell_word(const std::string& text) {
   std::string word = "'";
   for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);
   return word + "'";
 }
-
-}  // namespace
 
 pid_t start_shell(const std::string& command, const std::filesystem::path& folder) {
   std::string shell = "sh", option = "-c";
@@ -50,7 +48,7 @@ void make_clip(const std::filesystem::path& path, const std::string& arguments,
                const std::filesystem::path& folder) {
   std::filesystem::create_directories((folder / path).parent_path());
   const std::string command = "ffmpeg -nostdin -v error -y " + arguments + " " + shell_word(path);
-  const Finished ffmpeg = run_shell(command, folder);
+  const Finished ffmpeg = run_shell(forked(command), folder);
   EXPECT_EQ(ffmpeg.status, 0) << command << "\n" << ffmpeg.output;
 }
 

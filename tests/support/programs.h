@@ -13,6 +13,9 @@ struct Finished {
   std::string output;  ///< standard output and standard error
 };
 
+/// Quotes `text` as one word of a command.
+std::string shell_word(const std::string& text);
+
 Finished run_shell(const std::string& command, const std::filesystem::path& folder = ".");
 
 /// Starts a command without waiting, and returns the shell's process id. After `exec PROGRAM`, that

@@ -3,6 +3,14 @@ add_library(oasis_file_hooks MODULE file_hooks.cpp)
 target_link_libraries(oasis_file_hooks PRIVATE ${CMAKE_DL_LIBS})
 add_dependencies(oasis_test_support oasis_file_hooks)
 
+# The two sides of support/forked.h.
+add_library(oasis_fork_server MODULE fork_server.cpp)
+target_link_libraries(oasis_fork_server PRIVATE ${CMAKE_DL_LIBS})
+# Its copies of the standard library's templates must not replace the program's.
+target_link_options(oasis_fork_server PRIVATE LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/fork_server.map)
+add_executable(fork_client fork_client.cpp)
+add_dependencies(oasis_test_support oasis_fork_server fork_client)
+
 add_library(oasis_no_chmod MODULE no_chmod.cpp)
 add_dependencies(train_test oasis_no_chmod)
 

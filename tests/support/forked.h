@@ -1,0 +1,19 @@
+#pragma once
+
+#include <string>
+
+namespace oasis::test {
+
+/// Rewrites a shell command so that the program in its first word starts faster. Loading LibTorch
+/// or FFmpeg takes longer than most calls in the tests, so the executable is loaded once, held
+/// before `main`, and forked for each call. No call sees the state of an earlier one.
+///
+/// A fork gets the command's arguments, environment, working directory and three standard streams.
+/// The program starts normally if it is linked statically, is given `--processes`, or has other
+/// resource limits or load-time variables (`LD_*`, `OMP_*`) than at the first call.
+///
+/// Do not use this where the process is the subject of the test: its start-up, process id, signals,
+/// umask, other file descriptors or memory use. All forks also share one address layout.
+std::string forked(const std::string& command);
+
+}  // namespace oasis::test
