@@ -15,6 +15,7 @@
 #include "model/oasis/oasis_model.h"
 #include "model/wan/empty_prompt.h"
 #include "model/wan/wan_dit.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::model {
@@ -47,8 +48,8 @@ class Convert : public ::testing::Test {
       arguments.replace(at, 2, folder_.string());
     }
     const std::string log = folder_ / "log.txt";
-    const int status = std::system(
-        (test::bin_dir() + "/oasis-convert " + arguments + " >" + log + " 2>&1").c_str());
+    const int status =
+        std::system((test::forked("oasis-convert ") + arguments + " >" + log + " 2>&1").c_str());
     Outcome outcome{WIFEXITED(status) ? WEXITSTATUS(status) : -1, {}};
     std::ifstream stream(log);
     outcome.text.assign(std::istreambuf_iterator<char>(stream), {});

@@ -9,6 +9,7 @@
 #include "core/files/file_hash.h"
 #include "model/model_folder.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::convert {
@@ -27,7 +28,8 @@ class CreditTest : public test::FolderTest {
 
   model::ModelCard converted(const std::string& options = {}) const {
     fs::remove_all(folder_ / "sharp");
-    EXPECT_EQ(shell("oasis-convert --quiet realesrgan " + kParam + " sharp/" + options), 0)
+    EXPECT_EQ(
+        shell(test::forked("oasis-convert --quiet realesrgan ") + kParam + " sharp/" + options), 0)
         << said();
     return model::ModelFolder(folder_ / "sharp").card;
   }

@@ -13,6 +13,7 @@
 #include "model/oasis/model_description.h"
 #include "model/wan/dit_lora.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 
 namespace oasis::convert {
 namespace {
@@ -26,7 +27,9 @@ class LoraFiles : public test::FolderTest {
     torch::manual_seed(1);
   }
 
-  int convert(const std::string& arguments) const { return shell("oasis-convert " + arguments); }
+  int convert(const std::string& arguments) const {
+    return shell(test::forked("oasis-convert ") + arguments);
+  }
   Tensors dit(const std::string& name) const {
     return checkpoint::load_safetensors(folder_ / name / "dit.safetensors");
   }

@@ -8,6 +8,7 @@
 #include "checkpoint/safetensors.h"
 #include "model/oasis/oasis_model.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 
 namespace oasis::model {
 namespace {
@@ -33,8 +34,8 @@ class TinyDecoder : public test::FolderTest {
   }
 
   int convert(const std::string& weights, const std::string& model = "source") const {
-    return shell("oasis-convert decoder --offline --model " + model + " --weights " + weights +
-                 " copy");
+    return shell(test::forked("oasis-convert decoder --offline --model ") + model + " --weights " +
+                 weights + " copy");
   }
 
   void expect_refusal(int status, const std::string& cause, const std::string& weights,

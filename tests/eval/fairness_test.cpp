@@ -7,6 +7,7 @@
 #include "eval/alignment.h"
 #include "eval/comparison.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::eval {
@@ -29,9 +30,10 @@ class Fairness : public test::FolderTest {
     return filtered(name, fmt::format("crop=192:160:{}:100,scale=48:40", 100 - pixels));
   }
   nlohmann::json scored(const std::string& arguments) const {
-    EXPECT_EQ(
-        shell("oasis-eval --metrics psnr --protocol dove --json r.json --html r.html " + arguments),
-        0)
+    EXPECT_EQ(shell(test::forked(
+                        "oasis-eval --metrics psnr --protocol dove --json r.json --html r.html ") +
+                    arguments),
+              0)
         << said();
     return nlohmann::json::parse(read_file("r.json"));
   }

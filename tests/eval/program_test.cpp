@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "eval_fixture.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::eval {
@@ -23,7 +24,7 @@ class EvalProgram : public EvalTest {
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   }
   int run(const std::string& arguments) const {
-    return run_command(test::bin_dir() + "/oasis-eval " + arguments);
+    return run_command(test::forked("oasis-eval ") + arguments);
   }
   std::string said() const { return read_file("said"); }
 };

@@ -15,6 +15,7 @@
 #include "eval_fixture.h"
 #include "media/result_mark.h"
 #include "model/oasis/initialise_model.h"
+#include "support/forked.h"
 #include "support/paths.h"
 #include "support/programs.h"
 
@@ -114,8 +115,8 @@ class TestSets : public EvalTest {
     return test::run_shell(command + " >said 2>&1", folder_).status;
   }
   int run(const std::string& arguments, const std::string& model = "bicubic") const {
-    return shell(fmt::format("oasis-eval --offline --model {} --output out --metrics psnr {}",
-                             model, arguments));
+    return shell(test::forked(fmt::format(
+        "oasis-eval --offline --model {} --output out --metrics psnr {}", model, arguments)));
   }
   std::string said() const { return read_file("said"); }
 
@@ -256,10 +257,10 @@ TEST_F(TestSets, FramesKeepTheirNumbersThroughTheUpscaledVideo) {
 
 TEST_F(TestSets, EqualNamesMakeOneSetAndWrongInputsAreScoredUnlessTheyAreMost) {
   for (const int n : {1, 2, 3, 4}) {
-    const std::string source = fmt::format(
+    const std::string source = test::forked(fmt::format(
         "ffmpeg -nostdin -v error -f lavfi -i color=gray:s=12x12,noise=alls=100:all_seed={} "
         "-frames:v 1 -c:v ffv1",
-        n);
+        n));
     ASSERT_EQ(shell(fmt::format("mkdir -p set/HR set/LR && {0} -s 96x96 set/HR/box{1}.mkv && "
                                 "{0} -s 24x24 set/LR/box{1}.mkv",
                                 source, n)),

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "../media/decode/wave_video.h"
+#include "support/forked.h"
 #include "support/paths.h"
 #include "support/programs.h"
 
@@ -18,15 +19,14 @@ class ChangingInput : public media::WaveVideoTest {
     return test::run_shell("{ " + command + "; } >log 2>&1", folder_).status;
   }
   int infer(const std::string& arguments) const {
-    return shell(test::bin_dir() + "/oasis-infer --model bicubic --scale 1 --threads 1 " +
-                 arguments);
+    return shell(test::forked("oasis-infer --model bicubic --scale 1 --threads 1 ") + arguments);
   }
   void ffmpeg(const std::string& arguments) const {
-    ASSERT_EQ(shell("ffmpeg -nostdin -v error -y " + arguments), 0) << said();
+    ASSERT_EQ(shell(test::forked("ffmpeg -nostdin -v error -y ") + arguments), 0) << said();
   }
   std::string said() const { return run("cat " + at("log")); }
   std::string frames_of(const std::string& name) const {
-    return run("ffmpeg -nostdin -v error -i " + at(name) +
+    return run(test::forked("ffmpeg -nostdin -v error -i ") + at(name) +
                " -an -fps_mode passthrough -f framemd5 -");
   }
   void expect_fault(const std::string& arguments, const std::string& words) const {
@@ -51,7 +51,8 @@ TEST_F(ChangingInput, PartsRangesAndPipesAgreeWithOneRun) {
 
   // The range covers 25 progressive frames and 10 fields.
   ASSERT_EQ(infer("in.ts range.mkv --frames 5:40"), 0) << said();
-  const std::string samples = run("ffmpeg -nostdin -i " + at("range.mkv") + " -ar 1000 -f s8 -");
+  const std::string samples =
+      run(test::forked("ffmpeg -nostdin -i ") + at("range.mkv") + " -ar 1000 -f s8 -");
   EXPECT_NEAR(static_cast<double>(samples.size()), 1200, 40);
   EXPECT_EQ(infer("in.ts range.mkv --frames 5:40 --verify"), 0) << said();
 }

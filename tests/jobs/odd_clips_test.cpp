@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "oasis/media/video_reader.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 // Unusual and damaged clips through the whole program, judged from outside with ffprobe.
@@ -69,10 +70,10 @@ json probe(const fs::path& clip) {
       fs::is_directory(clip)
           ? fmt::format("-f image2 -pattern_type glob -framerate 25 '{}/*.png'", clip.string())
           : fmt::format("'{}'", clip.string());
-  const std::string command = fmt::format(
+  const std::string command = oasis::test::forked(fmt::format(
       "ffprobe -v error -of json -show_streams -show_format -show_chapters -show_packets "
       "-show_frames -show_data_hash sha256 {}",
-      input);
+      input));
   FILE* pipe = popen(command.c_str(), "r");
   if (pipe == nullptr) return {};
   std::string text;
@@ -177,9 +178,9 @@ class OddClips : public testing::TestWithParam<std::string> {
               (input_.stem().string() + (!container.empty() ? container
                                          : kept             ? extension
                                                             : ".mkv"));
-    return exit_code(std::system(fmt::format("'{}/oasis-infer' '{}' '{}' {} --overwrite --quiet "
+    return exit_code(std::system(fmt::format("{} '{}' '{}' {} --overwrite --quiet "
                                              "--deinterlace off >/dev/null 2>'{}/messages'",
-                                             oasis::test::bin_dir(), input_.string(),
+                                             oasis::test::forked("oasis-infer"), input_.string(),
                                              output_.string(), options, folder_.string())
                                      .c_str()));
   }

@@ -11,6 +11,7 @@
 
 #include "media/image/image_io.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 
 namespace {
 
@@ -31,9 +32,9 @@ class OptionSpelling : public oasis::test::FolderTest {
 
   /// The bytes of the video that a per-frame model produces with `option`.
   std::string upscaled_with(const std::string& option) const {
-    const std::string command =
+    const std::string command = oasis::test::forked(
         "oasis-infer in out.mkv --model oasis-student --device cpu --codec ffv1 --overwrite "
-        "--offline --precision fp32 ";
+        "--offline --precision fp32 ");
     EXPECT_EQ(shell(command + option), 0) << said();
     return read_file("out.mkv");
   }

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 // Runs oasis-infer to test which format, codec, name and frame rate an output gets.
@@ -26,7 +27,7 @@ using testing::UnorderedElementsAre;
 class Outputs : public test::FolderTest {
  protected:
   int run(const std::string& arguments, const std::string& model = "bicubic") const {
-    return shell(fmt::format("oasis-infer {} --model {}", arguments, model));
+    return shell(test::forked(fmt::format("oasis-infer {} --model {}", arguments, model)));
   }
 
   /// Writes three frames of a test pattern, unless `options` say otherwise.
@@ -36,9 +37,10 @@ class Outputs : public test::FolderTest {
   }
 
   std::string probe(const std::string& name, const std::string& entry) const {
-    EXPECT_EQ(shell(fmt::format("ffprobe -v error -of csv=p=0 -select_streams v -show_entries "
-                                "stream={} '{}'",
-                                entry, name)),
+    EXPECT_EQ(shell(test::forked(
+                  fmt::format("ffprobe -v error -of csv=p=0 -select_streams v -show_entries "
+                              "stream={} '{}'",
+                              entry, name))),
               0);
     return said().substr(0, said().find_first_of(",\n"));
   }
@@ -93,7 +95,8 @@ TEST_F(Outputs, AFolderHonorsImageCodecs) {
   for (const char* name : {"exr/a", "exr/shot", "exr/shot.mkv"}) {
     EXPECT_THAT(names_in(name), UnorderedElementsAre("000001.exr", "000002.exr", "000003.exr"));
   }
-  EXPECT_EQ(shell("ffmpeg -v error -xerror -i exr/a/000003.exr -f null -"), 0) << said();
+  EXPECT_EQ(shell(test::forked("ffmpeg -v error -xerror -i exr/a/000003.exr -f null -")), 0)
+      << said();
   ASSERT_EQ(run("in exr --codec exr --encoder-options compression=rle"), 0) << said();
   EXPECT_THAT(said(), testing::ContainsRegex("done before +3"));
 }

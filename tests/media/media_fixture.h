@@ -13,6 +13,7 @@
 
 #include "oasis/media/video_reader.h"
 #include "oasis/media/video_writer.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::media {
@@ -48,14 +49,15 @@ class MediaTest : public ::testing::Test {
 
   /// Makes a clip with the ffmpeg program: `arguments` are inputs and options.
   std::string make(const std::string& name, const std::string& arguments) {
-    run("ffmpeg -nostdin -v error -y " + arguments + " " + at(name));
+    run(test::forked("ffmpeg -nostdin -v error -y ") + arguments + " " + at(name));
     return at(name);
   }
 
   /// Values of `ffprobe -show_entries`, one a line.
   static std::string probe(const std::string& path, const std::string& entries,
                            const std::string& more = "") {
-    return run("ffprobe -v error -of csv=p=0 " + more + " -show_entries " + entries + " " + path);
+    return run(test::forked("ffprobe -v error -of csv=p=0 ") + more + " -show_entries " + entries +
+               " " + path);
   }
 
   /// Reads all frames, enlarges them by repeating samples, and writes them.
@@ -105,7 +107,7 @@ class MediaTest : public ::testing::Test {
   /// Decoded samples as the ffmpeg program sees them, in the stored pixel format or another one.
   static std::vector<std::uint8_t> samples(const std::string& path, const std::string& format) {
     const std::string text =
-        run("ffmpeg -nostdin -v error -noautorotate -i " + path +
+        run(test::forked("ffmpeg -nostdin -v error -noautorotate -i ") + path +
             " -map 0:v:0 -fps_mode passthrough -pix_fmt " + format + " -f rawvideo -");
     return {text.begin(), text.end()};
   }

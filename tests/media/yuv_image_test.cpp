@@ -17,6 +17,7 @@
 #include "media/scene_cut.h"
 #include "media_fixture.h"
 #include "oasis/core/error.h"
+#include "support/forked.h"
 
 namespace oasis::media {
 namespace {
@@ -96,7 +97,7 @@ TEST_F(YuvFrames, SceneCutsAreThoseOfTheRgbFrames) {
 
 TEST_F(YuvFrames, EveryFrameOfARangeIsTheDecodersOwn) {
   const std::string path = clip("in.mkv", "-pix_fmt yuv420p10le -c:v ffv1");
-  const std::string raw = run("ffmpeg -v error -i " + path +
+  const std::string raw = run(test::forked("ffmpeg -v error -i ") + path +
                               " -vf trim=start_frame=1 -vsync 0 "
                               "-f rawvideo -");
   for (const FrameRange& range : {parse_frame_range("1:"), parse_time_range("0.03-")}) {
@@ -148,7 +149,7 @@ TEST_F(YuvFrames, TheEncoderTakesPackedImagesAndReleasesThem) {
   writer.reset();
   for (const auto& buffer : buffers) EXPECT_TRUE(buffer.expired());
   const auto decoded = [](const std::string& file) {
-    return run(fmt::format("ffmpeg -v error -i {} -f rawvideo -", file));
+    return run(test::forked(fmt::format("ffmpeg -v error -i {} -f rawvideo -", file)));
   };
   EXPECT_TRUE(decoded(at("out.mkv")) == decoded(path));
 }

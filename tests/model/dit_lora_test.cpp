@@ -15,6 +15,7 @@
 #include "model/oasis/oasis_model.h"
 #include "oasis/core/error.h"
 #include "pth_writer.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::model {
@@ -69,7 +70,7 @@ class DitLoraTest : public ::testing::Test {
       arguments.replace(at, 2, folder_.string());
     }
     const int status =
-        std::system((test::bin_dir() + "/oasis-convert --quiet " + arguments + " 2>&1").c_str());
+        std::system((test::forked("oasis-convert --quiet ") + arguments + " 2>&1").c_str());
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   }
 

@@ -17,6 +17,7 @@
 #include "model/oasis/oasis_model.h"
 #include "oasis/nn/head_map.h"
 #include "support/file_steps.h"
+#include "support/forked.h"
 #include "support/paths.h"
 #include "support/waiting.h"
 
@@ -73,13 +74,13 @@ class RouteProgram : public testing::Test {
     for (size_t at; (at = arguments.find("{}")) != std::string::npos;) {
       arguments.replace(at, 2, folder_.string());
     }
-    return oasis::test::bin_dir() + "/oasis-route --precision fp32 --model " +
-           (folder_ / "model").string() + " " + arguments;
+    return "oasis-route --precision fp32 --model " + (folder_ / "model").string() + " " + arguments;
   }
 
   /// Runs the program; `{}` in arguments stands for the test's folder.
   int run(const std::string& arguments) const {
-    const int status = std::system((command(arguments) + " >/dev/null 2>&1").c_str());
+    const int status =
+        std::system((oasis::test::forked(command(arguments)) + " >/dev/null 2>&1").c_str());
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   }
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "support/folder_test.h"
+#include "support/forked.h"
 
 namespace oasis::train {
 namespace {
@@ -31,10 +32,10 @@ class DataWarnings : public test::FolderTest {
                                 filter, 7 * part));
   }
   int train(const std::string& options) const {
-    return shell("oasis-train --config c.yaml --device cpu " + options);
+    return shell(test::forked("oasis-train --config c.yaml --device cpu ") + options);
   }
   int check(const std::string& options) const {
-    return shell("oasis-data check --config c.yaml " + options);
+    return shell(test::forked("oasis-data check --config c.yaml ") + options);
   }
 };
 

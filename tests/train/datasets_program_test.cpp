@@ -12,6 +12,7 @@
 #include "model/model_folder.h"
 #include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/paths.h"
 #include "support/waiting.h"
 #include "tiny_training.h"
@@ -57,7 +58,7 @@ class DatasetPrograms : public test::FolderTest {
   static std::string isolated(const std::string& command) {
     return "export OASIS_MODELS_DIR=$PWD/installed XDG_CONFIG_HOME=$PWD/config; " + command;
   }
-  int run(const std::string& command) const { return shell(isolated(command)); }
+  int run(const std::string& command) const { return shell(isolated(test::forked(command))); }
   int train(const std::string& config, const std::string& options = "") const {
     return run(fmt::format("oasis-train --threads 1 --config {}.yaml {}", config, options));
   }
@@ -154,7 +155,7 @@ TEST_F(DatasetPrograms, WhatAnEarlierReleaseBeganKeepsItsReadingAndSaysSo) {
 
 TEST_F(DatasetPrograms, ValidationClipsAndExcludedOnesAreNotTrainedOn) {
   for (const int n : {0, 1, 2}) add_scene(fmt::format("set/00{}.mkv", n), n + 1);
-  ASSERT_EQ(run("mkdir val && cp set/001.mkv val/city.mkv"), 0);
+  ASSERT_EQ(shell("mkdir val && cp set/001.mkv val/city.mkv"), 0);
   const std::string options = "--set data.validation=val --set 'data.exclude=[000]' ";
   ASSERT_EQ(train("compact", options), 0) << said();
   EXPECT_THAT(said(), HasSubstr("1 clip left out of training, since data.validation has them: "

@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/paths.h"
 #include "tiny_training.h"
 
@@ -31,7 +32,8 @@ class ExpressionPrograms : public test::FolderTest {
   }
 
   int route(const std::string& options) const {
-    return shell("oasis-route --videos videos --crop 64x64 --frames 5 --rho 0 " + options);
+    return shell(test::forked("oasis-route --videos videos --crop 64x64 --frames 5 --rho 0 ") +
+                 options);
   }
 };
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "tiny_training.h"
 #include "train/run/training_log.h"
 
@@ -83,7 +84,8 @@ class RescalerTraining : public test::FolderTest {
 
   /// `keys` are values of `--set`.
   int train(const std::string& out, const std::vector<std::string>& keys) {
-    std::string command = "oasis-train --threads 1 --config run.yaml --resume --out " + out;
+    std::string command =
+        test::forked("oasis-train --threads 1 --config run.yaml --resume --out ") + out;
     for (const std::string& key : keys) command += " --set " + key;
     return shell(command);
   }

@@ -9,6 +9,7 @@
 
 #include "model/bicubic_x4.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "tiny_training.h"
 
 namespace oasis::train {
@@ -30,7 +31,7 @@ class PretrainingRun : public test::FolderTest {
   }
 
   int pretrain(const std::string& config, const std::string& options) {
-    return shell("oasis-train --threads 1 --config " + config +
+    return shell(test::forked("oasis-train --threads 1 --config ") + config +
                  " --set start=start --set data.train=clip.mkv --set data.width=64"
                  " --set data.height=64 --set batch.global=2 --set batch.micro=2"
                  " --set optimizer.warmup=1 --set precision=fp32 " +

@@ -12,6 +12,7 @@
 
 #include "data/packed_samples.h"
 #include "model/oasis/model_description.h"
+#include "support/forked.h"
 #include "support/paths.h"
 #include "tiny_training.h"
 
@@ -56,8 +57,7 @@ class ProjectorPrograms : public ::testing::Test {
       line.replace(at, 2, (scratch_ / "").parent_path().string());
     }
     const std::string log = (scratch_ / "log.txt").string();
-    const int status =
-        std::system((test::bin_dir() + "/" + line + " --quiet >" + log + " 2>&1").c_str());
+    const int status = std::system((test::forked(line) + " --quiet >" + log + " 2>&1").c_str());
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
   }
 

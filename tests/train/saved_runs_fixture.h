@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "support/files.h"
+#include "support/forked.h"
 #include "support/programs.h"
 #include "train_program.h"
 
@@ -22,17 +23,19 @@ class SavedRuns : public TrainProgram {
 
   std::string train(const std::string& options, int status = 0,
                     const std::string& config = "config.yaml") const {
-    return expect(status,
-                  "oasis-train --threads 1 --resume --set batch.global=2 --set train.save_every=2 "
-                  "--set train.steps=2 --set optimizer.warmup=0 --config " +
-                      config + " " + options);
+    return expect(
+        status,
+        test::forked(
+            "oasis-train --threads 1 --resume --set batch.global=2 --set train.save_every=2 "
+            "--set train.steps=2 --set optimizer.warmup=0 --config ") +
+            config + " " + options);
   }
 
   /// Packs a model, and returns the copy's description, hashes and head map.
   std::string packed(const std::string& model) const {
     std::filesystem::remove_all(folder_ / "packed");
-    return expect(
-        0, "oasis-convert pack --quiet --precision fp32 " + model + " packed && cat packed/*.yaml");
+    return expect(0, test::forked("oasis-convert pack --quiet --precision fp32 ") + model +
+                         " packed && cat packed/*.yaml");
   }
 
   void expect_model_of_step_2(const std::string& options,
@@ -47,7 +50,7 @@ class SavedRuns : public TrainProgram {
 
   /// Upscales a small clip with `model`, and returns the output as Y4M.
   std::string upscaled(const std::string& model, const std::string& variables = "") const {
-    expect(0, variables + infer("frames.y4m --overwrite --model " + model));
+    expect(0, variables + test::forked(infer("frames.y4m --overwrite --model " + model)));
     return test::read_file(folder_ / "frames.y4m");
   }
 

@@ -24,7 +24,9 @@
 #include "data/packed_samples.h"
 #include "model/oasis/oasis_model.h"
 #include "support/file_steps.h"
+#include "support/forked.h"
 #include "support/paths.h"
+#include "support/programs.h"
 #include "support/waiting.h"
 #include "tiny_training.h"
 #include "train/run/checkpoint_folder.h"
@@ -57,15 +59,8 @@ class TrainProgram : public ::testing::Test {
 
   /// Starts the program on the output folder `output`; standard error goes to `output` + ".log".
   pid_t start(const std::string& output, const Arguments& more, const Variables& variables = {}) {
-    Arguments arguments = {"oasis-train",
-                           "--config",
-                           (folder_ / "config.yaml").string(),
-                           "--set",
-                           "output=" + (folder_ / output).string(),
-                           "--threads",
-                           "1",
-                           "--quiet"};
-    arguments.insert(arguments.end(), more.begin(), more.end());
+    Arguments arguments = options(output, more);
+    arguments.insert(arguments.begin(), "oasis-train");
     std::vector<char*> raw;
     for (std::string& argument : arguments) raw.push_back(argument.data());
     raw.push_back(nullptr);
@@ -95,7 +90,10 @@ class TrainProgram : public ::testing::Test {
     return test::exit_status(process);
   }
   int run(const std::string& output, const Arguments& more) {
-    return wait_for(start(output, more));
+    std::string command = "exec " + test::forked("oasis-train");
+    for (const std::string& word : options(output, more)) command += " " + test::shell_word(word);
+    return test::exit_status(
+        test::start_shell(command + " 2>>" + test::shell_word(log_path(output, {}))));
   }
 
   std::vector<std::int64_t> checkpoints(const std::string& output) const {
@@ -169,6 +167,15 @@ class TrainProgram : public ::testing::Test {
   std::filesystem::path folder_;
 
  private:
+  Arguments options(const std::string& output, const Arguments& more) const {
+    Arguments arguments = {"--config",  (folder_ / "config.yaml").string(),
+                           "--set",     "output=" + (folder_ / output).string(),
+                           "--threads", "1",
+                           "--quiet"};
+    arguments.insert(arguments.end(), more.begin(), more.end());
+    return arguments;
+  }
+
   static std::string contents(const std::filesystem::path& path) {
     std::ifstream stream(path, std::ios::binary);
     return {std::istreambuf_iterator<char>(stream), {}};

@@ -9,6 +9,7 @@
 #include "catalogue/saved_runs.h"
 #include "model/oasis/oasis_model.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::train {
@@ -31,7 +32,9 @@ class WrittenSettings : public test::FolderTest {
   }
 
   void succeeds(const std::string& command) const {
-    EXPECT_EQ(shell(command), 0) << command << '\n' << said();
+    EXPECT_EQ(shell(command.starts_with("oasis-") ? test::forked(command) : command), 0)
+        << command << '\n'
+        << said();
   }
 
   /// Copies a program to where it finds this test's own configs/, and returns its path.

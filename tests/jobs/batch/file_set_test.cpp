@@ -17,6 +17,7 @@
 #include "oasis/media/video_reader.h"
 #include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/waiting.h"
 
 // Runs oasis-infer on folders of videos and photos.
@@ -42,7 +43,7 @@ class FileSet : public test::FolderTest {
   }
 
   int run(const std::string& arguments) const {
-    return shell(command(arguments) + " >/dev/null 2>log");
+    return shell(test::forked("oasis-infer " + arguments + " --model bicubic >/dev/null 2>log"));
   }
 
   /// Runs the program, expects exit code `code`, and returns the number of files in each final

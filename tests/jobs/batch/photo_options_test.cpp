@@ -9,6 +9,7 @@
 #include "media/image/image_header.h"
 #include "media/image/photo_writer.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 
 namespace oasis::jobs {
 namespace {
@@ -27,7 +28,7 @@ class PhotoOptions : public test::FolderTest {
   }
 
   int upscale(const std::string& arguments) const {
-    return shell("oasis-infer --model bicubic --overwrite " + arguments);
+    return shell(test::forked("oasis-infer --model bicubic --overwrite ") + arguments);
   }
 
   static std::string bytes_of(std::size_t value, int count) {

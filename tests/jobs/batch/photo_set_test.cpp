@@ -19,6 +19,7 @@
 #include "media/image/photo_writer.h"
 #include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/waiting.h"
 
 namespace oasis::jobs {
@@ -50,7 +51,7 @@ class PhotoSet : public test::FolderTest {
 
   /// Runs the program in the test's folder.
   int run(const std::string& arguments) const {
-    return shell("oasis-infer " + arguments + " --model bicubic >/dev/null 2>log");
+    return shell(test::forked("oasis-infer ") + arguments + " --model bicubic >/dev/null 2>log");
   }
 
   std::string log() const { return read_file(folder_ / "log"); }

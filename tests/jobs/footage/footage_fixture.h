@@ -7,6 +7,7 @@
 #include <string>
 
 #include "support/folder_test.h"
+#include "support/forked.h"
 
 namespace oasis::jobs {
 
@@ -16,7 +17,7 @@ class FootageTest : public test::FolderTest {
   static inline const std::string kInfer = "oasis-infer --offline --threads 1 --model bicubic ";
   static inline const std::string kFfmpeg = "ffmpeg -nostdin -v error -y ";
 
-  int infer(const std::string& arguments) const { return shell(kInfer + arguments); }
+  int infer(const std::string& arguments) const { return shell(test::forked(kInfer + arguments)); }
 
   /// Returns the output of a command, which must succeed.
   std::string output_of(const std::string& command) const {
@@ -28,9 +29,9 @@ class FootageTest : public test::FolderTest {
   /// Returns one ffprobe entry of the first video (`kind` "v") or audio ("a") stream.
   std::string stream_entry(const std::string& file, const std::string& entry,
                            const std::string& kind = "v") const {
-    const std::string text =
-        output_of("ffprobe -v quiet -count_packets -of default=nw=1:nk=1 -select_streams " + kind +
-                  ":0 -show_entries stream=" + entry + " " + file);
+    const std::string text = output_of(
+        test::forked("ffprobe -v quiet -count_packets -of default=nw=1:nk=1 -select_streams ") +
+        kind + ":0 -show_entries stream=" + entry + " " + file);
     return text.substr(0, text.find('\n'));
   }
 
@@ -40,8 +41,8 @@ class FootageTest : public test::FolderTest {
 
   /// Returns one line with a hash for each frame. `options` are output options of ffmpeg.
   std::string frame_hashes(const std::string& file, const std::string& options = "") const {
-    return output_of(kFfmpeg + "-i " + file + " -an -fps_mode passthrough " + options +
-                     " -f framemd5 - | grep -v '^#' | cut -d, -f5-");
+    return output_of(test::forked(kFfmpeg) + "-i " + file + " -an -fps_mode passthrough " +
+                     options + " -f framemd5 - | grep -v '^#' | cut -d, -f5-");
   }
 
   /// Writes 12 s of 10 fps video with audio, which has no new frame between 1 s and 8 s.

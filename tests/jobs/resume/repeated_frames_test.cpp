@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "support/folder_test.h"
+#include "support/forked.h"
 
 namespace oasis::jobs {
 namespace {
@@ -21,12 +22,13 @@ class StandingSlides : public test::FolderTest {
   }
 
   int upscale(const std::string& arguments) const {
-    return shell("oasis-infer --offline --threads 1 --precision fp32 --codec ffv1 in.mkv " +
-                 arguments);
+    return shell(
+        test::forked("oasis-infer --offline --threads 1 --precision fp32 --codec ffv1 in.mkv ") +
+        arguments);
   }
 
   std::vector<std::string> frame_hashes(const std::string& video) const {
-    EXPECT_EQ(shell("ffmpeg -v error -i " + video + " -f framemd5 -"), 0) << said();
+    EXPECT_EQ(shell(test::forked("ffmpeg -v error -i ") + video + " -f framemd5 -"), 0) << said();
     std::vector<std::string> hashes;
     std::istringstream lines(said());
     for (std::string line; std::getline(lines, line);) {

@@ -15,6 +15,7 @@
 
 #include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/paths.h"
 #include "support/waiting.h"
 
@@ -49,12 +50,13 @@ TEST(VideoParts, BeginAtCutsWhereThereAreAny) {
 class FilmProgram : public test::FolderTest {
  protected:
   int run(const std::string& arguments) const {
-    return shell(test::bin_dir() + "/oasis-infer " + arguments);
+    return shell(test::forked("oasis-infer ") + arguments);
   }
 
   /// Returns the hashes and timestamps of all streams in a file.
   std::string content(const std::string& name) const {
-    EXPECT_EQ(shell("ffmpeg -v error -i " + name + " -map 0 -c:s copy -f framehash -"), 0);
+    EXPECT_EQ(
+        shell(test::forked("ffmpeg -v error -i ") + name + " -map 0 -c:s copy -f framehash -"), 0);
     return said();
   }
 };

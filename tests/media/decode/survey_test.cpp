@@ -6,6 +6,7 @@
 
 #include "../media_fixture.h"
 #include "support/files.h"
+#include "support/forked.h"
 
 namespace oasis::media {
 namespace {
@@ -42,10 +43,10 @@ class SurveyTest : public MediaTest {
   static std::vector<double> audible(const std::string& path) {
     constexpr double kRate = 4000;
     const double video = std::stod(probe(path, "packet=pts_time", "-select_streams v:0"));
-    const std::string sound = run(fmt::format(
+    const std::string sound = run(test::forked(fmt::format(
         "ffmpeg -nostdin -v error -xerror -copyts -i {} -map 0:a:0 -af 'pan=mono|c0=c0+c1+c2,"
         "aresample=4000:async=1:first_pts=0' -f s8 -",
-        path));
+        path)));
     std::vector<double> edges;
     for (std::size_t i = 0; i < sound.size(); ++i) {
       if (std::abs(static_cast<signed char>(sound[i])) < 4) continue;

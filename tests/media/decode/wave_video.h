@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "../media_fixture.h"
+#include "support/forked.h"
 
 namespace oasis::media {
 
@@ -120,14 +121,14 @@ class WaveVideoTest : public MediaTest {
     const std::string flags =
         flag < 0 ? "" : fmt::format(",setfield={} -flags +ildct+ilme", flag == 1 ? "tff" : "bff");
     const char* output = codec == "libx264" ? "-crf 8 -f h264" : "-q:v 2 -f mpeg2video";
-    std::string stream =
-        run(fmt::format("ffmpeg -nostdin -v error -f lavfi -i "
-                        "\"nullsrc=s=96x2:r={}/{},trim=end_frame={},format=gray,"
-                        "geq='128+100*cos(2*PI*(X/{}-(T+{})/{}))'\" -vf "
-                        "scale=96:64,format=yuv420p{}{} -c:v {} -g 12 "
-                        "-bf 0 {} -",
-                        film ? 24000 : rate.num * (fields ? 2 : 1), film ? 1001 : rate.den, moments,
-                        kWavelength, start, kPeriod, weave, flags, codec, output));
+    std::string stream = run(test::forked(
+        fmt::format("ffmpeg -nostdin -v error -f lavfi -i "
+                    "\"nullsrc=s=96x2:r={}/{},trim=end_frame={},format=gray,"
+                    "geq='128+100*cos(2*PI*(X/{}-(T+{})/{}))'\" -vf "
+                    "scale=96:64,format=yuv420p{}{} -c:v {} -g 12 "
+                    "-bf 0 {} -",
+                    film ? 24000 : rate.num * (fields ? 2 : 1), film ? 1001 : rate.den, moments,
+                    kWavelength, start, kPeriod, weave, flags, codec, output)));
     if (structure == soft_pulldown) flag_pulldown(stream);
     return stream;
   }

@@ -4,6 +4,7 @@
 
 #include "../media_fixture.h"
 #include "media/stored_bytes.h"
+#include "support/forked.h"
 
 namespace oasis::media {
 namespace {
@@ -59,7 +60,7 @@ class SpatialVideo : public MediaTest {
     }
     writer->finish();
     warnings_ = writer->warnings();
-    return out == "frames" ? "" : run("ffprobe -v error -show_streams " + at(out));
+    return out == "frames" ? "" : run(test::forked("ffprobe -v error -show_streams ") + at(out));
   }
 
   std::vector<std::string> warnings_;
@@ -85,7 +86,8 @@ TEST_F(SpatialVideo, KeepsTheStereoPackingOfABitstream) {
     }
     upscaled(in, "a.mov");  // MOV keeps the stereo packing only in the bitstream.
     EXPECT_THAT(warnings_, IsEmpty());
-    EXPECT_THAT(run("ffprobe -v error -show_frames " + at("a.mov")), HasSubstr("Stereo 3D"));
+    EXPECT_THAT(run(test::forked("ffprobe -v error -show_frames ") + at("a.mov")),
+                HasSubstr("Stereo 3D"));
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include "../media_fixture.h"
 #include "support/files.h"
+#include "support/forked.h"
 
 // Tests how a source's other streams, cover art, captions and metadata are copied.
 
@@ -25,7 +26,7 @@ class StreamCopierTest : public MediaTest {
   /// Returns the time from the first frame until the audio becomes loud, in seconds.
   static double onset(const std::string& path) {
     const std::string text =
-        run("ffmpeg -nostdin -v error -copyts -i " + path +
+        run(test::forked("ffmpeg -nostdin -v error -copyts -i ") + path +
             " -map 0:a:0 -af silencedetect=n=-20dB:d=0.2,ametadata=print:key=lavfi.silence_end"
             ":file=- -f null -");
     const std::string key = "silence_end=";
@@ -91,7 +92,7 @@ TEST_F(StreamCopierTest, TextBecomesTheContainersOwn) {
                                 "2\n00:00:00,700 --> 00:00:00,900\nBye\n";
   const std::string source = std::string(kPicture) + "-i " + at("s.srt") + " -c:v mpeg4 -c:s ";
   const auto text = [](const std::string& path) {
-    return run("ffmpeg -nostdin -v error -i " + path + " -map 0:s:0 -f srt -");
+    return run(test::forked("ffmpeg -nostdin -v error -i ") + path + " -map 0:s:0 -f srt -");
   };
   for (const std::string& in : {make("a.mkv", source + "srt"), make("a.mp4", source + "mov_text"),
                                 make("b.mkv", source + "ass")}) {
@@ -135,7 +136,8 @@ TEST_F(StreamCopierTest, CoverPicturesStayCovers) {
       make("a.mkv", std::string(kPicture) + "-c:v mpeg4 -attach " + cover +
                         " -metadata:s:t mimetype=image/jpeg -metadata:s:t filename=cover.jpg")};
   const auto av_frame = [](const std::string& path) {
-    return run("ffmpeg -nostdin -v error -i " + path + " -map 0:v:1 -c copy -f md5 -");
+    return run(test::forked("ffmpeg -nostdin -v error -i ") + path +
+               " -map 0:v:1 -c copy -f md5 -");
   };
   for (const std::string& in : inputs) {
     for (const std::string& out : {at("out.mp4"), at("out.mkv")}) {

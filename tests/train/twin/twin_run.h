@@ -19,6 +19,7 @@
 #include "checkpoint/safetensors.h"
 #include "data/packed_samples.h"
 #include "model/oasis/oasis_model.h"
+#include "support/forked.h"
 #include "support/paths.h"
 #include "support/programs.h"
 #include "train/run/training_log.h"
@@ -37,7 +38,7 @@ class TwinRun {
     make_start();
     make_samples();
     write_config();
-    run("oasis-train --config twin.yaml --device cpu --threads 1 " + options);
+    run(test::forked("oasis-train --config twin.yaml --device cpu --threads 1 ") + options);
     curves_ = read_curves(folder_ / "run");
   }
 
@@ -60,10 +61,10 @@ class TwinRun {
   /// Returns the distance of the final weights ("raw" or "ema") from PyTorch's, divided by the norm
   /// of PyTorch's update.
   double weight_error(const std::string& kind) const {
-    run(
+    run(test::forked(
         fmt::format("oasis-convert export --to diffusers --model ./run/model --weights {0} "
                     "--precision fp32 --out {0}.safetensors",
-                    kind));
+                    kind)));
     checkpoint::StateDict trained = checkpoint::load_safetensors(folder_ / (kind + ".safetensors"));
     trained.merge(checkpoint::load_safetensors(
         folder_ / fmt::format("run/model/projector{}.safetensors", kind == "ema" ? "_ema" : "")));
@@ -106,9 +107,9 @@ class TwinRun {
 
   void make_start() const {
     for (const char* file : {"dit", "vae"}) write_weights(file);
-    run(fmt::format(
+    run(test::forked(fmt::format(
         "oasis-convert wan --dit dit.safetensors --vae vae.safetensors --heads {} start",
-        setup_.at("heads").at(0).size()));
+        setup_.at("heads").at(0).size())));
     for (const char* file : {"projector", "empty_prompt"}) write_weights(file, "start/");
     model::ModelDescription about = model::read_model_description(folder_ / "start");
     about.prompt = "t5_empty";
