@@ -186,5 +186,52 @@ TEST_P(Validated, TheOptionsOfItsReleaseRemain) {
 INSTANTIATE_TEST_SUITE_P(, Validated, testing::Values("09519b27"),
                          [](const auto& version) { return version.param; });
 
+class Reproduced : public Unfinished {};
+
+TEST_P(Reproduced, TheScriptContinuesInStage2) {
+  const std::string stage1 = read_file("runs/mini-stage1/log.csv");
+  ASSERT_EQ(shell(fmt::format("grep -rl FOLDER runs | xargs -r sed -i \"s#FOLDER#$PWD#g\" && "
+                              "OMP_NUM_THREADS=1 OASIS_BIN_DIR={} {}/scripts/reproduce mini videos "
+                              "--device cpu $(cat settings.txt)",
+                              test::bin_dir(), test::source_dir())),
+            0)
+      << said();
+  EXPECT_THAT(said(), testing::HasSubstr("resuming from step 2"));
+  EXPECT_EQ(read_file("runs/mini-stage1/log.csv"), stage1);
+  expect_losses_of_4_steps(folder_ / "runs/mini-stage2/log.csv", folder_ / "stage2.csv");
+}
+
+TEST_P(Reproduced, MarksWithoutAModelMatchBothRequestsButNoCopy) {
+  const std::string batch = "oasis-infer clips upscaled --offline --device cpu";
+  EXPECT_EQ(shell(batch), 6) << said();
+  set_times(folder_ / "clips");
+  for (const char* model : {"", " --model auto"}) {
+    EXPECT_EQ(shell(batch + model), 0) << said();
+    EXPECT_THAT(said(), testing::ContainsRegex("done before +2"));
+  }
+}
+
+TEST_P(Reproduced, StatisticsOfVideosAreKeptAndThoseOfFoldersAreNot) {
+  const std::string list = read_file("routing/videos.txt");
+  ASSERT_EQ(shell("oasis-route --model base --videos routed --frames 5 --out routing --device cpu "
+                  "--precision fp32"),
+            0)
+      << said();
+  EXPECT_THAT(said(), testing::HasSubstr("2 videos (1 from an earlier run"));
+  EXPECT_THAT(read_file("routing/videos.txt"), testing::StartsWith("frames\tsha256:"));
+  EXPECT_THAT(read_file("routing/videos.txt"), testing::EndsWith(list.substr(list.find('\n'))));
+}
+
+TEST_P(Reproduced, TheOptionsOfItsReleaseRemain) {
+  ASSERT_EQ(shell("oasis-train --help && oasis-eval --help && oasis-bench samples --help"), 0);
+  std::istringstream options(read_file(kept("new_options.txt")));
+  for (std::string line; std::getline(options, line);) {
+    EXPECT_THAT(said(), testing::HasSubstr(line.substr(line.rfind(' '))));
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(, Reproduced, testing::Values("b1e93ba6"),
+                         [](const auto& version) { return version.param; });
+
 }  // namespace
 }  // namespace oasis::compat
