@@ -50,14 +50,6 @@ std::string difference(const std::string& key, const std::string& before, const 
 
 }  // namespace
 
-std::uintmax_t clip_bytes(const fs::path& clip) {
-  std::error_code error;
-  if (!fs::is_directory(clip, error)) return fs::file_size(clip, error);
-  std::uintmax_t bytes = 0;
-  for (const auto& frame : fs::directory_iterator(clip, error)) bytes += frame.file_size(error);
-  return bytes;
-}
-
 PackedClips recorded_clips(const fs::path& folder) {
   return read_json(record_of(folder)).value("clips", PackedClips());
 }

@@ -28,11 +28,8 @@ constexpr const char* kReadingSetting = "reading";
 std::optional<std::string> recorded_setting(const std::filesystem::path& folder,
                                             const std::string& key);
 
-/// The clips that samples were cut from: each one's path, and its `clip_bytes` or 0 if unknown.
+/// The clips that samples were cut from: each one's path, and its `total_bytes` or 0 if unknown.
 using PackedClips = std::set<std::pair<std::string, std::uintmax_t>>;
-
-/// The size of a file or a folder of frames. It tells apart clips of the same name.
-std::uintmax_t clip_bytes(const std::filesystem::path& clip);
 
 /// Adds `clips` to the folder's samples.json. Releases up to 0.6.0 recorded none.
 void record_clips(const std::filesystem::path& folder, PackedClips clips);

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <system_error>
 
-#include "core/files/file_hash.h"
+#include "core/files/input_identity.h"
 #include "core/files/write_file.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -52,7 +52,7 @@ std::string clip_key(const ClipPair& pair, const EvaluationOptions& options,
   // Not the version of OASIS: change it only when the same clips get different scores.
   std::string key = "oasis-eval 0.1.0\n";
   for (const fs::path& path : {pair.output, pair.reference, pair.input}) {
-    key += fmt::format("{} {}\n", fs::weakly_canonical(path).string(), file_state(path));
+    key += fmt::format("{} {}\n", fs::weakly_canonical(path).string(), file_stamp(path));
   }
   for (const auto& [what, which] : protocol_lines(options.protocol)) {
     key += fmt::format("{}: {}\n", what, which);

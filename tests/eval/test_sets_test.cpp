@@ -10,7 +10,7 @@
 
 #include "../model/tiny_weights.h"
 #include "core/assumed_cpu_bf16.h"
-#include "core/files/file_hash.h"
+#include "core/files/input_identity.h"
 #include "eval/sets/set_upscaler.h"
 #include "eval_fixture.h"
 #include "media/result_mark.h"
@@ -375,7 +375,7 @@ TEST_F(TestSets, OutputsOfEarlierReleasesAreKeptOnlyWhereTheInputIsStillDownscal
     const auto versions = nlohmann::json::parse(read_file("out/set.json")).at("versions");
     const std::string as_in_0_3 =
         fmt::format("0.1.0\n{}\n{}\n64x64 true {}", versions.at("model").get<std::string>(),
-                    file_state(folder_ / "set/LQ/a"), media::FrameRange().end_frame);
+                    file_stamp(folder_ / "set/LQ/a"), media::FrameRange().end_frame);
     EXPECT_EQ(media::stored_fingerprint(folder_ / "out/set/a.mkv") ==
                   fmt::format("{:016x}", hash_text(as_in_0_3)),
               model == "oasis-tiny");

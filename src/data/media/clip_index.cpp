@@ -14,7 +14,7 @@
 #include <set>
 
 #include "core/clock.h"
-#include "core/files/file_hash.h"
+#include "core/files/input_identity.h"
 #include "core/files/json_file.h"
 #include "core/files/write_file.h"
 #include "core/on_threads.h"
@@ -84,7 +84,7 @@ Found look_up(const fs::path& path, const IndexOptions& options, const Json& set
   };
   if (std::error_code error; !options.shared || !fs::exists(path, error)) return read();
   const std::string key =
-      fmt::format("{} {} {}", fs::canonical(path).string(), file_state(path), settings.dump());
+      fmt::format("{} {} {}", fs::canonical(path).string(), file_stamp(path), settings.dump());
   const auto shared = find_shared_reading(key);
   Found found = shared ? found_of(Json::parse(*shared)) : read();
   found.clip.path.clear();  // Another run may name the clip differently.
@@ -197,13 +197,9 @@ std::optional<ClipProblem> find_mismatch(const Clip& hq, const Clip& lq, std::in
 
 // A short folder is known by its own time of change, which spares a request for each frame.
 std::string cache_key(const FoundClip& clip) {
-  if (clip.kind != FoundClip::Kind::frames) return file_key(clip.path);
-  if (clip.images == 0 || clip.images > kShortSequence) {
-    return fmt::format("{} {}", clip.path.string(), file_state(clip.path));
-  }
-  std::error_code error;
-  return fmt::format("{} {} {}", clip.path.string(), clip.images,
-                     fs::last_write_time(clip.path, error).time_since_epoch().count());
+  const bool is_short =
+      clip.kind == FoundClip::Kind::frames && clip.images > 0 && clip.images <= kShortSequence;
+  return is_short ? shallow_folder_key(clip.path, clip.images) : file_key(clip.path);
 }
 
 /// A clip of a dataset, with the cache keys of it and of its LQ partner, if that is used.

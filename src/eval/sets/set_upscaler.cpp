@@ -7,7 +7,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "core/files/file_hash.h"
+#include "core/files/input_identity.h"
 #include "core/interrupt.h"
 #include "core/progress.h"
 #include "eval/clip_evaluation.h"
@@ -171,7 +171,7 @@ bool SetUpscaler::runs_at_full_size(const ClipSizes& sizes) const {
 std::string SetUpscaler::mark_of(const ClipPair& clip, const ClipSizes& sizes) const {
   // 0.1.0 is not the version of OASIS: change it only to invalidate the clips of earlier runs.
   std::string facts = fmt::format(
-      "0.1.0\n{}\n{}\n{}x{} {} {}", identity_, file_state(clip.input), sizes.output.width,
+      "0.1.0\n{}\n{}\n{}x{} {} {}", identity_, file_stamp(clip.input), sizes.output.width,
       sizes.output.height, stream_options(evaluation_).take_bt601, evaluation_.frames.end_frame);
   if (const int matrix = shared_matrix(clip, stream_options(evaluation_)); matrix != 0) {
     facts += fmt::format(" matrix {}", matrix);

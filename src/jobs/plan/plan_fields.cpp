@@ -5,7 +5,7 @@
 #include <charconv>
 #include <vector>
 
-#include "core/files/file_hash.h"
+#include "core/files/input_identity.h"
 #include "jobs/resume/begun_models.h"
 #include "jobs/resume/released_fingerprints.h"
 #include "media/encode/codec_name.h"
@@ -83,7 +83,7 @@ const std::vector<PlanField>& plan_fields() {
      .requested = [](Asked a) { return a.input.filename().string(); },
      .resolved = [](Asked a, Planned) { return std::filesystem::absolute(a.input).string(); }},
     {.key = "state of the input", .affects = kOfOutput | kOfStudent,
-     .requested = [](Asked a) { return file_state(a.input); }},
+     .requested = [](Asked a) { return file_stamp(a.input); }},
     {.key = "source size",
      .resolved = [](Asked, Planned p) { return size_text({p.source.width, p.source.height}); }},
     {.key = "range", .affects = kOfVideo | kOfStudent,

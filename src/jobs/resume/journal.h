@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "core/files/file_hash.h"
+#include "core/files/input_identity.h"
 
 namespace oasis::jobs {
 
@@ -61,8 +61,5 @@ class Journal {
   Facts settled_;
   bool continues_;
 };
-
-/// `file_state` gives the journal entry that detects whether an input has been modified.
-using oasis::file_state;
 
 }  // namespace oasis::jobs

@@ -47,7 +47,7 @@ void complete_journal(const fs::path& folder, Journal::Facts& work, Journal::Fac
   if (!work.contains("strength")) {  // written by release b7f2570
     settled.try_emplace("model", "oasis-tiny");
     const fs::path input = work["input"];
-    if (file_state(input, fnv1a) == work[kInputState]) work[kInputState] = file_state(input);
+    if (file_stamp(input, fnv1a) == work[kInputState]) work[kInputState] = file_stamp(input);
   }
   if (work["model"] == "automatic") {  // written by release ec361b7
     const std::string& model = settled["model"];

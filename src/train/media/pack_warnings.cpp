@@ -5,6 +5,7 @@
 #include <set>
 
 #include "checkpoint/safetensors.h"
+#include "core/files/input_identity.h"
 #include "data/media/dataset.h"
 #include "data/media/exclusion.h"
 #include "data/pack_record.h"
@@ -34,7 +35,7 @@ void warn_of_packed_clips(const TrainConfig& config, const data::PackedClips& cl
   if (!config.data.validation.empty()) {
     const auto options = config.dataset(config.data.validation_options);
     for (const auto& clip : data::find_dataset(config.data.validation, options).clips) {
-      validation.emplace(clip.hq.path.filename(), data::clip_bytes(clip.hq.path));
+      validation.emplace(clip.hq.path.filename(), total_bytes(clip.hq.path));
       validation.emplace(clip.hq.path.filename(), 0);
     }
   }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "config/degradation_file.h"
+#include "core/files/input_identity.h"
 #include "core/files/output_claim.h"
 #include "core/interrupt.h"
 #include "core/progress.h"
@@ -130,7 +131,7 @@ data::PackedClips sampled_clips(const TrainConfig& config, std::size_t samples) 
   data::PackedClips sampled;
   for (std::size_t n = 0; n < std::min(samples, clips.size()); ++n) {
     const auto& path = clips[data::clip_of_sample(n, clips.size(), config.seed)].path;
-    sampled.emplace(path, data::clip_bytes(path));
+    sampled.emplace(path, total_bytes(path));
   }
   return sampled;
 }

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "core/files/file_hash.h"
+#include "core/files/input_identity.h"
 #include "support/paths.h"
 
 namespace oasis::jobs {
@@ -108,7 +108,7 @@ TEST(PlanFields, TheDefaultMarkIsAStoredFormat) {
       "chunk: 33\ncolour correction: true \ncrf: -1\nfilters:  1\ninput: sample.mp4\noverlap: 8\n"
       "pictures: 1\nrange: 0:9223372036854775807 0-inf\nstabilised: yes\n"
       "state of the input: {}\nstrength: 1\ntile: 0x0 0x0\n",
-      file_state(kFingerprintedInput));
+      file_stamp(kFingerprintedInput));
   EXPECT_EQ(fingerprint_after(no_change, Product::video).text,
             fmt::format("{:016x}", hash_text(text)));
 }

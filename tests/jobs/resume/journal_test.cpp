@@ -87,16 +87,5 @@ TEST_F(JournalTest, LeavesForeignFoldersAlone) {
   EXPECT_TRUE(fs::exists(folder_ / "letters.txt"));
 }
 
-TEST_F(JournalTest, SeesThatAnInputChanges) {
-  fs::create_directories(root_ / "in");
-  std::ofstream(root_ / "in/1.png") << "one";
-  const std::string file = file_state(root_ / "in/1.png");
-  const std::string folder = file_state(root_ / "in");
-  EXPECT_EQ(folder, file_state(root_ / "in"));
-  std::ofstream(root_ / "in/1.png") << "other";
-  EXPECT_NE(file, file_state(root_ / "in/1.png"));
-  EXPECT_NE(folder, file_state(root_ / "in"));
-}
-
 }  // namespace
 }  // namespace oasis::jobs

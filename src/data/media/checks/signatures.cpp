@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "core/clock.h"
-#include "core/files/file_hash.h"
+#include "core/files/input_identity.h"
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/on_threads.h"

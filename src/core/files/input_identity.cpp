@@ -1,0 +1,115 @@
+#include "core/files/input_identity.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <set>
+#include <system_error>
+#include <utility>
+
+#include "core/files/sha256.h"
+#include "core/interrupt.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+
+namespace oasis {
+namespace fs = std::filesystem;
+namespace {
+
+constexpr std::size_t kShortHashDigits = 16;
+
+auto modification_time(const fs::path& path) {
+  std::error_code error;
+  return fs::last_write_time(path, error).time_since_epoch().count();
+}
+
+std::string size_and_time(const fs::path& path) {
+  std::error_code error;
+  return fmt::format("{}@{}", fs::file_size(path, error), modification_time(path));
+}
+
+std::string content_hash(const fs::path& path, InputIdentity::Filter filter) try {
+  if (total_bytes(path) > 1'000'000'000) log::info("hashing {}", path.string());
+  if (!fs::is_directory(path)) return file_hash(path, throw_if_interrupted);
+  Sha256 hash;
+  for (const fs::path& file : std::set<fs::path>(fs::directory_iterator(path), {})) {
+    if (!fs::is_regular_file(file) || !filter(file)) continue;
+    hash.add(file.filename().string()).add("/").add(file_hash(file, throw_if_interrupted));
+  }
+  return hash.finish();
+} catch (const std::exception& error) {
+  throw_if_interrupted();
+  log::debug("{}", error.what());  // The decoder reports an unreadable input.
+  return {};
+}
+
+}  // namespace
+
+std::string file_stamp(const fs::path& path, std::size_t (*hash)(const std::string&)) {
+  std::error_code error;
+  if (!fs::is_directory(path, error)) return size_and_time(path);
+  std::set<std::string> lines;
+  for (const auto& entry : fs::directory_iterator(path, error)) {
+    lines.insert(entry.path().filename().string() + " " + size_and_time(entry.path()));
+  }
+  const std::string text = fmt::format("{}", fmt::join(lines, "\n"));
+  return fmt::format("{} files, {:016x}", lines.size(), hash(text));
+}
+
+std::string file_key(const fs::path& path) {
+  std::error_code error;
+  const auto size = fs::file_size(path, error);
+  if (!error) return fmt::format("{} {} {}", path.string(), size, modification_time(path));
+  return fs::is_directory(path, error) ? path.string() + " " + file_stamp(path) : path.string();
+}
+
+std::string shallow_folder_key(const fs::path& folder, std::int64_t files) {
+  return fmt::format("{} {} {}", folder.string(), files, modification_time(folder));
+}
+
+std::uintmax_t total_bytes(const fs::path& path) {
+  std::error_code error;
+  if (const auto size = fs::file_size(path, error); !error) return size;
+  std::uintmax_t bytes = 0;
+  for (const auto& entry : fs::directory_iterator(path, error)) {
+    if (const auto size = entry.file_size(error); !error) bytes += size;
+  }
+  return bytes;
+}
+
+std::string short_hash(const std::string& text) {
+  const std::string hash = Sha256().add(text).finish();
+  return hash.substr(hash.find(':') + 1, kShortHashDigits);
+}
+
+InputIdentity::InputIdentity(fs::path path, Filter filter, bool hashes)
+    : path_(std::move(path)), filter_(filter) {
+  if (!hashes) known_->content.emplace();
+}
+
+const std::string& InputIdentity::stamp() const {
+  if (known_->stamp.empty()) known_->stamp = file_stamp(path_);
+  return known_->stamp;
+}
+
+const std::string& InputIdentity::content() const {
+  stamp();  // Taken first, so that a write during hashing invalidates the stamp.
+  std::optional<std::string>& content = known_->content;
+  return content ? *content : content.emplace(content_hash(path_, filter_));
+}
+
+std::string InputIdentity::record(const std::string& name) const {
+  return fmt::format("{}/{}", short_hash(name + "/" + stamp()), content());
+}
+
+bool InputIdentity::has_stamp(const std::string& stored, const std::string& name) const {
+  return stored.starts_with(short_hash(name + "/" + stamp()));
+}
+
+bool InputIdentity::matches(const std::string& stored, const std::string& name) const {
+  if (has_stamp(stored, name)) return true;
+  const std::string hash = stored.substr(stored.find('/') + 1);
+  return !hash.empty() && hash == content();
+}
+
+}  // namespace oasis
