@@ -107,7 +107,7 @@ struct ClipIndex : DatasetNotes {
 
 /// Indexes a dataset (`find_dataset`). Every frame is decoded once, for its count and the scene
 /// cuts, except in short folders of frames, and progress is shown. `cache` is a JSON file that
-/// keeps what was found, after an interruption too; files of the same size and time of change are
+/// keeps what was found, after an interruption too; sound files with the same stamp are
 /// not looked at again. Damaged files and mismatched pairs are listed as problems, never fatal.
 /// Signatures are kept beside `cache`. Throws as `read_checked_dataset`.
 ClipIndex index_clips(const std::filesystem::path& source, const IndexOptions& options,

@@ -51,6 +51,7 @@ struct DatasetOptions {
   std::vector<std::string> exclude = {};  ///< names, paths or lists of clips to leave out
   ContentCheck check = ContentCheck::sample;
   Reading reading = Reading::checked;
+  bool reopen = false;  ///< Indexing also opens the clips that an index already lists as sound.
 
   ContentCheck content_check() const {
     return reading != Reading::by_names ? check : ContentCheck::off;

@@ -69,6 +69,7 @@ int check_data(const train::TrainConfig& config, const JsonOutput& output) {
   train::TrainConfig thorough = config;
   thorough.data.train_options.check = thorough.data.validation_options.check =
       data::ContentCheck::all;
+  thorough.data.train_options.reopen = true;
   // As in training, packed samples take the place of all other clips.
   const std::size_t packed =
       data::packed_shards(config.data.train).empty() ? 0 : train::make_source(config)->epoch_size();

@@ -1,6 +1,7 @@
 #include "data/clip_index.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -16,6 +17,7 @@
 #include "core/clock.h"
 #include "core/files/input_identity.h"
 #include "core/files/json_file.h"
+#include "core/files/utf8_name.h"
 #include "core/files/write_file.h"
 #include "core/on_threads.h"
 #include "core/progress.h"
@@ -36,8 +38,7 @@ using Json = nlohmann::json;
 // What is known of files, by their keys.
 using Known = std::map<std::string, Found>;
 
-Found found_of(const Json& item) {
-  const std::string file = item.at("path");
+Found found_of(const Json& item, const fs::path& file) {
   Found found{{file, item.at("width"), item.at("height"), item.at("frames"), item.at("still"),
                item.at("cuts").get<std::vector<std::int64_t>>()},
               std::nullopt};
@@ -50,16 +51,13 @@ Found found_of(const Json& item) {
   if (item.contains("matrix")) {
     found.matrix = MatrixTag{item.at("matrix"), item.at("matrix_guessed")};
   }
-  if (item.contains("problem")) {
-    found.problem = {file, item.at("problem").get<ClipProblem::Kind>(), item.at("detail")};
-  }
   return found;
 }
 
 Json item_of(const std::string& key, const Found& found) {
   const auto& [clip, problem, tag] = found;
   Json item = {{"key", key},
-               {"path", clip.path.string()},
+               {"path", utf8_name(clip.path)},
                {"width", clip.width},
                {"height", clip.height},
                {"frames", clip.frames},
@@ -73,7 +71,6 @@ Json item_of(const std::string& key, const Found& found) {
     item["key_frames"].push_back({number, pts, position});
   }
   if (tag) item.update({{"matrix", tag->matrix}, {"matrix_guessed", tag->guessed}});
-  if (problem) item.update({{"problem", problem->kind}, {"detail", problem->detail}});
   return item;
 }
 
@@ -82,31 +79,35 @@ Found look_up(const fs::path& path, const IndexOptions& options, const Json& set
   const auto read = [&] {
     return look_at(path, options.pass_hdr, options.dataset.layout != Layout::files);
   };
-  if (std::error_code error; !options.shared || !fs::exists(path, error)) return read();
+  if (!options.shared || ::access(path.c_str(), R_OK) != 0) return read();
   const std::string key =
       fmt::format("{} {} {}", fs::canonical(path).string(), file_stamp(path), settings.dump());
-  const auto shared = find_shared_reading(key);
-  Found found = shared ? found_of(Json::parse(*shared)) : read();
-  found.clip.path.clear();  // Another run may name the clip differently.
-  if (!shared && !found.problem) share_reading(key, item_of("", found).dump());
-  found.clip.path = path;
+  if (const auto shared = find_shared_reading(key)) {
+    Found found = found_of(Json::parse(*shared), path);
+    if (!options.dataset.reopen || still_opens(found.clip)) return found;
+  }
+  Found found = read();
+  if (!found.problem) share_reading(key, item_of("", found).dump());
   return found;
 }
 
-// What an earlier run has found; a cache that cannot be read counts as empty.
-Known read_cache(const fs::path& path, const Json& settings) {
+// The sound ones among `files` that an earlier run has read. An unreadable cache counts as empty.
+Known read_cache(const fs::path& path, const Json& settings,
+                 const std::map<std::string, fs::path>& files) {
   Known known;
   if (std::error_code error; !fs::exists(path, error)) return known;
   try {
     const Json json = read_json<Json>(path);
     if (json.at("settings") != settings) return known;
     for (const Json& item : json.at("clips")) {
+      const auto file = files.find(item.at("key").get<std::string>());
+      if (file == files.end() || item.contains("problem")) continue;
       // Of older caches photos, which may be cut, and films are looked at again.
-      const bool is_film = item.at("frames") >= kFilmFrames && !item.contains("problem");
+      const bool is_film = item.at("frames") >= kFilmFrames;
       if (item.at("still") ? !item.contains("whole") : is_film && !item.contains("key_frames")) {
         continue;
       }
-      known.emplace(item.at("key"), found_of(item));
+      known.emplace(file->first, found_of(item, file->second));
     }
   } catch (const std::exception&) {
     log::warn("{}: the index cannot be read; rebuilding it", path.string());
@@ -118,7 +119,8 @@ Known read_cache(const fs::path& path, const Json& settings) {
 void write_cache(const fs::path& path, const Json& settings, const Known& known) {
   Json clips = Json::array();
   for (const auto& [key, found] : known) {
-    if (key == found.clip.path.string()) continue;  // whether it changes cannot be seen
+    if (found.problem) continue;  // A repair may leave the stamp as it is.
+    if (key == utf8_name(found.clip.path)) continue;  // whether it changes cannot be seen
     clips.push_back(item_of(key, found));
   }
   try {
@@ -126,6 +128,16 @@ void write_cache(const fs::path& path, const Json& settings, const Known& known)
   } catch (const Error& error) {
     log::warn("cannot save the clip index: {}", error.what());
   }
+}
+
+/// Forgets the clips that can no longer be opened, and returns whether there were any.
+bool forget_unopenable(Known& known, int threads) {
+  std::vector<Found*> all;
+  for (auto& entry : known) all.push_back(&entry.second);
+  on_threads(threads, all.size(), [&](std::size_t i, std::size_t) {
+    if (!still_opens(all[i]->clip)) all[i]->problem.emplace();
+  });
+  return std::erase_if(known, [](const auto& entry) { return entry.second.problem; }) > 0;
 }
 
 // Looks at files, given with their keys, and adds what it finds to `known`, which is kept in
@@ -137,6 +149,8 @@ void look_at_all(const std::vector<std::pair<std::string, fs::path>>& files,
   auto kept = start;
   double pause = 60;  // seconds until the cache is written again
   std::int64_t done = 0;
+  // All ranks read the failed clips again, and must not rewrite the cache for that.
+  bool changed = !fs::exists(cache);
   std::mutex mutex;
   Progress progress("indexing", "clips", std::ssize(files));
   std::exception_ptr failure;
@@ -144,9 +158,10 @@ void look_at_all(const std::vector<std::pair<std::string, fs::path>>& files,
     on_threads(options.threads, files.size(), [&](std::size_t i, std::size_t) {
       Found found = look_up(files[i].second, options, settings);
       const std::lock_guard lock(mutex);
+      changed |= !found.problem;
       known.insert_or_assign(files[i].first, std::move(found));
       progress.update(++done);
-      if (seconds_since(kept) < pause) return;
+      if (!changed || seconds_since(kept) < pause) return;
       // A process that is killed loses a minute's work, or little of a long one's.
       const auto begin = std::chrono::steady_clock::now();
       write_cache(cache, settings, known);
@@ -157,7 +172,7 @@ void look_at_all(const std::vector<std::pair<std::string, fs::path>>& files,
     failure = std::current_exception();
   }
   if (seconds_since(start) > 1) progress.finish();
-  write_cache(cache, settings, known);
+  if (changed) write_cache(cache, settings, known);
   if (failure) std::rethrow_exception(failure);
 }
 
@@ -199,7 +214,7 @@ std::optional<ClipProblem> find_mismatch(const Clip& hq, const Clip& lq, std::in
 std::string cache_key(const FoundClip& clip) {
   const bool is_short =
       clip.kind == FoundClip::Kind::frames && clip.images > 0 && clip.images <= kShortSequence;
-  return is_short ? shallow_folder_key(clip.path, clip.images) : file_key(clip.path);
+  return utf8_name(is_short ? shallow_folder_key(clip.path, clip.images) : file_key(clip.path));
 }
 
 /// A clip of a dataset, with the cache keys of it and of its LQ partner, if that is used.
@@ -330,8 +345,11 @@ ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const
   static_cast<DatasetNotes&>(index) = dataset;
   Json settings = {{"format", 2}, {"pass_hdr", options.pass_hdr}};
   if (options.dataset.layout != Layout::files) settings["deinterlace"] = true;
-  Known known = read_cache(cache, settings);
-  std::erase_if(known, [&](const auto& entry) { return unknown.erase(entry.first) == 0; });
+  Known known = read_cache(cache, settings, unknown);
+  if (options.dataset.reopen && forget_unopenable(known, options.threads)) {
+    write_cache(cache, settings, known);
+  }
+  std::erase_if(unknown, [&](const auto& file) { return known.contains(file.first); });
   if (!unknown.empty()) {
     look_at_all({unknown.begin(), unknown.end()}, options, cache, settings, known);
   }

@@ -127,6 +127,20 @@ Found look_at_video(const fs::path& path, bool pass_hdr, media::Deinterlace dein
 
 }  // namespace
 
+bool still_opens(const Clip& clip) try {
+  const auto opens = [](const fs::path& file) { return std::ifstream(file).is_open(); };
+  if (clip.still) return opens(clip.path);
+  if (!clip.cuts_known) {
+    const auto now = look_at_headers(clip.path);
+    return now && now->width == clip.width && now->height == clip.height;
+  }
+  if (fs::is_directory(clip.path)) return std::ranges::all_of(images_of(clip.path), opens);
+  return media::VideoReader::open(clip.path, clip_reading(/*allow_hdr=*/true)) != nullptr;
+} catch (const Error& error) {
+  if (error.code() != ExitCode::unreadable_input) throw;
+  return false;
+}
+
 std::vector<std::int64_t> find_cuts(const Clip& clip) {
   const Found found = look_at_video(clip.path, /*pass_hdr=*/true, media::Deinterlace::off);
   if (!found.problem) return found.clip.cuts;

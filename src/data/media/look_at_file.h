@@ -27,6 +27,9 @@ struct Found {
 /// `pass_hdr`: as in `IndexOptions`.
 Found look_at(const std::filesystem::path& path, bool pass_hdr, bool may_deinterlace);
 
+/// Whether a clip that was indexed as sound can still be opened. It reads only headers.
+bool still_opens(const Clip& clip);
+
 /// The scene cuts of a clip without `cuts_known`. Throws `oasis::Error` (unreadable_input).
 std::vector<std::int64_t> find_cuts(const Clip& clip);
 
