@@ -5,7 +5,9 @@
 #include <nlohmann/json.hpp>
 
 #include "core/files/json_file.h"
+#include "core/files/utf8_name.h"
 #include "core/files/write_file.h"
+#include "core/on_threads.h"
 #include "oasis/core/error.h"
 #include "oasis/core/version.h"
 
@@ -62,6 +64,25 @@ void record_clips(const fs::path& folder, PackedClips clips) {
              json.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
 }
 
+void require_same_inputs(const fs::path& folder, const std::vector<InputIdentity>& inputs,
+                         std::int64_t threads) {
+  auto json = read_json<nlohmann::ordered_json>(record_of(folder));
+  if (!json.contains("inputs") && holds_shards(folder)) return;  // packed by 0.7.0 or earlier
+  auto records = json.value("inputs", std::vector<std::string>());
+  const std::size_t known = records.size();
+  records.resize(std::max(known, inputs.size()));
+  on_threads(threads, inputs.size(), [&](std::size_t i, std::size_t) {
+    if (i >= known) records[i] = inputs[i].record();
+    if (inputs[i].matches(records[i])) return;
+    throw Error(ExitCode::usage,
+                fmt::format("{}: the content of {} has changed since its samples were packed: "
+                            "choose another folder, or restore that file",
+                            folder.string(), inputs[i].path().string()));
+  });
+  json["inputs"] = records;
+  if (records.size() > known) write_file(record_of(folder), json.dump(1) + "\n");
+}
+
 bool is_unmarked_pack(const fs::path& folder) {
   return !fs::exists(record_of(folder)) && holds_shards(folder);
 }
@@ -71,7 +92,8 @@ std::optional<std::string> recorded_setting(const fs::path& folder, const std::s
   return read_record(record_of(folder))[key];
 }
 
-void require_same_settings(const fs::path& folder, const PackSettings& settings) {
+void require_same_settings(const fs::path& folder, PackSettings settings) {
+  for (auto& [key, value] : settings) value = utf8_name(value);
   const fs::path path = record_of(folder);
   if (is_unmarked_pack(folder)) {
     throw Error(

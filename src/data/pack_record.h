@@ -5,6 +5,9 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
+
+#include "core/files/input_identity.h"
 
 namespace oasis::data {
 
@@ -15,7 +18,7 @@ using PackSettings = std::map<std::string, std::string>;
 /// Checks that samples may be added to `folder`, and records `settings` if it has no samples yet.
 /// Throws `oasis::Error` (usage), naming the difference, if it was packed with other settings or by
 /// a version that did not record them.
-void require_same_settings(const std::filesystem::path& folder, const PackSettings& settings);
+void require_same_settings(const std::filesystem::path& folder, PackSettings settings);
 
 /// The key that records the dataset's `Layout`. It is omitted for `files`.
 constexpr const char* kLayoutSetting = "data.layout";
@@ -34,6 +37,11 @@ using PackedClips = std::set<std::pair<std::string, std::uintmax_t>>;
 /// Adds `clips` to the folder's samples.json. Releases up to 0.6.0 recorded none.
 void record_clips(const std::filesystem::path& folder, PackedClips clips);
 PackedClips recorded_clips(const std::filesystem::path& folder);
+
+/// Records the files that samples are cut from, in the order of their first use. Throws
+/// `oasis::Error` (usage) if one that is already recorded has other content.
+void require_same_inputs(const std::filesystem::path& folder,
+                         const std::vector<InputIdentity>& inputs, std::int64_t threads);
 
 /// Whether the folder holds samples but no samples.json with their settings.
 bool is_unmarked_pack(const std::filesystem::path& folder);

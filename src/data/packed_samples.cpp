@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "checkpoint/safetensors.h"
+#include "core/files/utf8_name.h"
 #include "core/philox.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -140,7 +141,7 @@ void PackedWriter::finish() {
   for (const auto& [n, sample] : pending_) {
     tensors.emplace(fmt::format("hq.{:08}", n), to_bytes(sample.hq));
     tensors.emplace(fmt::format("lq.{:08}", n), to_bytes(sample.lq));
-    metadata.emplace(fmt::format("origin.{:08}", n), sample.origin);
+    metadata.emplace(fmt::format("origin.{:08}", n), utf8_name(sample.origin));
     metadata.emplace(fmt::format("degradation.{:08}", n), sample.degradation);
   }
   checkpoint::write_safetensors(shard_path(pending_.front().first), tensors, metadata);

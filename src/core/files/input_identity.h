@@ -42,6 +42,7 @@ class InputIdentity {
   /// Without `hashes`, the content is never read, and only the stamp counts.
   InputIdentity(std::filesystem::path path, Filter filter, bool hashes = true);
 
+  const std::filesystem::path& path() const { return path_; }
   const std::string& stamp() const;
   /// Returns "sha256:<hex>", or an empty string if the content cannot or may not be read. Throws
   /// `oasis::Error` only if the program is interrupted.

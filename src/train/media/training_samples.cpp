@@ -23,6 +23,7 @@
 #include "data/sharpen.h"
 #include "data/video_source.h"
 #include "degrade/read_options.h"
+#include "media/file_kind.h"
 #include "media/image/image_bytes.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -126,14 +127,23 @@ std::string describe_clips(const TrainConfig& config) {
   return fmt::format("{} clips ({:08x})", index.clips.size(), crc32c(all));
 }
 
-data::PackedClips sampled_clips(const TrainConfig& config, std::size_t samples) {
-  const std::vector<data::Clip> clips = index_training_set(config).clips;
+/// Checks and records what the first `samples` of a pack are cut from. `adds`: some are missing.
+void record_sources(const std::filesystem::path& folder, const TrainConfig& config,
+                    std::size_t samples, bool adds) {
+  std::vector<InputIdentity> inputs;
+  for (const auto& shard : data::packed_shards(config.data.train)) {
+    inputs.emplace_back(shard, media::is_image_file);
+  }
+  const auto clips = inputs.empty() ? index_training_set(config).clips : std::vector<data::Clip>();
   data::PackedClips sampled;
   for (std::size_t n = 0; n < std::min(samples, clips.size()); ++n) {
-    const auto& path = clips[data::clip_of_sample(n, clips.size(), config.seed)].path;
-    sampled.emplace(path, total_bytes(path));
+    const data::Clip& clip = clips[data::clip_of_sample(n, clips.size(), config.seed)];
+    sampled.emplace(clip.path, total_bytes(clip.path));
+    inputs.emplace_back(clip.path, media::is_image_file);
+    if (clip.lq) inputs.emplace_back(clip.lq->path, media::is_image_file);
   }
-  return sampled;
+  data::require_same_inputs(folder, inputs, config.data.threads);
+  if (adds && !sampled.empty()) data::record_clips(folder, sampled);
 }
 
 /// Of a file all that it says, wherever it lies.
@@ -389,9 +399,7 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
   // Whether the new reading continues an old folder is decided by its clips alone.
   if (reading == "") settings.erase(data::kReadingSetting);
   data::require_same_settings(folder, settings);
-  if (first < count && data::packed_shards(config.data.train).empty()) {
-    data::record_clips(folder, sampled_clips(config, count));
-  }
+  record_sources(folder, config, count, /*adds=*/first < count);
   // Complete shards after a missing one are left alone: the last may hold more than `count`.
   do {
     const std::int64_t end = next_shard(first, /*complete=*/true);

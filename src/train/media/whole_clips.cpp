@@ -10,7 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "core/files/input_identity.h"
 #include "core/files/json_file.h"
+#include "core/files/utf8_name.h"
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/on_threads.h"
@@ -19,6 +21,7 @@
 #include "data/media/clip_frames.h"
 #include "degrade/named_sample.h"
 #include "degrade/read_options.h"
+#include "media/file_kind.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
@@ -127,8 +130,8 @@ class EvaluationSet {
 
   /// Lists a clip. Throws if files of this name are there that this run would make otherwise.
   void add(const data::Clip& clip, const std::string& name) {
-    Json entry = {{"name", name},
-                  {"source", clip.path.filename().string()},
+    Json entry = {{"name", utf8_name(name)},
+                  {"source", utf8_name(clip.path.filename())},
                   {"bytes", fs::is_regular_file(clip.path) ? fs::file_size(clip.path) : 0},
                   {"frames", count_of(clip)},
                   {"width", size_of(clip).width},
@@ -141,9 +144,9 @@ class EvaluationSet {
     const std::string recorded =
         degrade::is_stage(stage) ? degradation_label({stage, degrade::values_hash(stage)}) : stage;
     if (recorded != stage) entry["edited_stage"] = recorded;
-    require_same(entry, name);
-    if (!listed_.contains(name)) require_files_of(clip, name);
-    listed_[name] = entry;
+    require_same(entry, name, {clip.path, media::is_image_file});
+    if (!listed_.contains(utf8_name(name))) require_files_of(clip, name);
+    listed_[utf8_name(name)] = entry;
   }
 
   void write_list() const {
@@ -152,7 +155,7 @@ class EvaluationSet {
     const Json json = {{"program", version()},   {"seed", config_.seed},
                        {"stage", config_.stage}, {"layout", to_string(config_.dataset({}).layout)},
                        {"reading", static_cast<int>(config_.data.reading)},
-                       {"config", config_.text}, {"clips", clips}};
+                       {"config", utf8_name(config_.text)}, {"clips", clips}};
     write_file(folder_ / "set.json", json.dump(1) + "\n");
   }
 
@@ -222,8 +225,8 @@ class EvaluationSet {
     return pipeline_->plan(key, static_cast<int>(count_of(clip)));
   }
 
-  void require_same(Json& entry, const std::string& name) const {
-    const auto found = listed_.find(name);
+  void require_same(Json& entry, const std::string& name, const InputIdentity& input) const {
+    const auto found = listed_.find(utf8_name(name));
     const Json before = found == listed_.end() ? Json::object() : found->second;
     const Json drawn = before.value("variants", Json::array());
     bool files = fs::exists(hq_path(name));
@@ -237,6 +240,7 @@ class EvaluationSet {
                       "this configuration samples",
                       seed, name));
     }
+    if (!files) entry["input"] = input.record();
     if (!files || before.empty()) return;
     if (before.value("edited_stage", "") != entry.value("edited_stage", "")) {
       refuse(fmt::format("the degradation's file has changed since clip {} was created", name));
@@ -246,6 +250,12 @@ class EvaluationSet {
       if (was == entry[key]) continue;
       refuse(fmt::format("clip {} was created with {} {}, not {}", name, key, was.dump(),
                          entry[key].dump()));
+    }
+    if (before.contains("input")) {  // Releases up to 0.7.0 did not record it.
+      entry["input"] = before["input"];
+      if (!input.matches(before["input"])) {
+        refuse(fmt::format("the content of {} has changed since", input.path().string()));
+      }
     }
     for (std::size_t i = entry["variants"].size(); i < drawn.size(); ++i) {
       entry["variants"].push_back(drawn[i]);

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "core/files/json_file.h"
+#include "core/files/utf8_name.h"
 #include "core/interrupt.h"
 #include "data/media/checks/held_out.h"
 #include "data/media/checks/same_content.h"
@@ -46,7 +47,7 @@ bool is_packed(ClipRefs pair, std::map<fs::path, std::set<std::string>>& sets) {
   if (hq != set / "hq" / name || lq != set / "lq" / lq.parent_path().filename() / name)
     return false;
   if (!sets.contains(set)) sets[set] = packed_names(set / "set.json");
-  return sets[set].contains(name);
+  return sets[set].contains(utf8_name(name));
 }
 
 void hold_out(Dataset& training, const std::vector<Twin>& twins, Reading reading) {
