@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "core/files/utf8_name.h"
 #include "nn/attention/pattern_cost.h"
 
 namespace oasis::routing {
@@ -30,7 +31,8 @@ std::string pattern_label(const std::string& name) {
 }
 
 std::string describe_origin(const std::string& model, const std::vector<std::string>& clips) {
-  return fmt::format("found with the weights of {} on {}", model, fmt::join(clips, ", "));
+  return utf8_name(
+      fmt::format("found with the weights of {} on {}", model, fmt::join(clips, ", ")));
 }
 
 std::vector<double> pattern_costs(const ScoreOptions& options,

@@ -28,23 +28,23 @@ class StatisticsStoreTest : public testing::Test {
 
 TEST_F(StatisticsStoreTest, GivesBackTheSameBits) {
   const StatisticsStore store(folder_, "settings");
-  EXPECT_FALSE(store.find("clips/a b.mp4", 1234));
-  store.save("clips/a b.mp4", 1234, scores_);
-  const auto found = store.find("clips/a b.mp4", 1234);
+  EXPECT_FALSE(store.find({"clips/a b.mp4", "clips/a b.mp4", 1234}));
+  store.save({"clips/a b.mp4", "clips/a b.mp4", 1234}, scores_);
+  const auto found = store.find({"clips/a b.mp4", "clips/a b.mp4", 1234});
   ASSERT_TRUE(found);
   EXPECT_TRUE(at::equal(*found, scores_));
 }
 
 TEST_F(StatisticsStoreTest, IgnoresOtherSettingsOtherFilesAndDamage) {
   const StatisticsStore store(folder_, "settings");
-  store.save("clips/a b.mp4", 1234, scores_);
-  EXPECT_FALSE(StatisticsStore(folder_, "other").find("clips/a b.mp4", 1234));
-  EXPECT_FALSE(store.find("clips/a b.mp4", 1235));
-  EXPECT_FALSE(store.find("other/a b.mp4", 1234));
+  store.save({"clips/a b.mp4", "clips/a b.mp4", 1234}, scores_);
+  EXPECT_FALSE(StatisticsStore(folder_, "other").find({"clips/a b.mp4", "clips/a b.mp4", 1234}));
+  EXPECT_FALSE(store.find({"clips/a b.mp4", "clips/a b.mp4", 1235}));
+  EXPECT_FALSE(store.find({"other/a b.mp4", "other/a b.mp4", 1234}));
   for (const auto& entry : fs::directory_iterator(folder_)) {
     fs::resize_file(entry.path(), fs::file_size(entry.path()) / 2);
   }
-  EXPECT_FALSE(store.find("clips/a b.mp4", 1234));
+  EXPECT_FALSE(store.find({"clips/a b.mp4", "clips/a b.mp4", 1234}));
 }
 
 }  // namespace

@@ -107,9 +107,10 @@ bool InputIdentity::has_stamp(const std::string& stored, const std::string& name
 }
 
 bool InputIdentity::matches(const std::string& stored, const std::string& name) const {
-  if (has_stamp(stored, name)) return true;
   const std::string hash = stored.substr(stored.find('/') + 1);
-  return !hash.empty() && hash == content();
+  if (!has_stamp(stored, name)) return !hash.empty() && hash == content();
+  if (!known_->content && !hash.empty()) known_->content = hash;
+  return true;
 }
 
 }  // namespace oasis

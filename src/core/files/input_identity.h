@@ -52,7 +52,8 @@ class InputIdentity {
   std::string record(const std::string& name = "") const;
   /// Whether `stored` is a `record` with this stamp.
   bool has_stamp(const std::string& stored, const std::string& name = "") const;
-  /// Whether `stored` is a `record` with this stamp or this content.
+  /// Whether `stored` is a `record` with this stamp or this content. An equal stamp supplies
+  /// `content` from the record.
   bool matches(const std::string& stored, const std::string& name = "") const;
 
  private:

@@ -88,7 +88,7 @@ std::string fingerprint(const RouteOptions& options, const RoutingModelOptions& 
           nn::is_definition(name) ? 0 : mask_hash(nn::resolve_pattern(name, window));
     }
   }
-  return json.dump();
+  return json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
 }
 
 /// Random subsets of all videos; the first two share none.
@@ -137,10 +137,14 @@ void require_heads(const model::ModelDescription& about, const std::vector<HeadP
   }
 }
 
-/// One line per used video, name and size, sorted by name: `head_map.yaml` holds its hash.
+/// One line per used video, name and size, sorted by name: `head_map.yaml` holds its hash. A
+/// folder has the hash of its frames instead of a size.
 std::string videos_text(const std::vector<RouteVideo>& videos) {
   std::string text;
-  for (const auto& video : videos) text += fmt::format("{}\t{}\n", video.name, video.bytes);
+  for (const auto& video : videos) {
+    text += fmt::format("{}\t{}\n", video.name,
+                        video.bytes > 0 ? std::to_string(video.bytes) : video.input.content());
+  }
   return text;
 }
 

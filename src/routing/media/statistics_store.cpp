@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "core/files/json_file.h"
+#include "core/files/utf8_name.h"
 #include "core/files/write_file.h"
+#include "core/interrupt.h"
 #include "degrade/named_sample.h"
 #include "oasis/core/log.h"
 
@@ -30,6 +32,13 @@ std::string first_name_of(const std::string& video) {
   return fmt::format("{}-{:016x}.json", stem.substr(0, 60), hash);
 }
 
+/// Releases up to 0.7.0 recorded only the size, which is 0 for every folder.
+bool is_of_video(const ordered_json& json, const RouteVideo& video) {
+  if (json.at("video") != utf8_name(video.name) || json.at("bytes") != video.bytes) return false;
+  if (!json.contains("input")) return video.bytes > 0;
+  return video.input.matches(json["input"], std::filesystem::absolute(video.path));
+}
+
 }  // namespace
 
 StatisticsStore::StatisticsStore(const std::filesystem::path& folder,
@@ -42,18 +51,14 @@ std::filesystem::path StatisticsStore::path_of(const std::string& video) const {
   return folder_ / fmt::format("{:016x}.json", degrade::uid_of_name(video));
 }
 
-std::optional<at::Tensor> StatisticsStore::find(const std::string& video,
-                                                std::uint64_t bytes) const {
+std::optional<at::Tensor> StatisticsStore::find(const RouteVideo& video) const {
   std::error_code error;
-  std::filesystem::path file = path_of(video);
-  if (!std::filesystem::exists(file, error)) file = folder_ / first_name_of(video);
+  std::filesystem::path file = path_of(video.name);
+  if (!std::filesystem::exists(file, error)) file = folder_ / first_name_of(video.name);
   if (!std::filesystem::exists(file, error)) return std::nullopt;
   try {
     const auto json = read_json<ordered_json>(file);
-    if (json.at("fingerprint") != fingerprint_ || json.at("video") != video ||
-        json.at("bytes") != bytes) {
-      return std::nullopt;
-    }
+    if (json.at("fingerprint") != fingerprint_ || !is_of_video(json, video)) return std::nullopt;
     const at::Tensor scores = at::tensor(json.at("scores").get<std::vector<double>>(), at::kDouble);
     if (json.contains("shape")) {
       return scores.view(json["shape"].get<std::vector<std::int64_t>>());
@@ -61,22 +66,22 @@ std::optional<at::Tensor> StatisticsStore::find(const std::string& video,
     return scores.view(
         {json.at("layers").get<std::int64_t>(), json.at("heads").get<std::int64_t>(), 3, 2});
   } catch (const std::exception&) {
-    log::warn("{}: unreadable statistics; the video is scored again", path_of(video).string());
+    throw_if_interrupted();
+    log::warn("{}: unreadable statistics; the video is scored again", file.string());
     return std::nullopt;
   }
 }
 
-void StatisticsStore::save(const std::string& video, std::uint64_t bytes,
-                           const at::Tensor& scores) const {
+void StatisticsStore::save(const RouteVideo& video, const at::Tensor& scores) const {
   const at::Tensor values = scores.contiguous();
   const auto* first = values.const_data_ptr<double>();
   const ordered_json json = {{"fingerprint", fingerprint_},
-                             {"video", video},
-                             {"bytes", bytes},
+                             {"video", utf8_name(video.name)},
+                             {"bytes", video.bytes},
+                             {"input", video.input.record(std::filesystem::absolute(video.path))},
                              {"shape", values.sizes().vec()},
                              {"scores", std::vector<double>(first, first + values.numel())}};
-  const auto replace = ordered_json::error_handler_t::replace;
-  write_file(path_of(video), json.dump(-1, ' ', false, replace) + "\n");
+  write_file(path_of(video.name), json.dump() + "\n");
 }
 
 }  // namespace oasis::routing

@@ -2,10 +2,11 @@
 
 #include <ATen/core/Tensor.h>
 
-#include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <string>
+
+#include "routing/media/videos.h"
 
 namespace oasis::routing {
 
@@ -17,13 +18,12 @@ class StatisticsStore {
   /// another one are ignored and replaced. Makes the folder.
   StatisticsStore(const std::filesystem::path& folder, const std::string& fingerprint);
 
-  /// The scores of a video (name and size of its file), if they are there, whole, and of these
-  /// settings.
-  std::optional<at::Tensor> find(const std::string& video, std::uint64_t bytes) const;
+  /// The scores of a video, if they are there, whole, and of its content and these settings.
+  std::optional<at::Tensor> find(const RouteVideo& video) const;
 
   /// `scores`: averaged over the clip's queries, `[layers, heads, scores, patterns]`. Throws
   /// `oasis::Error` if the file cannot be written.
-  void save(const std::string& video, std::uint64_t bytes, const at::Tensor& scores) const;
+  void save(const RouteVideo& video, const at::Tensor& scores) const;
 
  private:
   std::filesystem::path path_of(const std::string& video) const;

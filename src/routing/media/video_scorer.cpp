@@ -26,7 +26,7 @@ bool VideoScorer::has_scores(std::int64_t number, std::size_t worker) {
     const std::lock_guard lock(mutex_);
     if (unusable_.contains(number)) return false;
   }
-  if (store_.find(video.name, video.bytes)) return true;
+  if (store_.find(video)) return true;
   at::Tensor lq;
   try {
     lq = read_clip(video, options_.clip, options_.threads);
@@ -42,7 +42,7 @@ bool VideoScorer::has_scores(std::int64_t number, std::size_t worker) {
     here.device = devices_[worker];
     models_[worker] = std::make_unique<RoutingModel>(options_.model, here);
   }
-  store_.save(video.name, video.bytes, models_[worker]->score(lq));
+  store_.save(video, models_[worker]->score(lq));
   const std::lock_guard lock(mutex_);
   ++scored_;
   return true;
@@ -72,7 +72,7 @@ std::vector<std::int64_t> VideoScorer::take(const std::vector<std::int64_t>& ord
 
 at::Tensor VideoScorer::scores(std::int64_t number) const {
   const RouteVideo& video = videos_[static_cast<std::size_t>(number)];
-  const auto found = store_.find(video.name, video.bytes);
+  const auto found = store_.find(video);
   if (!found)
     throw Error(fmt::format(
         "the statistics of {} were removed during the run; run the command again", video.name));

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <opencv2/core.hpp>
 #include <set>
-#include <system_error>
 #include <utility>
 
 #include "data/media/dataset.h"
@@ -26,15 +25,10 @@ constexpr std::int64_t kScale = 4;
 constexpr std::int64_t kLqStep = 4;
 constexpr std::int64_t kLeastLqSide = 16;
 
-std::uint64_t size_of(const fs::path& path) {
-  std::error_code failure;
-  const auto bytes = fs::file_size(path, failure);
-  return failure ? 0 : bytes;
-}
-
 RouteVideo route_video(const data::FoundClip& clip) {
   return {clip.relative.empty() ? clip.name : clip.relative, clip.path.lexically_normal(),
-          size_of(clip.path), clip.images};
+          clip.kind == data::FoundClip::Kind::frames ? 0 : total_bytes(clip.path), clip.images,
+          {clip.path, media::is_image_file}};
 }
 
 media::ReaderOptions route_reading(const ClipSettings& settings) {

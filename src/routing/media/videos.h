@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/files/input_identity.h"
 #include "data/layout.h"
 #include "degrade/pipeline.h"
 #include "oasis/core/token_grid.h"
@@ -19,6 +20,7 @@ struct RouteVideo {
   std::filesystem::path path;
   std::uint64_t bytes = 0;  ///< size of the file; 0 for a folder of images
   std::int64_t images = 0;  ///< of such a folder
+  InputIdentity input = {};
 };
 
 /// The part of a video that is looked at: frames from its middle, the centre of the picture.
