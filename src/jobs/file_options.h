@@ -1,12 +1,12 @@
 #pragma once
 
 #include <filesystem>
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
 
 #include "jobs/batch/shard.h"
+#include "jobs/model_choice/model_request.h"
 #include "jobs/size_request.h"
 #include "jobs/upscale_request.h"
 #include "oasis/infer/upscaler.h"
@@ -15,8 +15,6 @@
 #include "oasis/media/video_writer.h"
 
 namespace oasis::jobs {
-
-struct DistillationJob;
 
 /// The frame rate of an image sequence without `--fps`, as in `media::ReaderOptions`.
 inline constexpr media::Rational kDefaultFrameRate{25, 1};
@@ -35,10 +33,7 @@ struct VideoShard {
 struct FileOptions : UpscaleRequest {
   std::filesystem::path input;
   std::filesystem::path output;
-  std::string model;  ///< See `find_models`. If empty, `automatic_model` selects the model.
-  bool published_model = false;  ///< `--model auto`, for which `model` is empty
-  /// If set, creates the model for one video (`--like`), and returns the name to use as `model`.
-  std::function<std::string(const DistillationJob&)> make_model;
+  ModelRequest model;
   /// The time limit for the whole job, in seconds. Without it there is no deadline, and the
   /// automatic choice of a model aims at ten minutes.
   std::optional<double> within;

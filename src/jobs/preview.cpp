@@ -227,7 +227,7 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
   const auto frames = static_cast<double>(video.frame_count);
 
   const auto catalogue = catalogue::Catalogue::load();
-  const auto names = models_here(catalogue, options.model);
+  const auto names = models_here(catalogue, name_or(options.model, ""));
   const StagedFolder scratch(fs::temp_directory_path() / fmt::format("oasis-preview-{}", getpid()));
   auto models = nlohmann::ordered_json::array();
   std::int64_t tried = 0;

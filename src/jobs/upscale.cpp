@@ -12,8 +12,7 @@ infer::UpscaleReport upscale(const std::filesystem::path& input,
   jobs::FileOptions job;
   job.input = input;
   job.output = output;
-  job.published_model = jobs::means_auto(options.model);
-  if (!job.published_model) job.model = options.model;
+  job.model = jobs::parse_model_request(options.model);
   job.device = options.device;
   job.precision = options.precision;
   job.size.scale = options.scale;

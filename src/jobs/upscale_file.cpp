@@ -211,15 +211,14 @@ class FileRun {
   }
 
   std::string model_for_photo(const FileJob& job) {
-    if (!options_.model.empty()) return options_.model;
     const auto read = [&] { return media::read_photo(job.input).picture; };
     Size source = job.source;
     if (source == Size{}) {
       const media::Frame image = read();
       source = {image.width, image.height};
     }
-    return automatic_model(options_, loading_, source, requested_output(source, options_.size), 1,
-                           read, shared_);
+    return shared_.model_for(options_,
+                             {loading_, source, requested_output(source, options_.size), 1, read});
   }
 
   void make_photo(const FileJob& job, FileResult& made) {
@@ -365,7 +364,7 @@ FileReport upscale_file(const FileOptions& options) {
             "--plan, --part, --join: {} is not a single video; --shard I/N divides many files",
             options.input.string()));
   }
-  if (found.kind != Kind::video && options.make_model) {
+  if (found.kind != Kind::video && is_distilled(options.model)) {
     throw Error(ExitCode::usage,
                 fmt::format("--like: {} is not a single video: use --model for photos; for a "
                             "series, distil on one video and pass its OUT.student to --model",

@@ -41,7 +41,7 @@ media::WriterOptions claim_output(const FileOptions& options) {
   if (options.resume && writing.source.empty()) {
     throw Error(ExitCode::usage, "--resume: a pipe cannot be read again; pass a file");
   }
-  if (options.make_model && media::names_output_pipe(options.output)) {
+  if (is_distilled(options.model) && media::names_output_pipe(options.output)) {
     throw Error(ExitCode::usage,
                 "--like saves its network next to OUT, which must not be a pipe: write a file");
   }

@@ -92,7 +92,7 @@ TEST_P(Resume, SaysWhereAnEarlierStabiliserEnds) {
 
 TEST_P(Resume, DistillationSeesTheOptionsOfTheFirstRun) {
   auto options = interrupted("video");
-  options.make_model = [](const jobs::DistillationJob& job) {
+  options.model = [](const jobs::DistillationJob& job) {
     // The fingerprint has the requested automatic deinterlacing, not the reader options with which
     // a released job is resumed.
     EXPECT_TRUE(job.fingerprint.released.ends_with("\nfilters  1\n")) << job.fingerprint.released;

@@ -82,7 +82,7 @@ class DistillVideo : public ::testing::Test {
 
 TEST_F(DistillVideo, TheStudentComesNearerAndEnlargesTheFilm) {
   jobs::FileOptions video = job_;
-  video.make_model = [this](const jobs::DistillationJob& job) { return distill_video(job, like_); };
+  video.model = [this](const jobs::DistillationJob& job) { return distill_video(job, like_); };
   jobs::upscale_file(video);
   const fs::path student = folder_ / "large.student";
   const at::Tensor lq = at::rand({3, 1, 9, 16}).repeat_interleave(4, 2).repeat_interleave(4, 3);
@@ -142,9 +142,7 @@ TEST_F(DistillVideo, TheStudentHasTheScaleOfItsTeacher) {
     like_.plan = LearningPlan{20, 10};
     jobs::FileOptions video = job_;
     video.output = folder_ / (name + ".mkv");
-    video.make_model = [this](const jobs::DistillationJob& job) {
-      return distill_video(job, like_);
-    };
+    video.model = [this](const jobs::DistillationJob& job) { return distill_video(job, like_); };
     ::testing::internal::CaptureStderr();
     const jobs::FileReport report = jobs::upscale_file(video);
     EXPECT_THAT(::testing::internal::GetCapturedStderr(),

@@ -39,6 +39,7 @@ class ChooseModel : public test::FolderTest {
     setenv("XDG_CONFIG_HOME", (folder_ / "config").c_str(), 1);
     setenv("XDG_CACHE_HOME", (folder_ / "cache").c_str(), 1);
     catalogue::allow_downloads(false);
+    catalogue::set_default_model("auto");
   }
   ~ChooseModel() override {
     catalogue::allow_downloads(true);
@@ -77,6 +78,15 @@ class ChooseModel : public test::FolderTest {
     const fs::path file = folder_ / "cache/oasis/downloads/net.pth";
     model::testing::write_pth(file, weights, {"params_ema"});
     return file;
+  }
+
+  static ModelChoice choose_model(const media::Frame& first, std::int64_t frames,
+                                  const model::LoadOptions& loading,
+                                  std::optional<double> within = {}) {
+    FileOptions options;
+    options.within = within;
+    return select_model(options,
+                        {loading, {first.width, first.height}, {}, frames, [&] { return first; }});
   }
 
   static std::string name_for(const media::Frame& first, std::int64_t frames) {
@@ -120,7 +130,7 @@ TEST_F(ChooseModel, AFolderThatTheUserHasSettledWhileItIsThere) {
   EXPECT_EQ(name_for(grey_frame(), 5), mine);
   fs::remove_all(mine);
   ::testing::internal::CaptureStderr();
-  EXPECT_EQ(name_for(grey_frame(), 5), "realesrgan-x4plus");
+  EXPECT_EQ(name_for(grey_frame(), 5), "oasis-small-v3");
   const std::string said = ::testing::internal::GetCapturedStderr();
   EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1) << said;
   EXPECT_NE(said.find(mine.string()), std::string::npos) << said;
@@ -170,6 +180,7 @@ TEST_F(ChooseModel, OfflineAMissingModelIsNoWarning) {
 }
 
 TEST_F(ChooseModel, TheBareCommandRunsOasisAndMakesNoRequest) {
+  catalogue::set_default_model("");
   make_clip("in.mkv", "-f lavfi -i testsrc2=size=16x16 -frames:v 2 -c:v ffv1");
   make_clip("in.png", "-i in.mkv -frames:v 1");
   const catalogue::HttpServer proxy(
@@ -187,6 +198,7 @@ TEST_F(ChooseModel, TheBareCommandRunsOasisAndMakesNoRequest) {
   runs("in.png out.png", "oasis-small-v3");
   runs("in.mkv out.mkv --within 100h", "realesrgan-x4plus");
   catalogue::set_default_model("oasis-tiny");
+  runs("in.png out.png --within 100h", "oasis-tiny");
   runs("in.png out.png --model auto --within 100h", "realesrgan-x4plus");
   ASSERT_EQ(shell("oasis-models default auto"), 0);
   runs("in.png out.png", "realesrgan-x4plus");
@@ -195,9 +207,9 @@ TEST_F(ChooseModel, TheBareCommandRunsOasisAndMakesNoRequest) {
 }
 
 TEST_F(ChooseModel, AModelNamedAutoWins) {
-  EXPECT_TRUE(means_auto("auto"));
+  EXPECT_TRUE(std::holds_alternative<AutomaticModel>(parse_model_request("auto")));
   realesrgan::convert_realesrgan(kSmallNetwork, "auto", {});
-  EXPECT_FALSE(means_auto("auto"));
+  EXPECT_EQ(name_or(parse_model_request("auto"), ""), "auto");
   fs::remove_all("auto");
 }
 

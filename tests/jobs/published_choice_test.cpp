@@ -79,8 +79,13 @@ class PublishedChoice : public test::FolderTest {
     return catalogue::good_reply(read_file(file), request);
   }
 
-  ModelChoice choice(std::int64_t frames, std::optional<Size> output = {}) const {
-    return choose_model(frame_, frames, {}, {}, {.output = output});
+  ModelChoice choice(std::int64_t frames, std::optional<Size> output = {},
+                     std::optional<double> within = {}) const {
+    FileOptions options;
+    options.model = AutomaticModel();
+    options.within = within;
+    return select_model(
+        options, {{}, {frame_.width, frame_.height}, output, frames, [&] { return frame_; }});
   }
 
   FileOptions job(const std::string& output) const {
@@ -125,7 +130,7 @@ TEST_F(PublishedChoice, ABatchChoosesForEachScale) {
   frame_.resize(20, 18);
   media::write_png(folder_ / "in/2.png", frame_);
   FileOptions options = job("out");
-  options.published_model = true;
+  options.model = AutomaticModel();
   options.photos = true;
   options.size.fit = Size{80, 72};
   testing::internal::CaptureStderr();
@@ -142,7 +147,7 @@ TEST_F(PublishedChoice, AJobKeepsTheModelThatItBeganWith) {
   options.video_shard.plan = 1;
   options.model = "realesr-animevideov3";  // the automatic choice of earlier releases
   upscale_file(options);
-  options.model.clear();
+  options.model = DefaultModel();
   options.video_shard = {.part = 1};
   EXPECT_THAT(upscale_file(options).model, HasSubstr("realesr-animevideov3"));
 }
@@ -168,7 +173,7 @@ TEST_F(PublishedChoice, DenoiseSelectsAndBlendsTheGeneralModel) {
 TEST_F(PublishedChoice, ATimeThatCannotBeMetIsReportedAtTheStart) {
   const auto said = [&](std::int64_t frames) {
     testing::internal::CaptureStderr();
-    choose_model(frame_, frames, {}, 3600);
+    choice(frames, {}, 3600);
     return testing::internal::GetCapturedStderr();
   };
   EXPECT_THAT(said(kLongVideo), HasSubstr("--within: 1:00:00 cannot be met"));

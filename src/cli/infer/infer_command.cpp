@@ -81,8 +81,8 @@ media::Deinterlace parse_deinterlace(const std::string& when) {
 /// Adds the options that select the model and adjust its effect.
 void add_model_options(CLI::App& app, jobs::FileOptions& options, std::string& like) {
   begin_group(app, "Model");
-  app.add_option(
-      "--model", options.model,
+  app.add_option_function<std::string>(
+      "--model", [&](const std::string& name) { options.model = jobs::parse_model_request(name); },
       "Model name (see oasis-models list), model or run folder, checkpoint, .pth or .safetensors "
       "file, bicubic, A+B to restore with A and upscale with B, or auto for the sharpest published "
       "model that finishes in ten minutes (default: that of oasis-models default, else an OASIS)");
@@ -94,8 +94,10 @@ void add_model_options(CLI::App& app, jobs::FileOptions& options, std::string& l
   app.add_option_function<std::string>(
          "--within",
          [&options](const std::string& time) { options.within = parse_duration("--within", time); },
-         "Time for the whole job, such as 10h or 1h30m. The model is chosen to fit it, and --like "
-         "ends its training in time. Implies --model auto")
+         "Time for the whole job, such as 10h or 1h30m. A published model is chosen to fit it, "
+         "unless you have a default or trained model, which --model auto overrides. --like ends "
+         "its "
+         "training in time")
       ->option_text("TIME");
   app.add_option_function<double>(
          "--denoise",
@@ -359,10 +361,9 @@ int run_infer(int argc, char** argv, const LearnLike& learn_like) {
     throw Error(ExitCode::usage,
                 "--prescale needs an output size: add --scale, --size, --fit or --short-side");
   }
-  options.published_model = app.count("--like") == 0 && jobs::means_auto(options.model);
-  if (options.published_model) options.model.clear();
+  const std::string named = jobs::name_or(options.model, "");
   if (doctor) {
-    const bool good = jobs::check_installation(options.model, options.device, options.precision);
+    const bool good = jobs::check_installation(named, options.device, options.precision);
     return static_cast<int>(good ? ExitCode::done : ExitCode::failed);
   }
   options.input = catalogue::sample_path(options.input);
@@ -381,7 +382,8 @@ int run_infer(int argc, char** argv, const LearnLike& learn_like) {
     throw Error(ExitCode::usage, "--json: standard output carries the video; name a file");
   }
   const bool learns = app.count("--like") > 0;
-  if (!options.model.empty() && (learns || options.within)) {
+  if ((learns && !std::holds_alternative<jobs::DefaultModel>(options.model)) ||
+      (options.within && !named.empty())) {
     throw Error(
         ExitCode::usage,
         "--model cannot be combined with --like or --within: omit it, or remove those options");

@@ -7,7 +7,7 @@ namespace oasis::cli {
 
 int infer_main(int argc, char** argv) {
   return infer_command(argc, argv, [](const std::string& teacher, jobs::FileOptions& job) {
-    job.make_model = [like = distill::LikeOptions{teacher}](const auto& options) {
+    job.model = [like = distill::LikeOptions{teacher}](const jobs::DistillationJob& options) {
       return distill::distill_video(options, like);
     };
   });

@@ -151,7 +151,8 @@ void look_for_result(FileJob& job, const FileOptions& options, bool skip) {
 
 std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& options) {
   std::vector<model::ModelFolder> models;
-  if (!options.model.empty()) models = find_models(options.model, options.denoise);
+  const std::string name = name_or(options.model, "");
+  if (!name.empty()) models = find_models(name, options.denoise);
   const std::string identity = model_identity(models);
   std::vector<FileJob> jobs;
   for (const FoundInput& file : found.inputs) {

@@ -22,6 +22,7 @@
 #include "core/duration.h"
 #include "core/luma.h"
 #include "core/progress.h"
+#include "jobs/distillation_job.h"
 #include "jobs/model_choice/speed_trial.h"
 #include "model/family.h"
 #include "oasis/core/error.h"
@@ -72,6 +73,15 @@ std::optional<ModelChoice> installed_choice() {
   return std::nullopt;
 }
 
+bool means_auto(const std::string& name) {
+  return std::holds_alternative<AutomaticModel>(parse_model_request(name));
+}
+
+/// Whether the default request falls back to a published model instead of the bundled one.
+bool defaults_to_published(const FileOptions& options) {
+  return options.within || means_auto(catalogue::default_model());
+}
+
 /// Returns the model set with `oasis-models default`, unless its folder or weight file is gone.
 std::optional<ModelChoice> settled_choice() {
   const std::string name = catalogue::default_model();
@@ -86,78 +96,45 @@ std::optional<ModelChoice> settled_choice() {
   return ModelChoice{name, "set with oasis-models default", ""};
 }
 
-void add_hint(ModelChoice& choice, const std::string& hint) {
-  choice.other += (choice.other.empty() ? "" : "; ") + hint;
-}
-
-/// Returns the user's default, else their trained OASIS, else the result of `otherwise`.
-ModelChoice own_choice(c10::Device device, const std::function<ModelChoice()>& otherwise) {
-  if (const auto settled = settled_choice()) return *settled;
-  const auto trained = catalogue::stage_results(2);
-  if (!trained.empty() && device.is_cuda()) {
-    return {std::filesystem::absolute(trained.front()), "the result of stage 2",
-            trained.size() == 1 ? "" : "you also trained --model " + trained[1].string()};
-  }
-  const auto installed = installed_choice();
-  ModelChoice choice = installed ? *installed : otherwise();
-  if (trained.empty()) return choice;
-  add_hint(choice, fmt::format("--model {} runs the model that you trained, the default on a GPU",
-                               trained.front().string()));
-  return choice;
-}
-
-/// Chooses the model for one video.
-class ModelChooser {
+/// Chooses among the published models by timing them.
+class PublishedModels {
  public:
-  ModelChooser(const media::Frame& first, std::int64_t frames, const model::LoadOptions& options,
-               const ModelWishes& wishes)
-      : first_(first),
-        frames_(frames),
-        options_{options.device, options.precision, {}, options.others, options.direct_convolution},
-        wishes_(wishes) {}
-
-  /// `patience`: seconds that the sharpest model may take.
-  ModelChoice choose(double patience) {
-    if (wishes_.denoise) {
-      const auto settled = wishes_.published ? std::nullopt : settled_choice();
-      if (settled && takes_denoise(settled->name)) return *settled;
-      return {kX4Models.fast, "selected by --denoise", ""};
-    }
-    const auto published = [&] { return choose_available(patience); };
-    return wishes_.published ? published() : own_choice(options_.device, published);
+  PublishedModels(const FileOptions& options, ModelTask task)
+      : options_(options), task_(std::move(task)) {
+    task_.loading.options.clear();
   }
 
   /// Returns the estimated seconds that the model `name` takes for all frames. Each model is timed
   /// only once.
   double estimate(const std::string& name) {
     if (const auto known = seconds_.find(name); known != seconds_.end()) return known->second;
-    const Models models = open_models(find_models(name), options_);
-    const Size source{first_.width, first_.height};
+    const Models models = open_models(find_models(name), task_.loading);
     SizeRequest size;
-    size.prescale = wishes_.prescale && wishes_.output;
-    const Size input =
-        network_input(source, wishes_.output.value_or(source), size, models.back()->scale());
-    return seconds_[name] = seconds_per_frame(models, {}, input) * static_cast<double>(frames_);
+    size.prescale = options_.size.prescale && task_.output;
+    const Size input = network_input(task_.source, task_.output.value_or(task_.source), size,
+                                     models.back()->scale());
+    const auto frames = static_cast<double>(task_.frames);
+    return seconds_[name] = seconds_per_frame(models, {}, input) * frames;
   }
 
- private:
-  ModelChoice choose_available(double patience) {
-    if (prefers_x2({first_.width, first_.height}, wishes_.output)) {
-      if (const auto x2 = choose_published(kX2Models, patience)) return *x2;
+  ModelChoice choose() {
+    if (prefers_x2(task_.source, task_.output)) {
+      if (const auto x2 = choose_among(kX2Models)) return *x2;
     }
-    if (const auto x4 = choose_published(kX4Models, patience)) return *x4;
+    if (const auto x4 = choose_among(kX4Models)) return *x4;
     return {kShipped, "the bundled model", kForAnimation};
   }
 
-  std::optional<ModelChoice> choose_published(const ModelTier& tier, double patience) {
+ private:
+  std::optional<ModelChoice> choose_among(const ModelTier& tier) {
     std::string sharper = fmt::format("--model {} is sharper", tier.sharpest);
     const auto try_sharpest = [&] {
       catalogue::model_folder(tier.sharpest, fetching_);
       estimate(tier.sharpest);
     };
-    if (frames_ > 0 && succeeds(try_sharpest)) {
+    if (task_.frames > 0 && succeeds(try_sharpest)) {
       const double seconds = estimate(tier.sharpest);
-      if (seconds <= patience) {
+      if (seconds <= options_.within.value_or(kPatience)) {
         return ModelChoice{tier.sharpest,
                            fmt::format("the sharpest model, about {}", format_duration(seconds)),
                            fmt::format("--model {} is much faster", tier.fast)};
@@ -166,7 +143,7 @@ class ModelChooser {
     }
     if (!succeeds([&] { catalogue::model_folder(tier.fast, fetching_); })) return std::nullopt;
     const std::string others = fmt::format("{}; {}", sharper, kForAnimation);
-    if (noise_level(first_) > kStrongNoise) {
+    if (noise_level(task_.sample()) > kStrongNoise) {
       return ModelChoice{fmt::format("{}+{}", kShipped, tier.fast), "fast, and removes noise",
                          others};
     }
@@ -190,43 +167,61 @@ class ModelChooser {
     }
   }
 
-  const media::Frame& first_;
-  const std::int64_t frames_;
-  const model::LoadOptions options_;
-  const ModelWishes& wishes_;
+  const FileOptions& options_;
+  ModelTask task_;
   catalogue::FetchOptions fetching_ = without_waiting();
   std::map<std::string, double> seconds_;
 };
 
-}  // namespace
-
-bool means_auto(const std::string& name) {
-  if (name != "auto") return false;
-  const auto location = catalogue::locate_model(name);
-  return location.path.empty() && !location.entry;
+/// The order of preference for the default and the automatic request.
+ModelChoice preferred_model(const FileOptions& options, bool on_gpu, PublishedModels& published) {
+  const bool automatic = std::holds_alternative<AutomaticModel>(options.model);
+  const auto settled = automatic ? std::nullopt : settled_choice();
+  if (settled && (!options.denoise || takes_denoise(settled->name))) return *settled;
+  if (options.denoise) return {kX4Models.fast, "selected by --denoise", ""};
+  if (automatic) return published.choose();
+  const auto trained = catalogue::stage_results(2);
+  if (!trained.empty() && on_gpu) {
+    return {std::filesystem::absolute(trained.front()), "the result of stage 2",
+            trained.size() == 1 ? "" : "you also trained --model " + trained[1].string()};
+  }
+  ModelChoice choice{kShipped, "the bundled model", "--model auto picks a sharper third-party one"};
+  if (const auto installed = installed_choice()) {
+    choice = *installed;
+  } else if (defaults_to_published(options)) {
+    choice = published.choose();
+  }
+  if (trained.empty()) return choice;
+  choice.other += fmt::format("{}--model {} runs the model that you trained, the default on a GPU",
+                              choice.other.empty() ? "" : "; ", trained.front().string());
+  return choice;
 }
 
-std::optional<ModelChoice> default_choice(c10::Device device) {
-  if (means_auto(catalogue::default_model())) return std::nullopt;
-  return own_choice(device, [] {
-    return ModelChoice{kShipped, "the bundled model",
-                       "--model auto picks a sharper third-party one"};
-  });
+}  // namespace
+
+ModelRequest parse_model_request(const std::string& name) {
+  if (name.empty()) return DefaultModel();
+  if (name != "auto") return name;
+  const auto location = catalogue::locate_model(name);
+  return location.path.empty() && !location.entry ? ModelRequest(AutomaticModel()) : name;
 }
 
 bool prefers_x2(Size source, std::optional<Size> output) {
   return output && output->width <= 2 * source.width && output->height <= 2 * source.height;
 }
 
-ModelChoice choose_model(const media::Frame& first, std::int64_t frames,
-                         const model::LoadOptions& options, std::optional<double> within,
-                         const ModelWishes& wishes) {
-  ModelChooser chooser(first, frames, options, wishes);
-  ModelChoice choice = chooser.choose(within.value_or(kPatience));
+ModelChoice select_model(const FileOptions& options, const ModelTask& task) {
+  if (const auto* name = std::get_if<NamedModel>(&options.model)) return {*name, "", ""};
+  if (const auto* distil = std::get_if<DistilledModel>(&options.model)) {
+    return {(*distil)(task.distillation()), "", ""};
+  }
+  PublishedModels published(options, task);
+  ModelChoice choice = preferred_model(options, task.loading.device.is_cuda(), published);
+  const std::optional<double>& within = options.within;
   if (!within) return choice;
-  if (frames == 0) {
+  if (task.frames == 0) {
     log::warn("--within: the input does not state its length, so its time cannot be estimated");
-  } else if (const double seconds = chooser.estimate(choice.name); seconds > *within) {
+  } else if (const double seconds = published.estimate(choice.name); seconds > *within) {
     log::warn(
         "--within: {} cannot be met: {} needs about {}. A smaller output with --prescale is faster",
         format_duration(*within), choice.name, format_duration(seconds));
@@ -246,12 +241,6 @@ double noise_level(const media::Frame& frame) {
   const at::Tensor levels = at::avg_pool2d(response, {block, block}).flatten();
   const double quartile = std::get<0>(levels.kthvalue(levels.numel() / 4 + 1)).item<double>();
   return 255 * quartile * std::sqrt(std::numbers::pi / 2) / 6;
-}
-
-std::string tell(const ModelChoice& choice) {
-  log::info("model: {} ({}){}", choice.name, choice.reason,
-            choice.other.empty() ? "" : "; " + choice.other);
-  return choice.name;
 }
 
 }  // namespace oasis::jobs

@@ -11,7 +11,6 @@
 #include "infer/scene_driver.h"
 #include "jobs/device_list.h"
 #include "jobs/frame_format.h"
-#include "jobs/model_choice/model_choice.h"
 #include "jobs/model_choice/typical_frame.h"
 #include "jobs/plan/default_precision.h"
 #include "jobs/plan/encoder_threads.h"
@@ -60,7 +59,7 @@ model::LoadOptions resolve_loading(const FileOptions& options, const EarlierChoi
 /// Resolves the reader's options. Also sets the number of threads for tensor operations.
 media::ReaderOptions resolve_reading(const FileOptions& options, const EarlierChoices& earlier,
                                      const model::LoadOptions& loading) {
-  const bool network = !model::family_without_files(given_or(options.model, earlier.model));
+  const bool network = !model::family_without_files(name_or(options.model, earlier.model));
   const auto shares = infer::share_threads(options.threads, network, devices_of(loading));
   set_threads(shares.model);
   media::ReaderOptions reading = options.reading;
@@ -113,19 +112,8 @@ std::string resolve_model(const FileOptions& options, const EarlierChoices& earl
                           SharedRun& shared) {
   const Size source{plan.source.width, plan.source.height};
   const auto output = requested_output(source, options.size, plan.source.sample_aspect.value());
-  // A mistake in the output's options is reported before any download or training.
-  resolve_codec(options, earlier, plan.source,
-                output_size(source, options.size, 1, plan.source.sample_aspect.value()));
-  if (options.make_model) {
-    DistillationJob job = distillation_job(options);
-    job.reading = plan.reading;
-    job.loading = plan.loading;
-    job.writing.threads = plan.writing.threads;
-    job.deadline = shared.deadline;
-    return options.make_model(job);
-  }
-  if (!options.model.empty()) return options.model;
-  if (!earlier.model.empty()) {
+  if (!earlier.model.empty() && name_or(options.model, "").empty() &&
+      !is_distilled(options.model)) {
     shared.chosen_models.try_emplace(prefers_x2(source, output), earlier.model);
     return earlier.model;
   }
@@ -133,8 +121,16 @@ std::string resolve_model(const FileOptions& options, const EarlierChoices& earl
     return infer::as_ordinary(typical_frame(options.input, range.first(), plan.reading),
                               plan.source.color);
   };
-  return automatic_model(options, plan.loading, source, output, range.expected_frames(), sample,
-                         shared);
+  const auto distillation = [&] {
+    DistillationJob job = distillation_job(options);
+    job.reading = plan.reading;
+    job.loading = plan.loading;
+    job.writing.threads = plan.writing.threads;
+    job.deadline = shared.deadline;
+    return job;
+  };
+  return shared.model_for(
+      options, {plan.loading, source, output, range.expected_frames(), sample, distillation});
 }
 
 /// Whether the input is a folder of unrelated images, such as numbered pages, which must not be
@@ -205,10 +201,14 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   plan.source = reader->info();
   auto range = open_range(options, earlier, *reader, plan);
 
+  // A mistake in the output's options is reported before any download or training.
+  const Size source{plan.source.width, plan.source.height};
+  resolve_codec(options, earlier, plan.source,
+                output_size(source, options.size, 1, plan.source.sample_aspect.value()));
   plan.model = resolve_model(options, earlier, plan, *range, shared);
   // A distilled network has learnt the denoising of its teacher.
   std::optional<double> denoise = options.denoise;
-  if (options.make_model && !takes_denoise(plan.model)) denoise.reset();
+  if (is_distilled(options.model) && !takes_denoise(plan.model)) denoise.reset();
   if (options.precision.empty() && !earlier.exist) {
     plan.loading.precision = default_precision(plan.model, denoise, plan.loading.device);
   }
@@ -217,7 +217,6 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   plan.model_steps = shared.models.steps();
   const std::int64_t scale = models->back()->scale();
 
-  const Size source{plan.source.width, plan.source.height};
   const Size output = output_size(source, options.size, scale, plan.source.sample_aspect.value());
   plan.network_input = network_input(source, output, options.size, scale);
 
@@ -246,20 +245,14 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
 
 model::LoadOptions loading_of(const FileOptions& options) { return resolve_loading(options, {}); }
 
-std::string automatic_model(const FileOptions& options, const model::LoadOptions& loading,
-                            Size source, std::optional<Size> output, std::int64_t frames,
-                            const std::function<media::Frame()>& sample, SharedRun& shared) {
-  std::string& name = shared.chosen_models[prefers_x2(source, output)];
-  if (name.empty() && !options.published_model && !options.within && !options.denoise) {
-    if (const auto choice = default_choice(loading.device)) name = tell(*choice);
-  }
-  if (name.empty()) {
-    const std::int64_t all = std::llround(static_cast<double>(frames) * shared.files);
-    const ModelWishes wishes{output, options.size.prescale, options.denoise.has_value(),
-                             options.published_model};
-    name = tell(choose_model(sample(), all, loading, options.within, wishes));
-  }
-  return name;
+std::string SharedRun::model_for(const FileOptions& options, ModelTask task) {
+  const bool x2 = prefers_x2(task.source, task.output);
+  if (chosen_models.contains(x2)) return chosen_models[x2];
+  task.frames = std::llround(static_cast<double>(task.frames) * files);
+  const auto [name, reason, other] = select_model(options, task);
+  if (!reason.empty())
+    log::info("model: {} ({}){}{}", name, reason, other.empty() ? "" : "; ", other);
+  return chosen_models[x2] = name;
 }
 
 DistillationJob distillation_job(const FileOptions& options) {

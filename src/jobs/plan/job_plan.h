@@ -11,6 +11,7 @@
 #include "jobs/deadline.h"
 #include "jobs/distillation_job.h"
 #include "jobs/file_options.h"
+#include "jobs/model_choice/model_choice.h"
 #include "jobs/upscale_run.h"
 #include "media/native_frames.h"
 
@@ -44,10 +45,13 @@ using FractionDone = std::function<void(double)>;
 struct SharedRun {
   Deadline deadline = {};
   OpenModels models = {};
-  /// The automatically chosen models, keyed by the result of `prefers_x2`.
+  /// The selected models, keyed by the result of `prefers_x2`.
   std::map<bool, std::string> chosen_models = {};
   double files = 1;  ///< The work of the whole batch, as a multiple of the current file's work.
   FractionDone fraction_done = {};  ///< If empty, each file shows its own progress.
+
+  /// Calls `select_model` once for all files that need the same scale, and logs its choice.
+  std::string model_for(const FileOptions& options, ModelTask task);
 };
 
 /// A `JobPlan` with the reader and the models that were opened to resolve it.
@@ -71,14 +75,7 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
 /// The devices, precision and model options that `options` ask for.
 model::LoadOptions loading_of(const FileOptions& options);
 
-/// Returns the model for a file when the user named none. It is chosen once for all files that need
-/// the same scale, and `sample` is called only for that choice. `output` is the requested size, if
-/// any.
-std::string automatic_model(const FileOptions& options, const model::LoadOptions& loading,
-                            Size source, std::optional<Size> output, std::int64_t frames,
-                            const std::function<media::Frame()>& sample, SharedRun& shared);
-
-/// Returns the argument of `options.make_model` for a new job.
+/// Returns the argument of a `DistilledModel` for a new job.
 DistillationJob distillation_job(const FileOptions& options);
 
 }  // namespace oasis::jobs

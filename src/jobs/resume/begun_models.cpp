@@ -24,7 +24,7 @@ fs::path journal_of_batch(const FileOptions& options) {
   const auto is_of_run = [](const std::string& name) {
     return !catalogue::run_of_name(name).empty();
   };
-  const std::string model = options.model.empty() ? catalogue::default_model() : options.model;
+  const std::string model = name_or(options.model, catalogue::default_model());
   if (std::ranges::none_of(names_in(model), is_of_run)) return {};
   std::error_code error;
   for (fs::recursive_directory_iterator item(options.output, error), end; !error && item != end;
@@ -79,7 +79,7 @@ bool is_same_name(const fs::path& a, const fs::path& b) {
 
 std::list<catalogue::PinnedModel> pin_begun_models(const FileOptions& options, bool batch) {
   std::list<catalogue::PinnedModel> pins;
-  if (!options.resume || options.make_model) return pins;
+  if (!options.resume || is_distilled(options.model)) return pins;
   const fs::path folder = batch ? journal_of_batch(options) : Journal::folder_of(options.output);
   if (folder.empty() || !Journal::is_in(folder)) return pins;
   Journal::Record journal;
@@ -89,7 +89,7 @@ std::list<catalogue::PinnedModel> pin_begun_models(const FileOptions& options, b
     return pins;  // the unreadable journal is reported when its video is processed
   }
   const std::string& begun_with = journal.settled["model"];
-  const auto names = names_in(options.model.empty() ? begun_with : options.model);
+  const auto names = names_in(name_or(options.model, begun_with));
   const auto begun_names = names_in(begun_with);
   std::istringstream steps(journal.settled[kModelSteps]);
   for (std::size_t i = 0; i < std::min(names.size(), begun_names.size()); ++i) {

@@ -65,7 +65,7 @@ class PlannedJob : public test::FolderTest {
     FileOptions options;
     options.input = folder_ / "all/in";
     options.output = folder_ / output;
-    options.model = model;
+    options.model = parse_model_request(model);
     options.device = "cpu";
     options.precision = "fp32";
     options.threads = 1;
@@ -127,7 +127,7 @@ TEST_F(PlannedJob, PartsAdoptWhatThePlanChose) {
   options.writing.codec.clear();
   options.precision = "bf16";
   step(options, {.plan = 1});
-  options.model.clear();
+  options.model = DefaultModel();
   options.device.clear();
   options.precision.clear();
   const FileReport report = step(options, {.part = 1});
