@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "jobs/batch/batch_rules.h"
 #include "jobs/file_options.h"
 #include "oasis/core/error.h"
 
@@ -40,8 +41,8 @@ struct FileReport {
   bool damaged = false;  ///< The input was damaged, and its decodable part was upscaled.
   std::vector<std::string> warnings = {};
   std::vector<FileResult> files = {};  ///< The per-file results of a run of photos or of a batch.
-  bool several = false;                ///< The run is a batch of any files, not of photos only.
-  int parts = 0;                       ///< The number of parts that `--plan` split the video into.
+  BatchRules rules = {};
+  int parts = 0;  ///< The number of parts that `--plan` split the video into.
   /// The reader of the output pipe closed it, which ended the run early.
   bool output_closed = false;
 

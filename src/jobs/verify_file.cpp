@@ -104,9 +104,9 @@ ExitCode verify_files(const FileOptions& options) {
     throw Error(ExitCode::usage, "--verify reads a finished OUT, which a pipe is not: name a file");
   }
   const FoundInputs found = find_inputs(options);
-  const bool several =
-      found.kind == FoundInputs::Kind::files || found.kind == FoundInputs::Kind::photos;
-  if (!several) return verify(options) ? ExitCode::done : ExitCode::failed;
+  if (rules_of(found.kind).lock == BatchRules::Lock::output) {
+    return verify(options) ? ExitCode::done : ExitCode::failed;
+  }
   bool good = true;
   for (const FileJob& job : plan_files(found, options)) {
     FileOptions one = options;

@@ -118,7 +118,13 @@ std::string damaged_mark(const std::string& mark) {
   return mark.empty() ? mark : std::string("damaged:").append(mark, 8);
 }
 
-void look_for_result(FileJob& job, const FileOptions& options, bool skip) {
+void look_for_result(FileJob& job, const FileOptions& options, const BatchRules& rules) {
+  const bool skip = options.resume || (rules.always_resumes && !options.writing.overwrite);
+  if (rules.lock == BatchRules::Lock::output) {
+    job.replace = options.writing.overwrite;
+    job.done = skip && job.work.matches(media::stored_fingerprint(job.output));
+    return;
+  }
   job.done = job.replace = job.damaged = false;
   if (!is_taken(job.output)) return;
   std::error_code error;
@@ -165,14 +171,14 @@ std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& opt
       job.source = {header.width, header.height};
       if (header.orientation.transposed) std::swap(job.source.width, job.source.height);
     }
-    job.cost = found.kind == FoundInputs::Kind::files
+    job.cost = !rules_of(found.kind).only_photos
                    ? kilobytes(file.path)
                    : std::max<std::int64_t>(1, job.source.width * job.source.height / 1'000'000);
     job.work =
         fingerprint_of({options, file.path, identity}, job.photo ? Product::photo : Product::video);
     jobs.push_back(job);
   }
-  if (found.kind == FoundInputs::Kind::photo) {
+  if (found.kind == InputKind::photo) {
     jobs.front().output = options.output;
   } else {
     // Names must not depend on the automatic choice of a model, so the default scale is assumed.

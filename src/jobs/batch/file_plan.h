@@ -35,9 +35,8 @@ std::string damaged_mark(const std::string& mark);
 /// videos Matroska (MOV for ProRes, a folder for OpenEXR).
 std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& options);
 
-/// Decides how to handle an existing output. With `skip`, the job is marked as done if the output
-/// is complete and matches this source and these options. Throws `oasis::Error` (usage) if the
-/// output may not be overwritten.
-void look_for_result(FileJob& job, const FileOptions& options, bool skip);
+/// Decides whether an existing output is kept or replaced. Throws `oasis::Error` (usage) if it may
+/// be neither.
+void look_for_result(FileJob& job, const FileOptions& options, const BatchRules& rules);
 
 }  // namespace oasis::jobs

@@ -73,12 +73,12 @@ void log_files(const FileReport& report) {
 }  // namespace
 
 ExitCode FileReport::exit_code() const {
-  if (several && count(*this, FileResult::State::failed) > 0) return ExitCode::batch_partly_failed;
+  if (count(*this, FileResult::State::failed) > 0) return rules.some_failed;
   return damaged ? ExitCode::partly_decoded : ExitCode::done;
 }
 
 void log_report(const FileReport& report) {
-  if (report.several) return log_files(report);
+  if (report.rules.lists_states) return log_files(report);
   if (report.output_closed) return;
   const auto& run = report.run;
   const std::string made =
@@ -101,7 +101,7 @@ void log_report(const FileReport& report) {
 void log_damage(const FileReport& report) {
   const std::int64_t left_out = count(report, FileResult::State::failed);
   const auto all = static_cast<std::int64_t>(report.files.size());
-  if (report.several) {
+  if (report.rules.lists_states) {
     const std::int64_t damaged = count(report, FileResult::State::damaged);
     std::string text = left_out > 0 ? fmt::format("{} of {} files failed", left_out, all) : "";
     if (damaged > 0) {
@@ -151,12 +151,12 @@ std::string json_report(const FileReport& report) {
                                     {"source_size", {file.source.width, file.source.height}},
                                     {"output_size", {file.result.width, file.result.height}},
                                     {"error", file.error}};
-    if (report.several) {
+    if (report.rules.lists_states) {
       entry["state"] = kStates.at(file.state);
       entry["frames"] = file.frames;
       entry["seconds"] = file.seconds;
     }
-    json[report.several ? "files" : "photos"].push_back(std::move(entry));
+    json[report.rules.lists_states ? "files" : "photos"].push_back(std::move(entry));
   }
   return json.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
 }

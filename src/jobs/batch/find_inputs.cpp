@@ -121,7 +121,7 @@ class Search {
   fs::path root_;
   fs::path output_;
   std::optional<bool> photos_;
-  FoundInputs found_{FoundInputs::Kind::files, {}, {}};
+  FoundInputs found_{InputKind::files, {}, {}};
 };
 
 FoundInputs find_matches(const FileOptions& options) {
@@ -164,7 +164,7 @@ fs::path searched_folder(const fs::path& input) {
 }
 
 FoundInputs find_inputs(const FileOptions& options) {
-  using Kind = FoundInputs::Kind;
+  using Kind = InputKind;
   const fs::path& input = options.input;
   FoundInputs one{Kind::video, {{input, input.filename()}}, {}};
   const bool whole = options.range == media::FrameRange{};

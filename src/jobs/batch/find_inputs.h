@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "jobs/batch/batch_rules.h"
 #include "jobs/file_options.h"
 
 namespace oasis::jobs {
@@ -15,13 +16,7 @@ struct FoundInput {
 };
 
 struct FoundInputs {
-  enum class Kind {
-    video,   ///< a single video or image sequence
-    photo,   ///< a single photo, written to an image file
-    photos,  ///< a folder of only photos, each upscaled separately
-    files,   ///< all files below a folder, or all that match a glob pattern
-  };
-  Kind kind = Kind::video;
+  InputKind kind = InputKind::video;
   std::vector<FoundInput> inputs;
   /// The files that were found but are neither videos nor photos.
   std::vector<std::filesystem::path> others;

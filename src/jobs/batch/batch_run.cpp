@@ -1,0 +1,334 @@
+#include "jobs/batch/batch_run.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <memory>
+#include <optional>
+#include <system_error>
+#include <utility>
+
+#include "core/clock.h"
+#include "core/progress.h"
+#include "infer/resources.h"
+#include "jobs/batch/file_plan.h"
+#include "jobs/photos/photo_maker.h"
+#include "jobs/photos/video_options.h"
+#include "jobs/resume/journal.h"
+#include "jobs/upscale_video.h"
+#include "media/file_kind.h"
+#include "media/image/image_io.h"
+#include "media/image/photo_reader.h"
+#include "media/part_path.h"
+#include "media/result_mark.h"
+#include "oasis/core/device.h"
+#include "oasis/core/log.h"
+
+namespace oasis::jobs {
+namespace fs = std::filesystem;
+namespace {
+
+using State = FileResult::State;
+
+/// Creates the parent folders of an output. The destructor removes those that are still empty.
+class ResultFolder {
+ public:
+  explicit ResultFolder(const fs::path& result) {
+    const fs::path path = (result.has_filename() ? result : result.parent_path()).parent_path();
+    std::error_code error;
+    for (fs::path folder = path; !folder.empty() && !fs::exists(folder, error);) {
+      made_.push_back(folder);
+      folder = folder.parent_path();
+    }
+    fs::create_directories(path, error);
+    if (error) {
+      throw Error(fmt::format("cannot create the folder {}: {}", path.string(), error.message()));
+    }
+  }
+  ResultFolder(const ResultFolder&) = delete;
+  ResultFolder& operator=(const ResultFolder&) = delete;
+  ~ResultFolder() {
+    std::error_code not_empty;
+    for (const fs::path& folder : made_) fs::remove(folder, not_empty);
+  }
+
+ private:
+  std::vector<fs::path> made_;  ///< The folders that were created, innermost first.
+};
+
+void add(infer::UpscaleReport& sum, const infer::UpscaleReport& one) {
+  sum.frames += one.frames;
+  sum.chunks += one.chunks;
+  sum.scene_cuts += one.scene_cuts;
+  sum.tiles = one.tiles;
+  sum.output = one.output;
+  sum.times.read += one.times.read;
+  sum.times.model += one.times.model;
+  sum.times.project += one.times.project;
+  sum.times.dit += one.times.dit;
+  sum.times.decode += one.times.decode;
+  sum.times.write += one.times.write;
+}
+
+/// In a batch, an image sequence is written as an image sequence, so `--codec` applies to it only
+/// if it is an image codec.
+void keep_image_codec(FileOptions& options) {
+  std::string& codec = options.writing.codec;
+  if (codec != "png16" && codec != "exr") codec.clear();
+  const fs::path journal = Journal::folder_of(options.output);
+  if (!codec.empty() && options.resume && Journal::is_in(journal) &&
+      Journal::read(journal).work["codec"].empty()) {
+    log::warn("{} was started as plain PNG and resumes as that, not as {}", options.output.string(),
+              codec);
+    codec.clear();
+  }
+  if (codec != "exr") options.writing.encoder_options.clear();
+}
+
+/// The request for one video of a batch.
+FileOptions options_for(const FileJob& job, FileOptions options) {
+  options.input = job.input;
+  options.output = job.output;
+  options.writing.overwrite = job.replace;
+  options.writing.mark = job.work.text;
+  if (fs::is_directory(job.input)) keep_image_codec(options);
+  return options;
+}
+
+/// Warns about options that apply to only some files of a batch.
+void warn_of_unused_options(const std::vector<FileJob>& jobs, const FileOptions& options,
+                            FileReport& report) {
+  std::vector<std::string> warnings = warnings_about_video_options(jobs, options);
+  const auto is_video = [](const FileJob& job) {
+    return !job.photo && !fs::is_directory(job.input);
+  };
+  if (options.reading.folder_frame_rate != kDefaultFrameRate &&
+      std::ranges::any_of(jobs, is_video)) {
+    warnings.emplace_back("--fps applies to image sequences; videos keep their own timestamps");
+  }
+  for (const std::string& warning : warnings) log::warn("{}", warning);
+  report.warnings.insert(report.warnings.end(), warnings.begin(), warnings.end());
+}
+
+/// Logs the first few files that are skipped because they are neither videos nor photos.
+void tell_others(const std::vector<fs::path>& others) {
+  constexpr std::size_t most = 5;
+  if (others.empty()) return;
+  std::string names;
+  for (std::size_t i = 0; i < std::min(most, others.size()); ++i) {
+    names.append(i == 0 ? "" : ", ").append(others[i].string());
+  }
+  if (others.size() > most) names += fmt::format(" and {} more", others.size() - most);
+  log::info("skipping files that are neither videos nor photos: {}", names);
+}
+
+/// Upscales files one after the other, with shared models.
+class BatchRun {
+ public:
+  BatchRun(const FileOptions& options, const BatchRules& rules, std::vector<FileJob> jobs)
+      : options_(options), rules_(rules), jobs_(std::move(jobs)), shared_{{options.within}} {
+    for (const FileJob& job : jobs_) total_ += job.cost;
+    report_.input = options.input;
+    report_.output = options.output;
+    report_.rules = rules;
+    shared_.fraction_done = [this](double fraction) { show_progress(fraction); };
+  }
+
+  FileReport run(const media::WriterOptions& writing) {
+    for (FileJob& job : jobs_) {
+      try {
+        judge(job);
+      } catch (const Error&) {
+        if (!rules_.judges_in_turn) throw;
+      }
+    }
+    warn_of_unused_options(jobs_, options_, report_);
+    if (!rules_.lists_states) {
+      report_.run.skipped = std::ranges::count_if(jobs_, &FileJob::done);
+      if (report_.run.skipped == std::ssize(jobs_)) {
+        log::info("{} is already complete", report_.output);
+        return report_;
+      }
+    }
+    report_.codec = rules_.only_photos ? "photos" : "files";
+    if (rules_.lock == BatchRules::Lock::output) {
+      claim_ = media::claim_output(options_.output, writing, media::OutputKind::file);
+      report_.codec = media::is_jpeg_name(options_.output) ? "jpeg" : "png";
+    }
+    report_.device = device_names(loading());
+    report_.precision = precision_name(loading().precision);
+    std::vector<FileJob*> refused;
+    for (FileJob& job : jobs_) {
+      if (job.done && !rules_.lists_states) continue;
+      if (!make(job, /*may_retry=*/rules_.judges_in_turn)) refused.push_back(&job);
+    }
+    for (FileJob* job : refused) make(*job, /*may_retry=*/false);
+    if (progress_) {
+      progress_->note("");
+      progress_->update(total_);
+      progress_->finish();
+    }
+    return report_;
+  }
+
+ private:
+  /// Resolves the devices on first use, because finished photos need none.
+  const model::LoadOptions& loading() {
+    if (loading_) return *loading_;
+    const model::LoadOptions resolved = loading_of(options_);
+    set_threads(infer::share_threads(options_.threads, true, devices_of(resolved)).model);
+    return loading_.emplace(resolved);
+  }
+
+  void judge(FileJob& job) {
+    look_for_result(job, options_, rules_);
+    if (job.done && !progress_) total_ -= std::exchange(job.cost, 0);
+  }
+
+  void show_progress(double fraction) {
+    // The progress bar starts only now, because getting the model may show one of its own.
+    if (!progress_)
+      progress_.emplace("upscaling", rules_.only_photos ? "megapixels" : "kB", total_);
+    progress_->note(fmt::format("file {} of {}", report_.files.size() + 1, jobs_.size()));
+    progress_->update(finished_ + std::llround(fraction * static_cast<double>(cost_)));
+  }
+
+  void turn_to(const FileJob& job) {
+    cost_ = job.cost;
+    shared_.files = cost_ == 0 ? 1 : static_cast<double>(total_) / static_cast<double>(cost_);
+  }
+
+  /// Upscales one file, and records its result or its error. With `may_retry`, returns false
+  /// instead if the output is refused, since another run may be working on it.
+  bool make(FileJob& job, bool may_retry) {
+    FileResult made{State::done, job.input, job.output, job.source, {}};
+    const auto start = std::chrono::steady_clock::now();
+    turn_to(job);
+    try {
+      if (rules_.judges_in_turn) judge(job);
+      if (job.done) {
+        made.state = job.damaged ? State::damaged : State::skipped;
+        report_.damaged |= job.damaged;
+        report_.run.skipped += job.damaged ? 0 : 1;
+      } else {
+        std::optional<ResultFolder> folder;
+        if (!claim_) folder.emplace(job.output);
+        job.photo ? make_photo(job, made) : make_video(job, made);
+      }
+    } catch (const std::exception& error) {
+      const auto* known = dynamic_cast<const Error*>(&error);
+      const ExitCode code = known == nullptr ? ExitCode::failed : known->code();
+      if (is_fatal(code)) {
+        if (!rules_.always_resumes) throw;
+        log::info("{} of {} files were processed; run the same command to resume",
+                  report_.files.size(), jobs_.size());
+        throw;
+      }
+      if (may_retry && code == ExitCode::usage) return false;
+      std::string text = error.what();
+      text = text.substr(0, text.find('\n'));
+      if (text.find(made.input) == std::string::npos) text.insert(0, made.input + ": ");
+      made = {State::failed, job.input, "", job.source, {}, text, 0};
+      report_.damaged = true;
+      report_.warnings.push_back(made.error);
+      log::warn("{}; skipping it", made.error);
+    }
+    made.seconds = seconds_since(start);
+    finished_ += job.cost;
+    report_.files.push_back(std::move(made));
+    return true;
+  }
+
+  bool is_fatal(ExitCode code) const {
+    return code == ExitCode::interrupted || code == ExitCode::terminated ||
+           shared_.models.failed() || rules_.fatal == BatchRules::Fatal::all ||
+           (rules_.fatal == BatchRules::Fatal::write_errors && code == ExitCode::failed);
+  }
+
+  std::string model_for_photo(const FileJob& job) {
+    const auto read = [&] { return media::read_photo(job.input).picture; };
+    Size source = job.source;
+    if (source == Size{}) {
+      const media::Frame image = read();
+      source = {image.width, image.height};
+    }
+    return shared_.model_for(options_,
+                             {loading(), source, requested_output(source, options_.size), 1, read});
+  }
+
+  void make_photo(const FileJob& job, FileResult& made) {
+    const std::string model = model_for_photo(job);
+    if (!photos_ || model != photo_model_) {
+      photos_.reset();
+      const auto models = shared_.models.open(model, loading(), options_.denoise);
+      report_.model = shared_.models.description();
+      photos_.emplace(options_, models);
+      photo_model_ = model;
+      if (rules_.only_photos) {
+        log::info("{} -> {} with {} on {}", report_.input, report_.output, report_.model,
+                  report_.device);
+      }
+    }
+    shared_.fraction_done(0);
+    photos_->make(job, claim_, shared_.fraction_done, made, report_);
+    ++report_.run.frames;
+  }
+
+  void make_video(const FileJob& job, FileResult& made) {
+    const FileReport one = upscale_video(options_for(job, options_), shared_);
+    if (!one.precision.empty()) report_.precision = one.precision;
+    add(report_.run, one.run);
+    report_.model = one.model;
+    report_.warnings.insert(report_.warnings.end(), one.warnings.begin(), one.warnings.end());
+    report_.damaged |= one.damaged;
+    if (one.damaged) {
+      made.state = State::damaged;
+      // Mark the output, so that the next run reports the damage too.
+      media::mark_result(job.output, damaged_mark(job.work.text));
+    }
+    made.source = one.source;
+    made.result = one.run.output;
+    made.frames = one.run.frames;
+  }
+
+  const FileOptions& options_;
+  BatchRules rules_;
+  std::vector<FileJob> jobs_;
+  SharedRun shared_;
+  FileReport report_;
+  std::shared_ptr<OutputClaim> claim_;  ///< The lock on the output, if there is only one.
+  std::optional<model::LoadOptions> loading_;
+  std::optional<PhotoMaker> photos_;
+  std::string photo_model_;    ///< The name of the model that `photos_` uses.
+  std::int64_t total_ = 0;     ///< The cost of all files that are not known to be done.
+  std::int64_t cost_ = 0;      ///< The cost of the current file.
+  std::int64_t finished_ = 0;  ///< The total cost of the files processed so far.
+  std::optional<Progress> progress_;
+};
+
+}  // namespace
+
+FileReport upscale_batch(const FileOptions& options, const FoundInputs& found) {
+  const auto start = std::chrono::steady_clock::now();
+  const BatchRules rules = rules_of(found.kind);
+  if (rules.only_photos) refuse_video_options(options);
+  media::WriterOptions writing = options.writing;
+  writing.source = searched_folder(options.input);
+  if (rules.lock == BatchRules::Lock::folder) {
+    writing.claim = media::claim_output(options.output, writing, media::OutputKind::photo_folder);
+  } else if (rules.lock == BatchRules::Lock::each_file) {
+    media::check_output(options.output, writing, media::OutputKind::photo_folder);
+  }
+  tell_others(found.others);
+  FileReport report = BatchRun(options, rules, plan_files(found, options)).run(writing);
+  report.run.times.wall = seconds_since(start);
+  if (rules.only_photos && report.run.frames + report.run.skipped == 0) {
+    throw Error(ExitCode::unreadable_input,
+                fmt::format("none of the photos in {} can be upscaled", report.input));
+  }
+  return report;
+}
+
+}  // namespace oasis::jobs
