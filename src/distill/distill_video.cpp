@@ -46,8 +46,11 @@ void write_record(const fs::path& folder, const Record& record) {
 jobs::Fingerprint student_fingerprint(const jobs::DistillationJob& job, const LikeOptions& like) {
   const std::string teacher = fmt::format(
       "teacher {}\n", jobs::model_identity(jobs::find_models(like.teacher, job.denoise)));
-  const auto& [text, released] = job.fingerprint;
-  return {teacher + text, released.empty() ? "" : teacher + released};
+  jobs::Fingerprint facts = job.fingerprint;
+  facts.request = short_hash(teacher);
+  facts.version1.insert(0, teacher);
+  if (!facts.released.empty()) facts.released.insert(0, teacher);
+  return facts;
 }
 
 /// Creates a work folder that holds only its record. This is atomic, because a folder without a
@@ -95,7 +98,7 @@ std::string distill_video(const jobs::DistillationJob& job, const LikeOptions& l
     return student.string();
   }
   const fs::path work = name_beside(student, ".part");
-  if (!has_learned(work, facts, true)) start_work(work, facts.text);
+  if (!has_learned(work, facts, true)) start_work(work, facts.mark(like.teacher));
   try {
     DistillationRun distillation(job, like, work);
     Record record = read_record(work);

@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "core/files/input_identity.h"
+#include "core/files/utf8_name.h"
 #include "core/files/write_file.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -25,7 +26,7 @@ std::optional<ClipResult> ClipStore::find(const std::string& name, const std::st
   if (folder_.empty()) return std::nullopt;
   try {
     auto stored = read_results(file_of(name, key));
-    if (stored.versions["key"] == key) return std::move(stored.clips.at(0));
+    if (stored.versions["key"] == utf8_name(key)) return std::move(stored.clips.at(0));
   } catch (const Error&) {
     // Not there, or written by another version: the clip is scored again.
   }
@@ -38,7 +39,7 @@ void ClipStore::save(const ClipResult& result, const std::string& key) {
     std::error_code error;
     fs::create_directories(folder_, error);
     EvaluationResult stored;
-    stored.versions["key"] = key;
+    stored.versions["key"] = utf8_name(key);
     stored.clips = {result};
     write_file(file_of(result.name, key), to_json(stored, /*with_pictures=*/true));
   } catch (const Error& error) {

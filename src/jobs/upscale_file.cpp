@@ -4,6 +4,7 @@
 
 #include "jobs/batch/batch_run.h"
 #include "jobs/batch/split_titles.h"
+#include "jobs/plan/plan_fields.h"
 #include "jobs/resume/begun_models.h"
 #include "jobs/upscale_video.h"
 #include "media/file_kind.h"
@@ -46,7 +47,7 @@ FileReport upscale_file(const FileOptions& options) {
   }
   for (const std::string& warning : warnings) log::warn("{}", warning);
   const auto begun_models = pin_begun_models(options, batch);
-  SharedRun alone{{options.within}};
+  SharedRun alone{.deadline = {options.within}, .work = {identify_input(options, options.input)}};
   FileReport report = one_video ? upscale_video(options, alone) : upscale_batch(options, found);
   report.warnings.insert(report.warnings.begin(), warnings.begin(), warnings.end());
   return report;

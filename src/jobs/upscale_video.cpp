@@ -84,7 +84,8 @@ std::string announce_size(const fs::path& output, const JobPlan& plan) {
 
 /// Starts or reopens the journal of `--resume`. Without that option, only logs a hint if a journal
 /// exists.
-std::optional<Journal> open_journal(const FileOptions& options, const PlannedVideo& video) {
+std::optional<Journal> open_journal(const FileOptions& options, const PlannedVideo& video,
+                                    const InputIdentity& input) {
   const auto folder = Journal::folder_of(options.output);
   if (!options.resume) {
     if (Journal::is_in(folder)) {
@@ -95,7 +96,7 @@ std::optional<Journal> open_journal(const FileOptions& options, const PlannedVid
   }
   Journal::Record record = journal_record(options, video.plan);
   record.settled[kVideoParts] = plan_video_parts(options, video);
-  return Journal(folder, record.work, record.settled);
+  return Journal(folder, record.work, record.settled, input);
 }
 
 std::unique_ptr<media::VideoWriter> open_writer(const FileOptions& options, const JobPlan& plan,
@@ -261,7 +262,7 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
   const PlannedVideo video = plan_video(options, claim_output(options), shared);
   const JobPlan& plan = video.plan;
   const std::string size_warning = announce_size(options.output, plan);
-  auto journal = open_journal(options, video);
+  auto journal = open_journal(options, video, shared.work.input);
   const PartSpan span = journal ? frames_to_make(options, *journal) : PartSpan{};
   if (options.video_shard.plan > 0) {
     FileReport planned;

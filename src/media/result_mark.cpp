@@ -21,8 +21,7 @@ using std::string_view_literals::operator""sv;
 constexpr auto kJpegEnd = "\xFF\xD9"sv;
 constexpr auto kPngEnd = "\0\0\0\0IEND\xAE\x42\x60\x82"sv;
 constexpr auto kMark = "OASIS "sv;
-constexpr std::size_t kWorkLetters = 16, kLengthDigits = 14;
-constexpr std::size_t kTextBytes = kMark.size() + kWorkLetters + 1 + kLengthDigits;
+constexpr std::size_t kMaxTrailerBytes = 256, kLengthDigits = 14;
 
 /// Wraps `text` in a PNG tEXt chunk.
 std::string png_text(const std::string& text) {
@@ -42,9 +41,9 @@ std::string free_box(const std::string& text) {
   return big_endian(text.size() + 8, 4) + "free" + text;
 }
 
-/// Wraps `text`, of less than 127 bytes, in a Matroska or WebM Void element, which players ignore.
+/// Wraps `text` in a Matroska or WebM Void element, which players ignore.
 std::string void_element(const std::string& text) {
-  return "\xEC" + std::string(1, static_cast<char>(0x80U | text.size())) + text;
+  return "\xEC" + big_endian(0x4000U | text.size(), 2) + text;
 }
 
 /// OpenEXR needs no wrapper: its readers locate all data by offsets, and ignore trailing bytes.
@@ -110,12 +109,12 @@ std::string stored_fingerprint(const fs::path& result) {
   std::error_code error;
   const std::uintmax_t size = fs::file_size(path, error);
   if (error) return {};
-  const std::string end = last_bytes(path, kTextBytes + 4 + kPngEnd.size());
-  const std::size_t mark = end.rfind(kMark);
-  if (mark == std::string::npos || mark + kTextBytes > end.size()) return {};
-  const std::string length = end.substr(mark + kTextBytes - kLengthDigits, kLengthDigits);
-  if (length != fmt::format("{:0{}}", size, kLengthDigits)) return {};
-  return end.substr(mark + kMark.size(), kWorkLetters);
+  const std::string end = last_bytes(path, kMaxTrailerBytes);
+  const std::size_t length = end.rfind(fmt::format(" {:0{}}", size, kLengthDigits));
+  if (length == std::string::npos) return {};
+  const std::size_t mark = end.substr(0, length).rfind(kMark);
+  if (mark == std::string::npos) return {};
+  return end.substr(mark + kMark.size(), length - mark - kMark.size());
 }
 
 }  // namespace oasis::media

@@ -376,9 +376,9 @@ TEST_F(TestSets, OutputsOfEarlierReleasesAreKeptOnlyWhereTheInputIsStillDownscal
     const std::string as_in_0_3 =
         fmt::format("0.1.0\n{}\n{}\n64x64 true {}", versions.at("model").get<std::string>(),
                     file_stamp(folder_ / "set/LQ/a"), media::FrameRange().end_frame);
-    EXPECT_EQ(media::stored_fingerprint(folder_ / "out/set/a.mkv") ==
-                  fmt::format("{:016x}", hash_text(as_in_0_3)),
-              model == "oasis-tiny");
+    media::mark_result(folder_ / "out/set/a.mkv", fmt::format("{:016x}", hash_text(as_in_0_3)));
+    ASSERT_EQ(run("--dataset set", model), 0) << said();
+    EXPECT_EQ(said().find("already upscaled") != std::string::npos, model == "oasis-tiny");
   }
 }
 

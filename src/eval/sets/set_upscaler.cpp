@@ -15,6 +15,7 @@
 #include "infer/output_frame.h"
 #include "jobs/size_request.h"
 #include "jobs/upscale_run.h"
+#include "media/file_kind.h"
 #include "media/result_mark.h"
 #include "model/full_size_model.h"
 #include "oasis/core/device.h"
@@ -71,9 +72,9 @@ std::string resampling_note(const ClipSizes& sizes, std::int64_t scale) {
                      sizes.output.width / sizes.lq.width, scale);
 }
 
-/// Whether the file at `output` was written with the same `mark` and can be kept. Throws if it is
+/// Whether the file at `output` was written for the same `work` and can be kept. Throws if it is
 /// not an unmodified output of oasis-eval, because such a file must not be replaced.
-bool is_up_to_date(const fs::path& output, const std::string& mark) {
+bool is_up_to_date(const fs::path& output, const jobs::Fingerprint& work) {
   if (!fs::exists(fs::symlink_status(output))) return false;
   const std::string found = fs::is_symlink(output) ? "" : media::stored_fingerprint(output);
   if (found.empty()) {
@@ -82,10 +83,9 @@ bool is_up_to_date(const fs::path& output, const std::string& mark) {
                             "or choose another --output",
                             output.string()));
   }
-  if (found != mark) {
-    log::info("{} is from another input, model or settings; replacing it", output.string());
-  }
-  return found == mark;
+  if (work.matches(found)) return true;
+  log::info("{} is from another input, model or settings; replacing it", output.string());
+  return false;
 }
 
 }  // namespace
@@ -128,13 +128,13 @@ UpscaledSet SetUpscaler::upscale(const TestSet& set, const fs::path& folder, boo
     clip.output = folder / (clip.name + ".mkv");
     try {
       const ClipSizes sizes = sizes_of(clip);
-      const std::string mark = mark_of(clip, sizes);
-      const bool kept = is_up_to_date(clip.output, mark) && resume;
+      const jobs::Fingerprint work = fingerprint_of(clip, sizes);
+      const bool kept = is_up_to_date(clip.output, work) && resume;
       log::info("{} [{}/{}] {}: {}", set.name, number, done.pairs.size(), clip.name,
                 kept ? "already upscaled"
                      : fmt::format("{}x{} -> {}x{}", sizes.lq.width, sizes.lq.height,
                                    sizes.output.width, sizes.output.height));
-      if (!kept) write_clip(clip, sizes, mark);
+      if (!kept) write_clip(clip, sizes, work.mark(identity_));
       done.downscaled |= sizes.network != sizes.lq;
       const std::string note = resampling_note(sizes, scale_);
       if (!note.empty() && std::ranges::find(done.notes, note) == done.notes.end()) {
@@ -168,17 +168,22 @@ bool SetUpscaler::runs_at_full_size(const ClipSizes& sizes) const {
   return !full_size_.empty() && sizes.output == sizes.lq;
 }
 
-std::string SetUpscaler::mark_of(const ClipPair& clip, const ClipSizes& sizes) const {
-  // 0.1.0 is not the version of OASIS: change it only to invalidate the clips of earlier runs.
-  std::string facts = fmt::format(
-      "0.1.0\n{}\n{}\n{}x{} {} {}", identity_, file_stamp(clip.input), sizes.output.width,
-      sizes.output.height, stream_options(evaluation_).take_bt601, evaluation_.frames.end_frame);
+jobs::Fingerprint SetUpscaler::fingerprint_of(const ClipPair& clip, const ClipSizes& sizes) const {
+  std::string facts =
+      fmt::format("{}x{} {} {}", sizes.output.width, sizes.output.height,
+                  stream_options(evaluation_).take_bt601, evaluation_.frames.end_frame);
   if (const int matrix = shared_matrix(clip, stream_options(evaluation_)); matrix != 0) {
     facts += fmt::format(" matrix {}", matrix);
   }
   // Releases up to 0.3.0 downscaled such input, so their outputs must not be reused.
   if (runs_at_full_size(sizes)) facts += " full size";
-  return fmt::format("{:016x}", hash_text(facts));
+  const InputIdentity input(clip.input, media::is_image_file);
+  const std::string version1 = fmt::format("0.1.0\n{}\n{}\n{}", identity_, input.stamp(), facts);
+  return {.input = input,
+          .name = fs::absolute(clip.input),
+          .options = short_hash(facts),
+          .request = short_hash(identity_),
+          .version1 = fmt::format("{:016x}", hash_text(version1))};
 }
 
 void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,

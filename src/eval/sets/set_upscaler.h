@@ -7,6 +7,7 @@
 
 #include "eval/sets/test_set.h"
 #include "jobs/model_choice/model_choice.h"
+#include "jobs/plan/fingerprint.h"
 #include "jobs/upscale_request.h"
 #include "oasis/eval/evaluator.h"
 
@@ -56,7 +57,7 @@ class SetUpscaler {
  private:
   ClipSizes sizes_of(const ClipPair& clip) const;
   bool runs_at_full_size(const ClipSizes& sizes) const;
-  std::string mark_of(const ClipPair& clip, const ClipSizes& sizes) const;
+  jobs::Fingerprint fingerprint_of(const ClipPair& clip, const ClipSizes& sizes) const;
   void write_clip(const ClipPair& clip, const ClipSizes& sizes, const std::string& mark) const;
 
   ModelSettings model_;

@@ -92,7 +92,6 @@ FileOptions options_for(const FileJob& job, FileOptions options) {
   options.input = job.input;
   options.output = job.output;
   options.writing.overwrite = job.replace;
-  options.writing.mark = job.work.text;
   if (fs::is_directory(job.input)) keep_image_codec(options);
   return options;
 }
@@ -139,7 +138,7 @@ class BatchRun {
   FileReport run(const media::WriterOptions& writing) {
     for (FileJob& job : jobs_) {
       try {
-        judge(job);
+        judge(job, /*final=*/!rules_.judges_in_turn);
       } catch (const Error&) {
         if (!rules_.judges_in_turn) throw;
       }
@@ -182,9 +181,23 @@ class BatchRun {
     return loading_.emplace(resolved);
   }
 
-  void judge(FileJob& job) {
-    look_for_result(job, options_, rules_);
+  /// Only a `final` verdict may hash the input or time a model. The others estimate the work.
+  void judge(FileJob& job, bool final) {
+    std::function<std::string()> selected;
+    if (final && !std::holds_alternative<NamedModel>(options_.model)) {
+      selected = [&] { return selected_identity(job); };
+    }
+    look_for_result(job, options_, rules_, selected, /*may_hash=*/final);
     if (job.done && !progress_) total_ -= std::exchange(job.cost, 0);
+  }
+
+  std::string selected_identity(const FileJob& job) {
+    turn_to(job);
+    const std::string name =
+        job.photo ? model_for_photo(job) : model_for_video(options_for(job, options_), shared_);
+    std::string& identity = identities_[name];
+    if (identity.empty()) identity = model_identity(find_models(name, options_.denoise));
+    return identity;
   }
 
   void show_progress(double fraction) {
@@ -196,6 +209,7 @@ class BatchRun {
   }
 
   void turn_to(const FileJob& job) {
+    shared_.work = job.work;
     cost_ = job.cost;
     shared_.files = cost_ == 0 ? 1 : static_cast<double>(total_) / static_cast<double>(cost_);
   }
@@ -207,7 +221,7 @@ class BatchRun {
     const auto start = std::chrono::steady_clock::now();
     turn_to(job);
     try {
-      if (rules_.judges_in_turn) judge(job);
+      if (rules_.judges_in_turn) judge(job, /*final=*/true);
       if (job.done) {
         made.state = job.damaged ? State::damaged : State::skipped;
         report_.damaged |= job.damaged;
@@ -272,7 +286,7 @@ class BatchRun {
       }
     }
     shared_.fraction_done(0);
-    photos_->make(job, claim_, shared_.fraction_done, made, report_);
+    photos_->make(job, claim_, shared_, made, report_);
     ++report_.run.frames;
   }
 
@@ -286,7 +300,8 @@ class BatchRun {
     if (one.damaged) {
       made.state = State::damaged;
       // Mark the output, so that the next run reports the damage too.
-      media::mark_result(job.output, damaged_mark(job.work.text));
+      media::mark_result(job.output,
+                         std::string(kDamagedMark) + shared_.work.mark(shared_.models.identity()));
     }
     made.source = one.source;
     made.result = one.run.output;
@@ -300,6 +315,7 @@ class BatchRun {
   FileReport report_;
   std::shared_ptr<OutputClaim> claim_;  ///< The lock on the output, if there is only one.
   std::optional<model::LoadOptions> loading_;
+  std::map<std::string, std::string> identities_;  ///< of the selected models, by name
   std::optional<PhotoMaker> photos_;
   std::string photo_model_;    ///< The name of the model that `photos_` uses.
   std::int64_t total_ = 0;     ///< The cost of all files that are not known to be done.

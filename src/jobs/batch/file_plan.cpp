@@ -114,26 +114,20 @@ std::int64_t kilobytes(const fs::path& path) {
 
 }  // namespace
 
-std::string damaged_mark(const std::string& mark) {
-  return mark.empty() ? mark : std::string("damaged:").append(mark, 8);
-}
-
-void look_for_result(FileJob& job, const FileOptions& options, const BatchRules& rules) {
+void look_for_result(FileJob& job, const FileOptions& options, const BatchRules& rules,
+                     const std::function<std::string()>& selected, bool may_hash) {
   const bool skip = options.resume || (rules.always_resumes && !options.writing.overwrite);
-  if (rules.lock == BatchRules::Lock::output) {
-    job.replace = options.writing.overwrite;
-    job.done = skip && job.work.matches(media::stored_fingerprint(job.output));
-    return;
-  }
-  job.done = job.replace = job.damaged = false;
-  if (!is_taken(job.output)) return;
+  const bool alone = rules.lock == BatchRules::Lock::output;
   std::error_code error;
-  const std::string work =
-      fs::is_symlink(job.output, error) ? "" : media::stored_fingerprint(job.output);
-  const Fingerprint of_damaged{damaged_mark(job.work.text), damaged_mark(job.work.released)};
-  job.damaged = skip && of_damaged.matches(work);
-  job.done = job.damaged || (skip && job.work.matches(work));
-  job.replace = !job.done;
+  const bool exists = is_taken(job.output);
+  const bool has_mark = exists && (alone || !fs::is_symlink(job.output, error));
+  const std::string work = has_mark ? media::stored_fingerprint(job.output) : "";
+  const Mismatch mismatch = skip ? job.work.compare(work, selected, may_hash) : Mismatch::unknown;
+  job.done = mismatch == Mismatch::none;
+  job.damaged = job.done && work.starts_with(kDamagedMark);
+  job.replace = exists && options.writing.overwrite;
+  // For a single output, the claim refuses what has no known cause.
+  if (!exists || (alone && (job.done || mismatch == Mismatch::unknown))) return;
   if (job.done) {
     // A run that was killed just after it finished this output may have left its lock file.
     // Claiming and releasing the output removes that file.
@@ -146,20 +140,23 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
                             "it is not replaced; choose another folder",
                             job.output.string()));
   }
-  if (!options.writing.overwrite) {
-    throw Error(
-        ExitCode::usage,
-        fmt::format("{} exists from an earlier run{}--overwrite replaces it", job.output.string(),
-                    skip ? " with other options or another input: "
-                         : ": --resume upscales only what is missing, "));
-  }
+  if (job.replace) return;
+  const std::map<Mismatch, const char*> causes = {
+      {Mismatch::options, " with other options:"},
+      {Mismatch::input, " with another input:"},
+      {Mismatch::model, " with another choice of model:"},
+      {Mismatch::unknown, skip ? " with other options or another input:"
+                               : ": --resume upscales only what is missing,"}};
+  throw Error(ExitCode::usage,
+              fmt::format("{} exists from an earlier run{} --overwrite replaces it",
+                          job.output.string(), causes.at(mismatch)));
 }
 
 std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& options) {
   std::vector<model::ModelFolder> models;
   const std::string name = name_or(options.model, "");
   if (!name.empty()) models = find_models(name, options.denoise);
-  const std::string identity = model_identity(models);
+  const std::string identity = model_identity(models), request = request_key(options, identity);
   std::vector<FileJob> jobs;
   for (const FoundInput& file : found.inputs) {
     FileJob job;
@@ -176,6 +173,7 @@ std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& opt
                    : std::max<std::int64_t>(1, job.source.width * job.source.height / 1'000'000);
     job.work =
         fingerprint_of({options, file.path, identity}, job.photo ? Product::photo : Product::video);
+    job.work.request = request;
     jobs.push_back(job);
   }
   if (found.kind == InputKind::photo) {

@@ -26,17 +26,14 @@ struct FileJob {
   bool damaged = false;  ///< The earlier run found the input damaged.
 };
 
-/// Returns the mark that is stored instead of the fingerprint `mark` in the output of a damaged
-/// input.
-std::string damaged_mark(const std::string& mark);
-
 /// Creates one job per input, with a unique output path under `options.output`. A file keeps its
 /// name, and its format if that is writable and supports the codec. Otherwise photos become PNG and
 /// videos Matroska (MOV for ProRes, a folder for OpenEXR).
 std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& options);
 
 /// Decides whether an existing output is kept or replaced. Throws `oasis::Error` (usage) if it may
-/// be neither.
-void look_for_result(FileJob& job, const FileOptions& options, const BatchRules& rules);
+/// be neither. `selected` and `may_hash` are as for `Fingerprint::compare`.
+void look_for_result(FileJob& job, const FileOptions& options, const BatchRules& rules,
+                     const std::function<std::string()>& selected, bool may_hash);
 
 }  // namespace oasis::jobs

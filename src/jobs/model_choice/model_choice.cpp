@@ -20,6 +20,7 @@
 #include "catalogue/saved_runs.h"
 #include "catalogue/usual_paths.h"
 #include "core/duration.h"
+#include "core/files/input_identity.h"
 #include "core/luma.h"
 #include "core/progress.h"
 #include "jobs/distillation_job.h"
@@ -75,11 +76,6 @@ std::optional<ModelChoice> installed_choice() {
 
 bool means_auto(const std::string& name) {
   return std::holds_alternative<AutomaticModel>(parse_model_request(name));
-}
-
-/// Whether the default request falls back to a published model instead of the bundled one.
-bool defaults_to_published(const FileOptions& options) {
-  return options.within || means_auto(catalogue::default_model());
 }
 
 /// Returns the model set with `oasis-models default`, unless its folder or weight file is gone.
@@ -188,7 +184,7 @@ ModelChoice preferred_model(const FileOptions& options, bool on_gpu, PublishedMo
   ModelChoice choice{kShipped, "the bundled model", "--model auto picks a sharper third-party one"};
   if (const auto installed = installed_choice()) {
     choice = *installed;
-  } else if (defaults_to_published(options)) {
+  } else if (options.within || means_auto(catalogue::default_model())) {
     choice = published.choose();
   }
   if (trained.empty()) return choice;
@@ -227,6 +223,16 @@ ModelChoice select_model(const FileOptions& options, const ModelTask& task) {
         format_duration(*within), choice.name, format_duration(seconds));
   }
   return choice;
+}
+
+std::string request_key(const FileOptions& options, const std::string& named) {
+  if (std::holds_alternative<AutomaticModel>(options.model)) return short_hash("auto");
+  if (!std::holds_alternative<DefaultModel>(options.model)) return short_hash("named " + named);
+  const std::string name = catalogue::default_model();
+  if (name.empty()) return short_hash(options.within ? "default auto" : "default");
+  const bool installed = std::ranges::none_of(
+      names_in(name), [](const auto& part) { return catalogue::locate_model(part).path.empty(); });
+  return short_hash("default " + (installed ? model_identity(find_models(name)) : name));
 }
 
 double noise_level(const media::Frame& frame) {

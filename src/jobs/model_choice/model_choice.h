@@ -48,6 +48,10 @@ ModelRequest parse_model_request(const std::string& name);
 /// only installed models from then on. Warns if the choice is too slow for `options.within`.
 ModelChoice select_model(const FileOptions& options, const ModelTask& task);
 
+/// Returns a hash of `options.model` that is the same on every machine. It covers the weights of a
+/// named model, whose `model_identity` is `named`, and those of the user's default.
+std::string request_key(const FileOptions& options, const std::string& named);
+
 /// Estimates the standard deviation of a frame's noise, in 8-bit code values, by Immerkaer's method
 /// ("Fast Noise Variance Estimation", 1996) on blocks of 16x16 pixels. The method mistakes texture
 /// for noise, so the lower quartile of the blocks is used. Returns 0 for frames below 18x18.

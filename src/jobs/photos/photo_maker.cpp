@@ -64,10 +64,11 @@ PhotoMaker::PhotoMaker(const FileOptions& options, std::shared_ptr<const Models>
 }
 
 void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& claim,
-                      const FractionDone& fraction_done, FileResult& made, FileReport& report) {
+                      const SharedRun& shared, FileResult& made, FileReport& report) {
   const c10::InferenceMode no_gradients;
   auto& times = report.run.times;
   const auto start = std::chrono::steady_clock::now();
+  const std::string mark = job.work.mark(shared.models.identity());
   media::Photo photo = media::read_photo(job.input);
   times.read += seconds_since(start);
   if (photo.damaged) {
@@ -101,13 +102,13 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
   writing.source = job.input;
   writing.overwrite = job.replace;
   writing.claim = claim;
-  writing.mark = job.work.text;
+  writing.mark = mark;
   media::PartPath part(job.output, writing, media::OutputKind::file);
   const auto writer = media::PhotoWriter::create(part.part(), format);
   const auto upscaling = std::chrono::steady_clock::now();
   times.write += upscale_photo(
       run_.scenes(), rules_, photo, settings, format, *writer,
-      [&](std::int64_t rows) { fraction_done(static_cast<double>(rows) / format.height); });
+      [&](std::int64_t rows) { shared.fraction_done(static_cast<double>(rows) / format.height); });
   times.model += seconds_since(upscaling);
   const auto finishing = std::chrono::steady_clock::now();
   writer->finish();

@@ -15,8 +15,8 @@ class PhotoMaker {
   /// Upscales one photo and writes it atomically. A damaged input throws `oasis::Error`
   /// (unreadable_input), unless `claim`, the claim on the output, shows that it is the only input.
   /// Records sizes in `made`, and timings and warnings in `report`.
-  void make(const FileJob& job, const std::shared_ptr<OutputClaim>& claim,
-            const FractionDone& fraction_done, FileResult& made, FileReport& report);
+  void make(const FileJob& job, const std::shared_ptr<OutputClaim>& claim, const SharedRun& shared,
+            FileResult& made, FileReport& report);
 
  private:
   const FileOptions& options_;

@@ -1,19 +1,38 @@
 #pragma once
 
+#include <cstdint>
+#include <functional>
 #include <string>
+
+#include "core/files/input_identity.h"
 
 namespace oasis::jobs {
 
-/// Identifies a request, to decide whether an existing output or journal can be reused.
-struct Fingerprint {
-  std::string text;  ///< The fingerprint that this version stores.
-  /// The fingerprint that release 2a1c1b8 stored for the same request; empty if that release's work
-  /// cannot be reused.
-  std::string released;
+/// How a stored mark differs from a request. Marks of version 1 cannot tell, and give `unknown`.
+enum class Mismatch : std::uint8_t { none, options, input, model, unknown };
 
-  bool matches(const std::string& stored) const {
-    return !stored.empty() && (stored == text || stored == released);
-  }
+/// Identifies a request, to decide whether an existing output or distilled network can be reused.
+struct Fingerprint {
+  InputIdentity input = {};
+  std::string name = {};      ///< see `InputIdentity::record`
+  std::string options = {};   ///< The `short_hash` of the options that affect the result.
+  std::string request = {};   ///< see `request_key`
+  std::string version1 = {};  ///< The mark that releases up to 0.7.0 stored for the same request.
+  /// The mark of release 2a1c1b8; empty if that release's work cannot be reused.
+  std::string released = {};
+
+  /// Returns the mark for a result of `model`, a `model_identity`. It hashes the input. The format
+  /// is "2,OPTIONS,REQUEST,MODEL,INPUT".
+  std::string mark(const std::string& model) const;
+
+  /// Compares a stored mark. If only its request differs, it still matches if its model is the one
+  /// that `selected` returns. Without `may_hash`, only the input's stamp is compared.
+  Mismatch compare(const std::string& stored, const std::function<std::string()>& selected = {},
+                   bool may_hash = true) const;
+  bool matches(const std::string& stored) const { return compare(stored) == Mismatch::none; }
 };
+
+/// The prefix of a mark whose input was damaged. In version 1, it replaces the first characters.
+inline constexpr std::string_view kDamagedMark = "damaged:";
 
 }  // namespace oasis::jobs

@@ -114,7 +114,14 @@ std::string resolve_model(const FileOptions& options, const EarlierChoices& earl
   const auto output = requested_output(source, options.size, plan.source.sample_aspect.value());
   if (!earlier.model.empty() && name_or(options.model, "").empty() &&
       !is_distilled(options.model)) {
-    shared.chosen_models.try_emplace(prefers_x2(source, output), earlier.model);
+    // The rest of a batch takes the journal's model only if the request is still the same.
+    if (earlier.request.empty() || earlier.request == shared.work.request) {
+      shared.chosen_models.try_emplace(prefers_x2(source, output), earlier.model);
+    } else {
+      log::info("{} keeps {}, the model that it began with", options.output.string(),
+                earlier.model);
+      shared.work.request = earlier.request;
+    }
     return earlier.model;
   }
   const auto sample = [&] {
@@ -127,6 +134,7 @@ std::string resolve_model(const FileOptions& options, const EarlierChoices& earl
     job.loading = plan.loading;
     job.writing.threads = plan.writing.threads;
     job.deadline = shared.deadline;
+    job.fingerprint.input = shared.work.input;
     return job;
   };
   return shared.model_for(
@@ -215,6 +223,8 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   auto models = shared.models.open(plan.model, plan.loading, denoise);
   plan.model_identity = shared.models.identity();
   plan.model_steps = shared.models.steps();
+  plan.request = shared.work.request;
+  if (!shared.work.options.empty()) plan.writing.mark = shared.work.mark(plan.model_identity);
   const std::int64_t scale = models->back()->scale();
 
   const Size output = output_size(source, options.size, scale, plan.source.sample_aspect.value());
@@ -253,6 +263,16 @@ std::string SharedRun::model_for(const FileOptions& options, ModelTask task) {
   if (!reason.empty())
     log::info("model: {} ({}){}{}", name, reason, other.empty() ? "" : "; ", other);
   return chosen_models[x2] = name;
+}
+
+std::string model_for_video(const FileOptions& options, SharedRun& shared) {
+  JobPlan plan;
+  plan.loading = loading_of(options);
+  plan.reading = options.reading;
+  plan.reading.quiet = true;
+  const auto reader = media::VideoReader::open(options.input, plan.reading);
+  plan.source = reader->info();
+  return resolve_model(options, {}, plan, media::RangedReader(*reader, options.range), shared);
 }
 
 DistillationJob distillation_job(const FileOptions& options) {

@@ -22,6 +22,7 @@ struct JobPlan {
   std::string model;           ///< as `--model` would name it
   std::string model_identity;  ///< see `model_identity`
   std::string model_steps;     ///< see `OpenModels::steps`
+  std::string request;         ///< The `request_key` of a batch; empty for a single video.
   model::LoadOptions loading;
   media::ReaderOptions reading;
   media::VideoInfo source;
@@ -49,6 +50,8 @@ struct SharedRun {
   std::map<bool, std::string> chosen_models = {};
   double files = 1;  ///< The work of the whole batch, as a multiple of the current file's work.
   FractionDone fraction_done = {};  ///< If empty, each file shows its own progress.
+  /// The current file. A single video, whose output gets no mark, has only its `input` here.
+  Fingerprint work = {};
 
   /// Calls `select_model` once for all files that need the same scale, and logs its choice.
   std::string model_for(const FileOptions& options, ModelTask task);
@@ -74,6 +77,9 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
 
 /// The devices, precision and model options that `options` ask for.
 model::LoadOptions loading_of(const FileOptions& options);
+
+/// Returns the model that a new job would select for the video `options.input`.
+std::string model_for_video(const FileOptions& options, SharedRun& shared);
 
 /// Returns the argument of a `DistilledModel` for a new job.
 DistillationJob distillation_job(const FileOptions& options);

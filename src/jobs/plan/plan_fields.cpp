@@ -9,6 +9,7 @@
 #include "jobs/resume/begun_models.h"
 #include "jobs/resume/released_fingerprints.h"
 #include "media/encode/codec_name.h"
+#include "media/file_kind.h"
 #include "media/frame_rate.h"
 #include "oasis/core/device.h"
 
@@ -79,10 +80,10 @@ const std::vector<PlanField>& plan_fields() {
      .adopt = [](const Text&, EarlierChoices& to) { to.reused_repeats = true; }},
 
     // The input.
-    {.key = "input", .affects = kOfOutput,
+    {.key = kInputPath, .affects = kOfOutput,
      .requested = [](Asked a) { return a.input.filename().string(); },
      .resolved = [](Asked a, Planned) { return std::filesystem::absolute(a.input).string(); }},
-    {.key = "state of the input", .affects = kOfOutput | kOfStudent,
+    {.key = kInputStamp, .affects = kOfOutput | kOfStudent,
      .requested = [](Asked a) { return file_stamp(a.input); }},
     {.key = "source size",
      .resolved = [](Asked, Planned p) { return size_text({p.source.width, p.source.height}); }},
@@ -129,6 +130,9 @@ const std::vector<PlanField>& plan_fields() {
      .resolved = [](Asked, Planned p) { return p.model_identity; },
      .recorded = [](Planned p) { return p.model; },
      .adopt = [](const Text& text, EarlierChoices& to) { to.model = text; }},
+    {.key = "model request",
+     .recorded = [](Planned p) { return p.request; },
+     .adopt = [](const Text& text, EarlierChoices& to) { to.request = text; }},
     {.key = kModelSteps,
      .recorded = [](Planned p) { return p.model_steps; }},
     {.key = "denoising", .affects = kOfOutput | kOfStudent,
@@ -220,11 +224,24 @@ Fingerprint fingerprint_of(const FileRequest& request, Product product) {
     const Text value = field.requested(request);
     if (!value.empty()) values[field.key] = value;
   }
-  Text text;
-  for (const auto& [key, value] : values) text += fmt::format("{}: {}\n", key, value);
-  if (product == Product::student) return {text, released_student_record(values)};
-  return {fmt::format("{:016x}", hash_text(text)),
-          released_mark(request, product == Product::photo, values)};
+  Text all, options;
+  for (const auto& [key, value] : values) {
+    const Text line = fmt::format("{}: {}\n", key, value);
+    all += line;
+    if (key != kInputPath && key != kInputStamp && key != "model") options += line;
+  }
+  const bool student = product == Product::student;
+  return {.input = identify_input(request.options, request.input),
+          .name = student ? "" : request.input.filename().string(),
+          .options = short_hash(options),
+          .version1 = student ? all : fmt::format("{:016x}", hash_text(all)),
+          .released = student ? released_student_record(values)
+                              : released_mark(request, product == Product::photo, values)};
+}
+
+InputIdentity identify_input(const FileOptions& options, const std::filesystem::path& input) {
+  const bool hashes = options.range == media::FrameRange() || total_bytes(input) <= 1'000'000'000;
+  return {input, media::is_image_file, hashes};
 }
 
 Journal::Record journal_record(const FileOptions& options, const JobPlan& plan) {

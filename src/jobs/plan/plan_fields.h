@@ -24,9 +24,12 @@ struct FileRequest {
 enum class Product : std::uint8_t { photo = 1, video = 2, student = 4 };
 
 /// Returns a fingerprint of the requested values that `product` depends on. It excludes automatic
-/// choices, because another machine may finish a batch. For photos and videos it is a hash of 16
-/// hexadecimal digits.
+/// choices, because another machine may finish a batch. The caller adds the `request_key`.
 Fingerprint fingerprint_of(const FileRequest& request, Product product);
+
+/// Identifies an input of `options`. A range of a file above 1 GB is not hashed, because that could
+/// take much longer than the job.
+InputIdentity identify_input(const FileOptions& options, const std::filesystem::path& input);
 
 /// Returns the record that a journal stores for a plan.
 Journal::Record journal_record(const FileOptions& options, const JobPlan& plan);
@@ -35,6 +38,7 @@ Journal::Record journal_record(const FileOptions& options, const JobPlan& plan);
 struct EarlierChoices {
   bool exist = false;
   std::string model;
+  std::string request;  ///< see `JobPlan`; empty up to release 0.7.0
   std::string device;
   std::string precision;
   std::string decoder_conv;

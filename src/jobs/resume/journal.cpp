@@ -7,6 +7,7 @@
 
 #include "core/files/json_file.h"
 #include "core/files/name_beside.h"
+#include "core/files/utf8_name.h"
 #include "core/files/write_file.h"
 #include "jobs/resume/older_journals.h"
 #include "media/part_path.h"
@@ -17,6 +18,7 @@ namespace fs = std::filesystem;
 namespace {
 
 constexpr int kFormat = 1;
+constexpr const char* kInputContent = "content of the input";
 
 /// Whether a folder holds only files that resumable runs leave behind.
 bool holds_only_parts(const fs::path& folder) {
@@ -62,9 +64,11 @@ Journal::Record Journal::read(const fs::path& folder) {
   return record;
 }
 
-Journal::Journal(const fs::path& folder, const Facts& work, const Facts& settled)
+Journal::Journal(const fs::path& folder, Facts work, const Facts& settled,
+                 const InputIdentity& input)
     : folder_(folder), settled_(settled), continues_(is_in(folder)) {
   const fs::path path = folder_ / "journal.json";
+  for (auto& [key, value] : work) value = utf8_name(value);
   if (!continues_) {
     if (!holds_only_parts(folder_)) {
       throw Error(
@@ -73,6 +77,7 @@ Journal::Journal(const fs::path& folder, const Facts& work, const Facts& settled
               "--resume: {} contains files that are not parts: choose another output, or move it",
               folder_.string()));
     }
+    settled_[kInputContent] = input.content();
     remove();
     std::error_code told_below;
     fs::create_directories(folder_, told_below);
@@ -82,6 +87,17 @@ Journal::Journal(const fs::path& folder, const Facts& work, const Facts& settled
   }
   Record before = read(folder_);
   settled_ = before.settled;
+  for (const char* key : {kInputPath, kInputStamp}) {
+    if (before.work[key] == work[key] || settled_[kInputContent].empty()) continue;
+    if (settled_[kInputContent] != input.content()) {
+      throw Error(ExitCode::usage,
+                  fmt::format("--resume: the parts in {} were created with another input: the "
+                              "content of {} differs. Restore the original input, or delete that "
+                              "folder to start from scratch",
+                              folder_.string(), input.path().string()));
+    }
+    work.erase(key);
+  }
   const auto shown = [](const std::string& fact) { return fact.empty() ? "none" : fact; };
   for (const auto& [key, value] : work) {
     const std::string& old = before.work[key];

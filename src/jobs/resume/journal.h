@@ -15,6 +15,10 @@ inline constexpr const char* kVideoVersion = "1";
 /// The version of photo processing, used like `kVideoVersion`.
 inline constexpr const char* kPhotoVersion = "1";
 
+/// The keys of the input's path and `file_stamp`.
+inline constexpr const char* kInputPath = "input";
+inline constexpr const char* kInputStamp = "state of the input";
+
 /// The state of a resumable run: `journal.json` in a folder next to the output, where the writer
 /// also keeps its finished parts.
 class Journal {
@@ -37,8 +41,10 @@ class Journal {
   /// Opens the journal in `folder`. If there is none, empties the folder and starts one with `work`
   /// and `settled` (see `Record`). Throws `oasis::Error`: `usage`, naming the first difference, if
   /// the existing journal does not match `work`; `failed` if it cannot be read or written. An entry
-  /// that the journal lacks counts as empty.
-  Journal(const std::filesystem::path& folder, const Facts& work, const Facts& settled);
+  /// that the journal lacks counts as empty. If the path or stamp differs, `input`'s content
+  /// decides.
+  Journal(const std::filesystem::path& folder, Facts work, const Facts& settled,
+          const InputIdentity& input = {});
 
   /// Returns the journal folder of an output.
   static std::filesystem::path folder_of(const std::filesystem::path& output);

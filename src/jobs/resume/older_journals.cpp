@@ -10,8 +10,6 @@ namespace oasis::jobs {
 namespace fs = std::filesystem;
 namespace {
 
-constexpr const char* kInputState = "state of the input";
-
 /// The FNV-1a hash, which release b7f2570 used for the state of a folder's files.
 std::size_t fnv1a(const std::string& text) {
   std::uint64_t hash = 14695981039346656037ULL;
@@ -47,7 +45,7 @@ void complete_journal(const fs::path& folder, Journal::Facts& work, Journal::Fac
   if (!work.contains("strength")) {  // written by release b7f2570
     settled.try_emplace("model", "oasis-tiny");
     const fs::path input = work["input"];
-    if (file_stamp(input, fnv1a) == work[kInputState]) work[kInputState] = file_stamp(input);
+    if (file_stamp(input, fnv1a) == work[kInputStamp]) work[kInputStamp] = file_stamp(input);
   }
   if (work["model"] == "automatic") {  // written by release ec361b7
     const std::string& model = settled["model"];

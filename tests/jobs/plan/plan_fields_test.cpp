@@ -69,15 +69,15 @@ std::set<std::string> options_that_count(Product product) {
   std::set<std::string> names;
   for (const auto& [name, change] : option_changes()) {
     const Fingerprint changed = fingerprint_after(change, product);
-    if (!changed.matches(fingerprint_after(no_change, product).text)) names.insert(name);
+    if (!changed.matches(fingerprint_after(no_change, product).mark(""))) names.insert(name);
   }
   return names;
 }
 
 TEST(PlanFields, EveryOptionGivesAVideoAnotherMark) {
-  std::set<std::string> marks = {fingerprint_after(no_change, Product::video).text};
+  std::set<std::string> marks = {fingerprint_after(no_change, Product::video).mark("")};
   for (const auto& [name, change] : option_changes()) {
-    EXPECT_TRUE(marks.insert(fingerprint_after(change, Product::video).text).second) << name;
+    EXPECT_TRUE(marks.insert(fingerprint_after(change, Product::video).mark("")).second) << name;
   }
 }
 
@@ -98,8 +98,8 @@ TEST(PlanFields, TheMachineDoesNotCount) {
     options.within = 60;
     options.scene.tiles.memory_budget = 1 << 20;
   };
-  EXPECT_EQ(fingerprint_after(elsewhere, Product::video).text,
-            fingerprint_after(no_change, Product::video).text);
+  EXPECT_EQ(fingerprint_after(elsewhere, Product::video).mark(""),
+            fingerprint_after(no_change, Product::video).mark(""));
 }
 
 /// A new field that is not empty by default would invalidate every finished output.
@@ -109,8 +109,25 @@ TEST(PlanFields, TheDefaultMarkIsAStoredFormat) {
       "pictures: 1\nrange: 0:9223372036854775807 0-inf\nstabilised: yes\n"
       "state of the input: {}\nstrength: 1\ntile: 0x0 0x0\n",
       file_stamp(kFingerprintedInput));
-  EXPECT_EQ(fingerprint_after(no_change, Product::video).text,
+  EXPECT_EQ(fingerprint_after(no_change, Product::video).version1,
             fmt::format("{:016x}", hash_text(text)));
+  EXPECT_EQ(fingerprint_after(no_change, Product::video).options, "578fbbe8de3c9d94");
+}
+
+TEST(PlanFields, AModelIsSelectedOnlyIfNothingButTheRequestDiffers) {
+  Fingerprint work = fingerprint_after(no_change, Product::video);
+  const std::string stored = work.mark("one");
+  int selections = 0;
+  const auto selected = [&selections] { return ++selections == 1 ? "one" : "two"; };
+  EXPECT_EQ(work.compare(stored, selected), Mismatch::none);
+  EXPECT_EQ(work.compare("damaged:" + work.version1.substr(8), selected), Mismatch::none);
+  EXPECT_EQ(selections, 0);
+  work.request = "another";
+  EXPECT_EQ(work.compare(stored, selected), Mismatch::none);
+  EXPECT_EQ(work.compare(stored, selected), Mismatch::model);
+  work.options = "others";
+  EXPECT_EQ(work.compare(stored, selected), Mismatch::options);
+  EXPECT_EQ(selections, 2);
 }
 
 TEST(PlanFields, ReleasedMarksCountOnlyForOptionsOfTheRelease) {

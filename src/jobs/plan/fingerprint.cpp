@@ -1,0 +1,33 @@
+#include "jobs/plan/fingerprint.h"
+
+#include <fmt/format.h>
+
+#include <array>
+#include <sstream>
+
+namespace oasis::jobs {
+
+std::string Fingerprint::mark(const std::string& model) const {
+  return fmt::format("2,{},{},{},{}", options, request, short_hash(model), input.record(name));
+}
+
+Mismatch Fingerprint::compare(const std::string& stored,
+                              const std::function<std::string()>& selected, bool may_hash) const {
+  const std::size_t start = stored.starts_with(kDamagedMark) ? kDamagedMark.size() : 0;
+  for (const std::string& old : {version1, released}) {
+    if (!old.empty() && old.substr(start) == stored.substr(start)) return Mismatch::none;
+  }
+  std::istringstream text(stored.substr(start));
+  std::array<std::string, 5> fields;
+  for (std::string& field : fields) std::getline(text, field, ',');
+  const auto& [version, its_options, its_request, its_model, its_input] = fields;
+  if (version != "2") return Mismatch::unknown;
+  if (its_options != options) return Mismatch::options;
+  if (!(may_hash ? input.matches(its_input, name) : input.has_stamp(its_input, name))) {
+    return Mismatch::input;
+  }
+  const bool same = its_request == request || (selected && its_model == short_hash(selected()));
+  return same ? Mismatch::none : Mismatch::model;
+}
+
+}  // namespace oasis::jobs
