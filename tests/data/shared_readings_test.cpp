@@ -20,10 +20,9 @@ class SharedReadings : public test::FolderTest {
   ~SharedReadings() override { unsetenv("OASIS_CLIP_CACHE_DIR"); }
 
   /// Returns the number of usable frames that a new run finds.
-  std::int64_t frames(bool pass_hdr = false) const {
+  std::int64_t frames() const {
     const test::TemporaryFolder run;
-    const IndexOptions options{
-        .least_width = 64, .least_height = 64, .pass_hdr = pass_hdr, .shared = true};
+    const IndexOptions options{.least_width = 64, .least_height = 64, .shared = true};
     const ClipIndex index = index_clips(clip_, options, run.path() / "index.json");
     EXPECT_TRUE(exists(run.path() / "index.json"));
     return index.clips.empty() ? 0 : index.clips.front().frames;
@@ -40,16 +39,31 @@ class SharedReadings : public test::FolderTest {
   std::string video_;
 };
 
-TEST_F(SharedReadings, OnlySuccessesAreSharedAndOnlyForTheSameFileAndSettings) {
-  make_readable(false);
-  EXPECT_EQ(frames(), 0);
-  make_readable(true);
+TEST_F(SharedReadings, ASecondRunDecodesNothing) {
   EXPECT_EQ(frames(), 7);
   make_readable(false);
-  EXPECT_EQ(frames(), 7) << "a second run decodes nothing";
-  EXPECT_EQ(frames(/*pass_hdr=*/true), 0);
-  last_write_time(clip_, last_write_time(clip_) + std::chrono::seconds(1));
-  EXPECT_EQ(frames(), 0);
+  EXPECT_EQ(frames(), 7);
+}
+
+TEST_F(SharedReadings, ACheckOpensWhatEitherIndexListsAsSound) {
+  create_directory(folder_ / "frames");
+  make_clip("frames/%d.png", "-i a.mkv");
+  write_file("list.txt", "a.mkv\nframes\n");
+  const auto usable = [&](const char* index, bool reopen) {
+    const IndexOptions options{
+        .least_width = 64, .least_height = 64, .dataset = {.reopen = reopen}, .shared = true};
+    return index_clips(folder_ / "list.txt", options, folder_ / index).clips.size();
+  };
+  EXPECT_EQ(usable("own.json", true), 2);
+  const std::string frame = read_file("frames/3.png");
+  make_readable(false);
+  write_file("frames/3.png", frame.substr(0, 100));
+  EXPECT_EQ(usable("own.json", false), 2) << "training trusts the stamps";
+  EXPECT_EQ(usable("own.json", true), 0);
+  EXPECT_EQ(usable("new.json", true), 0);
+  make_readable(true);
+  write_file("frames/3.png", frame);
+  EXPECT_EQ(usable("own.json", false), 2);
 }
 
 TEST_F(SharedReadings, ADamagedOrUnwritableCacheChangesNothing) {

@@ -93,6 +93,9 @@ TEST_F(DistillVideo, TheStudentComesNearerAndEnlargesTheFilm) {
   EXPECT_LT(error(student), 0.5 * error(like_.start));
   EXPECT_FALSE(fs::exists(folder_ / "large.student.part"));
   EXPECT_NE(said().find("already distilled on this video"), std::string::npos);
+  fs::copy(job_.input, folder_ / "copy");
+  job_.input = folder_ / "copy";
+  EXPECT_THAT(said(), ::testing::HasSubstr("already distilled on this video"));
 
   job_.output = folder_ / "same/";
   job_.model = student;

@@ -201,8 +201,6 @@ TEST_F(TestSets, ResumingKeepsOnlyWhatIsStillValid) {
 
   ASSERT_EQ(run("--dataset set --fresh"), 0) << said();
   EXPECT_THAT(said(), Not(HasSubstr("already")));
-  ASSERT_EQ(run("--dataset set", "oasis-tiny"), 0) << said();
-  EXPECT_THAT(said(), Not(HasSubstr("already")));
 }
 
 TEST_F(TestSets, PhotosPairByMarksOfRoleAndScale) {

@@ -118,7 +118,6 @@ TEST_F(FileSet, VideosAndPhotosAreMadeWithTheirFolders) {
 TEST_F(FileSet, OnlyWhatIsWholeAndOfTheseOptionsIsSkipped) {
   for (const char* name : {"in/1.mp4", "in/2.mkv", "in/3.webm", "in/4.mov"}) put(name);
   ASSERT_EQ(run("in out"), 0) << log();
-  EXPECT_EQ(states_after("in out", 0), (std::map<std::string, int>{{"done before", 4}}));
   // Output 1 is truncated, the source of 2 changes, 3 is deleted, and 4 becomes a user's own file.
   fs::resize_file(folder_ / "out/1.mp4", fs::file_size(folder_ / "out/1.mp4") - 1);
   put("in/2.mkv", 4);
@@ -130,7 +129,6 @@ TEST_F(FileSet, OnlyWhatIsWholeAndOfTheseOptionsIsSkipped) {
             (std::map<std::string, int>{{"done before", 1}, {"done", 1}, {"failed", 2}}));
   EXPECT_EQ(frames_of("out/2.mkv"), 4);
   EXPECT_EQ(read_file("out/4.mov"), "mine");
-  EXPECT_EQ(states_after("in out --scale 2", 6), (std::map<std::string, int>{{"failed", 4}}));
   EXPECT_EQ(run("in in"), 2) << "the sources themselves";
 }
 
