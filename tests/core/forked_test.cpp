@@ -12,11 +12,19 @@ namespace {
 
 class Forked : public FolderTest {
  protected:
+  Forked() {
+    if (const char* setting = std::getenv("OASIS_TEST_FORK")) setting_ = setting;
+    unsetenv("OASIS_TEST_FORK");
+  }
+  ~Forked() override { setenv("OASIS_TEST_FORK", setting_.c_str(), 1); }
+
   /// Whether the server has run a call with this prefix and these arguments.
   bool is_fork(const std::string& prefix, const std::string& arguments = "") const {
     EXPECT_EQ(shell(prefix + forked("sh -c 'cat /proc/$$/cmdline; true' " + arguments)), 0);
     return said().find("--fork-server") != std::string::npos;
   }
+
+  std::string setting_;
 };
 
 TEST_F(Forked, GetsTheArgumentsFolderAndStreamsOfItsCommand) {
@@ -50,6 +58,11 @@ TEST_F(Forked, StartsNormallyWhereAForkWouldDiffer) {
   EXPECT_FALSE(is_fork("LD_PRELOAD=libm.so.6 "));
   EXPECT_FALSE(is_fork("ulimit -f 97; "));
   EXPECT_FALSE(is_fork("", "--processes 2"));
+}
+
+TEST_F(Forked, CanBeSwitchedOff) {
+  setenv("OASIS_TEST_FORK", "OFF", 1);
+  EXPECT_FALSE(is_fork(""));
 }
 
 TEST_F(Forked, AMissingProgramFailsAndIsNamed) {

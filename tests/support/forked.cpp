@@ -1,11 +1,13 @@
 #include "support/forked.h"
 
 #include <fcntl.h>
+#include <strings.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
 #include <cerrno>
+#include <cstdlib>
 #include <filesystem>
 #include <map>
 #include <system_error>
@@ -59,6 +61,8 @@ class ForkServer {
 }  // namespace
 
 std::string forked(const std::string& command) {
+  const char* setting = std::getenv("OASIS_TEST_FORK");
+  if (setting != nullptr && ::strcasecmp(setting, "OFF") == 0) return command;
   static std::map<std::string, ForkServer> servers;
   const std::string name = command.substr(0, command.find(' '));
   const std::string built = bin_dir() + "/" + name;

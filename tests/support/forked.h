@@ -11,6 +11,7 @@ namespace oasis::test {
 /// A fork gets the command's arguments, environment, working directory and three standard streams.
 /// The program starts normally if it is linked statically, is given `--processes`, or has other
 /// resource limits or load-time variables (`LD_*`, `OMP_*`) than at the first call.
+/// `OASIS_TEST_FORK=OFF` starts every program normally.
 ///
 /// Do not use this where the process is the subject of the test: its start-up, process id, signals,
 /// umask, other file descriptors or memory use. All forks also share one address layout.
