@@ -279,7 +279,8 @@ void verify(const fs::path& folder, const JsonOutput& output) {
   if (output.wanted) {
     const nlohmann::ordered_json result = {
         {"program", "oasis-convert"}, {"folder", folder.string()}, {"files", files}};
-    write_json(result.dump(2) + "\n", output.file);
+    write_json(result.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n",
+               output.file);
   }
   if (bad == 0) return;
   throw Error(ExitCode::unreadable_input,

@@ -29,10 +29,10 @@ constexpr const char* models_examples = R"(Examples:
   oasis-models list
   oasis-models get realesrgan-x4plus
       Download a model now instead of on first use.
-  oasis-models get lpips-alex lpips-vgg dover clip-iqa raft
+  oasis-models get lpips-alex lpips-vgg dists dover clip-iqa raft
       Download the weights for all of oasis-eval's metrics.
   oasis-models default realesr-animevideov3
-      Use this model when oasis-infer has no --model; "auto" undoes that.
+      Use this model when oasis-infer has no --model; "none" undoes that.
   oasis-models default runs/stage2/model
       Make a model that you trained the default.
 
@@ -162,7 +162,8 @@ int run_models(int argc, char** argv) {
   if (*settle) choose(all, choice);
   if (*check) return static_cast<int>(verify(all) ? ExitCode::done : ExitCode::failed);
   if (*list && list->count("--json") > 0) {
-    write_json(as_json(all).dump(2) + "\n", json);
+    write_json(as_json(all).dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n",
+               json);
   } else if (*list) {
     print_section(all, true, "Models (--model NAME)");
     print_section(all, false, "\nWeights for training and evaluation");
