@@ -196,12 +196,13 @@ at::Tensor masked_sums(const at::Tensor& q, const at::Tensor& k, const TokenGrid
 }  // namespace
 
 std::string to_string(Score score) {
+  if (score == Score::output) return "output";
   if (score == Score::reverse) return "reverse";
   return score == Score::leaked_mass ? "leaked_mass" : "forward_floor";
 }
 
 at::Tensor select(const at::Tensor& scores, Score score) {
-  return scores.select(2, static_cast<std::int64_t>(score));
+  return scores.select(2, score == Score::output ? 0 : static_cast<std::int64_t>(score));
 }
 
 std::vector<std::string> default_patterns() { return {"intra", "window"}; }

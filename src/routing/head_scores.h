@@ -13,13 +13,14 @@
 
 namespace oasis::routing {
 
+/// The scores that `score_sums` computes together.
 inline constexpr std::array kScores = {Score::forward_floor, Score::reverse, Score::leaked_mass};
 
-/// "forward_floor", "reverse" or "leaked_mass".
+/// "forward_floor", "reverse", "leaked_mass" or "output".
 std::string to_string(Score score);
 
 /// One score out of `[layers, heads, scores, patterns]`: `[layers, heads, patterns]`. The patterns
-/// are those of `ScoreOptions`.
+/// are those of `ScoreOptions`. `Score::output` is alone on its axis.
 at::Tensor select(const at::Tensor& scores, Score score);
 
 /// Throws `oasis::Error` (usage) for an even window, an eps outside (0, 1), or patterns that are

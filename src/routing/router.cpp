@@ -78,6 +78,12 @@ at::Tensor codes_of(const nn::HeadPatterns& heads, const std::vector<std::string
   return at::tensor(codes, at::kLong).view({static_cast<std::int64_t>(heads.size()), -1});
 }
 
+double flops_fraction(const nn::HeadPatterns& heads, const Router& router) {
+  std::vector<double> cost = {1};
+  cost.insert(cost.end(), router.cost.begin(), router.cost.end());
+  return at::tensor(cost, at::kDouble).take(codes_of(heads, router.patterns)).mean().item<double>();
+}
+
 ScoreComparison compare_scores(const at::Tensor& scores, Router router) {
   ScoreComparison result;
   std::array<at::Tensor, kScores.size()> codes;

@@ -56,6 +56,9 @@ std::vector<double> computed_shares(const RoutingModelOptions& options, std::int
 at::Tensor codes_of(const nn::HeadPatterns& heads,
                     const std::vector<std::string>& patterns = default_patterns());
 
+/// The attention FLOPs of `heads` as a fraction of all-global, by `router.cost`.
+double flops_fraction(const nn::HeadPatterns& heads, const Router& router);
+
 /// The assignment that each of the three scores gives, and the numbers of heads on which they
 /// differ.
 struct ScoreComparison {

@@ -1,6 +1,7 @@
 #include "routing/routing_model.h"
 
 #include <ATen/ATen.h>
+#include <c10/util/ScopeExit.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <torch/utils.h>
@@ -9,9 +10,11 @@
 #include <vector>
 
 #include "catalogue/saved_runs.h"
+#include "core/interrupt.h"
 #include "model/model_files.h"
 #include "model/oasis/model_description.h"
 #include "oasis/core/error.h"
+#include "routing/output_score.h"
 #include "routing/router.h"
 
 namespace oasis::routing {
@@ -71,18 +74,37 @@ at::Tensor RoutingModel::observe(const at::Tensor& latent, const OfLayer& of_lay
   return at::stack(layers);
 }
 
-at::Tensor RoutingModel::score(const at::Tensor& lq) const {
+at::Tensor RoutingModel::score(const at::Tensor& lq, Score wanted) const {
   const torch::NoGradGuard no_grad;
   const at::Tensor z = latent(lq);
   const TokenGrid grid = grid_of(z);
-  const at::Tensor scores =
-      observe(z, [&](const at::Tensor& q,
-                     const at::Tensor& k) { return score_sums(q, k, grid, options_.scores); }) /
-      grid.count();
+  const auto sums = [&](const at::Tensor& q, const at::Tensor& k) {
+    return score_sums(q, k, grid, options_.scores);
+  };
+  const at::Tensor scores = wanted == Score::output
+                                ? output_scores(network_, z, grid, options_.scores).unsqueeze(2)
+                                : observe(z, sums) / grid.count();
   if (!scores.isfinite().all().item<bool>()) {
     throw Error("a head's score is not finite: check the weights, or try --precision fp32");
   }
   return scores;
+}
+
+at::Tensor RoutingModel::velocity_changes(const at::Tensor& lq,
+                                          const std::vector<nn::HeadPatterns>& maps) const {
+  const torch::NoGradGuard no_grad;
+  model::WanDit& dit = *network_.dit;
+  const auto global = nn::all_global(dit.config().layers, dit.config().num_heads).layers;
+  const auto reset =
+      c10::make_scope_exit([&] { dit.set_head_patterns(global, options_.scores.window); });
+  const at::Tensor z = latent(lq), dense = dit.forward_folded(z).to(at::kDouble);
+  std::vector<at::Tensor> squares = {dense.square().sum()};
+  for (const nn::HeadPatterns& map : maps) {
+    throw_if_interrupted();
+    dit.set_head_patterns(map, options_.scores.window);
+    squares.push_back((dit.forward_folded(z) - dense).square().sum());
+  }
+  return at::stack(squares).cpu();
 }
 
 AssignmentProblem RoutingModel::problem(const std::vector<at::Tensor>& clips,
@@ -95,7 +117,7 @@ AssignmentProblem RoutingModel::problem(const std::vector<at::Tensor>& clips,
       throw Error(ExitCode::usage, fmt::format("routing takes clips [1, 3, 4n+1, h, w], not [{}]",
                                                fmt::join(lq.sizes(), ", ")));
     }
-    scores.push_back(routing::select(score(lq), divergence));
+    scores.push_back(routing::select(score(lq, divergence), divergence));
     grids.push_back({lq.size(2) / 4 + 1, lq.size(3) / 4, lq.size(4) / 4});
   }
   return {options_.scores.patterns, at::stack(scores).mean(0),

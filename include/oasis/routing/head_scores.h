@@ -13,6 +13,9 @@ enum class Score {
   forward_floor,  ///< KL(p || p restricted), with eps instead of 0 on the keys left out
   reverse,        ///< KL(p restricted || p) = -ln m
   leaked_mass,    ///< 1 - m
+  /// The mean square of the change that the head adds to a token of the residual stream, over that
+  /// token's variance (docs/routing.md). Unlike the others, it depends on the head's values.
+  output,
 };
 
 /// The candidate patterns of the paper's Algorithm 1: "intra" and "window".

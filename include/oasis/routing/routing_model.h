@@ -45,8 +45,13 @@ class RoutingModel {
 
   /// The scores of one clip, averaged over its queries: `[layers, heads, scores, patterns]`. lq
   /// `[1, 3, 4n+1, h, w]` in [-1, 1], h and w multiples of 4. Runs the transformer once; throws
-  /// `oasis::Error` if a score is not finite.
-  at::Tensor score(const at::Tensor& lq) const;
+  /// `oasis::Error` if a score is not finite. `Score::output` comes alone, the others together.
+  at::Tensor score(const at::Tensor& lq, Score wanted = Score::forward_floor) const;
+
+  /// Returns the squared norm of the all-global velocity, followed by that of its change under each
+  /// map: `[1 + maps]`, float64 on the CPU. `lq` is as for `score`.
+  at::Tensor velocity_changes(const at::Tensor& lq,
+                              const std::vector<nn::HeadPatterns>& maps) const;
 
   /// Returns the pooled attention map (`pooled_attention`) of every head,
   /// `[layers, heads, side, side]` on the CPU. `lq` is as for `score`.

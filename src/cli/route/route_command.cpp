@@ -72,6 +72,7 @@ struct RawOptions {
   std::string crop = "640x320";
   std::string heads;  ///< The value of `--attention`, such as "0:3,2:1".
   std::string json;
+  std::string validate;
   std::vector<std::string> definitions;  ///< NAME=EXPRESSION
 };
 
@@ -135,11 +136,12 @@ void add_assignment_options(CLI::App& app, routing::RouteOptions& options, RawOp
       ->check(CLI::Range(0.0, 1.0))
       ->option_text("F")
       ->excludes(rho);
-  std::map<std::string, routing::Score> scores;
+  std::map<std::string, routing::Score> scores = {{"output", routing::Score::output}};
   for (const auto score : routing::kScores) scores.emplace(to_string(score), score);
   app.add_option("--score", options.score,
                  "Divergence from global attention: forward_floor (KL, default), reverse (reverse "
-                 "KL) or leaked_mass (attention mass outside the pattern)")
+                 "KL), leaked_mass (attention mass outside the pattern) or output (the change of "
+                 "the head's output)")
       ->transform(CLI::CheckedTransformer(scores, CLI::ignore_case))
       ->option_text("NAME");
   app.add_option("--eps", options.eps,
@@ -150,6 +152,11 @@ void add_result_options(CLI::App& app, routing::RouteOptions& options, RawOption
   begin_group(app, "Output");
   app.add_option("--out,--output", options.out, "Output folder (default routing)")
       ->option_text("FOLDER");
+  app.add_option("--validate", raw.validate,
+                 "Measure how much each map changes the DiT's output, beside random heads, on up "
+                 "to 8 of these videos (default: those of --videos that were not scored)")
+      ->expected(0, 1)
+      ->option_text("[VIDEOS]");
   app.add_option("--stability", options.stability,
                  "Compare the maps of this many random subsets, each of 50 videos or half of all")
       ->check(CLI::Range(2, 1000));
@@ -167,7 +174,9 @@ void add_options(CLI::App& app, routing::RouteOptions& options, RawOptions& raw)
   begin_group(app, "Program");
   app.add_option("--device", options.device,
                  "cpu, cuda (all GPUs) or cuda:N (default: all GPUs, else the CPU)");
-  add_precision_option(app, options.precision);
+  app.add_option(
+      "--precision", options.precision,
+      "Compute precision: fp32, bf16 or fp16 (default: bf16 where it is native, else fp32)");
   add_threads_option(app, options.threads);
   add_verbosity_options(app);
   add_json_option(app, raw.json, "Report");
@@ -286,6 +295,7 @@ int run_route(int argc, char** argv, const routing::AssignmentPolicy& policy) {
                 "this program has its own assignment policy: omit --rho and --budget");
   }
   options.attention_maps = app.count("--attention") > 0;
+  if (app.count("--validate") > 0) options.validate = catalogue::sample_path(raw.validate);
   interpret(raw, options);
   add_definitions(raw.definitions, app.count("--patterns") > 0, options.patterns);
   take_defaults(options);

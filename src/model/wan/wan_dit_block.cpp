@@ -35,7 +35,9 @@ at::Tensor WanDitBlock::add_self_attention(at::Tensor x, const std::vector<at::T
   const auto y = modulated(x, m[0], m[1], eps_, inputs.compute_dtype);
   const auto added =
       self_attn->forward(y, inputs.rotations, inputs.grid, head_patterns, inputs.window);
-  return nn::add_gated(std::move(x), added, m[2]);
+  x = nn::add_gated(std::move(x), added, m[2]);
+  if (after_attention) after_attention(x, m[2]);
+  return x;
 }
 
 at::Tensor WanDitBlock::add_feed_forward(at::Tensor x, const std::vector<at::Tensor>& m,

@@ -49,6 +49,9 @@ class WanDitBlock : public torch::nn::Module {
   at::Tensor modulation;                   ///< [1, 6, dim]
   std::vector<std::string> head_patterns;  ///< one per head; global at first
   std::shared_ptr<WanSelfAttention> self_attn;
+  /// If set, sees the residual stream after self-attention, and that layer's gate. The weights must
+  /// not be packed.
+  std::function<void(const at::Tensor& stream, const at::Tensor& gate)> after_attention;
 
  private:
   at::Tensor add_self_attention(at::Tensor x, const std::vector<at::Tensor>& m,

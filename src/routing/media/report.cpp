@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
 #include <cstdio>
 #include <nlohmann/json.hpp>
 #include <vector>
@@ -41,7 +42,9 @@ std::vector<std::string> counting_order(std::vector<std::string> patterns) {
 
 std::string scores_csv(const RouteReport& report) {
   std::string text = "layer,head,kind";
-  for (const auto score : kScores) {
+  std::vector<Score> columns = {Score::output};
+  if (report.comparison) columns.assign(kScores.begin(), kScores.end());
+  for (const auto score : columns) {
     const auto name = to_string(score);
     for (const auto& pattern : names_of(report.patterns)) {
       text += fmt::format(",{}_{}", name, pattern);
@@ -59,7 +62,9 @@ std::string scores_csv(const RouteReport& report) {
         for (std::int64_t p = 0; p < by_pattern.size(0); ++p) {
           text += fmt::format(",{:.9g}", by_pattern[p]);
         }
-        const auto& heads = report.comparison.heads[static_cast<std::size_t>(i)];
+        const auto& heads = report.comparison
+                                ? report.comparison->heads[static_cast<std::size_t>(i)]
+                                : report.maps.front().layers;
         text += fmt::format(",{}", pattern_at(heads, layer, head));
       }
       text += "\n";
@@ -80,7 +85,7 @@ std::string stability_csv(const Stability& stability) {
 }
 
 std::string comparison_sentence(const RouteReport& report) {
-  const auto& c = report.comparison;
+  const auto& c = *report.comparison;
   return fmt::format(
       "the three scores disagree on {} of {} heads (forward_floor and reverse on {}, forward_floor "
       "and leaked_mass on {}, reverse and leaked_mass on {})",
@@ -115,15 +120,62 @@ std::string computed_pairs_sentence(const RouteReport& report) {
                      padded ? " (above 100% because the kernels pad these small clips)" : "");
 }
 
+void add_validation_lines(const RouteReport& report, std::vector<std::string>& lines) {
+  const auto& [videos, scored, maps, uniform] = *report.validation;
+  if (std::isnan(maps.front().change)) {
+    lines.emplace_back(
+        "validation: the DiT's velocity is zero, as before any training, so no map can be judged");
+    return;
+  }
+  lines.push_back(fmt::format("validation on {}: the velocity's change from all-global attention",
+                              fmt::join(videos, ", ")));
+  const auto row = [](const std::string& name, const MapEffect& effect) {
+    return fmt::format("  {:<18} {:6.2f}% of the FLOPs, change {:5.2f}%", name,
+                       100 * effect.flops_fraction, 100 * effect.change);
+  };
+  for (std::size_t i = 0; i < maps.size(); ++i) {
+    const auto rho = report.maps[i].rho;
+    lines.push_back(fmt::format("{}; on random heads {:.2f}% ({:.2f} to {:.2f})",
+                                row(rho ? fmt::format("map of rho {}", *rho) : "the map", maps[i]),
+                                100 * maps[i].shuffled, 100 * maps[i].shuffled_min,
+                                100 * maps[i].shuffled_max));
+  }
+  for (std::size_t i = 0; i < uniform.size(); ++i) {
+    lines.push_back(row("all " + pattern_label(report.patterns[i]), uniform[i]));
+  }
+  if (scored == 0) return;
+  lines.push_back(fmt::format(
+      "note: {} of these clips were also scored, which favours the map; give --validate others",
+      scored));
+}
+
+/// A change that is NaN becomes null.
+void add_validation_json(const RouteReport& report, nlohmann::ordered_json& json) {
+  const auto& [videos, scored, maps, uniform] = *report.validation;
+  for (const MapEffect& map : maps) {
+    json["validation"].push_back({{"flops_fraction", map.flops_fraction},
+                                  {"change", map.change},
+                                  {"shuffled_change", map.shuffled},
+                                  {"shuffled_range", {map.shuffled_min, map.shuffled_max}}});
+  }
+  for (std::size_t i = 0; i < uniform.size(); ++i) {
+    json["validation_patterns"][nn::pattern_name(report.patterns[i])] = {
+        {"flops_fraction", uniform[i].flops_fraction}, {"change", uniform[i].change}};
+  }
+  json["validation_videos"] = videos;
+  json["validation_videos_scored"] = scored;
+}
+
 std::vector<std::string> sentences(const RouteReport& report) {
   std::vector<std::string> lines = {summary_sentence(report.maps.front(), report.patterns)};
   if (report.flops_fraction) {
     lines.push_back(fmt::format("attention takes {:.2f}% of the all-global FLOPs on these clips",
                                 100 * *report.flops_fraction));
   }
-  lines.push_back(comparison_sentence(report));
+  if (report.comparison) lines.push_back(comparison_sentence(report));
   if (report.stability) lines.push_back(stability_sentence(*report.stability));
   lines.push_back(computed_pairs_sentence(report));
+  if (report.validation) add_validation_lines(report, lines);
   return lines;
 }
 
@@ -218,14 +270,15 @@ void write_json_report(const RouteReport& report, const RouteOptions& options,
       {"skipped", nlohmann::ordered_json::array()},
       {"rho", map.rho ? nlohmann::ordered_json(*map.rho) : nlohmann::ordered_json(nullptr)},
       {"score", to_string(options.score)},
-      {"heads", heads_json(report)},
-      {"scores_differ",
-       {{"any", report.comparison.differ},
-        {"forward_floor_reverse", report.comparison.forward_reverse},
-        {"forward_floor_leaked_mass", report.comparison.forward_leaked},
-        {"reverse_leaked_mass", report.comparison.reverse_leaked}}},
-      {"seconds", report.seconds},
-      {"out", options.out.string()}};
+      {"heads", heads_json(report)}};
+  if (const auto& comparison = report.comparison) {
+    json["scores_differ"] = {{"any", comparison->differ},
+                             {"forward_floor_reverse", comparison->forward_reverse},
+                             {"forward_floor_leaked_mass", comparison->forward_leaked},
+                             {"reverse_leaked_mass", comparison->reverse_leaked}};
+  }
+  json["seconds"] = report.seconds;
+  json["out"] = options.out.string();
   for (const auto& video : report.skipped) {
     json["skipped"].push_back({{"video", video.name}, {"reason", video.reason}});
   }
@@ -239,6 +292,7 @@ void write_json_report(const RouteReport& report, const RouteOptions& options,
         report.computed_pairs[i];
   }
   if (report.stability) json["stability"] = stability_json(*report.stability);
+  if (report.validation) add_validation_json(report, json);
   const auto replace = nlohmann::ordered_json::error_handler_t::replace;
   const std::string text = json.dump(2, ' ', false, replace) + "\n";
   if (file.empty()) {

@@ -172,12 +172,6 @@ std::vector<TokenGrid> grids_of(const std::vector<RouteVideo>& videos, const Cli
   return grids;
 }
 
-double flops_fraction(const nn::HeadPatterns& heads, const Router& router) {
-  std::vector<double> cost = {1};
-  cost.insert(cost.end(), router.cost.begin(), router.cost.end());
-  return at::tensor(cost, at::kDouble).take(codes_of(heads, router.patterns)).mean().item<double>();
-}
-
 /// An untrained DiT has seen only the encoder's latents, and its projector may be random.
 RouteOptions fitted_to_model(RouteOptions options, const model::ModelFolder& folder) {
   const model::ModelCard& about = folder.card;
@@ -223,8 +217,13 @@ RouteReport route(const RouteOptions& requested) {
   model_options.timestep = options.timestep;
   check_score_options(model_options.scores);
   const auto videos = list_videos(options.videos, options.dataset, options.clip);
+  std::vector<RouteVideo> given;
+  if (options.validate && !options.validate->empty()) {
+    given = list_videos(*options.validate, options.dataset, options.clip);
+  }
+  const bool by_output = options.score == Score::output;
   const auto weights = hash_of_file(folder, weights_name(folder, "dit", options.on_base));
-  const StatisticsStore store(options.out / "statistics",
+  const StatisticsStore store(options.out / "statistics" / (by_output ? "output" : ""),
                               fingerprint(options, model_options, folder, about, weights));
   const OutputClaim claim(options.out / "summary.txt");
 
@@ -265,7 +264,7 @@ RouteReport route(const RouteOptions& requested) {
   }
   report.computed_pairs =
       computed_shares(model_options, about.dit.head_dim(), grids_of(report.used, options.clip));
-  report.comparison = compare_scores(report.scores, router);
+  if (!by_output) report.comparison = compare_scores(report.scores, router);
   std::vector<std::string> names;
   for (const auto& video : report.used) names.push_back(video.name);
   const auto list = options.out / "videos.txt";
@@ -291,6 +290,9 @@ RouteReport route(const RouteOptions& requested) {
         draw_subsets(scorer, all, options),
         [&](std::int64_t video) { return scorer.scores(video); }, router,
         report.maps.front().layers);
+  }
+  if (options.validate) {
+    report.validation = validate(scorer.model(0), report, given.empty() ? videos : given, options);
   }
   report.skipped = scorer.skipped();
   std::ranges::sort(report.skipped, {}, &SkippedVideo::name);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "routing/media/validation.h"
 #include "routing/media/videos.h"
 #include "routing/router.h"
 #include "routing/stability.h"
@@ -38,6 +39,8 @@ struct RouteOptions {
   int threads = 0;
   data::DatasetOptions dataset = {};  ///< how `videos` is read
   std::optional<double> timestep = {};  ///< see `RoutingModelOptions`
+  /// If set, the maps are measured on these videos; an empty path takes some of `videos`.
+  std::optional<std::filesystem::path> validate = {};
 };
 
 struct SkippedVideo {
@@ -59,7 +62,8 @@ struct RouteReport {
   std::vector<double> computed_pairs;
   std::vector<nn::HeadMap> maps;      ///< one for each `rho`, or that of the other policy
   at::Tensor attention_maps;          ///< `[layers, heads, side, side]`, if asked for
-  ScoreComparison comparison;
+  std::optional<ScoreComparison> comparison;  ///< none for `Score::output`
+  std::optional<Validation> validation;
   std::optional<Stability> stability;
   std::string model_name;
   bool model_is_trained = false;

@@ -20,6 +20,15 @@ VideoScorer::VideoScorer(const std::vector<RouteVideo>& videos,
       store_(store),
       models_(devices.size()) {}
 
+const RoutingModel& VideoScorer::model(std::size_t worker) {
+  if (!models_[worker]) {
+    RoutingModelOptions here = model_options_;
+    here.device = devices_[worker];
+    models_[worker] = std::make_unique<RoutingModel>(options_.model, here);
+  }
+  return *models_[worker];
+}
+
 bool VideoScorer::has_scores(std::int64_t number, std::size_t worker) {
   const RouteVideo& video = videos_[static_cast<std::size_t>(number)];
   {
@@ -37,12 +46,7 @@ bool VideoScorer::has_scores(std::int64_t number, std::size_t worker) {
     unusable_.insert(number);
     return false;
   }
-  if (!models_[worker]) {
-    RoutingModelOptions here = model_options_;
-    here.device = devices_[worker];
-    models_[worker] = std::make_unique<RoutingModel>(options_.model, here);
-  }
-  store_.save(video, models_[worker]->score(lq));
+  store_.save(video, model(worker).score(lq, options_.score));
   const std::lock_guard lock(mutex_);
   ++scored_;
   return true;

@@ -33,6 +33,9 @@ class VideoScorer {
   /// Returns the scores of a video that `take` selected, in the layout of `RoutingModel::score`.
   at::Tensor scores(std::int64_t video) const;
 
+  /// Returns the model on one of the devices, which is loaded on first use.
+  const RoutingModel& model(std::size_t worker);
+
   /// The number of videos that were scored now, and not found in the store.
   std::int64_t scored() const { return scored_; }
   const std::vector<SkippedVideo>& skipped() const { return skipped_; }

@@ -1,0 +1,119 @@
+#ifdef OASIS_WITH_MEDIA
+
+#include <gmock/gmock.h>
+
+#include <nlohmann/json.hpp>
+
+#include "model/oasis/oasis_model.h"
+#include "routing/media/route.h"
+#include "support/folder_test.h"
+#include "support/forked.h"
+#include "support/paths.h"
+
+namespace oasis::routing {
+namespace {
+
+class RouteValidation : public test::FolderTest {
+ protected:
+  RouteValidation() {
+    create_directory(folder_ / "clips");
+    for (const std::string name : {"testsrc", "testsrc2", "mandelbrot"}) {
+      make_clip("clips/" + name + ".mkv", "-f lavfi -i " + name + "=s=96x64 -frames:v 5 -c:v ffv1");
+    }
+  }
+
+  int run(const std::string& options) const {
+    return shell(test::forked(fmt::format(
+        "oasis-route --device cpu --precision fp32 --threads 1 --frames 5 --videos clips --out out "
+        "--json report.json --model {} {}",
+        model_, options)));
+  }
+
+  nlohmann::json report(const std::string& options) const {
+    EXPECT_EQ(run(options), 0) << said();
+    return nlohmann::json::parse(read_file("report.json"));
+  }
+
+  std::string model_ = test::source_dir() + "/models/oasis-mini";
+};
+
+TEST_F(RouteValidation, PoolsTheChangeOfTheVelocityOverUnscoredClips) {
+  report("--count 1 --rho 0.4,1");
+  const std::string map = read_file("out/head_map.yaml");
+  const auto json = report("--count 1 --rho 0.4,1 --validate");
+  EXPECT_EQ(read_file("out/head_map.yaml"), map);
+  ASSERT_EQ(json.at("validation_videos").size(), 2);
+
+  const auto network = model::Network::load(model_, {c10::kCPU, at::kFloat});
+  const auto velocities = [&](const nn::HeadPatterns& heads) {
+    network.dit->set_head_patterns(heads, {});
+    ClipSettings settings;
+    settings.frames = 5;
+    std::vector<at::Tensor> all;
+    for (const auto& name : json.at("validation_videos").get<std::vector<std::string>>()) {
+      EXPECT_THAT(map, testing::Not(testing::HasSubstr(name)));
+      const at::Tensor z =
+          network.project(read_clip({name, folder_ / "clips" / name}, settings, 1));
+      all.push_back(z - network.restore(z));
+    }
+    return at::cat(all);
+  };
+  const at::Tensor global = velocities(nn::all_global(4, 6).layers);
+  const auto change = [&](const nn::HeadPatterns& heads) {
+    return ((velocities(heads) - global).norm() / global.norm()).item<double>();
+  };
+  const auto& routed = json.at("validation").at(0);
+  const auto& intra = json.at("validation_patterns").at("intra");
+  EXPECT_NEAR(routed.at("change"),
+              change(nn::read_head_map(folder_ / "out/head_map.yaml", 4, 6).layers), 1e-4);
+  EXPECT_NEAR(intra.at("change"), change({4, std::vector<std::string>(6, "intra")}), 1e-4);
+  EXPECT_EQ(intra.at("flops_fraction"), 0.5);
+  EXPECT_LT(routed.at("shuffled_range").at(0), routed.at("shuffled_change"));
+  EXPECT_GT(routed.at("shuffled_range").at(1), routed.at("shuffled_change"));
+  EXPECT_EQ(json.at("validation").at(1).at("flops_fraction"), 1);
+  EXPECT_EQ(json.at("validation").at(1).at("shuffled_change"), 0);
+  const std::string line =
+      fmt::format("{:.2f}%; on random", 100 * routed.at("change").get<double>());
+  EXPECT_THAT(said(), testing::HasSubstr(line));
+  EXPECT_THAT(read_file("out/summary.txt"), testing::HasSubstr(line));
+}
+
+TEST_F(RouteValidation, TakesGivenVideosOrElseScoredOnesWithANote) {
+  write_file("clips/broken.mkv", "no video");
+  EXPECT_EQ(report("--validate").at("validation_videos_scored"), 3);
+  EXPECT_THAT(said(), testing::HasSubstr("also scored"));
+  ASSERT_EQ(shell("mkdir many && for n in $(seq 9); do cp clips/testsrc.mkv many/$n.mkv; done"), 0);
+  EXPECT_EQ(report("--validate many").at("validation_videos").size(), 8);
+  EXPECT_THAT(said(), testing::Not(testing::HasSubstr("also scored")));
+  EXPECT_EQ(run("--validate clips/broken.mkv"), 3) << said();
+  EXPECT_EQ(run("--validate missing"), 3) << said();
+}
+
+TEST_F(RouteValidation, AVelocityOfZeroGetsAMessage) {
+  model_ = folder_ / "untrained";
+  model::initialise_model_folder(model_, model::nano_description(), 1);
+  EXPECT_TRUE(report("--count 1 --validate").at("validation").at(0).at("change").is_null());
+  EXPECT_THAT(said(), testing::HasSubstr("velocity is zero"));
+}
+
+TEST_F(RouteValidation, TheOutputScoreHasItsOwnStatisticsAndReports) {
+  const std::string custom = "--define 'column=dx == 0' ";
+  report(custom);
+  const std::string scores = read_file("out/scores.csv");
+  const auto json = report(custom + "--score output --stability 2");
+  EXPECT_EQ(json.at("videos_from_earlier_run"), 0);
+  EXPECT_FALSE(json.contains("scores_differ"));
+  EXPECT_THAT(read_file("out/scores.csv"),
+              testing::StartsWith(
+                  "layer,head,kind,output_intra,output_window,output_column,kind_by_output\n"));
+  const auto again = report(custom + "--score output --budget 0.5 --validate");
+  EXPECT_EQ(again.at("videos_from_earlier_run"), 3);
+  EXPECT_EQ(again.at("validation").at(0).at("flops_fraction"), again.at("flops_fraction"));
+  EXPECT_EQ(report(custom).at("videos_from_earlier_run"), 3);
+  EXPECT_EQ(read_file("out/scores.csv"), scores);
+}
+
+}  // namespace
+}  // namespace oasis::routing
+
+#endif
