@@ -46,6 +46,8 @@ struct FileReport {
   /// The reader of the output pipe closed it, which ended the run early.
   bool output_closed = false;
 
+  /// Logs a warning and keeps it.
+  void warn(const std::string& text);
   /// Returns the program's exit status for this run.
   ExitCode exit_code() const;
 };

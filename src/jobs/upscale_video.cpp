@@ -22,7 +22,6 @@
 #include "jobs/resume/video_parts.h"
 #include "media/encode/output_closed.h"
 #include "media/encode/output_codec.h"
-#include "media/encode/size_limits.h"
 #include "media/file_kind.h"
 #include "media/stream_address.h"
 #include "oasis/core/device.h"
@@ -65,21 +64,6 @@ media::WriterOptions claim_output(const FileOptions& options) {
   writing.part_frames = static_cast<int>(options.scene.part_frames);
   writing.claim = media::VideoWriter::claim(target, writing);
   return writing;
-}
-
-/// Logs the size of an output above 4K. Returns the playback warning, if one was logged.
-std::string announce_size(const fs::path& output, const JobPlan& plan) {
-  const int width = static_cast<int>(plan.frames.output.width);
-  const int height = static_cast<int>(plan.frames.output.height);
-  if (std::max(width, height) <= media::kLargestH264Side) return {};
-  const std::string& codec = plan.writing.codec;
-  log::info("{} will be {}x{} ({}), larger than 4K; --fit 3840x2160 gives a 4K output",
-            output.string(), width, height, codec);
-  std::string warning = media::playback_warning(codec, width, height, plan.source.frame_rate);
-  if (warning.empty()) return {};
-  warning.insert(0, output.string().append(": "));
-  log::warn("{}", warning);
-  return warning;
 }
 
 /// Starts or reopens the journal of `--resume`. Without that option, only logs a hint if a journal
@@ -261,7 +245,6 @@ infer::UpscaleReport run_frames(const PlannedVideo& video, const fs::path& outpu
 FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
   const PlannedVideo video = plan_video(options, claim_output(options), shared);
   const JobPlan& plan = video.plan;
-  const std::string size_warning = announce_size(options.output, plan);
   auto journal = open_journal(options, video, shared.work.input);
   const PartSpan span = journal ? frames_to_make(options, *journal) : PartSpan{};
   if (options.video_shard.plan > 0) {
@@ -270,7 +253,6 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
     planned.output = options.output;
     planned.parts = span.parts;
     planned.warnings = plan.warnings;
-    if (!size_warning.empty()) planned.warnings.push_back(size_warning);
     return planned;
   }
   const auto writer = open_writer(options, plan, span, journal);
@@ -307,11 +289,9 @@ FileReport upscale_video(const FileOptions& options, SharedRun& shared) {
     journal->remove();
   }
   report.damaged = video.reader->damaged();
-  report.warnings = video.reader->warnings();
-  report.warnings.insert(report.warnings.end(), plan.warnings.begin(), plan.warnings.end());
-  if (!size_warning.empty()) report.warnings.push_back(size_warning);
-  report.warnings.insert(report.warnings.end(), writer->warnings().begin(),
-                         writer->warnings().end());
+  for (const auto& each : {video.reader->warnings(), plan.warnings, writer->warnings()}) {
+    report.warnings.insert(report.warnings.end(), each.begin(), each.end());
+  }
   return report;
 }
 

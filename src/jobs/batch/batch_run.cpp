@@ -96,21 +96,6 @@ FileOptions options_for(const FileJob& job, FileOptions options) {
   return options;
 }
 
-/// Warns about options that apply to only some files of a batch.
-void warn_of_unused_options(const std::vector<FileJob>& jobs, const FileOptions& options,
-                            FileReport& report) {
-  std::vector<std::string> warnings = warnings_about_video_options(jobs, options);
-  const auto is_video = [](const FileJob& job) {
-    return !job.photo && !fs::is_directory(job.input);
-  };
-  if (options.reading.folder_frame_rate != kDefaultFrameRate &&
-      std::ranges::any_of(jobs, is_video)) {
-    warnings.emplace_back("--fps applies to image sequences; videos keep their own timestamps");
-  }
-  for (const std::string& warning : warnings) log::warn("{}", warning);
-  report.warnings.insert(report.warnings.end(), warnings.begin(), warnings.end());
-}
-
 /// Logs the first few files that are skipped because they are neither videos nor photos.
 void tell_others(const std::vector<fs::path>& others) {
   constexpr std::size_t most = 5;
@@ -143,7 +128,12 @@ class BatchRun {
         if (!rules_.judges_in_turn) throw;
       }
     }
-    warn_of_unused_options(jobs_, options_, report_);
+    for (const auto& text : warnings_about_video_options(jobs_, options_)) report_.warn(text);
+    const auto is_video = [](const FileJob& job) { return !job.photo && !is_directory(job.input); };
+    if (options_.reading.folder_frame_rate != kDefaultFrameRate &&
+        std::ranges::any_of(jobs_, is_video)) {
+      report_.warn("--fps applies to image sequences; videos keep their own timestamps");
+    }
     if (!rules_.lists_states) {
       report_.run.skipped = std::ranges::count_if(jobs_, &FileJob::done);
       if (report_.run.skipped == std::ssize(jobs_)) {

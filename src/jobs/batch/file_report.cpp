@@ -72,6 +72,8 @@ void log_files(const FileReport& report) {
 
 }  // namespace
 
+void FileReport::warn(const std::string& text) { log::warn("{}", warnings.emplace_back(text)); }
+
 ExitCode FileReport::exit_code() const {
   if (count(*this, FileResult::State::failed) > 0) return rules.some_failed;
   return damaged ? ExitCode::partly_decoded : ExitCode::done;

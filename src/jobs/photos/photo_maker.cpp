@@ -16,7 +16,6 @@
 #include "media/image/image_io.h"
 #include "media/part_path.h"
 #include "oasis/core/error.h"
-#include "oasis/core/log.h"
 
 namespace oasis::jobs {
 namespace {
@@ -47,11 +46,6 @@ UpscaleRequest request_for_photos(UpscaleRequest request) {
   return request;
 }
 
-void warn(const std::string& text, FileReport& report) {
-  log::warn("{}", text);
-  report.warnings.push_back(text);
-}
-
 }  // namespace
 
 PhotoMaker::PhotoMaker(const FileOptions& options, std::shared_ptr<const Models> models)
@@ -75,7 +69,7 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
     const std::string text = fmt::format("{} is damaged", job.input.string());
     if (!claim) throw Error(ExitCode::unreadable_input, text);
     report.damaged = true;
-    warn(text + "; the decodable part is kept", report);
+    report.warn(text + "; the decodable part is kept");
   }
   made.source = {photo.picture.width, photo.picture.height};
   infer::UpscaleSettings settings = run_.frames();
@@ -85,18 +79,18 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
   if (photo.alpha.width > 0) resize_frame(photo.alpha, input);
   const media::PhotoFormat format = format_of(photo, job.output, made.result, options_.writing);
   if (photo.alpha.width > 0 && !format.alpha) {
-    warn(fmt::format("{}: JPEG has no transparency, so the image gets a white background; a name "
-                     "that ends in .png keeps it",
-                     job.output.string()),
-         report);
+    report.warn(
+        fmt::format("{}: JPEG has no transparency, so the image gets a white background; a name "
+                    "that ends in .png keeps it",
+                    job.output.string()));
   }
   if (!photo.exif.empty() && format.exif.empty()) {
-    warn(fmt::format("{}: the EXIF data are damaged, and are dropped", job.input.string()), report);
+    report.warn(fmt::format("{}: the EXIF data are damaged, and are dropped", job.input.string()));
   } else if (format.jpeg && format.exif.size() > media::kLargestJpegExif) {
-    warn(fmt::format("{}: the EXIF data exceed the 64 KB that JPEG holds, and are dropped; a name "
-                     "that ends in .png keeps them",
-                     job.output.string()),
-         report);
+    report.warn(
+        fmt::format("{}: the EXIF data exceed the 64 KB that JPEG holds, and are dropped; a name "
+                    "that ends in .png keeps them",
+                    job.output.string()));
   }
   media::WriterOptions writing;
   writing.source = job.input;

@@ -22,6 +22,7 @@
 #include "media/decode/older_reading.h"
 #include "media/decode/prevailing_aspect.h"
 #include "media/encode/output_codec.h"
+#include "media/encode/size_limits.h"
 #include "media/file_kind.h"
 #include "media/image/photo_folder.h"
 #include "media/image/unrelated_images.h"
@@ -72,6 +73,18 @@ void add_warning(JobPlan& plan, const std::string& text) {
   if (text.empty()) return;
   log::warn("{}", text);
   plan.warnings.push_back(text);
+}
+
+/// Logs the size of an output above 4K, and warns if players may not decode it.
+void announce_size(const std::string& output, JobPlan& plan) {
+  const int width = static_cast<int>(plan.frames.output.width);
+  const int height = static_cast<int>(plan.frames.output.height);
+  if (std::max(width, height) <= media::kLargestH264Side) return;
+  const std::string& codec = plan.writing.codec;
+  log::info("{} will be {}x{} ({}), larger than 4K; --fit 3840x2160 gives a 4K output", output,
+            width, height, codec);
+  const std::string warning = media::playback_warning(codec, width, height, plan.source.frame_rate);
+  if (!warning.empty()) add_warning(plan, output + ": " + warning);
 }
 
 void resolve_aspect(const FileOptions& options, JobPlan& plan) {
@@ -250,6 +263,7 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   plan.older_repeats = earlier.exist && !earlier.reused_repeats && !plan.frames.separate_frames &&
                        std::ranges::any_of(*models, reuses);
   plan.memory_plan = run->plan() ? run->plan()->record() : earlier.memory_plan;
+  announce_size(options.output, plan);
   return {std::move(plan), std::move(reader), std::move(range), std::move(models), std::move(run)};
 }
 
