@@ -87,7 +87,8 @@ std::pair<std::int64_t, std::int64_t> draw_stretch(const Clip& clip, std::int64_
     std::int64_t chosen = random.integer(place(kStart), 0, starts - 1);
     for (const auto& [first, count] : scenes) {
       const std::int64_t here = std::max<std::int64_t>(count - need + 1, 0);
-      if (chosen < here) return {first + chosen, std::min(wanted, count - chosen)};
+      // A scene shorter than `wanted` is taken whole, so that all its samples are equally likely.
+      if (chosen < here) return {count < wanted ? first : first + chosen, std::min(wanted, count)};
       chosen -= here;
     }
   }
@@ -260,7 +261,7 @@ std::vector<TrainingSample> VideoSource::cut_from(const Clip& clip, std::uint64_
                        width, height);
 
   degrade::Frames frames;
-  std::int64_t first = 0;
+  std::int64_t first = 0, last_start = crop.extra_frames;
   const std::int64_t wanted = crop.frames + crop.extra_frames;
   if (clip.still) {
     const CameraPath path{random.uniform(place(kAngle)), random.uniform(place(kSpeed)),
@@ -270,6 +271,8 @@ std::vector<TrainingSample> VideoSource::cut_from(const Clip& clip, std::uint64_
     const auto [start, count] = draw_stretch(clip, wanted, crop.frames, random);
     first = start;
     frames = read_reduced(*videos_, clip, start, count, block, reduction);
+    // Samples reach into the padding only if the scene is shorter than they are.
+    if (count >= crop.frames) last_start = count - crop.frames;
     while (static_cast<std::int64_t>(frames.size()) < wanted) frames.push_back(frames.back());
   }
 
@@ -277,7 +280,7 @@ std::vector<TrainingSample> VideoSource::cut_from(const Clip& clip, std::uint64_
   std::vector<TrainingSample> samples;
   for (const std::uint64_t uid : uids) {
     const RandomSource own({options_.seed, static_cast<std::uint32_t>(options_.stage), uid});
-    const std::int64_t inner = own.integer(place(kInnerStart), 0, crop.extra_frames);
+    const std::int64_t inner = own.integer(place(kInnerStart), 0, last_start);
     const cv::Rect low(
         static_cast<int>(own.integer(place(kInnerX), 0, (width - size.width) / scale)),
         static_cast<int>(own.integer(place(kInnerY), 0, (height - size.height) / scale)),
