@@ -4,12 +4,14 @@
 #include <ATen/ops/full.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <sstream>
 #include <torch/csrc/distributed/c10d/ProcessGroupGloo.hpp>
 
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 #include "train/distributed/nccl_group.h"
 
 namespace oasis::train {
@@ -64,6 +66,24 @@ std::vector<std::int64_t> Comm::all_gather(std::int64_t number) {
 
 void Comm::barrier() {
   if (group_) guarded([&] { return group_->barrier()->wait(); });
+}
+
+void share_data_failure(Comm& comm, const std::exception_ptr& error) {
+  ExitCode code = ExitCode::done;
+  try {
+    if (error) std::rethrow_exception(error);
+  } catch (const std::exception& cause) {
+    const auto* known = dynamic_cast<const Error*>(&cause);
+    code = known != nullptr ? known->code() : ExitCode::failed;
+    // The first rank to exit ends the others, possibly before this one prints its error.
+    if (comm.world() > 1) log::warn("rank {}: {}", comm.rank(), cause.what());
+  }
+  const auto codes = comm.all_gather(static_cast<std::int64_t>(code));
+  if (error) throw DataFailure{error};
+  const auto failed = std::ranges::max_element(codes);
+  if (*failed == 0) return;
+  const auto message = fmt::format("rank {} could not load its data", failed - codes.begin());
+  throw DataFailure{std::make_exception_ptr(Error(static_cast<ExitCode>(*failed), message))};
 }
 
 c10::intrusive_ptr<c10d::Backend> gloo_group(const c10::intrusive_ptr<c10d::Store>& store, int rank,

@@ -78,13 +78,22 @@ void TrainStep::start_loader(std::int64_t steps_done) {
 at::Tensor TrainStep::mean_gradient(std::int64_t steps_done, std::int64_t decoded,
                                     DeviceValues& values) {
   const std::int64_t count = config_.global_batch / comm_->world() / config_.micro_batch;
+  std::exception_ptr failure;
   for (std::int64_t i = 0; i < count; ++i) {
     gradients_.begin(i == 0, i + 1 == count);
     std::vector<data::TrainingSample> samples(config_.micro_batch);
-    for (data::TrainingSample& sample : samples) sample = loader_->next();
+    try {
+      for (data::TrainingSample& sample : samples) sample = loader_->next();
+    } catch (const std::exception&) {
+      failure = std::current_exception();
+      break;
+    }
     objective_.backward(samples, steps_done, 1.0 / static_cast<double>(count), i < decoded, values);
   }
-  return gradients_.finish();
+  // A rank without data still sends its gradients, since the others are waiting for them.
+  at::Tensor mean = gradients_.finish();
+  share_data_failure(*comm_, failure);
+  return mean;
 }
 
 bool TrainStep::has_finite_gradient(std::int64_t steps_done) {

@@ -36,7 +36,8 @@ class TrainStep {
   bool can_repeat() const { return source_->can_repeat(); }
   void stop_loader() { loader_.reset(); }
 
-  /// A latent-only step measures its gain on the first `decoded` micro-batches.
+  /// A latent-only step measures its gain on the first `decoded` micro-batches. If any rank cannot
+  /// load a sample, all throw `DataFailure` before the weights or the optimizer change.
   StepResult run(std::int64_t steps_done, std::int64_t decoded);
   /// Whether the next batch has a finite gradient. The weights do not change.
   bool has_finite_gradient(std::int64_t steps_done);

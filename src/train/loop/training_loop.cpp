@@ -8,11 +8,12 @@
 #include "oasis/core/log.h"
 #include "train/loop/write_model.h"
 #include "train/run/disk_space.h"
+#include "train/run/failure_of.h"
 #include "train/run/run_results.h"
 
 namespace oasis::train {
 
-TrainingResult Trainer::Loop::run() {
+TrainingResult Trainer::Loop::run() try {
   begin();
   TrainingResult result{state_.step, state_.skipped};
   for (bool last = state_.step >= config_.steps; !last && result.signal == 0;) {
@@ -30,13 +31,15 @@ TrainingResult Trainer::Loop::run() {
     }
     result = {.step = step, .skipped = state_.skipped, .last_loss = outcome.row.at("loss")};
     if (checkpointer_.is_due(step, last || outcome.save_requested || outcome.signal != 0)) {
-      reporter_.flush();
-      checkpointer_.save(validator_.recorded_in(state_), training_.optimizer().shard());
+      save();
       result.signal = outcome.signal;
     }
   }
   end(/*was_stopped=*/result.signal != 0);
   return result;
+} catch (const DataFailure& failure) {
+  save_after_data_failure();
+  std::rethrow_exception(failure.cause);
 }
 
 Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource> source,
@@ -88,7 +91,9 @@ StepResult Trainer::Loop::take_step() {
   // A callback gets the gain of the whole batch in every step, whatever the losses are.
   const bool needs_gain = checkpointer_.needs_gain(state_.step + 1);
   const std::int64_t decoded = on_step_ ? config_.global_batch : needs_gain ? 1 : 0;
-  StepResult outcome = training_.run(state_.step++, decoded);
+  StepResult outcome = training_.run(state_.step, decoded);
+  ++state_.step;
+  has_unsaved_steps_ = true;
   state_.skipped += outcome.finite ? 0 : 1;
   state_.seconds += outcome.seconds;
   return outcome;
@@ -115,7 +120,21 @@ void Trainer::Loop::end(bool was_stopped) {
   if (comm_->rank() == 0) record_end(config_.output, state_.step);
 }
 
-DryRun Trainer::Loop::dry_run() {
+void Trainer::Loop::save() {
+  reporter_.flush();
+  checkpointer_.save(validator_.recorded_in(state_), training_.optimizer().shard());
+  has_unsaved_steps_ = false;
+}
+
+void Trainer::Loop::save_after_data_failure() {
+  if (!has_unsaved_steps_ || !checkpointer_.may_save()) return;
+  reporter_.finish();
+  save();
+  const std::string problem = failure_of([&] { checkpointer_.confirm_stop(state_.step); });
+  if (!problem.empty()) log::warn("{}", problem);
+}
+
+DryRun Trainer::Loop::dry_run() try {
   training_.start_loader(0);
   training_.run(0, /*decoded=*/1);  // The first step is slower, and needs the most memory.
   constexpr int measured = 3;
@@ -123,6 +142,8 @@ DryRun Trainer::Loop::dry_run() {
   for (int step = 1; step <= measured; ++step) seconds += training_.run(step, 0).seconds / measured;
   return {element_count(training_.model().trained()), element_count(training_.model().frozen()),
           seconds, seconds * static_cast<double>(config_.steps), training_.peak_memory()};
+} catch (const DataFailure& failure) {
+  std::rethrow_exception(failure.cause);
 }
 
 }  // namespace oasis::train

@@ -32,6 +32,9 @@ class Trainer::Loop {
   /// Runs the user's callback, and returns whether it asked to stop on any rank.
   bool callback_stops(const LogRow& row);
   void end(bool was_stopped);
+  void save();
+  /// Saves the last finished step, unless it is already saved or had no finite gradient.
+  void save_after_data_failure();
 
   TrainConfig config_;
   std::shared_ptr<Comm> comm_;
@@ -41,6 +44,7 @@ class Trainer::Loop {
   Checkpointer checkpointer_{config_, *comm_};
   Reporter reporter_{config_, comm_->world(), training_.can_repeat()};
   TrainingState state_;
+  bool has_unsaved_steps_ = false;
 };
 
 }  // namespace oasis::train
