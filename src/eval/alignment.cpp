@@ -3,25 +3,38 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <opencv2/imgproc.hpp>
 #include <opencv2/video/tracking.hpp>
 #include <optional>
 
+#include "eval/clip_evaluation.h"
+#include "eval/frame_match.h"
 #include "eval/frame_stream.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 
 namespace oasis::eval {
 namespace {
 
-/// Returns grey frames from the first two seconds, since a clip may begin with black.
-std::vector<cv::Mat> probe_frames(const std::filesystem::path& clip) {
+using FrameIndices = std::vector<std::int64_t>;
+
+/// Frames from the first two seconds, since a clip may begin with black.
+const FrameIndices kProbes = {0, 4, 12, 24, 48};
+constexpr std::int64_t kMaxOffset = 64, kComparedFrames = 49;
+constexpr double kClearlyBetter = 1.26;  ///< a ratio of squared errors, 1 dB
+
+/// Returns the grey frames at `indices`, as far as the clip has them, each passed through `reduce`.
+std::vector<cv::Mat> probe_frames(
+    const std::filesystem::path& clip, const FrameIndices& indices = kProbes,
+    const std::function<cv::Mat(const cv::Mat&)>& reduce = &cv::Mat::clone) {
   std::vector<cv::Mat> frames;
   try {
-    FrameStream stream(clip, {.frames = {}, .places = {0, 4, 12, 24, 48}});
+    FrameStream stream(clip, {.frames = {}, .places = indices});
     while (const auto frame = stream.next()) {
       const at::Tensor grey = to_unit_range(*frame).mean(0).contiguous();
       const cv::Size size(static_cast<int>(grey.size(1)), static_cast<int>(grey.size(0)));
-      frames.push_back(cv::Mat(size, CV_32F, grey.data_ptr()).clone());
+      frames.push_back(reduce(cv::Mat(size, CV_32F, grey.data_ptr())));
     }
   } catch (const Error& error) {
     if (error.code() == ExitCode::interrupted || error.code() == ExitCode::terminated) throw;
@@ -52,10 +65,56 @@ std::optional<cv::Point2f> shift_between(const cv::Mat& lq, const cv::Mat& hq) {
   return -cv::Point2f(warp.at<float>(0, 2), warp.at<float>(1, 2));
 }
 
-}  // namespace
+/// Returns thumbnails of a frame's top left and of its centre as two rows. Brightness and contrast
+/// are normalised, or a darker output would fit another moment of a fade.
+cv::Mat crop_thumbnails(const cv::Mat& frame, cv::Size crop) {
+  cv::Mat rows, small;
+  for (const cv::Rect& part : {cv::Rect({}, crop), centre_of(frame.size(), crop)}) {
+    cv::resize(frame(part), small, {96, 64}, 0, 0, cv::INTER_AREA);
+    cv::Scalar mean, deviation;
+    cv::meanStdDev(small, mean, deviation);
+    rows.push_back(cv::Mat((small.reshape(1, 1) - mean) / (deviation[0] + 0.01)));
+  }
+  return rows;
+}
 
-bool centre_fits_better(const ClipPair& pair) {
-  const auto outputs = probe_frames(pair.output), references = probe_frames(pair.reference);
+/// Returns the offset between two clips' `crop_thumbnails`, or 0 if none fits clearly better.
+std::int64_t best_offset(const std::vector<cv::Mat>& outputs,
+                         const std::vector<cv::Mat>& references) {
+  const auto error = [&](std::size_t output, std::size_t reference) {
+    const cv::Mat& a = outputs[std::min(output, outputs.size() - 1)];
+    const cv::Mat& b = references[std::min(reference, references.size() - 1)];
+    constexpr double rounding = 0.1;
+    return rounding + std::min(cv::norm(a.row(0), b.row(0), cv::NORM_L2SQR),
+                               cv::norm(a.row(1), b.row(1), cv::NORM_L2SQR));
+  };
+  const auto overlap = [&](std::int64_t output, std::int64_t reference) {
+    return std::min(
+        {std::ssize(outputs) - output, std::ssize(references) - reference, kComparedFrames});
+  };
+  std::int64_t best = 0;
+  double best_ratio = 1;
+  for (std::int64_t offset = -kMaxOffset; offset <= kMaxOffset; ++offset) {
+    const std::int64_t output = std::max<std::int64_t>(offset, 0), reference = output - offset;
+    if (overlap(output, reference) <= overlap(0, 0) / 2) continue;
+    // Both frames must prefer their new partner. In a still scene, one clip's cleanest frames fit
+    // all frames of the other best.
+    double shifted = 0, of_outputs = 0, of_references = 0;
+    for (std::int64_t i = 0; i < overlap(output, reference); ++i) {
+      shifted += error(output + i, reference + i);
+      of_outputs += error(output + i, output + i);
+      of_references += error(reference + i, reference + i);
+    }
+    const double ratio = std::min(of_outputs, of_references) / shifted;
+    if (ratio > best_ratio) best = offset;
+    best_ratio = std::max(best_ratio, ratio);
+  }
+  log::debug("an offset of {} frames divides the error by {:.3f}", best, best_ratio);
+  return best_ratio > kClearlyBetter ? best : 0;
+}
+
+bool other_crop_fits_better(const std::vector<cv::Mat>& outputs,
+                            const std::vector<cv::Mat>& references, bool centred) {
   double at_corner = 0, at_centre = 0;
   for (std::size_t i = 0; i < std::min(outputs.size(), references.size()); ++i) {
     const cv::Mat &a = outputs[i], &b = references[i];
@@ -64,7 +123,48 @@ bool centre_fits_better(const ClipPair& pair) {
     at_centre += cv::norm(a(centre_of(a.size(), corner.size())),
                           b(centre_of(b.size(), corner.size())), cv::NORM_L2SQR);
   }
-  return 1.26 * at_centre < at_corner;
+  return centred ? kClearlyBetter * at_corner < at_centre : kClearlyBetter * at_centre < at_corner;
+}
+
+}  // namespace
+
+BetterFit find_better_fit(const ClipPair& pair, const EvaluationOptions& options,
+                          const ClipResult& scored) try {
+  const auto a = FrameStream(pair.output, {}).info(), b = FrameStream(pair.reference, {}).info();
+  const bool crops = options.protocol.align != Align::resize;
+  FrameMatch match;
+  if (may_pair_by_number(pair)) match = match_frames(pair, stream_options(options));
+  for (FrameIndices* indices : {&match.output, &match.reference}) {
+    if (indices->empty()) indices->push_back(options.frames.first_frame);
+    while (std::ssize(*indices) < kMaxOffset + kComparedFrames)
+      indices->push_back(indices->back() + 1);
+    indices->resize(kMaxOffset + kComparedFrames);
+  }
+  BetterFit fit;
+  // Headers can be wrong, so equal lengths must also agree with the number of scored frames.
+  const auto stated =
+      std::min(a.frame_count, options.frames.end_frame) - options.frames.first_frame;
+  if (a.frame_count != b.frame_count || stated != scored.frames) {
+    const auto reduce = [&](const cv::Mat& frame) {
+      const cv::Rect whole({}, frame.size()), crop(0, 0, scored.width, scored.height);
+      return crop_thumbnails(frame, (crops ? crop & whole : whole).size());
+    };
+    fit.offset = best_offset(probe_frames(pair.output, match.output, reduce),
+                             probe_frames(pair.reference, match.reference, reduce));
+  }
+  const auto probe = [](const auto& clip, const FrameIndices& indices, std::int64_t offset) {
+    FrameIndices chosen = kProbes;
+    for (std::int64_t& index : chosen) index = indices[index + std::max<std::int64_t>(offset, 0)];
+    return probe_frames(clip, chosen);
+  };
+  fit.other_crop = crops && (a.width != b.width || a.height != b.height) &&
+                   other_crop_fits_better(probe(pair.output, match.output, fit.offset),
+                                          probe(pair.reference, match.reference, -fit.offset),
+                                          options.protocol.centred);
+  return fit;
+} catch (const Error& error) {
+  if (error.code() != ExitCode::unreadable_input) throw;
+  return {};
 }
 
 std::string describe_shift(const std::vector<ClipPair>& clips) {

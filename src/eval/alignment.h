@@ -3,15 +3,21 @@
 #include <string>
 #include <vector>
 
-#include "oasis/eval/clip_pairs.h"
+#include "oasis/eval/evaluator.h"
 
 // Heuristics that notice misaligned clips from a few frames. They only warn, and ignore clips that
 // cannot be read, which scoring reports.
 namespace oasis::eval {
 
-/// Whether an output of another size fits its reference over 1 dB better at the centre than at the
-/// top left.
-bool centre_fits_better(const ClipPair& pair);
+/// How an output that differs from its reference in size or length would fit it clearly better.
+struct BetterFit {
+  std::int64_t offset = 0;  ///< output frame n + offset shows reference frame n
+  bool other_crop = false;  ///< the centre instead of the top left, or the reverse
+};
+
+/// `scored` is the result of `pair` under `options`. Offsets of up to 64 frames are tried.
+BetterFit find_better_fit(const ClipPair& pair, const EvaluationOptions& options,
+                          const ClipResult& scored);
 
 /// Returns a warning if the inputs of `clips` are all shifted alike against their references, by
 /// about one reference pixel or more. Otherwise returns an empty string.

@@ -48,6 +48,23 @@ std::set<std::string> names_of(const std::vector<Clip>& clips) {
   return names;
 }
 
+// Drops the images that have the name of a video beside them, as ComfyUI's thumbnails do.
+void drop_thumbnails(data::FoundClips& found) {
+  std::set<fs::path> videos;
+  for (const data::FoundClip& clip : found.clips) {
+    if (clip.kind != data::FoundClip::Kind::video) continue;
+    videos.insert(fs::path(clip.path).replace_extension());
+  }
+  const auto has_video = [&](fs::path image) { return videos.contains(image.replace_extension()); };
+  std::erase_if(found.clips, [&](const data::FoundClip& clip) {
+    if (!clip.loose) return false;
+    const auto images = clip.images > 0 ? data::images_of(clip) : std::vector{clip.path};
+    const bool dropped = std::ranges::all_of(images, has_video);
+    if (dropped) found.other_files += std::ssize(images);
+    return dropped;
+  });
+}
+
 // Images beside videos are mostly thumbnails: they count only if the other side has them too.
 void drop_loose_images(data::FoundClips& side, const data::FoundClips& other) {
   const auto is_photo = [](const auto& clip) { return clip.kind == data::FoundClip::Kind::photo; };
@@ -103,6 +120,7 @@ std::vector<ClipPair> pair_clips(const fs::path& output, const fs::path& referen
   auto scored = find_clips(output), truth = find_clips(reference), given = find_clips(input);
   data::split_photo_folders({&truth, &scored, &given}, data::Layout::automatic,
                             /*single_frames=*/true);
+  for (data::FoundClips* side : {&truth, &scored, &given}) drop_thumbnails(*side);
   drop_loose_images(scored, truth);
   drop_loose_images(truth, scored);
   drop_loose_images(given, scored);

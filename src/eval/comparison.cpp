@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <deque>
 #include <filesystem>
 #include <limits>
 #include <map>
@@ -13,6 +14,7 @@
 #include <string>
 #include <utility>
 
+#include "eval/display_text.h"
 #include "oasis/core/error.h"
 #include "oasis/eval/protocol.h"
 
@@ -171,6 +173,32 @@ void match_single_clips(std::vector<EvaluationResult>& methods) {
       }
     }
     if (match != nullptr) single.name = match->name;
+  }
+}
+
+void name_methods_apart(std::vector<EvaluationResult>& methods,
+                        const std::vector<std::filesystem::path>& paths) {
+  std::map<std::string, std::vector<std::size_t>> by_name;
+  std::vector<std::deque<std::string>> parts;
+  for (std::size_t i = 0; i < methods.size(); ++i) {
+    by_name[methods[i].method].push_back(i);
+    parts.emplace_back(paths[i].begin(), paths[i].end());
+  }
+  for (const auto& entry : by_name) {
+    const std::vector<std::size_t>& group = entry.second;
+    const auto all = [&](const auto& holds) {
+      return std::ranges::all_of(group, [&](auto i) { return holds(parts[i], parts[group[0]]); });
+    };
+    if (all(std::equal_to())) continue;
+    while (all([](auto& a, auto& b) { return a.size() > 1 && a.front() == b.front(); })) {
+      for (const std::size_t i : group) parts[i].pop_front();
+    }
+    while (all([](auto& a, auto& b) { return a.size() > 1 && a.back() == b.back(); })) {
+      for (const std::size_t i : group) parts[i].pop_back();
+    }
+    for (const std::size_t i : group) {
+      methods[i].method = escape_unless_utf8(fmt::format("{}", fmt::join(parts[i], "/")));
+    }
   }
 }
 

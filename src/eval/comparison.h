@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <vector>
 
 #include "oasis/eval/results.h"
@@ -22,6 +23,11 @@ Interval bootstrap_mean(const std::vector<double>& values, std::int64_t resample
 /// A single clip is named after its output file, so two methods give it different names. This
 /// renames it like the other methods' clip that has the same reference, or that also has none.
 void match_single_clips(std::vector<EvaluationResult>& methods);
+
+/// Renames methods that share a name after the parts in which their `paths` differ: a/UDM10 and
+/// b/UDM10 become "a" and "b". The paths are absolute and have no trailing slash.
+void name_methods_apart(std::vector<EvaluationResult>& methods,
+                        const std::vector<std::filesystem::path>& paths);
 
 /// Each method against the first, clip by clip, metric by metric: the clips that both have without
 /// error and with finite scores. What not all have, and protocols that differ, are in the notes.

@@ -12,9 +12,12 @@
 
 #include "catalogue/install.h"
 #include "core/full_float32.h"
+#include "core/interrupt.h"
+#include "data/media/clip_search.h"
 #include "eval/alignment.h"
 #include "eval/clip_evaluation.h"
 #include "eval/clip_store.h"
+#include "eval/display_text.h"
 #include "eval/frame_match.h"
 #include "eval/metric.h"
 #include "eval/weights.h"
@@ -116,18 +119,31 @@ std::string scores_line(const EvaluationResult& result, const ClipResult& clip) 
   return fmt::format("{}", fmt::join(scores, ", "));
 }
 
-void warn_of_centre_crops(const std::vector<ClipPair>& pairs, const Protocol& protocol,
+void warn_of_misalignment(const std::vector<ClipPair>& pairs, const EvaluationOptions& options,
                           EvaluationResult& result) {
-  if (protocol.align != Align::crop || protocol.centred) return;
+  const bool centred = options.protocol.centred;
+  bool warned_of_crop = false;
   for (std::size_t i = 0; i < pairs.size(); ++i) {
-    // Every cropped clip has a note, so the others need not be read again.
-    const bool may_be_cropped = !pairs[i].reference.empty() && !result.clips[i].notes.empty();
-    if (!may_be_cropped || !centre_fits_better(pairs[i])) continue;
+    const ClipResult& clip = result.clips[i];
+    // A clip of another size or length has a note, unless a frame range hides the difference.
+    const bool may_differ = !clip.notes.empty() || options.frames != media::FrameRange();
+    if (pairs[i].reference.empty() || !clip.error.empty() || !may_differ) continue;
+    throw_if_interrupted();
+    const BetterFit fit = find_better_fit(pairs[i], options, clip);
+    if (fit.offset != 0) {
+      result.warnings.push_back(fmt::format(
+          "{} fits its reference clearly better at a frame offset of {:+}, so the wrong frames "
+          "seem to be compared: remove {} from the start of the {}",
+          pairs[i].output.string(), fit.offset, data::counted(std::abs(fit.offset), "frame"),
+          fit.offset > 0 ? "output" : "reference"));
+      log::warn("{}", result.warnings.back());
+    }
+    if (!fit.other_crop || std::exchange(warned_of_crop, true)) continue;
     result.warnings.push_back(fmt::format(
-        "{} was scored at the top left of its reference, but fits the centre clearly better: "
-        "pass --align centre",
-        pairs[i].output.string()));
-    return log::warn("{}", result.warnings.back());
+        "{} was scored at the {} of its reference, but fits the {} clearly better: pass --align {}",
+        pairs[i].output.string(), centred ? "centre" : "top left", centred ? "top left" : "centre",
+        centred ? "crop" : "centre"));
+    log::warn("{}", result.warnings.back());
   }
 }
 
@@ -151,7 +167,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   const FullFloat32 as_published(/*needed=*/true);
   Evaluation evaluation;
   auto& result = evaluation.result;
-  result.method = options.method;
+  result.method = escape_unless_utf8(options.method);
   result.protocol = options.protocol.name;
   for (const auto& [what, which] : protocol_lines(options.protocol)) {
     result.protocol_text.push_back(fmt::format("{}: {}", what, which));
@@ -212,13 +228,14 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   ClipStore store(options.clips);
   for (const auto& pair : pairs) {
     result.clips.push_back(clip_result(pair, used, metrics, hashes, store, evaluation.reused));
-    const auto& clip = result.clips.back();
+    auto& clip = result.clips.back();
+    clip.name = escape_unless_utf8(pair.name);
     if (clip.error.empty()) {
       log::info("[{}/{}] {}: {} frames: {}", result.clips.size(), pairs.size(), clip.name,
                 clip.frames, scores_line(result, clip));
     }
   }
-  warn_of_centre_crops(pairs, options.protocol, result);
+  warn_of_misalignment(pairs, options, result);
   result.means = means_of(result.clips, options.protocol.decimals);
   return evaluation;
 }

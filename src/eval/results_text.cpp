@@ -217,8 +217,9 @@ std::string to_text(const Comparison& comparison) {
          fmt::format("{:+.4f} to {:+.4f}", row.low, row.high),
          fmt::format("on {} of {} clip{}", row.wins, row.clips, row.clips == 1 ? "" : "s")});
   }
-  std::string text = fmt::format("{}{}\nAgainst {}\n{}", table(means), kDirections, first.method,
-                                 table(differences));
+  std::string text = first.published.empty() ? "" : published_text(first, columns) + "\n";
+  text += fmt::format("{}{}\nAgainst {}\n{}", table(means), kDirections, first.method,
+                      table(differences));
   for (const auto& note : comparison.notes) text += fmt::format("note: {}\n", note);
   for (const auto& method : comparison.methods) {
     for (const auto& note : method.warnings)

@@ -92,6 +92,27 @@ TEST_F(EvalTest, ClipsArePairedAtAnyDepth) {
   EXPECT_THAT(names, testing::ElementsAre("00001/0266", "00002/0266", "a", "holiday/a"));
 }
 
+TEST_F(EvalTest, AVideoIsPreferredToItsThumbnail) {
+  const auto image = make_clip("image", 1, 4, 4, flat) / "0.png";
+  for (const std::string name :
+       {"flat/1_00001", "flat/2_00001", "nested/1/up", "nested/2/up", "same/1", "same/2"}) {
+    write_file(name + ".mp4", "");
+    std::filesystem::copy(image, folder_ / (name + ".png"));
+  }
+  for (const char* name : {"gt/1.mp4", "gt/2.mp4"}) write_file(name, "");
+  for (const char* output : {"flat", "nested", "same"}) {
+    for (const char* reference : {"gt", "same"}) {
+      const auto pairs = pair_clips(folder_ / output, folder_ / reference);
+      EXPECT_EQ(pairs.size(), 2U) << output << " " << reference;
+      for (const ClipPair& pair : pairs) {
+        EXPECT_EQ(pair.problem, "");
+        EXPECT_EQ(pair.output.extension(), ".mp4");
+        EXPECT_EQ(pair.reference.extension(), ".mp4");
+      }
+    }
+  }
+}
+
 TEST_F(EvalTest, AListNamesClipsOnce) {
   write_file("a/x.mp4", "");
   write_file("list.txt", "a/x.mp4\r\n./a/x.mp4\r\n");

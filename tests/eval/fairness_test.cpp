@@ -51,8 +51,10 @@ TEST_F(Fairness, ACentreCropIsNoticedAndAlignedOnRequest) {
   const auto aligned = scored("centre.mkv UDM10/hq/a.mkv --align centre");
   EXPECT_EQ(aligned["means"]["psnr_rgb"], 80);
   EXPECT_TRUE(aligned["warnings"].empty());
-  EXPECT_FALSE(
-      centre_fits_better({"a", filtered("corner.mkv", "crop=192:149:100:100"), truth_, {}, ""}));
+  filtered("corner.mkv", "crop=192:149:100:100");
+  EXPECT_TRUE(scored("corner.mkv UDM10/hq/a.mkv")["warnings"].empty());
+  EXPECT_THAT(scored("corner.mkv UDM10/hq/a.mkv --align centre")["warnings"].dump(),
+              HasSubstr("fits the top left clearly better: pass --align crop"));
 }
 
 TEST_F(Fairness, AShiftOfOnePixelOrMoreIsNoticed) {

@@ -97,6 +97,62 @@ TEST_F(EvalProgram, ComparesResultsAndFolders) {
   EXPECT_THAT(read_file("c.csv"), HasSubstr("psnr_rgb,two,80,"));
 }
 
+TEST_F(EvalProgram, NamesMethodsByWhatDiffersInTheirPaths) {
+  for (const std::string name : {"gt", "x/v1.0/set", "x/v1.5/set", "x/set"}) {
+    make_clip(name + "/a", 1, 32, 32, pattern_reference);
+  }
+  ASSERT_EQ(run("x/set gt --metrics psnr --json x/r.json"), 0) << said();
+  for (const auto& [paths, expected] : {std::pair{"x/v1.0/set ./x/v1.5/set/ gt", "v1.0,v1.5,gt,"},
+                                        {"x/v1.0 x/v1.5", "v1.0,v1.5,"},
+                                        {"x/set x/v1.0/set", "set,v1.0/set,"},
+                                        {"x/set x/r.json", "set,r.json,"},
+                                        {"x/set x/set", "set,set (2),"}}) {
+    ASSERT_EQ(run(std::string("--reference gt --metrics psnr --json c.json --compare ") + paths), 0)
+        << said();
+    const auto json = nlohmann::json::parse(read_file("c.json"));
+    std::string names;
+    for (const auto& method : json.at("methods")) names += method.value("method", "") + ",";
+    EXPECT_EQ(names, expected);
+  }
+}
+
+TEST_F(EvalProgram, AComparisonShowsPublishedRows) {
+  make_clip("gt", 1, 32, 32, pattern_reference);
+  ASSERT_EQ(run("gt gt --metrics psnr --json r.json"), 0) << said();
+  ASSERT_EQ(run("--compare r.json r.json --published UDM10 --json c.json --html c.html"), 0);
+  for (const std::string& text : {said(), read_file("c.json"), read_file("c.html")}) {
+    EXPECT_THAT(text, HasSubstr("SeedVR2"));
+  }
+  EXPECT_EQ(run("--compare r.json r.json --published unknown"), 2) << said();
+}
+
+TEST_F(EvalProgram, DownloadingWeightsHidesNoOtherOption) {
+  const std::string download = "--offline --download-weights --metrics ";
+  for (const auto& [arguments, advice] :
+       {std::pair{"psnr --model bicubic --dataset set", "--dataset needs --output"},
+        {"psnr --reference gt", "pass either --output"},
+        {"lpips --weights own", "omit --weights"},
+        {"lpips --weights own out gt", "omit --weights"}}) {
+    EXPECT_EQ(run(download + arguments), 2) << arguments;
+    EXPECT_THAT(said(), HasSubstr(advice));
+  }
+  for (const auto& file : metric_named("lpips", {}).files) write_file("own/" + file.names[0], "");
+  EXPECT_EQ(run(download + "lpips --weights own"), 0) << said();
+}
+
+TEST_F(EvalProgram, ResultsKeepNamesApartThatAreNotUtf8) {
+  for (const std::string name : {"caf\xe8", "caf\xe9", "caf\xc3\xa9"}) {
+    make_clip("gt/" + name, 1, 32, 32, pattern_reference);
+    make_clip("out/" + name, 1, 32, 32, pattern_distorted(32, 32));
+  }
+  ASSERT_EQ(run("out gt --metrics psnr --json r.json --csv r.csv --html r.html"), 0) << said();
+  for (const char* file : {"r.json", "r.csv", "r.html"}) {
+    EXPECT_THAT(read_file(file), testing::AllOf(HasSubstr("\\xe9"), HasSubstr("caf\xc3\xa9")));
+  }
+  EXPECT_EQ(run("--compare r.json out --reference gt --metrics psnr"), 0);
+  EXPECT_THAT(said(), HasSubstr("of 3 clips"));
+}
+
 /// FFmpeg's own numbers of the same 8-bit frames: "... psnr_avg:26.77 ...", a line a frame.
 TEST_F(EvalProgram, PsnrIsThatOfFfmpegsFilter) {
   ASSERT_EQ(run_command("ffmpeg -version"), 0)

@@ -73,6 +73,9 @@ Exit status: 0 success, 1 failure, 2 usage error, 3 nothing could be scored,
 4 out of memory, 6 some clips or weight files were invalid and the rest was
 scored, 130 interrupted, 143 terminated.)";
 
+/// What a command line asks for. After `--help`, there is `nothing` left to do.
+enum class Mode { nothing, download, clips, comparison, bars, test_sets };
+
 struct Options {
   eval::EvaluationOptions evaluation;
   eval::ModelEvaluation sets;  ///< Used only if `--dataset` is given.
@@ -142,9 +145,26 @@ void add_model_options(CLI::App& app, eval::ModelEvaluation& sets, std::string& 
   add_offline_option(app);
 }
 
-/// Parses the command line. Returns false if nothing is left to do, as after `--help` or
-/// `--download-weights` without clips. Throws `oasis::Error` (usage).
-bool parse(int argc, char** argv, Options& options) {
+/// Throws `oasis::Error` (usage) if the options fit no mode.
+Mode select_mode(const Options& options) {
+  if (!options.sets.datasets.empty()) {
+    if (!options.output.empty()) return Mode::test_sets;
+    throw Error(ExitCode::usage, "--dataset needs --output, a folder for the clips and scores");
+  }
+  if (options.output.empty() == options.compare.empty()) {
+    const bool scores = !options.compare.empty() || !options.reference.empty() ||
+                        !options.json_file.empty() || !options.csv.empty() || !options.html.empty();
+    if (options.download && !scores) return Mode::download;
+    throw Error(ExitCode::usage,
+                "pass either --output or --compare, or run oasis-eval OUTPUT REFERENCE; see "
+                "oasis-eval --help");
+  }
+  if (!options.bars.empty()) return Mode::bars;
+  return options.compare.empty() ? Mode::clips : Mode::comparison;
+}
+
+/// Parses the command line. Throws `oasis::Error` (usage).
+Mode parse(int argc, char** argv, Options& options) {
   eval::EvaluationOptions& evaluation = options.evaluation;
   std::string metrics, frames, device, precision, protocol, decoder_conv, color_fix = "none";
   std::vector<std::string> changes;  // KEY=VALUE overrides of the protocol
@@ -266,25 +286,18 @@ bool parse(int argc, char** argv, Options& options) {
   add_verbosity_options(app);
   app.set_version_flag("--version", "oasis-eval " + version());
   app.footer(kEvalExamples);
-  if (!parse_command_line(app, "oasis-eval", argc, argv)) return false;
+  if (!parse_command_line(app, "oasis-eval", argc, argv)) return Mode::nothing;
   if (weights_help) {
     fmt::print("{}", eval::weights_help());
-    return false;
+    return Mode::nothing;
   }
-  const bool upscales = !options.sets.datasets.empty();
+  const Mode mode = select_mode(options);
+  const bool upscales = mode == Mode::test_sets;
   if (protocol.empty()) protocol = upscales ? "dove" : "plain";
-  if (options.download && options.output.empty() && options.compare.empty()) {
-    install_interrupt_handlers();
-    convert::download_weights(
-        eval::weights_of(eval::select_metrics(metrics), eval::load_protocol(protocol, changes)));
-    return false;
-  }
+  evaluation.metrics = eval::select_metrics(metrics);
+  evaluation.protocol = eval::load_protocol(protocol, changes);
+  if (mode == Mode::download) return mode;
 
-  if (options.output.empty() == options.compare.empty()) {
-    throw Error(ExitCode::usage,
-                "pass either --output or --compare, or run oasis-eval OUTPUT REFERENCE; see "
-                "oasis-eval --help");
-  }
   if (!upscales && !precision.empty() && precision != "fp32") {
     throw Error(
         ExitCode::usage,
@@ -306,8 +319,6 @@ bool parse(int argc, char** argv, Options& options) {
                        ? jobs::default_precision(options.sets.model.name, {}, evaluation.device)
                        : precision_from(precision, evaluation.device),
       .direct_convolution = decoder_conv == "direct"};
-  evaluation.metrics = eval::select_metrics(metrics);
-  evaluation.protocol = eval::load_protocol(protocol, changes);
   if (metrics.empty() && options.bars.empty() && !options.output.empty()) {
     log::info("protocol {}; default metrics: {}", protocol, fmt::join(evaluation.metrics, ", "));
   }
@@ -318,7 +329,30 @@ bool parse(int argc, char** argv, Options& options) {
   }
   evaluation.checked_weights = !unchecked;
   if (unchecked) evaluation.deviations.push_back("weight files not checked by hash");
-  return true;
+  return mode;
+}
+
+/// The catalogue entries that `--download-weights` installs. A `--weights` folder is never changed.
+std::vector<std::string> weights_to_download(const eval::EvaluationOptions& asked) {
+  if (asked.weights.empty()) return eval::weights_of(asked.metrics, asked.protocol);
+  eval::WeightFolder own(asked.weights, /*checked=*/false);
+  for (const std::string& name : asked.metrics) {
+    for (const auto& file : eval::metric_named(name, asked.protocol).files) {
+      if (!own.find(file).path.empty()) continue;
+      throw Error(
+          ExitCode::usage,
+          fmt::format(
+              "--download-weights does not write to --weights {}, which lacks {}: omit --weights; "
+              "OASIS_MODELS_DIR sets where weights are installed",
+              asked.weights.string(), file.names.front()));
+    }
+  }
+  return {};
+}
+
+/// An absolute path without a trailing slash.
+fs::path full_path(const fs::path& path) {
+  return (fs::absolute(path) / "").lexically_normal().parent_path();
 }
 
 /// The number of clips that have no score.
@@ -334,9 +368,10 @@ std::size_t failed_clips(const eval::EvaluationResult& result) {
 eval::EvaluationResult evaluate(const Options& options, const fs::path& output, ExitCode& code) {
   const auto pairs = eval::pair_clips(output, options.reference, options.input);
   eval::EvaluationOptions evaluation = options.evaluation;
-  fs::path folder = fs::absolute(output).lexically_normal();
-  if (!folder.has_filename()) folder = folder.parent_path();
-  if (evaluation.method.empty()) evaluation.method = folder.stem().string();
+  const fs::path folder = full_path(output);
+  if (evaluation.method.empty()) {
+    evaluation.method = fs::is_directory(folder) ? folder.filename() : folder.stem();
+  }
   // Per-clip scores are cached next to the results file or, without one, next to the clips.
   for (const fs::path& beside : {fs::path(options.json_file), options.csv, options.html, folder}) {
     if (beside.empty() || options.fresh) continue;
@@ -414,23 +449,23 @@ void add_ewarp_without_raft(Options& options) {
     evaluation.metrics.emplace_back(eval::kEwarpByDis);
 }
 
-int score(const Options& options) {
+int score(Mode mode, const Options& options) {
   keep_freed_memory();
   set_threads(thread_count(options.evaluation.threads));
-  if (!options.sets.datasets.empty()) {
+  if (mode == Mode::test_sets) {
     survive_failed_writes();
     return static_cast<int>(evaluate_sets(options));
   }
-  if (!options.bars.empty()) {
+  if (mode == Mode::bars) {
     judge(options);
     return 0;
   }
   auto code = ExitCode::done;
-  if (options.compare.empty()) {
-    std::vector<eval::PublishedRow> published;
-    if (!options.published.empty()) {
-      published = eval::published_rows(eval::configs_folder("published"), options.published);
-    }
+  std::vector<eval::PublishedRow> published;
+  if (!options.published.empty()) {
+    published = eval::published_rows(eval::configs_folder("published"), options.published);
+  }
+  if (mode == Mode::clips) {
     auto result = evaluate(options, options.output, code);
     result.published = std::move(published);
     write(result, options);
@@ -438,10 +473,14 @@ int score(const Options& options) {
     return static_cast<int>(code);
   }
   std::vector<eval::EvaluationResult> methods;
+  std::vector<fs::path> paths;
   for (const fs::path what : options.compare) {
     const bool done = fs::is_regular_file(what) && what.extension() == ".json";
     methods.push_back(done ? eval::read_results(what) : evaluate(options, what, code));
+    paths.push_back(full_path(what));
   }
+  if (options.evaluation.method.empty()) eval::name_methods_apart(methods, paths);
+  if (!published.empty()) methods.front().published = std::move(published);
   const eval::Comparison comparison = eval::compare(std::move(methods));
   write(comparison, options);
   if (!options.html.empty()) eval::write_page(comparison, options.html);
@@ -450,19 +489,25 @@ int score(const Options& options) {
 
 int run(int argc, char** argv) {
   Options options;
-  if (!parse(argc, argv, options)) return 0;
+  const Mode mode = parse(argc, argv, options);
+  if (mode == Mode::nothing) return 0;
   install_interrupt_handlers();
+  std::vector<std::string> weights;
+  if (options.download) weights = weights_to_download(options.evaluation);
+  if (mode == Mode::download) {
+    convert::download_weights(weights);
+    return 0;
+  }
   auto download = ExitCode::done;
   try {
-    const eval::EvaluationOptions& asked = options.evaluation;
-    if (options.download) convert::install_weights(eval::weights_of(asked.metrics, asked.protocol));
+    if (options.download) convert::install_weights(weights);
   } catch (const Error& error) {
     throw_if_interrupted();
     log::error("{}", error.what());
     download = error.code();
   }
   add_ewarp_without_raft(options);
-  const int code = score(options);
+  const int code = score(mode, options);
   return download == ExitCode::done ? code : static_cast<int>(download);
 }
 
