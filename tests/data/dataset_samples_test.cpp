@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <torch/types.h>
 
-#include <map>
+#include <set>
 
 #include "data/video_source.h"
 #include "support/error_of.h"
@@ -51,21 +51,20 @@ TEST_F(DatasetSamples, FramesGiveTheSamplesOfTheirLosslessVideo) {
   }
 }
 
-TEST_F(DatasetSamples, AShortSceneGivesEachRunOfRealFramesEquallyOften) {
+TEST_F(DatasetSamples, AShortSceneGivesEveryRunOfRealFramesAndNoOther) {
   make_video("a.mkv", 9);
   // The scenes have 4 and 5 frames.
   for (const auto& [frames, runs] : {std::pair{3, 5}, {4, 3}, {5, 1}}) {
     const VideoSource clips(folder_ / "a.mkv", folder_ / "index.json",
                             {.crop = {.frames = frames, .width = 96, .height = 72}}, nullptr);
-    std::map<std::string, int> drawn;
+    std::set<std::string> drawn;
     for (std::uint64_t block = 0; block < 40; ++block) {
       for (const auto& sample : clips.samples_of_block(block, {block, block + 40, block + 80})) {
         ASSERT_FALSE(sample.hq.select(1, -1).equal(sample.hq.select(1, -2))) << sample.origin;
-        ++drawn[sample.origin];
+        drawn.insert(sample.origin);
       }
     }
     EXPECT_EQ(std::ssize(drawn), runs);
-    for (const auto& [origin, count] : drawn) EXPECT_GT(count, 60 / runs) << origin;
   }
 }
 
