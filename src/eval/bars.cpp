@@ -13,8 +13,8 @@
 #include "config/description.h"
 #include "core/files/folder_search.h"
 #include "core/files/json_file.h"
+#include "core/files/utf8_name.h"
 #include "eval/comparison.h"
-#include "eval/display_text.h"
 #include "oasis/core/error.h"
 #include "oasis/eval/protocol.h"
 #include "oasis/eval/results_file.h"
@@ -185,7 +185,7 @@ Json judge_method(const config::ConfigNode& file, const fs::path& base, const fs
                       passed ? "Every bar is met." : "Not every bar is met.", comparisons);
   return {{"format", "oasis-eval bars 1"},
           {"name", file.text("name")},
-          {"method", escape_unless_utf8(method.filename().string())},
+          {"method", utf8_name(method.filename().string())},
           {"passed", passed},
           {"unmeasured", unmeasured},
           {"sets", sets}};

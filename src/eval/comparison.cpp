@@ -14,7 +14,7 @@
 #include <string>
 #include <utility>
 
-#include "eval/display_text.h"
+#include "core/files/utf8_name.h"
 #include "oasis/core/error.h"
 #include "oasis/eval/protocol.h"
 
@@ -197,7 +197,7 @@ void name_methods_apart(std::vector<EvaluationResult>& methods,
       for (const std::size_t i : group) parts[i].pop_back();
     }
     for (const std::size_t i : group) {
-      methods[i].method = escape_unless_utf8(fmt::format("{}", fmt::join(parts[i], "/")));
+      methods[i].method = utf8_name(fmt::format("{}", fmt::join(parts[i], "/")));
     }
   }
 }

@@ -1,9 +1,6 @@
 #include "eval/display_text.h"
 
-#include <fmt/format.h>
-
 #include <cstddef>
-#include <nlohmann/json.hpp>
 #include <string_view>
 
 namespace oasis::eval {
@@ -61,18 +58,6 @@ std::string display_text(std::string stored) {
     }
   }
   return stored;
-}
-
-std::string escape_unless_utf8(const std::string& text) {
-  using Handler = nlohmann::json::error_handler_t;
-  const auto dumped = [&](Handler how) { return nlohmann::json(text).dump(-1, ' ', false, how); };
-  if (dumped(Handler::ignore) == dumped(Handler::replace)) return text;
-  std::string escaped;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    escaped += byte < 0x80 ? std::string(1, c) : fmt::format("\\x{:02x}", byte);
-  }
-  return escaped;
 }
 
 }  // namespace oasis::eval

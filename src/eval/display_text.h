@@ -9,8 +9,4 @@ namespace oasis::eval {
 /// and `--compare` uses it to tell whether two results have the same protocol.
 std::string display_text(std::string stored);
 
-/// Returns `text` if it is valid UTF-8, and otherwise writes its non-ASCII bytes as `\xNN`. Unlike
-/// replacement characters, this keeps different names apart in a results file.
-std::string escape_unless_utf8(const std::string& text);
-
 }  // namespace oasis::eval

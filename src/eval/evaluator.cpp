@@ -11,13 +11,13 @@
 #include <utility>
 
 #include "catalogue/install.h"
+#include "core/files/utf8_name.h"
 #include "core/full_float32.h"
 #include "core/interrupt.h"
 #include "data/media/clip_search.h"
 #include "eval/alignment.h"
 #include "eval/clip_evaluation.h"
 #include "eval/clip_store.h"
-#include "eval/display_text.h"
 #include "eval/frame_match.h"
 #include "eval/metric.h"
 #include "eval/weights.h"
@@ -167,7 +167,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   const FullFloat32 as_published(/*needed=*/true);
   Evaluation evaluation;
   auto& result = evaluation.result;
-  result.method = escape_unless_utf8(options.method);
+  result.method = utf8_name(options.method);
   result.protocol = options.protocol.name;
   for (const auto& [what, which] : protocol_lines(options.protocol)) {
     result.protocol_text.push_back(fmt::format("{}: {}", what, which));
@@ -229,7 +229,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   for (const auto& pair : pairs) {
     result.clips.push_back(clip_result(pair, used, metrics, hashes, store, evaluation.reused));
     auto& clip = result.clips.back();
-    clip.name = escape_unless_utf8(pair.name);
+    clip.name = utf8_name(pair.name);
     if (clip.error.empty()) {
       log::info("[{}/{}] {}: {} frames: {}", result.clips.size(), pairs.size(), clip.name,
                 clip.frames, scores_line(result, clip));

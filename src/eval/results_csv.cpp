@@ -4,7 +4,7 @@
 #include <regex>
 #include <string>
 
-#include "eval/display_text.h"
+#include "core/files/utf8_name.h"
 #include "eval/sets/set_results.h"
 #include "oasis/eval/results_file.h"
 
@@ -17,8 +17,7 @@ std::string field(const std::string& text) {
   static const std::regex number(R"([-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?)");
   const bool formula =
       !text.empty() && std::string("=+-@\t\r\n").find(text[0]) != std::string::npos;
-  std::string plain =
-      escape_unless_utf8(formula && !std::regex_match(text, number) ? "'" + text : text);
+  std::string plain = utf8_name(formula && !std::regex_match(text, number) ? "'" + text : text);
   if (plain.find_first_of(",\"\r\n") == std::string::npos) return plain;
   std::string quoted;
   for (const char c : plain) quoted += c == '"' ? "\"\"" : std::string(1, c);

@@ -147,7 +147,7 @@ TEST_F(EvalProgram, ResultsKeepNamesApartThatAreNotUtf8) {
   }
   ASSERT_EQ(run("out gt --metrics psnr --json r.json --csv r.csv --html r.html"), 0) << said();
   for (const char* file : {"r.json", "r.csv", "r.html"}) {
-    EXPECT_THAT(read_file(file), testing::AllOf(HasSubstr("\\xe9"), HasSubstr("caf\xc3\xa9")));
+    EXPECT_THAT(read_file(file), testing::AllOf(HasSubstr("%E9"), HasSubstr("caf\xc3\xa9")));
   }
   EXPECT_EQ(run("--compare r.json out --reference gt --metrics psnr"), 0);
   EXPECT_THAT(said(), HasSubstr("of 3 clips"));
