@@ -5,6 +5,5 @@ base: stage1.yaml              # supplies every key that is not set here
 output: runs/fast-stage1
 
 train: {steps: 10000, keep_last: 1}
-data: {threads: auto, ahead: auto}   # a step is short, so the loader needs every CPU
 loss: {pixel: off, lpips: off, warp: off, flow: off}
 optimizer: {ema: off}

@@ -6,7 +6,6 @@ output: runs/fast-stage2
 start: runs/fast-stage1/model
 
 train: {steps: 1000, validate_every: 100, keep_last: 1}
-data: {threads: auto, ahead: auto}
 optimizer:
   rate: 2.5e-5                 # a quarter of the paper's learning rate
   schedule: linear             # decaying to 0 does in a short run what the EMA does in a long one

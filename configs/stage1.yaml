@@ -24,8 +24,8 @@ data:
   width: 640                   # the crop, in HQ pixels
   height: 320
   stills: skip                 # ours: photos are not used
-  threads: 8                   # ours: data loader threads
-  ahead: 16                    # ours: samples to prefetch
+  threads: auto                # ours: data loader threads
+  ahead: auto                  # ours: samples to prefetch
 
 loss:
   latent: 1.0                  # eq. 8

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::int64_t kMegabyte = 1'000'000;
 
-TrainConfig with_loader_keys(std::vector<std::string> keys, const char* file = "fast-stage1") {
+TrainConfig with_loader_keys(std::vector<std::string> keys, const char* file = "stage1") {
   keys.emplace_back("data.train=" + test::source_dir() + "/samples/train");
   return load_train_config(file, keys, ConfigUse::data);
 }
@@ -39,7 +39,6 @@ TEST(LoaderPlan, AutoTakesTheCpusAndWhatFitsInRam) {
 TEST(LoaderPlan, StatedNumbersStay) {
   EXPECT_EQ(sized_loader(with_loader_keys({"data.ahead=6"}), 10, 100'000), std::pair(6, 6));
   EXPECT_EQ(sized_loader(with_loader_keys({"data.threads=20"}), 2, 1), std::pair(20, 40));
-  EXPECT_EQ(sized_loader(with_loader_keys({}, "stage1"), 64, 1), std::pair(8, 16));
   EXPECT_EQ(sized_loader(with_loader_keys({}, "finetune"), 64, 100'000), std::pair(2, 4));
   EXPECT_EQ(sized_loader(with_loader_keys({"data.threads=auto"}, "finetune"), 5, 100'000),
             std::pair(5, 10));
@@ -71,7 +70,7 @@ TEST(LoaderPlan, RanksWithTheSameCpusDivideThem) {
 }
 
 TEST(LoaderWatch, WarnsOnceAndEarlyWithTheThreadsThatItNeeds) {
-  const DataConfig data = with_loader_keys({}, "stage1").data;  // 8 threads
+  const DataConfig data = with_loader_keys({"data.threads=8"}).data;
   LoaderWatch watch;
   std::vector<std::string> warnings(50);
   for (std::string& warning : warnings) warning = watch.add(4, 1, data);
@@ -80,7 +79,7 @@ TEST(LoaderWatch, WarnsOnceAndEarlyWithTheThreadsThatItNeeds) {
 }
 
 TEST(LoaderPlan, RepeatsCountInMemoryAndInTheUntimedSteps) {
-  const TrainConfig config = with_loader_keys({"data.repeats=4"}, "stage1");  // batch 8, 16 ahead
+  const TrainConfig config = with_loader_keys({"data.repeats=4", "data.ahead=16"});  // batch 8
   EXPECT_EQ(prefetch_bytes(config, 16, 2) / sample_bytes(config.data), 16 * 4 + 4 * 3);
   EXPECT_EQ(untimed_steps(config, 2), 10 + 16);
   EXPECT_EQ(sized_loader(with_loader_keys({"data.repeats=4"}), 128, 4'000), std::pair(3, 6));
