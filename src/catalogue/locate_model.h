@@ -40,4 +40,8 @@ std::string nearest_model(const std::string& name);
 /// (saved runs: a, b)". May be empty.
 std::string suggest_models(const std::string& name);
 
+/// Given a run's `model/`, returns the model that the run recommends: that one, `best/` or its
+/// trained start model. Returns `final_model` if the run has recorded no such recommendation.
+std::filesystem::path recommended_model(const std::filesystem::path& final_model);
+
 }  // namespace oasis::catalogue

@@ -23,9 +23,14 @@ static_assert(std::atomic<int>::is_always_lock_free);
 using FileName = std::array<char, 4096>;  // a handler may not allocate
 std::array<FileName, 2> unfinished{};
 
+// Whether a parent script passes on each signal as SIGTERM. The original may arrive as well, before
+// or after that copy, and the pair must not count as a second request.
+std::atomic<bool> forwarded{false};
+
 void on_signal(int signal) {
   int expected = 0;
-  if (arrived.compare_exchange_strong(expected, signal)) {
+  if (arrived.compare_exchange_strong(expected, signal) ||
+      (forwarded && arrived.exchange(signal) == SIGTERM)) {
     constexpr std::string_view answer = "\nstopping; interrupt again to quit immediately\n";
     [[maybe_unused]] const bool answered =
         signal == SIGINT && ::write(STDERR_FILENO, answer.data(), answer.size()) > 0;
@@ -97,10 +102,12 @@ void remove_when_ended(const std::filesystem::path& part, const std::filesystem:
 }
 
 void install_interrupt_handlers() {
+  forwarded = std::getenv("OASIS_FORWARDS_SIGNALS") != nullptr;
   std::signal(SIGINT, on_signal);
   // Slurm sends a preempted job both its own SIGTERM and that of --signal. The second one must not
   // end a save, and SIGKILL follows in any case.
-  std::signal(SIGTERM, std::getenv("SLURM_STEP_ID") == nullptr ? on_signal : on_hangup);
+  const bool may_repeat = forwarded || std::getenv("SLURM_STEP_ID") != nullptr;
+  std::signal(SIGTERM, may_repeat ? on_hangup : on_signal);
 }
 
 void install_hangup_handler() {

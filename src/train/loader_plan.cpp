@@ -10,6 +10,7 @@
 #include <functional>
 
 #include "core/threads.h"
+#include "oasis/core/error.h"
 
 namespace oasis::train {
 
@@ -17,6 +18,13 @@ std::int64_t prefetch_bytes(const TrainConfig& config, std::int64_t blocks, int 
   const std::int64_t repeats = config.data.repeats,
                      held = config.global_batch / world * (repeats - 1);
   return (blocks * repeats + held) * sample_bytes(config.data);
+}
+
+void require_divisible_batch(const TrainConfig& config, int world) {
+  if (config.global_batch % (world * config.micro_batch) == 0) return;
+  throw Error(ExitCode::usage,
+              fmt::format("batch.global {} is not a multiple of {} processes times batch.micro {}",
+                          config.global_batch, world, config.micro_batch));
 }
 
 std::int64_t untimed_steps(const TrainConfig& config, int world) {

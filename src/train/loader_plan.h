@@ -22,6 +22,9 @@ std::int64_t prefetch_bytes(const TrainConfig& config, std::int64_t blocks, int 
 /// frames, and then those that the prefetched samples serve.
 std::int64_t untimed_steps(const TrainConfig& config, int world);
 
+/// Throws `oasis::Error` (usage) unless `world` ranks can share the batch equally.
+void require_divisible_batch(const TrainConfig& config, int world);
+
 /// An estimate of the bytes with which one loader thread works.
 std::int64_t loader_thread_bytes(const TrainConfig& config);
 

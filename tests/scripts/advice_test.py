@@ -80,6 +80,15 @@ class Advice(unittest.TestCase):
         self.assertIn("training failed", self.train("mini-stage1.yaml", "early", *keys, "optimizer.lr=1"))
         self.assertEqual([self.comparison(run)["failed"] for run in ("late", "early")], [False, True])
 
+    def test_without_a_start_score_a_collapse_still_recommends_best(self) -> None:
+        self.make_clip("later/b.mkv", "testsrc2=size=64x64,trim=start_frame=9")
+        keys = ("data.validation=later", "optimizer.schedule=constant", "optimizer.ema=off")
+        self.train("finetune.yaml", "run", "train.steps=1")
+        self.train("finetune.yaml", "run", *keys)
+        self.assertIn("use run/best, from step 2", self.train("finetune.yaml", "run", *keys, "train.steps=3", "optimizer.lr=0.1"))
+        result = json.loads((self.folder / "run/run.json").read_text())["result"]
+        self.assertEqual((result["folder"], result["comparison"]), ("best", None))
+
     def test_a_flat_crop_is_drawn_again(self) -> None:
         self.make_clip("slides/a.mkv", "testsrc=size=128x64,pad=512:64:0:0:white")
         self.train("finetune.yaml", "run", "data.validation=slides")

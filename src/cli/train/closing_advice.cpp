@@ -79,14 +79,18 @@ void suggest_inference(const train::TrainConfig& config, const train::Advice& ad
   log::info("  oasis-infer in.mp4 out.mp4");
 }
 
+train::Advice advice_for(const train::TrainConfig& config, const train::RunScores& scores) {
+  return advise(scores, config.loss.lpips && config.loss.lpips_weight > 0);
+}
+
 }  // namespace
 
-nlohmann::json give_advice(const train::TrainConfig& config, const train::RunScores& scores) {
-  const train::Advice advice = advise(scores, config.loss.lpips && config.loss.lpips_weight > 0);
+nlohmann::json summarise_result(const train::TrainConfig& config, const train::RunScores& scores,
+                                std::int64_t step) {
+  const train::Advice advice = advice_for(config, scores);
   const bool keeps_start = advice.folder.empty();
   const auto recommended =
       keeps_start ? train::stated_start(config) : config.output / advice.folder;
-  const bool is_upscaler = !config.supplied.model && config.pretrain == train::Pretraining::off;
   nlohmann::json comparison;
   if (advice.verdict) {
     constexpr std::array names = {"better", "inconclusive", "best_is_better", "not_better"};
@@ -94,18 +98,37 @@ nlohmann::json give_advice(const train::TrainConfig& config, const train::RunSco
     const bool is_distance = metric != "psnr" && metric != "ssim";
     const double sign = is_distance ? -1 : 1;
     const auto start = train::own_start_path(config.output);
+    const bool is_configured = metric == train::selection_metric(config.best.name(), config.text);
+    const std::string name = is_configured ? config.best.name() : metric;
     comparison = {{"verdict", names.at(static_cast<std::size_t>(*advice.verdict))},
-                  {"metric", "validation/" + config.best.name() + (is_distance ? "" : "_y")},
+                  {"metric", "validation/" + name + (is_distance ? "" : "_y")},
                   {"start", sign * scores.start->merits.at(metric)},
                   {"final", sign * scores.last->merits.at(metric)},
                   {"recommended", recommended.string()},
                   {"failed", keeps_start && !model::model_at(start).card.trained}};
-    if (is_upscaler) explain_verdict(config, *advice.verdict, comparison, scores);
-  } else if (!advice.obstacle.empty()) {
+  }
+  return {{"step", step},
+          {"folder", keeps_start ? train::kOwnStart : advice.folder},
+          {"below_bicubic", advice.below_bicubic},
+          {"comparison", comparison}};
+}
+
+void give_advice(const train::TrainConfig& config, const train::RunScores& scores,
+                 const nlohmann::json& comparison) {
+  const train::Advice advice = advice_for(config, scores);
+  if (!advice.obstacle.empty()) {
     log::warn("the result is not compared with its start model: {}", advice.obstacle);
   }
-  if (is_upscaler) suggest_inference(config, advice, as_typed(recommended));
-  return comparison;
+  if (config.supplied.model || config.pretrain != train::Pretraining::off) return;
+  const std::string recommended =
+      as_typed(advice.folder.empty() ? train::stated_start(config) : config.output / advice.folder);
+  if (advice.verdict) {
+    explain_verdict(config, *advice.verdict, comparison, scores);
+  } else if (advice.folder == "best") {
+    log::warn("the final model is not the best: use {}, from step {}", recommended,
+              scores.best->step);
+  }
+  suggest_inference(config, advice, recommended);
 }
 
 }  // namespace oasis::cli

@@ -7,7 +7,12 @@
 
 namespace oasis::cli {
 
-/// Tells the user which model of a finished run to use. Returns `comparison` of the JSON report.
-nlohmann::json give_advice(const train::TrainConfig& config, const train::RunScores& scores);
+/// Returns the `result` of a run that has finished at `step`, for run.json and the JSON reports.
+nlohmann::json summarise_result(const train::TrainConfig& config, const train::RunScores& scores,
+                                std::int64_t step);
+
+/// Tells the user which model of a finished run to use. `comparison` is that field of its result.
+void give_advice(const train::TrainConfig& config, const train::RunScores& scores,
+                 const nlohmann::json& comparison);
 
 }  // namespace oasis::cli

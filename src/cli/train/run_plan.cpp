@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "catalogue/download.h"
+#include "cli/train/closing_advice.h"
 #include "core/memory.h"
 #include "core/threads.h"
 #include "oasis/core/error.h"
@@ -10,14 +11,63 @@
 #include "train/loader_plan.h"
 #include "train/memory_plan.h"
 #include "train/precision.h"
+#include "train/run/checkpoint_folder.h"
 #include "train/run/disk_space.h"
+#include "train/run/failure_of.h"
+#include "train/run/own_start.h"
+#include "train/run/resume_check.h"
+#include "train/run/run_results.h"
 #include "train/start_model.h"
 #include "train/training_plan.h"
 
 namespace oasis::cli {
+namespace {
+
+/// Returns run.json, updated from the newest checkpoint unless that is older than `step`. Runs of
+/// earlier releases, and those killed just after a save, have their facts only there.
+nlohmann::json record_at(const train::TrainConfig& config, std::int64_t step) {
+  nlohmann::json record = train::read_run_record(config.output);
+  if (!record["result"].is_object() || record["result"]["step"] != step) record.erase("result");
+  const auto newest = train::CheckpointFolder(config.output).newest_readable();
+  if (newest.empty()) return record;
+  const train::TrainingState saved = train::read_state(newest);
+  if (saved.step < step) return record;
+  record.update({{"config", saved.config}, {"start", saved.origin.identity}});
+  if (record.contains("result") || !saved.validation) return record;
+  train::RunScores scores{saved.validation->start, train::read_score(config.output / "best")};
+  if (const auto& last = saved.validation->latest; last && last->step == step) scores.last = last;
+  train::failure_of([&] { record["result"] = summarise_result(config, scores, step); });
+  return record;
+}
+
+/// Describes what the output folder already holds. Null means that a value is unknown.
+nlohmann::json describe_output(const train::TrainConfig& config) {
+  const auto checkpoints = train::CheckpointFolder(config.output).steps();
+  const auto model_step = train::step_of_model(config.output / "model");
+  const auto step = std::max(model_step.value_or(0), checkpoints.empty() ? 0 : checkpoints.back());
+  const bool finished = model_step == step;
+  nlohmann::json record = record_at(config, step), keys, start_changed;
+  if (step == 0) record["config"] = config.text;
+  if (record["config"].is_string()) keys = train::changed_settings(record["config"], config.text);
+  const auto start = record.value("start", train::ModelIdentity());
+  const std::optional<bool> changed = step == 0 ? false : has_start_changed(config, start);
+  if (changed) start_changed = *changed;
+  return {{"state", finished   ? "finished"
+                    : step > 0 ? "unfinished"
+                               : "new"},
+          {"step", step},
+          {"checkpoints", checkpoints},
+          {"conflict", train::failure_of([&] { require_same_run(config, /*reports=*/false); })},
+          {"changed_keys", keys},
+          {"start_changed", start_changed},
+          {"result", finished ? record["result"] : nlohmann::json()}};
+}
+
+}  // namespace
 
 nlohmann::json plan_run(train::TrainConfig config, c10::Device device, int processes) {
   if (!config.trains_oasis()) throw Error(ExitCode::usage, "--plan is for OASIS; use --dry-run");
+  require_divisible_batch(config, processes);
   config.precision = training_precision(config, device);
   size_loader(config, cpu_count() / processes, available_memory() / processes, processes);
   const model::ModelDescription start = describe_start(config);
@@ -35,12 +85,18 @@ nlohmann::json plan_run(train::TrainConfig config, c10::Device device, int proce
     }
   }
   const std::int64_t trained = count_parameters(start, config.parts, config.lora).trained;
-  return {{"output", config.output.string()},
-          {"start", config.start.string()},
-          {"videos", config.data.train.string()},
-          {"steps", config.steps},
-          {"untimed_steps", untimed_steps(config, processes)},
-          {"disk_bytes", report_disk_need(config, optimizer_bytes(trained, config, 1))}};
+  nlohmann::json plan = describe_output(config);
+  plan["steps"] = config.steps;
+  plan["untimed_steps"] = untimed_steps(config, processes);
+  plan["disk_bytes"] = report_disk_need(config, optimizer_bytes(trained, config, 1));
+  const std::map<std::string, std::string> paths = {
+      {"output", config.output}, {"start", config.start}, {"videos", config.data.train}};
+  for (const auto& [key, path] : paths) {
+    plan[key] = path;
+    if (train::as_recorded(path) == path) continue;
+    plan[key + "_bytes"] = std::vector<std::uint8_t>(path.begin(), path.end());
+  }
+  return plan;
 }
 
 }  // namespace oasis::cli

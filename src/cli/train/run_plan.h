@@ -7,7 +7,7 @@
 namespace oasis::cli {
 
 /// Checks that a run of OASIS on `processes` ranks fits the memory of `device`, without reading
-/// clips or weights, and returns what it needs. Throws `oasis::Error` (out_of_memory) otherwise.
+/// clips. Returns what it needs, and the state of its output. Throws `oasis::Error` otherwise.
 nlohmann::json plan_run(train::TrainConfig config, c10::Device device, int processes);
 
 }  // namespace oasis::cli

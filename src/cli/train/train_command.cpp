@@ -32,6 +32,7 @@
 #include "train/distributed/launch_ranks.h"
 #include "train/distributed/rank_group.h"
 #include "train/extensions.h"
+#include "train/media/start_check.h"
 #include "train/media/start_folder.h"
 #include "train/media/training_samples.h"
 #include "train/memory_plan.h"
@@ -72,6 +73,8 @@ struct TrainOptions {
   std::string resume;                  ///< "auto", or empty without `--resume`
   bool dry_run = false;
   bool plan = false;
+  bool check_start = false;
+  bool no_advice = false;
   bool download_weights = false;
   bool print_config = false;
   bool check_data = false;
@@ -120,6 +123,10 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
       "--plan", options.plan,
       "Check that the weights exist and that the run fits in memory, print the RAM and disk "
       "that it needs, and exit; read no clip");
+  auto* check_start = app.add_flag("--check-start", options.check_start,
+                                   "Test the base model's VAE and DiT on a few training crops, "
+                                   "warn if they seem wrong, and exit");
+  app.add_flag("--no-advice", options.no_advice, "Print no verdict at the end, as for a trial");
   app.add_flag("--download-weights", options.download_weights,
                "Download the published weights that the configuration needs, and exit");
   app.add_flag("--print-config", options.print_config,
@@ -156,6 +163,7 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
   add_pack_options(app, options.packing);
   begin_group(app, "Options");
   plan->excludes(check, preview, pack, ridge);
+  check_start->excludes(plan, check, preview, pack, ridge);
   for (auto* count : {processes, gpus}) {
     count->check(CLI::Range(1, 1024));
     for (auto* other : {check, preview, pack, ridge}) count->excludes(other);
@@ -201,7 +209,7 @@ void print_fit(const train::TrainConfig& config, int samples, const train::Ridge
     };
     auto channels = nlohmann::ordered_json::array();
     for (const auto& channel : fit.channels) channels.push_back(json(channel));
-    const nlohmann::ordered_json report = {{"projector", file},
+    const nlohmann::ordered_json report = {{"projector", train::as_recorded(file)},
                                            {"samples", samples},
                                            {"positions", fit.rows},
                                            {"all", json(fit.all)},
@@ -274,9 +282,14 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   }
   if (!options.resume.empty()) trainer.resume();
   const train::TrainingResult result = trainer.run();
+  nlohmann::json summary, comparison;
+  if (leads && result.signal == 0) {
+    summary = summarise_result(config, trainer.scores(), result.step);
+    comparison = summary["comparison"];
+    train::update_run_record(config.output, {{"result", summary}});
+  }
   if (leads) train::write_report_page(config.output);
-  nlohmann::json comparison;
-  if (leads && result.signal == 0) comparison = give_advice(config, trainer.scores());
+  if (!summary.is_null() && !options.no_advice) give_advice(config, trainer.scores(), comparison);
   if (leads && options.json.wanted) {
     const train::StepTimes times = trainer.times();
     const nlohmann::json report = {
@@ -285,8 +298,9 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
         {"loss", result.last_loss},
         {"model", (config.output / "model").string()},
         {"timed", {{"steps", times.steps}, {"seconds", times.seconds}, {"waited", times.waited}}},
-        {"comparison", comparison}};
-    write_json(report.dump() + "\n", options.json.file);
+        {"comparison", comparison},
+        {"result", summary}};
+    write_json(train::json_line(report), options.json.file);
   }
   if (result.signal == SIGTERM) return static_cast<int>(ExitCode::terminated);
   if (result.signal == SIGINT) return static_cast<int>(ExitCode::interrupted);
@@ -361,11 +375,11 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
                                train::supplied_by(extensions));
   if (options->plan) {
     const auto plan = plan_run(config, parse_device(options->device), options->processes);
-    if (options->json.wanted) write_json(plan.dump() + "\n", options->json.file);
+    if (options->json.wanted) write_json(train::json_line(plan), options->json.file);
     return 0;
   }
   const train::Placement placement = train::find_placement(train::process_environment);
-  if (options->processes > 1 && !train::is_launched_rank()) {
+  if (options->processes > 1 && !options->check_start && !train::is_launched_rank()) {
     if (placement.world > 1) {
       throw Error(ExitCode::usage,
                   fmt::format("this process was started by {}: omit --processes and --gpus",
@@ -380,6 +394,11 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
   train::accept_launcher_signals();
   keep_freed_memory();
   set_threads(thread_count(options->threads));
+  if (options->check_start) {
+    const auto report = train::check_start(config, extensions, parse_device(options->device));
+    if (options->json.wanted) write_json(train::json_line(report), options->json.file);
+    return report.at("finite") ? 0 : static_cast<int>(ExitCode::failed);
+  }
   if (options->check_data) return check_data(config, options->json);
   if (options->preview > 0) return preview_data(config, options->preview);
   if (!options->packing.folder.empty()) return pack_data(config, options->packing);

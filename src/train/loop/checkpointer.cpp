@@ -5,6 +5,7 @@
 #include <cstdlib>
 
 #include "oasis/core/log.h"
+#include "train/run/run_results.h"
 
 namespace oasis::train {
 
@@ -15,7 +16,8 @@ Checkpointer::Checkpointer(const TrainConfig& config, Comm& comm)
 
 void Checkpointer::continue_from(const TrainingState& state) {
   resumed_at_ = state.step;
-  if (resumed_at_ > 0) unproved_ = {resumed_at_};
+  unproved_.clear();
+  if (resumed_at_ > 0) add_checkpoint(state);
   health_ = RunHealth(config_.stop_after_skipped, resumed_at_, state.best_gain);
   if (config_.is_latent_only()) health_.expect_sparse_gains();
 }
@@ -55,8 +57,14 @@ void Checkpointer::save(TrainingState state, checkpoint::StateDict shard) {
       .keep_last = config_.keep_last,
       .fallback_from = resumed_at_ > 0 ? resumed_at_ : config_.stop_after_skipped,
       .provable_from = unproved_.empty() ? state.step : unproved_.front()};
-  if (folder_.save(state, retention, comm_)) unproved_.push_back(state.step);
+  if (folder_.save(state, retention, comm_)) add_checkpoint(state);
   due_ = false;
+}
+
+void Checkpointer::add_checkpoint(const TrainingState& state) {
+  unproved_.push_back(state.step);
+  if (comm_.rank() != 0) return;
+  update_run_record(config_.output, {{"config", state.config}, {"start", state.origin.identity}});
 }
 
 void Checkpointer::confirm_stop(std::int64_t step) const {

@@ -34,6 +34,8 @@ class Checkpointer {
   void confirm_stop(std::int64_t step) const;
 
  private:
+  /// Notes a checkpoint that was saved or resumed from, and copies its settings to run.json.
+  void add_checkpoint(const TrainingState& state);
   [[noreturn]] void end_diverged() const;
 
   const TrainConfig& config_;

@@ -15,6 +15,7 @@
 #include "core/precision.h"
 #include "core/progress.h"
 #include "data/packed_samples.h"
+#include "model/model_files.h"
 #include "model/oasis/model_description.h"
 #include "model/oasis/network.h"
 #include "model/oasis/oasis_model.h"
@@ -26,6 +27,7 @@
 #include "routing/routing_model.h"
 #include "train/bundled_start.h"
 #include "train/extensions.h"
+#include "train/loader_plan.h"
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
 #include "train/precision.h"
@@ -101,6 +103,12 @@ void prepare_start(TrainConfig config, const std::shared_ptr<const data::SampleS
   const bool is_new = CheckpointFolder(config.output).steps().empty();
   const bool only_in_copy = config.replaces_encoder || is_bundled_model(config.start);
   if (is_new && !only_in_copy && !catalogue::model_at(config.start).checkpoint) {
+    if (config.projector_init.ridge && !describe_start(config, config).encodes_lq &&
+        model::read_metadata(config.start, "projector.safetensors")["origin"] == "ridge") {
+      log::info("{}: reusing the projector of an earlier fit. To fit it to this run's data, run "
+                "this oasis-train command with --ridge {} on one device, then train from scratch",
+                config.start.string(), config.projector_init.samples);
+    }
     prepare_projector(config, source, device, is_new);
   }
   keep_start(config);
@@ -260,6 +268,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
                 "training with a teacher requires packed samples: run oasis-data pack FOLDER with "
                 "this configuration, then train with data.train=FOLDER");
   }
+  require_divisible_batch(config, placement.world);
   if (!dry_run) require_same_run(config, /*reports=*/placement.rank == 0);
   // The index is made once, and before a device is touched.
   std::shared_ptr<const data::SampleSource> source;

@@ -33,14 +33,16 @@ Advice advise(const RunScores& scores, bool has_lpips_loss) {
     advice.obstacle = "the validation clips are flat; choose clips with detail";
     return advice;
   }
+  const double best = is_comparable(scores.best) ? scores.best->merit(metric) : -HUGE_VAL;
   if (is_comparable(scores.start) && std::isnan(scores.start->weight)) {
     advice.obstacle = "an earlier version scored step 0, and not as oasis-infer runs that model";
   } else if (is_comparable(scores.start)) {
-    const double best = is_comparable(scores.best) ? scores.best->merit(metric) : -HUGE_VAL;
     advice.verdict =
         verdict_of(metric, scores.start->merit(metric), best, chosen.merit(metric), has_lpips_loss);
   }
-  if (advice.verdict == Verdict::best_is_better) {
+  const Verdict without_start =
+      verdict_of(metric, -HUGE_VAL, best, chosen.merit(metric), has_lpips_loss);
+  if (advice.verdict.value_or(without_start) == Verdict::best_is_better) {
     advice.folder = "best";
     chosen = *scores.best;
   } else if (advice.verdict == Verdict::not_better) {

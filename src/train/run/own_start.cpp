@@ -10,12 +10,14 @@
 #include "catalogue/saved_runs.h"
 #include "core/files/copy_bytes.h"
 #include "core/files/exchange_folders.h"
+#include "core/files/file_hash.h"
 #include "core/files/home_path.h"
 #include "core/files/output_claim.h"
 #include "core/files/write_file.h"
 #include "model/family.h"
 #include "model/model_files.h"
 #include "train/run/checkpoint_folder.h"
+#include "train/run/failure_of.h"
 #include "train/start_model.h"
 
 namespace oasis::train {
@@ -133,6 +135,36 @@ fs::path find_own_start(const fs::path& name, const fs::path& output) {
       read_saved_recipe(config::ConfigNode::parse(saved.config, newest / "state.json"));
   const bool has_copy = !source.empty() || saved.origin.start_from_run == kOwnStart;
   return has_copy && recipe.start / "" == name / "" ? copy : fs::path();
+}
+
+std::optional<bool> has_start_changed(const TrainConfig& config, ModelIdentity saved) {
+  std::optional<bool> changed;
+  if (config.start.empty()) return changed;
+  failure_of([&] {
+    const fs::path copy = own_start_path(config.output);
+    if (saved.empty()) saved = identity_of(model::model_at(copy));
+    // `original_start` would log that the weights of a run or checkpoint are being used.
+    fs::path path = stated_start(config);
+    if (!catalogue::is_run_or_checkpoint(path)) path = original_start(config);
+    const auto steps = catalogue::saved_steps(path, /*with_best=*/false);
+    const auto original =
+        catalogue::model_at(is_model(path) || steps.empty() ? path : steps.front().path);
+    ModelIdentity now = identity_of(original);
+    for (auto& [name, hash] : now) {  // A file may have been replaced without its listed hash.
+      std::error_code absent;
+      const fs::path file = original.path / name;
+      if (fs::exists(file, absent) && !fs::equivalent(file, copy / name, absent))
+        hash = file_hash(file);
+    }
+    constexpr const char* projector = "projector.safetensors";
+    if (now.contains(projector) && (config.replaces_encoder || !model::projector_is_fit(original) ||
+                                    read_metadata(original, projector)["origin"] == "ridge")) {
+      now[projector] = saved[projector];
+    }
+    now["architecture"] = saved["architecture"];
+    changed = now != saved;
+  });
+  return changed;
 }
 
 void keep_start(const TrainConfig& config) {

@@ -5,6 +5,7 @@
 
 #include <cstdlib>
 #include <map>
+#include <regex>
 #include <set>
 #include <string>
 #include <vector>
@@ -15,6 +16,8 @@
 #include "oasis/core/log.h"
 #include "train/config/stated_settings.h"
 #include "train/run/checkpoint_folder.h"
+#include "train/run/own_start.h"
+#include "train/run/run_results.h"
 #include "train/start_model.h"
 
 namespace oasis::train {
@@ -22,6 +25,7 @@ namespace {
 
 namespace fs = std::filesystem;
 using KeyValues = std::map<std::string, std::string>;
+using ChangedKey = std::array<std::string, 3>;  ///< the key, its old value and its new value
 
 /// Compares two values as text or as numbers, so that "1e-3" equals "0.001".
 bool same_value(const std::string& a, const std::string& b) {
@@ -30,20 +34,27 @@ bool same_value(const std::string& a, const std::string& b) {
                     *rest_a == '\0' && *rest_b == '\0');
 }
 
-/// "KEY: BEFORE -> NOW" for each key that differs.
-std::vector<std::string> changed_keys(KeyValues before, KeyValues now) {
+std::vector<ChangedKey> differences(KeyValues before, KeyValues now) {
   for (const auto& item : before) now.emplace(item.first, "(not set)");
-  std::vector<std::string> changes;
+  std::vector<ChangedKey> changes;
   for (const auto& [key, value] : now) {
     const std::string& earlier = before.emplace(key, "(not set)").first->second;
-    if (!same_value(earlier, value))
-      changes.push_back(fmt::format("{}: {} -> {}", key, earlier, value));
+    if (!same_value(earlier, value)) changes.push_back({key, earlier, value});
   }
   return changes;
 }
 
-KeyValues stated_keys(const config::ConfigNode& root) {
-  KeyValues keys = stated_settings(root);
+/// "KEY: BEFORE -> NOW" for each key that differs.
+std::vector<std::string> changed_keys(const KeyValues& before, const KeyValues& now) {
+  std::vector<std::string> lines;
+  for (const auto& [key, earlier, value] : differences(before, now)) {
+    lines.push_back(fmt::format("{}: {} -> {}", key, earlier, value));
+  }
+  return lines;
+}
+
+KeyValues stated_keys(const std::string& text) {
+  KeyValues keys = stated_settings(config::ConfigNode::parse(as_recorded(text), "the settings"));
   if (const auto other_spelling = keys.extract("optimizer.lr"))
     keys["optimizer.rate"] = other_spelling.mapped();
   return keys;
@@ -118,6 +129,19 @@ bool has_other_heads(const TrainConfig& config, const std::string& saved) {
 
 }  // namespace
 
+nlohmann::json changed_settings(const std::string& before, const std::string& now) {
+  // These keys change the weights of model/ by no more than rounding.
+  const std::regex neutral(
+      R"(output|data\.(threads|ahead|validation.*)|train\.(validat.*|best_metric|save_every|)"
+      R"(keep_last|recompute|offload|stop_after_skipped|rank_timeout_seconds))");
+  auto changes = nlohmann::json::array();
+  for (const auto& [key, earlier, value] : differences(stated_keys(before), stated_keys(now))) {
+    changes.push_back({{"key", key}, {"before", earlier}, {"now", value}});
+    changes.back()["affects_weights"] = !std::regex_match(key, neutral);
+  }
+  return changes;
+}
+
 void require_same_run(const TrainConfig& config, bool reports) {
   const fs::path newest = CheckpointFolder(config.output).newest_readable();
   if (newest.empty()) return;
@@ -154,13 +178,20 @@ void require_same_run(const TrainConfig& config, bool reports) {
                             config.output.string(), fmt::join(conflicts, "; "), advice));
   }
   if (!reports) return;
+  if (has_start_changed(config, saved.origin.identity).value_or(false)) {
+    log::warn(
+        "start: {} now has other weights than when this run began. The run continues from its own "
+        "copy; to train from the new weights, choose another output",
+        now.start.string());
+  }
   if (!identified && before.start != now.start) {
     log::warn(
         "start was {} and is now {}: this older checkpoint cannot tell whether they are the same "
         "model",
         before.start.string(), now.start.string());
   }
-  for (const std::string& change : changed_keys(stated_keys(saved_root), stated_keys(root))) {
+  for (const std::string& change :
+       changed_keys(stated_keys(saved.config), stated_keys(config.text))) {
     log::info("changed since step {}: {}", saved.step, change);
   }
 }

@@ -233,14 +233,15 @@ class History {
                                                      {"model", validated_[labels_["model"]]}};
     const auto score = [&](const std::string& name) { return models.at(name).score(by_ssim_); };
     EXPECT_GE(score("best"), score("model"));
-    const double top = std::max(score(""), score("best")), behind = top - score("model");
-    const bool beats_start = score("model") > score("");
+    const bool is_comparable = start_.clips == clips_;
+    const double start = is_comparable ? score("") : -HUGE_VAL;
+    const double top = std::max(start, score("best")), behind = top - score("model");
+    const bool beats_start = score("model") > start;
     for (const bool has_lpips_loss : {false, true}) {
       const Advice advice = advise(scores, has_lpips_loss);
-      const bool is_comparable = start_.clips == clips_;
-      const bool keeps_model = !is_comparable || (has_lpips_loss && !by_ssim_ && behind <= 2) ||
+      const bool keeps_model = (has_lpips_loss && !by_ssim_ && behind <= 2) ||
                                (beats_start && behind <= (by_ssim_ ? 0.002 : 0.1));
-      EXPECT_EQ(advice.folder, keeps_model ? "model" : top > score("") ? "best" : "");
+      EXPECT_EQ(advice.folder, keeps_model ? "model" : top > start ? "best" : "");
       EXPECT_EQ(advice.verdict.has_value(), is_comparable);
       EXPECT_EQ(advice.verdict == Verdict::better, is_comparable && keeps_model && beats_start);
       EXPECT_EQ(advice.as_default, !advice.folder.empty() && models.at(advice.folder).gain() >= -2);
