@@ -2,117 +2,152 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 import os
+import re
 import shutil
 import sys
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
 
-STAGES = ("1", "2")
-VIDEO_LIST = "reproduce.videos.json"
+from reproduce_stages import VIDEO_LIST, Stage, how_to_restart, list_videos, read_json, read_text, refusal, stages
 
-
-def read_json(path: Path) -> Any:
-    return json.loads(path.read_text())
+DOUBTFUL_FREE_BYTES = 50e12
 
 
 def tell(work: Path, level: str, text: str) -> None:
     """Prints a message and keeps it for the report. An error also exits."""
     print(f"[reproduce] {level}: {text}", file=sys.stderr)
-    with (work / "messages.txt").open("a") as messages:
+    with (work / "messages.txt").open("a", errors="surrogateescape") as messages:
         print(f"{level}: {text}", file=messages)
     if level == "error":
         sys.exit(1)
 
 
-def planned(work: Path, stage: str, key: str) -> Any:
-    return read_json(work / f"plan{stage}.json")[key]
+def text_if_any(path: Path) -> str:
+    return read_text(path) if path.exists() else ""
 
 
-def list_videos(videos: Path) -> dict[str, int]:
-    """Maps relative paths to sizes, which stay the same when a dataset is copied to another machine."""
-    sizes = {".": videos.stat().st_size} if videos.is_file() else {}
-    for folder, folders, names in os.walk(videos, followlinks=True):
-        folders[:] = [name for name in folders if not name.startswith(".")]
-        files = (Path(folder, name) for name in names if not name.startswith("."))
-        sizes |= {str(file.relative_to(videos)): file.stat().st_size for file in files if file.exists()}
-    return sizes
+def digest(*values: object) -> str:
+    return hashlib.sha256(json.dumps(values, sort_keys=True).encode()).hexdigest()
 
 
-def has_other_videos(output: Path, videos: Path) -> bool:
-    if (output / VIDEO_LIST).exists():
-        return bool(read_json(output / VIDEO_LIST) != list_videos(videos))
-    if not (output / "start").exists():
-        return False
-    # oasis-train began this run by itself. Without an index, it trained on packed samples.
-    if not (output / "index.json").exists():
-        return True
-    clips = [Path(clip["path"]).resolve() for clip in read_json(output / "index.json")["clips"]]
-    files = {(videos / name).resolve() for name in list_videos(videos)}
-    return not set(clips) <= files | {file.parent for file in files}
+def start_of(work: Path, number: str) -> str:
+    """Until stage 1 has a result, stage 2 is planned on the base model, which has the same architecture."""
+    first = Stage(work, "1")
+    return str(first.start) if number == "1" or first.trains else first.recommended
 
 
-def check(work: Path) -> str:
-    """Checks what concerns both stages together."""
-    outputs = [Path(planned(work, stage, "output")) for stage in STAGES]
-    videos = Path(planned(work, "1", "videos"))
-    if outputs[0] == outputs[1]:
+def judge(work: Path) -> str:
+    """Refuses, or says what will happen to each stage."""
+    first, second = stages(work)
+    if first.output == second.output:
         tell(work, "error", "both stages would write to one folder: omit --set output, and change the working directory")
-    for output in outputs:
-        if has_other_videos(output, videos):
-            tell(work, "error", f"{output} was begun with other videos than {videos} has now: restore them, move that "
-                                "folder away, or use another working directory")
-    need = sum(planned(work, stage, "disk_bytes") for stage, output in zip(STAGES, outputs)
-               if not (output / "reproduce.done").exists())
-    free = shutil.disk_usage(work).free
-    if need > free:
-        tell(work, "warning", f"the disk lacks {(need - free) / 1e9:.1f} GB: free some space, or delete "
-                              f"{outputs[0]}/checkpoints once stage 2 has begun")
-    return f"Both stages need another {need / 1e9:.1f} GB of disk, and {free / 1e9:.1f} GB are free."
-
-
-def rehearsal_steps(work: Path, stage: str) -> int:
-    """A third of the steps are timed. A rehearsal is never longer than its run."""
-    return int(min(planned(work, stage, "steps"), planned(work, stage, "untimed_steps") * 3 // 2))
-
-
-def hours(work: Path) -> str:
-    lines = []
-    for stage in STAGES:
-        timed, steps = read_json(work / f"rehearsal{stage}.json")["timed"], planned(work, stage, "steps")
-        if timed["steps"] == 0:
-            lines.append(f"- Stage {stage}: the rehearsal was too short to time.")
+    if reason := refusal(first, second):
+        tell(work, "error", f"{reason}.\n{how_to_restart(first, second)}")
+    lines, ignored = [], ""
+    for stage in (first, second):
+        step, steps = stage.plan["step"], stage.plan["steps"]
+        if stage.trains:
+            lines.append(f"Stage {stage.number} trains from step {step} to {max(step, steps)}.")
             continue
-        seconds = timed["seconds"] / timed["steps"]
-        lines.append(f"- Stage {stage}: about {steps * seconds / 3600:.2f} hours ({steps} steps of {seconds:.2f} s, without "
-                     f"validation), {timed['waited'] / timed['seconds']:.0%} of them waiting for data.")
+        lines.append(f"Stage {stage.number} finished at step {step}, and is kept.")
+        if stage.plan["changed_keys"] is None:
+            tell(work, "warning", f"{stage.output} is kept, but the settings that it trained with are unknown.")
+        if changes := stage.ignored_changes():
+            ignored += f"{stage.output} is finished, so these changes have no effect on it: {'; '.join(changes)}.\n"
+    if second.plan["start_changed"] is None:
+        tell(work, "warning", f"it is unknown whether {second.output} began from {first.recommended}.")
+    if ignored:
+        tell(work, "warning", ignored + how_to_restart(first, second))
     return "\n".join(lines)
 
 
-def claim(work: Path, stage: str) -> Path:
+def disk(work: Path) -> str:
+    need, free = sum(stage.plan["disk_bytes"] for stage in stages(work) if stage.trains), shutil.disk_usage(work).free
+    if need > free:
+        tell(work, "warning", f"the disk lacks {(need - free) / 1e9:.1f} GB: free some space, or delete "
+                              f"{Stage(work, '1').output}/checkpoints once stage 2 has begun")
+    elif free > DOUBTFUL_FREE_BYTES and need > 1e9:
+        tell(work, "warning", f"the {free / 1e12:.0f} TB of free space are probably shared with other users: make sure that "
+                              f"your volume or quota has another {need / 1e9:.0f} GB")
+    return f"Both stages need another {need / 1e9:.1f} GB of disk, and {free / 1e9:.1f} GB are free."
+
+
+def rehearsal_key(work: Path, *settings_and_gpus: str) -> str:
+    """Identifies what this call would rehearse, and records that for `hours`. Training changes the projector's hash."""
+    first = Stage(work, "1")
+    weights = re.findall(r"(?:dit|decoder|vae_encoder|empty_prompt)\.safetensors: .*", text_if_any(first.start / "model.yaml"))
+    variables = [os.environ.get(name) for name in ("CUDA_VISIBLE_DEVICES", "OASIS_CUSTOM_KERNELS")]
+    key = digest(settings_and_gpus, list_videos(first.videos), sorted(weights), variables, len(os.sched_getaffinity(0)))
+    (work / "rehearsal.key").write_text(key + "\n")
+    return key
+
+
+def rehearsal_steps(work: Path, number: str) -> int:
+    """A third of the steps are timed. A rehearsal is never longer than its run."""
+    plan = Stage(work, number).plan
+    return int(min(plan["steps"], plan["untimed_steps"] * 3 // 2))
+
+
+def start_check_failed(work: Path) -> str:
+    if json.loads(text_if_any(work / "start.json") or "{}").get("finite") is False:
+        tell(work, "error", "the base model's output is not finite, so it cannot be trained.")
+    tell(work, "warning", "the base model could not be checked.")
+    return "Continuing with the rehearsal."
+
+
+def stage_hours(work: Path, stage: Stage) -> str:
+    timed, steps = read_json(work / f"rehearsal{stage.number}.json")["timed"], stage.plan["steps"]
+    if timed["steps"] == 0:
+        return "the rehearsal was too short to time"
+    seconds = timed["seconds"] / timed["steps"]
+    return (f"about {steps * seconds / 3600:.2f} hours ({steps} steps of {seconds:.2f} s, without validation), "
+            f"{timed['waited'] / timed['seconds']:.0%} of them waiting for data")
+
+
+def hours(work: Path) -> str:
+    """Lists the estimates, and what the check of the base model found."""
+    lines = ["No hours are known for these settings, videos and hardware: --check measures them"]
+    if read_text(work / "rehearsal.key") == text_if_any(work / "rehearsal.done"):
+        lines = [f"Stage {stage.number}: {stage_hours(work, stage)}" for stage in stages(work)]
+    check = json.loads(text_if_any(work / "start.json") or "{}")
+    lines += [f"Base model: {text}" for text in check.get("notes", [])]
+    lines += [f"Base model, WARNING: {text}" for text in check.get("warnings", [])]
+    return "\n".join(f"- {line}." for line in lines)
+
+
+def claim(work: Path, number: str) -> Path:
     """Records the videos in the stage's output folder, and returns that folder."""
-    output = Path(planned(work, stage, "output"))
-    if not (output / VIDEO_LIST).exists():
-        output.mkdir(parents=True, exist_ok=True)
-        part = output / f"{VIDEO_LIST}.part"
-        part.write_text(json.dumps(list_videos(Path(planned(work, stage, "videos")))))
-        part.rename(output / VIDEO_LIST)
-    return output
+    stage = Stage(work, number)
+    if not (stage.output / VIDEO_LIST).exists():
+        stage.output.mkdir(parents=True, exist_ok=True)
+        part = stage.output / f"{VIDEO_LIST}.part"
+        part.write_text(json.dumps(list_videos(stage.videos)))
+        part.rename(stage.output / VIDEO_LIST)
+    return stage.output
 
 
-def recommended(work: Path, stage: str) -> str:
-    output = Path(planned(work, stage, "output"))
-    result = read_json(output / "result.json")
-    comparison = result["comparison"]
-    if comparison and comparison["failed"]:
-        tell(work, "error", f"stage {stage} did not beat its untrained start model: see {output}/report.html")
-    return str(comparison["recommended"] if comparison else result["model"])
+def hand_on(work: Path, number: str) -> str:
+    """Returns the recommended model of a stage, unless its training failed."""
+    stage = Stage(work, number)
+    if stage.failure():
+        tell(work, "error", f"{stage.failure()}.\n{how_to_restart(*stages(work))}")
+    return stage.recommended
+
+
+def final_model_key(work: Path) -> str:
+    """Identifies the model to score by its model.yaml, which lists the hashes of the weights."""
+    model = Stage(work, "2").recommended
+    return digest(model, text_if_any(Path(model, "model.yaml")))
 
 
 if __name__ == "__main__":
     questions: dict[str, Callable[..., object]] = {
-        "planned": planned, "check": check, "rehearsal-steps": rehearsal_steps, "hours": hours, "claim": claim,
-        "recommended": recommended}
+        "start-of": start_of, "judge": judge, "disk": disk, "rehearsal-key": rehearsal_key, "rehearsal-steps": rehearsal_steps,
+        "start-check-failed": start_check_failed, "hours": hours, "claim": claim, "hand-on": hand_on,
+        "final-model-key": final_model_key,
+        "has-begun": lambda work: "yes" if any(stage.state != "new" for stage in stages(work)) else "no",
+        "trains": lambda work, number: "yes" if Stage(work, number).trains else "no"}
     print(questions[sys.argv[2]](Path(sys.argv[1]), *sys.argv[3:]))

@@ -6,13 +6,15 @@ import json
 import os
 import platform
 import re
+import shlex
 import subprocess
 import sys
 from collections import Counter
 from datetime import timedelta
 from pathlib import Path
 
-from reproduce_facts import STAGES, hours, planned, read_json
+from reproduce_facts import final_model_key, hours
+from reproduce_stages import Stage, read_json, read_text, stages
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -40,45 +42,54 @@ def machine(_: Path) -> str:
 
 def commands(work: Path) -> str:
     rows = []
-    for line in (work / "commands.tsv").read_text().strip().splitlines():
+    for line in read_text(work / "commands.tsv").strip().splitlines():
         command, *end = line.split("\t")
         rows.append([f"`{command}`", *([str(timedelta(seconds=int(end[0]))), end[1]] if end else ["", "interrupted"])])
     return table(["Command", "Time", "Exit code"], rows)
 
 
 def projector(work: Path) -> str:
-    with Path(planned(work, "1", "output"), "start/projector.safetensors").open("rb") as file:
+    with (Stage(work, "1").output / "start/projector.safetensors").open("rb") as file:
         metadata = json.loads(file.read(int.from_bytes(file.read(8), "little"))).get("__metadata__", {})
     return f"R² of the fit: {float(metadata['r2']):.3f}" if "r2" in metadata else "It was not fitted."
 
 
 def heads(work: Path) -> str:
-    output = Path(planned(work, "1", "output"))
+    output = Stage(work, "1").output
     routed = output / "head_map.yaml"
-    layers = (routed if routed.exists() else output / "model/head_map.yaml").read_text().partition("\nlayers:")[2]
+    layers = read_text(routed if routed.exists() else output / "model/head_map.yaml").partition("\nlayers:")[2]
     counts = Counter(re.findall(r"[\[,] *[\"']?([a-z]\w*)", re.sub(r"#.*|\(.*?\)", "", layers)))
     return ", ".join(f"{count} {name} ({count / sum(counts.values()):.0%})" for name, count in sorted(counts.items()))
 
 
 def validation(work: Path) -> str:
-    keys = ["metric", "start", "final", "verdict", "recommended"]
-    results = {stage: Path(planned(work, stage, "output"), "result.json") for stage in STAGES}
-    rows = [[stage, *(f"{comparison[key]:.4f}" if isinstance(comparison[key], float) else str(comparison[key]) for key in keys)]
-            for stage, file in results.items() if file.exists() and (comparison := read_json(file)["comparison"])]
-    return table(["stage", *keys], rows) if rows else "No stage has ended with a comparison."
+    keys = ["metric", "start", "final", "verdict"]
+    finished = [stage for stage in stages(work) if not stage.trains]
+    rows = [[stage.number, *(f"{comparison[key]:.4f}" if isinstance(comparison[key], float) else str(comparison[key]) for key in keys),
+             stage.recommended] for stage in finished if (comparison := stage.result["comparison"])]
+    parts = [table(["stage", *keys, "recommended"], rows) if rows else "No stage has ended with a comparison."]
+    parts += [f"**{stage.recommended} is over 2 dB below bicubic on the validation clips.**"
+              for stage in finished if stage.result.get("below_bicubic")]
+    return "\n\n".join(parts)
 
 
 def scores(work: Path) -> str:
-    ours, bicubic = (read_json(work / f"{name}.json") for name in ("oasis", "bicubic"))
-    parts = []
-    for result, baseline in zip(ours.get("sets", [ours]), bicubic.get("sets", [bicubic])):
+    if any(stage.trains for stage in stages(work)) or read_text(work / "oasis.key").strip() != final_model_key(work):
+        return "Not reached."
+    ours = read_json(work / "oasis.json")
+    bicubic = read_json(work / "bicubic.json") if (work / "bicubic.json").exists() else {}
+    baselines = {each.get("set"): each for each in bicubic.get("sets", [bicubic])}
+    parts = [f"To use this model: `oasis-infer in.mp4 out.mp4 --model {shlex.quote(Stage(work, '2').recommended)}`"]
+    for result in ours.get("sets", [ours]):
         columns = [metric for metric in result["metrics"] if metric["key"] in result["means"]]
-        methods = [(each["method"], each["means"]) for each in (result, baseline)]
+        methods = [(each["method"], each["means"]) for each in (result, baselines.get(result.get("set"))) if each]
         methods += [(f"{row['method']} (published)", row["values"]) for row in result["published"]]
         rows = [[name, *(f"{float(values[column['key']]):.{column['decimals']}f}" if column["key"] in values else ""
                          for column in columns)] for name, values in methods]
         notes = [f"protocol {result['protocol']}", *result.get("notes", []), *result["warnings"], *result["deviations"]]
         notes += [f"{metric['key']} was not computed: {metric['reason']}" for metric in result["missing"]]
+        notes += [f"published {column['label']}: {row['warnings'][column['key']]} ({row['source']})"
+                  for row in result["published"] for column in columns if column["key"] in row["warnings"]]
         notes += [column["definition"] for column in columns if column["key"] == "dover_no_antialias"]
         parts.append(table([result.get("set", "sample clip"), *(column["label"] for column in columns)], rows))
         parts.append("\n".join(f"- {note}" for note in dict.fromkeys(notes)))
@@ -87,16 +98,19 @@ def scores(work: Path) -> str:
 
 def main(work: Path, status: int) -> None:
     parts = [f"# {work.name}", f"**Stopped with exit code {status}.**" if status else "Ended with exit code 0."]
-    parts += (work / "messages.txt").read_text().splitlines()
+    parts += dict.fromkeys(read_text(work / "messages.txt").splitlines())
+    if status and (work / "failure.txt").exists():
+        parts += ["The failed command's output ended with:", f"```text\n{read_text(work / 'failure.txt').strip()}\n```"]
+    parts.append(f"The output of all commands is in {work / 'log.txt'}.")
     sections = {"Scores": scores, "Validation": validation, "Projector": projector, "Attention heads": heads,
                 "Estimates from the rehearsal": hours, "Machine": machine, "Commands": commands}
     for title, section in sections.items():
         try:
             text = section(work)
-        except FileNotFoundError:
+        except (FileNotFoundError, json.JSONDecodeError):  # An interrupted program may leave an empty file.
             text = "Not reached."
         parts += [f"## {title}", text]
-    (work / "report.md").write_text("\n\n".join(parts) + "\n", encoding="utf-8")
+    (work / "report.md").write_text("\n\n".join(parts) + "\n", encoding="utf-8", errors="backslashreplace")
     print(f"[reproduce] the report is in {work / 'report.md'}")
 
 

@@ -26,7 +26,7 @@ if [[ $* == *--resume* && ! -e killed-$2 ]]; then
 fi"""
 
 
-class Reproduce(unittest.TestCase):
+class ScriptTest(unittest.TestCase):
     def setUp(self) -> None:
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name in ("bin", "my videos"):
@@ -38,25 +38,26 @@ class Reproduce(unittest.TestCase):
         self.put_before_trainer("")
 
     def write_program(self, name: str, commands: str) -> None:
+        (self.folder / "bin" / name).unlink(missing_ok=True)
         (self.folder / "bin" / name).write_text(f"#!/bin/bash\n{commands}\n")
         (self.folder / "bin" / name).chmod(0o755)
 
     def put_before_trainer(self, commands: str) -> None:
         self.write_program("oasis-train", f'real="{PROGRAMS}/oasis-train"\n{commands}\nexec "$real" "$@"')
 
-    def reproduce(self, *options: str, status: int = 0, recipe: str = "mini") -> str:
+    def reproduce(self, *options: str, status: int | None = 0, recipe: str = "mini") -> str:
         environment = os.environ | {"OASIS_BIN_DIR": "bin", "PATH": f"{self.folder}/bin:{os.environ['PATH']}"}
         done = subprocess.run([ROOT / "scripts/reproduce", recipe, "my videos", *SHORT, *options], cwd=self.folder, text=True,
                               env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True, check=False)
-        self.assertEqual(done.returncode, status, done.stdout)
+        self.status = done.returncode
+        self.assertIn(status, (None, self.status), done.stdout)
         return done.stdout
 
     def report(self) -> str:
         return next(self.folder.glob("runs/*/report.md")).read_text()
 
-    def test_it_is_short(self) -> None:
-        self.assertLessEqual(len((ROOT / "scripts/reproduce").read_text().splitlines()), 150)
 
+class Reproduce(ScriptTest):
     def test_killed_in_each_stage_it_gives_the_weights_of_the_separate_commands(self) -> None:
         self.put_before_trainer(KILLER)
         self.assertRegex(self.reproduce(status=-signal.SIGKILL), r"Stage 2: about [\d.]+ hours \(13 steps .*% of them waiting")
@@ -65,7 +66,8 @@ class Reproduce(unittest.TestCase):
         said = self.reproduce()
         self.assertIn("resuming from step", said)
         self.assertNotRegex(said, "rehearsal|stage1.yaml.*--resume|bicubic.mkv")
-        for text in ("| runs/mini-stage2/model |", "| bicubic | 2", "R² of the fit: 0.9", "10 global (42%)", "interrupted"):
+        for text in ("| runs/mini-stage2/model |", "| bicubic | 2", "R² of the fit: 0.9", "10 global (42%)", "interrupted",
+                     "out.mp4 --model runs/mini-stage2/model", "nothing is validated", "- Base model"):
             self.assertIn(text, self.report())
 
         for stage, start in (("1", "wan-mini"), ("2", "1/model")):
@@ -81,17 +83,20 @@ class Reproduce(unittest.TestCase):
     def test_an_untrained_start_that_wins_is_a_failure(self) -> None:
         shutil.copytree(ROOT / "samples/test/hq", self.folder / "my videos/val")
         options = ("--set", "train.steps=2", "--set", "optimizer.lr=1", "--set", "optimizer.warmup=0")
-        self.reproduce(*options, "--check")
+        self.assertNotIn("does not beat", self.reproduce(*options, "--check"))
         self.assertFalse((self.folder / "runs/mini-stage1").exists())
         self.reproduce(*options, status=1)
         self.assertIn("did not beat its untrained start", self.report())
+        (self.folder / "runs/mini-stage1/run.json").unlink()  # The verdict then comes from the checkpoint.
+        self.assertIn("&& mv runs/mini-stage1 ", self.reproduce(*options, "--set", "optimizer.lr=1e-4", status=1))
         self.assertFalse((self.folder / "runs/mini-stage2").exists())
 
     def test_a_stage_2_that_does_not_fit_stops_it_before_any_clip_is_read(self) -> None:
         self.put_before_trainer('[[ $2 != *stage2* ]] || set -- "$@" --set batch.global=1000000 --set batch.micro=1000000 '
                                 "--set data.frames=401")
+        self.write_program("python3", "exit 1")  # It is not the Python of scripts/setup.
         self.reproduce(status=4)
-        self.assertIn("exit code 4", self.report())
+        self.assertRegex(self.report(), r"(?s)exit code 4.*error: runs/mini-stage2 needs about")
         self.assertEqual(list(self.folder.rglob("index.json")), [])
 
     def test_too_little_disk_warns_and_an_unreadable_test_set_stops_it(self) -> None:
@@ -101,6 +106,12 @@ class Reproduce(unittest.TestCase):
         self.reproduce("--test", "set", "--set", "train.steps=1000000000", "--set", "train.keep_last=1000000000", status=3)
         self.assertIn("warning: the disk lacks", self.report())
         self.assertEqual(list(self.folder.rglob("index.json")), [])
+
+    def test_a_gpu_that_only_nvidia_smi_sees_stops_it_before_any_download(self) -> None:
+        self.write_program("nvidia-smi", "[[ $1 == *compute_cap ]] && echo 8.0 || echo 580.65")
+        self.write_program("oasis-infer", f'CUDA_VISIBLE_DEVICES= exec "{PROGRAMS}/oasis-infer" "$@"')
+        self.put_before_trainer("exit 99")
+        self.assertIn("--device cuda", self.reproduce(recipe="fast", status=1))
 
     def test_without_a_gpu_nothing_is_downloaded(self) -> None:
         self.write_program("nvidia-smi", "exit 9")

@@ -193,7 +193,8 @@ void Rehearsal::expect_reproduce_to_finish(const std::string& options) const {
   const std::string report = test::read_file(here("script/runs/reproduce-fast/report.md"));
   for (const char* text :
        {"some metrics have no weights", "| bicubic |", "| OASIS (published) | 25.63",
-        "| 1 | validation/psnr_y", "| 2 | validation/lpips", "2 global (50%)"}) {
+        "| 1 | validation/psnr_y", "| 2 | validation/lpips", "2 global (50%)",
+        "Base model, WARNING: the VAE"}) {
     EXPECT_NE(report.find(text), std::string::npos) << text << "\n" << report;
   }
 }
