@@ -12,6 +12,7 @@
 #include <cstdlib>
 #include <fstream>
 #include <map>
+#include <nlohmann/json.hpp>
 #include <sstream>
 #include <string>
 
@@ -256,7 +257,7 @@ TEST_F(Rehearsal, TheDocumentedWayWorksTheFirstTime) {
       {"oasis-models", ""},
       {"oasis-train", "found 3 videos in videos: 2 clips to train on"},
       {"oasis-route", "defaults: --model runs/stage2/model --videos videos --out routing"},
-      {"oasis-infer", "--model runs/stage2/model runs the model that you trained"},
+      {"oasis-infer", " runs the model that you trained"},
       {"oasis-eval", "protocol plain; default metrics: psnr_rgb"}};
   std::string trained_map;
   for (const std::string& line : lines) {
@@ -274,6 +275,10 @@ TEST_F(Rehearsal, TheDocumentedWayWorksTheFirstTime) {
     if (program == "oasis-route") trained_map = file_hash(here("runs/stage2/model/head_map.yaml"));
     ASSERT_EQ(run(command), 0) << line << "\n" << log();
     EXPECT_NE(log().find(defaults.at(program)), std::string::npos) << log();
+    if (program != "oasis-infer") continue;
+    const auto record = nlohmann::json::parse(test::read_file(here("runs/stage2/run.json")));
+    const std::string recommended = record.at("result").at("comparison").at("recommended");
+    EXPECT_NE(log().find("--model " + recommended + " runs"), std::string::npos) << log();
   }
   EXPECT_EQ(file_hash(here("runs/stage2/model/head_map.yaml")), trained_map);
   ASSERT_EQ(run("oasis-models default runs/stage2/model"), 0) << log();
