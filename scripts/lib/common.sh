@@ -6,10 +6,19 @@ die() { say "error: $*" >&2; exit 1; }
 
 deps_dir() { realpath -m -s "${OASIS_DEPS_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/oasis/deps}"; }
 
-# require_disk_space GB "WHAT needs": exits unless the dependency cache has that many GB free.
+# disk_problem GB "WHAT needs": prints what to do unless the dependency cache has that many GB free.
+disk_problem() {
+  [ "$1" -gt 0 ] || return 0
+  local folder free; folder=$(deps_dir)
+  while [ ! -e "$folder" ]; do folder=$(dirname "$folder"); done
+  free=$(df -P -B 1000000000 "$folder" | awk 'NR == 2 { print $4 }')
+  [ "$free" -ge "$1" ] || echo "$2 $1 GB in $(deps_dir), which has $free GB free. Free some, or set OASIS_DEPS_DIR to another disk."
+}
+
+# require_disk_space GB "WHAT needs": exits if there is such a problem.
 require_disk_space() {
-  local free; free=$(df -P -B 1000000000 "$(deps_dir)" | awk 'NR == 2 { print $4 }')
-  [ "$free" -ge "$1" ] || die "$2 $1 GB in $(deps_dir), which has $free GB free. Free some, or set OASIS_DEPS_DIR to another disk."
+  local problem; problem=$(disk_problem "$@")
+  [ -z "$problem" ] || die "$problem"
 }
 
 # lock_dependencies VARIABLE FILE: locks FILE, waiting for other runs of scripts/setup. Closing the descriptor that is

@@ -28,11 +28,12 @@ why_not_apt() {
   fi
 }
 
-# choose_dependencies ON|OFF PACKAGE...: sets $dependencies to system or conda, and prints the reason.
+# choose_dependencies ON|OFF PACKAGE...: sets $dependencies to system or conda, and prints the reason. Appends what the
+# user must provide first to the array `problems`.
 choose_dependencies() {
   local reason
   [ "$(glibc_version)" -ge 28 ] \
-    || die "LibTorch needs glibc 2.28 or newer (RHEL 8, Debian 10, Ubuntu 18.10). Use a container (docs/install.md)."
+    || problems+=("LibTorch needs glibc 2.28 or newer (RHEL 8, Debian 10, Ubuntu 18.10). Use a container (docs/install.md).")
   case ${OASIS_DEPS:-} in
     system | conda) dependencies=$OASIS_DEPS reason="OASIS_DEPS=$OASIS_DEPS" ;;
     '')
@@ -46,8 +47,8 @@ choose_dependencies() {
   elif has_conda_environment || conda_program > /dev/null; then
     say "dependencies: conda-forge ($reason)"
   else
-    die "the dependencies must come from conda-forge ($reason), but micromamba, mamba and conda are not on the PATH." \
-      "Install Miniforge, which needs no root, from https://conda-forge.org/download/ and run this again. Nothing was downloaded."
+    local remedy="Install Miniforge, which needs no root, from https://conda-forge.org/download/."
+    problems+=("The dependencies must come from conda-forge ($reason), but micromamba, mamba and conda are not on the PATH. $remedy")
   fi
 }
 

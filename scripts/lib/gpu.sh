@@ -41,7 +41,8 @@ driver_problem() {
     printf %s "The compatibility package in use does not support this GPU or driver. "
   elif [[ ! $(query_gpus name) =~ GeForce|TITAN ]]; then
     printf %s "On a data-centre GPU with driver 535 or newer, NVIDIA's compatibility package is enough: install" \
-      " cuda-compat-13-0, add /usr/local/cuda-13.0/compat to LD_LIBRARY_PATH, and run scripts/setup again. "
+      " cuda-compat-13-0, add /usr/local/cuda-13.0/compat to LD_LIBRARY_PATH, and run scripts/setup again." \
+      " Without root, use conda-forge's cuda-compat. "
   fi
   echo "To upgrade the driver, install one from your distribution or NVIDIA's repository, and reboot (docs/gpus.md, \"Driver\")."
 }

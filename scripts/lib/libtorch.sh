@@ -27,23 +27,30 @@ download_wheel() {
     || die "could not download ${2%% *}. Run scripts/setup again; it keeps the wheels that are complete."
 }
 
+# space_for_tree KIND: prints the GB that installing the tree needs, less what an interrupted run already occupies.
+space_for_tree() {
+  if has_tree "$1"; then echo 0; return; fi
+  local whole=2 used
+  [ "$1" != cuda ] || whole=7
+  used=$(du -scm "$libtorch".{wheels,partial} 2> /dev/null | awk 'END { print int($1 / 1000) }') || true
+  echo $((whole > used ? whole - used : 0))
+}
+
 # install_tree KIND: assembles the tree in a temporary folder and then renames it, so no build sees a partial tree.
 install_tree() {
   local work=$libtorch.partial wheels=$libtorch.wheels sections=(libtorch cuda-runtime) lines line stem
   local unused=('torch/bin/*' '*.py' 'torch/lib/libtorch_python.so' 'torch/_C*' 'torch/test/*')
   rm -rf "$work"
+  require_disk_space "$(space_for_tree "$1")" "LibTorch needs"
   mkdir -p "$work" "$wheels"
   if [ "$1" = cuda ]; then
     sections+=(cuda-libraries cuda-compiler)
-    # Wheels kept from an interrupted run already occupy part of the required space.
-    require_disk_space $((7 - $(du -sm "$wheels" | cut -f1) / 1000)) "LibTorch needs"
     say "LibTorch 2.11.0 and CUDA 13: downloading up to 2.6 GB into $(deps_dir)"
     if has_tree beside-cuda-toolkit; then
       cp -al "$libtorch-beside-cuda-toolkit/." "$work" 2> /dev/null || cp -a --remove-destination "$libtorch-beside-cuda-toolkit/." "$work"
     fi
   else
     unused+=('torch/lib/libtorch_cuda*' 'torch/lib/libc10_cuda*')
-    require_disk_space 2 "LibTorch needs"
     say "LibTorch 2.11.0: downloading 545 MB into $(deps_dir)"
   fi
 

@@ -76,6 +76,33 @@ class CondaForge(MachineTest):
         self.assertEqual((self.calls("download"), self.option("CMAKE_CUDA_ARCHITECTURES")), ([], "80;90"))
 
 
+class MissingRequirements(MachineTest):
+    def problems(self, command: str, **variables: str) -> list[str]:
+        said = self.script(command, 1, **variables).stderr
+        self.assertEqual(self.calls("download") + self.calls("apt-get") + self.calls("conda"), [])
+        return said.split("\n  - ")[1:]
+
+    def test_one_message_names_conda_the_disk_and_the_driver(self) -> None:
+        self.install_driver("570.86.15", "9.0")
+        for command, gigabytes in {"setup": 4, "setup --require-gpu": 9}.items():
+            conda, disk, driver = self.problems(command, FAKE_GLIBC="2.35", FAKE_FREE_GB="3", FAKE_GPU_NAME="NVIDIA H100")
+            self.assertIn("Miniforge", conda)
+            self.assertIn(f"need {gigabytes} GB", disk)
+            self.assertRegex(driver, "too old.*conda-forge's cuda-compat")
+
+    def test_the_disk_must_hold_all_that_is_not_installed_yet(self) -> None:
+        self.install("conda")
+        self.install_driver("580.65.06")
+        self.assertEqual(len(self.problems("setup", **NO_ROOT, FAKE_FREE_GB="8")), 1)
+        self.script("setup --require-gpu", 0, **NO_ROOT, FAKE_FREE_GB="9")
+        self.script("setup --require-gpu --keep-device", 0, **NO_ROOT, FAKE_FREE_GB="0")
+
+    def test_a_required_gpu_is_never_replaced_by_the_cpu(self) -> None:
+        self.assertIn("no NVIDIA driver", self.problems("setup --require-gpu")[0])
+        self.install_driver("580.65.06")
+        self.assertIn("OASIS_WITH_CUDA", self.problems("setup --require-gpu", OASIS_WITH_CUDA="OFF")[0])
+
+
 class TheUsersEnvironment(MachineTest):
     def setUp(self) -> None:
         super().setUp()
