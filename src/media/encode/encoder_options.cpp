@@ -3,6 +3,7 @@
 extern "C" {
 #include <libavutil/dict.h>
 #include <libavutil/opt.h>
+#include <libavutil/pixdesc.h>
 }
 
 #include <fmt/format.h>
@@ -70,6 +71,30 @@ int set_option(AVCodecContext& encoder, const std::string& name, const std::stri
   return av_opt_set(&encoder, name.c_str(), value.c_str(), AV_OPT_SEARCH_CHILDREN);
 }
 
+/// FFV1 level 3 omits the last chroma row or column of an odd side if the last slice starts at an
+/// odd pixel. Unlike patched versions, FFmpeg 6.1.2 does not avoid such slices. This takes the
+/// first safe grid among those that FFmpeg accepts, or else level 1, which has no slices.
+void choose_ffv1_slices(AVCodecContext& encoder) {
+  const AVPixFmtDescriptor& format = *av_pix_fmt_desc_get(encoder.pix_fmt);
+  const int width = encoder.width, height = encoder.height;
+  const bool odd_width = format.log2_chroma_w > 0 && width % 2 == 1;
+  const bool odd_height = format.log2_chroma_h > 0 && height % 2 == 1;
+  if (!odd_width && !odd_height) return;
+  const int most_pixels = (1 << 27) / (3 * (format.comp[0].depth + 1));  // FFmpeg's limit per slice
+  // Beyond nine rows, the number of slices no longer identifies the grid.
+  for (int rows = 2; rows <= std::min(9, (height + 1) / 2); ++rows) {
+    for (int columns = rows; columns < 2 * rows && columns <= (width + 1) / 2; ++columns) {
+      const int last_width = (width - 1) / columns + 1, last_height = (height - 1) / rows + 1;
+      if ((odd_width && last_width % 2 == 0) || (odd_height && last_height % 2 == 0)) continue;
+      if (last_width > most_pixels / last_height) continue;
+      encoder.slices = rows * columns;
+      return;
+    }
+  }
+  encoder.level = 1;
+  set_option(encoder, "slicecrc", "0");
+}
+
 }  // namespace
 
 EncoderOptions parse_encoder_options(const std::string& text, const AVCodec& encoder) {
@@ -114,6 +139,10 @@ void set_encoder_options(AVCodecContext& encoder, const CodecChoice& choice) {
     const bool adds =
         !suitable.empty() && name == suitable.front().first && name.ends_with("-params");
     set_option(encoder, name, adds ? suitable.front().second + ":" + value : value);
+  }
+  if (encoder.codec_id == AV_CODEC_ID_FFV1 && encoder.level == 3 &&
+      std::ranges::count(choice.options, "slices", &EncoderOptions::value_type::first) == 0) {
+    choose_ffv1_slices(encoder);
   }
 }
 

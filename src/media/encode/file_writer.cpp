@@ -57,6 +57,7 @@ FileWriter::FileWriter(const std::filesystem::path& path, const WriterOptions& o
                     name_, options.source.string()));
   }
   open_encoder();
+  if (choice_.name == "ffv1" && !options.parts.empty()) follow_stored_slices(options.parts);
   time_base_ = encoder_->time_base;
   open_output();
   if (options.parts.empty()) {
@@ -71,6 +72,19 @@ FileWriter::FileWriter(const std::filesystem::path& path, const WriterOptions& o
   kept_ = store_->frames();
   part_length_ -= static_cast<int>((options.first_frame + kept_) % part_frames_);
   if (copier_ && store_->has_stored_times()) take_stored_times(options);
+}
+
+void FileWriter::follow_stored_slices(const std::filesystem::path& parts) {
+  auto header = PacketStore::first_header(parts);
+  for (const std::filesystem::path& peer : peers_) {
+    if (!header) header = PacketStore::first_header(peer);
+  }
+  if (!header || *header == extradata_of(*encoder_)) return;
+  choice_.options.emplace(choice_.options.begin(), "slices", "0");
+  open_encoder();
+  if (*header != extradata_of(*encoder_)) return;  // `require_joinable` refuses these parts
+  warn(name_ + ": continuing with the FFV1 slices of the stored parts, with which FFmpeg 6.1 loses "
+       "the colour of the last row or column; to avoid that, delete the parts and start again");
 }
 
 void FileWriter::take_stored_times(const WriterOptions& options) {

@@ -46,6 +46,8 @@ class FileWriter final : public YuvWriter {
   void close_output();
   void open_encoder();
   void open_output();
+  /// Reopens the FFV1 encoder with FFmpeg's default slices if an earlier release stored such parts.
+  void follow_stored_slices(const std::filesystem::path& parts);
   /// Goes on from parts of an earlier version, or says why that cannot be.
   void take_stored_times(const WriterOptions& options);
   /// Throws unless packets that `origin` encoded with `header` can share this writer's stream.
