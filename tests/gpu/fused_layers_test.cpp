@@ -49,13 +49,16 @@ TEST_P(FusedOnDevice, Gelu) {
 
 TEST_P(FusedOnDevice, NormRope) {
   const TokenGrid grid{2, 3, 5};
-  RmsNorm norm(48, 1e-6, at::TensorOptions().dtype(at::kFloat));
-  norm->weight.copy_(torch::rand({48}) + 0.5);
+  const auto options = at::TensorOptions().dtype(at::kFloat);
+  RmsNorm norm_q(48, 1e-6, options), norm_k(48, 1e-6, options);
+  norm_q->weight.copy_(torch::rand({48}) + 0.5);
+  norm_k->weight.copy_(torch::rand({48}) + 0.5);
   const auto rotations = rope_rotations(grid, 16, at::kFloat, at::kCPU);
-  const auto x = torch::randn({2, grid.count(), 48});
-  const auto expected = norm_rope(rounded(x), rounded(x), norm, norm, 3, rotations);
-  norm->to(at::kCUDA);
-  const auto out = norm_rope(on_device(x), on_device(x), norm, norm, 3, rotations.to(at::kCUDA));
+  const auto q = torch::randn({2, grid.count(), 48}), k = torch::randn({2, grid.count(), 48});
+  const auto expected = norm_rope(rounded(q), rounded(k), norm_q, norm_k, 3, rotations);
+  norm_q->to(at::kCUDA);
+  norm_k->to(at::kCUDA);
+  const auto out = norm_rope(on_device(q), on_device(k), norm_q, norm_k, 3, rotations.cuda());
   expect_close(out.q, expected.q);
   expect_close(out.k, expected.k);
 }
