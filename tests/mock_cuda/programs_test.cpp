@@ -133,6 +133,14 @@ TEST_F(Programs, OtherWindowsAndNarrowHeadsUseTheMaskedKernel) {
   }
 }
 
+TEST_F(Programs, HopperTrainsWithFlashAttention) {
+  ASSERT_EQ(init_one_block(2, 128), 0);
+  write_file("map.yaml", "format: 1\nwindow: [3, 5, 5]\nlayers: [[global, intra]]\n");
+  const Outcome outcome = run_on("h200", kTrainOneBlock + " --set precision=bf16");
+  ASSERT_TRUE(succeeded(outcome));
+  EXPECT_EQ(outcome.launches("flash_bwd_dq_dk_dv"), 2) << outcome.output;
+}
+
 TEST_F(Programs, FlashVsrUsesBlockAttention) {
   const Outcome outcome = run(kRunFlashVsr + " --model flashvsr-plus-turbo --random --layers 1");
   ASSERT_TRUE(succeeded(outcome));

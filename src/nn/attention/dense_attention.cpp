@@ -119,12 +119,15 @@ bool kernels_serve(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v
 /// Whether flash attention serves better than the kernels of cuDNN, which torch prefers on H100 and
 /// later: these save 1 ms per TFLOP but are compiled for 0.4 s for every new shape, hence for each
 /// length of clips (measured in github.com/modelscope/FunASR, issue 3704). Flash attention needs an
-/// Ampere card.
-bool too_short_to_compile(const at::Tensor& q, const at::Tensor& k) {
+/// Ampere card. Training avoids cuDNN at any length, because its backward pass is reported to give
+/// NaN for unaligned lengths. Some GPUs lack flash attention's backward pass above head dim 192.
+bool prefers_flash(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v) {
   constexpr double worth_it = 1e12;
   const double flops = 4.0 * static_cast<double>(q.numel()) * static_cast<double>(k.size(1));
-  return q.is_cuda() && q.element_size() == 2 && q.size(3) % 8 == 0 && q.size(3) <= 256 &&
-         flops < worth_it && card_use(q.device()) == CardUse::kernels;
+  const bool suits = is_training() ? q.size(3) <= 192 : q.size(3) <= 256 && flops < worth_it;
+  return suits && flops > 0 && q.is_cuda() && q.element_size() == 2 && q.size(3) % 8 == 0 &&
+         v.sizes() == k.sizes() && q.stride(3) == 1 && k.stride(3) == 1 && v.stride(3) == 1 &&
+         card_use(q.device()) == CardUse::kernels;
 }
 
 /// How many queries a processor takes at a time, so that `work_step` comes every second or so: a
@@ -150,7 +153,7 @@ at::Tensor attend(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v)
   const at::Tensor queries = q.transpose(1, 2), keys = k.transpose(1, 2),
                    values = v.transpose(1, 2);
   const at::Tensor out =
-      !is_training() && too_short_to_compile(q, k)
+      prefers_flash(q, k, v)
           ? std::get<0>(at::_scaled_dot_product_flash_attention(queries, keys, values))
           : at::scaled_dot_product_attention(queries, keys, values);
   return out.transpose(1, 2);
