@@ -1,6 +1,6 @@
 #include "jobs/doctor.h"
 
-#include <ATen/ops/zeros.h>
+#include <ATen/ATen.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -27,6 +27,7 @@ extern "C" {
 #include "core/files/staged_folder.h"
 #include "core/gpu_driver.h"
 #include "core/gpu_inventory.h"
+#include "core/gpu_memory.h"
 #include "core/memory.h"
 #include "core/precision.h"
 #include "core/threads.h"
@@ -37,6 +38,7 @@ extern "C" {
 #include "jobs/source_commit.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 #include "oasis/core/version.h"
 #include "oasis/media/video_writer.h"
 
@@ -74,6 +76,36 @@ std::string try_encoder(const std::filesystem::path& folder, const std::string& 
   return "works";
 }
 
+/// Upscales a clip of noisy waves with each model, and returns all output values on the CPU. The
+/// frames only permute the colour channels, since CPU and GPU estimate motion differently.
+at::Tensor upscale_texture(const Models& models) {
+  std::vector<at::Tensor> results;
+  for (const auto& model : models) {
+    const std::int64_t frames = model->rules().frame_step + 1;
+    const auto index = at::arange(3072, at::kDouble).repeat(frames).view({3, frames, 32, 32});
+    const auto clip = 0.5 + 0.25 * (0.405 * index).sin() + 0.1 * index.square().sin();
+    infer::ClipUpscaler clips(*model, {});
+    results.push_back(clips.upscale(clip.to(model->device(), at::kFloat), frames).cpu().flatten());
+  }
+  return at::cat(results);
+}
+
+std::string compare_with_cpu(const std::string& name, const Models& models, at::ScalarType dtype) {
+  // The CPU holds the weights in fp32, and needs room for repacked copies and activations.
+  const auto weights = static_cast<double>(claim_gpu_memory(models[0]->device()).allocated);
+  const double needed = 1.5 * weights * (dtype == at::kFloat ? 1 : 2) + 1e9;
+  if (needed > static_cast<double>(available_memory())) {
+    return fmt::format("skipped: it needs {:.1f} GB of RAM", needed / 1e9);
+  }
+  const auto error = upscale_texture(models) - upscale_texture(open_models(find_models(name), {}));
+  const double rms = 255 * error.square().mean().sqrt().item<double>();
+  const double limit = dtype == at::kBFloat16 ? 3 : 1;
+  if (!(rms <= limit)) {  // also for NaN
+    log::warn("the GPU's result differs from the CPU's; check again with OASIS_CUSTOM_KERNELS=off");
+  }
+  return fmt::format("RMS difference {:.3f} in 8-bit levels; up to {} is expected", rms, limit);
+}
+
 std::string try_model(const std::string& name, const std::string& device_name,
                       const std::string& precision_name) {
   const auto device = parse_device(device_name);
@@ -82,7 +114,8 @@ std::string try_model(const std::string& name, const std::string& device_name,
   set_tf32_for(precision_name);
   const c10::InferenceMode no_gradients;
   std::string text;
-  for (const auto& model : open_models(find_models(name), {device, precision})) {
+  const Models models = open_models(find_models(name), {device, precision});
+  for (const auto& model : models) {
     infer::ClipUpscaler clips(*model, {});
     const std::int64_t frames = model->rules().frame_step + 1;
     const auto result = clips.upscale(at::zeros({3, frames, 32, 32}, device), frames);
@@ -90,6 +123,8 @@ std::string try_model(const std::string& name, const std::string& device_name,
     text += fmt::format("{}, {} frames of 32x32 to {}x{}; ", model->description(), frames,
                         result.size(3), result.size(2));
   }
+  const auto compare = [&] { return compare_with_cpu(name, models, precision); };
+  if (device.is_cuda()) report("GPU against CPU", compare);
   return text + "in " + oasis::precision_name(precision);
 }
 
