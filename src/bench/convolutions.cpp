@@ -36,13 +36,7 @@ Json measure_convolutions(const ConvolutionBench& options, const Machine& machin
       rows.push_back(
           timed_row(std::string(s.where) + ", " + how, time_calls(machine, work), flops));
     };
-    const auto conv3d = [&] { at::conv3d(x, weight, {}, at::IntArrayRef({1, 1, 1}), space_3d); };
-    add("conv3d", conv3d);
-    if (machine.device.is_cuda()) {
-      at::globalContext().setBenchmarkCuDNN(true);
-      add("conv3d, the fastest of cuDNN's", conv3d);
-      at::globalContext().setBenchmarkCuDNN(false);
-    }
+    add("conv3d", [&] { at::conv3d(x, weight, {}, at::IntArrayRef({1, 1, 1}), space_3d); });
     // Three frames side by side as channels, which has to be made first.
     const at::Tensor flat =
         weight.transpose(1, 2).flatten(1, 2).contiguous(at::MemoryFormat::ChannelsLast);
