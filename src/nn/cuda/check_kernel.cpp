@@ -120,27 +120,31 @@ void check_biased_residual(Trial& trial) {
   trial.expect("output", x.on_device, x.exact + bias.exact + y.exact);
 }
 
-/// The rolling kernel is chosen only if it fills the GPU, so this check forces it for small inputs
-/// by reporting one multiprocessor, and disables it by reporting none. Both forward kernels share
-/// one backward pass, which is checked only once.
-void check_window_variant(Trial& trial, std::int64_t head_dim, bool rolling) {
+/// The rolling kernel is chosen only if it fills the GPU, so this check disables it by reporting no
+/// multiprocessors, and then forces it by reporting only `multiprocessors`, unless that is 0. Both
+/// forward kernels share one backward pass, which is checked only once.
+void check_window_variant(Trial& trial, const TokenGrid& grid, std::int64_t batch,
+                          std::int64_t heads, std::int64_t head_dim, int multiprocessors) {
   const AttentionWindow window;
-  const std::int64_t batch = head_dim == 64 ? 2 : 1;
-  const std::int64_t heads = 3 - batch;
-  const Operand packed = trial.random({batch, kGrid.count(), 3, heads, head_dim});
+  const Operand packed = trial.random({batch, grid.count(), 3, heads, head_dim});
   const Operand q = part_of(packed, 0), k = part_of(packed, 1), v = part_of(packed, 2);
-  const ReferenceAttention reference(q.exact, k.exact, v.exact, window_mask(kGrid, window));
+  const ReferenceAttention reference(q.exact, k.exact, v.exact, window_mask(grid, window));
   const auto label = [&](const char* what) {
-    return fmt::format("{}{} for head dim {}", rolling ? "rolling " : "", what, head_dim);
+    return fmt::format("{} for head dim {}", what, head_dim);
   };
   const WindowAttentionResult result =
-      window_forward_cuda(q.on_device, k.on_device, v.on_device, kGrid, window, rolling ? 1 : 0);
+      window_forward_cuda(q.on_device, k.on_device, v.on_device, grid, window, 0);
   trial.expect(label("output"), result.out, reference.output());
   trial.expect(label("log-sum-exp"), result.lse, reference.log_sum_exp());
-  if (rolling) return;
+  if (multiprocessors > 0) {
+    const WindowAttentionResult rolling =
+        window_forward_cuda(q.on_device, k.on_device, v.on_device, grid, window, multiprocessors);
+    trial.expect(label("rolling output"), rolling.out, reference.output());
+    trial.expect(label("rolling log-sum-exp"), rolling.lse, reference.log_sum_exp());
+  }
   const Operand gradient = trial.random(q.exact.sizes());
   const WindowAttentionGradients found = window_backward_cuda(
-      gradient.on_device, q.on_device, k.on_device, v.on_device, result, kGrid, window);
+      gradient.on_device, q.on_device, k.on_device, v.on_device, result, grid, window);
   const ReferenceAttention::Gradients expected = reference.gradients(gradient.exact);
   trial.expect(label("dq"), found.dq, expected.dq);
   trial.expect(label("dk"), found.dk, expected.dk);
@@ -149,9 +153,13 @@ void check_window_variant(Trial& trial, std::int64_t head_dim, bool rolling) {
 
 void check_window_attention(Trial& trial) {
   for (const std::int64_t head_dim : head_dims(trial)) {
-    check_window_variant(trial, head_dim, /*rolling=*/false);
-    if (trial.is_16_bit() && head_dim >= 64)
-      check_window_variant(trial, head_dim, /*rolling=*/true);
+    const bool tensor_cores = trial.is_16_bit() && head_dim >= 64;
+    const std::int64_t batch = head_dim == 64 ? 2 : 1;
+    check_window_variant(trial, kGrid, batch, 3 - batch, head_dim, tensor_cores ? 1 : 0);
+    if (!tensor_cores || !trial.worst().acceptable()) continue;
+    // This grid has two rows of blocks. On eight multiprocessors, the rolling kernel splits it into
+    // segments of four and three frames, so that a group of warps takes a second frame.
+    check_window_variant(trial, {7, 9, 9}, /*batch=*/1, /*heads=*/1, head_dim, 8);
   }
 }
 

@@ -6,12 +6,34 @@ endif()
 set(emulation ${CMAKE_CURRENT_SOURCE_DIR}/../emulation)
 file(GLOB kernels CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/kernels/*.cu)
 list(FILTER kernels EXCLUDE REGEX "/build_info\\.cu$")
+
+# Copies a file of kernels/ into ${planted}. Each further triple of arguments is a WindowFault of launch_faults.h, an
+# expression of the file, and the expression that replaces it while a test selects that fault.
+set(planted ${CMAKE_CURRENT_BINARY_DIR}/planted)
+function(plant_faults name)
+  set(original ${PROJECT_SOURCE_DIR}/kernels/${name})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${original})
+  file(READ ${original} text)
+  while(ARGN)
+    list(POP_FRONT ARGN fault right wrong)
+    set(selected "emulation::launch_faults.window == emulation::WindowFault::${fault}")
+    string(REPLACE "= ${right};" "= ${selected} ? ${wrong} : ${right};" text "${text}")
+  endwhile()
+  file(CONFIGURE OUTPUT ${planted}/kernels/${name} @ONLY
+       CONTENT "#include \"tests/kernels/self_check/launch_faults.h\"\n#line 1\n@text@")
+endfunction()
+plant_faults(window_attention_mma_rolling.cu no_softmax_reset "RunningSoftmax()" "softmax"
+             wrong_segment_start "block_index().x / tiles * arguments.segment" "block_index().x / tiles")
+plant_faults(window_attention_mma_tiles.cuh wrong_block_row "tile / across * Block::kRows" "tile / across * (Block::kRows + 1)")
+list(REMOVE_ITEM kernels ${PROJECT_SOURCE_DIR}/kernels/window_attention_mma_rolling.cu)
+list(APPEND kernels ${planted}/kernels/window_attention_mma_rolling.cu)
+
 set_source_files_properties(${kernels} PROPERTIES LANGUAGE CXX)
 file(GLOB emulator CONFIGURE_DEPENDS ${emulation}/*.cpp)
 # launch_faults.cpp takes the place of run_grid, to plant faults in launches.
 set_source_files_properties(${emulation}/run_grid.cpp PROPERTIES COMPILE_DEFINITIONS run_grid=run_grid_unchanged)
 add_library(mock_emulated_kernels OBJECT ${kernels} ${emulator} launch_faults.cpp)
-target_include_directories(mock_emulated_kernels PRIVATE ${emulation} ${PROJECT_SOURCE_DIR})
+target_include_directories(mock_emulated_kernels PRIVATE ${emulation} ${planted} ${PROJECT_SOURCE_DIR})
 target_link_libraries(mock_emulated_kernels PUBLIC Boost::context PRIVATE fmt::fmt oasis_flags)
 target_compile_options(mock_emulated_kernels PRIVATE -O2 -Wno-error) # kernels_test reports their warnings
 set_target_properties(mock_emulated_kernels PROPERTIES UNITY_BUILD OFF) # kernels reuse file-local names

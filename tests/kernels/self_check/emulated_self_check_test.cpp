@@ -129,6 +129,17 @@ TEST_F(EmulatedSelfCheck, AFaultInAnyLaunchIsFound) {
   }
 }
 
+TEST_F(EmulatedSelfCheck, WindowFaultsBeyondTheFirstFramesAndRowsAreFound) {
+  using enum kernels::emulation::WindowFault;
+  for (const auto fault : {no_softmax_reset, wrong_segment_start, wrong_block_row}) {
+    launch_faults.window = fault;
+    EXPECT_GT(frame_ops::check_any_kernel(CudaKernel::window_attention, c10::kCPU).ratio, 5)
+        << "fault " << static_cast<int>(fault)
+        << " was missed, or CMakeLists.txt no longer finds the expression to plant it in";
+  }
+  launch_faults = {};
+}
+
 TEST_F(EmulatedSelfCheck, NoKernelIsMissingFromTheCheck) {
   const std::regex launch_call("\\blaunch\\(\\s*\"(\\w+)\"");
   std::set<std::string> found;
