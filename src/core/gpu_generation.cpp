@@ -5,9 +5,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
 
 #include "core/cuda_runtime.h"
 #include "core/gpu_inventory.h"
+#include "oasis/core/error.h"
 
 namespace oasis {
 
@@ -24,6 +26,18 @@ CardUse card_use(c10::Device device) {
   const c10::DeviceGuard guard(device);
   return at::detail::getCUDAHooks().supportsBFloat16ConvolutionWithCuDNNv8() ? CardUse::kernels
                                                                              : CardUse::operations;
+}
+
+bool custom_kernels_off() {
+  const char* variable = std::getenv("OASIS_CUSTOM_KERNELS");
+  const std::string value = variable != nullptr ? variable : "";
+  if (value == "off" || value == "OFF" || value == "0") return true;
+  if (value.empty() || value == "on" || value == "ON" || value == "1") return false;
+  throw Error(ExitCode::usage, "OASIS_CUSTOM_KERNELS is '" + value + "'; set it to on or off");
+}
+
+bool has_fused_kernels(c10::Device device) {
+  return device.is_cuda() && card_use(device) == CardUse::kernels && !custom_kernels_off();
 }
 
 std::string card_note(const std::string& name, int major, int minor) {

@@ -18,6 +18,12 @@ CardUse card_use(int major, int minor);
 /// Returns what can run on a CUDA device. A device that this machine lacks counts as a recent GPU.
 CardUse card_use(c10::Device device);
 
+/// Whether OASIS_CUSTOM_KERNELS is off. Throws `Error` (usage) for an unknown value.
+bool custom_kernels_off();
+
+/// Whether memory plans can count on the fused kernels of the large models on this device.
+bool has_fused_kernels(c10::Device device);
+
 /// Returns a one-line note on the fallback for a GPU older than Ampere; empty for newer GPUs.
 std::string card_note(const std::string& name, int major, int minor);
 

@@ -89,5 +89,24 @@ TEST_F(SelfCheck, IsSkippedOnRequest) {
   EXPECT_FALSE(exists("cache/oasis/kernel-check"));
 }
 
+TEST_F(SelfCheck, TheSwitchLaunchesNoCustomKernel) {
+  for (const std::string& command : {kUpscale, kTrain + " --set train.steps=1", kRoute}) {
+    const Outcome outcome = run(command, "OASIS_CUSTOM_KERNELS=off");
+    EXPECT_TRUE(succeeded(outcome));
+    EXPECT_GT(outcome.total("launches"), 0) << command;
+    EXPECT_EQ(outcome.custom_launches(), 0) << command;
+  }
+  const Outcome doctor = run_checked("oasis-infer --doctor", "OASIS_CUSTOM_KERNELS=off");
+  EXPECT_THAT(doctor.output, HasSubstr("not used: OASIS_CUSTOM_KERNELS is off"));
+  EXPECT_EQ(doctor.custom_launches(), 0);
+  EXPECT_FALSE(exists("cache/oasis/kernel-check"));
+}
+
+TEST_F(SelfCheck, AMisspeltSwitchIsRefused) {
+  const Outcome outcome = run(kUpscale, "OASIS_CUSTOM_KERNELS=of");
+  EXPECT_EQ(outcome.status, 2);
+  EXPECT_THAT(outcome.output, HasSubstr("OASIS_CUSTOM_KERNELS is 'of'; set it to on or off"));
+}
+
 }  // namespace
 }  // namespace mock

@@ -27,7 +27,7 @@ struct TileShape {
 
 std::int64_t transformer_bytes(const TileShape& tile) {
   const auto& dit = tile.settings.dit;
-  const bool fused = tile.device.is_cuda() && card_use(tile.device) == CardUse::kernels;
+  const bool fused = has_fused_kernels(tile.device);
   const std::int64_t tokens = tile.latents() * tile.pixels / kTokenPixels;
   const std::int64_t row = tokens * dit.dim;  // The number of elements in a `[tokens, dim]` tensor.
   std::int64_t cached = 0;

@@ -164,7 +164,7 @@ std::int64_t OasisModel::decoder_bytes(const ClipExtent& clip) const {
   const auto element = static_cast<std::int64_t>(c10::elementSize(options_.precision));
   const DecoderConfig& decoder = *about().decoder;
   if (options_.device.is_cuda())
-    return decoder.gpu_bytes(clip, element, card_use(options_.device) == CardUse::kernels);
+    return decoder.gpu_bytes(clip, element, has_fused_kernels(options_.device));
   // On the CPU: the parts of the result and their sum; joining them, and adding bicubic, holds the
   // result twice.
   const std::int64_t result = result_bytes(clip);
@@ -183,7 +183,7 @@ LatentCost OasisModel::latent_cost(std::int64_t frames, std::int64_t height,
   if (!about().encodes_lq) return cost;
   // The encoder runs before the DiT, on the upscaled clip. Upscaling may hold that clip twice.
   const std::int64_t upscaled = result_bytes({frames, height, width});
-  const bool fused = device().is_cuda() && card_use(device()) == CardUse::kernels;
+  const bool fused = has_fused_kernels(device());
   const EncoderCost encoder =
       network_.encoder->cost(frames, kScale * height * kScale * width, fused);
   cost.working_bytes =

@@ -122,6 +122,7 @@ Decision decide_by_check(c10::Device device, const KernelChecks& checks, UseCach
 
 Decision decide(c10::Device device, const KernelChecks& checks, UseCache use_cache,
                 KernelSet reported) {
+  if (custom_kernels_off()) return {0, "not used: OASIS_CUSTOM_KERNELS is off"};
   if (card_use(device) == CardUse::nothing) {  // `parse_device` has already reported this GPU
     return {0, "not used: they need compute capability 7.5"};
   }
