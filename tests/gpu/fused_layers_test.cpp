@@ -55,7 +55,9 @@ TEST_P(FusedOnDevice, NormRope) {
   norm_k->weight.copy_(torch::rand({48}) + 0.5);
   const auto rotations = rope_rotations(grid, 16, at::kFloat, at::kCPU);
   const auto q = torch::randn({2, grid.count(), 48}), k = torch::randn({2, grid.count(), 48});
-  const auto expected = norm_rope(rounded(q), rounded(k), norm_q, norm_k, 3, rotations);
+  // The CPU may overwrite its inputs.
+  const auto expected =
+      norm_rope(rounded(q).clone(), rounded(k).clone(), norm_q, norm_k, 3, rotations);
   norm_q->to(at::kCUDA);
   norm_k->to(at::kCUDA);
   const auto out = norm_rope(on_device(q), on_device(k), norm_q, norm_k, 3, rotations.cuda());
