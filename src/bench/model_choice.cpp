@@ -1,3 +1,4 @@
+#include <ATen/ops/ones.h>
 #include <fmt/format.h>
 #include <stdlib.h>
 
@@ -5,6 +6,7 @@
 
 #include "bench/benchmarks.h"
 #include "catalogue/install.h"
+#include "checkpoint/safetensors.h"
 #include "core/interrupt.h"
 #include "model/flashvsr/initialise.h"
 #include "model/flashvsr/versions.h"
@@ -72,6 +74,12 @@ void write_random_weights(const std::filesystem::path& folder, const ModelChoice
   }
   if (routed) about.head_map = spread_kinds(about.dit, choice.routed, choice.alternate);
   about.precision = precision;
+  if (choice.model == "wan-1.3b") {
+    // Converted Wan has a prompt of one row. A zero prompt would skip cross-attention.
+    about.prompt = "t5_empty";
+    checkpoint::write_safetensors(folder / "empty_prompt.safetensors",
+                                  {{"context", at::ones({1, about.dit.text_dim})}});
+  }
   model::initialise_model_folder(folder, about, 0);
 }
 

@@ -83,8 +83,9 @@ int DryRun::shell(const std::string& command) const {
 int DryRun::link_large_model(const std::string& size, int layers) const {
   const fs::path shared = fs::temp_directory_path() / (size + "-" + std::to_string(layers));
   const std::string quoted = "'" + shared.string() + "'";
-  const std::string init = "oasis-convert init --quiet --precision bf16 --size " + size +
-                           " --layers " + std::to_string(layers) + " " + quoted + " && ";
+  std::string init = "oasis-convert init --quiet --precision bf16 --size " + size + " --layers " +
+                     std::to_string(layers) + " " + quoted + " && ";
+  if (size == "wan-1.3b") init += "\"$SOURCE/tests/mock_cuda/add_prompt\" " + quoted + " && ";
   return shell((fs::exists(shared) ? "" : init) + "cp -rl " + quoted + " model");
 }
 

@@ -22,12 +22,13 @@ class RealWidths : public DryRun {
               0);
   }
 
-  Outcome upscale(int vram_mib, const std::string& options = "") const {
+  Outcome upscale(int vram_mib, const std::string& options = "",
+                  const std::string& variables = "") const {
     return run(
         "oasis-infer noise.y4m out.mkv --offline --overwrite --model model --fit 160x90 "
         "--codec ffv1 " +
             options,
-        "MOCK_CUDA_VRAM_MIB=" + std::to_string(vram_mib));
+        variables + " MOCK_CUDA_VRAM_MIB=" + std::to_string(vram_mib));
   }
 
   /// Expects that the peak allocation is neither above the plan nor far below it. `plan` is a regex
@@ -54,6 +55,11 @@ TEST_F(RealWidths, WanStaysWithinItsPlan) {
   EXPECT_THAT(whole.output, HasSubstr("at a time, untiled"));
   expect_within(kInferencePlan, tiled);
   EXPECT_THAT(tiled.output, HasSubstr("33 frames at a time, the DiT untiled, the decoder in"));
+}
+
+TEST_F(RealWidths, WanStaysWithinItsPlanWithoutTheCustomKernels) {
+  prepare("wan-1.3b", "320x180", 9);
+  expect_within(kInferencePlan, upscale(24000, "", "OASIS_CUSTOM_KERNELS=off"));
 }
 
 TEST_F(RealWidths, NoTensorExceedsWhatCudnnCanIndex) {
@@ -95,8 +101,9 @@ TEST_F(RealWidths, AConvertedUpscalerRunsAndAdaptsWithinItsPlans) {
   prepare("wan-1.3b", "320x180", 33);
   ASSERT_EQ(shell("mv model base && \"$SOURCE/tests/mock_cuda/published_files\" base && "
                   "oasis-convert wan --quiet --dit base/dit.safetensors --vae base/vae.index.json "
-                  "--prompt base/prompt.safetensors --trained --encode-lq bilinear --timestep 556 "
-                  "--sigma 0.5555556 model && \"$SOURCE/tests/mock_cuda/zero_weights\" weights && "
+                  "--prompt base/empty_prompt.safetensors --trained --encode-lq bilinear "
+                  "--timestep 556 --sigma 0.5555556 model && "
+                  "\"$SOURCE/tests/mock_cuda/zero_weights\" weights && "
                   "ffmpeg -v error -i noise.y4m -vf scale=640:320 -frames:v 17 hq.y4m"),
             0);
   expect_within(kInferencePlan, upscale(12288 - 2500));

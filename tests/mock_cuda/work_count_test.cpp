@@ -53,11 +53,11 @@ class WorkCount : public DryRun {
 };
 
 TEST_F(WorkCount, ThirtyThreeFramesOf720pTakeAtMost310Tflop) {
-  // The analytic count is 72 TFLOP in the DiT's linear layers, 82 in its attention and 244 in the
+  // The analytic count is 77 TFLOP in the DiT's linear layers, 82 in its attention and 244 in the
   // decoder.
   const std::string generated = "wan-1.3b --random --layers 5 --routed 40/20/40";
   const double direct = count("model --decoder-conv direct", generated).tflop;
-  EXPECT_NEAR(direct, 398, 2);
+  EXPECT_NEAR(direct, 403, 2);
   make_routed_model();
   EXPECT_NEAR(count("model --decoder-conv direct").tflop, direct, 1e-6) << "the heads differ";
   EXPECT_LE(count("model").tflop, 310);

@@ -156,6 +156,7 @@ def make_models(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Pat
         subprocess.run([programs / "oasis-convert", "init", *options, folder / name], check=True)
         enliven(folder / name)
     strengthen_attention(folder / "wan/dit.safetensors")
+    subprocess.run([oasis / "tests/mock_cuda/add_prompt", folder / "wan"], check=True)
     make_wan64(folder)
     make_wan_masked(folder)
     untrained = shutil.copytree(folder / "wan", folder / "untrained")
