@@ -2,6 +2,7 @@
 
 #include <ATen/core/grad_mode.h>
 
+#include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/loop/write_model.h"
 #include "train/run/failure_of.h"
@@ -56,8 +57,15 @@ void Validator::validate(TrainStep& training, Reporter& reporter, std::int64_t s
                          bool may_save) {
   if (!validation_) return;
   training.optimizer().write_parameters("ema");
-  if (comm_.rank() == 0) score(training.model(), reporter, step);
+  std::exception_ptr unreadable;
+  try {
+    if (comm_.rank() == 0) score(training.model(), reporter, step);
+  } catch (const Error& error) {
+    if (error.code() != ExitCode::unreadable_input) throw;
+    unreadable = std::current_exception();
+  }
   training.optimizer().write_parameters("master");
+  share_data_failure(comm_, unreadable);
   const bool is_best = comm_.rank() == 0 && may_save && make_way_for(*record_.latest);
   if (comm_.all_gather(is_best ? 1 : 0).front() == 0) return;
   write_model(best_, training, config_, comm_, step, record_.latest);

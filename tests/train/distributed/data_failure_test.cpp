@@ -36,7 +36,8 @@ class DataOutage : public test::FolderTest {
   DataOutage() { model::initialise_model_folder(folder_ / "start", testing::smallest_model(), 3); }
 
   /// Starts or resumes a run of three steps with six samples each. Returns each rank's error.
-  Messages train(const std::string& output, int world, const VanishingWaves& source) const {
+  Messages train(const std::string& output, int world, const VanishingWaves& source,
+                 const Validation& validation = {}) const {
     TrainConfig config;
     config.output = folder_ / output;
     config.start = folder_ / "start";
@@ -54,7 +55,7 @@ class DataOutage : public test::FolderTest {
       const Comm comm = world == 1 ? Comm() : Comm(gloo_group(store, rank, world));
       try {
         Trainer trainer(config, std::make_shared<VanishingWaves>(source), c10::Device(c10::kCPU),
-                        std::make_shared<Comm>(comm), {});
+                        std::make_shared<Comm>(comm), validation);
         trainer.resume();
         trainer.run();
       } catch (const Error& error) {
@@ -98,6 +99,16 @@ TEST_F(DataOutage, OfOneRankMakesAllRanksSave) {
   EXPECT_THAT(train("run", 3, VanishingWaves(15)),
               ::testing::ElementsAre(names("rank 1"), "the disk is gone", names("rank 1")));
   expect_exact_resume(3);
+}
+
+TEST_F(DataOutage, OfTheValidationClipsSavesToo) {
+  const auto validation = [](auto& /*model*/, std::int64_t step) {
+    if (step > 0) throw Error(ExitCode::unreadable_input, "the disk is gone");
+    return ValidationResult();
+  };
+  EXPECT_THAT(train("run", 2, VanishingWaves(), validation),
+              ::testing::ElementsAre("the disk is gone", ::testing::StartsWith("rank 0")));
+  EXPECT_THAT(checkpoints("run"), ::testing::ElementsAre(3));
 }
 
 TEST_F(DataOutage, SavesNeitherStepZeroNorAStepWithoutAFiniteGradient) {
