@@ -176,7 +176,8 @@ ModelChoice preferred_model(const FileOptions& options, bool on_gpu, PublishedMo
   if (settled && (!options.denoise || takes_denoise(settled->name))) return *settled;
   if (options.denoise) return {kX4Models.fast, "selected by --denoise", ""};
   if (automatic) return published.choose();
-  const auto trained = catalogue::stage_results(2);
+  auto trained = catalogue::stage_results(2);
+  for (std::filesystem::path& model : trained) model = catalogue::recommended_model(model);
   if (!trained.empty() && on_gpu) {
     return {std::filesystem::absolute(trained.front()), "the result of stage 2",
             trained.size() == 1 ? "" : "you also trained --model " + trained[1].string()};
