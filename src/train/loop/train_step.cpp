@@ -11,6 +11,7 @@
 #include "core/memory.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/loader_plan.h"
 #include "train/sharpness.h"
 
 namespace oasis::train {
@@ -24,12 +25,7 @@ TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::Samp
       oasis_plan_(config.trains_oasis() ? std::optional(plan_training(config, device, *comm_))
                                         : std::nullopt),
       objective_(config, device, extensions, oasis_plan_) {
-  if (config.global_batch % (comm_->world() * config.micro_batch) != 0) {
-    throw Error(
-        ExitCode::usage,
-        fmt::format("batch.global {} is not a multiple of {} processes times batch.micro {}",
-                    config.global_batch, comm_->world(), config.micro_batch));
-  }
+  require_divisible_batch(config, comm_->world());
   const TrainingPlan plan = oasis_plan_.value_or(TrainingPlan{.offload = optimizer_.offloads()});
   model().apply_memory_savings({.checkpoint_dit = plan.recompute != Recompute::off,
                                 .checkpoint_decoder = plan.recompute == Recompute::all,
