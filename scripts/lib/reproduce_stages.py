@@ -9,6 +9,7 @@ import os
 import shlex
 from pathlib import Path
 from typing import Any
+from urllib.parse import unquote
 
 VIDEO_LIST = "reproduce.videos.json"
 
@@ -39,7 +40,9 @@ def has_other_videos(output: Path, videos: Path) -> bool:
     # oasis-train began this run by itself. Without an index, it trained on packed samples.
     if not (output / "index.json").exists():
         return True
-    clips = [Path(clip["path"]).resolve() for clip in read_json(output / "index.json")["clips"]]
+    names = [clip["path"] for clip in read_json(output / "index.json")["clips"]]
+    # The index escapes a name that is not UTF-8.
+    clips = [Path(name if os.path.exists(name) else unquote(name, errors="surrogateescape")).resolve() for name in names]
     files = {(videos / name).resolve() for name in list_videos(videos)}
     return not set(clips) <= files | {file.parent for file in files}
 
