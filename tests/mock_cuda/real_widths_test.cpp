@@ -121,5 +121,17 @@ TEST_F(RealWidths, AConvertedUpscalerRunsAndAdaptsWithinItsPlans) {
       /*least=*/0.65);
 }
 
+TEST_F(RealWidths, RoutingByOutputAndItsValidationFitIn24Gb) {
+  prepare("wan-1.3b", "640x320", 17);
+  const Outcome outcome =
+      run("oasis-route --model model --videos noise.y4m --out routed --score output --validate",
+          "MOCK_CUDA_VRAM_MIB=" + std::to_string(24564 - 2500));  // less the other 28 layers
+  ASSERT_TRUE(succeeded(outcome));
+  EXPECT_EQ(outcome.peak("out-of-memory errors"), 0);
+  EXPECT_GT(outcome.launches("window_"), 0);
+  EXPECT_EQ(outcome.launches("routing_cells"), 0);
+  EXPECT_THAT(outcome.output, HasSubstr("validation"));
+}
+
 }  // namespace
 }  // namespace mock

@@ -52,6 +52,8 @@ def read_results(folder: Path) -> Results:
         elif path.suffix == ".safetensors":
             for _, (_, values) in sorted(read_tensors(path).items()):
                 found["weights"] += values
+    for path in folder.glob("validation.json"):
+        found["numbers"] += map(float, re.findall(r'change": ([^,\s]+)', path.read_text()))
     for path in sorted(folder.glob("out/checkpoints/*/optimizer-*.safetensors")):
         found["gradients"] += read_tensors(path)["exp_avg"][1]
     return {kind: values for kind, values in found.items() if values}
