@@ -47,6 +47,13 @@ TEST_F(ModelRequests, ADefaultWithNewWeightsIsAnotherRequest) {
   EXPECT_EQ(run(""), 6) << said();
 }
 
+TEST_F(ModelRequests, APlanFindsAModelWhosePathIsNotUtf8) {
+  create_symlink(test::source_dir() + "/models/oasis-student", folder_ / "\xb7\xe7");
+  const std::string job = test::forked("oasis-infer in/a.mkv out.mkv --offline --device cpu ");
+  ASSERT_EQ(shell(job + "--plan 1 --model ./\xb7\xe7"), 0) << said();
+  EXPECT_EQ(shell(job + "--part 1"), 0) << said();
+}
+
 TEST_F(ModelRequests, AJournalKeepsItsModelButDoesNotOverrideANewRequest) {
   {
     const auto hooks = test::FileHooks::interrupt_after(folder_ / "out/a.mkv.part.d/journal.json");

@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <system_error>
+#include <vector>
 
 #include "core/files/json_file.h"
 #include "core/files/name_beside.h"
@@ -34,6 +36,27 @@ bool holds_only_parts(const fs::path& folder) {
   return true;
 }
 
+/// A value that is not UTF-8, such as the model's path, is stored as an array of its bytes.
+nlohmann::json json_of(const Journal::Facts& facts) {
+  nlohmann::json json = facts;
+  for (const auto& [key, value] : facts) {
+    if (utf8_name(value) == value) continue;
+    json[key] = std::vector<std::uint8_t>(value.begin(), value.end());
+  }
+  return json;
+}
+
+Journal::Facts facts_of(nlohmann::json json) {
+  for (nlohmann::json& value : json) {
+    if (!value.is_array() || !std::ranges::all_of(value, &nlohmann::json::is_number_unsigned)) {
+      continue;
+    }
+    const auto bytes = value.get<std::vector<std::uint8_t>>();
+    value = std::string(bytes.begin(), bytes.end());
+  }
+  return json.get<Journal::Facts>();
+}
+
 }  // namespace
 
 fs::path Journal::folder_of(const fs::path& output) {
@@ -50,7 +73,7 @@ Journal::Record Journal::read_stored(const fs::path& folder) {
   try {
     const auto json = read_json(path);
     if (json.at("format") != kFormat) throw std::invalid_argument("format");
-    return {json.at("work").get<Facts>(), json.at("settled").get<Facts>()};
+    return {facts_of(json.at("work")), facts_of(json.at("settled"))};
   } catch (const std::exception&) {
     throw Error(
         fmt::format("--resume: {} cannot be read: delete the folder {} to start from scratch",
@@ -68,7 +91,6 @@ Journal::Journal(const fs::path& folder, Facts work, const Facts& settled,
                  const InputIdentity& input)
     : folder_(folder), settled_(settled), continues_(is_in(folder)) {
   const fs::path path = folder_ / "journal.json";
-  for (auto& [key, value] : work) value = utf8_name(value);
   if (!continues_) {
     if (!holds_only_parts(folder_)) {
       throw Error(
@@ -81,8 +103,9 @@ Journal::Journal(const fs::path& folder, Facts work, const Facts& settled,
     remove();
     std::error_code told_below;
     fs::create_directories(folder_, told_below);
-    const nlohmann::json json = {{"format", kFormat}, {"work", work}, {"settled", settled_}};
-    write_file(path, json.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
+    const nlohmann::json json = {
+        {"format", kFormat}, {"work", json_of(work)}, {"settled", json_of(settled_)}};
+    write_file(path, json.dump(2) + "\n");
     return;
   }
   Record before = read(folder_);
