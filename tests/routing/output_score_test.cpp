@@ -1,5 +1,6 @@
 #include "routing/output_score.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <torch/types.h>
 

@@ -1,5 +1,6 @@
 #ifdef OASIS_WITH_MEDIA
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>
