@@ -1,0 +1,11 @@
+output: adversarial
+start: base
+head_map: all_global
+projector_init: keep
+precision: fp32
+train: {steps: 4}
+batch: {global: 2, micro: 1}
+data: {train: packed, frames: 5, width: 64, height: 64, margin: 1, extra_frames: 0, threads: 1}
+degradation: bicubic
+loss: {latent: off, pixel: mse, lpips: off, warp: off, flow: off, adversarial: 0.5, discriminator: 2}
+optimizer: {rate: 1.0e-2, warmup: 1, ema: off}
