@@ -1,5 +1,7 @@
 #include "flow/raft_network.h"
 
+#include <ATen/TensorOperators.h>
+
 #include <regex>
 
 #include <fmt/format.h>
@@ -7,6 +9,8 @@
 #include "oasis/core/error.h"
 
 namespace oasis::flow {
+
+constexpr double kNormEpsilon = 1e-5;
 
 RaftConfig RaftConfig::large() {
   return {.feature = {{64, 64, 96, 128, 256}, RaftNorm::instance},
@@ -47,17 +51,21 @@ RaftConv::RaftConv(nn::ParameterStore& store, const std::string& name, const Sha
   variance_ = store.add(norm_name + ".running_var", {shape.out});
 }
 
-at::Tensor RaftConv::operator()(const at::Tensor& x) const {
-  constexpr double epsilon = 1e-5;
-  const at::Tensor y =
-      at::conv2d(x, weight_, bias_, {stride_, stride_}, {weight_.size(2) / 2, weight_.size(3) / 2});
-  if (norm_ == RaftNorm::none) return y;
-  if (norm_ == RaftNorm::instance) {
-    return at::instance_norm(y, {}, {}, {}, {}, /*use_input_stats=*/true, 0.0, epsilon,
-                             /*cudnn_enabled=*/false);
-  }
-  return at::batch_norm(y, gain_, shift_, mean_, variance_, /*training=*/false, 0.0, epsilon,
-                        /*cudnn_enabled=*/false);
+PreparedConv RaftConv::prepared() const {
+  if (norm_ != RaftNorm::batch) return PreparedConv(weight_, bias_, stride_);
+  const at::Tensor scale = gain_ / (variance_ + kNormEpsilon).sqrt();
+  return PreparedConv(weight_ * scale.view({-1, 1, 1, 1}), (bias_ - mean_) * scale + shift_,
+                      stride_);
+}
+
+at::Tensor RaftConv::operator()(const at::Tensor& x, bool relu) const {
+  if (norm_ != RaftNorm::instance) return prepared()(x, relu);
+  // `at::instance_norm` would copy to channels first, and the next convolution back.
+  at::Tensor y = prepared()(x);
+  y.sub_(y.mean({2, 3}, /*keepdim=*/true));
+  y.mul_((y.square().mean({2, 3}, /*keepdim=*/true) + kNormEpsilon).rsqrt());
+  if (relu) y.relu_();
+  return y;
 }
 
 RaftEncoder::RaftEncoder(nn::ParameterStore& store, const std::string& name,
@@ -90,11 +98,11 @@ RaftEncoder::RaftEncoder(nn::ParameterStore& store, const std::string& name,
 }
 
 at::Tensor RaftEncoder::operator()(const at::Tensor& frames) const {
-  at::Tensor x = at::relu(stem_(frames));
+  at::Tensor x = stem_(frames, /*relu=*/true);
   for (const Block& block : blocks_) {
     at::Tensor y = x;
-    for (const RaftConv& conv : block.branch) y = at::relu(conv(y));
-    x = at::relu((block.shortcut ? (*block.shortcut)(x) : x) + y);
+    for (const RaftConv& conv : block.branch) y = conv(y, /*relu=*/true);
+    x = y.add_(block.shortcut ? (*block.shortcut)(x) : x).relu_();
   }
   return output_(x);
 }
@@ -106,14 +114,14 @@ RaftUpdate::RaftUpdate(nn::ParameterStore& store, const RaftConfig& config) {
   for (std::size_t i = 0; i < config.motion_corr_layers.size(); ++i) {
     const std::int64_t kernel = i == 0 ? 1 : 3;
     const std::int64_t out = config.motion_corr_layers[i];
-    corr_convs_.emplace_back(store, fmt::format("{}convc{}", encoder, i + 1),
-                             RaftConv::Shape{corr, out, {kernel, kernel}});
+    corr_convs.emplace_back(store, fmt::format("{}convc{}", encoder, i + 1),
+                            RaftConv::Shape{corr, out, {kernel, kernel}});
     corr = out;
   }
   const auto [flow1, flow2] = config.motion_flow_layers;
-  flow_convs_.emplace_back(store, encoder + "convf1", RaftConv::Shape{2, flow1, {7, 7}});
-  flow_convs_.emplace_back(store, encoder + "convf2", RaftConv::Shape{flow1, flow2, {3, 3}});
-  merge_ = RaftConv(store, encoder + "conv", {corr + flow2, config.motion_out - 2, {3, 3}});
+  flow_convs.emplace_back(store, encoder + "convf1", RaftConv::Shape{2, flow1, {7, 7}});
+  flow_convs.emplace_back(store, encoder + "convf2", RaftConv::Shape{flow1, flow2, {3, 3}});
+  merge = RaftConv(store, encoder + "conv", {corr + flow2, config.motion_out - 2, {3, 3}});
   const std::int64_t in = config.context.layers[4] + config.motion_out;  // hidden state included
   for (std::size_t i = 0; i < config.gru_kernels.size(); ++i) {
     const std::string number = config.gru_kernels.size() > 1 ? std::to_string(i + 1) : "";
@@ -121,47 +129,21 @@ RaftUpdate::RaftUpdate(nn::ParameterStore& store, const RaftConfig& config) {
       return RaftConv(store, fmt::format("update_block.gru.conv{}{}", gate, number),
                       {in, config.hidden, config.gru_kernels[i]});
     };
-    grus_.push_back({conv("z"), conv("r"), conv("q")});
+    grus.push_back({conv("z"), conv("r"), conv("q")});
   }
   const std::int64_t head = config.flow_head_hidden;
-  flow_head_[0] = RaftConv(store, "update_block.flow_head.conv1", {config.hidden, head, {3, 3}});
-  flow_head_[1] = RaftConv(store, "update_block.flow_head.conv2", {head, 2, {3, 3}});
+  flow_head[0] = RaftConv(store, "update_block.flow_head.conv1", {config.hidden, head, {3, 3}});
+  flow_head[1] = RaftConv(store, "update_block.flow_head.conv2", {head, 2, {3, 3}});
   if (config.mask_hidden == 0) return;
-  mask_head_.emplace_back(store, "update_block.mask.0",
-                          RaftConv::Shape{config.hidden, config.mask_hidden, {3, 3}});
-  mask_head_.emplace_back(store, "update_block.mask.2",
-                          RaftConv::Shape{config.mask_hidden, 9 * 64, {1, 1}});
-}
-
-at::Tensor RaftUpdate::motion(const at::Tensor& correlation, const at::Tensor& flow) const {
-  at::Tensor corr = correlation;
-  for (const RaftConv& conv : corr_convs_) corr = at::relu(conv(corr));
-  at::Tensor moved = flow;
-  for (const RaftConv& conv : flow_convs_) moved = at::relu(conv(moved));
-  return at::cat({at::relu(merge_(at::cat({corr, moved}, 1))), flow}, 1);
-}
-
-at::Tensor RaftUpdate::advance(const at::Tensor& hidden, const at::Tensor& context,
-                               const at::Tensor& correlation, const at::Tensor& flow) const {
-  const at::Tensor x = at::cat({context, motion(correlation, flow)}, 1);
-  at::Tensor state = hidden;
-  for (const Gru& gru : grus_) {
-    const at::Tensor both = at::cat({state, x}, 1);
-    const at::Tensor z = at::sigmoid(gru.z(both));
-    const at::Tensor r = at::sigmoid(gru.r(both));
-    const at::Tensor q = at::tanh(gru.q(at::cat({r * state, x}, 1)));
-    state = (1 - z) * state + z * q;
-  }
-  return state;
-}
-
-at::Tensor RaftUpdate::flow_step(const at::Tensor& hidden) const {
-  return flow_head_[1](at::relu(flow_head_[0](hidden)));
+  mask_head.emplace_back(store, "update_block.mask.0",
+                         RaftConv::Shape{config.hidden, config.mask_hidden, {3, 3}});
+  mask_head.emplace_back(store, "update_block.mask.2",
+                         RaftConv::Shape{config.mask_hidden, 9 * 64, {1, 1}});
 }
 
 std::optional<at::Tensor> RaftUpdate::mask(const at::Tensor& hidden) const {
-  if (mask_head_.empty()) return std::nullopt;
-  return 0.25 * mask_head_[1](at::relu(mask_head_[0](hidden)));
+  if (mask_head.empty()) return std::nullopt;
+  return mask_head[1](mask_head[0](hidden, /*relu=*/true)).mul_(0.25);
 }
 
 checkpoint::StateDict raft_weights(const checkpoint::StateDict& file, bool bottleneck,

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "checkpoint/state_dict.h"
+#include "flow/prepared_conv.h"
 #include "nn/parameter_store.h"
 
 /// RAFT's shape and its layers with weights: princeton-vl/RAFT `core/extractor.py` and
@@ -63,7 +64,12 @@ class RaftConv {
   RaftConv(nn::ParameterStore& store, const std::string& name, const Shape& shape,
            RaftNorm norm = RaftNorm::none, const std::string& norm_name = {});
 
-  at::Tensor operator()(const at::Tensor& x) const;
+  at::Tensor operator()(const at::Tensor& x, bool relu = false) const;
+
+  /// The convolution with the current weights. A batch norm is folded in; an instance norm is not.
+  PreparedConv prepared() const;
+  const at::Tensor& weight() const { return weight_; }
+  const at::Tensor& bias() const { return bias_; }
 
  private:
   at::Tensor weight_, bias_;
@@ -92,34 +98,22 @@ class RaftEncoder {
   RaftConv output_;
 };
 
-/// One step of the recurrence.
-class RaftUpdate {
- public:
+/// The layers of the update block, which `RaftRecurrence` runs.
+struct RaftUpdate {
   RaftUpdate(nn::ParameterStore& store, const RaftConfig& config);
-
-  /// The new hidden state from the old one `[N, hidden, h, w]`, the context `[N, context, h, w]`,
-  /// the looked-up correlations and the flow so far `[N, 2, h, w]`.
-  at::Tensor advance(const at::Tensor& hidden, const at::Tensor& context,
-                     const at::Tensor& correlation, const at::Tensor& flow) const;
-
-  /// What a hidden state adds to the flow: `[N, 2, h, w]`.
-  at::Tensor flow_step(const at::Tensor& hidden) const;
 
   /// Logits of the convex upsampling `[N, 576, h, w]`; nothing without a mask head.
   std::optional<at::Tensor> mask(const at::Tensor& hidden) const;
 
- private:
   struct Gru {
     RaftConv z, r, q;
   };
 
-  at::Tensor motion(const at::Tensor& correlation, const at::Tensor& flow) const;
-
-  std::vector<RaftConv> corr_convs_, flow_convs_;
-  RaftConv merge_;
-  std::vector<Gru> grus_;
-  std::array<RaftConv, 2> flow_head_;
-  std::vector<RaftConv> mask_head_;  ///< none or two
+  std::vector<RaftConv> corr_convs, flow_convs;
+  RaftConv merge;
+  std::vector<Gru> grus;
+  std::array<RaftConv, 2> flow_head;
+  std::vector<RaftConv> mask_head;  ///< none or two
 };
 
 /// A RAFT checkpoint of either naming (princeton-vl/RAFT, with or without `module.`, or

@@ -5,9 +5,11 @@
 #include <torch/types.h>
 #include <torch/utils.h>
 
+#include <csignal>
 #include <memory>
 #include <string_view>
 
+#include "core/interrupt_scope.h"
 #include "oasis/core/error.h"
 
 namespace oasis::flow {
@@ -75,7 +77,7 @@ TEST_F(NarrowRaft, TakesFramesWhoseCoarsestLevelHasOneRow) {
   const at::Tensor clip = at::rand({2, 3, 16, 48}) * 2 - 1;  // levels of 2x6 and 1x3
   const at::Tensor flow = raft->estimate(clip).forward;
   EXPECT_TRUE(flow.isfinite().all().item<bool>());
-  raft->run_options().most_corr_bytes = 1;  // computed in strips
+  raft->run_options().most_corr_bytes = 1;  // computed in patches
   EXPECT_TRUE(at::allclose(raft->estimate(clip).forward, flow, 1e-3, 1e-3));
 }
 
@@ -98,6 +100,47 @@ TEST_F(NarrowRaft, AllClipsOfABatchGoTogether) {
     EXPECT_LT((alone.forward - flows.forward[i]).abs().max().item<double>(), 1e-3);
     EXPECT_LT((alone.backward - flows.backward[i]).abs().max().item<double>(), 1e-3);
   }
+}
+
+/// Sends SIGINT during the first call of the operator `name` in `raft.estimate`. Returns how often
+/// that operator ran, and whether the estimate was interrupted.
+std::pair<int, bool> calls_with_sigint(Raft& raft, std::string_view name) {
+  static std::string_view watched;
+  static int calls;
+  watched = name;
+  calls = 0;
+  const auto handle = at::addThreadLocalCallback(at::RecordFunctionCallback(
+      [](const at::RecordFunction& call) -> std::unique_ptr<at::ObserverContext> {
+        if (call.name() == watched && ++calls == 1) std::raise(SIGINT);
+        return nullptr;
+      }));
+  const auto handler = std::signal(SIGINT, [](int) {});
+  bool interrupted = false;
+  try {
+    const InterruptScope scope;
+    raft.estimate(at::rand({2, 3, 32, 32}));
+  } catch (const Error& error) {
+    interrupted = error.code() == ExitCode::interrupted;
+  }
+  std::signal(SIGINT, handler);
+  at::removeCallback(handle);
+  return {calls, interrupted};
+}
+
+TEST_F(NarrowRaft, AnInterruptEndsItAfterTheCurrentEncoderPassOrIteration) {
+  const auto raft = make();
+  raft->run_options().interruptible = true;
+  raft->run_options().flows_at_once = 1;
+  // An encoder pass has 15 instance norms, and an iteration samples two levels.
+  EXPECT_EQ(calls_with_sigint(*raft, "aten::rsqrt"), std::pair(15, true));
+  EXPECT_EQ(calls_with_sigint(*raft, "aten::grid_sampler_2d"), std::pair(2, true));
+}
+
+TEST_F(NarrowRaft, ByDefaultItFinishesDespiteAnInterrupt) {
+  const auto raft = make();
+  raft->run_options().flows_at_once = 1;
+  EXPECT_EQ(calls_with_sigint(*raft, "aten::rsqrt"), std::pair(30, false));
+  EXPECT_EQ(calls_with_sigint(*raft, "aten::grid_sampler_2d"), std::pair(12, false));
 }
 
 TEST_F(NarrowRaft, SmallFramesAreRefused) {

@@ -26,11 +26,16 @@ enum class PadMode {
 struct RaftOptions {
   /// Refinement iterations. Video super-resolution repositories use 20, the Sintel evaluation 32.
   std::int64_t iterations = 20;
-  PadMode pad = PadMode::sintel;           ///< pads to multiples of 8; the flow is cropped back
-  std::int64_t most_corr_bytes = 1 << 30;  ///< larger correlation volumes are computed in strips
+  PadMode pad = PadMode::sintel;  ///< pads to multiples of 8; the flow is cropped back
+  /// A larger correlation volume is not stored. Each iteration then computes only the correlations
+  /// that it looks up, in time and memory that are linear in the number of pixels.
+  std::int64_t most_corr_bytes = 1 << 30;
   /// The maximum number of flows per batch, counted over all clips and both directions. Batches are
   /// smaller if their correlation volumes would exceed `most_corr_bytes`.
   std::int64_t flows_at_once = 64;
+  /// Whether to throw `oasis::Error` before the next encoder pass or iteration once OASIS's signal
+  /// handlers have received SIGINT or SIGTERM. Leave it off where a training step must finish.
+  bool interruptible = false;
 };
 
 /// RAFT (Teed and Deng, ECCV 2020), large or small, frozen and in float32: princeton-vl/RAFT
@@ -71,7 +76,8 @@ class Raft : public FlowEstimator {
   /// Computes the features of `frames`, `[N, 3, H, W]` in [-1, 1]. H and W must be multiples of 8
   /// and at least `config().least_side()`.
   Features encode(const at::Tensor& frames) const;
-  /// The flow from the frames of `first` to those of `second`, not padded or cropped.
+  /// The flow from the frames of `first` to those of `second`, not padded or cropped. The context
+  /// of `second` is not used.
   Flow flow(const Features& first, const Features& second) const;
 
  private:
