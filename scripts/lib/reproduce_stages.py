@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import itertools
 import json
 import os
@@ -61,12 +60,7 @@ class Stage:
 
     @property
     def result(self) -> Any:
-        """The verdict of a finished stage. That of release 0.7.0 has priority, since stage 2 may have followed it."""
-        with contextlib.suppress(FileNotFoundError, json.JSONDecodeError):
-            old = read_json(self.output / "result.json")
-            if "result" not in old and old["step"] == self.plan["step"]:
-                verdict = (old["comparison"] or {}).get("verdict", "")
-                return old | {"folder": {"best_is_better": "best", "not_better": "start"}.get(verdict, "model")}
+        """The verdict of a finished stage."""
         return self.plan["result"] or {"folder": "model", "comparison": None}
 
     @property

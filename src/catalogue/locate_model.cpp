@@ -12,11 +12,12 @@
 #include "catalogue/install.h"
 #include "catalogue/saved_runs.h"
 #include "core/files/home_path.h"
-#include "core/files/json_file.h"
 #include "model/family.h"
+#include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "trainable/legacy_facts.h"
 #include "trainable/run_origin.h"
+#include "trainable/run_record.h"
 #include "trainable/saved_state.h"
 
 namespace oasis::catalogue {
@@ -136,17 +137,17 @@ std::string suggest_models(const std::string& name) {
 
 fs::path recommended_model(const fs::path& final_model) {
   const auto run = final_model.parent_path();
-  if (!exists(run / "run.json")) return final_model;
+  const train::RunRecord record = train::read_run_record(run);
   try {
-    const nlohmann::json result = read_json(run / "run.json")["result"];
-    if (result.is_null()) return final_model;
-    const auto step = train::origin_of(model_at(final_model).card).step;
-    if (result.at("step").get<std::int64_t>() != step) return final_model;
-    const model::ModelFolder chosen(run / result.at("folder").get<std::string>());
+    if (!record.damage.empty()) throw Error(record.damage);
+    if (!record.result) return final_model;
+    const train::RunResult& result = *record.result;
+    if (result.step != train::origin_of(model_at(final_model).card).step) return final_model;
+    const model::ModelFolder chosen(run / result.folder);
     if (!chosen.card.trained) return final_model;
-    if (chosen.path.filename() != train::kOwnStart) return chosen.path;
+    if (chosen.path.filename() != train::kOwnStart || !result.comparison) return chosen.path;
     // The run's copy has no EMA weights, so an unchanged original is preferred.
-    const auto original = locate_model(result.at("comparison").at("recommended")).path;
+    const auto original = locate_model(result.comparison->recommended).path;
     const bool is_unchanged =
         !original.empty() && train::has_identity(model_at(original), train::identity_of(chosen));
     return is_unchanged ? original : chosen.path;

@@ -10,12 +10,14 @@ TEST_F(SavedRuns, TheRecordedRecommendationHoldsForItsOwnStep) {
   train("--out run --set start=first/model");
   const auto run = folder_ / "run", original = folder_ / "first/model";
   std::filesystem::copy(run / "model", run / "best");
-  const nlohmann::json recorded = read_run_record(run).at("result");
+  const nlohmann::json recorded =
+      nlohmann::json::parse(test::read_file(run / "run.json")).at("result");
   const auto recommended_with = [&](const nlohmann::json& changes) {
     nlohmann::json result = recorded;
-    result["comparison"]["recommended"] = original.string();
+    result["comparison"] = result_json(
+        RunResult{.comparison = StartComparison{.recommended = original}})["comparison"];
     result.merge_patch(changes);
-    update_run_record(run, {{"result", result}});
+    test::write_file(run / "run.json", json_line({{"result", result}}));
     return catalogue::recommended_model(run / "model");
   };
   EXPECT_EQ(catalogue::recommended_model(run / "model"), run / "model");

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <array>
-
 #include "core/files/home_path.h"
 #include "model/family.h"
 #include "model/oasis/model_description.h"
@@ -30,14 +28,12 @@ std::string registered_pattern(const train::TrainConfig& config) {
   return "";
 }
 
-void explain_verdict(const train::TrainConfig& config, train::Verdict verdict,
-                     const nlohmann::json& comparison, const train::RunScores& scores) {
-  const double start = comparison["start"], last = comparison["final"];
+void explain_verdict(const train::TrainConfig& config, const train::StartComparison& comparison,
+                     const train::RunScores& scores) {
   const std::string change =
-      fmt::format("{} went from {:.4f} to {:.4f} ({:+.4f})",
-                  comparison["metric"].get<std::string>(), start, last, last - start);
-  const bool failed = comparison["failed"];
-  switch (verdict) {
+      fmt::format("{} went from {:.4f} to {:.4f} ({:+.4f})", comparison.metric, comparison.start,
+                  comparison.last, comparison.last - comparison.start);
+  switch (comparison.verdict) {
     case train::Verdict::better:
       return log::info("the trained model beats its start model: {}", change);
     case train::Verdict::inconclusive:
@@ -56,7 +52,8 @@ void explain_verdict(const train::TrainConfig& config, train::Verdict verdict,
           "the trained model does not beat its start model: {}. {} train again with more clips or "
           "a lower {}",
           change,
-          failed ? "That model is untrained, so training failed:" : "Keep the start model, or",
+          comparison.failed ? "That model is untrained, so training failed:"
+                            : "Keep the start model, or",
           describe_rates(config.optimizer, "optimizer.lr"));
   }
 }
@@ -85,36 +82,32 @@ train::Advice advice_for(const train::TrainConfig& config, const train::RunScore
 
 }  // namespace
 
-nlohmann::json summarise_result(const train::TrainConfig& config, const train::RunScores& scores,
-                                std::int64_t step) {
+train::RunResult summarise_result(const train::TrainConfig& config, const train::RunScores& scores,
+                                  std::int64_t step) {
   const train::Advice advice = advice_for(config, scores);
   const bool keeps_start = advice.folder.empty();
   const auto recommended =
       keeps_start ? train::stated_start(config) : config.output / advice.folder;
-  nlohmann::json comparison;
+  std::optional<train::StartComparison> comparison;
   if (advice.verdict) {
-    constexpr std::array names = {"better", "inconclusive", "best_is_better", "not_better"};
     const std::string& metric = scores.last->metric;
     const bool is_distance = metric != "psnr" && metric != "ssim";
     const double sign = is_distance ? -1 : 1;
     const auto start = train::own_start_path(config.output);
     const bool is_configured = metric == train::selection_metric(config.best.name(), config.text);
     const std::string name = is_configured ? config.best.name() : metric;
-    comparison = {{"verdict", names.at(static_cast<std::size_t>(*advice.verdict))},
-                  {"metric", "validation/" + name + (is_distance ? "" : "_y")},
-                  {"start", sign * scores.start->merits.at(metric)},
-                  {"final", sign * scores.last->merits.at(metric)},
-                  {"recommended", recommended.string()},
-                  {"failed", keeps_start && !model::model_at(start).card.trained}};
+    comparison = {.verdict = *advice.verdict,
+                  .metric = "validation/" + name + (is_distance ? "" : "_y"),
+                  .start = sign * scores.start->merits.at(metric),
+                  .last = sign * scores.last->merits.at(metric),
+                  .recommended = recommended.string(),
+                  .failed = keeps_start && !model::model_at(start).card.trained};
   }
-  return {{"step", step},
-          {"folder", keeps_start ? train::kOwnStart : advice.folder},
-          {"below_bicubic", advice.below_bicubic},
-          {"comparison", comparison}};
+  return {step, keeps_start ? train::kOwnStart : advice.folder, advice.below_bicubic, comparison};
 }
 
 void give_advice(const train::TrainConfig& config, const train::RunScores& scores,
-                 const nlohmann::json& comparison) {
+                 const train::RunResult& result) {
   const train::Advice advice = advice_for(config, scores);
   if (!advice.obstacle.empty()) {
     log::warn("the result is not compared with its start model: {}", advice.obstacle);
@@ -122,8 +115,8 @@ void give_advice(const train::TrainConfig& config, const train::RunScores& score
   if (config.supplied.model || config.pretrain != train::Pretraining::off) return;
   const std::string recommended =
       as_typed(advice.folder.empty() ? train::stated_start(config) : config.output / advice.folder);
-  if (advice.verdict) {
-    explain_verdict(config, *advice.verdict, comparison, scores);
+  if (result.comparison) {
+    explain_verdict(config, *result.comparison, scores);
   } else if (advice.folder == "best") {
     log::warn("the final model is not the best: use {}, from step {}", recommended,
               scores.best->step);

@@ -1,18 +1,16 @@
 #pragma once
 
-#include <nlohmann/json.hpp>
-
 #include "train/run/advice.h"
 #include "train/train_config.h"
 
 namespace oasis::cli {
 
 /// Returns the `result` of a run that has finished at `step`, for run.json and the JSON reports.
-nlohmann::json summarise_result(const train::TrainConfig& config, const train::RunScores& scores,
-                                std::int64_t step);
+train::RunResult summarise_result(const train::TrainConfig& config, const train::RunScores& scores,
+                                  std::int64_t step);
 
-/// Tells the user which model of a finished run to use. `comparison` is that field of its result.
+/// Tells the user which model of a finished run to use.
 void give_advice(const train::TrainConfig& config, const train::RunScores& scores,
-                 const nlohmann::json& comparison);
+                 const train::RunResult& result);
 
 }  // namespace oasis::cli

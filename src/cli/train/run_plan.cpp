@@ -25,18 +25,22 @@ namespace {
 
 /// Returns run.json, updated from the newest checkpoint unless that is older than `step`. Runs of
 /// earlier releases, and those killed just after a save, have their facts only there.
-nlohmann::json record_at(const train::TrainConfig& config, std::int64_t step) {
-  nlohmann::json record = train::read_run_record(config.output);
-  if (!record["result"].is_object() || record["result"]["step"] != step) record.erase("result");
+train::RunRecord record_at(const train::TrainConfig& config, std::int64_t step) {
+  train::RunRecord record = train::read_run_record(config.output);
+  if (record.result && record.result->step != step) record.result.reset();
+  // The verdict of release 0.7.0 has priority, since the next stage may have followed it.
+  const auto legacy = train::read_legacy_result(config.output);
+  if (legacy && legacy->step == step) record.result = legacy;
   const auto newest = train::CheckpointFolder(config.output).newest_readable();
   if (newest.empty()) return record;
   const train::TrainingState saved = train::read_state(newest);
   if (saved.step < step) return record;
-  record.update({{"config", saved.config}, {"start", saved.origin.identity}});
-  if (record.contains("result") || !saved.validation) return record;
+  record.config = saved.config;
+  record.start = saved.origin.identity;
+  if (record.result || !saved.validation) return record;
   train::RunScores scores{saved.validation->start, train::read_score(config.output / "best")};
   if (const auto& last = saved.validation->latest; last && last->step == step) scores.last = last;
-  train::failure_of([&] { record["result"] = summarise_result(config, scores, step); });
+  train::failure_of([&] { record.result = summarise_result(config, scores, step); });
   return record;
 }
 
@@ -46,10 +50,11 @@ nlohmann::json describe_output(const train::TrainConfig& config) {
   const auto model_step = train::step_of_model(config.output / "model");
   const auto step = std::max(model_step.value_or(0), checkpoints.empty() ? 0 : checkpoints.back());
   const bool finished = model_step == step;
-  nlohmann::json record = record_at(config, step), keys, start_changed;
-  if (step == 0) record["config"] = config.text;
-  if (record["config"].is_string()) keys = train::changed_settings(record["config"], config.text);
-  const auto start = record.value("start", train::ModelIdentity());
+  train::RunRecord record = record_at(config, step);
+  nlohmann::json keys, start_changed;
+  if (step == 0) record.config = config.text;
+  if (record.config) keys = train::changed_settings(*record.config, config.text);
+  const auto start = record.start.value_or(train::ModelIdentity());
   const std::optional<bool> changed = step == 0 ? false : has_start_changed(config, start);
   if (changed) start_changed = *changed;
   return {{"state", finished   ? "finished"
@@ -60,7 +65,7 @@ nlohmann::json describe_output(const train::TrainConfig& config) {
           {"conflict", train::failure_of([&] { require_same_run(config, /*reports=*/false); })},
           {"changed_keys", keys},
           {"start_changed", start_changed},
-          {"result", finished ? record["result"] : nlohmann::json()}};
+          {"result", finished ? train::result_json(record.result) : nlohmann::json()}};
 }
 
 }  // namespace

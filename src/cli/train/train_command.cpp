@@ -282,14 +282,13 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   }
   if (!options.resume.empty()) trainer.resume();
   const train::TrainingResult result = trainer.run();
-  nlohmann::json summary, comparison;
+  std::optional<train::RunResult> summary;
   if (leads && result.signal == 0) {
     summary = summarise_result(config, trainer.scores(), result.step);
-    comparison = summary["comparison"];
-    train::update_run_record(config.output, {{"result", summary}});
+    train::update_run_record(config.output, [&](auto& record) { record.result = summary; });
   }
   if (leads) train::write_report_page(config.output);
-  if (!summary.is_null() && !options.no_advice) give_advice(config, trainer.scores(), comparison);
+  if (summary && !options.no_advice) give_advice(config, trainer.scores(), *summary);
   if (leads && options.json.wanted) {
     const train::StepTimes times = trainer.times();
     const nlohmann::json report = {
@@ -298,8 +297,8 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
         {"loss", result.last_loss},
         {"model", (config.output / "model").string()},
         {"timed", {{"steps", times.steps}, {"seconds", times.seconds}, {"waited", times.waited}}},
-        {"comparison", comparison},
-        {"result", summary}};
+        {"comparison", train::result_json(summary)["comparison"]},
+        {"result", train::result_json(summary)}};
     write_json(train::json_line(report), options.json.file);
   }
   if (result.signal == SIGTERM) return static_cast<int>(ExitCode::terminated);

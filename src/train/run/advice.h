@@ -1,10 +1,10 @@
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 
 #include "trainable/run_facts.h"
+#include "trainable/run_record.h"
 
 namespace oasis::train {
 
@@ -12,8 +12,6 @@ namespace oasis::train {
 struct RunScores {
   std::optional<ModelScore> start = {}, best = {}, last = {};
 };
-
-enum class Verdict : std::uint8_t { better, inconclusive, best_is_better, not_better };
 
 struct Advice {
   std::optional<Verdict> verdict;  ///< none without comparable scores of the start and `model/`

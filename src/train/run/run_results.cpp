@@ -22,8 +22,7 @@ namespace fs = std::filesystem;
 bool has_content(const fs::path& folder) { return fs::exists(folder) && !fs::is_empty(folder); }
 
 ResultSteps read_result_steps(const fs::path& output) {
-  std::optional<std::int64_t> ended;
-  failure_of([&] { ended = read_run_record(output).at("ended_step").get<std::int64_t>(); });
+  const std::optional<std::int64_t> ended = read_run_record(output).ended_step;
   const auto step_of = [&](const fs::path& folder) -> std::int64_t {
     if (!has_content(folder)) return 0;
     return step_of_model(folder).value_or(std::max<std::int64_t>(ended.value_or(0), 1));
@@ -56,37 +55,26 @@ void keep_finished_work(const fs::path& output, std::int64_t step) {
   if (aside.log && fs::exists(log_file)) copy_bytes(log_file, new_name("log.csv"));
   if (aside.best) fs::rename(output / "best", new_name("best"));
   if (aside.model) fs::rename(output / "model", new_name("model"));
-  record_end(output, std::min(results.ended, step));
-  if (aside.model || results.model == 0) update_run_record(output, {{"result", nullptr}});
+  update_run_record(output, [&](RunRecord& record) {
+    record.ended_step = std::min(results.ended, step);
+    if (aside.model || results.model == 0) record.result.reset();
+  });
   if (kept.empty()) return;
   log::warn("{} has results from after step {}, where training begins; they are kept in {}",
             output.string(), step, fmt::join(kept, ", "));
 }
 
-nlohmann::json read_run_record(const std::filesystem::path& output) {
-  nlohmann::json record;
-  failure_of([&] { record = read_json(output / "run.json"); });
-  return record.is_object() ? record : nlohmann::json::object();
-}
-
-void update_run_record(const std::filesystem::path& output, const nlohmann::json& fields) {
-  const nlohmann::json before = read_run_record(output);
-  nlohmann::json record = before;
-  record["format"] = 1;
-  record.update(fields);
-  if (record == before) return;
-  const auto problem = failure_of([&] { write_file(output / "run.json", json_line(record)); });
-  if (!problem.empty()) log::warn("{}", problem);
-}
-
-std::string json_line(const nlohmann::json& json) {
-  return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+void update_run_record(const fs::path& output, const nlohmann::json& fields) {
+  update_run_record(output, [&fields](RunRecord& record) {
+    record.config = fields.at("config").get<std::string>();
+    record.start = fields.at("start").get<ModelIdentity>();
+  });
 }
 
 std::string as_recorded(const std::string& text) { return parse_json(json_line(text), "a text"); }
 
 void record_end(const fs::path& output, std::int64_t step) {
-  update_run_record(output, {{"ended_step", step}});
+  update_run_record(output, [step](RunRecord& record) { record.ended_step = step; });
 }
 
 fs::path unused_name(const fs::path& path, std::int64_t step) {

@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "trainable/run_facts.h"
+#include "trainable/run_record.h"
 
 // The files of a run's results: `model/`, `best/` and run.json. Only rank 0 changes them.
 namespace oasis::train {
@@ -17,16 +18,8 @@ void refuse_finished_model(const std::filesystem::path& output);
 /// Applies `results_to_set_aside` before training continues from `step`.
 void keep_finished_work(const std::filesystem::path& output, std::int64_t step);
 
-/// Returns run.json, or an empty object if it is missing or damaged. Its `config` and `start`
-/// repeat the last checkpoint's settings and start identity, and `result` names the recommended
-/// model.
-nlohmann::json read_run_record(const std::filesystem::path& output);
-
-/// Replaces these fields, and warns if that fails. Only rank 0 may call this.
+/// Records the `config` and `start` of a checkpoint.
 void update_run_record(const std::filesystem::path& output, const nlohmann::json& fields);
-
-/// Returns one line of JSON, in which U+FFFD replaces any bytes that are not UTF-8.
-std::string json_line(const nlohmann::json& json);
 
 /// Returns `text` as it is read back from `json_line`.
 std::string as_recorded(const std::string& text);
