@@ -6,8 +6,10 @@
 
 #include <array>
 #include <charconv>
+#include <condition_variable>
 #include <cstdlib>
 #include <exception>
+#include <mutex>
 #include <thread>
 #include <torch/csrc/distributed/c10d/PrefixStore.hpp>
 #include <torch/csrc/distributed/c10d/TCPStore.hpp>
@@ -45,6 +47,22 @@ c10::intrusive_ptr<c10d::Store> connect(const Placement& placement, bool as_serv
 [[noreturn]] void end_process(int rank, ExitCode code, const std::string& message) {
   log::error("rank {} is exiting: {}", rank, message);
   std::_Exit(static_cast<int>(code));
+}
+
+/// Ends the process unless the returned thread is destroyed within `deadline`. `RankWatch` cannot
+/// notice a hung NCCL operation, since its heartbeats continue over Gloo.
+std::jthread watch_first_collective(int rank, c10::Device device, std::chrono::seconds deadline) {
+  return std::jthread([=](const std::stop_token& finished) {
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any().wait_for(lock, finished, deadline, [] { return false; });
+    if (finished.stop_requested()) return;
+    end_process(rank, ExitCode::failed,
+                fmt::format("the first collective operation on {} did not finish in {} s. "
+                            "Peer-to-peer transfers between GPUs are broken on some hosts: try "
+                            "NCCL_P2P_DISABLE=1, or NCCL_DEBUG=INFO for details",
+                            device.str(), deadline.count()));
+  });
 }
 
 // The names under which a launcher gives rank, number of processes and local rank.
@@ -165,11 +183,15 @@ void RankGroup::rank_0_first(const std::function<void()>& work) {
   if (placement_.rank == 0) comm.barrier();
 }
 
-std::shared_ptr<Comm> RankGroup::collectives(c10::Device device) {
+std::shared_ptr<Comm> RankGroup::collectives(c10::Device device, std::chrono::seconds deadline) {
   if (!group_) return std::make_shared<Comm>();
-  if (device.is_cpu()) return std::make_shared<Comm>(group_);
+  Comm(group_).barrier();  // The ranks' preparations do not count against the deadline.
+  const std::jthread watchdog = watch_first_collective(placement_.rank, device, deadline);
   const auto store = c10::make_intrusive<c10d::PrefixStore>("nccl", store_);
-  return std::make_shared<Comm>(nccl_group(store, placement_.rank, placement_.world, device));
+  auto comm = std::make_shared<Comm>(
+      device.is_cpu() ? group_ : nccl_group(store, placement_.rank, placement_.world, device));
+  comm->all_gather(placement_.rank);  // This returns once its result has reached the host.
+  return comm;
 }
 
 }  // namespace oasis::train

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -52,7 +53,10 @@ class RankGroup {
   void rank_0_first(const std::function<void()>& work);
 
   /// The collective operations: NCCL for CUDA devices, Gloo for the CPU. All ranks call it.
-  std::shared_ptr<Comm> collectives(c10::Device device);
+  /// Ends the process if a first small operation takes longer than `deadline`, counted from when
+  /// all ranks have arrived.
+  std::shared_ptr<Comm> collectives(c10::Device device,
+                                    std::chrono::seconds deadline = std::chrono::minutes(5));
 
  private:
   Placement placement_;
