@@ -15,7 +15,7 @@ namespace oasis::train {
 
 TrainingResult Trainer::Loop::run() try {
   begin();
-  TrainingResult result{state_.step, state_.skipped};
+  TrainingResult result{state_.step, state_.skipped, make_up_validation()};
   for (bool last = state_.step >= config_.steps; !last && result.signal == 0;) {
     const StepResult outcome = take_step();
     const std::int64_t step = state_.step;
@@ -26,13 +26,14 @@ TrainingResult Trainer::Loop::run() try {
     while (last && !checkpointer_.may_save()) {
       checkpointer_.judge(step, training_.has_finite_gradient(step), std::nullopt);
     }
-    if (last || step % config_.validate_every == 0) {
-      validator_.validate(training_, reporter_, step, checkpointer_.may_save());
+    int signal = outcome.signal;
+    if (signal == 0 && (last || validator_.is_due(step))) {
+      signal = validator_.validate(training_, reporter_, step, checkpointer_.may_save());
     }
     result = {.step = step, .skipped = state_.skipped, .last_loss = outcome.row.at("loss")};
-    if (checkpointer_.is_due(step, last || outcome.save_requested || outcome.signal != 0)) {
+    if (checkpointer_.is_due(step, last || outcome.save_requested || signal != 0)) {
       save();
-      result.signal = outcome.signal;
+      result.signal = signal;
     }
   }
   end(/*was_stopped=*/result.signal != 0);
@@ -85,6 +86,16 @@ void Trainer::Loop::begin() {
   }
   training_.start_loader(state_.step);
   if (state_.step == 0) validator_.validate_start(training_, reporter_);
+}
+
+int Trainer::Loop::make_up_validation() {
+  if (state_.step == 0 || !validator_.is_missing(state_.step)) return 0;
+  const int signal = validator_.validate(training_, reporter_, state_.step, /*may_save=*/true);
+  reporter_.flush();
+  if (comm_->rank() == 0) {
+    CheckpointFolder(config_.output).record_validation(state_.step, validator_.record());
+  }
+  return signal;
 }
 
 StepResult Trainer::Loop::take_step() {

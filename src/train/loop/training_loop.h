@@ -28,6 +28,8 @@ class Trainer::Loop {
 
  private:
   void begin();
+  /// Runs a validation that is missing at the resumed step, and returns as `Validator::validate`.
+  int make_up_validation();
   StepResult take_step();
   /// Runs the user's callback, and returns whether it asked to stop on any rank.
   bool callback_stops(const LogRow& row);

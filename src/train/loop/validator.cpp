@@ -2,6 +2,9 @@
 
 #include <ATen/core/grad_mode.h>
 
+#include <algorithm>
+
+#include "core/interrupt.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/loop/write_model.h"
@@ -39,6 +42,14 @@ TrainingState Validator::recorded_in(TrainingState state) const {
   return state;
 }
 
+bool Validator::is_due(std::int64_t step) const {
+  return validation_ && (step >= config_.steps || step % config_.validate_every == 0);
+}
+
+bool Validator::is_missing(std::int64_t step) const {
+  return is_due(step) && comm_.all_gather(scores(step).last ? 0 : 1).front() == 1;
+}
+
 void Validator::score(TrainableModel& model, Reporter& reporter, std::int64_t step) {
   const at::NoGradGuard no_grad;
   const ValidationResult result = validation_(model, step);
@@ -53,22 +64,29 @@ void Validator::validate_start(TrainStep& training, Reporter& reporter) {
   comm_.barrier();
 }
 
-void Validator::validate(TrainStep& training, Reporter& reporter, std::int64_t step,
-                         bool may_save) {
-  if (!validation_) return;
+int Validator::validate(TrainStep& training, Reporter& reporter, std::int64_t step, bool may_save) {
+  if (!validation_) return 0;
   training.optimizer().write_parameters("ema");
   std::exception_ptr unreadable;
+  bool is_complete = true;
   try {
     if (comm_.rank() == 0) score(training.model(), reporter, step);
   } catch (const Error& error) {
-    if (error.code() != ExitCode::unreadable_input) throw;
-    unreadable = std::current_exception();
+    is_complete = false;
+    if (error.code() == ExitCode::unreadable_input) {
+      unreadable = std::current_exception();
+    } else if (pending_signal() == 0) {
+      throw;
+    }
   }
   training.optimizer().write_parameters("master");
   share_data_failure(comm_, unreadable);
-  const bool is_best = comm_.rank() == 0 && may_save && make_way_for(*record_.latest);
-  if (comm_.all_gather(is_best ? 1 : 0).front() == 0) return;
-  write_model(best_, training, config_, comm_, step, record_.latest);
+  const bool is_best =
+      comm_.rank() == 0 && is_complete && may_save && make_way_for(*record_.latest);
+  if (comm_.all_gather(is_best ? 1 : 0).front() == 1) {
+    write_model(best_, training, config_, comm_, step, record_.latest);
+  }
+  return static_cast<int>(std::ranges::max(comm_.all_gather(pending_signal())));
 }
 
 bool Validator::make_way_for(const ModelScore& candidate) const {

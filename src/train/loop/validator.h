@@ -16,7 +16,8 @@ struct ValidationResult {
 };
 
 /// Scores `model`, which has the EMA weights if there are any. Rank 0 calls it, without gradients.
-/// At step 0 it returns the start model's result, or an empty row.
+/// At step 0 it returns the start model's result, or an empty row. At later steps it may give up by
+/// calling `throw_if_interrupted`.
 using Validation = std::function<ValidationResult(TrainableModel& model, std::int64_t step)>;
 
 /// Validates the model and maintains `best/`. All ranks make the same calls, but only rank 0 knows
@@ -30,10 +31,17 @@ class Validator {
   void restore(TrainingState& state);
   /// Returns `state` with the validations so far.
   TrainingState recorded_in(TrainingState state) const;
+  const ValidationRecord& record() const { return record_; }
+
+  bool is_due(std::int64_t step) const;
+  /// Whether a validation is due at `step`, but there is no score for it.
+  bool is_missing(std::int64_t step) const;
 
   /// The start model does not compete for `best/`.
   void validate_start(TrainStep& training, Reporter& reporter);
-  void validate(TrainStep& training, Reporter& reporter, std::int64_t step, bool may_save);
+  /// Returns the signal that has reached any rank meanwhile, or 0. If that cut the validation
+  /// short, nothing is recorded.
+  int validate(TrainStep& training, Reporter& reporter, std::int64_t step, bool may_save);
 
   /// The scores of a run that has finished at `step`.
   RunScores scores(std::int64_t step) const;

@@ -8,6 +8,8 @@
 #include <optional>
 
 #include "checkpoint/weights_file.h"
+#include "core/interrupt.h"
+#include "core/progress.h"
 #include "data/sample_source.h"
 #include "data/video_source.h"
 #include "flow/dis_flow.h"
@@ -142,30 +144,32 @@ class Clips {
         metric_(config.best.metric),
         distance_(make_distance(config.best, device)) {
     for (std::size_t i = 0; i < std::min(kKept, source_.epoch_size()); ++i) {
+      throw_if_interrupted();
       samples_.push_back(make_sample(i));
     }
     fs::create_directories(folder_);
   }
 
-  ValidationResult score(TrainableModel& model, std::int64_t step) const {
+  ValidationResult score(TrainableModel& model, std::int64_t step) {
     at::Tensor sums = at::zeros({2, 4}, at::kDouble);  // of the model and of bicubic
     double distance = 0, count = 0;
+    Progress progress("validating", "clips", clip_count_);
     for (std::size_t i = 0; i < source_.epoch_size(); ++i) {
+      progress.update(static_cast<std::int64_t>(i));
+      throw_if_interrupted();
       const data::TrainingSample sample = i < kKept ? samples_[i] : make_sample(i);
       const at::Tensor lq = sample.lq.unsqueeze(0).to(device_);
       const TrainableModel::Output restored = model.forward(lq);
       const at::Tensor output = restored.video[0].cpu();
-      const at::Tensor bicubic =
-          model::bicubic_upscale(lq, sample.hq.size(-1) / lq.size(-1))[0].cpu();
       const at::Tensor weights = detail_weights(sample.hq);
       count += weights.mean().item<double>();
       sums += at::stack(
-          {scores_of(output, sample.hq, weights), scores_of(bicubic, sample.hq, weights)});
+          {scores_of(output, sample.hq, weights), bicubic_scores(i, sample, weights)});
       if (distance_) distance += distance_of(restored.video[0], sample.hq, weights);
-      if (i >= kKept) continue;
+      if (i >= kDrawn) continue;
       const std::int64_t middle = sample.hq.size(1) / 2;
       cv::Mat row;
-      cv::hconcat(std::vector<cv::Mat>{routing::picture_of(bicubic, middle),
+      cv::hconcat(std::vector<cv::Mat>{routing::picture_of(bicubic_of(sample), middle),
                                        routing::picture_of(output, middle),
                                        routing::picture_of(sample.hq, middle)},
                   row);
@@ -178,6 +182,8 @@ class Clips {
       }
       media::write_png(folder_ / fmt::format("clip{:02}-step{:07}.png", i, step), row);
     }
+    progress.update(clip_count_);
+    progress.finish();
     const at::Tensor means = sums / count;
     distance /= count;
     const auto mean = means.accessor<double, 2>();
@@ -205,16 +211,35 @@ class Clips {
   }
 
  private:
-  /// So many clips stay in memory and get pictures; Vimeo-90K's test set has 7,824.
+  /// So many clips stay in memory; Vimeo-90K's test set has 7,824.
   static constexpr std::size_t kKept = 100;
+  static constexpr std::size_t kDrawn = 16;  ///< the number of clips that get an image
 
-  data::TrainingSample make_sample(std::size_t i) const {
+  at::Tensor bicubic_of(const data::TrainingSample& sample) const {
+    const at::Tensor lq = sample.lq.unsqueeze(0).to(device_);
+    return model::bicubic_upscale(lq, sample.hq.size(-1) / lq.size(-1))[0].cpu();
+  }
+
+  /// Scores a clip again only if its sample has changed, as when another replaces a deleted one.
+  at::Tensor bicubic_scores(std::size_t i, const data::TrainingSample& sample,
+                            const at::Tensor& weights) {
+    at::Tensor scores = bicubic_scores_[static_cast<std::int64_t>(i)];
+    const auto checksum = (sample.hq.sum(at::kDouble) + sample.lq.sum(at::kDouble)).item<double>();
+    if (checksum != checksums_[i]) scores.copy_(scores_of(bicubic_of(sample), sample.hq, weights));
+    checksums_[i] = checksum;
+    return scores;
+  }
+
+  data::TrainingSample make_sample(std::size_t i) const try {
     const std::size_t count = source_.epoch_size();
     const std::uint64_t uid = kFirstUid / count * count + i;
     data::TrainingSample sample = source_.sample(uid);
     if (is_flat(sample)) find_detail(index_.clips[data::clip_of_sample(uid, count, 0)], sample);
     if (sharpen_) sample.hq = data::sharpen(sample.hq, *sharpen_);
     return sample;
+  } catch (const Error& error) {
+    if (error.code() != ExitCode::unreadable_input) throw;
+    throw Error(error.code(), "the clips of data.validation are no longer readable");
   }
 
   static bool is_flat(const data::TrainingSample& sample) {
@@ -256,9 +281,12 @@ class Clips {
   BestMetric metric_;
   Distance distance_;
   std::vector<data::TrainingSample> samples_;
+  std::int64_t clip_count_ = static_cast<std::int64_t>(source_.epoch_size());
+  at::Tensor bicubic_scores_ = at::zeros({clip_count_, 4}, at::kDouble);
+  std::vector<double> checksums_ = std::vector<double>(source_.epoch_size(), NAN);
 };
 
-ValidationResult score_start(const Clips& clips, TrainConfig config, const fs::path& start,
+ValidationResult score_start(Clips& clips, TrainConfig config, const fs::path& start,
                              c10::Device device) {
   config.start = start;
   std::unique_ptr<TrainableModel> model;

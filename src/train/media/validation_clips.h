@@ -7,7 +7,7 @@ namespace oasis::train {
 
 /// Validation on the clips of `data.validation`: the middle of each, with its LQ partner or
 /// degraded with fixed numbers as the training clips are. PSNR of luma over bicubic, and a picture
-/// of each clip and validation in
+/// of each of the first clips and each validation in
 /// `<output>/pictures`: bicubic, output and reference, and where the Wan encoder is loaded below
 /// them the latents of input (by the projector), output and reference (by the encoder). Empty if
 /// the configuration names no clips. Rank 0 alone validates; the others get a function that is

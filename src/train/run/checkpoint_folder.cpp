@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/files/exchange_folders.h"
+#include "core/files/json_file.h"
 #include "core/files/name_beside.h"
 #include "core/files/output_claim.h"
 #include "core/files/write_file.h"
@@ -101,6 +102,17 @@ bool CheckpointFolder::save(const TrainingState& state, const Retention& retenti
   if (leads && saved) prune(retention, state.step);
   comm.barrier();
   return saved;
+}
+
+void CheckpointFolder::record_validation(std::int64_t step, const ValidationRecord& record) const {
+  const std::string problem = failure_of([&] {
+    const fs::path file = path_of(step) / "state.json";
+    auto state = read_json<nlohmann::ordered_json>(file);
+    if (!state.contains("validation")) return;  // Older checkpoints take theirs from log.csv.
+    state["validation"] = record;
+    write_file(file, state.dump(1) + "\n");
+  });
+  if (!problem.empty()) log::warn("{}", problem);
 }
 
 // A folder that is being removed has another name, so that one under the name is complete.

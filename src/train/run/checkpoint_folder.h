@@ -35,6 +35,9 @@ class CheckpointFolder {
   /// Notes that a checkpoint has proved good, if it is still there.
   void prove(std::int64_t step) const;
 
+  /// Replaces the validations that a checkpoint remembers, and warns if that fails.
+  void record_validation(std::int64_t step, const ValidationRecord& record) const;
+
   /// Returns the step of `restart_after_divergence`, and renames later checkpoints to `.diverged`.
   std::int64_t retreat(std::int64_t begun, std::int64_t last_finite) const;
 

@@ -10,6 +10,7 @@
 #include <random>
 #include <set>
 
+#include "core/interrupt.h"
 #include "core/interrupt_scope.h"
 #include "file_faults.h"
 #include "oasis/core/log.h"
@@ -24,7 +25,16 @@ namespace {
 
 namespace fs = std::filesystem;
 
-enum Fate : std::uint8_t { kUndisturbed, kStopped, kKilled, kFullDisk, kDiverges, kFates };
+enum Fate : std::uint8_t {
+  kUndisturbed,
+  kStopped,
+  kKilled,
+  kFullDisk,
+  kDiverges,
+  kStoppedValidating,
+  kLosesClips,
+  kFates
+};
 
 /// The truth about a validated model. Its label is its index in `History::validated_`.
 struct Validated {
@@ -98,12 +108,26 @@ class History {
     config_.best.metric = by_ssim_ ? BestMetric::ssim : BestMetric::psnr;
     fate_ = static_cast<Fate>(draw_between(0, kFates - 1));
     fatal_step_ = draw_between(resumed_at_ + 1, config_.steps);
+    if (resumed_at_ > 0 && fate_ != kDiverges && draw_between(0, 3) == 0) {
+      config_.steps = fatal_step_ = resumed_at_;
+    }
     countdown_ = draw_between(0, 25);
-    step_ = peak_checkpoints_ = peak_models_ = 0;
+    step_ = resumed_at_;
+    cut_short_at_ = 0;
+    scored_.erase(scored_.upper_bound(resumed_at_), scored_.end());
+    label_ = scored_.contains(resumed_at_) ? scored_.at(resumed_at_) : 0;
+    peak_checkpoints_ = peak_models_ = 0;
     is_dead_ = false;
-    constexpr std::array names = {"undisturbed", "stopped", "killed", "full disk", "diverges"};
+    constexpr std::array names = {"undisturbed",
+                                  "stopped",
+                                  "killed",
+                                  "full disk",
+                                  "diverges",
+                                  "stopped while validating",
+                                  "loses its validation clips"};
     note("trains from {} to {}: {} (step {}, file operation {})", resumed_at_, config_.steps,
          names.at(fate_), fatal_step_, countdown_);
+    const std::size_t first_label = validated_.size();
     const DiskNeed announced = disk_need(config_, /*checkpoint=*/3);  // A model then has size 1.
 
     Trainer trainer(config_,
@@ -126,11 +150,19 @@ class History {
     check_nothing_is_lost();
     check_ending(error);
     if (fate_ != kUndisturbed) return;
-    check_advice(trainer.scores());
+    ASSERT_TRUE(scored_.contains(step_)) << "the last step was not validated";
+    ASSERT_TRUE(trainer.scores().last.has_value());
+    if (label_ >= first_label) check_advice(trainer.scores());
     if (is_first) check_disk(announced);
   }
 
   ValidationResult validate(std::int64_t step) {
+    if (step >= fatal_step_ && (fate_ == kStoppedValidating || fate_ == kLosesClips)) {
+      cut_short_at_ = step;
+      if (fate_ == kLosesClips) throw Error(ExitCode::unreadable_input, "no clips");
+      std::raise(SIGINT);
+      throw_if_interrupted();
+    }
     // No difference of these scores is within rounding of a margin.
     const double psnr = 24.005 + 0.93 * static_cast<double>(draw_between(0, 7)) +
                         0.06 * static_cast<double>(draw_between(0, 2));
@@ -138,6 +170,9 @@ class History {
     label_ = validated_.size();
     const Validated& model = validated_.emplace_back(step, clips_, by_ssim_, psnr, ssim);
     if (step == 0) start_ = model;
+    EXPECT_TRUE(step == 0 || !scored_.contains(step) || may_repeat_) << "validated twice: " << step;
+    if (!is_dead_) scored_[step] = label_;
+    may_repeat_ |= step > 0 && step == resumed_at_ && (fate_ == kKilled || fate_ == kFullDisk);
     if (!is_dead_)
       note("  model {} at step {}: PSNR {:.2f}, SSIM {:.4f}", label_, step, psnr, ssim);
     return {model.score(by_ssim_),
@@ -148,7 +183,10 @@ class History {
   }
 
   void after_step(std::int64_t step) {
-    EXPECT_EQ(step, std::max(step_, resumed_at_) + 1) << "a run resumes from its newest checkpoint";
+    EXPECT_EQ(step, step_ + 1) << "a run resumes from its newest checkpoint";
+    if (step_ > 0 && step_ % config_.validate_every == 0 && !is_dead_) {
+      EXPECT_TRUE(scored_.contains(step_)) << "step " << step_ << " was not validated";
+    }
     step_ = step;
     if (fate_ == kStopped && step + 1 == fatal_step_) std::raise(SIGINT);
     if (is_dead_ || (fate_ == kDiverges && step >= fatal_step_)) return;
@@ -210,7 +248,8 @@ class History {
       EXPECT_NE(error.find("has diverged"), std::string::npos) << error;
       EXPECT_TRUE(good_ == 0 || newest() == good_) << "the last good checkpoint is " << good_;
     } else if (fate_ != kFullDisk && !is_dead_) {
-      EXPECT_EQ(error, "");
+      EXPECT_EQ(error, fate_ == kLosesClips && cut_short_at_ > 0 ? "no clips" : "");
+      EXPECT_TRUE(cut_short_at_ == 0 || cut_short_at_ == step_) << "it trained on to " << step_;
       EXPECT_EQ(newest(), step_);
       // The good checkpoint keeps up with a healthy run.
       const std::int64_t lag = 2 * (config_.stop_after_skipped + config_.save_every);
@@ -263,11 +302,14 @@ class History {
   std::map<std::string, std::size_t> labels_;
   std::set<std::pair<std::string, std::size_t>> set_aside_;
   std::int64_t good_ = 0;
+  std::map<std::int64_t, std::size_t> scored_;  ///< the labels of the validated steps
+  bool may_repeat_ = false;  ///< a made-up validation may not have reached its checkpoint
 
   // The current launch.
   Fate fate_ = kUndisturbed;
   std::int64_t resumed_at_ = 0, step_ = 0, fatal_step_ = 0, countdown_ = 0;
   std::int64_t peak_checkpoints_ = 0, peak_models_ = 0;
+  std::int64_t cut_short_at_ = 0;  ///< the step whose validation did not finish
   bool is_dead_ = false;
 };
 

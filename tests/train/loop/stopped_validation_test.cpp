@@ -1,0 +1,59 @@
+// A run that stops during a validation resumes to the results of an uninterrupted one.
+#include <fmt/format.h>
+
+#include "../saved_runs_fixture.h"
+
+namespace oasis::train {
+namespace {
+
+class StoppedValidation : public SavedRuns {
+ protected:
+  void add_clips(int count) const {
+    std::filesystem::create_directory(folder_ / "val");
+    test::make_clip("val/%02d.mkv",
+                    fmt::format("-f lavfi -i testsrc2=size=64x64:rate=2:duration={} -c:v ffv1 -g 1 "
+                                "-f segment -segment_time 1",
+                                count),
+                    folder_);
+  }
+
+  std::string validate(const std::string& options, int status = 0) const {
+    return expect(
+        status,
+        "oasis-train --config config.yaml --threads 1 --resume --out run --set train.steps=2 --set "
+        "data.validation=val --set train.validate_every=1 --set train.validation_frames=1 " +
+            options);
+  }
+
+  void expect_same_results(const std::string& options, const std::vector<int>& stops) const {
+    validate(options);
+    std::filesystem::rename(folder_ / "run", folder_ / "whole");
+    for (const int step : stops) {
+      const auto image = [&](int clip) {
+        return folder_ / fmt::format("run/pictures/clip{:02}-step{:07}.png", clip, step);
+      };
+      const auto hooks = test::FileHooks::interrupt_after(image(0));
+      EXPECT_THAT(validate(options, 130), ::testing::HasSubstr("and saved it"));
+      EXPECT_EQ(newest("run"), step);
+      EXPECT_FALSE(exists(image(2)));
+    }
+    EXPECT_THAT(validate(options), ::testing::HasSubstr("validating: "));
+    expect(
+        0,
+        "for name in model best log.csv run.json; do diff -r run/$name whole/$name || exit; done");
+  }
+};
+
+TEST_F(StoppedValidation, IsMadeUpInTheMiddleAndAtTheEnd) {
+  add_clips(17);
+  expect_same_results("", {1, 2});
+  EXPECT_EQ(expect(0, "ls run/pictures | tail -1"), "clip15-step0000002.png\n");
+}
+
+TEST_F(StoppedValidation, IsMadeUpOnTwoRanks) {
+  add_clips(3);
+  expect_same_results("--processes 2", {2});
+}
+
+}  // namespace
+}  // namespace oasis::train
