@@ -53,6 +53,7 @@ class Stage:
         self.number, self.plan = number, read_json(work / f"plan{number}.json")
         self.output, self.start, self.videos = (self.path(key) for key in ("output", "start", "videos"))
         self.state = self.plan.get("state", "new")  # A report may still find the plans of release 0.7.0.
+        self.changed_keys = {each["key"]: each for each in self.plan.get("changed_keys") or []}
         self.trains: bool = self.state != "finished" or self.plan["steps"] > self.plan["step"]
 
     def path(self, key: str) -> Path:
@@ -82,10 +83,17 @@ class Stage:
             return ""
         return f"stage {self.number} did not beat its untrained start model: see {self.output}/report.html"
 
+    def has_moved(self, key: str) -> bool:
+        """Whether a changed key names data that has kept its place relative to the videos."""
+        videos = self.changed_keys.get("data.train", {})
+        return key.startswith(("data.train", "data.validation")) and len({
+            os.path.relpath(*(Path(each.get(side, ".").strip("\"'")) for each in (self.changed_keys[key], videos)))
+            for side in ("before", "now")}) == 1
+
     def ignored_changes(self) -> list[str]:
         """Lists what would have given other weights. A mere move of the videos or the start model does not count."""
-        changes = [f"{each['key']}: {each['before']} -> {each['now']}" for each in self.plan["changed_keys"] or []
-                   if each["affects_weights"] and each["key"] not in ("start", "data.train")]
+        changes = [f"{key}: {each['before']} -> {each['now']}" for key, each in self.changed_keys.items()
+                   if each["affects_weights"] and key != "start" and not self.has_moved(key)]
         return changes + (["the start model has other weights"] if self.plan["start_changed"] else [])
 
 

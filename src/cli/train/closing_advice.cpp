@@ -8,7 +8,9 @@
 #include "nn/attention/builtin_patterns.h"
 #include "nn/attention/mask/expression_pattern.h"
 #include "oasis/core/log.h"
+#include "train/run/ignored_changes.h"
 #include "train/run/own_start.h"
+#include "train/run/run_results.h"
 #include "trainable/run_origin.h"
 
 namespace oasis::cli {
@@ -76,6 +78,12 @@ void suggest_inference(const train::TrainConfig& config, const train::Advice& ad
   log::info("  oasis-infer in.mp4 out.mp4");
 }
 
+std::string how_to_extend(const train::TrainConfig& config) {
+  std::string text = "pass --resume auto and a higher train.steps";
+  if (config.supplied.model) return text;
+  return fmt::format("{}, or --set start={} and another --out", text, as_typed(config.output));
+}
+
 train::Advice advice_for(const train::TrainConfig& config, const train::RunScores& scores) {
   return advise(scores, config.loss.lpips && config.loss.lpips_weight > 0);
 }
@@ -122,6 +130,19 @@ void give_advice(const train::TrainConfig& config, const train::RunScores& score
               scores.best->step);
   }
   suggest_inference(config, advice, recommended);
+}
+
+std::string how_to_continue(const train::TrainConfig& config) {
+  const bool is_finished = train::step_of_model(config.output / "model") >= config.steps;
+  return is_finished ? "it has finished, so " + how_to_extend(config) : "resume with --resume auto";
+}
+
+void report_nothing_trained(const train::TrainConfig& config, std::int64_t step) {
+  const std::string changes = train::ignored_changes(config, R"((?!(start|train\.steps)$).*)");
+  log::write(changes.empty() ? log::Level::info : log::Level::warn,
+             fmt::format("nothing was trained{}: {} is already at step {}. To train it further, {}",
+                         changes.empty() ? "" : " with the changed settings (" + changes + ")",
+                         (config.output / "model").string(), step, how_to_extend(config)));
 }
 
 }  // namespace oasis::cli

@@ -13,4 +13,11 @@ train::RunResult summarise_result(const train::TrainConfig& config, const train:
 void give_advice(const train::TrainConfig& config, const train::RunScores& scores,
                  const train::RunResult& result);
 
+/// Says how to continue the run in `config.output`, or how to train further if it has finished.
+std::string how_to_continue(const train::TrainConfig& config);
+
+/// Says that the run was resumed at its last `step`. That is a warning if its settings have
+/// changed.
+void report_nothing_trained(const train::TrainConfig& config, std::int64_t step);
+
 }  // namespace oasis::cli

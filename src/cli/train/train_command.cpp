@@ -261,7 +261,7 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   if (leads && !options.dry_run) train::refuse_foreign_folders(config);
   if (leads && !options.dry_run) train::refuse_finished_model(config.output);
   if (options.resume.empty() && !options.dry_run) {
-    train::refuse_to_overwrite(config.output, "resume with --resume auto");
+    train::refuse_to_overwrite(config.output, how_to_continue(config));
   }
   if (options.device.empty() && !options.dry_run) refuse_endless_run(config);
   if (options.dry_run && leads && options.json.prints_text() && config.trains_oasis()) {
@@ -272,7 +272,8 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
             config.output.string());
   if (leads) warn_of_unchanged_muon(options, config);
   train::Trainer trainer =
-      make_trainer(config, ranks, placement, options.device, options.dry_run, extensions);
+      make_trainer(config, ranks, placement, options.device, options.dry_run, extensions,
+                   /*advises=*/!options.no_advice);
   // Close the start checkpoint, so that deleting it during the run frees its disk space.
   catalogue::pin_run_models();
   if (options.dry_run) {
@@ -303,6 +304,10 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   }
   if (result.signal == SIGTERM) return static_cast<int>(ExitCode::terminated);
   if (result.signal == SIGINT) return static_cast<int>(ExitCode::interrupted);
+  if (leads && !trainer.times().has_trained) {
+    report_nothing_trained(config, result.step);
+    return 0;
+  }
   log::info("done: {} steps, {} skipped; the model is in {}", result.step, result.skipped,
             (config.output / "model").string());
   return 0;

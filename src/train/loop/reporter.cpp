@@ -33,6 +33,7 @@ void Reporter::add_step(std::int64_t step, const StepResult& result) {
   if (untimed_-- <= 0) {
     times_ = {times_.steps + 1, times_.seconds + result.seconds, times_.waited + result.waited};
   }
+  times_.has_trained = true;
   LogRow row = result.row;
   if (!result.gain_db) row.erase("gain_db");
   log_->add(step, row);

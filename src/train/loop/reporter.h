@@ -13,6 +13,7 @@ namespace oasis::train {
 struct StepTimes {
   std::int64_t steps = 0;
   double seconds = 0, waited = 0;
+  bool has_trained = false;  ///< whether this process took any step, timed or not
 };
 
 /// Writes the log, the progress line and the warnings about a run's course.

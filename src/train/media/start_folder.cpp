@@ -31,6 +31,7 @@
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
 #include "train/precision.h"
+#include "train/run/ignored_changes.h"
 #include "train/run/own_start.h"
 #include "train/run/resume_check.h"
 #include "train/run/run_results.h"
@@ -99,15 +100,16 @@ void prepare_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
 /// original too, for other runs, unless that is a bundled model or a checkpoint, or the run
 /// replaces the encoder.
 void prepare_start(TrainConfig config, const std::shared_ptr<const data::SampleSource>& source,
-                   c10::Device device) {
+                   c10::Device device, const Warn& warn) {
   const bool is_new = CheckpointFolder(config.output).steps().empty();
   const bool only_in_copy = config.replaces_encoder || is_bundled_model(config.start);
   if (is_new && !only_in_copy && !catalogue::model_at(config.start).checkpoint) {
     if (config.projector_init.ridge && !describe_start(config, config).encodes_lq &&
         model::read_metadata(config.start, "projector.safetensors")["origin"] == "ridge") {
-      log::info("{}: reusing the projector of an earlier fit. To fit it to this run's data, run "
-                "this oasis-train command with --ridge {} on one device, then train from scratch",
-                config.start.string(), config.projector_init.samples);
+      warn(fmt::format(
+          "{}: reusing the projector of an earlier fit. To fit it to this run's data, run this "
+          "oasis-train command with --ridge {} on one device, then train from scratch",
+          config.start.string(), config.projector_init.samples));
     }
     prepare_projector(config, source, device, is_new);
   }
@@ -197,7 +199,8 @@ nn::HeadMap route_samples(const TrainConfig& config, const routing::RouteOptions
 /// (packed samples or photos, if there are no videos). Its files are kept in `<output>/routing`,
 /// map and picture also in the output folder, where a resumed run finds them again.
 std::string prepare_head_map(const TrainConfig& config,
-                             std::shared_ptr<const data::SampleSource> source, c10::Device device) {
+                             std::shared_ptr<const data::SampleSource> source, c10::Device device,
+                             const Warn& warn) {
   const model::ModelDescription about = describe_start(config);
   const std::filesystem::path file = resolve_head_map(config, about, config.output);
   if (config.head_map != "start" || is_named_head_map(file)) return file;
@@ -205,6 +208,13 @@ std::string prepare_head_map(const TrainConfig& config,
   if (config.rho) options.rho = {*config.rho};
   if (std::filesystem::exists(file) &&
       nn::read_head_map(file, about.dit.layers, about.dit.num_heads).rho == options.rho.front()) {
+    const std::string changes =
+        ignored_changes(config, R"(routing_samples|data\.(train.*|frames|width|height))");
+    if (!changes.empty()) {
+      warn(fmt::format("{} is kept, although the heads were routed with other settings ({}). To "
+                       "route them again, train from scratch in an empty output folder",
+                       file.string(), changes));
+    }
     return file.string();
   }
   for (const std::string& entry : nn::defined_patterns(about.head_map.value_or(nn::HeadMap()))) {
@@ -220,6 +230,7 @@ std::string prepare_head_map(const TrainConfig& config,
   const auto videos = index_with_videos(config);
   const nn::HeadMap map = videos ? route_training_videos(config, *videos, options)
                                  : route_samples(config, options, std::move(source), device);
+  update_run_record(config.output, [&config](RunRecord& record) { record.config = config.text; });
   for (const char* name : {"head_map.png", "head_map.yaml"}) {
     copy_bytes(options.out / name, config.output / name);
   }
@@ -262,7 +273,8 @@ std::shared_ptr<const data::SampleSource> source_of(const TrainConfig& config,
 }
 
 Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placement& placement,
-                     const std::string& device_name, bool dry_run, const Extensions& extensions) {
+                     const std::string& device_name, bool dry_run, const Extensions& extensions,
+                     bool advises) {
   if (!config.teacher.empty() && data::packed_shards(config.data.train).empty()) {
     throw Error(ExitCode::usage,
                 "training with a teacher requires packed samples: run oasis-data pack FOLDER with "
@@ -273,7 +285,8 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   // The index is made once, and before a device is touched.
   std::shared_ptr<const data::SampleSource> source;
   TrainConfig prepared = config;
-  Warn warn = [](const std::string&) {};
+  const Warn ignore = [](const std::string&) {};
+  Warn warn = ignore;
   if (placement.rank == 0) warn = dry_run ? log_warning : keep_warnings(config.output);
   ranks.rank_0_first([&] {
     resume_layout(prepared);
@@ -300,12 +313,12 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   if (!dry_run) {
     ranks.rank_0_first([&] {
       if (!config.start.empty()) {
-        if (placement.rank == 0) prepare_start(prepared, source, device);
+        if (placement.rank == 0) prepare_start(prepared, source, device, advises ? warn : ignore);
         prepared.start = own_start_path(config.output, config.start);
       }
       if (config.trains_oasis()) {
         warn_of_random_projector(prepared, warn);
-        prepared.head_map = prepare_head_map(prepared, source, device);
+        prepared.head_map = prepare_head_map(prepared, source, device, warn);
       }
       // This can take longer than NCCL waits for a connection, so the other ranks must wait here.
       validation = make_validation(prepared, device, placement.rank, warn,

@@ -34,7 +34,9 @@ std::shared_ptr<const data::SampleSource> source_of(const TrainConfig& config,
 /// The trainer of a configuration with all that a run needs: training set, its own start model,
 /// projector, head map and validation. A call of all ranks; the first makes what is missing, in a
 /// dry run nobody. `device`: as for `parse_device`; of "cuda" each rank gets the GPU of its number.
+/// Without `advises`, a reused projector gives no warning.
 Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placement& placement,
-                     const std::string& device, bool dry_run, const Extensions& extensions = {});
+                     const std::string& device, bool dry_run, const Extensions& extensions = {},
+                     bool advises = true);
 
 }  // namespace oasis::train

@@ -130,9 +130,10 @@ bool has_other_heads(const TrainConfig& config, const std::string& saved) {
 }  // namespace
 
 nlohmann::json changed_settings(const std::string& before, const std::string& now) {
-  // These keys change the weights of model/ by no more than rounding.
+  // These keys change the weights of model/ by no more than rounding. The validation clips are
+  // not among them, since they are left out of training.
   const std::regex neutral(
-      R"(output|data\.(threads|ahead|validation.*)|train\.(validat.*|best_metric|save_every|)"
+      R"(output|data\.(threads|ahead)|train\.(validat.*|best_metric|save_every|)"
       R"(keep_last|recompute|offload|stop_after_skipped|rank_timeout_seconds))");
   auto changes = nlohmann::json::array();
   for (const auto& [key, earlier, value] : differences(stated_keys(before), stated_keys(now))) {

@@ -1,0 +1,45 @@
+#include <nlohmann/json.hpp>
+
+#include "../saved_runs_fixture.h"
+#include "train/run/resume_check.h"
+
+namespace oasis::train {
+namespace {
+
+using ::testing::AllOf;
+using ::testing::ContainsRegex;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class IgnoredChanges : public SavedRuns {};
+
+TEST_F(IgnoredChanges, AFinishedRunSaysThatNothingWasTrained) {
+  EXPECT_THAT(train("--out run"), HasSubstr("done: 2 steps"));
+  const auto note = AllOf(HasSubstr("nothing was trained"), Not(HasSubstr("warning: nothing")));
+  EXPECT_THAT(train("--out run --set data.threads=2"), note);
+  expect(0, "cp -r samples other");
+  EXPECT_THAT(train("--out run --set data.train=other"),
+              ContainsRegex("warning: nothing was trained.*-> other.*train.steps.*start=run"));
+  std::filesystem::remove_all(folder_ / "samples");
+  EXPECT_THAT(train("--out run --set data.train=other"), note);
+}
+
+TEST_F(IgnoredChanges, AHeadMapFromOtherSettingsGivesAWarning) {
+  train("--out first");
+  const std::string routed =
+      "--out run --set start=first/model --set head_map=start --set rho=0.5 --set routing_samples=";
+  train(routed + "1");
+  EXPECT_THAT(train(routed + "1 --set optimizer.lr=0.001"), Not(HasSubstr("were routed")));
+  const auto warning = ContainsRegex("warning: run/head_map.yaml is kept.*routing_samples: 1 -> 2");
+  EXPECT_THAT(train(routed + "2"), warning);
+  expect(0, "rm -r run/checkpoints run/model");
+  EXPECT_THAT(train(routed + "2"), warning);
+}
+
+TEST(ChangedSettings, TheValidationClipsAffectTheWeights) {
+  const auto changes = changed_settings("data: {validation: a}", "data: {validation: b}");
+  EXPECT_EQ(changes.at(0).at("affects_weights"), true);
+}
+
+}  // namespace
+}  // namespace oasis::train
