@@ -11,7 +11,8 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from reproduce_stages import VIDEO_LIST, Stage, how_to_restart, list_videos, read_json, read_text, refusal, stages
+from reproduce_data import VIDEO_LIST, changed_files, list_videos, read_json, read_text
+from reproduce_stages import Stage, how_to_continue, how_to_restart, refusal, stages
 
 DOUBTFUL_FREE_BYTES = 50e12
 
@@ -34,18 +35,34 @@ def digest(*values: object) -> str:
 
 
 def start_of(work: Path, number: str) -> str:
-    """Until stage 1 has a result, stage 2 is planned on the base model, which has the same architecture."""
     first = Stage(work, "1")
-    return str(first.start) if number == "1" or first.trains else first.recommended
+    return str(first.start) if number == "1" else first.handed_on
 
 
-def judge(work: Path) -> str:
+def has_changed_files(work: Path, number: str) -> str:
+    stage = Stage(work, number)
+    return "yes" if changed_files(stage.output, stage.videos) else "no"
+
+
+def check_settings(work: Path, *texts: str) -> str:
+    """Takes both stages' keys without and then with the user's settings, and the settings that reach both stages."""
+    first, second, first_now, second_now, shared = (
+        dict(re.findall(r"^([\w.]+)=(.*)", text.replace("optimizer.rate=", "optimizer.lr="), re.MULTILINE)) for text in texts)
+    for key, value in first_now.items():
+        is_set = key not in ("start", "output") and any(f"{key}.".startswith(f"{name}.") for name in shared)
+        if is_set and value == second_now.get(key) and first.get(key) != second.get(key):
+            tell(work, "warning", f"{key}={value} replaces {first.get(key, 'the default')} in stage 1 and {second.get(key, 'the default')} "
+                                  f"in stage 2. To change only one, set stage1.{key} or stage2.{key}.")
+    return ""
+
+
+def judge(work: Path, *commands: str) -> str:
     """Refuses, or says what will happen to each stage."""
     first, second = stages(work)
     if first.output == second.output:
         tell(work, "error", "both stages would write to one folder: omit --set output, and change the working directory")
     if reason := refusal(first, second):
-        tell(work, "error", f"{reason}.\n{how_to_restart(first, second)}")
+        tell(work, "error", f"{reason}.\n{how_to_continue(first, second, commands)}{how_to_restart(first, second)}")
     lines, ignored = [], ""
     for stage in (first, second):
         step, steps = stage.plan["step"], stage.plan["steps"]
@@ -80,7 +97,9 @@ def rehearsal_key(work: Path, *settings_and_gpus: str) -> str:
     first = Stage(work, "1")
     weights = re.findall(r"(?:dit|decoder|vae_encoder|empty_prompt)\.safetensors: .*", text_if_any(first.start / "model.yaml"))
     variables = [os.environ.get(name) for name in ("CUDA_VISIBLE_DEVICES", "OASIS_CUSTOM_KERNELS")]
-    key = digest(settings_and_gpus, list_videos(first.videos), sorted(weights), variables, len(os.sched_getaffinity(0)))
+    # `judge` has found that the data is still that of the stage's list.
+    videos = json.loads(text_if_any(first.output / VIDEO_LIST) or "{}") or list_videos(first.videos)
+    key = digest(settings_and_gpus, videos, sorted(weights), variables, len(os.sched_getaffinity(0)))
     (work / "rehearsal.key").write_text(key + "\n")
     return key
 
@@ -147,7 +166,7 @@ if __name__ == "__main__":
     questions: dict[str, Callable[..., object]] = {
         "start-of": start_of, "judge": judge, "disk": disk, "rehearsal-key": rehearsal_key, "rehearsal-steps": rehearsal_steps,
         "start-check-failed": start_check_failed, "hours": hours, "claim": claim, "hand-on": hand_on,
-        "final-model-key": final_model_key,
+        "final-model-key": final_model_key, "has-changed-files": has_changed_files, "check-settings": check_settings,
         "has-begun": lambda work: "yes" if any(stage.state != "new" for stage in stages(work)) else "no",
         "trains": lambda work, number: "yes" if Stage(work, number).trains else "no"}
     print(questions[sys.argv[2]](Path(sys.argv[1]), *sys.argv[3:]))

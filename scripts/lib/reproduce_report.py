@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 import platform
@@ -13,8 +14,9 @@ from collections import Counter
 from datetime import timedelta
 from pathlib import Path
 
+from reproduce_data import read_json, read_text
 from reproduce_facts import final_model_key, hours
-from reproduce_stages import Stage, read_json, read_text, stages
+from reproduce_stages import Stage, stages
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -96,9 +98,19 @@ def scores(work: Path) -> str:
     return "\n\n".join(parts)
 
 
+def messages(work: Path) -> list[str]:
+    """Lists this call's warnings and errors, and then what the stages warned of in earlier calls."""
+    lines = {line: line for line in read_text(work / "messages.txt").splitlines()}
+    for number in "12":
+        with contextlib.suppress(FileNotFoundError, json.JSONDecodeError):
+            for line in re.findall("^warning: .*", read_text(Stage(work, number).output / "reproduce.log"), re.MULTILINE):
+                lines.setdefault(line, f"Earlier in stage {number}, {line}")
+    return list(lines.values())
+
+
 def main(work: Path, status: int) -> None:
     parts = [f"# {work.name}", f"**Stopped with exit code {status}.**" if status else "Ended with exit code 0."]
-    parts += dict.fromkeys(read_text(work / "messages.txt").splitlines())
+    parts += messages(work)
     if status and (work / "failure.txt").exists():
         parts += ["The failed command's output ended with:", f"```text\n{read_text(work / 'failure.txt').strip()}\n```"]
     parts.append(f"The output of all commands is in {work / 'log.txt'}.")

@@ -3,47 +3,14 @@
 from __future__ import annotations
 
 import itertools
-import json
 import os
 import shlex
 from pathlib import Path
 from typing import Any
-from urllib.parse import unquote
 
-VIDEO_LIST = "reproduce.videos.json"
+from reproduce_data import changed_data, read_json
 
-
-def read_text(path: Path) -> str:
-    return path.read_text(encoding="utf-8", errors="surrogateescape")
-
-
-def read_json(path: Path) -> Any:
-    return json.loads(read_text(path))
-
-
-def list_videos(videos: Path) -> dict[str, int]:
-    """Maps relative paths to sizes, which stay the same when a dataset is copied to another machine."""
-    sizes = {".": videos.stat().st_size} if videos.is_file() else {}
-    for folder, folders, names in os.walk(videos, followlinks=True):
-        folders[:] = [name for name in folders if not name.startswith(".")]
-        files = (Path(folder, name) for name in names if not name.startswith("."))
-        sizes |= {str(file.relative_to(videos)): file.stat().st_size for file in files if file.exists()}
-    return sizes
-
-
-def has_other_videos(output: Path, videos: Path) -> bool:
-    if (output / VIDEO_LIST).exists():
-        return bool(read_json(output / VIDEO_LIST) != list_videos(videos))
-    if not (output / "start").exists():
-        return False
-    # oasis-train began this run by itself. Without an index, it trained on packed samples.
-    if not (output / "index.json").exists():
-        return True
-    names = [clip["path"] for clip in read_json(output / "index.json")["clips"]]
-    # The index escapes a name that is not UTF-8.
-    clips = [Path(name if os.path.exists(name) else unquote(name, errors="surrogateescape")).resolve() for name in names]
-    files = {(videos / name).resolve() for name in list_videos(videos)}
-    return not set(clips) <= files | {file.parent for file in files}
+NAMED_CHANGES = 5
 
 
 class Stage:
@@ -69,10 +36,16 @@ class Stage:
         result = self.result
         return str(result["comparison"]["recommended"] if result["folder"] == "start" else self.output / result["folder"])
 
+    @property
+    def handed_on(self) -> str:
+        """Until stage 1 has a result, stage 2 is planned on the base model, which has the same architecture."""
+        return str(self.start) if self.trains else self.recommended
+
     def obstacle(self) -> str:
         """Returns why this stage cannot be used, whatever the other one holds, or an empty string."""
-        if has_other_videos(self.output, self.videos):
-            return f"{self.output} was begun with other videos than {self.videos} has now, and continues only with those"
+        if changes := changed_data(self.output, self.videos, self.plan.get("data")):
+            more = [f"and {len(changes) - NAMED_CHANGES} more"] if len(changes) > NAMED_CHANGES else []
+            return f"{self.output} was begun with other videos than {self.videos} has now: {', '.join(changes[:NAMED_CHANGES] + more)}"
         if self.state == "finished" and self.trains and not self.plan["checkpoints"]:
             return (f"{self.output} finished at step {self.plan['step']}, and has no checkpoint from which to train to "
                     f"step {self.plan['steps']}")
@@ -105,6 +78,23 @@ def move_command(*moved: Stage) -> str:
     places = (moved[0].output.with_name(f"earlier-{number}") for number in itertools.count(1))
     place = shlex.quote(str(next(each for each in places if not os.path.lexists(each))))
     return f"mkdir {place} && mv {shlex.join(str(stage.output) for stage in moved if stage.output.exists())} {place}"
+
+
+def how_to_continue(first: Stage, second: Stage, commands: tuple[str, ...]) -> str:
+    """Says how to use the most advanced stored work, if there is any. `commands` are those that train each stage."""
+    stage = second if second.state != "new" else first
+    # The plan of stage 2 may have another start model than its checkpoints, and then conflicts with them for that reason.
+    start = stage.changed_keys.get("start", {}).get("before")
+    if stage.trains and stage.plan["checkpoints"] and (start or not stage.plan["conflict"]):
+        start = start or (first.handed_on if stage is second else "")
+    elif stage.state != "finished" or (stage.result["comparison"] or {}).get("failed"):
+        return ""
+    elif stage is second:
+        return f"Stage 2 is finished. To use it, run:\n    oasis-infer in.mp4 out.mp4 --model {shlex.quote(second.recommended)}\n"
+    else:
+        stage, start = second, first.recommended
+    options = shlex.join(["--set", f"start={start}", "--resume"] if start else ["--resume"])
+    return f"To keep all trained steps and continue with stage {stage.number}, run:\n    {commands[stage is second]} {options}\n"
 
 
 def how_to_restart(first: Stage, second: Stage) -> str:

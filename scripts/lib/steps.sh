@@ -44,11 +44,12 @@ warn() { say "warning: $*" >&2; echo "warning: $*" >> "$steps_folder/messages.tx
 fail() { echo "error: $*" >> "$steps_folder/messages.txt"; die "$@"; }
 last_output() { cat "$steps_folder/last.txt"; }
 
-# run_logged COMMAND...: runs it in the background, so that the traps can act, and copies its output to the logs.
+# run_logged COMMAND...: runs it in the background, so that the traps can act, and copies its output to the logs,
+# which include $stage_log if that is set.
 run_logged() {
   local pipe logger status seen=-1
   : > "$steps_folder/last.txt"
-  exec {pipe}> >(trap '' INT TERM HUP; exec tee -a -p "$steps_folder"/{log,last}.txt)
+  exec {pipe}> >(trap '' INT TERM HUP; exec tee -a -p "$steps_folder"/{log,last}.txt ${stage_log:+"$stage_log"})
   logger=$!
   (trap - INT QUIT; exec "$@") <&0 1>&"$pipe" 2>&1 {pipe}>&- &
   steps_child=$!

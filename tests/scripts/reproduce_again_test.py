@@ -47,6 +47,7 @@ class LaterCalls(ScriptTest):
         self.write_program("oasis-infer", "")
         self.write_program("oasis-eval", SCORER)
         self.first, self.second = (self.folder / f"runs/mini-stage{stage}" for stage in "12")
+        (self.folder / "my videos/broken.mp4").write_text("This is no video.")
         if not LaterCalls.finished:
             self.call()
             LaterCalls.finished = self.enterClassContext(tempfile.TemporaryDirectory())
@@ -64,7 +65,7 @@ class LaterCalls(ScriptTest):
             self.assertEqual(self.dit_of(self.second / "start"), self.dit_of(self.first / "model"))
             self.assertIn(self.dit_of(self.second / "model"), self.report())
         if self.status == 1:
-            self.assertNotRegex(said, "--resume|--no-advice")
+            self.assertNotRegex(said, r"\$ .*(--resume|--no-advice)")
         return said
 
     def dit_of(self, model: Path) -> str:
@@ -106,7 +107,21 @@ class LaterCalls(ScriptTest):
         shutil.rmtree(self.second)
         self.kill_in(2, step=1)
         self.call(status=-signal.SIGKILL)
-        self.assertRegex(self.call("--set=optimizer.lr=0.002"), r"changed since step \d: optimizer.rate: 3.0e-4 -> 0.002")
+        (self.folder / "my videos/README.txt").write_text("This is no clip.")
+        (self.folder / "my videos/broken.mp4").rename(self.folder / "my videos/also broken.mp4")
+        said = self.call("--set=stage2.optimizer.lr=0.002")
+        self.assertRegex(said, r"changed since step \d: optimizer.rate: 3.0e-4 -> 0.002")
+        self.assertNotIn("have no effect", said)
+        self.assertIn("Earlier in stage 1, warning: skipped: my videos/broken.mp4", self.report())
+
+    def test_a_refusal_names_the_clips_and_first_prints_a_command_that_continues(self) -> None:
+        shutil.rmtree(self.first)
+        for number in range(7):
+            shutil.copy(self.folder / "my videos/cat.mp4", self.folder / f"my videos/{number}.mp4")
+        said = self.call(steps=3, status=1)
+        self.assertIn("my videos/4.mp4 was added, and 2 more", said)
+        self.shell(re.findall(r"run:\n +(.*)", said)[0] + " 2> said.txt")
+        self.assertRegex((self.folder / "said.txt").read_text(), "(?s)resuming from step 2 of 3.*done: 3 steps")
 
     def test_seeded_sequences_of_calls_and_kills(self) -> None:
         for seed in range(3):

@@ -67,8 +67,10 @@ class Reproduce(ScriptTest):
         self.assertIn("resuming from step", said)
         self.assertNotRegex(said, "rehearsal|stage1.yaml.*--resume|bicubic.mkv")
         for text in ("| runs/mini-stage2/model |", "| bicubic | 2", "R² of the fit: 0.9", "10 global (42%)", "interrupted",
-                     "out.mp4 --model runs/mini-stage2/model", "nothing is validated", "- Base model"):
+                     "out.mp4 --model runs/mini-stage2/model", "nothing is validated", "- Base model",
+                     "train.steps=13 replaces 400 in stage 1 and 100 in stage 2"):
             self.assertIn(text, self.report())
+        self.assertNotIn("data.width=64 replaces", said)
 
         for stage, start in (("1", "wan-mini"), ("2", "1/model")):
             subprocess.run([PROGRAMS / "oasis-train", "--quiet", "--config", f"mini-stage{stage}.yaml", *SHORT, "--out", stage,

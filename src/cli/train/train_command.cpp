@@ -35,6 +35,7 @@
 #include "train/media/start_check.h"
 #include "train/media/start_folder.h"
 #include "train/media/training_samples.h"
+#include "train/media/used_data.h"
 #include "train/memory_plan.h"
 #include "train/run/missing_files.h"
 #include "train/run/output_lock.h"
@@ -73,6 +74,7 @@ struct TrainOptions {
   std::string resume;                  ///< "auto", or empty without `--resume`
   bool dry_run = false;
   bool plan = false;
+  bool list_data = false;
   bool check_start = false;
   bool no_advice = false;
   bool download_weights = false;
@@ -123,6 +125,9 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
       "--plan", options.plan,
       "Check that the weights exist and that the run fits in memory, print the RAM and disk "
       "that it needs, and exit; read no clip");
+  app.add_flag("--list-data", options.list_data,
+               "Index the clips too, and list the files that the run would use in --json")
+      ->needs(plan);
   auto* check_start = app.add_flag("--check-start", options.check_start,
                                    "Test the base model's VAE and DiT on a few training crops, "
                                    "warn if they seem wrong, and exit");
@@ -378,7 +383,8 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
                                makes_data ? train::ConfigUse::data : train::ConfigUse::training,
                                train::supplied_by(extensions));
   if (options->plan) {
-    const auto plan = plan_run(config, parse_device(options->device), options->processes);
+    auto plan = plan_run(config, parse_device(options->device), options->processes);
+    if (options->list_data) plan["data"] = train::describe_used_data(config);
     if (options->json.wanted) write_json(train::json_line(plan), options->json.file);
     return 0;
   }

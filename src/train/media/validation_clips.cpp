@@ -78,23 +78,8 @@ Distance make_distance(const BestConfig& best, c10::Device device) {
              : loaded(std::make_shared<losses::Lpips>(best.lpips, device));
 }
 
-/// Photos count only in a set without videos.
 data::ClipIndex index_validation_set(const TrainConfig& config, const Warn& warn) {
-  data::IndexOptions indexing;
-  indexing.least_width = static_cast<int>(config.data.width);
-  indexing.least_height = static_cast<int>(config.data.height);
-  indexing.stills = false;
-  indexing.each_once = indexing.shared = true;
-  indexing.threads = static_cast<int>(config.data.threads);
-  indexing.dataset = config.dataset(config.data.validation_options);
-  const auto indexed = [&] {
-    return data::index_clips(config.data.validation, indexing, config.output / "validation.json");
-  };
-  data::ClipIndex index = indexed();
-  if (index.clips.empty() && index.skipped_photos > 0) {
-    indexing.stills = true;
-    index = indexed();
-  }
+  data::ClipIndex index = index_validation_clips(config);
   report_warnings(index, warn, "data.validation");
   data::require_matching_pairs(index);
   constexpr std::size_t shown = 10;
@@ -301,6 +286,25 @@ ValidationResult score_start(Clips& clips, TrainConfig config, const fs::path& s
 }
 
 }  // namespace
+
+data::ClipIndex index_validation_clips(const TrainConfig& config) {
+  data::IndexOptions indexing;
+  indexing.least_width = static_cast<int>(config.data.width);
+  indexing.least_height = static_cast<int>(config.data.height);
+  indexing.stills = false;
+  indexing.each_once = indexing.shared = true;
+  indexing.threads = static_cast<int>(config.data.threads);
+  indexing.dataset = config.dataset(config.data.validation_options);
+  const auto indexed = [&] {
+    return data::index_clips(config.data.validation, indexing, config.output / "validation.json");
+  };
+  data::ClipIndex index = indexed();
+  if (index.clips.empty() && index.skipped_photos > 0) {
+    indexing.stills = true;
+    index = indexed();
+  }
+  return index;
+}
 
 Validation make_validation(const TrainConfig& config, c10::Device device, int rank,
                            const Warn& warn, const fs::path& start) {

@@ -1,9 +1,13 @@
 #pragma once
 
+#include "data/clip_index.h"
 #include "train/loop/training_loop.h"
 #include "train/run/run_warnings.h"
 
 namespace oasis::train {
+
+/// Indexes `data.validation`. Photos count only in a set without videos.
+data::ClipIndex index_validation_clips(const TrainConfig& config);
 
 /// Validation on the clips of `data.validation`: the middle of each, with its LQ partner or
 /// degraded with fixed numbers as the training clips are. PSNR of luma over bicubic, and a picture
