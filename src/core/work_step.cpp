@@ -3,17 +3,22 @@
 #include <atomic>
 
 #include "core/interrupt.h"
+#include "core/uncounted_work.h"
 
 namespace oasis {
 namespace {
 
 std::atomic<std::int64_t> steps_done{0};
 std::atomic<bool> may_leave{false};
+thread_local int uncounted_scopes = 0;
 
 }  // namespace
 
+UncountedWork::UncountedWork() { ++uncounted_scopes; }
+UncountedWork::~UncountedWork() { --uncounted_scopes; }
+
 void work_step() {
-  steps_done.fetch_add(1, std::memory_order_relaxed);
+  if (uncounted_scopes == 0) steps_done.fetch_add(1, std::memory_order_relaxed);
   if (may_leave.load(std::memory_order_relaxed)) throw_if_interrupted();
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/interrupt.h"
+#include "core/uncounted_work.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/loop/write_model.h"
@@ -52,6 +53,7 @@ bool Validator::is_missing(std::int64_t step) const {
 
 void Validator::score(TrainableModel& model, Reporter& reporter, std::int64_t step) {
   const at::NoGradGuard no_grad;
+  const UncountedWork not_training;
   const ValidationResult result = validation_(model, step);
   if (step == 0 && result.row.empty()) return;
   record_.add(make_score(step, metric_, result.score, result.row));

@@ -12,6 +12,7 @@
 
 #include "core/interrupt.h"
 #include "core/interrupt_scope.h"
+#include "core/work_step.h"
 #include "file_faults.h"
 #include "oasis/core/log.h"
 #include "support/error_of.h"
@@ -157,6 +158,8 @@ class History {
   }
 
   ValidationResult validate(std::int64_t step) {
+    work_step();
+    EXPECT_EQ(work_steps(), 0) << "validation counts as training progress";
     if (step >= fatal_step_ && (fate_ == kStoppedValidating || fate_ == kLosesClips)) {
       cut_short_at_ = step;
       if (fate_ == kLosesClips) throw Error(ExitCode::unreadable_input, "no clips");
