@@ -1,4 +1,5 @@
-# Fine-tunes the default model on your own videos, photos or LQ/HQ pairs, in about ten minutes on two cores.
+# Fine-tunes the default model on your own videos, photos or LQ/HQ pairs.
+# With 384x384 clips, that takes about ten minutes on two cores.
 #   oasis-train --config finetune.yaml --set data.train=my-videos
 output: runs/finetune
 start: oasis-small-v3
