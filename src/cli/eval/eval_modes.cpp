@@ -1,0 +1,160 @@
+#include "cli/eval/eval_modes.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "core/files/write_file.h"
+#include "core/interrupt.h"
+#include "core/memory.h"
+#include "core/threads.h"
+#include "eval/bars.h"
+#include "eval/comparison.h"
+#include "eval/published.h"
+#include "oasis/core/device.h"
+#include "oasis/core/log.h"
+#include "oasis/eval/results_file.h"
+
+namespace oasis::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// An absolute path without a trailing slash.
+fs::path full_path(const fs::path& path) {
+  return (fs::absolute(path) / "").lexically_normal().parent_path();
+}
+
+/// The number of clips that have no score.
+std::size_t failed_clips(const eval::EvaluationResult& result) {
+  return static_cast<std::size_t>(std::ranges::count_if(result.clips, [](const auto& clip) {
+    return !clip.error.empty() ||
+           std::all_of(clip.scores.begin(), clip.scores.end(),
+                       [](const auto& score) { return std::isnan(score.second); });
+  }));
+}
+
+/// Scores the clips of one method. Sets `code` to an error if some of them could not be scored.
+eval::EvaluationResult evaluate(const EvalOptions& options, const fs::path& output,
+                                ExitCode& code) {
+  const auto pairs = eval::pair_clips(output, options.reference, options.input);
+  eval::EvaluationOptions evaluation = options.evaluation;
+  const fs::path folder = full_path(output);
+  if (evaluation.method.empty()) {
+    evaluation.method = fs::is_directory(folder) ? folder.filename() : folder.stem();
+  }
+  // Per-clip scores are cached next to the results file or, without one, next to the clips.
+  for (const fs::path& beside : {fs::path(options.json_file), options.csv, options.html, folder}) {
+    if (beside.empty() || options.fresh) continue;
+    evaluation.clips = beside.string() + ".clips";
+    break;
+  }
+  auto done = eval::evaluate(pairs, evaluation);
+  const std::size_t failed = failed_clips(done.result);
+  if (failed == done.result.clips.size()) {
+    code = ExitCode::unreadable_input;
+  } else if ((failed > 0 || done.wrong_weights) && code == ExitCode::done) {
+    code = ExitCode::batch_partly_failed;
+  }
+  return std::move(done.result);
+}
+
+/// Writes `result` as JSON, CSV or tables, as the options request. It is an evaluation, a
+/// comparison, or the summary of test sets.
+template <typename Result>
+void write(const Result& result, const EvalOptions& options) {
+  if (options.json && options.json_file.empty()) fmt::print("{}", eval::to_json(result));
+  if (!options.json_file.empty()) write_file(options.json_file, eval::to_json(result));
+  if (!options.csv.empty()) write_file(options.csv, eval::to_csv(result));
+  if (options.prints_tables()) fmt::print("{}", eval::to_text(result));
+}
+
+/// Upscales and scores each `--dataset` with `--model`.
+ExitCode evaluate_sets(const EvalOptions& options) {
+  survive_failed_writes();
+  std::size_t clips = 0, failed = 0;
+  bool wrong_weights = false;
+  const auto sets = eval::evaluate_model(
+      options.sets, options.evaluation, [&](const eval::SetResult& set, bool wrong) {
+        clips += set.result.clips.size();
+        failed += failed_clips(set.result);
+        wrong_weights = wrong_weights || wrong;
+        if (options.prints_tables()) {
+          fmt::print("Set {}\n{}\n", set.name, eval::to_text(set.result));
+        }
+      });
+  for (const eval::SetResult& set : sets) {
+    if (options.html.empty()) break;
+    fs::path page = options.html;
+    if (sets.size() > 1) {
+      page.replace_filename(
+          fmt::format("{}-{}{}", page.stem().string(), set.name, page.extension().string()));
+    }
+    eval::write_page(set.result, page);
+  }
+  write(sets, options);
+  if (failed == clips) return ExitCode::unreadable_input;
+  return failed > 0 || wrong_weights ? ExitCode::batch_partly_failed : ExitCode::done;
+}
+
+void judge(const EvalOptions& options) {
+  if (options.compare.empty()) {
+    throw Error(ExitCode::usage, "--bars: give --compare BASE METHOD..., folders SET/*.json");
+  }
+  const std::vector<fs::path> methods(options.compare.begin() + 1, options.compare.end());
+  const auto report = eval::judge_bars(options.bars, options.compare.front(), methods);
+  if (options.json && options.json_file.empty()) fmt::print("{}", report.json);
+  if (!options.json_file.empty()) write_file(options.json_file, report.json);
+  if (!options.markdown.empty()) write_file(options.markdown, report.text);
+  if (options.prints_tables()) fmt::print("{}", report.text);
+}
+
+std::vector<eval::PublishedRow> requested_rows(const EvalOptions& options) {
+  if (options.published.empty()) return {};
+  return eval::published_rows(eval::configs_folder("published"), options.published);
+}
+
+ExitCode evaluate_clips(const EvalOptions& options) {
+  auto code = ExitCode::done;
+  auto published = requested_rows(options);
+  auto result = evaluate(options, options.output, code);
+  result.published = std::move(published);
+  write(result, options);
+  if (!options.html.empty()) eval::write_page(result, options.html);
+  return code;
+}
+
+ExitCode compare_methods(const EvalOptions& options) {
+  auto code = ExitCode::done;
+  auto published = requested_rows(options);
+  std::vector<eval::EvaluationResult> methods;
+  std::vector<fs::path> paths;
+  for (const fs::path what : options.compare) {
+    const bool done = fs::is_regular_file(what) && what.extension() == ".json";
+    methods.push_back(done ? eval::read_results(what) : evaluate(options, what, code));
+    paths.push_back(full_path(what));
+  }
+  if (options.evaluation.method.empty()) eval::name_methods_apart(methods, paths);
+  if (!published.empty()) methods.front().published = std::move(published);
+  const eval::Comparison comparison = eval::compare(std::move(methods));
+  write(comparison, options);
+  if (!options.html.empty()) eval::write_page(comparison, options.html);
+  return comparison.empty ? ExitCode::unreadable_input : code;
+}
+
+}  // namespace
+
+ExitCode run_eval_mode(EvalMode mode, const EvalOptions& options) {
+  keep_freed_memory();
+  set_threads(thread_count(options.evaluation.threads));
+  if (mode == EvalMode::test_sets) return evaluate_sets(options);
+  if (mode == EvalMode::clips) return evaluate_clips(options);
+  if (mode == EvalMode::comparison) return compare_methods(options);
+  judge(options);
+  return ExitCode::done;
+}
+
+}  // namespace oasis::cli

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "eval/sets/model_evaluation.h"
+#include "oasis/eval/evaluator.h"
+
+namespace oasis::cli {
+
+/// What a command line asks for. After `--help`, there is `nothing` left to do.
+enum class EvalMode { nothing, download, clips, comparison, bars, test_sets };
+
+struct EvalOptions {
+  eval::EvaluationOptions evaluation;
+  eval::ModelEvaluation sets;  ///< Used only if `--dataset` is given.
+  std::filesystem::path output, reference, input;
+  /// Result files or clips to compare. The first one is the baseline.
+  std::vector<std::string> compare;
+  std::string published;  ///< The test set whose published results are shown.
+  bool json = false;
+  std::string json_file;  ///< empty: standard output
+  std::filesystem::path csv, html;
+  /// The file of thresholds (`--bars`) that the result folders in `compare` are checked against,
+  /// and the file for the report of that check.
+  std::filesystem::path bars, markdown;
+  bool fresh = false;  ///< Ignore the cached results of earlier runs.
+  bool download = false, default_metrics = false;
+
+  bool prints_tables() const { return !json || !json_file.empty(); }
+};
+
+/// Parses the command line of oasis-eval. Throws `oasis::Error` (usage).
+EvalMode parse_eval_options(int argc, char** argv, EvalOptions& options);
+
+}  // namespace oasis::cli
