@@ -57,11 +57,14 @@ class LoadedMetric : public torch::CustomClassHolder {
     const FullFloat32 precision(output.is_cuda());
     eval::ClipResult result;
     const auto meter = metric_.make(output.size(0));
-    for (std::int64_t index = 0; index < output.size(0); ++index) {
+    const auto frames_at = [&](std::int64_t index) -> eval::FramePair {
       throw_if_interrupted();
-      meter->add(
-          {index, as_read(output[index]), reference ? as_read((*reference)[index]) : at::Tensor()},
-          result);
+      return {index, as_read(output[index]),
+              reference ? as_read((*reference)[index]) : at::Tensor()};
+    };
+    for (std::int64_t i = 0; i < output.size(0); ++i) meter->add(frames_at(i), result);
+    if (meter->begin_second_pass()) {
+      for (std::int64_t i = 0; i < output.size(0); ++i) meter->add_again(frames_at(i));
     }
     meter->finish(result);
     TORCH_CHECK_VALUE(!result.scores.empty(),

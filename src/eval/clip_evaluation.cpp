@@ -7,6 +7,7 @@
 #include <limits>
 #include <memory>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "core/interrupt.h"
@@ -83,6 +84,27 @@ at::Tensor next_frame(FrameStream& stream, const Protocol& protocol, const ClipR
       .contiguous();
 }
 
+/// One pass over the paired frames of an output and its reference.
+struct PairStreams {
+  PairStreams(const ClipPair& pair, const StreamOptions& reading) : output(pair.output, reading) {
+    if (!pair.reference.empty()) reference.emplace(pair.reference, reading);
+  }
+
+  void start(const FrameMatch& match) {
+    output.choose(match.output);
+    if (reference) reference->choose(match.reference);
+  }
+
+  FramePair next(std::int64_t index, const Protocol& protocol, const ClipResult& result) {
+    throw_if_interrupted();
+    return {index, next_frame(output, protocol, result),
+            reference ? next_frame(*reference, protocol, result) : at::Tensor()};
+  }
+
+  FrameStream output;
+  std::optional<FrameStream> reference;
+};
+
 // The last frame's, of Y if that is measured.
 double last_psnr(const ClipResult& result) {
   for (const char* key : {"psnr_y", "psnr_rgb"}) {
@@ -129,9 +151,8 @@ ClipResult score_clip(const ClipPair& pair, const EvaluationOptions& options,
   const Protocol& protocol = options.protocol;
   StreamOptions reading = stream_options(options);
   reading.pair_matrix = shared_matrix(pair, reading);
-  FrameStream output(pair.output, reading);
-  std::optional<FrameStream> reference;
-  if (!pair.reference.empty()) reference.emplace(pair.reference, reading);
+  PairStreams streams(pair, reading);
+  auto& [output, reference] = streams;
 
   ClipResult result;
   result.name = pair.name;
@@ -147,21 +168,32 @@ ClipResult score_clip(const ClipPair& pair, const EvaluationOptions& options,
   std::int64_t stated = count ? 0 : stated_frames(output, options.frames);
   if (reference && stated != stated_frames(*reference, options.frames)) stated = 0;
   const FrameMatch match = settle_frames(pair, reading, protocol.align, stated, result);
-  output.choose(match.output);
-  if (reference) reference->choose(match.reference);
+  streams.start(match);
   reading.places = match.output;  // of the low-quality clip, for the pictures
 
   Meters meters(metrics, reference.has_value(), result.frames);
   PictureCollector pictures(result.frames);
   for (std::int64_t index = 0; index < result.frames; ++index) {
-    throw_if_interrupted();
-    FramePair frames{index, next_frame(output, protocol, result), {}};
-    if (reference) frames.reference = next_frame(*reference, protocol, result);
+    const FramePair frames = streams.next(index, protocol, result);
     meters.for_each(result, [&](Meter& meter) { meter.add(frames, result); });
     if (options.pictures) pictures.add(frames, last_psnr(result));
   }
   if (stated > 0 && (output.next() || (reference && reference->next()))) {
     refuse(fmt::format("{} has more frames than its header states", pair.name));
+  }
+  std::set<const Meter*> again;
+  meters.for_each(result, [&](Meter& meter) {
+    if (meter.begin_second_pass()) again.insert(&meter);
+  });
+  if (!again.empty()) {
+    PairStreams second(pair, reading);
+    second.start(match);
+    for (std::int64_t index = 0; index < result.frames; ++index) {
+      const FramePair frames = second.next(index, protocol, result);
+      meters.for_each(result, [&](Meter& meter) {
+        if (again.contains(&meter)) meter.add_again(frames);
+      });
+    }
   }
   meters.for_each(result, [&](Meter& meter) { meter.finish(result); });
   for (auto& [key, score] : result.scores) {

@@ -31,6 +31,9 @@ class Meter {
 
   /// The next frame. Throws `oasis::Error` if the metric cannot be had of this clip.
   virtual void add(const FramePair& pair, ClipResult& result) = 0;
+  /// Called once after the last `add`. If it returns true, all frames go to `add_again`.
+  virtual bool begin_second_pass() { return false; }
+  virtual void add_again(const FramePair& /*pair*/) {}
   /// Once, after the last frame; scores are rounded later.
   virtual void finish(ClipResult& result) = 0;
 };

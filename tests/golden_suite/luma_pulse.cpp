@@ -1,6 +1,7 @@
 #include "metrics/luma_pulse.h"
 
 #include <ATen/Functions.h>
+#include <ATen/TensorOperators.h>
 
 #include "registry.h"
 
@@ -12,7 +13,9 @@ void check_luma_pulse(const Fixture& fixture) {
   const at::Tensor video = fixture.input("video");
   const at::Tensor reference = fixture.input("ref");
   metrics::StaticRegion region;
-  for (std::int64_t t = 0; t < video.size(0); ++t) region.add(metrics::luma_of(reference[t]));
+  for (std::int64_t t = 0; t < video.size(0); ++t) {
+    region.add(reference.is_floating_point() ? (reference[t] / 255).to(at::kFloat) : reference[t]);
+  }
   const at::Tensor mask = region.mask(config.at("static_threshold"));
   std::vector<double> curve;
   for (std::int64_t t = 0; t < video.size(0); ++t) {

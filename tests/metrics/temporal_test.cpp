@@ -122,12 +122,12 @@ TEST(LumaPulse, ASlowDriftIsNoPulse) {
 TEST(StaticRegion, IsWhereTheReferenceDoesNotMove) {
   StaticRegion region;
   for (int t = 0; t < 6; ++t) {
-    at::Tensor luma = at::full({2, 4}, 50.0, at::kDouble);
-    luma.select(1, 0).add_(t % 2 * 10);
-    region.add(luma);
+    at::Tensor frame = at::full({3, 2, 4}, 50, at::kByte);
+    frame.select(2, 0).add_(t % 2 * 10);
+    region.add(frame);
   }
   EXPECT_EQ(region.mask(2.0).sum().item<int>(), 6);
-  EXPECT_EQ(region.mask(5.0).sum().item<int>(), 8);  // the deviation of 50 and 60
+  EXPECT_EQ(region.mask(5.0 + 1e-9).sum().item<int>(), 8);  // the deviation of 50 and 60
   EXPECT_EQ(region.mask(-1.0).sum().item<int>(), 0);
 }
 

@@ -36,9 +36,10 @@ struct Evaluation {
   int reused = 0;              ///< clips taken from an earlier run
 };
 
-/// Scores pair after pair: each is decoded once, its frames stream through all metrics. What goes
-/// wrong with one clip is said in its `error` (and logged), and the next one follows; a metric that
-/// cannot be had of a clip is said in its `notes`. Throws `oasis::Error` on interruption.
+/// Scores pair after pair: its frames stream through all metrics, and again for the luma pulse.
+/// What goes wrong with one clip is said in its `error` (and logged), and the next one follows; a
+/// metric that cannot be had of a clip is said in its `notes`. Throws `oasis::Error` on
+/// interruption.
 Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions& options);
 
 }  // namespace oasis::eval
