@@ -30,8 +30,8 @@ Picture encode_frame(const at::Tensor& frame) {
   return encode(frame, /*png=*/frame.size(1) * frame.size(2) <= 512 * 512);
 }
 
-Picture encode_rows(const std::vector<at::Tensor>& rows) {
-  return rows.empty() ? Picture() : encode(at::stack(rows, 1), /*png=*/true);
+Picture encode_rows(const at::Tensor& rows) {
+  return rows.defined() ? encode(rows, /*png=*/true) : Picture();
 }
 
 /// The frame of the low-quality clip enlarged to the size of the output, if there is one.
@@ -52,12 +52,15 @@ void PictureCollector::add(const FramePair& pair, double psnr) {
     worst_ = pair;
     worst_psnr_ = psnr;
   }
-  if (pair.index % (frames_ / kMostRows + 1) != 0) return;
-  const auto middle_row = [](const at::Tensor& frame) {
-    return frame.select(1, frame.size(1) / 2).clone();
+  const std::int64_t stride = frames_ / kMostRows + 1;
+  if (pair.index % stride != 0) return;
+  // All rows share one allocation, since a small tensor per frame would fragment the heap.
+  const auto add_middle_row = [&](const at::Tensor& frame, at::Tensor& rows) {
+    if (!rows.defined()) rows = frame.new_empty({3, (frames_ - 1) / stride + 1, frame.size(2)});
+    rows.select(1, pair.index / stride).copy_(frame.select(1, frame.size(1) / 2));
   };
-  output_rows_.push_back(middle_row(pair.output));
-  if (pair.reference.defined()) reference_rows_.push_back(middle_row(pair.reference));
+  add_middle_row(pair.output, output_rows_);
+  if (pair.reference.defined()) add_middle_row(pair.reference, reference_rows_);
 }
 
 void PictureCollector::finish(ClipResult& result, const std::filesystem::path& input,

@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <filesystem>
 #include <limits>
-#include <vector>
 
 #include "eval/frame_stream.h"
 #include "eval/metric.h"
@@ -31,8 +30,8 @@ class PictureCollector {
   FramePair middle_;
   FramePair worst_;
   double worst_psnr_ = std::numeric_limits<double>::infinity();
-  std::vector<at::Tensor> output_rows_;
-  std::vector<at::Tensor> reference_rows_;
+  at::Tensor output_rows_;
+  at::Tensor reference_rows_;
 };
 
 }  // namespace oasis::eval

@@ -1,18 +1,20 @@
-#include <ATen/Functions.h>
-#include <ATen/TensorOperators.h>
+#include <opencv2/core.hpp>
 
-#include "eval/frame_stream.h"
 #include "eval/metric.h"
 
 namespace oasis::eval {
 namespace {
 
-// Of each channel in code values, `[3]` float64.
-at::Tensor mean_colour(const at::Tensor& frame) {
-  return to_code_values(frame).to(at::kDouble).mean({1, 2});
+// The mean of each channel, in code values.
+cv::Vec3d mean_colour(const at::Tensor& frame) {
+  const at::Tensor planes = frame.contiguous();
+  const bool bytes = planes.scalar_type() == at::kByte;
+  const cv::Mat channels(3, static_cast<int>(planes.numel() / 3), bytes ? CV_8U : CV_32F,
+                         planes.data_ptr());
+  cv::Vec3d mean;
+  for (int c = 0; c < 3; ++c) mean[c] = cv::mean(channels.row(c))[0] * (bytes ? 1 : 255);
+  return mean;
 }
-
-double length(const at::Tensor& colour) { return colour.norm().item<double>(); }
 
 /// How far the mean colour wanders over the clip: per channel the difference of the output's and
 /// the reference's mean (without a reference the output's mean) is fitted by a straight line over
@@ -21,23 +23,26 @@ double length(const at::Tensor& colour) { return colour.norm().item<double>(); }
 class DriftMeter : public Meter {
  public:
   void add(const FramePair& pair, ClipResult& result) override {
-    at::Tensor mean = mean_colour(pair.output);
+    cv::Vec3d mean = mean_colour(pair.output);
     if (pair.reference.defined()) mean = mean - mean_colour(pair.reference);
     means_.push_back(mean);
-    result.per_frame["colour_drift"].push_back(length(mean - means_.front()));
+    result.per_frame["colour_drift"].push_back(cv::norm(mean - means_.front()));
   }
 
   void finish(ClipResult& result) override {
-    const at::Tensor means = at::stack(means_);  // [T, 3]
-    const auto last = static_cast<double>(means.size(0) - 1);
-    const at::Tensor time = at::arange(means.size(0), at::kDouble) - last / 2;
-    const double variance = time.dot(time).item<double>();
-    result.scores["colour_drift"] =
-        variance > 0 ? length(time.matmul(means)) * last / variance : 0.0;
+    const auto last = static_cast<double>(means_.size() - 1);
+    cv::Vec3d covariance;
+    double variance = 0;
+    for (std::size_t t = 0; t < means_.size(); ++t) {
+      const double time = static_cast<double>(t) - last / 2;
+      covariance += time * (means_[t] - means_.front());
+      variance += time * time;
+    }
+    result.scores["colour_drift"] = variance > 0 ? cv::norm(covariance) * last / variance : 0.0;
   }
 
  private:
-  std::vector<at::Tensor> means_;
+  std::vector<cv::Vec3d> means_;
 };
 
 }  // namespace
