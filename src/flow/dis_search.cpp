@@ -20,7 +20,7 @@ at::Tensor opencv_search(const at::Tensor& here, const at::Tensor& there, bool f
   cv::setNumThreads(1);
   const auto rows = static_cast<int>(here.size(2)), cols = static_cast<int>(here.size(3));
   const at::Tensor from = here.to(at::kByte).contiguous(), to = there.to(at::kByte).contiguous();
-  at::Tensor flows = at::empty({here.size(0), rows, cols, 2}, at::kFloat);
+  at::Tensor flows = at::empty({here.size(0), 2, rows, cols}, at::kFloat);
   const auto image = [&](const at::Tensor& all, std::int64_t i) {
     return cv::Mat(rows, cols, CV_8UC1, all.mutable_data_ptr<std::uint8_t>() + i * rows * cols);
   };
@@ -35,11 +35,13 @@ at::Tensor opencv_search(const at::Tensor& here, const at::Tensor& there, bool f
     for (std::int64_t i = begin; i < end; ++i) {
       cv::Mat field;  // Must start empty: OpenCV would use its contents as the initial flow.
       dis->calc(image(from, i), image(to, i), field);
-      field.copyTo(
-          cv::Mat(rows, cols, CV_32FC2, flows.mutable_data_ptr<float>() + 2 * i * rows * cols));
+      float* dx = flows.mutable_data_ptr<float>() + 2 * i * rows * cols;
+      cv::Mat planes[] = {cv::Mat(rows, cols, CV_32F, dx),
+                          cv::Mat(rows, cols, CV_32F, dx + field.total())};
+      cv::split(field, planes);
     }
   });
-  return flows.permute({0, 3, 1, 2}).contiguous();
+  return flows;
 }
 #endif
 

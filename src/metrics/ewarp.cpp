@@ -6,9 +6,11 @@
 #include <fmt/ranges.h>
 
 #include <limits>
+#include <vector>
 
 #include "flow/raft.h"
 #include "flow/warp.h"
+#include "metrics/ewarp_cpu.h"
 #include "metrics/value_named.h"
 
 namespace oasis::metrics {
@@ -41,6 +43,8 @@ void require_fit(const at::Tensor& pictures, const at::Tensor& forward,
                   fmt::join(forward.sizes(), ", "), fmt::join(backward.sizes(), ", ")));
 }
 
+bool is_full_size(EwarpMode mode) { return mode == EwarpMode::lai || mode == EwarpMode::clean; }
+
 }  // namespace
 
 EwarpMode ewarp_mode_from(const std::string& name) { return value_named<EwarpMode>(name, kModes); }
@@ -49,13 +53,19 @@ std::string name_of(EwarpMode mode) { return kModes[static_cast<std::size_t>(mod
 
 at::Tensor ewarp_pictures(const at::Tensor& frames, EwarpMode mode) {
   const bool bytes = frames.scalar_type() == at::kByte;
-  const at::Tensor pictures = bytes ? frames.to(at::kFloat) / 255.0 : frames.to(at::kFloat);
-  if (mode == EwarpMode::lai || mode == EwarpMode::clean) return pictures;
-  if (pictures.size(2) < 2 || pictures.size(3) < 2) {
+  const auto as_float = [bytes](const at::Tensor& part) {
+    return bytes ? part.to(at::kFloat).div_(255.0) : part.to(at::kFloat);
+  };
+  if (is_full_size(mode)) return as_float(frames);
+  if (frames.size(2) < 2 || frames.size(3) < 2) {
     throw Error(fmt::format("E_warp (evalcrafter) needs frames of at least 2x2 pixels, not {}x{}",
-                            pictures.size(3), pictures.size(2)));
+                            frames.size(3), frames.size(2)));
   }
-  const at::Tensor half = at::avg_pool2d(pictures, {2, 2}, {2, 2});
+  // A CPU converts bands of rows, which stay in its cache.
+  const std::int64_t rows = frames.size(2) / 2 * 2;
+  std::vector<at::Tensor> bands = frames.narrow(2, 0, rows).split(frames.is_cpu() ? 32 : rows, 2);
+  for (at::Tensor& band : bands) band = at::avg_pool2d(as_float(band), {2, 2}, {2, 2});
+  const at::Tensor half = at::cat(bands, 2);
   return flow::pad_edges(half,
                          flow::plan_padding(half.size(2), half.size(3), flow::PadMode::sintel));
 }
@@ -81,11 +91,20 @@ double Ewarp::mean() const {
 
 Ewarp ewarp(const at::Tensor& frames, const at::Tensor& forward, const at::Tensor& backward,
             EwarpMode mode) {
-  const at::Tensor pictures = ewarp_pictures(frames, mode);
+  const auto plain = [](const at::Tensor& x) { return x.is_cpu() && !x.requires_grad(); };
+  const bool fused = plain(frames) && plain(forward) && plain(backward) && frames.size(1) == 3 &&
+                     forward.scalar_type() == at::kFloat && backward.scalar_type() == at::kFloat;
+  const bool keeps_bytes = fused && is_full_size(mode) && frames.scalar_type() == at::kByte;
+  const at::Tensor pictures = keeps_bytes ? frames : ewarp_pictures(frames, mode);
   const at::Tensor target = pictures.slice(0, 0, -1);
   const at::Tensor source = pictures.slice(0, 1);
   require_fit(target, forward, backward);
   Ewarp result;
+  if (fused) {
+    result = ewarp_on_cpu(pictures.contiguous(), forward.contiguous(), backward.contiguous());
+    if (mode == EwarpMode::lai) result.per_pair /= 3.0;
+    return result;
+  }
   result.occluded = ewarp_occlusion(forward, backward);
   const at::Tensor valid = result.occluded.logical_not().to(at::kDouble);
   const at::Tensor warped = flow::warp(source, forward, flow::WarpPadding::border);

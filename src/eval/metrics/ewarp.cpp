@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "eval/frame_stream.h"
 #include "eval/metric.h"
 #include "flow/dis_flow.h"
 #include "flow/raft.h"
@@ -26,21 +27,30 @@ std::size_t pairs_per_batch(const at::Tensor& frame) {
   return static_cast<std::size_t>(std::clamp<std::int64_t>(pairs, 1, kMaxPairs));
 }
 
+/// The 8-bit luma that DIS takes of a frame. It is computed in bands of rows, which stay in the
+/// cache.
+at::Tensor dis_guide(const at::Tensor& frame, EwarpMode mode) {
+  const bool full_size = mode == EwarpMode::lai || mode == EwarpMode::clean;
+  const at::Tensor image = full_size ? frame : metrics::ewarp_pictures(frame.unsqueeze(0), mode)[0];
+  std::vector<at::Tensor> bands = image.split(16, 1);
+  for (at::Tensor& band : bands)
+    band = flow::dis_luma(to_unit_range(band) * 2.0 - 1.0).to(at::kByte);
+  return at::cat(bands);
+}
+
 /// E*_warp = 1000 E_warp of the output; also E_warp itself, as `<key>_e`. The flow is the output's
 /// own, in mode `lai` the reference's. A clip of one frame has none: it gets a note.
 class EwarpMeter : public Meter {
  public:
-  EwarpMeter(std::string key, EwarpMode mode, std::shared_ptr<flow::FlowEstimator> estimator,
-             bool dis, c10::Device device)
-      : key_(std::move(key)),
-        mode_(mode),
-        estimator_(std::move(estimator)),
-        dis_(dis),
-        device_(device) {}
+  /// Without `raft`, the flow is DIS.
+  EwarpMeter(std::string key, EwarpMode mode, std::shared_ptr<flow::FlowEstimator> raft,
+             c10::Device device)
+      : key_(std::move(key)), mode_(mode), raft_(std::move(raft)), device_(device) {}
 
   void add(const FramePair& pair, ClipResult& result) override {
     outputs_.push_back(pair.output);
-    guides_.push_back(mode_ == EwarpMode::lai ? pair.reference : pair.output);
+    const at::Tensor& guide = mode_ == EwarpMode::lai ? pair.reference : pair.output;
+    guides_.push_back(raft_ ? guide : dis_guide(guide, mode_));
     if (outputs_.size() > pairs_per_batch(pair.output)) measure(result.per_frame[key_]);
   }
 
@@ -57,10 +67,9 @@ class EwarpMeter : public Meter {
 
  private:
   void measure(std::vector<double>& scores) {
-    const at::Tensor pictures = metrics::ewarp_pictures(at::stack(guides_).to(device_), mode_);
-    // DIS works on 8-bit pictures: it always gets the whole range.
-    const flow::ClipFlows flows = estimator_->estimate(
-        dis_ ? pictures * 2.0 - 1.0 : metrics::ewarp_flow_input(pictures, mode_));
+    at::Tensor guides = at::stack(guides_).to(device_);
+    if (raft_) guides = metrics::ewarp_flow_input(metrics::ewarp_pictures(guides, mode_), mode_);
+    const flow::ClipFlows flows = raft_ ? raft_->estimate(guides) : flow::dis_flows(guides);
     const auto error =
         metrics::ewarp(at::stack(outputs_).to(device_), flows.forward, flows.backward, mode_);
     const at::Tensor values = (error.per_pair * 1000.0).to(at::kCPU).contiguous();
@@ -72,8 +81,7 @@ class EwarpMeter : public Meter {
 
   std::string key_;
   EwarpMode mode_;
-  std::shared_ptr<flow::FlowEstimator> estimator_;
-  bool dis_;
+  std::shared_ptr<flow::FlowEstimator> raft_;
   c10::Device device_;
   std::vector<at::Tensor> outputs_;  // the last frames, the first of them already measured
   std::vector<at::Tensor> guides_;   // what the flow is taken from
@@ -108,15 +116,10 @@ Metric ewarp_metric(const std::string& name, const Protocol& protocol) {
   metric.needs_reference = mode == EwarpMode::lai;
   if (!dis) metric.files = {{"raft", {"raft-things.pth", "raft-things.safetensors"}}};
   metric.load = [=](const auto& files, c10::Device device) -> MakeMeter {
-    std::shared_ptr<flow::FlowEstimator> flow;
-    if (dis) {
-      flow = std::make_shared<flow::DisFlow>();
-    } else {
-      flow = load_raft(files[0], protocol, device);
-    }
+    const auto raft = dis ? nullptr : load_raft(files[0], protocol, device);
     // On a GPU DIS is another implementation, with other numbers.
     const c10::Device place = dis ? c10::Device(c10::kCPU) : device;
-    return [=](std::int64_t) { return std::make_unique<EwarpMeter>(key, mode, flow, dis, place); };
+    return [=](std::int64_t) { return std::make_unique<EwarpMeter>(key, mode, raft, place); };
   };
   return metric;
 }
