@@ -57,6 +57,9 @@ std::shared_ptr<const MappedFile> MappedFile::open(const std::filesystem::path& 
   void* data = nullptr;
   if (size > 0) {
     data = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_NORESERVE, file, 0);
+    if (data == MAP_FAILED && errno == ENOMEM) {
+      throw Error(ExitCode::out_of_memory, system_error().what());
+    }
     if (data == MAP_FAILED) throw system_error();
     ASAN_POISON_MEMORY_REGION(static_cast<std::byte*>(data) + size, page_slack(size));
   }

@@ -7,12 +7,12 @@
 #include <cstdio>
 #include <cstdlib>
 #include <exception>
-#include <new>
 #include <string>
 #include <string_view>
 #include <system_error>
 #include <vector>
 
+#include "core/gpu_memory.h"
 #include "core/threads.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -74,15 +74,16 @@ int run_program(const std::function<int()>& body, const char* memory_hint) {
   } catch (const Error& error) {
     log::error("{}", error.what());
     return static_cast<int>(error.code());
-  } catch (const std::bad_alloc&) {
-    return fail(ExitCode::out_of_memory, fmt::format("not enough memory: {}", memory_hint));
   } catch (const c10::OutOfMemoryError& error) {
     return fail(ExitCode::out_of_memory, fmt::format("not enough memory on the device: {}; {}",
                                                      memory_hint, error.what_without_backtrace()));
-  } catch (const c10::Error& error) {
-    return fail(ExitCode::failed, error.what_without_backtrace());
   } catch (const std::exception& error) {
-    return fail(ExitCode::failed, error.what());
+    if (is_out_of_memory(error)) {
+      return fail(ExitCode::out_of_memory, fmt::format("not enough memory: {}", memory_hint));
+    }
+    const auto* of_torch = dynamic_cast<const c10::Error*>(&error);
+    return fail(ExitCode::failed,
+                of_torch != nullptr ? of_torch->what_without_backtrace() : error.what());
   }
 }
 

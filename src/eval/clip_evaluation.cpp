@@ -5,14 +5,14 @@
 #include <algorithm>
 #include <cstdlib>
 #include <limits>
-#include <memory>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "core/interrupt.h"
+#include "core/progress.h"
 #include "core/threads.h"
 #include "data/media/pair_matrix.h"
+#include "eval/clip_meters.h"
 #include "eval/clip_pictures.h"
 #include "eval/frame_match.h"
 #include "eval/frame_stream.h"
@@ -114,39 +114,9 @@ double last_psnr(const ClipResult& result) {
   return std::numeric_limits<double>::infinity();
 }
 
-// The meters of a clip. One that fails is left out, with a note.
-class Meters {
- public:
-  Meters(const std::vector<Metric>& metrics, bool has_reference, std::int64_t frames) {
-    for (const Metric& metric : metrics) {
-      if (metric.needs_reference && !has_reference) continue;
-      meters_.emplace_back(&metric, metric.make(frames));
-    }
-  }
-
-  template <typename Step>
-  void for_each(ClipResult& result, const Step& step) {
-    std::erase_if(meters_, [&](auto& entry) {
-      auto& [metric, meter] = entry;
-      try {
-        step(*meter);
-        return false;
-      } catch (const Error& error) {
-        result.notes.push_back(
-            fmt::format("{} not computed: {}", metric->columns.front().label, error.what()));
-        for (const auto& column : metric->columns) result.per_frame.erase(column.key);
-        return true;
-      }
-    });
-  }
-
- private:
-  std::vector<std::pair<const Metric*, std::unique_ptr<Meter>>> meters_;
-};
-
 // `count`: count the frames of both clips first, which decodes them once more. Without it headers
 // are believed, and an error says where they were wrong.
-ClipResult score_clip(const ClipPair& pair, const EvaluationOptions& options,
+ScoredClip score_clip(const ClipPair& pair, const EvaluationOptions& options,
                       const std::vector<Metric>& metrics, bool count) {
   const Protocol& protocol = options.protocol;
   StreamOptions reading = stream_options(options);
@@ -171,37 +141,37 @@ ClipResult score_clip(const ClipPair& pair, const EvaluationOptions& options,
   streams.start(match);
   reading.places = match.output;  // of the low-quality clip, for the pictures
 
-  Meters meters(metrics, reference.has_value(), result.frames);
+  ClipMeters meters(metrics, result);
+  Progress progress("scoring", "frames", result.frames);
   PictureCollector pictures(result.frames);
   for (std::int64_t index = 0; index < result.frames; ++index) {
     const FramePair frames = streams.next(index, protocol, result);
-    meters.for_each(result, [&](Meter& meter) { meter.add(frames, result); });
+    meters.add(frames);
+    progress.update(index + 1 - meters.backlog());
     if (options.pictures) pictures.add(frames, last_psnr(result));
   }
   if (stated > 0 && (output.next() || (reference && reference->next()))) {
     refuse(fmt::format("{} has more frames than its header states", pair.name));
   }
-  std::set<const Meter*> again;
-  meters.for_each(result, [&](Meter& meter) {
-    if (meter.begin_second_pass()) again.insert(&meter);
-  });
-  if (!again.empty()) {
-    PairStreams second(pair, reading);
-    second.start(match);
+  const bool reads_again = meters.end_first_pass();
+  progress.update(result.frames);
+  progress.finish();
+  if (reads_again) {
+    PairStreams again(pair, reading);
+    again.start(match);
+    Progress second_pass("scoring, second pass", "frames", result.frames);
     for (std::int64_t index = 0; index < result.frames; ++index) {
-      const FramePair frames = second.next(index, protocol, result);
-      meters.for_each(result, [&](Meter& meter) {
-        if (again.contains(&meter)) meter.add_again(frames);
-      });
+      meters.add_again(again.next(index, protocol, result));
+      second_pass.update(index + 1);
     }
+    meters.end_second_pass();
   }
-  meters.for_each(result, [&](Meter& meter) { meter.finish(result); });
   for (auto& [key, score] : result.scores) {
     // E_warp itself, a thousandth of the score, would lose its digits.
     if (!key.ends_with("_e")) score = round_score(score, protocol.decimals);
   }
   if (options.pictures) pictures.finish(result, pair.input, reading);
-  return result;
+  return {std::move(result), meters.failure()};
 }
 
 }  // namespace
@@ -224,7 +194,7 @@ bool can_align(const Protocol& protocol, std::int64_t pixels) {
   return protocol.align == Align::resize || !protocol.limited_crop || pixels <= kMaxProtocolCrop;
 }
 
-ClipResult evaluate_clip(const ClipPair& pair, const EvaluationOptions& options,
+ScoredClip evaluate_clip(const ClipPair& pair, const EvaluationOptions& options,
                          const std::vector<Metric>& metrics) {
   if (!may_pair_by_number(pair)) {
     try {

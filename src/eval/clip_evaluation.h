@@ -20,9 +20,14 @@ int shared_matrix(const ClipPair& pair, const StreamOptions& reading);
 /// Whether the protocol scores a pair whose widths or heights differ by up to `pixels`.
 bool can_align(const Protocol& protocol, std::int64_t pixels);
 
+struct ScoredClip {
+  ClipResult result;
+  ExitCode failure = ExitCode::done;  ///< as `Evaluation::failure`
+};
+
 /// Passes the frames of a pair through all metrics, which are loaded. Throws `oasis::Error` if the
 /// pair cannot be scored.
-ClipResult evaluate_clip(const ClipPair& pair, const EvaluationOptions& options,
+ScoredClip evaluate_clip(const ClipPair& pair, const EvaluationOptions& options,
                          const std::vector<Metric>& metrics);
 
 }  // namespace oasis::eval

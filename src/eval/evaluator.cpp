@@ -13,6 +13,7 @@
 #include "catalogue/install.h"
 #include "core/files/utf8_name.h"
 #include "core/full_float32.h"
+#include "core/gpu_memory.h"
 #include "core/interrupt.h"
 #include "data/media/clip_search.h"
 #include "eval/alignment.h"
@@ -20,6 +21,7 @@
 #include "eval/clip_store.h"
 #include "eval/frame_match.h"
 #include "eval/metric.h"
+#include "eval/metric_failure.h"
 #include "eval/weights.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -29,13 +31,14 @@ namespace oasis::eval {
 namespace {
 
 // Why a metric cannot be computed; empty: it is loaded.
-std::string load(Metric& metric, WeightFolder& weights, c10::Device device, bool& wrong_file) {
+std::string load(Metric& metric, WeightFolder& weights, c10::Device device,
+                 Evaluation& evaluation) {
   std::vector<std::filesystem::path> files;
   std::string problem;
   for (const auto& file : metric.files) {
     const auto found = weights.find(file);
     files.push_back(found.path);
-    wrong_file = wrong_file || found.wrong;
+    evaluation.wrong_weights |= found.wrong;
     // Files that are fetched together are asked for once.
     if (problem.find(found.problem) != std::string::npos) continue;
     problem += problem.empty() ? found.problem : "; " + found.problem;
@@ -44,8 +47,11 @@ std::string load(Metric& metric, WeightFolder& weights, c10::Device device, bool
   try {
     if (metric.load) metric.make = metric.load(files, device);
     return {};
-  } catch (const Error& error) {
-    wrong_file = true;
+  } catch (const std::exception& thrown) {
+    const Error error = classify_failure(thrown);
+    if (error.code() != ExitCode::done) log::error("cannot load {}: {}", metric.name, error.what());
+    evaluation.wrong_weights |= error.code() == ExitCode::done;
+    evaluation.failure = more_severe(evaluation.failure, error.code());
     return error.what();
   }
 }
@@ -71,7 +77,7 @@ void note_infinite_psnr(const std::vector<Metric>& metrics, ClipResult& clip) {
 // Scored anew or taken from an earlier run; what goes wrong is in its `error`.
 ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
                        const std::vector<Metric>& metrics, const std::string& weights,
-                       ClipStore& store, int& reused) {
+                       ClipStore& store, Evaluation& evaluation) {
   std::string problem = pair.problem;
   try {
     if (problem.empty()) {
@@ -82,14 +88,15 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
       }
       if (auto kept = store.find(pair.name, key)) {
         log::info("{}: already done", pair.name);
-        ++reused;
+        ++evaluation.reused;
         note_infinite_psnr(metrics, *kept);
         return *kept;
       }
       log::info("{}: {} against {}", pair.name, pair.output.string(),
                 pair.reference.empty() ? "no reference" : pair.reference.string());
-      ClipResult result = evaluate_clip(pair, options, metrics);
-      store.save(result, key);
+      auto [result, failure] = evaluate_clip(pair, options, metrics);
+      if (failure == ExitCode::done) store.save(result, key);
+      evaluation.failure = more_severe(evaluation.failure, failure);
       note_infinite_psnr(metrics, result);
       for (const auto& note : result.notes) log::info("{}: {}", pair.name, note);
       return result;
@@ -99,6 +106,10 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
     problem = error.what();
   } catch (const std::filesystem::filesystem_error& error) {
     problem = error.what();
+  } catch (const std::exception& error) {
+    if (!is_out_of_memory(error)) throw;
+    problem = classify_failure(error).what();
+    evaluation.failure = ExitCode::out_of_memory;
   }
   log::error("{}: {}", pair.name, problem);
   ClipResult failed;
@@ -183,10 +194,9 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   std::vector<std::string> without_weights;
   for (const std::string& name : options.metrics) {
     Metric metric = metric_named(name, options.protocol);
-    const std::string problem =
-        metric.needs_reference && !references
-            ? "needs --reference"
-            : load(metric, weights, options.device, evaluation.wrong_weights);
+    const std::string problem = metric.needs_reference && !references
+                                    ? "needs --reference"
+                                    : load(metric, weights, options.device, evaluation);
     if (!problem.empty()) {
       if (problem.starts_with(kRunOasisModels)) {
         without_weights.push_back(name);
@@ -211,6 +221,9 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
               fmt::join(weights.absent(), " "), catalogue::describe_download(weights.absent()));
   }
   if (metrics.empty()) {
+    if (evaluation.failure != ExitCode::done) {
+      throw Error(evaluation.failure, "none of the metrics could be loaded");
+    }
     throw Error(ExitCode::unreadable_input,
                 "none of the metrics can be computed: see oasis-eval --weights-help");
   }
@@ -227,7 +240,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
 
   ClipStore store(options.clips);
   for (const auto& pair : pairs) {
-    result.clips.push_back(clip_result(pair, used, metrics, hashes, store, evaluation.reused));
+    result.clips.push_back(clip_result(pair, used, metrics, hashes, store, evaluation));
     auto& clip = result.clips.back();
     clip.name = utf8_name(pair.name);
     if (clip.error.empty()) {

@@ -8,6 +8,7 @@
 #include <opencv2/imgproc.hpp>
 
 #include "core/interrupt.h"
+#include "core/progress.h"
 #include "core/worker_thread.h"
 #include "media/color/color_conversion.h"
 #include "oasis/core/error.h"
@@ -40,6 +41,11 @@ void refuse_damage(const std::filesystem::path& path, const media::VideoReader& 
 FrameStream::FrameStream(const std::filesystem::path& path, const StreamOptions& options)
     : path_(path), reader_(open_reader(path, options)), options_(options) {}
 
+void FrameStream::choose(std::vector<std::int64_t> places) {
+  options_.places = std::move(places);
+  skip_unwanted();
+}
+
 std::optional<at::Tensor> FrameStream::next() {
   auto frame = ahead_.valid() ? ahead_.get() : read();
   ahead_ = std::async(std::launch::async, [this] {
@@ -54,11 +60,22 @@ std::int64_t FrameStream::next_place() const {
   return taken_ < options_.places.size() ? options_.places[taken_] : options_.frames.end_frame;
 }
 
-std::optional<at::Tensor> FrameStream::read() {
+void FrameStream::skip_unwanted() {
   const std::int64_t place = next_place();
-  if (place >= options_.frames.end_frame) return std::nullopt;
+  // After the first frame, the caller shows its own progress.
+  std::optional<Progress> progress;
+  if (taken_ == 0 && index_ < place) progress.emplace("skipping", "frames", place);
+  for (media::Frame frame; index_ < place && reader_->skip(frame);) {
+    throw_if_interrupted();
+    ++index_;
+    if (progress) progress->update(index_);
+  }
+}
+
+std::optional<at::Tensor> FrameStream::read() {
+  if (next_place() >= options_.frames.end_frame) return std::nullopt;
+  skip_unwanted();
   media::Frame frame;
-  while (index_ < place && reader_->skip(frame)) ++index_;
   ++index_;
   ++taken_;
   const bool bytes = info().bit_depth <= 8;
@@ -74,8 +91,11 @@ std::int64_t count_frames(const std::filesystem::path& path, const StreamOptions
   const auto reader = open_reader(path, options);
   media::Frame frame;
   std::int64_t index = 0;
+  Progress progress("counting", "frames",
+                    std::min(reader->info().frame_count, options.frames.end_frame));
   while (index < options.frames.end_frame && reader->skip(frame)) {
-    if (++index % 64 == 0) throw_if_interrupted();
+    throw_if_interrupted();
+    progress.update(++index);
   }
   refuse_damage(path, *reader, index);
   return std::max<std::int64_t>(0, index - options.frames.first_frame);

@@ -34,8 +34,8 @@ class FrameStream {
 
   const media::VideoInfo& info() const { return reader_->info(); }
 
-  /// Sets `StreamOptions::places`, before the first frame is taken.
-  void choose(std::vector<std::int64_t> places) { options_.places = std::move(places); }
+  /// Sets `StreamOptions::places` before the first frame is taken, and skips to that frame.
+  void choose(std::vector<std::int64_t> places);
 
   /// The next frame `[3, H, W]`, RGB: uint8 of sources of 8 bits, else float32 in [0, 1]. Nothing
   /// at the end. Throws `oasis::Error` (unreadable_input) where the clip is damaged.
@@ -43,6 +43,7 @@ class FrameStream {
 
  private:
   std::optional<at::Tensor> read();
+  void skip_unwanted();
   std::int64_t next_place() const;
 
   std::filesystem::path path_;

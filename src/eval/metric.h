@@ -31,6 +31,8 @@ class Meter {
 
   /// The next frame. Throws `oasis::Error` if the metric cannot be had of this clip.
   virtual void add(const FramePair& pair, ClipResult& result) = 0;
+  /// The number of added frames that still wait to be measured, which progress must not count.
+  virtual std::int64_t backlog() const { return 0; }
   /// Called once after the last `add`. If it returns true, all frames go to `add_again`.
   virtual bool begin_second_pass() { return false; }
   virtual void add_again(const FramePair& /*pair*/) {}

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "oasis/core/error.h"
 #include "oasis/eval/clip_pairs.h"
 #include "oasis/eval/protocol.h"
 #include "oasis/eval/results.h"
@@ -34,6 +35,9 @@ struct Evaluation {
   EvaluationResult result;
   bool wrong_weights = false;  ///< a weight file was there and is not what it should be
   int reused = 0;              ///< clips taken from an earlier run
+  /// `out_of_memory` or `failed` if a score is missing that another run may get. The affected clips
+  /// are not cached.
+  ExitCode failure = ExitCode::done;
 };
 
 /// Scores pair after pair: its frames stream through all metrics, and again for the luma pulse.

@@ -13,6 +13,7 @@
 #include "core/threads.h"
 #include "eval/bars.h"
 #include "eval/comparison.h"
+#include "eval/metric_failure.h"
 #include "eval/published.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
@@ -37,6 +38,11 @@ std::size_t failed_clips(const eval::EvaluationResult& result) {
   }));
 }
 
+ExitCode code_of_clips(std::size_t clips, std::size_t failed, bool wrong_weights) {
+  if (failed == clips) return ExitCode::unreadable_input;
+  return failed > 0 || wrong_weights ? ExitCode::batch_partly_failed : ExitCode::done;
+}
+
 /// Scores the clips of one method. Sets `code` to an error if some of them could not be scored.
 eval::EvaluationResult evaluate(const EvalOptions& options, const fs::path& output,
                                 ExitCode& code) {
@@ -53,12 +59,9 @@ eval::EvaluationResult evaluate(const EvalOptions& options, const fs::path& outp
     break;
   }
   auto done = eval::evaluate(pairs, evaluation);
-  const std::size_t failed = failed_clips(done.result);
-  if (failed == done.result.clips.size()) {
-    code = ExitCode::unreadable_input;
-  } else if ((failed > 0 || done.wrong_weights) && code == ExitCode::done) {
-    code = ExitCode::batch_partly_failed;
-  }
+  code = eval::more_severe(code, done.failure);
+  code = eval::more_severe(
+      code, code_of_clips(done.result.clips.size(), failed_clips(done.result), done.wrong_weights));
   return std::move(done.result);
 }
 
@@ -77,15 +80,18 @@ ExitCode evaluate_sets(const EvalOptions& options) {
   survive_failed_writes();
   std::size_t clips = 0, failed = 0;
   bool wrong_weights = false;
-  const auto sets = eval::evaluate_model(
-      options.sets, options.evaluation, [&](const eval::SetResult& set, bool wrong) {
-        clips += set.result.clips.size();
-        failed += failed_clips(set.result);
-        wrong_weights = wrong_weights || wrong;
-        if (options.prints_tables()) {
-          fmt::print("Set {}\n{}\n", set.name, eval::to_text(set.result));
-        }
-      });
+  auto code = ExitCode::done;
+  const auto sets =
+      eval::evaluate_model(options.sets, options.evaluation,
+                           [&](const eval::SetResult& set, bool wrong, ExitCode failure) {
+                             code = eval::more_severe(code, failure);
+                             clips += set.result.clips.size();
+                             failed += failed_clips(set.result);
+                             wrong_weights = wrong_weights || wrong;
+                             if (options.prints_tables()) {
+                               fmt::print("Set {}\n{}\n", set.name, eval::to_text(set.result));
+                             }
+                           });
   for (const eval::SetResult& set : sets) {
     if (options.html.empty()) break;
     fs::path page = options.html;
@@ -96,8 +102,7 @@ ExitCode evaluate_sets(const EvalOptions& options) {
     eval::write_page(set.result, page);
   }
   write(sets, options);
-  if (failed == clips) return ExitCode::unreadable_input;
-  return failed > 0 || wrong_weights ? ExitCode::batch_partly_failed : ExitCode::done;
+  return eval::more_severe(code, code_of_clips(clips, failed, wrong_weights));
 }
 
 void judge(const EvalOptions& options) {
@@ -142,7 +147,7 @@ ExitCode compare_methods(const EvalOptions& options) {
   const eval::Comparison comparison = eval::compare(std::move(methods));
   write(comparison, options);
   if (!options.html.empty()) eval::write_page(comparison, options.html);
-  return comparison.empty ? ExitCode::unreadable_input : code;
+  return comparison.empty ? eval::more_severe(code, ExitCode::unreadable_input) : code;
 }
 
 }  // namespace

@@ -54,6 +54,8 @@ class EwarpMeter : public Meter {
     if (outputs_.size() > pairs_per_batch(pair.output)) measure(result.per_frame[key_]);
   }
 
+  std::int64_t backlog() const override { return std::ssize(outputs_); }
+
   void finish(ClipResult& result) override {
     if (outputs_.size() > 1) measure(result.per_frame[key_]);
     const auto scores = result.per_frame.find(key_);

@@ -114,7 +114,7 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
     write_file(job.output / (name + ".json"), to_json(done.result));
     write_file(job.output / (name + ".csv"), to_csv(done.result));
     results.push_back({name, std::move(done.result), std::move(upscaled[i].notes)});
-    scored(results.back(), done.wrong_weights);
+    scored(results.back(), done.wrong_weights, done.failure);
   }
   write_file(job.output / "summary.csv", to_csv(results));
   return results;

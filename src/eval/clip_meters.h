@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "eval/metric.h"
+#include "oasis/core/error.h"
+
+namespace oasis::eval {
+
+/// Calls the meters of one clip together. A meter that throws is dropped, with a note in the
+/// result, and the others continue. Only a signal ends them all.
+class ClipMeters {
+ public:
+  /// `result` has its name, reference and number of frames, and outlives the meters.
+  ClipMeters(const std::vector<Metric>& metrics, ClipResult& result);
+
+  void add(const FramePair& pair);
+  std::int64_t backlog() const;
+  /// Finishes the meters that need no second pass, and returns whether any others remain.
+  bool end_first_pass();
+  void add_again(const FramePair& pair);
+  void end_second_pass();
+
+  /// Not `done` if a dropped meter may succeed in another run (see `classify_failure`).
+  ExitCode failure() const { return failure_; }
+
+ private:
+  struct Entry {
+    const Metric* metric;
+    std::unique_ptr<Meter> meter;
+  };
+
+  void for_each(const std::function<void(Entry&)>& step);
+
+  ClipResult& result_;
+  std::vector<Entry> entries_;
+  ExitCode failure_ = ExitCode::done;
+};
+
+}  // namespace oasis::eval
