@@ -3,9 +3,12 @@
 #include <ATen/Functions.h>
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cmath>
 #include <string>
 #include <utility>
 
+#include "core/interrupt.h"
 #include "media/image/image_bytes.h"
 #include "oasis/core/error.h"
 #include "report/page.h"
@@ -71,6 +74,7 @@ void PictureCollector::finish(ClipResult& result, const std::filesystem::path& i
     try {
       shown.bicubic = bicubic(pair, input, options);
     } catch (const Error& error) {
+      throw_if_interrupted();
       result.notes.push_back(fmt::format("no bicubic image: {}", error.what()));
     }
     result.pictures.frames.push_back(std::move(shown));
@@ -79,6 +83,27 @@ void PictureCollector::finish(ClipResult& result, const std::filesystem::path& i
   if (!worst_.output.defined() || worst_.index != middle_.index) show(middle_, "middle");
   result.pictures.slice_output = encode_rows(output_rows_);
   result.pictures.slice_reference = encode_rows(reference_rows_);
+}
+
+std::vector<std::size_t> clips_to_picture(const EvaluationResult& result,
+                                          const EvaluationOptions& options) {
+  const MetricInfo& metric = result.metrics.front();
+  const auto rank = [&](std::size_t i) {
+    const ClipResult& clip = result.clips[i];
+    double quality = std::numeric_limits<double>::infinity();
+    const auto score = clip.scores.find(metric.key);
+    if (score != clip.scores.end() && !std::isnan(score->second)) {
+      quality = metric.higher_is_better ? score->second : -score->second;
+    }
+    return std::pair(std::ranges::count(options.preferred_clips, clip.name) == 0, quality);
+  };
+  std::vector<std::size_t> chosen;
+  for (std::size_t i = 0; i < result.clips.size(); ++i) {
+    if (result.clips[i].error.empty()) chosen.push_back(i);
+  }
+  std::ranges::stable_sort(chosen, {}, rank);
+  chosen.resize(std::min(chosen.size(), options.max_clips_with_pictures));
+  return chosen;
 }
 
 }  // namespace oasis::eval

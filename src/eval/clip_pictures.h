@@ -5,9 +5,11 @@
 #include <cstdint>
 #include <filesystem>
 #include <limits>
+#include <vector>
 
 #include "eval/frame_stream.h"
 #include "eval/metric.h"
+#include "oasis/eval/evaluator.h"
 
 namespace oasis::eval {
 
@@ -33,5 +35,9 @@ class PictureCollector {
   at::Tensor output_rows_;
   at::Tensor reference_rows_;
 };
+
+/// The indices of the clips that `EvaluationOptions::max_clips_with_pictures` describes.
+std::vector<std::size_t> clips_to_picture(const EvaluationResult& result,
+                                          const EvaluationOptions& options);
 
 }  // namespace oasis::eval

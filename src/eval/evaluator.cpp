@@ -18,6 +18,7 @@
 #include "data/media/clip_search.h"
 #include "eval/alignment.h"
 #include "eval/clip_evaluation.h"
+#include "eval/clip_pictures.h"
 #include "eval/clip_store.h"
 #include "eval/frame_match.h"
 #include "eval/metric.h"
@@ -74,6 +75,13 @@ void note_infinite_psnr(const std::vector<Metric>& metrics, ClipResult& clip) {
   }
 }
 
+std::string cache_key(const ClipPair& pair, const EvaluationOptions& options,
+                      const std::string& weights) {
+  const int matrix = shared_matrix(pair, stream_options(options));
+  return clip_key(pair, options, weights) + pairing_key(pair) +
+         (matrix == 0 ? "" : fmt::format("matrix {}\n", matrix));
+}
+
 // Scored anew or taken from an earlier run; what goes wrong is in its `error`.
 ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
                        const std::vector<Metric>& metrics, const std::string& weights,
@@ -81,12 +89,15 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
   std::string problem = pair.problem;
   try {
     if (problem.empty()) {
-      std::string key = clip_key(pair, options, weights);
-      key += pairing_key(pair);
-      if (const int matrix = shared_matrix(pair, stream_options(options)); matrix != 0) {
-        key += fmt::format("matrix {}\n", matrix);
+      const std::string key = cache_key(pair, options, weights);
+      auto kept = store.find(pair.name, key);
+      if (!kept && !options.pictures) {
+        EvaluationOptions with_pictures = options;
+        with_pictures.pictures = true;
+        kept = store.find(pair.name, cache_key(pair, with_pictures, weights));
+        if (kept) kept->pictures = {};
       }
-      if (auto kept = store.find(pair.name, key)) {
+      if (kept) {
         log::info("{}: already done", pair.name);
         ++evaluation.reused;
         note_infinite_psnr(metrics, *kept);
@@ -118,6 +129,23 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
   failed.reference = pair.reference;
   failed.error = problem;
   return failed;
+}
+
+/// Reads a few clips of a large set again for their images. Only PSNR runs, to find the worst
+/// frame.
+void add_pictures(const std::vector<ClipPair>& pairs, EvaluationOptions options, ClipStore& store,
+                  Evaluation& evaluation) {
+  std::erase_if(options.metrics, [](const std::string& name) { return !name.starts_with("psnr"); });
+  std::vector<Metric> metrics;
+  for (const auto& name : options.metrics) metrics.push_back(metric_named(name, options.protocol));
+  const std::vector<std::size_t> chosen = clips_to_picture(evaluation.result, options);
+  log::info("collecting the report's images of {} of {} clips", chosen.size(), pairs.size());
+  Evaluation again;
+  for (const std::size_t i : chosen) {
+    evaluation.result.clips[i].pictures =
+        clip_result(pairs[i], options, metrics, /*weights=*/"", store, again).pictures;
+  }
+  evaluation.failure = more_severe(evaluation.failure, again.failure);
 }
 
 std::string scores_line(const EvaluationResult& result, const ClipResult& clip) {
@@ -191,6 +219,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   std::vector<Metric> metrics;
   EvaluationOptions used = options;
   used.metrics.clear();
+  used.pictures = options.pictures && pairs.size() <= options.max_clips_with_pictures;
   std::vector<std::string> without_weights;
   for (const std::string& name : options.metrics) {
     Metric metric = metric_named(name, options.protocol);
@@ -248,6 +277,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
                 clip.frames, scores_line(result, clip));
     }
   }
+  if (options.pictures && !used.pictures) add_pictures(pairs, options, store, evaluation);
   warn_of_misalignment(pairs, options, result);
   result.means = means_of(result.clips, options.protocol.decimals);
   return evaluation;

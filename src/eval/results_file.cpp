@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 #include <cstdlib>
 #include <nlohmann/json.hpp>
@@ -110,6 +111,16 @@ void reword_for_page(Json& result) {
   for (Json& metric : result["metrics"]) reword(metric["definition"]);
 }
 
+// Says in an HTML report that only some clips have images.
+void note_omitted_pictures(const EvaluationResult& result, Json& page) {
+  const auto shown = std::ranges::count_if(
+      result.clips, [](const ClipResult& clip) { return !clip.pictures.frames.empty(); });
+  if (shown == 0 || static_cast<std::size_t>(shown) >= scored_clips(result)) return;
+  page["notes"].push_back(
+      fmt::format("{}: to keep this report small, only {} of {} clips have images", result.method,
+                  shown, scored_clips(result)));
+}
+
 std::string dump(const Json& json) {
   return json.dump(1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
@@ -137,12 +148,14 @@ std::string to_json(const std::vector<SetResult>& sets) {
 void write_page(const EvaluationResult& result, const std::filesystem::path& path) {
   Json json = result_json(result, true);
   reword_for_page(json);
+  note_omitted_pictures(result, json);
   report::write_page(json, path);
 }
 
 void write_page(const Comparison& comparison, const std::filesystem::path& path) {
   Json json = comparison_json(comparison, true);
   for (Json& method : json["methods"]) reword_for_page(method);
+  for (const auto& method : comparison.methods) note_omitted_pictures(method, json);
   report::write_page(json, path);
 }
 

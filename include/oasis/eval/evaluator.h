@@ -28,6 +28,10 @@ struct EvaluationOptions {
   bool pictures = true;                 ///< gather those of the report
   std::filesystem::path clips;          ///< folder of finished clips to resume from; empty: none
   bool warn_of_missing_weights = true;  ///< `EvaluationResult::missing` lists them either way
+  /// If there are more clips than this, only so many get `pictures`: first those named in
+  /// `preferred_clips`, then the worst by the first metric.
+  std::size_t max_clips_with_pictures = 50;
+  std::vector<std::string> preferred_clips = {};
 };
 
 /// What came of it.

@@ -132,14 +132,28 @@ ExitCode evaluate_clips(const EvalOptions& options) {
   return code;
 }
 
-ExitCode compare_methods(const EvalOptions& options) {
+bool is_results_file(const fs::path& path) {
+  return fs::is_regular_file(path) && path.extension() == ".json";
+}
+
+ExitCode compare_methods(EvalOptions options) {
+  const std::size_t to_score =
+      options.compare.size() -
+      static_cast<std::size_t>(std::ranges::count_if(options.compare, is_results_file));
+  // A browser cannot open a page with the images of many more clips than three methods have.
+  if (to_score > 3)
+    options.evaluation.max_clips_with_pictures =
+        options.evaluation.max_clips_with_pictures * 3 / to_score;
   auto code = ExitCode::done;
   auto published = requested_rows(options);
   std::vector<eval::EvaluationResult> methods;
   std::vector<fs::path> paths;
   for (const fs::path what : options.compare) {
-    const bool done = fs::is_regular_file(what) && what.extension() == ".json";
-    methods.push_back(done ? eval::read_results(what) : evaluate(options, what, code));
+    methods.push_back(is_results_file(what) ? eval::read_results(what)
+                                            : evaluate(options, what, code));
+    for (const eval::ClipResult& clip : methods.back().clips) {
+      if (!clip.pictures.frames.empty()) options.evaluation.preferred_clips.push_back(clip.name);
+    }
     paths.push_back(full_path(what));
   }
   if (options.evaluation.method.empty()) eval::name_methods_apart(methods, paths);
