@@ -23,6 +23,14 @@ namespace {
 
 using ClipsByName = std::map<std::string, const ClipResult*>;
 
+/// Keeps ten of the notes from index `first` on, and counts the rest as more `what`.
+void limit_notes(std::vector<std::string>& notes, std::size_t first, const std::string& what) {
+  const std::size_t end = first + 10;
+  if (notes.size() <= end + 1) return;
+  notes[end] = fmt::format("and {} more {}", notes.size() - end, what);
+  notes.resize(end + 1);
+}
+
 ClipsByName good_clips(const EvaluationResult& method) {
   ClipsByName clips;
   for (const auto& clip : method.clips) {
@@ -64,9 +72,11 @@ std::vector<std::string> notes_on(const std::vector<EvaluationResult>& methods) 
   }
   for (const auto& method : methods) {
     const auto clips = good_clips(method);
+    const std::size_t first = notes.size();
     for (const auto& name : names) {
       if (!clips.contains(name)) notes.push_back(fmt::format("{} has no {}", method.method, name));
     }
+    limit_notes(notes, first, fmt::format("clips that {} lacks", method.method));
     note_other_frames(methods.front(), method, notes);
     if (method.protocol_text != methods.front().protocol_text) {
       notes.push_back(fmt::format(
@@ -110,6 +120,7 @@ void note_metrics(const std::vector<EvaluationResult>& methods, std::vector<std:
 void note_infinite_scores(const std::vector<EvaluationResult>& methods,
                           std::vector<std::string>& notes) {
   for (const auto& method : methods) {
+    const std::size_t first = notes.size();
     for (const auto& [name, clip] : good_clips(method)) {
       for (const auto& [key, score] : clip->scores) {
         if (!std::isinf(score)) continue;
@@ -119,6 +130,7 @@ void note_infinite_scores(const std::vector<EvaluationResult>& methods,
             key, method.method, name));
       }
     }
+    limit_notes(notes, first, "infinite scores of " + method.method);
   }
 }
 

@@ -149,6 +149,13 @@ ExitCode compare_methods(EvalOptions options) {
   std::vector<eval::EvaluationResult> methods;
   std::vector<fs::path> paths;
   for (const fs::path what : options.compare) {
+    if (is_results_file(what) && !options.scoring_options.empty()) {
+      // Beside clips, the options have a use, and the comparison notes any that differ.
+      log::write(to_score == 0 ? log::Level::warn : log::Level::info,
+                 fmt::format("{} cannot apply to {}, which holds finished scores; to score them "
+                             "again, pass its clips to --compare",
+                             fmt::join(options.scoring_options, ", "), what.string()));
+    }
     methods.push_back(is_results_file(what) ? eval::read_results(what)
                                             : evaluate(options, what, code));
     for (const eval::ClipResult& clip : methods.back().clips) {

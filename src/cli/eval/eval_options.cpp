@@ -258,6 +258,11 @@ void resolve_scoring(const CLI::App& app, const EvalArguments& given, bool upsca
   options.sets.published = options.published;
   options.sets.resume = !options.fresh;
   options.default_metrics = given.metrics.empty();
+  for (const char* name : {"--reference", "--input", "--frames", "--metrics", "--protocol",
+                           "--align", "--border", "--flow", "--ewarp-mode", "--dover-repeats",
+                           "--pulse-periods", "--weights", "--unchecked-weights", "--fresh"}) {
+    if (app.count(name) > 0) options.scoring_options.emplace_back(name);
+  }
   options.json = app.count("--json") > 0;
   evaluation.pictures = !options.html.empty();
   evaluation.device = parse_device(given.device);

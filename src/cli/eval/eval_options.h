@@ -18,7 +18,8 @@ struct EvalOptions {
   std::filesystem::path output, reference, input;
   /// Result files or clips to compare. The first one is the baseline.
   std::vector<std::string> compare;
-  std::string published;  ///< The test set whose published results are shown.
+  std::vector<std::string> scoring_options;  ///< The given options that affect only new scores.
+  std::string published;                     ///< The test set whose published results are shown.
   bool json = false;
   std::string json_file;  ///< empty: standard output
   std::filesystem::path csv, html;
