@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <functional>
 #include <opencv2/imgproc.hpp>
 #include <opencv2/video/tracking.hpp>
@@ -126,6 +127,23 @@ bool other_crop_fits_better(const std::vector<cv::Mat>& outputs,
   return centred ? kClearlyBetter * at_corner < at_centre : kClearlyBetter * at_centre < at_corner;
 }
 
+/// Whether the whole frames are much more alike than their common top left or centre.
+bool resizing_fits_better(const std::vector<cv::Mat>& outputs,
+                          const std::vector<cv::Mat>& references) {
+  constexpr double rounding = 1, much_better = 3;
+  double resized = rounding, at_corner = 0, at_centre = 0;
+  for (std::size_t i = 0; i < std::min(outputs.size(), references.size()); ++i) {
+    const cv::Mat &a = outputs[i], &b = references[i];
+    const cv::Size common(std::min(a.cols, b.cols), std::min(a.rows, b.rows));
+    const cv::Mat of_crops = crop_thumbnails(a, common) - crop_thumbnails(b, common);
+    const cv::Mat of_frames = crop_thumbnails(a, a.size()) - crop_thumbnails(b, b.size());
+    at_corner += cv::norm(of_crops.row(0), cv::NORM_L2SQR);
+    at_centre += cv::norm(of_crops.row(1), cv::NORM_L2SQR);
+    resized += cv::norm(of_frames.row(0), cv::NORM_L2SQR);
+  }
+  return much_better * resized < std::min(at_corner, at_centre);
+}
+
 }  // namespace
 
 BetterFit find_better_fit(const ClipPair& pair, const EvaluationOptions& options,
@@ -154,13 +172,18 @@ BetterFit find_better_fit(const ClipPair& pair, const EvaluationOptions& options
   }
   const auto probe = [](const auto& clip, const FrameIndices& indices, std::int64_t offset) {
     FrameIndices chosen = kProbes;
-    for (std::int64_t& index : chosen) index = indices[index + std::max<std::int64_t>(offset, 0)];
+    for (std::int64_t& index : chosen) index = indices[index + offset];
     return probe_frames(clip, chosen);
   };
-  fit.other_crop = crops && (a.width != b.width || a.height != b.height) &&
-                   other_crop_fits_better(probe(pair.output, match.output, fit.offset),
-                                          probe(pair.reference, match.reference, -fit.offset),
-                                          options.protocol.centred);
+  if (!crops || (a.width == b.width && a.height == b.height)) return fit;
+  auto outputs = probe(pair.output, match.output, 0);
+  auto references = probe(pair.reference, match.reference, 0);
+  if (resizing_fits_better(outputs, references)) {
+    return {.scale = std::sqrt(1.0 * a.width * a.height / b.width / b.height)};
+  }
+  if (fit.offset > 0) outputs = probe(pair.output, match.output, fit.offset);
+  if (fit.offset < 0) references = probe(pair.reference, match.reference, -fit.offset);
+  fit.other_crop = other_crop_fits_better(outputs, references, options.protocol.centred);
   return fit;
 } catch (const Error& error) {
   if (error.code() != ExitCode::unreadable_input) throw;

@@ -9,10 +9,18 @@
 // cannot be read, which scoring reports.
 namespace oasis::eval {
 
+/// An output this many times as large as its reference has probably been upscaled from it.
+inline constexpr double kMinEnlargement = 1.25;
+inline constexpr const char* kInputAsReference =
+    "the reference seems to be the input of the upscaler, not the ground truth. Make pairs from HQ "
+    "videos with oasis-data pack --whole, or omit the reference to get the no-reference metrics. "
+    "For ground truth at another scale, pass --align resize";
+
 /// How an output that differs from its reference in size or length would fit it clearly better.
 struct BetterFit {
   std::int64_t offset = 0;  ///< output frame n + offset shows reference frame n
   bool other_crop = false;  ///< the centre instead of the top left, or the reverse
+  double scale = 0;  ///< output size over reference size, if resizing fits and cropping does not
 };
 
 /// `scored` is the result of `pair` under `options`. Offsets of up to 64 frames are tried.

@@ -12,6 +12,7 @@
 #include "core/progress.h"
 #include "core/threads.h"
 #include "data/media/pair_matrix.h"
+#include "eval/alignment.h"
 #include "eval/clip_meters.h"
 #include "eval/clip_pictures.h"
 #include "eval/frame_match.h"
@@ -36,6 +37,10 @@ void settle_size(const ClipPair& pair, const media::VideoInfo& reference, const 
   const int difference = std::max(std::abs(result.width - reference.width),
                                   std::abs(result.height - reference.height));
   if (!can_align(protocol, difference)) {
+    if (difference > kMaxProtocolCrop && result.width >= kMinEnlargement * reference.width &&
+        result.height >= kMinEnlargement * reference.height) {
+      refuse(fmt::format("{}: {}", sizes, kInputAsReference));
+    }
     const std::string limit =
         fmt::format("; the protocol {} crops at most {} pixels", protocol.name, kMaxProtocolCrop);
     refuse(
@@ -74,14 +79,7 @@ FrameMatch settle_frames(const ClipPair& pair, const StreamOptions& reading, Ali
 at::Tensor next_frame(FrameStream& stream, const Protocol& protocol, const ClipResult& result) {
   const auto next = stream.next();
   if (!next) refuse(fmt::format("{} is truncated", result.name));
-  const at::Tensor& frame = *next;
-  const std::int64_t below = frame.size(1) - result.height;
-  const std::int64_t beside = frame.size(2) - result.width;
-  if (below == 0 && beside == 0) return frame;
-  if (protocol.align == Align::resize) return resize_frame(frame, result.height, result.width);
-  return frame.narrow(1, protocol.centred ? below / 2 : 0, result.height)
-      .narrow(2, protocol.centred ? beside / 2 : 0, result.width)
-      .contiguous();
+  return fit_frame(*next, protocol, result);
 }
 
 /// One pass over the paired frames of an output and its reference.
@@ -192,6 +190,16 @@ int shared_matrix(const ClipPair& pair, const StreamOptions& reading) {
 bool can_align(const Protocol& protocol, std::int64_t pixels) {
   if (protocol.align == Align::refuse) return pixels == 0;
   return protocol.align == Align::resize || !protocol.limited_crop || pixels <= kMaxProtocolCrop;
+}
+
+at::Tensor fit_frame(const at::Tensor& frame, const Protocol& protocol, const ClipResult& result) {
+  const std::int64_t below = frame.size(1) - result.height;
+  const std::int64_t beside = frame.size(2) - result.width;
+  if (below == 0 && beside == 0) return frame;
+  if (protocol.align == Align::resize) return resize_frame(frame, result.height, result.width);
+  return frame.narrow(1, protocol.centred ? below / 2 : 0, result.height)
+      .narrow(2, protocol.centred ? beside / 2 : 0, result.width)
+      .contiguous();
 }
 
 ScoredClip evaluate_clip(const ClipPair& pair, const EvaluationOptions& options,

@@ -20,6 +20,9 @@ int shared_matrix(const ClipPair& pair, const StreamOptions& reading);
 /// Whether the protocol scores a pair whose widths or heights differ by up to `pixels`.
 bool can_align(const Protocol& protocol, std::int64_t pixels);
 
+/// Crops or resizes a frame to the size at which its clip is scored.
+at::Tensor fit_frame(const at::Tensor& frame, const Protocol& protocol, const ClipResult& result);
+
 struct ScoredClip {
   ClipResult result;
   ExitCode failure = ExitCode::done;  ///< as `Evaluation::failure`

@@ -14,15 +14,13 @@
 #include "core/files/utf8_name.h"
 #include "core/full_float32.h"
 #include "core/gpu_memory.h"
-#include "core/interrupt.h"
-#include "data/media/clip_search.h"
-#include "eval/alignment.h"
 #include "eval/clip_evaluation.h"
 #include "eval/clip_pictures.h"
 #include "eval/clip_store.h"
 #include "eval/frame_match.h"
 #include "eval/metric.h"
 #include "eval/metric_failure.h"
+#include "eval/pair_warnings.h"
 #include "eval/weights.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -158,34 +156,6 @@ std::string scores_line(const EvaluationResult& result, const ClipResult& clip) 
   return fmt::format("{}", fmt::join(scores, ", "));
 }
 
-void warn_of_misalignment(const std::vector<ClipPair>& pairs, const EvaluationOptions& options,
-                          EvaluationResult& result) {
-  const bool centred = options.protocol.centred;
-  bool warned_of_crop = false;
-  for (std::size_t i = 0; i < pairs.size(); ++i) {
-    const ClipResult& clip = result.clips[i];
-    // A clip of another size or length has a note, unless a frame range hides the difference.
-    const bool may_differ = !clip.notes.empty() || options.frames != media::FrameRange();
-    if (pairs[i].reference.empty() || !clip.error.empty() || !may_differ) continue;
-    throw_if_interrupted();
-    const BetterFit fit = find_better_fit(pairs[i], options, clip);
-    if (fit.offset != 0) {
-      result.warnings.push_back(fmt::format(
-          "{} fits its reference clearly better at a frame offset of {:+}, so the wrong frames "
-          "seem to be compared: remove {} from the start of the {}",
-          pairs[i].output.string(), fit.offset, data::counted(std::abs(fit.offset), "frame"),
-          fit.offset > 0 ? "output" : "reference"));
-      log::warn("{}", result.warnings.back());
-    }
-    if (!fit.other_crop || std::exchange(warned_of_crop, true)) continue;
-    result.warnings.push_back(fmt::format(
-        "{} was scored at the {} of its reference, but fits the {} clearly better: pass --align {}",
-        pairs[i].output.string(), centred ? "centre" : "top left", centred ? "top left" : "centre",
-        centred ? "crop" : "centre"));
-    log::warn("{}", result.warnings.back());
-  }
-}
-
 // Over the clips without error.
 std::map<std::string, double> means_of(const std::vector<ClipResult>& clips, int decimals) {
   std::map<std::string, std::vector<double>> scores;
@@ -278,7 +248,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
     }
   }
   if (options.pictures && !used.pictures) add_pictures(pairs, options, store, evaluation);
-  warn_of_misalignment(pairs, options, result);
+  warn_of_unfair_pairs(pairs, options, result);
   result.means = means_of(result.clips, options.protocol.decimals);
   return evaluation;
 }
