@@ -94,6 +94,10 @@ if(OASIS_WITH_MEDIA)
   add_dependencies(oasis_jobs oasis_source_commit)
   oasis_library(distill TENSORS GLUE DEPS oasis_jobs oasis_train oasis_infer oasis_core)
   oasis_library_name(teach distill)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS eval/iqa/helper.py)
+  file(READ eval/iqa/helper.py text) # embedded, so that no installation can lack it or run another file
+  file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/eval/iqa/helper_text.h @ONLY
+       CONTENT "#pragma once\nnamespace oasis::eval {\ninline constexpr const char* kIqaHelperText = R\"py(@text@)py\";\n}\n")
   oasis_library(eval TENSORS DEPS oasis_data oasis_jobs oasis_infer oasis_catalogue oasis_model oasis_metrics oasis_losses oasis_flow oasis_media oasis_config
                 oasis_report oasis_core PRIVATE_DEPS nlohmann_json::nlohmann_json opencv_core opencv_imgproc opencv_video
                 GLUE EXCEPT frame_stream metrics/ewarp)

@@ -31,6 +31,8 @@ class LoadedMetric : public torch::CustomClassHolder {
       : protocol_(
             read_argument("protocol", [&] { return eval::load_protocol(protocol, settings); })),
         metric_(eval::metric_named(eval::select_metrics(name).front(), protocol_)) {
+    TORCH_CHECK_VALUE(!metric_.name.starts_with(eval::kIqaPrefix), name,
+                      ": in Python, call pyiqa directly");
     check_device("output", device);
     const CallScope scope;
     const c10::InferenceMode frozen;

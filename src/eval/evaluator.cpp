@@ -18,6 +18,7 @@
 #include "eval/clip_pictures.h"
 #include "eval/clip_store.h"
 #include "eval/frame_match.h"
+#include "eval/iqa/iqa_metrics.h"
 #include "eval/metric.h"
 #include "eval/metric_failure.h"
 #include "eval/pair_warnings.h"
@@ -30,8 +31,10 @@ namespace oasis::eval {
 namespace {
 
 // Why a metric cannot be computed; empty: it is loaded.
-std::string load(Metric& metric, WeightFolder& weights, c10::Device device,
-                 Evaluation& evaluation) {
+std::string load(Metric& metric, bool references, WeightFolder& weights, IqaMetrics& iqa,
+                 c10::Device device, Evaluation& evaluation) try {
+  if (metric.name.starts_with(kIqaPrefix)) metric = iqa.load(metric.name);
+  if (metric.needs_reference && !references) return "needs --reference";
   std::vector<std::filesystem::path> files;
   std::string problem;
   for (const auto& file : metric.files) {
@@ -42,17 +45,13 @@ std::string load(Metric& metric, WeightFolder& weights, c10::Device device,
     if (problem.find(found.problem) != std::string::npos) continue;
     problem += problem.empty() ? found.problem : "; " + found.problem;
   }
-  if (!problem.empty()) return problem;
-  try {
-    if (metric.load) metric.make = metric.load(files, device);
-    return {};
-  } catch (const std::exception& thrown) {
-    const Error error = classify_failure(thrown);
-    if (error.code() != ExitCode::done) log::error("cannot load {}: {}", metric.name, error.what());
-    evaluation.wrong_weights |= error.code() == ExitCode::done;
-    evaluation.failure = more_severe(evaluation.failure, error.code());
-    return error.what();
-  }
+  if (problem.empty() && metric.load) metric.make = metric.load(files, device);
+  return problem;
+} catch (const std::exception& thrown) {
+  const Error error = report_load_failure(metric.name, thrown);
+  evaluation.wrong_weights |= error.code() == ExitCode::done;
+  evaluation.failure = more_severe(evaluation.failure, error.code());
+  return error.what();
 }
 
 /// Explains a PSNR that is infinite because some frames equal their reference.
@@ -186,6 +185,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   const bool references = std::any_of(pairs.begin(), pairs.end(),
                                       [](const auto& pair) { return !pair.reference.empty(); });
   WeightFolder weights(options.weights, options.checked_weights);
+  IqaMetrics iqa(options);
   std::vector<Metric> metrics;
   EvaluationOptions used = options;
   used.metrics.clear();
@@ -193,9 +193,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   std::vector<std::string> without_weights;
   for (const std::string& name : options.metrics) {
     Metric metric = metric_named(name, options.protocol);
-    const std::string problem = metric.needs_reference && !references
-                                    ? "needs --reference"
-                                    : load(metric, weights, options.device, evaluation);
+    const std::string problem = load(metric, references, weights, iqa, options.device, evaluation);
     if (!problem.empty()) {
       if (problem.starts_with(kRunOasisModels)) {
         without_weights.push_back(name);
@@ -233,6 +231,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
     result.deviations.push_back(name + " is not the published weight file");
   }
   result.versions = weights.hashes();
+  if (!iqa.version().empty()) result.versions["pyiqa"] = iqa.version();
   const std::string hashes = fmt::format("weights {}", fmt::join(result.versions, " "));
   result.versions.insert(
       {{"oasis", version()}, {"torch", torch_version()}, {"opencv", CV_VERSION}});

@@ -113,6 +113,16 @@ at::Tensor to_bytes(const at::Tensor& frames) {
   return frames.scalar_type() == at::kByte ? frames : (frames * 255.0).round().to(at::kByte);
 }
 
+at::Tensor crop_border(const at::Tensor& frame, std::int64_t border) {
+  const std::int64_t height = frame.size(1) - 2 * border;
+  const std::int64_t width = frame.size(2) - 2 * border;
+  if (height < 1 || width < 1) {
+    throw Error(fmt::format("a border of {} pixels cannot be cropped from {}x{}", border,
+                            frame.size(2), frame.size(1)));
+  }
+  return frame.narrow(1, border, height).narrow(2, border, width);
+}
+
 at::Tensor resize_frame(const at::Tensor& frame, std::int64_t height, std::int64_t width) {
   const bool shrinks = height * width < frame.size(1) * frame.size(2);
   const at::Tensor source = to_unit_range(frame).contiguous();

@@ -63,6 +63,9 @@ at::Tensor to_unit_range(const at::Tensor& frames);   ///< float32 in [0, 1]
 at::Tensor to_code_values(const at::Tensor& frames);  ///< 0 to 255, not rounded
 at::Tensor to_bytes(const at::Tensor& frames);        ///< uint8
 
+/// A view of a frame without `border` pixels on each side. Throws `oasis::Error` if none are left.
+at::Tensor crop_border(const at::Tensor& frame, std::int64_t border);
+
 /// A frame of either form resized to `height` x `width`: bicubic (a = -0.75) where it grows, the
 /// mean of the covered pixels where it shrinks.
 at::Tensor resize_frame(const at::Tensor& frame, std::int64_t height, std::int64_t width);

@@ -77,6 +77,11 @@ std::vector<Metric> all_metrics(const Protocol& protocol) {
 }
 
 Metric metric_named(const std::string& name, const Protocol& protocol) {
+  if (name.starts_with(kIqaPrefix)) {
+    Metric external;
+    external.name = name;
+    return external;
+  }
   if (name == kEwarpByDis) {
     Protocol with_dis = protocol;
     with_dis.ewarp_dis = true;
@@ -114,18 +119,23 @@ std::vector<std::string> select_metrics(const std::string& list) {
     if (word == "psnr") word = "psnr_rgb";
     if (word == "e_warp" || word == "e*_warp") word = "ewarp";
     if (word == "ssim") word = "ssim_y";
-    if (std::find(known.begin(), known.end(), word) == known.end()) {
+    if (!word.starts_with(kIqaPrefix) &&
+        std::find(known.begin(), known.end(), word) == known.end()) {
       const std::string near = config::nearest_name(word, known);
-      throw Error(
-          ExitCode::usage,
-          fmt::format("--metrics: unknown metric \"{}\"{}; choose from {}", word,
-                      near.empty() ? "" : "; did you mean " + near + "?", fmt::join(known, ", ")));
+      throw Error(ExitCode::usage,
+                  fmt::format("--metrics: unknown metric \"{}\"{}; choose from {}, or iqa:NAME for "
+                              "a metric of IQA-PyTorch",
+                              word, near.empty() ? "" : "; did you mean " + near + "?",
+                              fmt::join(known, ", ")));
     }
     wanted.insert(word);
   }
   std::vector<std::string> selected;
   for (const Metric& metric : all_metrics({})) {
     if (list.empty() ? metric.usual : wanted.contains(metric.name)) selected.push_back(metric.name);
+  }
+  for (const std::string& name : wanted) {
+    if (name.starts_with(kIqaPrefix)) selected.push_back(name);
   }
   if (selected.empty()) throw Error(ExitCode::usage, "--metrics: the list is empty");
   return selected;

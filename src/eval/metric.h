@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "eval/weights.h"
@@ -73,7 +74,10 @@ inline constexpr const char* kDoverAdvice =
     "and "
     "\"DOVER\" with reproduced rows. This is an inference: the papers do not say";
 
-/// The one of a name that `select_metrics` gave out.
+/// Begins the names of IQA-PyTorch's metrics (eval/iqa/iqa_metrics.h), which come after ours.
+inline constexpr std::string_view kIqaPrefix = "iqa:";
+
+/// The one of a name that `select_metrics` gave out. One of IQA-PyTorch has nothing but its name.
 Metric metric_named(const std::string& name, const Protocol& protocol);
 
 /// The entries of the catalogue that hold the weights of these metrics.

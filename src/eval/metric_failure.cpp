@@ -1,9 +1,10 @@
 #include "eval/metric_failure.h"
 
-#include <string>
+#include <fmt/format.h>
 
 #include "core/gpu_memory.h"
 #include "core/interrupt.h"
+#include "oasis/core/log.h"
 
 namespace oasis::eval {
 
@@ -18,6 +19,15 @@ Error classify_failure(const std::exception& thrown) {
   if (error == nullptr) return Error(text.substr(0, text.find('\n')));
   return {dynamic_cast<const MetricFailure*>(error) != nullptr ? error->code() : ExitCode::done,
           text};
+}
+
+Error report_load_failure(const std::string& metric, const std::exception& thrown) {
+  Error error = classify_failure(thrown);
+  if (error.code() == ExitCode::usage) {
+    throw Error(ExitCode::usage, fmt::format("--metrics {}: {}", metric, error.what()));
+  }
+  if (error.code() != ExitCode::done) log::error("cannot load {}: {}", metric, error.what());
+  return error;
 }
 
 ExitCode more_severe(ExitCode a, ExitCode b) {

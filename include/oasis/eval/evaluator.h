@@ -32,6 +32,7 @@ struct EvaluationOptions {
   /// `preferred_clips`, then the worst by the first metric.
   std::size_t max_clips_with_pictures = 50;
   std::vector<std::string> preferred_clips = {};
+  bool download_iqa_weights = false;  ///< lets `pyiqa` download what the "iqa:NAME" metrics need
 };
 
 /// What came of it.

@@ -10,6 +10,7 @@
 #include "convert/download_weights.h"
 #include "core/interrupt.h"
 #include "core/program.h"
+#include "eval/iqa/iqa_metrics.h"
 #include "eval/metric.h"
 #include "eval/weights.h"
 #include "oasis/cli/eval.h"
@@ -57,8 +58,11 @@ int run(int argc, char** argv) {
   std::vector<std::string> weights;
   if (options.download) weights = weights_to_download(options.evaluation);
   if (mode == EvalMode::download) {
-    convert::download_weights(weights);
-    return 0;
+    // The names of IQA-PyTorch come last, so this tests for any metric of ours.
+    if (!options.evaluation.metrics.front().starts_with(eval::kIqaPrefix)) {
+      convert::download_weights(weights);
+    }
+    return static_cast<int>(eval::prepare_iqa_metrics(options.evaluation));
   }
   auto download = ExitCode::done;
   try {

@@ -160,7 +160,8 @@ void add_metric_options(CLI::App& app, EvalOptions& options, EvalArguments& give
   begin_group(app, "Metrics");
   app.add_option("--metrics", given.metrics,
                  "Comma-separated list of metrics, or all (default: PSNR, SSIM, LPIPS, CLIP-IQA, "
-                 "DOVER, E_warp, luma pulse and colour drift)")
+                 "DOVER, E_warp, luma pulse and colour drift). iqa:NAME, such as iqa:musiq, runs a "
+                 "metric of your own pyiqa package, whose licence is non-commercial")
       ->option_text("LIST");
   app.add_option("--protocol", given.protocol,
                  "Evaluation protocol: plain, dove, or a YAML file (default: dove with "
@@ -316,6 +317,7 @@ EvalMode parse_eval_options(int argc, char** argv, EvalOptions& options) {
   if (given.protocol.empty()) given.protocol = upscales ? "dove" : "plain";
   evaluation.metrics = eval::select_metrics(given.metrics);
   evaluation.protocol = eval::load_protocol(given.protocol, given.changes);
+  evaluation.download_iqa_weights = options.download && app.count("--offline") == 0;
   if (mode != EvalMode::download) resolve_scoring(app, given, upscales, options);
   return mode;
 }

@@ -6,20 +6,13 @@
 #include "eval/metric.h"
 #include "losses/lpips.h"
 #include "metrics/dists.h"
-#include "oasis/core/error.h"
 
 namespace oasis::eval {
 namespace {
 
 // Returns the frame as `[1, 3, H, W]` in [-1, 1], with the border cropped.
 at::Tensor network_input(const at::Tensor& frame, std::int64_t border, c10::Device device) {
-  const std::int64_t height = frame.size(1) - 2 * border;
-  const std::int64_t width = frame.size(2) - 2 * border;
-  if (height < 1 || width < 1) {
-    throw Error(fmt::format("a border of {} pixels cannot be cropped from {}x{}", border,
-                            frame.size(2), frame.size(1)));
-  }
-  const at::Tensor part = frame.narrow(1, border, height).narrow(2, border, width);
+  const at::Tensor part = crop_border(frame, border);
   return to_unit_range(part.unsqueeze(0).to(device)) * 2.0 - 1.0;
 }
 

@@ -7,6 +7,7 @@
 
 #include "core/files/write_file.h"
 #include "eval/alignment.h"
+#include "eval/iqa/iqa_metrics.h"
 #include "eval/published.h"
 #include "eval/sets/test_set.h"
 #include "oasis/core/error.h"
@@ -68,6 +69,7 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
                 "--published applies to a single --dataset; with several, the folder names select "
                 "the published rows");
   }
+  prepare_iqa_metrics(options);  // Refuses now; other failures are counted when scoring meets them.
   const std::vector<TestSet> sets = find_test_sets(job.datasets, job.check_content);
   std::vector<std::vector<PublishedRow>> published;
   published.reserve(sets.size());
