@@ -1,0 +1,18 @@
+# The README's two commands on a new machine. .ci/run is the full check.
+name: quick
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions:
+  contents: read
+jobs:
+  readme:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: scripts/upscale
+      - run: scripts/test --quick
