@@ -5,6 +5,7 @@
 
 #include "checkpoint/safetensors.h"
 #include "model/oasis/model_description.h"
+#include "oasis/routing/head_scores.h"
 #include "released.h"
 #include "support/paths.h"
 
@@ -201,7 +202,20 @@ TEST_P(Reproduced, TheScriptContinuesInStage2) {
   expect_losses_of_4_steps(folder_ / "runs/mini-stage2/log.csv", folder_ / "stage2.csv");
 }
 
-TEST_P(Reproduced, MarksWithoutAModelMatchBothRequestsButNoCopy) {
+TEST_P(Reproduced, TheOptionsOfItsReleaseRemain) {
+  ASSERT_EQ(shell("oasis-train --help && oasis-route --help && oasis-bench samples --help"), 0);
+  std::istringstream options(read_file(kept("new_options.txt")));
+  for (std::string line; std::getline(options, line);) {
+    EXPECT_THAT(said(), testing::HasSubstr(line.substr(line.rfind(' '))));
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(, Reproduced, testing::Values("b1e93ba6", "b08a029c"),
+                         [](const auto& version) { return version.param; });
+
+class Unhashed : public Unfinished {};
+
+TEST_P(Unhashed, MarksWithoutAModelMatchBothRequestsButNoCopy) {
   const std::string batch = "oasis-infer clips upscaled --offline --device cpu";
   EXPECT_EQ(shell(batch), 6) << said();
   set_times(folder_ / "clips");
@@ -211,7 +225,7 @@ TEST_P(Reproduced, MarksWithoutAModelMatchBothRequestsButNoCopy) {
   }
 }
 
-TEST_P(Reproduced, StatisticsOfVideosAreKeptAndThoseOfFoldersAreNot) {
+TEST_P(Unhashed, StatisticsOfVideosAreKeptAndThoseOfFoldersAreNot) {
   const std::string list = read_file("routing/videos.txt");
   ASSERT_EQ(shell("oasis-route --model base --videos routed --frames 5 --out routing --device cpu "
                   "--precision fp32"),
@@ -222,15 +236,47 @@ TEST_P(Reproduced, StatisticsOfVideosAreKeptAndThoseOfFoldersAreNot) {
   EXPECT_THAT(read_file("routing/videos.txt"), testing::EndsWith(list.substr(list.find('\n'))));
 }
 
-TEST_P(Reproduced, TheOptionsOfItsReleaseRemain) {
-  ASSERT_EQ(shell("oasis-train --help && oasis-eval --help && oasis-bench samples --help"), 0);
-  std::istringstream options(read_file(kept("new_options.txt")));
-  for (std::string line; std::getline(options, line);) {
-    EXPECT_THAT(said(), testing::HasSubstr(line.substr(line.rfind(' '))));
-  }
+INSTANTIATE_TEST_SUITE_P(, Unhashed, testing::Values("b1e93ba6"),
+                         [](const auto& version) { return version.param; });
+
+/// The release stored content hashes. The inputs here are copies, with other paths and times.
+class Hashed : public Unfinished {};
+
+TEST_P(Hashed, AJobResumesOnlyWithTheSameContent) {
+  const std::string options =
+      " job/out.mkv --offline --device cpu --precision fp32 --codec ffv1 --resume --part-frames 2";
+  EXPECT_EQ(shell("ffmpeg -v error -i clips/a.mkv -vf negate -c:v ffv1 -pix_fmt bgr0 a.mkv && "
+                  "oasis-infer a.mkv" +
+                  options),
+            2)
+      << said();
+  ASSERT_EQ(shell("oasis-infer clips/a.mkv" + options), 0) << said();
+  EXPECT_THAT(said(), testing::HasSubstr("resuming after 2 finished frames"));
+  // Rounding may differ by one code value.
+  EXPECT_LT(difference(folder_ / "job/out.mkv", folder_ / "job/whole.mkv").most, 1.5);
 }
 
-INSTANTIATE_TEST_SUITE_P(, Reproduced, testing::Values("b1e93ba6"),
+TEST_P(Hashed, TheOutputsOfABatchCountAsFinished) {
+  EXPECT_EQ(shell("oasis-infer clips upscaled --offline --device cpu"), 0) << said();
+  EXPECT_THAT(said(), testing::ContainsRegex("done before +2"));
+}
+
+TEST_P(Hashed, OutputScoreStatisticsAreReused) {
+  static_assert(routing::Score::output != routing::Score::forward_floor);  // new in its headers
+  const std::string scores = read_file("routing/scores.csv");
+  ASSERT_EQ(shell("rm routing/scores.csv && oasis-route --model base --videos routed --frames 5 "
+                  "--score output --out routing --device cpu --precision fp32"),
+            0)
+      << said();
+  EXPECT_THAT(said(), testing::HasSubstr("2 videos (2 from an earlier run"));
+  EXPECT_EQ(read_file("routing/scores.csv"), scores);
+}
+
+TEST_P(Hashed, ARunWithADiscriminatorResumesOnItsPackedSamples) {
+  expect_released_losses("adversarial");
+}
+
+INSTANTIATE_TEST_SUITE_P(, Hashed, testing::Values("b08a029c"),
                          [](const auto& version) { return version.param; });
 
 }  // namespace
