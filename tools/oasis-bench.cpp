@@ -25,7 +25,7 @@ namespace oasis::cli {
 namespace {
 
 constexpr const char* kExamples = R"(Examples:
-  oasis-bench model --model oasis-tiny --json tiny.json
+  oasis-bench model --model oasis-small-v3 --json small.json
       Time 33 frames of 320x180, and also write the results to a file.
   oasis-bench model --model wan-1.3b --random --routed 40/20/40 \
       --device cuda --profile
@@ -196,6 +196,20 @@ Measure add_lpips_command(CLI::App& command, RunOptions& run) {
   return [=, &run] { return measure_lpips(*options, run.machine()); };
 }
 
+Measure add_raft_command(CLI::App& command, RunOptions& run) {
+  auto options = std::make_shared<bench::RaftBench>();
+  add_size(command, "--width", options->width, "Width of the frames", 1, 64);
+  add_size(command, "--height", options->height, "Height of the frames", 1, 64);
+  add_run_options(command, run);
+  command.remove_option(command.get_option("--precision"));
+  command.add_option("--precision", run.precision, "RAFT runs only in fp32")
+      ->check(CLI::IsMember({"fp32"}));
+  return [=, &run] {
+    run.precision = "fp32";
+    return measure_raft(*options, run.machine());
+  };
+}
+
 /// Parts of the loss that a step can be measured without; hidden.
 void add_loss_options(CLI::App& command, train::LossConfig& loss) {
   command
@@ -352,6 +366,7 @@ int run(int argc, char** argv) {
   add("convolutions", "Time several implementations of the Wan decoder's convolutions",
       &add_convolutions_command);
   add("lpips", "Time LPIPS with VGG-16, forward and with backward", &add_lpips_command);
+  add("raft", "Time one optical flow of RAFT-large", &add_raft_command);
   add("train-step", "Measure the time and memory of each phase of a training step",
       &add_train_step_command);
 #ifdef OASIS_WITH_MEDIA

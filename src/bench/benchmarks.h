@@ -95,6 +95,13 @@ struct LpipsBench {
 /// LPIPS with a random VGG-16 on one pair of frames, forward and with the input's gradient.
 Json measure_lpips(const LpipsBench& options, const Machine& machine);
 
+struct RaftBench {
+  std::int64_t width = 640, height = 360;
+};
+
+/// One flow of RAFT-large, with random weights and 20 iterations. It always runs in float32.
+Json measure_raft(const RaftBench& options, const Machine& machine);
+
 struct DegradeBench {
   std::filesystem::path config;  ///< a file with a `degradation` block; empty: that of `stage`
   std::filesystem::path input;   ///< a video to take the clip from; empty: a drifting texture

@@ -288,4 +288,22 @@ Json measure_lpips(const LpipsBench& options, const Machine& machine) {
   return report;
 }
 
+Json measure_raft(const RaftBench& options, const Machine& machine) {
+  flow::Raft raft(flow::RaftConfig::large(), at::TensorOptions(machine.device));
+  fill_random(raft.parameters());
+  const at::Tensor pair =
+      at::rand({2, 1, 3, options.height, options.width}, machine.device) * 2 - 1;
+  const auto estimate = [&] { raft.flow(pair[0], pair[1]); };
+  raft.run_options() = {.iterations = 1, .interruptible = true};
+  estimate();  // one iteration warms up every operator
+  raft.run_options() = {.interruptible = true};
+  std::vector<double> seconds(static_cast<std::size_t>(machine.repeat));
+  for (double& each : seconds) each = time_once(machine.device, estimate);
+  Json report = describe(machine);
+  report["width"] = options.width;
+  report["height"] = options.height;
+  report["passes"] = Json::array({timed_row("flow", seconds)});
+  return report;
+}
+
 }  // namespace oasis::bench

@@ -25,6 +25,12 @@ TEST(Measure, PeakIsTheMostThatWasHeldAtOnce) {
   EXPECT_EQ(peak_bytes(c10::kCPU, together), 6000);
 }
 
+TEST(Measure, RaftHasTheRowThatTheComparisonReads) {
+  const Json rows = measure_raft({.width = 70, .height = 64}, kOnce).at("passes");
+  ASSERT_EQ(names_of(rows), std::vector<std::string>{"flow"});
+  EXPECT_GT(rows[0].at("median_seconds"), 0);
+}
+
 TEST(Measure, RowsHaveMedianAndRate) {
   const Json row = timed_row("a", {4, 1, 2, 3}, 5 * kGiga);
   EXPECT_EQ(row.at("median_seconds"), 2.5);

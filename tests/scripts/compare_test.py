@@ -39,6 +39,8 @@ class Compare(unittest.TestCase):
 
     def test_options_that_would_mislead_are_refused(self) -> None:
         self.assertIn("needs --precision fp32", error_without_peers("compare", "training", "--precision=bf16"))
+        for option in ("--precision=bf16", "--height=64"):
+            self.assertIn("raft needs", error_without_peers("compare", "raft", option))
         self.assertIn("only to diffusers", error_without_peers("compare", "dit", "--device=cuda"))
 
     def test_medians_are_compared_with_the_fastest_peer_in_the_chosen_precision(self) -> None:
