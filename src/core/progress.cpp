@@ -34,6 +34,17 @@ std::string_view json_progress_name(std::string_view label) {
   return label == "patches" ? "places" : label;
 }
 
+/// Whether the task that began at `start` may draw. Of nested tasks, the innermost has the line.
+bool take_terminal_line(std::chrono::steady_clock::time_point start) {
+  static std::mutex mutex;
+  static std::chrono::steady_clock::time_point owner, taken;
+  const std::lock_guard lock(mutex);
+  if (start < owner && seconds_since(taken) < 1) return false;
+  owner = start;
+  taken = std::chrono::steady_clock::now();
+  return true;
+}
+
 }  // namespace
 
 Progress::Progress(std::string what, std::string unit, std::int64_t total, std::int64_t done_before)
@@ -64,10 +75,13 @@ void Progress::set_format(ProgressFormat chosen) { format = chosen; }
 void Progress::keep_drawing(const std::stop_token& stopped) {
   std::unique_lock lock(mutex_);
   while (!stopped.stop_requested() && !finished_) {
+    const auto tick = std::chrono::steady_clock::now();
     ended_.wait_for(lock, stopped, std::chrono::milliseconds(200), [this] { return finished_; });
+    speed_.tick(seconds_since(tick), static_cast<double>(done_));
     const double elapsed = seconds_since(start_);
     const double pause = terminal_ ? 0.2 : pause_after(elapsed);
-    if (!finished_ && elapsed >= 1 && seconds_since(drawn_) >= pause) draw(false);
+    if (finished_ || elapsed < 1 || seconds_since(drawn_) < pause) continue;
+    if (!terminal_ || take_terminal_line(start_)) draw(false);
   }
 }
 
@@ -86,9 +100,17 @@ void Progress::finish() {
   const std::lock_guard lock(mutex_);
   if (finished_) return;
   step_ = work_steps();
-  draw(true);
   finished_ = true;
+  draw(true);
   ended_.notify_all();
+}
+
+void Progress::finish_if_shown() {
+  {
+    const std::lock_guard lock(mutex_);
+    finished_ |= drawn_ == start_;
+  }
+  finish();
 }
 
 /// Those done, and the part of the next ones that a network has behind it, if they take as many
@@ -105,7 +127,8 @@ double Progress::units_done() const {
 
 std::string Progress::line(double done) const {
   const double elapsed = seconds_since(start_);
-  const double rate = elapsed > 0 ? (done - static_cast<double>(before_)) / elapsed : 0;
+  const double mean = elapsed > 0 ? (done - static_cast<double>(before_)) / elapsed : 0;
+  const double rate = finished_ ? mean : speed_.rate(done);
   const std::string speed = fmt::format("{:.2f} {}/s", rate, unit_);
   const std::string note = note_.empty() ? "" : ", " + note_;
   const auto whole = static_cast<std::int64_t>(done);

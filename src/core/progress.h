@@ -8,6 +8,8 @@
 #include <string>
 #include <thread>
 
+#include "core/recent_speed.h"
+
 namespace oasis {
 
 /// How progress is written. The last two are for programs: a line of JSON each time, or of Open Job
@@ -32,6 +34,8 @@ class Progress {
   void note(std::string text);
   /// Draws the last state and ends the line; later updates are ignored.
   void finish();
+  /// Like `finish`, but work that was too short to be drawn prints nothing.
+  void finish_if_shown();
   /// No output at all (`--quiet`), for every Progress made later.
   static void silence(bool quiet);
   /// The same for all of them.
@@ -52,6 +56,7 @@ class Progress {
   std::int64_t first_step_;  ///< of `work_steps`
   std::int64_t step_;        ///< at the last update
   double shown_ = 0;         ///< the highest estimate drawn so far
+  RecentSpeed speed_{static_cast<double>(before_)};
   std::string note_;
   bool terminal_;
   bool finished_ = false;
