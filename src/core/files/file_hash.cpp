@@ -12,7 +12,8 @@
 
 namespace oasis {
 
-std::string file_hash(const std::filesystem::path& path, void (*poll)()) {
+std::string file_hash(const std::filesystem::path& path,
+                      const std::function<void(std::size_t)>& poll) {
   refuse_special_file(path);
   std::ifstream file(path, std::ios::binary);
   if (!file) {
@@ -22,7 +23,7 @@ std::string file_hash(const std::filesystem::path& path, void (*poll)()) {
   std::vector<char> buffer(1 << 20);
   while (file.read(buffer.data(), static_cast<std::streamsize>(buffer.size())), file.gcount() > 0) {
     hash.add({buffer.data(), static_cast<std::size_t>(file.gcount())});
-    if (poll != nullptr) poll();
+    if (poll) poll(static_cast<std::size_t>(file.gcount()));
   }
   if (file.bad()) {
     throw Error(ExitCode::unreadable_input, fmt::format("{}: cannot be read", path.string()));

@@ -2,13 +2,15 @@
 
 #include <cstddef>
 #include <filesystem>
+#include <functional>
 #include <string>
 
 namespace oasis {
 
 /// Returns a file's hash as "sha256:<hex>". Throws `oasis::Error` (unreadable_input) if the file
-/// cannot be read. `poll` is called after each block, and may throw to cancel.
-std::string file_hash(const std::filesystem::path& path, void (*poll)() = nullptr);
+/// cannot be read. `poll` is called with the size of each block, and may throw to cancel.
+std::string file_hash(const std::filesystem::path& path,
+                      const std::function<void(std::size_t)>& poll = {});
 
 std::size_t hash_text(const std::string& text);
 

@@ -7,8 +7,10 @@
 #include <system_error>
 #include <utility>
 
+#include "core/files/playlist.h"
 #include "core/files/sha256.h"
 #include "core/interrupt.h"
+#include "core/progress.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -28,15 +30,31 @@ std::string size_and_time(const fs::path& path) {
   return fmt::format("{}@{}", fs::file_size(path, error), modification_time(path));
 }
 
-std::string content_hash(const fs::path& path, InputIdentity::Filter filter) try {
-  if (total_bytes(path) > 1'000'000'000) log::info("hashing {}", path.string());
-  if (!fs::is_directory(path)) return file_hash(path, throw_if_interrupted);
+std::string folder_hash(const fs::path& folder, InputIdentity::Filter filter,
+                        const std::function<void(std::size_t)>& poll) {
   Sha256 hash;
-  for (const fs::path& file : std::set<fs::path>(fs::directory_iterator(path), {})) {
+  for (const fs::path& file : std::set<fs::path>(fs::directory_iterator(folder), {})) {
     if (!fs::is_regular_file(file) || !filter(file)) continue;
-    hash.add(file.filename().string()).add("/").add(file_hash(file, throw_if_interrupted));
+    hash.add(file.filename().string()).add("/").add(file_hash(file, poll));
   }
   return hash.finish();
+}
+
+std::string content_hash(const fs::path& path, InputIdentity::Filter filter) try {
+  if (is_playlist(path)) return {};
+  constexpr std::size_t kMegabyte = 1'000'000;
+  Progress progress("hashing", "MB", static_cast<std::int64_t>(total_bytes(path) / kMegabyte));
+  progress.note(path.filename().string());
+  std::size_t bytes = 0;
+  const auto poll = [&](std::size_t block) {
+    throw_if_interrupted();
+    bytes += block;
+    progress.update(static_cast<std::int64_t>(bytes / kMegabyte));
+  };
+  std::string hash =
+      fs::is_directory(path) ? folder_hash(path, filter, poll) : file_hash(path, poll);
+  progress.finish_if_shown();
+  return hash;
 } catch (const std::exception& error) {
   throw_if_interrupted();
   log::debug("{}", error.what());  // The decoder reports an unreadable input.
@@ -99,7 +117,11 @@ const std::string& InputIdentity::content() const {
 }
 
 std::string InputIdentity::record(const std::string& name) const {
-  return fmt::format("{}/{}", short_hash(name + "/" + stamp()), content());
+  return stamp_record(name) + content();
+}
+
+std::string InputIdentity::stamp_record(const std::string& name) const {
+  return short_hash(name + "/" + stamp()) + "/";
 }
 
 bool InputIdentity::has_stamp(const std::string& stored, const std::string& name) const {
@@ -109,7 +131,8 @@ bool InputIdentity::has_stamp(const std::string& stored, const std::string& name
 bool InputIdentity::matches(const std::string& stored, const std::string& name) const {
   const std::string hash = stored.substr(stored.find('/') + 1);
   if (!has_stamp(stored, name)) return !hash.empty() && hash == content();
-  if (!known_->content && !hash.empty()) known_->content = hash;
+  // Release 0.8.0 stored hashes of playlists too.
+  if (!known_->content && !hash.empty() && !is_playlist(path_)) known_->content = hash;
   return true;
 }
 

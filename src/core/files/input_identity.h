@@ -44,12 +44,14 @@ class InputIdentity {
 
   const std::filesystem::path& path() const { return path_; }
   const std::string& stamp() const;
-  /// Returns "sha256:<hex>", or an empty string if the content cannot or may not be read. Throws
-  /// `oasis::Error` only if the program is interrupted.
+  /// Returns "sha256:<hex>", or an empty string if the content cannot or may not be read, or is
+  /// in other files (`is_playlist`). Throws `oasis::Error` only if the program is interrupted.
   const std::string& content() const;
 
   /// Returns the text to store with work on this input. `name` counts as a part of the stamp.
   std::string record(const std::string& name = "") const;
+  /// Returns a `record` without the content.
+  std::string stamp_record(const std::string& name) const;
   /// Whether `stored` is a `record` with this stamp.
   bool has_stamp(const std::string& stored, const std::string& name = "") const;
   /// Whether `stored` is a `record` with this stamp or this content. An equal stamp supplies

@@ -112,6 +112,7 @@ Journal::Journal(const fs::path& folder, Facts work, const Facts& settled,
   settled_ = before.settled;
   for (const char* key : {kInputPath, kInputStamp}) {
     if (before.work[key] == work[key] || settled_[kInputContent].empty()) continue;
+    if (input.content().empty()) continue;  // Release 0.8.0 stored hashes of playlists too.
     if (settled_[kInputContent] != input.content()) {
       throw Error(ExitCode::usage,
                   fmt::format("--resume: the parts in {} were created with another input: the "
