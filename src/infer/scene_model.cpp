@@ -276,7 +276,7 @@ class FramewiseModel : public SceneDriver {
                                   {{"source", source.cpu()}, {"last", output.unsqueeze(0).cpu()}},
                                   {{"format", "pt"}, {kVersionKey, "3"}});
     // Frames that wait for the writer, at most: so far back a part may still be unfinished.
-    constexpr std::int64_t frames_under_way = 64;
+    constexpr std::int64_t frames_under_way = 96;  // including the PNG writer's 32
     const std::int64_t parts_under_way = 1 + (frames_under_way + part_frames_ - 1) / part_frames_;
     std::error_code not_there;
     std::filesystem::remove(state_file(next - (parts_under_way + 1) * part_frames_), not_there);

@@ -154,22 +154,25 @@ void leave_unfinished(media::VideoWriter& writer) {
 
 void advise_on_encoder(const fs::path& output, const JobPlan& plan) {
   const Size size = plan.frames.output;
-  const std::string advice = encoder_bottleneck_advice(
-      {.codec = plan.writing.codec,
-       .threads = plan.writing.threads,
-       .cpus = cpu_count(),
-       .on_gpu = !plan.loading.device.is_cpu(),
-       .recorded = !plan.writing.parts.empty(),
-       .nvenc = media::nvenc_alternative(
-           output, plan.writing, output_info(plan.source, size, plan.frames.to_sdr),
-           static_cast<int>(size.width), static_cast<int>(size.height))});
+  std::string nvenc;
+  if (!media::names_images(output)) {
+    nvenc = media::nvenc_alternative(output, plan.writing,
+                                     output_info(plan.source, size, plan.frames.to_sdr),
+                                     static_cast<int>(size.width), static_cast<int>(size.height));
+  }
+  const std::string advice = encoder_bottleneck_advice({.codec = plan.writing.codec,
+                                                        .threads = plan.writing.threads,
+                                                        .cpus = cpu_count(),
+                                                        .on_gpu = !plan.loading.device.is_cpu(),
+                                                        .recorded = !plan.writing.parts.empty(),
+                                                        .nvenc = nvenc});
   if (!advice.empty()) log::info("{}", advice);
 }
 
 /// Wraps `sink` so that it logs advice, once, if the encoder limits the speed.
 media::NativeSink with_encoder_advice(const media::NativeSink& sink, const fs::path& output,
                                       const JobPlan& plan) {
-  if (media::names_images(output) || media::names_y4m(output)) return sink;
+  if (plan.writing.codec == "exr" || media::names_y4m(output)) return sink;
   return {sink.layout,
           [write = sink.write, output, &plan, load = EncoderLoad(),
            start = std::chrono::steady_clock::now()](const media::NativeFrame& frame) mutable {
@@ -223,12 +226,14 @@ infer::UpscaleReport run_frames(const PlannedVideo& video, const fs::path& outpu
         const std::int64_t done = std::min(all, end) - first;
         if (progress) {
           progress->update(done);
+          progress->note(done == expected ? kFinishingNote : "");
         } else if (expected > 0) {
           fraction_done(std::min(1.0, static_cast<double>(done) / static_cast<double>(expected)));
         }
       },
       first);
   throw_if_interrupted();
+  progress ? progress->note(kFinishingNote) : fraction_done(1);
   const auto start = std::chrono::steady_clock::now();
   end == PartSpan{}.end ? writer.finish() : writer.finish_parts();
   const double finishing = seconds_since(start);
@@ -236,7 +241,10 @@ infer::UpscaleReport run_frames(const PlannedVideo& video, const fs::path& outpu
   run.times.wall += finishing;
   run.output = video.plan.frames.output;
   run.frames = std::min(run.frames, end - first);
-  if (progress) progress->finish();
+  if (progress) {
+    progress->note("");
+    progress->finish();
+  }
   return run;
 }
 

@@ -5,6 +5,9 @@
 
 namespace oasis::jobs {
 
+/// Shown with the progress after the last frame is upscaled, while the encoder catches up.
+inline constexpr const char* kFinishingNote = "finishing the video";
+
 /// Upscales a video, or a folder with the frames of one: see `upscale_file`.
 FileReport upscale_video(const FileOptions& options, SharedRun& shared);
 

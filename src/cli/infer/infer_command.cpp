@@ -94,10 +94,9 @@ void add_model_options(CLI::App& app, jobs::FileOptions& options, std::string& l
   app.add_option_function<std::string>(
          "--within",
          [&options](const std::string& time) { options.within = parse_duration("--within", time); },
-         "Time for the whole job, such as 10h or 1h30m. A published model is chosen to fit it, "
-         "unless you have a default or trained model, which --model auto overrides. --like ends "
-         "its "
-         "training in time")
+         "Time budget for the whole job, such as 10h or 1h30m. Selects a published model that is "
+         "fast enough; if you have a default or trained model, also pass --model auto. With "
+         "--like, it limits the training time")
       ->option_text("TIME");
   app.add_option_function<double>(
          "--denoise",
@@ -251,8 +250,8 @@ void add_machine_options(CLI::App& app, jobs::FileOptions& options) {
          [&](const std::string& text) {
            options.encoder_threads = jobs::parse_encoder_threads(text);
          },
-         "Threads of the video encoder; auto is one per CPU, up to 32 (default: auto with a GPU, "
-         "and 4 on the CPU, so that the output does not depend on the number of cores)")
+         "Threads of the video or PNG encoder; auto is one per CPU, up to 32 (default: auto with a "
+         "GPU, and 4 on the CPU, so that the output does not depend on the number of cores)")
       ->option_text("N|auto");
   app.add_option_function<std::string>(
          "--tile",
@@ -279,7 +278,7 @@ void add_machine_options(CLI::App& app, jobs::FileOptions& options) {
                  "model's own length, such as 21, or else 33; fewer if memory is short)");
   app.add_option("--overlap", options.scene.overlap,
                  "Frames of overlap between consecutive chunks, at most half a chunk (default: "
-                 "the model's own with its own chunk, or else 8)");
+                 "the model's recommendation; 8 if it has none or --chunk is given)");
 }
 
 void add_options(CLI::App& app, jobs::FileOptions& options, std::string& like) {

@@ -56,7 +56,7 @@ std::string encoder_bottleneck_advice(const EncoderSituation& situation) {
         fmt::format("--encoder-threads auto ({} instead of {})", useful, situation.threads));
   }
   if (!situation.nvenc.empty()) remedies.push_back(fmt::format("--codec {}", situation.nvenc));
-  if (remedies.empty() && situation.on_gpu) {
+  if (remedies.empty() && situation.on_gpu && !codec.starts_with("png")) {
     remedies.emplace_back(codec.ends_with("_nvenc") ? "--encoder-options preset=p1"
                           : codec == "h264" || codec.starts_with("hevc")
                               ? "a faster preset, such as --encoder-options preset=veryfast"

@@ -35,7 +35,9 @@ Image read_by_ffmpeg(const std::filesystem::path& path) {
   return {std::move(photo.picture), photo.bit_depth, photo.gray, photo.alpha.width > 0};
 }
 
-void write_picture(const std::filesystem::path& path, const Frame& frame, PhotoFormat format) {
+/// Quantises a frame, and returns the function that compresses and writes it.
+std::function<void()> prepare_picture(const std::filesystem::path& path, const Frame& frame,
+                                      PhotoFormat format) {
   format.width = frame.width;
   format.height = frame.height;
   cv::Mat planes[3], pixels;
@@ -51,9 +53,11 @@ void write_picture(const std::filesystem::path& path, const Frame& frame, PhotoF
   }
   const bool deep = format.bit_depth > 8;
   pixels.convertTo(pixels, deep ? CV_16U : CV_8U, deep ? 65535 : 255);
-  const auto writer = PhotoWriter::create(path, format);
-  writer->write(pixels.data, frame.height);
-  writer->finish();
+  return [path, format, pixels] {
+    const auto writer = PhotoWriter::create(path, format);
+    writer->write(pixels.data, pixels.rows);
+    writer->finish();
+  };
 }
 
 }  // namespace
@@ -81,22 +85,29 @@ int jpeg_quality(int crf) { return crf < 0 ? 95 : 100 - crf; }
 
 void write_jpeg(const std::filesystem::path& path, const Frame& frame, int quality,
                 const std::string& icc) {
-  write_picture(path, frame, {.jpeg = true, .quality = quality, .icc = icc});
+  prepare_picture(path, frame, {.jpeg = true, .quality = quality, .icc = icc})();
 }
 
 void write_png(const std::filesystem::path& path, const Frame& frame, int bit_depth,
                const ColorInfo& color, const std::string& icc) {
+  prepare_png(path, frame, bit_depth, color, icc)();
+}
+
+std::function<void()> prepare_png(const std::filesystem::path& path, const Frame& frame,
+                                  int bit_depth, const ColorInfo& color, const std::string& icc) {
   PhotoFormat format{.bit_depth = bit_depth > 8 ? 16 : 8,
                      .icc = icc,
                      .chunks = {png_signature()},
                      .all_filters = true};
   write_hdr_metadata(color, format.chunks);
-  try {
-    write_picture(path, frame, format);
-  } catch (const Error&) {
-    throw Error(fmt::format("cannot write {}: no space, or the folder is missing or not writable",
-                            path.string()));
-  }
+  return [path, write = prepare_picture(path, frame, format)] {
+    try {
+      write();
+    } catch (const Error&) {
+      throw Error(fmt::format("cannot write {}: no space, or the folder is missing or not writable",
+                              path.string()));
+    }
+  };
 }
 
 }  // namespace oasis::media

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <filesystem>
+#include <functional>
 #include <string>
 
 #include "oasis/media/frame.h"
@@ -29,6 +30,10 @@ void write_png(const std::filesystem::path& path, const Frame& frame, int bit_de
 /// The same as JPEG, with colour for every pixel.
 void write_jpeg(const std::filesystem::path& path, const Frame& frame, int quality,
                 const std::string& icc = {});
+
+/// Returns the slow part of `write_png` as a function that owns its data and may run on any thread.
+std::function<void()> prepare_png(const std::filesystem::path& path, const Frame& frame,
+                                  int bit_depth, const ColorInfo& color, const std::string& icc);
 
 /// What `--crf` means for JPEG, smaller being better there; -1: the default.
 int jpeg_quality(int crf);

@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <fstream>
+#include <utility>
 
 #include "media/encode/spatial_metadata.h"
 #include "media/file_kind.h"
@@ -12,6 +14,17 @@
 #include "oasis/core/error.h"
 
 namespace oasis::media {
+namespace {
+
+/// Limits the memory of unfinished images, and their number: a resumed job starts at the first of
+/// them, and the stabiliser keeps its state only for recent frames.
+std::size_t png_threads(int requested, std::int64_t image_bytes) {
+  constexpr std::int64_t most_bytes = 1 << 30, most_images = 32;
+  const std::int64_t fitting = most_bytes / std::max(image_bytes, most_bytes / most_images);
+  return std::max<std::int64_t>(1, std::min<std::int64_t>(requested, fitting));
+}
+
+}  // namespace
 
 std::string image_codec(const std::filesystem::path& path, const WriterOptions& options) {
   const std::string usual = is_jpeg_name(path) ? "jpeg" : "png";
@@ -43,7 +56,8 @@ ImageWriter::ImageWriter(const std::filesystem::path& path, const WriterOptions&
       profiles_(options.source),
       crf_(options.crf),
       width_(width),
-      height_(height) {
+      height_(height),
+      threads_(png_threads(options.threads, std::int64_t{3} * width * height * bit_depth_ / 8)) {
   if (codec_ == "exr") exr_.emplace(options);
   if (codec_ == "jpeg" && color_.is_hdr()) {
     throw Error(
@@ -119,11 +133,23 @@ void ImageWriter::write(const Frame& frame) {
   if (exr_) return exr_->write(image_path(count_), frame, color_);
   const std::string icc = profiles_.of_frame(frame.pts);
   if (codec_ == "jpeg") return write_jpeg(part_.part(), frame, jpeg_quality(crf_), icc);
-  write_png(single_ ? part_.part() : image_path(count_), frame, bit_depth_, color_, icc);
+  if (single_) return write_png(part_.part(), frame, bit_depth_, color_, icc);
+  pending_.push_back(std::async(std::launch::async,
+                                prepare_png(image_path(count_), frame, bit_depth_, color_, icc)));
+  wait_for_images(threads_ - 1);
+}
+
+void ImageWriter::wait_for_images(std::size_t pending) {
+  while (pending_.size() > pending) {
+    std::future<void> oldest = std::move(pending_.front());
+    pending_.pop_front();
+    oldest.get();
+  }
 }
 
 void ImageWriter::finish() {
   if (count_ == 0) throw Error(fmt::format("no frame was written to {}", part_.path().string()));
+  wait_for_images(0);
   part_.commit();
 }
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <deque>
+#include <future>
 #include <optional>
 #include <string>
 
@@ -23,12 +25,15 @@ class ImageWriter final : public VideoWriter {
 
   void write(const Frame& frame) override;
   void finish() override;
+  void finish_parts() override { wait_for_images(0); }
   std::int64_t frames_kept() const override { return kept_; }
   const std::string& codec() const override { return codec_; }
 
  private:
   void take_up_images(const std::filesystem::path& parts);
   std::filesystem::path image_path(int number) const;
+  /// Waits until at most `pending` images are unfinished, and rethrows their errors.
+  void wait_for_images(std::size_t pending);
 
   std::string codec_;
   std::optional<ExrImages> exr_;
@@ -41,6 +46,9 @@ class ImageWriter final : public VideoWriter {
   int width_, height_;
   int count_ = 0;
   int kept_ = 0;
+  std::size_t threads_;
+  /// PNG files that are being written, oldest first. They end before `part_` is destroyed.
+  std::deque<std::future<void>> pending_;
 };
 
 }  // namespace oasis::media
