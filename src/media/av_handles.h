@@ -28,6 +28,9 @@ struct FreeOutput {
     avformat_free_context(context);
   }
 };
+struct CloseParser {
+  void operator()(AVCodecParserContext* parser) const { av_parser_close(parser); }
+};
 struct FreeScaler {
   void operator()(SwsContext* context) const { sws_freeContext(context); }
 };

@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "core/interrupt.h"
+#include "core/progress.h"
+#include "media/decode/skip_frames.h"
 #include "media/decode/stream_reader.h"
 #include "oasis/core/error.h"
 
@@ -19,6 +21,9 @@ constexpr double kEndless = 1e7;  ///< seconds; stands for "to the end" in a Pts
 /// The threshold, in seconds, for shortening or lengthening a frame at either end of a time range.
 constexpr double kShortestCut = 0.05;
 constexpr double kRounding = 1e-6;
+/// Images that are read before a time range starts, because one stands in for unreadable
+/// successors.
+constexpr std::int64_t kSpareImages = 16;
 
 /// Converts a time such as "75", "1:15.5" or "0:01:15" to seconds.
 double parse_seconds(const std::string& text) {
@@ -26,6 +31,12 @@ double parse_seconds(const std::string& text) {
   std::istringstream parts(text);
   for (std::string part; std::getline(parts, part, ':');) seconds = 60 * seconds + std::stod(part);
   return seconds;
+}
+
+std::shared_ptr<const YuvImage> last_yuv_of(const VideoReader& reader) {
+  const auto* stream = dynamic_cast<const StreamReader*>(&reader);
+  const auto yuv = stream != nullptr ? stream->last_yuv() : std::nullopt;
+  return yuv ? std::make_shared<const YuvImage>(*yuv) : nullptr;
 }
 
 }  // namespace
@@ -64,16 +75,39 @@ RangedReader::RangedReader(VideoReader& reader, const FrameRange& range, Start s
     : reader_(reader), range_(range), rounding_(start == Start::next_frame ? 0 : 1e-9) {
   Decoded latest, before;
   bool more = true, has_before = false;
-  for (;; ++index_) {
-    more = index_ < range_.first_frame ? reader_.skip(latest.frame) : decode(latest);
+  index_ = seek_towards(reader_, range_);
+  zero_pts_ = reader_.info().start_pts;
+  const std::int64_t expected = estimate_first_frame(reader_.info(), range_);
+  const std::int64_t unread = reader_.info().image_folder ? expected - kSpareImages : 0;
+  Progress progress("skipping", "frames", expected, index_);
+  // The frames of a video file are converted only once it is known which ones are needed.
+  auto* const stream = dynamic_cast<StreamReader*>(&reader_);
+  FrameHandle latest_picture, before_picture;
+  for (;; progress.update(++index_)) {
+    const bool is_skipped = index_ < std::max(range_.first_frame, unread);
+    if (stream != nullptr) {
+      latest_picture = stream->next_unconverted(latest.frame);
+      more = latest_picture != nullptr;
+    } else {
+      more = is_skipped ? reader_.skip(latest.frame) : decode(latest);
+    }
     if (!more) break;
     throw_if_interrupted();
     if (index_ == 0) zero_pts_ = latest.frame.pts;
-    if (index_ < range_.first_frame) continue;
+    if (is_skipped) continue;
     if (seconds_of(latest.frame.pts) >= range_.first_second) break;
     std::swap(before, latest);
+    std::swap(before_picture, latest_picture);
     has_before = index_ < range_.end_frame;
   }
+  progress.finish_if_shown();
+  const auto convert = [&](FrameHandle picture, Decoded& decoded) {
+    if (!picture) return;
+    stream->convert(std::move(picture), decoded.frame);
+    decoded.yuv = last_yuv_of(reader_);
+  };
+  convert(std::move(before_picture), before);
+  convert(std::move(latest_picture), latest);
   if (has_before) {
     const std::int64_t until = more ? latest.frame.pts : end_of_video(before.frame);
     const bool is_followed = more && in_range(index_, seconds_of(until));
@@ -115,9 +149,7 @@ double RangedReader::seconds_of(std::int64_t pts) const {
 
 bool RangedReader::decode(Decoded& decoded) {
   if (!reader_.next(decoded.frame)) return false;
-  const auto* stream = dynamic_cast<const StreamReader*>(&reader_);
-  const auto yuv = stream != nullptr ? stream->last_yuv() : std::nullopt;
-  decoded.yuv = yuv ? std::make_shared<const YuvImage>(*yuv) : nullptr;
+  decoded.yuv = last_yuv_of(reader_);
   return true;
 }
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "core/interrupt.h"
+#include "media/decode/skip_frames.h"
 #include "media/stream_address.h"
 
 namespace oasis::media {
@@ -18,8 +19,9 @@ std::optional<PtsRange> copied_range(const std::filesystem::path& input, ReaderO
   if (!span || !ends_by_count || !may_vary || is_pipe(input)) return span;
   reading.quiet = true;
   const auto reader = VideoReader::open(input, reading);
+  skip_frames(*reader, range.first_frame);
   Frame frame;
-  for (std::int64_t index = 0; reader->skip(frame); ++index) {
+  for (std::int64_t index = range.first_frame; reader->skip(frame); ++index) {
     throw_if_interrupted();
     if (index == range.end_frame) return PtsRange{span->begin, frame.pts};
     if (frame.pts + frame.duration > span->end) span->end = frame.pts + frame.duration;

@@ -39,6 +39,9 @@ class Deinterlacer {
   /// Whether the latest frames were telecined film.
   bool is_in_film() const { return kind_ == FieldKind::film; }
 
+  /// Whether all frames so far have passed through unchanged.
+  bool is_idle() const { return !analysis_; }
+
   /// Discards all buffered frames.
   void restart();
 

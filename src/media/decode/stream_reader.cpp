@@ -7,9 +7,12 @@
 #include <opencv2/imgproc.hpp>
 #include <utility>
 
+#include "core/interrupt.h"
+#include "core/progress.h"
 #include "core/threads.h"
 #include "media/av_versions.h"
 #include "media/decode/display_aspect.h"
+#include "media/decode/entry_point.h"
 #include "media/decode/survey.h"
 #include "media/stream_address.h"
 #include "oasis/core/error.h"
@@ -102,6 +105,7 @@ void StreamReader::open_decoder(int threads) {
 }
 
 void StreamReader::note_damage(const std::string& what) {
+  if (before_entry_) return;
   if (!damaged_) warn(fmt::format("{}: {}; the decodable part is kept", path_, what));
   damaged_ = true;
 }
@@ -142,6 +146,7 @@ void StreamReader::feed_decoder() {
     tell_of_other_streams();
     return;
   }
+  ++packets_;
   check_packet(packet_.get());
   note_position(*packet_);
   const int sent = avcodec_send_packet(decoder_.get(), packet_.get());
@@ -351,7 +356,18 @@ void StreamReader::import(Frame& frame) {
 }
 
 bool StreamReader::next(Frame& frame) {
-  if (!take_picture(frame)) return false;
+  FrameHandle picture = next_unconverted(frame);
+  if (!picture) return false;
+  convert(std::move(picture), frame);
+  return true;
+}
+
+FrameHandle StreamReader::next_unconverted(Frame& frame) {
+  return take_picture(frame) ? std::exchange(picture_, new_frame()) : nullptr;
+}
+
+void StreamReader::convert(FrameHandle picture, Frame& frame) {
+  picture_ = std::move(picture);
   std::vector<std::uint8_t> captions;
   const AVFrameSideData* data = av_frame_get_side_data(picture_.get(), AV_FRAME_DATA_A53_CC);
   if (data != nullptr) captions.assign(data->data, data->data + data->size);
@@ -363,7 +379,6 @@ bool StreamReader::next(Frame& frame) {
     import(frame);
   }
   frame.captions = std::move(captions);
-  return true;
 }
 
 bool StreamReader::next_bytes(Frame& frame, std::uint8_t* rgb) {
@@ -383,6 +398,32 @@ bool StreamReader::skip(Frame& frame) {
   if (!take_picture(frame)) return false;
   av_frame_unref(picture_.get());
   return true;
+}
+
+std::int64_t StreamReader::skip_to_entry_point(const FrameRange& range) {
+  const bool is_filtered = !info_.filters.empty() || (deinterlacer_ && !deinterlacer_->is_idle());
+  if (pictures_ > 0 || !has_picture_ || is_filtered || !can_survey(path_, source_.file())) return 0;
+  const auto entry = find_entry_point(path_, info_, range);
+  if (!entry || entry->packet < packets_) return 0;
+
+  // Unlike a seek by the container's index, this cannot miss, and keeps the timeline intact.
+  Progress progress("seeking", "frames", entry->packet);
+  while (packets_ < entry->packet && source_.read(*packet_) == 0) {
+    av_packet_unref(packet_.get());
+    throw_if_interrupted();
+    progress.update(++packets_);
+  }
+  progress.finish_if_shown();
+  avcodec_flush_buffers(decoder_.get());
+  decoder_->flags |= AV_CODEC_FLAG_OUTPUT_CORRUPT;  // See `seek`.
+  before_entry_ = true;
+  do {
+    has_picture_ = deinterlace();
+  } while (has_picture_ && picture_->pts < entry->pts);
+  before_entry_ = false;
+  if (!has_picture_ || picture_->pts != entry->pts) note_damage("a keyframe cannot be decoded");
+  last_pts_ = entry->pts - 1;
+  return pictures_ = entry->frame;
 }
 
 bool StreamReader::seek(double seconds, std::int64_t position) {

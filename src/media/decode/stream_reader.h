@@ -12,6 +12,7 @@
 #include "media/decode/packet_reader.h"
 #include "media/orientation.h"
 #include "media/yuv_image.h"
+#include "oasis/media/frame_range.h"
 #include "oasis/media/video_reader.h"
 
 namespace oasis::media {
@@ -25,6 +26,15 @@ class StreamReader final : public VideoReader {
   bool next(Frame& frame) override;
   bool next_bytes(Frame& frame, std::uint8_t* rgb) override;
   bool skip(Frame& frame) override;
+
+  /// The two halves of `next`, for a caller that chooses frames by timestamp. The first fills
+  /// in the times, and returns null at the end. Other frames may be read before the second.
+  FrameHandle next_unconverted(Frame& frame);
+  void convert(FrameHandle picture, Frame& frame);
+
+  /// Drops the packets before `find_entry_point`, and returns the number of frames skipped. That is
+  /// 0 if a frame has been read, or if a filter or the deinterlacer needs the earlier frames.
+  std::int64_t skip_to_entry_point(const FrameRange& range);
 
   /// The frame that `next` gave last, as decoded. None if it has another format, or had to be
   /// rotated or resized.
@@ -132,6 +142,8 @@ class StreamReader final : public VideoReader {
   int read_errors_ = 0;
   std::size_t piece_ = 0;      ///< of the last packet, in the timeline
   int packets_to_damage_ = 0;  ///< until a mark of damage counts, if no joint comes; 0: no mark
+  std::int64_t packets_ = 0;  ///< the number of video packets that `feed_decoder` has read
+  bool before_entry_ = false;  ///< Frames are being decoded whose references were dropped.
   std::int64_t pictures_ = 0;
   std::int64_t last_pts_ = 0;
   std::int64_t last_duration_ = 0;

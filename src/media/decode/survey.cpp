@@ -45,10 +45,6 @@ std::span<const std::uint8_t> new_extradata(const AVPacket& packet) {
   return {data, data == nullptr ? 0 : size};
 }
 
-struct CloseParser {
-  void operator()(AVCodecParserContext* parser) const { av_parser_close(parser); }
-};
-
 /// Finds frame sizes and interlacing in the key frames of a video stream. For most codecs, FFmpeg's
 /// parsers read both from the headers. For the others, a bounded sample of key frames is decoded.
 class KeyFrameWatch {

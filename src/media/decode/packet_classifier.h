@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "media/av_handles.h"
+
+namespace oasis::media {
+
+enum class PacketKind : std::uint8_t {
+  frame,        ///< exactly one progressive frame
+  entry_point,  ///< such a frame, after which no displayed frame depends on an earlier packet
+  irregular,    ///< Only decoding can tell what it yields, or how it affects later frames.
+};
+
+/// Classifies video packets by their headers. The container's keyframe flag is not enough: it is
+/// also set where an intra refresh begins, and in some files on every packet.
+class PacketClassifier {
+ public:
+  /// `codec` must outlive this object.
+  explicit PacketClassifier(const AVCodecParameters& codec);
+
+  /// Takes the stream's packets in file order, from the first.
+  PacketKind classify(const AVPacket& packet);
+
+ private:
+  /// Runs FFmpeg's parser, and returns false for fields and for timestamps in decoding order.
+  bool parse(const AVPacket& packet);
+  PacketKind classify_nal_units(const AVPacket& packet);
+
+  const AVCodecParameters& codec_;
+  std::unique_ptr<AVCodecParserContext, CloseParser> parser_;
+  CodecHandle parsed_;  ///< the codec context that the parser writes to
+  std::int64_t packets_ = 0;
+  std::int64_t last_pts_ = INT64_MIN;
+  bool has_b_frames_ = false;
+  bool reorders_ = false;                 ///< A timestamp was lower than the one before it.
+  std::set<std::string> parameter_sets_;  ///< the latest ones that came with a keyframe
+  bool parameters_changed_ = false;       ///< after the first packet
+};
+
+}  // namespace oasis::media
