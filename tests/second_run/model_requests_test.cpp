@@ -38,6 +38,32 @@ TEST_F(ModelRequests, AnOutputIsDoneIfItsRequestOrItsModelMatches) {
   EXPECT_EQ(run("--within 100h"), 6) << said();
 }
 
+TEST_F(ModelRequests, NamingTheDefaultModelKeepsItsOutputs) {
+  ASSERT_EQ(run(""), 0) << said();
+  EXPECT_EQ(run("--model oasis-small-v3"), 0) << said();
+  EXPECT_THAT(said(), testing::HasSubstr("done before"));
+  EXPECT_EQ(run("--model bicubic"), 6) << said();
+}
+
+TEST_F(ModelRequests, OutputsOfAnEarlierDefaultAreKeptWithAWarning) {
+  ASSERT_EQ(run("--model bicubic"), 0) << said();
+  std::string output = read_file("out/a.mkv");
+  const auto short_hash = [](const std::string& text) {
+    return test::run_shell("printf '" + text + "' | sha256sum").output.substr(0, 16);
+  };
+  const std::string request = short_hash("named bicubic");
+  output.replace(output.rfind(request), request.size(), short_hash("default"));
+  write_file("out/a.mkv", output);  // as if bicubic had been the default
+
+  const std::string advice = "--model oasis-small-v3 --resume --overwrite";
+  EXPECT_EQ(run("--resume --overwrite"), 0);
+  EXPECT_THAT(said(), testing::ContainsRegex("another model.*" + advice));
+  EXPECT_TRUE(read_file("out/a.mkv") == output);
+  EXPECT_EQ(run(advice), 0) << said();
+  EXPECT_EQ(run(""), 0);
+  EXPECT_THAT(said(), testing::Not(testing::HasSubstr("warning")));
+}
+
 TEST_F(ModelRequests, ADefaultWithNewWeightsIsAnotherRequest) {
   write_file("oasis/default_model", folder_ / "mine");
   create_symlink(test::source_dir() + "/models/oasis-student", folder_ / "mine");

@@ -138,6 +138,7 @@ class BatchRun {
       report_.run.skipped = std::ranges::count_if(jobs_, &FileJob::done);
       if (report_.run.skipped == std::ssize(jobs_)) {
         log::info("{} is already complete", report_.output);
+        warn_of_new_default();
         return report_;
       }
     }
@@ -159,6 +160,7 @@ class BatchRun {
       progress_->update(total_);
       progress_->finish();
     }
+    warn_of_new_default();
     return report_;
   }
 
@@ -174,7 +176,9 @@ class BatchRun {
   /// Only a `final` verdict may hash the input or time a model. The others estimate the work.
   void judge(FileJob& job, bool final) {
     std::function<std::string()> selected;
-    if (final && !std::holds_alternative<NamedModel>(options_.model)) {
+    if (const auto* name = std::get_if<NamedModel>(&options_.model)) {
+      selected = [this, name] { return identity_of(*name); };
+    } else if (final) {
       selected = [&] { return selected_identity(job); };
     }
     look_for_result(job, options_, rules_, selected, /*may_hash=*/final);
@@ -183,24 +187,46 @@ class BatchRun {
 
   std::string selected_identity(const FileJob& job) {
     turn_to(job);
-    const std::string name =
-        job.photo ? model_for_photo(job) : model_for_video(options_for(job, options_), shared_);
+    return identity_of(job.photo ? model_for_photo(job)
+                                 : model_for_video(options_for(job, options_), shared_));
+  }
+
+  std::string identity_of(const std::string& name) {
     std::string& identity = identities_[name];
     if (identity.empty()) identity = model_identity(find_models(name, options_.denoise));
     return identity;
+  }
+
+  /// Warns if outputs were kept although the default model has changed since they were written.
+  void warn_of_new_default() try {
+    if (std::ranges::none_of(jobs_, &FileJob::done)) return;
+    const std::string name = implicit_default(options_, loading().device.is_cuda());
+    if (name.empty()) return;
+    const std::string model = short_hash(identity_of(name));
+    const auto others = std::ranges::count_if(
+        jobs_, [&](const FileJob& job) { return !job.made_by.empty() && job.made_by != model; });
+    if (others == 0) return;
+    report_.warn(fmt::format(
+        "kept {} of {} outputs that another model made; the default is now {}. To upscale them "
+        "again, add --model {} --resume --overwrite",
+        others, jobs_.size(), name, name));
+  } catch (const Error& error) {
+    log::debug("{}", error.what());  // Finished outputs need neither a device nor a model.
   }
 
   void show_progress(double fraction) {
     // The progress bar starts only now, because getting the model may show one of its own.
     if (!progress_)
       progress_.emplace("upscaling", rules_.only_photos ? "megapixels" : "kB", total_);
-    progress_->note(fmt::format("file {} of {}", report_.files.size() + 1, jobs_.size()));
+    const std::string file = fmt::format("file {} of {}", report_.files.size() + 1, jobs_.size());
+    progress_->note(is_video_ && fraction >= 1 ? file + ", " + kFinishingNote : file);
     progress_->update(finished_ + std::llround(fraction * static_cast<double>(cost_)));
   }
 
   void turn_to(const FileJob& job) {
     shared_.work = job.work;
     cost_ = job.cost;
+    is_video_ = !job.photo;
     shared_.files = cost_ == 0 ? 1 : static_cast<double>(total_) / static_cast<double>(cost_);
   }
 
@@ -311,6 +337,7 @@ class BatchRun {
   std::int64_t total_ = 0;     ///< The cost of all files that are not known to be done.
   std::int64_t cost_ = 0;      ///< The cost of the current file.
   std::int64_t finished_ = 0;  ///< The total cost of the files processed so far.
+  bool is_video_ = false;      ///< Whether the current file is a video.
   std::optional<Progress> progress_;
 };
 

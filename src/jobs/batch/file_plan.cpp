@@ -125,6 +125,7 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
   const Mismatch mismatch = skip ? job.work.compare(work, selected, may_hash) : Mismatch::unknown;
   job.done = mismatch == Mismatch::none;
   job.damaged = job.done && work.starts_with(kDamagedMark);
+  job.made_by = job.done ? model_of_mark(work) : "";
   job.replace = exists && options.writing.overwrite;
   // For a single output, the claim refuses what has no known cause.
   if (!exists || (alone && (job.done || mismatch == Mismatch::unknown))) return;

@@ -24,6 +24,7 @@ struct FileJob {
   bool replace = false;  ///< overwrite an existing output
   bool done = false;     ///< An earlier run has finished the output.
   bool damaged = false;  ///< The earlier run found the input damaged.
+  std::string made_by;   ///< The `model_of_mark` of an output that is `done`.
 };
 
 /// Creates one job per input, with a unique output path under `options.output`. A file keeps its

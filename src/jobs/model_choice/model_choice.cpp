@@ -170,12 +170,13 @@ class PublishedModels {
 };
 
 /// The order of preference for the default and the automatic request.
-ModelChoice preferred_model(const FileOptions& options, bool on_gpu, PublishedModels& published) {
+ModelChoice preferred_model(const FileOptions& options, bool on_gpu,
+                            const std::function<ModelChoice()>& published) {
   const bool automatic = std::holds_alternative<AutomaticModel>(options.model);
   const auto settled = automatic ? std::nullopt : settled_choice();
   if (settled && (!options.denoise || takes_denoise(settled->name))) return *settled;
   if (options.denoise) return {kX4Models.fast, "selected by --denoise", ""};
-  if (automatic) return published.choose();
+  if (automatic) return published();
   auto trained = catalogue::stage_results(2);
   for (std::filesystem::path& model : trained) model = catalogue::recommended_model(model);
   if (!trained.empty() && on_gpu) {
@@ -186,7 +187,7 @@ ModelChoice preferred_model(const FileOptions& options, bool on_gpu, PublishedMo
   if (const auto installed = installed_choice()) {
     choice = *installed;
   } else if (options.within || means_auto(catalogue::default_model())) {
-    choice = published.choose();
+    choice = published();
   }
   if (trained.empty()) return choice;
   choice.other += fmt::format("{}--model {} runs the model that you trained, the default on a GPU",
@@ -213,7 +214,8 @@ ModelChoice select_model(const FileOptions& options, const ModelTask& task) {
     return {(*distil)(task.distillation()), "", ""};
   }
   PublishedModels published(options, task);
-  ModelChoice choice = preferred_model(options, task.loading.device.is_cuda(), published);
+  ModelChoice choice =
+      preferred_model(options, task.loading.device.is_cuda(), [&] { return published.choose(); });
   const std::optional<double>& within = options.within;
   if (!within) return choice;
   if (task.frames == 0) {
@@ -224,6 +226,13 @@ ModelChoice select_model(const FileOptions& options, const ModelTask& task) {
         format_duration(*within), choice.name, format_duration(seconds));
   }
   return choice;
+}
+
+std::string implicit_default(const FileOptions& options, bool on_gpu) {
+  if (!std::holds_alternative<DefaultModel>(options.model) || options.denoise) return {};
+  const std::string name = catalogue::default_model();
+  if (!name.empty() && !means_auto(name)) return {};
+  return preferred_model(options, on_gpu, [] { return ModelChoice(); }).name;
 }
 
 std::string request_key(const FileOptions& options, const std::string& named) {

@@ -48,6 +48,11 @@ ModelRequest parse_model_request(const std::string& name);
 /// only installed models from then on. Warns if the choice is too slow for `options.within`.
 ModelChoice select_model(const FileOptions& options, const ModelTask& task);
 
+/// Returns the default model if `select_model` would take it without the user naming it, and
+/// without timing any model; otherwise an empty string. It can change while `request_key` stays the
+/// same.
+std::string implicit_default(const FileOptions& options, bool on_gpu);
+
 /// Returns a hash of `options.model` that is the same on every machine. It covers the weights of a
 /// named model, whose `model_identity` is `named`, and those of the user's default.
 std::string request_key(const FileOptions& options, const std::string& named);

@@ -6,6 +6,18 @@
 #include <sstream>
 
 namespace oasis::jobs {
+namespace {
+
+std::array<std::string, 5> fields_of_mark(const std::string& mark) {
+  std::istringstream text(mark);
+  std::array<std::string, 5> fields;
+  for (std::string& field : fields) std::getline(text, field, ',');
+  return fields;
+}
+
+}  // namespace
+
+std::string model_of_mark(const std::string& mark) { return fields_of_mark(mark)[3]; }
 
 std::string Fingerprint::mark(const std::string& model) const {
   return fmt::format("2,{},{},{},{}", options, request, short_hash(model), input.record(name));
@@ -17,10 +29,8 @@ Mismatch Fingerprint::compare(const std::string& stored,
   for (const std::string& old : {version1, released}) {
     if (!old.empty() && old.substr(start) == stored.substr(start)) return Mismatch::none;
   }
-  std::istringstream text(stored.substr(start));
-  std::array<std::string, 5> fields;
-  for (std::string& field : fields) std::getline(text, field, ',');
-  const auto& [version, its_options, its_request, its_model, its_input] = fields;
+  const auto [version, its_options, its_request, its_model, its_input] =
+      fields_of_mark(stored.substr(start));
   if (version != "2") return Mismatch::unknown;
   if (its_options != options) return Mismatch::options;
   if (!(may_hash ? input.matches(its_input, name) : input.has_stamp(its_input, name))) {

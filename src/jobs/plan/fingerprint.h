@@ -32,6 +32,9 @@ struct Fingerprint {
   bool matches(const std::string& stored) const { return compare(stored) == Mismatch::none; }
 };
 
+/// Returns the `short_hash` of the model that a mark records; empty for version 1.
+std::string model_of_mark(const std::string& mark);
+
 /// The prefix of a mark whose input was damaged. In version 1, it replaces the first characters.
 inline constexpr std::string_view kDamagedMark = "damaged:";
 
