@@ -75,9 +75,15 @@ Json item_of(const std::string& key, const Found& found) {
 }
 
 /// Like `look_at`, but shares successful readings with other runs if `options` allow it.
-Found look_up(const fs::path& path, const IndexOptions& options, const Json& settings) {
+Found look_up(const fs::path& path, const IndexOptions& options, const Json& settings,
+              Progress& progress) {
+  const auto note_frames = [&](std::int64_t done, std::int64_t expected) {
+    if (std::max(done, expected) < kFilmFrames) return;
+    progress.note(fmt::format("{}: {}{} frames", path.filename().string(), done,
+                              done <= expected ? fmt::format("/{}", expected) : ""));
+  };
   const auto read = [&] {
-    return look_at(path, options.pass_hdr, options.dataset.layout != Layout::files);
+    return look_at(path, options.pass_hdr, options.dataset.layout != Layout::files, note_frames);
   };
   if (!options.shared || ::access(path.c_str(), R_OK) != 0) return read();
   const std::string key =
@@ -156,7 +162,8 @@ void look_at_all(const std::vector<std::pair<std::string, fs::path>>& files,
   std::exception_ptr failure;
   try {
     on_threads(options.threads, files.size(), [&](std::size_t i, std::size_t) {
-      Found found = look_up(files[i].second, options, settings);
+      Found found = look_up(files[i].second, options, settings, progress);
+      progress.note("");
       const std::lock_guard lock(mutex);
       changed |= !found.problem;
       known.insert_or_assign(files[i].first, std::move(found));

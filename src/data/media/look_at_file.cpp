@@ -80,7 +80,8 @@ std::optional<Clip> look_at_headers(const fs::path& folder) {
 // Indexes a video by decoding every frame once. A deinterlacer prevents seeking, so one is used
 // only if `deinterlace` is `on`. With `automatic`, the first interlaced frame restarts the scan
 // with `on`.
-Found look_at_video(const fs::path& path, bool pass_hdr, media::Deinterlace deinterlace) {
+Found look_at_video(const fs::path& path, bool pass_hdr, media::Deinterlace deinterlace,
+                    const FramesIndexed& progress = {}) {
   const bool deinterlaces = deinterlace == media::Deinterlace::on;
   media::RandomAccessReader reader(path, clip_reading(/*allow_hdr=*/true, deinterlaces));
   const media::VideoReader& video = reader.video();
@@ -103,11 +104,12 @@ Found look_at_video(const fs::path& path, bool pass_hdr, media::Deinterlace dein
   while (reader.next(frame)) {
     throw_if_interrupted();
     if (deinterlace == media::Deinterlace::automatic && reader.met_interlacing()) {
-      return look_at_video(path, pass_hdr, media::Deinterlace::on);
+      return look_at_video(path, pass_hdr, media::Deinterlace::on, progress);
     }
     note(detector.push(frame));
     trial.add(frame);
     ++clip.frames;
+    if (progress) progress(clip.frames, video.info().frame_count);
   }
   note(detector.finish());
   for (const std::string& warning : video.warnings()) log::debug("{}", warning);
@@ -158,7 +160,8 @@ bool is_flagged_interlaced(const fs::path& video) {
   }
 }
 
-Found look_at(const fs::path& path, bool pass_hdr, bool may_deinterlace) {
+Found look_at(const fs::path& path, bool pass_hdr, bool may_deinterlace,
+              const FramesIndexed& progress) {
   try {
     if (std::error_code error; fs::is_directory(path, error)) {
       if (const auto clip = look_at_headers(path)) return {*clip, std::nullopt};
@@ -166,7 +169,8 @@ Found look_at(const fs::path& path, bool pass_hdr, bool may_deinterlace) {
       return look_at_photo(path);
     }
     return look_at_video(path, pass_hdr,
-                         may_deinterlace ? media::Deinterlace::automatic : media::Deinterlace::off);
+                         may_deinterlace ? media::Deinterlace::automatic : media::Deinterlace::off,
+                         progress);
   } catch (const Error& error) {
     if (error.code() != ExitCode::unreadable_input) throw;
     return {Clip{path, 0, 0, 0, false, {}},

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -22,10 +23,14 @@ struct Found {
   std::optional<MatrixTag> matrix = {};  ///< read only for pairs of videos
 };
 
+/// Receives the number of frames decoded so far, and the number that the file states, or 0.
+using FramesIndexed = std::function<void(std::int64_t done, std::int64_t expected)>;
+
 /// Indexes a video, image sequence or photo by decoding it once. An unreadable input is reported in
 /// `Found::problem` and does not throw. For a short sequence only the image headers are read.
 /// `pass_hdr`: as in `IndexOptions`.
-Found look_at(const std::filesystem::path& path, bool pass_hdr, bool may_deinterlace);
+Found look_at(const std::filesystem::path& path, bool pass_hdr, bool may_deinterlace,
+              const FramesIndexed& progress = {});
 
 /// Whether a clip that was indexed as sound can still be opened. It reads only headers.
 bool still_opens(const Clip& clip);
