@@ -83,11 +83,24 @@ TEST_F(RouteValidation, TakesGivenVideosOrElseScoredOnesWithANote) {
   write_file("clips/broken.mkv", "no video");
   EXPECT_EQ(report("--validate").at("validation_videos_scored"), 3);
   EXPECT_THAT(said(), testing::HasSubstr("also scored"));
-  ASSERT_EQ(shell("mkdir many && for n in $(seq 9); do cp clips/testsrc.mkv many/$n.mkv; done"), 0);
+  make_clip("new.mkv", "-f lavfi -i smptebars=s=96x64 -frames:v 5 -c:v ffv1");
+  ASSERT_EQ(shell("mkdir many && for n in $(seq 9); do cp new.mkv many/$n.mkv; done"), 0);
   EXPECT_EQ(report("--validate many").at("validation_videos").size(), 8);
   EXPECT_THAT(said(), testing::Not(testing::HasSubstr("also scored")));
   EXPECT_EQ(run("--validate clips/broken.mkv"), 3) << said();
   EXPECT_EQ(run("--validate missing"), 3) << said();
+}
+
+TEST_F(RouteValidation, ACopyOfAScoredClipIsNotHeldOut) {
+  make_clip("copy.avi", "-i clips/testsrc.mkv -c copy");
+  EXPECT_EQ(report("--validate copy.avi").at("validation_videos_scored"), 1);
+}
+
+TEST_F(RouteValidation, UnreadableClipsLeaveTheMapAndOnlyTenAreNamed) {
+  for (int i = 0; i < 13; ++i) write_file(fmt::format("broken/{}.mkv", i), "no video");
+  EXPECT_EQ(run("--count 1 --validate broken"), 3);
+  EXPECT_THAT(said(), testing::HasSubstr("validation: 3 more"));
+  EXPECT_TRUE(exists(folder_ / "out/head_map.yaml"));
 }
 
 TEST_F(RouteValidation, AVelocityOfZeroGetsAMessage) {

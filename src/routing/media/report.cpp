@@ -224,13 +224,17 @@ std::string summary_sentence(const nn::HeadMap& map, const std::vector<std::stri
   return text;
 }
 
-void write_results(const std::filesystem::path& folder, const RouteReport& report, Score score) {
+void write_summary(const std::filesystem::path& folder, const RouteReport& report) {
   std::string summary;
   for (const auto& line : sentences(report)) summary += line + "\n";
   for (const auto& video : report.skipped) summary += "skipped: " + video.reason + "\n";
+  write_file(folder / "summary.txt", summary);
+}
+
+void write_results(const std::filesystem::path& folder, const RouteReport& report, Score score) {
   nn::write_head_map(folder / "head_map.yaml", report.maps.front());
   write_file(folder / "scores.csv", scores_csv(report));
-  write_file(folder / "summary.txt", summary);
+  write_summary(folder, report);
   draw_head_map(folder / "head_map.png", report.maps.front().layers, report.scores, score,
                 report.patterns);
   if (report.attention_maps.defined()) {

@@ -138,12 +138,14 @@ void require_heads(const model::ModelDescription& about, const std::vector<HeadP
 }
 
 /// One line per used video, name and size, sorted by name: `head_map.yaml` holds its hash. A
-/// folder has the hash of its frames instead of a size.
+/// folder has the hash of its frames instead of a size, or their number if it is large.
 std::string videos_text(const std::vector<RouteVideo>& videos) {
   std::string text;
   for (const auto& video : videos) {
     text += fmt::format("{}\t{}\n", video.name,
-                        video.bytes > 0 ? std::to_string(video.bytes) : video.input.content());
+                        video.bytes > 0    ? std::to_string(video.bytes)
+                        : video.is_large() ? fmt::format("{} frames", video.images)
+                                           : video.input.content());
   }
   return text;
 }
@@ -291,9 +293,6 @@ RouteReport route(const RouteOptions& requested) {
         [&](std::int64_t video) { return scorer.scores(video); }, router,
         report.maps.front().layers);
   }
-  if (options.validate) {
-    report.validation = validate(scorer.model(0), report, given.empty() ? videos : given, options);
-  }
   report.skipped = scorer.skipped();
   std::ranges::sort(report.skipped, {}, &SkippedVideo::name);
   if (options.attention_maps) {
@@ -306,6 +305,14 @@ RouteReport route(const RouteOptions& requested) {
                          options.heads, report.maps.front().layers, patterns);
   }
   write_results(options.out, report, options.score);
+  if (options.validate) {  // This comes last, so that its failure does not cost the map.
+    log::info("the map is saved in {}", (options.out / "head_map.yaml").string());
+    std::set<std::string> scored;
+    for (const std::int64_t video : taken) scored.insert(scorer.frames_hash(video));
+    report.validation =
+        validate(scorer.model(0), report, given.empty() ? videos : given, options, scored);
+    write_summary(options.out, report);
+  }
   report.seconds = seconds_since(start);
   return report;
 }

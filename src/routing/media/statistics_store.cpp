@@ -33,10 +33,12 @@ std::string first_name_of(const std::string& video) {
 }
 
 /// Releases up to 0.7.0 recorded only the size, which is 0 for every folder.
-bool is_of_video(const ordered_json& json, const RouteVideo& video) {
+bool is_of_video(const ordered_json& json, const RouteVideo& video,
+                 const std::function<std::string()>& frames_hash) {
   if (json.at("video") != utf8_name(video.name) || json.at("bytes") != video.bytes) return false;
   if (!json.contains("input")) return video.bytes > 0;
-  return video.input.matches(json["input"], std::filesystem::absolute(video.path));
+  return video.input.matches(json["input"], std::filesystem::absolute(video.path)) ||
+         (json.contains("frames") && frames_hash && json["frames"] == frames_hash());
 }
 
 }  // namespace
@@ -51,17 +53,25 @@ std::filesystem::path StatisticsStore::path_of(const std::string& video) const {
   return folder_ / fmt::format("{:016x}.json", degrade::uid_of_name(video));
 }
 
-std::optional<at::Tensor> StatisticsStore::find(const RouteVideo& video) const {
+std::optional<at::Tensor> StatisticsStore::find(
+    const RouteVideo& video, const std::function<std::string()>& frames_hash) const {
   std::error_code error;
   std::filesystem::path file = path_of(video.name);
   if (!std::filesystem::exists(file, error)) file = folder_ / first_name_of(video.name);
   if (!std::filesystem::exists(file, error)) return std::nullopt;
   try {
     const auto json = read_json<ordered_json>(file);
-    if (json.at("fingerprint") != fingerprint_ || !is_of_video(json, video)) return std::nullopt;
+    if (json.at("fingerprint") != fingerprint_ || !is_of_video(json, video, frames_hash)) {
+      return std::nullopt;
+    }
     const at::Tensor scores = at::tensor(json.at("scores").get<std::vector<double>>(), at::kDouble);
     if (json.contains("shape")) {
-      return scores.view(json["shape"].get<std::vector<std::int64_t>>());
+      const at::Tensor shaped = scores.view(json["shape"].get<std::vector<std::int64_t>>());
+      if (frames_hash && video.is_large() && json.contains("input") &&
+          !video.input.has_stamp(json["input"], std::filesystem::absolute(video.path))) {
+        save(video, shaped, frames_hash());
+      }
+      return shaped;
     }
     return scores.view(
         {json.at("layers").get<std::int64_t>(), json.at("heads").get<std::int64_t>(), 3, 2});
@@ -72,15 +82,19 @@ std::optional<at::Tensor> StatisticsStore::find(const RouteVideo& video) const {
   }
 }
 
-void StatisticsStore::save(const RouteVideo& video, const at::Tensor& scores) const {
+void StatisticsStore::save(const RouteVideo& video, const at::Tensor& scores,
+                           const std::string& frames_hash) const {
   const at::Tensor values = scores.contiguous();
   const auto* first = values.const_data_ptr<double>();
-  const ordered_json json = {{"fingerprint", fingerprint_},
-                             {"video", utf8_name(video.name)},
-                             {"bytes", video.bytes},
-                             {"input", video.input.record(std::filesystem::absolute(video.path))},
-                             {"shape", values.sizes().vec()},
-                             {"scores", std::vector<double>(first, first + values.numel())}};
+  const std::string path = std::filesystem::absolute(video.path);
+  ordered_json json = {
+      {"fingerprint", fingerprint_},
+      {"video", utf8_name(video.name)},
+      {"bytes", video.bytes},
+      {"input", video.is_large() ? video.input.stamp_record(path) : video.input.record(path)},
+      {"shape", values.sizes().vec()},
+      {"scores", std::vector<double>(first, first + values.numel())}};
+  if (video.is_large() && !frames_hash.empty()) json["frames"] = frames_hash;
   write_file(path_of(video.name), json.dump() + "\n");
 }
 

@@ -3,6 +3,7 @@
 #include <ATen/core/Tensor.h>
 
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -19,11 +20,15 @@ class StatisticsStore {
   StatisticsStore(const std::filesystem::path& folder, const std::string& fingerprint);
 
   /// The scores of a video, if they are there, whole, and of its content and these settings.
-  std::optional<at::Tensor> find(const RouteVideo& video) const;
+  /// A large video with another stamp is recognised by its `hash_frames`, which `frames_hash`
+  /// returns. Its record then gets the new stamp.
+  std::optional<at::Tensor> find(const RouteVideo& video,
+                                 const std::function<std::string()>& frames_hash = {}) const;
 
   /// `scores`: averaged over the clip's queries, `[layers, heads, scores, patterns]`. Throws
   /// `oasis::Error` if the file cannot be written.
-  void save(const RouteVideo& video, const at::Tensor& scores) const;
+  void save(const RouteVideo& video, const at::Tensor& scores,
+            const std::string& frames_hash = "") const;
 
  private:
   std::filesystem::path path_of(const std::string& video) const;

@@ -4,12 +4,11 @@
 
 #include <algorithm>
 #include <cmath>
-#include <system_error>
 
 #include "core/progress.h"
 #include "oasis/core/error.h"
-#include "oasis/core/log.h"
 #include "routing/media/route.h"
+#include "routing/media/skip_warnings.h"
 
 namespace oasis::routing {
 namespace {
@@ -19,24 +18,23 @@ constexpr std::int64_t kShuffles = 5;
 
 /// Reads the clips to validate on, and names them in `result`.
 std::vector<at::Tensor> validation_clips(const std::vector<RouteVideo>& videos,
-                                         const RouteReport& report, const RouteOptions& options,
-                                         Validation& result) {
+                                         const std::set<std::string>& scored_frames,
+                                         const RouteOptions& options, Validation& result) {
   std::vector<at::Tensor> clips;
+  SkipWarnings unusable("not used for validation");
   const auto take = [&](bool also_scored) {
     for (const std::int64_t i : random_order(std::ssize(videos), options.seed)) {
       const RouteVideo& video = videos[static_cast<std::size_t>(i)];
-      const bool scored = std::ranges::any_of(report.used, [&](const RouteVideo& used) {
-        std::error_code error;
-        return std::filesystem::equivalent(used.path, video.path, error);
-      });
-      if (scored && !also_scored) continue;
       try {
-        clips.push_back(read_clip(video, options.clip, options.threads));
+        const at::Tensor frames = read_middle(video, options.clip, options.threads);
+        const bool scored = scored_frames.contains(hash_frames(frames));
+        if (scored && !also_scored) continue;
+        clips.push_back(to_lq(frames, video, options.clip));
         result.videos.push_back(video.name);
         result.scored += scored ? 1 : 0;
       } catch (const Error& error) {
         if (error.code() != ExitCode::unreadable_input) throw;
-        log::warn("not used for validation: {}", error.what());
+        unusable.add(error.what());
       }
       if (clips.size() == kValidationClips) return;
     }
@@ -45,8 +43,7 @@ std::vector<at::Tensor> validation_clips(const std::vector<RouteVideo>& videos,
   if (clips.empty()) take(/*also_scored=*/true);
   if (!clips.empty()) return clips;
   throw Error(ExitCode::unreadable_input,
-              "--validate: no video is usable; the warnings above say why. Name other videos: the "
-              "scores are saved, and will be reused");
+              "--validate: no video is usable; the warnings above say why. Name other videos");
 }
 
 /// Moves the patterns to random heads of any layer, which keeps the FLOPs.
@@ -63,7 +60,8 @@ nn::HeadPatterns shuffled(const nn::HeadPatterns& map, std::uint64_t seed) {
 }  // namespace
 
 Validation validate(const RoutingModel& model, const RouteReport& report,
-                    const std::vector<RouteVideo>& videos, const RouteOptions& options) {
+                    const std::vector<RouteVideo>& videos, const RouteOptions& options,
+                    const std::set<std::string>& scored_frames) {
   const nn::HeadMap& first = report.maps.front();
   std::vector<nn::HeadPatterns> maps;
   for (const nn::HeadMap& map : report.maps) {
@@ -77,7 +75,7 @@ Validation validate(const RoutingModel& model, const RouteReport& report,
   }
 
   Validation result;
-  const std::vector<at::Tensor> clips = validation_clips(videos, report, options, result);
+  const std::vector<at::Tensor> clips = validation_clips(videos, scored_frames, options, result);
   at::Tensor squares = at::zeros({1 + std::ssize(maps)}, at::kDouble);
   std::vector<TokenGrid> grids;
   Progress progress("validating", "clips", std::ssize(clips));

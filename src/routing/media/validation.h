@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,7 +30,9 @@ struct Validation {
 
 /// Measures the report's maps on up to eight of `videos`. Unless the user named these, scored ones
 /// are taken only if no other is usable. Throws `oasis::Error` if none is usable.
+/// `scored_frames` holds the `hash_frames` of the scored videos, which reveals their copies.
 Validation validate(const RoutingModel& model, const RouteReport& report,
-                    const std::vector<RouteVideo>& videos, const RouteOptions& options);
+                    const std::vector<RouteVideo>& videos, const RouteOptions& options,
+                    const std::set<std::string>& scored_frames);
 
 }  // namespace oasis::routing

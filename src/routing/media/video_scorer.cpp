@@ -6,7 +6,6 @@
 
 #include "core/on_threads.h"
 #include "oasis/core/error.h"
-#include "oasis/core/log.h"
 
 namespace oasis::routing {
 
@@ -18,7 +17,8 @@ VideoScorer::VideoScorer(const std::vector<RouteVideo>& videos,
       options_(options),
       model_options_(model),
       store_(store),
-      models_(devices.size()) {}
+      models_(devices.size()),
+      hashes_(videos.size()) {}
 
 const RoutingModel& VideoScorer::model(std::size_t worker) {
   if (!models_[worker]) {
@@ -29,24 +29,38 @@ const RoutingModel& VideoScorer::model(std::size_t worker) {
   return *models_[worker];
 }
 
+const std::string& VideoScorer::frames_hash(std::int64_t video) {
+  std::string& hash = hashes_[video];
+  try {
+    if (hash.empty())
+      hash = hash_frames(read_middle(videos_[video], options_.clip, options_.threads));
+  } catch (const Error& error) {
+    if (error.code() != ExitCode::unreadable_input) throw;
+  }
+  return hash;
+}
+
 bool VideoScorer::has_scores(std::int64_t number, std::size_t worker) {
   const RouteVideo& video = videos_[static_cast<std::size_t>(number)];
   {
     const std::lock_guard lock(mutex_);
     if (unusable_.contains(number)) return false;
   }
-  if (store_.find(video)) return true;
+  if (store_.find(video, [&] { return frames_hash(number); })) return true;
   at::Tensor lq;
   try {
-    lq = read_clip(video, options_.clip, options_.threads);
+    const at::Tensor frames = read_middle(video, options_.clip, options_.threads);
+    hashes_[number] = hash_frames(frames);
+    lq = to_lq(frames, video, options_.clip);
   } catch (const Error& error) {
+    throw_if_interrupted();
     const std::lock_guard lock(mutex_);
-    log::warn("skipped: {}", error.what());
+    warnings_.add(error.what());
     skipped_.push_back({video.name, error.what()});
     unusable_.insert(number);
     return false;
   }
-  store_.save(video, model(worker).score(lq, options_.score));
+  store_.save(video, model(worker).score(lq, options_.score), hashes_[number]);
   const std::lock_guard lock(mutex_);
   ++scored_;
   return true;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "routing/media/route.h"
+#include "routing/media/skip_warnings.h"
 #include "routing/media/statistics_store.h"
 #include "routing/routing_model.h"
 
@@ -33,6 +34,10 @@ class VideoScorer {
   /// Returns the scores of a video that `take` selected, in the layout of `RoutingModel::score`.
   at::Tensor scores(std::int64_t video) const;
 
+  /// Returns the `hash_frames` of a video, which is read unless it was scored in this run; empty if
+  /// it is unreadable.
+  const std::string& frames_hash(std::int64_t video);
+
   /// Returns the model on one of the devices, which is loaded on first use.
   const RoutingModel& model(std::size_t worker);
 
@@ -49,10 +54,12 @@ class VideoScorer {
   const RoutingModelOptions& model_options_;
   const StatisticsStore& store_;
   std::vector<std::unique_ptr<RoutingModel>> models_;  ///< one per device; null until first used
+  std::vector<std::string> hashes_;                    ///< by video; empty until it is read
   std::mutex mutex_;                                   ///< guards the members below
   std::int64_t scored_ = 0;
   std::set<std::int64_t> unusable_;
   std::vector<SkippedVideo> skipped_;
+  SkipWarnings warnings_{"skipped"};
 };
 
 }  // namespace oasis::routing

@@ -8,12 +8,15 @@
 #include <set>
 #include <utility>
 
+#include "core/files/sha256.h"
 #include "data/media/dataset.h"
 #include "degrade/named_sample.h"
+#include "media/decode/skip_frames.h"
 #include "media/file_kind.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "oasis/media/video_reader.h"
+#include "routing/media/skip_warnings.h"
 
 namespace oasis::routing {
 namespace {
@@ -76,9 +79,7 @@ at::Tensor read_frames(const RouteVideo& video, const ClipSettings& settings, in
   const auto& info = reader->info();
   const Crop crop = centre_crop(video, info, settings);
   media::Frame frame;
-  const std::int64_t before = from_middle ? (info.frame_count - settings.frames) / 2 : 0;
-  for (std::int64_t i = 0; i < before && reader->skip(frame); ++i) {
-  }
+  if (from_middle) media::skip_frames(*reader, (info.frame_count - settings.frames) / 2);
   auto frames = at::empty({settings.frames, 3, crop.height, crop.width}, at::kFloat);
   std::int64_t count = 0;
   while (count < settings.frames && reader->next(frame)) {
@@ -132,8 +133,8 @@ std::vector<RouteVideo> list_videos(const fs::path& path, data::DatasetOptions o
     if (clip.kind == data::FoundClip::Kind::photo && !clip.listed) continue;
     if (seen.insert(clip.path.lexically_normal()).second) videos.push_back(route_video(clip));
   }
-  for (const data::ClipProblem& problem : dataset.problems) {
-    log::warn("skipped: {}: {}", problem.path.string(), problem.detail);
+  for (SkipWarnings skipped("skipped"); const data::ClipProblem& problem : dataset.problems) {
+    skipped.add(fmt::format("{}: {}", problem.path.string(), problem.detail));
   }
   if (videos.empty()) {
     throw Error(ExitCode::unreadable_input,
@@ -152,6 +153,10 @@ std::vector<RouteVideo> list_videos(const fs::path& path, data::DatasetOptions o
 }
 
 at::Tensor read_clip(const RouteVideo& video, const ClipSettings& settings, int threads) {
+  return to_lq(read_middle(video, settings, threads), video, settings);
+}
+
+at::Tensor read_middle(const RouteVideo& video, const ClipSettings& settings, int threads) {
   at::Tensor frames = read_frames(video, settings, threads, /*from_middle=*/true);
   if (frames.size(0) < settings.frames) {  // the header may have said too many
     frames = read_frames(video, settings, threads, /*from_middle=*/false);
@@ -159,6 +164,15 @@ at::Tensor read_clip(const RouteVideo& video, const ClipSettings& settings, int 
   if (frames.size(0) < settings.frames) {
     refuse(video, shortage(frames.size(0), settings.frames));
   }
+  return frames;
+}
+
+std::string hash_frames(const at::Tensor& frames) {
+  const at::Tensor bytes = frames.mul(255).round_().to(at::kByte).contiguous();
+  return Sha256().add({static_cast<const char*>(bytes.const_data_ptr()), bytes.nbytes()}).finish();
+}
+
+at::Tensor to_lq(at::Tensor frames, const RouteVideo& video, const ClipSettings& settings) {
   if (!settings.lq && settings.pipeline) {
     frames = degraded(frames, video.name, settings);
   } else if (!settings.lq) {

@@ -21,6 +21,9 @@ struct RouteVideo {
   std::uint64_t bytes = 0;  ///< size of the file; 0 for a folder of images
   std::int64_t images = 0;  ///< of such a folder
   InputIdentity input = {};
+
+  /// Whether hashing all of it would cost much more than reading one clip.
+  bool is_large() const { return bytes > 8'000'000 || images > 1000; }
 };
 
 /// The part of a video that is looked at: frames from its middle, the centre of the picture.
@@ -50,6 +53,14 @@ std::vector<RouteVideo> list_videos(const std::filesystem::path& path, data::Dat
 /// name alone. Memory depends on the crop only (and one frame). Throws `oasis::Error`
 /// (unreadable_input) for what cannot be read, is damaged, HDR, too short or too small.
 at::Tensor read_clip(const RouteVideo& video, const ClipSettings& settings, int threads);
+
+/// The two halves of `read_clip`: the cropped frames `[frames, 3, H, W]` in [0, 1], and their LQ
+/// clip. `to_lq` may overwrite `frames`.
+at::Tensor read_middle(const RouteVideo& video, const ClipSettings& settings, int threads);
+at::Tensor to_lq(at::Tensor frames, const RouteVideo& video, const ClipSettings& settings);
+
+/// Returns the SHA-256 of the result of `read_middle`, rounded to 8 bits.
+std::string hash_frames(const at::Tensor& frames);
 
 /// The transformer's token grid for that clip, from the video's header. Throws as `read_clip`.
 TokenGrid clip_grid(const RouteVideo& video, const ClipSettings& settings);
