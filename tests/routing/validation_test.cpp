@@ -103,6 +103,29 @@ TEST_F(RouteValidation, UnreadableClipsLeaveTheMapAndOnlyTenAreNamed) {
   EXPECT_TRUE(exists(folder_ / "out/head_map.yaml"));
 }
 
+TEST_F(RouteValidation, AGivenMapIsMeasuredWithoutScoring) {
+  const auto routed =
+      report("--define 'column=dx == 0' --patterns column,window --budget 0.4 --validate");
+  ASSERT_EQ(shell("mv out first"), 0);
+  EXPECT_EQ(report("--map first/head_map.yaml --validate").at("validation"),
+            routed.at("validation"));
+  EXPECT_FALSE(exists(folder_ / "out/statistics"));
+  EXPECT_THAT(read_file("out/validation.txt"), testing::HasSubstr("all column"));
+
+  nn::HeadMap map = nn::all_global(4, 6);
+  map.layers.assign(4, std::vector<std::string>(6, "window"));
+  map.window = {1, 1, 1};
+  nn::write_head_map(folder_ / "narrow.yaml", map);
+  const auto narrow = report("--map narrow.yaml --validate clips/testsrc.mkv");
+  EXPECT_EQ(narrow.at("validation_videos").size(), 1);
+  EXPECT_NEAR(narrow.at("validation").at(0).at("flops_fraction"), 1.0 / 48, 1e-9);
+
+  nn::write_head_map(folder_ / "small.yaml", nn::all_global(2, 6));
+  EXPECT_EQ(run("--map small.yaml --validate"), 2) << said();
+  EXPECT_EQ(run("--map narrow.yaml"), 2) << said();
+  EXPECT_EQ(run("--map narrow.yaml --validate --rho 0.5"), 2) << said();
+}
+
 TEST_F(RouteValidation, AVelocityOfZeroGetsAMessage) {
   model_ = folder_ / "untrained";
   model::initialise_model_folder(model_, model::nano_description(), 1);

@@ -58,11 +58,12 @@ constexpr const char* kRouteExamples = R"(Examples:
       Plot the attention of all heads, and that of one query for two of them.
 
 Files in --out:
-  always              head_map.yaml, head_map.png, scores.csv, summary.txt,
+  by default          head_map.yaml, head_map.png, scores.csv, summary.txt,
                       videos.txt, and statistics/ for resuming
   with --attention    attention.png, and query_attention.png if heads are named
   with several --rho  proportions.csv, head_map-RHO.yaml
   with --stability    stability.csv, stability.png
+  with --map          only validation.txt
 
 Exit status: 0 success, 1 failure, 2 usage error, 3 no usable video, 4 out of
 memory, 130 interrupted, 143 terminated.)";
@@ -73,6 +74,7 @@ struct RawOptions {
   std::string heads;  ///< The value of `--attention`, such as "0:3,2:1".
   std::string json;
   std::string validate;
+  std::filesystem::path map;
   std::vector<std::string> definitions;  ///< NAME=EXPRESSION
 };
 
@@ -89,7 +91,7 @@ void add_video_options(CLI::App& app, routing::RouteOptions& options, RawOptions
       ->option_text("PATH");
   app.add_flag_callback(
       "--frame-folders", [&options] { options.dataset.layout = data::Layout::frames; },
-      "Take every folder of images for a video, also if they look like photos");
+      "Treat each folder of images as the frames of one video, even if the images look unrelated");
   app.add_option("--count", options.count, "Number of videos, sampled at random (default 50)")
       ->check(CLI::Range(1, 1000000));
   app.add_option("--seed", options.seed,
@@ -165,6 +167,11 @@ void add_result_options(CLI::App& app, routing::RouteOptions& options, RawOption
                  "also one query's attention over the first video")
       ->expected(0, 1)
       ->option_text("[L:H,...]");
+  app.add_option("--map", raw.map, "With --validate: measure this head map, without scoring heads")
+      ->option_text("FILE")
+      ->needs("--validate")
+      ->excludes("--count", "--patterns", "--define", "--rho", "--budget", "--score", "--eps",
+                 "--stability", "--attention");
 }
 
 void add_options(CLI::App& app, routing::RouteOptions& options, RawOptions& raw) {
@@ -296,6 +303,8 @@ int run_route(int argc, char** argv, const routing::AssignmentPolicy& policy) {
   }
   options.attention_maps = app.count("--attention") > 0;
   if (app.count("--validate") > 0) options.validate = catalogue::sample_path(raw.validate);
+  const bool has_map = app.count("--map") > 0;
+  if (has_map && !raw.validate.empty()) options.videos = catalogue::sample_path(raw.validate);
   interpret(raw, options);
   add_definitions(raw.definitions, app.count("--patterns") > 0, options.patterns);
   take_defaults(options);
@@ -303,7 +312,7 @@ int run_route(int argc, char** argv, const routing::AssignmentPolicy& policy) {
   install_interrupt_handlers();
   keep_freed_memory();
   set_threads(thread_count(options.threads));
-  const routing::RouteReport report = route(options);
+  const routing::RouteReport report = has_map ? measure_map(raw.map, options) : route(options);
   log_report(report, options.out);
   if (app.count("--json") > 0) write_json_report(report, options, raw.json);
   return 0;

@@ -174,7 +174,7 @@ std::vector<std::string> sentences(const RouteReport& report) {
   }
   if (report.comparison) lines.push_back(comparison_sentence(report));
   if (report.stability) lines.push_back(stability_sentence(*report.stability));
-  lines.push_back(computed_pairs_sentence(report));
+  if (report.scores.defined()) lines.push_back(computed_pairs_sentence(report));
   if (report.validation) add_validation_lines(report, lines);
   return lines;
 }
@@ -224,17 +224,17 @@ std::string summary_sentence(const nn::HeadMap& map, const std::vector<std::stri
   return text;
 }
 
-void write_summary(const std::filesystem::path& folder, const RouteReport& report) {
+void write_summary(const std::filesystem::path& file, const RouteReport& report) {
   std::string summary;
   for (const auto& line : sentences(report)) summary += line + "\n";
   for (const auto& video : report.skipped) summary += "skipped: " + video.reason + "\n";
-  write_file(folder / "summary.txt", summary);
+  write_file(file, summary);
 }
 
 void write_results(const std::filesystem::path& folder, const RouteReport& report, Score score) {
   nn::write_head_map(folder / "head_map.yaml", report.maps.front());
   write_file(folder / "scores.csv", scores_csv(report));
-  write_summary(folder, report);
+  write_summary(folder / "summary.txt", report);
   draw_head_map(folder / "head_map.png", report.maps.front().layers, report.scores, score,
                 report.patterns);
   if (report.attention_maps.defined()) {
@@ -248,6 +248,11 @@ void write_results(const std::filesystem::path& folder, const RouteReport& repor
 }
 
 void log_report(const RouteReport& report, const std::filesystem::path& folder) {
+  if (!report.scores.defined()) {
+    for (const auto& line : sentences(report)) log::info("{}", line);
+    log::info("wrote validation.txt to {}", folder.string());
+    return;
+  }
   log::info("scored {} videos ({} from an earlier run, {} skipped) in {}", report.used.size(),
             report.from_earlier_run, report.skipped.size(), format_duration(report.seconds));
   for (const auto& line : sentences(report)) log::info("{}", line);
@@ -273,7 +278,7 @@ void write_json_report(const RouteReport& report, const RouteOptions& options,
       {"videos_from_earlier_run", report.from_earlier_run},
       {"skipped", nlohmann::ordered_json::array()},
       {"rho", map.rho ? nlohmann::ordered_json(*map.rho) : nlohmann::ordered_json(nullptr)},
-      {"score", to_string(options.score)},
+      {"score", map.score},
       {"heads", heads_json(report)}};
   if (const auto& comparison = report.comparison) {
     json["scores_differ"] = {{"any", comparison->differ},

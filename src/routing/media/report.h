@@ -17,8 +17,8 @@ std::string summary_sentence(const nn::HeadMap& map,
 /// `oasis::Error`.
 void write_results(const std::filesystem::path& folder, const RouteReport& report, Score score);
 
-/// Writes only summary.txt.
-void write_summary(const std::filesystem::path& folder, const RouteReport& report);
+/// Writes the text of summary.txt to `file`.
+void write_summary(const std::filesystem::path& file, const RouteReport& report);
 
 /// What a user should know, on standard error.
 void log_report(const RouteReport& report, const std::filesystem::path& folder);

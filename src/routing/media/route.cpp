@@ -197,7 +197,44 @@ RouteOptions fitted_to_model(RouteOptions options, const model::ModelFolder& fol
   return options;
 }
 
+RouteReport begin_report(const model::ModelFolder& folder, const RoutingModelOptions& options) {
+  RouteReport report;
+  report.model_name = catalogue::reported_name(folder);
+  report.model_is_trained = folder.card.trained;
+  report.latent = starts_from_encoder(folder, options.on_base) ? "encoder" : "projector";
+  report.device = options.device.is_cuda() ? "cuda" : "cpu";
+  report.precision = precision_name(options.precision);
+  return report;
+}
+
 }  // namespace
+
+RouteReport measure_map(const std::filesystem::path& file, const RouteOptions& requested) {
+  const auto start = std::chrono::steady_clock::now();
+  const c10::Device device = parse_devices(requested.device, gpu_count()).front();
+  const auto precision = precision_from(requested.precision, device);
+  set_tf32_for(requested.precision);
+  const model::ModelFolder folder = catalogue::folder_at(requested.model);
+  const auto dit = model::read_model_description(folder).dit;
+  const nn::HeadMap map = nn::read_head_map(file, dit.layers, dit.num_heads);
+  const RouteOptions options = fitted_to_model(requested, folder);
+  const RoutingModelOptions model_options{
+      device, precision, options.on_base, {map.window, options.eps, default_patterns()}};
+  const auto videos = list_videos(options.videos, options.dataset, options.clip);
+
+  RouteReport report = begin_report(folder, model_options);
+  report.maps = {map};
+  std::set<std::string> patterns;
+  for (const auto& layer : map.layers) patterns.insert(layer.begin(), layer.end());
+  patterns.erase("global");
+  report.patterns.assign(patterns.begin(), patterns.end());
+  report.validation =
+      validate(RoutingModel(options.model, model_options), report, videos, options, {});
+  std::filesystem::create_directories(options.out);
+  write_summary(options.out / "validation.txt", report);
+  report.seconds = seconds_since(start);
+  return report;
+}
 
 RouteReport route(const RouteOptions& requested) {
   const auto start = std::chrono::steady_clock::now();
@@ -229,13 +266,8 @@ RouteReport route(const RouteOptions& requested) {
                               fingerprint(options, model_options, folder, about, weights));
   const OutputClaim claim(options.out / "summary.txt");
 
-  RouteReport report;
+  RouteReport report = begin_report(folder, model_options);
   report.patterns = patterns;
-  report.model_name = catalogue::reported_name(folder);
-  report.model_is_trained = about.trained;
-  report.latent = starts_from_encoder(folder, options.on_base) ? "encoder" : "projector";
-  report.device = devices.front().is_cuda() ? "cuda" : "cpu";
-  report.precision = precision_name(precision);
   log::info("scoring the heads of {} on {} of {} videos, with latents from the {}",
             report.model_name, std::min<std::int64_t>(options.count, std::ssize(videos)),
             videos.size(), report.latent);
@@ -311,7 +343,7 @@ RouteReport route(const RouteOptions& requested) {
     for (const std::int64_t video : taken) scored.insert(scorer.frames_hash(video));
     report.validation =
         validate(scorer.model(0), report, given.empty() ? videos : given, options, scored);
-    write_summary(options.out, report);
+    write_summary(options.out / "summary.txt", report);
   }
   report.seconds = seconds_since(start);
   return report;

@@ -78,4 +78,8 @@ struct RouteReport {
 /// from them. Throws `oasis::Error`.
 RouteReport route(const RouteOptions& options);
 
+/// Validates the head map in `file` on `options.videos` without scoring any head, and writes
+/// validation.txt to `options.out`. The report has no scores. Throws `oasis::Error`.
+RouteReport measure_map(const std::filesystem::path& file, const RouteOptions& options);
+
 }  // namespace oasis::routing
