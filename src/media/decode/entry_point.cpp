@@ -1,6 +1,7 @@
 #include "media/decode/entry_point.h"
 
 #include <algorithm>
+#include <deque>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -15,6 +16,13 @@
 namespace oasis::media {
 namespace {
 
+constexpr std::int64_t kMostReordered = 16;  ///< frames, in H.264 and HEVC
+
+struct EntryCandidate {
+  EntryPoint entry;
+  PacketHandle packet;
+};
+
 /// Whether a packet decodes to an undamaged progressive frame without any other packet.
 bool decodes_alone(const AVStream& stream, const AVPacket& packet) {
   const CodecHandle decoder = decoder_for(stream);
@@ -28,7 +36,6 @@ bool decodes_alone(const AVStream& stream, const AVPacket& packet) {
 /// Inserts a timestamp into the sorted `times`. Returns false if it is a duplicate, or further out
 /// of order than a codec can reorder frames.
 bool insert_timestamp(std::vector<std::int64_t>& times, std::int64_t pts) {
-  constexpr std::ptrdiff_t kMostReordered = 16;
   const auto later = std::ranges::lower_bound(times, pts);
   if (later != times.end() && (*later == pts || times.end() - later > kMostReordered)) return false;
   times.insert(later, pts);
@@ -54,34 +61,35 @@ std::optional<EntryPoint> find_entry_point(const std::string& path, const VideoI
 
   PacketClassifier classifier(*stream.codecpar);
   std::vector<std::int64_t> times;  // of the frames so far, in display order
-  // An entry point is pending while frames follow that are displayed before it, as in an open GOP.
-  std::optional<EntryPoint> found, pending;
-  PacketHandle packet = new_packet(), found_packet = new_packet(), pending_packet = new_packet();
+  // A candidate's number is known only once no later packet can be displayed before it.
+  std::deque<EntryCandidate> pending;
+  EntryCandidate found;
+  PacketHandle packet = new_packet();
   Progress progress("counting", "frames", estimate_first_frame(info, range));
   for (std::int64_t index = 0; reader.read(*packet) == 0; ++index, av_packet_unref(packet.get())) {
     throw_if_interrupted();
     const PacketKind kind = classifier.classify(*packet);
     const std::int64_t pts = packet->pts, count = std::ssize(times);
     if (kind == PacketKind::irregular || reader.timeline().has_jumped()) break;
-    if (pts < info.start_pts && !found) continue;           // The decoder dropped it.
-    if ((packet->flags & AV_PKT_FLAG_DISCARD) != 0) break;  // An edit list cuts here.
-    if (found && pts <= found->pts) return std::nullopt;
-    if (!insert_timestamp(times, pts)) break;
-    if (pts != times.back()) continue;
-    if (pending) {
-      pending->frame = count - 1;
-      if (is_after_start(pending->frame, pending->pts)) break;
-      found = std::exchange(pending, std::nullopt);
-      std::swap(found_packet, pending_packet);
+    if (pts < info.start_pts && count <= kMostReordered) continue;   // The decoder dropped it.
+    const bool is_cut = (packet->flags & AV_PKT_FLAG_DISCARD) != 0;  // by an edit list
+    if (is_cut || !insert_timestamp(times, pts)) break;
+    if (!pending.empty() && index > pending.front().entry.packet + kMostReordered) {
+      EntryPoint& entry = pending.front().entry;
+      entry.frame = std::ranges::lower_bound(times, entry.pts) - times.begin();
+      if (is_after_start(entry.frame, entry.pts)) break;
+      found = std::move(pending.front());
+      pending.pop_front();
     }
-    if (is_after_start(count, pts)) break;
+    if (pending.empty() && is_after_start(count, pts)) break;
     progress.update(count);
-    if (kind != PacketKind::entry_point || count == 0) continue;
-    pending = EntryPoint{.packet = index, .pts = pts};
-    std::swap(pending_packet, packet);
+    if (kind == PacketKind::entry_point && count > 0 && pts == times.back()) {
+      pending.push_back({{.packet = index, .pts = pts}, std::exchange(packet, new_packet())});
+    }
   }
   progress.finish_if_shown();
-  return found && decodes_alone(stream, *found_packet) ? found : std::nullopt;
+  if (!found.packet || !decodes_alone(stream, *found.packet)) return std::nullopt;
+  return found.entry;
 }
 
 }  // namespace oasis::media

@@ -1,15 +1,15 @@
 #include "media/decode/packet_classifier.h"
 
 #include <algorithm>
+#include <compare>
 #include <new>
-#include <utility>
 
 #include "media/decode/nal_units.h"
 
 namespace oasis::media {
 namespace {
 
-enum class NalUnit : std::uint8_t { other, slice, idr, recovery_point, sps, pps, splice };
+enum class NalUnit : std::uint8_t { other, slice, idr, cra, recovery_point, sps, pps, splice };
 
 /// See ITU-T H.264, table 7-1 and annex D.
 NalUnit h264_unit(std::string_view unit) {
@@ -23,12 +23,13 @@ NalUnit h264_unit(std::string_view unit) {
   return recovers ? NalUnit::recovery_point : NalUnit::other;
 }
 
-/// See ITU-T H.265, table 7-1. A clean random access picture (21) counts as an IDR picture.
+/// See ITU-T H.265, table 7-1.
 NalUnit hevc_unit(std::string_view unit) {
   const int type = unit[0] >> 1 & 0x3f;
   if (type <= 9) return NalUnit::slice;
   if (type <= 18 || type == 36 || type == 37) return NalUnit::splice;  // Decoders drop frames here.
-  if (type <= 21) return NalUnit::idr;
+  if (type <= 20) return NalUnit::idr;
+  if (type == 21) return NalUnit::cra;
   if (type == 33) return NalUnit::sps;
   return type == 34 ? NalUnit::pps : NalUnit::other;
 }
@@ -56,12 +57,21 @@ bool PacketClassifier::parse(const AVPacket& packet) {
   int size = 0;
   av_parser_parse2(parser_.get(), parsed_.get(), &data, &size, packet.data, packet.size, packet.pts,
                    packet.dts, packet.pos);
-  reorders_ |= packet.pts < std::exchange(last_pts_, packet.pts);
-  has_b_frames_ |= parser_->pict_type == AV_PICTURE_TYPE_B && codec_.video_delay > 0;
-  if (parser_->pict_type == AV_PICTURE_TYPE_I && has_b_frames_ && !reorders_) return false;
   return parser_->field_order <= AV_FIELD_PROGRESSIVE &&
          parser_->picture_structure != AV_PICTURE_STRUCTURE_TOP_FIELD &&
          parser_->picture_structure != AV_PICTURE_STRUCTURE_BOTTOM_FIELD;
+}
+
+bool PacketClassifier::is_in_order(std::int64_t pts, bool is_idr) {
+  constexpr std::size_t kCompared = 16;
+  const int order = parser_->output_picture_number;
+  if (is_idr) recent_.clear();
+  for (const Picture& earlier : recent_) {
+    if ((pts <=> earlier.pts) != (order <=> earlier.order)) return false;
+  }
+  if (recent_.size() == kCompared) recent_.pop_front();
+  recent_.push_back({pts, order});
+  return true;
 }
 
 PacketKind PacketClassifier::classify_nal_units(const AVPacket& packet) {
@@ -75,9 +85,11 @@ PacketKind PacketClassifier::classify_nal_units(const AVPacket& packet) {
     units.insert(type);
     if (type == NalUnit::sps || type == NalUnit::pps) parameter_sets.emplace(unit);
   }
-  const bool has_slice = units.contains(NalUnit::slice) || units.contains(NalUnit::idr);
-  if (!has_slice || units.contains(NalUnit::splice)) return PacketKind::irregular;
-  const bool is_key = units.contains(NalUnit::idr) || units.contains(NalUnit::recovery_point);
+  const bool is_idr = units.contains(NalUnit::idr), is_cra = units.contains(NalUnit::cra);
+  const bool has_slice = is_idr || is_cra || units.contains(NalUnit::slice);
+  if (!has_slice || units.contains(NalUnit::splice) || !is_in_order(packet.pts, is_idr))
+    return PacketKind::irregular;
+  const bool is_key = is_idr || is_cra || units.contains(NalUnit::recovery_point);
   if (!std::ranges::includes(parameter_sets_, parameter_sets)) {
     if (packets_ > 1 && !(is_key && units.contains(NalUnit::sps))) return PacketKind::irregular;
     parameters_changed_ = packets_ > 1;
@@ -112,6 +124,10 @@ PacketKind PacketClassifier::classify(const AVPacket& packet) {
     case AV_CODEC_ID_HEVC:
       return classify_nal_units(packet);
     case AV_CODEC_ID_MPEG4:
+      // Exactly the B-frames are displayed before an earlier packet.
+      latest_pts_ = std::max(latest_pts_, packet.pts);
+      if ((parser_->pict_type == AV_PICTURE_TYPE_B) != (packet.pts < latest_pts_))
+        return PacketKind::irregular;
       return packet.size > kLargestUncodedFrame ? kind : PacketKind::irregular;
     case AV_CODEC_ID_VP8:
       return (packet.data[0] & kVp8ShowFrame) != 0 ? kind : PacketKind::irregular;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <set>
 #include <string>
@@ -26,17 +27,24 @@ class PacketClassifier {
   PacketKind classify(const AVPacket& packet);
 
  private:
-  /// Runs FFmpeg's parser, and returns false for fields and for timestamps in decoding order.
+  struct Picture {
+    std::int64_t pts;
+    int order;  ///< the picture order count of H.264 or HEVC
+  };
+
+  /// Runs FFmpeg's parser, and returns false for interlaced video.
   bool parse(const AVPacket& packet);
+  /// Whether the timestamps and the bitstream agree on the display order. They do not where open
+  /// GOPs were spliced, and decoders then drop frames.
+  bool is_in_order(std::int64_t pts, bool is_idr);
   PacketKind classify_nal_units(const AVPacket& packet);
 
   const AVCodecParameters& codec_;
   std::unique_ptr<AVCodecParserContext, CloseParser> parser_;
   CodecHandle parsed_;  ///< the codec context that the parser writes to
   std::int64_t packets_ = 0;
-  std::int64_t last_pts_ = INT64_MIN;
-  bool has_b_frames_ = false;
-  bool reorders_ = false;                 ///< A timestamp was lower than the one before it.
+  std::int64_t latest_pts_ = INT64_MIN;
+  std::deque<Picture> recent_;
   std::set<std::string> parameter_sets_;  ///< the latest ones that came with a keyframe
   bool parameters_changed_ = false;       ///< after the first packet
 };
