@@ -1,9 +1,14 @@
 #include "metrics/dists.h"
 
 #include <ATen/ATen.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <array>
 #include <vector>
+
+#include "losses/trunk.h"
+#include "oasis/core/error.h"
 
 namespace oasis::metrics {
 namespace {
@@ -35,12 +40,12 @@ at::Tensor channel_similarities(const at::Tensor& x, const at::Tensor& y) {
 
 }  // namespace
 
-Dists::Dists(c10::Device device)
-    : trunk_(losses::LpipsNet::vgg, at::TensorOptions(device).dtype(at::kFloat)) {
+Dists::Dists(c10::Device device) {
   const auto options = at::TensorOptions(device).dtype(at::kFloat);
+  trunk_ = std::make_shared<losses::Trunk>(losses::LpipsNet::vgg, options);
   std::int64_t compared = 3;
   for (std::size_t stage = 0; stage < losses::Trunk::kStages; ++stage) {
-    compared += trunk_.channels(stage);
+    compared += trunk_->channels(stage);
   }
   for (const char* name : {"alpha", "beta"}) {
     head_.emplace_back(name, at::empty({1, compared, 1, 1}, options));
@@ -49,11 +54,15 @@ Dists::Dists(c10::Device device)
 
 void Dists::load(const checkpoint::StateDict& trunk, const checkpoint::StateDict& head,
                  const std::string& what) {
-  trunk_.load(trunk, what + ", VGG-16");
+  trunk_->load(trunk, what + ", VGG-16");
   checkpoint::load_strictly(head_, head, what + ", alpha and beta");
 }
 
 at::Tensor Dists::forward(const at::Tensor& output, const at::Tensor& reference) const {
+  if (output.sizes() != reference.sizes() || output.dim() != 4 || output.size(1) != 3) {
+    throw Error(fmt::format("DISTS needs images [N, 3, H, W] of the same size, not [{}] and [{}]",
+                            fmt::join(output.sizes(), ", "), fmt::join(reference.sizes(), ", ")));
+  }
   const auto per_channel = [&output](float red, float green, float blue) {
     return at::tensor({red, green, blue}).view({1, 3, 1, 1}).to(output.device());
   };
@@ -63,7 +72,7 @@ at::Tensor Dists::forward(const at::Tensor& output, const at::Tensor& reference)
   std::vector<at::Tensor> similarities = {channel_similarities(features[0], features[1])};
   for (std::size_t stage = 0; stage < losses::Trunk::kStages; ++stage) {
     for (at::Tensor& x : features)
-      x = trunk_.run(stage, stage == 0 ? (x - mean) / deviation : l2_pool(x));
+      x = trunk_->run(stage, stage == 0 ? (x - mean) / deviation : l2_pool(x));
     similarities.push_back(channel_similarities(features[0], features[1]));
   }
   const at::Tensor weights = at::stack({head_[0].second, head_[1].second}).flatten(2);

@@ -1,35 +1,3 @@
 #pragma once
 
-#include <ATen/core/Tensor.h>
-#include <c10/core/Device.h>
-
-#include <string>
-
-#include "losses/trunk.h"
-#include "oasis/checkpoint/state_dict.h"
-#include "oasis/nn/named_tensors.h"
-
-namespace oasis::metrics {
-
-/// DISTS (Ding et al., "Image Quality Assessment: Unifying Structure and Texture Similarity",
-/// arXiv 2004.07728): compares the means and the covariances of VGG-16's features, with L2 pooling
-/// in place of max pooling. In float32.
-class Dists {
- public:
-  /// Allocates the parameters uninitialised. Call `load` before `forward`.
-  explicit Dists(c10::Device device);
-
-  /// `trunk`: torchvision's or timm's VGG-16. `head`: the authors' `alpha` and `beta`. Throws as
-  /// `checkpoint::load_strictly`.
-  void load(const checkpoint::StateDict& trunk, const checkpoint::StateDict& head,
-            const std::string& what);
-
-  /// Images `[N, 3, H, W]` of one size, in [-1, 1] -> distances `[N]`.
-  at::Tensor forward(const at::Tensor& output, const at::Tensor& reference) const;
-
- private:
-  losses::Trunk trunk_;
-  nn::NamedTensors head_;  ///< `alpha` weights the texture terms, and `beta` the structure terms.
-};
-
-}  // namespace oasis::metrics
+#include "oasis/metrics/dists.h"
