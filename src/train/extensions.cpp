@@ -55,7 +55,8 @@ class CheckedSource : public data::SampleSource {
 }  // namespace
 
 Supplied supplied_by(const Extensions& extensions) {
-  return {extensions.model != nullptr, extensions.losses != nullptr, extensions.samples != nullptr};
+  return {extensions.model != nullptr, extensions.losses != nullptr, extensions.samples != nullptr,
+          extensions.configure};
 }
 
 std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions,

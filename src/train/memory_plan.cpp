@@ -38,9 +38,11 @@ model::TrainingBytes dit_bytes(const model::WanDitConfig& dit, const TrainConfig
                                             (data.width / 16) * ((data.frames - 1) / 4 + 1));
   const double block = tokens * (14 * d * kFp32 + (7 * d + static_cast<double>(dit.ffn_dim)) * e);
   // The time path's weights are widened to float32.
-  const double time_path = e < kFp32 ? 7 * d * d * kFp32 : 0;
+  const double time_path =
+      e < kFp32 ? 7 * d * d * kFp32 * static_cast<double>(1 + config.needs.velocity_calls) : 0;
   // The equivariance loss runs every block a second time, on a slightly smaller crop.
-  const double layers = static_cast<double>(dit.layers * (config.loss.equivariance > 0 ? 2 : 1));
+  const std::int64_t passes = (config.loss.equivariance > 0 ? 2 : 1) + config.needs.velocity_calls;
+  const double layers = static_cast<double>(dit.layers * passes);
   if (config.recompute == Recompute::off) {
     const double kept = layers * block + time_path;
     return {kept, kept + block};
@@ -121,7 +123,7 @@ std::int64_t mask_bytes(const model::ModelDescription& about, const TrainConfig&
 }
 
 std::int64_t helper_bytes(const model::ModelDescription& about, const TrainConfig& config) {
-  std::int64_t bytes = 0;
+  std::int64_t bytes = 4 * config.needs.trained_parameters + config.needs.frozen_bytes;
   if (config.loss.lpips) {
     bytes += element_bytes(config) *
              (*config.loss.lpips == losses::LpipsNet::vgg ? kVggTrunk : kAlexTrunk);
@@ -177,10 +179,11 @@ std::int64_t optimizer_bytes(std::int64_t trained, const TrainConfig& config, in
 }
 
 MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& config, int world) {
-  const auto [trained, frozen, adapted] = count_parameters(about, config.parts, config.lora);
+  const auto [own, frozen, adapted] = count_parameters(about, config.parts, config.lora);
+  const std::int64_t trained = own + config.needs.trained_parameters;
   MemoryPlan plan;
   const std::int64_t held_twice = config.offload == Offload::on ? 0 : adapted;
-  plan.weights = (trained + frozen + held_twice) * element_bytes(config);
+  plan.weights = (own + frozen + held_twice) * element_bytes(config);
   plan.optimizer = config.offload == Offload::on ? 0 : optimizer_bytes(trained, config, world);
   plan.gradients = trained * 4;
   plan.helpers = helper_bytes(about, config);
@@ -193,7 +196,7 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
   // HQ, LQ, the result in both precisions, its gradient, and three pictures of differences.
   const double frames =
       3 * output_pixels(config) * (6 * kFp32 + static_cast<double>(element_bytes(config))) +
-      discriminator_bytes(config);
+      discriminator_bytes(config) + static_cast<double>(config.needs.activation_bytes);
   const double kept = dit.kept + decoder.kept + frames;
   // The optimizer's windows, when the step's other tensors are gone.
   const double gathering =

@@ -220,7 +220,7 @@ std::string to_string(Recompute recompute) {
 namespace {
 
 TrainConfig read_config(const fs::path& file, const std::vector<std::string>& overrides,
-                        const Supplied& supplied, Missing& missing) {
+                        const Supplied& supplied, Missing& missing, bool reads_custom = false) {
   const ConfigNode root = ConfigNode::load(file, overrides);
   const auto section = [&](const char* key) {
     return root.has(key) ? root.child(key) : ConfigNode::parse("{}", file.string());
@@ -284,7 +284,9 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
               "optimizer.muon is only for pretrain: dit or decoder, and train.parts: all or "
               "decoder; remove the key");
   }
+  root.has("custom");  // The section is a known key even where it is ignored.
   root.reject_unknown();
+  if (reads_custom) config.needs = configure_extensions(root, supplied);
   if (config.needs_encoder() && fs::exists(config.start) && !has_wan_encoder(config.start)) {
     missing.push_back(!start.known
                           ? missing_start(config)
@@ -327,7 +329,7 @@ TrainConfig load_train_config(const fs::path& name, const std::vector<std::strin
                               ConfigUse use, const Supplied& supplied) {
   const fs::path file = find_config(name);
   Missing missing;
-  TrainConfig config = read_config(file, overrides, supplied, missing);
+  TrainConfig config = read_config(file, overrides, supplied, missing, use == ConfigUse::training);
   if (use == ConfigUse::data) {
     std::erase_if(missing, [&](const auto& absent) { return absent.path != config.data.train; });
   }

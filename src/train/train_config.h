@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "data/sharpen.h"
 #include "losses/lpips.h"
 #include "losses/warp_loss.h"
+#include "oasis/train/custom_settings.h"
 #include "train/adamw.h"
 #include "trainable/model_recipe.h"
 
@@ -130,6 +132,7 @@ struct Supplied {
   bool model = false;
   bool losses = false;
   bool samples = false;
+  std::function<ExtensionNeeds(const CustomSettings&)> configure = {};
 };
 
 /// A training run, as its YAML file describes it (docs/configuration.md lists every key).
@@ -174,6 +177,7 @@ struct TrainConfig : ModelRecipe {
   std::string text;  ///< the file as read, with the overrides: kept in checkpoints
 
   Supplied supplied;
+  ExtensionNeeds needs;  ///< the result of `supplied.configure`
 
   bool trains_oasis() const {
     return !network && !supplied.model && pretrain == Pretraining::off;
@@ -190,7 +194,8 @@ struct TrainConfig : ModelRecipe {
 
   /// Whether no loss reads frames, so that a step of OASIS does not run the decoder.
   bool is_latent_only() const {
-    return trains_oasis() && !supplied.losses && !loss.needs_video() && loss.equivariance == 0;
+    return trains_oasis() && !(supplied.losses && needs.frames) && !loss.needs_video() &&
+           loss.equivariance == 0;
   }
 
   bool needs_framewise_decoder() const { return decoded_frames > 0 || loss.equivariance > 0; }

@@ -170,7 +170,8 @@ TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfi
   const DataConfig& data = config.data;
   const model::StageMacs macs =
       model::stage_macs(about, model::latent_of(data.frames, data.height / 4, data.width / 4));
-  const ParameterCounts counts = count_parameters(about, config.parts, config.lora);
+  ParameterCounts counts = count_parameters(about, config.parts, config.lora);
+  counts.trained += config.needs.trained_parameters;
   std::vector<TrainingPlan> plans;
   TrainConfig fixed = config;
   for (const Offload offload : {Offload::off, Offload::on}) {
@@ -196,16 +197,18 @@ TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfi
 
 TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& config,
                           const TrainingRoom& budget) {
-  const std::int64_t count = element_count(trained), gradients = 4 * count;
+  const std::int64_t count = element_count(trained);
+  // The weights of custom losses are loaded already, and `trained` includes their parameters.
+  const std::int64_t step = 4 * count + config.needs.activation_bytes;
   const std::int64_t state = optimizer_bytes(count, config, budget.world);
-  const TrainingPlan resident{Recompute::off, false, gradients + state,
+  const TrainingPlan resident{Recompute::off, false, step + state,
                               host_need(count, config, false, budget), loader_need(config, budget)};
-  const TrainingPlan offloaded{Recompute::off, true, gradients,
-                               host_need(count, config, true, budget), loader_need(config, budget)};
+  const TrainingPlan offloaded{Recompute::off, true, step, host_need(count, config, true, budget),
+                               loader_need(config, budget)};
   if (config.offload != Offload::automatic) {
     return config.offload == Offload::on ? offloaded : resident;
   }
-  const bool crowded = 2 * state > budget.vram - gradients;
+  const bool crowded = 2 * state > budget.vram - step;
   return !resident.fits(budget) || (crowded && offloaded.fits(budget)) ? offloaded : resident;
 }
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "oasis/data/sample_source.h"
+#include "oasis/train/custom_settings.h"
 #include "oasis/train/loss_term.h"
 #include "oasis/train/trainable_model.h"
 
@@ -56,6 +57,10 @@ struct Extensions {
   std::shared_ptr<const data::SampleSource> samples = {};
   /// Called on every rank after each optimizer step, with gradients disabled; not in a dry run.
   std::function<void(StepInfo&)> on_step = {};
+  /// Reads the `custom:` section, in which a key that it does not read is an error. It is called
+  /// once in each process, before anything above is used, and also for `--plan`. Its argument is
+  /// valid only during the call.
+  std::function<ExtensionNeeds(const CustomSettings&)> configure = {};
 };
 
 /// The state of a run when it ended.

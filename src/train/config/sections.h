@@ -35,4 +35,8 @@ LossConfig read_loss(const config::ConfigNode& node, bool has_latent, bool has_m
 
 AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps);
 
+/// Passes the `custom:` section to the program's extensions, and refuses keys that they leave
+/// unread.
+ExtensionNeeds configure_extensions(const config::ConfigNode& root, const Supplied& supplied);
+
 }  // namespace oasis::train

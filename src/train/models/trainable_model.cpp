@@ -25,9 +25,9 @@ void require_framewise_decoder(const TrainConfig& config, const model::ModelFold
 }
 
 /// The pass of a latent-only step, which leaves `output.video` undefined.
-ForwardPass latent_pass(TrainableOasis& model) {
-  return [&model](const at::Tensor& lq, const at::Tensor& hq, const auto&, const auto&) {
-    const at::Tensor target = model.target_latent(hq);
+ForwardPass latent_pass(TrainableOasis& model, const TrainConfig& config) {
+  return [&model, &config](const at::Tensor& lq, const at::Tensor& hq, const auto&, const auto&) {
+    const at::Tensor target = config.loss.latent > 0 ? model.target_latent(hq) : at::Tensor();
     return StepPrediction{{{model.restore(lq), {}}, target}, lq, hq};
   };
 }
@@ -88,7 +88,7 @@ std::unique_ptr<TrainableModel> load_start_model(const TrainConfig& config, c10:
 }
 
 ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config) {
-  if (config.is_latent_only()) return latent_pass(dynamic_cast<TrainableOasis&>(model));
+  if (config.is_latent_only()) return latent_pass(dynamic_cast<TrainableOasis&>(model), config);
   if (config.needs_framewise_decoder())
     return framewise_pass(dynamic_cast<TrainableOasis&>(model), config);
   return [&](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition, const auto&) {

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace oasis::train {
+
+/// The `custom:` section of a training configuration, after `base:` and `--set`.
+///
+/// Keys are relative to the section, and a dot selects a nested key: "critic.width". An absent key
+/// gives `fallback`. Each function throws `oasis::Error` (usage) with the file and line if the
+/// value has another type, or if the key is absent and there is no fallback.
+class CustomSettings {
+ public:
+  virtual ~CustomSettings() = default;
+
+  virtual double number(const std::string& key, std::optional<double> fallback = {}) const = 0;
+  virtual std::int64_t integer(const std::string& key,
+                               std::optional<std::int64_t> fallback = {}) const = 0;
+  virtual bool boolean(const std::string& key, std::optional<bool> fallback = {}) const = 0;
+  virtual std::string text(const std::string& key,
+                           const std::optional<std::string>& fallback = {}) const = 0;
+  virtual std::vector<double> numbers(
+      const std::string& key, const std::optional<std::vector<double>>& fallback = {}) const = 0;
+};
+
+/// What custom losses need. Memory and disk space are planned before the losses exist, so the plans
+/// rely on these figures. Sizes are per rank, and none may be negative.
+struct ExtensionNeeds {
+  /// Whether a loss reads `LossInputs::video`. If no loss does, a step does not run the decoder.
+  bool frames = true;
+  /// The elements of all `LossTerm::trained` tensors. The plans add their float32 values, their
+  /// gradients and their optimizer state.
+  std::int64_t trained_parameters = 0;
+  std::int64_t frozen_bytes = 0;      ///< other weights on the device, such as a teacher's
+  std::int64_t activation_bytes = 0;  ///< the losses' peak memory for one micro-batch
+  /// The calls of `LossInputs::velocity` with gradients in one micro-batch. The plan adds their
+  /// activations, so `activation_bytes` leaves them out.
+  std::int64_t velocity_calls = 0;
+};
+
+}  // namespace oasis::train
