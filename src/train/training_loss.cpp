@@ -260,11 +260,12 @@ std::pair<at::Tensor, LossParts> TrainingLoss::forward(const TrainableModel::Out
                                                        const at::Tensor& hq,
                                                        const at::Tensor& z_target,
                                                        const Shifts& shifts, const at::Tensor& lq,
-                                                       LossTerms more) const {
+                                                       LossTerms more,
+                                                       const at::Tensor& lq_latent) const {
   const at::Tensor& predicted = output.video.defined() ? output.video : output.latent;
   const auto wide = predicted.scalar_type() == at::kDouble ? at::kDouble : at::kFloat;
   const at::Tensor video = output.video.defined() ? output.video.to(wide) : at::Tensor();
-  const LossInputs inputs{video, hq, lq, output.latent, z_target, shifts, step_};
+  LossInputs inputs{video, hq, lq, output.latent, z_target, shifts, step_, lq_latent, velocity_};
   at::Tensor total = at::zeros({}, predicted.options().dtype(wide));
   LossParts parts;
   more.insert(more.begin(), terms_.begin(), terms_.end());

@@ -46,6 +46,9 @@ class TrainingLoss {
   /// For `LossInputs::step`.
   void set_step(std::int64_t step) { step_ = step; }
 
+  /// Sets `LossInputs::velocity`.
+  void set_velocity(Velocity velocity) { velocity_ = std::move(velocity); }
+
   /// What learns with the model, by the same scalar and apart from it, such as the discriminator.
   AdamW::Parameters trained() const;
 
@@ -54,7 +57,8 @@ class TrainingLoss {
   std::pair<at::Tensor, LossParts> forward(const TrainableModel::Output& output,
                                            const at::Tensor& hq, const at::Tensor& z_target,
                                            const Shifts& shifts = {}, const at::Tensor& lq = {},
-                                           LossTerms more = {}) const;
+                                           LossTerms more = {},
+                                           const at::Tensor& lq_latent = {}) const;
 
  private:
   void add_builtin_terms(const LossConfig& config, std::unique_ptr<flow::FlowEstimator> flow);
@@ -62,6 +66,7 @@ class TrainingLoss {
   LossTerms terms_;
   std::shared_ptr<PerceptualTerms> perceptual_;  ///< also in `terms_`; null without its helpers
   std::int64_t step_ = 0;
+  Velocity velocity_;
 };
 
 }  // namespace oasis::train

@@ -105,9 +105,10 @@ at::Tensor TrainableOasis::target_latent(const at::Tensor& hq) const {
   return projected_target_ ? network_.projector->project_full_size(hq) : encode(hq);
 }
 
-at::Tensor TrainableOasis::restore(const at::Tensor& lq) {
+std::pair<at::Tensor, at::Tensor> TrainableOasis::latents(const at::Tensor& lq) {
   if (lora_) lora_->apply();
-  return restore_again(lq);
+  const at::Tensor z_l = project(lq);
+  return {z_l, network_.restore(z_l)};
 }
 
 void TrainableOasis::set_recompute(bool dit, bool decoder) {

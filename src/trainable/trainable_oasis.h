@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "model/oasis/network.h"
 #include "trainable/lora.h"
@@ -33,9 +34,15 @@ class TrainableOasis final : public TrainableModel {
   /// Its parts: z_L (eq. 3), z_H, and the frames of z_H; lq is what the conditional decoder also
   /// sees.
   at::Tensor project(const at::Tensor& lq) const { return network_.project(lq); }
-  at::Tensor restore(const at::Tensor& lq);
+  at::Tensor restore(const at::Tensor& lq) { return latents(lq).second; }
+  /// Returns z_L and z_H.
+  std::pair<at::Tensor, at::Tensor> latents(const at::Tensor& lq);
   /// A further pass after `restore`, which reuses the LoRA weights that it merged.
   at::Tensor restore_again(const at::Tensor& lq) const { return network_.restore(project(lq)); }
+  /// Implements `LossInputs::velocity`. It reuses the merged LoRA weights too.
+  at::Tensor velocity(const at::Tensor& latent, const at::Tensor& timesteps) const {
+    return network_.dit->forward_per_sample(latent, timesteps, network_.prompt);
+  }
   /// The model's decoder must be of this kind.
   const model::FramewiseDecoder& framewise_decoder() const {
     return dynamic_cast<const model::FramewiseDecoder&>(*network_.decoder);

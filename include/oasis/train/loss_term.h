@@ -16,9 +16,14 @@ namespace oasis::train {
 /// A (down, right) offset in pixels for each sample, from 0 to `loss.shift`. Empty means no shift.
 using Shifts = std::vector<std::array<std::int64_t, 2>>;
 
+/// Maps a latent `[B, C, n+1, H, W]` with even H and W, and timesteps `[B]` from 0 to 1000, to the
+/// DiT's float32 velocity (noise - clean latent). Throws `oasis::Error` for other shapes.
+using Velocity = std::function<at::Tensor(const at::Tensor& latent, const at::Tensor& timesteps)>;
+
 /// One micro-batch, on the training device.
 struct LossInputs {
-  /// The prediction `[B, 3, T, H, W]`, float32, not clamped; undefined if the model has none.
+  /// The prediction `[B, 3, T, H, W]`, float32, not clamped; undefined if the model has none, or
+  /// if no loss needs frames (`ExtensionNeeds::frames`).
   at::Tensor video;
   at::Tensor hq;             ///< the target of `video`, in [-1, 1]
   at::Tensor lq;             ///< the model's input `[B, 3, T, H/4, W/4]`, in [-1, 1]
@@ -26,6 +31,12 @@ struct LossInputs {
   at::Tensor target_latent;  ///< the latent of hq; undefined unless `loss.latent` is on
   Shifts shifts = {};        ///< random crop offsets, as LPIPS and the discriminator use them
   std::int64_t step = 0;     ///< optimizer steps before this one
+  /// z_L (eq. 3), from which `latent` was predicted. Defined when OASIS is trained without
+  /// `distil`.
+  at::Tensor lq_latent = {};
+  /// Runs the trained DiT again, differentiably, with the run's head map, LoRA, precision and
+  /// gradient checkpointing. Throws `oasis::Error` with `pretrain`, `network` or a custom model.
+  Velocity velocity = {};
 };
 
 /// One summand of the loss.

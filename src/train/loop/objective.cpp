@@ -99,6 +99,7 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
             make_custom_losses(extensions, config, device)),
       model_(extensions.model ? make_custom_model(extensions, config, device)
                               : make_trainable_model(config, device)) {
+  loss_.set_velocity(velocity_of(*model_));
   if (!plan) return;
   const model::ModelDescription start = describe_start(config);
   if (config.condition_dropout > 0 && !start.decoder->sees_lq()) {
@@ -138,7 +139,7 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
     latent = pass.output.latent;
     if (pass.output.video.defined()) add_gains(values, pass.output.video, pass.lq, pass.hq);
     return loss_.forward(pass.output, pass.hq, pass.target_latent, batch.shifts, pass.lq,
-                         pass.terms);
+                         pass.terms, pass.lq_latent);
   }();
   if (!total.requires_grad()) throw Error("no term of the loss depends on a trained parameter");
   (total * fraction).backward();

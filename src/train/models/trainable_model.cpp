@@ -24,11 +24,13 @@ void require_framewise_decoder(const TrainConfig& config, const model::ModelFold
                           config.start.string(), decoder->kind()));
 }
 
-/// The pass of a latent-only step, which leaves `output.video` undefined.
-ForwardPass latent_pass(TrainableOasis& model, const TrainConfig& config) {
-  return [&model, &config](const at::Tensor& lq, const at::Tensor& hq, const auto&, const auto&) {
+/// The usual pass of OASIS. A latent-only step leaves `output.video` undefined.
+ForwardPass oasis_pass(TrainableOasis& model, const TrainConfig& config) {
+  return [&](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition, const auto&) {
     const at::Tensor target = config.loss.latent > 0 ? model.target_latent(hq) : at::Tensor();
-    return StepPrediction{{{model.restore(lq), {}}, target}, lq, hq};
+    const auto [z_l, z_h] = model.latents(lq);
+    const auto video = config.is_latent_only() ? at::Tensor() : model.decode(z_h, lq, condition);
+    return StepPrediction{{{z_h, video}, target}, lq, hq, {}, z_l};
   };
 }
 
@@ -38,7 +40,8 @@ ForwardPass framewise_pass(TrainableOasis& model, const TrainConfig& config) {
              const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& /*condition*/,
              const std::vector<PhiloxCounter>& draws) -> StepPrediction {
     const at::Tensor target = config.loss.latent > 0 ? model.target_latent(hq) : at::Tensor();
-    const at::Tensor latent = model.restore(lq), restored = decoder.to_frames(latent);
+    const auto [z_l, latent] = model.latents(lq);
+    const at::Tensor restored = decoder.to_frames(latent);
     const auto chosen = [&](const at::Tensor& video) {
       return choose_frames(video, config.decoded_frames, draws);
     };
@@ -50,7 +53,7 @@ ForwardPass framewise_pass(TrainableOasis& model, const TrainConfig& config) {
     });
     const at::Tensor video = decoder.upscale_frames(chosen(restored));
     const LossTerms terms = config.loss.equivariance > 0 ? LossTerms{term} : LossTerms{};
-    return {{{latent, video}, target}, chosen(lq), chosen(hq), terms};
+    return {{{latent, video}, target}, chosen(lq), chosen(hq), terms, z_l};
   };
 }
 
@@ -88,12 +91,22 @@ std::unique_ptr<TrainableModel> load_start_model(const TrainConfig& config, c10:
 }
 
 ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config) {
-  if (config.is_latent_only()) return latent_pass(dynamic_cast<TrainableOasis&>(model), config);
-  if (config.needs_framewise_decoder())
-    return framewise_pass(dynamic_cast<TrainableOasis&>(model), config);
+  if (auto* oasis = dynamic_cast<TrainableOasis*>(&model)) {
+    const bool is_framewise = config.needs_framewise_decoder() && !config.is_latent_only();
+    return is_framewise ? framewise_pass(*oasis, config) : oasis_pass(*oasis, config);
+  }
   return [&](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition, const auto&) {
     const bool with_latent = config.loss.latent > 0;
     return StepPrediction{model.predict_for_loss(lq, hq, condition, with_latent), lq, hq};
+  };
+}
+
+Velocity velocity_of(const TrainableModel& model) {
+  return [&model](const at::Tensor& latent, const at::Tensor& timesteps) {
+    const auto* oasis = dynamic_cast<const TrainableOasis*>(&model);
+    if (oasis != nullptr) return oasis->velocity(latent, timesteps);
+    throw Error(ExitCode::usage,
+                "LossInputs::velocity is not available with pretrain, network or a custom model");
   };
 }
 

@@ -24,8 +24,9 @@ std::unique_ptr<TrainableModel> load_start_model(const TrainConfig& config, c10:
 
 /// What the losses of a training step compare.
 struct StepPrediction : TrainableModel::Prediction {
-  at::Tensor lq, hq;     ///< the frames of the batch that `output.video` covers
-  LossTerms terms = {};  ///< further losses, which run the model again
+  at::Tensor lq, hq;          ///< the frames of the batch that `output.video` covers
+  LossTerms terms = {};       ///< further losses, which run the model again
+  at::Tensor lq_latent = {};  ///< z_L, if the model is OASIS
 };
 
 /// Takes the tensors of `TrainableModel::predict_for_loss`, and random words for each sample.
@@ -35,5 +36,8 @@ using ForwardPass = std::function<StepPrediction(const at::Tensor& lq, const at:
 
 /// Returns the pass that trains `model` under `config`. Both must outlive it.
 ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config);
+
+/// Returns `LossInputs::velocity` for `model`, which must outlive it.
+Velocity velocity_of(const TrainableModel& model);
 
 }  // namespace oasis::train
