@@ -9,6 +9,7 @@
 #include <cmath>
 #include <limits>
 #include <numbers>
+#include <tuple>
 
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -85,6 +86,8 @@ AdamW::AdamW(Parameters parameters, const AdamWOptions& options, std::shared_ptr
       shard_((count_ + comm_->world() - 1) / comm_->world()) {
   if (count_ == 0) throw Error(ExitCode::failed, "the optimizer was given no parameters");
   device_ = parameters_.front().second.device();
+  critic_first_ = std::clamp<std::int64_t>(
+      count_ - options_.critic_elements - comm_->rank() * shard_, 0, shard_);
   if (!options_.muon.empty()) {
     if (comm_->world() > 1) {
       throw Error(ExitCode::usage,
@@ -153,10 +156,13 @@ at::Tensor AdamW::piece_of(const at::Tensor& flat) const {
   return flat.narrow(0, comm_->rank() * shard_, shard_);
 }
 
-double AdamW::norm_of(const at::Tensor& gradient) const {
-  at::Tensor squared = squared_norm(piece_of(gradient));
+std::pair<double, double> AdamW::norms_of(const at::Tensor& mine) const {
+  at::Tensor squared = options_.critic ? at::stack({squared_norm(mine.slice(0, 0, critic_first_)),
+                                                    squared_norm(mine.slice(0, critic_first_))})
+                                       : squared_norm(mine).view({1});
   comm_->all_reduce_sum(squared);
-  return std::sqrt(squared.item<double>());
+  squared = squared.cpu();
+  return {std::sqrt(squared[0].item<double>()), std::sqrt(squared[-1].item<double>())};
 }
 
 bool AdamW::is_usable(double norm) const {
@@ -166,66 +172,87 @@ bool AdamW::is_usable(double norm) const {
 
 bool AdamW::takes(const at::Tensor& gradient) const {
   const at::NoGradGuard no_grad;
-  return is_usable(norm_of(gradient));
+  const auto [of_model, of_critic] = norms_of(piece_of(gradient));
+  return is_usable(of_model) && is_usable(of_critic);
 }
 
 StepReport AdamW::step(const at::Tensor& gradient) {
   const at::NoGradGuard no_grad;
   const at::Tensor mine = piece_of(gradient);
-  StepReport report;
-  report.grad_norm = norm_of(gradient);
-  report.rate = options_.rate.at(steps_++);
-  report.skipped = !is_usable(report.grad_norm);
+  const bool updates_model = options_.updates_model(steps_);
+  RateSchedule critic_schedule = options_.rate;
+  if (options_.critic) critic_schedule.base = options_.critic->rate;
+  StepReport report{.rate = options_.rate.at(steps_), .critic_rate = critic_schedule.at(steps_)};
+  ++steps_;
+  std::tie(report.grad_norm, report.critic_grad_norm) = norms_of(mine);
+  if (!updates_model) report.grad_norm = 0;
+  report.skipped = !is_usable(report.grad_norm) || !is_usable(report.critic_grad_norm);
   if (report.skipped) return report;
-  if (options_.max_grad_norm) {
-    const double factor = *options_.max_grad_norm / (report.grad_norm + 1e-6);
-    if (factor < 1.0) mine.mul_(factor);
-  }
-  ++updates_;
-  const at::Tensor updates = at::full({}, static_cast<double>(updates_), mine.options());
-  for (const Window& window : windows()) update(window, mine, updates, report.rate);
+  const auto clip = [this](const at::Tensor& values, double norm) {
+    const double factor = options_.max_grad_norm.value_or(HUGE_VAL) / (norm + 1e-6);
+    if (factor < 1.0) values.mul_(factor);
+  };
+  clip(mine.slice(0, 0, critic_first_), report.grad_norm);
+  clip(mine.slice(0, critic_first_), report.critic_grad_norm);
+  const auto counted = [&mine](std::int64_t& updates) {
+    return at::full({}, static_cast<double>(++updates), mine.options());
+  };
+  std::vector<Group> groups;
+  if (updates_model) groups.push_back({false, report.rate, counted(updates_)});
+  groups.push_back({true, report.critic_rate, counted(critic_updates_)});
+  for (const Window& window : windows()) update(window, mine, groups);
   wait_for_transfers();
   return report;
 }
 
-void AdamW::update(const Window& window, const at::Tensor& gradient, const at::Tensor& updates,
-                   double rate) {
+void AdamW::update(const Window& window, const at::Tensor& gradient,
+                   const std::vector<Group>& groups) {
   const at::Tensor master = fetch("master", window);
+  const std::int64_t critic_first = std::max<std::int64_t>(critic_first_ - window.first, 0);
+  const std::int64_t first_moved = groups.front().is_critic ? critic_first : 0;
+  if (first_moved >= window.count) return publish(window, master);
   const at::Tensor exp_avg = fetch("exp_avg", window);
   const at::Tensor exp_avg_sq = fetch("exp_avg_sq", window);
-  const auto parts = overlaps(ends_, comm_->rank() * shard_ + window.first, window.count);
-  for (const bool decays : {true, false}) {
-    const auto group = [&](const at::Tensor& values) {
-      std::vector<at::Tensor> views;
-      for (const Overlap& part : parts) {
-        const std::string& name = parameters_[part.tensor].first;
-        if (options_.no_decay.contains(name) == decays || options_.muon.contains(name)) continue;
-        views.push_back(part.of_range(values));
-      }
-      return views;
-    };
-    const std::vector<at::Tensor> weights = group(master);
-    if (weights.empty()) continue;
-    at::_fused_adamw_(weights, group(gradient.narrow(0, window.first, window.count)),
-                      group(exp_avg), group(exp_avg_sq), {},
-                      std::vector<at::Tensor>(weights.size(), updates), rate, options_.beta1,
-                      options_.beta2, decays ? options_.weight_decay : 0.0, options_.eps,
-                      /*amsgrad=*/false, /*maximize=*/false);
-  }
-  for (const Overlap& part : parts) {
-    const auto& [name, parameter] = parameters_[part.tensor];
-    if (!options_.muon.contains(name)) continue;
-    const std::int64_t rows = parameter.size(0);  // a convolution has one per output channel
-    muon_step(part.of_range(master).view({rows, -1}), part.of_range(exp_avg).view({rows, -1}),
-              part.of_range(gradient).view({rows, -1}),
-              {rate * options_.muon_rate / options_.rate.base, options_.weight_decay,
-               parameter.scalar_type()});
+  for (const Group& group : groups) {
+    auto parts = overlaps(ends_, comm_->rank() * shard_ + window.first, window.count);
+    std::erase_if(parts, [&](const Overlap& part) {
+      return (part.in_range >= critic_first) != group.is_critic;
+    });
+    for (const bool decays : {true, false}) {
+      const auto views_of = [&](const at::Tensor& values) {
+        std::vector<at::Tensor> views;
+        for (const Overlap& part : parts) {
+          const std::string& name = parameters_[part.tensor].first;
+          if (options_.no_decay.contains(name) == decays || options_.muon.contains(name)) continue;
+          views.push_back(part.of_range(values));
+        }
+        return views;
+      };
+      const std::vector<at::Tensor> weights = views_of(master);
+      if (weights.empty()) continue;
+      at::_fused_adamw_(weights, views_of(gradient.narrow(0, window.first, window.count)),
+                        views_of(exp_avg), views_of(exp_avg_sq), {},
+                        std::vector<at::Tensor>(weights.size(), group.updates), group.rate,
+                        options_.beta1, options_.beta2, decays ? options_.weight_decay : 0.0,
+                        options_.eps, /*amsgrad=*/false, /*maximize=*/false);
+    }
+    for (const Overlap& part : parts) {
+      const auto& [name, parameter] = parameters_[part.tensor];
+      if (!options_.muon.contains(name)) continue;
+      const std::int64_t rows = parameter.size(0);  // a convolution has one per output channel
+      muon_step(part.of_range(master).view({rows, -1}), part.of_range(exp_avg).view({rows, -1}),
+                part.of_range(gradient).view({rows, -1}),
+                {group.rate * options_.muon_rate / options_.rate.base, options_.weight_decay,
+                 parameter.scalar_type()});
+    }
   }
   store("master", window, master);
   store("exp_avg", window, exp_avg);
   store("exp_avg_sq", window, exp_avg_sq);
   if (options_.ema_decay) {
-    store("ema", window, fetch("ema", window).lerp_(master, 1.0 - *options_.ema_decay));
+    const at::Tensor ema = fetch("ema", window);
+    ema.slice(0, first_moved).lerp_(master.slice(0, first_moved), 1.0 - *options_.ema_decay);
+    store("ema", window, ema);
   }
   publish(window, master);
 }
@@ -276,6 +303,7 @@ checkpoint::StateDict AdamW::gather(const std::string& what) const {
 checkpoint::StateDict AdamW::shard() const {
   checkpoint::StateDict piece = pieces_;
   piece.emplace("updates", at::tensor(updates_, at::kLong));
+  if (critic_updates_ != updates_) piece["critic_updates"] = at::tensor(critic_updates_, at::kLong);
   return piece;
 }
 
@@ -310,6 +338,8 @@ void AdamW::restore(const std::vector<checkpoint::StateDict>& pieces, std::int64
   }
   mend_average();
   updates_ = pieces.front().at("updates").item<std::int64_t>();
+  const auto own = pieces.front().find("critic_updates");
+  critic_updates_ = own == pieces.front().end() ? updates_ : own->second.item<std::int64_t>();
   steps_ = steps;
   write_parameters();
 }
@@ -330,7 +360,9 @@ void AdamW::mend_average() {
 }
 
 std::string describe_rates(const AdamWOptions& options, const std::string& key) {
-  const std::string adamw = fmt::format("{} (now {})", key, options.rate.base);
+  std::string adamw = fmt::format("{} (now {})", key, options.rate.base);
+  if (options.critic)
+    adamw += fmt::format(" and optimizer.critic_lr (now {})", options.critic->rate);
   if (options.muon_rate == 0) return adamw;
   return fmt::format("{} and optimizer.muon (now {})", adamw, options.muon_rate);
 }

@@ -30,6 +30,12 @@ struct RateSchedule {
   double at(std::int64_t k) const;
 };
 
+/// Separate settings for the critic, which means all parameters of the losses.
+struct CriticOptions {
+  double rate = 0;           ///< replaces `RateSchedule::base`
+  std::int64_t updates = 1;  ///< for each update of the model
+};
+
 struct AdamWOptions {
   double beta1 = 0.9;
   double beta2 = 0.999;
@@ -41,6 +47,15 @@ struct AdamWOptions {
   RateSchedule rate;
   double muon_rate = 0;        ///< replaces `rate.base` for `muon`
   std::set<std::string> muon;  ///< names of matrices that `muon_step` updates; needs a single rank
+  std::int64_t critic_elements = 0;  ///< the size of the critic, whose parameters come last
+  /// If set, the model and the critic are clipped separately.
+  std::optional<CriticOptions> critic;
+
+  /// The first step from k on that updates the model, counted from 0. Each step updates the critic.
+  std::int64_t next_model_step(std::int64_t k) const {
+    return critic ? k - k % critic->updates + critic->updates - 1 : k;
+  }
+  bool updates_model(std::int64_t k) const { return next_model_step(k) == k; }
 };
 
 /// Where the master weights, moments and EMA are kept. It does not change the results.
@@ -60,6 +75,8 @@ struct StepReport {
   double rate = 0;       ///< learning rate
   double grad_norm = 0;  ///< over all parameters and ranks, before clipping
   bool skipped = false;  ///< the gradient was not usable: nothing changed but the step's number
+  /// With `AdamWOptions::critic`, the values above are the model's. Otherwise these equal them.
+  double critic_rate = 0, critic_grad_norm = 0;
 };
 
 /// AdamW (Loshchilov and Hutter, ICLR 2019) with float32 master weights, clipping, schedule and
@@ -78,7 +95,7 @@ class AdamW {
 
   /// Updates the parameters. `gradient`: what `GradientBuckets::finish` returns, the mean over the
   /// ranks of all parameters laid end to end, float32, padded to a multiple of the number of ranks.
-  /// It is clipped in place.
+  /// It is clipped in place. A step of the critic alone ignores the model's part.
   StepReport step(const at::Tensor& gradient);
 
   /// Whether a step with this gradient would be made: not if it has values that are not finite, or,
@@ -97,7 +114,7 @@ class AdamW {
   checkpoint::StateDict gather(const std::string& what) const;
 
   /// This rank's piece of a checkpoint: those four, and "updates" (AdamW steps really made). With
-  /// the number of steps they restore this object.
+  /// the number of steps they restore this object. "critic_updates" is added if that count differs.
   checkpoint::StateDict shard() const;
   /// The inverse of `shard()` for any number of ranks: `pieces` are those of all ranks that saved,
   /// in order. Writes the parameters too. A moving average that is not finite somewhere, and would
@@ -114,6 +131,13 @@ class AdamW {
     std::int64_t count;
   };
 
+  /// The parameters that a step updates with one learning rate.
+  struct Group {
+    bool is_critic;
+    double rate;
+    at::Tensor updates;  ///< the group's update count, on the device
+  };
+
   std::vector<Window> windows() const;
   /// A window of "master", "exp_avg", "exp_avg_sq" or "ema" on the device: a view, or a copy if the
   /// state is offloaded. `store` completes a change of it.
@@ -123,16 +147,16 @@ class AdamW {
   void wait_for_transfers() const;
 
   void initialise(const checkpoint::StateDict& unrounded);
-  /// `gradient`: this rank's piece. `updates`: `updates_` on the device.
-  void update(const Window& window, const at::Tensor& gradient, const at::Tensor& updates,
-              double rate);
+  /// `gradient`: this rank's piece. `groups`: the model and then the critic, or the critic alone.
+  void update(const Window& window, const at::Tensor& gradient, const std::vector<Group>& groups);
   /// Writes this window of every rank into the parameters. A call of all ranks.
   void publish(const Window& window, const at::Tensor& values);
   /// The pieces of all ranks end to end on the CPU of rank 0; empty elsewhere.
   at::Tensor gather_flat(const std::string& what) const;
   at::Tensor piece_of(const at::Tensor& flat) const;
-  /// Over all parameters and ranks.
-  double norm_of(const at::Tensor& gradient) const;
+  /// The norms by which the model and the critic are clipped, over all ranks. `mine` is this rank's
+  /// piece of the gradient.
+  std::pair<double, double> norms_of(const at::Tensor& mine) const;
   bool is_usable(double norm) const;
   void mend_average();
 
@@ -144,8 +168,10 @@ class AdamW {
   std::vector<std::int64_t> ends_;  ///< of each parameter, when they are laid end to end
   std::int64_t count_ = 0;          ///< elements of all parameters
   std::int64_t shard_ = 0;          ///< elements of a piece
+  std::int64_t critic_first_ = 0;   ///< where the critic begins in this rank's piece
   std::int64_t steps_ = 0;
   std::int64_t updates_ = 0;
+  std::int64_t critic_updates_ = 0;
   checkpoint::StateDict pieces_;  ///< [shard] each
 };
 

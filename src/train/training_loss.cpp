@@ -266,6 +266,7 @@ std::pair<at::Tensor, LossParts> TrainingLoss::forward(const TrainableModel::Out
   const auto wide = predicted.scalar_type() == at::kDouble ? at::kDouble : at::kFloat;
   const at::Tensor video = output.video.defined() ? output.video.to(wide) : at::Tensor();
   LossInputs inputs{video, hq, lq, output.latent, z_target, shifts, step_, lq_latent, velocity_};
+  inputs.updates_model = updates_model_;
   at::Tensor total = at::zeros({}, predicted.options().dtype(wide));
   LossParts parts;
   more.insert(more.begin(), terms_.begin(), terms_.end());

@@ -43,8 +43,11 @@ class TrainingLoss {
   /// Random words for each sample of the next batch, for `sample_for_lpips`.
   void set_lpips_draws(std::vector<PhiloxCounter> draws);
 
-  /// For `LossInputs::step`.
-  void set_step(std::int64_t step) { step_ = step; }
+  /// For `LossInputs::step` and `LossInputs::updates_model`.
+  void set_step(std::int64_t step, bool updates_model) {
+    step_ = step;
+    updates_model_ = updates_model;
+  }
 
   /// Sets `LossInputs::velocity`.
   void set_velocity(Velocity velocity) { velocity_ = std::move(velocity); }
@@ -66,6 +69,7 @@ class TrainingLoss {
   LossTerms terms_;
   std::shared_ptr<PerceptualTerms> perceptual_;  ///< also in `terms_`; null without its helpers
   std::int64_t step_ = 0;
+  bool updates_model_ = true;
   Velocity velocity_;
 };
 

@@ -37,6 +37,9 @@ struct LossInputs {
   /// Runs the trained DiT again, differentiably, with the run's head map, LoRA, precision and
   /// gradient checkpointing. Throws `oasis::Error` with `pretrain`, `network` or a custom model.
   Velocity velocity = {};
+  /// False in a step that updates only the losses' parameters (`optimizer.critic_updates`). The
+  /// model's outputs then need not have gradients, and a term may omit the values that train it.
+  bool updates_model = true;
 };
 
 /// One summand of the loss.
@@ -62,7 +65,8 @@ class LossTerm {
 
   /// Parameters that are trained along with the model, like `TrainableModel::trained`. They are
   /// averaged over ranks and saved in checkpoints, but not in the final model. The gradient of all
-  /// terms' parameters is clipped separately, before the global gradient clipping.
+  /// terms' parameters is clipped separately, before the global gradient clipping. With
+  /// `optimizer.critic_lr` or `optimizer.critic_updates`, there is no clipping of both together.
   virtual nn::NamedTensors trained() const { return {}; }
 };
 

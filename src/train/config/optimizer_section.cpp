@@ -17,6 +17,13 @@ AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps) 
   if (options.muon_rate > 0 && options.rate.base == 0) {
     node.fail("muon", "muon follows the schedule of optimizer.rate, which must be above 0");
   }
+  const auto is_on = [&node](const char* key) {
+    return node.has(key) && config::small_letters(node.text(key)) != "off";
+  };
+  CriticOptions critic{.rate = options.rate.base};
+  if (is_on("critic_lr")) read(node, "critic_lr", critic.rate, 0, 1);
+  if (is_on("critic_updates")) read(node, "critic_updates", critic.updates, 1, 1000);
+  if (is_on("critic_lr") || is_on("critic_updates")) options.critic = critic;
   read(node, "warmup", options.rate.warmup_steps, 0);
   read(node, "schedule", options.rate.shape,
        {{"constant", RateShape::constant},

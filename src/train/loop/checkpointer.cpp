@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cstdlib>
+#include <utility>
 
 #include "oasis/core/log.h"
 #include "train/run/run_results.h"
@@ -15,7 +16,7 @@ Checkpointer::Checkpointer(const TrainConfig& config, Comm& comm)
 }
 
 void Checkpointer::continue_from(const TrainingState& state) {
-  resumed_at_ = state.step;
+  resumed_at_ = last_judged_ = state.step;
   unproved_.clear();
   if (resumed_at_ > 0) add_checkpoint(state);
   health_ = RunHealth(config_.stop_after_skipped, resumed_at_, state.best_gain);
@@ -23,10 +24,17 @@ void Checkpointer::continue_from(const TrainingState& state) {
 }
 
 void Checkpointer::judge(std::int64_t step, bool finite, std::optional<double> gain_db) {
+  const bool is_retry = std::exchange(last_judged_, step) == step;
+  const bool covers_model = is_retry || config_.optimizer.updates_model(step - 1);
+  if (covers_model) model_skipped_ = !finite;
+  // A step of the critic alone says nothing about the model's gradient, so it neither ends a series
+  // of skipped model updates nor proves a checkpoint good.
+  if (finite && model_skipped_) return;
   const bool had_collapsed = health_.astray();
   health_.add(step, finite, gain_db);
   if (health_.diverged()) end_diverged();
-  for (; !unproved_.empty() && unproved_.front() <= health_.proved_until(); unproved_.pop_front()) {
+  const std::int64_t proved = covers_model && finite ? health_.proved_until() : -1;
+  for (; !unproved_.empty() && unproved_.front() <= proved; unproved_.pop_front()) {
     if (comm_.rank() == 0) folder_.prove(unproved_.front());
   }
   if (!health_.astray()) return;

@@ -19,7 +19,8 @@ class Checkpointer {
   std::optional<TrainingState> load() const { return folder_.load_newest(comm_); }
   void continue_from(const TrainingState& state);
 
-  /// Records the outcome of a step. Throws `oasis::Error` if the run has diverged.
+  /// Records the outcome of a step. Throws `oasis::Error` if the run has diverged. Further
+  /// calls for the same step record results of `TrainStep::has_finite_gradient`.
   void judge(std::int64_t step, bool finite, std::optional<double> gain_db);
   /// Whether the last gradient was finite. Nothing may be saved otherwise.
   bool may_save() const { return !health_.skipping(); }
@@ -45,6 +46,8 @@ class Checkpointer {
   std::int64_t resumed_at_ = 0;
   std::deque<std::int64_t> unproved_;  ///< the checkpoints that can still prove good
   bool due_ = false;
+  std::int64_t last_judged_ = 0;
+  bool model_skipped_ = false;  ///< whether the model's last update was skipped
 };
 
 }  // namespace oasis::train

@@ -129,20 +129,27 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
     const PhiloxCounter seed = draw(config_, samples.front().uid, kSeedDraws);
     at::manual_seed(std::uint64_t{seed[1]} << 32 | seed[0]);
   }
-  loss_.set_step(step);
+  const bool updates_model = config_.optimizer.updates_model(step);
+  loss_.set_step(step, updates_model);
   loss_.set_lpips_draws(batch.lpips_draws);
   at::Tensor latent;
   const auto [total, terms] = [&] {
     if (distiller_) return distiller_->loss(*model_, loss_, batch.lq, batch.hq, batch.shifts);
-    const StepPrediction pass = forward_(batch.lq, batch.hq, batch.condition, batch.model_draws);
+    const StepPrediction pass = [&] {
+      const at::AutoGradMode gradients(updates_model);
+      return forward_(batch.lq, batch.hq, batch.condition, batch.model_draws);
+    }();
     require_shape_of_target(pass, config_.loss);
     latent = pass.output.latent;
     if (pass.output.video.defined()) add_gains(values, pass.output.video, pass.lq, pass.hq);
     return loss_.forward(pass.output, pass.hq, pass.target_latent, batch.shifts, pass.lq,
                          pass.terms, pass.lq_latent);
   }();
-  if (!total.requires_grad()) throw Error("no term of the loss depends on a trained parameter");
-  (total * fraction).backward();
+  if (total.requires_grad()) {
+    (total * fraction).backward();
+  } else if (updates_model) {
+    throw Error("no term of the loss depends on a trained parameter");
+  }
   add_value(values, "loss", fraction * total.detach());
   for (const auto& [name, value] : terms) add_value(values, "loss/" + name, fraction * value);
   if (!with_gain || !config_.is_latent_only()) return;

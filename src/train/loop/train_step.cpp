@@ -36,12 +36,20 @@ TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::Samp
 // self-attention and feed-forward layers, and a rescaler's hidden convolutions.
 AdamW TrainStep::make_optimizer() const {
   AdamWOptions options = config_.optimizer;
-  for (const auto& parameter : parameters_) {
+  options.critic_elements = element_count(parameters_) - element_count(model().trained());
+  if (options.critic && options.critic_elements == 0) {
+    throw Error(
+        ExitCode::usage,
+        "optimizer.critic_lr and optimizer.critic_updates need a loss with parameters, such "
+        "as loss.adversarial: add one, or set both keys to off");
+  }
+  for (std::size_t index = 0; const auto& parameter : parameters_) {
+    const bool is_critic = index++ >= model().trained().size() && options.critic;
     const std::string& name = parameter.first;
     const auto has = [&name](const char* part) { return name.find(part) != std::string::npos; };
     if (parameter.second.dim() < 2 || has("modulation")) {
       options.no_decay.insert(name);
-    } else if (options.muon_rate > 0 &&
+    } else if (options.muon_rate > 0 && !is_critic &&
                (name.starts_with("decoder.body.") || has(".self_attn.") || has(".ffn."))) {
       options.muon.insert(name);
     }
@@ -94,7 +102,8 @@ at::Tensor TrainStep::mean_gradient(std::int64_t steps_done, std::int64_t decode
 
 bool TrainStep::has_finite_gradient(std::int64_t steps_done) {
   DeviceValues unused;
-  return optimizer_.takes(mean_gradient(steps_done, /*decoded=*/0, unused));
+  const std::int64_t step = config_.optimizer.next_model_step(steps_done);
+  return optimizer_.takes(mean_gradient(step, /*decoded=*/0, unused));
 }
 
 StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
@@ -103,18 +112,20 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   const AdamWOptions& options = config_.optimizer;
   DeviceValues values;
   const at::Tensor gradient = mean_gradient(steps_done, decoded, values);
+  const bool updates_model = options.updates_model(steps_done);
+  const std::int64_t model_elements = element_count(model().trained());
+  if (!updates_model) gradient.slice(0, 0, model_elements).zero_();
   values.merge(part_gradients_.norms(gradient));
   // A discriminator's gradient is clipped first, or it would dominate the norm that AdamW clips.
-  const at::Tensor of_losses =
-      gradient.slice(0, element_count(model().trained()), element_count(parameters_));
-  if (options.max_grad_norm && of_losses.numel() > 0) {
+  const at::Tensor of_losses = gradient.slice(0, model_elements, element_count(parameters_));
+  if (options.max_grad_norm && !options.critic && of_losses.numel() > 0) {
     of_losses.mul_((*options.max_grad_norm / of_losses.norm()).clamp_max(1));
   }
   const StepReport update = optimizer_.step(gradient);
 
   StepResult result = reduce_over_ranks(values, loader_->waited() - waited_before);
   LogRow& row = result.row;
-  for (const std::string& part : part_gradients_.silent(row)) {
+  for (const std::string& part : part_gradients_.silent(updates_model ? row : LogRow())) {
     if (comm_->rank() != 0) continue;
     log::warn(
         "for {} steps almost no gradient has reached '{}': later layers ignore its output, so it "
@@ -124,6 +135,10 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   row["rate"] = update.rate;
   if (options.muon_rate > 0) row["muon_rate"] = update.rate * options.muon_rate / options.rate.base;
   row["grad_norm"] = update.grad_norm;
+  if (options.critic) {
+    row["critic_rate"] = update.critic_rate;
+    row["critic_grad_norm"] = update.critic_grad_norm;
+  }
   result.finite = !update.skipped;
   // RssAnon leaves out packed samples, which are mapped files that the kernel can evict.
   result.memory = device_.is_cpu() ? process_memory("RssAnon") : peak_memory();

@@ -39,7 +39,8 @@ class TrainStep {
   /// A latent-only step measures its gain on the first `decoded` micro-batches. If any rank cannot
   /// load a sample, all throw `DataFailure` before the weights or the optimizer change.
   StepResult run(std::int64_t steps_done, std::int64_t decoded);
-  /// Whether the next batch has a finite gradient. The weights do not change.
+  /// Whether the next batch has a finite gradient, for both the model and the critic. The weights
+  /// do not change.
   bool has_finite_gradient(std::int64_t steps_done);
 
  private:
