@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
@@ -52,6 +51,24 @@ class CheckedSource : public data::SampleSource {
   std::int64_t scale_;
 };
 
+class NameRecordingTerm final : public LossTerm {
+ public:
+  NameRecordingTerm(std::shared_ptr<const LossTerm> term, std::set<std::string>& names)
+      : term_(std::move(term)), names_(names) {}
+
+  std::vector<LossValue> forward(const LossInputs& inputs) const override {
+    std::vector<LossValue> values = term_->forward(inputs);
+    for (const LossValue& value : values) names_.insert(value.name);
+    return values;
+  }
+
+  nn::NamedTensors trained() const override { return term_->trained(); }
+
+ private:
+  std::shared_ptr<const LossTerm> term_;
+  std::set<std::string>& names_;
+};
+
 }  // namespace
 
 Supplied supplied_by(const Extensions& extensions) {
@@ -71,12 +88,13 @@ std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions,
 }
 
 LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& config,
-                             c10::Device device) {
+                             c10::Device device, std::set<std::string>& names) {
   if (!extensions.losses) return {};
   at::manual_seed(config.seed + 1);  // use a different random sequence than the model
   LossTerms terms = extensions.losses(device);
-  if (std::ranges::any_of(terms, [](const auto& term) { return !term; })) {
-    throw Error(ExitCode::usage, "Extensions::losses returned a null term");
+  for (auto& term : terms) {
+    if (!term) throw Error(ExitCode::usage, "Extensions::losses returned a null term");
+    term = std::make_shared<NameRecordingTerm>(term, names);
   }
   return terms;
 }

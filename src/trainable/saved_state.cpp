@@ -113,28 +113,33 @@ std::vector<std::int64_t> checkpoint_steps(const fs::path& folder, const std::st
 
 void write_state(const fs::path& folder, const TrainingState& state, int world) {
   fs::create_directory(folder);
-  const Json json = {{"format", kFormat},
-                     {"program", version()},
-                     {"step", state.step},
-                     {"skipped", state.skipped},
-                     {"best_score", state.best_score},
-                     {"best_gain", state.best_gain},
-                     {"seconds", state.seconds},
-                     {"shards", world},
-                     {"precision", state.precision},
-                     {"layout", state.layout},
-                     {"reading", state.reading},
-                     {"best_metric", state.best_metric},
-                     {"start", state.origin.start},
-                     {"start_from_run", state.origin.start_from_run},
-                     {"start_identity", state.origin.identity},
-                     {"head_map", state.origin.head_map},
-                     {"known_by_checksums", true},
-                     {"degradation", degradation_label(state.degradation)},
-                     {"degradation_name", state.degradation.name},
-                     {"degradation_hash", state.degradation.values_hash},
-                     {"validation", state.validation.value_or(ValidationRecord())},
-                     {"config", state.config}};
+  Json json = {{"format", kFormat},
+               {"program", version()},
+               {"step", state.step},
+               {"skipped", state.skipped},
+               {"best_score", state.best_score},
+               {"best_gain", state.best_gain},
+               {"seconds", state.seconds},
+               {"shards", world},
+               {"precision", state.precision},
+               {"layout", state.layout},
+               {"reading", state.reading},
+               {"best_metric", state.best_metric},
+               {"start", state.origin.start},
+               {"start_from_run", state.origin.start_from_run},
+               {"start_identity", state.origin.identity},
+               {"head_map", state.origin.head_map},
+               {"known_by_checksums", true},
+               {"degradation", degradation_label(state.degradation)},
+               {"degradation_name", state.degradation.name},
+               {"degradation_hash", state.degradation.values_hash},
+               {"validation", state.validation.value_or(ValidationRecord())},
+               {"config", state.config}};
+  if (state.composition) {
+    json["extensions"] = state.composition->extensions;
+    json["loss_values"] = state.composition->loss_values;
+    json["parameters"] = state.composition->parameters;
+  }
   write_file(folder / "state.json",
              json.dump(1, ' ', false, Json::error_handler_t::replace) + "\n");
   if (state.origin.head_map == kSavedHeadMap) {
@@ -187,6 +192,12 @@ TrainingState read_state(const fs::path& folder) {
       state.degradation = {json.at("degradation_name"), json.at("degradation_hash")};
     } else {
       state.degradation = legacy_degradation(json.value("degradation", ""), state.config);
+    }
+    if (json.contains("parameters")) {
+      RunComposition& composition = state.composition.emplace();
+      json.at("parameters").get_to(composition.parameters);
+      json.at("extensions").get_to(composition.extensions);
+      json.at("loss_values").get_to(composition.loss_values);
     }
     world = json.at("shards");
   } catch (const Json::exception& error) {

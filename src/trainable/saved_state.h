@@ -2,6 +2,9 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -12,6 +15,15 @@
 #include "trainable/run_origin.h"
 
 namespace oasis::train {
+
+/// What a run consists of, beyond what its configuration says.
+struct RunComposition {
+  /// The names and shapes of the trained parameters, in the order of the optimizer state.
+  std::vector<std::pair<std::string, std::vector<std::int64_t>>> parameters;
+  std::set<std::string> extensions;  ///< the members of `Extensions` that were set
+  /// The names of the custom loss values in the latest "model_step" and "critic_step".
+  std::map<std::string, std::set<std::string>> loss_values;
+};
 
 /// The state of a run: everything that is needed to resume it, except the frozen weights.
 struct TrainingState {
@@ -35,6 +47,7 @@ struct TrainingState {
   bool known_by_checksums = true;
   DegradationRecord degradation = {};
   std::optional<ValidationRecord> validation = {};  ///< none up to 0.6.0
+  std::optional<RunComposition> composition = {};   ///< none up to 0.8.0
 };
 
 /// Thrown if a checkpoint, or a part of it, is corrupt.

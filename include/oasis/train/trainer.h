@@ -91,7 +91,8 @@ class Trainer {
   ~Trainer();
 
   /// Restores the newest good checkpoint of the output folder; false if there is none. Throws
-  /// `oasis::Error` if the checkpoint was saved for a different set of parameters.
+  /// `oasis::Error` if its parameters differ in name, shape or order. Other extensions, and other
+  /// names of custom loss values, give a warning.
   bool resume();
 
   /// Trains to the last step and writes the model to `<output>/model`. Call it once. Throws

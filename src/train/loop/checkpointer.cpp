@@ -10,9 +10,22 @@
 
 namespace oasis::train {
 
-Checkpointer::Checkpointer(const TrainConfig& config, Comm& comm)
-    : config_(config), comm_(comm), folder_(config.output), health_(config.stop_after_skipped) {
+Checkpointer::Checkpointer(const TrainConfig& config, Comm& comm, CompositionCheck& composition)
+    : config_(config),
+      comm_(comm),
+      composition_(composition),
+      folder_(config.output),
+      health_(config.stop_after_skipped) {
   continue_from({});
+}
+
+std::optional<TrainingState> Checkpointer::load() {
+  std::optional<TrainingState> state = folder_.load_newest(comm_);
+  if (state && state->composition) {
+    composition_.resume_from(*state->composition,
+                             config_.output / "checkpoints" / checkpoint_name(state->step));
+  }
+  return state;
 }
 
 void Checkpointer::continue_from(const TrainingState& state) {
@@ -59,6 +72,7 @@ bool Checkpointer::is_due(std::int64_t step, bool requested) {
 
 void Checkpointer::save(TrainingState state, checkpoint::StateDict shard) {
   state.best_gain = health_.best_gain();
+  state.composition = composition_.current();
   state.shards = {std::move(shard)};
   // The first few steps of a new run are cheaper to repeat than to keep.
   const Retention retention{

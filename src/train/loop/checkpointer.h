@@ -3,6 +3,7 @@
 #include <deque>
 #include <optional>
 
+#include "train/loop/composition_check.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/run_health.h"
 #include "train/train_config.h"
@@ -13,10 +14,11 @@ namespace oasis::train {
 /// same calls.
 class Checkpointer {
  public:
-  Checkpointer(const TrainConfig& config, Comm& comm);
+  Checkpointer(const TrainConfig& config, Comm& comm, CompositionCheck& composition);
 
-  /// Returns the state of the newest usable checkpoint, if there is one.
-  std::optional<TrainingState> load() const { return folder_.load_newest(comm_); }
+  /// Returns the state of the newest usable checkpoint, if there is one. Throws `oasis::Error` if
+  /// it holds other parameters than the run trains.
+  std::optional<TrainingState> load();
   void continue_from(const TrainingState& state);
 
   /// Records the outcome of a step. Throws `oasis::Error` if the run has diverged. Further
@@ -41,6 +43,7 @@ class Checkpointer {
 
   const TrainConfig& config_;
   Comm& comm_;
+  CompositionCheck& composition_;
   CheckpointFolder folder_;
   RunHealth health_;
   std::int64_t resumed_at_ = 0;

@@ -96,7 +96,7 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
     : config_(config),
       device_(device),
       loss_(config.loss, device, precision_from(config.precision, device),
-            make_custom_losses(extensions, config, device)),
+            make_custom_losses(extensions, config, device, custom_names_)),
       model_(extensions.model ? make_custom_model(extensions, config, device)
                               : make_trainable_model(config, device)) {
   loss_.set_velocity(velocity_of(*model_));

@@ -3,7 +3,9 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "oasis/train/trainer.h"
@@ -36,10 +38,13 @@ class Objective {
   /// `with_gain` measures the gain even if the losses need no frames.
   void backward(const std::vector<data::TrainingSample>& samples, std::int64_t step,
                 double fraction, bool with_gain, DeviceValues& values);
+  /// Returns the names of the values that custom losses have given since the last call.
+  std::set<std::string> take_custom_names() { return std::exchange(custom_names_, {}); }
 
  private:
   const TrainConfig& config_;
   c10::Device device_;
+  std::set<std::string> custom_names_;
   TrainingLoss loss_;
   std::unique_ptr<TrainableModel> model_;
   ForwardPass forward_ = forward_pass_of(*model_, config_);

@@ -24,7 +24,8 @@ TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::Samp
       comm_(std::move(comm)),
       oasis_plan_(config.trains_oasis() ? std::optional(plan_training(config, device, *comm_))
                                         : std::nullopt),
-      objective_(config, device, extensions, oasis_plan_) {
+      objective_(config, device, extensions, oasis_plan_),
+      composition_(parameters_, extensions, /*warns=*/comm_->rank() == 0) {
   require_divisible_batch(config, comm_->world());
   const TrainingPlan plan = oasis_plan_.value_or(TrainingPlan{.offload = optimizer_.offloads()});
   model().apply_memory_savings({.checkpoint_dit = plan.recompute != Recompute::off,
@@ -113,6 +114,7 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   DeviceValues values;
   const at::Tensor gradient = mean_gradient(steps_done, decoded, values);
   const bool updates_model = options.updates_model(steps_done);
+  composition_.add_step(updates_model, objective_.take_custom_names());
   const std::int64_t model_elements = element_count(model().trained());
   if (!updates_model) gradient.slice(0, 0, model_elements).zero_();
   values.merge(part_gradients_.norms(gradient));

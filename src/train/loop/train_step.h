@@ -2,6 +2,7 @@
 
 #include "data/sample_loader.h"
 #include "train/distributed/gradient_buckets.h"
+#include "train/loop/composition_check.h"
 #include "train/loop/objective.h"
 #include "train/run/training_log.h"
 
@@ -28,6 +29,7 @@ class TrainStep {
 
   TrainableModel& model() const { return objective_.model(); }
   AdamW& optimizer() { return optimizer_; }
+  CompositionCheck& composition() { return composition_; }
   /// The peak memory of the device so far, or on the CPU that of the process, in bytes.
   std::int64_t peak_memory() const;
 
@@ -58,6 +60,7 @@ class TrainStep {
   AdamW optimizer_ = make_optimizer();
   GradientBuckets gradients_{parameters_, comm_};
   PartGradients part_gradients_{parameters_};
+  CompositionCheck composition_;
   std::unique_ptr<data::SampleLoader> loader_;
 };
 

@@ -43,7 +43,7 @@ class Trainer::Loop {
   std::function<void(StepInfo&)> on_step_;
   TrainStep training_;
   Validator validator_;
-  Checkpointer checkpointer_{config_, *comm_};
+  Checkpointer checkpointer_{config_, *comm_, training_.composition()};
   Reporter reporter_{config_, comm_->world(), training_.can_repeat()};
   TrainingState state_;
   bool has_unsaved_steps_ = false;
