@@ -89,7 +89,8 @@ nlohmann::json plan_run(train::TrainConfig config, c10::Device device, int proce
                       config.output.string(), catalogue::format_size(ram)));
     }
   }
-  const std::int64_t trained = count_parameters(start, config.parts, config.lora).trained;
+  const std::int64_t trained =
+      count_parameters(start, config.parts, config.lora).trained + config.needs.trained_parameters;
   nlohmann::json plan = describe_output(config);
   plan["steps"] = config.steps;
   plan["untimed_steps"] = untimed_steps(config, processes);
