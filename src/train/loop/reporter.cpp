@@ -13,7 +13,8 @@ namespace oasis::train {
 
 void Reporter::begin(std::int64_t step) {
   const double decay = config_.optimizer.ema_decay.value_or(0);
-  const double initial = std::pow(decay, static_cast<double>(config_.steps));
+  const auto updates = config_.steps / config_.optimizer.critic.value_or(CriticOptions()).updates;
+  const double initial = std::pow(decay, static_cast<double>(updates));
   if (decay > 0 && initial >= 0.1) {
     log::warn(
         "after {} steps the EMA (optimizer.ema: {}) will still be {:.0f}% the initial weights: use "
