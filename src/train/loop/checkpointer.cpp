@@ -86,7 +86,10 @@ void Checkpointer::save(TrainingState state, checkpoint::StateDict shard) {
 void Checkpointer::add_checkpoint(const TrainingState& state) {
   unproved_.push_back(state.step);
   if (comm_.rank() != 0) return;
-  update_run_record(config_.output, {{"config", state.config}, {"start", state.origin.identity}});
+  update_run_record(config_.output, [&state](RunRecord& record) {
+    record.config = state.config;
+    record.start = state.origin.identity;
+  });
 }
 
 void Checkpointer::confirm_stop(std::int64_t step) const {

@@ -64,13 +64,6 @@ void keep_finished_work(const fs::path& output, std::int64_t step) {
             output.string(), step, fmt::join(kept, ", "));
 }
 
-void update_run_record(const fs::path& output, const nlohmann::json& fields) {
-  update_run_record(output, [&fields](RunRecord& record) {
-    record.config = fields.at("config").get<std::string>();
-    record.start = fields.at("start").get<ModelIdentity>();
-  });
-}
-
 std::string as_recorded(const std::string& text) { return parse_json(json_line(text), "a text"); }
 
 void record_end(const fs::path& output, std::int64_t step) {

@@ -18,9 +18,6 @@ void refuse_finished_model(const std::filesystem::path& output);
 /// Applies `results_to_set_aside` before training continues from `step`.
 void keep_finished_work(const std::filesystem::path& output, std::int64_t step);
 
-/// Records the `config` and `start` of a checkpoint.
-void update_run_record(const std::filesystem::path& output, const nlohmann::json& fields);
-
 /// Returns `text` as it is read back from `json_line`.
 std::string as_recorded(const std::string& text);
 
