@@ -1,0 +1,79 @@
+// oasis-eval notices mistakes that would spoil a score, and its remedies work.
+#include "eval_shell.h"
+
+namespace oasis::eval {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+class PairWarnings : public EvalShell {
+ protected:
+  /// Scores a pair, and returns its warnings as lines.
+  std::string warnings(const std::string& arguments) const {
+    EXPECT_EQ(run("--metrics psnr " + arguments), 0) << said();
+    const nlohmann::json result = results();
+    std::string lines;
+    for (const auto& warning : result["warnings"]) lines += warning.get<std::string>() + "\n";
+    return lines;
+  }
+};
+
+TEST_F(PairWarnings, AWronglyGuessedMatrixIsNamedWithARemedy) {
+  for (const auto& [size, matrix] : {std::pair("1280x720", "smpte170m"), {"96x64", "bt709"}}) {
+    pattern("untagged.mp4", size, 1);
+    pattern("stated.mp4", size, 1, fmt::format("setparams=colorspace={}", matrix));
+    make_clip("rgb.mkv", "-i stated.mp4 -c:v ffv1 -pix_fmt bgr0");
+    const std::string named = "untagged.mp4 states no colour matrix";
+    EXPECT_THAT(warnings("rgb.mkv untagged.mp4"), HasSubstr(named));
+    EXPECT_THAT(warnings("untagged.mp4 stated.mp4"), HasSubstr(named));
+    const std::string warning = warnings("stated.mp4 untagged.mp4");
+    ASSERT_THAT(warning, HasSubstr(named));
+    EXPECT_LT(results()["means"]["psnr_rgb"].get<double>(), 35);
+    ASSERT_EQ(shell(warning.substr(warning.find("ffmpeg")) + "true"), 0) << said();
+    EXPECT_EQ(warnings("stated.mp4 tagged.mkv"), "");
+    EXPECT_EQ(results()["means"]["psnr_rgb"], "inf");
+    ASSERT_EQ(shell("rm *.mp4 *.mkv"), 0);
+  }
+}
+
+TEST_F(PairWarnings, AConvertedOrGreyClipGetsNoMatrixWarning) {
+  pattern("untagged.mp4", "96x64", 2);
+  pattern("converted.mp4", "96x64", 2, "colormatrix=bt601:bt709,setparams=colorspace=bt709");
+  EXPECT_EQ(warnings("converted.mp4 untagged.mp4"), "");
+  pattern("grey.mp4", "96x64", 2, "hue=s=0");
+  pattern("grey709.mp4", "96x64", 2, "hue=s=0,setparams=colorspace=bt709");
+  EXPECT_EQ(warnings("grey709.mp4 grey.mp4"), "");
+}
+
+TEST_F(PairWarnings, AnInputGivenAsTheReferenceIsRecognised) {
+  pattern("in.mp4", "64x48", 2);
+  pattern("out.mp4", "64x48", 2, "scale=256:192");
+  EXPECT_EQ(run("out.mp4 in.mp4 --metrics psnr"), 3);
+  EXPECT_THAT(said(),
+              testing::AllOf(HasSubstr("seems to be the input"), Not(HasSubstr("--align crop"))));
+  for (const std::string crop : {"crop", "centre"}) {
+    EXPECT_THAT(warnings("out.mp4 in.mp4 --align " + crop),
+                testing::AllOf(HasSubstr("at 4 times the scale"), Not(HasSubstr("--align c"))));
+  }
+  EXPECT_THAT(warnings("in.mp4 out.mp4 --align crop"),
+              HasSubstr("meaningless: pass --align resize"));
+  EXPECT_EQ(warnings("out.mp4 in.mp4 --align resize"), "");
+  pattern("part.mp4", "64x48", 2, "scale=256:192,crop=128:96");
+  EXPECT_EQ(warnings("out.mp4 part.mp4 --align centre"), "");
+}
+
+TEST_F(PairWarnings, AComparisonNamesOptionsThatResultsFilesIgnore) {
+  pattern("a.mp4", "32x32", 2);
+  ASSERT_EQ(run("a.mp4 a.mp4 --metrics ssim && mv r.json a.json"), 0);
+  ASSERT_EQ(run("--compare a.json a.json"), 0);
+  EXPECT_THAT(said(), Not(HasSubstr("cannot apply")));
+  ASSERT_EQ(run("--compare a.json a.json --frames 0:1 --border 4"), 0);
+  EXPECT_THAT(said(), HasSubstr("warning: --frames, --border cannot apply to a.json"));
+  ASSERT_EQ(run("--compare a.json a.mp4 --reference a.mp4 --metrics ssim"), 0);
+  EXPECT_THAT(said(),
+              testing::AllOf(HasSubstr("cannot apply to a.json"), Not(HasSubstr("warning"))));
+}
+
+}  // namespace
+}  // namespace oasis::eval
