@@ -163,6 +163,7 @@ ScoredClip score_clip(const ClipPair& pair, const EvaluationOptions& options,
       second_pass.update(index + 1);
     }
     meters.end_second_pass();
+    second_pass.finish_if_shown();
   }
   for (auto& [key, score] : result.scores) {
     // E_warp itself, a thousandth of the score, would lose its digits.

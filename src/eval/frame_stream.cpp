@@ -11,6 +11,7 @@
 #include "core/progress.h"
 #include "core/worker_thread.h"
 #include "media/color/color_conversion.h"
+#include "media/decode/skip_frames.h"
 #include "oasis/core/error.h"
 
 namespace oasis::eval {
@@ -62,14 +63,11 @@ std::int64_t FrameStream::next_place() const {
 
 void FrameStream::skip_unwanted() {
   const std::int64_t place = next_place();
-  // After the first frame, the caller shows its own progress.
-  std::optional<Progress> progress;
-  if (taken_ == 0 && index_ < place) progress.emplace("skipping", "frames", place);
-  for (media::Frame frame; index_ < place && reader_->skip(frame);) {
-    throw_if_interrupted();
-    ++index_;
-    if (progress) progress->update(index_);
+  if (index_ == 0 && place > 0) {
+    media::skip_frames(*reader_, place);
+    index_ = place;
   }
+  for (media::Frame frame; index_ < place && reader_->skip(frame); ++index_) throw_if_interrupted();
 }
 
 std::optional<at::Tensor> FrameStream::read() {
@@ -97,6 +95,7 @@ std::int64_t count_frames(const std::filesystem::path& path, const StreamOptions
     throw_if_interrupted();
     progress.update(++index);
   }
+  progress.finish_if_shown();
   refuse_damage(path, *reader, index);
   return std::max<std::int64_t>(0, index - options.frames.first_frame);
 }

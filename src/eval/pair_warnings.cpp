@@ -21,8 +21,7 @@ void warn_of_misalignment(const std::vector<ClipPair>& pairs, const EvaluationOp
   const bool centred = options.protocol.centred;
   bool warned_of_crop = false, warned_of_scale = false;
   Progress progress("checking alignment", "clips", std::ssize(pairs));
-  for (std::size_t i = 0; i < pairs.size(); ++i) {
-    progress.update(static_cast<std::int64_t>(i));
+  for (std::size_t i = 0; i < pairs.size(); progress.update(static_cast<std::int64_t>(++i))) {
     const ClipResult& clip = result.clips[i];
     // A clip of another size or length has a note, unless a frame range hides the difference.
     const bool may_differ = !clip.notes.empty() || options.frames != media::FrameRange();
@@ -49,6 +48,7 @@ void warn_of_misalignment(const std::vector<ClipPair>& pairs, const EvaluationOp
         pairs[i].output.string(), centred ? "centre" : "top left", centred ? "top left" : "centre",
         centred ? "crop" : "centre"));
   }
+  progress.finish_if_shown();
 }
 
 void warn_of_wrong_matrices(const std::vector<ClipPair>& pairs, const EvaluationOptions& options,
@@ -56,13 +56,13 @@ void warn_of_wrong_matrices(const std::vector<ClipPair>& pairs, const Evaluation
   constexpr int max_named = 10;
   int found = 0;
   Progress progress("checking colours", "clips", std::ssize(pairs));
-  for (std::size_t i = 0; i < pairs.size(); ++i) {
-    progress.update(static_cast<std::int64_t>(i));
+  for (std::size_t i = 0; i < pairs.size(); progress.update(static_cast<std::int64_t>(++i))) {
     if (pairs[i].reference.empty() || !result.clips[i].error.empty()) continue;
     throw_if_interrupted();
     const std::string warning = describe_wrong_matrix(pairs[i], options, result.clips[i]);
     if (!warning.empty() && ++found <= max_named) result.warnings.push_back(warning);
   }
+  progress.finish_if_shown();
   if (found <= max_named) return;
   result.warnings.push_back(
       fmt::format("in all, {} clips seem to be decoded with the wrong colour matrix", found));

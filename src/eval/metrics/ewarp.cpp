@@ -94,6 +94,7 @@ std::shared_ptr<flow::FlowEstimator> load_raft(const std::filesystem::path& file
   std::shared_ptr<flow::Raft> raft = flow::Raft::from_file(file.string(), device);
   raft->run_options().iterations = protocol.ewarp_iterations;
   raft->run_options().flows_at_once = 1;  // of test sets' sizes, one frame keeps a GPU busy
+  raft->run_options().interruptible = true;
   return raft;
 }
 
