@@ -6,10 +6,10 @@
 #include <cmath>
 #include <filesystem>
 
+#include "../tiny_training.h"
 #include "model/oasis/initialise_model.h"
 #include "support/error_of.h"
 #include "support/folder_test.h"
-#include "tiny_training.h"
 
 namespace oasis::train {
 namespace {

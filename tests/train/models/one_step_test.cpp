@@ -6,9 +6,9 @@
 #include <memory>
 #include <string_view>
 
+#include "../tiny_training.h"
 #include "oasis/routing/routing_model.h"
 #include "support/temporary_folder.h"
-#include "tiny_training.h"
 #include "trainable/trainable_oasis.h"
 
 namespace oasis::train {

@@ -1,7 +1,7 @@
 // Checkpoints are loaded directly, by every command that takes a model.
 #include <gmock/gmock.h>
 
-#include "saved_runs_fixture.h"
+#include "../saved_runs_fixture.h"
 
 namespace oasis::train {
 namespace {

@@ -1,8 +1,8 @@
 // A run's finished models survive when its checkpoints are deleted and training is repeated.
 #include <gmock/gmock.h>
 
+#include "../saved_runs_fixture.h"
 #include "oasis/train/trainer.h"
-#include "saved_runs_fixture.h"
 #include "support/error_of.h"
 #include "train/run/run_results.h"
 

@@ -4,7 +4,7 @@
 #include <torch/types.h>
 #include <torch/utils.h>
 
-#include "tiny_training.h"
+#include "../tiny_training.h"
 #include "train/training_loss.h"
 
 namespace oasis::train {

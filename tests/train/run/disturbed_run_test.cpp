@@ -7,7 +7,7 @@
 #include <random>
 #include <string>
 
-#include "train_program.h"
+#include "../train_program.h"
 
 namespace oasis::train {
 namespace {

@@ -1,5 +1,5 @@
+#include "../saved_runs_fixture.h"
 #include "catalogue/locate_model.h"
-#include "saved_runs_fixture.h"
 #include "train/run/run_results.h"
 
 namespace oasis::train {

@@ -4,9 +4,9 @@
 #include <sstream>
 #include <string>
 
-#include "file_size_limit.h"
+#include "../file_size_limit.h"
+#include "../tiny_training.h"
 #include "oasis/core/error.h"
-#include "tiny_training.h"
 #include "train/loop/training_loop.h"
 #include "train/run/disk_space.h"
 

@@ -4,8 +4,8 @@
 
 #include <opencv2/core.hpp>
 
+#include "../tiny_training.h"
 #include "media/image/image_io.h"
-#include "tiny_training.h"
 #include "train/media/training_samples.h"
 
 namespace oasis::train {

@@ -3,9 +3,9 @@
 
 #include <vector>
 
+#include "../tiny_training.h"
 #include "model/bicubic_x4.h"
 #include "support/files.h"
-#include "tiny_training.h"
 #include "train/loop/training_loop.h"
 #include "train/memory_plan.h"
 

@@ -1,6 +1,6 @@
 #include "train/lpips_sampling.h"
 
-#include "train_program.h"
+#include "../train_program.h"
 
 namespace oasis::train {
 namespace {

@@ -4,10 +4,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "../tiny_training.h"
 #include "support/folder_test.h"
 #include "support/forked.h"
 #include "support/paths.h"
-#include "tiny_training.h"
 
 namespace oasis::train {
 namespace {

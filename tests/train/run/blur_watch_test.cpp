@@ -4,8 +4,8 @@
 
 #include <vector>
 
+#include "../tiny_training.h"
 #include "oasis/core/log.h"
-#include "tiny_training.h"
 #include "train/loop/training_loop.h"
 
 namespace oasis::train {

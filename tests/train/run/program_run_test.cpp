@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "train_program.h"
+#include "../train_program.h"
 
 namespace oasis::train {
 namespace {

@@ -10,13 +10,13 @@
 #include <string>
 #include <vector>
 
+#include "../tiny_training.h"
+#include "../train_program.h"
 #include "oasis/checkpoint/weights_file.h"
 #include "oasis/core/error.h"
 #include "oasis/nn/head_map.h"
 #include "oasis/train/trainer.h"
 #include "support/programs.h"
-#include "tiny_training.h"
-#include "train_program.h"
 
 namespace oasis::train {
 namespace {

@@ -4,9 +4,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "../train_program.h"
 #include "core/assumed_cpu_bf16.h"
 #include "support/files.h"
-#include "train_program.h"
 
 namespace oasis::train {
 namespace {

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <regex>
 
+#include "../tiny_training.h"
 #include "checkpoint/safetensors.h"
 #include "losses/lpips.h"
 #include "model/model_folder.h"
@@ -15,7 +16,6 @@
 #include "support/forked.h"
 #include "support/paths.h"
 #include "support/waiting.h"
-#include "tiny_training.h"
 
 namespace oasis::train {
 namespace {

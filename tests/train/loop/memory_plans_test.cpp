@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
+#include "../tiny_training.h"
 #include "flow/dis_flow.h"
 #include "losses/warp_loss.h"
 #include "model/bicubic_x4.h"
 #include "model/parameters.h"
-#include "tiny_training.h"
 #include "train/loop/training_loop.h"
 
 namespace oasis::train {

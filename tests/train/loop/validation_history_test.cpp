@@ -4,8 +4,8 @@
 
 #include <thread>
 
-#include "rank_threads.h"
-#include "saved_runs_fixture.h"
+#include "../rank_threads.h"
+#include "../saved_runs_fixture.h"
 #include "train/media/start_folder.h"
 #include "trainable/trainable_compact.h"
 

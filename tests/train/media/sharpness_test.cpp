@@ -6,9 +6,9 @@
 
 #include <string>
 
+#include "../train_program.h"
 #include "support/paths.h"
 #include "train/run/training_log.h"
-#include "train_program.h"
 
 namespace oasis::train {
 namespace {

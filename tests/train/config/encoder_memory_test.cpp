@@ -4,10 +4,10 @@
 
 #include <fstream>
 
+#include "../tiny_training.h"
 #include "core/memory.h"
 #include "model/oasis/oasis_model.h"
 #include "support/folder_test.h"
-#include "tiny_training.h"
 #include "train/memory_plan.h"
 
 namespace oasis::train {

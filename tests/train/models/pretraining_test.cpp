@@ -7,10 +7,10 @@
 
 #include <string>
 
+#include "../tiny_training.h"
 #include "model/bicubic_x4.h"
 #include "support/folder_test.h"
 #include "support/forked.h"
-#include "tiny_training.h"
 
 namespace oasis::train {
 namespace {

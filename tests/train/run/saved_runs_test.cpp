@@ -1,6 +1,6 @@
 #include <gmock/gmock.h>
 
-#include "saved_runs_fixture.h"
+#include "../saved_runs_fixture.h"
 
 namespace oasis::train {
 namespace {

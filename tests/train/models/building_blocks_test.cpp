@@ -6,13 +6,13 @@
 #include <opencv2/core.hpp>
 #include <vector>
 
+#include "../lossless_clip.h"
+#include "../tiny_training.h"
 #include "degrade/pipeline.h"
-#include "lossless_clip.h"
 #include "oasis/core/error.h"
 #include "oasis/data/video_source.h"
 #include "oasis/model/network.h"
 #include "oasis/routing/routing_model.h"
-#include "tiny_training.h"
 
 namespace oasis::train {
 namespace {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
+#include "../train_program.h"
 #include "oasis/core/error.h"
 #include "train/train_config.h"
-#include "train_program.h"
 
 namespace oasis::train {
 namespace {

@@ -1,7 +1,7 @@
 // A run keeps its start model, even if the original is later replaced or deleted.
 #include <gmock/gmock.h>
 
-#include "saved_runs_fixture.h"
+#include "../saved_runs_fixture.h"
 #include "support/paths.h"
 
 namespace oasis::train {

@@ -5,11 +5,11 @@
 #include <map>
 #include <string>
 
+#include "../tiny_training.h"
 #include "data/packed_samples.h"
 #include "data/sharpen.h"
 #include "oasis/core/error.h"
 #include "support/files.h"
-#include "tiny_training.h"
 #include "train/media/training_samples.h"
 
 namespace oasis::train {

@@ -5,8 +5,8 @@
 
 #include <string>
 
+#include "../tiny_training.h"
 #include "model/oasis/oasis_model.h"
-#include "tiny_training.h"
 
 namespace oasis::train {
 namespace {

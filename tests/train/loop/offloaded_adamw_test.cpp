@@ -8,8 +8,8 @@
 #include <torch/csrc/distributed/c10d/HashStore.hpp>
 #include <vector>
 
+#include "../rank_threads.h"
 #include "oasis/core/error.h"
-#include "rank_threads.h"
 #include "train/adamw.h"
 
 namespace oasis::train {

@@ -5,9 +5,9 @@
 #include <thread>
 #include <torch/csrc/distributed/c10d/HashStore.hpp>
 
+#include "../rank_threads.h"
 #include "core/threads.h"
 #include "model/oasis/initialise_model.h"
-#include "rank_threads.h"
 #include "support/paths.h"
 #include "train/training_plan.h"
 

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "../tiny_training.h"
 #include "support/folder_test.h"
 #include "support/forked.h"
-#include "tiny_training.h"
 #include "train/run/training_log.h"
 
 namespace oasis::train {
