@@ -87,15 +87,15 @@ TEST(AdamW, ANonFiniteGradientChangesNothing) {
 }
 
 // Runs `steps` steps on each of `world` threads and returns rank 0's parameters and pieces.
-struct RunResult {
+struct TrainedRun {
   AdamW::Parameters parameters;
   std::vector<checkpoint::StateDict> pieces;
 };
 
-RunResult run_ranks(int world, std::int64_t from, std::int64_t to,
-                    const std::vector<checkpoint::StateDict>& saved = {}) {
+TrainedRun run_ranks(int world, std::int64_t from, std::int64_t to,
+                     const std::vector<checkpoint::StateDict>& saved = {}) {
   const auto store = c10::make_intrusive<c10d::HashStore>();
-  RunResult result;
+  TrainedRun result;
   result.pieces.resize(static_cast<std::size_t>(world));
   std::mutex mutex;
   std::vector<std::vector<at::Tensor>> gradients;
@@ -130,9 +130,9 @@ RunResult run_ranks(int world, std::int64_t from, std::int64_t to,
 }
 
 TEST(AdamW, RanksGiveTheNumbersOfOneProcess) {
-  const RunResult one = run_ranks(1, 0, 5);
+  const TrainedRun one = run_ranks(1, 0, 5);
   for (const int world : {2, 3, 4}) {
-    const RunResult many = run_ranks(world, 0, 5);
+    const TrainedRun many = run_ranks(world, 0, 5);
     for (std::size_t i = 0; i < one.parameters.size(); ++i) {
       EXPECT_TRUE(at::allclose(one.parameters[i].second, many.parameters[i].second, 1e-6, 1e-7));
     }
@@ -140,10 +140,10 @@ TEST(AdamW, RanksGiveTheNumbersOfOneProcess) {
 }
 
 TEST(AdamW, GoesOnExactlyFromItsPieces) {
-  const RunResult straight = run_ranks(2, 0, 6);
-  const RunResult first = run_ranks(2, 0, 3);
-  const RunResult second = run_ranks(2, 3, 6, first.pieces);
-  const RunResult other_ranks = run_ranks(3, 3, 6, first.pieces);
+  const TrainedRun straight = run_ranks(2, 0, 6);
+  const TrainedRun first = run_ranks(2, 0, 3);
+  const TrainedRun second = run_ranks(2, 3, 6, first.pieces);
+  const TrainedRun other_ranks = run_ranks(3, 3, 6, first.pieces);
   for (std::size_t i = 0; i < straight.parameters.size(); ++i) {
     EXPECT_TRUE(at::equal(straight.parameters[i].second, second.parameters[i].second));
     EXPECT_TRUE(
@@ -152,7 +152,7 @@ TEST(AdamW, GoesOnExactlyFromItsPieces) {
 }
 
 TEST(AdamW, RefusesAStateOfAnotherModel) {
-  const RunResult saved = run_ranks(1, 0, 1);
+  const TrainedRun saved = run_ranks(1, 0, 1);
   AdamW::Parameters other = {{"a", at::zeros({4})}};
   AdamWOptions options;
   AdamW optimizer(other, options, std::make_shared<Comm>());
