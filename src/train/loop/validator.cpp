@@ -48,7 +48,10 @@ bool Validator::is_due(std::int64_t step) const {
 }
 
 bool Validator::is_missing(std::int64_t step) const {
-  return is_due(step) && comm_.all_gather(scores(step).last ? 0 : 1).front() == 1;
+  // A changed metric starts with the next validation, unless the run ends here.
+  const bool is_scored = step >= config_.steps ? scores(step).last.has_value()
+                                               : record_.latest && record_.latest->step == step;
+  return is_due(step) && comm_.all_gather(is_scored ? 0 : 1).front() == 1;
 }
 
 void Validator::score(TrainableModel& model, Reporter& reporter, std::int64_t step) {
