@@ -198,6 +198,10 @@ if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
                    oasis-bench oasis-infer-like)
   oasis_gtest(compat_test) # one process, which reads each --help once
   set_tests_properties(compat_test.0 PROPERTIES TIMEOUT 1800 COST 3)
+  add_executable(compat_custom_trainer compat/76c3c84d/custom_trainer.cpp)
+  target_link_libraries(compat_custom_trainer PRIVATE oasis_train oasis_eval)
+  target_compile_options(compat_custom_trainer PRIVATE -O0)
+  add_dependencies(compat_test compat_custom_trainer)
   # With the flags of other programs. That of ec361b7 has main().
   add_executable(compat_headers compat/ec361b7/headers.cpp compat/2a1c1b8/headers.cpp compat/7251765f/headers.cpp
                  compat/309a23f0/headers.cpp compat/8480a6e9/headers.cpp compat/be821bc3/headers.cpp

@@ -1,0 +1,89 @@
+// Runs with a critic, results of custom models, and incomplete scores, as release 76c3c84d wrote
+// them.
+#include <fmt/format.h>
+#include <gmock/gmock.h>
+
+#include <nlohmann/json.hpp>
+
+#include "checkpoint/safetensors.h"
+#include "released.h"
+#include "support/paths.h"
+
+namespace oasis::compat {
+namespace {
+
+class WithCritics : public Released {
+ protected:
+  WithCritics() { fs::copy(kept("unfinished"), folder_, fs::copy_options::recursive); }
+
+  /// The Euclidean distance of the tensors in `file` from those of their names in `released`.
+  double distance(const std::string& file, const std::string& released) const {
+    const auto then = checkpoint::load_safetensors(folder_ / released);
+    double squares = 0;
+    for (const auto& [name, tensor] : checkpoint::load_safetensors(folder_ / file)) {
+      squares += (tensor - then.at(name)).square().sum().item<double>();
+    }
+    return std::sqrt(squares);
+  }
+};
+
+TEST_P(WithCritics, ARunResumesBetweenTwoUpdatesOfItsCritic) {
+  const auto from_release = [this] {
+    return distance("critic/model/dit.safetensors", "dit_after_4_steps.safetensors");
+  };
+  const double before = from_release();
+  ASSERT_EQ(shell("oasis-train --config critic.yaml --resume --device cpu --threads 1"), 0)
+      << said();
+  EXPECT_THAT(said(), testing::HasSubstr("resuming from step 2"));
+  EXPECT_LT(from_release(), before / 20);  // Another CPU may round differently.
+}
+
+TEST_P(WithCritics, ACustomModelResumesToTheResultOfItsRelease) {
+  ASSERT_EQ(shell("OMP_NUM_THREADS=1 compat_custom_trainer custom.yaml"), 0) << said();
+  EXPECT_THAT(said(), testing::HasSubstr("resuming from step 2"));
+  EXPECT_THAT(said(), testing::Not(testing::HasSubstr("warning: the run")));
+  for (const std::string name : {"weights.safetensors", "weights_ema.safetensors"}) {
+    EXPECT_TRUE(checkpoint::load_safetensors(folder_ / "custom/model" / name).contains("gain"));
+    EXPECT_LT(distance("custom/model/" + name, "custom_result/" + name), 1e-5) << name;
+  }
+}
+
+TEST_P(WithCritics, ScoresWithAFailedMetricAreComparedAndCompleted) {
+  ASSERT_EQ(shell("oasis-eval --compare complete.json failed.json"), 0) << said();
+  EXPECT_THAT(said(), testing::ContainsRegex("iqa:paired +failed +\\+0.0000 .* of 1 clip"));
+  ASSERT_EQ(shell(fmt::format("PYTHONDONTWRITEBYTECODE=1 PYTHONPATH={} oasis-eval clips clips "
+                              "--metrics psnr,iqa:paired --device cpu --threads 1 --name failed "
+                              "--json failed.json",
+                              test::shell_word(test::source_dir() + "/tests/eval/iqa_stand_in"))),
+            0)
+      << said();
+  EXPECT_THAT(said(), testing::HasSubstr("already done"));
+  EXPECT_EQ(nlohmann::json::parse(read_file("failed.json")).at("means"),
+            nlohmann::json::parse(read_file("complete.json")).at("means"));
+}
+
+TEST_P(WithCritics, RoutingStatisticsAreReused) {
+  const std::string scores = read_file("routing/scores.csv");
+  ASSERT_EQ(shell("rm routing/scores.csv && oasis-route --model base --videos videos --frames 5 "
+                  "--out routing --device cpu --precision fp32"),
+            0)
+      << said();
+  EXPECT_THAT(said(), testing::HasSubstr("(1 from an earlier run"));
+  EXPECT_EQ(read_file("routing/scores.csv"), scores);
+}
+
+TEST_P(WithCritics, TheOptionsOfItsReleaseRemain) {
+  std::istringstream options(read_file(kept("new_options.txt")));
+  int count = 0;
+  for (std::string program, option; options >> program >> option; ++count) {
+    ASSERT_EQ(shell(program + " --help"), 0);
+    EXPECT_THAT(said(), testing::HasSubstr(option));
+  }
+  EXPECT_GT(count, 0);
+}
+
+INSTANTIATE_TEST_SUITE_P(, WithCritics, testing::Values("76c3c84d"),
+                         [](const auto& version) { return version.param; });
+
+}  // namespace
+}  // namespace oasis::compat
