@@ -44,22 +44,39 @@ warn() { say "warning: $*" >&2; echo "warning: $*" >> "$steps_folder/messages.tx
 fail() { echo "error: $*" >> "$steps_folder/messages.txt"; die "$@"; }
 last_output() { cat "$steps_folder/last.txt"; }
 
-# run_logged COMMAND...: runs it in the background, so that the traps can act, and copies its output to the logs,
-# which include $stage_log if that is set.
+# copy_to_logs: copies its input to its output and to the logs, which include $stage_log if that is set.
+copy_to_logs() {
+  trap '' INT TERM HUP
+  exec tee -a -p "$steps_folder"/{log,last}.txt ${stage_log:+"$stage_log"}
+}
+
+# run_logged COMMAND...: runs it in the background, so that the traps can act, and copies its output to the logs.
+# Our programs show their own output on a terminal, and write a plain copy for the logs (src/core/terminal.h).
 run_logged() {
-  local pipe logger status seen=-1
+  local screen plain pipe loggers=() status seen=-1
   : > "$steps_folder/last.txt"
-  exec {pipe}> >(trap '' INT TERM HUP; exec tee -a -p "$steps_folder"/{log,last}.txt ${stage_log:+"$stage_log"})
-  logger=$!
-  (trap - INT QUIT; exec "$@") <&0 1>&"$pipe" 2>&1 {pipe}>&- &
+  exec {plain}> >(copy_to_logs > /dev/null)
+  loggers+=($!)
+  exec {pipe}> >(copy_to_logs {plain}>&-)
+  loggers+=($!)
+  (
+    trap - INT QUIT
+    if [[ -t 1 && $1 == oasis-* ]]; then
+      exec {screen}>&1
+      export OASIS_OUTPUT_FDS=$screen,$plain
+    else
+      exec {plain}>&-
+    fi
+    exec "$@" 1>&"$pipe" 2>&1 {pipe}>&-
+  ) <&0 &
   steps_child=$!
-  exec {pipe}>&-
+  exec {pipe}>&- {plain}>&-
   while [ "$seen" -ne "$steps_signals" ]; do # Each signal ends a wait early.
     seen=$steps_signals status=0
     wait "$steps_child" || status=$?
   done
   steps_child=''
-  wait "$logger" 2> /dev/null || sleep 1 # Before version 5, bash cannot wait for it.
+  wait "${loggers[@]}" 2> /dev/null || sleep 1 # Before version 5, bash cannot wait for it.
   return "$status"
 }
 

@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "core/interrupt_scope.h"
+#include "core/terminal.h"
 #include "oasis/core/error.h"
 
 namespace oasis {
@@ -31,14 +32,16 @@ void on_signal(int signal) {
   int expected = 0;
   if (arrived.compare_exchange_strong(expected, signal) ||
       (forwarded && arrived.exchange(signal) == SIGTERM)) {
-    constexpr std::string_view answer = "\nstopping; interrupt again to quit immediately\n";
-    [[maybe_unused]] const bool answered =
-        signal == SIGINT && ::write(STDERR_FILENO, answer.data(), answer.size()) > 0;
+    if (signal != SIGINT) return;
+    std::string_view answer = "\nstopping; interrupt again to quit immediately\n";
+    if (terminal::erase_progress()) answer.remove_prefix(1);
+    [[maybe_unused]] const auto written = ::write(STDERR_FILENO, answer.data(), answer.size());
     return;
   }
   for (const FileName& file : unfinished) {
     if (file[0] != 0) ::unlink(file.data());
   }
+  terminal::erase_progress();
   std::signal(signal, SIG_DFL);
   std::raise(signal);
 }
@@ -104,6 +107,7 @@ void remove_when_ended(const std::filesystem::path& part, const std::filesystem:
 void install_interrupt_handlers() {
   forwarded = std::getenv("OASIS_FORWARDS_SIGNALS") != nullptr;
   std::signal(SIGINT, on_signal);
+  terminal::erase_progress_on_suspend();
   // Slurm sends a preempted job both its own SIGTERM and that of --signal. The second one must not
   // end a save, and SIGKILL follows in any case.
   const bool may_repeat = forwarded || std::getenv("SLURM_STEP_ID") != nullptr;

@@ -1,17 +1,26 @@
 #include "oasis/core/log.h"
 
-#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
-#include <unistd.h>
+
+#include <mutex>
+
+#include "core/terminal.h"
 
 namespace oasis::log {
 namespace {
 
+class TerminalSink final : public spdlog::sinks::base_sink<std::mutex> {
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    const std::string line(message.payload.begin(), message.payload.end());
+    terminal::print(terminal::Stream::err, line + "\n");
+  }
+  void flush_() override {}
+};
+
 spdlog::logger& logger() {
   static spdlog::logger instance = [] {
-    spdlog::logger made("oasis", std::make_shared<spdlog::sinks::stderr_sink_mt>());
-    // On a terminal a line takes the place of the progress that stands there.
-    made.set_pattern(isatty(STDERR_FILENO) == 1 ? "\r\033[K%v" : "%v");
+    spdlog::logger made("oasis", std::make_shared<TerminalSink>());
     made.set_level(spdlog::level::info);
     return made;
   }();

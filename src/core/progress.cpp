@@ -1,17 +1,18 @@
 #include "core/progress.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
 #include <cmath>
-#include <cstdio>
+#include <set>
 #include <string_view>
 #include <utility>
 
 #include "core/clock.h"
 #include "core/duration.h"
+#include "core/terminal.h"
+#include "core/work_stage.h"
 #include "core/work_step.h"
 
 namespace oasis {
@@ -34,15 +35,26 @@ std::string_view json_progress_name(std::string_view label) {
   return label == "patches" ? "places" : label;
 }
 
-/// Whether the task that began at `start` may draw. Of nested tasks, the innermost has the line.
-bool take_terminal_line(std::chrono::steady_clock::time_point start) {
-  static std::mutex mutex;
-  static std::chrono::steady_clock::time_point owner, taken;
-  const std::lock_guard lock(mutex);
-  if (start < owner && seconds_since(taken) < 1) return false;
-  owner = start;
-  taken = std::chrono::steady_clock::now();
-  return true;
+/// Returns the terminal's width, or 0 if progress has no row.
+std::size_t row_width() {
+  return format == ProgressFormat::text ? terminal::width(terminal::Stream::err) : 0;
+}
+
+bool needs_lines() { return row_width() == 0 || terminal::has_log(); }
+
+// The start times of the tasks that want the terminal's row. The innermost one gets it.
+std::mutex claims_mutex;
+std::set<std::chrono::steady_clock::time_point> row_claims;
+
+bool claim_row(std::chrono::steady_clock::time_point start) {
+  const std::lock_guard lock(claims_mutex);
+  row_claims.insert(start);
+  return start == *row_claims.rbegin();
+}
+
+void release_row(std::chrono::steady_clock::time_point start) {
+  const std::lock_guard lock(claims_mutex);
+  row_claims.erase(start);
 }
 
 }  // namespace
@@ -55,17 +67,18 @@ Progress::Progress(std::string what, std::string unit, std::int64_t total, std::
       done_(done_before),
       first_step_(work_steps()),
       step_(first_step_),
-      terminal_(format == ProgressFormat::text && isatty(STDERR_FILENO) == 1),
       finished_(silenced),
       start_(std::chrono::steady_clock::now()),
-      drawn_(start_) {
+      written_(start_) {
   if (!finished_) drawer_ = std::jthread([this](const std::stop_token& s) { keep_drawing(s); });
 }
 
 Progress::~Progress() {
   const std::lock_guard lock(mutex_);
-  if (!finished_ && terminal_ && drawn_ > start_) std::fputc('\n', stderr);
+  // Unfinished work leaves its row, which shows how far it came.
+  if (!finished_ && was_shown_) draw_row(true);
   finished_ = true;
+  release_row(start_);
 }
 
 void Progress::silence(bool quiet) { silenced = quiet; }
@@ -79,9 +92,13 @@ void Progress::keep_drawing(const std::stop_token& stopped) {
     ended_.wait_for(lock, stopped, std::chrono::milliseconds(200), [this] { return finished_; });
     speed_.tick(seconds_since(tick), static_cast<double>(done_));
     const double elapsed = seconds_since(start_);
-    const double pause = terminal_ ? 0.2 : pause_after(elapsed);
-    if (finished_ || elapsed < 1 || seconds_since(drawn_) < pause) continue;
-    if (!terminal_ || take_terminal_line(start_)) draw(false);
+    if (finished_ || elapsed < 1) continue;
+    if (needs_lines() && seconds_since(written_) >= pause_after(elapsed)) write_line(false);
+    if (row_width() == 0) continue;
+    if (history_ && history_->take_line(elapsed, done_)) {
+      terminal::keep_progress(row(static_cast<double>(done_)).whole());
+    }
+    if (claim_row(start_)) draw_row(false);
   }
 }
 
@@ -93,7 +110,13 @@ void Progress::update(std::int64_t done) {
 
 void Progress::note(std::string text) {
   const std::lock_guard lock(mutex_);
-  note_ = std::move(text);
+  values_ = {.all = text, .major = {std::move(text)}};
+}
+
+void Progress::report(ProgressValues values) {
+  const std::lock_guard lock(mutex_);
+  values_ = std::move(values);
+  if (!history_) history_.emplace(before_, total_);
 }
 
 void Progress::finish() {
@@ -101,14 +124,16 @@ void Progress::finish() {
   if (finished_) return;
   step_ = work_steps();
   finished_ = true;
-  draw(true);
+  if (needs_lines()) write_line(true);
+  draw_row(true);
+  release_row(start_);
   ended_.notify_all();
 }
 
 void Progress::finish_if_shown() {
   {
     const std::lock_guard lock(mutex_);
-    finished_ |= drawn_ == start_;
+    finished_ |= !was_shown_;
   }
   finish();
 }
@@ -125,51 +150,62 @@ double Progress::units_done() const {
                     : done + more;
 }
 
-std::string Progress::line(double done) const {
+ProgressRow Progress::row(double done) const {
   const double elapsed = seconds_since(start_);
   const double mean = elapsed > 0 ? (done - static_cast<double>(before_)) / elapsed : 0;
   const double rate = finished_ ? mean : speed_.rate(done);
-  const std::string speed = fmt::format("{:.2f} {}/s", rate, unit_);
-  const std::string note = note_.empty() ? "" : ", " + note_;
   const auto whole = static_cast<std::int64_t>(done);
+  ProgressRow row{.task = what_,
+                  .count = fmt::format("{}/{}", whole, total_),
+                  .unit = unit_,
+                  .speed = fmt::format("{:.2f} {}/s", rate, unit_),
+                  .time = format_duration(elapsed),
+                  .values = values_};
+  if (done_ == before_ && format == ProgressFormat::text) row.stage = WorkStage::describe();
   if (total_ <= 0 || done_ > total_) {  // the total was an estimate
-    return fmt::format("{}: {} {}, {}, {}{}", what_, whole, unit_, speed, format_duration(elapsed),
-                       note);
+    row.count = std::to_string(whole);
+  } else if (rate <= 0) {
+    row.speed.clear();
+    row.time = "running for " + row.time;
+  } else {
+    const double left = std::max(0.0, static_cast<double>(total_) - done);
+    row.time = left == 0 ? "in " + row.time : "ETA " + format_duration(left / rate);
+    row.fraction = std::clamp(done / static_cast<double>(total_), 0.0, 1.0);
   }
-  if (rate <= 0) {
-    return fmt::format("{}: {}/{} {}, running for {}{}", what_, whole, total_, unit_,
-                       format_duration(elapsed), note);
-  }
-  const double left = std::max(0.0, static_cast<double>(total_) - done);
-  const std::string rest =
-      left == 0 ? "in " + format_duration(elapsed) : "ETA " + format_duration(left / rate);
-  const double percent = std::min(100.0, 100.0 * done / static_cast<double>(total_));
-  return fmt::format("{}: {}/{} {} ({:.0f}%), {}, {}{}", what_, whole, total_, unit_, percent,
-                     speed, rest, note);
+  return row;
 }
 
 std::string Progress::line_for_programs(double done) const {
   const double elapsed = seconds_since(start_);
   const double share = total_ > 0 ? std::min(1.0, done / static_cast<double>(total_)) : 0;
   if (format == ProgressFormat::openjd) {
-    return fmt::format("openjd_progress: {:.1f}\nopenjd_status: {}", 100 * share, line(done));
+    return fmt::format("openjd_progress: {:.1f}\nopenjd_status: {}", 100 * share,
+                       row(done).whole());
   }
   return fmt::format(R"({{"progress":{:?},"unit":"{}","done":{:.1f},"total":{},"seconds":{:.1f}}})",
                      json_progress_name(what_), json_progress_name(unit_), done,
                      total_ > 0 ? std::max(total_, done_) : total_, elapsed);
 }
 
-void Progress::draw(bool last) {
-  drawn_ = std::chrono::steady_clock::now();
+double Progress::units_to_show(bool last) {
+  was_shown_ = true;
   shown_ = std::max(shown_, units_done());  // an update can reveal that the estimate was too high
-  const double done = last ? static_cast<double>(done_) : shown_;
-  if (terminal_) {
-    std::fputs(fmt::format("\r\033[K{}{}", line(done), last ? "\n" : "").c_str(), stderr);
-  } else {
-    const bool text = format == ProgressFormat::text;
-    std::fputs(fmt::format("{}\n", text ? line(done) : line_for_programs(done)).c_str(), stderr);
-  }
-  std::fflush(stderr);
+  return last ? static_cast<double>(done_) : shown_;
+}
+
+void Progress::write_line(bool last) {
+  written_ = std::chrono::steady_clock::now();
+  const double done = units_to_show(last);
+  const bool text = format == ProgressFormat::text;
+  terminal::log_progress((text ? row(done).whole() : line_for_programs(done)) + "\n");
+}
+
+void Progress::draw_row(bool last) {
+  const std::size_t width = row_width();
+  if (width == 0) return;
+  // Some terminals wrap at the last column.
+  const std::string text = row(units_to_show(last)).fit(width - 1);
+  last ? terminal::keep_progress(text) : terminal::draw_progress(text);
 }
 
 }  // namespace oasis

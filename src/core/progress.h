@@ -4,10 +4,12 @@
 #include <condition_variable>
 #include <cstdint>
 #include <mutex>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <thread>
 
+#include "core/progress_row.h"
 #include "core/recent_speed.h"
 
 namespace oasis {
@@ -18,7 +20,8 @@ enum class ProgressFormat { text, json, openjd };
 
 /// Progress of long work on standard error: one line redrawn on a terminal, otherwise a line every
 /// two seconds, and fewer when the work lasts long. Says units done, speed and the time still to
-/// go. Between two updates it goes on by the steps that networks count (core/work_step.h).
+/// go. Between two updates it goes on by the steps that networks count (core/work_step.h). Before
+/// the first, it names the model's stage (core/work_stage.h).
 class Progress {
  public:
   /// `what`: "upscaling"; `unit`: "frames"; `total` 0: not known (no percentage, no time to go).
@@ -32,6 +35,9 @@ class Progress {
   void update(std::int64_t done);
   /// What stands at the line's end from now on: "loss 0.01".
   void note(std::string text);
+  /// Like `note`, for more values than fit in a row. On a terminal, the task then also leaves
+  /// permanent lines with all of them (`ProgressHistory`).
+  void report(ProgressValues values);
   /// Draws the last state and ends the line; later updates are ignored.
   void finish();
   /// Like `finish`, but work that was too short to be drawn prints nothing.
@@ -44,9 +50,11 @@ class Progress {
  private:
   void keep_drawing(const std::stop_token& stopped);
   double units_done() const;
-  std::string line(double done) const;
+  ProgressRow row(double done) const;
   std::string line_for_programs(double done) const;
-  void draw(bool last);
+  double units_to_show(bool last);
+  void write_line(bool last);
+  void draw_row(bool last);
 
   std::string what_;
   std::string unit_;
@@ -57,11 +65,12 @@ class Progress {
   std::int64_t step_;        ///< at the last update
   double shown_ = 0;         ///< the highest estimate drawn so far
   RecentSpeed speed_{static_cast<double>(before_)};
-  std::string note_;
-  bool terminal_;
+  ProgressValues values_;
+  std::optional<ProgressHistory> history_;
+  bool was_shown_ = false;
   bool finished_ = false;
   std::chrono::steady_clock::time_point start_;
-  std::chrono::steady_clock::time_point drawn_;
+  std::chrono::steady_clock::time_point written_;  ///< of the last line
   std::mutex mutex_;  ///< of all that changes
   std::condition_variable_any ended_;
   std::jthread drawer_;  ///< the last member: it uses the others

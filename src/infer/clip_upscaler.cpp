@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "core/interrupt.h"
+#include "core/work_stage.h"
 #include "infer/finite_output.h"
 #include "model/reflection_pad.h"
 #include "model/tiles.h"
@@ -86,8 +87,10 @@ at::Tensor ClipUpscaler::whole_latent(const std::vector<at::Tensor>& frames) {
   const std::vector<at::Tensor> weights = model::tile_weights(tiles, device(), 1);
   auto weight = weights.begin();
   at::Tensor whole;
+  WorkStage stage("tile", tiles.count());
   for (const Span& rows : tiles.rows) {
     for (const Span& cols : tiles.cols) {
+      stage.next();
       throw_if_interrupted();
       at::Tensor part = stages_->latent_of(cut_tile(frames, rows, cols, rules.reflects));
       if (tiles.count() == 1) return part;
@@ -120,8 +123,10 @@ ClipResult ClipUpscaler::upscale_tiles(std::vector<at::Tensor> frames, std::int6
     return stages_->decode(latent_tile(latent, rows, cols).contiguous(), lq);
   };
   ClipResult result(layout_, tiling_.on_host);
+  WorkStage stage("tile", layout_.tiles.count());
   for (const Span& rows : layout_.tiles.rows) {
     for (const Span& cols : layout_.tiles.cols) {
+      stage.next();
       throw_if_interrupted();
       const at::Tensor tile = upscaled(rows, cols);
       // After a recovery within a frame, its first tiles are still damaged.

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/progress.h"
+#include "core/work_stage.h"
 #include "core/work_step.h"
 
 namespace oasis {
@@ -44,6 +45,20 @@ TEST(Progress, NeverPassesItsTotal) {
     const char* expected =
         format == ProgressFormat::json ? R"("done":20.0,"total":20,)" : "upscaling: 20 frames,";
     EXPECT_NE(line.find(expected), std::string::npos) << line;
+  }
+}
+
+TEST(Progress, NamesTheStageOnlyBeforeTheFirstUnit) {
+  Progress::silence(false);
+  WorkStage stage("DiT block", 30);
+  stage.next(12);
+  for (const int done : {0, 1}) {
+    testing::internal::CaptureStderr();
+    Progress progress("upscaling", "frames", 17);
+    progress.update(done);
+    progress.finish();
+    const std::string line = testing::internal::GetCapturedStderr();
+    EXPECT_EQ(line.ends_with(", DiT block 12/30\n"), done == 0) << line;
   }
 }
 

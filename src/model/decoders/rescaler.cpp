@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "config/config_node.h"
+#include "core/work_stage.h"
 #include "model/bicubic_x4.h"
 #include "model/decoders/decoder.h"
 #include "model/decoders/packed_rescaler.h"
@@ -179,9 +180,11 @@ class RescalerDecoder final : public FramewiseDecoder {
     const at::Tensor video =
         at::empty({small.size(0), 3, small.size(2), kScale * small.size(3), kScale * small.size(4)},
                   small.options());
+    WorkStage stage("decoding frame", small.size(2) * (packed_ ? small.size(0) : 1));
     if (packed_) {
       for (std::int64_t clip = 0; clip < small.size(0); ++clip) {
         for (std::int64_t frame = 0; frame < small.size(2); ++frame) {
+          stage.next();
           packed_->upscale(small[clip].select(1, frame), video[clip].select(1, frame));
         }
       }
@@ -189,6 +192,7 @@ class RescalerDecoder final : public FramewiseDecoder {
     }
     for (std::int64_t first = 0; first < small.size(2); first += kRescalerGroup) {
       const std::int64_t end = first + kRescalerGroup;
+      stage.next(std::min(end, small.size(2)) - first);
       video.slice(2, first, end).copy_(upscale(small.slice(2, first, end)));
     }
     return video;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/work_stage.h"
 #include "model/decoders/frame_conv.h"
 #include "model/decoders/frame_joins.h"
 #include "model/decoders/frame_motion.h"
@@ -228,8 +229,10 @@ at::Tensor TaehvDecoder::decode_streamed(const at::Tensor& latent, std::int64_t 
   std::vector<at::Tensor> parts;
   const std::int64_t per_latent = net.config.frames_per_latent();
   const Surroundings around = net.surroundings(condition);
+  WorkStage stage("decoding latent", latent.size(2));
   for (std::int64_t at = 0; at < latent.size(2); at += latents_per_step) {
     const std::int64_t count = std::min(latents_per_step, latent.size(2) - at);
+    stage.next(count);
     const at::Tensor seen = condition.defined() ? condition.narrow(2, at, count) : condition;
     const Surroundings of_part = around.part(at * per_latent, count * per_latent);
     const std::int64_t trim = at == 0 ? per_latent - 1 : 0;

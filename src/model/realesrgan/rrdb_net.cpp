@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "core/work_stage.h"
 #include "model/realesrgan/frame_network.h"
 #include "model/reflection_pad.h"
 #include "nn/conv/picture_conv.h"
@@ -110,7 +111,9 @@ at::Tensor RrdbNet::run(const at::Tensor& picture) const {
   auto conv = convs_.begin();
   (*conv++)(picture, first, {}, start(turn));
   const at::Tensor block = first.clone(), x = at::empty_like(first);
+  WorkStage stage("block", layout().depth);
   for (std::int64_t done = 0; done < layout().depth; ++done) {
+    stage.next();
     for (int dense = 0; dense < 3; ++dense, turn = 1 - turn) {
       for (int i = 0; i + 1 < kDenseConvs; ++i) {
         const std::int64_t seen = channels + i * growth;

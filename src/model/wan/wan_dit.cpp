@@ -8,6 +8,7 @@
 #include <cmath>
 #include <string>
 
+#include "core/work_stage.h"
 #include "nn/gather_patches.h"
 #include "nn/layers.h"
 #include "nn/recompute.h"
@@ -182,7 +183,9 @@ at::Tensor WanDit::velocity(const at::Tensor& latent, const TimeRows& time,
   const auto inputs = block_inputs(latent);
   const auto rows = embed_context(*text_embedding_, context, config_, compute_dtype_);
   auto x = embed_patches(latent, inputs.grid);
+  WorkStage stage("DiT block", std::ssize(blocks_));
   for (const auto& block : blocks_) {
+    stage.next();
     x = recompute_ ? recomputed(*block, x, time.projection, rows, inputs)
                    : block->forward(x, time.projection, rows, inputs);
   }
@@ -204,7 +207,9 @@ at::Tensor WanDit::forward_folded(const at::Tensor& latent, const ChunkInputs& c
   const auto inputs = block_inputs(latent, chunk.rotations);
   auto x = embed_patches(latent, inputs.grid);
   if (chunk.tokens.defined()) x.add_(chunk.tokens);
+  WorkStage stage("DiT block", std::ssize(blocks_));
   for (std::size_t i = 0; i < blocks_.size(); ++i) {
+    stage.next();
     blocks_[i]->forward_folded(x, folded_->blocks[i], inputs);
   }
   return project_head(x, folded_->time_embedding, inputs.grid);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "core/work_stage.h"
 #include "model/wan/vae_layers.h"
 #include "nn/recompute.h"
 #include "oasis/core/error.h"
@@ -61,12 +62,14 @@ class Head {
 
 /// `step` of frame 0 and then of `at_once` frames of `x` at a time, one behind another.
 template <class Step>
-at::Tensor in_parts(const at::Tensor& x, std::int64_t at_once, const Step& step) {
+at::Tensor in_parts(const char* name, const at::Tensor& x, std::int64_t at_once, const Step& step) {
   if (at_once < 1) throw Error("the Wan VAE needs at least one frame per step");
   CausalStream stream;
   std::vector<at::Tensor> parts;
+  WorkStage stage(name, x.size(2));
   for (std::int64_t at = 0; at < x.size(2);) {
     const std::int64_t count = at == 0 ? 1 : std::min(at_once, x.size(2) - at);
+    stage.next(count);
     parts.push_back(step(x.narrow(2, at, count), stream));
     at += count;
   }
@@ -200,9 +203,10 @@ WanVaeDecoder::WanVaeDecoder(const WanVaeConfig& config, c10::TensorOptions opti
 
 at::Tensor WanVaeDecoder::decode(const at::Tensor& latent) const {
   if (recompute_) {
-    return in_parts(latent, 1, [&](const at::Tensor& part, CausalStream& stream) {
-      return half_->decode_checkpointed(part, stream);
-    });
+    return in_parts("decoding latent", latent, 1,
+                    [&](const at::Tensor& part, CausalStream& stream) {
+                      return half_->decode_checkpointed(part, stream);
+                    });
   }
   // In the same parts, so that checkpointing does not change how a training step rounds.
   if (!without_gradients(latent)) return decode_streamed(latent, 1);
@@ -228,9 +232,9 @@ void WanVaeDecoder::use_temporal_winograd() {
 
 at::Tensor WanVaeDecoder::decode_streamed(const at::Tensor& latent,
                                           std::int64_t latents_per_step) const {
-  return in_parts(latent, latents_per_step, [&](const at::Tensor& part, CausalStream& stream) {
-    return half_->decode(part, stream);
-  });
+  return in_parts(
+      "decoding latent", latent, latents_per_step,
+      [&](const at::Tensor& part, CausalStream& stream) { return half_->decode(part, stream); });
 }
 
 const nn::NamedTensors& WanVaeDecoder::parameters() const { return half_->store.items(); }
@@ -262,7 +266,7 @@ at::Tensor WanVaeEncoder::encode(const at::Tensor& video) const {
 at::Tensor WanVaeEncoder::encode_streamed(const at::Tensor& video,
                                           std::int64_t groups_per_step) const {
   return in_parts(
-      whole_groups(video), 4 * groups_per_step,
+      "encoding frame", whole_groups(video), 4 * groups_per_step,
       [&](const at::Tensor& part, CausalStream& stream) { return half_->encode(part, stream); });
 }
 

@@ -39,7 +39,7 @@ constexpr std::chrono::seconds kGraceAfterSignal{120};
 sigset_t launcher_signals() {
   sigset_t signals;
   sigemptyset(&signals);
-  for (const int signal : {SIGTERM, SIGINT, SIGUSR1, SIGCHLD}) sigaddset(&signals, signal);
+  for (const int signal : {SIGTERM, SIGINT, SIGUSR1, SIGTSTP, SIGCHLD}) sigaddset(&signals, signal);
   struct sigaction hangup {};  // a blocked signal arrives even where it is ignored, under nohup
   ::sigaction(SIGHUP, nullptr, &hangup);
   if (hangup.sa_handler != SIG_IGN) sigaddset(&signals, SIGHUP);
@@ -138,6 +138,10 @@ class Launch {
   }
 
   void hand_on(int signal) {
+    if (signal == SIGTSTP) {
+      log::warn("several ranks cannot be suspended, as they would time out; Ctrl-C stops them");
+      return;
+    }
     if (signal != SIGUSR1) ended_by_ = signal;
     send(signal);
   }

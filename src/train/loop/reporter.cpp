@@ -5,11 +5,39 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "oasis/core/log.h"
 #include "train/run/blur_watch.h"
 
 namespace oasis::train {
+namespace {
+
+ProgressValues describe_step(const StepResult& result, std::int64_t batch) {
+  const LogRow& row = result.row;
+  ProgressValues values{.major = {fmt::format("loss {:.4g}", row.at("loss"))}};
+  std::vector<std::string> terms;
+  for (const auto& [name, value] : row) {
+    if (name.starts_with("loss/")) terms.push_back(fmt::format("{} {:.4g}", name.substr(5), value));
+  }
+  if (result.gain_db) {
+    terms.push_back(fmt::format("gain {:+.2f} dB", *result.gain_db));
+    values.major.push_back(terms.back());
+  }
+  const std::string muon =
+      row.contains("muon_rate") ? fmt::format(", Muon {:.2g}", row.at("muon_rate")) : "";
+  values.minor = {fmt::format("lr {:.2g}{}", row.at("rate"), muon),
+                  fmt::format("grad norm {:.2g}", row.at("grad_norm")),
+                  fmt::format("{:.2f} samples/s", static_cast<double>(batch) / result.seconds),
+                  fmt::format("{:.1f} GB", static_cast<double>(result.memory) * 1e-9),
+                  fmt::format("waited {:.0f}% for data",
+                              100 * result.waited / std::max(result.seconds, 1e-9))};
+  values.all = fmt::format("{} ({}), {}", values.major.front(), fmt::join(terms, " "),
+                           fmt::join(values.minor, ", "));
+  return values;
+}
+
+}  // namespace
 
 void Reporter::begin(std::int64_t step) {
   const double decay = config_.optimizer.ema_decay.value_or(0);
@@ -38,24 +66,12 @@ void Reporter::add_step(std::int64_t step, const StepResult& result) {
   LogRow row = result.row;
   if (!result.gain_db) row.erase("gain_db");
   log_->add(step, row);
-  std::vector<std::string> terms;
-  for (const auto& [name, value] : row) {
-    if (name.starts_with("loss/")) terms.push_back(fmt::format("{} {:.4g}", name.substr(5), value));
-  }
-  if (result.gain_db) terms.push_back(fmt::format("gain {:+.2f} dB", *result.gain_db));
   const std::string starving = loader_watch_.add(result.seconds, result.waited, config_.data);
   if (!starving.empty()) log::warn("{}", starving);
-  const std::string line = fmt::format(
-      "loss {:.4g} ({}), lr {:.2g}{}, grad norm {:.2g}, {:.2f} samples/s, {:.1f} GB, waited "
-      "{:.0f}% for data",
-      row.at("loss"), fmt::join(terms, " "), row.at("rate"),
-      row.contains("muon_rate") ? fmt::format(", Muon {:.2g}", row.at("muon_rate")) : "",
-      row.at("grad_norm"), static_cast<double>(config_.global_batch) / result.seconds,
-      static_cast<double>(result.memory) * 1e-9,
-      100 * result.waited / std::max(result.seconds, 1e-9));
-  progress_->note(line);
+  ProgressValues values = describe_step(result, config_.global_batch);
+  log::debug("step {}: {}", step, values.all);
+  progress_->report(std::move(values));
   progress_->update(step);
-  log::debug("step {}: {}", step, line);
 }
 
 void Reporter::add_validation(std::int64_t step, const LogRow& row, std::int64_t same_set_since) {

@@ -3,6 +3,7 @@
 #include <ATen/Functions.h>
 #include <ATen/core/grad_mode.h>
 
+#include "core/work_stage.h"
 #include "model/flashvsr/network/tc_decoder.h"
 
 namespace oasis::flashvsr {
@@ -17,7 +18,9 @@ class WanDecoder final : public FrameDecoder {
   at::Tensor decode(const at::Tensor& latent, const at::Tensor&) override {
     const at::NoGradGuard no_grad;
     std::vector<at::Tensor> frames;
+    WorkStage stage("decoding latent", latent.size(2));
     for (const auto& one : latent.split(1, 2)) {
+      stage.next();
       frames.push_back(network_.decode_next(one, past_).clamp_(-1, 1));
     }
     return at::cat(frames, 2);

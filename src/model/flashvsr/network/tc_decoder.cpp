@@ -3,6 +3,7 @@
 #include <ATen/ATen.h>
 #include <ATen/core/grad_mode.h>
 
+#include "core/work_stage.h"
 #include "model/decoders/frame_conv.h"
 #include "model/decoders/frame_joins.h"
 #include "nn/conv/activated_conv.h"
@@ -68,7 +69,11 @@ at::Tensor TcDecoder::decode(const at::Tensor& latent, const at::Tensor& lq) {
     inputs = at::cat({unshuffled(at::cat({before, lq}, 2)), inputs}, 1);
   }
   std::vector<at::Tensor> frames;
-  for (const auto& input : inputs.split(1)) frames.push_back(decode_one(input));
+  WorkStage stage("decoding latent", inputs.size(0));
+  for (const auto& input : inputs.split(1)) {
+    stage.next();
+    frames.push_back(decode_one(input));
+  }
   return at::cat(frames).narrow(0, missing, lq.size(2)).transpose(0, 1).unsqueeze(0);
 }
 
