@@ -12,6 +12,7 @@
 #include "core/memory.h"
 #include "core/precision.h"
 #include "core/program.h"
+#include "core/terminal.h"
 #include "core/threads.h"
 #include "model/family.h"
 #include "model/oasis/initialise_model.h"
@@ -269,9 +270,10 @@ Measure add_train_step_command(CLI::App& command, RunOptions& run) {
   command.add_flag("--plan", *plan, "Print the VRAM estimates for common GPUs and exit");
   add_count_option(command, options->count);
   add_run_options(command, run);
-  return [=, &run] {
-    if (*plan) return bench::Json{{"planned_memory", plan_train_step(*options, run.machine())}};
-    return measure_train_step(*options, run.machine());
+  return [=, &run, &command] {
+    if (!*plan) return measure_train_step(*options, run.machine());
+    const auto width = command.count("--json") > 0 ? 0 : terminal::width(terminal::Stream::out);
+    return bench::Json{{"planned_memory", plan_train_step(*options, run.machine(), width)}};
   };
 }
 

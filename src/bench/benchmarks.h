@@ -86,7 +86,7 @@ struct TrainStepBench {
 Json measure_train_step(TrainStepBench options, const Machine& machine);
 
 /// What `train::describe_cards` says of it, without weights.
-std::string plan_train_step(TrainStepBench options, const Machine& machine);
+std::string plan_train_step(TrainStepBench options, const Machine& machine, std::size_t width);
 
 struct LpipsBench {
   std::int64_t width = 320, height = 180;

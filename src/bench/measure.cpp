@@ -18,6 +18,8 @@
 
 #include "core/clock.h"
 #include "core/interrupt.h"
+#include "core/table.h"
+#include "core/terminal.h"
 #include "oasis/core/device.h"
 #include "oasis/core/version.h"
 
@@ -113,18 +115,7 @@ std::string table_text(const Json& rows) {
       line.push_back(row.contains(key) ? cell_text(row[key]) : "");
     }
   }
-  std::vector<std::size_t> widths(lines.front().size());
-  for (const auto& line : lines) {
-    for (std::size_t i = 0; i < line.size(); ++i) widths[i] = std::max(widths[i], line[i].size());
-  }
-  std::string text;
-  for (const auto& line : lines) {
-    text += fmt::format("{:<{}}", line.front(), widths.front());
-    for (std::size_t i = 1; i < line.size(); ++i)
-      text += fmt::format("  {:>{}}", line[i], widths[i]);
-    text += '\n';
-  }
-  return text;
+  return format_table(lines, {.width = terminal::width(terminal::Stream::out)});
 }
 
 }  // namespace

@@ -199,7 +199,7 @@ std::vector<model::Stage> CutStep::parts() {
 
 }  // namespace
 
-std::string plan_train_step(TrainStepBench options, const Machine& machine) {
+std::string plan_train_step(TrainStepBench options, const Machine& machine, std::size_t width) {
   const ModelChoice& choice = options.model;
   const model::ModelFolder folder =
       choice.random ? model::ModelFolder::without_files("oasis")
@@ -214,7 +214,7 @@ std::string plan_train_step(TrainStepBench options, const Machine& machine) {
       options.config, about,
       choice.random ? about.decoder->is_vae() : has_file(folder, "vae_encoder.safetensors"));
   options.config.precision = precision_name(machine.precision);
-  return "\n" + train::describe_cards(about, options.config, 1);
+  return "\n" + train::describe_cards(about, options.config, 1, width);
 }
 
 Json measure_train_step(TrainStepBench options, const Machine& machine) {

@@ -1,3 +1,5 @@
+#include "eval/results_text.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -5,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/table.h"
 #include "eval/display_text.h"
 #include "eval/metric.h"
 #include "eval/sets/set_results.h"
@@ -17,25 +20,6 @@ namespace {
 using Row = std::vector<std::string>;
 
 constexpr const char* kDirections = "(+: higher is better, -: lower is better)\n";
-
-/// Columns as wide as their longest text; the first `labels` are left-aligned.
-std::string table(const std::vector<Row>& rows, std::size_t labels = 1) {
-  std::vector<std::size_t> widths;
-  for (const auto& row : rows) {
-    widths.resize(std::max(widths.size(), row.size()));
-    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
-  }
-  std::string text;
-  for (const auto& row : rows) {
-    text += fmt::format("{:<{}}", row.front(), widths.front());
-    for (std::size_t i = 1; i < row.size(); ++i) {
-      text += i < labels ? fmt::format("  {:<{}}", row[i], widths[i])
-                         : fmt::format("  {:>{}}", row[i], widths[i]);
-    }
-    text += "\n";
-  }
-  return text;
-}
 
 /// Keeps the first column of each label: `ewarp` repeats the metric of the protocol's mode.
 std::vector<MetricInfo> distinct_columns(const std::vector<MetricInfo>& columns) {
@@ -73,7 +57,8 @@ Row line(const std::string& name, const std::map<std::string, double>& scores,
   return row;
 }
 
-std::string published_text(const EvaluationResult& result, const std::vector<MetricInfo>& columns) {
+std::string published_text(const EvaluationResult& result, const std::vector<MetricInfo>& columns,
+                           std::size_t width) {
   if (result.published.empty()) return {};
   std::vector<Row> rows = {header("method", columns)};
   std::string sources, methods;
@@ -92,8 +77,8 @@ std::string published_text(const EvaluationResult& result, const std::vector<Met
         fmt::format("warning: the published results use the protocol dove, but this run uses {}\n",
                     result.protocol);
   }
-  return fmt::format("\nPublished, set {}\n{}{}", result.published.front().set, table(rows),
-                     sources);
+  return fmt::format("\nPublished, set {}\n{}{}", result.published.front().set,
+                     format_table(rows, {.width = width}), sources);
 }
 
 /// The metrics that published rows have too, or all of them if there are none.
@@ -163,7 +148,7 @@ std::string summary_remarks(const SetResult& set) {
 
 }  // namespace
 
-std::string to_text(const std::vector<SetResult>& sets) {
+std::string to_text(const std::vector<SetResult>& sets, std::size_t width) {
   const std::vector<MetricInfo> columns = summary_columns(sets);
   std::vector<Row> rows;
   const auto add = [&rows](const std::string& name, Row row) {
@@ -179,10 +164,11 @@ std::string to_text(const std::vector<SetResult>& sets) {
     }
     remarks += summary_remarks(set);
   }
-  return fmt::format("Summary {}{}{}", kDirections, remarks, table(rows, 2));
+  return fmt::format("Summary {}{}{}", kDirections, remarks,
+                     format_table(rows, {.width = width, .labels = 2}));
 }
 
-std::string to_text(const EvaluationResult& result) {
+std::string to_text(const EvaluationResult& result, std::size_t width) {
   const auto columns = filled_columns(result);
   std::vector<Row> rows = {header(result.method, columns)};
   std::string remarks = dover_note(result);
@@ -200,10 +186,11 @@ std::string to_text(const EvaluationResult& result) {
     remarks += fmt::format("{}: not computed: {}\n", metric.key, metric.reason);
   }
   return fmt::format("{}{}{}\nScores {}{}", protocol_summary(result), remarks,
-                     published_text(result, columns), kDirections, table(rows));
+                     published_text(result, columns, width), kDirections,
+                     format_table(rows, {.width = width}));
 }
 
-std::string to_text(const Comparison& comparison) {
+std::string to_text(const Comparison& comparison, std::size_t width) {
   const auto& first = comparison.methods.front();
   const auto columns = filled_columns(first);
   std::vector<Row> means = {header("method", columns)};
@@ -217,9 +204,11 @@ std::string to_text(const Comparison& comparison) {
          fmt::format("{:+.4f} to {:+.4f}", row.low, row.high),
          fmt::format("on {} of {} clip{}", row.wins, row.clips, row.clips == 1 ? "" : "s")});
   }
-  std::string text = first.published.empty() ? "" : published_text(first, columns) + "\n";
-  text += fmt::format("{}{}\nAgainst {}\n{}", table(means), kDirections, first.method,
-                      table(differences));
+  // If the table is split, each block must name the method too.
+  const TableLayout differences_layout{.width = width, .labels = width == 0 ? 1U : 2U};
+  std::string text = first.published.empty() ? "" : published_text(first, columns, width) + "\n";
+  text += fmt::format("{}{}\nAgainst {}\n{}", format_table(means, {.width = width}), kDirections,
+                      first.method, format_table(differences, differences_layout));
   for (const auto& note : comparison.notes) text += fmt::format("note: {}\n", note);
   for (const auto& method : comparison.methods) {
     for (const auto& note : method.warnings)
@@ -227,5 +216,8 @@ std::string to_text(const Comparison& comparison) {
   }
   return text;
 }
+
+std::string to_text(const EvaluationResult& result) { return to_text(result, 0); }
+std::string to_text(const Comparison& comparison) { return to_text(comparison, 0); }
 
 }  // namespace oasis::eval

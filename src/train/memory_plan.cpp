@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/table.h"
 #include "model/oasis/flop_count.h"
 #include "model/wan/dit_keys.h"
 #include "model/wan/wan_dit_config.h"
@@ -225,28 +226,30 @@ double least_cpu_days(const TrainConfig& config) {
   return samples * 2 * 2 * (dit + decoder) / 1e12 / 86400;
 }
 
-std::string describe_cards(const model::ModelDescription& about, TrainConfig config, int world) {
+std::string describe_cards(const model::ModelDescription& about, TrainConfig config, int world,
+                           std::size_t width) {
   const TrainConfig asked = config;
-  std::string text =
-      fmt::format("{:>9} {:>10} {:>8} {:>8} {:>8} {:>9} {:>9} {:>7} {:>6} {:>8} {:>6} {:>8}\n",
-                  "VRAM", "recompute", "offload", "plan GB", "weights", "optimizer", "gradients",
-                  "aux", "DiT", "decoder", "other", "host GB");
+  // The spaces in the header set the columns' min widths.
+  std::vector<std::vector<std::string>> rows = {
+      {"     VRAM", " recompute", " offload", " plan GB", " weights", "optimizer", "gradients",
+       "    aux", "   DiT", " decoder", " other", " host GB"}};
   for (const std::int64_t card : {16, 24, 48, 80, 141}) {
     const TrainingRoom room = idle_gpu(card * 1000000000, world);
     const TrainingPlan chosen = fastest_plan(about, asked, room);
     config.recompute = chosen.recompute;
     config.offload = chosen.offload ? Offload::on : Offload::off;
     const MemoryPlan plan = plan_memory(about, config, world);
-    const auto gb = [](std::int64_t value) { return static_cast<double>(value) / 1e9; };
-    text += fmt::format(
-        "{:>6} GB {:>10} {:>8} {:>8.1f} {:>8.1f} {:>9.1f} {:>9.1f} {:>7.1f} {:>6.1f} {:>8.1f} "
-        "{:>6.1f} {:>8.1f}{}\n",
-        card, to_string(chosen.recompute), chosen.offload ? "on" : "off", gb(chosen.vram),
-        gb(plan.weights), gb(plan.optimizer), gb(plan.gradients), gb(plan.helpers), gb(plan.dit),
-        gb(plan.decoder), gb(plan.losses + plan.work + chosen.vram - plan.peak()), gb(chosen.host),
-        chosen.fits(room) ? "" : "  does not fit");
+    auto& row = rows.emplace_back();
+    row = {fmt::format("{:>6} GB", card), std::string(to_string(chosen.recompute)),
+           chosen.offload ? "on" : "off"};
+    for (const std::int64_t bytes :
+         {chosen.vram, plan.weights, plan.optimizer, plan.gradients, plan.helpers, plan.dit,
+          plan.decoder, plan.losses + plan.work + chosen.vram - plan.peak(), chosen.host}) {
+      row.push_back(fmt::format("{:.1f}", static_cast<double>(bytes) / 1e9));
+    }
+    if (!chosen.fits(room)) row.emplace_back(" does not fit");
   }
-  return text;
+  return format_table(rows, {.width = width, .gap = 1});
 }
 
 }  // namespace oasis::train

@@ -55,7 +55,8 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
 double least_cpu_days(const TrainConfig& config);
 
 /// A table of plans for cards of 16 to 141 GB (10^9 bytes); for each the fastest that the
-/// configuration allows.
-std::string describe_cards(const model::ModelDescription& about, TrainConfig config, int world);
+/// configuration allows. It fits a terminal of `width` columns; 0 means no limit.
+std::string describe_cards(const model::ModelDescription& about, TrainConfig config, int world,
+                           std::size_t width = 0);
 
 }  // namespace oasis::train

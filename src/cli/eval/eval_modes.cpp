@@ -10,11 +10,13 @@
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
+#include "core/terminal.h"
 #include "core/threads.h"
 #include "eval/bars.h"
 #include "eval/comparison.h"
 #include "eval/metric_failure.h"
 #include "eval/published.h"
+#include "eval/results_text.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
 #include "oasis/eval/results_file.h"
@@ -65,6 +67,13 @@ eval::EvaluationResult evaluate(const EvalOptions& options, const fs::path& outp
   return std::move(done.result);
 }
 
+/// Prints the tables of `result` between two texts.
+template <typename Result>
+void print_tables(const Result& result, const std::string& before = "", const char* after = "") {
+  constexpr auto out = terminal::Stream::out;
+  terminal::print(out, before + eval::to_text(result, terminal::width(out)) + after);
+}
+
 /// Writes `result` as JSON, CSV or tables, as the options request. It is an evaluation, a
 /// comparison, or the summary of test sets.
 template <typename Result>
@@ -72,7 +81,7 @@ void write(const Result& result, const EvalOptions& options) {
   if (options.json && options.json_file.empty()) fmt::print("{}", eval::to_json(result));
   if (!options.json_file.empty()) write_file(options.json_file, eval::to_json(result));
   if (!options.csv.empty()) write_file(options.csv, eval::to_csv(result));
-  if (options.prints_tables()) fmt::print("{}", eval::to_text(result));
+  if (options.prints_tables()) print_tables(result);
 }
 
 /// Upscales and scores each `--dataset` with `--model`.
@@ -89,7 +98,7 @@ ExitCode evaluate_sets(const EvalOptions& options) {
                              failed += failed_clips(set.result);
                              wrong_weights = wrong_weights || wrong;
                              if (options.prints_tables()) {
-                               fmt::print("Set {}\n{}\n", set.name, eval::to_text(set.result));
+                               print_tables(set.result, "Set " + set.name + "\n", "\n");
                              }
                            });
   for (const eval::SetResult& set : sets) {

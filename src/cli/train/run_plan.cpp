@@ -5,6 +5,7 @@
 #include "catalogue/download.h"
 #include "cli/train/closing_advice.h"
 #include "core/memory.h"
+#include "core/terminal.h"
 #include "core/threads.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -76,7 +77,8 @@ nlohmann::json plan_run(train::TrainConfig config, c10::Device device, int proce
   config.precision = training_precision(config, device);
   size_loader(config, cpu_count() / processes, available_memory() / processes, processes);
   const model::ModelDescription start = describe_start(config);
-  log::info("estimated VRAM per GPU:\n{}", describe_cards(start, config, processes));
+  log::info("estimated VRAM per GPU:\n{}",
+            describe_cards(start, config, processes, terminal::width(terminal::Stream::err)));
   require_training_room(config, device, processes);
   if (device.is_cpu() && config.recompute == train::Recompute::automatic) {
     config.recompute = train::Recompute::off;

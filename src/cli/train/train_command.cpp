@@ -22,6 +22,7 @@
 #include "core/precision.h"
 #include "core/program.h"
 #include "core/progress.h"
+#include "core/terminal.h"
 #include "core/threads.h"
 #include "model/oasis/model_description.h"
 #include "oasis/cli/train.h"
@@ -271,7 +272,8 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   if (options.device.empty() && !options.dry_run) refuse_endless_run(config);
   if (options.dry_run && leads && options.json.prints_text() && config.trains_oasis()) {
     fmt::print("estimated VRAM per GPU:\n{}\n",
-               train::describe_cards(train::describe_start(config), config, placement.world));
+               train::describe_cards(train::describe_start(config), config, placement.world,
+                                     terminal::width(terminal::Stream::out)));
   }
   log::info("start: {}; output: {}", config.start.empty() ? "a new model" : config.start.string(),
             config.output.string());

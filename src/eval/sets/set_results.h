@@ -14,9 +14,6 @@ struct SetResult {
   std::vector<std::string> notes;  ///< notes on any resizing of the model's input or output
 };
 
-/// Formats one table with the means of each set, followed by that set's published results.
-std::string to_text(const std::vector<SetResult>& sets);
-
 /// Formats the rows of `to_text` as CSV, with all metrics: `set,method,clips,KEY...,source`. Only
 /// published rows have a source.
 std::string to_csv(const std::vector<SetResult>& sets);

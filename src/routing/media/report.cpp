@@ -7,11 +7,14 @@
 #include <cmath>
 #include <cstdio>
 #include <nlohmann/json.hpp>
+#include <span>
 #include <vector>
 
 #include "core/duration.h"
 #include "core/progress.h"
 #include "core/files/write_file.h"
+#include "core/table.h"
+#include "core/terminal.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
 #include "oasis/nn/attention_pattern.h"
@@ -120,7 +123,10 @@ std::string computed_pairs_sentence(const RouteReport& report) {
                      padded ? " (above 100% because the kernels pad these small clips)" : "");
 }
 
-void add_validation_lines(const RouteReport& report, std::vector<std::string>& lines) {
+/// Lists the effects of the maps and patterns: as a table on a terminal of `width` columns, and as
+/// sentences if `width` is 0.
+void add_validation_lines(const RouteReport& report, std::size_t width,
+                          std::vector<std::string>& lines) {
   const auto& [videos, scored, maps, uniform] = *report.validation;
   if (std::isnan(maps.front().change)) {
     lines.emplace_back(
@@ -129,19 +135,28 @@ void add_validation_lines(const RouteReport& report, std::vector<std::string>& l
   }
   lines.push_back(fmt::format("validation on {}: the velocity's change from all-global attention",
                               fmt::join(videos, ", ")));
-  const auto row = [](const std::string& name, const MapEffect& effect) {
-    return fmt::format("  {:<18} {:6.2f}% of the FLOPs, change {:5.2f}%", name,
-                       100 * effect.flops_fraction, 100 * effect.change);
+  std::vector<std::vector<std::string>> rows = {{"", "FLOPs", "change", "on random heads"}};
+  const auto add_row = [&rows](const std::string& name, const MapEffect& effect) {
+    rows.push_back({name, fmt::format("{:.2f}%", 100 * effect.flops_fraction),
+                    fmt::format("{:.2f}%", 100 * effect.change)});
   };
   for (std::size_t i = 0; i < maps.size(); ++i) {
     const auto rho = report.maps[i].rho;
-    lines.push_back(fmt::format("{}; on random heads {:.2f}% ({:.2f} to {:.2f})",
-                                row(rho ? fmt::format("map of rho {}", *rho) : "the map", maps[i]),
-                                100 * maps[i].shuffled, 100 * maps[i].shuffled_min,
-                                100 * maps[i].shuffled_max));
+    add_row(rho ? fmt::format("map of rho {}", *rho) : "the map", maps[i]);
+    rows.back().push_back(fmt::format("{:.2f}% ({:.2f} to {:.2f})", 100 * maps[i].shuffled,
+                                      100 * maps[i].shuffled_min, 100 * maps[i].shuffled_max));
   }
   for (std::size_t i = 0; i < uniform.size(); ++i) {
-    lines.push_back(row("all " + pattern_label(report.patterns[i]), uniform[i]));
+    add_row("all " + pattern_label(report.patterns[i]), uniform[i]);
+  }
+  if (width > 0) {
+    lines.push_back(format_table(rows, {.width = width}));
+    lines.back().pop_back();  // the last newline
+  } else {
+    for (const auto& row : std::span(rows).subspan(1)) {
+      lines.push_back(fmt::format("  {:<18} {:>7} of the FLOPs, change {:>6}{}", row[0], row[1],
+                                  row[2], row.size() > 3 ? "; on random heads " + row[3] : ""));
+    }
   }
   if (scored == 0) return;
   lines.push_back(fmt::format(
@@ -166,7 +181,7 @@ void add_validation_json(const RouteReport& report, nlohmann::ordered_json& json
   json["validation_videos_scored"] = scored;
 }
 
-std::vector<std::string> sentences(const RouteReport& report) {
+std::vector<std::string> sentences(const RouteReport& report, std::size_t width = 0) {
   std::vector<std::string> lines = {summary_sentence(report.maps.front(), report.patterns)};
   if (report.flops_fraction) {
     lines.push_back(fmt::format("attention takes {:.2f}% of the all-global FLOPs on these clips",
@@ -175,7 +190,7 @@ std::vector<std::string> sentences(const RouteReport& report) {
   if (report.comparison) lines.push_back(comparison_sentence(report));
   if (report.stability) lines.push_back(stability_sentence(*report.stability));
   if (report.scores.defined()) lines.push_back(computed_pairs_sentence(report));
-  if (report.validation) add_validation_lines(report, lines);
+  if (report.validation) add_validation_lines(report, width, lines);
   return lines;
 }
 
@@ -248,14 +263,15 @@ void write_results(const std::filesystem::path& folder, const RouteReport& repor
 }
 
 void log_report(const RouteReport& report, const std::filesystem::path& folder) {
+  const auto lines = sentences(report, terminal::width(terminal::Stream::err));
   if (!report.scores.defined()) {
-    for (const auto& line : sentences(report)) log::info("{}", line);
+    for (const auto& line : lines) log::info("{}", line);
     log::info("wrote validation.txt to {}", folder.string());
     return;
   }
   log::info("scored {} videos ({} from an earlier run, {} skipped) in {}", report.used.size(),
             report.from_earlier_run, report.skipped.size(), format_duration(report.seconds));
-  for (const auto& line : sentences(report)) log::info("{}", line);
+  for (const auto& line : lines) log::info("{}", line);
   log::info("wrote head_map.yaml, scores.csv and head_map.png to {}; {}", folder.string(),
             report.model_is_trained
                 ? fmt::format("the trained model is unchanged: to train with this map, pass --set "
