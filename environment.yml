@@ -37,3 +37,4 @@ dependencies:
   - gtest=1
   - gmock=1
   - libboost-devel=1
+  - tmux

@@ -216,9 +216,9 @@ if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
   endforeach()
 endif()
 
-# The module that holds programs for the kill tests, the scripts, real launchers, the manual's commands, the CUDA build
-# under a mock of the GPU, the kernels' self-check.
-foreach(folder support/preload scripts launchers docs mock_cuda kernels/self_check)
+# The module that holds programs for the kill tests, the scripts, real launchers, a real terminal, the manual's commands,
+# the CUDA build under a mock of the GPU, the kernels' self-check.
+foreach(folder support/preload scripts launchers terminal docs mock_cuda kernels/self_check)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})
   endif()
