@@ -8,10 +8,10 @@
 #include "catalogue/usual_paths.h"
 #include "config/degradation_file.h"
 #include "config/shipped_config.h"
+#include "core/files/bundled_models.h"
 #include "core/files/home_path.h"
 #include "model/family.h"
 #include "model/model_files.h"
-#include "train/bundled_start.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/own_start.h"
 

@@ -48,7 +48,8 @@ endfunction()
 parsers(common tests/fuzz/harness.cpp tests/support/temporary_folder.cpp src/core/files/read_file.cpp
         src/core/files/json_file.cpp src/core/files/stand_in.cpp src/core/files/home_path.cpp
         DEPS fmt::fmt nlohmann_json::nlohmann_json)
-parsers(support src/core/log.cpp src/core/terminal.cpp src/core/files/write_file.cpp DEPS spdlog::spdlog)
+parsers(support src/core/log.cpp src/core/terminal.cpp src/core/files/write_file.cpp src/core/files/bundled_models.cpp
+        src/core/files/installation.cpp DEPS spdlog::spdlog)
 target_compile_options(support PRIVATE -O0 -fno-sanitize=all) # parses nothing, and is slow to instrument
 
 parsers(config tests/fuzz/targets/config.cpp src/config/*.cpp DEPS common yaml-cpp)

@@ -13,6 +13,7 @@
 #include <string>
 #include <system_error>
 
+#include "core/files/bundled_models.h"
 #include "core/files/name_beside.h"
 #include "core/interrupt.h"
 #include "oasis/core/error.h"
@@ -24,6 +25,11 @@ namespace {
 
 fs::path part_path(const fs::path& target, int number) {
   return name_beside(target, number == 1 ? ".part" : fmt::format(".part{}", number));
+}
+
+fs::path lock_path_for(const fs::path& target) {
+  refuse_bundled_target(target);
+  return name_beside(target, ".oasis-lock");
 }
 
 /// Returns the first part number whose path does not exist yet.
@@ -83,9 +89,7 @@ int random_part() {
 }  // namespace
 
 OutputClaim::OutputClaim(const fs::path& target, Part kind)
-    : lock_path_(name_beside(target, ".oasis-lock")),
-      lock_(lock_path_),
-      kept_(kind == Part::lasting) {
+    : lock_path_(lock_path_for(target)), lock_(lock_path_), kept_(kind == Part::lasting) {
   const auto holder = lock_.take();
   const ClaimRecord own = own_claim(lock_), before = read_claim(lock_);
   const bool elsewhere = !before.handle.empty() && !before.is_on_machine_of(own);

@@ -8,13 +8,16 @@
 #include <cstring>
 #include <utility>
 
+#include "core/files/bundled_models.h"
 #include "core/files/name_beside.h"
 #include "oasis/core/error.h"
 
 namespace oasis {
 
 WholeFile::WholeFile(const std::filesystem::path& path)
-    : path_(path), part_(name_beside(path, ".part")), file_(std::fopen(part_.c_str(), "wbe")) {
+    : path_(path), part_(name_beside(path, ".part")), file_(nullptr) {
+  refuse_bundled_target(path);
+  file_ = std::fopen(part_.c_str(), "wbe");
   check(file_ != nullptr);
 }
 

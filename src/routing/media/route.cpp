@@ -10,6 +10,7 @@
 
 #include "catalogue/saved_runs.h"
 #include "core/clock.h"
+#include "core/files/bundled_models.h"
 #include "core/files/file_hash.h"
 #include "core/files/output_claim.h"
 #include "core/files/write_file.h"
@@ -238,6 +239,7 @@ RouteReport measure_map(const std::filesystem::path& file, const RouteOptions& r
 
 RouteReport route(const RouteOptions& requested) {
   const auto start = std::chrono::steady_clock::now();
+  refuse_bundled_target(requested.out / "head_map.yaml");
   const auto devices = parse_devices(requested.device, gpu_count());
   const auto precision = precision_from(requested.precision, devices.front());
   set_tf32_for(requested.precision);

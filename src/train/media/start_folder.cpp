@@ -9,6 +9,7 @@
 
 #include "catalogue/saved_runs.h"
 #include "checkpoint/safetensors.h"
+#include "core/files/bundled_models.h"
 #include "core/files/copy_bytes.h"
 #include "core/files/file_hash.h"
 #include "core/files/write_file.h"
@@ -25,7 +26,6 @@
 #include "routing/media/pictures.h"
 #include "routing/media/report.h"
 #include "routing/routing_model.h"
-#include "train/bundled_start.h"
 #include "train/extensions.h"
 #include "train/loader_plan.h"
 #include "train/media/training_samples.h"

@@ -7,9 +7,9 @@
 #include <array>
 #include <string>
 
+#include "core/files/bundled_models.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
-#include "train/bundled_start.h"
 #include "train/run/checkpoint_folder.h"
 
 namespace oasis::train {
