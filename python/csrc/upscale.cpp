@@ -15,8 +15,11 @@
 #include "arguments.h"
 #include "call_scope.h"
 #include "core/full_float32.h"
+#include "core/precision.h"
+#include "jobs/model_choice/model_choice.h"
 #include "jobs/plan/default_precision.h"
 #include "jobs/upscale_run.h"
+#include "oasis/core/log.h"
 
 namespace oasis::python {
 namespace {
@@ -37,6 +40,33 @@ jobs::UpscaleRequest request_of(std::optional<std::int64_t> chunk,
     request.tile = {.width = tile[1], .height = tile[0]};
   }
   return request;
+}
+
+/// Copies one contiguous float32 frame `[3, h, w]`.
+void copy_to_frame(const at::Tensor& rgb, media::Frame& frame) {
+  frame.resize(static_cast<int>(rgb.size(2)), static_cast<int>(rgb.size(1)));
+  std::copy_n(rgb.const_data_ptr<float>(), frame.rgb.size(), frame.rgb.begin());
+}
+
+/// Returns the name of the model that oasis-infer would choose for this clip without `--model`.
+std::string default_model_for(const at::Tensor& lq) {
+  check_clip("lq", lq);
+  const CallScope scope;
+  const c10::InferenceMode ordinary_tensors(false);
+  const at::NoGradGuard no_grad;
+  const c10::DeviceGuard on_device(lq.device());
+  jobs::ModelTask task;
+  task.loading = {lq.device(), precision_from("", lq.device())};
+  task.source = {.width = lq.size(3), .height = lq.size(2)};
+  task.frames = lq.size(0);
+  task.sample = [&lq] {
+    media::Frame frame;
+    copy_to_frame(unit_range_on_cpu(lq[lq.size(0) / 2]), frame);
+    return frame;
+  };
+  const jobs::ModelChoice choice = jobs::select_model(jobs::FileOptions(), task);
+  log::info("model: {} ({})", choice.name, choice.reason);
+  return choice.name;
 }
 
 class LoadedUpscaler : public torch::CustomClassHolder {
@@ -79,8 +109,7 @@ class LoadedUpscaler : public torch::CustomClassHolder {
     std::int64_t read = 0;
     const auto next = [&](media::Frame& frame) {
       if (read == count) return false;
-      frame.resize(static_cast<int>(width), static_cast<int>(height));
-      std::copy_n(frames[read].const_data_ptr<float>(), frame.rgb.size(), frame.rgb.begin());
+      copy_to_frame(frames[read], frame);
       frame.pts = read++;
       return true;
     };
@@ -101,6 +130,7 @@ class LoadedUpscaler : public torch::CustomClassHolder {
 }  // namespace
 
 TORCH_LIBRARY_FRAGMENT(oasis, library) {
+  library.def("default_model(Tensor lq) -> str", &default_model_for);
   library.class_<LoadedUpscaler>("Upscaler")
       .def(torch::init<std::string, c10::Device, std::optional<at::ScalarType>>())
       .def("upscale", &LoadedUpscaler::upscale);

@@ -41,7 +41,7 @@ class Upscaler:
 
 def upscale(
     lq: Tensor,
-    model: StrPath,
+    model: StrPath | None = None,
     *,
     dtype: torch.dtype | None = None,
     chunk: int | None = None,
@@ -52,7 +52,7 @@ def upscale(
     Args:
         lq: RGB frames `[frames, 3, h, w]` of any size, uint8 or floating point in [0, 1].
         model: What `oasis-infer --model` takes: a name, a model folder or a weight file. Weights that are not
-            installed are downloaded.
+            installed are downloaded. By default the model that oasis-infer chooses.
         dtype: The model's precision. By default that of oasis-infer on this device.
         chunk: Frames that the model sees at once, 4n+1. By default up to 33, as memory allows.
         tile: `(height, width)` of a tile in output pixels. By default as large as memory allows.
@@ -63,4 +63,7 @@ def upscale(
     check_tensors(lq=lq)
     if lq.device.type not in ("cpu", "cuda"):
         raise ValueError(f"lq must be on the CPU or a CUDA GPU, not on {lq.device}")
+    if model is None:
+        with _keeping_memory_limit(lq.device):
+            model = str(call(torch.ops.oasis.default_model, lq))
     return Upscaler(model, device=lq.device, dtype=dtype)(lq, chunk=chunk, tile=tile)

@@ -34,6 +34,12 @@ def test_frames_are_those_of_the_program(
     assert (sr != expected).float().mean() < 1e-4
 
 
+def test_the_default_model_is_that_of_the_program() -> None:
+    assert torch.equal(ov.upscale(LQ[:1]), ov.upscale(LQ[:1], "oasis-small-v3"))
+    run("oasis-models", "default", "oasis-student")
+    assert torch.equal(ov.upscale(LQ[:1]), ov.upscale(LQ[:1], "oasis-student"))
+
+
 def test_an_upscaler_serves_many_clips_in_any_mode() -> None:
     upscaler = ov.Upscaler("oasis-tiny", dtype=torch.float32)
     with torch.inference_mode(), torch.autocast("cpu", torch.bfloat16):
