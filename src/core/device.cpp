@@ -13,6 +13,7 @@
 #include <mutex>
 #include <string_view>
 
+#include "core/cuda_advice.h"
 #include "core/gpu_generation.h"
 #include "core/cuda_runtime.h"
 #include "core/gpu_inventory.h"
@@ -83,7 +84,8 @@ std::vector<c10::Device> parse_devices(const std::string& name, int gpus) {
       throw Error(fmt::format("{} Use --device cpu until then.", note));
     }
     if (!built_with_cuda()) {
-      throw Error("this build has no CUDA: scripts/setup prints the reason; use --device cpu");
+      throw Error("this build has no CUDA, and no NVIDIA driver was found: use --device cpu. " +
+                  cuda_rebuild_advice());
     }
     throw Error(fmt::format(
         "device '{}' is not available: {} CUDA device(s) found; use --device cpu", name, gpus));

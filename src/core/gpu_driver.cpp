@@ -14,6 +14,8 @@
 #include <fstream>
 #include <sstream>
 
+#include "core/cuda_advice.h"
+
 namespace oasis {
 namespace {
 
@@ -121,13 +123,13 @@ std::string explain_missing_gpu(const std::string& driver_version, bool built_wi
   int major_version = 0;
   std::from_chars(driver_version.data(), driver_version.data() + driver_version.size(),
                   major_version);
+  const std::string rebuild = built_with_cuda ? "" : " " + cuda_rebuild_advice();
   const bool old_driver = major_version > 0 && major_version < kOldestDriver;
   if (old_driver && library_cuda < cuda_13) {
     return fmt::format(
         "NVIDIA driver {} is too old: CUDA 13 needs {} or newer. Upgrade it from your "
         "distribution or from https://www.nvidia.com/drivers (see docs/gpus.md) and reboot.{}{}",
-        driver_version, kOldestDriver, compatibility_advice(gpu_names),
-        built_with_cuda ? "" : " Then run scripts/setup again.");
+        driver_version, kOldestDriver, compatibility_advice(gpu_names), rebuild);
   }
   if (old_driver && !cuda_error.empty()) {
     return fmt::format(
@@ -140,14 +142,11 @@ std::string explain_missing_gpu(const std::string& driver_version, bool built_wi
     return fmt::format(
         "NVIDIA driver {} can run CUDA 13, but the libcuda.so.1 in use supports only CUDA {}.{}. "
         "Remove its folder from LD_LIBRARY_PATH, or uninstall an older cuda-compat package.{}",
-        driver_version, library_cuda / 1000, library_cuda % 1000 / 10,
-        built_with_cuda ? "" : " Then run scripts/setup again.");
+        driver_version, library_cuda / 1000, library_cuda % 1000 / 10, rebuild);
   }
   if (major_version > 0 && !built_with_cuda) {
-    return fmt::format(
-        "NVIDIA driver {} is installed, but this build has no CUDA. To use the GPU, rebuild with "
-        "OASIS_WITH_CUDA=ON scripts/setup.",
-        driver_version);
+    return fmt::format("NVIDIA driver {} is installed, but this build has no CUDA.{}",
+                       driver_version, rebuild);
   }
   if (cuda_error.empty()) return {};
   return fmt::format("CUDA cannot use the NVIDIA driver ({}). Check that nvidia-smi works.",

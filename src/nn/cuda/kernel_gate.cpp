@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "core/clock.h"
+#include "core/cuda_advice.h"
 #include "core/gpu_driver.h"
 #include "core/gpu_generation.h"
 #include "core/gpu_inventory.h"
@@ -131,8 +132,8 @@ Decision decide(c10::Device device, const KernelChecks& checks, UseCache use_cac
   if (runs_large_models(device) && !kernels::compiled_for_current_device()) {
     const std::string note = fmt::format(
         "this build has no CUDA kernels for {}, only for architectures {}; LibTorch's slower "
-        "operators are used instead. Run scripts/setup on this machine to compile them",
-        describe_gpu(device), kernels::compiled_architectures());
+        "operators are used instead. {}",
+        describe_gpu(device), kernels::compiled_architectures(), cuda_rebuild_advice());
     log::warn("{}", note);
     return {0, note};
   }
