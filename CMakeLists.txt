@@ -42,7 +42,11 @@ if(OASIS_WITH_CUDA)
   if(NOT CMAKE_CUDA_ARCHITECTURES)
     set(CMAKE_CUDA_ARCHITECTURES 80-real 86-real 89-real 90-real 100-real 120) # 120: machine code and PTX for what comes after
   endif()
-  set(CMAKE_CUDA_RUNTIME_LIBRARY Shared)
+  if(EXISTS ${cuda_libraries}/libcudart.so)
+    set(CMAKE_CUDA_RUNTIME_LIBRARY Shared)
+  else() # NVIDIA's wheels: CMake's compiler checks link the static runtime, which nvcc 13.0 expects in lib64/
+    set(ENV{LIBRARY_PATH} "${cuda_libraries}:$ENV{LIBRARY_PATH}")
+  endif()
 endif()
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
@@ -57,6 +61,9 @@ if(NOT PROJECT_IS_TOP_LEVEL)
 endif()
 if(OASIS_WITH_CUDA)
   enable_language(CUDA)
+  if(NOT EXISTS ${cuda_libraries}/libcudart.so)
+    set(CMAKE_CUDA_RUNTIME_LIBRARY None) # oasis_torch links libcudart.so.13
+  endif()
   add_subdirectory(kernels ${what_is_linked})
 endif()
 add_subdirectory(src ${what_is_linked})

@@ -17,6 +17,10 @@ foreach(folder include include/torch/csrc/api/include)
 endforeach()
 target_compile_features(oasis_torch INTERFACE cxx_std_20)
 target_compile_definitions(oasis_torch INTERFACE USE_DISTRIBUTED)
+if(pip_build) # recompiles for another torch, even if its headers have older timestamps
+  string(MAKE_C_IDENTIFIER "OASIS_TORCH_${torch_version}" torch_id)
+  target_compile_definitions(oasis_torch INTERFACE ${torch_id})
+endif()
 # at::parallel_for is a header template: without OpenMP it would run on one thread here.
 target_compile_options(oasis_torch INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-fopenmp>)
 target_link_options(oasis_torch INTERFACE -fopenmp)
@@ -28,11 +32,12 @@ if(OASIS_WITH_CUDA)
   list(APPEND torch_libraries torch_cuda c10_cuda)
   add_library(oasis_nccl INTERFACE)
 endif()
-if(OASIS_WITH_CUDA AND NOT pip_build) # only the trainer uses NCCL
+if(OASIS_WITH_CUDA AND NOT pip_build) # PipBuild.cmake has found the NCCL of the user's torch
+  set(nccl_version 228) # that of LibTorch 2.11
   # LibTorch needs the NCCL that it was built with, so the wheel's goes before a toolkit's.
   find_path(nccl_headers nccl.h PATHS ${wheels_root}/nvidia/nccl/include ${OASIS_CUDA_ROOT}/include /usr/include
             NO_DEFAULT_PATH NO_CACHE REQUIRED)
-  find_library(nccl_library libnccl.so.2 HINTS ${wheels_root}/nvidia/nccl/lib ${OASIS_CUDA_ROOT}/lib64 NO_CACHE REQUIRED)
+  find_library(nccl_library libnccl.so.2 HINTS ${wheels_root}/nvidia/nccl/lib ${cuda_libraries} NO_CACHE REQUIRED)
   target_link_libraries(oasis_nccl INTERFACE $<BUILD_INTERFACE:${nccl_library}> $<INSTALL_INTERFACE:$<INSTALL_PREFIX>/lib/oasis/libnccl.so.2>)
 endif()
 target_link_libraries(oasis_torch INTERFACE -Wl,--no-as-needed)
@@ -41,7 +46,7 @@ foreach(library ${torch_libraries})
                         $<INSTALL_INTERFACE:$<INSTALL_PREFIX>/lib/oasis/lib${library}.so>)
 endforeach()
 if(OASIS_WITH_CUDA) # for kernels in programs that do not have CMake link CUDA
-  target_link_libraries(oasis_torch INTERFACE $<BUILD_INTERFACE:${OASIS_CUDA_ROOT}/lib64/libcudart.so.13>
+  target_link_libraries(oasis_torch INTERFACE $<BUILD_INTERFACE:${cuda_libraries}/libcudart.so.13>
                         $<INSTALL_INTERFACE:$<INSTALL_PREFIX>/lib/oasis/libcudart.so.13>)
 endif()
 target_link_libraries(oasis_torch INTERFACE -Wl,--as-needed Threads::Threads)
@@ -74,9 +79,9 @@ set(library_folders ${torch_root}/lib)
 if(OASIS_WITH_CUDA)
   file(GLOB wheel_folders ${wheels_root}/nvidia/*/lib)
   list(REMOVE_ITEM wheel_folders ${wheels_toolkit}/lib) # the CUDA runtime is that of the toolkit that compiles
-  list(APPEND library_folders ${wheel_folders} ${OASIS_CUDA_ROOT}/lib64)
+  list(APPEND library_folders ${wheel_folders} ${cuda_libraries})
 elseif(OASIS_CUDA_ROOT AND NOT EXISTS ${wheels_toolkit}/lib/libcudart.so.13) # LibTorch's CPU half links it too
-  list(APPEND library_folders ${OASIS_CUDA_ROOT}/lib64)
+  list(APPEND library_folders ${cuda_libraries})
 endif()
 if(conda_prefix)
   list(APPEND library_folders ${conda_prefix}/lib)

@@ -1,4 +1,4 @@
-# Writes what _library.py checks at import. PipBuild.cmake sets torch_version to torch.__version__, since the header
+# Writes what oasis_vsr_launcher checks. PipBuild.cmake sets torch_version to torch.__version__, since the header
 # lacks the suffix of a pre-release.
 if(NOT pip_build)
   file(READ ${torch_root}/include/torch/headeronly/version.h header)
@@ -11,3 +11,4 @@ if(OASIS_WITH_CUDA)
 endif()
 file(CONFIGURE OUTPUT ${package}/lib/build.json
      CONTENT "{\"version\": \"${PROJECT_VERSION}\", \"torch\": \"${torch_version}\", \"cuda\": ${cuda}}\n")
+file(WRITE ${package}/lib/cuda_obstacle.txt "${cuda_obstacle}") # for src/core/cuda_advice.cpp

@@ -39,6 +39,8 @@ def install_command() -> str:
         return shlex.join([*(["sudo"] if os.geteuid() else []), "apt-get", "install", *packages])
     listed = re.findall(r"^  - (.+)", (ROOT / "environment.yml").read_text().partition("dependencies:")[2], re.M)
     packages = [package for package in listed if re.split("[<=>]", package)[0] not in NOT_NEEDED]
+    if platform.machine() == "aarch64":
+        packages = [package.replace("linux-64", "linux-aarch64") for package in packages]
     program = next(filter(shutil.which, ["conda", "mamba", "micromamba"]), "conda")
     channel = ["--override-channels", "-c", "conda-forge"]
     if prefix is None:

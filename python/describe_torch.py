@@ -19,6 +19,10 @@ except ImportError as error:
         "first. If you have it, install scikit-build-core beside it, and oasis-vsr with --no-build-isolation."
     )
 
+NVIDIA_WHEELS = Path(torch.__file__).parents[1] / "nvidia"
+# CUDA 13.0's extra "nvcc" does not pin the versions of crt and nvvm.
+INSTALL_NVCC = "pip install 'cuda-toolkit[nvcc,crt,nvvm,cccl]'"
+
 
 class NoKernelsError(Exception):
     """Why the CUDA kernels cannot be built, and what would help."""
@@ -39,24 +43,32 @@ def toolkit_problem(root: Path, compiler: Path) -> str | None:
     nvcc = root / "bin/nvcc"
     if "release 13." not in subprocess.run([nvcc, "--version"], capture_output=True, text=True).stdout:
         return f"{root} is not CUDA 13."
-    if not (root / "lib64/libcudart.so.13").exists():
-        return f"{root} has no lib64/libcudart.so.13."
+    if not any((root / folder / "libcudart.so.13").exists() for folder in ("lib64", "lib")):
+        return f"{root} has no libcudart.so.13."
     host = [f"-ccbin={compiler}"] if (compiler.parent.parent / "conda-meta").is_dir() else []  # as Conda.cmake does
     with tempfile.TemporaryDirectory() as folder:
-        Path(folder, "trial.cu").write_text("__global__ void trial() {}\n")
+        Path(folder, "trial.cu").write_text("#include <cuda_bf16.h>\n__global__ void trial() {}\n")
         trial = subprocess.run([nvcc, *host, "-c", "trial.cu"], cwd=folder, capture_output=True, text=True)
     return f"{nvcc} fails here: {trial.stderr.strip()[:500]}" if trial.returncode else None
 
 
 def find_toolkit(compiler: Path) -> str:
-    """Returns the first usable CUDA toolkit among CUDA_HOME, the system's, and the one from scripts/setup."""
+    """Returns the first usable CUDA toolkit among CUDA_HOME, NVIDIA's wheels, the system's, and scripts/setup's."""
     if not (torch.version.cuda or "").startswith("13."):
-        raise NoKernelsError(f"The kernels need a torch for CUDA 13, but this is {torch.__version__}.")
+        raise NoKernelsError(
+            f"The kernels need a torch for CUDA 13, but this is {torch.__version__}: "
+            f"install one from pytorch.org, and nvcc with {INSTALL_NVCC}."
+        )
+    if not wants_cuda():
+        raise NoKernelsError(
+            f"The build saw no GPU, or OASIS_WITH_CUDA was OFF. If you have no nvcc, run {INSTALL_NVCC}."
+        )
     cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
     deps = Path(os.environ.get("OASIS_DEPS_DIR") or cache / "oasis/deps")
     roots = [Path("/usr/local/cuda"), deps / "libtorch-2.11.0/nvidia/cu13"]
     if on_path := shutil.which("nvcc"):
         roots.insert(0, Path(on_path).resolve().parents[1])
+    roots.insert(0, NVIDIA_WHEELS / "cu13")
     if named := os.environ.get("CUDA_HOME"):
         roots.insert(0, Path(named))
     problems = []
@@ -65,8 +77,19 @@ def find_toolkit(compiler: Path) -> str:
         if problem is None:
             return str(root)
         problems.append(problem)
-    remedy = "set CUDA_HOME to one, or download one with OASIS_WITH_CUDA=ON scripts/setup --no-build"
-    raise NoKernelsError("\n".join([f"The kernels need a CUDA 13 toolkit: {remedy}.", *problems]))
+    remedy = f"The kernels need a CUDA 13 toolkit: run {INSTALL_NVCC}, or set CUDA_HOME to one."
+    raise NoKernelsError(" ".join([*problems, remedy]).replace("\n", " "))
+
+
+def find_nccl(toolkit: str) -> tuple[str, int]:
+    """Returns the folder with the nccl.h that torch was compiled for, and 100 * major + minor; or ("", 0)."""
+    if toolkit and torch.distributed.is_available() and torch.distributed.is_nccl_available():
+        major, minor = torch.cuda.nccl.version()[:2]  # type: ignore[no-untyped-call]
+        for root in (NVIDIA_WHEELS / "nccl", libtorch_folder(), Path(toolkit), Path("/usr")):
+            header = root / "include/nccl.h"
+            if header.exists() and re.search(rf"NCCL_MAJOR {major}\s+#define NCCL_MINOR {minor}\s", header.read_text()):
+                return str(header.parent), 100 * major + minor
+    return "", 0
 
 
 def architectures() -> str:
@@ -88,11 +111,11 @@ def main() -> None:
     if [int(number) for number in re.findall(r"\d+", torch.__version__)[:2]] < [2, 11]:
         sys.exit(f"oasis-vsr needs torch 2.11 or newer, but found {torch.__version__}. Run pip install -U torch.")
     toolkit = obstacle = ""
-    if wants_cuda():
-        try:
-            toolkit = find_toolkit(Path(sys.argv[1]))
-        except NoKernelsError as error:
-            obstacle = str(error)
+    try:
+        toolkit = find_toolkit(Path(sys.argv[1]))
+    except NoKernelsError as error:
+        obstacle = str(error)
+    nccl_headers, nccl_version = find_nccl(toolkit)
     settings = {
         "version": str(torch.__version__),
         "folder": str(libtorch_folder()),
@@ -100,6 +123,9 @@ def main() -> None:
         "toolkit": toolkit,
         "architectures": architectures() if toolkit else "",
         "obstacle": obstacle,
+        "wants_cuda": wants_cuda(),
+        "nccl_headers": nccl_headers,
+        "nccl_version": nccl_version,
     }
     print(json.dumps(settings))
 

@@ -1,51 +1,31 @@
 """Loads the compiled operators, `torch.ops.oasis`, and calls them."""
 
-import json
 import os
-import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
 import torch
 
+from oasis_vsr_launcher import REINSTALL, check_build
+
 StrPath = str | os.PathLike[str]
 
 _FOLDER = Path(__file__).parent / "lib"
-_REINSTALL = "reinstall oasis-vsr with pip install --no-cache-dir --force-reinstall --no-deps"
-
-
-def _abi(version: str) -> str:
-    """Returns the part of a torch version that identifies its ABI.
-
-    The variants of a release (+cpu, +cu130) share an ABI. In 2.11.0a0+eb65b36914, the suffix names the commit.
-    """
-    public = version.partition("+")[0]
-    return public if re.fullmatch(r"[\d.]+(post\d+)?", public) else str(version)
 
 
 def _load() -> str:
-    """Loads the library and returns the version of OASIS.
-
-    LibTorch has no stable ABI, so this rejects a torch other than the one that the library was built for.
-    """
-    try:
-        build = json.loads((_FOLDER / "build.json").read_text())
-    except FileNotFoundError:
-        raise ImportError(f"{_FOLDER.parent} holds only the sources of oasis-vsr: install it with pip") from None
-    same_cuda = not build["cuda"] or (torch.version.cuda or "").startswith("13.")
-    if _abi(torch.__version__) != _abi(build["torch"]) or not same_cuda:
-        built_for = build["torch"] + (" with CUDA 13" if build["cuda"] else "")
-        raise ImportError(f"oasis-vsr was built for torch {built_for}, but found {torch.__version__}: {_REINSTALL}")
+    """Loads the library and returns the version of OASIS."""
+    version = check_build(_FOLDER.parent, torch.__version__, torch.version.cuda)
     try:
         torch.ops.load_library(_FOLDER / "liboasis_vsr.so")  # type: ignore[no-untyped-call]
     except OSError as error:
         reason = str(error.__cause__ or error)
-        advice = f"install what is missing, or {_REINSTALL}"
+        advice = f"install what is missing, or {REINSTALL}"
         if "libstdc++" in reason:
-            advice = f"the compiler was not that of this Python's environment; unset CXX, and {_REINSTALL}"
+            advice = f"the compiler was not that of this Python's environment; unset CXX, and {REINSTALL}"
         raise ImportError(f"{reason}: {advice}") from None
-    return str(build["version"])
+    return version
 
 
 VERSION = _load()

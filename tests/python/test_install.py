@@ -29,9 +29,11 @@ def test_pip_keeps_every_torch_that_the_build_accepts(version: str) -> None:
 
 def configure_for(version: str, cuda: str | None = None) -> str:
     """Runs the CMake scripts of `pip install` for a stand-in torch, and returns the module that checks their record."""
-    Path("torch.py").write_text(
+    Path("torch").mkdir()
+    Path("torch/__init__.py").write_text(
         f"from unittest.mock import Mock\n__version__ = {version!r}\n"
-        f"version, cuda = Mock(cuda={cuda!r}), Mock(device_count=lambda: 0)\n"
+        f"version, distributed = Mock(cuda={cuda!r}), Mock()\n"
+        "cuda = Mock(device_count=lambda: 0, nccl=Mock(version=lambda: (2, 99, 1)))\n"
     )
     Path("configure.cmake").write_text(
         f"""cmake_minimum_required(VERSION ${{CMAKE_VERSION}})
@@ -42,6 +44,7 @@ def configure_for(version: str, cuda: str | None = None) -> str:
         set(package "{Path.cwd()}")
         include("{ROOT}/python/PipBuild.cmake")
         include("{ROOT}/python/BuildJson.cmake")
+        file(WRITE chosen "${{OASIS_CUDA_ROOT}};${{nccl_headers}};${{nccl_version}}")
         """
     )
     subprocess.run(["cmake", "-P", "configure.cmake"], check=True)
@@ -102,14 +105,30 @@ def test_what_does_not_fit_the_kernels_builds_without_them(
     warnings = " ".join(capfd.readouterr().err.split())
     assert json.loads(Path("lib/build.json").read_text())["cuda"] == (reason is None)
     assert ("without its CUDA kernels" in warnings) == (reason is not None)
-    assert reason is None or reason in warnings
+    obstacle = Path("lib/cuda_obstacle.txt").read_text()
+    assert obstacle == "" if reason is None else reason in warnings and reason in obstacle
+
+
+@pytest.mark.parametrize(("minor", "usable"), [(99, True), (9, False)])
+def test_the_build_takes_nvidias_wheels_beside_torch(
+    minor: int, usable: bool, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    nvidia = Path.cwd() / "nvidia"
+    write_program(nvidia / "cu13/bin/nvcc", "echo release 13.2")
+    write_program(nvidia / "cu13/lib/libcudart.so.13", "")
+    write_program(nvidia / "nccl/include/nccl.h", f"#define NCCL_MAJOR 2\n#define NCCL_MINOR {minor}")
+    monkeypatch.delenv("CUDA_HOME", raising=False)
+    configure_for("2.16.0", "13.2")
+    nccl = [f"{nvidia}/nccl/include", "299"] if usable else ["", "0"]
+    assert Path("chosen").read_text().split(";") == [f"{nvidia}/cu13", *nccl]
+    assert ("for one GPU only" in capfd.readouterr().err) != usable
 
 
 def test_an_isolated_build_finds_the_torch_of_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:
     run(sys.executable, "-m", "venv", "--without-pip", "env")
     (packages,) = Path.cwd().glob("env/lib/*/site-packages")
-    (packages / "torch.py").write_text("__version__ = '2.13.0'")
+    (packages / "torch.py").write_text("__version__ = '2.13.0'\nclass version: cuda = None")
     Path("sitecustomize.py").write_text("import sys\nsys.path = [p for p in sys.path if 'site-packages' not in p]")
     monkeypatch.setenv("PYTHONPATH", str(Path.cwd()))  # imitates pip's build isolation
     monkeypatch.setenv("OASIS_WITH_CUDA", "OFF")
-    assert json.loads(run("env/bin/python", ROOT / "python/describe_torch.py"))["version"] == "2.13.0"
+    assert json.loads(run("env/bin/python", ROOT / "python/describe_torch.py", "c++"))["version"] == "2.13.0"

@@ -39,13 +39,17 @@ def test_cxx_goes_before_the_compiler_of_conda_and_that_before_the_systems(
     assert find_compiler() == [str(compiler), "-m64"]
 
 
-def test_a_missing_compiler_gets_a_command_that_keeps_python_and_torch(conda: Path) -> None:
+@pytest.mark.parametrize(("machine", "subdir"), [("x86_64", "linux-64"), ("aarch64", "linux-aarch64")])
+def test_a_missing_compiler_gets_a_command_that_keeps_python_and_torch(
+    machine: str, subdir: str, conda: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(platform, "machine", lambda: machine)
     (conda / "conda-meta/pytorch-2.14.1-cpu_mkl_0.json").touch()
     with pytest.raises(SystemExit, match=r"needs a C\+\+ compiler") as error:
         runpy.run_path(SCRIPT, run_name="__main__")
     start, _, packages = str(error.value).splitlines()[-1].partition(" --override-channels ")
     assert start == f"  conda install -p {conda}"
-    assert "gxx_linux-64" in packages
+    assert f"gxx_{subdir}" in packages
     assert "pytorch=2.14.1=cpu_mkl_0" in packages
     assert "python" not in packages
 
