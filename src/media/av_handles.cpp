@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "av_versions.h"
+#include "core/files/home_path.h"
 #include "core/files/stand_in.h"
 #include "media/stream_address.h"
 #include "oasis/core/error.h"
@@ -127,6 +128,14 @@ InputHandle open_input(const std::string& path) {
   if (std::filesystem::exists(address)) av_dict_set(&options, "pattern_type", "none", 0);
   int error = avformat_open_input(&context, address.c_str(), nullptr, &options);
   av_dict_free(&options);
+  const bool is_unknown = error == AVERROR(EINVAL) || error == AVERROR_INVALIDDATA;
+  if (is_unknown && av_match_ext(path.c_str(), "yuv,cif,qcif,rgb,i420,nv12") != 0) {
+    throw Error(ExitCode::unreadable_input,
+                fmt::format("{} is raw video, which states no size or pixel format; convert it to "
+                            "Y4M with its true values: ffmpeg -f rawvideo -video_size WIDTHxHEIGHT "
+                            "-pixel_format yuv420p -framerate 25 -i {} -strict -1 converted.y4m",
+                            path, as_typed(path)));
+  }
   if (error < 0) {
     throw Error(ExitCode::unreadable_input,
                 fmt::format("cannot read {}: {}; is it complete?", path, av_message(error)));

@@ -6,12 +6,14 @@ extern "C" {
 }
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <string_view>
 
 #include "media/av_versions.h"
 #include "media/encode/encoder_options.h"
+#include "media/encode/output_codec.h"
 #include "media/encode/size_limits.h"
 #include "media/file_kind.h"
 #include "media/streams/container_fit.h"
@@ -146,6 +148,16 @@ bool fits(const CodecChoice& choice, const AVOutputFormat& container) {
   });
 }
 
+/// The extensions of the containers that hold a codec, the most suitable first.
+std::string suitable_extensions(const CodecChoice& choice) {
+  std::vector<std::string> extensions = {".mkv", ".mp4", ".mov", ".webm"};
+  if (choice.name == "prores") std::swap(extensions[0], extensions[2]);  // Editors expect MOV.
+  std::erase_if(extensions, [&](const std::string& extension) {
+    return !fits(choice, *container_for("any" + extension));
+  });
+  return fmt::format("{}", fmt::join(extensions, " or "));
+}
+
 /// The largest `--crf`; -1: the codec has none. That of NVENC depends on codec and FFmpeg version.
 int largest_crf(const KnownCodec& known, const AVCodec& encoder) {
   if (!std::string_view(known.name).ends_with("_nvenc")) return known.largest_crf;
@@ -191,8 +203,8 @@ CodecChoice set_up_codec(const std::string& name, const WriterOptions& options,
       choice.name.starts_with("png") || (choice.name == "ffv1" && input.layout == PixelLayout::rgb);
   choice.color = output_color(input, rgb);
   if (!fits(choice, container)) {
-    throw Error(ExitCode::usage, fmt::format("codec {} is not supported in {}; use .mkv",
-                                             choice.name, container.long_name));
+    throw Error(ExitCode::usage, fmt::format("codec {} is not supported in {}; use {}", choice.name,
+                                             container.long_name, suitable_extensions(choice)));
   }
   const bool keeps_layout = choice.name == "ffv1" && input.chroma_location != 0;
   choice.chroma_location = keeps_layout ? input.chroma_location : AVCHROMA_LOC_LEFT;
@@ -279,6 +291,12 @@ CodecChoice choose_y4m(const WriterOptions& options, const VideoInfo& source) {
   choice.color = output_color(input, /*rgb=*/false);
   choice.chroma_location = input.chroma_location != 0 ? input.chroma_location : AVCHROMA_LOC_LEFT;
   return choice;
+}
+
+bool has_crf(const std::string& codec) {
+  return codec == "jpeg" || std::ranges::any_of(kCodecs, [&](const KnownCodec& known) {
+           return codec == known.name && known.largest_crf >= 0;
+         });
 }
 
 bool encoder_opens(const CodecChoice& choice, int width, int height) {

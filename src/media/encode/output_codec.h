@@ -15,6 +15,9 @@ namespace oasis::media {
 std::string output_codec(const std::filesystem::path& path, const WriterOptions& options,
                          const VideoInfo& input, int width, int height);
 
+/// Whether `WriterOptions::crf` affects a codec that `output_codec` has returned.
+bool has_crf(const std::string& codec);
+
 /// The `NativeSink::layout` of the writer that `VideoWriter::create` returns for these arguments.
 std::optional<YuvLayout> output_yuv_layout(const std::filesystem::path& path,
                                            const WriterOptions& options, const VideoInfo& input,
