@@ -42,7 +42,9 @@ std::string find_fault_in_y4m(media::RangedReader& originals, const media::Video
 std::string find_fault(const FileOptions& options, std::int64_t& frames) {
   media::ReaderOptions reading = options.reading, plain;
   reading.quiet = plain.quiet = plain.allow_hdr = true;
-  const auto source = media::VideoReader::open(options.input, reading);
+  media::survey_excerpt(options.input, reading, options.range);
+  const auto open_source = [&] { return media::VideoReader::open(options.input, reading); };
+  const auto source = open_source();
   const auto result = media::VideoReader::open(options.output, plain);
   media::RangedReader originals(*source, options.range);
   if (media::names_y4m(options.output)) {
@@ -83,8 +85,7 @@ std::string find_fault(const FileOptions& options, std::int64_t& frames) {
   if (!timed || media::is_pipe(options.input)) return "";
   times.source_start = static_cast<double>(first_original) * source_tick;
   times.result_start = static_cast<double>(first_made) * result_tick;
-  times.range =
-      media::copied_range(options.input, reading, options.range, originals, source->info());
+  times.range = media::copied_range(options.input, options.range, originals, open_source);
   return media::compare_streams(options.input, options.output, source->info(), times);
 }
 

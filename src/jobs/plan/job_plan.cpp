@@ -19,6 +19,7 @@
 #include "jobs/resume/journal.h"
 #include "jobs/resume/older_journals.h"
 #include "media/decode/copied_range.h"
+#include "media/decode/older_numbering.h"
 #include "media/decode/older_reading.h"
 #include "media/decode/prevailing_aspect.h"
 #include "media/encode/output_codec.h"
@@ -104,6 +105,13 @@ std::unique_ptr<media::RangedReader> open_range(const FileOptions& options,
     add_warning(plan,
                 "an earlier version began this job without the frame that is on screen at the "
                 "start of --time, so it starts late; to include that frame, start from scratch");
+  }
+  if (earlier.older_numbering && !earlier.older_selection &&
+      media::had_faulty_seek(options.input, plan.source, options.range)) {
+    add_warning(plan,
+                "an earlier version began this job and may have miscounted the input's frames, so "
+                "a few may be missing or repeated after the finished ones; to avoid that, start "
+                "from scratch");
   }
   return range;
 }
@@ -217,8 +225,21 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   plan.writing = claimed;
   plan.writing.threads = resolve_encoder_threads(options.encoder_threads, earlier.encoder_threads,
                                                  plan.loading.device);
+  media::survey_excerpt(options.input, plan.reading, options.range);
   if (!earlier.older_selection) resolve_aspect(options, plan);
-  auto reader = media::VideoReader::open(options.input, plan.reading);
+  const bool keeps_cut_frames = earlier.older_numbering && media::had_cut_frames(options.input);
+  if (keeps_cut_frames) {
+    add_warning(plan,
+                "an earlier version began this job with the frames that the input's edit list cuts "
+                "off, so they are kept; to omit them, start from scratch");
+  }
+  const auto open = [&](bool quiet) {
+    media::ReaderOptions reading = plan.reading;
+    reading.quiet |= quiet;
+    return keeps_cut_frames ? media::open_with_cut_frames(options.input, reading)
+                            : media::VideoReader::open(options.input, reading);
+  };
+  auto reader = open(/*quiet=*/false);
   plan.source = reader->info();
   auto range = open_range(options, earlier, *reader, plan);
 
@@ -253,8 +274,13 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   plan.color_correction = request.frames.source_colors ? kSourceColors : request.scene.color_fix;
 
   plan.writing.codec = resolve_codec(options, earlier, plan.source, output);
-  plan.writing.range =
-      media::copied_range(options.input, plan.reading, options.range, *range, plan.source);
+  if (plan.writing.crf >= 0 && !media::has_crf(plan.writing.codec)) {
+    add_warning(plan, "--crf has no effect on the codec " + plan.writing.codec);
+  }
+  plan.writing.range = media::names_images(options.output) || media::names_y4m(options.output)
+                           ? range->pts_range()
+                           : media::copied_range(options.input, options.range, *range,
+                                                 [&] { return open(/*quiet=*/true); });
   auto run = plan_run(options, earlier, plan, *models, request);
   if (run->plan() && !earlier.exist) try_defined_patterns(*models, *run->plan());
   plan.scene = run->scene();

@@ -70,10 +70,11 @@ const std::vector<PlanField>& plan_fields() {
     {.key = "photos", .affects = kOfPhoto,
      .requested = [](Asked) -> Text { return kPhotoVersion; }},
     {.key = "reader",
-     .recorded = [](Planned) -> Text { return "3"; },
+     .recorded = [](Planned) -> Text { return "4"; },
      .adopt = [](const Text& text, EarlierChoices& to) {
        to.older_reader = text == "1";
        to.older_selection = text == "1" || text == "2";
+       to.older_numbering = to.older_selection || text == "3";
      }},
     {.key = "duplicate frames",
      .recorded = [](Planned) -> Text { return "reused"; },

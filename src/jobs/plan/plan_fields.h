@@ -51,6 +51,7 @@ struct EarlierChoices {
   /// Up to release 309a23f0, the aspect ratio came from the first frame, and `--time` started with
   /// the first frame after its start time instead of the frame on screen.
   bool older_selection = false;
+  bool older_numbering = false;  ///< up to release 0.9.0; see `media/decode/older_numbering.h`
   /// Whether the job reuses the output for repeated frames. Up to release be821bc3, only per-frame
   /// models did.
   bool reused_repeats = false;

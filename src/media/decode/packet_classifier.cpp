@@ -102,6 +102,12 @@ PacketKind PacketClassifier::classify_nal_units(const AVPacket& packet) {
 
 PacketKind PacketClassifier::classify(const AVPacket& packet) {
   ++packets_;
+  const PacketKind kind = classify_by_codec(packet);
+  // Decoders differ in which frames they drop from a stream that starts inside a GOP.
+  return packets_ == 1 && kind == PacketKind::frame ? PacketKind::irregular : kind;
+}
+
+PacketKind PacketClassifier::classify_by_codec(const AVPacket& packet) {
   if (packet.size == 0 || packet.pts == AV_NOPTS_VALUE ||
       (packet.flags & AV_PKT_FLAG_CORRUPT) != 0 ||
       av_packet_get_side_data(&packet, AV_PKT_DATA_NEW_EXTRADATA, nullptr) != nullptr) {

@@ -38,6 +38,7 @@ class PacketClassifier {
   /// GOPs were spliced, and decoders then drop frames.
   bool is_in_order(std::int64_t pts, bool is_idr);
   PacketKind classify_nal_units(const AVPacket& packet);
+  PacketKind classify_by_codec(const AVPacket& packet);
 
   const AVCodecParameters& codec_;
   std::unique_ptr<AVCodecParserContext, CloseParser> parser_;

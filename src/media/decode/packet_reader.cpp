@@ -4,6 +4,7 @@ extern "C" {
 #include <libavutil/opt.h>
 }
 
+#include <cmath>
 #include <string_view>
 
 namespace oasis::media {
@@ -31,6 +32,16 @@ int PacketReader::read(AVPacket& packet) {
     if (timeline_.place(packet) && !left_out_.contains(packet.stream_index)) return 0;
     av_packet_unref(&packet);
   }
+}
+
+bool PacketReader::seek(double seconds, std::int64_t position) {
+  const bool by_position = position >= 0 && timeline_.may_jump();
+  const std::int64_t time = std::llround(seconds * AV_TIME_BASE) + timeline_.start();
+  const std::int64_t place = by_position ? position : time;
+  const int flags = by_position ? AVSEEK_FLAG_BYTE : 0;
+  if (avformat_seek_file(input_.get(), -1, INT64_MIN, place, place, flags) < 0) return false;
+  last_ = {};
+  return true;
 }
 
 bool PacketReader::is_truncated() const {

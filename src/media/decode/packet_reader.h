@@ -36,8 +36,9 @@ class PacketReader {
   /// Most demuxers report truncation as a regular end, and a pipe has no length to compare with.
   bool is_truncated() const;
 
-  /// To be called after seeking in `file`.
-  void forget_last_packet() { last_ = {}; }
+  /// Seeks to the keyframe before a time on the clock, or to the byte `position` if that is given
+  /// and the clock may jump. Returns false on failure. A faulty index can make it land anywhere.
+  bool seek(double seconds, std::int64_t position);
 
  private:
   struct LastPacket {

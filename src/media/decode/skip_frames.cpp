@@ -21,13 +21,15 @@ std::int64_t seek_towards(VideoReader& reader, const FrameRange& range) {
   return stream != nullptr ? stream->skip_to_entry_point(range) : 0;
 }
 
-void skip_frames(VideoReader& reader, std::int64_t count) {
+Frame skip_frames(VideoReader& reader, std::int64_t count) {
   std::int64_t skipped = seek_towards(reader, {.first_frame = count});
   Progress progress("skipping", "frames", count, skipped);
-  for (Frame frame; skipped < count && reader.skip(frame); progress.update(++skipped)) {
+  Frame frame;
+  for (; skipped < count && reader.skip(frame); progress.update(++skipped)) {
     throw_if_interrupted();
   }
   progress.finish_if_shown();
+  return frame;
 }
 
 }  // namespace oasis::media

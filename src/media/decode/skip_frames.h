@@ -15,7 +15,8 @@ std::int64_t estimate_first_frame(const VideoInfo& info, const FrameRange& range
 std::int64_t seek_towards(VideoReader& reader, const FrameRange& range);
 
 /// Skips the first `count` frames of a newly opened reader, or all if it has fewer, and shows
-/// progress. Throws `oasis::Error` if the program is interrupted.
-void skip_frames(VideoReader& reader, std::int64_t count);
+/// progress. Returns the times of the last one. Throws `oasis::Error` if the program is
+/// interrupted.
+Frame skip_frames(VideoReader& reader, std::int64_t count);
 
 }  // namespace oasis::media

@@ -7,8 +7,6 @@
 #include <opencv2/imgproc.hpp>
 #include <utility>
 
-#include "core/interrupt.h"
-#include "core/progress.h"
 #include "core/threads.h"
 #include "media/av_versions.h"
 #include "media/decode/display_aspect.h"
@@ -41,8 +39,14 @@ void decode_on(const std::string& hardware, AVCodecContext& decoder) {
 
 }  // namespace
 
-StreamReader::StreamReader(const std::string& path, const ReaderOptions& options)
-    : path_(path), options_(options), source_(path), packet_(new_packet()), picture_(new_frame()) {
+StreamReader::StreamReader(const std::string& path, const ReaderOptions& options,
+                           bool keeps_cut_frames)
+    : path_(path),
+      options_(options),
+      keeps_cut_frames_(keeps_cut_frames),
+      source_(path),
+      packet_(new_packet()),
+      picture_(new_frame()) {
   quiet_ = options.quiet;
   const int index = find_video_stream();
   if (index < 0) {
@@ -50,9 +54,7 @@ StreamReader::StreamReader(const std::string& path, const ReaderOptions& options
                 fmt::format("{} has no video stream; pass a video or an image", path));
   }
   stream_ = source_.file().streams[index];
-  for (int i = 0; i < static_cast<int>(source_.file().nb_streams); ++i) {
-    if (i != index) source_.leave_out(i);
-  }
+  leave_out_other_streams();
   tell_of_other_streams();
   open_decoder(thread_count(options.threads));
   has_picture_ = decode();
@@ -75,6 +77,12 @@ int StreamReader::find_video_stream() {
     av_packet_unref(packet_.get());
   }
   return index;
+}
+
+void StreamReader::leave_out_other_streams() {
+  for (int i = 0; i < static_cast<int>(source_.file().nb_streams); ++i) {
+    if (i != stream_->index) source_.leave_out(i);
+  }
 }
 
 void StreamReader::tell_of_other_streams() {
@@ -160,6 +168,8 @@ bool StreamReader::decode() {
   while (!ended_) {
     const int error = avcodec_receive_frame(decoder_.get(), picture_.get());
     if (error == 0) {
+      // Up to FFmpeg 6.1, libdav1d returns the frames that an edit list cuts off.
+      if ((picture_->flags & AV_FRAME_FLAG_DISCARD) != 0 && !keeps_cut_frames_) continue;
       if (picture_->decode_error_flags != 0) note_damage("a frame is damaged");
       if (picture_->hw_frames_ctx != nullptr) {
         fetch_picture();
@@ -402,46 +412,44 @@ bool StreamReader::skip(Frame& frame) {
 
 std::int64_t StreamReader::skip_to_entry_point(const FrameRange& range) {
   const bool is_filtered = !info_.filters.empty() || (deinterlacer_ && !deinterlacer_->is_idle());
-  if (pictures_ > 0 || !has_picture_ || is_filtered || !can_survey(path_, source_.file())) return 0;
-  const auto entry = find_entry_point(path_, info_, range);
+  if (pictures_ > 0 || !has_picture_ || is_filtered || keeps_cut_frames_) return 0;
+  const auto entry = survey_start(path_, source_.file(), range)->entries.before(range, info_);
   if (!entry || entry->packet < packets_) return 0;
+  PacketHandle packet = new_packet();
+  auto sought = open_at(path_, *entry, *packet);
+  if (!sought) return 0;
 
-  // Unlike a seek by the container's index, this cannot miss, and keeps the timeline intact.
-  Progress progress("seeking", "frames", entry->packet);
-  while (packets_ < entry->packet && source_.read(*packet_) == 0) {
-    av_packet_unref(packet_.get());
-    throw_if_interrupted();
-    progress.update(++packets_);
-  }
-  progress.finish_if_shown();
-  avcodec_flush_buffers(decoder_.get());
-  decoder_->flags |= AV_CODEC_FLAG_OUTPUT_CORRUPT;  // See `seek`.
+  source_ = std::move(*sought);
+  stream_ = source_.file().streams[packet->stream_index];
+  packet_ = std::move(packet);  // `feed_decoder` starts with this packet
+  leave_out_other_streams();
+  restart_decoder(/*at_key=*/true);
+  const KeyFrame& key = entry->key;
   before_entry_ = true;
   do {
     has_picture_ = deinterlace();
-  } while (has_picture_ && picture_->pts < entry->pts);
+  } while (has_picture_ && picture_->pts < key.pts);
   before_entry_ = false;
-  if (!has_picture_ || picture_->pts != entry->pts) note_damage("a keyframe cannot be decoded");
-  last_pts_ = entry->pts - 1;
-  return pictures_ = entry->frame;
+  if (!has_picture_ || picture_->pts != key.pts) note_damage("a keyframe cannot be decoded");
+  last_pts_ = key.pts - 1;
+  return pictures_ = key.number;
+}
+
+void StreamReader::restart_decoder(bool at_key) {
+  avcodec_flush_buffers(decoder_.get());
+  // After the keyframe of an open GOP, the H.264 decoder holds back frames that it cannot know to
+  // be whole. With this flag, the HEVC decoder of FFmpeg 8 would add frames at later splices.
+  if (at_key && decoder_->codec_id == AV_CODEC_ID_H264) {
+    decoder_->flags |= AV_CODEC_FLAG_OUTPUT_CORRUPT;
+  }
+  has_picture_ = flushing_ = ended_ = false;
 }
 
 bool StreamReader::seek(double seconds, std::int64_t position) {
-  const bool by_position = position >= 0 && source_.timeline().may_jump();
-  const std::int64_t time = std::llround(seconds * AV_TIME_BASE) + source_.timeline().start();
-  const std::int64_t place = by_position ? position : time;
-  if (avformat_seek_file(&source_.file(), -1, INT64_MIN, place, place,
-                         by_position ? AVSEEK_FLAG_BYTE : 0) < 0) {
-    return false;
-  }
-  source_.forget_last_packet();
-  avcodec_flush_buffers(decoder_.get());
+  if (!source_.seek(seconds, position)) return false;
+  restart_decoder(/*at_key=*/position >= 0);
   if (deinterlacer_) deinterlacer_->restart();
   if (filter_) filter_->restart();
-  // FFmpeg holds back what it cannot know to be whole after an open group's key frame, the last
-  // frames of a file among it; who gives a position waits for that frame.
-  if (position >= 0) decoder_->flags |= AV_CODEC_FLAG_OUTPUT_CORRUPT;
-  has_picture_ = flushing_ = ended_ = false;
   return true;
 }
 

@@ -20,7 +20,9 @@ namespace oasis::media {
 /// The default video stream of a file, decoded by FFmpeg.
 class StreamReader final : public VideoReader {
  public:
-  StreamReader(const std::string& path, const ReaderOptions& options);
+  /// `keeps_cut_frames`: see `had_cut_frames`.
+  StreamReader(const std::string& path, const ReaderOptions& options,
+               bool keeps_cut_frames = false);
 
   const VideoInfo& info() const override { return info_; }
   bool next(Frame& frame) override;
@@ -32,8 +34,9 @@ class StreamReader final : public VideoReader {
   FrameHandle next_unconverted(Frame& frame);
   void convert(FrameHandle picture, Frame& frame);
 
-  /// Drops the packets before `find_entry_point`, and returns the number of frames skipped. That is
-  /// 0 if a frame has been read, or if a filter or the deinterlacer needs the earlier frames.
+  /// Seeks to the last `EntryPoint` before `range`, and returns the number of frames skipped. That
+  /// is 0, and the reader stays as it was, if a frame has been read, if a filter or the
+  /// deinterlacer needs the earlier frames, or if the seek misses.
   std::int64_t skip_to_entry_point(const FrameRange& range);
 
   /// The frame that `next` gave last, as decoded. None if it has another format, or had to be
@@ -67,6 +70,9 @@ class StreamReader final : public VideoReader {
   /// The index of the video stream, or -1. Reads up to its first packet if it starts late.
   int find_video_stream();
   void open_decoder(int threads);
+  void leave_out_other_streams();
+  /// Empties the decoder after a seek. `at_key`: the caller waits for a known keyframe.
+  void restart_decoder(bool at_key);
   /// Makes the largest size in the file that of all frames, if the options ask for it.
   void take_largest_size(PictureKind& kind);
   /// Gives all frames `ReaderOptions::display_aspect`, or else warns if theirs changes.
@@ -114,6 +120,7 @@ class StreamReader final : public VideoReader {
 
   std::string path_;
   ReaderOptions options_;
+  bool keeps_cut_frames_;
   PacketReader source_;
   AVStream* stream_ = nullptr;
   CodecHandle decoder_;

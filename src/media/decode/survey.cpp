@@ -202,20 +202,19 @@ OutputHandle describe_streams(const AVFormatContext& file) {
   return all;
 }
 
-Survey read_survey(const std::string& path) {
+/// Without `whole`, finds only the entry points.
+Survey read_survey(const std::string& path, const std::optional<FrameRange>& range, bool whole) {
   PacketReader reader(path);
   AVFormatContext& file = reader.file();
   const bool all_streams = streams_may_change(file);
   int video = default_video_stream(file);
-  for (int i = 0; !all_streams && i < static_cast<int>(file.nb_streams); ++i) {
-    file.streams[i]->discard = i == video ? AVDISCARD_NONKEY : AVDISCARD_ALL;
-  }
   const double seconds = static_cast<double>(std::max<std::int64_t>(file.duration, 0)) / 1e6;
   Survey survey;
   std::optional<KeyFrameWatch> key_frames;
   std::optional<AspectWatch> aspects;
   std::map<int, AudioWatch> audio;
-  reader.for_each_packet([&](const AVPacket& packet) {
+  const auto take = [&](const AVPacket& packet) {
+    if (!whole) return;
     throw_if_interrupted();
     const AVStream& stream = *file.streams[packet.stream_index];
     if (video < 0) video = default_video_stream(file);
@@ -229,13 +228,49 @@ Survey read_survey(const std::string& path) {
     } else if (all_streams && stream.codecpar->codec_type == AVMEDIA_TYPE_AUDIO) {
       audio[stream.index].add(stream, packet);
     }
-  });
+  };
+  if (range) survey.entries = find_entry_points(reader, *range, take);
+  if (!whole) return survey;
+  for (int i = 0; !all_streams && i < static_cast<int>(file.nb_streams); ++i) {
+    file.streams[i]->discard = i == video ? AVDISCARD_NONKEY : AVDISCARD_ALL;
+  }
+  reader.for_each_packet(take);
   if (aspects) survey.aspects = aspects->sections();
   if (all_streams) survey.streams = describe_streams(file);
   for (const auto& [index, watch] : audio) {
     watch.complete(*survey.streams->streams[index]->codecpar);
     if (watch.changes()) survey.changing_audio.insert(index);
   }
+  return survey;
+}
+
+std::shared_ptr<const Survey> cached_survey(const std::string& path, const AVFormatContext& file,
+                                            FrameRange range, bool whole) {
+  if (!can_survey(path, file)) return std::make_shared<const Survey>();
+  if (!has_entry_points(file)) range = {};
+  using Key = std::tuple<std::filesystem::path, std::uintmax_t, std::filesystem::file_time_type>;
+  constexpr std::size_t kCached = 16;
+  static std::mutex mutex;
+  static std::deque<std::tuple<Key, FrameRange, bool, std::shared_ptr<const Survey>>> cache;
+  std::error_code error;
+  const Key key(std::filesystem::absolute(path, error), std::filesystem::file_size(path, error),
+                std::filesystem::last_write_time(path, error));
+  {
+    const std::lock_guard lock(mutex);
+    for (const auto& [known, reached, is_whole, cached] : cache) {
+      if (known == key && (is_whole || !whole) && reached.first_frame >= range.first_frame &&
+          reached.first_second >= range.first_second) {
+        return cached;
+      }
+    }
+  }
+  const bool is_late = range.first_frame > 0 || range.first_second > 0;
+  if (!whole && !is_late) return std::make_shared<const Survey>();
+  auto survey = std::make_shared<const Survey>(
+      read_survey(path, is_late ? std::optional(range) : std::nullopt, whole));
+  const std::lock_guard lock(mutex);
+  if (cache.size() == kCached) cache.pop_back();
+  cache.emplace_front(key, range, whole, survey);
   return survey;
 }
 
@@ -259,31 +294,17 @@ bool can_survey(const std::string& path, const AVFormatContext& file) {
          format != "dash" && format != "sdp";
 }
 
-std::shared_ptr<const Survey> survey_file(const std::string& path, const AVFormatContext& file) {
+std::shared_ptr<const Survey> survey_file(const std::string& path, const AVFormatContext& file,
+                                          const FrameRange& range) {
   const int video = default_video_stream(file);
   const AVCodecID codec = video >= 0 ? file.streams[video]->codecpar->codec_id : AV_CODEC_ID_NONE;
   const bool video_may_change = may_change_size(codec) || AspectWatch::can_watch(codec);
-  if (!can_survey(path, file) || !(video_may_change || streams_may_change(file))) {
-    return std::make_shared<const Survey>();
-  }
-  using Key = std::tuple<std::filesystem::path, std::uintmax_t, std::filesystem::file_time_type>;
-  constexpr std::size_t kCached = 16;
-  static std::mutex mutex;
-  static std::deque<std::pair<Key, std::shared_ptr<const Survey>>> cache;
-  std::error_code error;
-  const Key key(std::filesystem::absolute(path, error), std::filesystem::file_size(path, error),
-                std::filesystem::last_write_time(path, error));
-  {
-    const std::lock_guard lock(mutex);
-    for (const auto& [known, cached] : cache) {
-      if (known == key) return cached;
-    }
-  }
-  auto survey = std::make_shared<const Survey>(read_survey(path));
-  const std::lock_guard lock(mutex);
-  if (cache.size() == kCached) cache.pop_front();
-  cache.emplace_back(key, survey);
-  return survey;
+  return cached_survey(path, file, range, video_may_change || streams_may_change(file));
+}
+
+std::shared_ptr<const Survey> survey_start(const std::string& path, const AVFormatContext& file,
+                                           const FrameRange& range) {
+  return cached_survey(path, file, range, /*whole=*/false);
 }
 
 void widen_to_all_audio(const std::string& path, int stream, AVCodecParameters& parameters) {

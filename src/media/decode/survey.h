@@ -7,6 +7,7 @@
 
 #include "media/av_handles.h"
 #include "media/decode/aspect_watch.h"
+#include "media/decode/entry_point.h"
 
 namespace oasis::media {
 
@@ -25,6 +26,8 @@ struct Survey {
   OutputHandle streams;
   /// Indices of AAC streams whose channels, sample rate or profile change.
   std::set<int> changing_audio;
+  /// The entry points up to the start of the range that the survey was made for.
+  EntryPoints entries;
 };
 
 /// Whether streams may start, or AAC may change its configuration, after the header.
@@ -33,8 +36,14 @@ bool streams_may_change(const AVFormatContext& file);
 /// Scans the packets of a file whose stream properties may change, decoding only a few of them.
 /// `file` is the opened `path`, and is not read from. Pipes and URLs give an empty survey. The
 /// results for the most recent files are cached, so the readers and the writer of a job share one
-/// pass.
-std::shared_ptr<const Survey> survey_file(const std::string& path, const AVFormatContext& file);
+/// pass. That pass also finds the entry points up to the start of `range`.
+std::shared_ptr<const Survey> survey_file(const std::string& path, const AVFormatContext& file,
+                                          const FrameRange& range = {});
+
+/// Like `survey_file` for a caller that needs only `Survey::entries`, so it reads no further than
+/// the start of `range`. The default range reads nothing, and gives what is cached.
+std::shared_ptr<const Survey> survey_start(const std::string& path, const AVFormatContext& file,
+                                           const FrameRange& range = {});
 
 /// Whether `path` is a local file that has an end and can be read more than once.
 bool can_survey(const std::string& path, const AVFormatContext& file);

@@ -36,7 +36,7 @@ std::int64_t duration_of(const AVPacket& packet, const AVStream& stream) {
 }  // namespace
 
 Timeline::Timeline(const AVFormatContext& input)
-    : input_(input), shifts_{0}, tracks_(input.nb_streams) {
+    : input_(&input), shifts_{0}, tracks_(input.nb_streams) {
   // In formats without discontinuities, negative timestamps are pre-roll that is not played, so
   // they do not shift the start.
   if (input.start_time != AV_NOPTS_VALUE && (input.start_time > 0 || may_jump())) {
@@ -48,10 +48,10 @@ Timeline::Timeline(const AVFormatContext& input)
   }
 }
 
-bool Timeline::may_jump() const { return (input_.iformat->flags & AVFMT_TS_DISCONT) != 0; }
+bool Timeline::may_jump() const { return (input_->iformat->flags & AVFMT_TS_DISCONT) != 0; }
 
 bool Timeline::follows(int stream) const {
-  return sequential_ && is_continuous(*input_.streams[stream]);
+  return sequential_ && is_continuous(*input_->streams[stream]);
 }
 
 bool Timeline::goes_on(const Track& track, std::int64_t time) const {
@@ -99,7 +99,7 @@ bool Timeline::place(AVPacket& packet) {
   const auto index = static_cast<std::size_t>(packet.stream_index);
   if (index >= tracks_.size()) tracks_.resize(index + 1, Track{shifts_.size() - 1});
   Track& track = tracks_[index];
-  const AVStream& stream = *input_.streams[index];
+  const AVStream& stream = *input_->streams[index];
   const std::int64_t stored = packet.dts != AV_NOPTS_VALUE ? packet.dts : packet.pts;
   const bool followed = follows(packet.stream_index) && packet.dts != AV_NOPTS_VALUE;
   const std::size_t before = track.piece;

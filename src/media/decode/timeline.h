@@ -55,7 +55,7 @@ class Timeline {
   /// Returns the recent segment whose offset maps the stored `time` closest to `reached_`.
   std::size_t nearest_piece(std::int64_t time) const;
 
-  const AVFormatContext& input_;
+  const AVFormatContext* input_;
   bool sequential_ = false;  ///< whether an audio or video stream has no index
   /// Each segment's offset in microseconds: clock time minus stored time.
   std::vector<std::int64_t> shifts_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <new>
 
@@ -77,7 +78,7 @@ void StreamCopier::list_streams() {
 
 StreamCopier::Route* StreamCopier::route_of(const AVPacket& packet) {
   const auto index = static_cast<std::size_t>(packet.stream_index);
-  const AVStream& stream = *input_.file().streams[index];
+  const AVStream& stream = *(sought_ ? *sought_ : input_).file().streams[index];
   if (index < routes_.size() && routes_[index].source->id == stream.id) return &routes_[index];
   log::warn("{}: {} starts late and is lost; to keep it, save the input as a local file first",
             path_, name_of(stream));
@@ -247,8 +248,25 @@ AVStream* StreamCopier::add_streams(AVFormatContext& output, std::string& losses
   copy_file_tags(input_.file(), path_, output);
   copy_chapters(input_.file(), input_.timeline().start(), range_, range_base_, output);
   keep_negative_starts(output);
+  if (!streams_may_change(input_.file())) {
+    ended_ = routes_.size() == 1;  // There is only the video.
+    if (range_ && !ended_) seek_to_range();
+  }
   losses = describe_losses(lost, fmt::format("the {} container", output.oformat->name));
   return video;
+}
+
+void StreamCopier::seek_to_range() {
+  constexpr double kMargin = 2;  // seconds by which a seek may change the order of the streams
+  const double begin = static_cast<double>(range_->begin) * av_q2d(range_base_);
+  const auto survey = survey_start(path_, input_.file());
+  const std::vector<EntryPoint>& points = survey->entries.points;
+  const auto after = std::ranges::lower_bound(points, begin - kMargin, {}, &EntryPoint::passed);
+  if (after == points.begin()) return;
+  sought_ = open_at(path_, *std::prev(after), *packet_);
+  if (!sought_) return;
+  ahead_.clear();
+  sought_->leave_out(video_stream_);
 }
 
 /// Sound coded with a lead-in starts before zero. MP4 says so with an edit list. Matroska stores
@@ -329,7 +347,7 @@ bool StreamCopier::fetch() {
     av_packet_unref(packet_.get());
     int error = 0;
     if (ahead_.empty()) {
-      error = input_.read(*packet_);
+      error = (sought_ ? *sought_ : input_).read(*packet_);
     } else {
       std::swap(packet_, ahead_.front());
       ahead_.pop_front();

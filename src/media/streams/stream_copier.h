@@ -78,6 +78,8 @@ class StreamCopier {
   /// Adds a stream for `source` to `output`, converted if it must be; false: it cannot be kept.
   bool add_stream(const AVStream& source, AVFormatContext& output);
   void keep_negative_starts(AVFormatContext& output);
+  /// Skips the packets before the range, if the survey has found an entry point there.
+  void seek_to_range();
   /// Reads the source until a packet to write is ready; false at the end.
   bool fetch();
   /// Puts what becomes of the packet that was read, or of the end of a stream, into `ready_`.
@@ -88,6 +90,7 @@ class StreamCopier {
 
   std::string path_;
   PacketReader input_;
+  std::optional<PacketReader> sought_;  ///< replaces `input_` as the source of packets
   int video_stream_;
   std::optional<PtsRange> range_;
   AVRational range_base_;
