@@ -304,6 +304,11 @@ weights:                         # for training and evaluation
           size: 20501
           sha256: 73e54ce13e7cf3ca962ee8e433d129884ec3dc75e00a27af90525e1da760ac61
           from: "pypi:DISTS-pytorch==0.1"
+    or:                          # from the authors' repository, for machines without pip
+      - name: DISTS_weights-f5e65c96.pth
+        size: 12288
+        sha256: f5e65c96230b7f6ca995691647d482237e4cab8a50c5c4a5784f219ef0748218
+        from: https://raw.githubusercontent.com/dingkeyan93/DISTS/1267d8cb626c98706db3697422701c56a85ebf2e/DISTS_pytorch/weights.pt
   raft:
     summary: "RAFT optical flow, for the warp loss (eq. 10) and the ewarp metric."
     author: "Zachary Teed, Jia Deng"

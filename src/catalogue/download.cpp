@@ -129,6 +129,7 @@ struct Failure {
   bool passing = false;    ///< another try may help
   bool unreached = false;  ///< no server has answered so far
   double retry_after = 0;  ///< seconds that the server asks to wait
+  long status = 0;         ///< of HTTP, if that is the reason
 };
 
 /// The seconds until the Hub's quota resets, from `RateLimit: "resolvers";r=0;t=55`; else 0.
@@ -153,20 +154,42 @@ Failure with_retry_after(Failure failure, CURL* curl, long status) {
   return failure;
 }
 
+/// The Hub's own explanation of an error, in parentheses; empty if there is none.
+std::string hub_explanation(CURL* curl) {
+  curl_header* header = nullptr;
+  if (curl_easy_header(curl, "X-Error-Message", 0, CURLH_HEADER, -1, &header) != CURLHE_OK) {
+    return {};
+  }
+  std::string text = std::string(header->value).substr(0, 300);
+  std::erase_if(text, [](char letter) { return letter < ' ' || letter > '~'; });
+  return fmt::format(" ({})", text);
+}
+
+/// The host of the latest request, which may be the target of a redirection.
+std::string latest_host(CURL* curl) {
+  const char* address = nullptr;
+  curl_easy_getinfo(curl, CURLINFO_EFFECTIVE_URL, &address);
+  std::cmatch parts;
+  const bool found = address != nullptr &&
+                     std::regex_search(address, parts, std::regex("//(?:[^/?#@]*@)?([^/?#]+)"));
+  return found ? parts[1].str() : "this host";
+}
+
 /// Nothing if the proxy opened a tunnel, or was not asked to.
 Failure refused_tunnel(CURL* curl) {
   long status = 0;
   curl_easy_getinfo(curl, CURLINFO_HTTP_CONNECTCODE, &status);
   if (status < 300) return {};
-  return {fmt::format("the proxy returned {}: {}", status,
-                      status == 407
-                          ? "it requires authentication: https_proxy=http://NAME:PASSWORD@HOST:PORT"
-                          : "check https_proxy, or ask its administrator to allow this host"),
+  return {fmt::format(
+              "the proxy returned {}: {}", status,
+              status == 407
+                  ? "it requires authentication: https_proxy=http://NAME:PASSWORD@HOST:PORT"
+                  : "check https_proxy, or ask its administrator to allow " + latest_host(curl)),
           status >= 500, true};
 }
 
-Failure failed_status(long status) {
-  const std::string answer = fmt::format("the server returned {}", status);
+Failure failed_status(CURL* curl, long status) {
+  const std::string answer = fmt::format("the server returned {}{}", status, hub_explanation(curl));
   switch (status) {
     case 401:
     case 403:
@@ -226,7 +249,9 @@ Failure failure_of(CURLcode code, const Transfer& transfer, const std::string& t
       curl_easy_getinfo(transfer.curl, CURLINFO_RESPONSE_CODE, &status);
       // There is nothing behind what is here: this is not the beginning of the server's file.
       if (status == 416) transfer.part.begin_anew();
-      return with_retry_after(failed_status(status), transfer.curl, status);
+      Failure failure = failed_status(transfer.curl, status);
+      failure.status = status;
+      return with_retry_after(failure, transfer.curl, status);
     }
     case CURLE_COULDNT_RESOLVE_PROXY:
     case CURLE_PROXY:
@@ -363,9 +388,19 @@ void download(const Download& file, const Patience& patience) {
                     small ? "kB" : "MB", file.size / unit, part.bytes() / unit);
   std::int64_t furthest = part.bytes();
   bool in_pieces = furthest > 0;
+  Download asked = file;
   for (int fruitless = 0;;) {
     if (file.size == 0 || part.bytes() < file.size) {
-      const Failure failure = request(file, part, patience, progress, unit);
+      const Failure failure = request(asked, part, patience, progress, unit);
+      // The Hub refuses an expired token even for a public file.
+      if (failure.status == 401 && !asked.token.empty()) {
+        log::warn(
+            "{}: the token was refused; trying without it. To renew it, run hf auth login or set "
+            "HF_TOKEN",
+            file.address);
+        asked.token.clear();
+        continue;
+      }
       if (!failure.reason.empty()) {
         fruitless = part.bytes() > furthest ? 0 : fruitless + 1;
         furthest = std::max(furthest, part.bytes());

@@ -111,13 +111,14 @@ std::string run_pip(const std::string& package, const fs::path& folder, const Pa
   const std::string command =
       fmt::format("python3 -m pip download {} --no-deps --only-binary=:all: --dest {} {} 2>&1",
                   hurry, as_typed(folder), as_typed(package));
-  std::string reason = "python3 with pip is not installed";
+  std::string reason = "python3 with pip is not installed: install it";
   std::FILE* output = ::popen(command.c_str(), "re");
   if (output == nullptr) return reason;
   std::array<char, 4096> line{};
   while (std::fgets(line.data(), line.size(), output) != nullptr) {
     const std::string_view said(line.data());
-    if (said.starts_with("ERROR: ")) reason = said.substr(7, said.find('\n') - 7);
+    if (!said.starts_with("ERROR: ")) continue;
+    reason = fmt::format("{}: check the network", said.substr(7, said.find('\n') - 7));
   }
   const bool good = ::pclose(output) == 0;
   throw_if_interrupted();  // the terminal's Ctrl-C has reached pip too
@@ -131,8 +132,7 @@ fs::path download_wheel(const File& file, const fs::path& folder, const Patience
   const StagedFolder work(folder / fmt::format(".pip-{}", ::getpid()));
   const std::string reason = run_pip(file.from.substr(std::strlen("pypi:")), work.path(), patience);
   if (!reason.empty()) {
-    throw NotFetched(fmt::format("{}: pip could not download it from PyPI: {}: check the network",
-                                 file.name, reason));
+    throw NotFetched(fmt::format("{}: pip could not download it from PyPI: {}", file.name, reason));
   }
   const fs::path arrived = work.path() / file.name;
   if (!fs::exists(arrived) ||
