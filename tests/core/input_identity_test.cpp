@@ -2,8 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <fstream>
+#include <string>
+
 #include "core/files/utf8_name.h"
 #include "support/folder_test.h"
+#include "support/waiting.h"
 
 namespace oasis {
 namespace {
@@ -29,6 +33,29 @@ TEST_F(InputIdentityTest, EveryByteCountsOnceTheStampDiffers) {
   write_file("a", bytes);
   ASSERT_EQ(shell("touch -d @1000 a"), 0);
   EXPECT_FALSE(of("a").matches(stored));
+}
+
+TEST_F(InputIdentityTest, ACopyIsNotHashedAgainUntilItChanges) {
+  constexpr int kSize = 2'000'000;
+  const auto bytes_read = [] {
+    std::string name;
+    std::int64_t bytes = 0;
+    std::ifstream("/proc/self/io") >> name >> bytes;
+    return bytes;
+  };
+  for (const std::string input : {"a/1.png", "a"}) {
+    write_file("a/1.png", std::string(kSize, 'x'));
+    const std::string stored = of(input).record();
+    ASSERT_EQ(shell("touch -d @1000 a/1.png"), 0);
+    // A hash is not kept within the clock tick of the last change.
+    ASSERT_TRUE(test::eventually([&] {
+      const std::int64_t before = bytes_read();
+      return of(input).matches(stored) && before > 0 && bytes_read() - before < kSize;
+    }));
+    write_file("a/1.png", std::string(kSize, 'y'));
+    ASSERT_EQ(shell("touch -d @1000 a/1.png"), 0);
+    EXPECT_FALSE(of(input).matches(stored));
+  }
 }
 
 TEST_F(InputIdentityTest, ContentIsReadOnceAndNotForAnEqualStamp) {

@@ -2,13 +2,17 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/stat.h>
 
+#include <algorithm>
+#include <ctime>
 #include <set>
 #include <system_error>
 #include <utility>
 
 #include "core/files/playlist.h"
 #include "core/files/sha256.h"
+#include "core/files/shared_readings.h"
 #include "core/interrupt.h"
 #include "core/progress.h"
 #include "oasis/core/error.h"
@@ -40,10 +44,34 @@ std::string folder_hash(const fs::path& folder, InputIdentity::Filter filter,
   return hash.finish();
 }
 
+/// Returns the key of an input's hash in the clip cache. It includes the latest ctime, which no
+/// program can set back. It is empty if a write in the present clock tick would leave it as it is.
+std::string content_key(const fs::path& path) {
+  using Time = std::pair<std::time_t, long>;
+  const auto changed = [](const fs::path& file) {
+    struct stat status {};
+    return ::stat(file.c_str(), &status) == 0 ? Time(status.st_ctim.tv_sec, status.st_ctim.tv_nsec)
+                                              : Time();
+  };
+  timespec now{};
+  ::clock_gettime(CLOCK_REALTIME_COARSE, &now);
+  Time latest = changed(path);
+  std::error_code no_folder;
+  for (const auto& entry : fs::directory_iterator(path, no_folder)) {
+    latest = std::max(latest, changed(entry.path()));
+  }
+  if (latest >= Time(now.tv_sec, now.tv_nsec)) return {};
+  return fmt::format("content {} {}.{}", file_key(fs::canonical(path)), latest.first,
+                     latest.second);
+}
+
 std::string content_hash(const fs::path& path, InputIdentity::Filter filter) try {
   if (is_playlist(path)) return {};
   constexpr std::size_t kMegabyte = 1'000'000;
-  Progress progress("hashing", "MB", static_cast<std::int64_t>(total_bytes(path) / kMegabyte));
+  const auto megabytes = static_cast<std::int64_t>(total_bytes(path) / kMegabyte);
+  const std::string key = megabytes > 0 ? content_key(path) : "";  // Less is read as fast.
+  if (auto known = key.empty() ? std::nullopt : find_shared_reading(key)) return std::move(*known);
+  Progress progress("hashing", "MB", megabytes);
   progress.note(path.filename().string());
   std::size_t bytes = 0;
   const auto poll = [&](std::size_t block) {
@@ -54,6 +82,7 @@ std::string content_hash(const fs::path& path, InputIdentity::Filter filter) try
   std::string hash =
       fs::is_directory(path) ? folder_hash(path, filter, poll) : file_hash(path, poll);
   progress.finish_if_shown();
+  if (!key.empty()) share_reading(key, hash);
   return hash;
 } catch (const std::exception& error) {
   throw_if_interrupted();

@@ -17,6 +17,7 @@
 #include "core/clock.h"
 #include "core/files/input_identity.h"
 #include "core/files/json_file.h"
+#include "core/files/shared_readings.h"
 #include "core/files/utf8_name.h"
 #include "core/files/write_file.h"
 #include "core/on_threads.h"
@@ -25,7 +26,7 @@
 #include "data/media/frame_pairing.h"
 #include "data/media/image_sequence.h"
 #include "data/media/look_at_file.h"
-#include "data/media/shared_readings.h"
+#include "media/decode/older_numbering.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -34,6 +35,9 @@ namespace {
 
 namespace fs = std::filesystem;
 using Json = nlohmann::json;
+
+/// The version of the frame numbers. Indexes up to release 0.9.0 state none.
+constexpr int kFrameNumbering = 2;
 
 // What is known of files, by their keys.
 using Known = std::map<std::string, Found>;
@@ -86,8 +90,8 @@ Found look_up(const fs::path& path, const IndexOptions& options, const Json& set
     return look_at(path, options.pass_hdr, options.dataset.layout != Layout::files, note_frames);
   };
   if (!options.shared || ::access(path.c_str(), R_OK) != 0) return read();
-  const std::string key =
-      fmt::format("{} {} {}", fs::canonical(path).string(), file_stamp(path), settings.dump());
+  const std::string key = fmt::format("{} {} {} {}", fs::canonical(path).string(), file_stamp(path),
+                                      settings.dump(), kFrameNumbering);
   if (const auto shared = find_shared_reading(key)) {
     Found found = found_of(Json::parse(*shared), path);
     if (!options.dataset.reopen || still_opens(found.clip)) return found;
@@ -113,6 +117,13 @@ Known read_cache(const fs::path& path, const Json& settings,
       if (item.at("still") ? !item.contains("whole") : is_film && !item.contains("key_frames")) {
         continue;
       }
+      if (!json.contains("numbering") && !item.at("still") && media::had_cut_frames(file->second)) {
+        log::warn(
+            "{}: an earlier version counted the frames that its edit list cuts off; "
+            "indexing it again",
+            file->second.string());
+        continue;
+      }
       known.emplace(file->first, found_of(item, file->second));
     }
   } catch (const std::exception&) {
@@ -130,7 +141,8 @@ void write_cache(const fs::path& path, const Json& settings, const Known& known)
     clips.push_back(item_of(key, found));
   }
   try {
-    write_file(path, Json{{"settings", settings}, {"clips", clips}}.dump() + "\n");
+    const Json json = {{"settings", settings}, {"numbering", kFrameNumbering}, {"clips", clips}};
+    write_file(path, json.dump() + "\n");
   } catch (const Error& error) {
     log::warn("cannot save the clip index: {}", error.what());
   }

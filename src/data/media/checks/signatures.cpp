@@ -14,13 +14,13 @@
 
 #include "core/clock.h"
 #include "core/files/input_identity.h"
+#include "core/files/shared_readings.h"
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
 #include "core/on_threads.h"
 #include "core/progress.h"
 #include "data/media/image_sequence.h"
 #include "data/media/open_videos.h"
-#include "data/media/shared_readings.h"
 #include "media/image/image_io.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -31,8 +31,8 @@ namespace {
 namespace fs = std::filesystem;
 
 /// The header of the cache file, which `StoredThumbnail` records follow. Increment the version when
-/// `Thumbnail` changes.
-constexpr std::string_view kSignatureFormat = "OASIS signatures 1\n";
+/// `Thumbnail` or the numbering of frames changes.
+constexpr std::string_view kSignatureFormat = "OASIS signatures 2\n";
 
 struct StoredThumbnail {
   std::uint64_t key = 0;

@@ -1,4 +1,4 @@
-#include "data/media/shared_readings.h"
+#include "core/files/shared_readings.h"
 
 #include <fmt/format.h>
 
@@ -11,7 +11,7 @@
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
 
-namespace oasis::data {
+namespace oasis {
 namespace {
 
 std::filesystem::path file_of_reading(const std::string& key) {
@@ -53,4 +53,4 @@ void share_reading(const std::string& key, const std::string& bytes) {
   if (!file) log::debug("the clip cache cannot store {}", path.string());
 }
 
-}  // namespace oasis::data
+}  // namespace oasis
