@@ -26,6 +26,16 @@ TEST_F(NamesTest, EveryEntryIsInTheListOfLicences) {
   }
 }
 
+TEST_F(NamesTest, NoEntryNeedsPip) {
+  const auto all = Catalogue::load();
+  for (const Entry& entry : all.entries()) {
+    if (entry.sources.empty()) continue;
+    for (const File& file : entry.sources.back()) {
+      EXPECT_THAT((file.archive ? *file.archive : file).from, testing::StartsWith("https://"));
+    }
+  }
+}
+
 TEST_F(NamesTest, TheDefaultIsListedFirstAndTheOlderModelsLast) {
   const auto all = Catalogue::load();
   std::vector<std::string> names;

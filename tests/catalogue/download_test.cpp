@@ -196,6 +196,25 @@ TEST_F(DownloadTest, FollowsRedirectionsWithoutTheToken) {
   EXPECT_EQ(store.requests().at(0).head.find("secret"), std::string::npos);
 }
 
+TEST_F(DownloadTest, TriesWithoutATokenThatIsRefused) {
+  const HttpServer server([&](const Request& request) {
+    const bool is_public = request.head.starts_with("GET /public");
+    if (is_public && request.head.find("expired") == std::string::npos) {
+      return good_reply(body_, request);
+    }
+    return status_reply("401 Unauthorized",
+                        "WWW-Authenticate: Bearer\r\nX-Error-Message: Please log in.\r\n");
+  });
+  Download file = file_at(server.address("gated"));
+  file.token = "expired";
+  EXPECT_THAT(error_of([&] { download(file, test_patience()); }),
+              HasSubstr("returned 401 (Please log in.), access denied"));
+  EXPECT_THAT(server.requests(), SizeIs(2));
+  file.address = server.address("public");
+  download(file, test_patience());
+  EXPECT_EQ(read_file(folder_ / "weights.pth"), body_);
+}
+
 TEST_F(DownloadTest, LeavesACircleOfRedirections) {
   const HttpServer server(
       [](const Request&) { return status_reply("302 Found", "Location: /again\r\n"); });
@@ -246,6 +265,16 @@ TEST_F(DownloadTest, NamesTheProxyThatRefusesATunnel) {
     expect_refusal("https://weights.invalid/file", advice);
     EXPECT_THAT(proxy.requests().at(0).head, HasSubstr("CONNECT weights.invalid:443"));
   }
+}
+
+TEST_F(DownloadTest, NamesTheHostThatAProxyRefusesAfterARedirection) {
+  const HttpServer proxy([](const Request&) { return status_reply("403 Forbidden"); });
+  const HttpServer server([](const Request&) {
+    return status_reply("302 Found", "Location: https://store.invalid/file?key=secret\r\n");
+  });
+  ::setenv("https_proxy", proxy.address().c_str(), 1);
+  EXPECT_THAT(error_of([&] { download(file_at(server.address()), test_patience()); }),
+              testing::EndsWith("to allow store.invalid"));
 }
 
 TEST_F(DownloadTest, TriesTwiceToReachAServer) {
