@@ -54,6 +54,18 @@ std::string load(Metric& metric, bool references, WeightFolder& weights, IqaMetr
   return error.what();
 }
 
+/// Gives one command for all weights that are not installed. `omitted` names their metrics.
+void report_missing_weights(const std::vector<std::string>& omitted, bool uses_dis,
+                            const WeightFolder& weights) {
+  std::vector<std::string> effects;
+  if (uses_dis) log::info("ewarp: RAFT's weights are missing, so DIS flow is used");
+  if (!omitted.empty()) effects.push_back(fmt::format("{}: not computed", fmt::join(omitted, ", ")));
+  if (uses_dis) effects.emplace_back("ewarp with DIS flow is not comparable with published values");
+  if (effects.empty() || weights.absent().empty()) return;
+  log::warn("{}: {}{} ({})", fmt::join(effects, "; "), kRunOasisModels,
+            fmt::join(weights.absent(), " "), catalogue::describe_download(weights.absent()));
+}
+
 /// Explains a PSNR that is infinite because some frames equal their reference.
 void note_infinite_psnr(const std::vector<Metric>& metrics, ClipResult& clip) {
   for (const Metric& metric : metrics) {
@@ -191,16 +203,18 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   used.metrics.clear();
   used.pictures = options.pictures && pairs.size() <= options.max_clips_with_pictures;
   std::vector<std::string> without_weights;
+  const bool dis_replaces_raft = std::ranges::count(options.metrics, kEwarpByDis) > 0;
   for (const std::string& name : options.metrics) {
     Metric metric = metric_named(name, options.protocol);
     const std::string problem = load(metric, references, weights, iqa, options.device, evaluation);
     if (!problem.empty()) {
+      result.missing.push_back({name, problem});
+      if (name == "ewarp" && dis_replaces_raft) continue;
       if (problem.starts_with(kRunOasisModels)) {
         without_weights.push_back(name);
       } else {
         log::info("{}: not computed: {}", name, problem);
       }
-      result.missing.push_back({name, problem});
       if (name.starts_with("ewarp") && options.warn_of_missing_weights) {
         log::info("{}: {}", name,
                   metric.needs_reference && !references
@@ -213,9 +227,9 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
     used.metrics.push_back(name);
     metrics.push_back(std::move(metric));
   }
-  if (!without_weights.empty() && options.warn_of_missing_weights) {
-    log::warn("{}: not computed: {}{} ({})", fmt::join(without_weights, ", "), kRunOasisModels,
-              fmt::join(weights.absent(), " "), catalogue::describe_download(weights.absent()));
+  if (options.warn_of_missing_weights) {
+    report_missing_weights(without_weights, std::ranges::count(used.metrics, kEwarpByDis) > 0,
+                           weights);
   }
   if (metrics.empty()) {
     if (evaluation.failure != ExitCode::done) {

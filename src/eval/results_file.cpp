@@ -104,7 +104,9 @@ Json comparison_json(const Comparison& comparison, bool with_pictures) {
 }
 
 // Rewords the JSON of one result for an HTML report.
-void reword_for_page(Json& result) {
+void reword_for_page(const EvaluationResult& source, Json& result) {
+  result["protocol_text"] = applied_protocol(source);
+  result["missing"] = omitted_metrics(source);
   const auto reword = [](Json& text) { text = display_text(text.get<std::string>()); };
   for (Json& line : result["protocol_text"]) reword(line);
   for (Json& line : result["deviations"]) reword(line);
@@ -147,15 +149,17 @@ std::string to_json(const std::vector<SetResult>& sets) {
 
 void write_page(const EvaluationResult& result, const std::filesystem::path& path) {
   Json json = result_json(result, true);
-  reword_for_page(json);
+  reword_for_page(result, json);
   note_omitted_pictures(result, json);
   report::write_page(json, path);
 }
 
 void write_page(const Comparison& comparison, const std::filesystem::path& path) {
   Json json = comparison_json(comparison, true);
-  for (Json& method : json["methods"]) reword_for_page(method);
-  for (const auto& method : comparison.methods) note_omitted_pictures(method, json);
+  for (std::size_t i = 0; i < comparison.methods.size(); ++i) {
+    reword_for_page(comparison.methods[i], json["methods"][i]);
+    note_omitted_pictures(comparison.methods[i], json);
+  }
   report::write_page(json, path);
 }
 

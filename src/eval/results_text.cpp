@@ -120,7 +120,7 @@ std::string dover_note(const EvaluationResult& result) {
 
 std::string protocol_summary(const EvaluationResult& result) {
   std::string text = fmt::format("Protocol {}\n", result.protocol);
-  for (const auto& choice : result.protocol_text) {
+  for (const auto& choice : applied_protocol(result)) {
     if (affects_scores(choice, result)) text += fmt::format("  {}\n", display_text(choice));
   }
   for (const auto& choice : result.deviations) {
@@ -181,7 +181,7 @@ std::string to_text(const EvaluationResult& result, std::size_t width) {
     for (const auto& note : clip.notes) remarks += fmt::format("note: {}: {}\n", clip.name, note);
   }
   rows.push_back(line(fmt::format("mean of {}", rows.size() - 1), result.means, columns));
-  for (const auto& metric : result.missing) {
+  for (const auto& metric : omitted_metrics(result)) {
     if (metric.reason.starts_with(kRunOasisModels)) continue;  // `evaluate` has warned of these
     remarks += fmt::format("{}: not computed: {}\n", metric.key, metric.reason);
   }
