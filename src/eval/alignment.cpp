@@ -127,21 +127,54 @@ bool other_crop_fits_better(const std::vector<cv::Mat>& outputs,
   return centred ? kClearlyBetter * at_corner < at_centre : kClearlyBetter * at_centre < at_corner;
 }
 
-/// Whether the whole frames are much more alike than their common top left or centre.
-bool resizing_fits_better(const std::vector<cv::Mat>& outputs,
-                          const std::vector<cv::Mat>& references) {
-  constexpr double rounding = 1, much_better = 3;
-  double resized = rounding, at_corner = 0, at_centre = 0;
+/// The largest centred part of `frame` that has the aspect ratio of `other`.
+cv::Mat with_aspect_of(const cv::Mat& frame, const cv::Mat& other) {
+  const double aspect = other.size().aspectRatio();
+  return frame(centre_of(frame.size(), {std::clamp(cvRound(frame.rows * aspect), 1, frame.cols),
+                                        std::clamp(cvRound(frame.cols / aspect), 1, frame.rows)}));
+}
+
+/// The squared errors between thumbnails of two clips, for each way to bring them to one size.
+struct FitErrors {
+  double resized = 0, at_corner = 0, at_centre = 0;
+  double output_cut = 0, reference_cut = 0;  ///< cropped to the other's aspect ratio, then resized
+};
+
+FitErrors fit_errors(const std::vector<cv::Mat>& outputs, const std::vector<cv::Mat>& references) {
+  const auto resized = [](const cv::Mat& a, const cv::Mat& b) {
+    return cv::norm(crop_thumbnails(a, a.size()).row(0), crop_thumbnails(b, b.size()).row(0),
+                    cv::NORM_L2SQR);
+  };
+  FitErrors errors;
   for (std::size_t i = 0; i < std::min(outputs.size(), references.size()); ++i) {
     const cv::Mat &a = outputs[i], &b = references[i];
     const cv::Size common(std::min(a.cols, b.cols), std::min(a.rows, b.rows));
     const cv::Mat of_crops = crop_thumbnails(a, common) - crop_thumbnails(b, common);
-    const cv::Mat of_frames = crop_thumbnails(a, a.size()) - crop_thumbnails(b, b.size());
-    at_corner += cv::norm(of_crops.row(0), cv::NORM_L2SQR);
-    at_centre += cv::norm(of_crops.row(1), cv::NORM_L2SQR);
-    resized += cv::norm(of_frames.row(0), cv::NORM_L2SQR);
+    errors.at_corner += cv::norm(of_crops.row(0), cv::NORM_L2SQR);
+    errors.at_centre += cv::norm(of_crops.row(1), cv::NORM_L2SQR);
+    errors.resized += resized(a, b);
+    errors.output_cut += resized(with_aspect_of(a, b), b);
+    errors.reference_cut += resized(a, with_aspect_of(b, a));
   }
-  return much_better * resized < std::min(at_corner, at_centre);
+  return errors;
+}
+
+bool is_much_less(double error, double other) {
+  constexpr double rounding = 1, much_better = 3;
+  return much_better * (error + rounding) < other;
+}
+
+/// Says how to crop if that fits much better than resizing. Otherwise returns an empty string.
+std::string crop_advice(const FitErrors& errors) {
+  const double cropped = std::min(errors.at_corner, errors.at_centre);
+  const double cut = std::min(errors.output_cut, errors.reference_cut);
+  if (is_much_less(cropped, errors.resized) && !is_much_less(cut, cropped)) {
+    return errors.at_centre <= errors.at_corner ? "pass --align centre" : "pass --align crop";
+  }
+  if (!is_much_less(cut, errors.resized)) return {};
+  return errors.output_cut < errors.reference_cut
+             ? "first crop the output to the aspect ratio of the reference"
+             : "first crop the reference to the aspect ratio of the output";
 }
 
 }  // namespace
@@ -175,15 +208,20 @@ BetterFit find_better_fit(const ClipPair& pair, const EvaluationOptions& options
     for (std::int64_t& index : chosen) index = indices[index + offset];
     return probe_frames(clip, chosen);
   };
-  if (!crops || (a.width == b.width && a.height == b.height)) return fit;
+  if (a.width == b.width && a.height == b.height) return fit;
   auto outputs = probe(pair.output, match.output, 0);
   auto references = probe(pair.reference, match.reference, 0);
-  if (resizing_fits_better(outputs, references)) {
+  const FitErrors errors = fit_errors(outputs, references);
+  if (crops && is_much_less(errors.resized, std::min(errors.at_corner, errors.at_centre))) {
     return {.scale = std::sqrt(1.0 * a.width * a.height / b.width / b.height)};
   }
   if (fit.offset > 0) outputs = probe(pair.output, match.output, fit.offset);
   if (fit.offset < 0) references = probe(pair.reference, match.reference, -fit.offset);
-  fit.other_crop = other_crop_fits_better(outputs, references, options.protocol.centred);
+  if (crops) {
+    fit.other_crop = other_crop_fits_better(outputs, references, options.protocol.centred);
+  } else {
+    fit.crop_advice = crop_advice(fit.offset == 0 ? errors : fit_errors(outputs, references));
+  }
   return fit;
 } catch (const Error& error) {
   if (error.code() != ExitCode::unreadable_input) throw;

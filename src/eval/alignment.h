@@ -21,6 +21,7 @@ struct BetterFit {
   std::int64_t offset = 0;  ///< output frame n + offset shows reference frame n
   bool other_crop = false;  ///< the centre instead of the top left, or the reverse
   double scale = 0;  ///< output size over reference size, if resizing fits and cropping does not
+  std::string crop_advice = {};  ///< what to do if the output was resized, but a crop fits
 };
 
 /// `scored` is the result of `pair` under `options`. Offsets of up to 64 frames are tried.

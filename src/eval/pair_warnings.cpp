@@ -42,6 +42,12 @@ void warn_of_misalignment(const std::vector<ClipPair>& pairs, const EvaluationOp
           pairs[i].output.string(), fit.offset, data::counted(std::abs(fit.offset), "frame"),
           fit.offset > 0 ? "output" : "reference"));
     }
+    if (!fit.crop_advice.empty() && !std::exchange(warned_of_crop, true)) {
+      result.warnings.push_back(fmt::format(
+          "{} was resized to its reference, but a crop fits clearly better, as when only one of "
+          "them has black bars: {}",
+          pairs[i].output.string(), fit.crop_advice));
+    }
     if (!fit.other_crop || std::exchange(warned_of_crop, true)) continue;
     result.warnings.push_back(fmt::format(
         "{} was scored at the {} of its reference, but fits the {} clearly better: pass --align {}",

@@ -63,6 +63,20 @@ TEST_F(PairWarnings, AnInputGivenAsTheReferenceIsRecognised) {
   EXPECT_EQ(warnings("out.mp4 part.mp4 --align centre"), "");
 }
 
+TEST_F(PairWarnings, ResizingToBlackBarsIsNoticedButAnAnamorphicOutputIsNot) {
+  pattern("out.mp4", "128x72", 2);
+  pattern("bars.mp4", "128x72", 2, "pad=128:96:0:12");
+  pattern("below.mp4", "128x72", 2, "pad=128:96");
+  pattern("large.mp4", "128x72", 2, "pad=128:96:0:12,scale=256:192");
+  pattern("anamorphic.mp4", "128x72", 2, "scale=96:72");
+  EXPECT_THAT(warnings("out.mp4 bars.mp4 --align resize"), HasSubstr("pass --align centre"));
+  EXPECT_EQ(warnings("out.mp4 bars.mp4 --align centre"), "");
+  EXPECT_THAT(warnings("out.mp4 below.mp4 --align resize"), HasSubstr("pass --align crop"));
+  EXPECT_THAT(warnings("out.mp4 large.mp4 --align resize"), HasSubstr("crop the reference"));
+  EXPECT_THAT(warnings("large.mp4 out.mp4 --align resize"), HasSubstr("crop the output"));
+  EXPECT_EQ(warnings("anamorphic.mp4 out.mp4 --align resize"), "");
+}
+
 TEST_F(PairWarnings, AComparisonNamesOptionsThatResultsFilesIgnore) {
   pattern("a.mp4", "32x32", 2);
   ASSERT_EQ(run("a.mp4 a.mp4 --metrics ssim && mv r.json a.json"), 0);
