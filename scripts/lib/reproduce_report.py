@@ -89,6 +89,9 @@ def scores(work: Path) -> str:
         rows = [[name, *(f"{float(values[column['key']]):.{column['decimals']}f}" if column["key"] in values else ""
                          for column in columns)] for name, values in methods]
         notes = [f"protocol {result['protocol']}", *result.get("notes", []), *result["warnings"], *result["deviations"]]
+        notes += [f"{each['method']}: the mean of {column['label']} covers only {count} of {len(each['clips'])} clips"
+                  for each in (result, baselines.get(result.get("set"), {})) for column in columns
+                  if 0 < (count := each.get("mean_clips", {}).get(column["key"], 0)) < len(each["clips"])]
         notes += [f"{metric['key']} was not computed: {metric['reason']}" for metric in result["missing"]]
         notes += [f"published {column['label']}: {row['warnings'][column['key']]} ({row['source']})"
                   for row in result["published"] for column in columns if column["key"] in row["warnings"]]

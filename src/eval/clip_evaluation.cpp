@@ -170,7 +170,7 @@ ScoredClip score_clip(const ClipPair& pair, const EvaluationOptions& options,
     if (!key.ends_with("_e")) score = round_score(score, protocol.decimals);
   }
   if (options.pictures) pictures.finish(result, pair.input, reading);
-  return {std::move(result), meters.failure()};
+  return {std::move(result), meters.outcome()};
 }
 
 }  // namespace

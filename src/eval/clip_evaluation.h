@@ -5,6 +5,7 @@
 
 #include "eval/frame_stream.h"
 #include "eval/metric.h"
+#include "eval/metric_failure.h"
 #include "oasis/eval/clip_pairs.h"
 #include "oasis/eval/evaluator.h"
 
@@ -25,7 +26,7 @@ at::Tensor fit_frame(const at::Tensor& frame, const Protocol& protocol, const Cl
 
 struct ScoredClip {
   ClipResult result;
-  ExitCode failure = ExitCode::done;  ///< as `Evaluation::failure`
+  MetricOutcome outcome;  ///< the worst of its metrics
 };
 
 /// Passes the frames of a pair through all metrics, which are loaded. Throws `oasis::Error` if the

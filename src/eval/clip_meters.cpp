@@ -51,16 +51,16 @@ void ClipMeters::for_each(const std::function<void(Entry&)>& step) {
       step(entry);
     } catch (const std::exception& thrown) {
       entry.meter.reset();
-      const Error error = classify_failure(thrown);
+      const MetricOutcome outcome = classify_failure(thrown);
       const std::vector<MetricInfo>& columns = entry.metric->columns;
       for (const MetricInfo& column : columns) {
         result_.per_frame.erase(column.key);
         result_.scores.erase(column.key);
       }
       result_.notes.push_back(
-          fmt::format("{} not computed: {}", columns.front().label, error.what()));
-      if (error.code() != ExitCode::done) log::error("{}: {}", result_.name, result_.notes.back());
-      failure_ = more_severe(failure_, error.code());
+          fmt::format("{} not computed: {}", columns.front().label, outcome.reason));
+      if (outcome.is_failure()) log::error("{}: {}", result_.name, result_.notes.back());
+      if (outcome.kind > outcome_.kind) outcome_ = outcome;
     }
   }
   std::erase_if(entries_, [](const Entry& entry) { return !entry.meter; });

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "eval/metric.h"
-#include "oasis/core/error.h"
+#include "eval/metric_failure.h"
 
 namespace oasis::eval {
 
@@ -24,8 +24,8 @@ class ClipMeters {
   void add_again(const FramePair& pair);
   void end_second_pass();
 
-  /// Not `done` if a dropped meter may succeed in another run (see `classify_failure`).
-  ExitCode failure() const { return failure_; }
+  /// The worst outcome of any meter.
+  const MetricOutcome& outcome() const { return outcome_; }
 
  private:
   struct Entry {
@@ -37,7 +37,7 @@ class ClipMeters {
 
   ClipResult& result_;
   std::vector<Entry> entries_;
-  ExitCode failure_ = ExitCode::done;
+  MetricOutcome outcome_;
 };
 
 }  // namespace oasis::eval

@@ -4,11 +4,13 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
 #include <system_error>
 
 #include "core/files/input_identity.h"
 #include "core/files/utf8_name.h"
 #include "core/files/write_file.h"
+#include "eval/metric.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "oasis/eval/results_file.h"
@@ -26,7 +28,12 @@ std::optional<ClipResult> ClipStore::find(const std::string& name, const std::st
   if (folder_.empty()) return std::nullopt;
   try {
     auto stored = read_results(file_of(name, key));
-    if (stored.versions["key"] == utf8_name(key)) return std::move(stored.clips.at(0));
+    if (stored.versions["key"] != utf8_name(key)) return std::nullopt;
+    // Release 0.9.0 let one flat frame make the score of an `iqa:` metric NaN.
+    const bool outdated = std::ranges::any_of(stored.clips.at(0).scores, [](const auto& score) {
+      return score.first.starts_with(kIqaPrefix) && std::isnan(score.second);
+    });
+    if (!outdated) return std::move(stored.clips.at(0));
   } catch (const Error&) {
     // Not there, or written by another version: the clip is scored again.
   }

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "core/files/utf8_name.h"
+#include "eval/means.h"
 #include "oasis/core/error.h"
 #include "oasis/eval/protocol.h"
 
@@ -88,8 +89,50 @@ std::vector<std::string> notes_on(const std::vector<EvaluationResult>& methods) 
 }
 
 bool has_score(const EvaluationResult& method, const std::string& metric) {
-  return std::ranges::any_of(
-      good_clips(method), [&](const auto& entry) { return entry.second->scores.contains(metric); });
+  return std::ranges::any_of(good_clips(method),
+                             [&](const auto& entry) { return is_scored(*entry.second, metric); });
+}
+
+/// The names of the clips that every method has scored, by metric key. A method that lacks a metric
+/// altogether does not take part in it.
+using CommonClips = std::map<std::string, std::set<std::string>>;
+
+CommonClips find_common_clips(const std::vector<EvaluationResult>& methods) {
+  CommonClips common;
+  for (const auto& method : methods) {
+    CommonClips own;
+    for (const auto& [name, clip] : good_clips(method)) {
+      for (const auto& [key, score] : clip->scores) {
+        if (is_scored(*clip, key)) own[key].insert(name);
+      }
+    }
+    for (const auto& entry : own) {
+      std::erase_if(common.insert(entry).first->second,
+                    [&](const std::string& name) { return !entry.second.contains(name); });
+    }
+  }
+  return common;
+}
+
+/// Takes the means of `method` over the common clips, and notes those that change.
+void restrict_means(EvaluationResult& method, const CommonClips& common,
+                    std::vector<std::string>& notes) {
+  const ClipsByName clips = good_clips(method);
+  std::vector<std::string> changed;
+  for (const auto& [key, own] : scores_by_metric(method)) {
+    if (!has_score(method, key)) continue;
+    std::vector<double> scores;
+    for (const std::string& name : common.at(key)) scores.push_back(clips.at(name)->scores.at(key));
+    method.mean_clips[key] = std::ssize(scores);
+    if (scores.size() == own.size()) continue;
+    method.means[key] = mean_score(scores, -1);
+    if (scores.empty()) method.means.erase(key);
+    if (std::ranges::count(method.metrics, key, &MetricInfo::key) == 0) continue;
+    changed.push_back(fmt::format("{} on {} of {}", key, scores.size(), own.size()));
+  }
+  if (changed.empty()) return;
+  notes.push_back(fmt::format("{} is compared only on the clips that all methods scored: {}",
+                              method.method, fmt::join(changed, ", ")));
 }
 
 // Metrics that one method at least lacks, with what it said of them, go to `notes`.
@@ -134,20 +177,15 @@ void note_infinite_scores(const std::vector<EvaluationResult>& methods,
   }
 }
 
-// `compared` becomes true if a clip has a score by both, finite or not.
 PairedDifference paired_difference(const MetricInfo& metric, const EvaluationResult& first,
-                                   const EvaluationResult& method, bool& compared) {
+                                   const EvaluationResult& method,
+                                   const std::set<std::string>& names) {
   std::vector<double> differences;
   std::int64_t wins = 0;
-  const auto others = good_clips(method);
-  for (const auto& [name, clip] : good_clips(first)) {
-    const auto other = others.find(name);
-    if (other == others.end()) continue;
-    const auto before = clip->scores.find(metric.key);
-    const auto after = other->second->scores.find(metric.key);
-    if (before == clip->scores.end() || after == other->second->scores.end()) continue;
-    compared = true;
-    const double difference = after->second - before->second;
+  const ClipsByName before = good_clips(first), after = good_clips(method);
+  for (const std::string& name : names) {
+    const double difference =
+        after.at(name)->scores.at(metric.key) - before.at(name)->scores.at(metric.key);
     if (!std::isfinite(difference)) continue;
     differences.push_back(difference);
     if (metric.higher_is_better ? difference > 0 : difference < 0) ++wins;
@@ -248,16 +286,19 @@ Comparison compare(std::vector<EvaluationResult> methods) {
   comparison.notes = notes_on(methods);
   note_metrics(methods, comparison.notes);
   note_infinite_scores(methods, comparison.notes);
+  const CommonClips common = find_common_clips(methods);
+  for (auto& method : methods) restrict_means(method, common, comparison.notes);
   comparison.empty = true;
   const auto& first = methods.front();
   for (const auto& metric : first.metrics) {
+    if (!has_score(first, metric.key) || common.at(metric.key).empty()) continue;
     for (std::size_t i = 1; i < methods.size(); ++i) {
-      bool compared = false;
-      auto difference = paired_difference(metric, first, methods[i], compared);
-      if (compared) comparison.empty = false;
+      if (!has_score(methods[i], metric.key)) continue;
+      comparison.empty = false;
+      auto difference = paired_difference(metric, first, methods[i], common.at(metric.key));
       if (difference.clips > 0) {
         comparison.differences.push_back(std::move(difference));
-      } else if (compared) {
+      } else {
         comparison.notes.push_back(
             fmt::format("{} is omitted for {}: no clip's difference from {} is finite", metric.key,
                         methods[i].method, first.method));

@@ -29,8 +29,9 @@ void match_single_clips(std::vector<EvaluationResult>& methods);
 void name_methods_apart(std::vector<EvaluationResult>& methods,
                         const std::vector<std::filesystem::path>& paths);
 
-/// Each method against the first, clip by clip, metric by metric: the clips that both have without
-/// error and with finite scores. What not all have, and protocols that differ, are in the notes.
+/// Each method against the first, clip by clip, metric by metric: the clips that all methods have
+/// scored. The means are restricted to these clips, and the differences to their finite scores.
+/// What not all have, and protocols that differ, are in the notes.
 /// Throws `oasis::Error` (usage) for fewer than two methods.
 Comparison compare(std::vector<EvaluationResult> methods);
 

@@ -19,6 +19,7 @@
 #include "eval/clip_store.h"
 #include "eval/frame_match.h"
 #include "eval/iqa/iqa_metrics.h"
+#include "eval/means.h"
 #include "eval/metric.h"
 #include "eval/metric_failure.h"
 #include "eval/pair_warnings.h"
@@ -30,28 +31,25 @@
 namespace oasis::eval {
 namespace {
 
-// Why a metric cannot be computed; empty: it is loaded.
-std::string load(Metric& metric, bool references, WeightFolder& weights, IqaMetrics& iqa,
-                 c10::Device device, Evaluation& evaluation) try {
+MetricOutcome load(Metric& metric, bool references, WeightFolder& weights, IqaMetrics& iqa,
+                   c10::Device device) try {
+  using enum MetricOutcome::Kind;
   if (metric.name.starts_with(kIqaPrefix)) metric = iqa.load(metric.name);
-  if (metric.needs_reference && !references) return "needs --reference";
+  if (metric.needs_reference && !references) return {refused, "needs --reference"};
   std::vector<std::filesystem::path> files;
-  std::string problem;
+  MetricOutcome outcome;
   for (const auto& file : metric.files) {
     const auto found = weights.find(file);
     files.push_back(found.path);
-    evaluation.wrong_weights |= found.wrong;
     // Files that are fetched together are asked for once.
-    if (problem.find(found.problem) != std::string::npos) continue;
-    problem += problem.empty() ? found.problem : "; " + found.problem;
+    if (outcome.reason.find(found.problem) != std::string::npos) continue;
+    outcome.kind = std::max(outcome.kind, found.wrong ? wrong_weights : refused);
+    outcome.reason += outcome.reason.empty() ? found.problem : "; " + found.problem;
   }
-  if (problem.empty() && metric.load) metric.make = metric.load(files, device);
-  return problem;
+  if (outcome.kind == done && metric.load) metric.make = metric.load(files, device);
+  return outcome;
 } catch (const std::exception& thrown) {
-  const Error error = report_load_failure(metric.name, thrown);
-  evaluation.wrong_weights |= error.code() == ExitCode::done;
-  evaluation.failure = more_severe(evaluation.failure, error.code());
-  return error.what();
+  return report_load_failure(metric.name, thrown);
 }
 
 /// Gives one command for all weights that are not installed. `omitted` names their metrics.
@@ -59,7 +57,8 @@ void report_missing_weights(const std::vector<std::string>& omitted, bool uses_d
                             const WeightFolder& weights) {
   std::vector<std::string> effects;
   if (uses_dis) log::info("ewarp: RAFT's weights are missing, so DIS flow is used");
-  if (!omitted.empty()) effects.push_back(fmt::format("{}: not computed", fmt::join(omitted, ", ")));
+  if (!omitted.empty())
+    effects.push_back(fmt::format("{}: not computed", fmt::join(omitted, ", ")));
   if (uses_dis) effects.emplace_back("ewarp with DIS flow is not comparable with published values");
   if (effects.empty() || weights.absent().empty()) return;
   log::warn("{}: {}{} ({})", fmt::join(effects, "; "), kRunOasisModels,
@@ -114,9 +113,9 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
       }
       log::info("{}: {} against {}", pair.name, pair.output.string(),
                 pair.reference.empty() ? "no reference" : pair.reference.string());
-      auto [result, failure] = evaluate_clip(pair, options, metrics);
-      if (failure == ExitCode::done) store.save(result, key);
-      evaluation.failure = more_severe(evaluation.failure, failure);
+      auto [result, outcome] = evaluate_clip(pair, options, metrics);
+      if (!outcome.is_failure()) store.save(result, key);
+      record_outcome(outcome, evaluation);
       note_infinite_psnr(metrics, result);
       for (const auto& note : result.notes) log::info("{}: {}", pair.name, note);
       return result;
@@ -128,7 +127,7 @@ ClipResult clip_result(const ClipPair& pair, const EvaluationOptions& options,
     problem = error.what();
   } catch (const std::exception& error) {
     if (!is_out_of_memory(error)) throw;
-    problem = classify_failure(error).what();
+    problem = classify_failure(error).reason;
     evaluation.failure = ExitCode::out_of_memory;
   }
   log::error("{}: {}", pair.name, problem);
@@ -167,19 +166,6 @@ std::string scores_line(const EvaluationResult& result, const ClipResult& clip) 
   return fmt::format("{}", fmt::join(scores, ", "));
 }
 
-// Over the clips without error.
-std::map<std::string, double> means_of(const std::vector<ClipResult>& clips, int decimals) {
-  std::map<std::string, std::vector<double>> scores;
-  for (const auto& clip : clips) {
-    for (const auto& [key, score] : clip.scores) {
-      if (!std::isnan(score)) scores[key].push_back(score);
-    }
-  }
-  std::map<std::string, double> means;
-  for (const auto& [key, values] : scores) means[key] = mean_score(values, decimals);
-  return means;
-}
-
 }  // namespace
 
 Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions& options) {
@@ -206,8 +192,10 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   const bool dis_replaces_raft = std::ranges::count(options.metrics, kEwarpByDis) > 0;
   for (const std::string& name : options.metrics) {
     Metric metric = metric_named(name, options.protocol);
-    const std::string problem = load(metric, references, weights, iqa, options.device, evaluation);
-    if (!problem.empty()) {
+    const MetricOutcome outcome = load(metric, references, weights, iqa, options.device);
+    record_outcome(outcome, evaluation);
+    if (outcome.kind != MetricOutcome::Kind::done) {
+      const std::string& problem = outcome.reason;
       result.missing.push_back({name, problem});
       if (name == "ewarp" && dis_replaces_raft) continue;
       if (problem.starts_with(kRunOasisModels)) {
@@ -262,7 +250,10 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
   }
   if (options.pictures && !used.pictures) add_pictures(pairs, options, store, evaluation);
   warn_of_unfair_pairs(pairs, options, result);
-  result.means = means_of(result.clips, options.protocol.decimals);
+  for (const auto& [key, scores] : scores_by_metric(result)) {
+    result.means[key] = mean_score(scores, options.protocol.decimals);
+    result.mean_clips[key] = std::ssize(scores);
+  }
   return evaluation;
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
 #include <set>
 #include <sstream>
 #include <utility>
@@ -52,7 +53,15 @@ class FrameMeter : public Meter {
     result.per_frame[key_].push_back(score_(pair));
   }
   void finish(ClipResult& result) override {
-    result.scores[key_] = mean_score(result.per_frame[key_], -1);
+    std::vector<double> scores = result.per_frame[key_];
+    const std::size_t flat = std::erase_if(
+        scores, [this](double score) { return std::isnan(score) && key_.starts_with(kIqaPrefix); });
+    if (!scores.empty()) result.scores[key_] = mean_score(scores, -1);
+    if (flat == 0) return;
+    result.notes.push_back(
+        fmt::format("{} cannot score {} of {} frames, which are flat (such as black); {}", key_,
+                    flat, flat + scores.size(),
+                    scores.empty() ? "the clip has no score" : "the mean leaves them out"));
   }
 
  private:

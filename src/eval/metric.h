@@ -44,7 +44,8 @@ class Meter {
 /// Makes the meter of a clip of `frames` frames.
 using MakeMeter = std::function<std::unique_ptr<Meter>(std::int64_t frames)>;
 
-/// For a metric that scores each frame by itself: the clip has their mean.
+/// For a metric that scores each frame by itself: the clip has their mean. An `iqa:` metric
+/// returns NaN for a flat frame that it cannot score, which is left out and counted in a note.
 MakeMeter mean_over_frames(const std::string& key,
                            const std::function<double(const FramePair&)>& score);
 

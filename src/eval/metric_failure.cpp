@@ -8,26 +8,44 @@
 
 namespace oasis::eval {
 
-Error classify_failure(const std::exception& thrown) {
+MetricOutcome classify_failure(const std::exception& thrown) {
+  using enum MetricOutcome::Kind;
   throw_if_interrupted();
   const auto* error = dynamic_cast<const Error*>(&thrown);
   if (error != nullptr ? error->code() == ExitCode::out_of_memory : is_out_of_memory(thrown)) {
-    return {ExitCode::out_of_memory,
+    return {out_of_memory,
             "not enough memory; free some, or choose another --device or fewer --metrics"};
   }
   const std::string text = thrown.what();
-  if (error == nullptr) return Error(text.substr(0, text.find('\n')));
-  return {dynamic_cast<const MetricFailure*>(error) != nullptr ? error->code() : ExitCode::done,
-          text};
+  if (error == nullptr) return {failed, text.substr(0, text.find('\n'))};
+  if (dynamic_cast<const MetricFailure*>(error) == nullptr) return {refused, text};
+  return {error->code() == ExitCode::usage ? misused : failed, text};
 }
 
-Error report_load_failure(const std::string& metric, const std::exception& thrown) {
-  Error error = classify_failure(thrown);
-  if (error.code() == ExitCode::usage) {
-    throw Error(ExitCode::usage, fmt::format("--metrics {}: {}", metric, error.what()));
+MetricOutcome report_load_failure(const std::string& metric, const std::exception& thrown) {
+  using enum MetricOutcome::Kind;
+  MetricOutcome outcome = classify_failure(thrown);
+  if (outcome.kind == misused) {
+    throw Error(ExitCode::usage, fmt::format("--metrics {}: {}", metric, outcome.reason));
   }
-  if (error.code() != ExitCode::done) log::error("cannot load {}: {}", metric, error.what());
-  return error;
+  if (outcome.kind == refused) outcome.kind = wrong_weights;  // They are the loader's only input.
+  if (outcome.is_failure()) log::error("cannot load {}: {}", metric, outcome.reason);
+  return outcome;
+}
+
+void record_outcome(const MetricOutcome& outcome, Evaluation& evaluation) {
+  using enum MetricOutcome::Kind;
+  if (outcome.kind == wrong_weights) evaluation.wrong_weights = true;
+  if (!outcome.is_failure()) return;
+  const ExitCode code = outcome.kind == misused  ? ExitCode::usage
+                        : outcome.kind == failed ? ExitCode::failed
+                                                 : ExitCode::out_of_memory;
+  evaluation.failure = more_severe(evaluation.failure, code);
+}
+
+ExitCode metrics_exit_code(const Evaluation& evaluation) {
+  return more_severe(evaluation.failure,
+                     evaluation.wrong_weights ? ExitCode::batch_partly_failed : ExitCode::done);
 }
 
 ExitCode more_severe(ExitCode a, ExitCode b) {

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "oasis/core/error.h"
+#include "oasis/eval/evaluator.h"
 
 namespace oasis::eval {
 
@@ -12,13 +13,35 @@ struct MetricFailure : Error {
   using Error::Error;
 };
 
-/// Classifies what a metric has thrown. The code is `done` if the metric has only refused its
-/// input, as it always will; otherwise it is the exit code of the evaluation. Throws on a signal.
-Error classify_failure(const std::exception& thrown);
+/// What came of loading or running a metric, from the best outcome to the worst.
+struct MetricOutcome {
+  enum class Kind {
+    done,
+    refused,        ///< it cannot score this input, and never will
+    wrong_weights,  ///< a weight file exists, but is not what it should be
+    misused,        ///< the command or the installation must change
+    failed,
+    out_of_memory,
+  };
+  Kind kind = Kind::done;
+  std::string reason = {};
 
-/// Classifies what loading `metric` has thrown, and logs a failure. A `MetricFailure` with the code
-/// `usage` is thrown on, since the command must change.
-Error report_load_failure(const std::string& metric, const std::exception& thrown);
+  /// Whether a later run may get the score, so that the clip must not be cached.
+  bool is_failure() const { return kind >= Kind::misused; }
+};
+
+/// Classifies what a metric has thrown. Throws on a signal.
+MetricOutcome classify_failure(const std::exception& thrown);
+
+/// Classifies what loading `metric` has thrown, and logs a failure. Throws `oasis::Error` (usage)
+/// if the metric is misused.
+MetricOutcome report_load_failure(const std::string& metric, const std::exception& thrown);
+
+/// Sets `failure` and `wrong_weights` of `evaluation`.
+void record_outcome(const MetricOutcome& outcome, Evaluation& evaluation);
+
+/// The exit code for the recorded outcomes.
+ExitCode metrics_exit_code(const Evaluation& evaluation);
 
 /// The exit code that reports both outcomes. Lack of memory comes first, then other failures.
 ExitCode more_severe(ExitCode a, ExitCode b);

@@ -9,6 +9,7 @@
 
 #include "core/files/json_file.h"
 #include "eval/display_text.h"
+#include "eval/means.h"
 #include "eval/sets/set_results.h"
 #include "oasis/core/error.h"
 #include "report/page.h"
@@ -38,7 +39,7 @@ OASIS_JSON_FIELDS(ClipPictures, frames, slice_output, slice_reference)
 OASIS_JSON_FIELDS(ClipResult, name, output, reference, error, frames, width, height, fps, scores,
                   notes, per_frame, luma_spectrum, luma_spectrum_reference, pictures)
 OASIS_JSON_FIELDS(EvaluationResult, method, protocol, protocol_text, deviations, versions, metrics,
-                  missing, means, clips, published, warnings)
+                  missing, means, clips, published, warnings, mean_clips)
 
 namespace {
 
@@ -185,7 +186,15 @@ EvaluationResult read_results(const std::filesystem::path& file) {
         if (clip.contains(numbers)) read_numbers(clip[numbers]);
       }
     }
-    return json.get<EvaluationResult>();
+    auto result = json.get<EvaluationResult>();
+    if (json.contains("mean_clips")) return result;
+    // Releases up to 0.9.0 did not count the clips of a mean, and took pyiqa's wrong direction of
+    // DMM.
+    for (const auto& [key, scores] : scores_by_metric(result)) {
+      result.mean_clips[key] = std::ssize(scores);
+    }
+    for (MetricInfo& metric : result.metrics) metric.higher_is_better &= metric.key != "iqa:dmm";
+    return result;
   } catch (const InvalidJson&) {
     throw incomplete();
   } catch (const Json::exception&) {

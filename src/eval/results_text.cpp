@@ -9,6 +9,7 @@
 
 #include "core/table.h"
 #include "eval/display_text.h"
+#include "eval/means.h"
 #include "eval/metric.h"
 #include "eval/sets/set_results.h"
 #include "eval/weights.h"
@@ -53,6 +54,22 @@ Row line(const std::string& name, const std::map<std::string, double>& scores,
     const auto score = scores.find(metric.key);
     row.push_back(score == scores.end() ? "-"
                                         : fmt::format("{:.{}f}", score->second, metric.decimals));
+  }
+  return row;
+}
+
+/// A row of means. One that lacks clips of the result says how many it has, and adds to `notes`.
+Row mean_line(const std::string& name, const EvaluationResult& result,
+              const std::vector<MetricInfo>& columns, const std::string& subject,
+              std::string& notes) {
+  Row row = line(name, result.means, columns);
+  const std::size_t clips = scored_clips(result);
+  for (std::size_t i = 0; i < columns.size(); ++i) {
+    if (!is_partial_mean(result, columns[i].key, clips)) continue;
+    const std::int64_t count = result.mean_clips.at(columns[i].key);
+    row[i + 1] += fmt::format(" (of {})", count);
+    notes += fmt::format("note: {}: the mean of {} covers only {} of {} clips\n", subject,
+                         columns[i].label, count, clips);
   }
   return row;
 }
@@ -158,7 +175,8 @@ std::string to_text(const std::vector<SetResult>& sets, std::size_t width) {
   add("set", header("method", columns));
   std::string remarks = sets.empty() ? "" : dover_note(sets.front().result);
   for (const SetResult& set : sets) {
-    add(set.name, line(set.result.method + " (this run)", set.result.means, columns));
+    add(set.name,
+        mean_line(set.result.method + " (this run)", set.result, columns, set.name, remarks));
     for (const PublishedRow& published : set.result.published) {
       add(set.name, line(published.method, published.values, columns));
     }
@@ -180,7 +198,8 @@ std::string to_text(const EvaluationResult& result, std::size_t width) {
     }
     for (const auto& note : clip.notes) remarks += fmt::format("note: {}: {}\n", clip.name, note);
   }
-  rows.push_back(line(fmt::format("mean of {}", rows.size() - 1), result.means, columns));
+  rows.push_back(mean_line(fmt::format("mean of {}", rows.size() - 1), result, columns,
+                           result.method, remarks));
   for (const auto& metric : omitted_metrics(result)) {
     if (metric.reason.starts_with(kRunOasisModels)) continue;  // `evaluate` has warned of these
     remarks += fmt::format("{}: not computed: {}\n", metric.key, metric.reason);
@@ -197,11 +216,22 @@ std::string to_text(const Comparison& comparison, std::size_t width) {
   for (const auto& method : comparison.methods) {
     means.push_back(line(method.method, method.means, columns));
   }
+  // The means of all methods cover the same clips.
+  Row counts = {"clips"};
+  std::size_t clips = 0;
+  for (const auto& method : comparison.methods) clips = std::max(clips, method.clips.size());
+  bool partial = false;
+  for (const MetricInfo& metric : columns) {
+    partial = partial || is_partial_mean(first, metric.key, clips);
+    const auto count = first.mean_clips.find(metric.key);
+    counts.push_back(count == first.mean_clips.end() ? "-" : std::to_string(count->second));
+  }
+  if (partial) means.push_back(std::move(counts));
   std::vector<Row> differences = {{"metric", "method", "difference", "95% interval", "wins"}};
   for (const auto& row : comparison.differences) {
     differences.push_back(
         {row.metric, row.method, fmt::format("{:+.4f}", row.mean),
-         fmt::format("{:+.4f} to {:+.4f}", row.low, row.high),
+         row.clips > 1 ? fmt::format("{:+.4f} to {:+.4f}", row.low, row.high) : "-",
          fmt::format("on {} of {} clip{}", row.wins, row.clips, row.clips == 1 ? "" : "s")});
   }
   // If the table is split, each block must name the method too.

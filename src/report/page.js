@@ -265,6 +265,12 @@
     }));
     const score = (clip, metric) => clip.error ? NaN : number(clip.scores[metric.key]);
     const mean = (method, metric) => number(method.means[metric.key]);
+    /** A mean over only some clips states their number. */
+    const meanText = (method, metric) => {
+      const count = method.mean_clips[metric.key];
+      return format(mean(method, metric), metric.decimals) +
+        (count > 0 && count < clips.length ? ` (${counted(count, 'clip')})` : '');
+    };
     const better = (metric, a, b) => metric.higher_is_better ? a > b : a < b;
     /** {best, worst} as printed, or nothing if all values are the same. */
     const extremes = (metric, values) => {
@@ -304,7 +310,8 @@
         const means = methods.map((method) => mean(method, metric));
         const found = extremes(metric, means);
         const row = [make('span', {}, heading(metric), make('span', { class: 'definition' }, metric.definition)),
-          ...means.map((value) => marked(metric, value, single ? {} : found))];
+          ...means.map((value, i) =>
+            ({ ...marked(metric, value, single ? {} : found), content: meanText(methods[i], metric) }))];
         if (!single) return row;
         const scores = clips.map((clip) => score(clip.results[0], metric));
         const of = extremes(metric, scores);
@@ -351,7 +358,8 @@
               known && make('path', { class: 'range',
                 d: `M${place(low)} 5V15M${place(low)} 10H${place(high)}M${place(high)} 5V15` }),
               Number.isFinite(middle) && make('path', { class: 'point', d: `M${place(middle)} 10h0` })),
-            format(middle, decimals, '+'), `${format(low, decimals, '+')} to ${format(high, decimals, '+')}`,
+            format(middle, decimals, '+'),
+              known ? `${format(low, decimals, '+')} to ${format(high, decimals, '+')}` : '–',
               `${wins} of ${count}`, reading];
         });
       });
@@ -374,7 +382,7 @@
         [make('span', {}, `${row.method}, ${row.set}`, note(row.source)), ...known.map(({ key }) =>
         make('span', {}, key in row.values ? String(row.values[key]) : '–', note(row.warnings[key])))]);
       const own = [`${method.method} (this run)`,
-        ...known.map((metric) => format(mean(method, metric), metric.decimals))];
+        ...known.map((metric) => meanText(method, metric))];
       own.style = 'own';
       return [table('Published results', ['Method',
         ...known.map((metric) => ({ content: make('span', {}, heading(metric)), numeric: true }))],
@@ -394,7 +402,7 @@
           [clipLink(name), { content: clip.error ? 'failed' : clip.frames, sort: clip.frames ?? NaN },
           { content: clip.error ? '–' : `${clip.width}×${clip.height}`, sort: clip.width * clip.height },
           ...metrics.map((metric, i) => marked(metric, score(clip, metric), of[i]))]),
-        ['Mean', '', '', ...metrics.map((metric) => format(mean(data.methods?.[0] ?? data, metric), metric.decimals))]);
+        ['Mean', '', '', ...metrics.map((metric) => meanText(methods[0], metric))]);
       }
       return choices('Metric', metrics.map((metric) => metric.label),
         (i) => build(methods.map((method) => column(metrics[i], method.method)),
@@ -402,7 +410,7 @@
           const scores = clip.results.map((result) => score(result, metrics[i]));
           const of = extremes(metrics[i], scores);
           return [clipLink(clip.name), ...scores.map((value) => marked(metrics[i], value, of))];
-        }), ['Mean', ...methods.map((method) => format(mean(method, metrics[i]), metrics[i].decimals))]));
+        }), ['Mean', ...methods.map((method) => meanText(method, metrics[i]))]));
     };
 
     const worstFrames = () => {

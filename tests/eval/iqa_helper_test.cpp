@@ -42,6 +42,8 @@ TEST_F(IqaHelper, RefusesBeforeUpscaling) {
   for (const auto& [name, reason] :
        {std::pair("fid", "whole sets"),
         {"inception_score", "whole sets"},
+        {"fgresq_pair", "no single score"},
+        {"clipiqa", "pip install pyiqa 'setuptools<82' icecream"},
         {"other", "no such metric"},
         {"downloads", "--download-weights"},
         {"downloads --download-weights --offline", "without --offline"}}) {
@@ -49,7 +51,9 @@ TEST_F(IqaHelper, RefusesBeforeUpscaling) {
     EXPECT_THAT(said(), HasSubstr(reason));
   }
   EXPECT_EQ(run(arguments + "blind", stand_in_ + " FAULT=missing"), 2);
-  EXPECT_THAT(said(), HasSubstr("pip install pyiqa"));
+  EXPECT_THAT(said(), HasSubstr("virtual environment, run pip install pyiqa"));
+  EXPECT_EQ(run(arguments + "blind", stand_in_ + " FAULT=python3.7"), 2);
+  EXPECT_THAT(said(), HasSubstr("older than Python 3.8"));
   EXPECT_FALSE(std::filesystem::exists(folder_ / "up"));
   EXPECT_EQ(run(arguments + "downloads --download-weights", stand_in_), 0) << said();
 }
@@ -62,11 +66,14 @@ TEST_F(IqaHelper, OnlyItsMetricsNeedPython) {
 }
 
 TEST_F(IqaHelper, AFailureCostsOneScoreAndIsNotCached) {
-  for (const auto& [fault, code] : {std::pair("death", 1), {"memory", 4}}) {
+  for (const auto& [fault, code] :
+       {std::pair("death", 1), {"memory", 4}, {"error", 1}, {"nan", 1}}) {
     ASSERT_EQ(run(both_, stand_in_ + " FAULT=" + fault), code) << said();
     EXPECT_THAT(said(), HasSubstr("error: a: iqa:paired not computed"));
     EXPECT_EQ(results()["clips"][0]["scores"].dump(), R"({"psnr_rgb":"inf"})");
     EXPECT_EQ(results()["clips"][1]["scores"]["iqa:paired"], 48);
+    EXPECT_EQ(results()["mean_clips"].dump(), R"({"iqa:paired":1,"psnr_rgb":2})");
+    EXPECT_THAT(said(), testing::ContainsRegex("mean of 2 +inf +48.0000 \\(of 1\\)\n"));
   }
   ASSERT_EQ(run(both_, stand_in_), 0) << said();
   EXPECT_EQ(results()["means"]["iqa:paired"], 40);
@@ -85,6 +92,37 @@ TEST_F(IqaHelper, ASignalDuringAMetricEndsBothProcessesAndCachesNothing) {
         [&] { return std::ifstream("/proc/" + read_file("pid") + "/cmdline").peek() == EOF; }));
     EXPECT_FALSE(std::filesystem::exists(folder_ / "r.json.clips"));
   }
+}
+
+TEST_F(IqaHelper, RunsUnderPython38AndKnowsThatDmmIsADistance) {
+  ASSERT_EQ(run("lq --metrics iqa:dmm", stand_in_ + " FAULT=python3.8"), 0) << said();
+  EXPECT_EQ(results()["metrics"][0]["higher_is_better"], false);
+}
+
+TEST_F(IqaHelper, AFlatFrameIsLeftOutAndCounted) {
+  // The small box stands for a logo.
+  pattern("fade.mp4", "48x32", 3, "fade=in:0:2,drawbox=8:4:6:6:white:fill");
+  pattern("black.mp4", "48x32", 2, "drawbox=c=black:t=fill");
+  for (const std::string fault : {" FLAT=nan", " FLAT=error"}) {
+    ASSERT_EQ(run("fade.mp4 --fresh --metrics iqa:blind", stand_in_ + fault), 0) << said();
+    EXPECT_THAT(said(), HasSubstr("note: fade: iqa:blind cannot score 1 of 3 frames"));
+    EXPECT_EQ(results()["clips"][0]["per_frame"]["iqa:blind"].dump(), R"(["nan",48.0,48.0])");
+    EXPECT_EQ(results()["means"]["iqa:blind"], 48);
+  }
+  ASSERT_EQ(run("black.mp4 --metrics edges,iqa:blind", stand_in_ + " FLAT=error"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr("the clip has no score"));
+  EXPECT_FALSE(results()["clips"][0]["scores"].contains("iqa:blind"));
+  for (const auto& [fault, code] : {std::pair("memory", 4), {"gpu", 1}, {"death", 1}}) {
+    EXPECT_EQ(run("fade.mp4 --fresh --metrics iqa:blind", stand_in_ + " FLAT=" + fault), code);
+  }
+}
+
+TEST_F(IqaHelper, ACachedNanOfAnEarlierReleaseIsScoredAgain) {
+  ASSERT_EQ(run("lq/b.mp4 --metrics iqa:blind", stand_in_), 0) << said();
+  ASSERT_EQ(shell(R"(sed -i 's/"iqa:blind": 48.0/"iqa:blind": "nan"/' r.json.clips/*.json)"), 0);
+  ASSERT_EQ(run("lq/b.mp4 --metrics iqa:blind", stand_in_), 0) << said();
+  EXPECT_THAT(said(), Not(HasSubstr("already done")));
+  EXPECT_EQ(results()["means"]["iqa:blind"], 48);
 }
 
 }  // namespace

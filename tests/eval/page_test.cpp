@@ -305,6 +305,20 @@ TEST_F(PageInBrowser, OddTextsAndNumbers) {
   expect_clean(open(Comparison{{result, result}, {}, {nasty, wide}}, kPhone));
 }
 
+TEST_F(PageInBrowser, APartialMeanStatesItsClipsAndOneClipHasNoInterval) {
+  EvaluationResult result;
+  result.metrics = {{"edges", "Edges", "", "", true, 1}};
+  result.clips.resize(2);
+  result.clips[0].name = "scored";
+  result.means = result.clips[0].scores = {{"edges", 5}};
+  result.mean_clips = {{"edges", 1}};
+  EXPECT_THAT(open(result, kPhone).dom, HasSubstr(">5.0 (1 clip)<"));
+  const Visit compared =
+      open(Comparison{{result, result}, {{"edges", "b", 2, 2, 2, 1, 1}}, {}}, kPhone);
+  EXPECT_THAT(compared.dom, HasSubstr(">+2.0<"));
+  EXPECT_THAT(compared.dom, testing::Not(HasSubstr("+2.0 to")));
+}
+
 TEST_F(PageInBrowser, EmptyResults) {
   expect_clean(open(EvaluationResult{}, kPhone));
   expect_clean(open(Comparison{}, kPhone));

@@ -54,6 +54,15 @@ def test_scores_equal_direct_calls(pyiqa: Any) -> None:
         assert result["clips"][0]["per_frame"][f"iqa:{name}"] == pytest.approx(expected, rel=1e-6, abs=1e-6)
 
 
+def test_a_black_frame_is_left_out(pyiqa: Any) -> None:
+    subprocess.run(["ffmpeg", "-v", "error", "-y", "-i", "gt/1.png", "-vf", "lutrgb=0:0:0", "out/1.png"], check=True)
+    done = evaluate("iqa:piqe")
+    assert done.returncode == 0, done.stderr
+    clip = json.loads(done.stdout)["clips"][0]
+    expected = pytest.approx(pyiqa.create_metric("piqe", device="cpu")("out/2.png").item())
+    assert (clip["per_frame"]["iqa:piqe"], clip["scores"]["iqa:piqe"]) == (["nan", expected], expected)
+
+
 @pytest.mark.usefixtures("pyiqa")
 @pytest.mark.parametrize(("name", "reason"), [("musiq", "pass --download-weights"), ("sfid", "whole sets")])
 def test_refusals_come_before_scoring(name: str, reason: str) -> None:

@@ -87,6 +87,8 @@ struct EvaluationResult {
   std::vector<PublishedRow> published;
   std::vector<std::string> warnings =
       {};  ///< about the test set, such as pairs that look different
+  /// The number of clips behind each of `means`. A metric can lack a score for some clips.
+  std::map<std::string, std::int64_t> mean_clips = {};
 };
 
 /// One method against the first, clip by clip.
@@ -102,7 +104,7 @@ struct PairedDifference {
 
 /// Several evaluations of the same clips.
 struct Comparison {
-  std::vector<EvaluationResult> methods;
+  std::vector<EvaluationResult> methods;  ///< their means cover the clips that all have scored
   std::vector<PairedDifference> differences;
   std::vector<std::string> notes;  ///< clips and metrics that not all methods have
   bool empty = false;              ///< no clip has a score of one metric by two methods

@@ -18,11 +18,12 @@ EvaluationResult read_results(const std::filesystem::path& file);
 std::string to_json(const Comparison& comparison);
 
 /// One line a clip, one column a metric, and the means last. Texts are quoted where needed, and one
-/// that a spreadsheet would run as a formula has an apostrophe before it.
+/// that a spreadsheet would run as a formula has an apostrophe before it. A mean over only some
+/// clips adds a last column, `KEY_clips`, with their number.
 std::string to_csv(const EvaluationResult& result);
 
 /// One line for each metric and method: its mean, and the mean difference from the first method
-/// with its interval, wins and clips.
+/// with its interval, wins and clips. The last column counts the clips of the mean.
 std::string to_csv(const Comparison& comparison);
 
 /// Tables for reading in a terminal: clips, means, what is missing, published rows and the

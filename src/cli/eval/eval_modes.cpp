@@ -40,9 +40,9 @@ std::size_t failed_clips(const eval::EvaluationResult& result) {
   }));
 }
 
-ExitCode code_of_clips(std::size_t clips, std::size_t failed, bool wrong_weights) {
+ExitCode code_of_clips(std::size_t clips, std::size_t failed) {
   if (failed == clips) return ExitCode::unreadable_input;
-  return failed > 0 || wrong_weights ? ExitCode::batch_partly_failed : ExitCode::done;
+  return failed > 0 ? ExitCode::batch_partly_failed : ExitCode::done;
 }
 
 /// Scores the clips of one method. Sets `code` to an error if some of them could not be scored.
@@ -61,9 +61,9 @@ eval::EvaluationResult evaluate(const EvalOptions& options, const fs::path& outp
     break;
   }
   auto done = eval::evaluate(pairs, evaluation);
-  code = eval::more_severe(code, done.failure);
-  code = eval::more_severe(
-      code, code_of_clips(done.result.clips.size(), failed_clips(done.result), done.wrong_weights));
+  code = eval::more_severe(code, eval::metrics_exit_code(done));
+  code =
+      eval::more_severe(code, code_of_clips(done.result.clips.size(), failed_clips(done.result)));
   return std::move(done.result);
 }
 
@@ -88,19 +88,14 @@ void write(const Result& result, const EvalOptions& options) {
 ExitCode evaluate_sets(const EvalOptions& options) {
   survive_failed_writes();
   std::size_t clips = 0, failed = 0;
-  bool wrong_weights = false;
   auto code = ExitCode::done;
-  const auto sets =
-      eval::evaluate_model(options.sets, options.evaluation,
-                           [&](const eval::SetResult& set, bool wrong, ExitCode failure) {
-                             code = eval::more_severe(code, failure);
-                             clips += set.result.clips.size();
-                             failed += failed_clips(set.result);
-                             wrong_weights = wrong_weights || wrong;
-                             if (options.prints_tables()) {
-                               print_tables(set.result, "Set " + set.name + "\n", "\n");
-                             }
-                           });
+  const auto sets = eval::evaluate_model(
+      options.sets, options.evaluation, [&](const eval::SetResult& set, ExitCode failure) {
+        code = eval::more_severe(code, failure);
+        clips += set.result.clips.size();
+        failed += failed_clips(set.result);
+        if (options.prints_tables()) print_tables(set.result, "Set " + set.name + "\n", "\n");
+      });
   for (const eval::SetResult& set : sets) {
     if (options.html.empty()) break;
     fs::path page = options.html;
@@ -111,7 +106,7 @@ ExitCode evaluate_sets(const EvalOptions& options) {
     eval::write_page(set.result, page);
   }
   write(sets, options);
-  return eval::more_severe(code, code_of_clips(clips, failed, wrong_weights));
+  return eval::more_severe(code, code_of_clips(clips, failed));
 }
 
 void judge(const EvalOptions& options) {

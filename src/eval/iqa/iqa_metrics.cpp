@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cmath>
 #include <nlohmann/json.hpp>
 
 #include "core/files/utf8_name.h"
@@ -12,6 +14,17 @@
 #include "oasis/core/log.h"
 
 namespace oasis::eval {
+namespace {
+
+/// Whether nine tenths of a frame have one colour, so that faint noise or a logo does not matter.
+bool is_flat_frame(const at::Tensor& frame) {
+  const at::Tensor values = to_bytes(frame).flatten(1).to(at::kShort);
+  const at::Tensor colour = std::get<0>(values.median(1, /*keepdim=*/true));
+  const auto alike = values.sub(colour).abs().le(2).all(0).sum().item<std::int64_t>();
+  return 10 * alike >= 9 * values.size(1);
+}
+
+}  // namespace
 
 IqaMetrics::IqaMetrics(const EvaluationOptions& options)
     : arguments_{options.device.str(), std::to_string(thread_count(options.threads)),
@@ -32,7 +45,11 @@ Metric IqaMetrics::load(const std::string& name) {
   metric.make = mean_over_frames(name, [this, name, paired](const FramePair& pair) {
     std::vector frames = {pair.output};
     if (paired) frames = {crop_border(pair.output, border_), crop_border(pair.reference, border_)};
-    return std::stod(request(name, frames).at("score").get<std::string>());
+    const nlohmann::json reply = request(name, frames);
+    const double score = std::stod(reply.at("score").get<std::string>());
+    if (!std::isnan(score) || std::ranges::any_of(frames, is_flat_frame)) return score;
+    throw MetricFailure(fmt::format("{} (at scored frame {})",
+                                    reply.value("error", "pyiqa returned NaN"), pair.index));
   });
   return metric;
 }
@@ -55,7 +72,7 @@ nlohmann::json IqaMetrics::request(const std::string& name, const std::vector<at
     python_.reset();  // It has died, or holds half a request.
     throw;
   }
-  if (!reply.contains("error")) return reply;
+  if (!reply.contains("code")) return reply;
   const auto code = reply.at("code").get<ExitCode>();
   if (code == ExitCode::out_of_memory) python_.reset();  // Frees the VRAM that its torch caches.
   throw MetricFailure(code, reply.at("error").get<std::string>());
@@ -63,15 +80,15 @@ nlohmann::json IqaMetrics::request(const std::string& name, const std::vector<at
 
 ExitCode prepare_iqa_metrics(const EvaluationOptions& options) {
   IqaMetrics iqa(options);
-  auto failure = ExitCode::done;
+  Evaluation evaluation;
   for (const std::string& name : options.metrics) {
     try {
       if (name.starts_with(kIqaPrefix)) iqa.load(name);
     } catch (const MetricFailure& thrown) {
-      failure = more_severe(failure, report_load_failure(name, thrown).code());
+      record_outcome(report_load_failure(name, thrown), evaluation);
     }
   }
-  return failure;
+  return evaluation.failure;
 }
 
 }  // namespace oasis::eval

@@ -8,6 +8,7 @@
 #include "core/files/write_file.h"
 #include "eval/alignment.h"
 #include "eval/iqa/iqa_metrics.h"
+#include "eval/metric_failure.h"
 #include "eval/published.h"
 #include "eval/sets/test_set.h"
 #include "oasis/core/error.h"
@@ -116,7 +117,7 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
     write_file(job.output / (name + ".json"), to_json(done.result));
     write_file(job.output / (name + ".csv"), to_csv(done.result));
     results.push_back({name, std::move(done.result), std::move(upscaled[i].notes)});
-    scored(results.back(), done.wrong_weights, done.failure);
+    scored(results.back(), metrics_exit_code(done));
   }
   write_file(job.output / "summary.csv", to_csv(results));
   return results;

@@ -22,8 +22,8 @@ struct ModelEvaluation {
   bool check_content = true;  ///< check that LQ and GT clips show the same content
 };
 
-/// Called after each set is scored. `wrong_weights` and `failure` are those of its `Evaluation`.
-using SetScored = std::function<void(const SetResult& set, bool wrong_weights, ExitCode failure)>;
+/// Called after each set is scored. `code` is its `metrics_exit_code`.
+using SetScored = std::function<void(const SetResult& set, ExitCode code)>;
 
 /// Upscales every set into `output`/SET/, unloads the model, and scores the outputs. Writes
 /// SET.json and SET.csv for each set and summary.csv into `output`. A clip that cannot be upscaled

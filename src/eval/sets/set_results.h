@@ -15,7 +15,7 @@ struct SetResult {
 };
 
 /// Formats the rows of `to_text` as CSV, with all metrics: `set,method,clips,KEY...,source`. Only
-/// published rows have a source.
+/// published rows have a source. A mean over fewer than `clips` adds a last column, `KEY_clips`.
 std::string to_csv(const std::vector<SetResult>& sets);
 
 /// Returns JSON whose key `sets` lists each result, with the fields `set` and `notes` added.
@@ -24,7 +24,7 @@ std::string to_json(const std::vector<SetResult>& sets);
 /// The metrics that at least one set has a mean of, in the order of the tables.
 std::vector<MetricInfo> measured_metrics(const std::vector<SetResult>& sets);
 
-/// The number of clips that the means are taken over.
+/// The number of clips without an error.
 std::size_t scored_clips(const EvaluationResult& result);
 
 }  // namespace oasis::eval
