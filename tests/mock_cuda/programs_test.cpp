@@ -64,7 +64,7 @@ TEST_F(Programs, TrainSavesAndResumes) {
 TEST_F(Programs, TrainReducesGradientsOfTwoRanksWithNccl) {
   const Outcome outcome = run(kTrain + " --set train.steps=2 --gpus 2", "", 2);
   ASSERT_TRUE(succeeded(outcome));
-  expect_launched(outcome, {"ncclAllReduce"});
+  EXPECT_GT(outcome.launches("ncclAllReduce"), 2);  // Each rank tries one before training.
   EXPECT_EQ(outcome.total("steps"), 4) << outcome.output;
   EXPECT_GT(outcome.peak("reserved GB, cuda:1"), 0);
   EXPECT_TRUE(exists("run/model/dit.safetensors"));

@@ -2,6 +2,7 @@
 
 #include <ATen/ops/empty.h>
 #include <ATen/ops/full.h>
+#include <c10/util/Exception.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -21,12 +22,27 @@ namespace {
 // `RankWatch` sees whether they are.
 constexpr std::chrono::hours kPatience{24 * 7};
 
+/// Keeps all lines of the message, since LibTorch puts the cause of an NCCL error last.
+[[noreturn]] void throw_collective_failure(const std::exception& error) {
+  const auto* from_torch = dynamic_cast<const c10::Error*>(&error);
+  const std::string text =
+      from_torch != nullptr ? from_torch->what_without_backtrace() : error.what();
+  if (text.find("NCCL error") == std::string::npos ||
+      text.find("ncclRemoteError") != std::string::npos) {
+    throw LostPeer(text);
+  }
+  throw Error(
+      fmt::format("{}\nNCCL_DEBUG=INFO prints details. In a container, NCCL needs more "
+                  "shared memory than the default, such as --shm-size=1g",
+                  text));
+}
+
 template <typename Operation>
 auto guarded(const Operation& operation) {
   try {
     return operation();
   } catch (const std::exception& error) {
-    throw LostPeer(error.what());
+    throw_collective_failure(error);
   }
 }
 

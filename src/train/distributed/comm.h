@@ -9,9 +9,12 @@
 
 namespace oasis::train {
 
+/// The size of the pieces in which gradients are summed over the ranks.
+inline constexpr std::int64_t kGradientBucketBytes = std::int64_t{25} << 20;
+
 /// The collective operations that training needs among `world()` processes, by PyTorch's c10d.
 /// Every process makes the same calls in the same order. Tensors are dense. A process that has lost
-/// another one throws `LostPeer`.
+/// another one throws `LostPeer`, and any other error of NCCL is an `oasis::Error`.
 class Comm {
  public:
   /// One process: every operation is the identity.

@@ -24,7 +24,7 @@ class GradientBuckets {
  public:
   /// `bucket_bytes`: of float32 gradients that are sent in one piece.
   GradientBuckets(const AdamW::Parameters& parameters, std::shared_ptr<Comm> comm,
-                  std::int64_t bucket_bytes = std::int64_t{25} << 20);
+                  std::int64_t bucket_bytes = kGradientBucketBytes);
   ~GradientBuckets();
   GradientBuckets(const GradientBuckets&) = delete;
   GradientBuckets& operator=(const GradientBuckets&) = delete;

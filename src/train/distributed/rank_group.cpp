@@ -1,5 +1,6 @@
 #include "train/distributed/rank_group.h"
 
+#include <ATen/ops/zeros.h>
 #include <c10/util/Exception.h>
 #include <c10/util/Logging.h>
 #include <fmt/format.h>
@@ -164,9 +165,9 @@ int RankGroup::run(const std::function<int()>& work) {
   } catch (const LostPeer& error) {
     // The watch knows which one, and ends this process.
     std::this_thread::sleep_for(std::chrono::duration<double>(timeout_seconds_ + 5));
-    throw Error(ExitCode::failed,
-                fmt::format("rank {}: the connection to another rank is lost ({})", placement_.rank,
-                            first_line(error.what())));
+    const auto text = fmt::format("the connection to another rank is lost ({})", error.what());
+    watch_->tell_failure(ExitCode::failed, text);  // All are alive, and may wait for this one.
+    throw Error(ExitCode::failed, fmt::format("rank {}: {}", placement_.rank, text));
   } catch (const Error& error) {
     watch_->tell_failure(error.code(), error.what());
     throw Error(error.code(), fmt::format("rank {}: {}", placement_.rank, error.what()));
@@ -190,6 +191,9 @@ std::shared_ptr<Comm> RankGroup::collectives(c10::Device device, std::chrono::se
   const auto store = c10::make_intrusive<c10d::PrefixStore>("nccl", store_);
   auto comm = std::make_shared<Comm>(
       device.is_cpu() ? group_ : nccl_group(store, placement_.rank, placement_.world, device));
+  // NCCL connects each algorithm at its first use, and chooses it by operation and size.
+  at::Tensor bucket = at::zeros({kGradientBucketBytes / 4}, at::device(device).dtype(at::kFloat));
+  comm->all_reduce_sum(bucket);
   comm->all_gather(placement_.rank);  // This returns once its result has reached the host.
   return comm;
 }

@@ -53,8 +53,8 @@ class RankGroup {
   void rank_0_first(const std::function<void()>& work);
 
   /// The collective operations: NCCL for CUDA devices, Gloo for the CPU. All ranks call it.
-  /// Ends the process if a first small operation takes longer than `deadline`, counted from when
-  /// all ranks have arrived.
+  /// Ends the process if a first all-reduce and all-gather take longer than `deadline`, counted
+  /// from when all ranks have arrived.
   std::shared_ptr<Comm> collectives(c10::Device device,
                                     std::chrono::seconds deadline = std::chrono::minutes(5));
 
