@@ -289,6 +289,7 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
     return 0;
   }
   if (!options.resume.empty()) trainer.resume();
+  const auto finished_before = leads ? train::finished_step(config.output) : std::nullopt;
   const train::TrainingResult result = trainer.run();
   std::optional<train::RunResult> summary;
   if (leads && result.signal == 0) {
@@ -311,7 +312,7 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
   }
   if (result.signal == SIGTERM) return static_cast<int>(ExitCode::terminated);
   if (result.signal == SIGINT) return static_cast<int>(ExitCode::interrupted);
-  if (leads && !trainer.times().has_trained) {
+  if (finished_before == result.step && !trainer.times().has_trained) {
     report_nothing_trained(config, result.step);
     return 0;
   }

@@ -87,6 +87,13 @@ std::optional<std::int64_t> step_of_model(const fs::path& folder) {
   return step;
 }
 
+std::optional<std::int64_t> finished_step(const fs::path& output) {
+  if (!has_content(output / "model")) return std::nullopt;
+  if (const auto step = step_of_model(output / "model")) return step;
+  const std::optional<RunResult> result = read_run_record(output).result;
+  return result ? std::optional(result->step) : std::nullopt;
+}
+
 void write_score(const fs::path& folder, const ModelScore& score) {
   write_file(folder / "validation_score.json", nlohmann::ordered_json(score).dump(1) + "\n");
 }

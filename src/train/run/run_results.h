@@ -30,6 +30,9 @@ std::filesystem::path unused_name(const std::filesystem::path& path, std::int64_
 /// Returns nothing if the folder does not record its step, like the `model/` of a custom model.
 std::optional<std::int64_t> step_of_model(const std::filesystem::path& folder);
 
+/// The step at which `output`/model was written; nothing if there is none, or that is unknown.
+std::optional<std::int64_t> finished_step(const std::filesystem::path& output);
+
 /// `best/` holds its score, so the two agree wherever the run is killed.
 void write_score(const std::filesystem::path& folder, const ModelScore& score);
 std::optional<ModelScore> read_score(const std::filesystem::path& folder);

@@ -37,7 +37,7 @@ class StoppedValidation : public SavedRuns {
       EXPECT_EQ(newest("run"), step);
       EXPECT_FALSE(exists(image(2)));
     }
-    EXPECT_THAT(validate(options), ::testing::HasSubstr("validating: "));
+    EXPECT_THAT(validate(options), ::testing::ContainsRegex("validating: .*done: 2 steps"));
     expect(
         0,
         "for name in model best log.csv run.json; do diff -r run/$name whole/$name || exit; done");
