@@ -38,35 +38,48 @@ def indexed_clips(index: Path) -> list[Any]:
     return read_json(index)["clips"] if index.exists() else []
 
 
+def read_video_list(output: Path) -> Any:
+    """Returns the `sizes` of all files, and the names of those `used`. Releases up to 0.9.0 stored only the sizes."""
+    stored = read_json(output / VIDEO_LIST)
+    return stored if isinstance(stored.get("used"), list) else {"sizes": stored, "used": None}
+
+
 def changed_files(output: Path, videos: Path) -> dict[str, str]:
     """Maps each file that differs from the stage's list, whether it is data or not, to what happened to it."""
     if not (output / VIDEO_LIST).exists():
         return {}
-    before, now = read_json(output / VIDEO_LIST), list_videos(videos)
+    before, now = read_video_list(output)["sizes"], list_videos(videos)
     return {name: "added" if name not in before else "changed" if name in now else "removed"
             for name in sorted(before | now) if before.get(name) != now.get(name)}
 
 
-def files_used_before(output: Path, data: Any) -> set[str]:
-    """Selects from the stage's list by its indexes, whose paths may begin with an earlier place of the dataset."""
-    files = {Path(name) for name in read_json(output / VIDEO_LIST)}
+def files_used_in_older_run(output: Path, data: Any) -> set[str]:
+    """Selects from a list without `used` by the indexes, whose paths may begin with an earlier place of the dataset."""
+    files = {Path(name) for name in read_video_list(output)["sizes"]}
     suffixes = {Path(name).suffix for name in data["files"]}
     if not (output / "index.json").exists():  # Packed samples have no index.
         return {str(file) for file in files if file.suffix in suffixes}
     clips = [clip for clip in indexed_clips(output / "index.json")
              if all(clip[key] >= least or (key == "frames" and clip["still"]) for key, least in data["minimum"].items())]
-    known, used = files | {file.parent for file in files}, set()
-    for clip in clips + indexed_clips(output / "validation.json"):
+    known, used, roots = files | {file.parent for file in files}, set(), set()
+    for clip in clips:
         paths = [Path(name).parts for name in spellings(clip["path"])]
-        endings = (Path(*parts[first:]) for first in range(len(paths[0]) + 1) for parts in paths)
-        used.add(next((ending for ending in endings if ending in known), None))
+        splits = ((Path(*parts[:first]), Path(*parts[first:])) for first in range(len(paths[0]) + 1) for parts in paths)
+        root, ending = next((split for split in splits if split[1] in known), (Path(), Path()))
+        roots.add(root)
+        used.add(ending)
+    # Validation clips may lie elsewhere, so their endings prove nothing.
+    used |= {Path(os.path.relpath(name, root)) for clip in indexed_clips(output / "validation.json")
+             for name in spellings(clip["path"]) for root in roots}
     return {str(file) for file in files if file in used or (file.parent in used and file.suffix in suffixes)}
 
 
 def changed_data(output: Path, videos: Path, data: Any) -> list[str]:
     """Describes each change. `data` comes from `oasis-train --plan --list-data`, and is None if no file has changed."""
-    if data:
-        used = files_used_before(output, data).union(*map(spellings, data["files"]))
+    if data and (output / VIDEO_LIST).exists():
+        before = read_video_list(output)["used"]
+        names = data["files"] + (before or [])
+        used = (files_used_in_older_run(output, data) if before is None else set()).union(*map(spellings, names))
         return [f"{videos / name} was {event}" for name, event in changed_files(output, videos).items() if name in used]
     if (output / VIDEO_LIST).exists() or not (output / "start").exists():
         return []

@@ -11,7 +11,7 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from reproduce_data import VIDEO_LIST, changed_files, list_videos, read_json, read_text
+from reproduce_data import VIDEO_LIST, changed_files, list_videos, read_json, read_text, read_video_list
 from reproduce_stages import Stage, how_to_continue, how_to_restart, refusal, stages
 
 DOUBTFUL_FREE_BYTES = 50e12
@@ -98,7 +98,7 @@ def rehearsal_key(work: Path, *settings_and_gpus: str) -> str:
     weights = re.findall(r"(?:dit|decoder|vae_encoder|empty_prompt)\.safetensors: .*", text_if_any(first.start / "model.yaml"))
     variables = [os.environ.get(name) for name in ("CUDA_VISIBLE_DEVICES", "OASIS_CUSTOM_KERNELS")]
     # `judge` has found that the data is still that of the stage's list.
-    videos = json.loads(text_if_any(first.output / VIDEO_LIST) or "{}") or list_videos(first.videos)
+    videos = read_video_list(first.output)["sizes"] if (first.output / VIDEO_LIST).exists() else list_videos(first.videos)
     key = digest(settings_and_gpus, videos, sorted(weights), variables, len(os.sched_getaffinity(0)))
     (work / "rehearsal.key").write_text(key + "\n")
     return key
@@ -138,12 +138,12 @@ def hours(work: Path) -> str:
 
 
 def claim(work: Path, number: str) -> Path:
-    """Records the videos in the stage's output folder, and returns that folder."""
+    """Records the videos in the stage's output folder, and returns that folder. A new record needs `--list-data`."""
     stage = Stage(work, number)
     if not (stage.output / VIDEO_LIST).exists():
         stage.output.mkdir(parents=True, exist_ok=True)
         part = stage.output / f"{VIDEO_LIST}.part"
-        part.write_text(json.dumps(list_videos(stage.videos)))
+        part.write_text(json.dumps({"sizes": list_videos(stage.videos), "used": stage.plan["data"]["files"]}))
         part.rename(stage.output / VIDEO_LIST)
     return stage.output
 
@@ -168,5 +168,6 @@ if __name__ == "__main__":
         "start-check-failed": start_check_failed, "hours": hours, "claim": claim, "hand-on": hand_on,
         "final-model-key": final_model_key, "has-changed-files": has_changed_files, "check-settings": check_settings,
         "has-begun": lambda work: "yes" if any(stage.state != "new" for stage in stages(work)) else "no",
+        "is-claimed": lambda work, number: "yes" if (Stage(work, number).output / VIDEO_LIST).exists() else "no",
         "trains": lambda work, number: "yes" if Stage(work, number).trains else "no"}
     print(questions[sys.argv[2]](Path(sys.argv[1]), *sys.argv[3:]))

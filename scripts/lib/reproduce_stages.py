@@ -56,17 +56,11 @@ class Stage:
             return ""
         return f"stage {self.number} did not beat its untrained start model: see {self.output}/report.html"
 
-    def has_moved(self, key: str) -> bool:
-        """Whether a changed key names data that has kept its place relative to the videos."""
-        videos = self.changed_keys.get("data.train", {})
-        return key.startswith(("data.train", "data.validation")) and len({
-            os.path.relpath(*(Path(each.get(side, ".").strip("\"'")) for each in (self.changed_keys[key], videos)))
-            for side in ("before", "now")}) == 1
-
     def ignored_changes(self) -> list[str]:
         """Lists what would have given other weights. A mere move of the videos or the start model does not count."""
+        # `moved` is null for what may be a copy of the videos, and `obstacle` has compared their files.
         changes = [f"{key}: {each['before']} -> {each['now']}" for key, each in self.changed_keys.items()
-                   if each["affects_weights"] and key != "start" and not self.has_moved(key)]
+                   if each["affects_weights"] and key != "start" and each.get("moved", False) is False]
         return changes + (["the start model has other weights"] if self.plan["start_changed"] else [])
 
 

@@ -114,6 +114,14 @@ class LaterCalls(ScriptTest):
         self.assertNotIn("have no effect", said)
         self.assertIn("Earlier in stage 1, warning: skipped: my videos/broken.mp4", self.report())
 
+    def test_a_skipped_clip_may_be_deleted_if_the_validation_clips_are_elsewhere(self) -> None:
+        self.shell("rm -r runs/mini-stage? && mkdir held-out && "
+                   "ffmpeg -nostdin -v error -i 'my videos/cat.mp4' -vf vflip,negate -frames:v 5 held-out/other.mp4")
+        self.kill_in(1, step=1)
+        self.call("--set=data.validation=held-out", status=-signal.SIGKILL)
+        (self.folder / "my videos/broken.mp4").unlink()
+        self.assertIn("Stage 1 trains from step", self.call("--set=data.validation=held-out", "--check"))
+
     def test_a_refusal_names_the_clips_and_first_prints_a_command_that_continues(self) -> None:
         shutil.rmtree(self.first)
         for number in range(7):

@@ -35,8 +35,20 @@ class ChangedData(unittest.TestCase):
         stage = self.stage(data={"files": ["b.mp4", "other/1.png"], "minimum": {"width": 64, "height": 64, "frames": 5}})
         self.assertEqual(stage.obstacle().partition(": ")[2], ", ".join(f"gone/{name} was removed" for name in used))
 
-    def test_validation_clips_that_moved_with_the_videos_are_no_change(self) -> None:
-        for validation, count in (('"/new: 1/val"', 0), ('"/new: 1/other"', 1), ("(not set)", 1)):
-            keys = [{"key": "data.train", "before": "old/", "now": '"/new: 1"', "affects_weights": True},
-                    {"key": "data.validation", "before": "old//val", "now": validation, "affects_weights": True}]
-            self.assertEqual(len(self.stage(changed_keys=keys).ignored_changes()), count, validation)
+    def test_validation_clips_elsewhere_make_no_file_of_an_older_list_count(self) -> None:
+        self.write("reproduce.videos.json", dict.fromkeys(("a.mp4", "b.mp4", "broken.mp4"), 1))
+        self.write("index.json", {"clips": [{"path": "videos/a.mp4"}]})
+        self.write("validation.json", {"clips": [{"path": "held-out/b.mp4"}, {"path": "held-out/c.mp4"}]})
+        stage = self.stage(data={"files": ["other.mp4"], "minimum": {}})
+        self.assertEqual(stage.obstacle().partition(": ")[2], "gone/a.mp4 was removed")
+
+    def test_a_stored_list_of_used_files_needs_no_index(self) -> None:
+        sizes = dict.fromkeys(("broken.mp4", "caf\udce9.mkv", "used"), 1)
+        self.write("reproduce.videos.json", {"sizes": sizes, "used": ["../held-out/broken.mp4", "caf%E9.mkv"]})
+        stage = self.stage(data={"files": ["other.mp4"]})
+        self.assertEqual(stage.obstacle().partition(": ")[2], "gone/caf\udce9.mkv was removed")
+
+    def test_data_that_has_moved_or_was_copied_is_no_change(self) -> None:
+        for moved, count in ((True, 0), (None, 0), (False, 1)):
+            keys = [{"key": "data.validation", "before": "old/val", "now": "new/val", "affects_weights": True, "moved": moved}]
+            self.assertEqual(len(self.stage(changed_keys=keys).ignored_changes()), count, moved)

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <map>
 #include <regex>
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "catalogue/saved_runs.h"
+#include "core/files/home_path.h"
 #include "model/oasis/model_description.h"
 #include "model/wan/dit_lora.h"
 #include "oasis/core/log.h"
@@ -127,6 +129,42 @@ bool has_other_heads(const TrainConfig& config, const std::string& saved) {
   return now.layers != before.layers || now.window != before.window;
 }
 
+/// Whether the data that `key` names has only moved. An old path that is gone is assumed to have.
+/// Null if it still exists, and the new one has the same place relative to `data.train`: that may
+/// be a copy, which only a comparison of the files can tell.
+nlohmann::json has_data_moved(const std::string& key, const KeyValues& before,
+                              const KeyValues& now) {
+  if (!before.contains(key) || !now.contains(key)) return false;
+  const auto path_at = [](const KeyValues& keys, const std::string& name) {
+    const std::string value = keys.contains(name) ? keys.at(name) : ".";
+    const auto node = config::ConfigNode::parse("path: " + value, name);
+    return (fs::current_path() / path_from(node.text("path", "")) / "")
+        .lexically_normal()
+        .parent_path();
+  };
+  const fs::path from = path_at(before, key), to = path_at(now, key);
+  std::error_code error;
+  if (!exists(from, error) || equivalent(from, to, error)) return true;
+  const bool keeps_place = from.lexically_relative(path_at(before, "data.train")) ==
+                           to.lexically_relative(path_at(now, "data.train"));
+  return keeps_place ? nlohmann::json() : nlohmann::json(false);
+}
+
+/// Warns if `train.keep_last` is lower than `before`, and this run will delete stored checkpoints.
+void warn_of_lower_keep_last(const TrainConfig& config, std::int64_t before, std::int64_t step) {
+  if (config.keep_last >= before || step >= config.steps) return;
+  const std::vector<std::int64_t> stored = CheckpointFolder(config.output).steps();
+  const std::int64_t saves = (config.steps - 1) / config.save_every - step / config.save_every + 1;
+  const std::int64_t count = std::ssize(stored);
+  const std::int64_t lost = std::min(count, count + saves - config.keep_last);
+  if (lost <= 0) return;
+  log::warn(
+      "train.keep_last was {} and is now {}, so training will delete up to {} of the {} "
+      "checkpoints in {}, oldest first. To keep them, copy them elsewhere before the next save; "
+      "Ctrl-C saves too",
+      before, config.keep_last, lost, count, (config.output / "checkpoints").string());
+}
+
 }  // namespace
 
 nlohmann::json changed_settings(const std::string& before, const std::string& now) {
@@ -136,9 +174,13 @@ nlohmann::json changed_settings(const std::string& before, const std::string& no
       R"(output|data\.(threads|ahead)|train\.(validat.*|best_metric|save_every|)"
       R"(keep_last|recompute|offload|stop_after_skipped|rank_timeout_seconds))");
   auto changes = nlohmann::json::array();
-  for (const auto& [key, earlier, value] : differences(stated_keys(before), stated_keys(now))) {
+  const KeyValues old_keys = stated_keys(before), new_keys = stated_keys(now);
+  for (const auto& [key, earlier, value] : differences(old_keys, new_keys)) {
     changes.push_back({{"key", key}, {"before", earlier}, {"now", value}});
     changes.back()["affects_weights"] = !std::regex_match(key, neutral);
+    if (key.starts_with("data.train") || key.starts_with("data.validation")) {
+      changes.back()["moved"] = has_data_moved(key, old_keys, new_keys);
+    }
   }
   return changes;
 }
@@ -195,6 +237,9 @@ void require_same_run(const TrainConfig& config, bool reports) {
        changed_keys(stated_keys(saved.config), stated_keys(config.text))) {
     log::info("changed since step {}: {}", saved.step, change);
   }
+  std::int64_t kept = TrainConfig().keep_last;
+  if (saved_root.has("train")) kept = saved_root.child("train").integer("keep_last", kept);
+  warn_of_lower_keep_last(config, kept, saved.step);
 }
 
 }  // namespace oasis::train

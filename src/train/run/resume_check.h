@@ -12,7 +12,7 @@ nlohmann::json changed_settings(const std::string& before, const std::string& no
 /// Compares `config` with the newest checkpoint in its output folder, if there is one, and writes
 /// nothing. Throws `oasis::Error` (usage) if the stage, start model or architecture differs. With
 /// `reports`, logs every other changed key with its old and new value, and warns of a changed start
-/// model.
+/// model, and of checkpoints that a lower `train.keep_last` will delete.
 void require_same_run(const TrainConfig& config, bool reports);
 
 }  // namespace oasis::train
