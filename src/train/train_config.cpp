@@ -82,17 +82,17 @@ void find_best_metric_weights(const ConfigNode& root, TrainConfig& config, Missi
     return file;
   };
   if (best.metric == BestMetric::dists) {
-    best.trunk = installed("vgg16-397923af.pth");
+    best.trunk = installed(kVggFiles.trunk);
     best.head = installed("DISTS_weights-f5e65c96.pth");
   } else if (best.metric == BestMetric::lpips_vgg && config.loss.lpips != losses::LpipsNet::vgg) {
-    best = {best.metric, losses::LpipsNet::vgg, installed("vgg16-397923af.pth"),
-            installed("LPIPS_v0.1_vgg-a78928a0.pth")};
+    best = {best.metric, losses::LpipsNet::vgg, installed(kVggFiles.trunk),
+            installed(kVggFiles.linear)};
   } else if (best.metric == BestMetric::lpips_vgg ||
              (best.metric == BestMetric::lpips && config.loss.lpips)) {
     best = {best.metric, *config.loss.lpips, config.loss.lpips_trunk, config.loss.lpips_linear};
   } else if (best.metric == BestMetric::lpips) {
-    best.trunk = installed("alexnet-owt-7be5be79.pth");
-    best.head = installed("LPIPS_v0.1_alex-df73285e.pth");
+    best.trunk = installed(kAlexFiles.trunk);
+    best.head = installed(kAlexFiles.linear);
   }
 }
 

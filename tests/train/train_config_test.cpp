@@ -264,7 +264,6 @@ INSTANTIATE_TEST_SUITE_P(
         Mistake{"UnknownPixelLoss", "lpips: off", "lpips: off, pixel: l1",
                 "off, mse, charbonnier, psnr"},
         Mistake{"TurnIsNoSwitch", "train: START", "turn: 90, train: START", "turn"},
-        Mistake{"LpipsWithoutWeights", "lpips: off", "lpips: vgg", "lpips"},
         Mistake{"WarpWithoutFlow", "warp: off", "warp: 0.1, flow: off", "flow"},
         Mistake{"RaftWithoutWeights", "warp: off", "warp: 0.1, flow: raft", "raft"},
         Mistake{"UnknownFlow", "warp: off", "warp: off, flow: farneback", "farneback"},

@@ -11,12 +11,12 @@ namespace {
 using config::ConfigNode;
 namespace fs = std::filesystem;
 
-/// Returns the weight file under `key`. If it is needed and does not exist, looks for a file of the
-/// same name that oasis-models has downloaded.
-fs::path published_weights(const ConfigNode& node, const std::string& key, const char* use,
-                           bool needed, Missing& missing) {
-  if (!node.has(key)) return {};
-  fs::path path = path_from(node.text(key));
+/// Returns the weight file under `key`, or else `name`. If it is needed and does not exist, looks
+/// for a file of the same name that oasis-models has downloaded.
+fs::path published_weights(const ConfigNode& node, const std::string& key, const char* name,
+                           const char* use, bool needed, Missing& missing) {
+  if (!node.has(key) && !needed) return {};
+  fs::path path = path_from(node.text(key, name));
   if (!needed || fs::exists(path)) return path;
   fs::path fetched = catalogue::installed_file(path.filename());
   if (fetched.empty()) missing.push_back({path, use});
@@ -47,11 +47,6 @@ LossConfig read_loss(const ConfigNode& node, bool has_latent, bool has_more, Mis
   loss.lpips = losses::LpipsNet::vgg;
   read(node, "lpips", loss.lpips,
        {{"vgg", losses::LpipsNet::vgg}, {"alex", losses::LpipsNet::alex}, {"off", std::nullopt}});
-  if (loss.lpips && !(node.has("lpips_trunk") && node.has("lpips_linear"))) {
-    node.fail("lpips", fmt::format("lpips: {0} needs lpips_trunk (torchvision's {0} weights) and "
-                                   "lpips_linear (LPIPS v0.1 {0}.pth), or 'lpips: off'",
-                                   node.text("lpips", "vgg")));
-  }
   read(node, "lpips_weight", loss.lpips_weight, 0);
   read(node, "lpips_frames", loss.lpips_frames, 0);
   read(node, "lpips_crop", loss.lpips_crop, 0);
@@ -60,10 +55,13 @@ LossConfig read_loss(const ConfigNode& node, bool has_latent, bool has_more, Mis
               fmt::format("lpips_crop must be at least 32, or 0 for whole frames, not {}",
                           loss.lpips_crop));
   }
-  const bool lpips = loss.lpips.has_value();
+  const bool lpips = loss.lpips.has_value(), alex = loss.lpips == losses::LpipsNet::alex;
   loss.lpips_trunk =
-      published_weights(node, "lpips_trunk", "LPIPS (eq. 9), its backbone", lpips, missing);
-  loss.lpips_linear = published_weights(node, "lpips_linear", "LPIPS (eq. 9)", lpips, missing);
+      published_weights(node, "lpips_trunk", alex ? kAlexFiles.trunk : kVggFiles.trunk,
+                        "LPIPS (eq. 9), its backbone", lpips, missing);
+  loss.lpips_linear =
+      published_weights(node, "lpips_linear", alex ? kAlexFiles.linear : kVggFiles.linear,
+                        "LPIPS (eq. 9)", lpips, missing);
   read_or_off(node, "adversarial", loss.adversarial);
   read(node, "discriminator", loss.discriminator, 1, 1024);
   read(node, "shift", loss.shift, 0, 15);
@@ -79,7 +77,7 @@ LossConfig read_loss(const ConfigNode& node, bool has_latent, bool has_more, Mis
               "flow: raft needs its weights: raft: raft-things.pth (or torchvision's "
               "raft_large), or choose 'flow: dis'");
   }
-  loss.raft = published_weights(node, "raft", "flow of the warp loss (eq. 10)", raft, missing);
+  loss.raft = published_weights(node, "raft", "", "flow of the warp loss (eq. 10)", raft, missing);
   auto& warp = loss.warp_options;
   read(node, "warp_padding", warp.padding,
        {{"border", flow::WarpPadding::border}, {"zeros", flow::WarpPadding::zeros}});

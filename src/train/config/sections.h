@@ -39,4 +39,12 @@ AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps);
 /// unread.
 ExtensionNeeds configure_extensions(const config::ConfigNode& root, const Supplied& supplied);
 
+/// The names under which oasis-models installs the weights of LPIPS.
+struct LpipsFiles {
+  const char* trunk;
+  const char* linear;
+};
+inline constexpr LpipsFiles kVggFiles{"vgg16-397923af.pth", "LPIPS_v0.1_vgg-a78928a0.pth"};
+inline constexpr LpipsFiles kAlexFiles{"alexnet-owt-7be5be79.pth", "LPIPS_v0.1_alex-df73285e.pth"};
+
 }  // namespace oasis::train
