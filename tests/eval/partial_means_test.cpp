@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "eval/comparison.h"
+#include "eval/results_text.h"
 #include "eval/sets/set_results.h"
 #include "eval_fixture.h"
 #include "oasis/eval/results_file.h"
@@ -51,7 +52,7 @@ TEST_F(PartialMeans, TablesAndCsvFilesStateTheNumberOfClips) {
   EXPECT_THAT(to_csv(whole), Not(HasSubstr("_clips")));
 
   const std::vector<SetResult> sets = {{"S", part, {}}, {"T", whole, {}}};
-  EXPECT_THAT(to_text(sets), ContainsRegex("part \\(this run\\) +56 \\(of 2\\)\n"));
+  EXPECT_THAT(to_text(sets, 0), ContainsRegex("part \\(this run\\) +56 \\(of 2\\)\n"));
   EXPECT_EQ(to_csv(sets),
             "set,method,clips,edges,lpips,source,lpips_clips\n"
             "S,part,3,1,56,,2\nS,theirs,,,5,paper,\nT,whole,3,1,48,,3\n");
