@@ -1,5 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 project(oasis VERSION 0.9.0 LANGUAGES NONE)
+include(cmake/SupportedPlatform.cmake)
 
 set(OASIS_LIBTORCH_DIR "" CACHE PATH "Folder that holds torch/ and nvidia/ of the LibTorch wheels")
 set(OASIS_CUDA_ROOT "" CACHE PATH "Root of the CUDA 13 toolkit (default: CUDA_HOME, else the one beside LibTorch)")

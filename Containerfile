@@ -4,6 +4,7 @@
 #   podman build -t oasis --build-arg CUDA=OFF .       for CPUs only
 #   podman run --rm --device nvidia.com/gpu=all -v "$PWD:/work" oasis oasis-infer in.mp4 out.mp4
 #
+# The image is for the architecture of the machine that builds it, x86-64 or aarch64.
 # With Docker, add -f Containerfile to the build, and run with --gpus all.
 FROM debian:13-slim AS build
 ARG CUDA=ON

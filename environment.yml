@@ -5,6 +5,7 @@ channels:
   - nodefaults
 dependencies:
   # Building. With this sysroot the programs need glibc 2.28, as LibTorch does.
+  # On ARM, linux-64 is replaced by linux-aarch64.
   - gxx_linux-64=14
   - sysroot_linux-64=2.28
   - cmake>=3.25,<5

@@ -28,8 +28,10 @@ install_packages() {
     as_root=(sudo)
   fi
   say "Debian packages: installing ${missing[*]}"
-  # One unreachable repository fails the update, but need not fail the installation.
+  # One unreachable repository fails the update, but need not fail the installation. On a new machine, automatic updates
+  # may hold the lock for minutes.
   log=$("${as_root[@]}" apt-get update -q 2>&1
-        "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "${missing[@]}" 2>&1) \
+        "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends \
+          -o DPkg::Lock::Timeout=300 "${missing[@]}" 2>&1) \
     || { tail -n 20 <<< "$log" >&2; return 1; }
 }

@@ -4,6 +4,22 @@
 say() { printf '[%s] %s\n' "${0##*/}" "$*"; }
 die() { say "error: $*" >&2; exit 1; }
 
+# The CPU architecture to build for: x86_64 or aarch64. scripts/test_arm sets cross_architecture.
+cpu_architecture() { echo "${cross_architecture:-$(uname -m)}"; }
+
+# Exits on a machine that OASIS does not support. Call it first: macOS has an older bash, and lacks GNU's tools.
+require_supported_platform() {
+  local platform; platform="$(uname -s) on $(cpu_architecture)"
+  case $platform in
+    'Linux on x86_64') return ;;
+    'Linux on aarch64')
+      [ -e /etc/nv_tegra_release ] || return 0
+      die "this is a Jetson, which is not supported: it needs JetPack's own builds of CUDA and LibTorch. Nothing was downloaded." ;;
+    Darwin*) die "macOS is not supported. Use a Linux virtual machine or container on this Mac. Nothing was downloaded." ;;
+    *) die "this machine is $platform; OASIS needs Linux on x86-64 or 64-bit ARM (aarch64). Nothing was downloaded." ;;
+  esac
+}
+
 deps_dir() { realpath -m -s "${OASIS_DEPS_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/oasis/deps}"; }
 
 # disk_problem GB "WHAT needs": prints what to do unless the dependency cache has that many GB free.

@@ -2,7 +2,11 @@
 # A private environment from conda-forge, as environment.yml describes it.
 
 # The environment is named by a hash of its packages, so that changing them leaves an older build's environment intact.
-conda_packages() { sed -n '/^dependencies:/,$s/^  - //p' environment.yml; }
+conda_packages() {
+  local platform=linux-64
+  [ "$(cpu_architecture)" != aarch64 ] || platform=linux-aarch64
+  sed -n "s/_linux-64/_$platform/; /^dependencies:/,\$s/^  - //p" environment.yml
+}
 conda_prefix() { echo "$(deps_dir)/conda-$(conda_packages | sha256sum | cut -c1-12)"; }
 has_conda_environment() { [ -e "$(conda_prefix)/complete" ]; }
 

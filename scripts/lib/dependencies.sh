@@ -88,5 +88,6 @@ use_dependencies() {
   local prefix; prefix=$(< "$(conda_record)")
   # Environment modules on clusters set these variables for the system's compiler.
   unset {C,CXX,CPP,LD}FLAGS CPATH CPLUS_INCLUDE_PATH LIBRARY_PATH {CMAKE_PREFIX,PKG_CONFIG}_PATH PYTHONHOME PYTHONPATH
-  export PATH=$prefix/bin:$PATH CXX=$prefix/bin/x86_64-conda-linux-gnu-g++
+  CXX=$prefix/bin/$(cpu_architecture)-conda-linux-gnu-g++
+  export PATH=$prefix/bin:$PATH CXX
 }

@@ -19,9 +19,20 @@ has_tree() {
   done < "$libtorch-$1/complete"
 }
 
+# Whether the cache was filled on another CPU architecture, as happens where a cluster's nodes share a home folder.
+has_foreign_libtorch() {
+  local library=$libtorch/torch/lib/libc10.so
+  [ -s "$library" ] || return 1
+  case $(cpu_architecture):$(od -An -tx1 -j18 -N1 "$library") in # ELF's e_machine
+    'x86_64: b7' | 'aarch64: 3e') return 0 ;;
+    *) return 1 ;;
+  esac
+}
+
 # download_wheel FOLDER REQUIREMENT: pip verifies the hash, also of a file that FOLDER already holds.
 download_wheel() {
-  local platforms=(--platform=manylinux{_2_28,_2_27,_2_25,_2_18,2014}_x86_64)
+  local architecture; architecture=$(cpu_architecture)
+  local platforms=(--platform=manylinux{_2_28,_2_27,_2_25,_2_18,2014}_"$architecture")
   "$(python_with_pip)" -m pip download -q --disable-pip-version-check --no-cache-dir --require-hashes --no-deps --only-binary=:all: \
     --python-version 3.11 --implementation cp --abi cp311 --abi none "${platforms[@]}" -d "$1" -r /dev/stdin <<< "$2" \
     || die "could not download ${2%% *}. Run scripts/setup again; it keeps the wheels that are complete."
@@ -51,7 +62,7 @@ install_tree() {
     fi
   else
     unused+=('torch/lib/libtorch_cuda*' 'torch/lib/libc10_cuda*')
-    say "LibTorch 2.11.0: downloading 545 MB into $(deps_dir)"
+    say "LibTorch 2.11.0: downloading up to 545 MB into $(deps_dir)"
   fi
 
   mapfile -t lines < <(requirements "${sections[@]}")

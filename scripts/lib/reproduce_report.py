@@ -34,7 +34,8 @@ def table(header: list[str], rows: list[list[str]]) -> str:
 
 
 def machine(_: Path) -> str:
-    cpu = re.findall(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())[0]
+    names = re.findall(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())  # ARM CPUs have none
+    cpu = names[0] if names else platform.machine()
     ram = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
     gpus = output_of("nvidia-smi", "--query-gpu=name,memory.total,driver_version", "--format=csv,noheader")
     return (f"- Commit: {output_of('git', '-C', ROOT, 'describe', '--always', '--dirty', '--abbrev=12') or 'unknown'}\n"

@@ -13,7 +13,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 REPOSITORY = HERE.parent.parent
 STAND_INS = "apt-get cmake ctest df dpkg-query getconf id python3 uname".split()
-REAL_TOOLS = """awk bash cat chmod cp cut dirname du env flock grep ldd ln mkdir mv nproc paste realpath rm sed sha256sum
+REAL_TOOLS = """awk bash cat chmod cp cut dirname du env flock grep ldd ln mkdir mv nproc od paste realpath rm sed sha256sum
                 sort tail timeout touch tr unzip""".split()
 WHEEL_FILES = {
     "torch": ["torch/lib/libtorch_cpu.so", "torch/lib/libtorch_cuda.so"],

@@ -1,6 +1,8 @@
 """What scripts/setup decides, downloads and says."""
 
-from machine import MachineTest
+import subprocess
+
+from machine import REPOSITORY, MachineTest
 
 CPU_WHEELS = ["torch", "nvidia-cuda-cupti", "nvidia-cuda-runtime"]
 
@@ -105,15 +107,77 @@ class Targets(MachineTest):
         self.assertIn("libgtest-dev", " ".join(self.calls("apt-get")))
         self.assertEqual(self.built("setup"), ("oasis_programs", "ON"))
 
+    def test_apt_waits_for_automatic_updates(self) -> None:
+        self.built("setup")
+        self.assertRegex(self.calls("apt-get")[-1], "^install .*-o DPkg::Lock::Timeout=300 ")
+
     def test_a_test_can_be_named(self) -> None:
         self.assertEqual(self.built("setup oasis-infer nn_test"), ("oasis-infer nn_test", "ON"))
 
 
+class Arm(MachineTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.environment["FAKE_MACHINE"] = "aarch64"
+
+    def test_a_dgx_spark_gets_arm_wheels_and_its_kernels(self) -> None:
+        self.install_driver("580.95.05", "12.1")
+        self.script("setup")
+        self.assertEqual((self.option("OASIS_WITH_CUDA"), self.option("CMAKE_CUDA_ARCHITECTURES")), ("ON", "121"))
+        downloads = [call for call in self.calls("python3") if "pip download" in call]
+        self.assertEqual(len(downloads), 20)
+        for call in downloads:
+            self.assertIn("--platform=manylinux_2_28_aarch64", call)
+            self.assertNotIn("x86_64", call)
+
+    def test_each_of_those_wheels_has_a_hash_per_architecture(self) -> None:
+        pins = (self.checkout / "scripts/requirements.txt").read_text().partition("# section: test-weights")[0]
+        self.assertEqual({len(set(line.split()[1:])) for line in pins.splitlines() if "==" in line}, {2})
+
+    def test_conda_supplies_the_arm_compiler(self) -> None:
+        self.install("conda")
+        self.script("setup", OASIS_DEPS="conda")
+        self.assertIn("gxx_linux-aarch64=14 sysroot_linux-aarch64=2.28", self.calls("conda")[0])
+        self.assertTrue(self.option("CMAKE_CXX_COMPILER").endswith("/aarch64-conda-linux-gnu-g++"))
+
+    def test_a_cache_that_another_architecture_filled_is_refused(self) -> None:
+        self.script("setup")
+        for elf_machine, own, other in [(62, "x86_64", "aarch64"), (183, "aarch64", "x86_64")]:
+            (self.link / "torch/lib/libc10.so").write_bytes(bytes(18) + bytes([elf_machine, 0]))
+            self.script("setup", FAKE_MACHINE=own)
+            self.assertRegex(self.script("setup", 1, FAKE_MACHINE=other).stderr, "another CPU architecture.*OASIS_DEPS_DIR")
+
+
 class Refusals(MachineTest):
-    def test_arm_stops_before_any_download(self) -> None:
-        said = self.script("setup", 1, FAKE_MACHINE="aarch64", FAKE_BARE="1").stderr
-        self.assertRegex(said, "aarch64.*x86-64")
-        self.assertEqual(self.calls("apt-get") + self.calls("download"), [])
+    def assert_refused(self, reason: str, **variables: str) -> None:
+        for command in ["setup", "upscale in out", "package"]:
+            self.assertRegex(self.script(command, 1, FAKE_BARE="1", **variables).stderr, reason)
+            self.assertEqual(self.calls("apt-get") + self.calls("download"), [])
+
+    def test_other_architectures_and_macos_stop_before_any_download(self) -> None:
+        for machine in ["armv7l", "ppc64le", "riscv64"]:
+            self.assert_refused(f"{machine}.*x86-64 or 64-bit ARM", FAKE_MACHINE=machine)
+        for machine in ["arm64", "x86_64"]:
+            self.assert_refused("macOS.*virtual machine", FAKE_SYSTEM="Darwin", FAKE_MACHINE=machine)
+
+    def test_a_jetson(self) -> None:
+        (self.root / "nv_tegra_release").touch()
+        script = self.checkout / "scripts/lib/common.sh"
+        script.write_text(script.read_text().replace("/etc/nv_tegra", f'"{self.root}"/nv_tegra'))
+        self.assert_refused("Jetson", FAKE_MACHINE="aarch64")
+
+    def test_cmake_refuses_the_same_machines(self) -> None:
+        (self.root / "jetson/etc").mkdir(parents=True)
+        (self.root / "jetson/etc/nv_tegra_release").touch()
+        for system, processor, root, reason in [
+            ("Linux", "x86_64", "other", ""), ("Linux", "aarch64", "other", ""), ("Linux", "aarch64", "jetson", "Jetson"),
+            ("Darwin", "arm64", "other", "macOS"), ("Linux", "ppc64le", "other", "ppc64le"),
+        ]:
+            command = ["cmake", f"-DCMAKE_SYSTEM_NAME={system}", f"-DCMAKE_SYSTEM_PROCESSOR={processor}",
+                       f"-DCMAKE_SYSROOT={self.root / root}", "-P", str(REPOSITORY / "cmake/SupportedPlatform.cmake")]
+            result = subprocess.run(command, capture_output=True, text=True)
+            self.assertEqual(result.returncode != 0, bool(reason), result.stderr)
+            self.assertIn(reason, result.stderr)
 
     def test_an_unknown_value(self) -> None:
         self.assertIn("ON or OFF", self.script("setup", 1, OASIS_WITH_CUDA="maybe").stderr)
