@@ -99,11 +99,16 @@ template <typename Vector, int kCount>
 
 /// `width` is a multiple of `kWidth`.
 OASIS_CLONES void correlate_strip(const Strip& strip, int width) {
+#if defined(__x86_64__)
   using Floats16 = float __attribute__((vector_size(64)));
   using Floats8 = float __attribute__((vector_size(32)));
   const int x =
       __builtin_cpu_supports("avx512f") ? correlate_blocks<Floats16, 6>(strip, 0, width) : 0;
   correlate_blocks<Floats8, kWidth / 8>(strip, x, width);
+#else
+  using Floats4 = float __attribute__((vector_size(16)));
+  correlate_blocks<Floats4, kWidth / 4>(strip, 0, width);
+#endif
 }
 
 // Direct correlation of a CV_32FC3 frame with a CV_32F kernel, border reflect-101. From 13 taps a

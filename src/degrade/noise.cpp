@@ -13,6 +13,7 @@
 
 #include "core/cpu_clones.h"
 #include "degrade/frames.h"
+#include "degrade/ziggurat.h"
 
 namespace oasis::degrade {
 namespace {
@@ -105,7 +106,7 @@ cv::RNG noise_generator(const RandomSource& source, std::uint32_t frame, std::ui
 
 cv::Mat normal_noise(cv::Size size, int channels, cv::RNG generator) {
   cv::Mat noise(size, CV_32FC(channels));
-  generator.fill(noise, cv::RNG::NORMAL, 0, 1);
+  fill_normal({noise.ptr<float>(), noise.total() * static_cast<std::size_t>(channels)}, generator);
   return noise;
 }
 
