@@ -26,6 +26,7 @@ struct GpuProperties {
   std::string_view name;
   int major = 0, minor = 0;  ///< compute capability
   std::int64_t bytes = 0;    ///< VRAM
+  bool shares_ram = false;   ///< whether that is the host's RAM, as on a DGX Spark
 };
 
 /// A device without an index is the first GPU.

@@ -13,31 +13,36 @@
 #include <string_view>
 
 #include "core/cuda_runtime.h"
+#include "core/memory.h"
 #include "oasis/core/error.h"
 
 namespace oasis {
 
-GpuMemory claim_gpu_memory(c10::Device device) {
-  if (!device.is_cuda() || !at::hasCUDA()) {
-    throw Error(fmt::format("the memory of '{}' is not known", device.str()));
-  }
-  // This much VRAM is left to the driver, which loads each kernel's code at its first launch.
-  constexpr std::int64_t for_driver = std::int64_t{128} << 20;
+FreeVram free_vram(c10::Device device) {
+  const auto gpu = try_gpu_properties(device);
+  if (!gpu) throw Error(fmt::format("the memory of '{}' is not known", device.str()));
   at::globalContext().lazyInitDevice(c10::kCUDA);
   const c10::DeviceGuard guard(device);
-  const c10::DeviceIndex index = guard.current_device().index();
   c10::DeviceAllocator& allocator = *c10::getDeviceAllocator(c10::kCUDA);
   allocator.emptyCache();
-  const auto [free_bytes, total_bytes] = allocator.getMemoryInfo(index);
-  const auto unused = static_cast<std::int64_t>(free_bytes);
-  const auto total = static_cast<std::int64_t>(total_bytes);
-  const auto stats = allocator.getDeviceStats(index);
+  const auto [free, total] = allocator.getMemoryInfo(guard.current_device().index());
+  return {gpu->shares_ram ? available_memory() : static_cast<std::int64_t>(free),
+          static_cast<std::int64_t>(total), gpu->shares_ram};
+}
+
+GpuMemory claim_gpu_memory(c10::Device device) {
+  const auto [unused, total, shared] = free_vram(device);
+  // The driver needs some VRAM to load each kernel's code at its first launch. Shared RAM must also
+  // hold the video codecs, and keep the system running.
+  const std::int64_t spared = shared ? total / 20 : std::int64_t{128} << 20;
+  const c10::DeviceIndex index = c10::DeviceGuard(device).current_device().index();
+  const auto stats = c10::getDeviceAllocator(c10::kCUDA)->getDeviceStats(index);
   const std::int64_t reserved = stats.reserved_bytes.front().current;
-  const std::int64_t available = std::max<std::int64_t>(0, unused - for_driver);
+  const std::int64_t available = std::max<std::int64_t>(0, unused - spared);
   limit_gpu_memory(
       index, std::min(1.0, static_cast<double>(reserved + available) / static_cast<double>(total)));
   return {stats.allocated_bytes.front().current, available,
-          std::max<std::int64_t>(0, total - unused - reserved)};
+          shared ? 0 : std::max<std::int64_t>(0, total - unused - reserved), shared};
 }
 
 bool is_out_of_memory(const std::exception& error) {

@@ -1,6 +1,5 @@
 #include "train/training_plan.h"
 
-#include <c10/core/CachingDeviceAllocator.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -10,6 +9,7 @@
 #include <vector>
 
 #include "core/gpu_inventory.h"
+#include "core/gpu_memory.h"
 #include "core/memory.h"
 #include "model/oasis/flop_count.h"
 #include "oasis/core/error.h"
@@ -107,13 +107,9 @@ std::vector<std::vector<SettingChange>> memory_savings(const TrainConfig& config
 }
 
 TrainingRoom budget_of_this_rank(c10::Device device, int world) {
-  c10::DeviceAllocator* allocator = at::getDeviceAllocator(device.type());
-  allocator->emptyCache();
-  const auto [free, total] =
-      allocator->getMemoryInfo(device.has_index() ? device.index() : c10::DeviceIndex{0});
-  return {
-      TrainingRoom::usable_vram(static_cast<std::int64_t>(free), static_cast<std::int64_t>(total)),
-      available_memory(), world, std::min(world, gpu_count())};
+  const FreeVram vram = free_vram(device);
+  return {TrainingRoom::usable_vram(vram.free, vram.total), available_memory(), world,
+          std::min(world, gpu_count()), vram.shared};
 }
 
 /// Returns the minimum budget over all ranks, so that they choose the same plan. It also acts as a
@@ -122,13 +118,15 @@ TrainingRoom budget_of_all_ranks(c10::Device device, Comm& comm) {
   TrainingRoom budget = budget_of_this_rank(device, comm.world());
   budget.vram = std::ranges::min(comm.all_gather(budget.vram));
   budget.host = std::ranges::min(comm.all_gather(budget.host));
+  budget.shared = std::ranges::max(comm.all_gather(std::int64_t{budget.shared ? 1 : 0})) > 0;
   return budget;
 }
 
 std::string plan_shortage(const TrainingPlan& plan, const TrainingRoom& budget) {
-  if (plan.vram > budget.vram) {
-    return fmt::format("training needs about {:.1f} GB of VRAM, but {:.1f} GB are usable",
-                       in_gb(plan.vram), in_gb(std::max<std::int64_t>(budget.vram, 0)));
+  if (plan.of_vram(budget) > budget.vram) {
+    return fmt::format("training needs about {:.1f} GB of {}, but {:.1f} GB are usable",
+                       in_gb(plan.of_vram(budget)), budget.shared ? "shared RAM" : "VRAM",
+                       in_gb(std::max<std::int64_t>(budget.vram, 0)));
   }
   return fmt::format(
       "training with the optimizer state in host RAM needs about {:.1f} GB there, but {:.1f} GB "
@@ -163,6 +161,10 @@ const char* state_location(const TrainingPlan& plan) {
   return plan.offload ? "in host RAM" : "on the GPU";
 }
 
+const char* sharing_note(const TrainingRoom& budget) {
+  return budget.shared ? " from the same memory" : "";
+}
+
 }  // namespace
 
 TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfig& config,
@@ -191,7 +193,7 @@ TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfi
   }
   return std::ranges::min(plans, {}, [&](const TrainingPlan& plan) {
     return plan.fits(budget) ? std::pair(0, added_seconds(plan, macs, counts, config, budget.world))
-                             : std::pair(1, in_gb(plan.vram));
+                             : std::pair(1, in_gb(plan.of_vram(budget)));
   });
 }
 
@@ -208,7 +210,7 @@ TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& c
   if (config.offload != Offload::automatic) {
     return config.offload == Offload::on ? offloaded : resident;
   }
-  const bool crowded = 2 * state > budget.vram - step;
+  const bool crowded = !budget.shared && 2 * state > budget.vram - step;
   return !resident.fits(budget) || (crowded && offloaded.fits(budget)) ? offloaded : resident;
 }
 
@@ -247,17 +249,18 @@ TrainingPlan plan_training(const TrainConfig& config, c10::Device device, Comm& 
   if (comm.rank() != 0) return plan;
   log::info(
       "memory plan: gradient checkpointing {}, optimizer state {}; about {:.1f} of {:.1f} GB of "
-      "usable VRAM, {:.1f} GB of host RAM",
+      "usable VRAM, {:.1f} GB of host RAM{}",
       to_string(plan.recompute), state_location(plan), in_gb(plan.vram), in_gb(budget.vram),
-      in_gb(plan.host));
+      in_gb(plan.host), sharing_note(budget));
+  const std::int64_t ram = plan.of_host(budget);
   if (!plan.fits(budget)) {
     log::warn("{}; starting anyway, because train.recompute and train.offload are both set",
               plan_shortage(plan, budget));
-  } else if (budget.host > 0 && plan.host > budget.host && plan.host - plan.loader <= budget.host) {
+  } else if (budget.host > 0 && ram > budget.host && ram - plan.loader <= budget.host) {
     log::warn(
         "the data loader may need {:.1f} GB of RAM, but only {:.1f} GB are left for it: if the run "
         "is killed, lower data.threads",
-        in_gb(plan.loader), in_gb(budget.host - plan.host + plan.loader));
+        in_gb(plan.loader), in_gb(budget.host - ram + plan.loader));
   }
   return plan;
 }
@@ -278,8 +281,9 @@ TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& 
   if (comm.rank() != 0) return plan;
   log::info(
       "memory plan: optimizer state {}; {:.1f} of {:.1f} GB of usable VRAM plus the model's "
-      "activations, {:.1f} GB of host RAM",
-      state_location(plan), in_gb(plan.vram), in_gb(budget.vram), in_gb(plan.host));
+      "activations, {:.1f} GB of host RAM{}",
+      state_location(plan), in_gb(plan.vram), in_gb(budget.vram), in_gb(plan.host),
+      sharing_note(budget));
   return plan;
 }
 
@@ -293,9 +297,9 @@ void plan_loader(TrainConfig& config, c10::Device device, Comm& comm) {
     planned.recompute = plan_for_cpu(config).recompute;
     others = share.ranks * plan_memory(describe_start(config), planned, comm.world()).peak();
   } else if (config.trains_oasis()) {
-    const TrainingPlan plan =
-        fastest_plan(describe_start(config), config, budget_of_all_ranks(device, comm));
-    others = plan.host - plan.loader;
+    const TrainingRoom budget = budget_of_all_ranks(device, comm);
+    const TrainingPlan plan = fastest_plan(describe_start(config), config, budget);
+    others = plan.of_host(budget) - plan.loader;
   }
   size_loader(config, share.cpus, (ram - ram / 10 - others) / share.ranks, comm.world());
   if (comm.rank() != 0) return;

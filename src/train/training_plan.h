@@ -20,6 +20,7 @@ struct TrainingRoom {
   std::int64_t host = 0;  ///< the machine's available RAM; 0 if unknown
   int world = 1;          ///< the total number of ranks
   int local_ranks = 1;    ///< the number of ranks on this machine
+  bool shared = false;    ///< whether `vram` and `host` are the same memory
 
   /// Returns the usable VRAM of a GPU with `total` bytes, of which `free` are unused.
   static std::int64_t usable_vram(std::int64_t free, std::int64_t total) {
@@ -38,10 +39,19 @@ struct TrainingPlan {
   /// estimate, and an automatic prefetch, which shrinks to fit.
   std::int64_t loader = 0;
 
-  /// Host RAM is checked only for plans that offload. The other plans need it briefly, and can
-  /// swap.
+  /// The bytes that count against `budget.vram`, and those that count against `budget.host`.
+  std::int64_t of_vram(const TrainingRoom& budget) const {
+    return vram + (budget.shared ? host - loader : 0);
+  }
+  std::int64_t of_host(const TrainingRoom& budget) const {
+    return host + (budget.shared ? vram : 0);
+  }
+
+  /// Separate host RAM is checked only for plans that offload. The other plans need it briefly, and
+  /// can swap.
   bool fits(const TrainingRoom& budget) const {
-    return vram <= budget.vram && (!offload || budget.host == 0 || host - loader <= budget.host);
+    return of_vram(budget) <= budget.vram &&
+           (!offload || budget.host == 0 || host - loader <= budget.host);
   }
 };
 
@@ -52,7 +62,7 @@ TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfi
 
 /// Returns the plan for a model other than OASIS, which is already on the GPU. The size of its
 /// activations is unknown, so the optimizer state is offloaded if it would take more than half of
-/// the VRAM that is left for them.
+/// the VRAM that is left for them, unless that is the host's RAM.
 TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& config,
                           const TrainingRoom& budget);
 

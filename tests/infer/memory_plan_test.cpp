@@ -59,6 +59,21 @@ std::string refusal_of(model::ClipModel& model, const SceneSettings& settings,
   }
 }
 
+TEST(MemoryPlanner, CountsSharedRamOnce) {
+  StatedCostModel model;
+  const PlanRequest request{.frame = {1920, 1080}};
+  const auto whole_need = [&](const MemoryBudget& budget) {
+    const MemoryNeed need = plan_memory({&model}, {}, request, budget).need;
+    return need.device + need.host + budget.margin(need);
+  };
+  MemoryBudget budget = gpu_with(16, 16);
+  EXPECT_GT(whole_need(budget), 16 * kPlanGB) << "with separate memories";
+  budget.shared = true;
+  EXPECT_LE(whole_need(budget), 16 * kPlanGB);
+  budget.device = kPlanGB / 4;
+  EXPECT_THAT(refusal_of(model, {}, request, budget), HasSubstr("of shared RAM"));
+}
+
 TEST(MemoryPlanner, FitsEveryGpuWithItsMargin) {
   StatedCostModel model;
   for (const Size frame : {Size{176, 144}, Size{720, 576}, Size{1080, 1920}, Size{2560, 1080}}) {

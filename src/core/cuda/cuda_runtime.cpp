@@ -41,7 +41,7 @@ std::optional<GpuProperties> try_gpu_properties(c10::Device device) {
   if (!device.is_cuda() || index >= c10::cuda::device_count()) return std::nullopt;
   const auto* gpu = at::cuda::getDeviceProperties(index);
   return GpuProperties{gpu->name, gpu->major, gpu->minor,
-                       static_cast<std::int64_t>(gpu->totalGlobalMem)};
+                       static_cast<std::int64_t>(gpu->totalGlobalMem), gpu->integrated != 0};
 }
 
 void limit_gpu_fragmentation(c10::Device device) {

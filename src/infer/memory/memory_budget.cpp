@@ -24,7 +24,7 @@ std::int64_t free_host_memory() {
 }  // namespace
 
 std::int64_t MemoryBudget::on_device(const MemoryNeed& need) const {
-  return need.device + (kind == Kind::cpu ? need.host : 0);
+  return need.device + (kind == Kind::cpu || shared ? need.host : 0);
 }
 
 std::int64_t MemoryBudget::margin(const MemoryNeed& need) const {
@@ -57,6 +57,7 @@ MemoryBudget measure_budget(const std::vector<c10::Device>& devices) {
     budget.device = part;
     budget.weights = memory.allocated;
     budget.others = memory.others;
+    budget.shared = memory.shared;
   }
   return budget;
 }

@@ -29,6 +29,7 @@ struct MemoryBudget {
   std::int64_t host = kUnlimited;    ///< free host RAM, if the devices are GPUs
   std::int64_t weights = 0;          ///< VRAM that this process holds already
   std::int64_t others = 0;           ///< VRAM that other programs hold
+  bool shared = false;               ///< whether a GPU's VRAM is the host's RAM
 
   /// The part of `need` that counts against `device`.
   std::int64_t on_device(const MemoryNeed& need) const;

@@ -254,7 +254,7 @@ std::vector<std::string> remedies(const ModelChain& models, const SceneSettings&
                                  changed.frame.width, changed.frame.height));
     break;
   }
-  if (budget.kind == MemoryBudget::Kind::gpu) {
+  if (budget.kind == MemoryBudget::Kind::gpu && !budget.shared) {
     advice.emplace_back("choose a smaller --model or --device cpu");
   } else {
     advice.emplace_back("free some RAM or raise --max-memory");
@@ -272,9 +272,10 @@ std::string shortage(const MemoryPlan& least) {
     return fmt::format("needs {} of RAM, and {} are free", gigabytes(budget.on_device(least.need)),
                        gigabytes(budget.device));
   }
-  return fmt::format("needs {} of VRAM in addition to {} of weights, and {} are free",
-                     gigabytes(least.need.device + budget.margin(least.need)),
-                     gigabytes(budget.weights), gigabytes(budget.device));
+  return fmt::format("needs {} of {} in addition to {} of weights, and {} are free",
+                     gigabytes(budget.on_device(least.need) + budget.margin(least.need)),
+                     budget.shared ? "shared RAM" : "VRAM", gigabytes(budget.weights),
+                     gigabytes(budget.device));
 }
 
 /// Returns the recorded plan if it fits, otherwise a plan with the same chunk length and overlap.
@@ -373,10 +374,11 @@ std::string describe(const MemoryPlan& plan) {
   if (budget.kind != MemoryBudget::Kind::gpu) {
     return fmt::format("{}; about {}", plan.layout, gigabytes(bytes));
   }
-  return fmt::format("{}; VRAM {} (weights {}) + margin {}, of {} free; RAM {} ({} pinned)",
-                     plan.layout, gigabytes(budget.weights + bytes), gigabytes(budget.weights),
-                     gigabytes(budget.margin(plan.need)), gigabytes(budget.weights + budget.device),
-                     gigabytes(plan.need.host), gigabytes(plan.need.pinned));
+  return fmt::format("{}; VRAM {} (weights {}) + margin {}, of {} free; RAM {} ({} pinned){}",
+                     plan.layout, gigabytes(budget.weights + plan.need.device),
+                     gigabytes(budget.weights), gigabytes(budget.margin(plan.need)),
+                     gigabytes(budget.weights + budget.device), gigabytes(plan.need.host),
+                     gigabytes(plan.need.pinned), budget.shared ? ", from the same memory" : "");
 }
 
 bool is_notable(const MemoryPlan& plan) {

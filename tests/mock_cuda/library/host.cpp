@@ -22,10 +22,6 @@ constexpr std::size_t kSystemBytes = 2'000'000'000;
 
 std::size_t page_bytes() { return static_cast<std::size_t>(getpagesize()); }
 
-std::size_t host_bytes() {
-  return static_cast<std::size_t>(setting("MOCK_CUDA_HOST_GB", 64) * 1e9);
-}
-
 std::size_t anonymous_bytes() {
   std::size_t size = 0, resident = 0, of_files = 0;
   std::ifstream("/proc/self/statm") >> size >> resident >> of_files;
@@ -36,9 +32,8 @@ std::string meminfo() {
   const auto line = [](const std::string& key, std::size_t bytes) {
     return key + ": " + std::to_string(bytes / 1024) + " kB\n";
   };
-  const std::size_t available = available_host_bytes();
-  return line("MemTotal", host_bytes()) + line("MemFree", available) +
-         line("MemAvailable", available);
+  return line("MemTotal", host_bytes()) + line("MemFree", unused_host_bytes()) +
+         line("MemAvailable", available_host_bytes());
 }
 
 /// Returns an in-memory file that holds `text`. It has a file descriptor, which C++ streams need.
@@ -62,8 +57,15 @@ std::FILE* open_on_host(Open real, const char* path, const char* mode) {
 }  // namespace
 
 std::size_t available_host_bytes() {
-  const std::size_t used = kSystemBytes + anonymous_bytes() + allocated_bytes(kPinned);
+  const std::size_t used = kSystemBytes + anonymous_bytes() + allocated_bytes(kPinned) +
+                           (gpu().shares_ram() ? allocated_bytes(0) : 0);
   return host_bytes() - std::min(host_bytes(), used);
+}
+
+std::size_t unused_host_bytes() {
+  const auto cached = static_cast<std::size_t>(setting("MOCK_CUDA_CACHED_GB", 0) * 1e9);
+  const std::size_t available = available_host_bytes();
+  return available - std::min(available, cached);
 }
 
 void discard(void* address, std::size_t bytes) {

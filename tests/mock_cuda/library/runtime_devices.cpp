@@ -59,6 +59,7 @@ cudaError_t cudaGetDeviceProperties(cudaDeviceProp* properties, int device) {
   p.major = gpu.major();
   p.minor = gpu.minor();
   p.totalGlobalMem = gpu.vram_bytes();
+  p.integrated = gpu.shares_ram() ? 1 : 0;
   p.multiProcessorCount = gpu.multiprocessors;
   p.maxThreadsPerMultiProcessor = gpu.threads_per_multiprocessor;
   p.maxBlocksPerMultiProcessor = 16;

@@ -16,6 +16,7 @@ using mock::kPinned;
 namespace {
 
 std::size_t free_bytes() {
+  if (mock::gpu().shares_ram()) return mock::available_host_bytes();
   const auto taken = static_cast<std::size_t>(mock::setting("MOCK_CUDA_TAKEN_MIB", 500)) << 20;
   const std::size_t total = mock::gpu().vram_bytes();
   return total - std::min(total, taken + mock::allocated_bytes(mock::current_device));
@@ -78,7 +79,7 @@ cudaError_t cudaFree(void* address) {
 cudaError_t cudaFreeHost(void* address) { return cudaFree(address); }
 
 cudaError_t cudaMemGetInfo(std::size_t* free, std::size_t* total) {
-  answer(free, free_bytes());
+  answer(free, mock::gpu().shares_ram() ? mock::unused_host_bytes() : free_bytes());
   return answer(total, mock::gpu().vram_bytes());
 }
 

@@ -20,6 +20,7 @@ constexpr Gpu kGpus[] = {
     {"rtx4090", "RTX 4090", 89, 128, 1536, 99, 24080},
     {"h200", "H200", 90, 132, 2048, 227, 143150},
     {"rtx5090", "RTX 5090", 120, 170, 1536, 99, 32100},
+    {"gb10", "GB10", 121, 48, 1536, 99, 0},
 };
 
 Gpu chosen_gpu() {
@@ -39,6 +40,12 @@ Gpu chosen_gpu() {
 }
 
 }  // namespace
+
+std::size_t Gpu::vram_bytes() const { return shares_ram() ? host_bytes() : vram_mib << 20; }
+
+std::size_t host_bytes() {
+  return static_cast<std::size_t>(setting("MOCK_CUDA_HOST_GB", 64) * 1e9);
+}
 
 const Gpu& gpu() {
   static const Gpu chosen = chosen_gpu();

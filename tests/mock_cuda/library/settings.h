@@ -12,12 +12,13 @@ struct Gpu {
   int multiprocessors;
   int threads_per_multiprocessor;
   std::size_t shared_kib;  ///< most shared memory that a block can opt in to
-  std::size_t vram_mib;
+  std::size_t vram_mib;    ///< 0 if the GPU shares the host's RAM
 
+  bool shares_ram() const { return vram_mib == 0; }
   int major() const { return architecture / 10; }
   int minor() const { return architecture % 10; }
   std::size_t shared_bytes() const { return shared_kib << 10; }
-  std::size_t vram_bytes() const { return vram_mib << 20; }
+  std::size_t vram_bytes() const;
 };
 
 /// Shared memory that a block gets without opting in to more.
@@ -27,6 +28,8 @@ constexpr std::size_t kDefaultSharedBytes = std::size_t{48} << 10;
 const Gpu& gpu();
 
 int gpu_count();
+
+std::size_t host_bytes();
 
 /// The newest CUDA version that the driver supports, as `cudaDriverGetVersion` encodes it.
 int driver_cuda_version();

@@ -79,6 +79,19 @@ TEST(TrainingPlan, OffloadsAnotherModelThatWouldCrowdTheGpu) {
   EXPECT_FALSE(plan_on(machine_with(4)).fits(machine_with(4)));
 }
 
+TEST(TrainingPlan, CountsSharedRamOnce) {
+  const auto spark = [](std::int64_t gigabytes) {
+    TrainingRoom room = machine_with(gigabytes, gigabytes);
+    room.shared = true;
+    return room;
+  };
+  const TrainingPlan plan = plan_at_full_size(papers_recipe(), spark(128));
+  EXPECT_TRUE(plan.fits(spark(128)));
+  EXPECT_FALSE(plan.offload);
+  EXPECT_TRUE(plan_at_full_size(papers_recipe(), machine_with(32, 32)).fits(machine_with(32, 32)));
+  EXPECT_FALSE(plan_at_full_size(papers_recipe(), spark(32)).fits(spark(32)));
+}
+
 TEST(TrainingPlan, IsConfiguredFromTheCommandLine) {
   const testing::Scratch scratch;
   const std::string here = (scratch / "").string();
