@@ -11,6 +11,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GRE
   # They take the std::vector<bool> of LibTorch's autograd for too short.
   target_compile_options(oasis_flags INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-Wno-array-bounds -Wno-stringop-overflow>)
 endif()
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+  # The arithmetic of x86-64, where `char` is signed and only selected functions fuse multiply-adds. -Wno-psabi drops
+  # notes about GCC 10's ABI.
+  target_compile_options(oasis_flags INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-fsigned-char -ffp-contract=off -Wno-psabi>)
+endif()
 if(OASIS_WARNINGS_AS_ERRORS)
   target_compile_options(oasis_flags INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-Werror>)
 endif()

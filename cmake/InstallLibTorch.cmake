@@ -2,6 +2,9 @@
 # neither the dependency cache nor a toolkit. They are named here, because dependency scanning misses those that are
 # opened at run time.
 set(torch_names "torch_cpu|c10|gomp")
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+  string(APPEND torch_names "|arm_compute|arm_compute_graph|nvpl_[a-z0-9_]+|gfortran")
+endif()
 set(nvidia_names "cudart|cupti")
 if(OASIS_WITH_CUDA)
   string(APPEND torch_names "|torch_cuda|torch_cuda_linalg|torch_nvshmem|c10_cuda|caffe2_nvrtc")
@@ -46,6 +49,7 @@ install(DIRECTORY ${torch_root}/include DESTINATION lib/oasis PATTERN pybind11 E
 # CMake strips only targets. Symbols are a fifth of LibTorch; NVIDIA's licence demands its libraries unchanged.
 set(strippable ${installed})
 list(FILTER strippable INCLUDE REGEX "^lib(${torch_names})[.]so")
+list(FILTER strippable EXCLUDE REGEX "^lib(arm_compute|nvpl|gfortran)")
 install(CODE "
   if(CMAKE_INSTALL_DO_STRIP)
     execute_process(COMMAND ${CMAKE_STRIP} --strip-unneeded ${strippable}

@@ -14,7 +14,11 @@ TEST(FrameConv, InferenceInFloat32TakesTheVideoConvolution) {
   const at::Tensor frames = at::zeros({1, 3, 4, 4});
   EXPECT_FALSE(uses_video_conv(frames)) << "it is not differentiable";
   const torch::NoGradGuard no_grad;
+#if defined(__x86_64__)
   EXPECT_EQ(uses_video_conv(frames), __builtin_cpu_supports("avx2") != 0);
+#else
+  EXPECT_FALSE(uses_video_conv(frames)) << "it needs oneDNN's x86 kernels";
+#endif
   EXPECT_FALSE(uses_video_conv(frames.to(at::kDouble)));
 }
 

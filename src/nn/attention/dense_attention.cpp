@@ -19,6 +19,7 @@
 
 namespace oasis::nn {
 namespace dense_cpu {
+#if defined(__x86_64__)
 namespace {
 
 constexpr std::int64_t kBlocksPerThread = 16;  ///< at least, of the heads that are packed together
@@ -63,19 +64,14 @@ void run(const Passes& passes, const Args& args, std::int64_t heads) {
 
 }  // namespace
 
-bool supports([[maybe_unused]] Kernel kernel) {
-#if defined(__x86_64__)
+bool supports(Kernel kernel) {
   const bool multiplies =
       best_instruction_set() == InstructionSet::avx512 && __builtin_cpu_supports("avx512bf16");
   return multiplies && (kernel == Kernel::vectors || has_matrix_units());
-#else
-  return false;
-#endif
 }
 
 at::Tensor forward(const at::Tensor& q_in, const at::Tensor& k_in, const at::Tensor& v_in,
-                   [[maybe_unused]] Kernel kernel) {
-#if defined(__x86_64__)
+                   Kernel kernel) {
   const Passes passes = kernel == Kernel::tiles ? tile_passes() : vector_passes();
   const at::Tensor q = in_words(q_in), k = in_words(k_in), v = in_words(v_in);
   const at::Tensor out =
@@ -97,10 +93,14 @@ at::Tensor forward(const at::Tensor& q_in, const at::Tensor& k_in, const at::Ten
     run(passes, args, std::min(together, heads - args.first_head));
   }
   return out;
-#else
-  throw Error("dense attention: no kernel for this CPU");
-#endif
 }
+#else
+bool supports(Kernel) { return false; }
+
+at::Tensor forward(const at::Tensor&, const at::Tensor&, const at::Tensor&, Kernel) {
+  throw Error("dense attention: no kernel for this CPU");
+}
+#endif
 
 }  // namespace dense_cpu
 

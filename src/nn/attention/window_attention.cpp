@@ -68,7 +68,7 @@ Tokens<const T> const_tokens(const at::Tensor& x) {
 }
 
 template <class T>
-Passes<T> passes_for(InstructionSet isa) {
+Passes<T> passes_for([[maybe_unused]] InstructionSet isa) {
 #if defined(__x86_64__)
   if (isa == InstructionSet::avx512) return avx512_passes<T>();
   if (isa == InstructionSet::avx2) return avx2_passes<T>();

@@ -50,7 +50,11 @@ TEST(ActivatedConv, RoundsABfloat16ResultOnce) {
   const at::Tensor error = (out.to(at::kDouble) - expected).abs();
   // Half a unit of the last of 8 bits, and what float32 sums add. Without AVX-512 oneDNN has no
   // such convolution, and torch's own rounds in between.
+#if defined(__x86_64__)
   const int roundings = __builtin_cpu_supports("avx512bw") ? 1 : 3;
+#else
+  const int roundings = 3;
+#endif
   EXPECT_LE((error - roundings * expected.abs() / 256).max().item<double>(), 1e-5);
 }
 
