@@ -130,8 +130,12 @@ TEST(CodecRoundtrip, DarkensUnlessToldNotTo) {
   const auto clip = wave_clip(160, 96, 4);
   auto options = coded("libx264", 20'000'000);
   const auto plain = codec_roundtrip(clip, options);
-  // swscale's rounding gives about -1.17 on x86-64, and -1.42 on ARM.
-  EXPECT_NEAR(bias(clip, plain.frames), -1.27, 0.35);
+#if defined(__aarch64__)
+  constexpr double darkening = -1.42;  // swscale rounds differently there.
+#else
+  constexpr double darkening = -1.17;
+#endif
+  EXPECT_NEAR(bias(clip, plain.frames), darkening, 0.25);
   options.unbiased = true;
   const auto unbiased = codec_roundtrip(clip, options);
   EXPECT_NEAR(bias(clip, unbiased.frames), 0, 0.1);
