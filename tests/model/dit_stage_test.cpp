@@ -25,8 +25,8 @@ TEST(DitStage, ProgressKnowsTheBlock) {
   dit.forward(latent, 799, prompt);
   dit.fold_conditioning(799, prompt);
   dit.forward_folded(latent);
-  EXPECT_THAT(stages, testing::ElementsAre("DiT block 1/2", "DiT block 2/2", "DiT block 1/2",
-                                           "DiT block 2/2"));
+  EXPECT_THAT(stages, ::testing::ElementsAre("DiT block 1/2", "DiT block 2/2", "DiT block 1/2",
+                                             "DiT block 2/2"));
   EXPECT_EQ(WorkStage::describe(), "");
 }
 

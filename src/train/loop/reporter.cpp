@@ -26,12 +26,12 @@ ProgressValues describe_step(const StepResult& result, std::int64_t batch) {
   }
   const std::string muon =
       row.contains("muon_rate") ? fmt::format(", Muon {:.2g}", row.at("muon_rate")) : "";
-  values.minor = {fmt::format("lr {:.2g}{}", row.at("rate"), muon),
-                  fmt::format("grad norm {:.2g}", row.at("grad_norm")),
-                  fmt::format("{:.2f} samples/s", static_cast<double>(batch) / result.seconds),
-                  fmt::format("{:.1f} GB", static_cast<double>(result.memory) * 1e-9),
-                  fmt::format("waited {:.0f}% for data",
-                              100 * result.waited / std::max(result.seconds, 1e-9))};
+  values.minor = {
+      fmt::format("lr {:.2g}{}", row.at("rate"), muon),
+      fmt::format("grad norm {:.2g}", row.at("grad_norm")),
+      fmt::format("{:.2f} samples/s", static_cast<double>(batch) / result.seconds),
+      fmt::format("{:.1f} GB", static_cast<double>(result.memory) * 1e-9),
+      fmt::format("waited {:.0f}% for data", 100 * result.waited / std::max(result.seconds, 1e-9))};
   values.all = fmt::format("{} ({}), {}", values.major.front(), fmt::join(terms, " "),
                            fmt::join(values.minor, ", "));
   return values;
