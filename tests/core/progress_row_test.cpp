@@ -48,7 +48,8 @@ TEST(ProgressRow, FitsAnyWidthWithAnyName) {
 std::vector<double> history_times(std::int64_t steps, double step_seconds) {
   ProgressHistory history(0, steps);
   std::vector<double> times;
-  for (std::int64_t tick = 1; tick <= static_cast<std::int64_t>(steps * step_seconds); ++tick) {
+  const auto end = static_cast<std::int64_t>(static_cast<double>(steps) * step_seconds);
+  for (std::int64_t tick = 1; tick <= end; ++tick) {
     const auto now = static_cast<double>(tick);
     const auto done = static_cast<std::int64_t>(now / step_seconds);
     if (history.take_line(now, done)) times.push_back(now);

@@ -1,5 +1,6 @@
 #include "media/decode/skip_frames.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -132,7 +133,7 @@ TEST_F(Seeking, ItEndsAtASpliceOfOpenGops) {
     SCOPED_TRACE(encoding);
     const std::string name = encoding == x264 ? "h264.mkv" : "hevc.mkv";
     make_clip("a" + name, kSource + encoding);
-    write_file("list.txt", "file a" + name + "\nfile a" + name + "\ninpoint 1.2\n");
+    write_file("list.txt", fmt::format("file a{0}\nfile a{0}\ninpoint 1.2\n", name));
     make_clip(name, "-f concat -i list.txt -c copy");
     const std::vector<Frame> all = all_frames(name);
     EXPECT_EQ(expect_excerpt(name, all, 80), 75);
