@@ -19,15 +19,18 @@
 namespace oasis {
 
 FreeVram free_vram(c10::Device device) {
-  const auto gpu = try_gpu_properties(device);
-  if (!gpu) throw Error(fmt::format("the memory of '{}' is not known", device.str()));
+  if (!device.is_cuda() || !at::hasCUDA()) {
+    throw Error(fmt::format("the memory of '{}' is not known", device.str()));
+  }
+  // The Python package without its kernels can use a GPU, but cannot read its properties.
+  const bool shared = try_gpu_properties(device).value_or(GpuProperties()).shares_ram;
   at::globalContext().lazyInitDevice(c10::kCUDA);
   const c10::DeviceGuard guard(device);
   c10::DeviceAllocator& allocator = *c10::getDeviceAllocator(c10::kCUDA);
   allocator.emptyCache();
   const auto [free, total] = allocator.getMemoryInfo(guard.current_device().index());
-  return {gpu->shares_ram ? available_memory() : static_cast<std::int64_t>(free),
-          static_cast<std::int64_t>(total), gpu->shares_ram};
+  return {shared ? available_memory() : static_cast<std::int64_t>(free),
+          static_cast<std::int64_t>(total), shared};
 }
 
 GpuMemory claim_gpu_memory(c10::Device device) {
