@@ -29,10 +29,15 @@ TEST_F(NamesTest, EveryEntryIsInTheListOfLicences) {
 TEST_F(NamesTest, NoEntryNeedsPip) {
   const auto all = Catalogue::load();
   for (const Entry& entry : all.entries()) {
-    if (entry.sources.empty()) continue;
-    for (const File& file : entry.sources.back()) {
-      EXPECT_THAT((file.archive ? *file.archive : file).from, testing::StartsWith("https://"));
+    bool has_plain_source = entry.sources.empty();
+    for (const auto& files : entry.sources) {
+      bool is_plain = true;
+      for (const File& file : files) {
+        is_plain = is_plain && (file.archive ? *file.archive : file).from.starts_with("https://");
+      }
+      has_plain_source = has_plain_source || is_plain;
     }
+    EXPECT_TRUE(has_plain_source) << entry.name;
   }
 }
 
