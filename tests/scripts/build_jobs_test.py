@@ -82,7 +82,7 @@ class BuildJobs(MachineTest):
     def test_so_is_pip(self) -> None:
         (self.checkout / "python").mkdir()
         shutil.copy(REPOSITORY / "python/PipBuild.cmake", self.checkout / "python")
-        keys = "install compiler version folder toolkit with_cuda architectures obstacle".split()
+        keys = "install compiler version folder toolkit with_cuda architectures obstacle wants_cuda nccl_headers nccl_version".split()
         description = "{" + ", ".join(f'"{key}": ""' for key in keys) + "}"
         self.write({"bin/describe": f"#!/bin/sh\necho '{description}'", "checkout/unit.cpp": ""})
         (self.root / "bin/describe").chmod(0o755)
