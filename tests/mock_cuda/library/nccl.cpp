@@ -4,10 +4,31 @@
 using mock::library_launch;
 using mock::Pointer;
 
+namespace {
+
+struct NcclUniqueId {
+  char bytes[128];
+};
+
+/// A process has one communicator.
+struct {
+  int world = 1;
+  int rank = 0;
+} nccl_communicator;
+
+}  // namespace
+
 extern "C" {
 
-MOCK_CREATES_HANDLE(ncclCommInitRank)
-MOCK_CREATES_HANDLE(ncclCommInitRankConfig)
+int ncclCommInitRank(void** out, int world, NcclUniqueId /*id*/, int rank) {
+  nccl_communicator = {world, rank};
+  return mock::output_handle(out);
+}
+int ncclCommInitRankConfig(void** out, int world, NcclUniqueId id, int rank) {
+  return ncclCommInitRank(out, world, id, rank);
+}
+int ncclCommCount(void*, int* world) { return mock::output(world, nccl_communicator.world); }
+int ncclCommUserRank(void*, int* rank) { return mock::output(rank, nccl_communicator.rank); }
 MOCK_SUCCEEDS(ncclGetUniqueId)
 MOCK_SUCCEEDS(ncclGroupStart)
 MOCK_SUCCEEDS(ncclGroupEnd)
