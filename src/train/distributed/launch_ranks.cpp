@@ -5,6 +5,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
+#include <torch/version.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -63,7 +64,9 @@ c10::intrusive_ptr<c10d::TCPStore> open_store() {
   options.isServer = true;
   options.masterListenFd = file;
   options.waitWorkers = false;
+#if TORCH_VERSION_MAJOR == 2 && TORCH_VERSION_MINOR < 16  // Later versions have only libuv.
   options.useLibUV = false;
+#endif
   return c10::make_intrusive<c10d::TCPStore>("127.0.0.1", options);
 }
 

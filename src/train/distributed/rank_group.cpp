@@ -4,6 +4,7 @@
 #include <c10/util/Exception.h>
 #include <c10/util/Logging.h>
 #include <fmt/format.h>
+#include <torch/version.h>
 
 #include <array>
 #include <charconv>
@@ -33,7 +34,9 @@ c10::intrusive_ptr<c10d::Store> connect(const Placement& placement, bool as_serv
   options.numWorkers = static_cast<std::size_t>(placement.world);
   options.waitWorkers = false;
   options.timeout = kStart;
+#if TORCH_VERSION_MAJOR == 2 && TORCH_VERSION_MINOR < 16  // Later versions have only libuv.
   options.useLibUV = false;
+#endif
   try {
     const auto store = c10::make_intrusive<c10d::TCPStore>(placement.master, options);
     return c10::make_intrusive<c10d::PrefixStore>("/oasis", store);
