@@ -15,10 +15,10 @@ Network = Callable[[torch.Tensor], torch.Tensor]
 
 
 def time_oasis_stage(options: argparse.Namespace, grid: Grid, stage: str, layers: int) -> float:
-    """Returns the seconds that oasis-bench measures for `stage`. The stage "all" is the sum of all stages."""
+    """Returns the seconds that oasis-bench measures for `stage`."""
     frames, rows, columns = grid
     arguments: list[object] = ["model", "--model", "wan-1.3b", "--random", "--layers", layers]
-    arguments += ["--routed", "42/17/41", "--last-stage", "decode" if stage == "all" else stage, "--once"]
+    arguments += ["--routed", "42/17/41", "--last-stage", stage, "--once"]
     arguments += ["--frames", 4 * frames - 3, "--height", 4 * rows, "--width", 4 * columns]
     return time_oasis(options, arguments, "stages", stage)
 
@@ -69,18 +69,18 @@ def compare_dit(options: argparse.Namespace) -> None:
 
 
 @torch.no_grad()
-def compare_model(options: argparse.Namespace) -> None:
-    grid, layers, dtype = options.grid or (5, 16, 16), options.layers or 30, torch_dtype(options)
-    frames, rows, columns = grid
+def time_whole_model(options: argparse.Namespace) -> float:
+    """Returns the seconds of one run of the projector, the DiT and the decoder. Channels last is its faster layout."""
+    dtype, (frames, rows, columns) = torch_dtype(options), options.grid
     lq = torch.rand(1, 3, 4 * frames - 3, 4 * rows, 4 * columns, dtype=dtype) * 2 - 1
     projector = torch.nn.Conv3d(3, 16, (4, 2, 2), stride=(4, 2, 2), dtype=dtype)  # pixel unshuffle and a linear layer
-    dit = random_dit(layers, dtype)
+    dit, decode = random_dit(options.layers, dtype), random_decoder(dtype, channels_last=True)
 
-    def upscale(decode: Network) -> object:
+    def upscale() -> object:
         latent = projector(torch.cat([lq[:, :, :1]] * 3 + [lq], 2))
         return decode(latent - 0.8 * dit(latent))
 
-    compare_sides(describe_grid(grid), lambda: time_oasis_stage(options, grid, "all", layers), in_both_layouts(dtype, upscale))
+    return time_peer(upscale)
 
 
 @torch.inference_mode()
