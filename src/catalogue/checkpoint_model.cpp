@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "catalogue/checkpoint_recipe.h"
+#include "catalogue/custom_checkpoint.h"
 #include "checkpoint/safetensors_header.h"
 #include "config/read_value.h"
 #include "core/files/file_hash.h"
@@ -344,6 +345,7 @@ class CheckpointModel final : public model::CheckpointFiles {
 
 model::ModelFolder open_checkpoint(const fs::path& checkpoint, const CheckpointOptions& options) {
   const c10::InferenceMode ordinary_tensors(false);
+  if (auto custom = open_custom_checkpoint(checkpoint, options.verify)) return *custom;
   const auto files = std::make_shared<const CheckpointModel>(checkpoint, options);
   model::ModelFolder folder = model::ModelFolder::without_files(files->card().family);
   folder.path = checkpoint;

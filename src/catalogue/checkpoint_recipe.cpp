@@ -30,7 +30,8 @@ class SavedRun {
     }
     if (saved.start.empty() && !saved.network) {
       refuse(
-          "this is a checkpoint of a custom model: only the program that trained it can load it");
+          "this is a checkpoint of a custom model, from a release that did not name its "
+          "parameters: resume the run, or use its model/ folder");
     }
     if (!saved.start.empty()) saved.start = find_start(saved.start);
     if (!saved.network) saved.head_map = find_head_map(saved);

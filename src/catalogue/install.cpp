@@ -15,8 +15,9 @@
 #include "checkpoint/zip_directory.h"
 #include "core/files/exchange_folders.h"
 #include "core/files/file_hash.h"
-#include "core/interrupt.h"
 #include "core/files/write_file.h"
+#include "core/interrupt.h"
+#include "model/custom/custom_folder.h"
 #include "model/family.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -300,8 +301,11 @@ model::ModelFolder find_model(const std::string& name, const FetchOptions& optio
     return model::ModelFolder::without_files(family->name);
   }
   const ModelLocation location = locate_model(name);
-  return location.checkpoint ? *location.checkpoint
-                             : model::model_at(path_of(location, name, options));
+  model::ModelFolder folder = location.checkpoint
+                                  ? *location.checkpoint
+                                  : model::model_at(path_of(location, name, options));
+  model::require_custom_opener(folder);
+  return folder;
 }
 
 std::string describe_download(const std::set<std::string>& names) {

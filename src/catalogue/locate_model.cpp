@@ -31,11 +31,6 @@ ModelLocation location_of(const std::optional<model::ModelFolder>& saved) {
   return {saved->path, {}, saved->checkpoint ? saved : std::nullopt};
 }
 
-bool holds_card(const fs::path& folder) {
-  std::error_code error;
-  return fs::exists(folder / "model.yaml", error);
-}
-
 ModelLocation location_of(const Entry& entry) {
   if (!entry.upscales) return {{}, entry};
   const fs::path saved = saved_weights(entry);
@@ -62,7 +57,7 @@ fs::path run_of_name(const std::string& name) {
   fs::path run = run_of(name);
   const bool may_be_entry = !name.empty() && name.find('/') == std::string::npos &&
                             model::family_without_files(name) == nullptr;
-  if (!run.empty() || !may_be_entry || holds_card(name)) return run;
+  if (!run.empty() || !may_be_entry || model::holds_model(name)) return run;
   const auto known = Catalogue::load();
   const Entry* entry = known.find_loosely(name);
   return entry == nullptr || entry->folder.empty() ? run : run_of(entry->folder);
@@ -74,7 +69,7 @@ void warn_of_outdated_model(const fs::path& folder) {
   const fs::path real = fs::canonical(folder, error);
   // The folder may be a link to a run's model/, or a model/ that links to another disk.
   const fs::path named = fs::exists(typed.parent_path() / "checkpoints", error) ? typed : real;
-  if (named.filename() != "model" || !holds_card(folder)) return;
+  if (named.filename() != "model" || !model::holds_model(folder)) return;
   const fs::path run = run_of(named);
   if (run.empty()) return;
   const std::vector<std::int64_t> steps = train::checkpoint_steps(run / "checkpoints");
@@ -94,7 +89,7 @@ void warn_of_outdated_model(const fs::path& folder) {
 ModelLocation locate_model(const std::string& name) {
   if (const auto pinned = pinned_model(name)) return location_of(pinned);
   std::error_code error;
-  if (holds_card(name)) {
+  if (model::holds_model(name)) {
     warn_of_outdated_model(name);
     return {name, {}};
   }

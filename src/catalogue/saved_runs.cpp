@@ -94,7 +94,7 @@ bool is_model_with(const fs::path& path, const train::ModelIdentity& identity) {
 
 bool is_run_or_checkpoint(const fs::path& path) {
   return !path.empty() && !holds(path, "model.yaml") &&
-         (holds(path, "state.json") || holds(path, "model/model.yaml") ||
+         (holds(path, "state.json") || model::holds_model(path / "model") ||
           !train::checkpoint_steps(path / "checkpoints").empty());
 }
 
@@ -113,7 +113,7 @@ fs::path run_of(const fs::path& path) {
 std::vector<SavedStep> saved_steps(const fs::path& run, bool with_best) {
   std::vector<SavedStep> steps;
   const auto add_folder = [&](const fs::path& folder) {
-    if (!holds(folder, "model.yaml")) return;
+    if (!model::holds_model(folder)) return;
     steps.push_back({train::origin_of(model::ModelFolder(folder).card).step.value_or(0), folder});
   };
   add_folder(run / "model");

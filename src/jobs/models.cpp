@@ -9,6 +9,7 @@
 #include "catalogue/install.h"
 #include "catalogue/locate_model.h"
 #include "catalogue/saved_runs.h"
+#include "model/custom/custom_folder.h"
 #include "model/family.h"
 #include "model/model_files.h"
 #include "oasis/core/error.h"
@@ -60,6 +61,9 @@ std::string model_identity(const std::vector<model::ModelFolder>& folders) {
     text += (text.empty() ? "" : " + ") + folder.card.name;
     const auto files = folder.checkpoint ? folder.checkpoint->identity() : folder.card.files;
     for (const auto& [file, hash] : files) text += fmt::format(" {}={}", file, hash);
+    if (files.empty() && folder.card.family == model::kCustomFamily) {  // from 0.9.0 or earlier
+      text += " weights=" + hash_of_file(folder, model::kCustomWeights);
+    }
     if (has_file(folder, "head_map.yaml")) {
       text += " head_map=" + hash_of_file(folder, "head_map.yaml");
     }

@@ -19,6 +19,7 @@
   FAMILY(oasis)                \
   FAMILY(flashvsr)             \
   FAMILY(realesrgan)           \
+  FAMILY(custom)               \
   FAMILY(bicubic)
 
 namespace oasis::model {

@@ -10,6 +10,7 @@
 #include "core/files/file_hash.h"
 #include "core/files/stand_in.h"
 #include "core/files/write_file.h"
+#include "model/custom/custom_folder.h"
 #include "oasis/core/error.h"
 
 namespace oasis::model {
@@ -86,9 +87,15 @@ std::string origin_line(const ModelOrigin& origin, const std::string& name) {
 
 bool is_scale(std::int64_t scale) { return (scale >= 1 && scale <= 4) || scale == 8; }
 
-ModelFolder::ModelFolder(const std::filesystem::path& folder)
-    : path(folder), yaml(std::make_shared<const ConfigNode>(load_yaml(folder))) {
-  card = read_card(*yaml);
+bool holds_model(const std::filesystem::path& folder) {
+  std::error_code error;
+  return exists(folder / "model.yaml", error) || released_custom_card(folder).has_value();
+}
+
+ModelFolder::ModelFolder(const std::filesystem::path& folder) : path(folder) {
+  const std::optional<ModelCard> released = released_custom_card(folder);
+  if (!released) yaml = std::make_shared<const ConfigNode>(load_yaml(folder));
+  card = released ? *released : read_card(*yaml);
 }
 
 ModelFolder ModelFolder::without_files(const std::string& family) {

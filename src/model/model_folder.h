@@ -41,6 +41,9 @@ struct ModelCard : Credit {
   std::optional<ModelOrigin> origin = {};  ///< read it through `train::origin_of`
 };
 
+/// Whether `folder` has a model.yaml, or is a custom model of a release that wrote none.
+bool holds_model(const std::filesystem::path& folder);
+
 class CheckpointFiles;
 
 /// A model folder and its `model.yaml`, read once; or a weight file and what its tensors show; or a
@@ -56,7 +59,8 @@ struct ModelFolder {
   ModelCard card;
   /// For what only the family knows; null without a `model.yaml`.
   std::shared_ptr<const config::ConfigNode> yaml;
-  /// Is null unless the model is a checkpoint, which has no `yaml` and no `card.files`.
+  /// Is null unless the model is a checkpoint, which has no `card.files`, and a `yaml` only for a
+  /// custom model.
   std::shared_ptr<const CheckpointFiles> checkpoint;
 
  private:
@@ -69,7 +73,7 @@ void write_model_card(const std::filesystem::path& folder, ModelCard card,
                       const std::string& architecture = {});
 
 /// Adds `step` to a `model.yaml` that was written with the default `ModelOrigin`, without hashing
-/// the weights again. Leaves any other folder as it is, such as that of a custom model.
+/// the weights again. Leaves any other folder as it is.
 void record_training_step(const std::filesystem::path& folder, std::int64_t step);
 
 /// How a file of a model folder compares with the hash that model.yaml has of it.

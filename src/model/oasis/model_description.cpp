@@ -4,6 +4,7 @@
 
 #include "config/words.h"
 #include "core/files/special_file.h"
+#include "model/custom/custom_folder.h"
 #include "model/model_files.h"
 #include "model/oasis/projector.h"
 #include "model/parameters.h"
@@ -63,6 +64,7 @@ nn::NamedTensors projector_layout(const ModelDescription& about) {
 }
 
 ModelDescription read_model_description(const ModelFolder& folder) {
+  if (folder.card.family == kCustomFamily) refuse_custom_model(folder.path);
   if (folder.checkpoint) return folder.checkpoint->description();
   const config::ConfigNode& node = *folder.yaml;
   if (folder.card.family != "oasis") {

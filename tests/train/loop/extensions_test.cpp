@@ -233,7 +233,7 @@ TEST_F(ExtensionsTest, AnOwnModelHearsTheMemoryPlanAndItsCheckpointIsNoModel) {
   open_trainer("run", extensions).run();
   EXPECT_EQ(offloads, std::vector{false});
   EXPECT_THAT(test::run_shell("oasis-convert pack run out", folder_).output,
-              ::testing::HasSubstr("checkpoint of a custom model"));
+              ::testing::HasSubstr("is a custom model"));
 }
 
 }  // namespace

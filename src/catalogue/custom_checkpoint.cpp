@@ -1,0 +1,85 @@
+#include "catalogue/custom_checkpoint.h"
+
+#include <c10/util/accumulate.h>
+
+#include <memory>
+#include <utility>
+
+#include "core/files/sha256.h"
+#include "model/custom/custom_folder.h"
+#include "model/model_files.h"
+#include "model/oasis/model_description.h"
+#include "trainable/saved_state.h"
+
+namespace oasis::catalogue {
+namespace {
+
+namespace fs = std::filesystem;
+
+class CustomCheckpoint final : public model::CheckpointFiles {
+ public:
+  CustomCheckpoint(const fs::path& folder, train::RunComposition composition, int world,
+                   bool verify)
+      : folder_(folder),
+        composition_(std::move(composition)),
+        weights_(folder, world),
+        is_verified_(verify) {
+    if (verify) weights_.verify(kind_);
+  }
+
+  std::vector<std::string> names() const override { return {model::kCustomWeights}; }
+  fs::path unchanged_file(const std::string& /*name*/) const override { return {}; }
+  checkpoint::SafetensorsMetadata metadata(const std::string& /*name*/) const override {
+    return {};
+  }
+  model::ModelDescription description() const override { model::refuse_custom_model(folder_); }
+
+  model::LazyTensors tensors(const std::string& /*name*/) const override {
+    if (!is_verified_) weights_.verify(kind_);
+    model::LazyTensors tensors;
+    for (std::int64_t first = 0; const auto& parameter : composition_.parameters) {
+      tensors[parameter.first] = [this, first, &parameter] {
+        return weights_.read(kind_, first, parameter.second);
+      };
+      first += c10::multiply_integers(parameter.second);
+    }
+    return tensors;
+  }
+
+  /// No such file is ever written, so the stored checksums stand in for its hash.
+  std::string hash(const std::string& /*name*/) const override {
+    return Sha256().add(weights_.checksums()).finish();
+  }
+
+  std::map<std::string, std::string> identity() const override {
+    return {{model::kCustomWeights, hash(model::kCustomWeights)}};
+  }
+
+ private:
+  fs::path folder_;
+  train::RunComposition composition_;
+  train::SavedWeights weights_;
+  std::string kind_ = weights_.has("ema") ? "ema" : "master";
+  bool is_verified_;
+};
+
+}  // namespace
+
+std::optional<model::ModelFolder> open_custom_checkpoint(const fs::path& checkpoint, bool verify) {
+  const train::TrainingState state = train::read_state(checkpoint);
+  if (!state.composition || !state.composition->extensions.contains("model")) return {};
+  const std::string source = checkpoint / "state.json";
+  const auto stage = config::ConfigNode::parse(state.config, source).integer("stage", 1);
+  model::ModelFolder folder = model::ModelFolder::without_files(model::kCustomFamily);
+  folder.path = checkpoint;
+  folder.card = model::custom_card(
+      train::run_provenance(state.step, static_cast<int>(stage), "a custom model", ""));
+  folder.card.origin = model::ModelOrigin{state.step};
+  folder.yaml = std::make_shared<const config::ConfigNode>(
+      config::ConfigNode::parse(model::custom_settings(state.config), source));
+  folder.checkpoint = std::make_shared<const CustomCheckpoint>(
+      checkpoint, *state.composition, static_cast<int>(state.shards.size()), verify);
+  return folder;
+}
+
+}  // namespace oasis::catalogue
