@@ -122,6 +122,9 @@ class AdamW {
   /// sizes do not fit.
   void restore(const std::vector<checkpoint::StateDict>& pieces, std::int64_t steps);
 
+  /// Makes the next step that of number `k`, counted from 0. For dry runs.
+  void skip_to(std::int64_t k) { steps_ = k; }
+
   bool offloads() const { return placement_.offload; }
 
  private:

@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "core/precision.h"
 #include "oasis/core/error.h"
 
 namespace oasis::train {
@@ -51,24 +50,6 @@ class CheckedSource : public data::SampleSource {
   std::int64_t scale_;
 };
 
-class NameRecordingTerm final : public LossTerm {
- public:
-  NameRecordingTerm(std::shared_ptr<const LossTerm> term, std::set<std::string>& names)
-      : term_(std::move(term)), names_(names) {}
-
-  std::vector<LossValue> forward(const LossInputs& inputs) const override {
-    std::vector<LossValue> values = term_->forward(inputs);
-    for (const LossValue& value : values) names_.insert(value.name);
-    return values;
-  }
-
-  nn::NamedTensors trained() const override { return term_->trained(); }
-
- private:
-  std::shared_ptr<const LossTerm> term_;
-  std::set<std::string>& names_;
-};
-
 }  // namespace
 
 Supplied supplied_by(const Extensions& extensions) {
@@ -76,10 +57,10 @@ Supplied supplied_by(const Extensions& extensions) {
           extensions.configure};
 }
 
-std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions,
-                                                  const TrainConfig& config, c10::Device device) {
-  at::manual_seed(config.seed);
-  auto model = extensions.model(device, precision_from(config.precision, device));
+std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions, std::uint64_t seed,
+                                                  c10::Device device, c10::ScalarType precision) {
+  at::manual_seed(seed);
+  auto model = extensions.model(device, precision);
   if (!model || model->trained().empty()) {
     throw Error(ExitCode::usage,
                 "Extensions::model must return a model that lists its parameters in trained_");
@@ -88,13 +69,12 @@ std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions,
 }
 
 LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& config,
-                             c10::Device device, std::set<std::string>& names) {
+                             c10::Device device) {
   if (!extensions.losses) return {};
   at::manual_seed(config.seed + 1);  // use a different random sequence than the model
   LossTerms terms = extensions.losses(device);
-  for (auto& term : terms) {
+  for (const auto& term : terms) {
     if (!term) throw Error(ExitCode::usage, "Extensions::losses returned a null term");
-    term = std::make_shared<NameRecordingTerm>(term, names);
   }
   return terms;
 }

@@ -3,8 +3,6 @@
 #include <c10/core/Device.h>
 
 #include <memory>
-#include <set>
-#include <string>
 
 #include "oasis/train/trainer.h"
 #include "train/train_config.h"
@@ -16,13 +14,12 @@ namespace oasis::train {
 Supplied supplied_by(const Extensions& extensions);
 
 /// Seeds the default generator and calls `extensions.model`, which must be set.
-std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions,
-                                                  const TrainConfig& config, c10::Device device);
+std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions, std::uint64_t seed,
+                                                  c10::Device device, c10::ScalarType precision);
 
 /// Seeds the default generator and calls `extensions.losses`. Returns no terms if that is not set.
-/// The terms add the names of their values to `names`, which must outlive them.
 LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& config,
-                             c10::Device device, std::set<std::string>& names);
+                             c10::Device device);
 
 /// Wraps `source` so that each sample gets its `uid`, and a sample of the wrong shape or type
 /// throws. Throws `oasis::Error` (usage) if the source is empty.

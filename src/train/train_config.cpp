@@ -26,9 +26,11 @@ using config::ConfigNode;
 namespace fs = std::filesystem;
 
 void read_train(const ConfigNode& node, TrainConfig& config) {
+  if (config.trains_oasis() || config.supplied.model) {
+    read(node, "recompute", config.recompute, recompute_names());
+  }
   if (config.trains_oasis()) {
     read(node, "parts", config.parts, part_names());
-    read(node, "recompute", config.recompute, recompute_names());
     read(node, "condition_dropout", config.condition_dropout, 0, 1);
     read(node, "decoded_frames", config.decoded_frames, 0);
   }
@@ -234,7 +236,9 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
   config.stage = static_cast<int>(stage);
   config.seed = static_cast<std::uint64_t>(seed);
   StartModel start;
-  if (!supplied.model) {
+  if (supplied.model) {
+    refuse_keys_of_oasis(root);
+  } else {
     if (root.has("start") || !root.has("network")) start = find_start(root);
     config.start = start.path;
     config.scale = start.scale;
@@ -264,7 +268,7 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
     config.degradation = read_degradation(root, file);
   const bool pretrains = config.pretrain != Pretraining::off;
   config.loss =
-      read_loss(root.child("loss"), config.trains_oasis() || pretrains, supplied.losses, missing);
+      read_loss(root.child("loss"), config.trains_oasis() || pretrains, supplied, missing);
   apply_scale(root, config);
   find_best_metric_weights(root, config, missing);
   config.optimizer = read_optimizer(section("optimizer"), config.steps);

@@ -192,16 +192,24 @@ struct TrainConfig : ModelRecipe {
     return options;
   }
 
+  bool custom_losses_need_video() const { return supplied.losses && needs.frames; }
+
   /// Whether no loss reads frames, so that a step of OASIS does not run the decoder.
   bool is_latent_only() const {
-    return trains_oasis() && !(supplied.losses && needs.frames) && !loss.needs_video() &&
+    return trains_oasis() && !custom_losses_need_video() && !loss.needs_video() &&
            loss.equivariance == 0;
   }
 
   bool needs_framewise_decoder() const { return decoded_frames > 0 || loss.equivariance > 0; }
 
+  bool needs_target_latent() const {
+    return loss.latent > 0 || (needs.target_latent && (trains_oasis() || supplied.model));
+  }
+
   /// Whether the start folder must have the Wan encoder.
-  bool needs_encoder() const { return encodes_lq || (loss.latent > 0 && !loss.projected_target); }
+  bool needs_encoder() const {
+    return encodes_lq || (needs_target_latent() && !loss.projected_target);
+  }
 };
 
 /// What a configuration is read for.

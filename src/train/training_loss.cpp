@@ -1,13 +1,16 @@
 #include "train/training_loss.h"
 
 #include <ATen/ATen.h>
+#include <c10/util/Type.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cctype>
 #include <optional>
 
 #include "checkpoint/weights_file.h"
+#include "core/gpu_memory.h"
 #include "flow/dis_flow.h"
 #include "flow/raft.h"
 #include "losses/picture_loss.h"
@@ -49,11 +52,14 @@ double sum_factor(bool sums, const at::Tensor& batch) {
 class FunctionTerm final : public LossTerm {
  public:
   using Function = std::function<std::vector<LossValue>(const LossInputs&)>;
-  explicit FunctionTerm(Function function) : function_(std::move(function)) {}
+  explicit FunctionTerm(Function function, std::string name = {})
+      : function_(std::move(function)), name_(std::move(name)) {}
   std::vector<LossValue> forward(const LossInputs& in) const override { return function_(in); }
+  const std::string& name() const { return name_; }
 
  private:
   Function function_;
+  std::string name_;
 };
 
 /// Eq. 8.
@@ -115,6 +121,26 @@ void check_loss_value(const LossValue& part, const LossParts& earlier) {
   }
 }
 
+/// LibTorch's error for an undefined tensor names neither the term nor the input, so this adds
+/// both.
+std::vector<LossValue> custom_values(const LossTerm& term, const LossInputs& in) try {
+  return term.forward(in);
+} catch (const c10::Error& error) {
+  std::vector<const char*> undefined;
+  if (!in.video.defined()) undefined.push_back("video (see ExtensionNeeds::frames)");
+  if (!in.latent.defined()) undefined.push_back("latent");
+  if (!in.target_latent.defined()) {
+    undefined.push_back("target_latent (see ExtensionNeeds::target_latent)");
+  }
+  if (!in.lq_latent.defined()) undefined.push_back("lq_latent");
+  if (undefined.empty() || is_out_of_memory(error)) throw;
+  const auto* function = dynamic_cast<const FunctionTerm*>(&term);
+  C10_THROW_ERROR(
+      Error, fmt::format("loss term '{}' failed, and these of its inputs are undefined: {}. {}",
+                         function ? function->name() : c10::demangle(typeid(term).name()),
+                         fmt::join(undefined, ", "), error.msg()));
+}
+
 }  // namespace
 
 /// LPIPS and the adversarial loss, which look at the same shifted frames. Either may be absent.
@@ -127,6 +153,7 @@ class PerceptualTerms final : public LossTerm {
         discriminator_(std::move(discriminator)) {}
 
   void set_recompute(bool on) { recompute_ = on; }
+  void set_critic_only(bool on) { critic_only_ = on; }
   void set_draws(std::vector<PhiloxCounter> draws) { draws_ = std::move(draws); }
 
   std::vector<LossValue> forward(const LossInputs& in) const override;
@@ -144,6 +171,7 @@ class PerceptualTerms final : public LossTerm {
   std::optional<Discriminator> discriminator_;
   std::vector<PhiloxCounter> draws_;
   bool recompute_ = false;
+  bool critic_only_ = false;
 };
 
 at::Tensor PerceptualTerms::shifted(const at::Tensor& video, const Shifts& shifts) const {
@@ -179,14 +207,18 @@ at::Tensor PerceptualTerms::lpips_term(const at::Tensor& video, const at::Tensor
 std::vector<LossValue> PerceptualTerms::forward(const LossInputs& in) const {
   const at::Tensor seen = shifted(in.video, in.shifts), reference = shifted(in.hq, in.shifts);
   std::vector<LossValue> values;
-  if (lpips_) values.push_back({"lpips", lpips_term(seen, reference), config_.lpips_weight});
+  if (lpips_ && !critic_only_) {
+    values.push_back({"lpips", lpips_term(seen, reference), config_.lpips_weight});
+  }
   if (!discriminator_) return values;
   const Discriminator& discriminator = *discriminator_;
   const auto mistaken = [&](const at::Tensor& frames, bool real, bool learns) {
     const at::Tensor verdict = discriminator.judge(as_frames(frames), learns);
     return at::softplus(real ? -verdict : verdict).mean();
   };
-  values.push_back({"adversarial", mistaken(seen, true, false), config_.adversarial});
+  if (!critic_only_) {
+    values.push_back({"adversarial", mistaken(seen, true, false), config_.adversarial});
+  }
   const at::Tensor own = mistaken(seen.detach(), false, true) + mistaken(reference, true, true);
   values.push_back({.name = "discriminator", .value = own, .auxiliary = true});
   return values;
@@ -194,14 +226,15 @@ std::vector<LossValue> PerceptualTerms::forward(const LossInputs& in) const {
 
 std::shared_ptr<const LossTerm> make_loss_term(std::string name, double weight,
                                                std::function<at::Tensor(const LossInputs&)> loss) {
-  return std::make_shared<FunctionTerm>(
-      [label = std::move(name), weight, function = std::move(loss)](const LossInputs& in) {
-        return std::vector<LossValue>{{label, function(in), weight}};
-      });
+  auto values = [name, weight, function = std::move(loss)](const LossInputs& in) {
+    return std::vector<LossValue>{{name, function(in), weight}};
+  };
+  return std::make_shared<FunctionTerm>(std::move(values), std::move(name));
 }
 
 TrainingLoss::TrainingLoss(const LossConfig& config, c10::Device device, c10::ScalarType precision,
-                           const LossTerms& custom) {
+                           const LossTerms& custom)
+    : custom_(custom) {
   auto flow = make_flow(config, device);
   auto lpips = make_lpips(config, at::TensorOptions().device(device).dtype(precision));
   std::optional<Discriminator> discriminator;
@@ -211,7 +244,6 @@ TrainingLoss::TrainingLoss(const LossConfig& config, c10::Device device, c10::Sc
         std::make_shared<PerceptualTerms>(config, std::move(lpips), std::move(discriminator));
   }
   add_builtin_terms(config, std::move(flow));
-  terms_.insert(terms_.end(), custom.begin(), custom.end());
 }
 
 TrainingLoss::TrainingLoss(const LossConfig& config, std::unique_ptr<flow::FlowEstimator> flow,
@@ -243,13 +275,20 @@ void TrainingLoss::set_recompute(bool on) {
   if (perceptual_) perceptual_->set_recompute(on);
 }
 
+void TrainingLoss::set_step(std::int64_t step, bool updates_model, bool critic_only) {
+  step_ = step;
+  updates_model_ = updates_model;
+  critic_only_ = critic_only;
+  if (perceptual_) perceptual_->set_critic_only(critic_only);
+}
+
 void TrainingLoss::set_lpips_draws(std::vector<PhiloxCounter> draws) {
   if (perceptual_) perceptual_->set_draws(std::move(draws));
 }
 
 AdamW::Parameters TrainingLoss::trained() const {
-  AdamW::Parameters all;
-  for (const auto& term : terms_) {
+  AdamW::Parameters all = perceptual_ ? perceptual_->trained() : AdamW::Parameters();
+  for (const auto& term : custom_) {
     const nn::NamedTensors own = term->trained();
     all.insert(all.end(), own.begin(), own.end());
   }
@@ -260,7 +299,7 @@ std::pair<at::Tensor, LossParts> TrainingLoss::forward(const TrainableModel::Out
                                                        const at::Tensor& hq,
                                                        const at::Tensor& z_target,
                                                        const Shifts& shifts, const at::Tensor& lq,
-                                                       LossTerms more,
+                                                       const LossTerms& more,
                                                        const at::Tensor& lq_latent) const {
   const at::Tensor& predicted = output.video.defined() ? output.video : output.latent;
   const auto wide = predicted.scalar_type() == at::kDouble ? at::kDouble : at::kFloat;
@@ -269,14 +308,24 @@ std::pair<at::Tensor, LossParts> TrainingLoss::forward(const TrainableModel::Out
   inputs.updates_model = updates_model_;
   at::Tensor total = at::zeros({}, predicted.options().dtype(wide));
   LossParts parts;
-  more.insert(more.begin(), terms_.begin(), terms_.end());
-  for (const auto& term : more) {
-    for (const LossValue& part : term->forward(inputs)) {
+  const auto add = [&](const std::vector<LossValue>& values) {
+    for (const LossValue& part : values) {
       check_loss_value(part, parts);
       const at::Tensor weighted = part.weight * part.value;
       total = total + (part.auxiliary ? weighted - weighted.detach() : weighted);
       parts.emplace_back(part.name, part.value.detach());
     }
+  };
+  for (const auto& term : terms_) {
+    if (!critic_only_ || !term->trained().empty()) add(term->forward(inputs));
+  }
+  for (const auto& term : custom_) {
+    const std::vector<LossValue> values = custom_values(*term, inputs);
+    for (const LossValue& value : values) custom_names_.insert(value.name);
+    add(values);
+  }
+  for (const auto& term : more) {
+    if (!critic_only_) add(term->forward(inputs));
   }
   return {total, parts};
 }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -43,11 +44,12 @@ class TrainingLoss {
   /// Random words for each sample of the next batch, for `sample_for_lpips`.
   void set_lpips_draws(std::vector<PhiloxCounter> draws);
 
-  /// For `LossInputs::step` and `LossInputs::updates_model`.
-  void set_step(std::int64_t step, bool updates_model) {
-    step_ = step;
-    updates_model_ = updates_model;
-  }
+  /// For `LossInputs::step` and `LossInputs::updates_model`. With `critic_only`, the only built-in
+  /// value is the discriminator's.
+  void set_step(std::int64_t step, bool updates_model, bool critic_only = false);
+
+  /// Returns the names of the values that custom terms have given since the last call.
+  std::set<std::string> take_custom_names() { return std::exchange(custom_names_, {}); }
 
   /// Sets `LossInputs::velocity`.
   void set_velocity(Velocity velocity) { velocity_ = std::move(velocity); }
@@ -60,16 +62,19 @@ class TrainingLoss {
   std::pair<at::Tensor, LossParts> forward(const TrainableModel::Output& output,
                                            const at::Tensor& hq, const at::Tensor& z_target,
                                            const Shifts& shifts = {}, const at::Tensor& lq = {},
-                                           LossTerms more = {},
+                                           const LossTerms& more = {},
                                            const at::Tensor& lq_latent = {}) const;
 
  private:
   void add_builtin_terms(const LossConfig& config, std::unique_ptr<flow::FlowEstimator> flow);
 
-  LossTerms terms_;
+  LossTerms terms_;  ///< the built-in ones
+  LossTerms custom_;
+  mutable std::set<std::string> custom_names_;
   std::shared_ptr<PerceptualTerms> perceptual_;  ///< also in `terms_`; null without its helpers
   std::int64_t step_ = 0;
   bool updates_model_ = true;
+  bool critic_only_ = false;
   Velocity velocity_;
 };
 

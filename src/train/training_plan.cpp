@@ -150,6 +150,18 @@ TrainingPlan fitting_plan(const TrainConfig& config, const TrainingRoom& budget)
                                            : "it would fit with " + settings));
 }
 
+TrainingPlan fitting_plan(const AdamW::Parameters& trained, const TrainConfig& config,
+                          const TrainingRoom& budget) {
+  const TrainingPlan plan = fastest_plan(trained, config, budget);
+  if (plan.fits(budget)) return plan;
+  throw Error(
+      ExitCode::out_of_memory,
+      fmt::format("{}, even before the model's activations: {}", plan_shortage(plan, budget),
+                  config.offload == Offload::automatic
+                      ? "train fewer parameters, or free some memory"
+                      : "try --set train.offload=auto"));
+}
+
 TrainingPlan plan_for_cpu(const TrainConfig& config) {
   TrainingPlan plan;
   if (config.recompute != Recompute::automatic) plan.recompute = config.recompute;
@@ -269,15 +281,7 @@ TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& 
                            c10::Device device, Comm& comm) {
   if (device.is_cpu()) return plan_for_cpu(config);
   const TrainingRoom budget = budget_of_all_ranks(device, comm);
-  const TrainingPlan plan = fastest_plan(trained, config, budget);
-  if (!plan.fits(budget)) {
-    throw Error(
-        ExitCode::out_of_memory,
-        fmt::format("{}, even before the model's activations: {}", plan_shortage(plan, budget),
-                    config.offload == Offload::automatic
-                        ? "train fewer parameters, or free some memory"
-                        : "try --set train.offload=auto"));
-  }
+  const TrainingPlan plan = fitting_plan(trained, config, budget);
   if (comm.rank() != 0) return plan;
   log::info(
       "memory plan: optimizer state {}; {:.1f} of {:.1f} GB of usable VRAM plus the model's "
@@ -309,6 +313,11 @@ void plan_loader(TrainConfig& config, c10::Device device, Comm& comm) {
 
 void require_training_room(const TrainConfig& config, c10::Device device, int world) {
   if (!device.is_cpu()) fitting_plan(config, budget_of_this_rank(device, world));
+}
+
+void require_training_room(const AdamW::Parameters& trained, const TrainConfig& config,
+                           c10::Device device, int world) {
+  if (!device.is_cpu()) fitting_plan(trained, config, budget_of_this_rank(device, world));
 }
 
 }  // namespace oasis::train

@@ -87,4 +87,8 @@ void plan_loader(TrainConfig& config, c10::Device device, Comm& comm);
 /// before slow preparations to fail early.
 void require_training_room(const TrainConfig& config, c10::Device device, int world);
 
+/// The same for a model other than OASIS, after that model is loaded.
+void require_training_room(const AdamW::Parameters& trained, const TrainConfig& config,
+                           c10::Device device, int world);
+
 }  // namespace oasis::train

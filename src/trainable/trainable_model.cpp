@@ -1,6 +1,7 @@
 #include "oasis/train/trainable_model.h"
 #include "oasis/checkpoint/safetensors.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 
 namespace oasis::train {
 
@@ -14,6 +15,11 @@ TrainableModel::Prediction TrainableModel::predict_for_loss(const at::Tensor& lq
 at::Tensor TrainableModel::decode_latent(const at::Tensor& /*latent*/,
                                          const at::Tensor& /*lq*/) const {
   throw Error(ExitCode::usage, "distil needs a model with a latent decoder: remove the key");
+}
+
+void TrainableModel::apply_memory_savings(const MemorySavings& savings) {
+  if (!savings.checkpoint_dit) return;
+  log::warn("this model ignores train.recompute: override TrainableModel::apply_memory_savings");
 }
 
 void TrainableModel::save(const std::filesystem::path& folder, const checkpoint::StateDict& master,

@@ -29,7 +29,8 @@ class CustomSettings {
 /// What custom losses need. Memory and disk space are planned before the losses exist, so the plans
 /// rely on these figures. Sizes are per rank, and none may be negative.
 struct ExtensionNeeds {
-  /// Whether a loss reads `LossInputs::video`. If no loss does, a step does not run the decoder.
+  /// Whether a loss reads `LossInputs::video`. If no loss does, a step does not run the decoder,
+  /// and `Extensions::on_step` may get no "gain_db".
   bool frames = true;
   /// The elements of all `LossTerm::trained` tensors. The plans add their float32 values, their
   /// gradients and their optimizer state.
@@ -39,6 +40,8 @@ struct ExtensionNeeds {
   /// The calls of `LossInputs::velocity` with gradients in one micro-batch. The plan adds their
   /// activations, so `activation_bytes` leaves them out.
   std::int64_t velocity_calls = 0;
+  /// Whether a loss reads `LossInputs::target_latent` even if `loss.latent` is off.
+  bool target_latent = false;
 };
 
 }  // namespace oasis::train

@@ -28,7 +28,7 @@ struct LossInputs {
   at::Tensor hq;             ///< the target of `video`, in [-1, 1]
   at::Tensor lq;             ///< the model's input `[B, 3, T, H/4, W/4]`, in [-1, 1]
   at::Tensor latent;         ///< the predicted latent; undefined if the model has none
-  at::Tensor target_latent;  ///< the latent of hq; undefined unless `loss.latent` is on
+  at::Tensor target_latent;  ///< of hq; needs `loss.latent` or `ExtensionNeeds::target_latent`
   Shifts shifts = {};        ///< random crop offsets, as LPIPS and the discriminator use them
   std::int64_t step = 0;     ///< optimizer steps before this one
   /// z_L (eq. 3), from which `latent` was predicted. Defined when OASIS is trained without
@@ -64,9 +64,10 @@ class LossTerm {
   virtual std::vector<LossValue> forward(const LossInputs& inputs) const = 0;
 
   /// Parameters that are trained along with the model, like `TrainableModel::trained`. They are
-  /// averaged over ranks and saved in checkpoints, but not in the final model. The gradient of all
-  /// terms' parameters is clipped separately, before the global gradient clipping. With
-  /// `optimizer.critic_lr` or `optimizer.critic_updates`, there is no clipping of both together.
+  /// averaged over ranks, and saved in checkpoints and in `<output>/critic.safetensors`, but not in
+  /// the final model. The gradient of all terms' parameters is clipped separately, before the
+  /// global gradient clipping. With `optimizer.critic_lr` or `optimizer.critic_updates`, there is
+  /// no clipping of both together.
   virtual nn::NamedTensors trained() const { return {}; }
 };
 

@@ -2,16 +2,19 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 
 #include "oasis/checkpoint/state_dict.h"
+#include "oasis/model/clip_model.h"
 #include "oasis/nn/named_tensors.h"
 
 namespace oasis::train {
 
-/// A model as `Trainer` sees it. A subclass implements `forward` and lists its parameters in
-/// `trained_` when it is constructed.
+/// A model as `Trainer`, `cli::infer_main` and `cli::eval_main` see it. A subclass implements
+/// `forward` and lists its parameters in `trained_` when it is constructed.
 ///
 /// Checkpoints hold the trained parameters and nothing else of the model, so state that changes in
 /// another way, such as the running statistics of batch normalisation, is neither resumed nor
@@ -26,9 +29,9 @@ class TrainableModel {
   virtual ~TrainableModel() = default;
 
   /// lq `[B, 3, F, h, w]`, float32 in [-1, 1] on the model's device. Differentiable with respect to
-  /// the trained parameters; validation calls it with gradients disabled. `condition` is defined
-  /// only for OASIS with `train.condition_dropout`: `[B]`, 0 where a sample's decoder must not see
-  /// its LQ frames.
+  /// the trained parameters; validation and inference call it with gradients disabled.
+  /// `condition` is defined only for OASIS with `train.condition_dropout`: `[B]`, 0 where a
+  /// sample's decoder must not see its LQ frames.
   virtual Output forward(const at::Tensor& lq, const at::Tensor& condition = {}) = 0;
 
   /// The tensors that the losses of a training step compare. Without `output.video`, only the
@@ -39,8 +42,8 @@ class TrainableModel {
   };
 
   /// The forward pass of a training step, for models that also need the HQ clip
-  /// `[B, 3, F, 4h, 4w]`. `with_latent` is true if `loss.latent` is on. By default it calls
-  /// `forward(lq, condition)`.
+  /// `[B, 3, F, 4h, 4w]`. `with_latent` is true if a loss of this step needs the target latent.
+  /// By default it calls `forward(lq, condition)`.
   virtual Prediction predict_for_loss(const at::Tensor& lq, const at::Tensor& hq,
                                       const at::Tensor& condition, bool with_latent);
 
@@ -54,8 +57,25 @@ class TrainableModel {
     bool offload = false;             ///< offload to host RAM the tensors that a step does not need
   };
 
-  /// Called once before the first step. By default does nothing.
-  virtual void apply_memory_savings(const MemorySavings& /*savings*/) {}
+  /// Called once before the first step. A custom model gets checkpointing only from
+  /// `train.recompute: dit` or `all`. By default it warns that such a request is ignored.
+  virtual void apply_memory_savings(const MemorySavings& savings);
+
+  /// How inference cuts a video into clips for `forward`: their frames, sizes and overlaps.
+  /// `defaults` are the rules of the first `model::Network` that the factory loaded, or else clips
+  /// of 4n+1 frames whose sides are multiples of 4. The scale must stay 4.
+  virtual model::ClipRules inference_rules(const model::ClipRules& defaults) const {
+    return defaults;
+  }
+
+  /// The peak memory of `forward` without gradients, in bytes, as `model::ClipModel::peak_bytes`.
+  /// Inference chooses tiles and chunks by it. The default is 1.5 times the need of the networks
+  /// that the factory loaded, or else 1 KiB for each output pixel of the clip.
+  virtual std::optional<std::int64_t> inference_bytes(std::int64_t /*frames*/,
+                                                      std::int64_t /*height*/,
+                                                      std::int64_t /*width*/) const {
+    return {};
+  }
 
   /// The trained parameters: leaf tensors on the model's device that require gradients, with unique
   /// names. The log has one gradient norm for each name prefix up to the first dot.
@@ -73,7 +93,7 @@ class TrainableModel {
 
   /// Creates `folder` and writes the model into it; called on rank 0. `master` and `ema` are
   /// float32 CPU tensors by the names of `trained()`; `ema` is empty if none is kept. By default
-  /// they become `weights.safetensors` and `weights_ema.safetensors`.
+  /// they become `weights.safetensors` and `weights_ema.safetensors`, which inference loads.
   virtual void save(const std::filesystem::path& folder, const checkpoint::StateDict& master,
                     const checkpoint::StateDict& ema, const std::string& provenance) const;
 

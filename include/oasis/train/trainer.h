@@ -48,7 +48,8 @@ struct StepInfo {
 /// resuming.
 struct Extensions {
   /// Replaces OASIS. Receives the rank's device and the configuration's `precision`. The
-  /// configuration must not have `start`, `head_map`, `loss.latent` or other keys of OASIS.
+  /// configuration must not have `start`, `head_map` or other keys of OASIS. `loss.latent` is off
+  /// unless it is set.
   std::function<std::unique_ptr<TrainableModel>(c10::Device, c10::ScalarType)> model = {};
   /// Creates loss terms in addition to the configured ones. The configured ones may then all be
   /// off.
@@ -58,8 +59,8 @@ struct Extensions {
   /// Called on every rank after each optimizer step, with gradients disabled; not in a dry run.
   std::function<void(StepInfo&)> on_step = {};
   /// Reads the `custom:` section, in which a key that it does not read is an error. It is called
-  /// once in each process, before anything above is used, and also for `--plan`. Its argument is
-  /// valid only during the call.
+  /// once in each training process, before anything above is used, and also for `--plan`. Its
+  /// argument is valid only during the call.
   std::function<ExtensionNeeds(const CustomSettings&)> configure = {};
 };
 
@@ -68,7 +69,7 @@ struct TrainingResult {
   std::int64_t step = 0;
   std::int64_t skipped = 0;  ///< steps skipped because the gradient was not finite
   int signal = 0;            ///< SIGINT or SIGTERM if one ended the run; the state was saved
-  double last_loss = 0;
+  double last_loss = 0;      ///< the latest "loss" in `log.csv`; 0 if this call took no step
 };
 
 /// Trains a model: samples in a fixed order, gradients averaged over micro-batches and ranks,
@@ -107,7 +108,7 @@ class Trainer {
           std::shared_ptr<Comm> comm,
           std::function<ValidationResult(TrainableModel&, std::int64_t)> validation,
           const Extensions& extensions = {});
-  /// Runs three training steps without saving anything.
+  /// Times a few training steps without saving anything.
   DryRun dry_run();
   /// The validation scores and the speed after `run`, on rank 0.
   RunScores scores() const;

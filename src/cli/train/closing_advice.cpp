@@ -45,10 +45,11 @@ void explain_verdict(const train::TrainConfig& config, const train::StartCompari
           change);
     case train::Verdict::best_is_better:
       return log::warn(
-          "the final model is not the best: {}. Use best/, which had {:.4f} at step {}; to start "
-          "the next stage from it, pass --set start={}",
-          change, std::abs(scores.best->merit(scores.last->metric)), scores.best->step,
-          as_typed(config.output / "best"));
+          "the final model is not the best: {}. Use best/, which had {:.4f} at step {}{}", change,
+          std::abs(scores.best->merit(scores.last->metric)), scores.best->step,
+          config.supplied.model ? ""
+                                : "; to start the next stage from it, pass --set start=" +
+                                      as_typed(config.output / "best"));
     case train::Verdict::not_better:
       return log::warn(
           "the trained model does not beat its start model: {}. {} train again with more clips or "
@@ -67,6 +68,11 @@ void suggest_inference(const train::TrainConfig& config, const train::Advice& ad
               model, as_typed(config.output / "pictures"));
   }
   if (!advice.as_default) return;
+  if (config.supplied.model) {
+    return log::info(
+        "to run this model, pass --model {} to this program's cli::infer_main or cli::eval_main",
+        model);
+  }
   if (const std::string pattern = registered_pattern(config); !pattern.empty()) {
     return log::info(
         "only a program that registers the pattern '{}' can load this model: call cli::infer_main "
@@ -85,7 +91,12 @@ std::string how_to_extend(const train::TrainConfig& config) {
 }
 
 train::Advice advice_for(const train::TrainConfig& config, const train::RunScores& scores) {
-  return advise(scores, config.loss.lpips && config.loss.lpips_weight > 0);
+  const bool has_lpips_loss = config.loss.lpips && config.loss.lpips_weight > 0;
+  train::Advice advice = advise(scores, has_lpips_loss);
+  if (!config.supplied.model || !advice.folder.empty()) return advice;
+  // The start of a custom model is not stored, so only a trained folder can be named.
+  advice.folder = train::advise({std::nullopt, scores.best, scores.last}, has_lpips_loss).folder;
+  return advice;
 }
 
 }  // namespace
@@ -120,7 +131,7 @@ void give_advice(const train::TrainConfig& config, const train::RunScores& score
   if (!advice.obstacle.empty()) {
     log::warn("the result is not compared with its start model: {}", advice.obstacle);
   }
-  if (config.supplied.model || config.pretrain != train::Pretraining::off) return;
+  if (config.pretrain != train::Pretraining::off) return;
   const std::string recommended =
       as_typed(advice.folder.empty() ? train::stated_start(config) : config.output / advice.folder);
   if (result.comparison) {

@@ -10,6 +10,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/loader_plan.h"
+#include "train/loop/objective.h"
 #include "train/memory_plan.h"
 #include "train/precision.h"
 #include "train/run/checkpoint_folder.h"
@@ -69,30 +70,58 @@ nlohmann::json describe_output(const train::TrainConfig& config) {
           {"result", finished ? train::result_json(record.result) : nlohmann::json()}};
 }
 
-}  // namespace
+void require_ram(const train::TrainConfig& config, std::int64_t ram, const char* remedy) {
+  if (ram <= available_memory()) return;
+  throw Error(ExitCode::out_of_memory,
+              fmt::format("{} needs about {} of RAM, more than is available: {}",
+                          config.output.string(), catalogue::format_size(ram), remedy));
+}
 
-nlohmann::json plan_run(train::TrainConfig config, c10::Device device, int processes) {
-  if (!config.trains_oasis()) throw Error(ExitCode::usage, "--plan is for OASIS; use --dry-run");
-  require_divisible_batch(config, processes);
-  config.precision = training_precision(config, device);
-  size_loader(config, cpu_count() / processes, available_memory() / processes, processes);
+/// Checks the memory of a run of OASIS, and returns its number of trained parameters.
+std::int64_t plan_oasis(train::TrainConfig config, c10::Device device, int processes) {
   const model::ModelDescription start = describe_start(config);
   log::info("estimated VRAM per GPU:\n{}",
             describe_cards(start, config, processes, terminal::width(terminal::Stream::err)));
   require_training_room(config, device, processes);
   if (device.is_cpu() && config.recompute == train::Recompute::automatic) {
     config.recompute = train::Recompute::off;
-    const std::int64_t ram = processes * plan_memory(start, config, processes).peak();
-    if (ram > available_memory()) {
-      throw Error(
-          ExitCode::out_of_memory,
-          fmt::format("{} needs about {} of RAM, more than is available: use smaller crops, or "
-                      "set train.recompute=all",
-                      config.output.string(), catalogue::format_size(ram)));
-    }
+    require_ram(config, processes * plan_memory(start, config, processes).peak(),
+                "use smaller crops, or set train.recompute=all");
   }
-  const std::int64_t trained =
-      count_parameters(start, config.parts, config.lora).trained + config.needs.trained_parameters;
+  return count_parameters(start, config.parts, config.lora).trained +
+         config.needs.trained_parameters;
+}
+
+/// The same for a custom model, which is built with its losses in order to count the parameters.
+std::int64_t plan_custom_model(const train::TrainConfig& config, c10::Device device, int processes,
+                               const train::Extensions& extensions) {
+  const train::Objective objective(config, device, extensions, std::nullopt);
+  const nn::NamedTensors trained = objective.parameters();
+  const std::int64_t count = train::element_count(trained);
+  const std::int64_t bytes =
+      4 * count + optimizer_bytes(count, config, processes) + config.needs.activation_bytes;
+  log::info(
+      "{} trained parameters need {} per process beyond the weights. That leaves out the "
+      "activations of a custom model, which --dry-run measures",
+      count, catalogue::format_size(bytes));
+  require_training_room(trained, config, device, processes);
+  if (device.is_cpu()) require_ram(config, processes * bytes, "train fewer parameters");
+  return count;
+}
+
+}  // namespace
+
+nlohmann::json plan_run(train::TrainConfig config, c10::Device device, int processes,
+                        const train::Extensions& extensions) {
+  if (!config.trains_oasis() && !config.supplied.model) {
+    throw Error(ExitCode::usage, "--plan is for OASIS and custom models; use --dry-run");
+  }
+  require_divisible_batch(config, processes);
+  config.precision = training_precision(config, device);
+  size_loader(config, cpu_count() / processes, available_memory() / processes, processes);
+  const std::int64_t trained = config.supplied.model
+                                   ? plan_custom_model(config, device, processes, extensions)
+                                   : plan_oasis(config, device, processes);
   nlohmann::json plan = describe_output(config);
   plan["steps"] = config.steps;
   plan["untimed_steps"] = untimed_steps(config, processes);

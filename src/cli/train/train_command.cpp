@@ -386,7 +386,7 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
                                makes_data ? train::ConfigUse::data : train::ConfigUse::training,
                                train::supplied_by(extensions));
   if (options->plan) {
-    auto plan = plan_run(config, parse_device(options->device), options->processes);
+    auto plan = plan_run(config, parse_device(options->device), options->processes, extensions);
     if (options->list_data) plan["data"] = train::describe_used_data(config);
     if (options->json.wanted) write_json(train::json_line(plan), options->json.file);
     return 0;

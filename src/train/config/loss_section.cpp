@@ -25,7 +25,8 @@ fs::path published_weights(const ConfigNode& node, const std::string& key, const
 
 }  // namespace
 
-LossConfig read_loss(const ConfigNode& node, bool has_latent, bool has_more, Missing& missing) {
+LossConfig read_loss(const ConfigNode& node, bool has_latent, const Supplied& supplied,
+                     Missing& missing) {
   LossConfig loss;
   if (has_latent) {
     read_or_off(node, "latent", loss.latent);
@@ -33,6 +34,7 @@ LossConfig read_loss(const ConfigNode& node, bool has_latent, bool has_more, Mis
     read(node, "latent_target", loss.projected_target, {{"encoder", false}, {"projector", true}});
   } else {
     loss.latent = 0;
+    if (supplied.model) read_or_off(node, "latent", loss.latent);
   }
   read(node, "reduction", loss.sums, {{"mean", false}, {"sum", true}});
   read(node, "pixel", loss.pixel,
@@ -87,7 +89,7 @@ LossConfig read_loss(const ConfigNode& node, bool has_latent, bool has_more, Mis
        {{"sum_pairs", losses::PairReduction::sum_pairs},
         {"mean_pairs", losses::PairReduction::mean_pairs}});
   node.reject_unknown();
-  if (!has_more && loss.latent == 0 && loss.pixel == PixelLoss::off && loss.gradient == 0 &&
+  if (!supplied.losses && loss.latent == 0 && loss.pixel == PixelLoss::off && loss.gradient == 0 &&
       !loss.lpips) {
     const bool auxiliary = loss.warp > 0 || loss.adversarial > 0;
     node.fail("", fmt::format("{}; enable {}pixel, gradient or lpips",

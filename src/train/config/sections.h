@@ -28,9 +28,8 @@ DataConfig read_data(const config::ConfigNode& node, bool has_samples, Missing& 
 
 std::string read_degradation(const config::ConfigNode& node, const std::filesystem::path& file);
 
-/// `has_latent` is true if the model has a latent. `has_more` is true if the calling program adds
-/// its own loss terms.
-LossConfig read_loss(const config::ConfigNode& node, bool has_latent, bool has_more,
+/// `has_latent` is true if the model is OASIS or a part of it.
+LossConfig read_loss(const config::ConfigNode& node, bool has_latent, const Supplied& supplied,
                      Missing& missing);
 
 AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps);
@@ -38,6 +37,14 @@ AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps);
 /// Passes the `custom:` section to the program's extensions, and refuses keys that they leave
 /// unread.
 ExtensionNeeds configure_extensions(const config::ConfigNode& root, const Supplied& supplied);
+
+/// Passes the `custom:` section of a trained model to `configure`. Its keys may stay unread, since
+/// some are only for training.
+void configure_inference(const config::ConfigNode& root,
+                         const std::function<ExtensionNeeds(const CustomSettings&)>& configure);
+
+/// Refuses the keys that choose or change a built-in model, and names them all.
+void refuse_keys_of_oasis(const config::ConfigNode& root);
 
 /// The names under which oasis-models installs the weights of LPIPS.
 struct LpipsFiles {

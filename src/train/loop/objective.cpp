@@ -60,9 +60,9 @@ MicroBatch collate(const std::vector<data::TrainingSample>& samples, const Train
   return batch;
 }
 
-void require_shape_of_target(const StepPrediction& step, const LossConfig& loss) {
+void require_shape_of_target(const StepPrediction& step, bool needs_video) {
   const at::Tensor& video = step.output.video;
-  const bool latent_suffices = step.output.latent.defined() && !loss.needs_video();
+  const bool latent_suffices = step.output.latent.defined() && !needs_video;
   if (video.defined() ? video.sizes() == step.hq.sizes() : latent_suffices) return;
   throw Error(fmt::format("the model's output is [{}], but its target is [{}]",
                           fmt::join(video.sizes(), ", "), fmt::join(step.hq.sizes(), ", ")));
@@ -95,11 +95,14 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
                      const std::optional<TrainingPlan>& plan)
     : config_(config),
       device_(device),
+      has_callback_(extensions.on_step != nullptr),
       loss_(config.loss, device, precision_from(config.precision, device),
-            make_custom_losses(extensions, config, device, custom_names_)),
-      model_(extensions.model ? make_custom_model(extensions, config, device)
+            make_custom_losses(extensions, config, device)),
+      model_(extensions.model ? make_custom_model(extensions, config.seed, device,
+                                                  precision_from(config.precision, device))
                               : make_trainable_model(config, device)) {
   loss_.set_velocity(velocity_of(*model_));
+  loss_.set_recompute((plan ? plan->recompute : config.recompute) == Recompute::all);
   if (!plan) return;
   const model::ModelDescription start = describe_start(config);
   if (config.condition_dropout > 0 && !start.decoder->sees_lq()) {
@@ -112,7 +115,6 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
     distiller_ = std::make_unique<Distiller>(*config.distil, start, device,
                                              precision_from(config.precision, device));
   }
-  loss_.set_recompute(plan->recompute == Recompute::all);
 }
 
 AdamW::Parameters Objective::parameters() const {
@@ -130,18 +132,24 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
     at::manual_seed(std::uint64_t{seed[1]} << 32 | seed[0]);
   }
   const bool updates_model = config_.optimizer.updates_model(step);
-  loss_.set_step(step, updates_model);
+  const bool critic_only = !updates_model && !has_callback_;
+  loss_.set_step(step, updates_model, critic_only);
   loss_.set_lpips_draws(batch.lpips_draws);
-  at::Tensor latent;
+  at::Tensor undecoded;
   const auto [total, terms] = [&] {
     if (distiller_) return distiller_->loss(*model_, loss_, batch.lq, batch.hq, batch.shifts);
     const StepPrediction pass = [&] {
       const at::AutoGradMode gradients(updates_model);
-      return forward_(batch.lq, batch.hq, batch.condition, batch.model_draws);
+      const ForwardPass& forward = critic_only ? critic_forward_ : forward_;
+      return forward(batch.lq, batch.hq, batch.condition, batch.model_draws);
     }();
-    require_shape_of_target(pass, config_.loss);
-    latent = pass.output.latent;
-    if (pass.output.video.defined()) add_gains(values, pass.output.video, pass.lq, pass.hq);
+    require_shape_of_target(
+        pass, critic_only ? config_.loss.adversarial > 0 : config_.loss.needs_video());
+    if (pass.output.video.defined()) {
+      add_gains(values, pass.output.video, pass.lq, pass.hq);
+    } else if (config_.trains_oasis()) {
+      undecoded = pass.output.latent;
+    }
     return loss_.forward(pass.output, pass.hq, pass.target_latent, batch.shifts, pass.lq,
                          pass.terms, pass.lq_latent);
   }();
@@ -150,12 +158,12 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
   } else if (updates_model) {
     throw Error("no term of the loss depends on a trained parameter");
   }
-  add_value(values, "loss", fraction * total.detach());
+  if (!critic_only) add_value(values, "loss", fraction * total.detach());
   for (const auto& [name, value] : terms) add_value(values, "loss/" + name, fraction * value);
-  if (!with_gain || !config_.is_latent_only()) return;
+  if (!with_gain || !undecoded.defined()) return;
   // The backward pass has freed the DiT's activations, which leaves their memory to the decoder.
   const at::NoGradGuard no_grad;
-  add_gains(values, model_->decode_latent(latent, batch.lq), batch.lq, batch.hq);
+  add_gains(values, model_->decode_latent(undecoded, batch.lq), batch.lq, batch.hq);
 }
 
 }  // namespace oasis::train

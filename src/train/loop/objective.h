@@ -5,7 +5,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "oasis/train/trainer.h"
@@ -39,15 +38,16 @@ class Objective {
   void backward(const std::vector<data::TrainingSample>& samples, std::int64_t step,
                 double fraction, bool with_gain, DeviceValues& values);
   /// Returns the names of the values that custom losses have given since the last call.
-  std::set<std::string> take_custom_names() { return std::exchange(custom_names_, {}); }
+  std::set<std::string> take_custom_names() { return loss_.take_custom_names(); }
 
  private:
   const TrainConfig& config_;
   c10::Device device_;
-  std::set<std::string> custom_names_;
+  bool has_callback_;  ///< a callback gets all values, also in the steps of the critic alone
   TrainingLoss loss_;
   std::unique_ptr<TrainableModel> model_;
   ForwardPass forward_ = forward_pass_of(*model_, config_);
+  ForwardPass critic_forward_ = forward_pass_of(*model_, config_, /*critic_only=*/true);
   std::unique_ptr<Distiller> distiller_;  ///< only with `distil`
 };
 

@@ -15,7 +15,9 @@ namespace {
 
 ProgressValues describe_step(const StepResult& result, std::int64_t batch) {
   const LogRow& row = result.row;
-  ProgressValues values{.major = {fmt::format("loss {:.4g}", row.at("loss"))}};
+  const bool of_model = result.updates_model;
+  ProgressValues values{
+      .major = {of_model ? fmt::format("loss {:.4g}", row.at("loss")) : "critic step"}};
   std::vector<std::string> terms;
   for (const auto& [name, value] : row) {
     if (name.starts_with("loss/")) terms.push_back(fmt::format("{} {:.4g}", name.substr(5), value));
@@ -27,8 +29,9 @@ ProgressValues describe_step(const StepResult& result, std::int64_t batch) {
   const std::string muon =
       row.contains("muon_rate") ? fmt::format(", Muon {:.2g}", row.at("muon_rate")) : "";
   values.minor = {
-      fmt::format("lr {:.2g}{}", row.at("rate"), muon),
-      fmt::format("grad norm {:.2g}", row.at("grad_norm")),
+      of_model ? fmt::format("lr {:.2g}{}", row.at("rate"), muon)
+               : fmt::format("lr {:.2g}", row.at("critic_rate")),
+      fmt::format("grad norm {:.2g}", row.at(of_model ? "grad_norm" : "critic_grad_norm")),
       fmt::format("{:.2f} samples/s", static_cast<double>(batch) / result.seconds),
       fmt::format("{:.1f} GB", static_cast<double>(result.memory) * 1e-9),
       fmt::format("waited {:.0f}% for data", 100 * result.waited / std::max(result.seconds, 1e-9))};

@@ -27,7 +27,9 @@ TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::Samp
       objective_(config, device, extensions, oasis_plan_),
       composition_(parameters_, extensions, /*warns=*/comm_->rank() == 0) {
   require_divisible_batch(config, comm_->world());
-  const TrainingPlan plan = oasis_plan_.value_or(TrainingPlan{.offload = optimizer_.offloads()});
+  const Recompute stated =
+      config.recompute == Recompute::automatic ? Recompute::off : config.recompute;
+  const TrainingPlan plan = oasis_plan_.value_or(TrainingPlan{stated, optimizer_.offloads()});
   model().apply_memory_savings({.checkpoint_dit = plan.recompute != Recompute::off,
                                 .checkpoint_decoder = plan.recompute == Recompute::all,
                                 .offload = plan.offload});
@@ -142,6 +144,7 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
     row["critic_grad_norm"] = update.critic_grad_norm;
   }
   result.finite = !update.skipped;
+  result.updates_model = updates_model;
   // RssAnon leaves out packed samples, which are mapped files that the kernel can evict.
   result.memory = device_.is_cpu() ? process_memory("RssAnon") : peak_memory();
   result.seconds = seconds_since(start);

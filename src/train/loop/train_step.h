@@ -13,6 +13,7 @@ struct StepResult {
   LogRow row;
   std::optional<double> gain_db;  ///< none if it was not measured, or if all samples were flat
   bool finite = true;             ///< false if the update was skipped
+  bool updates_model = true;      ///< false in a step of the critic alone
   double seconds = 0;
   double waited = 0;        ///< the seconds spent waiting for data
   std::int64_t memory = 0;  ///< bytes of VRAM, or of RAM on the CPU
@@ -38,8 +39,8 @@ class TrainStep {
   bool can_repeat() const { return source_->can_repeat(); }
   void stop_loader() { loader_.reset(); }
 
-  /// A latent-only step measures its gain on the first `decoded` micro-batches. If any rank cannot
-  /// load a sample, all throw `DataFailure` before the weights or the optimizer change.
+  /// If the losses need no frames, the gain is measured on the first `decoded` micro-batches. If
+  /// any rank cannot load a sample, all throw `DataFailure` before the weights or optimizer change.
   StepResult run(std::int64_t steps_done, std::int64_t decoded);
   /// Whether the next batch has a finite gradient, for both the model and the critic. The weights
   /// do not change.

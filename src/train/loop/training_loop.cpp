@@ -12,10 +12,24 @@
 #include "train/run/run_results.h"
 
 namespace oasis::train {
+namespace {
+
+/// Returns the loss of the model's last update before `step`, or 0 if the log has none.
+double logged_loss(const TrainConfig& config, std::int64_t step) {
+  double loss = 0;
+  auto curves = read_curves(config.output);
+  for (const auto& [logged, value] : curves["loss"]) {
+    if (logged < step && config.optimizer.updates_model(logged - 1)) loss = value;
+  }
+  return loss;
+}
+
+}  // namespace
 
 TrainingResult Trainer::Loop::run() try {
   begin();
   TrainingResult result{state_.step, state_.skipped, make_up_validation()};
+  std::optional<double> last_loss;
   for (bool last = state_.step >= config_.steps; !last && result.signal == 0;) {
     const StepResult outcome = take_step();
     const std::int64_t step = state_.step;
@@ -30,7 +44,9 @@ TrainingResult Trainer::Loop::run() try {
     if (signal == 0 && (last || validator_.is_due(step))) {
       signal = validator_.validate(training_, reporter_, step, checkpointer_.may_save());
     }
-    result = {.step = step, .skipped = state_.skipped, .last_loss = outcome.row.at("loss")};
+    if (outcome.row.contains("loss")) last_loss = outcome.row.at("loss");
+    if (!last_loss) last_loss = logged_loss(config_, step);
+    result = {.step = step, .skipped = state_.skipped, .last_loss = *last_loss};
     if (checkpointer_.is_due(step, last || outcome.save_requested || signal != 0)) {
       save();
       result.signal = signal;
@@ -99,9 +115,10 @@ int Trainer::Loop::make_up_validation() {
 }
 
 StepResult Trainer::Loop::take_step() {
-  // A callback gets the gain of the whole batch in every step, whatever the losses are.
+  // A callback gets the gain of the whole batch in every step, unless it has declined the frames.
+  const bool reports_gain = on_step_ && config_.needs.frames;
   const bool needs_gain = checkpointer_.needs_gain(state_.step + 1);
-  const std::int64_t decoded = on_step_ ? config_.global_batch : needs_gain ? 1 : 0;
+  const std::int64_t decoded = reports_gain ? config_.global_batch : needs_gain ? 1 : 0;
   StepResult outcome = training_.run(state_.step, decoded);
   ++state_.step;
   has_unsaved_steps_ = true;
@@ -123,7 +140,8 @@ void Trainer::Loop::end(bool was_stopped) {
   training_.stop_loader();
   if (was_stopped) {
     checkpointer_.confirm_stop(state_.step);
-  } else if (!write_model(config_.output / "model", training_, config_, *comm_, state_.step)) {
+  } else if (!write_model(config_.output / "model", training_, config_, *comm_, state_.step,
+                          std::nullopt, config_.output / kCriticFile)) {
     throw Error(
         "the finished model could not be written: free some disk space, then run again with "
         "--resume auto");
@@ -147,12 +165,25 @@ void Trainer::Loop::save_after_data_failure() {
 
 DryRun Trainer::Loop::dry_run() try {
   training_.start_loader(0);
-  training_.run(0, /*decoded=*/1);  // The first step is slower, and needs the most memory.
+  // With `updates` steps in a round, only the last step of each round updates the model.
+  const std::int64_t first = config_.optimizer.next_model_step(0), updates = first + 1;
+  const auto seconds_of = [this](std::int64_t step, std::int64_t decoded) {
+    training_.optimizer().skip_to(step);
+    return training_.run(step, decoded).seconds;
+  };
+  seconds_of(first, /*decoded=*/1);  // The first step is slower, and needs the most memory.
   constexpr int measured = 3;
-  double seconds = 0;
-  for (int step = 1; step <= measured; ++step) seconds += training_.run(step, 0).seconds / measured;
+  const std::int64_t model_steps = config_.steps / updates;
+  double total = 0;
+  for (int round = 1; round <= measured; ++round) {
+    const double of_critic = updates > 1 ? seconds_of(round * updates, 0) : 0;
+    const double of_model = seconds_of(round * updates + first, 0);
+    total += (of_model * static_cast<double>(model_steps) +
+              of_critic * static_cast<double>(config_.steps - model_steps)) /
+             measured;
+  }
   return {element_count(training_.model().trained()), element_count(training_.model().frozen()),
-          seconds, seconds * static_cast<double>(config_.steps), training_.peak_memory()};
+          total / static_cast<double>(config_.steps), total, training_.peak_memory()};
 } catch (const DataFailure& failure) {
   std::rethrow_exception(failure.cause);
 }

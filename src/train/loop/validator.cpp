@@ -64,7 +64,7 @@ void Validator::score(TrainableModel& model, Reporter& reporter, std::int64_t st
 }
 
 void Validator::validate_start(TrainStep& training, Reporter& reporter) {
-  if (!validation_ || config_.start.empty()) return;
+  if (!validation_ || (config_.start.empty() && !config_.supplied.model)) return;
   if (comm_.rank() == 0) score(training.model(), reporter, 0);
   comm_.barrier();
 }

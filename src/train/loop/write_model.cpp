@@ -3,6 +3,8 @@
 #include "core/files/copy_bytes.h"
 #include "core/files/exchange_folders.h"
 #include "core/files/output_claim.h"
+#include "model/custom/custom_folder.h"
+#include "oasis/checkpoint/safetensors.h"
 #include "oasis/core/log.h"
 #include "train/run/failure_of.h"
 #include "train/run/run_results.h"
@@ -12,21 +14,35 @@ namespace oasis::train {
 
 bool write_model(const std::filesystem::path& folder, TrainStep& training,
                  const TrainConfig& config, Comm& comm, std::int64_t step,
-                 const std::optional<ModelScore>& score) {
-  const checkpoint::StateDict master = training.optimizer().gather("master");
-  const checkpoint::StateDict ema = training.optimizer().gather("ema");
+                 const std::optional<ModelScore>& score, const std::filesystem::path& critic_file) {
+  checkpoint::StateDict of_losses = training.optimizer().gather("master");
+  checkpoint::StateDict ema_of_losses = training.optimizer().gather("ema");
+  checkpoint::StateDict master, ema;
+  for (const auto& parameter : training.model().trained()) {
+    master.insert(of_losses.extract(parameter.first));
+    ema.insert(ema_of_losses.extract(parameter.first));
+  }
   const std::string problem = failure_of([&] {
     if (comm.rank() != 0) return;
     const OutputClaim claim(folder);
     const TrainableModel& trained = training.model();
-    trained.save(claim.part(), master, ema,
-                 run_provenance(step, config.stage, trained.origin(), config.teacher));
+    const std::string provenance =
+        run_provenance(step, config.stage, trained.origin(), config.teacher);
+    trained.save(claim.part(), master, ema, provenance);
+    // An overridden `save` may have written a model folder that every program can run.
+    if (config.supplied.model && !exists(claim.part() / "model.yaml")) {
+      model::write_model_card(claim.part(), model::custom_card(provenance),
+                              model::custom_settings(config.text));
+    }
     model::record_training_step(claim.part(), step);
     if (score) write_score(claim.part(), *score);
     std::error_code absent;
     for (const auto& entry : std::filesystem::directory_iterator(folder, absent)) {
       const auto kind = entry.path().extension(), copy = claim.part() / entry.path().filename();
       if (kind != ".safetensors" && kind != ".yaml" && !exists(copy)) copy_bytes(entry, copy);
+    }
+    if (!critic_file.empty() && !of_losses.empty()) {
+      checkpoint::write_safetensors(critic_file, of_losses, {{"format", "pt"}});
     }
     replace_folder(claim.part(), folder);
   });

@@ -301,6 +301,12 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
         "larger than the crop (data.margin, data.extra_frames), not pairs or packed samples");
     prepared.data.repeats = 1;
   }
+  if (config.optimizer.next_model_step(0) >= config.steps) {
+    warn(fmt::format(
+        "this run will not change the model: its first update is in step {}, but train.steps is "
+        "{}. Raise train.steps, or lower optimizer.critic_updates",
+        config.optimizer.next_model_step(0) + 1, config.steps));
+  }
   c10::Device device = parse_device(device_name);
   if (placement.world > 1 && device.is_cuda() && !device_name.starts_with("cuda:")) {
     device = parse_device(fmt::format("cuda:{}", placement.local_rank));

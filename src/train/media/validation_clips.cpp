@@ -315,8 +315,10 @@ Validation make_validation(const TrainConfig& config, c10::Device device, int ra
   const auto clips = std::make_shared<Clips>(config, device, warn);
   const ValidationResult of_start =
       start.empty() ? ValidationResult() : score_start(*clips, config, start, device);
-  return [clips, of_start](TrainableModel& model, std::int64_t step) {
-    return step == 0 ? of_start : clips->score(model, step);
+  // A custom model has no start folder: it is scored as its factory built it.
+  return [clips, of_start, is_custom = config.supplied.model](TrainableModel& model,
+                                                              std::int64_t step) {
+    return step == 0 && !is_custom ? of_start : clips->score(model, step);
   };
 }
 

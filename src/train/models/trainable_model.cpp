@@ -24,27 +24,35 @@ void require_framewise_decoder(const TrainConfig& config, const model::ModelFold
                           config.start.string(), decoder->kind()));
 }
 
-/// The usual pass of OASIS. A latent-only step leaves `output.video` undefined.
-ForwardPass oasis_pass(TrainableOasis& model, const TrainConfig& config) {
-  return [&](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition, const auto&) {
-    const at::Tensor target = config.loss.latent > 0 ? model.target_latent(hq) : at::Tensor();
+/// The optional results of a pass. The others stay undefined.
+struct PassResults {
+  bool video;
+  bool target_latent;
+};
+
+/// The usual pass of OASIS.
+ForwardPass oasis_pass(TrainableOasis& model, PassResults with) {
+  return [&model, with](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition,
+                        const auto&) {
+    const at::Tensor target = with.target_latent ? model.target_latent(hq) : at::Tensor();
     const auto [z_l, z_h] = model.latents(lq);
-    const auto video = config.is_latent_only() ? at::Tensor() : model.decode(z_h, lq, condition);
+    const auto video = with.video ? model.decode(z_h, lq, condition) : at::Tensor();
     return StepPrediction{{{z_h, video}, target}, lq, hq, {}, z_l};
   };
 }
 
 /// The pass for `train.decoded_frames` and `loss.equivariance`.
-ForwardPass framewise_pass(TrainableOasis& model, const TrainConfig& config) {
-  return [&model, &config, &decoder = model.framewise_decoder()](
+ForwardPass framewise_pass(TrainableOasis& model, const TrainConfig& config, PassResults with) {
+  return [&model, &config, with, &decoder = model.framewise_decoder()](
              const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& /*condition*/,
              const std::vector<PhiloxCounter>& draws) -> StepPrediction {
-    const at::Tensor target = config.loss.latent > 0 ? model.target_latent(hq) : at::Tensor();
+    const at::Tensor target = with.target_latent ? model.target_latent(hq) : at::Tensor();
     const auto [z_l, latent] = model.latents(lq);
-    const at::Tensor restored = decoder.to_frames(latent);
     const auto chosen = [&](const at::Tensor& video) {
       return choose_frames(video, config.decoded_frames, draws);
     };
+    if (!with.video) return {{{latent, {}}, target}, chosen(lq), chosen(hq), {}, z_l};
+    const at::Tensor restored = decoder.to_frames(latent);
     const FrameRestorer restore = [&model, &decoder](const at::Tensor& crop) {
       return decoder.to_frames(model.restore_again(crop));
     };
@@ -74,7 +82,7 @@ std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config,
     return make_upscaler(config, start, device, LatentTarget::projector);
   }
   return make_upscaler(config, start, device,
-                       config.loss.latent > 0 ? LatentTarget::encoder : LatentTarget::none);
+                       config.needs_target_latent() ? LatentTarget::encoder : LatentTarget::none);
 }
 
 std::unique_ptr<TrainableModel> load_start_model(const TrainConfig& config, c10::Device device) {
@@ -90,14 +98,25 @@ std::unique_ptr<TrainableModel> load_start_model(const TrainConfig& config, c10:
                        config.needs_encoder() ? LatentTarget::encoder : LatentTarget::none);
 }
 
-ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config) {
+ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config, bool critic_only) {
+  PassResults with{!config.is_latent_only(), config.needs_target_latent()};
+  if (critic_only) {
+    with.video = config.loss.adversarial > 0 || config.custom_losses_need_video();
+    with.target_latent = with.target_latent && config.supplied.losses;
+  }
   if (auto* oasis = dynamic_cast<TrainableOasis*>(&model)) {
     const bool is_framewise = config.needs_framewise_decoder() && !config.is_latent_only();
-    return is_framewise ? framewise_pass(*oasis, config) : oasis_pass(*oasis, config);
+    return is_framewise ? framewise_pass(*oasis, config, with) : oasis_pass(*oasis, with);
   }
-  return [&](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition, const auto&) {
-    const bool with_latent = config.loss.latent > 0;
-    return StepPrediction{model.predict_for_loss(lq, hq, condition, with_latent), lq, hq};
+  return [&model, with](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition,
+                        const auto&) {
+    StepPrediction step{model.predict_for_loss(lq, hq, condition, with.target_latent), lq, hq};
+    if (!with.target_latent) return step;
+    const at::Tensor &latent = step.output.latent, &target = step.target_latent;
+    if (latent.defined() && target.defined()) return step;
+    throw Error(ExitCode::usage,
+                "loss.latent and ExtensionNeeds::target_latent need a model whose "
+                "predict_for_loss returns a latent and its target: override it, or turn both off");
   };
 }
 

@@ -34,8 +34,10 @@ using ForwardPass = std::function<StepPrediction(const at::Tensor& lq, const at:
                                                  const at::Tensor& condition,
                                                  const std::vector<PhiloxCounter>& draws)>;
 
-/// Returns the pass that trains `model` under `config`. Both must outlive it.
-ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config);
+/// Returns the pass that trains `model` under `config`. Both must outlive it. With `critic_only`,
+/// it leaves out the results that only built-in losses of the model read.
+ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config,
+                            bool critic_only = false);
 
 /// Returns `LossInputs::velocity` for `model`, which must outlive it.
 Velocity velocity_of(const TrainableModel& model);

@@ -63,7 +63,7 @@ void refuse_to_overwrite(const fs::path& output, const std::string& remedy) {
 }
 
 void refuse_foreign_folders(const TrainConfig& config) {
-  // A custom model's folder has no model.yaml: it is known by the log of the run that wrote it.
+  // Up to 0.9.0, a custom model's folder had no model.yaml: it is known by the log of its run.
   if (config.supplied.model && fs::exists(config.output / "log.csv")) return;
   for (const char* name : {"model", "best"}) {
     const auto folder = config.output / name;

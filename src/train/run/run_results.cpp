@@ -55,6 +55,9 @@ void keep_finished_work(const fs::path& output, std::int64_t step) {
   if (aside.log && fs::exists(log_file)) copy_bytes(log_file, new_name("log.csv"));
   if (aside.best) fs::rename(output / "best", new_name("best"));
   if (aside.model) fs::rename(output / "model", new_name("model"));
+  if (aside.model && fs::exists(output / kCriticFile)) {
+    fs::rename(output / kCriticFile, new_name(kCriticFile));
+  }
   update_run_record(output, [&](RunRecord& record) {
     record.ended_step = std::min(results.ended, step);
     if (aside.model || results.model == 0) record.result.reset();

@@ -11,6 +11,9 @@
 // The files of a run's results: `model/`, `best/` and run.json. Only rank 0 changes them.
 namespace oasis::train {
 
+/// The file of a run that holds the parameters of its losses at the step of `model/`.
+constexpr const char* kCriticFile = "critic.safetensors";
+
 /// Throws `oasis::Error` (usage) if `output` has a finished model but no checkpoint, because
 /// training would start from scratch and replace that model.
 void refuse_finished_model(const std::filesystem::path& output);
