@@ -66,7 +66,7 @@ struct Network {
 
   std::unique_ptr<Decoder> decoder;  ///< null if loaded with `with_decoder` false
   /// The VAE encoder. Null unless the model `encodes_lq` or a caller has loaded one.
-  std::unique_ptr<Encoder> encoder;
+  std::shared_ptr<Encoder> encoder;
   ModelDescription& about;
 
  private:
@@ -74,6 +74,7 @@ struct Network {
 
   std::unique_ptr<ModelDescription> description_;  ///< owns `about`
   bool folded_ = false;
+  bool streams_ = false;  ///< see `InferenceLoads`
 };
 
 }  // namespace oasis::model

@@ -13,6 +13,8 @@
 namespace oasis::model {
 namespace {
 
+thread_local InferenceLoads* inference_loads = nullptr;
+
 void load_part(const nn::NamedTensors& targets, const ModelFolder& model, const std::string& part,
                WeightsChoice choice) {
   load_weights_into(targets, model, weights_name(model, part, choice == WeightsChoice::raw));
@@ -38,6 +40,9 @@ at::Tensor load_prompt(const ModelFolder& model, const ModelDescription& about,
 }
 
 }  // namespace
+
+InferenceLoads::InferenceLoads() { inference_loads = this; }
+InferenceLoads::~InferenceLoads() { inference_loads = nullptr; }
 
 Network::Network(std::unique_ptr<ModelDescription> description)
     : about(*description), description_(std::move(description)) {}
@@ -72,6 +77,12 @@ Network Network::load(const ModelFolder& model, const LoadOptions& options, Weig
   if (with_decoder) network.decoder = load_decoder(model, about, options, choice);
   network.prompt = load_prompt(model, about, wide);
   if (about.encodes_lq) network.encoder = load_encoder(model, about, options);
+  if (inference_loads != nullptr) {
+    network.streams_ = true;
+    Network outline(std::make_unique<ModelDescription>(about));
+    outline.encoder = network.encoder;
+    inference_loads->outlines.emplace_back(std::move(outline), options);
+  }
   return network;
 }
 
@@ -93,7 +104,9 @@ void Network::fold_conditioning() {
 }
 
 at::Tensor Network::decode(const at::Tensor& z_h, const at::Tensor& lq) const {
-  return decoder->decode(z_h, lq.to(z_h.device()), {});
+  const at::Tensor frames = lq.to(z_h.device());
+  return streams_ && !at::GradMode::is_enabled() ? decoder->decode_streamed(z_h, frames)
+                                                 : decoder->decode(z_h, frames, {});
 }
 
 at::Tensor Network::forward(const at::Tensor& lq) const {

@@ -82,7 +82,7 @@ std::unique_ptr<OasisModel> OasisModel::load(const ModelFolder& folder,
   pack_block_weights(*network.dit);
   network.decoder->pack_weights();
   if (!options.direct_convolution) network.decoder->use_temporal_winograd();
-  return std::unique_ptr<OasisModel>(new OasisModel(std::move(network), options));
+  return std::make_unique<OasisModel>(std::move(network), options);
 }
 
 at::Tensor OasisModel::project(const at::Tensor& lq) {

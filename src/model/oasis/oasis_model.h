@@ -21,6 +21,9 @@ class OasisModel : public ClipModel, public LatentModel, public FullSizeModel {
   /// weights. `oasis::Error` names what does not fit.
   static std::unique_ptr<OasisModel> load(const ModelFolder& folder, const LoadOptions& options);
 
+  /// With one of `InferenceLoads::outlines`, only the rules and the memory estimates work.
+  OasisModel(Network network, const LoadOptions& options);
+
   /// lq `[B, 3, 4n+1, h, w]`, h and w multiples of 4.
   at::Tensor upscale(const at::Tensor& lq) override;
   c10::Device device() const override { return options_.device; }
@@ -53,8 +56,6 @@ class OasisModel : public ClipModel, public LatentModel, public FullSizeModel {
 
  private:
   class Half;
-
-  OasisModel(Network network, const LoadOptions& options);
 
   /// The decoder's peak memory for a clip, its result included.
   std::int64_t decoder_bytes(const ClipExtent& clip) const;

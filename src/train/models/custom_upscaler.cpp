@@ -1,0 +1,128 @@
+#include "train/models/custom_upscaler.h"
+
+#include <ATen/ATen.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "model/custom/custom_folder.h"
+#include "model/model_files.h"
+#include "model/oasis/oasis_model.h"
+#include "oasis/core/error.h"
+#include "oasis/core/log.h"
+#include "train/config/sections.h"
+#include "train/extensions.h"
+#include "trainable/run_record.h"
+
+namespace oasis::train {
+namespace {
+
+/// Runs a `TrainableModel` on the clips that inference cuts from a video.
+class CustomUpscaler final : public model::ClipModel {
+ public:
+  CustomUpscaler(std::unique_ptr<TrainableModel> trained, model::InferenceLoads& loads,
+                 c10::Device device, std::string name)
+      : model_(std::move(trained)), device_(device), name_(std::move(name)) {
+    for (auto& [outline, options] : loads.outlines) {
+      networks_.push_back(std::make_unique<model::OasisModel>(std::move(outline), options));
+    }
+    rules_ = model_->inference_rules(
+        networks_.empty() ? model::ClipRules{.frame_step = 4, .size_step = 4, .min_size = 16}
+                          : networks_.front()->rules());
+    if (std::min({rules_.frame_step, rules_.size_step, rules_.min_size}) < 1 ||
+        rules_.scale != model::kScale) {
+      throw Error(ExitCode::usage,
+                  "TrainableModel::inference_rules must return a scale of 4, and a frame_step, "
+                  "size_step and min_size of at least 1");
+    }
+  }
+
+  at::Tensor upscale(const at::Tensor& lq) override {
+    const at::NoGradGuard no_grad;
+    const at::Tensor video = model_->forward(lq.to(device_, at::kFloat)).video;
+    const std::vector<std::int64_t> shape = {lq.size(0), 3, lq.size(2), model::kScale * lq.size(3),
+                                             model::kScale * lq.size(4)};
+    if (video.defined() && video.sizes() == at::IntArrayRef(shape)) return video.to(at::kFloat);
+    throw Error(fmt::format(
+        "the custom model's output is [{}], but should be [{}]: if it needs other clips, override "
+        "TrainableModel::inference_rules",
+        fmt::join(video.sizes(), ", "), fmt::join(shape, ", ")));
+  }
+
+  std::int64_t peak_bytes(std::int64_t frames, std::int64_t height,
+                          std::int64_t width) const override {
+    if (const auto stated = model_->inference_bytes(frames, height, width)) return *stated;
+    constexpr std::int64_t bytes_per_lq_pixel = 1024 * model::kScale * model::kScale;
+    std::int64_t bytes = networks_.empty() ? bytes_per_lq_pixel * frames * height * width : 0;
+    for (const auto& network : networks_) {
+      bytes = std::max(bytes, network->peak_bytes(frames, height, width) * 3 / 2);
+    }
+    return bytes;
+  }
+
+  std::int64_t largest_tensor(std::int64_t frames, std::int64_t height,
+                              std::int64_t width) const override {
+    return networks_.empty() ? 0 : networks_.front()->largest_tensor(frames, height, width);
+  }
+
+  c10::Device device() const override { return device_; }
+  model::ClipRules rules() const override { return rules_; }
+  std::string description() const override { return name_; }
+
+ private:
+  std::unique_ptr<TrainableModel> model_;
+  std::vector<std::unique_ptr<model::ClipModel>> networks_;  ///< only for rules and estimates
+  model::ClipRules rules_;
+  c10::Device device_;
+  std::string name_;
+};
+
+/// A result of release 0.9.0 or earlier has its settings only in the run.json beside it.
+std::shared_ptr<const config::ConfigNode> saved_settings(const model::ModelFolder& folder) {
+  if (folder.yaml) return folder.yaml;
+  const std::filesystem::path run = std::filesystem::canonical(folder.path).parent_path();
+  const std::optional<std::string> text = read_run_record(run).config;
+  if (!text) {
+    log::warn("{}: there is no run.json beside it, so the custom: values are the defaults",
+              folder.path.string());
+  }
+  return std::make_shared<const config::ConfigNode>(
+      config::ConfigNode::parse(text.value_or("{}"), run / "run.json"));
+}
+
+void load_trained(const nn::NamedTensors& trained, const model::ModelFolder& folder) {
+  const char* file =
+      has_file(folder, model::kCustomEmaWeights) ? model::kCustomEmaWeights : model::kCustomWeights;
+  checkpoint::StateDict weights = read_weights(folder, file);
+  if (folder.card.files.empty()) {  // Checkpoints and older results also hold the critic.
+    checkpoint::StateDict rest = std::exchange(weights, {});
+    for (const auto& parameter : trained) weights.insert(rest.extract(parameter.first));
+    if (!rest.empty()) {
+      log::info("ignoring {} tensors that the model does not have, such as '{}'", rest.size(),
+                rest.begin()->first);
+    }
+  }
+  checkpoint::load_strictly(trained, weights, folder.path / file, checkpoint::SourcePages::release);
+}
+
+}  // namespace
+
+std::unique_ptr<model::ClipModel> open_custom_upscaler(const Extensions& extensions,
+                                                       const model::ModelFolder& folder,
+                                                       const model::LoadOptions& options) {
+  check_files(folder);
+  const auto settings = saved_settings(folder);
+  settings->has("custom");  // The key is known even if the program does not read it.
+  configure_inference(*settings, extensions.configure);
+  const auto seed = static_cast<std::uint64_t>(settings->integer("seed", 0));
+  model::InferenceLoads loads;
+  auto trained = make_custom_model(extensions, seed, options.device, options.precision);
+  load_trained(trained->trained(), folder);
+  return std::make_unique<CustomUpscaler>(std::move(trained), loads, options.device,
+                                          folder.card.name);
+}
+
+}  // namespace oasis::train
