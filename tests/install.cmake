@@ -109,7 +109,7 @@ function(check_custom_model)
 
   file(MAKE_DIRECTORY ${folder}/set/lq ${folder}/set/hq)
   run(${there} ffmpeg -i ${video} -f lavfi -i sine -t 0.5 -vf crop=48:32 -c:v ffv1 -c:a flac set/lq/a.mkv)
-  run(${program} infer set/lq/a.mkv set/hq/a.mkv --model run --chunk 9 --tile 32x32 --json report.json --offline ${common})
+  run(${program} infer set/lq/a.mkv set/hq/a.mkv --model run --chunk 9 --tile 128x128 --json report.json --offline ${common})
   expect_in_file(${folder}/report.json "\"chunks\": ?[2-9]")
   expect_in_file(${folder}/report.json "\"tiles\": ?[2-9]")
   run(${there} ffprobe set/hq/a.mkv)
