@@ -30,6 +30,7 @@ TEST(PackedDit, GivesTheUnpackedResultForEachKindOfPrompt) {
     pack_block_weights(dit);
     EXPECT_EQ(dit.named_parameters()["blocks.1.ffn.2.weight"].dim(),
               nn::onednn::multiplies(at::kFloat) ? 3 : 2);
+    EXPECT_EQ(dit.named_parameters()["blocks.1.cross_attn.k.weight"].numel(), 0);
     EXPECT_TRUE(at::allclose(dit.forward_folded(clip), of_clip, 1e-4, 1e-4)) << prompt_rows;
     EXPECT_TRUE(at::allclose(dit.forward_folded(frame), of_frame, 1e-4, 1e-4)) << prompt_rows;
   }
