@@ -8,6 +8,7 @@
 
 #include "config/config_node.h"
 #include "model/decoders/decoder.h"
+#include "nn/conv/frame_pool.h"
 #include "nn/conv/video_conv.h"
 
 namespace oasis::model {
@@ -33,8 +34,17 @@ class WanDecoder final : public Decoder {
   }
   at::Tensor decode_streamed(const at::Tensor& latent, const at::Tensor&) const override {
     const std::int64_t output_pixels = 64 * latent.size(3) * latent.size(4);
-    return network_.decode_streamed(latent, latents_per_step(width_, output_pixels));
+    const at::Tensor& weight = parameters().front().second;
+    const std::int64_t frame_bytes = width_ * output_pixels * weight.element_size();
+    if (!is_for_inference_ || !nn::supports_video_conv(weight) ||
+        frame_bytes < nn::FramePool::kMinBytes) {
+      return network_.decode_streamed(latent, latents_per_step(width_, output_pixels));
+    }
+    // On the CPU, a second latent in a step doubles the working memory and gains little.
+    const nn::FramePool pool;
+    return network_.decode_streamed(latent, 1);
   }
+  void pack_weights() override { is_for_inference_ = true; }
   void set_recompute(bool on) override { network_.set_recompute(on); }
   void use_temporal_winograd() override { network_.use_temporal_winograd(); }
   const nn::NamedTensors& parameters() const override { return network_.parameters(); }
@@ -42,6 +52,7 @@ class WanDecoder final : public Decoder {
  private:
   WanVaeDecoder network_;
   std::int64_t width_;
+  bool is_for_inference_ = false;
 };
 
 class WanEncoder final : public Encoder {

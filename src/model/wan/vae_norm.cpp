@@ -11,6 +11,7 @@
 #include "core/cpu_clones.h"
 #include "model/wan/vae_layers.h"
 #include "nn/cast_values.h"
+#include "nn/conv/frame_pool.h"
 #include "nn/custom_kernels.h"
 #include "nn/fast_exp.h"
 #include "nn/recompute.h"
@@ -149,8 +150,10 @@ at::Tensor NormSilu::forward_behind(const at::Tensor& slot, std::int64_t before,
 at::Tensor norm_silu_behind(const at::Tensor& slot, std::int64_t before, const at::Tensor& x,
                             const at::Tensor& bias, const at::Tensor& gamma) {
   const at::Tensor in = x.contiguous(at::MemoryFormat::ChannelsLast3d);
-  at::Tensor out = at::empty({in.size(0), in.size(1), before + in.size(2), in.size(3), in.size(4)},
-                             in.options().memory_format(at::MemoryFormat::ChannelsLast3d));
+  at::Tensor out =
+      nn::pooled_empty({in.size(0), before + in.size(2), in.size(3), in.size(4), in.size(1)},
+                       in.options())
+          .movedim(-1, 1);
   const std::int64_t known = slot.defined() ? slot.size(2) : 0;
   out.narrow(2, 0, before - known).zero_();
   if (known > 0) out.narrow(2, before - known, known).copy_(slot);

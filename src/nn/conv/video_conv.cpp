@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "nn/conv/frame_pool.h"
 #include "nn/conv/onednn.h"
 #include "nn/conv/video_conv_filters.h"
 #include "nn/conv/video_conv_plan.h"
@@ -363,9 +364,10 @@ at::Tensor video_conv(const VideoFrames& input, const at::Tensor& weight, const 
   const VideoConvPlan plan = plan_video_conv(layout_of(input), weight);
   const VideoConvFilters filters(weight, plan.filters, /*transposed=*/false);
   const std::int64_t scale = input.upsample ? 2 : 1;
-  const at::Tensor out = at::empty({first.size(0), std::ssize(plan.outputs), scale * first.size(3),
-                                    scale * first.size(4), filters.outputs()},
-                                   at::kFloat);
+  const at::Tensor out =
+      pooled_empty({first.size(0), std::ssize(plan.outputs), scale * first.size(3),
+                    scale * first.size(4), filters.outputs()},
+                   at::kFloat);
   operands.output.append(out);
   if (residual.defined()) {
     const at::Tensor added = in_whole_lanes(residual);

@@ -7,6 +7,7 @@
 #include <array>
 #include <cstddef>
 
+#include "nn/conv/frame_pool.h"
 #include "nn/conv/onednn.h"
 #include "nn/conv/weighted_sum.h"
 
@@ -60,8 +61,8 @@ VideoConvFilters::VideoConvFilters(const at::Tensor& weight,
                                    const std::vector<VideoConvPlan::Sum>& filters, bool transposed)
     : inputs_(whole_lanes(weight.size(transposed ? 0 : 1))),
       outputs_(whole_lanes(weight.size(transposed ? 1 : 0))),
-      values_(
-          at::empty({kPoints, std::ssize(filters) * outputs_ * inputs_ + lane_count}, at::kFloat)) {
+      values_(pooled_empty({kPoints, std::ssize(filters) * outputs_ * inputs_ + lane_count},
+                           at::kFloat)) {
   RECORD_FUNCTION("oasis::video_conv_filters", std::vector<c10::IValue>());
   const at::Tensor oriented = transposed ? weight.transpose(0, 1) : weight;
   const auto from = oriented.accessor<const float, 5>();
