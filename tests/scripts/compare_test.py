@@ -11,7 +11,7 @@ from unittest import mock
 
 SCRIPTS = Path(__file__).resolve().parents[2] / "scripts"
 sys.path.append(str(SCRIPTS))
-from peers import timing  # noqa: E402
+from peers import timing, whole_model  # noqa: E402
 
 
 def error_without_peers(script: str, *arguments: str) -> str:
@@ -54,6 +54,18 @@ class Compare(unittest.TestCase):
             timing.compare_frame(options, "net", Path("net.pth"), {"slow": lambda: None, "peer": lambda: None})
         self.assertEqual(output.getvalue(), "net, 8x4: OASIS 2.000 s; peer 5.000 s; speed-up 2.50\n")
         self.assertIn("--precision bf16", " ".join(bench.call_args.args[0]))
+
+    def test_each_side_of_the_whole_model_has_its_own_peak_rss(self) -> None:
+        large, large_peak = whole_model.run_for_json(sys.executable, "-c", "print(len(b'x' * 2**28))")
+        _, small_peak = whole_model.run_for_json(sys.executable, "-c", "print(0)")
+        self.assertGreater(large_peak, large)
+        self.assertLess(small_peak, large / 2)
+        with self.assertRaises(subprocess.CalledProcessError):
+            whole_model.run_for_json(sys.executable, "-c", "print(0); exit(3)")
+
+    def test_the_whole_model_has_the_stated_heads(self) -> None:
+        heads = sum(whole_model.head_map(30), [])
+        self.assertEqual([heads.count(pattern) for pattern in ("global", "intra", "window")], [144, 72, 144])
 
 
 if __name__ == "__main__":
