@@ -95,7 +95,9 @@ train::Advice advice_for(const train::TrainConfig& config, const train::RunScore
   train::Advice advice = advise(scores, has_lpips_loss);
   if (!config.supplied.model || !advice.folder.empty()) return advice;
   // The start of a custom model is not stored, so only a trained folder can be named.
-  advice.folder = train::advise({std::nullopt, scores.best, scores.last}, has_lpips_loss).folder;
+  const auto trained = train::advise({std::nullopt, scores.best, scores.last}, has_lpips_loss);
+  advice.folder = trained.folder;
+  advice.below_bicubic = trained.below_bicubic;
   return advice;
 }
 
@@ -115,11 +117,13 @@ train::RunResult summarise_result(const train::TrainConfig& config, const train:
     const auto start = train::own_start_path(config.output);
     const bool is_configured = metric == train::selection_metric(config.best.name(), config.text);
     const std::string name = is_configured ? config.best.name() : metric;
+    const bool has_no_folder =
+        config.supplied.model && advice.verdict == train::Verdict::not_better;
     comparison = {.verdict = *advice.verdict,
                   .metric = "validation/" + name + (is_distance ? "" : "_y"),
                   .start = sign * scores.start->merits.at(metric),
                   .last = sign * scores.last->merits.at(metric),
-                  .recommended = recommended.string(),
+                  .recommended = has_no_folder ? "" : recommended.string(),
                   .failed = keeps_start && !model::model_at(start).card.trained};
   }
   return {step, keeps_start ? train::kOwnStart : advice.folder, advice.below_bicubic, comparison};
