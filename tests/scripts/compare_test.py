@@ -64,7 +64,7 @@ class Compare(unittest.TestCase):
             whole_model.run_for_json(sys.executable, "-c", "print(0); exit(3)")
 
     def test_the_whole_model_has_the_stated_heads(self) -> None:
-        heads = sum(whole_model.head_map(30), [])
+        heads = [head for layer in whole_model.head_map(30) for head in layer]
         self.assertEqual([heads.count(pattern) for pattern in ("global", "intra", "window")], [144, 72, 144])
 
 
