@@ -6,6 +6,7 @@ if(OASIS_WITH_MEDIA)
   oasis_program(oasis-infer-like DEPS oasis_cli_like)
   oasis_program(oasis-route DEPS oasis_cli_route)
   oasis_program(oasis-eval DEPS oasis_cli_eval)
+  add_dependencies(oasis_programs oasis_cli_custom) # no program links it, but cmake --install needs it
   oasis_program(oasis-train DEPS oasis_cli_train)
   oasis_program(oasis-data TENSORS DEPS oasis_cli_train)
 endif()
