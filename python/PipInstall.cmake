@@ -12,6 +12,7 @@ install(DIRECTORY ../samples DESTINATION oasis_vsr/share ${component} REGEX "/sa
 set(supplied ${CMAKE_BUILD_RPATH})
 list(REMOVE_ITEM supplied ${conda_prefix}/lib)
 get_target_property(programs oasis_programs MANUALLY_ADDED_DEPENDENCIES)
+list(FILTER programs INCLUDE REGEX "^oasis-") # the target also builds a library
 foreach(program ${programs})
   install(TARGETS ${program} DESTINATION oasis_vsr/bin ${component})
   install(CODE "set(file \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/oasis_vsr/bin/${program}\")
