@@ -3,14 +3,16 @@
 #include <ATen/core/Tensor.h>
 
 #include <cstdint>
-#include <vector>
+#include <memory>
 
 namespace oasis::nn {
 
-/// Reuses the large CPU tensors of a network that runs a video in steps. While a pool exists, it
-/// serves `pooled_empty` on its thread.
+/// Reuses the memory of the large CPU tensors of a network that runs a video in steps. While a pool
+/// exists, it serves `pooled_empty` on its thread.
 ///
-/// Without a pool, frames of many sizes fragment the heap, which grows well past the live tensors.
+/// Frames of many sizes fragment the heap, and returning them to the system makes the kernel clear
+/// new pages for each one. The pool instead remaps the pages of freed tensors into the next tensor,
+/// so it holds only as many as its tensors needed at one time.
 class FramePool {
  public:
   /// Smaller tensors are left to the heap.
@@ -21,12 +23,12 @@ class FramePool {
   FramePool(const FramePool&) = delete;
   FramePool& operator=(const FramePool&) = delete;
 
-  /// Returns an unused buffer of this size. If there is none, all unused buffers go back to the
-  /// system first, so the pool never holds more than its tensors needed at one time.
+  /// Returns a flat float32 tensor, which may outlive the pool and be freed on any thread.
   at::Tensor take(std::int64_t elements);
 
  private:
-  std::vector<at::Tensor> buffers_;  ///< flat, float32
+  struct FreeBlocks;
+  std::shared_ptr<FreeBlocks> free_;
   FramePool* outer_;
 };
 
