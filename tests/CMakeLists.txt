@@ -206,7 +206,8 @@ if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
   # With the flags of other programs. That of ec361b7 has main().
   add_executable(compat_headers compat/ec361b7/headers.cpp compat/2a1c1b8/headers.cpp compat/7251765f/headers.cpp
                  compat/309a23f0/headers.cpp compat/8480a6e9/headers.cpp compat/be821bc3/headers.cpp
-                 compat/6c8dceb2/headers.cpp compat/d0a70380/headers.cpp compat/09519b27/headers.cpp)
+                 compat/6c8dceb2/headers.cpp compat/d0a70380/headers.cpp compat/09519b27/headers.cpp
+                 compat/entry_points.cpp)
   target_link_libraries(compat_headers PRIVATE oasis_eval oasis_cli)
   target_compile_options(compat_headers PRIVATE -O0)
   add_test(NAME compat_headers COMMAND compat_headers)

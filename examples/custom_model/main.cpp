@@ -6,8 +6,7 @@
 //
 // Each subcommand takes the options of the program of that name, such as oasis-train.
 #include <ATen/ATen.h>
-#include <oasis/cli/eval.h>
-#include <oasis/cli/infer.h>
+#include <oasis/cli/custom_model.h>
 #include <oasis/cli/train.h>
 #include <oasis/train/training_network.h>
 

@@ -1,9 +1,5 @@
 #pragma once
 
-namespace oasis::train {
-struct Extensions;  // oasis/train/trainer.h
-}
-
 namespace oasis::cli {
 
 /// Runs the command line of `oasis-eval` in this process, with the attention patterns that it has
@@ -13,10 +9,5 @@ namespace oasis::cli {
 /// from `main`: the call installs signal handlers, and the process then exits without destroying
 /// static objects.
 int eval_main(int argc, char** argv);
-
-/// The same, and `--model` also accepts a run or a result of `extensions.model`. Each time such a
-/// model is loaded, `extensions.configure` first gets the `custom:` values that it was trained
-/// with. The other extensions are not used.
-int eval_main(int argc, char** argv, const train::Extensions& extensions);
 
 }  // namespace oasis::cli

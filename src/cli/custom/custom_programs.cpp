@@ -1,7 +1,6 @@
 // `infer_main` and `eval_main` for a program with a custom model.
 #include "model/custom/custom_folder.h"
-#include "oasis/cli/eval.h"
-#include "oasis/cli/infer.h"
+#include "oasis/cli/custom_model.h"
 #include "train/models/custom_upscaler.h"
 
 namespace oasis::cli {
