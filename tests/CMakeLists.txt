@@ -202,7 +202,10 @@ if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
   add_executable(compat_custom_trainer compat/76c3c84d/custom_trainer.cpp)
   target_link_libraries(compat_custom_trainer PRIVATE oasis_train oasis_eval)
   target_compile_options(compat_custom_trainer PRIVATE -O0)
-  add_dependencies(compat_test compat_custom_trainer)
+  add_executable(compat_custom_model compat/7d7b05fa/custom_model.cpp compat/7d7b05fa/headers.cpp)
+  target_link_libraries(compat_custom_model PRIVATE oasis_cli)
+  target_compile_options(compat_custom_model PRIVATE -O0)
+  add_dependencies(compat_test compat_custom_trainer compat_custom_model)
   # With the flags of other programs. That of ec361b7 has main().
   add_executable(compat_headers compat/ec361b7/headers.cpp compat/2a1c1b8/headers.cpp compat/7251765f/headers.cpp
                  compat/309a23f0/headers.cpp compat/8480a6e9/headers.cpp compat/be821bc3/headers.cpp
