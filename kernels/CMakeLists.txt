@@ -15,11 +15,9 @@ if(OASIS_WARNINGS_AS_ERRORS) # as in CI: a kernel that spills registers fails th
                ${CMAKE_CUDA_COMPILER_LAUNCHER})
 endif()
 
-# Kernels outside KernelGroup::large_model (src/nn/self_check/cuda_kernel.h) also run on Turing, which the others
-# cannot be compiled for.
+# Every build also compiles the kernels for Turing, except those that use Ampere's tensor-core instructions.
 set(turing_sources ${kernel_sources})
-list(FILTER turing_sources EXCLUDE REGEX
-     "/(build_info|modulated_norm|norm_[a-z]+|[a-z]+_residual|gelu|row_gradients|temporal_winograd|[a-z]+_attention[a-z_]*|routing_cells[a-z_]*)\\.cu$")
+list(FILTER turing_sources EXCLUDE REGEX "/(build_info|block_attention|masked_attention|[a-z_]+_mma[a-z_]*)\\.cu$")
 set_source_files_properties(${turing_sources} PROPERTIES COMPILE_OPTIONS --generate-code=arch=compute_75,code=sm_75)
 
 # Results of the self-check are cached per build: the id changes with anything that could change them.

@@ -28,6 +28,8 @@ CardUse card_use(c10::Device device) {
                                                                              : CardUse::operations;
 }
 
+bool runs_tensor_core_kernels(c10::Device device) { return card_use(device) == CardUse::kernels; }
+
 bool custom_kernels_off() {
   const char* variable = std::getenv("OASIS_CUSTOM_KERNELS");
   const std::string value = variable != nullptr ? variable : "";
@@ -37,7 +39,9 @@ bool custom_kernels_off() {
 }
 
 bool has_fused_kernels(c10::Device device) {
-  return device.is_cuda() && card_use(device) == CardUse::kernels && !custom_kernels_off();
+  if (!device.is_cuda() || custom_kernels_off()) return false;
+  const CardUse use = card_use(device);
+  return use == CardUse::kernels || (use == CardUse::operations && built_with_cuda());
 }
 
 std::string card_note(const std::string& name, int major, int minor) {
@@ -45,7 +49,7 @@ std::string card_note(const std::string& name, int major, int minor) {
   if (use == CardUse::kernels) return {};
   return fmt::format("{} (compute capability {}.{}) is {}", name, major, minor,
                      use == CardUse::operations
-                         ? "older than Ampere: transformers run without the custom kernels"
+                         ? "older than Ampere: the custom kernels run without tensor cores"
                          : "too old for LibTorch 2.11: the CPU is used instead");
 }
 

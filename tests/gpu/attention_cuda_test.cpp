@@ -1,14 +1,16 @@
 // The tensors' side of the CUDA attention kernels. The kernels themselves are tested on the host
 // (tests/kernels); what is here needs a GPU.
-#include <gtest/gtest.h>
+#include <ATen/record_function.h>
+#include <gmock/gmock.h>
 #include <torch/cuda.h>
 #include <torch/types.h>
 #include <torch/utils.h>
 
-#include <chrono>
+#include <memory>
+#include <string>
 #include <vector>
 
-#include "core/clock.h"
+#include "core/gpu_generation.h"
 #include "nn/attention/dense_attention.h"
 #include "nn/attention/routed_attention.h"
 #include "nn/cuda/block_attention_cuda.h"
@@ -21,6 +23,14 @@ class AttentionOnGpu : public testing::Test {
  protected:
   void SetUp() override {
     if (!torch::cuda::is_available()) GTEST_SKIP() << "no GPU here";
+  }
+};
+
+class AttentionOnAmpere : public AttentionOnGpu {
+ protected:
+  void SetUp() override {
+    AttentionOnGpu::SetUp();
+    if (!runs_tensor_core_kernels(c10::kCUDA)) GTEST_SKIP() << "needs compute capability 8.0";
   }
 };
 
@@ -57,7 +67,7 @@ TEST_F(AttentionOnGpu, RoutedMatchesTheCpu) {
 
 /// Grids so large that A100 and H200 take the kernel that walks through the frames; in float32 the
 /// plain kernel computes the same.
-TEST_F(AttentionOnGpu, WindowsOfLargeGridsMatchThePlainKernel) {
+TEST_F(AttentionOnAmpere, WindowsOfLargeGridsMatchThePlainKernel) {
   torch::manual_seed(1);
   for (const TokenGrid& grid : {TokenGrid{9, 45, 80}, TokenGrid{5, 20, 40}}) {
     const auto packed = torch::randn({1, grid.count(), 3, 12, 128}, at::kCUDA).to(at::kBFloat16);
@@ -71,21 +81,21 @@ TEST_F(AttentionOnGpu, WindowsOfLargeGridsMatchThePlainKernel) {
 }
 
 /// cuDNN would compile a kernel for each, 0.4 s every time.
-TEST_F(AttentionOnGpu, ANewLengthOfClipsNeedsNoPreparation) {
+TEST_F(AttentionOnAmpere, ANewLengthOfClipsNeedsNoPreparation) {
   const c10::InferenceMode no_gradients;
-  const auto seconds_for = [](std::int64_t tokens) {
-    const auto x = torch::randn({1, tokens, 12, 128}, at::kCUDA).to(at::kBFloat16);
-    torch::cuda::synchronize();
-    const auto start = std::chrono::steady_clock::now();
-    dense_attention(x, x, x);
-    torch::cuda::synchronize();
-    return seconds_since(start);
-  };
-  seconds_for(4000);  // loads the library
-  EXPECT_LT(seconds_for(5000), 0.1);
+  const auto x = torch::randn({1, 500, 12, 128}).to(at::kBFloat16).cuda();
+  static std::vector<std::string> operators;
+  const auto callback = at::addThreadLocalCallback(at::RecordFunctionCallback(
+      [](const at::RecordFunction& call) -> std::unique_ptr<at::ObserverContext> {
+        operators.emplace_back(call.name());
+        return nullptr;
+      }));
+  dense_attention(x, x, x);
+  at::removeCallback(callback);
+  EXPECT_THAT(operators, testing::Contains("aten::_scaled_dot_product_flash_attention"));
 }
 
-TEST_F(AttentionOnGpu, BlocksSeeTheKeysOfTheirLists) {
+TEST_F(AttentionOnAmpere, BlocksSeeTheKeysOfTheirLists) {
   torch::manual_seed(1);
   const auto random = [](std::int64_t blocks) {
     return torch::randn({blocks, 128, 3, 128}).to(at::kBFloat16);

@@ -57,12 +57,13 @@ TEST_F(SmallNetworks, FinishInFp32AfterAnOverflow) {
 TEST_F(SmallNetworks, TuringChecksOnlyItsOwnKernelsAndCanDoWithoutThem) {
   const Outcome outcome = run_on("t4", kUpscaleByStudent, "OASIS_SKIP_KERNEL_CHECK=0");
   ASSERT_TRUE(succeeded(outcome));
-  for (const char* kernel :
-       {"conv_epilogue", "pixel_shuffle", "overflow_guard", "yuv420", "color_fix"}) {
+  for (const char* kernel : {"conv_epilogue", "pixel_shuffle", "overflow_guard", "yuv420",
+                             "color_fix", "gelu", "window_attention", "routing_cells"}) {
     EXPECT_THAT(outcome.output, HasSubstr(std::string(kernel) + " failed its self-check"));
   }
   EXPECT_THAT(outcome.output, Not(HasSubstr("(error: ")));
-  EXPECT_THAT(outcome.output, Not(HasSubstr("gelu")));
+  EXPECT_THAT(outcome.output, Not(HasSubstr("block_attention")));
+  EXPECT_THAT(outcome.output, Not(HasSubstr("masked_attention")));
   EXPECT_EQ(outcome.launches("channels first"), 0);
 }
 

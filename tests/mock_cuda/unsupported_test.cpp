@@ -21,13 +21,13 @@ TEST_F(Unsupported, GpuWithoutCompiledKernelsUsesLibTorch) {
   EXPECT_EQ(outcome.custom_launches(), 0);
 }
 
-TEST_F(Unsupported, TuringUsesLibTorchForTheTransformer) {
+TEST_F(Unsupported, TuringRunsTheTransformerOnThePlainKernels) {
   const Outcome outcome = run_on("t4", kUpscale);
   ASSERT_TRUE(succeeded(outcome));
   EXPECT_THAT(outcome.output, HasSubstr("older than Ampere"));
   EXPECT_GT(outcome.launches("cublas"), 0);
   for (const char* kernel : {"modulated_norm_kernel", "gelu_kernel", "window_forward"}) {
-    EXPECT_EQ(outcome.launches(kernel), 0) << kernel;
+    EXPECT_GT(outcome.launches(kernel), 0) << kernel;
   }
   EXPECT_GT(outcome.launches("add_cells_kernel"), 0);
 }

@@ -28,6 +28,7 @@ struct TileShape {
 std::int64_t transformer_bytes(const TileShape& tile) {
   const auto& dit = tile.settings.dit;
   const bool fused = has_fused_kernels(tile.device);
+  const bool fused_attention = fused && runs_tensor_core_kernels(tile.device);
   const std::int64_t tokens = tile.latents() * tile.pixels / kTokenPixels;
   const std::int64_t row = tokens * dit.dim;  // The number of elements in a `[tokens, dim]` tensor.
   std::int64_t cached = 0;
@@ -39,7 +40,7 @@ std::int64_t transformer_bytes(const TileShape& tile) {
   // Attention holds the normalised input, q, k, v, its output, and one layer's old and new KV
   // cache. Without the fused kernel, it also holds all keys and values in per-head layout, and the
   // copies gathered for one block.
-  const std::int64_t attention = 5 * row + 4 * cached + (fused ? 0 : 4 * (cached + row));
+  const std::int64_t attention = 5 * row + 4 * cached + (fused_attention ? 0 : 4 * (cached + row));
   const std::int64_t feed_forward = 3 * row + tokens * dit.ffn_dim * (fused ? 1 : 2);
   return held + std::max(attention, feed_forward) * tile.element;
 }

@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "core/gpu_generation.h"
 #include "kernels/window_tile.h"
 #include "nn/attention/builtin_patterns.h"
 #include "nn/attention/mask/block_mask.h"
@@ -27,8 +28,8 @@ double window_kernel_pairs(const AttentionPattern& pattern, const AttentionWindo
     return pattern.pairs({grid.frames, grid.rows, 1}) * padded_to(grid.cols, window_cpu::kLanes) *
            static_cast<double>(std::min(window.cols, 2 * grid.cols - 1));
   }
-  const bool tensor_cores =
-      dtype != at::kFloat && (head_dim == 64 || head_dim == 128) && window == AttentionWindow{};
+  const bool tensor_cores = runs_tensor_core_kernels(device) && dtype != at::kFloat &&
+                            (head_dim == 64 || head_dim == 128) && window == AttentionWindow{};
   if (!tensor_cores) return pattern.pairs(grid);
   using kernels::window_tile::kHalo;
   constexpr std::int64_t side = kernels::window_tile::kTile;

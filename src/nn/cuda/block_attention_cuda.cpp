@@ -52,8 +52,9 @@ kernels::TokenView view(const at::Tensor& x) {
 }  // namespace
 
 bool supports(const at::Tensor& q) {
-  return on_kernel_card(q) && (q.scalar_type() == at::kHalf || q.scalar_type() == at::kBFloat16) &&
-         q.dim() == 4 && q.size(1) == kernels::kBlockTokens && q.size(3) == kernels::kBlockHeadDim;
+  return on_kernel_card(q) && gpu_limits(q).tensor_cores &&
+         (q.scalar_type() == at::kHalf || q.scalar_type() == at::kBFloat16) && q.dim() == 4 &&
+         q.size(1) == kernels::kBlockTokens && q.size(3) == kernels::kBlockHeadDim;
 }
 
 at::Tensor forward(const at::Tensor& q, at::TensorList k, at::TensorList v,

@@ -8,7 +8,7 @@
 namespace oasis::nn {
 
 bool on_kernel_card(const at::Tensor& x) {
-  return x.is_cuda() && card_use(x.device()) == CardUse::kernels;
+  return x.is_cuda() && card_use(x.device()) != CardUse::nothing;
 }
 
 kernels::Stream kernel_stream(const at::Tensor& x) {
@@ -17,7 +17,8 @@ kernels::Stream kernel_stream(const at::Tensor& x) {
 
 GpuLimits gpu_limits(const at::Tensor& x) {
   const auto* gpu = at::cuda::getDeviceProperties(x.device().index());
-  return {gpu->multiProcessorCount, static_cast<int>(gpu->sharedMemPerBlockOptin)};
+  return {gpu->multiProcessorCount, static_cast<int>(gpu->sharedMemPerBlockOptin),
+          runs_tensor_core_kernels(x.device())};
 }
 
 }  // namespace oasis::nn

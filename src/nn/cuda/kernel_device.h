@@ -16,7 +16,8 @@ kernels::Stream kernel_stream(const at::Tensor& x);
 
 struct GpuLimits {
   int multiprocessors;
-  int shared_bytes;  ///< dynamic shared memory that a block can opt in to
+  int shared_bytes;          ///< dynamic shared memory that a block can opt in to
+  bool tensor_cores = true;  ///< false on Turing, where every dtype takes the plain kernels
 };
 
 GpuLimits gpu_limits(const at::Tensor& x);

@@ -32,13 +32,11 @@ constexpr KernelSet kAllKernels = ~0U;
 
 constexpr KernelSet bit_of(CudaKernel kernel) { return 1U << static_cast<unsigned>(kernel); }
 
-bool runs_large_models(c10::Device device) { return card_use(device) == CardUse::kernels; }
-
 /// The kernels that are written for the generation of this GPU.
 KernelSet kernels_for(c10::Device device) {
   KernelSet suited = 0;
   for (const NamedKernel& each : kCudaKernels) {
-    if (each.group != KernelGroup::large_model || runs_large_models(device)) {
+    if (each.group != KernelGroup::tensor_core || runs_tensor_core_kernels(device)) {
       suited |= bit_of(each.kernel);
     }
   }
@@ -95,7 +93,7 @@ Decision decide_by_check(c10::Device device, const KernelChecks& checks, UseCach
   const self_check::Subject gpu{
       [&](CudaKernel kernel) { return checks.check(kernel, device); },
       [device] { c10::cuda::getCurrentCUDAStream(device.index()).synchronize(); },
-      runs_large_models(device), checks.include_frame_kernels};
+      runs_tensor_core_kernels(device), checks.include_frame_kernels};
   const auto start = std::chrono::steady_clock::now();
   const self_check::Verdicts verdicts = self_check::run_checks(
       gpu, use_cache == UseCache::yes ? cache.load() : self_check::Verdicts(), cache);
@@ -129,7 +127,7 @@ Decision decide(c10::Device device, const KernelChecks& checks, UseCache use_cac
   }
   const c10::cuda::CUDAGuard guard(device);
   // Every build includes the Turing kernels, so only newer GPUs can lack compiled code.
-  if (runs_large_models(device) && !kernels::compiled_for_current_device()) {
+  if (runs_tensor_core_kernels(device) && !kernels::compiled_for_current_device()) {
     const std::string note = fmt::format(
         "this build has no CUDA kernels for {}, only for architectures {}; LibTorch's slower "
         "operators are used instead. {}",

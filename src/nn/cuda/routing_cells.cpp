@@ -24,7 +24,9 @@ at::Tensor routing_cells(const at::Tensor& q, const at::Tensor& k, const TokenGr
   set_sizes(problem, q, grid, window);
   problem.q = operand(queries);
   problem.k = operand(keys);
-  kernels::routing_cells(problem, cells.mutable_data_ptr<float>(), kernel_stream(q));
+  const auto launch =
+      gpu_limits(q).tensor_cores ? kernels::routing_cells : kernels::routing_cells_plain;
+  launch(problem, cells.mutable_data_ptr<float>(), kernel_stream(q));
   return cells;
 }
 

@@ -29,9 +29,9 @@ at::Tensor query_floats(const at::Tensor& q) {
 }
 
 template <class Call>
-kernels::WindowPath path_for(const Call& call) {
-  return kernels::window_fast_supports(call) ? kernels::WindowPath::fast
-                                             : kernels::WindowPath::plain;
+kernels::WindowPath path_for(const Call& call, const at::Tensor& q) {
+  const bool fast = gpu_limits(q).tensor_cores && kernels::window_fast_supports(call);
+  return fast ? kernels::WindowPath::fast : kernels::WindowPath::plain;
 }
 
 /// `x`, or a copy of it whose tokens begin on 16-byte boundaries.
@@ -124,7 +124,7 @@ WindowAttentionResult window_forward_cuda(const at::Tensor& q, const at::Tensor&
     call.shared_bytes = limits.shared_bytes;
     const at::Tensor& out = q;  // of the same size
     OASIS_RECORD_KERNEL("window_forward", q, k, v, out, 2 * window_product_flops(q, window));
-    kernels::window_attention_forward(call, path_for(call), kernel_stream(q));
+    kernels::window_attention_forward(call, path_for(call, q), kernel_stream(q));
   });
 }
 
@@ -137,7 +137,7 @@ WindowAttentionGradients window_backward_cuda(const at::Tensor& grad, const at::
     // The second q, k and v stand for their gradients.
     OASIS_RECORD_KERNEL("window_backward", grad, forward.out, q, k, v, q, k, v,
                         5 * window_product_flops(q, window));
-    kernels::window_attention_backward(call, path_for(call), kernel_stream(q));
+    kernels::window_attention_backward(call, path_for(call, q), kernel_stream(q));
   });
 }
 

@@ -29,15 +29,15 @@ enum class CudaKernel {
 };
 
 enum class KernelGroup {
-  large_model,    ///< kernels of transformers and the Wan VAE; they need compute capability 8.0
-  small_network,  ///< kernels that are also compiled for 7.5 (kernels/CMakeLists.txt)
-  frame,          ///< the float32 kernels of `frame_ops`, also compiled for 7.5
+  network,      ///< kernels with a plain path, which runs from compute capability 7.5
+  tensor_core,  ///< kernels without a plain path; they need 8.0 (kernels/CMakeLists.txt)
+  frame,        ///< the float32 kernels of `frame_ops`, which also run from 7.5
 };
 
 struct NamedKernel {
   CudaKernel kernel;
   const char* name;
-  KernelGroup group = KernelGroup::large_model;
+  KernelGroup group = KernelGroup::network;
 };
 
 /// The entries must be in the order of `CudaKernel`, which indexes this array.
@@ -50,11 +50,11 @@ inline constexpr std::array kCudaKernels = {
     NamedKernel{CudaKernel::biased_residual, "biased_residual"},
     NamedKernel{CudaKernel::temporal_winograd, "temporal_winograd"},
     NamedKernel{CudaKernel::window_attention, "window_attention"},
-    NamedKernel{CudaKernel::block_attention, "block_attention"},
-    NamedKernel{CudaKernel::masked_attention, "masked_attention"},
+    NamedKernel{CudaKernel::block_attention, "block_attention", KernelGroup::tensor_core},
+    NamedKernel{CudaKernel::masked_attention, "masked_attention", KernelGroup::tensor_core},
     NamedKernel{CudaKernel::routing_cells, "routing_cells"},
-    NamedKernel{CudaKernel::conv_epilogue, "conv_epilogue", KernelGroup::small_network},
-    NamedKernel{CudaKernel::pixel_shuffle, "pixel_shuffle", KernelGroup::small_network},
+    NamedKernel{CudaKernel::conv_epilogue, "conv_epilogue"},
+    NamedKernel{CudaKernel::pixel_shuffle, "pixel_shuffle"},
     NamedKernel{CudaKernel::overflow_guard, "overflow_guard", KernelGroup::frame},
     NamedKernel{CudaKernel::yuv420, "yuv420", KernelGroup::frame},
     NamedKernel{CudaKernel::color_fix, "color_fix", KernelGroup::frame},

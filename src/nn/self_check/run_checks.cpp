@@ -46,7 +46,7 @@ bool is_usable(const Subject& subject) {
 Verdicts run_checks(const Subject& subject, Verdicts known, const VerdictCache& cache) {
   const auto is_settled = [&](const NamedKernel& each) {
     return known.contains(each.kernel) ||
-           (each.group == KernelGroup::large_model && !subject.runs_large_models) ||
+           (each.group == KernelGroup::tensor_core && !subject.runs_tensor_core_kernels) ||
            (each.group == KernelGroup::frame && !subject.checks_frame_kernels);
   };
   if (std::ranges::all_of(kCudaKernels, is_settled)) return known;

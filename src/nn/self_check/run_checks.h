@@ -13,8 +13,8 @@ struct Subject {
   std::function<Deviation(CudaKernel)> check;
   /// Waits for the GPU, and throws if it is no longer usable.
   std::function<void()> synchronise;
-  /// Whether the kernels of `KernelGroup::large_model` can run; if not, they get no verdict.
-  bool runs_large_models = true;
+  /// Whether the kernels of `KernelGroup::tensor_core` can run; if not, they get no verdict.
+  bool runs_tensor_core_kernels = true;
   /// Whether `check` knows the kernels of `KernelGroup::frame`; if not, they get no verdict.
   bool checks_frame_kernels = true;
 };
