@@ -27,10 +27,11 @@ constexpr std::chrono::hours kPatience{24 * 7};
   const auto* from_torch = dynamic_cast<const c10::Error*>(&error);
   const std::string text =
       from_torch != nullptr ? from_torch->what_without_backtrace() : error.what();
-  if (text.find("NCCL error") == std::string::npos ||
-      text.find("ncclRemoteError") != std::string::npos) {
-    throw LostPeer(text);
-  }
+  const auto says = [&](const char* words) { return text.find(words) != std::string::npos; };
+  // The first text of each pair is that of torch 2.11, and the second that of torch 2.16.
+  const bool from_nccl = says("NCCL error") || says("NCCL Last Error");
+  const bool remote = says("ncclRemoteError") || says("remote process exited");
+  if (!from_nccl || remote) throw LostPeer(text);
   throw Error(
       fmt::format("{}\nNCCL_DEBUG=INFO prints details. In a container, NCCL needs more "
                   "shared memory than the default, such as --shm-size=1g",
@@ -120,7 +121,9 @@ c10::intrusive_ptr<c10d::Backend> gloo_group(const c10::intrusive_ptr<c10d::Stor
 
 c10::intrusive_ptr<c10d::Backend> nccl_group(const c10::intrusive_ptr<c10d::Store>& store, int rank,
                                              int world, c10::Device device) {
-  if (auto group = try_nccl_group(store, rank, world, device, kPatience)) return group;
+  // torch 2.16 connects the ranks while it creates the group.
+  auto group = guarded([&] { return try_nccl_group(store, rank, world, device, kPatience); });
+  if (group) return group;
   throw Error(ExitCode::usage, fmt::format("this build has no collectives for {}", device.str()));
 }
 

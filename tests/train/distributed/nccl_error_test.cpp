@@ -43,5 +43,14 @@ TEST(NcclError, KeepsItsCauseAndIsNoLostConnectionUnlessItIsRemote) {
               ThrowsMessage<LostPeer>(HasSubstr("connection closed")));
 }
 
+TEST(NcclError, IsRecognisedInTheWordsOfTorch216) {
+  EXPECT_THAT(
+      [] { sum_with_failure("failed: unhandled system error \nNCCL Last Error: no space"); },
+      ::testing::ThrowsMessage<Error>(::testing::HasSubstr("--shm-size")));
+  EXPECT_THROW(sum_with_failure("failed: remote process exited or there was a network error \n"
+                                "NCCL Last Error: connection closed"),
+               LostPeer);
+}
+
 }  // namespace
 }  // namespace oasis::train
