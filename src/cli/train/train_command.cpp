@@ -187,12 +187,12 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
 
 void print_dry_run(const train::TrainConfig& config, const train::DryRun& run,
                    const JsonOutput& output) {
+  if (!run.finite) log::warn("a loss or gradient was not finite: check the weights and settings");
   if (output.wanted) {
-    const nlohmann::json report = {{"trained_parameters", run.trained},
-                                   {"frozen_parameters", run.frozen},
-                                   {"step_seconds", run.step_seconds},
-                                   {"total_seconds", run.total_seconds},
-                                   {"peak_bytes", run.peak_bytes}};
+    const nlohmann::json report = {
+        {"trained_parameters", run.trained}, {"frozen_parameters", run.frozen},
+        {"step_seconds", run.step_seconds},  {"total_seconds", run.total_seconds},
+        {"peak_bytes", run.peak_bytes},      {"finite", run.finite}};
     write_json(report.dump() + "\n", output.file);
   }
   if (!output.prints_text()) return;

@@ -167,9 +167,12 @@ DryRun Trainer::Loop::dry_run() try {
   training_.start_loader(0);
   // With `updates` steps in a round, only the last step of each round updates the model.
   const std::int64_t first = config_.optimizer.next_model_step(0), updates = first + 1;
-  const auto seconds_of = [this](std::int64_t step, std::int64_t decoded) {
+  bool finite = true;
+  const auto seconds_of = [&](std::int64_t step, std::int64_t decoded) {
     training_.optimizer().skip_to(step);
-    return training_.run(step, decoded).seconds;
+    const StepResult result = training_.run(step, decoded);
+    finite = finite && result.finite;
+    return result.seconds;
   };
   seconds_of(first, /*decoded=*/1);  // The first step is slower, and needs the most memory.
   constexpr int measured = 3;
@@ -182,8 +185,12 @@ DryRun Trainer::Loop::dry_run() try {
               of_critic * static_cast<double>(config_.steps - model_steps)) /
              measured;
   }
-  return {element_count(training_.model().trained()), element_count(training_.model().frozen()),
-          total / static_cast<double>(config_.steps), total, training_.peak_memory()};
+  return {element_count(training_.model().trained()),
+          element_count(training_.model().frozen()),
+          total / static_cast<double>(config_.steps),
+          total,
+          training_.peak_memory(),
+          finite};
 } catch (const DataFailure& failure) {
   std::rethrow_exception(failure.cause);
 }

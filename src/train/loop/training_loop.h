@@ -11,6 +11,7 @@ struct DryRun {
   std::int64_t trained = 0, frozen = 0;  ///< numbers of parameters
   double step_seconds = 0, total_seconds = 0;
   std::int64_t peak_bytes = 0;  ///< see `TrainStep::peak_memory`
+  bool finite = true;           ///< false if a loss or gradient was NaN or infinite
 };
 
 /// Directs a run: step, log, validate, save. Its parts own their state and their rules, and

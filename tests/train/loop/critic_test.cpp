@@ -6,6 +6,7 @@
 #include "support/error_of.h"
 #include "toy_run.h"
 #include "train/loop/train_step.h"
+#include "train/loop/training_loop.h"
 
 namespace oasis::train::testing {
 namespace {
@@ -80,6 +81,11 @@ TEST_F(Critic, TwelveStepsMatchTwoPlainOptimizers) {
       EXPECT_TRUE(at::allclose(on_ranks(world, work), reference(), 0, 5e-6)) << world;
     }
   }
+}
+
+TEST_F(Critic, ADryRunReportsOneNonFiniteGradient) {
+  EXPECT_TRUE(open_run(with_critic()).dry_run().finite);
+  EXPECT_FALSE(open_run(with_critic(2, 2)).dry_run().finite);
 }
 
 TEST_F(Critic, TheBoundaryMayLieAnywhereInAWindow) {
