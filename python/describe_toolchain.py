@@ -36,7 +36,9 @@ def install_command() -> str:
     prefix = conda_prefix()
     if prefix is None and apt_has_libraries():
         packages = re.sub("#.*", "", (ROOT / "scripts/debian-packages.txt").read_text()).split()
-        return shlex.join([*(["sudo"] if os.geteuid() else []), "apt-get", "install", *packages])
+        apt = "sudo apt-get" if os.geteuid() else "apt-get"
+        # Container images have no package lists, and a notebook cannot answer a question.
+        return f"{apt} update && {apt} install -y {shlex.join(packages)}"
     listed = re.findall(r"^  - (.+)", (ROOT / "environment.yml").read_text().partition("dependencies:")[2], re.M)
     packages = [package for package in listed if re.split("[<=>]", package)[0] not in NOT_NEEDED]
     if platform.machine() == "aarch64":

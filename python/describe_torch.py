@@ -38,6 +38,23 @@ def wants_cuda() -> bool:
     return choice in ("ON", "1")
 
 
+def gpu_problem() -> str:
+    """Returns why this machine's NVIDIA driver or GPU cannot run CUDA 13; empty if it can, or if none is wanted."""
+    if os.environ.get("OASIS_WITH_CUDA", "").upper() in ("OFF", "0"):
+        return ""
+    probe = '. "$0" && probe_gpus && if [ "$gpu_state" = unusable ]; then echo "$gpu_problem"; fi'
+    library = Path(__file__).resolve().parents[1] / "scripts/lib/gpu.sh"
+    return subprocess.check_output(["bash", "-c", probe, library], text=True).strip()
+
+
+def torch_advice() -> str:
+    """Returns what to do about an unsuitable torch. An upgrade in place can break its GPU support and torchvision."""
+    setup = "scripts/setup builds the programs without your torch."
+    if problem := gpu_problem():
+        return f"Keep this torch, because one for CUDA 13 could not use your GPU: {problem} {setup}"
+    return f"{setup} For the Python package, install a current torch in a new virtual environment."
+
+
 def toolkit_problem(root: Path, compiler: Path) -> str | None:
     """Returns why the CUDA toolkit at `root` cannot compile the kernels, or None if it can."""
     nvcc = root / "bin/nvcc"
@@ -56,12 +73,13 @@ def find_toolkit(compiler: Path) -> str:
     """Returns the first usable CUDA toolkit among CUDA_HOME, NVIDIA's wheels, the system's, and scripts/setup's."""
     if not (torch.version.cuda or "").startswith("13."):
         raise NoKernelsError(
-            f"The kernels need a torch for CUDA 13, but this is {torch.__version__}: "
-            f"install one from pytorch.org, and nvcc with {INSTALL_NVCC}."
+            f"The kernels need a torch for CUDA 13, but this is {torch.__version__}. {torch_advice()} "
+            f"The kernels also need nvcc: {INSTALL_NVCC}."
         )
     if not wants_cuda():
         raise NoKernelsError(
-            f"The build saw no GPU, or OASIS_WITH_CUDA was OFF. If you have no nvcc, run {INSTALL_NVCC}."
+            gpu_problem()
+            or f"The build saw no GPU, or OASIS_WITH_CUDA was OFF. If you have no nvcc, run {INSTALL_NVCC}."
         )
     cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
     deps = Path(os.environ.get("OASIS_DEPS_DIR") or cache / "oasis/deps")
@@ -109,7 +127,7 @@ def libtorch_folder() -> Path:
 def main() -> None:
     """Prints the settings. The version is checked first, because an older torch may lack the APIs used later."""
     if [int(number) for number in re.findall(r"\d+", torch.__version__)[:2]] < [2, 11]:
-        sys.exit(f"oasis-vsr needs torch 2.11 or newer, but found {torch.__version__}. Run pip install -U torch.")
+        sys.exit(f"oasis-vsr needs torch 2.11 or newer, but found {torch.__version__}. {torch_advice()}")
     toolkit = obstacle = ""
     try:
         toolkit = find_toolkit(Path(sys.argv[1]))
@@ -123,7 +141,7 @@ def main() -> None:
         "toolkit": toolkit,
         "architectures": architectures() if toolkit else "",
         "obstacle": obstacle,
-        "wants_cuda": wants_cuda(),
+        "wants_cuda": wants_cuda() or bool(gpu_problem()),
         "nccl_headers": nccl_headers,
         "nccl_version": nccl_version,
     }

@@ -24,7 +24,7 @@ install_packages() {
   mapfile -t missing < <(missing_packages "$@")
   [ ${#missing[@]} -gt 0 ] || return 0
   if [ "$(id -u)" -ne 0 ]; then
-    command -v sudo > /dev/null || { say "there is no sudo; run this as root: apt-get install ${missing[*]}" >&2; return 1; }
+    command -v sudo > /dev/null || { say "there is no sudo; run this as root: apt-get update && apt-get install -y ${missing[*]}" >&2; return 1; }
     as_root=(sudo)
   fi
   say "Debian packages: installing ${missing[*]}"
