@@ -4,7 +4,7 @@ title: "GPU report: "
 body:
   - type: markdown
     attributes:
-      value: Run `scripts/gpu_check --build`, and then `scripts/gpu_check`, which takes about 15 minutes.
+      value: Run `scripts/gpu_check`, which builds what it needs. If you can download 26 GB, please also run `scripts/gpu_check --published`, and attach the files in `gpu-results/published`.
   - type: input
     id: gpu
     attributes:

@@ -93,6 +93,15 @@ probe_gpus() {
   fi
 }
 
+# build_covers FOLDER ARCHITECTURES: whether that build has kernels for all of them.
+build_covers() {
+  local built architecture; built=$(cache_value "$1" CMAKE_CUDA_ARCHITECTURES)
+  [ "$(cache_value "$1" OASIS_WITH_CUDA)" = ON ] || return 1
+  for architecture in ${2//;/ }; do
+    [[ ";${built:-80;86;89;90;100;120};" == *";$architecture;"* ]] || return 1
+  done
+}
+
 is_cuda_13() { [[ -n $1 && $("$1/bin/nvcc" --version 2> /dev/null) == *'release 13.'* ]]; }
 
 # first_toolkit FOLDER...: the first that holds a CUDA 13 toolkit; fails if none does.

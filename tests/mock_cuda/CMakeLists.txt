@@ -47,8 +47,12 @@ add_executable(mock_cuda_test dry_run.cpp ${tests})
 target_link_libraries(mock_cuda_test PRIVATE oasis_test_support nlohmann_json::nlohmann_json)
 target_compile_definitions(mock_cuda_test PRIVATE OLDEST_ARCHITECTURE=${oldest_architecture})
 add_dependencies(mock_cuda mock_cuda_test mock_faulty_program oasis-infer oasis-train oasis-route oasis-eval oasis-bench
-                 oasis-convert)
+                 oasis-convert gpu_test)
 oasis_gtest(mock_cuda_test) # one process, whose cases share their large models
 set_tests_properties(mock_cuda_test.0 PROPERTIES LABELS mock_cuda TIMEOUT 1800)
+
+add_test(NAME mock_rehearsal COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/rehearsal_test.py ${PROJECT_BINARY_DIR})
+set_tests_properties(mock_rehearsal PROPERTIES LABELS mock_cuda TIMEOUT 900 ENVIRONMENT OMP_NUM_THREADS=1)
+oasis_isolate_tests(mock_rehearsal)
 
 add_subdirectory(values)

@@ -1,49 +1,186 @@
-"""scripts/gpu_check with stand-ins for the GPU's tools and for the programs."""
+"""The decisions and verdicts of scripts/gpu_check, with stand-ins for the GPU's tools and for the programs."""
 
-import os
+import json
+import re
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 from pathlib import Path
-from typing import Any
 
-ROOT = Path(__file__).resolve().parents[2]
+from machine import REPOSITORY, MachineTest
+
+sys.path.insert(1, str(REPOSITORY / "scripts"))
+from checks.check import run_step  # noqa: E402
+from checks.machine import Gpu, Machine, available_ram  # noqa: E402
+from checks.plan import Needs, Step, decide  # noqa: E402
+from checks.published import DOWNLOADS, published_steps, require_finite  # noqa: E402
+from checks.report import Outcome  # noqa: E402
+from checks.runner import Runner, StepFailed  # noqa: E402
+from checks.steps import MEDIA, SANITIZER, default_steps  # noqa: E402
+
+PROGRAM = """#!/bin/bash
+eval "${BEFORE:-}"
+last=${*: -1}
+case $0 in
+  *_test) echo '{"testsuites": [{"testsuite": [{"result": "'${RESULT:-COMPLETED}'"}]}]}' > "${last#*json:}" ;;
+  *-bench) echo '{"device": "'${RAN_ON:-cuda}'", "stages": [{"name": "decode", "median_seconds": 2}]}' > "$last" ;;
+  *-convert) mkdir "$last" ;;
+esac
+"""
 
 
-class GpuCheck(unittest.TestCase):
-    def check(self, values_script: str) -> Any:
-        with tempfile.TemporaryDirectory() as name:
-            folder = Path(name)
-            shutil.copytree(ROOT / "scripts", folder / "scripts")
-            programs = ("oasis-bench", "oasis-infer", "gpu_test", "kernels_device_test", "oasis_golden_test")
-            files = {f"build-gpu/bin/{program}": "#!/bin/sh\n" for program in programs} | {
-                "tools/nvidia-smi": "#!/bin/sh\necho 'Some GPU, 580.1'\n",
-                "tools/compute-sanitizer": '#!/bin/sh\necho "$2 $5" >> sanitized\n',
-                "tests/mock_cuda/values/compare.py": values_script,
-            }
-            for path, text in files.items():
-                (folder / path).parent.mkdir(parents=True, exist_ok=True)
-                (folder / path).write_text(text)
-                (folder / path).chmod(0o755)
-            environment = os.environ | {"PATH": f"{folder / 'tools'}:{os.environ['PATH']}"}
-            done = subprocess.run([folder / "scripts/gpu_check"], env=environment, capture_output=True, check=False)
-            return done.returncode, (folder / "gpu-results/report.txt").read_text(), (folder / "sanitized").read_text()
+def machine(capability: float, vram: float | None, ram: float, disk: float = 100, count: int = 1) -> Machine:
+    return Machine((Gpu("0", "GPU", capability, vram),) * count, ram, disk, frozenset({MEDIA, SANITIZER}))
 
-    def test_the_self_check_of_every_kernel_meets_the_sanitizer(self) -> None:
-        status, report, sanitized = self.check("import sys; assert '--real' in sys.argv")
-        self.assertEqual(status, 0, report)
-        self.assertRegex(report, "passed: .* values .*racecheck-self-check\nfailed: nothing")
-        self.assertIn("memcheck build-gpu/bin/gpu_test", sanitized)
-        self.assertIn("racecheck build-gpu/bin/gpu_test", sanitized)
+
+def plan(host: Machine, published: bool = False) -> dict[str, str]:
+    steps = published_steps(host) if published else default_steps(host, peers=False)
+    return {each.step.name: each.obstacle or each.step.size for each in decide(steps, host, DOWNLOADS)}
+
+
+class Plans(unittest.TestCase):
+    def test_a_free_t4_gets_small_sizes_and_no_code_for_ampere(self) -> None:
+        steps = plan(machine(7.5, 15.5, 10))
+        self.assertEqual(list(steps.items())[:3], [("self-check", ""), ("programs", ""), ("nccl", "needs 2 GPUs")])
+        self.assertEqual(steps["routed"], "17 frames of 640x320")
+        self.assertIn("2 of 30 blocks", steps["train-step"])
+        for name in ("instructions", "memcheck", "racecheck", "golden-bf16"):
+            self.assertEqual(steps[name], "needs compute capability 8.0")
+
+    def test_two_a100s_run_everything_at_the_size_of_the_paper(self) -> None:
+        steps = plan(machine(8.0, 80, 60, count=2))
+        self.assertEqual([text for text in steps.values() if "needs" in text], [])
+        self.assertEqual((steps["routed"], steps["train-step"]), ("33 frames of 1280x720", "17 frames of 640x320"))
+
+    def test_stage_1_takes_lora_only_if_nothing_else_fits(self) -> None:
+        for vram, ram, start in [(24, 60, "one sample"), (24, 20, "LoRA"), (16, 60, "LoRA"), (12, 60, "needs"), (24, 10, "needs"),
+                                 (None, 100, "one sample"), (None, 35, "LoRA")]:
+            self.assertRegex(plan(machine(8.9, vram, ram), published=True)["wan-train"], "^" + start)
+
+    def test_downloads_share_the_disk(self) -> None:
+        steps = plan(machine(8.0, 80, 60, disk=30), published=True)
+        self.assertIn("GB of disk", steps["wan-convert"])
+        self.assertEqual(steps["wan-route"], "needs the step wan-convert")
+
+    def test_downloads_have_the_sizes_of_the_catalogue_and_the_smallest_is_first(self) -> None:
+        catalogue = (REPOSITORY / "models/catalogue.yaml").read_text()
+        for name, gigabytes in DOWNLOADS.items():
+            entry = re.findall(rf"(?ms)^  {name}:\n(.*?)^  (?:\w|  or:)", catalogue)[0]
+            self.assertAlmostEqual(sum(map(int, re.findall(r"size: (\d+)", entry))) / 1e9, gigabytes, delta=1e-3, msg=name)
+        sizes = [sum(DOWNLOADS[name] for name in step.downloads) for step in published_steps(machine(8.0, 80, 60))
+                 if step.downloads and step.after != "wan-convert"]
+        self.assertEqual(sizes, sorted(sizes))
+
+    def test_the_limit_of_a_job_caps_the_ram(self) -> None:
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for path, text in {"proc/meminfo": "MemAvailable: 64000000 kB", "proc/self/cgroup": "0::/job/step",
+                           "sys/fs/cgroup/job/step/memory.max": "max", "sys/fs/cgroup/job/memory.max": "8000000000"}.items():
+            (root / path).parent.mkdir(parents=True, exist_ok=True)
+            (root / path).write_text(text)
+        self.assertEqual(available_ram(root), 8)
+
+
+class Verdicts(unittest.TestCase):
+    def test_a_hang_is_a_time_out(self) -> None:
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        step = Step("hang", Needs(0, 0, 0, 0, 0), lambda run: print(run.call("sleep infinity")), hours=1e-5)
+        outcome = Outcome("hang", "")
+        run_step(step, Runner(folder, folder, folder, "cpu", "hang"), outcome)
+        self.assertEqual(outcome.status, "timed out")
+
+    def test_a_missing_or_non_finite_score_fails(self) -> None:
+        for value in ("null", '"nan"', '"inf"'):
+            self.assertRaises(StepFailed, require_finite, {"lpips": json.loads(value)})
+
+
+class Script(MachineTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.environment["MOCK_CUDA_GPU"] = "a100"
+        self.write("../bin/nvidia-smi", f'#!/bin/bash\nMOCK_CUDA_GPU=${{MOCK_CUDA_GPU:-a100}} exec "$FAKE_PYTHON" -IS '
+                                        f'"{REPOSITORY}/tests/mock_cuda/stand_ins/nvidia-smi" "$@"')
+        self.write("../bin/compute-sanitizer", '#!/bin/bash\nexec "${@: -3}"')
+        for name in ("oasis-bench", "oasis-convert", "gpu_test", "kernels_device_test", "oasis_golden_test"):
+            self.write(f"gpu-pack/bin/{name}", PROGRAM)
+        self.write("tests/mock_cuda/add_prompt", "")
+        self.write("tests/mock_cuda/values/compare.py", "")
+        with (self.checkout / "scripts/checks/machine.py").open("a") as module:  # The real machine's sizes play no part.
+            module.write("available_ram = free_disk = lambda *_: 100\n")
+
+    def write(self, path: str, text: str) -> None:
+        file = self.checkout / path
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+        file.chmod(0o755)
+
+    def result(self, name: str) -> str:
+        return (self.checkout / "gpu-results" / name).read_text()
+
+    def check(self, status: int, **variables: str) -> str:
+        self.script("gpu_check", status, OASIS_BIN_DIR="gpu-pack/bin", **variables)
+        return self.result("report.txt")
+
+    def test_without_a_usable_gpu_it_stops_before_any_download(self) -> None:
+        for variable, value, reason in [("MOCK_DRIVER", "570.86", "too old"), ("MOCK_CUDA_GPU", "gtx1080", "capability 6.1"),
+                                        ("CUDA_VISIBLE_DEVICES", "", "select no GPU"), ("DEVICE", "cuda:1", "select no GPU")]:
+            self.assertIn(reason, self.script("gpu_check", 1, **{variable: value}).stderr)
+            self.assertEqual(self.calls("download") + self.calls("cmake"), [])
+            self.assertFalse((self.checkout / "gpu-results").exists())
+
+    def test_a_plan_builds_nothing_and_is_for_the_selected_gpu(self) -> None:
+        self.environment["MOCK_CUDA_GPU"] = "gtx1080 t4 a100"
+        self.assertRegex(self.script("gpu_check --plan").stdout, "instructions +skipped")
+        self.assertRegex(self.script("gpu_check --plan", CUDA_VISIBLE_DEVICES="GPU-2").stdout, "instructions +runs")
+        self.assertEqual(self.calls("download") + self.calls("cmake"), [])
+
+    def test_the_bare_command_builds_and_keeps_architectures_that_suffice(self) -> None:
+        self.script("gpu_check --build", OASIS_CUDA_ARCHITECTURES="80;90")
+        for gpu, architectures in [("t4", "80;90"), ("rtx5090", "120")]:
+            self.script("gpu_check", 1, MOCK_CUDA_GPU=gpu)
+            self.assertIn("gpu_test", self.calls("cmake")[-1])
+            self.assertEqual(self.option("CMAKE_CUDA_ARCHITECTURES", "build-gpu"), architectures)
+
+    def test_published_weights_on_a_cpu_need_no_cuda(self) -> None:
+        self.script("gpu_check --published", 1, DEVICE="cpu")
+        self.assertEqual(self.option("OASIS_WITH_CUDA"), "OFF")
+        self.assertNotIn("nvidia-cuda-nvcc", self.calls("download"))
+
+    def test_a_pack_runs_without_a_build_and_writes_the_released_fields(self) -> None:
+        del self.environment["MOCK_CUDA_GPU"]
+        for tool in ("tar", "gzip"):
+            (self.root / "bin" / tool).symlink_to(str(shutil.which(tool)))
+        self.write("gpu-pack/commit", "abc")
+        subprocess.run(["tar", "--remove-files", "-czf", "gpu-pack.tar.gz", "gpu-pack"], cwd=self.checkout, check=True)
+        self.script("gpu_check", OASIS_LIBTORCH_DIR="torch")
+        self.assertEqual(self.calls("cmake"), [])
+        self.assertRegex(self.result("report.txt"), "(?s)racecheck\nfailed: nothing\n.*skipped: values.*1.3B model, decode: 2 s")
+        results = json.loads(self.result("results.json"))
+        self.assertIn("commit abc", results["machine"])
+        self.assertEqual(results["routed"]["stages"][0]["median_seconds"], 2)
+        self.assertIn("| routed | decode | 2 |", self.result("results.md"))
+
+    def test_a_mocked_report_says_so_and_has_no_times(self) -> None:
+        report = self.check(0, OASIS_CUSTOM_KERNELS="off", BEFORE='[ -z "$OASIS_CUSTOM_KERNELS" ] || exit 1')
+        self.assertIn("MOCKED", report)
+        self.assertNotIn("1.3B model", report)
+
+    def test_no_step_passes_on_the_cpu_or_with_all_tests_skipped(self) -> None:
+        self.write("tests/mock_cuda/values/compare.py", "print('warning: The CPU is used until then.')")
+        self.assertIn("\npassed: random-weights\n", self.check(1, RESULT="SKIPPED", RAN_ON="cpu"))
+
+    def test_a_kernel_that_falls_back_fails_its_step(self) -> None:
+        report = self.check(1, BEFORE="[[ $1 != attention ]] || echo warning: CUDA kernel gelu failed its self-check")
+        self.assertRegex(report, "(?s)\nfailed: attention\n.*CUDA kernel gelu")
 
     def test_a_wrong_value_is_in_the_short_report(self) -> None:
-        status, report, _ = self.check("print('FAIL wan rms=9\\n' + 'noise\\n' * 100); exit(1)")
-        self.assertEqual(status, 1)
-        for part in ("Some GPU, 580.1", "failed: values", "FAIL wan rms=9"):
-            self.assertIn(part, report)
-        self.assertLess(len(report.splitlines()), 25)
+        self.write("tests/mock_cuda/values/compare.py", "print('FAIL wan rms=9\\n' + 'noise\\n' * 100); exit(1)")
+        report = self.check(1)
+        self.assertIn("FAIL wan rms=9", report)
+        self.assertNotIn("noise", report)
 
-
-if __name__ == "__main__":
-    unittest.main()
+    def test_the_finished_steps_survive_a_kill(self) -> None:
+        for name, status in [("KILL", -9), ("TERM", 143)]:
+            report = self.check(status, BEFORE=f"[[ $0 != *golden* ]] || kill -{name} $PPID")
+            self.assertIn("passed: self-check programs\nfailed: nothing\nunfinished: golden-fp32 ", report)

@@ -21,11 +21,13 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 sys.dont_write_bytecode = True
-import fixtures  # noqa: E402
-from results import Results, differences, read_results, report_rows  # noqa: E402
-
 HERE = Path(__file__).resolve().parent
 SOURCE = HERE.parents[2]
+sys.path.insert(1, str(SOURCE / "scripts"))
+import fixtures  # noqa: E402
+from checks.machine import AMPERE, find_gpus  # noqa: E402
+from results import Results, differences, read_results, report_rows  # noqa: E402
+
 # Variants with other stream orders and other garbage in new memory. None may change a single value.
 ORDERS = {
     "prompt": {"MOCK_VALUES_LATE": "none", "MOCK_VALUES_POISON": "0", "PYTORCH_NO_CUDA_MEMORY_CACHING": "1"},
@@ -57,7 +59,7 @@ REFERENCE_OPTIONS = {
     "oasis-train": "--set precision=fp32",
 }
 VARIABLE = re.compile(r"\b([A-Z][A-Z_0-9]*)='([^']*)'")
-FAULTS = re.compile(r"\[mock\] problem|failed its self-check")
+FAULTS = re.compile(r".*(\[mock\] problem|failed its self-check|has no CUDA kernels|[Tt]he CPU is used).*")
 
 
 @dataclasses.dataclass
@@ -115,8 +117,10 @@ class Comparison:
                 status = subprocess.call([*launcher, self.options.build / "bin" / program, *arguments], cwd=folder,
                                          env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
             text = (folder / "log.txt").read_text(errors="replace")
-            if status != 0 or FAULTS.search(text):
-                raise RuntimeError(f"exit status {status} in {folder}:\n{text[-3000:]}")
+            fault = FAULTS.search(text)
+            if status != 0 or fault:
+                cause = fault or re.search(r"(?m)^error: .*", text)
+                raise RuntimeError(f"{cause[0][:130] if cause else f'exit status {status}'}\nin {folder}:\n{text[-3000:]}")
         return read_results(folder)
 
     def same_flow(self) -> dict[str, str]:
@@ -127,9 +131,10 @@ class Comparison:
     def on_gpu(self, case: Case, lines: list[str], folder: Path, more: dict[str, str]) -> Results:
         if self.options.real:
             # The mock's folder has a libcuda.so.1, so the loader must not search it.
-            real = {"LD_PRELOAD": f"{self.mock / 'libmock_same_flow.so'}:{os.environ.get('LD_PRELOAD', '')}",
-                    "NVIDIA_TF32_OVERRIDE": "0"}
-            return self.run(lines, [], folder, real)
+            real = {"LD_PRELOAD": f"{self.mock / 'libmock_same_flow.so'}:{self.options.preload}",
+                    "NVIDIA_TF32_OVERRIDE": "0", "XDG_CACHE_HOME": str(self.work / "fixtures/cache")}  # one self-check for all
+            lines = [line if re.search("--device|--gpus", line) else f"{line} --device cuda" for line in lines]
+            return self.run(lines, [], folder, real | dict(VARIABLE.findall(case.command)) | more)
         variables = {"MOCK_CUDA_DIR": str(self.mock), "MOCK_CUDA_PRELOAD": "libmock_same_flow.so", "MOCK_CUDA_REPORTS": "reports"}
         # Keep the architecture that the build has kernels for.
         if case.gpu.startswith("rtx3060") and "MOCK_CUDA_ARCH" in os.environ:
@@ -137,13 +142,12 @@ class Comparison:
         launcher = [str(HERE.parent / "run"), "--values", case.gpu]
         return self.run(lines, launcher, folder, variables | dict(VARIABLE.findall(case.command)) | more)
 
-    def compare(self, case: Case) -> Outcome:
+    def compare(self, case: Case, folder: Path, variables: dict[str, str]) -> Outcome:
         command, _, expected_text = VARIABLE.sub("", case.command).partition("=>")
         steps = [step.split(maxsplit=1) for step in command.split("&&")]
         lines = [f"{SHORTHANDS[program]} {rest}" for program, rest in steps]
-        folder = self.work / case.name
         expected = self.run([on_cpu(line) for line in lines], [], folder / "cpu", self.same_flow())
-        found = self.on_gpu(case, lines, folder / "gpu", {})
+        found = self.on_gpu(case, lines, folder / "gpu", variables)
         measures = differences(expected, found)
         faults = [
             f"wanted {key}{side}{bound}" for key, side, bound in re.findall(r"(\w+)([<>])(\S+)", case.limits)
@@ -157,17 +161,24 @@ class Comparison:
                 faults.append(f"the log lacks '{expected_text.strip()}'")
             faults += [label for _, label in report_rows(folder / "gpu", "total") if label.endswith("behind a model")]
             if not case.is_planted and ("orders" in case.flags or self.options.orders):
-                faults += [f"changed by the order {name}" for name, variables in ORDERS.items()
-                           if self.on_gpu(case, lines, folder / name, variables) != found]
+                faults += [f"changed by the order {name}" for name, order in ORDERS.items()
+                           if self.on_gpu(case, lines, folder / name, variables | order) != found]
         note = "; ".join([" ".join(f"{key}={value:.2g}" for key, value in measures.items()), *faults])
         return Outcome(case.name, not faults, note, kernels=set() if "self-check" in case.name else kernels)
 
+    def attempt(self, case: Case, folder: Path, variables: dict[str, str]) -> Outcome:
+        try:
+            return self.compare(case, folder, variables)
+        except (RuntimeError, subprocess.CalledProcessError) as error:
+            return Outcome(case.name, False, str(error))
+
     def check(self, case: Case) -> Outcome:
         start = time.monotonic()
-        try:
-            outcome = self.compare(case)
-        except RuntimeError as error:
-            outcome = Outcome(case.name, False, str(error))
+        outcome = self.attempt(case, self.work / case.name, {})
+        if not outcome.passed and not case.is_planted:  # This tells a fault of our kernels from a limit that is too tight.
+            control = self.attempt(case, self.work / case.name / "without-kernels", {"OASIS_CUSTOM_KERNELS": "off"})
+            summary, *log = outcome.note.splitlines()
+            outcome.note = "\n    ".join([f"{summary}; without our kernels: {control.note.splitlines()[0]}", *log])
         outcome.seconds = time.monotonic() - start
         print(f"{'ok  ' if outcome.passed else 'FAIL'} {case.name:20} {outcome.seconds:3.0f} s  {outcome.note}", flush=True)
         return outcome
@@ -196,25 +207,26 @@ def write_junit(path: Path, outcomes: list[Outcome]) -> None:
     ElementTree.ElementTree(suite).write(path)
 
 
-def real_gpu_count() -> int:
-    return len(subprocess.check_output(["nvidia-smi", "--list-gpus"], text=True).splitlines())
-
-
 def select_cases(options: argparse.Namespace) -> list[Case]:
     cases = [case for case in read_cases() if "quick" in case.flags or not options.quick]
     cases = [case for case in cases if any(fnmatch.fnmatch(case.name, pattern) for pattern in options.names or ["*"])]
+    cases = [case for case in cases if not any(fnmatch.fnmatch(case.name, pattern) for pattern in options.without)]
     if not options.real:
         return cases
-    gpus = real_gpu_count()
-    left_out = [case for case in cases if case.is_planted or int((case.gpu + ":1").split(":")[1]) > gpus]
-    if left_out:
-        print(f"left out, since they need the mock or more GPUs: {', '.join(case.name for case in left_out)}")
-    return [case for case in cases if case not in left_out]
+    gpus = find_gpus("cuda")
+    needs = {"two GPUs": [case for case in cases if ":" in case.gpu and len(gpus) < 2],
+             "bf16": [case for case in cases if "bf16" in case.command and gpus[0].capability < AMPERE],
+             "the mock": [case for case in cases if case.is_planted]}
+    for need, left_out in needs.items():
+        if left_out:
+            print(f"left out, since they need {need}: {', '.join(case.name for case in left_out)}", flush=True)
+    return [case for case in cases if not any(case in left_out for left_out in needs.values())]
 
 
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", help="cases, such as 'student*' (default: all)")
+    parser.add_argument("--without", action="append", default=[], metavar="NAME", help="leave out these cases")
     parser.add_argument("--quick", action="store_true", help="only the cases that scripts/test runs")
     parser.add_argument("--orders", action="store_true", help="repeat every case in three other stream orders")
     parser.add_argument("--real", action="store_true", help="use this machine's GPU instead of the mock")
@@ -224,6 +236,8 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--junit", type=Path, metavar="FILE", help="write a JUnit report")
     options = parser.parse_intermixed_args()
     options.build = options.build.resolve()
+    # In a rehearsal of --real this is the mock, which would make each call of FFmpeg load LibTorch.
+    options.preload = os.environ.pop("LD_PRELOAD", "") if options.real else ""
     return options
 
 
@@ -242,7 +256,7 @@ def main() -> int:
                          pool.submit(fixtures.make_metric_weights, SOURCE, inputs, commands)]:
                 made.result()
             outcomes = list(pool.map(Comparison(options, work).check, cases))
-    if not options.names and not options.real:
+    if not (options.names or options.without or options.real):
         outcomes.append(check_coverage(outcomes))
     if options.junit:
         write_junit(options.junit, outcomes)

@@ -1,0 +1,67 @@
+"""Plans or runs the check. scripts/gpu_check calls this from the repository's root."""
+
+import argparse
+import os
+import re
+import shutil
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from .check import run_check, say
+from .machine import Machine, available_ram, find_gpus, free_disk
+from .plan import decide
+from .published import missing_downloads, published_steps
+from .steps import DIFFUSERS, MEDIA, SANITIZER, default_steps
+
+
+def find_machine(options: argparse.Namespace, out: Path) -> Machine:
+    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
+    models = Path(os.environ.get("OASIS_MODELS_DIR") or cache / "oasis/models")
+    disk = min(map(free_disk, [out, models] if options.published else [out]))
+    tools = {MEDIA: not options.packed, SANITIZER: shutil.which(SANITIZER),
+             DIFFUSERS: options.peers and subprocess.call([sys.executable, "-c", "import diffusers"], stderr=subprocess.DEVNULL) == 0}
+    gpus = () if options.device == "cpu" else find_gpus(options.device)
+    return Machine(gpus, available_ram(), disk, frozenset(name for name, found in tools.items() if found))
+
+
+def describe_build(options: argparse.Namespace) -> str:
+    commit = subprocess.getoutput("cat gpu-pack/commit" if options.packed else "git describe --always --dirty 2> /dev/null")
+    lines = [f"commit {commit or 'unknown'}, {time.strftime('%F', time.gmtime())}"]
+    if options.torch and (options.torch / "version.py").exists():
+        lines += re.findall(r"(?m)^(?:__version__|cuda).*", (options.torch / "version.py").read_text())
+    return "\n".join(lines)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="scripts/gpu_check", usage="see scripts/gpu_check --help")
+    parser.add_argument("--device", required=True)
+    parser.add_argument("--bin", type=Path, required=True)
+    parser.add_argument("--torch", type=Path)
+    parser.add_argument("--packed", action="store_true")
+    parser.add_argument("--plan", action="store_true")
+    kind = parser.add_mutually_exclusive_group()
+    kind.add_argument("--peers", action="store_true")
+    kind.add_argument("--published", action="store_true")
+    options = parser.parse_args()
+    out = Path(os.environ.get("OUT") or ("gpu-results/published" if options.published else "gpu-results")).resolve()
+    machine = find_machine(options, out)
+    missing = missing_downloads(options.bin) if options.published else {}
+    plan = decide(published_steps(machine) if options.published else default_steps(machine, options.peers), machine, missing)
+    if options.published:
+        say(f"the steps that can run will download {sum(each.download for each in plan):.1f} of {sum(missing.values()):.1f} GB")
+    if not options.plan:
+        return run_check(plan, machine, describe_build(options), options.bin.resolve(), out)
+    print(machine.describe())
+    for each in plan:
+        runs = ", ".join(filter(None, ["runs", each.step.size, f"downloads {1000 * each.download:,.0f} MB" if each.download else ""]))
+        print(f"{each.step.name:25}{'skipped: ' + each.obstacle if each.obstacle else runs}")
+    return 0
+
+
+if __name__ == "__main__":
+    try:
+        sys.exit(main())
+    except (OSError, subprocess.TimeoutExpired) as error:
+        sys.exit(f"error: {error}. Check that nvidia-smi works, and that OUT is a writable folder with free space.")

@@ -1,0 +1,84 @@
+"""Finds the GPUs, RAM and disk space that the check may use."""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Optional
+
+TURING, AMPERE = 7.5, 8.0
+SMALLEST_MIG_GB = 4.5
+
+
+@dataclass(frozen=True)
+class Gpu:
+    selector: str  # its entry in CUDA_VISIBLE_DEVICES
+    description: str
+    capability: float
+    vram: Optional[float]  # free GB, or None if it shares the host's RAM
+
+
+@dataclass(frozen=True)
+class Machine:
+    gpus: tuple[Gpu, ...]  # none with DEVICE=cpu; a step for one GPU uses the first
+    ram: float  # available GB
+    disk: float  # free GB
+    tools: frozenset[str] = frozenset()
+
+    @property
+    def capability(self) -> float:
+        return self.gpus[0].capability if self.gpus else 0
+
+    def describe(self) -> str:
+        gpus = [gpu.description for gpu in self.gpus] or ["DEVICE=cpu: no GPU is checked"]
+        return "\n".join([*gpus, f"free: {self.ram:.1f} GB of RAM, {self.disk:.0f} GB of disk"])
+
+
+def query(fields: str) -> list[list[str]]:
+    """Returns a row of nvidia-smi for each GPU, without the lines that report a broken one."""
+    command = [shutil.which("nvidia-smi") or "/usr/lib/wsl/lib/nvidia-smi", f"--query-gpu={fields}", "--format=csv,noheader"]
+    lines = subprocess.run(command, capture_output=True, text=True, timeout=60, check=False).stdout.splitlines()
+    return [line.split(", ") for line in lines if line.count(", ") >= fields.count(",")]
+
+
+def find_gpus(device: str) -> tuple[Gpu, ...]:
+    """Returns the first two usable GPUs of CUDA_VISIBLE_DEVICES, or the one that `cuda:N` names. Exits without one."""
+    rows = query("uuid,compute_cap,memory.free,name,driver_version,memory.total,clocks.sm")
+    visible = os.environ.get("CUDA_VISIBLE_DEVICES", ",".join(map(str, range(len(rows)))))
+    selectors = visible.replace(",", " ").split()
+    if ":" in device:
+        selectors = selectors[int(device.partition(":")[2]):][:1]
+    gpus = []
+    for selector in selectors:
+        is_mig = selector.startswith("MIG-")  # nvidia-smi describes only the whole GPU
+        for index, (uuid, capability, free, *facts) in enumerate(rows):
+            is_selected = is_mig or selector == str(index) or uuid.startswith(selector)
+            if is_selected and re.fullmatch(r"\d+\.\d", capability) and float(capability) >= TURING:
+                vram = int(free.split()[0]) * 2**20 / 1e9 if free[:1].isdigit() else None
+                is_partition = is_mig or "Permissions" in free
+                gpus.append(Gpu(selector, ", ".join(facts), float(capability), SMALLEST_MIG_GB if is_partition else vram))
+                break
+    if not gpus:
+        sys.exit(f"error: DEVICE={device} and CUDA_VISIBLE_DEVICES='{visible}' select no GPU of compute capability "
+                 f"{TURING} or newer. Compare them with the output of nvidia-smi.")
+    return tuple(gpus[:2])
+
+
+def available_ram(root: Path = Path("/")) -> float:
+    """Returns the available GB, within the limits of a container or a Slurm job."""
+    def numbers(file: Path, pattern: str) -> list[int]:
+        return [int(text) for text in re.findall(pattern, file.read_text())] if os.access(file, os.R_OK) else []
+
+    limits = [1024 * kib for kib in numbers(root / "proc/meminfo", r"MemAvailable: *(\d+)")]
+    for controller, path in re.findall(r"(?m)^\d+:(memory|):/(.*)$", (root / "proc/self/cgroup").read_text()):
+        for group in (Path(path), *Path(path).parents):
+            name = "memory.limit_in_bytes" if controller else "memory.max"
+            limits += numbers(root / "sys/fs/cgroup" / controller / group / name, r"\d+")
+    return min(limits) / 1e9
+
+
+def free_disk(folder: Path) -> float:
+    return shutil.disk_usage(next(path for path in (folder, *folder.parents) if path.exists())).free / 1e9

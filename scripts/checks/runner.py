@@ -1,0 +1,71 @@
+"""Runs the commands of one step, and collects what the report shows of them."""
+
+import contextlib
+import json
+import os
+import re
+import shlex
+import signal
+import subprocess
+import sys
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Optional
+
+# After these messages, a program still exits with 0.
+FALLBACK = re.compile(r"CUDA kernel \w+ failed its self-check|this build has no CUDA kernels|[Tt]he CPU is used")
+NOTEWORTHY = re.compile(r"(warning|error|kernels): |umT5: the |FAIL |left out|\[  FAILED  \] [A-Za-z]\S+$|\d+ of \d+ value checks"
+                        r"|=+ (ERROR|RACECHECK) SUMMARY: [1-9]")
+
+
+class StepFailed(Exception):
+    """Its text says why."""
+
+
+@dataclass
+class Runner:
+    bin: Path
+    out: Path
+    work: Path  # deleted at the end of the check
+    device: str
+    name: str
+    seconds: Optional[float] = None  # the time limit of each command
+    notes: list[str] = field(default_factory=list)
+
+    def call(self, command: str, **variables: str) -> str:
+        """Runs `command`, and returns its output. Its words may name fields of this object, as in {work}/clip.mkv."""
+        words = [word.format(python=sys.executable, **vars(self)) for word in shlex.split(command)]
+        with (self.out / "log.txt").open("a+", encoding="utf-8", errors="replace") as log:
+            print(f"\n===== {self.name}: {shlex.join(words)}", file=log, flush=True)
+            start = log.tell()
+            try:
+                status = self.execute(words, os.environ | variables, log.fileno())
+            finally:
+                log.seek(start)
+                output = log.read()
+                self.notes += filter(NOTEWORTHY.match, output.splitlines())
+        if fallback := FALLBACK.search(output):
+            raise StepFailed(fallback[0])
+        if status != 0:
+            self.notes = self.notes or output.splitlines()[-2:]
+            raise StepFailed(f"exit status {status}" if status > 0 else f"killed by signal {-status}")
+        return output
+
+    def execute(self, words: list[str], environment: dict[str, str], log: int) -> int:
+        with subprocess.Popen(words, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                              start_new_session=True) as process:
+            try:
+                return process.wait(self.seconds)
+            finally:  # Its children must not hold the GPU during the next step.
+                with contextlib.suppress(ProcessLookupError):
+                    os.killpg(process.pid, signal.SIGKILL)
+
+    def call_for_json(self, command: str, suffix: str = "") -> Any:
+        """Runs one of our programs on the device. Its report is returned, and kept with the results."""
+        self.call(f"{command} --device {{device}} --json {{out}}/{{name}}{suffix}.json")
+        report = json.loads((self.out / f"{self.name}{suffix}.json").read_bytes())
+        if self.device != "cpu" and report.get("device") == "cpu":
+            raise StepFailed("it ran on the CPU")
+        if report.get("finite") is False:
+            raise StepFailed("its values are not finite")
+        return report
