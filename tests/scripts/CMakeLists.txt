@@ -17,13 +17,18 @@ if(OASIS_WITH_MEDIA)
 endif()
 
 if(OASIS_WITH_MEDIA)
-  foreach(subject ablate advice compare_models finetune four_numbers mini_recipe mini_table picture reproduce reproduce_again round_trip start_model) # these run the real programs, or ffmpeg
+  foreach(subject ablate advice compare_models finetune four_numbers gpu_check_published mini_recipe mini_table picture reproduce reproduce_again round_trip start_model) # these run the real programs, or ffmpeg
     add_test(NAME scripts.${subject} COMMAND ${OASIS_PYTHON} -B -m unittest ${subject}_test
              WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
     set_tests_properties(scripts.${subject} PROPERTIES TIMEOUT 900 COST 3
                          ENVIRONMENT "OASIS_BIN_DIR=${PROJECT_BINARY_DIR}/bin;OMP_NUM_THREADS=1")
     oasis_isolate_tests(scripts.${subject})
   endforeach()
+  find_program(OASIS_JUPYTER_PYTHON python3 HINTS /usr/bin REQUIRED) # the one that sees Debian's packages
+  add_test(NAME scripts.notebook COMMAND ${OASIS_JUPYTER_PYTHON} -B notebook_test.py WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(scripts.notebook PROPERTIES TIMEOUT 900 SKIP_RETURN_CODE 77
+                       ENVIRONMENT "OASIS_BIN_DIR=${PROJECT_BINARY_DIR}/bin;OMP_NUM_THREADS=1")
+  oasis_isolate_tests(scripts.notebook)
 endif()
 
 add_test(NAME rpath COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR} -P ${CMAKE_CURRENT_SOURCE_DIR}/rpath.cmake)
