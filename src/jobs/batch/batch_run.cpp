@@ -14,6 +14,7 @@
 #include "core/progress.h"
 #include "infer/resources.h"
 #include "jobs/batch/file_plan.h"
+#include "jobs/batch/known_settings.h"
 #include "jobs/photos/photo_maker.h"
 #include "jobs/photos/video_options.h"
 #include "jobs/resume/journal.h"
@@ -181,7 +182,11 @@ class BatchRun {
     } else if (final) {
       selected = [&] { return selected_identity(job); };
     }
-    look_for_result(job, options_, rules_, selected, /*may_hash=*/final);
+    const auto settings = [this](const std::string& model) {
+      if (settings_.empty()) settings_ = known_settings(options_);
+      return settings_[model];
+    };
+    look_for_result(job, options_, rules_, selected, /*may_hash=*/final, settings);
     if (job.done && !progress_) total_ -= std::exchange(job.cost, 0);
   }
 
@@ -332,6 +337,7 @@ class BatchRun {
   std::shared_ptr<OutputClaim> claim_;  ///< The lock on the output, if there is only one.
   std::optional<model::LoadOptions> loading_;
   std::map<std::string, std::string> identities_;  ///< of the selected models, by name
+  std::map<std::string, catalogue::SettingsHash> settings_;
   std::optional<PhotoMaker> photos_;
   std::string photo_model_;    ///< The name of the model that `photos_` uses.
   std::int64_t total_ = 0;     ///< The cost of all files that are not known to be done.

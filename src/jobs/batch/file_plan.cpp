@@ -115,14 +115,20 @@ std::int64_t kilobytes(const fs::path& path) {
 }  // namespace
 
 void look_for_result(FileJob& job, const FileOptions& options, const BatchRules& rules,
-                     const std::function<std::string()>& selected, bool may_hash) {
+                     const std::function<std::string()>& selected, bool may_hash,
+                     const std::function<catalogue::SettingsHash(const std::string&)>& settings) {
   const bool skip = options.resume || (rules.always_resumes && !options.writing.overwrite);
   const bool alone = rules.lock == BatchRules::Lock::output;
   std::error_code error;
   const bool exists = is_taken(job.output);
   const bool has_mark = exists && (alone || !fs::is_symlink(job.output, error));
   const std::string work = has_mark ? media::stored_fingerprint(job.output) : "";
-  const Mismatch mismatch = skip ? job.work.compare(work, selected, may_hash) : Mismatch::unknown;
+  Mismatch mismatch = skip ? job.work.compare(work, selected, may_hash) : Mismatch::unknown;
+  if (mismatch == Mismatch::none &&
+      !settings(model_of_mark(work))
+           .accepts(settings_of_mark(work), "pass --overwrite without --resume")) {
+    mismatch = Mismatch::settings;
+  }
   job.done = mismatch == Mismatch::none;
   job.damaged = job.done && work.starts_with(kDamagedMark);
   job.made_by = job.done ? model_of_mark(work) : "";
@@ -146,6 +152,7 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
       {Mismatch::options, " with other options:"},
       {Mismatch::input, " with another input:"},
       {Mismatch::model, " with another choice of model:"},
+      {Mismatch::settings, " with other settings in model.yaml:"},
       {Mismatch::unknown, skip ? " with other options or another input:"
                                : ": --resume upscales only what is missing,"}};
   throw Error(ExitCode::usage,

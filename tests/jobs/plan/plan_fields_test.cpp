@@ -116,7 +116,7 @@ TEST(PlanFields, TheDefaultMarkIsAStoredFormat) {
 
 TEST(PlanFields, AModelIsSelectedOnlyIfNothingButTheRequestDiffers) {
   Fingerprint work = fingerprint_after(no_change, Product::video);
-  const std::string stored = work.mark("one");
+  const std::string stored = work.mark({"one"});
   int selections = 0;
   const auto selected = [&selections] { return ++selections == 1 ? "one" : "two"; };
   EXPECT_EQ(work.compare(stored, selected), Mismatch::none);
