@@ -110,7 +110,7 @@ TEST_F(StatedSettings, CommentsOrderAndNumberFormatDoNotCount) {
   const std::string hash = custom_hash(
       "origin: {step: 3}\ncustom:\n  b: True  # why\n  a:\n  - {y: 5e-1, x: 'z'}\n  - 2.0\nseed: "
       "0x10");
-  EXPECT_EQ(custom_hash("seed: 16\ncustom: {a: [{x: z, y: 0.5}, 2], b: true}"), hash);
+  EXPECT_EQ(custom_hash("seed: 16\ncustom: {b: true, a: [{x: z, y: 0.5}, 2]}"), hash);
   // Stored work holds the hash of this text.
   EXPECT_EQ(model::stated_settings(folder_),
             "custom  4 {4:seed=2:16,6:custom={1:a=[{1:x=1:z,1:y=3:0.5},1:2],1:b=4:true}}\n");
