@@ -97,18 +97,6 @@ FileOptions options_for(const FileJob& job, FileOptions options) {
   return options;
 }
 
-/// Logs the first few files that are skipped because they are neither videos nor photos.
-void tell_others(const std::vector<fs::path>& others) {
-  constexpr std::size_t most = 5;
-  if (others.empty()) return;
-  std::string names;
-  for (std::size_t i = 0; i < std::min(most, others.size()); ++i) {
-    names.append(i == 0 ? "" : ", ").append(others[i].string());
-  }
-  if (others.size() > most) names += fmt::format(" and {} more", others.size() - most);
-  log::info("skipping files that are neither videos nor photos: {}", names);
-}
-
 /// Upscales files one after the other, with shared models.
 class BatchRun {
  public:
@@ -360,7 +348,7 @@ FileReport upscale_batch(const FileOptions& options, const FoundInputs& found) {
   } else if (rules.lock == BatchRules::Lock::each_file) {
     media::check_output(options.output, writing, media::OutputKind::photo_folder);
   }
-  tell_others(found.others);
+  log_skipped_files(found.others);
   FileReport report = BatchRun(options, rules, plan_files(found, options)).run(writing);
   report.run.times.wall = seconds_since(start);
   if (rules.only_photos && report.run.frames + report.run.skipped == 0) {

@@ -23,9 +23,11 @@ namespace oasis::jobs {
 namespace fs = std::filesystem;
 namespace {
 
-/// Whether the input is a JPEG photo whose output is JPEG too. `scale` is the model's scale.
-bool stays_jpeg(const FileJob& job, const FileOptions& options, std::int64_t scale) {
-  if (!media::is_jpeg_name(job.input) || options.writing.codec.starts_with("png")) return false;
+/// Whether a photo's output is JPEG. `scale` is the model's scale.
+bool becomes_jpeg(const FileJob& job, const FileOptions& options, std::int64_t scale) {
+  const std::string& codec = options.writing.codec;
+  if (codec.starts_with("png") || (codec != "jpeg" && !media::is_jpeg_name(job.input)))
+    return false;
   if (job.source == Size{}) return true;
   const Size size = photo_size(job.source, options.size, scale);
   return std::max(size.width, size.height) <= media::kLargestJpeg;
@@ -46,8 +48,9 @@ fs::path plain_name(const FileJob& job, const FileOptions& options, std::int64_t
   fs::path name = job.name;
   if (fs::is_directory(job.input)) return name / "";
   if (job.photo) {
-    const bool png = media::is_written_picture(name) && !media::is_jpeg_name(name);
-    return png || stays_jpeg(job, options, scale) ? name : name.replace_extension(".png");
+    const bool jpeg = becomes_jpeg(job, options, scale);
+    if (media::is_written_picture(name) && media::is_jpeg_name(name) == jpeg) return name;
+    return name.replace_extension(jpeg ? ".jpg" : ".png");
   }
   if (options.writing.codec == "exr") return name.replace_extension() / "";
   std::string& extension = extensions[name.extension()];
