@@ -259,9 +259,7 @@ TEST_P(EditedModel, OnlyAChangedValueEndsTheReuse) {
 
 std::vector<Store> stores_with_a_model() {
   std::vector<Store> all = stores();
-  std::erase_if(all, [](const Store& store) {
-    return store.expected[kModel] == kNoModel || store.name.starts_with("Routed");
-  });
+  std::erase_if(all, [](const Store& store) { return store.expected[kModel] == kNoModel; });
   return all;
 }
 

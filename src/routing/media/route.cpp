@@ -265,7 +265,8 @@ RouteReport route(const RouteOptions& requested) {
   const bool by_output = options.score == Score::output;
   const auto weights = hash_of_file(folder, weights_name(folder, "dit", options.on_base));
   const StatisticsStore store(options.out / "statistics" / (by_output ? "output" : ""),
-                              fingerprint(options, model_options, folder, about, weights));
+                              fingerprint(options, model_options, folder, about, weights),
+                              catalogue::SettingsHash(std::vector{folder}));
   const OutputClaim claim(options.out / "summary.txt");
 
   RouteReport report = begin_report(folder, model_options);
