@@ -128,14 +128,12 @@ const std::vector<PlanField>& plan_fields() {
     // The model, and how it runs.
     {.key = "model", .affects = kOfOutput,
      .requested = [](Asked a) { return a.model; },
-     .resolved = [](Asked, Planned p) { return p.model_identity.text; },
+     .resolved = [](Asked, Planned p) { return p.model_identity; },
      .recorded = [](Planned p) { return p.model; },
      .adopt = [](const Text& text, EarlierChoices& to) { to.model = text; }},
     {.key = "model request",
      .recorded = [](Planned p) { return p.request; },
      .adopt = [](const Text& text, EarlierChoices& to) { to.request = text; }},
-    {.key = kModelSettings,
-     .recorded = [](Planned p) { return p.model_identity.settings.text(); }},
     {.key = kModelSteps,
      .recorded = [](Planned p) { return p.model_steps; }},
     {.key = "denoising", .affects = kOfOutput | kOfStudent,
@@ -248,7 +246,7 @@ InputIdentity identify_input(const FileOptions& options, const std::filesystem::
 }
 
 Journal::Record journal_record(const FileOptions& options, const JobPlan& plan) {
-  const FileRequest request{options, options.input, plan.model_identity.text};
+  const FileRequest request{options, options.input, plan.model_identity};
   Journal::Record record;
   for (const PlanField& field : plan_fields()) {
     if (field.resolved != nullptr) {

@@ -127,7 +127,6 @@ class Launch {
       }
       ranks_[rank] = child;
     }
-    ::unsetenv("TORCHELASTIC_USE_AGENT_STORE");  // `is_background_job` takes it for a rank's mark.
     spread_over_places();
   }
 
