@@ -109,7 +109,7 @@ def default_steps(machine: Machine, peers: bool) -> list[Step]:
         wan("global", clip_needs, clip, "global --repeat 2"),
         wan("light", paper_needs, paper, "light --repeat 2"),
         wan("light", clip_needs, clip, "light --repeat 2"),
-        Step("flashvsr", Needs(AMPERE, 16, 5, 4, 1), bench(flashvsr + "--width 352 --height 192 --repeat 2"), "1408x768"),
+        Step("flashvsr", Needs(AMPERE, 11, 5, 4, 1), bench(flashvsr + "--width 352 --height 192 --repeat 2"), "1408x768"),
         Step("flashvsr", Needs(TURING, 6.5 * factor, 1 + 4 * factor, 4 * factor, 1), bench(flashvsr + "--width 128 --height 96 --repeat 2"), "512x384"),
         wan("routed-1080p", Needs(AMPERE, 24, 5, 0, 1), "33 frames of 1920x1088", "routed --repeat 1"),
         Step("attention", Needs(TURING, 3, 3, 0, 1), bench("attention --repeat 3"), paper),
