@@ -76,9 +76,9 @@ void add_credit(CLI::App& command, model::Credit& credit, const std::string& oth
 void add_init(CLI::App& command, convert::InitOptions& options) {
   command
       .add_option("--size", options.size,
-                  "Architecture: nano (smallest, for tests), tiny (that of oasis-tiny), wan-1.3b, "
-                  "or, for benchmarking, flashvsr-v1, flashvsr-v1.1, flashvsr-plus-base or "
-                  "flashvsr-plus-turbo")
+                  "Architecture: nano (smallest, for tests), tiny (that of oasis-tiny), mini (a "
+                  "small DiT with a rescaler), wan-1.3b, or, for benchmarking, flashvsr-v1, "
+                  "flashvsr-v1.1, flashvsr-plus-base or flashvsr-plus-turbo")
       ->option_text("NAME")
       ->check(CLI::IsMember(model::new_models()));
   command

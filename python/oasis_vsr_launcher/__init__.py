@@ -74,8 +74,8 @@ def main() -> None:
     package = Path(__file__).parents[1] / "oasis_vsr"
     program = package / "bin" / Path(sys.argv[0]).resolve().name
     try:
-        # The programs run python3 from the PATH, for iqa: metrics and for downloads from PyPI.
-        os.environ["PATH"] = os.pathsep.join([os.path.dirname(sys.executable), *os.get_exec_path()])
+        # The programs run this Python for iqa: metrics and for downloads from PyPI.
+        os.environ["OASIS_LAUNCHER_PYTHON"] = sys.executable
         libraries = [*map(str, _library_folders(package)), os.environ.get("LD_LIBRARY_PATH")]
         os.environ["LD_LIBRARY_PATH"] = os.pathsep.join(filter(None, libraries))
         os.execv(program, sys.argv)

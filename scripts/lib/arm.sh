@@ -35,3 +35,19 @@ set(ENV{PKG_CONFIG_SYSROOT_DIR} "$arm_root")
 set(ENV{PKG_CONFIG_LIBDIR} "$libraries/pkgconfig:$arm_root/usr/share/pkgconfig")
 END
 }
+
+# require_matching_tests FILTER COMMAND...: fails unless each positive pattern of the filter selects a test of that
+# GoogleTest program, which would pass without any.
+require_matching_tests() {
+  local names name patterns pattern
+  mapfile -t names < <("${@:2}" --gtest_list_tests --gtest_filter="$1" | awk '/^[^ ]/ {suite = $1} /^  / {print suite $1}')
+  pattern=${1%%-*}
+  IFS=: read -ra patterns <<< "${pattern:-*}"
+  for pattern in "${patterns[@]}"; do
+    for name in "${names[@]}"; do
+      # shellcheck disable=SC2053 # The pattern is a glob.
+      if [[ $name == $pattern ]]; then continue 2; fi
+    done
+    die "no test of ${*: -1} matches $pattern: correct tests/arm/cases.txt"
+  done
+}

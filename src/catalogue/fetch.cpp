@@ -19,6 +19,7 @@
 #include "catalogue/places.h"
 #include "core/files/file_hash.h"
 #include "core/files/home_path.h"
+#include "core/files/installation.h"
 #include "core/files/staged_folder.h"
 #include "core/interrupt.h"
 #include "oasis/core/log.h"
@@ -109,9 +110,9 @@ std::string run_pip(const std::string& package, const fs::path& folder, const Pa
           ? fmt::format("--retries 0 --timeout {}", std::ceil(patience.begin_seconds))
           : "";
   const std::string command =
-      fmt::format("python3 -m pip download {} --no-deps --only-binary=:all: --dest {} {} 2>&1",
-                  hurry, as_typed(folder), as_typed(package));
-  std::string reason = "python3 with pip is not installed: install it";
+      fmt::format("{} -m pip download {} --no-deps --only-binary=:all: --dest {} {} 2>&1",
+                  as_typed(python_program()), hurry, as_typed(folder), as_typed(package));
+  std::string reason = python_program() + " with pip is not installed: install it";
   std::FILE* output = ::popen(command.c_str(), "re");
   if (output == nullptr) return reason;
   std::array<char, 4096> line{};

@@ -41,7 +41,7 @@ void on_signal(int signal) {
   for (const FileName& file : unfinished) {
     if (file[0] != 0) ::unlink(file.data());
   }
-  terminal::erase_progress();
+  if (signal == SIGINT) terminal::erase_progress();  // This can block, which SIGTERM must not.
   std::signal(signal, SIG_DFL);
   std::raise(signal);
 }

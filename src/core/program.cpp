@@ -3,12 +3,15 @@
 #include <c10/util/Exception.h>
 #include <fmt/format.h>
 
+#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <exception>
 #include <string>
 
 #include "core/gpu_memory.h"
+#include "core/terminal.h"
 #include "core/threads.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -36,7 +39,12 @@ int run_program(const std::function<int()>& body, const char* memory_hint) {
 #endif
   try {
     spread_over_places();
-    return body();
+    const int code = body();
+    const int error = terminal::flush_output();
+    if (error == 0 || error == EPIPE) return code;  // A reader such as `head` may stop early.
+    log::error("standard output cannot be written: {}; redirect it elsewhere",
+               std::strerror(error));
+    return code != 0 ? code : static_cast<int>(ExitCode::failed);
   } catch (const Error& error) {
     log::error("{}", error.what());
     return static_cast<int>(error.code());

@@ -202,9 +202,9 @@ void Progress::write_line(bool last) {
 
 void Progress::draw_row(bool last) {
   const std::size_t width = row_width();
-  if (width == 0) return;
-  // Some terminals wrap at the last column.
-  const std::string text = row(units_to_show(last)).fit(width - 1);
+  if (width < 2) return;
+  // The terminal echoes "^C" or "^Z" after the row, which must not wrap.
+  const std::string text = row(units_to_show(last)).fit(width - 2);
   last ? terminal::keep_progress(text) : terminal::draw_progress(text);
 }
 

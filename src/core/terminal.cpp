@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <charconv>
 #include <clocale>
@@ -12,15 +13,15 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cwchar>
+#include <iterator>
 #include <utility>
+
+#include "core/background_job.h"
 
 namespace oasis::terminal {
 namespace {
 
-// The cursor rests at the start of the progress row. A terminal that is made narrower wraps that
-// row, so everything below the cursor is erased too. The row goes first, because tmux moves a
-// screen that is erased from its top corner into the history.
-constexpr std::string_view kErase = "\r\033[K\033[J";
+std::atomic<int> stdout_error{0};
 
 constexpr std::pair<std::string_view, std::string_view> kLabelColours[] = {
     {"warning:", "\033[1;33m"}, {"error:", "\033[1;31m"}};
@@ -93,12 +94,28 @@ Outputs outputs_of(Stream stream) {
 }
 
 void write_whole(int descriptor, std::string_view text) {
-  if (descriptor == STDOUT_FILENO) std::fflush(stdout);
+  if (descriptor == STDOUT_FILENO) flush_output();
   while (!text.empty()) {
     const auto written = ::write(descriptor, text.data(), text.size());
-    if (written < 0 && errno != EINTR) return;
+    if (written < 0 && errno != EINTR) {
+      if (descriptor == STDOUT_FILENO) stdout_error = errno;
+      return;
+    }
     if (written > 0) text.remove_prefix(static_cast<std::size_t>(written));
   }
+}
+
+/// Erases the cursor's row, unless the job is in the background, and writes `text` in the same
+/// piece. Without text it does not allocate, so signal handlers may call it.
+void write_over_row(int screen, std::string_view text) {
+  constexpr std::size_t kWidest = 1000;
+  const std::size_t width = std::min(width_of(screen), kWidest);
+  if (width == 0 || is_background_job(screen)) return write_whole(screen, text);
+  // Jupyter ignores the escape code, and needs the spaces. On a terminal, the code removes them
+  // again, so that they do not wrap when the window is narrowed.
+  fmt::basic_memory_buffer<char, 2 * kWidest> all;
+  fmt::format_to(std::back_inserter(all), "\r{:{}}\r\033[K\r{}", "", width - 1, text);
+  write_whole(screen, {all.data(), all.size()});
 }
 
 void on_suspend(int signal) {
@@ -140,7 +157,12 @@ void print(Stream stream, std::string_view lines) {
   const auto [screen, log] = outputs_of(stream);
   if (log >= 0) write_whole(log, lines);
   if (width_of(screen) == 0) return write_whole(screen, lines);
-  write_whole(screen, fmt::format("{}{}", kErase, with_coloured_labels(lines)));
+  write_over_row(screen, with_coloured_labels(lines));
+}
+
+int flush_output() {
+  if (std::fflush(stdout) != 0) stdout_error = errno;
+  return stdout_error;
 }
 
 void log_progress(std::string_view lines) {
@@ -151,16 +173,21 @@ void log_progress(std::string_view lines) {
 bool has_log() { return outputs_of(Stream::err).log >= 0; }
 
 void keep_progress(std::string_view line) {
-  write_whole(outputs_of(Stream::err).screen, fmt::format("{}{}\n", kErase, line));
+  write_over_row(outputs_of(Stream::err).screen, fmt::format("{}\n", line));
 }
 
 void draw_progress(std::string_view row) {
-  write_whole(outputs_of(Stream::err).screen, fmt::format("{}{}\r", kErase, row));
+  static std::atomic<std::size_t> previous{0};
+  const int screen = outputs_of(Stream::err).screen;
+  if (is_background_job(screen)) return;
+  const std::size_t used = columns(row);
+  const std::size_t covered = std::min(previous.exchange(used), width_of(screen) - 1);
+  write_whole(screen, fmt::format("\r{}{:{}}", row, "", covered - std::min(covered, used)));
 }
 
 bool erase_progress() {
   if (width(Stream::err) == 0) return false;
-  write_whole(outputs_of(Stream::err).screen, kErase);
+  write_over_row(outputs_of(Stream::err).screen, "");
   return true;
 }
 

@@ -5,6 +5,7 @@
 #include <string_view>
 
 /// The only code that knows the terminal: its width, its escape codes, and the row of progress.
+/// A job in the background neither draws nor erases a row.
 ///
 /// A script that keeps a log pipes both streams, and sets `OASIS_OUTPUT_FDS` to two descriptors:
 /// "TERMINAL,LOG". What is written here then goes to that terminal instead, and plainly to the log.
@@ -28,6 +29,9 @@ std::string shorten(std::string_view text, std::size_t max_columns);
 /// another process, and their "warning:" and "error:" are coloured unless `NO_COLOR` is set.
 void print(Stream stream, std::string_view lines);
 
+/// Flushes standard output. Returns the `errno` with which this or an earlier `print` failed, or 0.
+int flush_output();
+
 /// Writes lines of progress to standard error, or only to a script's log if there is one.
 void log_progress(std::string_view lines);
 
@@ -37,7 +41,8 @@ bool has_log();
 /// Leaves a permanent line of progress above the row. A script's log does not get it.
 void keep_progress(std::string_view line);
 
-/// Replaces the progress row on standard error. `row` must be narrower than the terminal.
+/// Replaces the progress row on standard error, and leaves the cursor after it. `row` must be
+/// narrower than the terminal.
 void draw_progress(std::string_view row);
 
 /// Erases the progress row. Returns false if standard error has no `width`. Signal handlers may

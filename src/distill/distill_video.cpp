@@ -43,9 +43,9 @@ void write_record(const fs::path& folder, const Record& record) {
 }
 
 /// Returns the fingerprint of everything that a student depends on, except its time budget.
-jobs::Fingerprint student_fingerprint(const jobs::DistillationJob& job, const LikeOptions& like) {
-  const std::string teacher = fmt::format(
-      "teacher {}\n", jobs::model_identity(jobs::find_models(like.teacher, job.denoise)));
+jobs::Fingerprint student_fingerprint(const jobs::DistillationJob& job,
+                                      const std::string& identity) {
+  const std::string teacher = fmt::format("teacher {}\n", identity);
   jobs::Fingerprint facts = job.fingerprint;
   facts.request = short_hash(teacher);
   facts.version1.insert(0, teacher);
@@ -71,16 +71,20 @@ bool is_teachers_work(const jobs::DistillationJob& job, const std::string& teach
 
 /// Whether the folder `student` exists and matches the fingerprint. Throws if it does not match and
 /// may not be overwritten; a folder without a record is never overwritten.
-bool has_learned(const fs::path& student, const jobs::Fingerprint& facts, bool overwrite) {
+bool has_learned(const fs::path& student, const jobs::Fingerprint& facts,
+                 const catalogue::SettingsHash& settings, bool overwrite) {
   if (!fs::exists(student)) return false;
   const std::string before = read_record(student).facts;
-  if (facts.matches(before)) return true;
+  const bool matches = facts.matches(before);
+  if (matches && settings.accepts(jobs::settings_of_mark(before), "delete " + student.string())) {
+    return true;
+  }
   if (overwrite && !before.empty()) return false;
-  throw Error(
-      ExitCode::usage,
-      fmt::format("{} already exists, and was not distilled from this model on this video: {}",
-                  student.string(),
-                  before.empty() ? "move or delete it" : "--overwrite replaces it"));
+  throw Error(ExitCode::usage,
+              fmt::format("{} already exists, and was {}: {}", student.string(),
+                          matches ? "distilled with other settings in model.yaml"
+                                  : "not distilled from this model on this video",
+                          before.empty() ? "move or delete it" : "--overwrite replaces it"));
 }
 
 }  // namespace
@@ -90,15 +94,19 @@ std::string distill_video(const jobs::DistillationJob& job, const LikeOptions& l
     throw Error(ExitCode::usage, "--like: a pipe cannot be read twice; pass a file");
   }
   if (is_teachers_work(job, like.teacher)) return like.teacher;
-  const jobs::Fingerprint facts = student_fingerprint(job, like);
+  const auto teacher = jobs::find_models(like.teacher, job.denoise);
+  const catalogue::SettingsHash settings(teacher);
+  const jobs::Fingerprint facts = student_fingerprint(job, jobs::model_identity(teacher));
   const fs::path student = name_beside(job.output, ".student");
-  if (has_learned(student, facts, job.writing.overwrite)) {
+  if (has_learned(student, facts, settings, job.writing.overwrite)) {
     log::info("reusing {}, already distilled on this video from {}", student.string(),
               like.teacher);
     return student.string();
   }
   const fs::path work = name_beside(student, ".part");
-  if (!has_learned(work, facts, true)) start_work(work, facts.mark(like.teacher));
+  if (!has_learned(work, facts, settings, true)) {
+    start_work(work, facts.mark({like.teacher, settings}));
+  }
   try {
     DistillationRun distillation(job, like, work);
     Record record = read_record(work);

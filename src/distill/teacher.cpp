@@ -37,7 +37,8 @@ ClipTeacher open_clip_teacher(const std::string& name, c10::Device device,
       models->front()->rules().frames_alone && models->back()->rules().frames_alone;
   return {models,
           {jobs::model_identity(folders), frames_alone,
-           [models, run](const at::Tensor& lq) { return enlarge(run->scenes(), lq); }}};
+           [models, run](const at::Tensor& lq) { return enlarge(run->scenes(), lq); },
+           catalogue::SettingsHash(folders)}};
 }
 
 train::Teacher open_teacher(const std::string& name, c10::Device device, std::int64_t scale) {

@@ -17,6 +17,7 @@
 #include "eval/clip_pictures.h"
 #include "eval/frame_match.h"
 #include "eval/frame_stream.h"
+#include "eval/interlaced_reference.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -68,6 +69,8 @@ FrameMatch settle_frames(const ClipPair& pair, const StreamOptions& reading, Ali
   result.frames = match.frames;
   if (match.difference.empty()) return match;
   if (align == Align::refuse) {
+    const std::string cause = describe_interlaced_reference(pair);
+    if (!cause.empty()) refuse(fmt::format("{}: {}", match.difference, cause));
     refuse(fmt::format("{}: pass --align crop to compare the {}{}", match.difference,
                        match.output.empty() ? "first " : "", match.frames));
   }

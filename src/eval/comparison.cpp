@@ -7,15 +7,15 @@
 #include <cmath>
 #include <deque>
 #include <filesystem>
-#include <limits>
 #include <map>
-#include <random>
 #include <set>
 #include <string>
 #include <utility>
 
 #include "core/files/utf8_name.h"
+#include "eval/mean_interval.h"
 #include "eval/means.h"
+#include "eval/metric.h"
 #include "oasis/core/error.h"
 #include "oasis/eval/protocol.h"
 
@@ -62,6 +62,40 @@ void note_other_frames(const EvaluationResult& first, const EvaluationResult& me
   notes.push_back(fmt::format("{} and {} were scored with different options: [{}] against [{}]",
                               method.method, first.method, fmt::join(method.deviations, "; "),
                               fmt::join(first.deviations, "; ")));
+}
+
+/// Returns the frames that the mean of the `iqa:` metric `key` leaves out.
+std::vector<std::size_t> omitted_frames(const ClipResult& clip, const std::string& key) {
+  std::vector<std::size_t> frames;
+  const auto scores = clip.per_frame.find(key);
+  for (std::size_t i = 0; scores != clip.per_frame.end() && i < scores->second.size(); ++i) {
+    if (std::isnan(scores->second[i])) frames.push_back(i);
+  }
+  return frames;
+}
+
+void note_omitted_frames(const std::vector<EvaluationResult>& methods,
+                         std::vector<std::string>& notes) {
+  // For each clip and metric, the baseline is the first method that has a score.
+  using Omissions = std::pair<std::string, std::vector<std::size_t>>;
+  std::map<std::pair<std::string, std::string>, Omissions> baselines;
+  for (const auto& method : methods) {
+    const std::size_t first = notes.size();
+    for (const auto& [name, clip] : good_clips(method)) {
+      for (const auto& [key, score] : clip->scores) {
+        if (!key.starts_with(kIqaPrefix) || std::isnan(score)) continue;
+        const auto own = omitted_frames(*clip, key);
+        const auto& [baseline, theirs] =
+            baselines.try_emplace({name, key}, method.method, own).first->second;
+        if (own == theirs) continue;
+        notes.push_back(fmt::format(
+            "{} of {} covers different frames, so it is not comparable: it leaves out {} of {} "
+            "frames of {}, and {} of {}, because they are flat (such as black)",
+            key, name, own.size(), clip->frames, method.method, theirs.size(), baseline));
+      }
+    }
+    limit_notes(notes, first, fmt::format("scores of {} on different frames", method.method));
+  }
 }
 
 // Clips that some methods lack are named; so are differing protocols.
@@ -190,7 +224,7 @@ PairedDifference paired_difference(const MetricInfo& metric, const EvaluationRes
     differences.push_back(difference);
     if (metric.higher_is_better ? difference > 0 : difference < 0) ++wins;
   }
-  const auto [mean, low, high] = bootstrap_mean(differences);
+  const auto [mean, low, high] = mean_interval(differences);
   const auto clips = static_cast<std::int64_t>(differences.size());
   return {metric.key, method.method, mean, low, high, wins, clips};
 }
@@ -252,26 +286,6 @@ void name_methods_apart(std::vector<EvaluationResult>& methods,
   }
 }
 
-Interval bootstrap_mean(const std::vector<double>& values, std::int64_t resamples) {
-  if (values.empty()) {
-    const double none = std::numeric_limits<double>::quiet_NaN();
-    return {none, none, none};
-  }
-  std::mt19937 generator;
-  std::vector<double> means(static_cast<std::size_t>(resamples));
-  for (double& mean : means) {
-    std::vector<double> drawn;
-    while (drawn.size() < values.size()) {
-      drawn.push_back(values[std::uint64_t{generator()} * values.size() >> 32]);
-    }
-    mean = mean_score(drawn, -1);
-  }
-  std::sort(means.begin(), means.end());
-  const auto last = static_cast<double>(means.size() - 1);
-  const auto at = [&](double share) { return means[static_cast<std::size_t>(share * last + 0.5)]; };
-  return {mean_score(values, -1), at(0.025), at(0.975)};
-}
-
 Comparison compare(std::vector<EvaluationResult> methods) {
   if (methods.size() < 2) {
     throw Error(ExitCode::usage, "--compare needs two or more results, for example A.json B.json");
@@ -285,6 +299,7 @@ Comparison compare(std::vector<EvaluationResult> methods) {
   Comparison comparison;
   comparison.notes = notes_on(methods);
   note_metrics(methods, comparison.notes);
+  note_omitted_frames(methods, comparison.notes);
   note_infinite_scores(methods, comparison.notes);
   const CommonClips common = find_common_clips(methods);
   for (auto& method : methods) restrict_means(method, common, comparison.notes);

@@ -1,24 +1,11 @@
 #pragma once
 
-#include <cstdint>
 #include <filesystem>
 #include <vector>
 
 #include "oasis/eval/results.h"
 
 namespace oasis::eval {
-
-/// A mean and its 95% interval.
-struct Interval {
-  double mean = 0;
-  double low = 0;
-  double high = 0;
-};
-
-/// The percentile bootstrap (Efron, 1979) of the mean: the values are drawn with replacement
-/// `resamples` times, and the interval leaves out 2.5% of the drawn means on each side. The draws
-/// are always the same, so equal values give an equal interval. NaN without values.
-Interval bootstrap_mean(const std::vector<double>& values, std::int64_t resamples = 10000);
 
 /// A single clip is named after its output file, so two methods give it different names. This
 /// renames it like the other methods' clip that has the same reference, or that also has none.

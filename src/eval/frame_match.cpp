@@ -89,9 +89,9 @@ void number_videos(const ClipPair& pair, const StreamOptions& reading, Side& out
   if (output.images.empty()) {
     const std::int64_t frames = count_frames(output.path, whole);
     const Numbers input = numbers_of_input(pair);
-    // The output may be shorter than the input, because --dataset stops at the end of the range.
+    // The output may be shorter than the input, because --dataset stops at the end of a range.
     if (frames == std::ssize(input) ||
-        (frames < std::ssize(input) && frames == reading.frames.end_frame)) {
+        (frames < std::ssize(input) && frames >= reading.frames.end_frame)) {
       output.numbers = input;
     } else if (!reference.numbers.empty()) {
       number_video(output, reference.numbers, frames);

@@ -10,6 +10,7 @@
 #include "core/progress.h"
 #include "data/media/clip_search.h"
 #include "eval/alignment.h"
+#include "eval/interlaced_reference.h"
 #include "eval/matrix_check.h"
 #include "oasis/core/log.h"
 
@@ -27,6 +28,10 @@ void warn_of_misalignment(const std::vector<ClipPair>& pairs, const EvaluationOp
     const bool may_differ = !clip.notes.empty() || options.frames != media::FrameRange();
     if (pairs[i].reference.empty() || !clip.error.empty() || !may_differ) continue;
     throw_if_interrupted();
+    if (const std::string cause = describe_interlaced_reference(pairs[i]); !cause.empty()) {
+      result.warnings.push_back(cause);
+      continue;
+    }
     const BetterFit fit = find_better_fit(pairs[i], options, clip);
     if (fit.scale != 0 && !std::exchange(warned_of_scale, true)) {
       result.warnings.push_back(

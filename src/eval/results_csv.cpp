@@ -106,8 +106,8 @@ std::string to_csv(const Comparison& comparison) {
       std::string difference = ",,,,,";
       for (const auto& row : comparison.differences) {
         if (row.metric != metric.key || row.method != method.method) continue;
-        difference =
-            fmt::format(",{},{},{},{},{}", row.mean, row.low, row.high, row.wins, row.clips);
+        const std::string bounds = row.clips > 1 ? fmt::format("{},{}", row.low, row.high) : ",";
+        difference = fmt::format(",{},{},{},{}", row.mean, bounds, row.wins, row.clips);
       }
       text += difference + count_fields(method, {metric}) + "\n";
     }

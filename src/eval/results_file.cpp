@@ -92,11 +92,12 @@ Json comparison_json(const Comparison& comparison, bool with_pictures) {
     json["methods"].push_back(result_json(method, with_pictures));
   }
   for (const auto& difference : comparison.differences) {
+    const auto bound = [&](double value) { return difference.clips > 1 ? Json(value) : Json(); };
     json["differences"].push_back({{"metric", difference.metric},
                                    {"method", difference.method},
                                    {"mean_difference", difference.mean},
-                                   {"low", difference.low},
-                                   {"high", difference.high},
+                                   {"low", bound(difference.low)},
+                                   {"high", bound(difference.high)},
                                    {"wins", difference.wins},
                                    {"clips", difference.clips}});
   }

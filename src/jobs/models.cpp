@@ -37,6 +37,13 @@ std::vector<std::string> names_in(const std::string& name) {
   return {name.substr(0, plus), name.substr(plus + 1)};
 }
 
+bool is_installed(const std::string& name) {
+  const auto is_absent = [](const auto& part) {
+    return catalogue::locate_model(part).path.empty();
+  };
+  return !name.empty() && std::ranges::none_of(names_in(name), is_absent);
+}
+
 bool takes_denoise(const std::string& name) {
   return std::ranges::any_of(names_in(name), catalogue::has_denoise);
 }
@@ -125,7 +132,7 @@ std::shared_ptr<const Models> OpenModels::open(const std::string& name,
   options_ = options;
   models_.reset();
   const auto folders = find_models(name, denoise);
-  identity_ = model_identity(folders);
+  identity_ = {model_identity(folders), catalogue::SettingsHash(folders)};
   steps_ = steps_of_runs(name, folders);
   models_ = std::make_shared<const Models>(open_models(folders, options));
   description_ = describe(*models_, folders);

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "infer/memory/memory_plan.h"
+#include "jobs/plan/fingerprint.h"
 #include "model/model_folder.h"
 #include "oasis/infer/scene_model.h"
 #include "oasis/infer/upscaler.h"
@@ -15,6 +16,9 @@ namespace oasis::jobs {
 
 /// Splits a `--model` value into model names: "A" gives "A", and "A+B" gives "A" and "B".
 std::vector<std::string> names_in(const std::string& name);
+
+/// Whether the files of every model in the `--model` value `name` are on this machine.
+bool is_installed(const std::string& name);
 
 /// Whether any model in the `--model` value `name` has an adjustable denoising strength.
 bool takes_denoise(const std::string& name);
@@ -51,8 +55,7 @@ class OpenModels {
   /// Loads the models of a `--model` value, unless they are cached. Loading errors propagate.
   std::shared_ptr<const Models> open(const std::string& name, const model::LoadOptions& options,
                                      std::optional<double> denoise);
-  /// See `model_identity`.
-  const std::string& identity() const { return identity_; }
+  const ModelRecord& identity() const { return identity_; }
   const std::string& description() const { return description_; }
   /// Returns the training step of each model, or 0 for one that is not taken from a run: "1200 0".
   const std::string& steps() const { return steps_; }
@@ -61,7 +64,7 @@ class OpenModels {
 
  private:
   std::string name_;
-  std::string identity_;
+  ModelRecord identity_;
   std::string description_;
   std::string steps_;
   std::optional<double> denoise_;

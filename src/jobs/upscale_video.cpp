@@ -80,7 +80,15 @@ std::optional<Journal> open_journal(const FileOptions& options, const PlannedVid
   }
   Journal::Record record = journal_record(options, video.plan);
   record.settled[kVideoParts] = plan_video_parts(options, video);
-  return Journal(folder, record.work, record.settled, input);
+  Journal journal(folder, record.work, record.settled, input);
+  const std::string redo = fmt::format("delete {} to start from scratch", folder.string());
+  if (!video.plan.model_identity.settings.accepts(journal.settled(kModelSettings), redo)) {
+    throw Error(ExitCode::usage,
+                fmt::format("--resume: this job began with other settings in model.yaml of {}: "
+                            "restore them, or {}",
+                            video.plan.model, redo));
+  }
+  return journal;
 }
 
 std::unique_ptr<media::VideoWriter> open_writer(const FileOptions& options, const JobPlan& plan,

@@ -108,6 +108,7 @@ ExitCode verify_files(const FileOptions& options) {
   if (rules_of(found.kind).lock == BatchRules::Lock::output) {
     return verify(options) ? ExitCode::done : ExitCode::failed;
   }
+  log_skipped_files(found.others);
   bool good = true;
   for (const FileJob& job : plan_files(found, options)) {
     FileOptions one = options;

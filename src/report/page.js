@@ -365,7 +365,7 @@
       });
       return rows.length > 0 && [make('p', {},
         `Each method minus ${methods[0].method}, clip by clip: the mean difference with its 95% ` +
-        'confidence interval (bootstrap over clips; unreliable with fewer than ten). Right of the dashed line is better.'),
+        'confidence interval (Student\'s t over clips). Right of the dashed line is better.'),
       table('Differences', ['Metric', 'Method', 'Worse ◂ ▸ better', { content: 'Mean difference', numeric: true },
         { content: '95% interval', numeric: true }, { content: 'Wins', numeric: true }, 'Verdict'], rows)];
     };

@@ -9,6 +9,7 @@
 
 #include "core/files/utf8_name.h"
 #include "nn/attention/pattern_cost.h"
+#include "oasis/core/log.h"
 
 namespace oasis::routing {
 
@@ -65,6 +66,20 @@ std::vector<double> computed_shares(const RoutingModelOptions& options, std::int
     shares.push_back(computed / all);
   }
   return shares;
+}
+
+void warn_of_misjudged_patterns(const ScoreOptions& options, Score score,
+                                const std::vector<TokenGrid>& grids) {
+  for (const std::string& name : options.patterns) {
+    const auto disagrees = [&](const TokenGrid& grid) {
+      return nn::disagrees_with_mask(nn::find_pattern(name), grid);
+    };
+    if (score == Score::output || std::ranges::none_of(grids, disagrees)) continue;
+    log::warn(
+        "attention pattern '{}': pairs() disagrees with its mask, and the score {} reads only the "
+        "mask; if the pattern depends on content, use --score output",
+        name, to_string(score));
+  }
 }
 
 at::Tensor codes_of(const nn::HeadPatterns& heads, const std::vector<std::string>& patterns) {

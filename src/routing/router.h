@@ -52,6 +52,10 @@ std::vector<double> pattern_costs(const ScoreOptions& options, const std::vector
 std::vector<double> computed_shares(const RoutingModelOptions& options, std::int64_t head_dim,
                                     const std::vector<TokenGrid>& grids);
 
+/// Warns of each pattern that `score` misjudges on these grids, because it reads only the mask.
+void warn_of_misjudged_patterns(const ScoreOptions& options, Score score,
+                                const std::vector<TokenGrid>& grids);
+
 /// The heads' patterns as numbers, `[layers, heads]`: 0 for global, p + 1 for `patterns[p]`.
 at::Tensor codes_of(const nn::HeadPatterns& heads,
                     const std::vector<std::string>& patterns = default_patterns());

@@ -120,6 +120,7 @@ AssignmentProblem RoutingModel::problem(const std::vector<at::Tensor>& clips,
     scores.push_back(routing::select(score(lq, divergence), divergence));
     grids.push_back({lq.size(2) / 4 + 1, lq.size(3) / 4, lq.size(4) / 4});
   }
+  warn_of_misjudged_patterns(options_.scores, divergence, grids);
   return {options_.scores.patterns, at::stack(scores).mean(0),
           pattern_costs(options_.scores, grids)};
 }

@@ -221,9 +221,8 @@ std::string to_string(Recompute recompute) {
 
 namespace {
 
-TrainConfig read_config(const fs::path& file, const std::vector<std::string>& overrides,
-                        const Supplied& supplied, Missing& missing, bool reads_custom = false) {
-  const ConfigNode root = ConfigNode::load(file, overrides);
+TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Supplied& supplied,
+                      Missing& missing, bool reads_custom) {
   const auto section = [&](const char* key) {
     return root.has(key) ? root.child(key) : ConfigNode::parse("{}", file.string());
   };
@@ -301,6 +300,17 @@ TrainConfig read_config(const fs::path& file, const std::vector<std::string>& ov
   }
   config.text = root.dump();
   return config;
+}
+
+TrainConfig read_config(const fs::path& file, const std::vector<std::string>& overrides,
+                        const Supplied& supplied, Missing& missing, bool reads_custom = false) {
+  const ConfigNode root = ConfigNode::load(file, overrides);
+  try {
+    return read_root(root, file, supplied, missing, reads_custom);
+  } catch (const Error&) {
+    explain_foreign_keys(root);
+    throw;
+  }
 }
 
 }  // namespace

@@ -17,6 +17,7 @@ TEST_P(TestSets, KeepTheirUpscaledClipsAndTheFieldsOfTheirSummaries) {
             0)
       << said();
   EXPECT_THAT(said(), testing::HasSubstr("already upscaled"));
+  EXPECT_THAT(said(), testing::ContainsRegex("run/model could not be checked.*--fresh"));
   EXPECT_EQ(read_file(folder_ / "scored/summary.csv"), read_file(kept("scored/summary.csv")));
 
   const auto now = nlohmann::json::parse(read_file(folder_ / "summary.json")).flatten();

@@ -89,6 +89,18 @@ TEST_F(LongVideos, AnOlderIndexForgetsTheFramesThatAnEditListCutsOff) {
   EXPECT_EQ(resumed.clips.at(1).frames, 24);
 }
 
+TEST_F(LongVideos, AnOlderIndexIsCheckedOnlyOnce) {
+  std::filesystem::create_directories(folder_ / "set");
+  make("set/a.mp4", "-f lavfi -i testsrc2=s=32x32:d=1");
+  index();
+  const std::string current = test::read_file(at("index.json"));
+  auto json = nlohmann::json::parse(current);
+  ASSERT_EQ(json.erase("numbering"), 1);
+  std::ofstream(at("index.json")) << json;
+  index();
+  EXPECT_EQ(test::read_file(at("index.json")), current);
+}
+
 TEST_F(LongVideos, ATrialFindsWhatKeyFramesDoNotGive) {
   indexed("-g 25 -bf 3");
   media::ReaderOptions options;

@@ -109,6 +109,18 @@ TEST_F(DistillVideo, TheStudentComesNearerAndEnlargesTheFilm) {
   EXPECT_EQ(frames, 5);
 }
 
+TEST_F(DistillVideo, AStudentOfOtherTeacherSettingsIsRefused) {
+  like_ = {folder_ / "teacher", like_.start, LearningPlan{10, 20}};
+  job_.range.end_frame = 20;
+  fs::copy(test::source_dir() + "/models/oasis-mini", like_.teacher);
+  learn();
+  const fs::path yaml = folder_ / "teacher/model.yaml";
+  test::write_file(yaml, test::read_file(yaml) + "# a comment\n");
+  EXPECT_THAT(said(), HasSubstr("already distilled"));
+  test::write_file(yaml, test::read_file(yaml) + "overlap: 1\n");
+  EXPECT_THAT([&] { learn(); }, ::testing::ThrowsMessage<Error>(HasSubstr("other settings")));
+}
+
 TEST_F(DistillVideo, AStoppedOneGoesOn) {
   GTEST_FLAG_SET(death_test_style, "threadsafe");
   const fs::path work = folder_ / "large.student.part";

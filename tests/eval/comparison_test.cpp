@@ -4,8 +4,11 @@
 
 #include <cmath>
 #include <limits>
+#include <random>
 
+#include "eval/mean_interval.h"
 #include "oasis/core/error.h"
+#include "oasis/eval/results_file.h"
 
 namespace oasis::eval {
 namespace {
@@ -26,31 +29,59 @@ EvaluationResult method(const std::string& name, const std::map<std::string, dou
   return result;
 }
 
-TEST(Bootstrap, OneOrEqualValuesHaveNoWidth) {
-  for (const auto& values : {std::vector<double>{0.5}, std::vector<double>{0.5, 0.5, 0.5}}) {
-    const auto interval = bootstrap_mean(values);
-    EXPECT_EQ(interval.mean, 0.5);
-    EXPECT_EQ(interval.low, 0.5);
-    EXPECT_EQ(interval.high, 0.5);
+TEST(MeanInterval, HasThePublishedQuantilesOfStudentsT) {
+  const std::map<int, double> quantiles = {{1, 12.706}, {2, 4.303},  {3, 3.182},   {4, 2.776},
+                                           {9, 2.262},  {30, 2.042}, {100, 1.984}, {99999, 1.960}};
+  for (const auto& [degrees, quantile] : quantiles) {
+    std::vector<double> values(degrees, 0);
+    values.push_back(degrees + 1);  // The mean and its standard error are both 1.
+    const Interval interval = mean_interval(values);
+    EXPECT_NEAR(interval.low, 1 - quantile, 5e-4) << degrees;
+    EXPECT_NEAR(interval.high, 1 + quantile, 5e-4) << degrees;
   }
-  EXPECT_TRUE(std::isnan(bootstrap_mean({}).mean));
+  EXPECT_EQ(mean_interval({0.5, 0.5, 0.5}).low, 0.5);
+  EXPECT_TRUE(std::isnan(mean_interval({}).mean));
 }
 
-TEST(Bootstrap, TwoValuesReachBothEnds) {
-  // A quarter of the draws takes one value twice.
-  const auto interval = bootstrap_mean({0, 1});
-  EXPECT_EQ(interval.low, 0);
-  EXPECT_EQ(interval.high, 1);
+TEST(MeanInterval, MissesTheTrueMeanInOneTrialOfTwenty) {
+  std::mt19937 generator(1);
+  std::normal_distribution<double> noise;
+  for (const int clips : {2, 4, 10, 31}) {
+    int misses = 0;
+    for (int trial = 0; trial < 10000; ++trial) {
+      std::vector<double> values(clips);
+      for (double& value : values) value = noise(generator);
+      const Interval interval = mean_interval(values);
+      misses += interval.low > 0 || interval.high < 0 ? 1 : 0;
+    }
+    EXPECT_NEAR(misses, 500, 88) << clips;  // four standard deviations
+  }
 }
 
-TEST(Bootstrap, WidthIsThatOfTheStandardError) {
-  std::vector<double> values;
-  for (int i = 0; i < 400; ++i) values.push_back(i % 20);  // standard deviation 5.766
-  const auto interval = bootstrap_mean(values);
-  const double error = 5.766 / 20;
-  EXPECT_NEAR(interval.low, 9.5 - 1.96 * error, 0.02);
-  EXPECT_NEAR(interval.high, 9.5 + 1.96 * error, 0.02);
-  EXPECT_EQ(bootstrap_mean(values).low, interval.low);
+TEST(Compare, OneClipHasNoInterval) {
+  auto second = method("b", {{"x", 32}});
+  second.means["psnr_y"] = 32;
+  const auto comparison = compare({method("a", {{"x", 30}}), second});
+  EXPECT_THAT(to_csv(comparison), HasSubstr("b,32,2,,,1,1"));
+  EXPECT_THAT(to_json(comparison), HasSubstr("\"low\": null"));
+  EXPECT_THAT(to_json(comparison), HasSubstr("\"high\": null"));
+}
+
+TEST(Compare, NotesScoresThatLeaveOutDifferentFrames) {
+  const auto without = [](const std::string& name, const std::vector<int>& frames) {
+    auto result = method(name, {{"x", 30}});
+    ClipResult& clip = result.clips[0];
+    clip.frames = 3;
+    clip.scores["iqa:niqe"] = 4;
+    clip.per_frame["iqa:niqe"] = {4, 4, 4};
+    for (const int frame : frames) clip.per_frame["iqa:niqe"][frame] = std::nan("");
+    return result;
+  };
+  EXPECT_THAT(compare({without("a", {}), without("b", {1, 2})}).notes,
+              Contains(HasSubstr("2 of 3 frames of b, and 0 of a")));
+  EXPECT_EQ(compare({without("a", {0}), without("b", {})}).notes.size(), 1U);
+  EXPECT_EQ(compare({without("a", {0}), without("b", {1})}).notes.size(), 1U);
+  EXPECT_EQ(compare({without("a", {1}), without("b", {1})}).notes.size(), 0U);
 }
 
 TEST(Compare, PairsClipsAndCountsWins) {
@@ -60,8 +91,8 @@ TEST(Compare, PairsClipsAndCountsWins) {
   const auto& difference = comparison.differences[0];
   EXPECT_EQ(difference.method, "b");
   EXPECT_NEAR(difference.mean, 1.0, 1e-12);
-  EXPECT_EQ(difference.low, -1);
-  EXPECT_EQ(difference.high, 3);
+  EXPECT_NEAR(difference.low, -3.968, 1e-3);
+  EXPECT_NEAR(difference.high, 5.968, 1e-3);
   EXPECT_EQ(difference.wins, 2);
   EXPECT_EQ(difference.clips, 3);
   EXPECT_THAT(comparison.notes, Contains("b has no only"));

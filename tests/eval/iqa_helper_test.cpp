@@ -58,6 +58,13 @@ TEST_F(IqaHelper, RefusesBeforeUpscaling) {
   EXPECT_EQ(run(arguments + "downloads --download-weights", stand_in_), 0) << said();
 }
 
+TEST_F(IqaHelper, RunsInThePythonOfPipsLauncherAndNamesIt) {
+  ASSERT_EQ(shell("python3 -m venv --without-pip 'an env'"), 0) << said();
+  const std::string python = test::shell_word(folder_ / "an env/bin/python");
+  EXPECT_EQ(run(both_, stand_in_ + " FAULT=missing OASIS_LAUNCHER_PYTHON=" + python), 2);
+  EXPECT_THAT(said(), HasSubstr("run " + python + " -m pip install pyiqa"));
+}
+
 TEST_F(IqaHelper, OnlyItsMetricsNeedPython) {
   const std::string no_python = "PATH=" + test::shell_word(test::bin_dir());
   EXPECT_EQ(run("lq lq --metrics all", no_python), 0) << said();

@@ -37,6 +37,26 @@ TEST_F(PairWarnings, AWronglyGuessedMatrixIsNamedWithARemedy) {
   }
 }
 
+TEST_F(PairWarnings, AnInterlacedReferenceIsNamedWithARemedy) {
+  const std::string fields =
+      "-f lavfi -i testsrc2=s=96x64:r=50 -vf scroll=h=0.04,interlace=lowpass=0 -flags +ildct+ilme "
+      "-crf 4 ";
+  make_clip("tape.mp4", fields + "-frames:v 8");
+  make_clip("out.mkv", "-i tape.mp4 -vf bwdif -c:v ffv1");
+  const auto cause = testing::AllOf(HasSubstr("tape.mp4 is interlaced"), Not(HasSubstr("--align")),
+                                    Not(HasSubstr("offset")));
+  EXPECT_EQ(run("out.mkv tape.mp4 --metrics psnr"), 3);
+  EXPECT_THAT(said(), cause);
+  EXPECT_THAT(warnings("out.mkv tape.mp4 --frames 0:4"), cause);
+  const std::string warning = warnings("out.mkv tape.mp4 --align crop");
+  ASSERT_THAT(warning, cause);
+  ASSERT_EQ(shell(warning.substr(warning.find("copy: ") + 6) + "true"), 0) << said();
+  EXPECT_EQ(warnings("out.mkv progressive.mkv"), "");
+  EXPECT_EQ(results()["means"]["psnr_rgb"], "inf");
+  make_clip("short.mp4", fields + "-frames:v 6");
+  EXPECT_EQ(warnings("short.mp4 tape.mp4 --align crop"), "");
+}
+
 TEST_F(PairWarnings, AConvertedOrGreyClipGetsNoMatrixWarning) {
   pattern("untagged.mp4", "96x64", 2);
   pattern("converted.mp4", "96x64", 2, "colormatrix=bt601:bt709,setparams=colorspace=bt709");

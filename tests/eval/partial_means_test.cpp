@@ -82,7 +82,7 @@ TEST_F(PartialMeans, OneClipHasNoInterval) {
   const std::string one = to_text(compare({released("a", {1}, 1), released("b", {2}, 2)}));
   EXPECT_THAT(one, ContainsRegex("\\+1.0000 +- +on 0 of 1 clip\n"));
   const std::string two = to_text(compare({released("a", {1, 1}, 1), released("b", {2, 4}, 3)}));
-  EXPECT_THAT(two, HasSubstr("+1.0000 to +3.0000"));
+  EXPECT_THAT(two, HasSubstr("-10.7062 to +14.7062"));
   EXPECT_THAT(two, Not(ContainsRegex("note|\nclips")));
 }
 

@@ -251,6 +251,8 @@ TEST_F(TestSets, FramesKeepTheirNumbersThroughTheUpscaledVideo) {
   EXPECT_NEAR(scores_without("input", "LQ/a/1.png"), whole, 0.1);
   EXPECT_NEAR(scores_without("each", "GT/a/4.png LQ/a/1.png"), whole, 0.1);
   EXPECT_NEAR(scores_without("range", "GT/a/4.png LQ/a/1.png", "--frames 0:4"), whole, 0.1);
+  ASSERT_EQ(run("--dataset range --frames 0:3"), 0) << said();
+  EXPECT_NEAR(psnr_of("range"), whole, 0.1) << "with the longer output of the run before";
 }
 
 TEST_F(TestSets, EqualNamesMakeOneSetAndWrongInputsAreScoredUnlessTheyAreMost) {

@@ -1,24 +1,58 @@
 #include <ATen/ATen.h>
+#include <ATen/core/grad_mode.h>
+#include <c10/util/ThreadLocalDebugInfo.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <memory>
+#include <mutex>
+
 #include "model/decoders/decoder.h"
+#include "nn/conv/frame_pool.h"
+#include "nn/conv/video_conv.h"
 
 namespace oasis::model {
 namespace {
 
+/// Records the peak of all tensors, and the bytes that came from a pool, which aligns to 4 MiB.
+struct DecoderMemory : c10::MemoryReportingInfoBase {
+  void reportMemoryUsage(void* data, std::int64_t size, std::size_t, std::size_t,
+                         c10::Device) override {
+    const std::scoped_lock lock(mutex);
+    peak = std::max(peak, held += size);
+    if (size < nn::FramePool::kMinBytes) return;
+    large += size;
+    if (reinterpret_cast<std::uintptr_t>(data) % (4 << 20) == 0) pooled += size;
+  }
+  bool memoryProfilingEnabled() const override { return true; }
+
+  std::mutex mutex;
+  std::int64_t held = 0, peak = 0, large = 0, pooled = 0;
+};
+
 // Frames of 8 channels and 512x512 pixels are the smallest that inference decodes with a pool.
-TEST(PooledDecoder, GivesTheFramesOfTheDecoderInTraining) {
+TEST(PooledDecoder, GivesTheFramesOfTheDecoderInTrainingWithinItsPlan) {
   const at::NoGradGuard no_grad;
   at::manual_seed(0);
   WanVaeConfig vae;
   vae.z_dim = 4;
-  const auto decoder =
-      decoder_from_text("{kind: wan_vae, dim: 8, num_res_blocks: 1}", vae)->make(at::kFloat);
+  const auto config = decoder_from_text("{kind: wan_vae, dim: 8, num_res_blocks: 1}", vae);
+  const auto decoder = config->make(at::kFloat);
   for (const auto& parameter : decoder->parameters()) parameter.second.normal_(0, 0.2);
   const at::Tensor latent = at::randn({1, 4, 3, 64, 64});
+  if (!nn::supports_video_conv(latent)) GTEST_SKIP() << "the pool needs a CPU with AVX2";
   const at::Tensor expected = decoder->decode_streamed(latent, {});
   decoder->pack_weights();
+  const auto memory = std::make_shared<DecoderMemory>();
+  const c10::DebugInfoGuard guard(c10::DebugInfoKind::PROFILER_STATE, memory);
   const at::Tensor pooled = decoder->decode_streamed(latent, {});
+
+  EXPECT_GT(memory->pooled, memory->large / 4);
+  const ClipExtent lq{9, 128, 128}, smaller{9, 128, 124};
+  const std::int64_t planned = result_bytes(lq) + config->packed_step_bytes(lq, 4);
+  EXPECT_GE(planned, memory->peak);
+  EXPECT_LT(planned, config->step_bytes(lq, 4));
+  EXPECT_EQ(config->packed_step_bytes(smaller, 4), config->step_bytes(smaller, 4));
   EXPECT_LT(((pooled - expected).abs().max() / expected.std()).item<double>(), 1e-3);
 }
 

@@ -109,6 +109,13 @@ def test_python_leaves_no_trace_in_the_process(env: Environment, monkeypatch: py
     assert env.run("oasis-infer", "a b", "", PYTHONPATH="copy", LANG="C") == run("env", "LANG=C", program, "a b", "")
 
 
+def test_a_program_learns_its_python_and_keeps_the_path(env: Environment) -> None:
+    shutil.copytree(Path(oasis_vsr_launcher.__file__).parent, "copy/oasis_vsr_launcher")
+    write_program(Path("copy/oasis_vsr/bin/oasis-eval"), 'dirname "$OASIS_LAUNCHER_PYTHON"; echo "$PATH"')
+    Path("copy/oasis_vsr/lib").symlink_to(env.package / "lib")
+    assert env.run("oasis-eval", PYTHONPATH="copy").splitlines() == [str(env.prefix / "bin"), os.defpath]
+
+
 def test_the_programs_train_route_upscale_and_score(env: Environment) -> None:
     installed = contents(env.package / "share")
     env.run("oasis-route", *ROUTE, "--device", "cpu", "--out", "routing")

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -27,9 +28,25 @@
 namespace oasis::routing {
 namespace {
 
+/// Attends only to each query's best key.
+class BestKeyPattern final : public nn::AttentionPattern {
+ public:
+  at::Tensor mask(const nn::TokenCoordinates& /*query*/, const nn::TokenCoordinates& /*key*/,
+                  const TokenGrid& /*grid*/) const override {
+    return at::scalar_tensor(true, at::kBool);
+  }
+  at::Tensor attend(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
+                    const TokenGrid& /*grid*/) const override {
+    return v.gather(1, at::einsum("bqhd,bkhd->bqhk", {q, k}).argmax(-1, true).expand_as(v));
+  }
+  double pairs(const TokenGrid& grid) const override { return static_cast<double>(grid.count()); }
+};
+
 class CustomPattern : public test::FolderTest {
  protected:
   static void SetUpTestSuite() {
+    nn::register_pattern("best_key",
+                         [](const auto&) { return std::make_unique<BestKeyPattern>(); });
     nn::register_pattern("temporal", [](const auto& query, const auto& key, const auto& /*grid*/) {
       return (query.row == key.row) & (query.col == key.col);
     });
@@ -182,6 +199,34 @@ TEST_F(CustomPattern, IsRoutedOnVideosByAUsersPolicy) {
   std::getline(std::ifstream(options.out / "summary.txt"), summary);
   EXPECT_EQ(summary, "1 of 4 heads stay global; 3 temporal");
   EXPECT_EQ(route(options).from_earlier_run, 1);
+}
+
+TEST_F(CustomPattern, OneThatDependsOnContentNeedsTheOutputScore) {
+  make_model();
+  make_clip("a.mkv", "-f lavfi -i testsrc=s=96x64 -frames:v 5 -c:v ffv1");
+  RouteOptions options;
+  options.model = folder_;
+  options.videos = folder_ / "a.mkv";
+  options.out = folder_ / "out";
+  options.device = "cpu";
+  options.clip.frames = 5;
+  options.patterns = {"best_key", "temporal", "window", "column=dx == 0"};
+  const RoutingModel model(folder_, {.scores = {.window = {}, .patterns = options.patterns}});
+  // The second score reuses the statistics of the first.
+  for (const Score score : {Score::forward_floor, Score::leaked_mass, Score::output}) {
+    options.score = score;
+    testing::internal::CaptureStderr();
+    EXPECT_DOUBLE_EQ(route(options).computed_pairs.at(0), 1.0 / 48);
+    model.problem({at::rand({1, 3, 5, 16, 16})}, score);
+    std::istringstream lines(testing::internal::GetCapturedStderr());
+    int warnings = 0;
+    for (std::string line; std::getline(lines, line);) {
+      if (!line.ends_with("--score output")) continue;
+      EXPECT_THAT(line, testing::StartsWith("warning: attention pattern 'best_key'"));
+      ++warnings;
+    }
+    EXPECT_EQ(warnings, score == Score::output ? 0 : 2);
+  }
 }
 #endif
 

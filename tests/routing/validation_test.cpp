@@ -69,6 +69,9 @@ TEST_F(RouteValidation, PoolsTheChangeOfTheVelocityOverUnscoredClips) {
               change(nn::read_head_map(folder_ / "out/head_map.yaml", 4, 6).layers), 1e-4);
   EXPECT_NEAR(intra.at("change"), change({4, std::vector<std::string>(6, "intra")}), 1e-4);
   EXPECT_EQ(intra.at("flops_fraction"), 0.5);
+  const auto& wide = routed.at("wide_window");
+  EXPECT_NEAR(wide.at("change"), change({4, std::vector(6, wide.at("pattern").get<std::string>())}),
+              1e-4);
   EXPECT_LT(routed.at("shuffled_range").at(0), routed.at("shuffled_change"));
   EXPECT_GT(routed.at("shuffled_range").at(1), routed.at("shuffled_change"));
   EXPECT_EQ(json.at("validation").at(1).at("flops_fraction"), 1);
@@ -124,6 +127,23 @@ TEST_F(RouteValidation, AGivenMapIsMeasuredWithoutScoring) {
   EXPECT_EQ(run("--map small.yaml --validate"), 2) << said();
   EXPECT_EQ(run("--map narrow.yaml"), 2) << said();
   EXPECT_EQ(run("--map narrow.yaml --validate --rho 0.5"), 2) << said();
+}
+
+TEST_F(RouteValidation, TheWideWindowIsTheLargestWithinTheMapsFlops) {
+  const auto effect_of = [&](const std::string& pattern) {
+    nn::HeadMap map = nn::all_global(4, 6);
+    map.layers.assign(4, std::vector(6, pattern));
+    nn::write_head_map(folder_ / "map.yaml", map);
+    return report("--map map.yaml --validate clips/testsrc.mkv").at("validation").at(0);
+  };
+  // On 2x4x6 tokens, intra-frame costs 288/576, a square of 3 costs 160, and one of 5 costs 336.
+  const auto wide = effect_of("intra").at("wide_window");
+  EXPECT_EQ(wide.at("pattern"), "window:3x3x3");
+  EXPECT_NEAR(wide.at("flops_fraction"), 160.0 / 576, 1e-9);
+  EXPECT_THAT(read_file("out/validation.txt"), testing::HasSubstr("all window:3x3x3"));
+  EXPECT_EQ(effect_of("window").at("wide_window").at("pattern"), "window:3x5x5");
+  EXPECT_EQ(effect_of("global").at("wide_window").at("pattern"), "window:3x11x11");
+  EXPECT_FALSE(effect_of("window:1x1x1").contains("wide_window"));
 }
 
 TEST_F(RouteValidation, AVelocityOfZeroGetsAMessage) {

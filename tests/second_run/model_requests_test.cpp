@@ -73,6 +73,17 @@ TEST_F(ModelRequests, ADefaultWithNewWeightsIsAnotherRequest) {
   EXPECT_EQ(run(""), 6) << said();
 }
 
+TEST_F(ModelRequests, TheSettingsOfAnAutomaticallyChosenModelAreChecked) {
+  std::filesystem::copy(test::source_dir() + "/models/oasis-tiny", folder_ / "mine");
+  write_file("oasis/catalogue.yaml",
+             "models: {realesrgan-x4plus: {summary: a stand-in, author: nobody, licence: MIT, "
+             "folder: '" +
+                 (folder_ / "mine").string() + "'}}");
+  ASSERT_EQ(run("--model auto"), 0) << said();
+  ASSERT_EQ(shell("sed -i 's/^sigma.*/sigma: 0.1/' mine/model.yaml"), 0);
+  EXPECT_EQ(run("--model auto"), 6) << said();
+}
+
 TEST_F(ModelRequests, APlanFindsAModelWhosePathIsNotUtf8) {
   create_symlink(test::source_dir() + "/models/oasis-student", folder_ / "\xb7\xe7");
   const std::string job = test::forked("oasis-infer in/a.mkv out.mkv --offline --device cpu ");

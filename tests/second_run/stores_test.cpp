@@ -80,7 +80,7 @@ std::vector<Store> stores() {
                   " --set batch.micro=1 --set precision=fp32"},
      .expected = {kReused, kFresh, kFresh, kNoModel, kFresh, kFresh, kReused},
      .stored = "out/.cache/*", .result = "grep ,loss, out/$RUN/log.csv"},
-    {.name = "Pack", .extension = ".avi", .commands = {"oasis-data pack out/pack --samples 1 --config student.yaml --set seed=$N --set teacher=$MODEL" + sizes},
+    {.name = "Pack", .extension = ".avi", .commands = {"oasis-data pack out/pack --samples 1 --config student.yaml --set seed=$N --set teacher=$MODEL --set teacher_frames=5" + sizes},
      .expected = {kReused, kReused, "has changed", "teacher", "seed 0, now 1", kFresh, kReused},
      .stored = "out/pack/*.safetensors", .result = "cksum out/pack/*.safetensors"},
     {.name = "EvaluationSet", .extension = "", .commands = {"oasis-data pack out --whole --frames $((3 + N))" + data},
@@ -125,8 +125,9 @@ class SecondRun : public test::FolderTest, public testing::WithParamInterface<St
     return shell(fmt::format(
         "export XDG_CONFIG_HOME=$PWD OASIS_CLIP_CACHE_DIR=$PWD/out/.cache; EXT={}; CLIP={}$EXT "
         "MODEL={} AUTO={} N={:d} HDR={} RUN={}; echo $MODEL > oasis/default_model; {}",
-        store_.extension, change_ == kOddName ? "\xb7\xe7" : "a", store_.models[model ? 1 : 0],
-        model ? "--model=auto" : "", setting, setting ? "pass" : "skip", runs_, command));
+        store_.extension, change_ == kOddName ? "\xb7\xe7" : "a",
+        own_model_ ? "$PWD/mine" : store_.models[model ? 1 : 0], model ? "--model=auto" : "",
+        setting, setting ? "pass" : "skip", runs_, command));
   }
 
   std::string must(const std::string& command) const {
@@ -180,6 +181,7 @@ class SecondRun : public test::FolderTest, public testing::WithParamInterface<St
 
   const Store& store_ = GetParam();
   Change change_ = kNothing;
+  bool own_model_ = false;  ///< whether $MODEL is the folder mine/
   int runs_ = 0;
 };
 
@@ -217,6 +219,51 @@ TEST_P(SecondRun, ReusesOrEqualsAFreshRunOrRefuses) {
 }
 
 INSTANTIATE_TEST_SUITE_P(, SecondRun, testing::ValuesIn(stores()),
+                         testing::PrintToStringParamName());
+
+class EditedModel : public SecondRun {
+ protected:
+  /// Edits model.yaml with sed, and returns whether the first run's work is then reused.
+  bool reuses_after(const std::string& edit) {
+    must("rm -r out && cp -a first out && sed -i '" + edit + "' mine/model.yaml");
+    const std::string before = stored_files();
+    status_ = run(store_.commands);
+    messages_ = said();
+    return status_ == 0 &&
+           (store_.phrase.empty() ? stored_files() == before
+                                  : messages_.find(store_.phrase) != std::string::npos);
+  }
+
+  int status_ = 0;
+  std::string messages_;
+};
+
+TEST_P(EditedModel, OnlyAChangedValueEndsTheReuse) {
+  own_model_ = true;
+  std::filesystem::copy(test::source_dir() + "/models/oasis-mini", folder_ / "mine");
+  prepare();
+  EXPECT_TRUE(reuses_after("s/^sigma.*/sigma: 7.990e-1 # a comment/")) << messages_;
+  EXPECT_THAT(messages_, testing::Not(testing::HasSubstr("could not be checked")));
+  EXPECT_FALSE(reuses_after("s/^sigma.*/sigma: 0.1/")) << messages_;
+  if (store_.expected[kModel] != kFresh) {
+    EXPECT_THAT(status_, testing::AnyOf(2, 6));
+    EXPECT_THAT(messages_, testing::HasSubstr("settings in model.yaml"));
+    must("diff -rq -x index.json -x '*.cache' first out");
+    return;
+  }
+  const std::string second = result();
+  must("rm -r out");
+  EXPECT_EQ(run(store_.commands), 0) << said();
+  EXPECT_EQ(second, result());
+}
+
+std::vector<Store> stores_with_a_model() {
+  std::vector<Store> all = stores();
+  std::erase_if(all, [](const Store& store) { return store.expected[kModel] == kNoModel; });
+  return all;
+}
+
+INSTANTIATE_TEST_SUITE_P(, EditedModel, testing::ValuesIn(stores_with_a_model()),
                          testing::PrintToStringParamName());
 
 }  // namespace

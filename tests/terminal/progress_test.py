@@ -1,8 +1,11 @@
 """Progress and messages. The programs run until a test stops or feeds them, so their speed does not matter."""
 
+import contextlib
 import os
 import re
+import select
 import signal
+import time
 from pathlib import Path
 
 from pane import PaneTest
@@ -57,7 +60,8 @@ class Training(PaneTest):
         self.assert_one_row(200)
         self.tmux("resize-window", "-x", 40)
         self.wait_for(rf"^training: {STEP}.*ETA.*\n*\Z")
-        self.assert_one_row(40)
+        self.wait_for_redraws()
+        self.assertLessEqual(len(self.progress_rows()), 2, self.screen())  # Narrowing may leave a stale row.
         self.press("C-z")
         self.wait_for("Stopped")
         self.press("fg", "Enter")
@@ -87,6 +91,15 @@ class Training(PaneTest):
         self.assertEqual(len(self.rows("^stopped at step")), 1, self.screen())
         self.assertEqual(len(self.progress_rows()), 1, self.screen())
 
+    def test_ranks_follow_their_launcher_into_the_foreground(self) -> None:
+        self.press(f"{TRAIN} --processes 2 &", "Enter")
+        log = self.folder / "run/log.csv"
+        self.wait_until(lambda: log.exists() and ",loss," in log.read_text())
+        time.sleep(2)  # A row would appear after one second.
+        self.assertEqual(self.progress_rows(), [])
+        self.press("fg", "Enter")
+        self.wait_for(ROW_OF_80)
+
     def test_a_script_shows_one_row_and_logs_plain_lines(self) -> None:
         library = Path(__file__).resolve().parents[2] / "scripts/lib"
         (self.folder / "script").write_text(f". '{library}/common.sh'; . '{library}/steps.sh'\n"
@@ -100,6 +113,52 @@ class Training(PaneTest):
         log = (self.folder / "work/log.txt").read_bytes().decode()
         self.assertEqual((log.count("\nstopped at step"), len(self.rows("^stopped at step"))), (1, 1), log)
         self.assertNotRegex(log, r"[\x1b\r]|\[[#-]+\]")
+
+
+class WaitingJob(PaneTest):
+    """The job waits for more frames until the test closes its input."""
+
+    JOB = "sh -c 'echo $$ > pid && exec oasis-infer - out.mkv --model bicubic --device cpu < input'"
+
+    def feed(self, command: str) -> None:
+        self.call("mkfifo input && ffmpeg -v error -f lavfi -i testsrc2=s=32x32:d=1 clip.y4m")
+        self.open(80)
+        self.press(command, "Enter")
+        self.pipe = self.enterContext((self.folder / "input").open("wb", buffering=0))
+        self.pipe.write((self.folder / "clip.y4m").read_bytes())
+
+    def test_a_job_in_the_background_leaves_typed_text_alone(self) -> None:
+        self.feed(self.JOB)
+        self.wait_for("^upscaling: ")
+        self.press("C-z")
+        self.wait_for("Stopped")
+        self.press("bg", "Enter", "the next command")
+        time.sleep(1)  # A row would be drawn five times.
+        self.assertNotIn("upscaling: ", self.screen().partition("Stopped")[2])
+        self.pipe.close()
+        self.wait_until(lambda: self.rows("upscaling: 25 frames", "-J"))
+        self.assertEqual(len(self.rows(r"\$ the next command")), 1, self.screen())
+
+    def test_other_output_is_not_written_over_the_row(self) -> None:
+        self.feed(self.JOB)
+        self.wait_for("^upscaling: ")
+        self.call("echo 'val error 0.9' > " + self.tmux("display", "-p", "#{pane_tty}"))
+        self.assertEqual(self.wait_for("val error.*")[0], "val error 0.9")
+
+    def test_a_second_sigterm_does_not_wait_for_the_terminal(self) -> None:
+        self.feed(self.JOB)
+        self.wait_for("^upscaling: ")
+        self.press("C-s")
+        time.sleep(0.5)
+        job = os.pidfd_open(int((self.folder / "pid").read_text()))
+        self.addCleanup(os.close, job)
+
+        def ends_on_sigterm() -> bool:
+            with contextlib.suppress(ProcessLookupError):
+                signal.pidfd_send_signal(job, signal.SIGTERM)
+            return bool(select.select([job], [], [], 0)[0])
+
+        self.wait_until(ends_on_sigterm)
 
 
 class Upscaling(PaneTest):

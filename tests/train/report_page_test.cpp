@@ -24,7 +24,6 @@ nlohmann::json curve_of(std::int64_t steps, const std::function<double(std::int6
   {
     TrainingLog log(output, 0);
     for (std::int64_t step = 1; step <= steps; ++step) log.add(step, {{"loss", loss(step)}});
-    log.flush();
   }
   write_report_page(output);
   std::ifstream stream(output / "report.html", std::ios::binary);

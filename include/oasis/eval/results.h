@@ -96,7 +96,7 @@ struct PairedDifference {
   std::string metric;
   std::string method;
   double mean = 0;  ///< of (this method - the first)
-  double low = 0;   ///< 95% interval of the mean, bootstrap over clips
+  double low = 0;   ///< 95% interval of the mean, by Student's t over clips; NaN for one clip
   double high = 0;
   std::int64_t wins = 0;  ///< clips where this method is better
   std::int64_t clips = 0;

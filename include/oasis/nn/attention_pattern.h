@@ -52,11 +52,14 @@ class AttentionPattern {
   ///
   /// Override it to add a fast path, which must give the same result and support autograd if the
   /// pattern is trained. It may call `AttentionPattern::attend` for inputs it does not handle.
+  ///
+  /// To choose keys by content, override this and `pairs`, and allow every candidate in `mask`.
+  /// Only `routing::Score::output` can judge such a pattern.
   virtual at::Tensor attend(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
                             const TokenGrid& grid) const;
 
   /// The number of (query, key) pairs that `mask` selects; a head costs 4 * D FLOPs per pair. The
-  /// default counts them. Override it if there is a closed form.
+  /// default counts them. Override it if there is a closed form, or if `attend` uses fewer.
   virtual double pairs(const TokenGrid& grid) const;
 
   /// The name, with parameters, under which `find_pattern` created this pattern; otherwise

@@ -203,8 +203,8 @@ void add_output_options(CLI::App& app, jobs::FileOptions& options) {
   app.add_flag("--overwrite", options.writing.overwrite, "Replace OUT if it exists");
   app.add_option("--codec", options.writing.codec,
                  "h264, hevc, hevc10, av1, vp9, prores, ffv1, png or png16; exr for an image "
-                 "sequence; h264_nvenc, hevc_nvenc or av1_nvenc on an NVIDIA GPU (default: depends "
-                 "on the container, bit depth and size)")
+                 "sequence; jpg for photos; h264_nvenc, hevc_nvenc or av1_nvenc on an NVIDIA GPU "
+                 "(default: depends on the container, bit depth and size)")
       ->transform(media::plain_codec_name);
   app.add_option("--encoder-options", options.writing.encoder_options,
                  "Options for the FFmpeg encoder, such as preset=slow:tune=film")
@@ -328,6 +328,25 @@ std::vector<std::string> options_to_repeat(const CLI::App& app) {
   return words;
 }
 
+/// Like `parse_command_line`, but explains a pattern that the shell expanded into several inputs.
+bool parse_with_one_input(CLI::App& app, int argc, char** argv) try {
+  return parse_command_line(app, "oasis-infer", argc, argv);
+} catch (const Error&) {
+  std::vector<std::string> paths = app.remaining();
+  for (const char* name : {"IN", "OUT"}) {
+    for (const std::string& path : app.get_option(name)->results()) paths.push_back(path);
+  }
+  std::error_code error;
+  const auto is_new = [&](const auto& path) { return !std::filesystem::exists(path, error); };
+  const auto is_option = [](const auto& word) { return word.size() > 1 && word[0] == '-'; };
+  if (paths.size() < 3 || std::ranges::count_if(paths, is_new) > 1) throw;
+  if (std::ranges::any_of(paths, is_option)) throw;
+  throw Error(ExitCode::usage,
+              fmt::format("expected one input and one output, but got {} paths; for several "
+                          "inputs, quote the pattern, as in '*.mp4', or name their folder",
+                          paths.size()));
+}
+
 int run_infer(int argc, char** argv, const LearnLike& learn_like) {
   jobs::FileOptions options;
   bool doctor = false, preview = false, verify = false;
@@ -353,7 +372,7 @@ int run_infer(int argc, char** argv, const LearnLike& learn_like) {
   app.add_flag("--doctor", doctor, "Check this installation and exit");
   app.set_version_flag("--version", "oasis-infer " + version());
   app.footer(kExamples);
-  if (!parse_command_line(app, "oasis-infer", argc, argv)) return 0;
+  if (!parse_with_one_input(app, argc, argv)) return 0;
   check_chunks(options.scene, app.count("--overlap") > 0);
   options.keep_chunk = app.count("--chunk") + app.count("--overlap") > 0;
   if (options.size.prescale && !options.size.is_set()) {

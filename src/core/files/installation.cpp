@@ -3,6 +3,7 @@
 #include <link.h>
 
 #include <cstddef>
+#include <cstdlib>
 #include <string_view>
 #include <system_error>
 #include <vector>
@@ -61,6 +62,11 @@ std::filesystem::path shipped_path(const std::filesystem::path& name) {
     if (std::filesystem::exists(path, error)) return path;
   }
   return {};
+}
+
+std::string python_program() {
+  const char* path = std::getenv("OASIS_LAUNCHER_PYTHON");
+  return path != nullptr && *path != '\0' ? path : "python3";
 }
 
 }  // namespace oasis

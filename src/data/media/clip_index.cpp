@@ -101,6 +101,21 @@ Found look_up(const fs::path& path, const IndexOptions& options, const Json& set
   return found;
 }
 
+void write_cache(const fs::path& path, const Json& settings, const Known& known) {
+  Json clips = Json::array();
+  for (const auto& [key, found] : known) {
+    if (found.problem) continue;  // A repair may leave the stamp as it is.
+    if (key == utf8_name(found.clip.path)) continue;  // whether it changes cannot be seen
+    clips.push_back(item_of(key, found));
+  }
+  try {
+    const Json json = {{"settings", settings}, {"numbering", kFrameNumbering}, {"clips", clips}};
+    write_file(path, json.dump() + "\n");
+  } catch (const Error& error) {
+    log::warn("cannot save the clip index: {}", error.what());
+  }
+}
+
 // The sound ones among `files` that an earlier run has read. An unreadable cache counts as empty.
 Known read_cache(const fs::path& path, const Json& settings,
                  const std::map<std::string, fs::path>& files) {
@@ -126,26 +141,13 @@ Known read_cache(const fs::path& path, const Json& settings,
       }
       known.emplace(file->first, found_of(item, file->second));
     }
+    // Record that the clips were checked, so that the next run need not open them.
+    if (!json.contains("numbering") && !known.empty()) write_cache(path, settings, known);
   } catch (const std::exception&) {
     log::warn("{}: the index cannot be read; rebuilding it", path.string());
     known.clear();
   }
   return known;
-}
-
-void write_cache(const fs::path& path, const Json& settings, const Known& known) {
-  Json clips = Json::array();
-  for (const auto& [key, found] : known) {
-    if (found.problem) continue;  // A repair may leave the stamp as it is.
-    if (key == utf8_name(found.clip.path)) continue;  // whether it changes cannot be seen
-    clips.push_back(item_of(key, found));
-  }
-  try {
-    const Json json = {{"settings", settings}, {"numbering", kFrameNumbering}, {"clips", clips}};
-    write_file(path, json.dump() + "\n");
-  } catch (const Error& error) {
-    log::warn("cannot save the clip index: {}", error.what());
-  }
 }
 
 /// Forgets the clips that can no longer be opened, and returns whether there were any.

@@ -16,6 +16,7 @@ import logging
 import math
 import os
 import select
+import shlex
 import socket
 import threading
 import traceback
@@ -29,7 +30,10 @@ UNSUPPORTED = {
     "fgresq_pair": "it ranks two images, and gives no single score",
 }
 # CLIP needs pkg_resources, which setuptools 82 has dropped. Q-Align needs icecream without declaring it.
-INSTALL = "in a virtual environment, run pip install pyiqa 'setuptools<82' icecream"
+PACKAGES = "pyiqa 'setuptools<82' icecream"
+# After pip has installed OASIS, activating another environment does not change this Python.
+INSTALL = (f"run {shlex.quote(sys.executable)} -m pip install {PACKAGES}" if os.environ.get("OASIS_LAUNCHER_PYTHON")
+           else f"in a virtual environment, run pip install {PACKAGES}")
 
 
 class Refusal(Exception):

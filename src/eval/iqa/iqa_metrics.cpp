@@ -6,6 +6,7 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
+#include "core/files/installation.h"
 #include "core/files/utf8_name.h"
 #include "core/threads.h"
 #include "eval/frame_stream.h"
@@ -32,7 +33,7 @@ IqaMetrics::IqaMetrics(const EvaluationOptions& options)
       border_(options.protocol.border) {}
 
 Metric IqaMetrics::load(const std::string& name) {
-  log::info("{}: loading it in python3", name);
+  log::info("{}: loading it in {}", name, python_program());
   const nlohmann::json description = request(name, {});
   version_ = description.at("version");
   const bool paired = description.at("needs_reference");

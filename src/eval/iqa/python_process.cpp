@@ -13,13 +13,14 @@
 #include <csignal>
 #include <cstring>
 
+#include "core/files/installation.h"
 #include "core/interrupt.h"
 #include "eval/metric_failure.h"
 
 namespace oasis::eval {
 
 PythonProcess::PythonProcess(const std::string& script, std::vector<std::string> arguments) {
-  arguments.insert(arguments.begin(), {"python3", "-c", script});
+  arguments.insert(arguments.begin(), {python_program(), "-c", script});
   std::vector<char*> argv(arguments.size() + 1);
   for (std::size_t i = 0; i < arguments.size(); ++i) argv[i] = arguments[i].data();
   std::string safe_path = "PYTHONSAFEPATH=1";  // No imports from the working directory.
@@ -48,8 +49,8 @@ PythonProcess::PythonProcess(const std::string& script, std::vector<std::string>
   if (error == 0) return;
   ::close(socket_);
   throw MetricFailure(ExitCode::usage,
-                      fmt::format("cannot start python3 ({}); put a Python with pyiqa on the PATH",
-                                  std::strerror(error)));
+                      fmt::format("cannot start {} ({}); put a Python with pyiqa on the PATH",
+                                  arguments.front(), std::strerror(error)));
 }
 
 PythonProcess::~PythonProcess() {

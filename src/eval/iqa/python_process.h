@@ -8,13 +8,13 @@
 
 namespace oasis::eval {
 
-/// A script that runs in `python3` from the PATH, and has a socket to us as its descriptor 3. Its
+/// A script that runs in `python_program()`, and has a socket to us as its descriptor 3. Its
 /// standard output is discarded. It has its own process group, so Ctrl-C reaches only us.
 ///
 /// `send` and `receive_line` throw `MetricFailure` if the process has ended, and stop on a signal.
 class PythonProcess {
  public:
-  /// Throws `MetricFailure` (usage) if there is no `python3`.
+  /// Throws `MetricFailure` (usage) if that Python cannot be started.
   PythonProcess(const std::string& script, std::vector<std::string> arguments);
   /// Kills the process and its children.
   ~PythonProcess();

@@ -35,11 +35,13 @@ void create_output_folder(const fs::path& folder) {
 }
 
 /// The upscaled clips may have been deleted, so only the results file shows whose scores these are.
-void warn_of_other_results(const fs::path& file, const std::string& identity) {
+void warn_of_other_results(const fs::path& file, const jobs::ModelRecord& identity) {
   if (!fs::exists(file)) return;
   try {
     EvaluationResult earlier = read_results(file);
-    if (earlier.versions["model"] == identity) return;
+    const std::string& settings = earlier.versions["model_settings"];
+    const bool edited = !settings.empty() && settings != identity.settings.text();
+    if (earlier.versions["model"] == identity.text && !edited) return;
     log::warn(
         "{} holds the scores of another model or other settings ({}), and will be replaced: to "
         "keep it, stop now and choose another --output",
@@ -83,7 +85,7 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
   }
 
   std::vector<UpscaledSet> upscaled;
-  std::string identity;
+  jobs::ModelRecord identity;
   {  // This scope frees the model's VRAM before the metrics' networks are loaded.
     const SetUpscaler upscaler(job.model, options);
     identity = upscaler.identity();
@@ -106,7 +108,8 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
     Evaluation done = evaluate(upscaled[i].pairs, options);
     // The first set with ground truth has already reported all missing weight files.
     if (!sets[i].gt.empty()) options.warn_of_missing_weights = false;
-    done.result.versions["model"] = identity;
+    done.result.versions["model"] = identity.text;
+    done.result.versions["model_settings"] = identity.settings.text();
     done.result.published = std::move(published[i]);
     add_cautions(sets[i], shifts[i], done.result, upscaled[i].notes);
     if (upscaled[i].downscaled && !done.result.published.empty()) {

@@ -30,6 +30,13 @@ namespace {
 namespace fs = std::filesystem;
 using infer::Size;
 
+constexpr std::int64_t kWholeClip = media::FrameRange().end_frame;
+/// In the mark of an output that ends early, this and its length follow the options.
+constexpr std::string_view kCutAt = "-first-";
+
+/// Ends a run whose requested frames are finished.
+struct RangeFinished : std::exception {};
+
 Size scaled_by(Size size, std::int64_t factor) {
   return {size.width * factor, size.height * factor};
 }
@@ -72,10 +79,12 @@ std::string resampling_note(const ClipSizes& sizes, std::int64_t scale) {
                      sizes.output.width / sizes.lq.width, scale);
 }
 
-/// Whether the file at `output` was written for the same `work` and can be kept. Throws if it is
-/// not an unmodified output of oasis-eval, because such a file must not be replaced.
-bool is_up_to_date(const fs::path& output, const jobs::Fingerprint& work) {
-  if (!fs::exists(fs::symlink_status(output))) return false;
+/// Returns how many frames of `work` the file at `output` holds: 0, a count, or `kWholeClip`.
+/// Throws if it is not an unmodified output of oasis-eval, because such a file must not be
+/// replaced.
+std::int64_t finished_frames(const fs::path& output, jobs::Fingerprint work,
+                             const catalogue::SettingsHash& settings) {
+  if (!fs::exists(fs::symlink_status(output))) return 0;
   const std::string found = fs::is_symlink(output) ? "" : media::stored_fingerprint(output);
   if (found.empty()) {
     throw Error(ExitCode::unreadable_input,
@@ -83,9 +92,16 @@ bool is_up_to_date(const fs::path& output, const jobs::Fingerprint& work) {
                             "or choose another --output",
                             output.string()));
   }
-  if (work.matches(found)) return true;
+  std::int64_t frames = kWholeClip;
+  if (const std::size_t cut = found.find(kCutAt); cut != std::string::npos) {
+    frames = std::strtoll(&found[cut + kCutAt.size()], nullptr, 10);
+    work.options += fmt::format("{}{}", kCutAt, frames);
+  }
+  if (work.matches(found) && settings.accepts(jobs::settings_of_mark(found), "pass --fresh")) {
+    return frames;
+  }
   log::info("{} is from another input, model or settings; replacing it", output.string());
-  return false;
+  return 0;
 }
 
 }  // namespace
@@ -109,11 +125,12 @@ SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
   if (auto restorer = models_.size() == 1 ? model::at_full_size(*models_.front()) : nullptr) {
     full_size_.push_back(std::move(restorer));
   }
-  identity_ = fmt::format("{}; {}, color-fix {}, chunk {}, overlap {}, tile {}x{}",
-                          jobs::model_identity(folders), precision_name(loading.precision),
-                          scene.color_fix.empty() ? "auto" : scene.color_fix, scene.chunk,
-                          scene.overlap, model_.tile.width, model_.tile.height);
-  if (loading.direct_convolution) identity_ += ", decoder-conv direct";
+  identity_.settings = catalogue::SettingsHash(folders);
+  identity_.text = fmt::format("{}; {}, color-fix {}, chunk {}, overlap {}, tile {}x{}",
+                               jobs::model_identity(folders), precision_name(loading.precision),
+                               scene.color_fix.empty() ? "auto" : scene.color_fix, scene.chunk,
+                               scene.overlap, model_.tile.width, model_.tile.height);
+  if (loading.direct_convolution) identity_.text += ", decoder-conv direct";
   log::info("upscaling with {} on {}", jobs::describe(models_, folders),
             jobs::device_names(loading));
 }
@@ -129,12 +146,15 @@ UpscaledSet SetUpscaler::upscale(const TestSet& set, const fs::path& folder, boo
     try {
       const ClipSizes sizes = sizes_of(clip);
       const jobs::Fingerprint work = fingerprint_of(clip, sizes);
-      const bool kept = is_up_to_date(clip.output, work) && resume;
+      const std::int64_t finished = finished_frames(
+          clip.output, work, resume ? identity_.settings : catalogue::SettingsHash());
+      const std::int64_t end = std::max(finished, evaluation_.frames.end_frame);
+      const bool kept = resume && finished == end;
       log::info("{} [{}/{}] {}: {}", set.name, number, done.pairs.size(), clip.name,
                 kept ? "already upscaled"
                      : fmt::format("{}x{} -> {}x{}", sizes.lq.width, sizes.lq.height,
                                    sizes.output.width, sizes.output.height));
-      if (!kept) write_clip(clip, sizes, work.mark(identity_));
+      if (!kept) write_clip(clip, sizes, work, end);
       done.downscaled |= sizes.network != sizes.lq;
       const std::string note = resampling_note(sizes, scale_);
       if (!note.empty() && std::ranges::find(done.notes, note) == done.notes.end()) {
@@ -169,33 +189,38 @@ bool SetUpscaler::runs_at_full_size(const ClipSizes& sizes) const {
 }
 
 jobs::Fingerprint SetUpscaler::fingerprint_of(const ClipPair& clip, const ClipSizes& sizes) const {
-  std::string facts =
-      fmt::format("{}x{} {} {}", sizes.output.width, sizes.output.height,
-                  stream_options(evaluation_).take_bt601, evaluation_.frames.end_frame);
+  // Releases up to 0.10.0 cut the input at the end of the range, which they recorded here.
+  std::string facts = fmt::format("{}x{} {} {}", sizes.output.width, sizes.output.height,
+                                  stream_options(evaluation_).take_bt601, kWholeClip);
   if (const int matrix = shared_matrix(clip, stream_options(evaluation_)); matrix != 0) {
     facts += fmt::format(" matrix {}", matrix);
   }
   // Releases up to 0.3.0 downscaled such input, so their outputs must not be reused.
   if (runs_at_full_size(sizes)) facts += " full size";
   const InputIdentity input(clip.input, media::is_image_file);
-  const std::string version1 = fmt::format("0.1.0\n{}\n{}\n{}", identity_, input.stamp(), facts);
+  const std::string version1 =
+      fmt::format("0.1.0\n{}\n{}\n{}", identity_.text, input.stamp(), facts);
   return {.input = input,
           .name = fs::absolute(clip.input),
           .options = short_hash(facts),
-          .request = short_hash(identity_),
+          .request = short_hash(identity_.text),
           .version1 = fmt::format("{:016x}", hash_text(version1))};
 }
 
-void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,
-                             const std::string& mark) const {
+void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes, jobs::Fingerprint work,
+                             std::int64_t end) const {
   StreamOptions reading = stream_options(evaluation_);
-  reading.frames.first_frame = 0;  // start at 0 so that output and input frame numbers agree
+  reading.frames = {};
+  if (end != kWholeClip && count_frames(clip.input, {{end, end + 1}, reading.threads}) == 0) {
+    end = kWholeClip;
+  }
+  if (end != kWholeClip) work.options += fmt::format("{}{}", kCutAt, end);
   reading.pair_matrix = shared_matrix(clip, reading);
   FrameStream lq(clip.input, reading);
   media::WriterOptions writing;
   writing.codec = "ffv1";
   writing.overwrite = true;
-  writing.mark = mark;
+  writing.mark = work.mark(identity_);
   fs::create_directories(clip.output.parent_path());
   const auto writer = media::VideoWriter::create(clip.output, writing, lossless_format(lq.info()),
                                                  static_cast<int>(sizes.output.width),
@@ -208,8 +233,7 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,
   jobs::UpscaleRun run(
       full_size ? full_size_ : models_, request,
       {.frame = sizes.network, .frames = jobs::frame_limit(lq.info(), reading.frames)});
-  Progress progress("upscaling", "frames",
-                    std::min(lq.info().frame_count, reading.frames.end_frame));
+  Progress progress("upscaling", "frames", std::min(lq.info().frame_count, end));
   std::int64_t frames = 0;
   const auto read = [&](media::Frame& frame) {
     const auto next = lq.next();
@@ -221,9 +245,26 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes,
     frame.duration = 1;
     return true;
   };
-  run.run(media::rgb_source(read),
-          media::rgb_sink([&](const media::Frame& frame) { writer->write(frame); }),
-          [&](std::int64_t done) { progress.update(done); });
+  std::int64_t written = 0;
+  const auto write = [&](const media::Frame& frame) {
+    if (written == end) return;
+    writer->write(frame);
+    ++written;
+  };
+  try {
+    run.run(media::rgb_source(read), media::rgb_sink(write), [&](std::int64_t done) {
+      progress.update(std::min(done, end));
+      if (done >= end) throw RangeFinished();
+    });
+  } catch (const RangeFinished&) {
+    // The run still writes its queued frames, but reports only its first exception.
+    if (written < end && pending_signal() == 0) {
+      throw Error(
+          fmt::format("cannot write frame {} of {}: check the free disk space, or omit "
+                      "--frames to see the cause",
+                      written, clip.output.string()));
+    }
+  }
   throw_if_interrupted();
   if (frames == 0) {
     throw Error(ExitCode::unreadable_input, fmt::format("{} has no frames", clip.input.string()));

@@ -48,24 +48,27 @@ class SetUpscaler {
   SetUpscaler(ModelSettings settings, EvaluationOptions evaluation);
 
   /// Writes `folder`/CLIP.mkv for each clip. With `resume`, an earlier output of the same input,
-  /// model and settings is kept. An unusable clip gets a `problem` and is skipped.
+  /// model and settings is kept if it reaches the end of the frame range. An unusable clip gets a
+  /// `problem` and is skipped.
   UpscaledSet upscale(const TestSet& set, const std::filesystem::path& folder, bool resume) const;
 
-  /// Returns a text with the model's name, its file hashes and the settings that affect its output.
-  const std::string& identity() const { return identity_; }
+  /// Returns the model's record, whose text also has the options that affect its output.
+  const jobs::ModelRecord& identity() const { return identity_; }
 
  private:
   ClipSizes sizes_of(const ClipPair& clip) const;
   bool runs_at_full_size(const ClipSizes& sizes) const;
   jobs::Fingerprint fingerprint_of(const ClipPair& clip, const ClipSizes& sizes) const;
-  void write_clip(const ClipPair& clip, const ClipSizes& sizes, const std::string& mark) const;
+  /// Writes the frames before `end` as a run on the whole clip would.
+  void write_clip(const ClipPair& clip, const ClipSizes& sizes, jobs::Fingerprint work,
+                  std::int64_t end) const;
 
   ModelSettings model_;
   EvaluationOptions evaluation_;
   jobs::Models models_;
   jobs::Models full_size_;  ///< the same model at scale 1; empty if it cannot take full-size input
   std::int64_t scale_ = 0;
-  std::string identity_;
+  jobs::ModelRecord identity_;
 };
 
 }  // namespace oasis::eval

@@ -14,6 +14,7 @@
 #include "core/progress.h"
 #include "infer/resources.h"
 #include "jobs/batch/file_plan.h"
+#include "jobs/batch/known_settings.h"
 #include "jobs/photos/photo_maker.h"
 #include "jobs/photos/video_options.h"
 #include "jobs/resume/journal.h"
@@ -96,18 +97,6 @@ FileOptions options_for(const FileJob& job, FileOptions options) {
   return options;
 }
 
-/// Logs the first few files that are skipped because they are neither videos nor photos.
-void tell_others(const std::vector<fs::path>& others) {
-  constexpr std::size_t most = 5;
-  if (others.empty()) return;
-  std::string names;
-  for (std::size_t i = 0; i < std::min(most, others.size()); ++i) {
-    names.append(i == 0 ? "" : ", ").append(others[i].string());
-  }
-  if (others.size() > most) names += fmt::format(" and {} more", others.size() - most);
-  log::info("skipping files that are neither videos nor photos: {}", names);
-}
-
 /// Upscales files one after the other, with shared models.
 class BatchRun {
  public:
@@ -181,7 +170,11 @@ class BatchRun {
     } else if (final) {
       selected = [&] { return selected_identity(job); };
     }
-    look_for_result(job, options_, rules_, selected, /*may_hash=*/final);
+    const auto settings = [this](const std::string& model) {
+      if (settings_.empty()) settings_ = known_settings(options_);
+      return settings_[model];
+    };
+    look_for_result(job, options_, rules_, selected, /*may_hash=*/final, settings);
     if (job.done && !progress_) total_ -= std::exchange(job.cost, 0);
   }
 
@@ -332,6 +325,7 @@ class BatchRun {
   std::shared_ptr<OutputClaim> claim_;  ///< The lock on the output, if there is only one.
   std::optional<model::LoadOptions> loading_;
   std::map<std::string, std::string> identities_;  ///< of the selected models, by name
+  std::map<std::string, catalogue::SettingsHash> settings_;
   std::optional<PhotoMaker> photos_;
   std::string photo_model_;    ///< The name of the model that `photos_` uses.
   std::int64_t total_ = 0;     ///< The cost of all files that are not known to be done.
@@ -354,7 +348,7 @@ FileReport upscale_batch(const FileOptions& options, const FoundInputs& found) {
   } else if (rules.lock == BatchRules::Lock::each_file) {
     media::check_output(options.output, writing, media::OutputKind::photo_folder);
   }
-  tell_others(found.others);
+  log_skipped_files(found.others);
   FileReport report = BatchRun(options, rules, plan_files(found, options)).run(writing);
   report.run.times.wall = seconds_since(start);
   if (rules.only_photos && report.run.frames + report.run.skipped == 0) {

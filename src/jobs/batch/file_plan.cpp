@@ -23,9 +23,11 @@ namespace oasis::jobs {
 namespace fs = std::filesystem;
 namespace {
 
-/// Whether the input is a JPEG photo whose output is JPEG too. `scale` is the model's scale.
-bool stays_jpeg(const FileJob& job, const FileOptions& options, std::int64_t scale) {
-  if (!media::is_jpeg_name(job.input) || options.writing.codec.starts_with("png")) return false;
+/// Whether a photo's output is JPEG. `scale` is the model's scale.
+bool becomes_jpeg(const FileJob& job, const FileOptions& options, std::int64_t scale) {
+  const std::string& codec = options.writing.codec;
+  if (codec.starts_with("png") || (codec != "jpeg" && !media::is_jpeg_name(job.input)))
+    return false;
   if (job.source == Size{}) return true;
   const Size size = photo_size(job.source, options.size, scale);
   return std::max(size.width, size.height) <= media::kLargestJpeg;
@@ -46,8 +48,9 @@ fs::path plain_name(const FileJob& job, const FileOptions& options, std::int64_t
   fs::path name = job.name;
   if (fs::is_directory(job.input)) return name / "";
   if (job.photo) {
-    const bool png = media::is_written_picture(name) && !media::is_jpeg_name(name);
-    return png || stays_jpeg(job, options, scale) ? name : name.replace_extension(".png");
+    const bool jpeg = becomes_jpeg(job, options, scale);
+    if (media::is_written_picture(name) && media::is_jpeg_name(name) == jpeg) return name;
+    return name.replace_extension(jpeg ? ".jpg" : ".png");
   }
   if (options.writing.codec == "exr") return name.replace_extension() / "";
   std::string& extension = extensions[name.extension()];
@@ -115,14 +118,20 @@ std::int64_t kilobytes(const fs::path& path) {
 }  // namespace
 
 void look_for_result(FileJob& job, const FileOptions& options, const BatchRules& rules,
-                     const std::function<std::string()>& selected, bool may_hash) {
+                     const std::function<std::string()>& selected, bool may_hash,
+                     const std::function<catalogue::SettingsHash(const std::string&)>& settings) {
   const bool skip = options.resume || (rules.always_resumes && !options.writing.overwrite);
   const bool alone = rules.lock == BatchRules::Lock::output;
   std::error_code error;
   const bool exists = is_taken(job.output);
   const bool has_mark = exists && (alone || !fs::is_symlink(job.output, error));
   const std::string work = has_mark ? media::stored_fingerprint(job.output) : "";
-  const Mismatch mismatch = skip ? job.work.compare(work, selected, may_hash) : Mismatch::unknown;
+  Mismatch mismatch = skip ? job.work.compare(work, selected, may_hash) : Mismatch::unknown;
+  if (mismatch == Mismatch::none &&
+      !settings(model_of_mark(work))
+           .accepts(settings_of_mark(work), "pass --overwrite without --resume")) {
+    mismatch = Mismatch::settings;
+  }
   job.done = mismatch == Mismatch::none;
   job.damaged = job.done && work.starts_with(kDamagedMark);
   job.made_by = job.done ? model_of_mark(work) : "";
@@ -146,6 +155,7 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
       {Mismatch::options, " with other options:"},
       {Mismatch::input, " with another input:"},
       {Mismatch::model, " with another choice of model:"},
+      {Mismatch::settings, " with other settings in model.yaml:"},
       {Mismatch::unknown, skip ? " with other options or another input:"
                                : ": --resume upscales only what is missing,"}};
   throw Error(ExitCode::usage,

@@ -33,8 +33,10 @@ struct FileJob {
 std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& options);
 
 /// Decides whether an existing output is kept or replaced. Throws `oasis::Error` (usage) if it may
-/// be neither. `selected` and `may_hash` are as for `Fingerprint::compare`.
+/// be neither. `selected` and `may_hash` are as for `Fingerprint::compare`. `settings` returns the
+/// entry of `known_settings` for a `model_of_mark`.
 void look_for_result(FileJob& job, const FileOptions& options, const BatchRules& rules,
-                     const std::function<std::string()>& selected, bool may_hash);
+                     const std::function<std::string()>& selected, bool may_hash,
+                     const std::function<catalogue::SettingsHash(const std::string&)>& settings);
 
 }  // namespace oasis::jobs

@@ -17,6 +17,7 @@
 #include "media/stream_address.h"
 #include "media/video_probe.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 
 namespace oasis::jobs {
 namespace fs = std::filesystem;
@@ -190,8 +191,19 @@ FoundInputs find_inputs(const FileOptions& options) {
       std::all_of(found.inputs.begin(), found.inputs.end(), [&](const FoundInput& file) {
         return media::is_image_file(file.path) && !file.name.has_parent_path();
       });
-  if (photos) return whole ? FoundInputs{Kind::photos, found.inputs, {}} : one;
+  if (photos) return whole ? FoundInputs{Kind::photos, found.inputs, found.others} : one;
   return found;
+}
+
+void log_skipped_files(const std::vector<fs::path>& others) {
+  constexpr std::size_t most = 5;
+  if (others.empty()) return;
+  std::string names;
+  for (std::size_t i = 0; i < std::min(most, others.size()); ++i) {
+    names.append(i == 0 ? "" : ", ").append(others[i].string());
+  }
+  if (others.size() > most) names += fmt::format(" and {} more", others.size() - most);
+  log::info("skipping files that are neither videos nor photos with a known extension: {}", names);
 }
 
 }  // namespace oasis::jobs

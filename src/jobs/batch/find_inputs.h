@@ -27,6 +27,9 @@ struct FoundInputs {
 /// excluded from the search. Throws `oasis::Error` (unreadable_input) if nothing is found.
 FoundInputs find_inputs(const FileOptions& options);
 
+/// Logs the first few of `FoundInputs::others`.
+void log_skipped_files(const std::vector<std::filesystem::path>& others);
+
 /// Returns the folder to search: `input` itself or, for a glob pattern, the folder before its first
 /// wildcard.
 std::filesystem::path searched_folder(const std::filesystem::path& input);

@@ -240,9 +240,7 @@ std::string request_key(const FileOptions& options, const std::string& named) {
   if (!std::holds_alternative<DefaultModel>(options.model)) return short_hash("named " + named);
   const std::string name = catalogue::default_model();
   if (name.empty()) return short_hash(options.within ? "default auto" : "default");
-  const bool installed = std::ranges::none_of(
-      names_in(name), [](const auto& part) { return catalogue::locate_model(part).path.empty(); });
-  return short_hash("default " + (installed ? model_identity(find_models(name)) : name));
+  return short_hash("default " + (is_installed(name) ? model_identity(find_models(name)) : name));
 }
 
 double noise_level(const media::Frame& frame) {

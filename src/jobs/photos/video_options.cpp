@@ -11,7 +11,7 @@ namespace oasis::jobs {
 
 void refuse_video_options(const FileOptions& options) {
   const std::string& codec = options.writing.codec;
-  if (!codec.empty() && codec != "png" &&
+  if (!codec.empty() && codec != "png" && codec != "jpeg" &&
       (codec != "png16" || media::is_jpeg_name(options.output))) {
     throw Error(
         ExitCode::usage,
@@ -43,6 +43,12 @@ std::vector<std::string> warnings_about_video_options(const std::vector<FileJob>
     warnings.emplace_back(
         "--codec exr applies to videos and image sequences; photos stay PNG or JPEG");
   }
+  for (const FileJob& job : jobs) {
+    if (writing.codec != "jpeg" || !job.photo || media::is_jpeg_name(job.output)) continue;
+    warnings.push_back(fmt::format(
+        "--codec jpeg has no effect on {}: {}", job.output.string(),
+        job.output == options.output ? "its format follows from its name" : "it is too large"));
+  }
   if (!std::ranges::all_of(jobs, &FileJob::photo)) return warnings;
 
   const auto is_jpeg = [](const FileJob& job) { return media::is_jpeg_name(job.output); };
@@ -53,7 +59,8 @@ std::vector<std::string> warnings_about_video_options(const std::vector<FileJob>
   if (writing.codec == "png" && writes_jpeg) {
     warnings.emplace_back("--codec png has no effect: a photo's format follows from its name");
   }
-  unused(!writing.codec.empty() && !writing.codec.starts_with("png") && writing.codec != "exr",
+  unused(!writing.codec.empty() && !writing.codec.starts_with("png") && writing.codec != "exr" &&
+             writing.codec != "jpeg",
          "--codec " + writing.codec);
   unused(!writing.encoder_options.empty(), "--encoder-options");
   unused(options.encoder_threads.has_value(), "--encoder-threads");

@@ -8,9 +8,11 @@
 namespace oasis::jobs {
 namespace {
 
-std::array<std::string, 5> fields_of_mark(const std::string& mark) {
+std::array<std::string, 6> fields_of_mark(const std::string& mark) {
   std::istringstream text(mark);
-  std::array<std::string, 5> fields;
+  std::array<std::string, 6> fields;
+  // A student's record of version 1 is free text, which may hold commas.
+  if (!mark.starts_with("2,") && !mark.starts_with(kDamagedMark)) return fields;
   for (std::string& field : fields) std::getline(text, field, ',');
   return fields;
 }
@@ -19,8 +21,11 @@ std::array<std::string, 5> fields_of_mark(const std::string& mark) {
 
 std::string model_of_mark(const std::string& mark) { return fields_of_mark(mark)[3]; }
 
-std::string Fingerprint::mark(const std::string& model) const {
-  return fmt::format("2,{},{},{},{}", options, request, short_hash(model), input.record(name));
+std::string settings_of_mark(const std::string& mark) { return fields_of_mark(mark)[5]; }
+
+std::string Fingerprint::mark(const ModelRecord& model) const {
+  return fmt::format("2,{},{},{},{},{}", options, request, short_hash(model.text),
+                     input.record(name), model.settings.text());
 }
 
 Mismatch Fingerprint::compare(const std::string& stored,
@@ -29,7 +34,7 @@ Mismatch Fingerprint::compare(const std::string& stored,
   for (const std::string& old : {version1, released}) {
     if (!old.empty() && old.substr(start) == stored.substr(start)) return Mismatch::none;
   }
-  const auto [version, its_options, its_request, its_model, its_input] =
+  const auto [version, its_options, its_request, its_model, its_input, its_settings] =
       fields_of_mark(stored.substr(start));
   if (version != "2") return Mismatch::unknown;
   if (its_options != options) return Mismatch::options;

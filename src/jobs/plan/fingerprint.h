@@ -4,12 +4,19 @@
 #include <functional>
 #include <string>
 
+#include "catalogue/settings_hash.h"
 #include "core/files/input_identity.h"
 
 namespace oasis::jobs {
 
 /// How a stored mark differs from a request. Marks of version 1 cannot tell, and give `unknown`.
-enum class Mismatch : std::uint8_t { none, options, input, model, unknown };
+enum class Mismatch : std::uint8_t { none, options, input, model, settings, unknown };
+
+/// What stored work records of its model.
+struct ModelRecord {
+  std::string text;  ///< see `model_identity`
+  catalogue::SettingsHash settings = {};
+};
 
 /// Identifies a request, to decide whether an existing output or distilled network can be reused.
 struct Fingerprint {
@@ -21,12 +28,13 @@ struct Fingerprint {
   /// The mark of release 2a1c1b8; empty if that release's work cannot be reused.
   std::string released = {};
 
-  /// Returns the mark for a result of `model`, a `model_identity`. It hashes the input. The format
-  /// is "2,OPTIONS,REQUEST,MODEL,INPUT".
-  std::string mark(const std::string& model) const;
+  /// Returns the mark for a result of `model`. It hashes the input. The format is
+  /// "2,OPTIONS,REQUEST,MODEL,INPUT,SETTINGS".
+  std::string mark(const ModelRecord& model) const;
 
   /// Compares a stored mark. If only its request differs, it still matches if its model is the one
-  /// that `selected` returns. Without `may_hash`, only the input's stamp is compared.
+  /// that `selected` returns. Without `may_hash`, only the input's stamp is compared. The caller
+  /// must also check `settings_of_mark`.
   Mismatch compare(const std::string& stored, const std::function<std::string()>& selected = {},
                    bool may_hash = true) const;
   bool matches(const std::string& stored) const { return compare(stored) == Mismatch::none; }
@@ -34,6 +42,9 @@ struct Fingerprint {
 
 /// Returns the `short_hash` of the model that a mark records; empty for version 1.
 std::string model_of_mark(const std::string& mark);
+
+/// Returns the `catalogue::SettingsHash` that a mark records; empty up to release 0.10.0.
+std::string settings_of_mark(const std::string& mark);
 
 /// The prefix of a mark whose input was damaged. In version 1, it replaces the first characters.
 inline constexpr std::string_view kDamagedMark = "damaged:";

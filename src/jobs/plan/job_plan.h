@@ -20,7 +20,7 @@ namespace oasis::jobs {
 /// What a video job will do: its options, with everything that they leave open resolved.
 struct JobPlan {
   std::string model;           ///< as `--model` would name it
-  std::string model_identity;  ///< see `model_identity`
+  ModelRecord model_identity;  ///< see `OpenModels::identity`
   std::string model_steps;     ///< see `OpenModels::steps`
   std::string request;         ///< The `request_key` of a batch; empty for a single video.
   model::LoadOptions loading;

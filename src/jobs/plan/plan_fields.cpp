@@ -128,12 +128,14 @@ const std::vector<PlanField>& plan_fields() {
     // The model, and how it runs.
     {.key = "model", .affects = kOfOutput,
      .requested = [](Asked a) { return a.model; },
-     .resolved = [](Asked, Planned p) { return p.model_identity; },
+     .resolved = [](Asked, Planned p) { return p.model_identity.text; },
      .recorded = [](Planned p) { return p.model; },
      .adopt = [](const Text& text, EarlierChoices& to) { to.model = text; }},
     {.key = "model request",
      .recorded = [](Planned p) { return p.request; },
      .adopt = [](const Text& text, EarlierChoices& to) { to.request = text; }},
+    {.key = kModelSettings,
+     .recorded = [](Planned p) { return p.model_identity.settings.text(); }},
     {.key = kModelSteps,
      .recorded = [](Planned p) { return p.model_steps; }},
     {.key = "denoising", .affects = kOfOutput | kOfStudent,
@@ -246,7 +248,7 @@ InputIdentity identify_input(const FileOptions& options, const std::filesystem::
 }
 
 Journal::Record journal_record(const FileOptions& options, const JobPlan& plan) {
-  const FileRequest request{options, options.input, plan.model_identity};
+  const FileRequest request{options, options.input, plan.model_identity.text};
   Journal::Record record;
   for (const PlanField& field : plan_fields()) {
     if (field.resolved != nullptr) {

@@ -63,6 +63,10 @@ std::optional<model::ModelFolder> find_begun_model(const fs::path& name, std::in
   const fs::path run = catalogue::run_of_name(name);
   if (run.empty()) return std::nullopt;
   if (fs::exists(name / "state.json")) return open_if_recorded(name, identity);
+  // The named folder comes first, because another copy of its weights may have other settings.
+  if (fs::exists(name / "model.yaml")) {
+    if (auto found = open_if_recorded(name, identity)) return found;
+  }
   for (const catalogue::SavedStep& saved : catalogue::saved_steps(run, /*with_best=*/true)) {
     if (step != 0 && saved.step != step) continue;
     if (auto found = open_if_recorded(saved.path, identity)) return found;

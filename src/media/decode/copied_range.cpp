@@ -6,6 +6,7 @@
 #include <system_error>
 
 #include "media/decode/skip_frames.h"
+#include "media/decode/stream_reader.h"
 #include "media/decode/survey.h"
 #include "media/stream_address.h"
 #include "oasis/core/error.h"
@@ -43,8 +44,17 @@ std::optional<PtsRange> copied_range(const std::filesystem::path& input, const F
   std::optional<PtsRange> span = frames.pts_range();
   std::error_code error;
   if (!span || !ends_by_count(range) || is_pipe(input) || is_directory(input, error)) return span;
-  if (!has_more_than_video(*open_input(input.string()))) return span;
+  PacketReader packets(input.string());
+  if (!has_more_than_video(packets.file())) return span;
   const auto reader = reopen();
+  const auto* stream = dynamic_cast<const StreamReader*>(reader.get());
+  const FrameRange rest{.first_frame = range.end_frame};
+  // Where the reader can seek, decoding a few frames is cheaper than reading all packets again.
+  if (stream != nullptr && !stream->is_filtered() && range.first_second == 0 &&
+      !survey_start(input.string(), packets.file(), rest)->entries.before(rest, reader->info())) {
+    const auto end = find_end_of_frames(packets, span->begin, range.end_frame - range.first_frame);
+    if (end) return PtsRange{span->begin, *end};
+  }
   Frame frame = skip_frames(*reader, range.end_frame);
   const std::int64_t last_end = frame.pts + frame.duration;
   span->end = std::max(reader->skip(frame) ? frame.pts : last_end, span->begin + 1);

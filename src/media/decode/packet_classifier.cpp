@@ -119,6 +119,9 @@ PacketKind PacketClassifier::classify_by_codec(const AVPacket& packet) {
         packet.size > kInterlaceMode && (packet.data[kInterlaceMode] & 0x0c) == 0;
     return progressive ? PacketKind::entry_point : PacketKind::irregular;
   }
+  const AVCodecDescriptor* about = avcodec_descriptor_get(codec_.codec_id);
+  const bool is_intra = about != nullptr && (about->props & AV_CODEC_PROP_INTRA_ONLY) != 0;
+  if (is_intra || codec_.codec_id == AV_CODEC_ID_FFV1) return PacketKind::frame;
   if (!parser_ || !parse(packet)) return PacketKind::irregular;
   const bool is_key = (packet.flags & AV_PKT_FLAG_KEY) != 0 && parser_->key_frame != 0 &&
                       parser_->pict_type == AV_PICTURE_TYPE_I;
@@ -129,11 +132,13 @@ PacketKind PacketClassifier::classify_by_codec(const AVPacket& packet) {
     case AV_CODEC_ID_H264:
     case AV_CODEC_ID_HEVC:
       return classify_nal_units(packet);
+    case AV_CODEC_ID_MPEG2VIDEO:
     case AV_CODEC_ID_MPEG4:
       // Exactly the B-frames are displayed before an earlier packet.
       latest_pts_ = std::max(latest_pts_, packet.pts);
       if ((parser_->pict_type == AV_PICTURE_TYPE_B) != (packet.pts < latest_pts_))
         return PacketKind::irregular;
+      if (codec_.codec_id == AV_CODEC_ID_MPEG2VIDEO) return PacketKind::frame;
       return packet.size > kLargestUncodedFrame ? kind : PacketKind::irregular;
     case AV_CODEC_ID_VP8:
       return (packet.data[0] & kVp8ShowFrame) != 0 ? kind : PacketKind::irregular;

@@ -11,7 +11,7 @@
 namespace oasis::media {
 
 enum class PacketKind : std::uint8_t {
-  frame,        ///< exactly one progressive frame
+  frame,        ///< exactly one frame, which is progressive as far as the parsed headers tell
   entry_point,  ///< such a frame, after which no displayed frame depends on an earlier packet
   irregular,    ///< Only decoding can tell what it yields, or how it affects later frames.
 };

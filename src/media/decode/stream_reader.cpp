@@ -411,8 +411,7 @@ bool StreamReader::skip(Frame& frame) {
 }
 
 std::int64_t StreamReader::skip_to_entry_point(const FrameRange& range) {
-  const bool is_filtered = !info_.filters.empty() || (deinterlacer_ && !deinterlacer_->is_idle());
-  if (pictures_ > 0 || !has_picture_ || is_filtered || keeps_cut_frames_) return 0;
+  if (pictures_ > 0 || !has_picture_ || is_filtered() || keeps_cut_frames_) return 0;
   const auto entry = survey_start(path_, source_.file(), range)->entries.before(range, info_);
   if (!entry || entry->packet < packets_) return 0;
   PacketHandle packet = new_packet();

@@ -39,6 +39,11 @@ class StreamReader final : public VideoReader {
   /// deinterlacer needs the earlier frames, or if the seek misses.
   std::int64_t skip_to_entry_point(const FrameRange& range);
 
+  /// Whether a filter or the deinterlacer may have changed the frames so far, or is expected to.
+  bool is_filtered() const {
+    return !info_.filters.empty() || (deinterlacer_ && !deinterlacer_->is_idle());
+  }
+
   /// The frame that `next` gave last, as decoded. None if it has another format, or had to be
   /// rotated or resized.
   const std::optional<YuvImage>& last_yuv() const { return yuv_; }

@@ -50,6 +50,7 @@ const KnownCodec& known_codec(const std::string& name) {
   for (const KnownCodec& codec : kCodecs) {
     if (name == codec.name) return codec;
   }
+  if (name == "jpeg") throw Error(ExitCode::usage, "codec jpeg is for photos; omit it for videos");
   throw Error(
       ExitCode::usage,
       fmt::format(

@@ -20,6 +20,7 @@ std::string plain_codec_name(std::string name) {
       {"av01", "av1"},
       {"libaom-av1", "av1"},
       {"prores_ks", "prores"},
+      {"jpg", "jpeg"},
   };
   std::erase(name, '.');
   name = config::small_letters(name);

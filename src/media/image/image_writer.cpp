@@ -31,10 +31,12 @@ std::string image_codec(const std::filesystem::path& path, const WriterOptions& 
   const std::string codec = options.codec.empty() ? usual : options.codec;
   const bool exr = codec == "exr" && !is_written_picture(path);
   if (codec != usual && !exr && !(codec == "png16" && usual == "png")) {
-    throw Error(
-        ExitCode::usage,
-        fmt::format("codec {} is not supported for images ({}); use {}, or write a .mkv file",
-                    codec, path.string(), usual));
+    const char* other = codec == "exr"    ? "write to a folder"
+                        : codec == "jpeg" ? "add --photos if the input is a folder of photos"
+                                          : "write a .mkv file";
+    throw Error(ExitCode::usage,
+                fmt::format("codec {} is not supported for frames as images ({}); use {}, or {}",
+                            codec, path.string(), usual, other));
   }
   if (exr) {
     const ExrImages tries_options(options);

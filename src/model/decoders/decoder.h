@@ -123,6 +123,10 @@ class DecoderConfig {
   /// Upper estimate of the bytes that `decode_streamed` holds beside the result; `element`: of a
   /// value in the model's precision.
   virtual std::int64_t step_bytes(const ClipExtent& lq, std::int64_t element) const = 0;
+  /// The same on the CPU, after `Decoder::pack_weights`.
+  virtual std::int64_t packed_step_bytes(const ClipExtent& lq, std::int64_t element) const {
+    return step_bytes(lq, element);
+  }
   /// Upper estimate of the elements of its largest tensor.
   virtual std::int64_t largest_tensor(const ClipExtent& lq) const { return step_bytes(lq, 2) / 2; }
   /// Bytes that `decode_streamed` holds at its fullest on a GPU, its result included. `fused`: the

@@ -9,6 +9,7 @@
 #include "config/config_node.h"
 #include "model/decoders/decoder.h"
 #include "nn/conv/frame_pool.h"
+#include "nn/conv/onednn.h"
 #include "nn/conv/video_conv.h"
 
 namespace oasis::model {
@@ -24,6 +25,13 @@ std::int64_t latents_per_step(std::int64_t width, std::int64_t output_pixels) {
   return (2 * frames_per_latent + 2) * width * output_pixels <= most_values ? 2 : 1;
 }
 
+/// Whether inference on the CPU decodes with a `FramePool`. It then takes one latent per step,
+/// since a second one doubles the working memory and gains little.
+bool decodes_with_pool(std::int64_t width, std::int64_t output_pixels, std::int64_t element) {
+  return element == sizeof(float) && nn::onednn::multiplies(at::kFloat) &&
+         width * output_pixels * element >= nn::FramePool::kMinBytes;
+}
+
 class WanDecoder final : public Decoder {
  public:
   WanDecoder(const WanVaeConfig& vae, const at::TensorOptions& weights)
@@ -35,12 +43,10 @@ class WanDecoder final : public Decoder {
   at::Tensor decode_streamed(const at::Tensor& latent, const at::Tensor&) const override {
     const std::int64_t output_pixels = 64 * latent.size(3) * latent.size(4);
     const at::Tensor& weight = parameters().front().second;
-    const std::int64_t frame_bytes = width_ * output_pixels * weight.element_size();
-    if (!is_for_inference_ || !nn::supports_video_conv(weight) ||
-        frame_bytes < nn::FramePool::kMinBytes) {
+    if (!is_for_inference_ || !weight.is_cpu() ||
+        !decodes_with_pool(width_, output_pixels, weight.element_size())) {
       return network_.decode_streamed(latent, latents_per_step(width_, output_pixels));
     }
-    // On the CPU, a second latent in a step doubles the working memory and gains little.
     const nn::FramePool pool;
     return network_.decode_streamed(latent, 1);
   }
@@ -117,15 +123,14 @@ class WanDecoderConfig final : public DecoderConfig {
   /// Every frame by the whole 3-D kernel: a first-principles count of `vae.py`.
   double macs(const LatentSize& latent) const override;
 
-  /// In frames of the outermost level: 25 that the layers remember, and for each frame of a step 4
-  /// (bf16) or 10 (fp32) of inputs, results and what convolutions on the CPU reorder or transform.
-  /// In fp32 the widest layer's transformed filters come on top.
   std::int64_t step_bytes(const ClipExtent& lq, std::int64_t element) const override {
     const std::int64_t pixels = 16 * lq.height * lq.width;
-    const std::int64_t frames = frames_per_latent * latents_per_step(vae_.dim, pixels);
-    const std::int64_t widest = vae_.dim * std::ranges::max(vae_.dim_mult);
-    const std::int64_t filters = element == 2 ? 0 : nn::video_conv_filter_bytes(widest, widest);
-    return (25 + (element == 2 ? 4 : 10) * frames) * vae_.dim * pixels * element + filters;
+    return bytes_of_step(latents_per_step(vae_.dim, pixels), pixels, element);
+  }
+  std::int64_t packed_step_bytes(const ClipExtent& lq, std::int64_t element) const override {
+    const std::int64_t pixels = 16 * lq.height * lq.width;
+    return decodes_with_pool(vae_.dim, pixels, element) ? bytes_of_step(1, pixels, element)
+                                                        : step_bytes(lq, element);
   }
 
   /// The input of the last upsampling's convolution: a step's frames at twice the outer width.
@@ -163,6 +168,17 @@ class WanDecoderConfig final : public DecoderConfig {
   }
 
  private:
+  /// In frames of the outermost level: 25 that the layers remember, and for each frame of a step 4
+  /// (bf16) or 10 (fp32) of inputs, results and what convolutions on the CPU reorder or transform.
+  /// In fp32 the widest layer's transformed filters come on top.
+  std::int64_t bytes_of_step(std::int64_t latents, std::int64_t pixels,
+                             std::int64_t element) const {
+    const std::int64_t frames = frames_per_latent * latents;
+    const std::int64_t widest = vae_.dim * std::ranges::max(vae_.dim_mult);
+    const std::int64_t filters = element == 2 ? 0 : nn::video_conv_filter_bytes(widest, widest);
+    return (25 + (element == 2 ? 4 : 10) * frames) * vae_.dim * pixels * element + filters;
+  }
+
   WanVaeConfig vae_;
 };
 

@@ -8,6 +8,7 @@
 #include "model/model_files.h"
 #include "model/oasis/projector.h"
 #include "model/parameters.h"
+#include "model/stated_settings.h"
 #include "model/tiles.h"
 #include "nn/attention/read_window.h"
 #include "oasis/core/error.h"
@@ -120,11 +121,7 @@ void write_model_description(const std::filesystem::path& folder, ModelDescripti
     require_fit(*about.head_map, about.dit);
     nn::write_head_map(folder / "head_map.yaml", *about.head_map);
   }
-  std::string text = architecture_text(about);
-  if (about.tile > 0) text += fmt::format("tile: {}\n", about.tile);
-  if (about.chunk > 0) text += fmt::format("chunk: {}\n", about.chunk);
-  if (about.overlap >= 0) text += fmt::format("overlap: {}\n", about.overlap);
-  write_model_card(folder, about, text);
+  write_model_card(folder, about, settings_text(about));
 }
 
 void copy_fixed_weights(const ModelFolder& from, const std::filesystem::path& to) {

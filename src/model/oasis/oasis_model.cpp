@@ -168,7 +168,10 @@ std::int64_t OasisModel::decoder_bytes(const ClipExtent& clip) const {
   // On the CPU: the parts of the result and their sum; joining them, and adding bicubic, holds the
   // result twice.
   const std::int64_t result = result_bytes(clip);
-  return result + std::max(decoder.step_bytes(clip, element), result);
+  // The outline of a custom model has no decoder, and that model does not pack its own.
+  const std::int64_t step = network_.decoder ? decoder.packed_step_bytes(clip, element)
+                                             : decoder.step_bytes(clip, element);
+  return result + std::max(step, result);
 }
 
 LatentCost OasisModel::latent_cost(std::int64_t frames, std::int64_t height,

@@ -1,6 +1,7 @@
 #include "nn/attention/pattern_cost.h"
 
 #include <algorithm>
+#include <cmath>
 #include <set>
 #include <string>
 
@@ -8,6 +9,7 @@
 #include "kernels/window_tile.h"
 #include "nn/attention/builtin_patterns.h"
 #include "nn/attention/mask/block_mask.h"
+#include "nn/attention/mask/expression_pattern.h"
 #include "nn/attention/mask/sparse_block.h"
 #include "nn/attention/mask/tiled_attention.h"
 #include "nn/attention/window_attention.h"
@@ -39,13 +41,18 @@ double window_kernel_pairs(const AttentionPattern& pattern, const AttentionWindo
 
 }  // namespace
 
+bool disagrees_with_mask(const AttentionPattern& pattern, const TokenGrid& grid) {
+  if (is_builtin_pattern(pattern.name()) || is_definition(pattern.name())) return false;
+  return std::round(pattern.pairs(grid)) != pattern.AttentionPattern::pairs(grid);
+}
+
 double computed_pairs(const AttentionPattern& pattern, const TokenGrid& grid, c10::Device device,
                       at::ScalarType dtype, std::int64_t head_dim) {
   if (const auto window = window_of(pattern)) {
     if (has_window_kernels(device) && !window_runs_as_mask(*window, device, dtype, head_dim)) {
       return window_kernel_pairs(pattern, *window, grid, device, dtype, head_dim);
     }
-  } else if (is_builtin_pattern(pattern.name())) {
+  } else if (is_builtin_pattern(pattern.name()) || disagrees_with_mask(pattern, grid)) {
     return pattern.pairs(grid);
   }
   if (has_tile_kernels(device, dtype, head_dim)) {

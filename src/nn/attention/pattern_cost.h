@@ -11,9 +11,13 @@
 // The compute and memory cost of running a pattern, including overhead beyond its selected pairs.
 namespace oasis::nn {
 
+/// Whether `pattern.pairs` differs from the count of its mask, as it does for a pattern that
+/// chooses its keys by content.
+bool disagrees_with_mask(const AttentionPattern& pattern, const TokenGrid& grid);
+
 /// Returns the number of (query, key) pairs that a forward pass computes for this dtype and head
 /// dim, including masked ones. For a built-in window it is an upper bound. A registered pattern's
-/// own `attend` is not considered.
+/// own `attend` is not considered, but its `pairs` is returned if it `disagrees_with_mask`.
 double computed_pairs(const AttentionPattern& pattern, const TokenGrid& grid, c10::Device device,
                       at::ScalarType dtype, std::int64_t head_dim);
 

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdio>
 #include <nlohmann/json.hpp>
 #include <span>
 #include <vector>
@@ -136,7 +135,7 @@ void add_validation_lines(const RouteReport& report, std::size_t width,
   lines.push_back(fmt::format("validation on {}: the velocity's change from all-global attention",
                               fmt::join(videos, ", ")));
   std::vector<std::vector<std::string>> rows = {{"", "FLOPs", "change", "on random heads"}};
-  const auto add_row = [&rows](const std::string& name, const MapEffect& effect) {
+  const auto add_row = [&rows](const std::string& name, const auto& effect) {
     rows.push_back({name, fmt::format("{:.2f}%", 100 * effect.flops_fraction),
                     fmt::format("{:.2f}%", 100 * effect.change)});
   };
@@ -145,6 +144,7 @@ void add_validation_lines(const RouteReport& report, std::size_t width,
     add_row(rho ? fmt::format("map of rho {}", *rho) : "the map", maps[i]);
     rows.back().push_back(fmt::format("{:.2f}% ({:.2f} to {:.2f})", 100 * maps[i].shuffled,
                                       100 * maps[i].shuffled_min, 100 * maps[i].shuffled_max));
+    if (const auto& window = maps[i].wide_window) add_row("all " + window->pattern, *window);
   }
   for (std::size_t i = 0; i < uniform.size(); ++i) {
     add_row("all " + pattern_label(report.patterns[i]), uniform[i]);
@@ -172,6 +172,10 @@ void add_validation_json(const RouteReport& report, nlohmann::ordered_json& json
                                   {"change", map.change},
                                   {"shuffled_change", map.shuffled},
                                   {"shuffled_range", {map.shuffled_min, map.shuffled_max}}});
+    if (!map.wide_window) continue;
+    const auto& [pattern, flops, change] = *map.wide_window;
+    json["validation"].back()["wide_window"] = {
+        {"pattern", pattern}, {"flops_fraction", flops}, {"change", change}};
   }
   for (std::size_t i = 0; i < uniform.size(); ++i) {
     json["validation_patterns"][nn::pattern_name(report.patterns[i])] = {
@@ -321,7 +325,7 @@ void write_json_report(const RouteReport& report, const RouteOptions& options,
   const auto replace = nlohmann::ordered_json::error_handler_t::replace;
   const std::string text = json.dump(2, ' ', false, replace) + "\n";
   if (file.empty()) {
-    std::fputs(text.c_str(), stdout);
+    fmt::print("{}", text);
   } else {
     write_file(file, text);
   }

@@ -265,7 +265,8 @@ RouteReport route(const RouteOptions& requested) {
   const bool by_output = options.score == Score::output;
   const auto weights = hash_of_file(folder, weights_name(folder, "dit", options.on_base));
   const StatisticsStore store(options.out / "statistics" / (by_output ? "output" : ""),
-                              fingerprint(options, model_options, folder, about, weights));
+                              fingerprint(options, model_options, folder, about, weights),
+                              catalogue::SettingsHash(std::vector{folder}));
   const OutputClaim claim(options.out / "summary.txt");
 
   RouteReport report = begin_report(folder, model_options);
@@ -294,12 +295,13 @@ RouteReport route(const RouteOptions& requested) {
     report.scores = report.scores.defined() ? report.scores + scores : scores;
   }
   report.scores = report.scores / count;
+  const std::vector<TokenGrid> grids = grids_of(report.used, options.clip);
+  warn_of_misjudged_patterns(model_options.scores, options.score, grids);
   Router router{options.score, policies.front().policy, patterns};
   if (!policies.front().rho || patterns != default_patterns()) {
-    router.cost = pattern_costs(model_options.scores, grids_of(report.used, options.clip));
+    router.cost = pattern_costs(model_options.scores, grids);
   }
-  report.computed_pairs =
-      computed_shares(model_options, about.dit.head_dim(), grids_of(report.used, options.clip));
+  report.computed_pairs = computed_shares(model_options, about.dit.head_dim(), grids);
   if (!by_output) report.comparison = compare_scores(report.scores, router);
   std::vector<std::string> names;
   for (const auto& video : report.used) names.push_back(video.name);

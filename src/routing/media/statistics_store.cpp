@@ -44,8 +44,8 @@ bool is_of_video(const ordered_json& json, const RouteVideo& video,
 }  // namespace
 
 StatisticsStore::StatisticsStore(const std::filesystem::path& folder,
-                                 const std::string& fingerprint)
-    : folder_(folder), fingerprint_(fingerprint) {
+                                 const std::string& fingerprint, catalogue::SettingsHash settings)
+    : folder_(folder), fingerprint_(fingerprint), settings_(std::move(settings)) {
   std::filesystem::create_directories(folder_);
 }
 
@@ -61,7 +61,8 @@ std::optional<at::Tensor> StatisticsStore::find(
   if (!std::filesystem::exists(file, error)) return std::nullopt;
   try {
     const auto json = read_json<ordered_json>(file);
-    if (json.at("fingerprint") != fingerprint_ || !is_of_video(json, video, frames_hash)) {
+    if (json.at("fingerprint") != fingerprint_ || !is_of_video(json, video, frames_hash) ||
+        !settings_.accepts(json.value("settings", ""), "delete " + folder_.string())) {
       return std::nullopt;
     }
     const at::Tensor scores = at::tensor(json.at("scores").get<std::vector<double>>(), at::kDouble);
@@ -89,6 +90,7 @@ void StatisticsStore::save(const RouteVideo& video, const at::Tensor& scores,
   const std::string path = std::filesystem::absolute(video.path);
   ordered_json json = {
       {"fingerprint", fingerprint_},
+      {"settings", settings_.text()},
       {"video", utf8_name(video.name)},
       {"bytes", video.bytes},
       {"input", video.is_large() ? video.input.stamp_record(path) : video.input.record(path)},

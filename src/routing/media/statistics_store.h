@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "catalogue/settings_hash.h"
 #include "routing/media/videos.h"
 
 namespace oasis::routing {
@@ -16,8 +17,9 @@ namespace oasis::routing {
 class StatisticsStore {
  public:
   /// `fingerprint`: everything that the scores of a video depend on beside the video; files with
-  /// another one are ignored and replaced. Makes the folder.
-  StatisticsStore(const std::filesystem::path& folder, const std::string& fingerprint);
+  /// another one, or with other model `settings`, are ignored and replaced. Makes the folder.
+  StatisticsStore(const std::filesystem::path& folder, const std::string& fingerprint,
+                  catalogue::SettingsHash settings = {});
 
   /// The scores of a video, if they are there, whole, and of its content and these settings.
   /// A large video with another stamp is recognised by its `hash_frames`, which `frames_hash`
@@ -35,6 +37,7 @@ class StatisticsStore {
 
   std::filesystem::path folder_;
   std::string fingerprint_;
+  catalogue::SettingsHash settings_;
 };
 
 }  // namespace oasis::routing

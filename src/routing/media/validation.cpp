@@ -1,6 +1,7 @@
 #include "routing/media/validation.h"
 
 #include <ATen/ATen.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
@@ -57,32 +58,56 @@ nn::HeadPatterns shuffled(const nn::HeadPatterns& map, std::uint64_t seed) {
   return result;
 }
 
+/// Returns nullopt if even a square of 1x1 costs more than the fraction `budget`.
+std::optional<WideWindow> widest_window(double budget, const std::vector<TokenGrid>& grids) {
+  constexpr double kRounding = 1e-12;
+  const std::int64_t frames = 2 * std::ranges::max(grids, {}, &TokenGrid::frames).frames - 1;
+  std::optional<WideWindow> widest;
+  for (std::int64_t side = 1; !widest || widest->flops_fraction < 1; side += 2) {
+    const std::string name = fmt::format("window:{0}x{1}x{1}", frames, side);
+    const double cost = pattern_costs({.window = {}, .patterns = {name}}, grids).front();
+    if (cost > budget + kRounding) break;
+    widest = WideWindow{name, cost};
+  }
+  return widest;
+}
+
 }  // namespace
 
 Validation validate(const RoutingModel& model, const RouteReport& report,
                     const std::vector<RouteVideo>& videos, const RouteOptions& options,
                     const std::set<std::string>& scored_frames) {
+  Validation result;
+  const std::vector<at::Tensor> clips = validation_clips(videos, scored_frames, options, result);
+  std::vector<TokenGrid> grids;
+  grids.reserve(clips.size());
+  for (const auto& lq : clips)
+    grids.push_back({lq.size(2) / 4 + 1, lq.size(3) / 4, lq.size(4) / 4});
   const nn::HeadMap& first = report.maps.front();
+  const Router router{options.score,
+                      {},
+                      report.patterns,
+                      pattern_costs({first.window, options.eps, report.patterns}, grids)};
+
   std::vector<nn::HeadPatterns> maps;
+  const auto add_uniform = [&](const std::string& pattern) {
+    maps.emplace_back(first.layers.size(), std::vector(first.layers.front().size(), pattern));
+  };
   for (const nn::HeadMap& map : report.maps) {
     maps.push_back(map.layers);
     for (std::int64_t i = 0; i < kShuffles; ++i) {
       maps.push_back(shuffled(map.layers, options.seed * kShuffles + i));
     }
+    const double flops = flops_fraction(map.layers, router);
+    result.maps.push_back({.flops_fraction = flops, .wide_window = widest_window(flops, grids)});
+    if (const auto& window = result.maps.back().wide_window) add_uniform(window->pattern);
   }
-  for (const std::string& pattern : report.patterns) {
-    maps.emplace_back(first.layers.size(), std::vector(first.layers.front().size(), pattern));
-  }
+  std::ranges::for_each(report.patterns, add_uniform);
 
-  Validation result;
-  const std::vector<at::Tensor> clips = validation_clips(videos, scored_frames, options, result);
   at::Tensor squares = at::zeros({1 + std::ssize(maps)}, at::kDouble);
-  std::vector<TokenGrid> grids;
   Progress progress("validating", "clips", std::ssize(clips));
-  for (const at::Tensor& lq : clips) {
-    squares += model.velocity_changes(lq, maps);
-    grids.push_back({lq.size(2) / 4 + 1, lq.size(3) / 4, lq.size(4) / 4});
-    progress.update(std::ssize(grids));
+  for (std::int64_t done = 0; done < std::ssize(clips); progress.update(++done)) {
+    squares += model.velocity_changes(clips[done], maps);
   }
   progress.finish();
   if (!squares.isfinite().all().item<bool>()) {
@@ -92,16 +117,15 @@ Validation validate(const RoutingModel& model, const RouteReport& report,
 
   const auto global = squares[0].item<double>();
   const at::Tensor changes = (squares.slice(0, 1) / (global > 0 ? global : std::nan(""))).sqrt();
-  const Router router{options.score,
-                      {},
-                      report.patterns,
-                      pattern_costs({first.window, options.eps, report.patterns}, grids)};
   std::int64_t next = 0;
-  for (; result.maps.size() < report.maps.size(); next += 1 + kShuffles) {
+  for (MapEffect& map : result.maps) {
     const at::Tensor random = changes.narrow(0, next + 1, kShuffles);
-    result.maps.push_back({flops_fraction(maps[next], router), changes[next].item<double>(),
-                           random.mean().item<double>(), random.min().item<double>(),
-                           random.max().item<double>()});
+    map.change = changes[next].item<double>();
+    map.shuffled = random.mean().item<double>();
+    map.shuffled_min = random.min().item<double>();
+    map.shuffled_max = random.max().item<double>();
+    next += 1 + kShuffles;
+    if (map.wide_window) map.wide_window->change = changes[next++].item<double>();
   }
   for (const double cost : router.cost)
     result.uniform.push_back({cost, changes[next++].item<double>()});

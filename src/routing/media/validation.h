@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -12,6 +13,12 @@ namespace oasis::routing {
 struct RouteOptions;
 struct RouteReport;
 
+/// A map's baseline on all heads: the largest square window over all frames within the map's FLOPs.
+struct WideWindow {
+  std::string pattern;
+  double flops_fraction = 0, change = 0;  ///< as in `MapEffect`
+};
+
 /// What one head map costs, and how much it changes the DiT's output.
 struct MapEffect {
   double flops_fraction = 0;  ///< of all-global attention, on the validation clips
@@ -19,6 +26,7 @@ struct MapEffect {
   double change = 0;
   /// The mean and range of `change` with the same patterns on random heads.
   double shuffled = 0, shuffled_min = 0, shuffled_max = 0;
+  std::optional<WideWindow> wide_window = {};
 };
 
 struct Validation {

@@ -54,4 +54,8 @@ struct LpipsFiles {
 inline constexpr LpipsFiles kVggFiles{"vgg16-397923af.pth", "LPIPS_v0.1_vgg-a78928a0.pth"};
 inline constexpr LpipsFiles kAlexFiles{"alexnet-owt-7be5be79.pth", "LPIPS_v0.1_alex-df73285e.pth"};
 
+/// Throws `oasis::Error` with advice if the configuration has keys of other trainers. Call it only
+/// after reading has failed, because it marks all keys as known.
+void explain_foreign_keys(const config::ConfigNode& root);
+
 }  // namespace oasis::train

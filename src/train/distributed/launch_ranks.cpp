@@ -127,6 +127,7 @@ class Launch {
       }
       ranks_[rank] = child;
     }
+    ::unsetenv("TORCHELASTIC_USE_AGENT_STORE");  // `is_background_job` takes it for a rank's mark.
     spread_over_places();
   }
 

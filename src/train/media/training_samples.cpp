@@ -396,9 +396,13 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
   const auto source = make_source(config);
   data::PackSettings settings = sample_settings(config, *source);
   if (taught) settings["teacher"] = teacher.identity;
+  constexpr const char* teacher_key = "teacher's settings in model.yaml";
+  const bool unrecorded = data::recorded_setting(folder, teacher_key) == "";
+  if (taught && !unrecorded) settings[teacher_key] = teacher.settings.text();
   // Whether the new reading continues an old folder is decided by its clips alone.
   if (reading == "") settings.erase(data::kReadingSetting);
   data::require_same_settings(folder, settings);
+  if (unrecorded) teacher.settings.accepts("", "pack into another folder");
   record_sources(folder, config, count, /*adds=*/first < count);
   // Complete shards after a missing one are left alone: the last may hold more than `count`.
   do {

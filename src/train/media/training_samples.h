@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "catalogue/settings_hash.h"
 #include "data/clip_index.h"
 #include "data/sample_source.h"
 #include "degrade/pipeline.h"
@@ -22,6 +23,7 @@ struct Teacher {
   bool frames_alone = false;  ///< sees each frame by itself
   /// lq `[3, T, h, w]` -> `[3, T, sh, sw]` at the scale s, both in [-1, 1] on the CPU.
   std::function<at::Tensor(const at::Tensor& lq)> enlarge;
+  catalogue::SettingsHash settings = {};
 };
 
 /// The index of `data.train` without the validation clips, kept in `<output>/index.json`.

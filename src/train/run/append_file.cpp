@@ -28,11 +28,7 @@ AppendFile::~AppendFile() {
   ::close(file_);
 }
 
-void AppendFile::write(const std::string& bytes) {
-  constexpr std::size_t enough = 8192;
-  waiting_ += bytes;
-  if (waiting_.size() >= enough) flush();
-}
+void AppendFile::write(const std::string& bytes) { waiting_ += bytes; }
 
 void AppendFile::flush() {
   std::size_t done = 0;

@@ -17,7 +17,7 @@ class AppendFile {
   AppendFile(const AppendFile&) = delete;
   AppendFile& operator=(const AppendFile&) = delete;
 
-  /// Buffers one record. The buffer is written when it is large enough, or by `flush`.
+  /// Buffers one record until `flush`.
   void write(const std::string& bytes);
   void flush();
 

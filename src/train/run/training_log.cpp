@@ -79,6 +79,7 @@ void TrainingLog::add(std::int64_t step, const LogRow& row) {
     csv_.write(fmt::format("{},{},{:.9g}\n", step, name, value));
     events_.scalar(name, step, value);
   }
+  flush();
 }
 
 void TrainingLog::flush() {

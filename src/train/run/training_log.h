@@ -25,6 +25,7 @@ class TrainingLog {
   /// Throws `oasis::Error` if the folder cannot be written.
   TrainingLog(const std::filesystem::path& output, std::int64_t resumed_at);
   void add(std::int64_t step, const LogRow& row);
+  /// Retries what `add` could not write, as on a full disk.
   void flush();
 
  private:

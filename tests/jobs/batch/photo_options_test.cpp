@@ -93,6 +93,41 @@ TEST_F(PhotoOptions, EveryOptionWithoutAnEffectIsNamed) {
   EXPECT_THAT(said(), ::testing::HasSubstr("has no EXIF data"));
 }
 
+TEST_F(PhotoOptions, ImagesWithUnknownExtensionsAreNamed) {
+  write_photo("in/b.png_large", "");
+  for (const char* arguments : {"in out --photos", "in out --photos --verify"}) {
+    EXPECT_EQ(upscale(arguments), 0) << said();
+    EXPECT_THAT(said(), ::testing::ContainsRegex("skipping .*b.png_large"));
+  }
+}
+
+TEST_F(PhotoOptions, AFolderBecomesJpeg) {
+  ASSERT_EQ(upscale("in/a.png in/a.jpg --codec jpeg"), 0) << said();
+  ASSERT_EQ(upscale("in out --photos --codec jpg"), 0) << said();
+  EXPECT_THAT(said(), ::testing::Not(::testing::HasSubstr("warning")));
+  for (const char* name : {"out/a.jpg", "out/a.png.jpg"}) {
+    EXPECT_THAT(read_file(name), ::testing::StartsWith("\xff\xd8"));
+  }
+  EXPECT_EQ(upscale("in out --photos --codec jpg --verify"), 0) << said();
+  EXPECT_EQ(upscale("in/a.png out.png --codec jpg"), 0) << said();
+  EXPECT_THAT(said(), ::testing::HasSubstr("warning: --codec jpeg has no effect on out.png"));
+  EXPECT_EQ(upscale("in frames --no-photos --codec jpg"), 2) << said();
+  EXPECT_THAT(said(), ::testing::HasSubstr("use png, or add --photos"));
+}
+
+TEST_F(PhotoOptions, AnUnquotedPatternIsExplained) {
+  write_photo("in/b.png", "");
+  const auto advice = ::testing::HasSubstr("quote the pattern");
+  for (const char* arguments : {"in/*.png out/", "in/*.png --out out/", "--out out/ in/* in/*"}) {
+    EXPECT_EQ(upscale(arguments), 2);
+    EXPECT_THAT(said(), advice);
+  }
+  for (const char* arguments : {"in/*.png --qiet", "in/*.png --crf x", "in/a.png my out.png"}) {
+    EXPECT_EQ(upscale(arguments), 2);
+    EXPECT_THAT(said(), ::testing::Not(advice));
+  }
+}
+
 TEST_F(PhotoOptions, TheThumbnailIsErasedAndOtherExifValuesStayInPlace) {
   const std::string description = "my holiday";
   for (const bool image_first : {false, true}) {

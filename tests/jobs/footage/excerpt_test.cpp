@@ -3,6 +3,7 @@
 #include <string>
 
 #include "footage_fixture.h"
+#include "media/av_handles.h"
 
 namespace oasis::jobs {
 namespace {
@@ -39,16 +40,19 @@ TEST_F(Excerpt, AnOlderJobKeepsTheFramesThatAnEditListCutsOff) {
   // Newer versions of FFmpeg never returned those frames.
   const int released = std::stoi(output_of(test::forked(
       "ffprobe -v quiet -count_frames -of csv=p=0 -show_entries stream=nb_read_frames in.mp4")));
+  const bool returns_cut_frames = avcodec_version() < AV_VERSION_INT(61, 19, 100);
+  ASSERT_EQ(released, returns_cut_frames ? 25 : 15);
   const std::string job = "in.mp4 out.mkv --scale 1 --codec ffv1 ";
   plan_as_released(job, "0 " + std::to_string(released));
   ASSERT_EQ(infer(job + "--part 1"), 0) << said();
-  EXPECT_EQ(times_said("edit list cuts off"), released > 15 ? 1 : 0) << said();
+  EXPECT_EQ(times_said("edit list cuts off"), returns_cut_frames ? 1 : 0) << said();
   ASSERT_EQ(infer(job + "--join"), 0) << said();
   EXPECT_EQ(frame_count("out.mkv"), released);
 
   ASSERT_EQ(infer(job + "--resume --overwrite"), 0) << said();
   EXPECT_EQ(times_said("warning"), 0) << said();
   EXPECT_EQ(frame_count("out.mkv"), 15);
+  if (!returns_cut_frames) GTEST_SKIP() << "from FFmpeg 7.1 on, no job has such frames to keep";
 }
 
 TEST_F(Excerpt, AnOlderJobWarnsIfItsSeekMayHaveMiscounted) {

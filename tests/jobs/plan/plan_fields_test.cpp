@@ -69,15 +69,15 @@ std::set<std::string> options_that_count(Product product) {
   std::set<std::string> names;
   for (const auto& [name, change] : option_changes()) {
     const Fingerprint changed = fingerprint_after(change, product);
-    if (!changed.matches(fingerprint_after(no_change, product).mark(""))) names.insert(name);
+    if (!changed.matches(fingerprint_after(no_change, product).mark({}))) names.insert(name);
   }
   return names;
 }
 
 TEST(PlanFields, EveryOptionGivesAVideoAnotherMark) {
-  std::set<std::string> marks = {fingerprint_after(no_change, Product::video).mark("")};
+  std::set<std::string> marks = {fingerprint_after(no_change, Product::video).mark({})};
   for (const auto& [name, change] : option_changes()) {
-    EXPECT_TRUE(marks.insert(fingerprint_after(change, Product::video).mark("")).second) << name;
+    EXPECT_TRUE(marks.insert(fingerprint_after(change, Product::video).mark({})).second) << name;
   }
 }
 
@@ -98,8 +98,8 @@ TEST(PlanFields, TheMachineDoesNotCount) {
     options.within = 60;
     options.scene.tiles.memory_budget = 1 << 20;
   };
-  EXPECT_EQ(fingerprint_after(elsewhere, Product::video).mark(""),
-            fingerprint_after(no_change, Product::video).mark(""));
+  EXPECT_EQ(fingerprint_after(elsewhere, Product::video).mark({}),
+            fingerprint_after(no_change, Product::video).mark({}));
 }
 
 /// A new field that is not empty by default would invalidate every finished output.
@@ -116,7 +116,7 @@ TEST(PlanFields, TheDefaultMarkIsAStoredFormat) {
 
 TEST(PlanFields, AModelIsSelectedOnlyIfNothingButTheRequestDiffers) {
   Fingerprint work = fingerprint_after(no_change, Product::video);
-  const std::string stored = work.mark("one");
+  const std::string stored = work.mark({"one"});
   int selections = 0;
   const auto selected = [&selections] { return ++selections == 1 ? "one" : "two"; };
   EXPECT_EQ(work.compare(stored, selected), Mismatch::none);
