@@ -17,12 +17,12 @@ TEST_F(ForeignKeys, ErrorsNameOurKeys) {
   };
   const std::string base = "base: finetune.yaml\n";
   for (const char* line : {"train: {epochs: 3}", "max_epochs: 3", "train: {total_iter: 3}"}) {
-    EXPECT_THAT(error_for(base + line), testing::ContainsRegex("a.yaml:2: unknown.*train.steps"));
+    EXPECT_THAT(error_for(base + line), ::testing::ContainsRegex("a.yaml:2: unknown.*train.steps"));
   }
-  EXPECT_THAT(error_for(base + "train: {stepz: 3}"), testing::HasSubstr("did you mean 'steps'"));
+  EXPECT_THAT(error_for(base + "train: {stepz: 3}"), ::testing::HasSubstr("did you mean 'steps'"));
   EXPECT_THAT(error_for("name: x\nnetwork_g:\n  type: BasicVSR\npath:\n  resume_state: ~\n"
                         "train:\n  optim_g:\n    lr: !!float 2e-4\n"),
-              testing::HasSubstr("\"From BasicSR\" in docs/datasets.md"));
+              ::testing::HasSubstr("\"From BasicSR\" in docs/datasets.md"));
 }
 
 }  // namespace
