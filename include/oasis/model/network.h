@@ -74,7 +74,7 @@ struct Network {
 
   std::unique_ptr<ModelDescription> description_;  ///< owns `about`
   bool folded_ = false;
-  bool streams_ = false;  ///< see `InferenceLoads`
+  bool streams_ = false;  ///< see `NetworkLoads`
 };
 
 }  // namespace oasis::model

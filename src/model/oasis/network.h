@@ -3,8 +3,6 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
-#include <utility>
-#include <vector>
 
 #include "model/decoders/decoder.h"
 #include "model/oasis/model_description.h"
@@ -20,18 +18,6 @@ namespace oasis::model {
 enum class WeightsChoice : std::uint8_t {
   averaged,  ///< the moving average: what the model is used with
   raw,       ///< what training goes on from
-};
-
-/// Observes the networks that a custom model's factory loads on this thread, while it exists. Those
-/// networks decode in parts when gradients are off, as `oasis-infer` does.
-struct InferenceLoads {
-  InferenceLoads();
-  ~InferenceLoads();
-  InferenceLoads(const InferenceLoads&) = delete;
-  InferenceLoads& operator=(const InferenceLoads&) = delete;
-
-  /// For each network, one without projector, DiT and decoder, and the options of its loading.
-  std::vector<std::pair<Network, LoadOptions>> outlines;
 };
 
 /// Does what the public `Network::load` does, and also takes a checkpoint.

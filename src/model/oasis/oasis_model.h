@@ -21,7 +21,7 @@ class OasisModel : public ClipModel, public LatentModel, public FullSizeModel {
   /// weights. `oasis::Error` names what does not fit.
   static std::unique_ptr<OasisModel> load(const ModelFolder& folder, const LoadOptions& options);
 
-  /// With one of `InferenceLoads::outlines`, only the rules and the memory estimates work.
+  /// With an outline from `NetworkLoads`, only the rules and the memory estimates work.
   OasisModel(Network network, const LoadOptions& options);
 
   /// lq `[B, 3, 4n+1, h, w]`, h and w multiples of 4.

@@ -10,6 +10,7 @@
 
 #include "model/custom/custom_folder.h"
 #include "model/model_files.h"
+#include "model/oasis/network_loads.h"
 #include "model/oasis/oasis_model.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -23,10 +24,10 @@ namespace {
 /// Runs a `TrainableModel` on the clips that inference cuts from a video.
 class CustomUpscaler final : public model::ClipModel {
  public:
-  CustomUpscaler(std::unique_ptr<TrainableModel> trained, model::InferenceLoads& loads,
+  CustomUpscaler(std::unique_ptr<TrainableModel> trained, model::NetworkLoads& observed,
                  c10::Device device, std::string name)
       : model_(std::move(trained)), device_(device), name_(std::move(name)) {
-    for (auto& [outline, options] : loads.outlines) {
+    for (auto& [folder, options, outline] : observed.loads) {
       networks_.push_back(std::make_unique<model::OasisModel>(std::move(outline), options));
     }
     rules_ = model_->inference_rules(
@@ -118,10 +119,10 @@ std::unique_ptr<model::ClipModel> open_custom_upscaler(const Extensions& extensi
   settings->has("custom");  // The key is known even if the program does not read it.
   configure_inference(*settings, extensions.configure);
   const auto seed = static_cast<std::uint64_t>(settings->integer("seed", 0));
-  model::InferenceLoads loads;
+  model::NetworkLoads observed(/*inference=*/true);
   auto trained = make_custom_model(extensions, seed, options.device, options.precision);
   load_trained(trained->trained(), folder);
-  return std::make_unique<CustomUpscaler>(std::move(trained), loads, options.device,
+  return std::make_unique<CustomUpscaler>(std::move(trained), observed, options.device,
                                           folder.card.name);
 }
 
