@@ -158,7 +158,8 @@ double DistillationRun::rehearse(const jobs::Models& student) {
 }
 
 LearningPlan DistillationRun::plan() {
-  const auto start = train::make_trainable_model(settings(LearningPlan(), like_.start), device_);
+  const auto start =
+      train::make_trainable_model(settings(LearningPlan(), like_.start), device_).model;
   start->save(start_folder(), {start->trained().begin(), start->trained().end()}, {},
               "before it learned");
   set_student_scale(start_folder(), teacher_.scale());

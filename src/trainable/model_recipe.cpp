@@ -133,15 +133,18 @@ void set_head_map(model::ModelDescription& about, const std::string& name,
   }
 }
 
-std::unique_ptr<TrainableModel> make_upscaler(const ModelRecipe& recipe,
-                                              const model::ModelFolder& start, c10::Device device,
-                                              LatentTarget target) {
+std::unique_ptr<TrainableModel> make_compact(const ModelRecipe& recipe,
+                                             const model::ModelFolder& start, c10::Device device) {
   const auto precision = precision_from(recipe.precision, device);
-  if (recipe.network && start.path.empty()) {
-    return std::make_unique<TrainableCompact>("", *recipe.network, recipe.seed, device, precision,
-                                              recipe.scale);
-  }
-  if (recipe.network) return std::make_unique<TrainableCompact>(start, device, precision);
+  if (!start.path.empty()) return std::make_unique<TrainableCompact>(start, device, precision);
+  return std::make_unique<TrainableCompact>("", *recipe.network, recipe.seed, device, precision,
+                                            recipe.scale);
+}
+
+std::unique_ptr<TrainableOasis> make_oasis(const ModelRecipe& recipe,
+                                           const model::ModelFolder& start, c10::Device device,
+                                           LatentTarget target) {
+  const auto precision = precision_from(recipe.precision, device);
   auto model = std::make_unique<TrainableOasis>(
       start, recipe.parts, target == LatentTarget::encoder, device, precision, recipe);
   if (target == LatentTarget::projector) model->use_projected_target();

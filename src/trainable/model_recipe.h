@@ -117,10 +117,14 @@ void set_head_map(model::ModelDescription& about, const std::string& name,
 /// Where the latent loss gets its target.
 enum class LatentTarget { none, encoder, projector };
 
-/// Builds the OASIS model or per-frame network of a recipe without `pretrain`. `start` is the model
-/// at `recipe.start`; its path is empty for a network that is trained from scratch.
-std::unique_ptr<TrainableModel> make_upscaler(const ModelRecipe& recipe,
-                                              const model::ModelFolder& start, c10::Device device,
-                                              LatentTarget target);
+class TrainableOasis;
+
+/// These build the model of a recipe without and with `network`. `start` is the model at
+/// `recipe.start`; its path is empty for a network that is trained from scratch.
+std::unique_ptr<TrainableOasis> make_oasis(const ModelRecipe& recipe,
+                                           const model::ModelFolder& start, c10::Device device,
+                                           LatentTarget target);
+std::unique_ptr<TrainableModel> make_compact(const ModelRecipe& recipe,
+                                             const model::ModelFolder& start, c10::Device device);
 
 }  // namespace oasis::train

@@ -88,16 +88,14 @@ void TrainableOasis::use_head_map(const std::string& name) {
 }
 
 TrainableModel::Output TrainableOasis::forward(const at::Tensor& lq, const at::Tensor& condition) {
-  const at::Tensor z_h = restore(lq);
-  return {z_h, decode(z_h, lq, condition)};
+  return predict_for_loss(lq, {}, condition, /*with_latent=*/false).output;
 }
 
-TrainableModel::Prediction TrainableOasis::predict_for_loss(const at::Tensor& lq,
-                                                            const at::Tensor& hq,
-                                                            const at::Tensor& condition,
-                                                            bool with_latent) {
-  const at::Tensor target = with_latent ? target_latent(hq) : at::Tensor();
-  return {forward(lq, condition), target};
+std::pair<TrainableModel::Prediction, at::Tensor> TrainableOasis::training_pass(
+    const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition, PassResults with) {
+  const at::Tensor target = with.target_latent ? target_latent(hq) : at::Tensor();
+  const auto [z_l, z_h] = latents(lq);
+  return {{{z_h, with.video ? decode(z_h, lq, condition) : at::Tensor()}, target}, z_l};
 }
 
 at::Tensor TrainableOasis::target_latent(const at::Tensor& hq) const {

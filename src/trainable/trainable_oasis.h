@@ -30,7 +30,17 @@ class TrainableOasis final : public TrainableModel {
   /// lq `[B, 3, 4n+1, h, w]`.
   Output forward(const at::Tensor& lq, const at::Tensor& condition = {}) override;
   Prediction predict_for_loss(const at::Tensor& lq, const at::Tensor& hq,
-                              const at::Tensor& condition, bool with_latent) override;
+                              const at::Tensor& condition, bool with_latent) override {
+    return training_pass(lq, hq, condition, {true, with_latent}).first;
+  }
+  /// The optional results of a pass. The others stay undefined.
+  struct PassResults {
+    bool video;
+    bool target_latent;
+  };
+  /// The forward pass of a training step. It also returns z_L.
+  std::pair<Prediction, at::Tensor> training_pass(const at::Tensor& lq, const at::Tensor& hq,
+                                                  const at::Tensor& condition, PassResults with);
   /// Its parts: z_L (eq. 3), z_H, and the frames of z_H; lq is what the conditional decoder also
   /// sees.
   at::Tensor project(const at::Tensor& lq) const { return network_.project(lq); }

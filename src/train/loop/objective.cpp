@@ -98,10 +98,8 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
       has_callback_(extensions.on_step != nullptr),
       loss_(config.loss, device, precision_from(config.precision, device),
             make_custom_losses(extensions, config, device)),
-      model_(extensions.model ? make_custom_model(extensions, config.seed, device,
-                                                  precision_from(config.precision, device))
-                              : make_trainable_model(config, device)) {
-  loss_.set_velocity(velocity_of(*model_));
+      trained_(make_trainable_model(config, device, extensions)) {
+  loss_.set_velocity(trained_.velocity);
   loss_.set_recompute((plan ? plan->recompute : config.recompute) == Recompute::all);
   if (!plan) return;
   const model::ModelDescription start = describe_start(config);
@@ -118,7 +116,7 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
 }
 
 AdamW::Parameters Objective::parameters() const {
-  AdamW::Parameters all = model_->trained();
+  AdamW::Parameters all = model().trained();
   for (const auto& parameter : loss_.trained()) all.push_back(parameter);
   return checked_parameters(std::move(all), device_);
 }
@@ -137,10 +135,10 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
   loss_.set_lpips_draws(batch.lpips_draws);
   at::Tensor undecoded;
   const auto [total, terms] = [&] {
-    if (distiller_) return distiller_->loss(*model_, loss_, batch.lq, batch.hq, batch.shifts);
+    if (distiller_) return distiller_->loss(model(), loss_, batch.lq, batch.hq, batch.shifts);
     const StepPrediction pass = [&] {
       const at::AutoGradMode gradients(updates_model);
-      const ForwardPass& forward = critic_only ? critic_forward_ : forward_;
+      const ForwardPass& forward = critic_only ? trained_.critic_pass : trained_.pass;
       return forward(batch.lq, batch.hq, batch.condition, batch.model_draws);
     }();
     require_shape_of_target(
@@ -163,7 +161,7 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
   if (!with_gain || !undecoded.defined()) return;
   // The backward pass has freed the DiT's activations, which leaves their memory to the decoder.
   const at::NoGradGuard no_grad;
-  add_gains(values, model_->decode_latent(undecoded, batch.lq), batch.lq, batch.hq);
+  add_gains(values, model().decode_latent(undecoded, batch.lq), batch.lq, batch.hq);
 }
 
 }  // namespace oasis::train

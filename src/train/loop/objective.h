@@ -29,7 +29,7 @@ class Objective {
   Objective(const TrainConfig& config, c10::Device device, const Extensions& extensions,
             const std::optional<TrainingPlan>& plan);
 
-  TrainableModel& model() const { return *model_; }
+  TrainableModel& model() const { return *trained_.model; }
   /// The trained parameters: the model's, then those of the losses.
   AdamW::Parameters parameters() const;
 
@@ -45,9 +45,7 @@ class Objective {
   c10::Device device_;
   bool has_callback_;  ///< a callback gets all values, also in the steps of the critic alone
   TrainingLoss loss_;
-  std::unique_ptr<TrainableModel> model_;
-  ForwardPass forward_ = forward_pass_of(*model_, config_);
-  ForwardPass critic_forward_ = forward_pass_of(*model_, config_, /*critic_only=*/true);
+  ModelInTraining trained_;
   std::unique_ptr<Distiller> distiller_;  ///< only with `distil`
 };
 

@@ -6,6 +6,7 @@
 #include "core/precision.h"
 #include "model/oasis/model_description.h"
 #include "oasis/core/error.h"
+#include "train/extensions.h"
 #include "train/framewise_step.h"
 #include "train/models/pretraining.h"
 #include "trainable/trainable_oasis.h"
@@ -24,21 +25,12 @@ void require_framewise_decoder(const TrainConfig& config, const model::ModelFold
                           config.start.string(), decoder->kind()));
 }
 
-/// The optional results of a pass. The others stay undefined.
-struct PassResults {
-  bool video;
-  bool target_latent;
-};
+using PassResults = TrainableOasis::PassResults;
 
-/// The usual pass of OASIS.
-ForwardPass oasis_pass(TrainableOasis& model, PassResults with) {
-  return [&model, with](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition,
-                        const auto&) {
-    const at::Tensor target = with.target_latent ? model.target_latent(hq) : at::Tensor();
-    const auto [z_l, z_h] = model.latents(lq);
-    const auto video = with.video ? model.decode(z_h, lq, condition) : at::Tensor();
-    return StepPrediction{{{z_h, video}, target}, lq, hq, {}, z_l};
-  };
+PassResults results_needed(const TrainConfig& config, bool critic_only) {
+  if (!critic_only) return {!config.is_latent_only(), config.needs_target_latent()};
+  return {config.loss.adversarial > 0 || config.custom_losses_need_video(),
+          config.needs_target_latent() && config.supplied.losses};
 }
 
 /// The pass for `train.decoded_frames` and `loss.equivariance`.
@@ -46,12 +38,12 @@ ForwardPass framewise_pass(TrainableOasis& model, const TrainConfig& config, Pas
   return [&model, &config, with, &decoder = model.framewise_decoder()](
              const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& /*condition*/,
              const std::vector<PhiloxCounter>& draws) -> StepPrediction {
-    const at::Tensor target = with.target_latent ? model.target_latent(hq) : at::Tensor();
-    const auto [z_l, latent] = model.latents(lq);
+    const auto [undecoded, z_l] = model.training_pass(lq, hq, {}, {false, with.target_latent});
+    const at::Tensor &latent = undecoded.output.latent, &target = undecoded.target_latent;
     const auto chosen = [&](const at::Tensor& video) {
       return choose_frames(video, config.decoded_frames, draws);
     };
-    if (!with.video) return {{{latent, {}}, target}, chosen(lq), chosen(hq), {}, z_l};
+    if (!with.video) return {undecoded, chosen(lq), chosen(hq), {}, z_l};
     const at::Tensor restored = decoder.to_frames(latent);
     const FrameRestorer restore = [&model, &decoder](const at::Tensor& crop) {
       return decoder.to_frames(model.restore_again(crop));
@@ -65,49 +57,18 @@ ForwardPass framewise_pass(TrainableOasis& model, const TrainConfig& config, Pas
   };
 }
 
-}  // namespace
-
-std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config,
-                                                     c10::Device device) {
-  const model::ModelFolder start = config.start.empty()
-                                       ? model::ModelFolder::without_files("realesrgan")
-                                       : catalogue::model_at(config.start);
-  if (config.pretrain != Pretraining::off) {
-    return make_pretrained_part(config.pretrain, start,
-                                {device, precision_from(config.precision, device)},
-                                config.latent_noise);
+ForwardPass pass_of(TrainableOasis& model, const TrainConfig& config, PassResults with) {
+  if (config.needs_framewise_decoder() && !config.is_latent_only()) {
+    return framewise_pass(model, config, with);
   }
-  if (config.needs_framewise_decoder()) require_framewise_decoder(config, start);
-  if (config.loss.projected_target) {
-    return make_upscaler(config, start, device, LatentTarget::projector);
-  }
-  return make_upscaler(config, start, device,
-                       config.needs_target_latent() ? LatentTarget::encoder : LatentTarget::none);
+  return [&model, with](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition,
+                        const auto&) {
+    const auto [prediction, z_l] = model.training_pass(lq, hq, condition, with);
+    return StepPrediction{prediction, lq, hq, {}, z_l};
+  };
 }
 
-std::unique_ptr<TrainableModel> load_start_model(const TrainConfig& config, c10::Device device) {
-  const model::ModelFolder start = catalogue::model_at(config.start);
-  ModelRecipe own;
-  own.network = config.network;
-  own.precision = config.precision;
-  own.parts = config.parts;
-  own.loads_ema = true;
-  own.head_map = !own.network && read_model_description(start).head_map ? "start" : "all_global";
-  // The encoder adds the latents to the validation images.
-  return make_upscaler(own, start, device,
-                       config.needs_encoder() ? LatentTarget::encoder : LatentTarget::none);
-}
-
-ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config, bool critic_only) {
-  PassResults with{!config.is_latent_only(), config.needs_target_latent()};
-  if (critic_only) {
-    with.video = config.loss.adversarial > 0 || config.custom_losses_need_video();
-    with.target_latent = with.target_latent && config.supplied.losses;
-  }
-  if (auto* oasis = dynamic_cast<TrainableOasis*>(&model)) {
-    const bool is_framewise = config.needs_framewise_decoder() && !config.is_latent_only();
-    return is_framewise ? framewise_pass(*oasis, config, with) : oasis_pass(*oasis, with);
-  }
+ForwardPass pass_of(TrainableModel& model, const TrainConfig& /*config*/, PassResults with) {
   return [&model, with](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition,
                         const auto&) {
     StepPrediction step{model.predict_for_loss(lq, hq, condition, with.target_latent), lq, hq};
@@ -120,13 +81,55 @@ ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config, bo
   };
 }
 
-Velocity velocity_of(const TrainableModel& model) {
-  return [&model](const at::Tensor& latent, const at::Tensor& timesteps) {
-    const auto* oasis = dynamic_cast<const TrainableOasis*>(&model);
-    if (oasis != nullptr) return oasis->velocity(latent, timesteps);
-    throw Error(ExitCode::usage,
-                "LossInputs::velocity is not available with pretrain, network or a custom model");
-  };
+at::Tensor no_velocity(const at::Tensor& /*latent*/, const at::Tensor& /*timesteps*/) {
+  throw Error(ExitCode::usage,
+              "LossInputs::velocity is not available with pretrain, network or a custom model");
+}
+
+template <typename Model>
+ModelInTraining with_passes(std::unique_ptr<Model> owner, const TrainConfig& config,
+                            const Velocity& velocity = no_velocity) {
+  Model& model = *owner;
+  return {std::move(owner), pass_of(model, config, results_needed(config, /*critic_only=*/false)),
+          pass_of(model, config, results_needed(config, /*critic_only=*/true)), velocity};
+}
+
+}  // namespace
+
+ModelInTraining make_trainable_model(const TrainConfig& config, c10::Device device,
+                                     const Extensions& extensions) {
+  const c10::ScalarType precision = precision_from(config.precision, device);
+  if (extensions.model) {
+    return with_passes(make_custom_model(extensions, config.seed, device, precision), config);
+  }
+  const model::ModelFolder start = config.start.empty()
+                                       ? model::ModelFolder::without_files("realesrgan")
+                                       : catalogue::model_at(config.start);
+  if (config.pretrain != Pretraining::off) {
+    return with_passes(
+        make_pretrained_part(config.pretrain, start, {device, precision}, config.latent_noise),
+        config);
+  }
+  if (config.network) return with_passes(make_compact(config, start, device), config);
+  if (config.needs_framewise_decoder()) require_framewise_decoder(config, start);
+  LatentTarget target = config.needs_target_latent() ? LatentTarget::encoder : LatentTarget::none;
+  if (config.loss.projected_target) target = LatentTarget::projector;
+  auto model = make_oasis(config, start, device, target);
+  const Velocity velocity = std::bind_front(&TrainableOasis::velocity, model.get());
+  return with_passes(std::move(model), config, velocity);
+}
+
+std::unique_ptr<TrainableModel> load_start_model(const TrainConfig& config, c10::Device device) {
+  const model::ModelFolder start = catalogue::model_at(config.start);
+  if (config.network) return make_compact(config, start, device);
+  ModelRecipe own;
+  own.precision = config.precision;
+  own.parts = config.parts;
+  own.loads_ema = true;
+  own.head_map = read_model_description(start).head_map ? "start" : "all_global";
+  // The encoder adds the latents to the validation images.
+  return make_oasis(own, start, device,
+                    config.needs_encoder() ? LatentTarget::encoder : LatentTarget::none);
 }
 
 }  // namespace oasis::train

@@ -8,15 +8,12 @@
 #include "core/philox.h"
 #include "oasis/train/loss_term.h"
 #include "oasis/train/trainable_model.h"
+#include "oasis/train/trainer.h"
 #include "train/adamw.h"
 
 namespace oasis::train {
 
 struct TrainConfig;
-
-/// Builds the model that `config` trains. Throws `oasis::Error` if something is missing or
-/// incompatible.
-std::unique_ptr<TrainableModel> make_trainable_model(const TrainConfig& config, c10::Device device);
 
 /// Loads `config.start` as inference runs it: with its own encoder, head map, timestep and EMA
 /// weights. It computes like a model in training, so that equal weights get equal scores.
@@ -34,12 +31,17 @@ using ForwardPass = std::function<StepPrediction(const at::Tensor& lq, const at:
                                                  const at::Tensor& condition,
                                                  const std::vector<PhiloxCounter>& draws)>;
 
-/// Returns the pass that trains `model` under `config`. Both must outlive it. With `critic_only`,
-/// it leaves out the results that only built-in losses of the model read.
-ForwardPass forward_pass_of(TrainableModel& model, const TrainConfig& config,
-                            bool critic_only = false);
+/// A model, and the functions through which the trainer runs it.
+struct ModelInTraining {
+  std::unique_ptr<TrainableModel> model;
+  ForwardPass pass;
+  ForwardPass critic_pass;  ///< leaves out the results that only the model's built-in losses read
+  Velocity velocity;
+};
 
-/// Returns `LossInputs::velocity` for `model`, which must outlive it.
-Velocity velocity_of(const TrainableModel& model);
+/// Builds the model that `config` trains; `config` must outlive it. Throws `oasis::Error` if
+/// something is missing or incompatible.
+ModelInTraining make_trainable_model(const TrainConfig& config, c10::Device device,
+                                     const Extensions& extensions = {});
 
 }  // namespace oasis::train

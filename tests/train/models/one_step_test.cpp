@@ -9,7 +9,8 @@
 #include "../tiny_training.h"
 #include "oasis/routing/routing_model.h"
 #include "support/temporary_folder.h"
-#include "trainable/trainable_oasis.h"
+#include "train/models/trainable_model.h"
+#include "train/train_config.h"
 
 namespace oasis::train {
 namespace {
@@ -40,9 +41,11 @@ TEST(OneStep, TrainingRoutingAndInferenceCallTheSameFunction) {
   const at::Tensor expected = model::Network::load(folder).forward(lq);
 
   at::Tensor video;
-  TrainableOasis trainable(folder, TrainedParts::dit, true, at::kCPU, at::kFloat);
-  EXPECT_EQ(
-      restore_calls([&] { video = trainable.predict_for_loss(lq, hq, {}, true).output.video; }), 1);
+  TrainConfig config;
+  config.start = folder;
+  config.head_map = "all_global";
+  const ModelInTraining training = make_trainable_model(config, at::kCPU);
+  EXPECT_EQ(restore_calls([&] { video = training.pass(lq, hq, {}, {}).output.video; }), 1);
   EXPECT_TRUE(at::allclose(video, expected, 1e-4, 1e-4));
 
   const auto upscaler = model::load_clip_model(folder, {});
