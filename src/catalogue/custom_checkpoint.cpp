@@ -27,16 +27,22 @@ class CustomCheckpoint final : public model::CheckpointFiles {
     if (verify) weights_.verify(kind_);
   }
 
-  std::vector<std::string> names() const override { return {model::kCustomWeights}; }
+  std::vector<std::string> names() const override {
+    return {model::kCustomWeights, model::kCustomBuffers};
+  }
   fs::path unchanged_file(const std::string& /*name*/) const override { return {}; }
   checkpoint::SafetensorsMetadata metadata(const std::string& /*name*/) const override {
     return {};
   }
   model::ModelDescription description() const override { model::refuse_custom_model(folder_); }
 
-  model::LazyTensors tensors(const std::string& /*name*/) const override {
-    if (!is_verified_) weights_.verify(kind_);
+  model::LazyTensors tensors(const std::string& name) const override {
     model::LazyTensors tensors;
+    if (name == model::kCustomBuffers) {
+      for (const auto& item : buffers_) tensors[item.first] = [&item] { return item.second; };
+      return tensors;
+    }
+    if (!is_verified_) weights_.verify(kind_);
     for (std::int64_t first = 0; const auto& parameter : composition_.parameters) {
       tensors[parameter.first] = [this, first, &parameter] {
         return weights_.read(kind_, first, parameter.second);
@@ -59,6 +65,7 @@ class CustomCheckpoint final : public model::CheckpointFiles {
   fs::path folder_;
   train::RunComposition composition_;
   train::SavedWeights weights_;
+  checkpoint::StateDict buffers_ = weights_.buffers();
   std::string kind_ = weights_.has("ema") ? "ema" : "master";
   bool is_verified_;
 };

@@ -8,7 +8,11 @@
 #include <string>
 #include <utility>
 
+#include "checkpoint/buffers.h"
+#include "model/custom/custom_folder.h"
+#include "model/model_files.h"
 #include "oasis/core/error.h"
+#include "oasis/core/log.h"
 
 namespace oasis::train {
 
@@ -65,7 +69,38 @@ std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions, 
     throw Error(ExitCode::usage,
                 "Extensions::model must return a model that lists its parameters in trained_");
   }
+  std::set<std::string> names;
+  for (const auto& [name, buffer] : model->stored_buffers()) {
+    if (buffer.defined() && !buffer.requires_grad() && names.insert(name).second) continue;
+    throw Error(ExitCode::usage,
+                fmt::format("buffer '{}' must be a defined tensor that requires no gradient, and "
+                            "be listed once",
+                            name));
+  }
+  model->set_training_mode(false);
   return model;
+}
+
+checkpoint::StateDict load_custom_weights(const TrainableModel& custom,
+                                          const model::ModelFolder& folder) {
+  const nn::NamedTensors& trained = custom.trained();
+  const char* file =
+      has_file(folder, model::kCustomEmaWeights) ? model::kCustomEmaWeights : model::kCustomWeights;
+  checkpoint::StateDict weights = read_weights(folder, file);
+  if (folder.card.files.empty()) {  // Checkpoints and older results also hold the critic.
+    checkpoint::StateDict rest = std::exchange(weights, {});
+    for (const auto& parameter : trained) weights.insert(rest.extract(parameter.first));
+    if (!rest.empty()) {
+      log::info("ignoring {} tensors that the model does not have, such as '{}'", rest.size(),
+                rest.begin()->first);
+    }
+  }
+  checkpoint::load_strictly(trained, weights, folder.path / file, checkpoint::SourcePages::release);
+  checkpoint::StateDict buffers;
+  if (has_file(folder, model::kCustomBuffers))
+    buffers = read_weights(folder, model::kCustomBuffers);
+  checkpoint::load_buffers(custom.stored_buffers(), buffers, folder.path);
+  return weights;
 }
 
 LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& config,

@@ -17,6 +17,11 @@ Supplied supplied_by(const Extensions& extensions);
 std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions, std::uint64_t seed,
                                                   c10::Device device, c10::ScalarType precision);
 
+/// Loads the buffers of a custom result or checkpoint, and its EMA weights if it has any, or else
+/// its raw ones. Returns those weights as they are stored.
+checkpoint::StateDict load_custom_weights(const TrainableModel& custom,
+                                          const model::ModelFolder& folder);
+
 /// Seeds the default generator and calls `extensions.losses`. Returns no terms if that is not set.
 LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& config,
                              c10::Device device);

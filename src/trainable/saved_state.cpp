@@ -30,9 +30,11 @@ std::string shard_name(int rank, int world) {
   return fmt::format("optimizer-{}-of-{}.safetensors", rank, world);
 }
 
-/// Returns a tensor's checksum, which is the sum of its 32-bit words.
+/// Returns a tensor's checksum, which is the sum of its 32-bit words, or of its bytes if its
+/// elements are smaller.
 std::string sum_of_words(const at::Tensor& tensor) {
-  const at::Tensor words = tensor.reshape({-1}).view(at::kInt);
+  const at::Tensor words =
+      tensor.reshape({-1}).view(tensor.element_size() < 4 ? at::kByte : at::kInt);
   at::Tensor sum = at::zeros({}, words.options().dtype(at::kLong));
   for (const at::Tensor& some : words.split(kPart)) {
     sum += some.sum(at::kLong);
@@ -254,6 +256,15 @@ void SavedWeights::verify(const std::string& kind) const {
   for (int rank = 0; const auto& shard : shards_) {
     verify_tensor(shard, kind, folder_ / shard_name(rank++, world), /*must_be_finite=*/true);
   }
+}
+
+checkpoint::StateDict SavedWeights::buffers() const {
+  checkpoint::StateDict all = checkpoint::below_prefix(shards_.front().tensors(), kBufferPrefix);
+  const fs::path path = folder_ / shard_name(0, static_cast<int>(shards_.size()));
+  for (const auto& item : all) {
+    verify_tensor(shards_.front(), kBufferPrefix + item.first, path, /*must_be_finite=*/false);
+  }
+  return all;
 }
 
 at::Tensor SavedWeights::read(const std::string& kind, std::int64_t first,

@@ -16,6 +16,9 @@
 
 namespace oasis::train {
 
+/// The shard of rank 0 holds the model's buffers, under names with this prefix.
+inline constexpr const char* kBufferPrefix = "buffer.";
+
 /// What a run consists of, beyond what its configuration says.
 struct RunComposition {
   /// The names and shapes of the trained parameters, in the order of the optimizer state.
@@ -90,6 +93,8 @@ class SavedWeights {
   void verify(const std::string& kind) const;
   /// Returns the values from position `first` on, copied only if they span several shards.
   at::Tensor read(const std::string& kind, std::int64_t first, at::IntArrayRef shape) const;
+  /// Verifies and returns the model's buffers.
+  checkpoint::StateDict buffers() const;
 
  private:
   std::filesystem::path folder_;

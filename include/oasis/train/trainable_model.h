@@ -16,9 +16,8 @@ namespace oasis::train {
 /// A model as `Trainer`, `cli::infer_main` and `cli::eval_main` see it. A subclass implements
 /// `forward` and lists its parameters in `trained_` when it is constructed.
 ///
-/// Checkpoints hold the trained parameters and nothing else of the model, so state that changes in
-/// another way, such as the running statistics of batch normalisation, is neither resumed nor
-/// shared between ranks.
+/// State that changes without the optimizer, such as the running statistics of batch
+/// normalisation, must be listed in `buffers_`, or it is lost.
 class TrainableModel {
  public:
   struct Output {
@@ -46,6 +45,10 @@ class TrainableModel {
   /// By default it calls `forward(lq, condition)`.
   virtual Prediction predict_for_loss(const at::Tensor& lq, const at::Tensor& hq,
                                       const at::Tensor& condition, bool with_latent);
+
+  /// Called with true before the passes of a training step, and with false before any other use.
+  /// A model with dropout or batch normalisation passes it on to `torch::nn::Module::train`.
+  virtual void set_training_mode(bool /*training*/) {}
 
   /// Internal: decodes a latent to frames for `distil`, which only built-in models support.
   virtual at::Tensor decode_latent(const at::Tensor& latent, const at::Tensor& lq) const;
@@ -82,6 +85,10 @@ class TrainableModel {
   const nn::NamedTensors& trained() const { return trained_; }
   /// The frozen parameters. The trainer only counts them.
   const nn::NamedTensors& frozen() const { return frozen_; }
+  /// Tensors of fixed shape, with unique names, that training passes update in place. After each
+  /// step all ranks get those of rank 0, and a skipped step leaves them unchanged. Checkpoints and
+  /// results store them in their own dtype.
+  const nn::NamedTensors& stored_buffers() const { return buffers_; }
 
   /// The full-precision initial values of trained parameters that were rounded on loading, keyed by
   /// the names in `trained()`. The optimizer's float32 master weights start from these values, or
@@ -100,6 +107,7 @@ class TrainableModel {
  protected:
   nn::NamedTensors trained_;
   nn::NamedTensors frozen_;
+  nn::NamedTensors buffers_;
 };
 
 }  // namespace oasis::train

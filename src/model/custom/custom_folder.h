@@ -16,6 +16,7 @@ namespace oasis::model {
 inline constexpr const char* kCustomFamily = "custom";
 inline constexpr const char* kCustomWeights = "weights.safetensors";
 inline constexpr const char* kCustomEmaWeights = "weights_ema.safetensors";
+inline constexpr const char* kCustomBuffers = "buffers.safetensors";
 
 ModelCard custom_card(const std::string& provenance);
 

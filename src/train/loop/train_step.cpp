@@ -6,6 +6,7 @@
 
 #include <csignal>
 
+#include "checkpoint/buffers.h"
 #include "core/clock.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
@@ -82,10 +83,28 @@ void TrainStep::start_loader(std::int64_t steps_done) {
       source_, [=](std::uint64_t n) { return first + n / local * global + n % local; }, options);
 }
 
-at::Tensor TrainStep::mean_gradient(std::int64_t steps_done, std::int64_t decoded,
-                                    DeviceValues& values) {
+checkpoint::StateDict TrainStep::shard() const {
+  checkpoint::StateDict state = optimizer_.shard();
+  if (comm_->rank() != 0) return state;
+  for (const auto& [name, buffer] : model().stored_buffers()) {
+    state[kBufferPrefix + name] = buffer.detach().contiguous();
+  }
+  return state;
+}
+
+void TrainStep::restore(const TrainingState& saved) {
+  optimizer_.restore(saved.shards, saved.step);
+  checkpoint::load_buffers(model().stored_buffers(),
+                           checkpoint::below_prefix(saved.shards.front(), kBufferPrefix),
+                           config_.output / "checkpoints" / checkpoint_name(saved.step));
+}
+
+TrainStep::Passes TrainStep::run_passes(std::int64_t steps_done, std::int64_t decoded,
+                                        DeviceValues& values) {
+  const BufferSnapshot before(model().stored_buffers(), device_);
   const std::int64_t count = config_.global_batch / comm_->world() / config_.micro_batch;
   std::exception_ptr failure;
+  model().set_training_mode(true);
   for (std::int64_t i = 0; i < count; ++i) {
     gradients_.begin(i == 0, i + 1 == count);
     std::vector<data::TrainingSample> samples(config_.micro_batch);
@@ -97,16 +116,19 @@ at::Tensor TrainStep::mean_gradient(std::int64_t steps_done, std::int64_t decode
     }
     objective_.backward(samples, steps_done, 1.0 / static_cast<double>(count), i < decoded, values);
   }
+  model().set_training_mode(false);
   // A rank without data still sends its gradients, since the others are waiting for them.
   at::Tensor mean = gradients_.finish();
+  const BufferSnapshot updated(model().stored_buffers(), device_);
+  before.restore();
   share_data_failure(*comm_, failure);
-  return mean;
+  return {mean, updated};
 }
 
 bool TrainStep::has_finite_gradient(std::int64_t steps_done) {
   DeviceValues unused;
   const std::int64_t step = config_.optimizer.next_model_step(steps_done);
-  return optimizer_.takes(mean_gradient(step, /*decoded=*/0, unused));
+  return optimizer_.takes(run_passes(step, /*decoded=*/0, unused).gradient);
 }
 
 StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
@@ -114,7 +136,7 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   const double waited_before = loader_->waited();
   const AdamWOptions& options = config_.optimizer;
   DeviceValues values;
-  const at::Tensor gradient = mean_gradient(steps_done, decoded, values);
+  auto [gradient, buffers] = run_passes(steps_done, decoded, values);
   const bool updates_model = options.updates_model(steps_done);
   composition_.add_step(updates_model, objective_.take_custom_names());
   const std::int64_t model_elements = element_count(model().trained());
@@ -126,6 +148,7 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
     of_losses.mul_((*options.max_grad_norm / of_losses.norm()).clamp_max(1));
   }
   const StepReport update = optimizer_.step(gradient);
+  if (!update.skipped) buffers.broadcast(*comm_);
 
   StepResult result = reduce_over_ranks(values, loader_->waited() - waited_before);
   LogRow& row = result.row;

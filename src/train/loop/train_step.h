@@ -2,6 +2,7 @@
 
 #include "data/sample_loader.h"
 #include "train/distributed/gradient_buckets.h"
+#include "train/loop/buffer_snapshot.h"
 #include "train/loop/composition_check.h"
 #include "train/loop/objective.h"
 #include "train/run/training_log.h"
@@ -34,6 +35,10 @@ class TrainStep {
   /// The peak memory of the device so far, or on the CPU that of the process, in bytes.
   std::int64_t peak_memory() const;
 
+  /// This rank's part of a checkpoint: its optimizer state, and on rank 0 the model's buffers.
+  checkpoint::StateDict shard() const;
+  void restore(const TrainingState& saved);
+
   /// Starts to prefetch the samples that follow `steps_done` steps.
   void start_loader(std::int64_t steps_done);
   bool can_repeat() const { return source_->can_repeat(); }
@@ -47,8 +52,14 @@ class TrainStep {
   bool has_finite_gradient(std::int64_t steps_done);
 
  private:
+  struct Passes {
+    at::Tensor gradient;     ///< the mean over all samples of all ranks
+    BufferSnapshot buffers;  ///< as the passes of this rank have updated them
+  };
+
   AdamW make_optimizer() const;
-  at::Tensor mean_gradient(std::int64_t steps_done, std::int64_t decoded, DeviceValues& values);
+  /// Runs the micro-batches in training mode, and leaves the model as it was.
+  Passes run_passes(std::int64_t steps_done, std::int64_t decoded, DeviceValues& values);
   StepResult reduce_over_ranks(const DeviceValues& values, double waited) const;
 
   const TrainConfig& config_;

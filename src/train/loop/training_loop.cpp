@@ -82,7 +82,7 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
 bool Trainer::Loop::resume() {
   std::optional<TrainingState> saved = checkpointer_.load();
   if (!saved) return false;
-  training_.optimizer().restore(saved->shards, saved->step);
+  training_.restore(*saved);
   validator_.restore(*saved);
   checkpointer_.continue_from(*saved);
   state_.step = saved->step;
@@ -151,7 +151,7 @@ void Trainer::Loop::end(bool was_stopped) {
 
 void Trainer::Loop::save() {
   reporter_.flush();
-  checkpointer_.save(validator_.recorded_in(state_), training_.optimizer().shard());
+  checkpointer_.save(validator_.recorded_in(state_), training_.shard());
   has_unsaved_steps_ = false;
 }
 

@@ -31,6 +31,10 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
     trained.save(claim.part(), master, ema, provenance);
     // An overridden `save` may have written a model folder that every program can run.
     if (config.supplied.model && !exists(claim.part() / "model.yaml")) {
+      if (const nn::NamedTensors& buffers = trained.stored_buffers(); !buffers.empty()) {
+        checkpoint::write_safetensors(claim.part() / model::kCustomBuffers,
+                                      {buffers.begin(), buffers.end()});
+      }
       model::write_model_card(claim.part(), model::custom_card(provenance),
                               model::custom_settings(config.text));
     }

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "model/custom/custom_folder.h"
-#include "model/model_files.h"
 #include "model/oasis/network_loads.h"
 #include "model/oasis/oasis_model.h"
 #include "oasis/core/error.h"
@@ -94,21 +93,6 @@ std::shared_ptr<const config::ConfigNode> saved_settings(const model::ModelFolde
       config::ConfigNode::parse(text.value_or("{}"), run / "run.json"));
 }
 
-void load_trained(const nn::NamedTensors& trained, const model::ModelFolder& folder) {
-  const char* file =
-      has_file(folder, model::kCustomEmaWeights) ? model::kCustomEmaWeights : model::kCustomWeights;
-  checkpoint::StateDict weights = read_weights(folder, file);
-  if (folder.card.files.empty()) {  // Checkpoints and older results also hold the critic.
-    checkpoint::StateDict rest = std::exchange(weights, {});
-    for (const auto& parameter : trained) weights.insert(rest.extract(parameter.first));
-    if (!rest.empty()) {
-      log::info("ignoring {} tensors that the model does not have, such as '{}'", rest.size(),
-                rest.begin()->first);
-    }
-  }
-  checkpoint::load_strictly(trained, weights, folder.path / file, checkpoint::SourcePages::release);
-}
-
 }  // namespace
 
 std::unique_ptr<model::ClipModel> open_custom_upscaler(const Extensions& extensions,
@@ -121,7 +105,7 @@ std::unique_ptr<model::ClipModel> open_custom_upscaler(const Extensions& extensi
   const auto seed = static_cast<std::uint64_t>(settings->integer("seed", 0));
   model::NetworkLoads observed(/*inference=*/true);
   auto trained = make_custom_model(extensions, seed, options.device, options.precision);
-  load_trained(trained->trained(), folder);
+  load_custom_weights(*trained, folder);
   return std::make_unique<CustomUpscaler>(std::move(trained), observed, options.device,
                                           folder.card.name);
 }
