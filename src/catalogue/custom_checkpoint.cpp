@@ -82,8 +82,8 @@ std::optional<model::ModelFolder> open_custom_checkpoint(const fs::path& checkpo
   folder.card = model::custom_card(
       train::run_provenance(state.step, static_cast<int>(stage), "a custom model", ""));
   folder.card.origin = model::ModelOrigin{state.step};
-  folder.yaml = std::make_shared<const config::ConfigNode>(
-      config::ConfigNode::parse(model::custom_settings(state.config), source));
+  folder.yaml = std::make_shared<const config::ConfigNode>(config::ConfigNode::parse(
+      model::custom_settings(state.config) + state.composition->bases, source));
   folder.checkpoint = std::make_shared<const CustomCheckpoint>(
       checkpoint, *state.composition, static_cast<int>(state.shards.size()), verify);
   return folder;

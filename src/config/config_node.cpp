@@ -108,6 +108,14 @@ ConfigNode ConfigNode::load(const std::filesystem::path& path,
   return root;
 }
 
+void ConfigNode::remove_if_off(const std::string& key) const {
+  if (!has(key)) return;
+  const YamlValue& value = *state_->at(key);
+  if (value.kind == YamlKind::null || small_letters(value.text) == "off") {
+    state_->node->mapping.remove(key);
+  }
+}
+
 std::string ConfigNode::dump() const { return dump_yaml(*state_->node); }
 
 std::map<std::string, std::string> ConfigNode::flattened() const {

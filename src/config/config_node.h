@@ -90,6 +90,9 @@ class ConfigNode {
     return words[place_among(known, key, word)].second;
   }
 
+  /// Removes the key, also from what the parent mappings dump, if its value is `off` or empty.
+  void remove_if_off(const std::string& key) const;
+
   /// This mapping as YAML text.
   std::string dump() const;
 

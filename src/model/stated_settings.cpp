@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "config/canonical_yaml.h"
+#include "model/custom/base_models.h"
 #include "model/oasis/model_description.h"
 
 namespace oasis::model {
@@ -24,13 +25,13 @@ std::string stated_settings(const ModelFolder& folder) {
   const auto values = config::parse_yaml(text, {std::make_shared<std::string>(folder.path), 1});
   // These keys only describe the model or its weight files. Every other key counts.
   for (const char* key : {"format", "name", "version", "trained", "licence", "provenance", "origin",
-                          "precision", "files"}) {
+                          "precision", "files", "bases"}) {
     values->mapping.remove(key);
   }
   // These are taken from the card, which a checkpoint has too.
   for (const char* key : {"family", "network", "scale"}) values->mapping.remove(key);
-  return fmt::format("{} {} {} {}\n", card.family, card.network, card.scale,
-                     config::canonical_yaml(*values));
+  return fmt::format("{} {} {} {}{}\n", card.family, card.network, card.scale,
+                     config::canonical_yaml(*values), present_base_hashes(text));
 }
 
 }  // namespace oasis::model

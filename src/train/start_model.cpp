@@ -10,8 +10,10 @@
 #include "config/shipped_config.h"
 #include "core/files/bundled_models.h"
 #include "core/files/home_path.h"
+#include "model/custom/custom_folder.h"
 #include "model/family.h"
 #include "model/model_files.h"
+#include "train/config/sections.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/own_start.h"
 
@@ -61,6 +63,21 @@ StartModel find_start(const config::ConfigNode& root) {
   require_trainable(root, name, card.family);
   start.known = true;
   start.scale = card.scale;
+  return start;
+}
+
+std::optional<model::ModelFolder> find_custom_start(const config::ConfigNode& root) {
+  if (!CheckpointFolder(path_from(root.text("output"))).steps().empty()) return {};
+  const std::string name = root.text("start");
+  const fs::path path = catalogue::locate_model(path_from(name)).path;
+  if (path.empty() || catalogue::model_at(path).card.family != model::kCustomFamily) {
+    root.fail("start",
+              fmt::format("start: {} is {}. Name an earlier result of this custom model, or set "
+                          "start to off. {}",
+                          name, path.empty() ? "missing" : "not a custom model", kAdapterAdvice));
+  }
+  model::ModelFolder start = catalogue::model_at(path);
+  check_files(start);
   return start;
 }
 

@@ -237,6 +237,7 @@ TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Suppli
   StartModel start;
   if (supplied.model) {
     refuse_keys_of_oasis(root);
+    if (root.has("start") && reads_custom) config.custom_start = find_custom_start(root);
   } else {
     if (root.has("start") || !root.has("network")) start = find_start(root);
     config.start = start.path;

@@ -176,6 +176,8 @@ struct TrainConfig : ModelRecipe {
 
   std::string text;  ///< the file as read, with the overrides: kept in checkpoints
 
+  /// The result that a custom model starts from, until its run has a checkpoint. `start` is empty.
+  std::optional<model::ModelFolder> custom_start;
   Supplied supplied;
   ExtensionNeeds needs;  ///< the result of `supplied.configure`
 

@@ -141,6 +141,7 @@ void write_state(const fs::path& folder, const TrainingState& state, int world) 
     json["extensions"] = state.composition->extensions;
     json["loss_values"] = state.composition->loss_values;
     json["parameters"] = state.composition->parameters;
+    if (!state.composition->bases.empty()) json["bases"] = state.composition->bases;
   }
   write_file(folder / "state.json",
              json.dump(1, ' ', false, Json::error_handler_t::replace) + "\n");
@@ -200,6 +201,7 @@ TrainingState read_state(const fs::path& folder) {
       json.at("parameters").get_to(composition.parameters);
       json.at("extensions").get_to(composition.extensions);
       json.at("loss_values").get_to(composition.loss_values);
+      composition.bases = json.value("bases", "");
     }
     world = json.at("shards");
   } catch (const Json::exception& error) {

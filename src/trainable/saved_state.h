@@ -26,6 +26,7 @@ struct RunComposition {
   std::set<std::string> extensions;  ///< the members of `Extensions` that were set
   /// The names of the custom loss values in the latest "model_step" and "critic_step".
   std::map<std::string, std::set<std::string>> loss_values;
+  std::string bases = {};  ///< of a custom model; see `model::record_bases`
 };
 
 /// The state of a run: everything that is needed to resume it, except the frozen weights.

@@ -45,11 +45,10 @@ void explain_verdict(const train::TrainConfig& config, const train::StartCompari
           change);
     case train::Verdict::best_is_better:
       return log::warn(
-          "the final model is not the best: {}. Use best/, which had {:.4f} at step {}{}", change,
-          std::abs(scores.best->merit(scores.last->metric)), scores.best->step,
-          config.supplied.model ? ""
-                                : "; to start the next stage from it, pass --set start=" +
-                                      as_typed(config.output / "best"));
+          "the final model is not the best: {}. Use best/, which had {:.4f} at step {}; to start "
+          "the next stage from it, pass --set start={}",
+          change, std::abs(scores.best->merit(scores.last->metric)), scores.best->step,
+          as_typed(config.output / "best"));
     case train::Verdict::not_better:
       return log::warn(
           "the trained model does not beat its start model: {}. {} train again with more clips or "
@@ -85,9 +84,9 @@ void suggest_inference(const train::TrainConfig& config, const train::Advice& ad
 }
 
 std::string how_to_extend(const train::TrainConfig& config) {
-  std::string text = "pass --resume auto and a higher train.steps";
-  if (config.supplied.model) return text;
-  return fmt::format("{}, or --set start={} and another --out", text, as_typed(config.output));
+  return fmt::format(
+      "pass --resume auto and a higher train.steps, or --set start={} and another --out",
+      as_typed(config.output));
 }
 
 train::Advice advice_for(const train::TrainConfig& config, const train::RunScores& scores) {

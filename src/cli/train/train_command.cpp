@@ -40,6 +40,7 @@
 #include "train/memory_plan.h"
 #include "train/run/missing_files.h"
 #include "train/run/output_lock.h"
+#include "train/run/own_start.h"
 #include "train/run/run_results.h"
 #include "train/start_model.h"
 
@@ -275,8 +276,8 @@ int train_model(const TrainOptions& options, const train::TrainConfig& config,
                train::describe_cards(train::describe_start(config), config, placement.world,
                                      terminal::width(terminal::Stream::out)));
   }
-  log::info("start: {}; output: {}", config.start.empty() ? "a new model" : config.start.string(),
-            config.output.string());
+  const std::string start = config.supplied.model ? stated_start(config) : config.start;
+  log::info("start: {}; output: {}", start.empty() ? "a new model" : start, config.output.string());
   if (leads) warn_of_unchanged_muon(options, config);
   train::Trainer trainer =
       make_trainer(config, ranks, placement, options.device, options.dry_run, extensions,

@@ -60,15 +60,20 @@ std::optional<ModelCard> released_custom_card(const std::filesystem::path& folde
 void set_custom_opener(CustomOpener opener) { custom_opener() = std::move(opener); }
 
 void refuse_custom_model(const std::filesystem::path& path) {
+  throw Error(
+      ExitCode::usage,
+      fmt::format("{} is a custom model, which cannot be routed, converted or used in place of "
+                  "OASIS: it can only be run and trained, by the program that has its code",
+                  path.string()));
+}
+
+void require_custom_opener(const ModelFolder& folder) {
+  if (folder.card.family != kCustomFamily || custom_opener()) return;
   throw Error(ExitCode::usage,
               fmt::format("{} is a custom model, which needs the code of the program that trained "
                           "it: in that program, pass the same train::Extensions to cli::infer_main "
                           "or cli::eval_main, as examples/custom_model does",
-                          path.string()));
-}
-
-void require_custom_opener(const ModelFolder& folder) {
-  if (folder.card.family == kCustomFamily && !custom_opener()) refuse_custom_model(folder.path);
+                          folder.path.string()));
 }
 
 Family custom_family() { return {.name = kCustomFamily, .open = &open_custom}; }

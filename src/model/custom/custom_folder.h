@@ -33,7 +33,7 @@ using CustomOpener =
 /// Lets this process open custom models. An empty function ends that.
 void set_custom_opener(CustomOpener opener);
 
-/// Throws `oasis::Error` (usage) that says how to run the custom model at `path`.
+/// Throws `oasis::Error` (usage) for the custom model at `path`, where OASIS is needed.
 [[noreturn]] void refuse_custom_model(const std::filesystem::path& path);
 
 /// Refuses `folder` if it is a custom model that this process cannot open.

@@ -86,22 +86,24 @@ void refuse_keys_of_oasis(const ConfigNode& root) {
   const auto find = [&](const ConfigNode& node, const std::string& prefix,
                         std::initializer_list<const char*> keys) {
     for (const char* key : keys) {
+      node.remove_if_off(key);
       if (node.has(key)) found.push_back(prefix + key);
     }
   };
+  root.remove_if_off("start");
   find(root, "",
-       {"start", "network", "pretrain", "latent_noise", "head_map", "rho", "routing_samples",
-        "encodes_lq", "timestep", "sigma", "projector", "projector_init", "projector_init_samples",
-        "lora", "distil"});
+       {"network", "pretrain", "latent_noise", "head_map", "rho", "routing_samples", "encodes_lq",
+        "timestep", "sigma", "projector", "projector_init", "projector_init_samples", "lora",
+        "distil"});
   if (root.has("train")) {
     find(root.child("train"), "train.", {"parts", "condition_dropout", "decoded_frames"});
   }
   if (root.has("loss")) find(root.child("loss"), "loss.", {"equivariance", "latent_target"});
   if (found.empty()) return;
   const std::string message = fmt::format(
-      "not available with a custom model: {}. Remove {} from the configuration and its "
-      "bases; the model's own settings belong under custom:",
-      fmt::join(found, ", "), found.size() == 1 ? "this key" : "these keys");
+      "not available with a custom model: {}. Remove {}, or override a base's value with off; "
+      "the model's own settings belong under custom:. {}",
+      fmt::join(found, ", "), found.size() == 1 ? "this key" : "these keys", kAdapterAdvice);
   const std::string& first = found.front();
   const std::size_t dot = first.find('.');
   if (dot == std::string::npos) root.fail(first, message);

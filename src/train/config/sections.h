@@ -43,7 +43,11 @@ ExtensionNeeds configure_extensions(const config::ConfigNode& root, const Suppli
 void configure_inference(const config::ConfigNode& root,
                          const std::function<ExtensionNeeds(const CustomSettings&)>& configure);
 
-/// Refuses the keys that choose or change a built-in model, and names them all.
+inline constexpr const char* kAdapterAdvice =
+    "To add layers to OASIS and keep its keys, use an adapter (docs/library.md)";
+
+/// Refuses the keys that choose or change a built-in model, and names them all. Those that are set
+/// to off are removed from `root` instead, as is such a `start`.
 void refuse_keys_of_oasis(const config::ConfigNode& root);
 
 /// The names under which oasis-models installs the weights of LPIPS.

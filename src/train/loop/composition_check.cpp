@@ -6,14 +6,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "model/custom/base_models.h"
 #include "oasis/core/log.h"
 #include "train/run/run_results.h"
 
 namespace oasis::train {
 
 CompositionCheck::CompositionCheck(const nn::NamedTensors& parameters, const Extensions& extensions,
-                                   bool warns)
+                                   bool warns, const std::string& bases)
     : warns_(warns) {
+  current_.bases = bases;
   for (const auto& [name, tensor] : parameters) {
     current_.parameters.emplace_back(as_recorded(name), tensor.sizes().vec());
   }
@@ -26,6 +28,7 @@ CompositionCheck::CompositionCheck(const nn::NamedTensors& parameters, const Ext
 void CompositionCheck::resume_from(const RunComposition& saved, const std::string& checkpoint) {
   checkpoint_ = checkpoint;
   warn_of_change("extensions", saved.extensions, current_.extensions);
+  if (warns_) model::warn_of_changed_bases(saved.bases, current_.bases, checkpoint);
   expected_ = current_.loss_values = saved.loss_values;
   const auto &before = saved.parameters, &now = current_.parameters;
   if (before == now) return;

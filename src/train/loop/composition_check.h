@@ -14,10 +14,11 @@ namespace oasis::train {
 class CompositionCheck {
  public:
   /// `warns` is true on the rank that reports.
-  CompositionCheck(const nn::NamedTensors& parameters, const Extensions& extensions, bool warns);
+  CompositionCheck(const nn::NamedTensors& parameters, const Extensions& extensions, bool warns,
+                   const std::string& bases = {});
 
-  /// Warns of other extensions, and throws `oasis::Error` (unreadable_input) for other parameters.
-  /// `checkpoint` names the source of `saved` in these messages.
+  /// Warns of other extensions or bases, and throws `oasis::Error` (unreadable_input) for other
+  /// parameters. `checkpoint` names the source of `saved` in these messages.
   void resume_from(const RunComposition& saved, const std::string& checkpoint);
 
   /// Records the names of a step's custom loss values, which are known only once the losses have

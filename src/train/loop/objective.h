@@ -30,6 +30,11 @@ class Objective {
             const std::optional<TrainingPlan>& plan);
 
   TrainableModel& model() const { return *trained_.model; }
+  const std::string& bases() const { return trained_.bases; }
+  /// Returns the initial values of the optimizer's master weights. Call it once.
+  checkpoint::StateDict take_unrounded() {
+    return trained_.start.empty() ? model().unrounded() : std::move(trained_.start);
+  }
   /// The trained parameters: the model's, then those of the losses.
   AdamW::Parameters parameters() const;
 

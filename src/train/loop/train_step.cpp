@@ -26,7 +26,7 @@ TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::Samp
       oasis_plan_(config.trains_oasis() ? std::optional(plan_training(config, device, *comm_))
                                         : std::nullopt),
       objective_(config, device, extensions, oasis_plan_),
-      composition_(parameters_, extensions, /*warns=*/comm_->rank() == 0) {
+      composition_(parameters_, extensions, /*warns=*/comm_->rank() == 0, objective_.bases()) {
   require_divisible_batch(config, comm_->world());
   const Recompute stated =
       config.recompute == Recompute::automatic ? Recompute::off : config.recompute;
@@ -38,7 +38,7 @@ TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::Samp
 
 // Vectors and modulation tables have no weight decay. Muon, if it is on, trains the matrices of
 // self-attention and feed-forward layers, and a rescaler's hidden convolutions.
-AdamW TrainStep::make_optimizer() const {
+AdamW TrainStep::make_optimizer() {
   AdamWOptions options = config_.optimizer;
   options.critic_elements = element_count(parameters_) - element_count(model().trained());
   if (options.critic && options.critic_elements == 0) {
@@ -61,7 +61,7 @@ AdamW TrainStep::make_optimizer() const {
   StatePlacement placement;
   placement.offload =
       (oasis_plan_ ? *oasis_plan_ : plan_training(parameters_, config_, device_, *comm_)).offload;
-  return {parameters_, options, comm_, placement, model().unrounded()};
+  return {parameters_, options, comm_, placement, objective_.take_unrounded()};
 }
 
 std::int64_t TrainStep::peak_memory() const {

@@ -57,7 +57,7 @@ class TrainStep {
     BufferSnapshot buffers;  ///< as the passes of this rank have updated them
   };
 
-  AdamW make_optimizer() const;
+  AdamW make_optimizer();
   /// Runs the micro-batches in training mode, and leaves the model as it was.
   Passes run_passes(std::int64_t steps_done, std::int64_t decoded, DeviceValues& values);
   StepResult reduce_over_ranks(const DeviceValues& values, double waited) const;

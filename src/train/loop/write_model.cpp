@@ -35,8 +35,9 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
         checkpoint::write_safetensors(claim.part() / model::kCustomBuffers,
                                       {buffers.begin(), buffers.end()});
       }
-      model::write_model_card(claim.part(), model::custom_card(provenance),
-                              model::custom_settings(config.text));
+      model::write_model_card(
+          claim.part(), model::custom_card(provenance),
+          model::custom_settings(config.text) + training.composition().current().bases);
     }
     model::record_training_step(claim.part(), step);
     if (score) write_score(claim.part(), *score);

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "model/custom/custom_folder.h"
+#include "model/custom/base_models.h"
 #include "model/oasis/network_loads.h"
 #include "model/oasis/oasis_model.h"
 #include "oasis/core/error.h"
@@ -101,10 +101,24 @@ std::unique_ptr<model::ClipModel> open_custom_upscaler(const Extensions& extensi
   check_files(folder);
   const auto settings = saved_settings(folder);
   settings->has("custom");  // The key is known even if the program does not read it.
+  settings->has("bases");
   configure_inference(*settings, extensions.configure);
   const auto seed = static_cast<std::uint64_t>(settings->integer("seed", 0));
   model::NetworkLoads observed(/*inference=*/true);
-  auto trained = make_custom_model(extensions, seed, options.device, options.precision);
+  std::unique_ptr<TrainableModel> trained;
+  try {
+    trained = make_custom_model(extensions, seed, options.device, options.precision);
+  } catch (const Error& error) {
+    throw Error(error.code(),
+                fmt::format("{}. The custom model is built from the custom: values in {}, where a "
+                            "relative path depends on the working directory",
+                            error.what(),
+                            (folder.path / (folder.checkpoint ? "state.json"
+                                            : folder.yaml     ? "model.yaml"
+                                                              : "../run.json"))
+                                .string()));
+  }
+  model::warn_of_changed_bases(settings->dump(), record_bases(observed), folder.path);
   load_custom_weights(*trained, folder);
   return std::make_unique<CustomUpscaler>(std::move(trained), observed, options.device,
                                           folder.card.name);

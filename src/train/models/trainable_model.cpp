@@ -4,7 +4,9 @@
 
 #include "catalogue/saved_runs.h"
 #include "core/precision.h"
+#include "model/custom/base_models.h"
 #include "model/oasis/model_description.h"
+#include "model/oasis/network_loads.h"
 #include "oasis/core/error.h"
 #include "train/extensions.h"
 #include "train/framewise_step.h"
@@ -100,7 +102,14 @@ ModelInTraining make_trainable_model(const TrainConfig& config, c10::Device devi
                                      const Extensions& extensions) {
   const c10::ScalarType precision = precision_from(config.precision, device);
   if (extensions.model) {
-    return with_passes(make_custom_model(extensions, config.seed, device, precision), config);
+    model::NetworkLoads observed(/*inference=*/false);
+    auto made = with_passes(make_custom_model(extensions, config.seed, device, precision), config);
+    made.bases = record_bases(observed);
+    if (const auto& start = config.custom_start) {
+      if (start->yaml) model::warn_of_changed_bases(start->yaml->dump(), made.bases, start->path);
+      made.start = load_custom_weights(*made.model, *start);
+    }
+    return made;
   }
   const model::ModelFolder start = config.start.empty()
                                        ? model::ModelFolder::without_files("realesrgan")

@@ -37,6 +37,8 @@ struct ModelInTraining {
   ForwardPass pass;
   ForwardPass critic_pass;  ///< leaves out the results that only the model's built-in losses read
   Velocity velocity;
+  std::string bases = {};            ///< of a custom model; see `model::record_bases`
+  checkpoint::StateDict start = {};  ///< the stored weights that a custom model starts from
 };
 
 /// Builds the model that `config` trains; `config` must outlive it. Throws `oasis::Error` if

@@ -203,6 +203,9 @@ void require_same_run(const TrainConfig& config, bool reports) {
             ? fmt::format("start: {} has changed", now.start.string())
             : fmt::format("start: {} -> {}", before.start.string(), now.start.string()));
   }
+  if (config.supplied.model && !identified && before.start != now.start) {
+    conflicts.push_back(fmt::format("start: {} -> {}", before.start.string(), now.start.string()));
+  }
   if (conflicts.empty() && config.trains_oasis()) {
     conflicts = changed_keys(step_keys(config, before), step_keys(config, now));
   }
