@@ -118,6 +118,8 @@ void ConfigNode::remove_if_off(const std::string& key) const {
 
 std::string ConfigNode::dump() const { return dump_yaml(*state_->node); }
 
+std::string ConfigNode::one_line() const { return one_line_yaml(*state_->node); }
+
 std::map<std::string, std::string> ConfigNode::flattened() const {
   std::map<std::string, std::string> values;
   for (const YamlEntry& entry : state_->node->mapping.entries()) {
@@ -125,10 +127,7 @@ std::map<std::string, std::string> ConfigNode::flattened() const {
       values.merge(child(entry.key).flattened());
       continue;
     }
-    YamlValue value = *entry.value;
-    value.flow = true;
-    const std::string text = dump_yaml(value);
-    values[state_->path + entry.key] = text.substr(0, text.find_last_not_of('\n') + 1);
+    values[state_->path + entry.key] = one_line_yaml(*entry.value);
   }
   return values;
 }

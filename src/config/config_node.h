@@ -95,6 +95,7 @@ class ConfigNode {
 
   /// This mapping as YAML text.
   std::string dump() const;
+  std::string one_line() const;
 
   /// Every value that is no mapping, as one line of YAML, by its dotted key: "loss.warp".
   std::map<std::string, std::string> flattened() const;

@@ -97,6 +97,12 @@ void YamlMapping::remove(const std::string& key) {
 
 std::string dump_yaml(const YamlValue& value) { return YamlWriter(value).text(); }
 
+std::string one_line_yaml(YamlValue value) {
+  value.flow = true;
+  const std::string text = dump_yaml(value);
+  return text.substr(0, text.find_last_not_of('\n') + 1);
+}
+
 std::string other_spelling(const std::string& path, const std::string& key) {
   struct Spellings {
     const char *path, *first, *second;

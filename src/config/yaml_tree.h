@@ -65,6 +65,9 @@ YamlPointer parse_yaml(std::string text, const YamlOrigin& start, bool* has_rest
 /// Serialises `value` with yaml-cpp. Checkpoints and packed samples store this text.
 std::string dump_yaml(const YamlValue& value);
 
+/// Serialises `value` in flow style, without a line break.
+std::string one_line_yaml(YamlValue value);
+
 /// Returns the synonym of `key` in the mapping at `path` (such as "lr" for "rate" in "optimizer."),
 /// or an empty string. Synonyms count as one key when files and overrides are merged; code that
 /// reads the key must ask for both.

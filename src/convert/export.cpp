@@ -14,6 +14,7 @@
 #include "core/files/write_file.h"
 #include "core/precision.h"
 #include "model/model_files.h"
+#include "model/oasis/adapter.h"
 #include "model/oasis/model_description.h"
 #include "model/wan/dit_keys.h"
 #include "model/wan/dit_lora.h"
@@ -131,6 +132,7 @@ void export_network(const model::ModelFolder& source, const ExportOptions& optio
 void export_weights(const ExportOptions& options) {
   const model::ModelFolder source = catalogue::folder_at(options.model);
   if (!source.card.network.empty()) return export_network(source, options);
+  model::refuse_adapter(source, "an export");
   const fs::path averaged = model::averaged_weights_file(options.model, "dit");
   fs::path weights = options.model / model::weights_name(source, "dit", options.weights == "raw");
   if (options.weights == "ema") weights = averaged;

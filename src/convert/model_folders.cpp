@@ -18,6 +18,7 @@
 #include "model/flashvsr/initialise.h"
 #include "model/flashvsr/versions.h"
 #include "model/model_files.h"
+#include "model/oasis/adapter.h"
 #include "model/oasis/average_weights.h"
 #include "model/oasis/model_description.h"
 #include "model/oasis/oasis_model.h"
@@ -65,7 +66,9 @@ void write_merged(const model::ModelFolder& source, const std::string& weights,
 /// one's note of where its values come from.
 void write_mean(const std::vector<model::ModelFolder>& models, const fs::path& folder,
                 std::optional<at::ScalarType> precision = std::nullopt) {
-  for (const std::string part : {"projector", "dit", "decoder"}) {
+  for (const std::string part : {"projector", "dit", "decoder", "adapter"}) {
+    if (part == "adapter" && !has_file(models.front(), "adapter.safetensors")) continue;
+    const bool keeps_dtype = part == "projector" || part == "adapter";
     std::vector<checkpoint::StateDict> trained;
     for (const model::ModelFolder& each : models) {
       trained.push_back(read_weights(each, model::weights_name(each, part)));
@@ -75,8 +78,7 @@ void write_mean(const std::vector<model::ModelFolder>& models, const fs::path& f
     checkpoint::write_safetensors(
         model::raw_weights_file(folder, part),
         trained.size() == 1 ? std::move(trained.front()) : model::average_weights(trained),
-        metadata,
-        {part == "projector" ? std::nullopt : precision, checkpoint::SourcePages::release});
+        metadata, {keeps_dtype ? std::nullopt : precision, checkpoint::SourcePages::release});
   }
 }
 
@@ -130,6 +132,7 @@ void initialise(const InitOptions& options) {
     log::info("{}: {} with random weights, for benchmarking", options.out.string(), settings.name);
     return;
   }
+  if (!options.like.empty()) model::refuse_adapter(options.like, "init --like");
   auto about = options.like.empty() ? model::description_of_size(options.size)
                                     : model::read_model_description(options.like);
   about.provenance = "initial weights; not trained";
@@ -231,7 +234,7 @@ void pack(const PackOptions& options) {
   model::ModelDescription about = model::read_model_description(source);
   StagedFolder folder(options.out);
   write_mean({source}, folder.path(), precision_from(options.precision, c10::Device(c10::kCPU)));
-  copy_weights(source, folder.path(), {"projector", "dit", "decoder", "vae_encoder"});
+  copy_weights(source, folder.path(), {"projector", "dit", "decoder", "adapter", "vae_encoder"});
   if (about.encodes_lq) model::copy_fixed_weights(source, folder.path());
   about.precision = options.precision;
   apply_credit(options.credit, about);
@@ -250,7 +253,8 @@ void copy_weights(const model::ModelFolder& from, const fs::path& to,
 }
 
 void copy_all_but_dit(const model::ModelFolder& from, const fs::path& to, bool raw) {
-  for (const std::string part : {"projector", "decoder"}) {
+  for (const std::string part : {"projector", "decoder", "adapter"}) {
+    if (part == "adapter" && !has_file(from, "adapter.safetensors")) continue;
     checkpoint::write_safetensors(model::raw_weights_file(to, part),
                                   read_weights(from, model::weights_name(from, part, raw)),
                                   read_metadata(from, part + ".safetensors"));

@@ -8,6 +8,7 @@
 #include "checkpoint/safetensors.h"
 #include "core/files/staged_folder.h"
 #include "model/model_files.h"
+#include "model/oasis/adapter.h"
 #include "model/oasis/network.h"
 #include "oasis/core/device.h"
 #include "oasis/core/log.h"
@@ -24,6 +25,7 @@ void save_network(const model::Network& network, const model::ModelFolder& sourc
     const std::size_t dot = name.find('.');
     parts[name.substr(0, dot)].emplace(name.substr(dot + 1), tensor);
   }
+  if (network.adapter) parts["adapter"] = adapter_state(*network.adapter);
   for (const auto& [part, tensors] : parts) {
     // The projector's metadata says whether it has been fitted.
     const auto original = part + ".safetensors";

@@ -14,20 +14,21 @@
 
 namespace oasis::model {
 
+class Adapter;
 class Decoder;
 class Encoder;
 struct ModelDescription;
 struct ModelFolder;
 enum class WeightsChoice : std::uint8_t;
 
-/// The OASIS network of a model folder: projector, DiT and decoder, with the folder's timestep and
-/// prompt. It runs whole clips on its device, without tiles or chunks, and is differentiable with
-/// respect to its input and to parameters on which `requires_grad_()` was called. One object serves
-/// one thread at a time.
+/// The OASIS network of a model folder: projector, DiT, decoder and an optional adapter, with the
+/// folder's timestep and prompt. It runs whole clips on its device, without tiles or chunks, and is
+/// differentiable with respect to its input and to parameters on which `requires_grad_()` was
+/// called. One object serves one thread at a time.
 struct Network {
   /// Loads the weights that inference uses (the EMA, if the folder has one) and applies the head
   /// map. Only the device and precision of `options` are used. Throws `oasis::Error` that names
-  /// what is missing or mismatched, such as an attention pattern that is not registered.
+  /// what is missing or mismatched, such as an unregistered attention pattern or adapter.
   static Network load(const std::filesystem::path& folder, const LoadOptions& options = {});
 
   Network(Network&& other) noexcept;
@@ -46,11 +47,15 @@ struct Network {
   /// Decodes the latent z_H to frames. A conditional decoder also reads `lq`.
   at::Tensor decode(const at::Tensor& z_h, const at::Tensor& lq) const;
 
-  /// All parameters, as "projector.*", "dit.*" and "decoder.*". Initially none requires a gradient.
+  /// All parameters, as "projector.*", "dit.*", "decoder.*" and "adapter.*". Initially none
+  /// requires a gradient.
   nn::NamedTensors parameters() const;
 
   std::shared_ptr<Projector> projector;  ///< in float32, unless the precision is float64
   std::shared_ptr<WanDit> dit;
+  /// The folder's added layers (oasis/model/adapter.h), or null. `project`, `restore` and the DiT
+  /// call their hooks. They are in evaluation mode until you call `adapter->train()`.
+  std::shared_ptr<Adapter> adapter;
   at::Tensor prompt;  ///< the prompt embedding [n, text_dim], in the projector's dtype
 
   // Internal: for the library itself; may change.
@@ -59,6 +64,11 @@ struct Network {
   /// with memory for only one copy of the weights.
   static Network load(const ModelFolder& model, const LoadOptions& options, WeightsChoice choice,
                       bool with_decoder = true);
+
+  /// Sets `adapter`, and connects it to the DiT.
+  void set_adapter(const std::shared_ptr<Adapter>& added);
+  /// The last part of `project`, for a caller that has made the latent in another way.
+  at::Tensor after_projector(const at::Tensor& z_l, const at::Tensor& lq) const;
 
   /// Precomputes all that depends only on timestep and prompt. `restore` is then faster, but no
   /// longer differentiable, and the weights must not change.

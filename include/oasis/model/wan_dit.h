@@ -89,6 +89,11 @@ class WanDit : public torch::nn::Module {
       const std::function<at::Tensor(std::int64_t layer, const at::Tensor& q, const at::Tensor& k,
                                      const at::Tensor& v)>& attend);
 
+  /// In every forward pass, the result of `hook` replaces the tokens after each block.
+  using TokenHook =
+      std::function<at::Tensor(const at::Tensor& tokens, std::int64_t block, const TokenGrid&)>;
+  void set_token_hook(const TokenHook& hook) { token_hook_ = hook; }
+
   /// Computes once all that depends only on time and prompt. To be repeated when a weight changes.
   void fold_conditioning(double t, const at::Tensor& context);
 
@@ -122,6 +127,7 @@ class WanDit : public torch::nn::Module {
   std::shared_ptr<nn::RopeCache> rope_;
   nn::AttentionWindow window_;
   bool recompute_ = false;
+  TokenHook token_hook_;
   std::shared_ptr<const Folded> folded_;
 
   at::Tensor patch_weight_;  ///< [dim, in_channels, 1, 2, 2]

@@ -1,30 +1,13 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
-#include <string>
-#include <vector>
+
+#include "oasis/core/settings_reader.h"
 
 namespace oasis::train {
 
 /// The `custom:` section of a training configuration, after `base:` and `--set`.
-///
-/// Keys are relative to the section, and a dot selects a nested key: "critic.width". An absent key
-/// gives `fallback`. Each function throws `oasis::Error` (usage) with the file and line if the
-/// value has another type, or if the key is absent and there is no fallback.
-class CustomSettings {
- public:
-  virtual ~CustomSettings() = default;
-
-  virtual double number(const std::string& key, std::optional<double> fallback = {}) const = 0;
-  virtual std::int64_t integer(const std::string& key,
-                               std::optional<std::int64_t> fallback = {}) const = 0;
-  virtual bool boolean(const std::string& key, std::optional<bool> fallback = {}) const = 0;
-  virtual std::string text(const std::string& key,
-                           const std::optional<std::string>& fallback = {}) const = 0;
-  virtual std::vector<double> numbers(
-      const std::string& key, const std::optional<std::vector<double>>& fallback = {}) const = 0;
-};
+class CustomSettings : public SettingsReader {};
 
 /// What custom losses need. Memory and disk space are planned before the losses exist, so the plans
 /// rely on these figures. Sizes are per rank, and none may be negative.

@@ -2,8 +2,11 @@
 #include <ATen/ATen.h>
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "checkpoint/safetensors.h"
 #include "model/model_files.h"
+#include "model/oasis/adapter.h"
 #include "model/oasis/network.h"
 #include "model/oasis/network_loads.h"
 #include "model/parameters.h"
@@ -36,6 +39,17 @@ at::Tensor load_prompt(const ModelFolder& model, const ModelDescription& about,
   return found->second.to(options);
 }
 
+std::shared_ptr<Adapter> load_adapter(const ModelFolder& model, ModelDescription about,
+                                      c10::Device device, WeightsChoice choice) {
+  if (about.adapter.empty()) return nullptr;
+  const auto of_checkpoint = adapter_document(std::exchange(about.adapter, {}), model.path);
+  auto adapter = make_adapter(model.yaml ? *model.yaml : of_checkpoint, about, device);
+  const std::string file = weights_name(model, "adapter", choice == WeightsChoice::raw);
+  load_adapter_state(*adapter, read_weights(model, file), model.path / file);
+  frozen_parameters(*adapter);
+  return adapter;
+}
+
 }  // namespace
 
 Network::Network(std::unique_ptr<ModelDescription> description)
@@ -61,6 +75,8 @@ Network Network::load(const ModelFolder& model, const LoadOptions& options, Weig
   Network network(std::make_unique<ModelDescription>(read_model_description(model)));
   const ModelDescription& about = network.about;
   check_files(model);
+  // An unregistered adapter is reported before the large files are read.
+  const auto added = load_adapter(model, about, options.device, choice);
   const auto wide = at::TensorOptions()
                         .dtype(options.precision == at::kDouble ? at::kDouble : at::kFloat)
                         .device(options.device);
@@ -68,6 +84,7 @@ Network Network::load(const ModelFolder& model, const LoadOptions& options, Weig
   load_part(frozen_parameters(*network.projector), model, "projector", choice);
   network.dit = std::make_shared<WanDit>(about.dit, weights_options(options));
   load_part(frozen_parameters(*network.dit), model, "dit", choice);
+  if (added) network.set_adapter(added);
   if (with_decoder) network.decoder = load_decoder(model, about, options, choice);
   network.prompt = load_prompt(model, about, wide);
   if (about.encodes_lq) network.encoder = load_encoder(model, about, options);
@@ -75,6 +92,7 @@ Network Network::load(const ModelFolder& model, const LoadOptions& options, Weig
     network.streams_ = observer->for_inference;
     Network outline(std::make_unique<ModelDescription>(about));
     outline.encoder = network.encoder;
+    outline.adapter = added;
     observer->loads.push_back({model, options, std::move(outline)});
   }
   return network;

@@ -82,6 +82,10 @@ ModelDescription read_model_description(const ModelFolder& folder) {
   projector.reject_unknown();
   read_lq_encoding(node, about);
   about.decoder = read_decoder(node.child("decoder"), about.vae);
+  if (node.has("adapter")) {
+    node.child("adapter").text("name");  // Only its factory can check the other keys.
+    about.adapter = node.child("adapter").one_line();
+  }
   about.timestep = node.number("timestep", about.timestep);
   about.sigma = node.number("sigma", about.timestep / 1000);
   if (node.has("window")) about.window = nn::read_window(node);
@@ -109,7 +113,8 @@ std::string architecture_text(const ModelDescription& about) {
   const std::string text = sizes_text(about.dit, about.vae) +
                            fmt::format("projector: {{mode: {}}}\ndecoder: {}\n",
                                        to_string(about.projector), about.decoder->text()) +
-                           lq_encoding_text(about);
+                           lq_encoding_text(about) +
+                           (about.adapter.empty() ? "" : "adapter: " + about.adapter + "\n");
   const nn::AttentionWindow& window = about.head_map ? about.head_map->window : about.window;
   return text + fmt::format("timestep: {}\nsigma: {}\nwindow: [{}, {}, {}]\nprompt: {}\n",
                             about.timestep, about.sigma, window.frames, window.rows, window.cols,

@@ -28,6 +28,8 @@ struct ModelDescription : ModelCard {
   bool encodes_lq = false;
   LqFilter lq_filter = LqFilter::bicubic;  ///< Is stored only with `encodes_lq`.
   std::shared_ptr<const DecoderConfig> decoder;
+  /// The name and settings of the adapter, as a YAML mapping on one line; empty without one.
+  std::string adapter;
   double timestep = 799;
   double sigma = 0.799;
   /// The attention window of the window heads. If there is a `head_map`, this is its window.

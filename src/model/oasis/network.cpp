@@ -4,19 +4,39 @@
 #include <ATen/record_function.h>
 
 #include "model/bicubic_x4.h"
+#include "model/oasis/adapter.h"
 
 namespace oasis::model {
 
 at::Tensor Network::project(const at::Tensor& lq) const {
-  if (!about.encodes_lq) return projector->forward(lq);
-  return encoder->encode_streamed(upscale_for_encoder(lq, about));
+  const at::Tensor z_l = about.encodes_lq ? encoder->encode_streamed(upscale_for_encoder(lq, about))
+                                          : projector->forward(lq);
+  return after_projector(z_l, lq);
 }
 
 at::Tensor Network::restore(const at::Tensor& z_l) const {
   RECORD_USER_SCOPE("oasis::restore");
   const at::Tensor velocity =
       folded_ ? dit->forward_folded(z_l) : dit->forward(z_l, about.timestep, prompt);
-  return z_l - about.sigma * velocity;
+  at::Tensor z_h = z_l - about.sigma * velocity;
+  if (!adapter) return z_h;
+  const at::Tensor changed = adapter->after_step(z_h.to(at::kFloat), z_l.to(at::kFloat));
+  return checked_result("after_step", changed, z_h);
+}
+
+at::Tensor Network::after_projector(const at::Tensor& z_l, const at::Tensor& lq) const {
+  if (!adapter) return z_l;
+  const at::Tensor frames = lq.to(z_l.device(), at::kFloat);
+  const at::Tensor changed = adapter->after_projector(z_l.to(at::kFloat), frames);
+  return checked_result("after_projector", changed, z_l);
+}
+
+void Network::set_adapter(const std::shared_ptr<Adapter>& added) {
+  adapter = added;
+  dit->set_token_hook([added](const at::Tensor& tokens, std::int64_t block, const TokenGrid& grid) {
+    const at::Tensor changed = added->after_block(tokens.to(at::kFloat), block, grid);
+    return checked_result("after_block", changed, tokens).contiguous();
+  });
 }
 
 void Network::fold_conditioning() {
@@ -43,6 +63,9 @@ nn::NamedTensors Network::parameters() const {
     all.emplace_back("dit." + item.key(), item.value());
   for (const auto& [name, tensor] : decoder->parameters())
     all.emplace_back("decoder." + name, tensor);
+  if (!adapter) return all;
+  for (const auto& item : adapter->named_parameters())
+    all.emplace_back("adapter." + item.key(), item.value());
   return all;
 }
 

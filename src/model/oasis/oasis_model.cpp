@@ -10,6 +10,7 @@
 #include "core/gpu_generation.h"
 #include "nn/attention/pattern_cost.h"
 #include "oasis/core/error.h"
+#include "oasis/model/adapter.h"
 
 namespace oasis::model {
 namespace {
@@ -126,7 +127,7 @@ at::Tensor OasisModel::restore_full_size(const at::Tensor& frames) {
                               : network_.projector->project_full_size(input);
   };
   const at::Tensor lq = bicubic_downscale(input, kScale);
-  const at::Tensor result = decode(restore(project_input()), lq);
+  const at::Tensor result = decode(restore(network_.after_projector(project_input(), lq)), lq);
   // The input also replaces the bicubic upscaling to which such a decoder adds its output.
   return about().decoder->adds_to_bicubic() ? result.sub_(bicubic_x4(lq)).add_(input) : result;
 }
@@ -183,6 +184,10 @@ LatentCost OasisModel::latent_cost(std::int64_t frames, std::int64_t height,
   LatentCost cost{latent, map ? nn::mask_cache_bytes(map->layers, tokens) : 0,
                   4 * latent + dit_bytes(about().dit, element, tokens),
                   tokens * about().dit.ffn_dim};
+  if (network_.adapter) {
+    const TokenGrid grid{(frames + 2) / 4 + 1, (height + 3) / 4, (width + 3) / 4};
+    cost.working_bytes += network_.adapter->activation_bytes(grid, /*with_gradients=*/false);
+  }
   if (!about().encodes_lq) return cost;
   // The encoder runs before the DiT, on the upscaled clip. Upscaling may hold that clip twice.
   const std::int64_t upscaled = result_bytes({frames, height, width});

@@ -184,10 +184,11 @@ at::Tensor WanDit::velocity(const at::Tensor& latent, const TimeRows& time,
   const auto rows = embed_context(*text_embedding_, context, config_, compute_dtype_);
   auto x = embed_patches(latent, inputs.grid);
   WorkStage stage("DiT block", std::ssize(blocks_));
-  for (const auto& block : blocks_) {
+  for (std::int64_t index = 0; const auto& block : blocks_) {
     stage.next();
     x = recompute_ ? recomputed(*block, x, time.projection, rows, inputs)
                    : block->forward(x, time.projection, rows, inputs);
+    if (token_hook_) x = token_hook_(x, index++, inputs.grid);
   }
   return project_head(x, time.embedding, inputs.grid);
 }
@@ -211,6 +212,7 @@ at::Tensor WanDit::forward_folded(const at::Tensor& latent, const ChunkInputs& c
   for (std::size_t i = 0; i < blocks_.size(); ++i) {
     stage.next();
     blocks_[i]->forward_folded(x, folded_->blocks[i], inputs);
+    if (token_hook_) x = token_hook_(x, static_cast<std::int64_t>(i), inputs.grid);
   }
   return project_head(x, folded_->time_embedding, inputs.grid);
 }

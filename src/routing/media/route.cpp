@@ -76,6 +76,9 @@ std::string fingerprint(const RouteOptions& options, const RoutingModelOptions& 
   if (about.lq_filter == model::LqFilter::bilinear) {
     json["bilinear"] = hash_if_there(folder, "vae_encoder.safetensors");
   }
+  if (!about.adapter.empty()) {
+    json["adapter"] = hash_of_file(folder, weights_name(folder, "adapter", options.on_base));
+  }
   if (clip.pipeline) {
     const std::string& name = options.degradation;
     // The empty field keeps the stored scores of earlier releases valid.
