@@ -41,6 +41,7 @@ struct FileSource {
   std::string prefix = {};      ///< the prefix of the tensors' names in the checkpoint
   std::string from_start = {};  ///< the start model's file with the frozen values
   checkpoint::SafetensorsMetadata metadata = {{"format", "pt"}};
+  checkpoint::StateDict buffers = {};  ///< further tensors, which keep their dtype
 };
 
 nn::NamedTensors layout_of(const nn::NamedTensors& tensors) {
@@ -180,6 +181,18 @@ class CheckpointModel final : public model::CheckpointFiles {
     add_both_kinds("dit", {dit.layout, dit.dtype, "", factors.prefix, "dit.safetensors"});
   }
 
+  /// The checkpoint lists the adapter's parameters, so this needs none of its code.
+  void add_adapter() {
+    FileSource file{.layout = {}, .prefix = "adapter.", .buffers = weights_.buffers()};
+    const train::RunComposition composition = state_.composition.value_or(train::RunComposition());
+    for (const auto& [name, shape] : composition.parameters) {
+      if (!name.starts_with(file.prefix)) continue;
+      file.layout.emplace_back(name.substr(file.prefix.size()), at::empty(shape, at::kMeta));
+    }
+    add_part("adapter", file, /*learns=*/true);
+    if (file.layout.empty()) files_.erase("adapter_ema.safetensors");
+  }
+
   void describe_oasis(const std::string& teacher) {
     about_ = model::read_model_description(start_);
     about_.files.clear();
@@ -198,7 +211,7 @@ class CheckpointModel final : public model::CheckpointFiles {
 
   void add_oasis(const std::string& teacher) {
     describe_oasis(teacher);
-    const bool dit_learns = recipe_.parts != train::TrainedParts::decoder;
+    const bool dit_learns = trains_dit(recipe_.parts);
     const bool projector_learns = dit_learns && recipe_.projector_learns && !about_.encodes_lq;
     const at::ScalarType stored = precision_from(about_.precision, at::kCPU);
     const at::TensorOptions meta(at::kMeta);
@@ -210,7 +223,8 @@ class CheckpointModel final : public model::CheckpointFiles {
     add_part("projector", projector, projector_learns);
     if (!recipe_.lora) add_part("dit", dit, dit_learns);
     add_part("decoder", {about_.decoder->make(meta)->parameters(), stored},
-             recipe_.parts != train::TrainedParts::dit);
+             trains_decoder(recipe_.parts));
+    if (!about_.adapter.empty()) add_adapter();
     if (recipe_.lora) add_lora(dit);
     for (const char* name : {"vae_encoder.safetensors", "empty_prompt.safetensors"}) {
       if (has_file(start_, name)) unchanged_.insert(name);
@@ -292,6 +306,7 @@ class CheckpointModel final : public model::CheckpointFiles {
       checkpoint::require_fit(file.layout, frozen, (start_.path / file.from_start).string());
     }
     model::LazyTensors tensors;
+    for (const auto& item : file.buffers) tensors[item.first] = [&item] { return item.second; };
     for (const auto& item : file.layout) {
       tensors[item.first] = [this, &file, &name = item.first, stored = frozen[item.first]] {
         if (!stored.defined()) return converted(trained(file, name), file.dtype);
@@ -307,14 +322,15 @@ class CheckpointModel final : public model::CheckpointFiles {
     }
     if (unchanged_.contains(name)) return start_hashes_.peek(start_.path / name);
     const FileSource& file = files_.at(name);
-    checkpoint::StateDict layout;
+    checkpoint::StateDict layout = file.buffers;
     for (const auto& [key, tensor] : file.layout) {
       layout[key] = at::empty(tensor.sizes(), at::TensorOptions(at::kMeta).dtype(file.dtype));
     }
     Sha256 hash;
     hash.add(checkpoint::safetensors_header(layout, file.metadata));
-    for (const auto& item : unverified_tensors(file)) {
-      const at::Tensor values = item.second().contiguous();
+    const model::LazyTensors tensors = unverified_tensors(file);
+    for (const std::string& key : checkpoint::safetensors_order(layout)) {
+      const at::Tensor values = tensors.at(key)().contiguous();
       hash.add({static_cast<const char*>(values.const_data_ptr()), values.nbytes()});
       checkpoint::release_mapped_pages(values);
     }

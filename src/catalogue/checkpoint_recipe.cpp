@@ -120,6 +120,7 @@ train::ModelRecipe checkpoint_recipe(const fs::path& checkpoint,
                                      const train::TrainingState& state) {
   train::ModelRecipe recipe = SavedRun(checkpoint, state).recipe();
   recipe.precision = state.precision;
+  recipe.adapter = state.adapter;
   return recipe;
 }
 

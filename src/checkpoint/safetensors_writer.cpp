@@ -142,6 +142,12 @@ std::string safetensors_header(const StateDict& tensors, const SafetensorsMetada
   return header_text({}, items_in_data_order({}, tensors, std::nullopt), metadata);
 }
 
+std::vector<std::string> safetensors_order(const StateDict& tensors) {
+  std::vector<std::string> names;
+  for (const Item& item : items_in_data_order({}, tensors, {})) names.push_back(item.name);
+  return names;
+}
+
 void write_safetensors(const std::filesystem::path& path, const StateDict& tensors,
                        const SafetensorsMetadata& metadata, const WriteOptions& options) {
   const c10::InferenceMode no_gradients;

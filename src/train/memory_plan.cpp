@@ -10,6 +10,7 @@
 #include "model/wan/wan_dit_config.h"
 #include "nn/attention/pattern_cost.h"
 #include "oasis/core/device.h"
+#include "oasis/model/adapter.h"
 #include "train/lpips_sampling.h"
 #include "train/start_model.h"
 #include "train/training_plan.h"
@@ -28,6 +29,20 @@ double output_pixels(const TrainConfig& config) {
   return static_cast<double>(config.micro_batch * data.frames * data.width * data.height);
 }
 
+// The equivariance loss runs every block a second time, on a slightly smaller crop.
+std::int64_t dit_passes(const TrainConfig& config) {
+  return (config.loss.equivariance > 0 ? 2 : 1) + config.needs.velocity_calls;
+}
+
+double adapter_bytes(const TrainConfig& config) {
+  const auto& adapter = config.adapter_needs.instance;
+  if (!adapter) return 0;
+  const DataConfig& data = config.data;
+  const TokenGrid grid{(data.frames - 1) / 4 + 1, data.height / 16, data.width / 16};
+  const auto of_clip = adapter->activation_bytes(grid, config.parts != TrainedParts::decoder);
+  return static_cast<double>(config.micro_batch * dit_passes(config) * of_clip);
+}
+
 // A block keeps per token 14 float32 vectors of the model's width (the stream, norms, gates) and,
 // in the precision of the run, 7 of them and one of the feed-forward's width.
 model::TrainingBytes dit_bytes(const model::WanDitConfig& dit, const TrainConfig& config) {
@@ -41,9 +56,7 @@ model::TrainingBytes dit_bytes(const model::WanDitConfig& dit, const TrainConfig
   // The time path's weights are widened to float32.
   const double time_path =
       e < kFp32 ? 7 * d * d * kFp32 * static_cast<double>(1 + config.needs.velocity_calls) : 0;
-  // The equivariance loss runs every block a second time, on a slightly smaller crop.
-  const std::int64_t passes = (config.loss.equivariance > 0 ? 2 : 1) + config.needs.velocity_calls;
-  const double layers = static_cast<double>(dit.layers * passes);
+  const double layers = static_cast<double>(dit.layers * dit_passes(config));
   if (config.recompute == Recompute::off) {
     const double kept = layers * block + time_path;
     return {kept, kept + block};
@@ -124,7 +137,8 @@ std::int64_t mask_bytes(const model::ModelDescription& about, const TrainConfig&
 }
 
 std::int64_t helper_bytes(const model::ModelDescription& about, const TrainConfig& config) {
-  std::int64_t bytes = 4 * config.needs.trained_parameters + config.needs.frozen_bytes;
+  std::int64_t bytes = 4 * config.added_parameters() + config.needs.frozen_bytes;
+  bytes += 3 * config.adapter_needs.buffer_bytes;  // with the two snapshots of a step
   if (config.loss.lpips) {
     bytes += element_bytes(config) *
              (*config.loss.lpips == losses::LpipsNet::vgg ? kVggTrunk : kAlexTrunk);
@@ -154,9 +168,9 @@ ParameterCounts count_parameters(const model::ModelDescription& about, TrainedPa
   const std::int64_t decoder =
       element_count(about.decoder->make(at::TensorOptions(c10::kMeta))->parameters());
   ParameterCounts counts;
-  (parts == TrainedParts::dit ? counts.frozen : counts.trained) += decoder;
+  (trains_decoder(parts) ? counts.trained : counts.frozen) += decoder;
   if (!lora) {
-    (parts == TrainedParts::decoder ? counts.frozen : counts.trained) += projector + dit;
+    (trains_dit(parts) ? counts.trained : counts.frozen) += projector + dit;
     return counts;
   }
   counts.trained += projector;
@@ -181,7 +195,7 @@ std::int64_t optimizer_bytes(std::int64_t trained, const TrainConfig& config, in
 
 MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& config, int world) {
   const auto [own, frozen, adapted] = count_parameters(about, config.parts, config.lora);
-  const std::int64_t trained = own + config.needs.trained_parameters;
+  const std::int64_t trained = own + config.added_parameters();
   MemoryPlan plan;
   const std::int64_t held_twice = config.offload == Offload::on ? 0 : adapted;
   plan.weights = (own + frozen + held_twice) * element_bytes(config);
@@ -189,7 +203,9 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
   plan.gradients = trained * 4;
   plan.helpers = helper_bytes(about, config);
 
-  const model::TrainingBytes dit = dit_bytes(about.dit, config);
+  model::TrainingBytes dit = dit_bytes(about.dit, config);
+  dit.kept += adapter_bytes(config);
+  dit.peak += adapter_bytes(config);
   model::TrainingBytes decoder =
       about.decoder->training_bytes({output_pixels(config), config.data.frames,
                                      element_bytes(config), config.recompute == Recompute::all});

@@ -81,8 +81,9 @@ std::optional<model::ModelFolder> find_custom_start(const config::ConfigNode& ro
   return start;
 }
 
-bool has_wan_encoder(const fs::path& model) {
-  constexpr const char* name = "vae_encoder.safetensors";
+bool has_wan_encoder(const fs::path& model) { return model_has(model, "vae_encoder.safetensors"); }
+
+bool model_has(const fs::path& model, const char* name) {
   if (fs::exists(model / name)) return true;
   const bool is_checkpoint = catalogue::pinned_model(model) || fs::exists(model / "state.json");
   return is_checkpoint && has_file(catalogue::folder_at(model), name);
@@ -130,14 +131,14 @@ MissingFile missing_start(const TrainConfig& config) {
     return {config.start,
             "start: a trained model, made by oasis-convert wan --trained (docs/training.md)"};
   }
-  const bool mistyped = start != catalogue::kWanStart && config.parts == TrainedParts::dit &&
+  const bool mistyped = start != catalogue::kWanStart && !trains_decoder(config.parts) &&
                         config.pretrain == Pretraining::off &&
                         !catalogue::nearest_model(start).empty();
   if (config.network || mistyped) return {config.start, use};
   if (config.pretrain != Pretraining::off) {
     return {config.start, use, "oasis-convert init --size mini " + start};
   }
-  if (config.parts == TrainedParts::dit) {
+  if (!trains_decoder(config.parts)) {
     return {config.start, use, "oasis-convert wan " + start, kWanEntries};
   }
   if (config.parts == TrainedParts::decoder) {

@@ -25,6 +25,9 @@ StartModel find_start(const config::ConfigNode& root);
 /// Whether there is a model folder or checkpoint at this path, and it has the VAE's encoder.
 bool has_wan_encoder(const std::filesystem::path& model);
 
+/// Whether the model folder or checkpoint has this weight file.
+bool model_has(const std::filesystem::path& model, const char* name);
+
 /// Resolves `start` for a custom model. A run with a checkpoint no longer needs it, and gets none.
 std::optional<model::ModelFolder> find_custom_start(const config::ConfigNode& root);
 

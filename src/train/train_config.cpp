@@ -153,7 +153,7 @@ void read_variants(const ConfigNode& root, TrainConfig& config, Missing& missing
                        "loss.warp to off");
   }
   if (root.has("lora")) {
-    if (decoder_alone) {
+    if (!trains_dit(config.parts)) {
       root.fail("lora", "lora adapts the transformer: it needs train.parts: dit or all");
     }
     config.lora = read_lora(root.child("lora"));
@@ -252,6 +252,7 @@ TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Suppli
     read_heads(root, config, missing);
     read(root, "routing_samples", config.routing_samples, 1);
     read_network_settings(root, config);
+    root.has("adapter");  // The section is read once the start model is at hand.
   }
   config.precision = "bf16";
   read(root, "precision", config.precision, {{"auto", "auto"}, {"fp32", "fp32"}, {"bf16", "bf16"}});
@@ -283,7 +284,7 @@ TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Suppli
     read_target(root, config);
   }
   if (config.optimizer.muon_rate > 0 && config.pretrain != Pretraining::dit &&
-      config.pretrain != Pretraining::decoder && config.parts == TrainedParts::dit) {
+      config.pretrain != Pretraining::decoder && !trains_decoder(config.parts)) {
     root.fail("optimizer",
               "optimizer.muon is only for pretrain: dit or decoder, and train.parts: all or "
               "decoder; remove the key");
@@ -303,9 +304,8 @@ TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Suppli
   return config;
 }
 
-TrainConfig read_config(const fs::path& file, const std::vector<std::string>& overrides,
-                        const Supplied& supplied, Missing& missing, bool reads_custom = false) {
-  const ConfigNode root = ConfigNode::load(file, overrides);
+TrainConfig read_config(const ConfigNode& root, const fs::path& file, const Supplied& supplied,
+                        Missing& missing, bool reads_custom = false) {
   try {
     return read_root(root, file, supplied, missing, reads_custom);
   } catch (const Error&) {
@@ -320,7 +320,8 @@ std::vector<std::string> weights_to_download(const fs::path& name,
                                              const std::vector<std::string>& overrides,
                                              const Supplied& supplied) {
   Missing missing;
-  const TrainConfig config = read_config(find_config(name), overrides, supplied, missing);
+  const fs::path file = find_config(name);
+  const auto config = read_config(ConfigNode::load(file, overrides), file, supplied, missing);
   auto entries = entries_for(missing);
   const auto known = catalogue::Catalogue::load();
   std::istringstream teachers(config.teacher);
@@ -334,7 +335,8 @@ fs::path wan_start_to_convert(const fs::path& name, const std::vector<std::strin
                               const Supplied& supplied) {
   Missing missing;
   if (supplied.samples) return {};
-  read_config(find_config(name), overrides, supplied, missing);
+  const fs::path file = find_config(name);
+  read_config(ConfigNode::load(file, overrides), file, supplied, missing);
   const bool only_start = missing.size() == 1 && missing.front().entry == kWanEntries &&
                           missing.front().path == catalogue::kWanStart;
   return only_start && entries_for(missing).empty() ? missing.front().path : fs::path();
@@ -344,7 +346,8 @@ TrainConfig load_train_config(const fs::path& name, const std::vector<std::strin
                               ConfigUse use, const Supplied& supplied) {
   const fs::path file = find_config(name);
   Missing missing;
-  TrainConfig config = read_config(file, overrides, supplied, missing, use == ConfigUse::training);
+  const ConfigNode root = ConfigNode::load(file, overrides);
+  TrainConfig config = read_config(root, file, supplied, missing, use == ConfigUse::training);
   if (use == ConfigUse::data) {
     std::erase_if(missing, [&](const auto& absent) { return absent.path != config.data.train; });
   }
@@ -354,6 +357,7 @@ TrainConfig load_train_config(const fs::path& name, const std::vector<std::strin
     missing.clear();
   }
   if (!missing.empty()) throw Error(ExitCode::usage, describe_missing(file.string(), missing));
+  if (use == ConfigUse::training) configure_adapter(root, config);
   // This serves the work of a single process. `Trainer` sizes its loader again, for each rank.
   size_loader(config, cpu_count(), available_memory() / 2);
   return config;

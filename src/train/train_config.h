@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,6 +16,10 @@
 #include "oasis/train/custom_settings.h"
 #include "train/adamw.h"
 #include "trainable/model_recipe.h"
+
+namespace oasis::model {
+class Adapter;
+}  // namespace oasis::model
 
 namespace oasis::train {
 
@@ -135,6 +140,13 @@ struct Supplied {
   std::function<ExtensionNeeds(const CustomSettings&)> configure = {};
 };
 
+/// What the memory plans know of the run's adapter.
+struct AdapterNeeds {
+  std::int64_t trained_parameters = 0;
+  std::int64_t buffer_bytes = 0;                   ///< frozen parameters included
+  std::shared_ptr<const model::Adapter> instance;  ///< only for `activation_bytes`; may be null
+};
+
 /// A training run, as its YAML file describes it (docs/configuration.md lists every key).
 struct TrainConfig : ModelRecipe {
   std::filesystem::path output;  ///< folder of checkpoints, log, pictures and the result
@@ -180,6 +192,12 @@ struct TrainConfig : ModelRecipe {
   std::optional<model::ModelFolder> custom_start;
   Supplied supplied;
   ExtensionNeeds needs;  ///< the result of `supplied.configure`
+  AdapterNeeds adapter_needs;
+
+  /// The trained parameters that the program's own code adds to those of the stock model.
+  std::int64_t added_parameters() const {
+    return needs.trained_parameters + adapter_needs.trained_parameters;
+  }
 
   bool trains_oasis() const {
     return !network && !supplied.model && pretrain == Pretraining::off;

@@ -83,7 +83,7 @@ std::vector<std::vector<SettingChange>> memory_savings(const TrainConfig& config
         {"precision=bf16", [](TrainConfig& c) { c.precision = "bf16"; }});
   offer(config.optimizer.ema_decay.has_value(),
         {"optimizer.ema=off", [](TrainConfig& c) { c.optimizer.ema_decay.reset(); }});
-  offer(!config.lora && config.parts != TrainedParts::decoder,
+  offer(!config.lora && trains_dit(config.parts),
         {"lora.rank=32", [](TrainConfig& c) { c.lora = LoraOptions(); }});
   ways.emplace_back();
   for (std::int64_t frames = config.data.frames; frames > 5;) {
@@ -185,7 +185,7 @@ TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfi
   const model::StageMacs macs =
       model::stage_macs(about, model::latent_of(data.frames, data.height / 4, data.width / 4));
   ParameterCounts counts = count_parameters(about, config.parts, config.lora);
-  counts.trained += config.needs.trained_parameters;
+  counts.trained += config.added_parameters();
   std::vector<TrainingPlan> plans;
   TrainConfig fixed = config;
   for (const Offload offload : {Offload::off, Offload::on}) {

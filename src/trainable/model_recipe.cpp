@@ -17,8 +17,10 @@ namespace oasis::train {
 using config::ConfigNode;
 
 const config::Words<TrainedParts>& part_names() {
-  static const config::Words<TrainedParts> names = {
-      {"dit", TrainedParts::dit}, {"decoder", TrainedParts::decoder}, {"all", TrainedParts::all}};
+  static const config::Words<TrainedParts> names = {{"dit", TrainedParts::dit},
+                                                    {"decoder", TrainedParts::decoder},
+                                                    {"all", TrainedParts::all},
+                                                    {"adapter", TrainedParts::adapter}};
   return names;
 }
 
@@ -80,6 +82,7 @@ void apply_network_settings(const ModelRecipe& recipe, model::ModelDescription& 
     about.sigma = about.timestep / 1000;
   }
   about.sigma = recipe.sigma.value_or(about.sigma);
+  if (!recipe.adapter.empty()) about.adapter = recipe.adapter;
 }
 
 ModelRecipe read_saved_recipe(const ConfigNode& root) {

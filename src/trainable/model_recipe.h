@@ -18,7 +18,15 @@ enum class TrainedParts {
   dit,      ///< projector and DiT, as in the paper
   decoder,  ///< the light decoder on a fixed latent
   all,      ///< projector, DiT and light decoder
+  adapter,  ///< only the adapter, which `dit` and `all` train too
 };
+
+inline bool trains_dit(TrainedParts parts) {
+  return parts == TrainedParts::dit || parts == TrainedParts::all;
+}
+inline bool trains_decoder(TrainedParts parts) {
+  return parts == TrainedParts::decoder || parts == TrainedParts::all;
+}
 
 /// The key `pretrain`, which selects the part of a base model that is trained on HQ clips alone.
 enum class Pretraining {
@@ -80,6 +88,8 @@ struct ModelRecipe {
   bool replaces_encoder = false;
   /// These replace the start model's values. Without `sigma`, a `timestep` implies timestep / 1000.
   std::optional<double> timestep, sigma;
+  /// The run's `ModelDescription::adapter`, with its defaults. Empty means that of the start model.
+  std::string adapter;
   bool loads_ema = false;  ///< no key: load the weights that inference uses, not the raw ones
 };
 

@@ -22,7 +22,7 @@ namespace {
 constexpr std::array kIdentityKeys = {"architecture",          "weights",
                                       "projector.safetensors", "empty_prompt.safetensors",
                                       "network.safetensors",   "decoder.safetensors",
-                                      "dit.safetensors"};
+                                      "adapter.safetensors",   "dit.safetensors"};
 
 /// Returns an empty string if the model has no such entry.
 std::string identity_entry(const model::ModelFolder& model, const std::string& key) {

@@ -137,6 +137,7 @@ void write_state(const fs::path& folder, const TrainingState& state, int world) 
                {"degradation_hash", state.degradation.values_hash},
                {"validation", state.validation.value_or(ValidationRecord())},
                {"config", state.config}};
+  if (!state.adapter.empty()) json["adapter"] = state.adapter;
   if (state.composition) {
     json["extensions"] = state.composition->extensions;
     json["loss_values"] = state.composition->loss_values;
@@ -183,6 +184,7 @@ TrainingState read_state(const fs::path& folder) {
     state.seconds = json.at("seconds");
     state.config = json.at("config");
     state.precision = saved_precision(json);
+    state.adapter = json.value("adapter", "");
     state.layout = json.value("layout", "");
     state.reading = json.value("reading", 1);
     state.origin.start = json.value("start", "");

@@ -52,6 +52,7 @@ struct TrainingState {
   DegradationRecord degradation = {};
   std::optional<ValidationRecord> validation = {};  ///< none up to 0.6.0
   std::optional<RunComposition> composition = {};   ///< none up to 0.8.0
+  std::string adapter = {};                         ///< `ModelRecipe::adapter`
 };
 
 /// Thrown if a checkpoint, or a part of it, is corrupt.

@@ -9,6 +9,7 @@
 #include "checkpoint/safetensors.h"
 #include "core/precision.h"
 #include "model/model_files.h"
+#include "model/oasis/adapter.h"
 #include "oasis/core/error.h"
 #include "oasis/nn/head_map.h"
 
@@ -32,7 +33,7 @@ void require_fit(const model::DecoderConfig& decoder, TrainedParts parts, const 
         fmt::format("{}: a {} decoder does not use the transformer; train.parts must be decoder",
                     folder.string(), decoder.kind()));
   }
-  if (!decoder.is_vae() || decoder.is_pretrainable() || parts == TrainedParts::dit) return;
+  if (!decoder.is_vae() || decoder.is_pretrainable() || !trains_decoder(parts)) return;
   throw Error(
       ExitCode::usage,
       fmt::format("{}: the VAE decoder stays frozen; train.parts must be dit", folder.string()));
@@ -53,20 +54,48 @@ TrainableOasis::TrainableOasis(const model::ModelFolder& folder, TrainedParts pa
                                const ModelRecipe& settings)
     : folder_(folder),
       network_(load_network(folder, parts, {device, precision}, settings.loads_ema)),
-      dit_learns_(parts != TrainedParts::decoder) {
+      latent_learns_(parts != TrainedParts::decoder) {
   apply_network_settings(settings, network_.about);
   if (!with_encoder && !about().encodes_lq) {
     network_.encoder.reset();
   } else if (!has_encoder()) {
     network_.encoder = model::load_encoder(folder, about(), {device, precision});
   }
-  const bool decoder_learns = parts != TrainedParts::dit;
-  Named& like_dit = dit_learns_ ? trained_ : frozen_;
-  append(like_dit, "projector.", model::frozen_parameters(*network_.projector), dit_learns_);
-  append(like_dit, "dit.", model::frozen_parameters(*network_.dit), dit_learns_);
+  const bool dit_learns = trains_dit(parts), decoder_learns = trains_decoder(parts);
+  Named& like_dit = dit_learns ? trained_ : frozen_;
+  append(like_dit, "projector.", model::frozen_parameters(*network_.projector), dit_learns);
+  append(like_dit, "dit.", model::frozen_parameters(*network_.dit), dit_learns);
   append(decoder_learns ? trained_ : frozen_, "decoder.", network_.decoder->parameters(),
          decoder_learns);
   if (about().encodes_lq) freeze("projector");
+  if (!about().adapter.empty()) add_adapter(settings.seed, device);
+}
+
+// A stored adapter is built again too, since only a new one shows which parameters stay frozen.
+void TrainableOasis::add_adapter(std::uint64_t seed, c10::Device device) {
+  at::manual_seed(seed);
+  const auto adapter = make_adapter(model::adapter_document({}), network_.about, device);
+  if (network_.adapter)
+    load_adapter_state(*adapter, adapter_state(*network_.adapter), folder_.path);
+  network_.set_adapter(adapter);
+  buffers_ = adapter->named_buffers().pairs();
+  for (const auto& item : adapter->named_parameters()) {
+    const bool learns = latent_learns_ && item.value().requires_grad();
+    append(learns ? trained_ : frozen_, "adapter.", {item.pair()}, learns);
+    // The start model may not have this value, so checkpoints must hold it.
+    if (!learns) buffers_.push_back(item.pair());
+  }
+}
+
+void TrainableOasis::set_training_mode(bool training) {
+  if (network_.adapter) network_.adapter->train(training && latent_learns_);
+}
+
+void TrainableOasis::save_adapter(const fs::path& file,
+                                  const checkpoint::StateDict& trained) const {
+  checkpoint::StateDict state = checkpoint::below_prefix(trained, "adapter.");
+  state.merge(adapter_state(*network_.adapter));
+  checkpoint::write_safetensors(file, state);
 }
 
 void TrainableOasis::freeze(const std::string& part) {
@@ -199,10 +228,14 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
     checkpoint::write_safetensors(folder / fmt::format("{}_ema.safetensors", name),
                                   part(name, ema));
   }
+  if (network_.adapter) save_adapter(model::raw_weights_file(folder, "adapter"), master);
+  if (!checkpoint::below_prefix(ema, "adapter.").empty()) {
+    save_adapter(model::averaged_weights_file(folder, "adapter"), ema);
+  }
   model::copy_fixed_weights(folder_, folder);
   model::ModelDescription about = network_.about;
   // A decoder that learnt alone does not make a trained model of the rest, where that matters.
-  about.trained = about.trained || dit_learns_ || !about.decoder->uses_latent();
+  about.trained = about.trained || latent_learns_ || !about.decoder->uses_latent();
   about.provenance = provenance;
   about.origin.emplace();
   model::write_model_description(folder, about);

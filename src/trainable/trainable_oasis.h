@@ -64,6 +64,7 @@ class TrainableOasis final : public TrainableModel {
   }
 
   void apply_memory_savings(const MemorySavings& savings) override;
+  void set_training_mode(bool training) override;
 
   /// What is computed again in the backward pass instead of being kept: `WanDit::set_recompute` and
   /// `Decoder::set_recompute`.
@@ -98,12 +99,15 @@ class TrainableOasis final : public TrainableModel {
             const checkpoint::StateDict& ema, const std::string& provenance) const override;
 
  private:
+  void add_adapter(std::uint64_t seed, c10::Device device);
+  void save_adapter(const std::filesystem::path& file, const checkpoint::StateDict& trained) const;
+
   /// The values in the start folder of those `parameters` that were rounded to bf16 on loading.
   checkpoint::StateDict as_stored(const nn::NamedTensors& parameters) const;
 
   model::ModelFolder folder_;
   model::Network network_;
-  bool dit_learns_;
+  bool latent_learns_;  ///< false if only the decoder is trained
   bool projected_target_ = false;
   std::unique_ptr<Lora> lora_;
 };

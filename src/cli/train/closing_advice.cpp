@@ -67,7 +67,7 @@ void suggest_inference(const train::TrainConfig& config, const train::Advice& ad
               model, as_typed(config.output / "pictures"));
   }
   if (!advice.as_default) return;
-  if (config.supplied.model) {
+  if (config.supplied.model || !config.adapter.empty()) {
     return log::info(
         "to run this model, pass --model {} to this program's cli::infer_main or cli::eval_main",
         model);

@@ -88,8 +88,7 @@ std::int64_t plan_oasis(train::TrainConfig config, c10::Device device, int proce
     require_ram(config, processes * plan_memory(start, config, processes).peak(),
                 "use smaller crops, or set train.recompute=all");
   }
-  return count_parameters(start, config.parts, config.lora).trained +
-         config.needs.trained_parameters;
+  return count_parameters(start, config.parts, config.lora).trained + config.added_parameters();
 }
 
 /// The same for a custom model, which is built with its losses in order to count the parameters.

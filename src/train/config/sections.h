@@ -43,6 +43,9 @@ ExtensionNeeds configure_extensions(const config::ConfigNode& root, const Suppli
 void configure_inference(const config::ConfigNode& root,
                          const std::function<ExtensionNeeds(const CustomSettings&)>& configure);
 
+/// Sets the run's adapter from the section `adapter:` and the start model, which must exist.
+void configure_adapter(const config::ConfigNode& root, TrainConfig& config);
+
 inline constexpr const char* kAdapterAdvice =
     "To add layers to OASIS and keep its keys, use an adapter (docs/library.md)";
 

@@ -117,7 +117,14 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
 
 AdamW::Parameters Objective::parameters() const {
   AdamW::Parameters all = model().trained();
-  for (const auto& parameter : loss_.trained()) all.push_back(parameter);
+  for (const auto& parameter : loss_.trained()) {
+    if (!config_.adapter.empty() && parameter.first.starts_with("adapter.")) {
+      throw Error(ExitCode::usage, fmt::format("the parameter '{}' of a loss needs another prefix, "
+                                               "since this one names the model's adapter",
+                                               parameter.first));
+    }
+    all.push_back(parameter);
+  }
   return checked_parameters(std::move(all), device_);
 }
 
@@ -125,7 +132,8 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
                          double fraction, bool with_gain, DeviceValues& values) {
   const MicroBatch batch = collate(samples, config_, device_);
   // Pretraining and a user's own code draw noise and dropout from the default generator.
-  if (config_.supplied.model || config_.supplied.losses || config_.pretrain != Pretraining::off) {
+  if (config_.supplied.model || config_.supplied.losses || !config_.adapter.empty() ||
+      config_.pretrain != Pretraining::off) {
     const PhiloxCounter seed = draw(config_, samples.front().uid, kSeedDraws);
     at::manual_seed(std::uint64_t{seed[1]} << 32 | seed[0]);
   }

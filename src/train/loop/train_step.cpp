@@ -50,10 +50,11 @@ AdamW TrainStep::make_optimizer() {
   for (std::size_t index = 0; const auto& parameter : parameters_) {
     const bool is_critic = index++ >= model().trained().size() && options.critic;
     const std::string& name = parameter.first;
+    const bool is_adapter = !config_.adapter.empty() && name.starts_with("adapter.");
     const auto has = [&name](const char* part) { return name.find(part) != std::string::npos; };
     if (parameter.second.dim() < 2 || has("modulation")) {
       options.no_decay.insert(name);
-    } else if (options.muon_rate > 0 && !is_critic &&
+    } else if (options.muon_rate > 0 && !is_critic && !is_adapter &&
                (name.starts_with("decoder.body.") || has(".self_attn.") || has(".ffn."))) {
       options.muon.insert(name);
     }

@@ -73,6 +73,7 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
     state_.origin = run_origin(config_, config_.output);
   }
   state_.config = config_.text;
+  state_.adapter = config_.adapter;
   state_.precision = config_.precision;
   state_.layout = to_string(config_.dataset({}).layout);
   state_.reading = static_cast<int>(config_.data.reading);

@@ -13,6 +13,7 @@
 
 #include "catalogue/saved_runs.h"
 #include "core/files/home_path.h"
+#include "model/oasis/adapter.h"
 #include "model/oasis/model_description.h"
 #include "model/wan/dit_lora.h"
 #include "oasis/core/log.h"
@@ -90,6 +91,16 @@ KeyValues fixed_keys(const ModelRecipe& recipe) {
 KeyValues step_keys(const TrainConfig& config, const ModelRecipe& recipe) {
   const model::ModelDescription about = describe_start(config, recipe);
   return {{"timestep", fmt::to_string(about.timestep)}, {"sigma", fmt::to_string(about.sigma)}};
+}
+
+/// Describes how the run's adapter differs from the saved one, apart from settings that the program
+/// has gained since.
+std::vector<std::string> adapter_changes(const std::string& saved, const TrainConfig& config) {
+  const KeyValues before = model::adapter_document(saved, "state.json").flattened();
+  KeyValues now = model::adapter_document(as_recorded(config.adapter)).flattened();
+  std::erase_if(now,
+                [&](const auto& key) { return !saved.empty() && !before.contains(key.first); });
+  return changed_keys(before, now);
 }
 
 bool is_saved_start(const TrainConfig& config, const RunOrigin& origin) {
@@ -206,6 +217,7 @@ void require_same_run(const TrainConfig& config, bool reports) {
   if (config.supplied.model && !identified && before.start != now.start) {
     conflicts.push_back(fmt::format("start: {} -> {}", before.start.string(), now.start.string()));
   }
+  if (conflicts.empty()) conflicts = adapter_changes(saved.adapter, config);
   if (conflicts.empty() && config.trains_oasis()) {
     conflicts = changed_keys(step_keys(config, before), step_keys(config, now));
   }
