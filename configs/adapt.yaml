@@ -7,7 +7,7 @@ start: my-model                # made by oasis-convert wan --trained; it stays u
                                # supplies the timestep and sigma
 rho: 0.4                       # the heads are routed on the encoder's latents; 40% stay global
 projector_init: replace_encoder   # fit the projector to the encoder, and use it instead
-lora: {rank: 32}               # the DiT is already trained, so only adapters learn
+lora: {rank: 32}               # the DiT is already trained, so only a LoRA learns
 
 train: {steps: 2000, validate_every: 250}
 optimizer: {schedule: linear, ema: off}   # decaying to 0 does in a short run what the EMA does

@@ -197,8 +197,8 @@ void add_export(CLI::App& command, convert::ExportOptions& options) {
   add_stored_precision(command, options.precision)->default_str("as stored");
   command.add_flag(
       "--lora", options.lora,
-      "Export only the LoRA adapter, for diffusers' load_lora_weights on the base model. Without "
-      "this option, an output folder gets the merged weights and the adapter in lora/");
+      "Export only the LoRA, for diffusers' load_lora_weights on the base model. Without "
+      "this option, an output folder gets the merged weights and the LoRA in lora/");
 }
 
 void add_import(CLI::App& command, convert::ImportOptions& options) {
@@ -224,7 +224,7 @@ void add_merge(CLI::App& command, convert::MergeOptions& options) {
                   "musubi-tuner or ComfyUI format")
       ->option_text("FILE")
       ->required();
-  command.add_option("--strength", options.strength, "Multiplier for the adapter's scale");
+  command.add_option("--strength", options.strength, "Multiplier for the LoRA's scale");
   add_out(command, options.out);
 }
 
@@ -350,7 +350,7 @@ int run(int argc, char** argv) {
       ->required();
   add_pack(
       *app.add_subcommand(
-          "pack", "Package a model for distribution: EMA weights, without adapters or encoder"),
+          "pack", "Package a model for distribution: EMA weights, without LoRA files or encoder"),
       pack);
   auto* clip = app.add_subcommand(
       "clip", "Convert CLIP's RN50.pt to clip_iqa.safetensors, for oasis-eval's CLIP-IQA");

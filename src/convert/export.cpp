@@ -185,7 +185,7 @@ void export_weights(const ExportOptions& options) {
     const auto tensors = model::published_lora(read_adapter(source, adapter.filename()), naming);
     const fs::path name = "pytorch_lora_weights.safetensors";
     write(options.lora ? name : "lora" / name, tensors);
-    log::info("{}: adapter for {} layers, with its scale folded into B", adapter.string(),
+    log::info("{}: LoRA for {} layers, with its scale folded into B", adapter.string(),
               tensors.size() / 2);
   }
   if (folder) folder->finish();

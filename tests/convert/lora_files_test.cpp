@@ -137,7 +137,7 @@ TEST_F(LoraFiles, APeftAdapterMayHaveAnyName) {
 
   tensors.merge(factors("base_model.model.blocks.1.attn1.to_q", ".default"));
   EXPECT_EQ(merge_file(tensors), 3);
-  EXPECT_THAT(said(), testing::HasSubstr("several adapters ('default', 'my_style')"));
+  EXPECT_THAT(said(), testing::HasSubstr("several LoRAs ('default', 'my_style')"));
 }
 
 TEST_F(LoraFiles, ValuesThatAreNotFiniteAreRefused) {

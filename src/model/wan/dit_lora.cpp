@@ -99,7 +99,7 @@ Found sort_tensors(const StateDict& tensors, const std::string& path) {
   for (const auto& [name, tensor] : tensors) {
     auto [module, part] = place_in_file(without_adapter(name, adapters));
     if (adapters.size() > 1) {
-      refuse_lora(fmt::format("{}: holds several adapters ('{}'); save the one to merge by itself",
+      refuse_lora(fmt::format("{}: holds several LoRAs ('{}'); save the one to merge by itself",
                               path, fmt::join(adapters, "', '")));
     }
     // "blocks.0.diff_m" names the module, "blocks.0.modulation.diff" the parameter itself.
