@@ -103,6 +103,10 @@ if(OASIS_WITH_MEDIA)
   if(TARGET routing_test)
     add_dependencies(routing_test oasis-route)
   endif()
+  add_executable(adapter_trainer train/adapters/trainer.cpp)
+  target_link_libraries(adapter_trainer PRIVATE oasis_cli)
+  target_compile_options(adapter_trainer PRIVATE -O0)
+  add_dependencies(train_test adapter_trainer)
   add_dependencies(train_test oasis-train oasis-data oasis-convert oasis-route oasis-eval oasis-infer
                    oasis-models oasis-bench)
   file(GLOB second_run_tests CONFIGURE_DEPENDS second_run/*_test.cpp)
@@ -156,14 +160,14 @@ oasis_gtest(fuzz_test)
 
 # What other programs get: headers, libraries and find_package(oasis).
 if(OASIS_WITH_MEDIA AND NOT OASIS_SANITIZE)
-  foreach(part setup public_headers upscale_frames custom_attention custom_loss custom_model distillation paper miniature cleanup)
+  foreach(part setup public_headers upscale_frames custom_attention custom_loss custom_model adapter distillation paper miniature cleanup)
     add_test(NAME install.${part} COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
                                           -DPART=${part} -P ${CMAKE_CURRENT_SOURCE_DIR}/install.cmake)
     oasis_isolate_tests(install.${part})
   endforeach()
   set_tests_properties(install.setup PROPERTIES FIXTURES_SETUP installed COST 4)
   set_tests_properties(install.public_headers install.upscale_frames install.custom_attention install.custom_loss
-                       install.custom_model install.distillation install.paper install.miniature
+                       install.custom_model install.adapter install.distillation install.paper install.miniature
                        PROPERTIES FIXTURES_REQUIRED installed COST 4)
   set_tests_properties(install.cleanup PROPERTIES FIXTURES_CLEANUP installed)
 endif()

@@ -19,13 +19,13 @@ from pathlib import Path
 
 # Each pattern matches files that are checked as one translation unit, so names in their unnamed namespaces must differ.
 # The first match counts. Any other file is checked together with the files of its unity source.
-# The programs of releases in tests/compat have their own main(), and are in no group.
+# Test programs with their own main(), such as those of releases, are in no group.
 GROUPS = [
     r"src/(nn|frame_ops|core|train)/cuda/|tests/gpu/",
     r"src/(core|report|config|checkpoint|media|nn|frame_ops|flow|model|trainable|catalogue|losses|degrade|data)/(?!.*_(avx\w+|baseline)\.cpp)",
     r"src/(routing|metrics|convert|train|infer|jobs|distill|eval|bench|cli)/",
     r"tests/(support|core|config|checkpoint|media|nn|frame_ops|flashvsr|model|catalogue|convert|flow|losses|degrade|data)/(?!preload/)",
-    r"tests/(routing|metrics|train|infer|jobs|distill|eval|bench|compat|fuzz)/(?!.*headers\.cpp|[0-9a-f]{7,8}/)",
+    r"tests/(routing|metrics|train|infer|jobs|distill|eval|bench|compat|fuzz)/(?!.*headers\.cpp|[0-9a-f]{7,8}/|adapters/trainer)",
 ]
 
 

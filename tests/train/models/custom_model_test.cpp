@@ -7,6 +7,7 @@
 #include "catalogue/install.h"
 #include "model/custom/custom_folder.h"
 #include "model/family.h"
+#include "model/stated_settings.h"
 #include "oasis/checkpoint/weights_file.h"
 #include "oasis/train/training_network.h"
 #include "support/error_of.h"
@@ -135,11 +136,15 @@ TEST_F(CustomModel, AnotherModelAndTheStockProgramsRefuseItsResult) {
   use<GainModel>();
   EXPECT_THAT(test::error_of([&] { open("run"); }), HasSubstr("offset"));
   for (const char* command :
-       {"oasis-infer in.mkv out.mkv --model run", "oasis-infer in.mkv out.mkv --model run/model",
-        "oasis-convert pack run/checkpoints/step-00000002 out"}) {
+       {"oasis-infer in.mkv out.mkv --model run", "oasis-infer in.mkv out.mkv --model run/model"}) {
     make_clip("in.mkv", "-f lavfi -i testsrc=size=32x32 -frames:v 1");
     EXPECT_EQ(shell(command), 2) << command;
     EXPECT_THAT(said(), HasSubstr("pass the same train::Extensions to cli::infer_main"));
+  }
+  for (const char* command : {"oasis-convert pack run/checkpoints/step-00000002 out",
+                              "oasis-route --model run --videos in.mkv"}) {
+    EXPECT_EQ(shell(command), 2) << command;
+    EXPECT_THAT(said(), HasSubstr("cannot be routed, converted"));
   }
 }
 
@@ -185,12 +190,76 @@ TEST_F(CustomModel, ItHearsTrainRecomputeOrTheUserIsWarned) {
 
 TEST_F(CustomModel, TheKeysOfOasisAreNamedAsNotAvailable) {
   EXPECT_THAT(test::error_of([&] {
-                train({"lora.rank=2", "loss.equivariance=1", "start=a"});
+                train({"lora.rank=2", "loss.equivariance=1", "rho=1"});
               }),
-              HasSubstr("not available with a custom model: start, lora, loss.equivariance."));
+              HasSubstr("not available with a custom model: rho, lora, loss.equivariance."));
   EXPECT_THAT(test::error_of([&] { train({"train.decoded_frames=1"}); }),
               HasSubstr("not available with a custom model: train.decoded_frames."));
   EXPECT_THAT(test::error_of([&] { train({"colour=1"}); }), HasSubstr("unknown key 'colour'"));
+  EXPECT_THAT(test::error_of([&] { train({"start=oasis-mini"}); }), HasSubstr("use an adapter"));
+
+  const Overrides off = {"start=off", "rho=off", "lora=null", "train.parts=off", "loss.pixel=mse"};
+  train(off);
+  EXPECT_TRUE(open_run(extensions_, off).resume());
+}
+
+TEST_F(CustomModel, ItsBuffersReachResumedRunsResultsAndTheNextStage) {
+  struct Counting : GainModel {
+    Counting() {
+      trained_[0].first = "net.gain";
+      buffers_ = {{"net.passes", at::zeros({}, at::kLong)}};
+    }
+    void set_training_mode(bool on) override { training = on; }
+    Output forward(const at::Tensor& lq, const at::Tensor& condition) override {
+      if (training) buffers_[0].second.add_(1);
+      return {{}, GainModel::forward(lq, condition).video + buffers_[0].second};
+    }
+    checkpoint::StateDict unrounded() const override {
+      return {{"net.gain", at::ones({3, 1, 1, 1})}};
+    }
+    bool training = true;
+  };
+  use<Counting>();
+  const auto passes = [&](const char* name) {
+    return open(name)->upscale(0 * lq_).max().item<float>();
+  };
+  train();
+  EXPECT_EQ(passes("run/model"), 4);
+  EXPECT_EQ(passes("run/checkpoints/step-00000002"), 4);
+  const at::Tensor first = open("run")->upscale(lq_) - 4;
+
+  Overrides next = {"output=" + (folder_ / "next").string(), "start=" + (folder_ / "run").string(),
+                    "loss.pixel=mse", "optimizer.lr=1e-9"};
+  train(next);
+  std::filesystem::remove_all(folder_ / "run");
+  next.emplace_back("train.steps=3");
+  Trainer resumed = open_run(extensions_, next);
+  ASSERT_TRUE(resumed.resume());
+  resumed.run();
+  EXPECT_EQ(passes("next/model"), 10);
+  EXPECT_TRUE(at::allclose(open("next")->upscale(lq_) - 10, first, 0, 1e-5));
+}
+
+TEST_F(CustomModel, AChangedBaseIsAWarningAndAMissingOneNamesTheSettings) {
+  train();
+  const auto warnings = [&] {
+    int count = 0;
+    for (const std::string name : {"run/model", "run/checkpoints/step-00000002", ""}) {
+      ::testing::internal::CaptureStderr();
+      EXPECT_TRUE(name.empty() ? open_run(extensions_, {"loss.pixel=mse"}).resume()
+                               : open(name) != nullptr);
+      const std::string log = ::testing::internal::GetCapturedStderr();
+      count += log.find("its base model has changed") != std::string::npos ? 1 : 0;
+    }
+    return count;
+  };
+  EXPECT_EQ(warnings(), 0);
+  const std::string settings = model::stated_settings(folder_ / "run/model");
+  wake_last_layer(folder_ / "base", "dit.safetensors", "head.head");
+  EXPECT_EQ(warnings(), 3);
+  EXPECT_NE(model::stated_settings(folder_ / "run/model"), settings);
+  std::filesystem::remove_all(folder_ / "base");
+  EXPECT_THAT(test::error_of([&] { open("run"); }), HasSubstr("from the custom: values in"));
 }
 
 }  // namespace
