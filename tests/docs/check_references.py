@@ -90,7 +90,7 @@ class References(unittest.TestCase):
         documented = Page(ROOT / "docs/configuration.md").table_names(1)
         sections = {key.partition(".")[0] for key in documented if "." in key}
         sources = [ROOT / "src/train/train_config.cpp", ROOT / "src/trainable/model_recipe.cpp",
-                   *ROOT.glob("src/train/config/*.cpp")]
+                   *ROOT.glob("src/train/config/*_section.cpp")]
         read = {key for source in sources for key in keys_read_by(source, sections)}
         self.assertEqual(read, documented)
 
