@@ -92,9 +92,9 @@ endfunction()
 
 # Upscales in chunks and tiles with ${program} and its run/model, and scores that model against those frames.
 function(check_inference)
-  set(parts --chunk 9 --tile 128x128 --offline ${common})
+  set(parts --chunk 9 --tile 128x128 --color-fix none --offline ${common})
   file(MAKE_DIRECTORY ${folder}/set/lq ${folder}/set/hq)
-  run(${there} ffmpeg -i ${video} -f lavfi -i sine -t 0.5 -vf crop=48:32 -c:v ffv1 -c:a flac set/lq/a.mkv)
+  run(${there} ffmpeg -i ${video} -f lavfi -i sine -t 0.5 -vf crop=48:32 -pix_fmt bgr0 -c:v ffv1 -c:a flac set/lq/a.mkv)
   run(${program} infer set/lq/a.mkv set/hq/a.mkv --model run/model ${parts} --codec ffv1 --json report.json)
   expect_in_file(${folder}/report.json "\"chunks\": ?[2-9]")
   expect_in_file(${folder}/report.json "\"tiles\": ?[2-9]")
@@ -104,8 +104,8 @@ function(check_inference)
   endif()
   run(${program} eval --model run/model --dataset set --output scores --metrics psnr ${parts})
   string(REGEX MATCH "mean of 1 +([0-9]+)" _ "${said}")
-  if(NOT CMAKE_MATCH_1 GREATER_EQUAL 45) # Rounding to YUV leaves about 50 dB.
-    message(FATAL_ERROR "the scored frames are not close to the upscaled ones: ${said}")
+  if(NOT CMAKE_MATCH_1 EQUAL 80) # the PSNR of identical frames
+    message(FATAL_ERROR "the scored frames differ from the upscaled ones: ${said}")
   endif()
 endfunction()
 
