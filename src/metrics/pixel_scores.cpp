@@ -136,7 +136,7 @@ class FramePlanes {
 
 /// As many rows as make a thread worth waking: those that have nothing to do burn processor time.
 std::int64_t rows_for_a_thread(std::int64_t cols) {
-  constexpr std::int64_t pixels = 1 << 20;
+  constexpr std::int64_t pixels = 1 << 16;
   return std::max<std::int64_t>(1, pixels / cols);
 }
 
