@@ -1,14 +1,16 @@
 #include "oasis/metrics/ewarp.h"
 
 #include <ATen/Functions.h>
+#include <ATen/Parallel.h>
 #include <ATen/TensorOperators.h>
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
 
+#include "core/memory.h"
 #include "eval/frame_stream.h"
 #include "eval/metric.h"
+#include "eval/metrics/ewarp_batch.h"
 #include "flow/dis_flow.h"
 #include "flow/raft.h"
 
@@ -17,24 +19,16 @@ namespace {
 
 using metrics::EwarpMode;
 
-// Pairs measured together: RAFT encodes the frame between two pairs only once.
-constexpr std::int64_t kMaxPairs = 4;
-// Memory grows with the pixels of a batch, so larger frames are measured in smaller batches.
-constexpr std::int64_t kBatchPixels = std::int64_t{4} * 1280 * 720;
-
-std::size_t pairs_per_batch(const at::Tensor& frame) {
-  const std::int64_t pairs = kBatchPixels / (frame.size(1) * frame.size(2));
-  return static_cast<std::size_t>(std::clamp<std::int64_t>(pairs, 1, kMaxPairs));
-}
-
 /// The 8-bit luma that DIS takes of a frame. It is computed in bands of rows, which stay in the
 /// cache.
 at::Tensor dis_guide(const at::Tensor& frame, EwarpMode mode) {
   const bool full_size = mode == EwarpMode::lai || mode == EwarpMode::clean;
   const at::Tensor image = full_size ? frame : metrics::ewarp_pictures(frame.unsqueeze(0), mode)[0];
   std::vector<at::Tensor> bands = image.split(16, 1);
-  for (at::Tensor& band : bands)
-    band = flow::dis_luma(to_unit_range(band) * 2.0 - 1.0).to(at::kByte);
+  at::parallel_for(0, std::ssize(bands), 1, [&](std::size_t begin, std::size_t end) {
+    for (std::size_t i = begin; i < end; ++i)
+      bands[i] = flow::dis_luma(to_unit_range(bands[i]) * 2.0 - 1.0).to(at::kByte);
+  });
   return at::cat(bands);
 }
 
@@ -48,10 +42,15 @@ class EwarpMeter : public Meter {
       : key_(std::move(key)), mode_(mode), raft_(std::move(raft)), device_(device) {}
 
   void add(const FramePair& pair, ClipResult& result) override {
+    if (outputs_.empty()) {
+      const std::int64_t pixels = pair.output.size(1) * pair.output.size(2);
+      batch_pairs_ = raft_ ? raft_batch_pairs(pixels)
+                           : dis_batch_pairs(pixels, at::get_num_threads(), available_memory());
+    }
     outputs_.push_back(pair.output);
     const at::Tensor& guide = mode_ == EwarpMode::lai ? pair.reference : pair.output;
     guides_.push_back(raft_ ? guide : dis_guide(guide, mode_));
-    if (outputs_.size() > pairs_per_batch(pair.output)) measure(result.per_frame[key_]);
+    if (std::ssize(outputs_) > batch_pairs_) measure(result.per_frame[key_]);
   }
 
   std::int64_t backlog() const override { return std::ssize(outputs_); }
@@ -85,6 +84,7 @@ class EwarpMeter : public Meter {
   EwarpMode mode_;
   std::shared_ptr<flow::FlowEstimator> raft_;
   c10::Device device_;
+  std::int64_t batch_pairs_ = 0;
   std::vector<at::Tensor> outputs_;  // the last frames, the first of them already measured
   std::vector<at::Tensor> guides_;   // what the flow is taken from
 };
