@@ -16,7 +16,16 @@ train:
   validate_every: 100
   keep_last: 1
 batch: {global: 4, micro: 4}
-data: {frames: 5, width: 128, height: 128, margin: 2, extra_frames: 4, turn: true, shrink: 0.4}
+data:
+  frames: 5
+  width: 128
+  height: 128
+  margin: 2
+  extra_frames: 4
+  turn: true
+  shrink: 0.4
+  threads: auto
+  ahead: 8                     # also limits the loader threads, each of which decodes whole frames
 loss:
   latent: off
   pixel: charbonnier

@@ -19,7 +19,7 @@ data:
   margin: 1.0
   extra_frames: 0
   turn: true
-  threads: 1
+  threads: auto
   ahead: 16
 degradation: bicubic           # the LQ frames are not used
 loss:

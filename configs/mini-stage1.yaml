@@ -25,8 +25,7 @@ data:
   stills: motion               # photos, and half-size and turned crops, vary a small dataset
   shrink: 0.6
   turn: true
-  threads: 1                   # leaves a core to the model
-  ahead: 8
+  ahead: 8                     # also limits the loader threads; a small model needs no more
 
 loss:
   latent: 0.005                # the latent magnifies fine detail, so its MSE is the larger one

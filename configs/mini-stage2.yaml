@@ -16,7 +16,6 @@ data:
   stills: motion
   shrink: 0.6
   turn: true
-  threads: 1
   ahead: 8
 loss: {latent: 0.005, lpips: off, gradient: 0.1, flow: dis, warp_reduction: mean_pairs}
 optimizer:

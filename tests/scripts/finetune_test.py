@@ -70,6 +70,13 @@ class FineTuning(unittest.TestCase):
         self.assertIn("pairs are not degraded", self.train("data.train=pairs"))
         self.assertEqual(len(self.logged("loss")), 2)
 
+    def test_samples_do_not_depend_on_the_loader_threads(self) -> None:
+        for threads in ("1", "16"):
+            settings = [f"--set={key}" for key in ("data.train=my-videos", *SMALL, f"data.threads={threads}")]
+            self.run_program("oasis-data", "pack", threads, "--config", "finetune.yaml", "--samples", "20", *settings)
+        self.assertEqual((self.folder / "1/samples-000000.safetensors").read_bytes(),
+                         (self.folder / "16/samples-000000.safetensors").read_bytes())
+
     def test_a_degradation_is_named_like_its_shipped_file(self) -> None:
         def samples(degradation: str) -> bytes:
             shutil.rmtree(self.folder / "packed", ignore_errors=True)

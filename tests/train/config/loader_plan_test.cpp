@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include <fstream>
 #include <thread>
 #include <torch/csrc/distributed/c10d/HashStore.hpp>
 
@@ -9,6 +10,7 @@
 #include "core/threads.h"
 #include "model/oasis/initialise_model.h"
 #include "support/paths.h"
+#include "support/temporary_folder.h"
 #include "train/training_plan.h"
 
 namespace oasis::train {
@@ -39,9 +41,24 @@ TEST(LoaderPlan, AutoTakesTheCpusAndWhatFitsInRam) {
 TEST(LoaderPlan, StatedNumbersStay) {
   EXPECT_EQ(sized_loader(with_loader_keys({"data.ahead=6"}), 10, 100'000), std::pair(6, 6));
   EXPECT_EQ(sized_loader(with_loader_keys({"data.threads=20"}), 2, 1), std::pair(20, 40));
-  EXPECT_EQ(sized_loader(with_loader_keys({}, "finetune"), 64, 100'000), std::pair(2, 4));
-  EXPECT_EQ(sized_loader(with_loader_keys({"data.threads=auto"}, "finetune"), 5, 100'000),
+  const test::TemporaryFolder folder;
+  const std::string file = folder.path() / "plain.yaml";
+  std::ofstream(file) << "output: run\nstart: oasis-mini\nhead_map: start\ndegradation: light\n"
+                         "loss: {lpips: off, warp: off, flow: off}\n";
+  EXPECT_EQ(sized_loader(with_loader_keys({}, file.c_str()), 64, 100'000), std::pair(2, 4));
+  EXPECT_EQ(sized_loader(with_loader_keys({"data.threads=auto"}, file.c_str()), 5, 100'000),
             std::pair(5, 10));
+}
+
+TEST(LoaderPlan, TheCpuRecipesFollowTheMachine) {
+  for (const char* recipe : {"finetune", "mini-stage1", "mini-stage2", "mini-adapt",
+                             "mini-autoencoder", "mini-pretrain", "mini-decoder"}) {
+    const TrainConfig config = with_loader_keys({}, recipe);
+    EXPECT_EQ(sized_loader(config, 1, 100'000).first, 1) << recipe;
+    EXPECT_EQ(sized_loader(config, 8, 100'000).first, 8) << recipe;
+    EXPECT_LE(sized_loader(config, 256, 100'000).first, 16) << recipe;
+    EXPECT_EQ(sized_loader(config, 256, 1).first, 1) << recipe;
+  }
 }
 
 TEST(LoaderPlan, TheMemoryPlanCountsTheThreadsButNeverRefusesForThem) {
