@@ -236,15 +236,18 @@ void AdamW::update(const Window& window, const at::Tensor& gradient,
                         options_.beta1, options_.beta2, decays ? options_.weight_decay : 0.0,
                         options_.eps, /*amsgrad=*/false, /*maximize=*/false);
     }
+    std::vector<MuonMatrix> matrices;
     for (const Overlap& part : parts) {
       const auto& [name, parameter] = parameters_[part.tensor];
       if (!options_.muon.contains(name)) continue;
       const std::int64_t rows = parameter.size(0);  // a convolution has one per output channel
-      muon_step(part.of_range(master).view({rows, -1}), part.of_range(exp_avg).view({rows, -1}),
-                part.of_range(gradient).view({rows, -1}),
-                {group.rate * options_.muon_rate / options_.rate.base, options_.weight_decay,
-                 parameter.scalar_type()});
+      matrices.push_back({part.of_range(master).view({rows, -1}),
+                          part.of_range(exp_avg).view({rows, -1}),
+                          part.of_range(gradient).view({rows, -1}),
+                          {group.rate * options_.muon_rate / options_.rate.base,
+                           options_.weight_decay, parameter.scalar_type()}});
     }
+    muon_steps(matrices);
   }
   store("master", window, master);
   store("exp_avg", window, exp_avg);

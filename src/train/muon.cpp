@@ -1,6 +1,7 @@
 #include "train/muon.h"
 
 #include <ATen/ATen.h>
+#include <ATen/Parallel.h>
 
 #include <algorithm>
 #include <cmath>
@@ -32,6 +33,29 @@ void muon_step(const at::Tensor& weight, const at::Tensor& momentum, const at::T
                                 : orthogonalised(ahead, options.precision);
   const double scale = adamw_rms * std::sqrt(std::max(weight.size(0), weight.size(1)));
   weight.mul_(1 - options.rate * options.weight_decay).sub_(update, options.rate * scale);
+}
+
+void muon_steps(const std::vector<MuonMatrix>& matrices) {
+  constexpr std::int64_t max_small_elements = 1 << 20;
+  const auto step = [](const MuonMatrix& matrix) {
+    muon_step(matrix.weight, matrix.momentum, matrix.gradient, matrix.options);
+  };
+  std::vector<MuonMatrix> small;
+  for (const MuonMatrix& matrix : matrices) {
+    if (matrix.weight.is_cpu() && matrix.weight.numel() <= max_small_elements) {
+      small.push_back(matrix);
+    } else {
+      step(matrix);
+    }
+  }
+  // Dealing the matrices out in order of size gives the threads similar amounts of work.
+  std::ranges::sort(small, {}, [](const MuonMatrix& matrix) { return matrix.weight.numel(); });
+  const auto threads = std::min<std::int64_t>(at::get_num_threads(), std::ssize(small));
+  at::parallel_for(0, threads, 1, [&](std::int64_t begin, std::int64_t end) {
+    for (std::int64_t first = begin; first < end; ++first) {
+      for (std::int64_t i = first; i < std::ssize(small); i += threads) step(small[i]);
+    }
+  });
 }
 
 }  // namespace oasis::train

@@ -1,5 +1,6 @@
 #include "train/muon.h"
 
+#include <ATen/Parallel.h>
 #include <gtest/gtest.h>
 #include <torch/types.h>
 #include <torch/utils.h>
@@ -29,6 +30,27 @@ TEST(Muon, OnlyDecaysAMatrixWithoutGradient) {
   const at::Tensor weight = at::ones({4, 8});
   muon_step(weight, at::zeros({4, 8}), at::zeros({4, 8}), {.rate = 0.1, .weight_decay = 0.5});
   EXPECT_TRUE(at::allclose(weight, at::full({4, 8}, 0.95)));
+}
+
+TEST(Muon, UpdatesEachOfManyMatricesOnce) {
+  torch::manual_seed(3);
+  const int before = at::get_num_threads();
+  for (const int threads : {1, 3, 16}) {
+    at::set_num_threads(threads);
+    std::vector<MuonMatrix> matrices;
+    // The widest matrix is too large to be left to one thread.
+    for (const int columns : {9, 2, 300'000, 40, 9, 17, 5, 64}) {
+      const at::Tensor gradient = torch::randn({4, columns});
+      matrices.push_back({at::zeros_like(gradient), at::zeros_like(gradient), gradient, {1}});
+    }
+    muon_steps(matrices);
+    for (const MuonMatrix& matrix : matrices) {
+      const at::Tensor alone = at::zeros_like(matrix.weight);
+      muon_step(alone, at::zeros_like(alone), matrix.gradient, matrix.options);
+      EXPECT_LE((matrix.weight - alone).abs().max().item<double>(), threads == 1 ? 0 : 1e-4);
+    }
+  }
+  at::set_num_threads(before);
 }
 
 }  // namespace
