@@ -1,4 +1,4 @@
-# The README's two commands on a new machine. .ci/run is the full check.
+# The README's two commands on a new machine, and the lint that needs no build. .ci/run is the full check.
 name: quick
 on:
   push:
@@ -7,6 +7,15 @@ on:
 permissions:
   contents: read
 jobs:
+  lint:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # scripts/lint compares with an earlier release
+          persist-credentials: false
+      - run: scripts/lint --quick
   readme:
     strategy:
       fail-fast: false
