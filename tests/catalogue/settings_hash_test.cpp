@@ -9,6 +9,7 @@
 #include "model/custom/custom_folder.h"
 #include "model/family.h"
 #include "model/stated_settings.h"
+#include "oasis/core/log.h"
 #include "support/folder_test.h"
 #include "support/paths.h"
 #include "trainable/saved_state.h"
@@ -94,6 +95,7 @@ TEST_F(StatedSettings, ACheckpointHashesAsItsSavedModel) {
 }
 
 TEST_F(StatedSettings, WorkWithoutARecordWarnsOnceAndOnlyForOwnModels) {
+  log::set_level(log::Level::info);  // Other tests of this program turn the log off.
   const auto warning = [](const model::ModelFolder& folder) {
     ::testing::internal::CaptureStderr();
     EXPECT_TRUE(SettingsHash(std::vector{folder}).accepts("", "redo it"));
