@@ -143,9 +143,10 @@ class Validated : public Unfinished {};
 
 TEST_P(Validated, ARunResumesWithItsIndexBestModelAndStartScore) {
   set_times(folder_ / "videos");
-  const std::string index = read_file("validated/index.json");
+  auto index = nlohmann::json::parse(read_file("validated/index.json"));
+  index["numbering"] = 2;  // The first resume records that it has checked the clips.
   expect_released_losses("validated");
-  EXPECT_EQ(read_file("validated/index.json"), index);
+  EXPECT_EQ(nlohmann::json::parse(read_file("validated/index.json")), index);
   EXPECT_FALSE(fs::exists(folder_ / "validated/best-before-4"));
   EXPECT_THAT(said(), testing::Not(testing::HasSubstr("has changed")));
   ASSERT_EQ(shell("oasis-train --config validated.yaml --resume --json now.json"), 0) << said();
