@@ -40,18 +40,20 @@ TEST(PooledDecoder, GivesTheFramesOfTheDecoderInTrainingWithinItsPlan) {
   const auto decoder = config->make(at::kFloat);
   for (const auto& parameter : decoder->parameters()) parameter.second.normal_(0, 0.2);
   const at::Tensor latent = at::randn({1, 4, 3, 64, 64});
-  if (!nn::supports_video_conv(latent)) GTEST_SKIP() << "the pool needs a CPU with AVX2";
   const at::Tensor expected = decoder->decode_streamed(latent, {});
   decoder->pack_weights();
   const auto memory = std::make_shared<DecoderMemory>();
   const c10::DebugInfoGuard guard(c10::DebugInfoKind::PROFILER_STATE, memory);
   const at::Tensor pooled = decoder->decode_streamed(latent, {});
 
-  EXPECT_GT(memory->pooled, memory->large / 4);
+  const bool has_pool = nn::supports_video_conv(latent);  // It needs a CPU with AVX2.
+  EXPECT_EQ(memory->pooled > memory->large / 4, has_pool);
   const ClipExtent lq{9, 128, 128}, smaller{9, 128, 124};
   const std::int64_t planned = result_bytes(lq) + config->packed_step_bytes(lq, 4);
-  EXPECT_GE(planned, memory->peak);
-  EXPECT_LT(planned, config->step_bytes(lq, 4));
+  if (has_pool) {  // Otherwise the peak depends on the convolution that LibTorch chooses.
+    EXPECT_GE(planned, memory->peak);
+  }
+  EXPECT_EQ(planned < config->step_bytes(lq, 4), has_pool);
   EXPECT_EQ(config->packed_step_bytes(smaller, 4), config->step_bytes(smaller, 4));
   EXPECT_LT(((pooled - expected).abs().max() / expected.std()).item<double>(), 1e-3);
 }

@@ -52,7 +52,6 @@ TEST_F(Excerpt, AnOlderJobKeepsTheFramesThatAnEditListCutsOff) {
   ASSERT_EQ(infer(job + "--resume --overwrite"), 0) << said();
   EXPECT_EQ(times_said("warning"), 0) << said();
   EXPECT_EQ(frame_count("out.mkv"), 15);
-  if (!returns_cut_frames) GTEST_SKIP() << "from FFmpeg 7.1 on, no job has such frames to keep";
 }
 
 TEST_F(Excerpt, AnOlderJobWarnsIfItsSeekMayHaveMiscounted) {
