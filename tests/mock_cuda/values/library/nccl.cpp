@@ -13,7 +13,7 @@ using namespace values;
 
 namespace {
 
-constexpr int kSum = 0, kFloat = 7, kDouble = 8;
+constexpr int kSum = 0, kByte = 1, kFloat = 7, kDouble = 8;
 constexpr std::size_t kTypeBytes[] = {1, 1, 4, 4, 8, 8, 2, 4, 8, 2};
 
 /// Exchanges `own` with all ranks and returns their data concatenated.
@@ -52,11 +52,13 @@ extern "C" {
 
 int ncclAllReduce(const void* from, void* to, std::size_t count, int type, int operation,
                   void* group, cudaStream_t stream) {
-  if (operation != kSum || (type != kFloat && type != kDouble))
-    fatal("NCCL reduces only sums of fp32 and fp64");
+  if (operation != kSum || (type != kByte && type != kFloat && type != kDouble))
+    fatal("NCCL reduces only sums of uint8, fp32 and fp64");
   enqueue(stream, "ncclAllReduce", [=] {
-    (type == kFloat ? sum_into<float>
-                    : sum_into<double>)(to, exchange(from, count * kTypeBytes[type]), count);
+    const std::vector<char> all = exchange(from, count * kTypeBytes[type]);
+    if (type == kByte) sum_into<unsigned char>(to, all, count);
+    if (type == kFloat) sum_into<float>(to, all, count);
+    if (type == kDouble) sum_into<double>(to, all, count);
   });
   const Rehearsal checks_only;
   return MOCKED(ncclAllReduce)(from, to, count, type, operation, group, stream);
