@@ -163,6 +163,11 @@ TEST_F(InferProgram, GoesOnAfterBeingKilled) {
     if (!codec.empty()) arguments.insert(arguments.end(), {"--codec", "ffv1"});
     const pid_t child = start(output, arguments);
     ASSERT_GT(child, 0);
+    // Images are written in parallel, so a later one can appear before an earlier one.
+    for (int i = 1; name == "frames" && i <= 20; ++i) {
+      ASSERT_TRUE(
+          test::step_until_exists(child, sixth.parent_path() / fmt::format("{:06d}.png", i)));
+    }
     ASSERT_TRUE(test::step_until_exists(child, sixth));
     ASSERT_EQ(test::exit_status_after(SIGKILL, child), -SIGKILL);
     EXPECT_FALSE(fs::exists(output));
