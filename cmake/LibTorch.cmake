@@ -80,6 +80,10 @@ if(OASIS_WITH_CUDA)
   file(GLOB wheel_folders ${wheels_root}/nvidia/*/lib)
   list(REMOVE_ITEM wheel_folders ${wheels_toolkit}/lib) # the CUDA runtime is that of the toolkit that compiles
   list(APPEND library_folders ${wheel_folders} ${cuda_libraries})
+  # cuDNN loads the wheels' NVRTC, which finds the libnvrtc-builtins of its own version only through the program's RPATH.
+  if(EXISTS ${wheels_toolkit}/lib)
+    list(APPEND library_folders ${wheels_toolkit}/lib)
+  endif()
 elseif(OASIS_CUDA_ROOT AND NOT EXISTS ${wheels_toolkit}/lib/libcudart.so.13) # LibTorch's CPU half links it too
   list(APPEND library_folders ${cuda_libraries})
 endif()

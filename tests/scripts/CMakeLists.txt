@@ -6,7 +6,7 @@ foreach(subject setup dependencies build_jobs upscale suites tidy launcher_setti
   set_tests_properties(scripts.${subject} PROPERTIES TIMEOUT 300)
 endforeach()
 
-foreach(subject compile_alone driver_library rebuild) # these run the real compiler
+foreach(subject compile_alone driver_library nvrtc rebuild) # these run the real compiler
   add_test(NAME scripts.${subject} COMMAND ${OASIS_PYTHON} -B -m unittest ${subject}_test
            WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   set_tests_properties(scripts.${subject} PROPERTIES TIMEOUT 300 ENVIRONMENT CXX=${CMAKE_CXX_COMPILER})
