@@ -74,6 +74,12 @@ class Case:
     def is_planted(self) -> bool:
         return ">" in self.limits
 
+    def missed_limits(self, measures: dict[str, float], real: bool) -> list[str]:
+        text = self.limits if real else self.limits.partition("real:")[0]
+        limits = {(key, side): bound for key, side, bound in re.findall(r"(\w+)([<>])(\S+)", text)}
+        return [f"wanted {key}{side}{bound}" for (key, side), bound in limits.items()
+                if not (measures[key] <= float(bound) if side == "<" else measures[key] > float(bound))]
+
 
 @dataclasses.dataclass
 class Outcome:
@@ -149,10 +155,7 @@ class Comparison:
         expected = self.run([on_cpu(line) for line in lines], [], folder / "cpu", self.same_flow())
         found = self.on_gpu(case, lines, folder / "gpu", variables)
         measures = differences(expected, found)
-        faults = [
-            f"wanted {key}{side}{bound}" for key, side, bound in re.findall(r"(\w+)([<>])(\S+)", case.limits)
-            if not (measures[key] <= float(bound) if side == "<" else measures[key] > float(bound))
-        ]
+        faults = case.missed_limits(measures, self.options.real)
         kernels = {label for _, label in report_rows(folder / "gpu", "kernel")}
         if not self.options.real:
             if not kernels:
