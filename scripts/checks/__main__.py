@@ -10,20 +10,18 @@ import time
 from pathlib import Path
 
 from .check import run_check, say
-from .machine import Machine, available_ram, find_gpus, free_disk
+from .machine import Machine, available_ram, download_folders, find_gpus, find_other_disks, free_disk
 from .plan import decide
 from .published import missing_downloads, published_steps
 from .steps import DIFFUSERS, MEDIA, SANITIZER, default_steps
 
 
 def find_machine(options: argparse.Namespace, out: Path) -> Machine:
-    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
-    models = Path(os.environ.get("OASIS_MODELS_DIR") or cache / "oasis/models")
-    disk = min(map(free_disk, [out, models] if options.published else [out]))
+    other_disks = find_other_disks(out, download_folders()) if options.published else {}
     tools = {MEDIA: not options.packed, SANITIZER: shutil.which(SANITIZER),
              DIFFUSERS: options.peers and subprocess.call([sys.executable, "-c", "import diffusers"], stderr=subprocess.DEVNULL) == 0}
     gpus = () if options.device == "cpu" else find_gpus(options.device)
-    return Machine(gpus, available_ram(), disk, frozenset(name for name, found in tools.items() if found))
+    return Machine(gpus, available_ram(), free_disk(out), frozenset(name for name, found in tools.items() if found), other_disks)
 
 
 def describe_build(options: argparse.Namespace) -> str:
@@ -50,7 +48,7 @@ def main() -> int:
     missing = missing_downloads(options.bin) if options.published else {}
     plan = decide(published_steps(machine) if options.published else default_steps(machine, options.peers), machine, missing)
     if options.published:
-        say(f"the steps that can run will download {sum(each.download for each in plan):.1f} of {sum(missing.values()):.1f} GB")
+        say(f"the steps that can run will download {sum(each.download for each in plan):.1f} of {sum(each.size for each in missing.values()):.1f} GB")
     if not options.plan:
         return run_check(plan, machine, describe_build(options), options.bin.resolve(), out)
     print(machine.describe())

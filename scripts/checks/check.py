@@ -13,7 +13,7 @@ from . import report
 from .machine import Machine
 from .plan import Decision, Step
 from .report import Outcome
-from .runner import Runner, StepFailed
+from .runner import Runner, StepFailed, StepSkipped
 
 
 def say(text: str) -> None:
@@ -30,6 +30,8 @@ def run_step(step: Step, runner: Runner, outcome: Outcome) -> None:
         outcome.status = "passed"
     except subprocess.TimeoutExpired:
         outcome.status, outcome.reason = "timed out", f"stopped after {60 * step.hours:g} minutes"
+    except StepSkipped as error:
+        outcome.status, outcome.reason = "skipped", str(error)
     except StepFailed as error:
         outcome.status, outcome.reason = "failed", str(error)
     except (OSError, ValueError, LookupError) as error:  # A program is missing, or its JSON is not as expected.

@@ -5,12 +5,14 @@ import re
 import shutil
 import subprocess
 import sys
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Optional
 
 TURING, AMPERE = 7.5, 8.0
 SMALLEST_MIG_GB = 4.5
+MODELS, HUB = "installed models", "Hugging Face cache"
 
 
 @dataclass(frozen=True)
@@ -22,11 +24,20 @@ class Gpu:
 
 
 @dataclass(frozen=True)
+class Disk:
+    """A file system other than that of the results."""
+
+    folder: Path
+    free: float  # GB
+
+
+@dataclass(frozen=True)
 class Machine:
     gpus: tuple[Gpu, ...]  # none with DEVICE=cpu; a step for one GPU uses the first
     ram: float  # available GB
-    disk: float  # free GB
+    disk: float  # free GB in the folder of the results
     tools: frozenset[str] = frozenset()
+    other_disks: Mapping[str, Disk] = field(default_factory=dict)  # of MODELS and HUB, where they are not on that disk
 
     @property
     def capability(self) -> float:
@@ -34,7 +45,8 @@ class Machine:
 
     def describe(self) -> str:
         gpus = [gpu.description for gpu in self.gpus] or ["DEVICE=cpu: no GPU is checked"]
-        return "\n".join([*gpus, f"free: {self.ram:.1f} GB of RAM, {self.disk:.0f} GB of disk"])
+        others = "".join(f", {disk.free:.0f} GB in {disk.folder}" for disk in dict.fromkeys(self.other_disks.values()))
+        return "\n".join([*gpus, f"free: {self.ram:.1f} GB of RAM, {self.disk:.0f} GB of disk{others}"])
 
 
 def query(fields: str) -> list[list[str]]:
@@ -82,3 +94,20 @@ def available_ram(root: Path = Path("/")) -> float:
 
 def free_disk(folder: Path) -> float:
     return shutil.disk_usage(next(path for path in (folder, *folder.parents) if path.exists())).free / 1e9
+
+
+def download_folders() -> dict[str, Path]:
+    """Returns where oasis-models puts its downloads (docs/models.md)."""
+    def named(variable: str) -> str:
+        return os.environ.get(variable, "")
+
+    cache = named("XDG_CACHE_HOME") or "~/.cache"
+    hub = named("HF_HUB_CACHE") or named("HUGGINGFACE_HUB_CACHE") or Path(named("HF_HOME") or f"{cache}/huggingface", "hub")
+    return {MODELS: Path(named("OASIS_MODELS_DIR") or f"{cache}/oasis/models").expanduser(), HUB: Path(hub).expanduser()}
+
+
+def find_other_disks(out: Path, folders: Mapping[str, Path]) -> dict[str, Disk]:
+    """Folders with the same free space share a disk. Device numbers would miss that for subvolumes and in containers."""
+    disks = [Disk(folder, free_disk(folder)) for folder in (out, *folders.values())]
+    shared = [next(first for first in disks if abs(first.free - disk.free) < 0.1) for disk in disks[1:]]
+    return {store: disk for store, disk in zip(folders, shared) if disk is not disks[0]}

@@ -8,8 +8,8 @@ from functools import partial
 from pathlib import Path
 from typing import Optional
 
-from .machine import AMPERE, TURING, Machine
-from .plan import Needs, Step
+from .machine import AMPERE, HUB, MODELS, TURING, Machine
+from .plan import Download, Needs, Step
 from .runner import Runner, StepFailed
 
 LQ, TRUTH = "samples/test/lq/dogs.mp4", "samples/test/hq/dogs.mp4"
@@ -18,15 +18,23 @@ STAGE1 = "{bin}/oasis-train --config stage1.yaml --out {work}/{name} --set start
 DOWNLOADS = {"2xNomosUni_span_multijpg": 0.004, "realesr-general-x4v3": 0.005, "raft": 0.021, "realesrgan-x4plus": 0.067,
              "realesrgan-x2plus": 0.067, "dover": 0.240, "lpips-alex": 0.244, "flashvsr-plus-turbo": 7.021,
              "wan2.1-t2v-1.3b": 6.184, "wan2.1-umt5": 11.362, "lpips-vgg": 0.553}
+FROM_HUB = {"2xNomosUni_span_multijpg", "flashvsr-plus-turbo", "wan2.1-t2v-1.3b", "wan2.1-umt5", "lpips-vgg"}
+CONVERTED = {"flashvsr-plus-turbo": 3.6}  # GB of the installed model, beside its files in the Hugging Face cache
 
 
-def missing_downloads(programs: Path) -> dict[str, float]:
-    """Returns the GB of each download that is not installed. Without a working build, that is assumed of all."""
+def describe_downloads(sizes: dict[str, float]) -> dict[str, Download]:
+    return {name: Download(size, {HUB: size, MODELS: CONVERTED.get(name, 0)} if name in FROM_HUB else {MODELS: size})
+            for name, size in sizes.items()}
+
+
+def missing_downloads(programs: Path) -> dict[str, Download]:
+    """Returns the downloads that are not installed. Without a working build, that is assumed of all."""
     try:
         entries = json.loads(subprocess.check_output([programs / "oasis-models", "list", "--json"]))
     except (OSError, subprocess.CalledProcessError):
-        return DOWNLOADS
-    return {entry["name"]: entry["download_bytes"] / 1e9 for entry in entries if entry["name"] in DOWNLOADS and not entry["folder"]}
+        return describe_downloads(DOWNLOADS)
+    return describe_downloads({entry["name"]: entry["download_bytes"] / 1e9 for entry in entries
+                               if entry["name"] in DOWNLOADS and not entry["folder"]})
 
 
 def require_finite(figures: dict[str, Optional[float]]) -> str:
@@ -109,8 +117,8 @@ def published_steps(machine: Machine) -> list[Step]:
     """Returns the steps in the order of their downloads' sizes, and then those that need the converted Wan2.1."""
     gpus, hours = (1, 1) if machine.gpus else (0, 24)
 
-    def needs(vram_bf16: float, vram_fp32: float, ram: float, disk: float = 0) -> Needs:
-        return Needs(TURING, vram_bf16 if machine.capability >= AMPERE else vram_fp32, ram, disk, gpus)
+    def needs(vram_bf16: float, vram_fp32: float, ram: float) -> Needs:
+        return Needs(TURING, vram_bf16 if machine.capability >= AMPERE else vram_fp32, ram, 0, gpus)
 
     small = needs(3, 3, 3)
 
@@ -131,7 +139,7 @@ def published_steps(machine: Machine) -> list[Step]:
         model("realesrgan-x2plus"),
         metric("dover", "dover"),
         metric("lpips", "lpips-alex"),
-        model("flashvsr-plus-turbo", needs(7, 12, 5, disk=3.6)),
+        model("flashvsr-plus-turbo", needs(7, 12, 5)),
         Step("picture", Needs(0, 0, 1, 0, 0), draw_models, after="bicubic"),
         Step("wan-convert", Needs(0, 0, 6, 6.5, 0), convert_wan, downloads=("wan2.1-t2v-1.3b", "wan2.1-umt5")),
         Step("wan-start", needs(6, 11, 5), check_start, "17 frames of 384x256", "wan-convert", hours=hours),

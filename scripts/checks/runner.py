@@ -16,10 +16,18 @@ from typing import Any, Optional
 FALLBACK = re.compile(r"CUDA kernel \w+ failed its self-check|this build has no CUDA kernels|[Tt]he CPU is used")
 NOTEWORTHY = re.compile(r"(warning|error|kernels): |umT5: the |FAIL |left out|\[  FAILED  \] [A-Za-z]\S+$|\d+ of \d+ value checks"
                         r"|=+ (ERROR|RACECHECK) SUMMARY: [1-9]")
+# The first of these lines name the fault, its kernel and its thread.
+SANITIZER_LINE = re.compile(r"(?m)^={9} +(?!COMPUTE-SANITIZER|\w+ SUMMARY)(\S.*)")
+SANITIZER_CANNOT_RUN = re.compile("Unable to find injection library|Failed to initialize .*debugger interface|Device not supported"
+                                  "|debugging features are disabled|unable to initialize its connection")
 
 
 class StepFailed(Exception):
     """Its text says why."""
+
+
+class StepSkipped(Exception):
+    """The step found that this machine cannot run it. Its text says why."""
 
 
 @dataclass
@@ -43,7 +51,10 @@ class Runner:
             finally:
                 log.seek(start)
                 output = log.read()
-                self.notes += filter(NOTEWORTHY.match, output.splitlines())
+                findings = SANITIZER_LINE.findall(output)
+                self.notes += [*findings[:5], *filter(NOTEWORTHY.match, output.splitlines())]
+        if obstacle := next(filter(SANITIZER_CANNOT_RUN.search, findings), None):
+            raise StepSkipped(f"compute-sanitizer cannot run here: {obstacle}")
         if fallback := FALLBACK.search(output):
             raise StepFailed(fallback[0])
         if status != 0:

@@ -33,7 +33,9 @@ def tests(program: str, pattern: str = "*", launcher: str = "", **variables: str
 def sanitized(tool: str, program: str, pattern: str = "*") -> Action:
     """Checks only our kernels, and ignores the errors of API calls with which libraries probe a GPU."""
     options = "--report-api-errors no" if tool == "memcheck" else ""
-    return tests(program, pattern, f"{SANITIZER} --tool {tool} --error-exitcode 9 --kernel-name kns=oasis {options}")
+    # In LibTorch's cache, small tensors share a block, so memcheck would see no boundary between them.
+    variables = {"PYTORCH_NO_CUDA_MEMORY_CACHING": "1"} if tool == "memcheck" else {}
+    return tests(program, pattern, f"{SANITIZER} --tool {tool} --error-exitcode 9 --kernel-name kns=oasis {options}", **variables)
 
 
 def value_cases(selection: str) -> Action:

@@ -1,21 +1,25 @@
 """The decisions and verdicts of scripts/gpu_check, with stand-ins for the GPU's tools and for the programs."""
 
 import json
+import os
 import re
+import runpy
 import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
+from dataclasses import replace
 from pathlib import Path
+from unittest import mock
 
 from machine import REPOSITORY, MachineTest
 
 sys.path.insert(1, str(REPOSITORY / "scripts"))
 from checks.check import run_step  # noqa: E402
-from checks.machine import Gpu, Machine, available_ram  # noqa: E402
+from checks.machine import HUB, MODELS, Disk, Gpu, Machine, available_ram, download_folders, find_other_disks  # noqa: E402
 from checks.plan import Needs, Step, decide  # noqa: E402
-from checks.published import DOWNLOADS, published_steps, require_finite  # noqa: E402
+from checks.published import DOWNLOADS, FROM_HUB, describe_downloads, published_steps, require_finite  # noqa: E402
 from checks.report import Outcome  # noqa: E402
 from checks.runner import Runner, StepFailed  # noqa: E402
 from checks.steps import MEDIA, SANITIZER, default_steps  # noqa: E402
@@ -37,7 +41,7 @@ def machine(capability: float, vram: float | None, ram: float, disk: float = 100
 
 def plan(host: Machine, published: bool = False) -> dict[str, str]:
     steps = published_steps(host) if published else default_steps(host, peers=False)
-    return {each.step.name: each.obstacle or each.step.size for each in decide(steps, host, DOWNLOADS)}
+    return {each.step.name: each.obstacle or each.step.size for each in decide(steps, host, describe_downloads(DOWNLOADS))}
 
 
 class Plans(unittest.TestCase):
@@ -64,11 +68,42 @@ class Plans(unittest.TestCase):
         self.assertIn("GB of disk", steps["wan-convert"])
         self.assertEqual(steps["wan-route"], "needs the step wan-convert")
 
+    def test_each_disk_has_its_own_budget(self) -> None:
+        def lacks(out: float, **disks: float) -> dict[str, str]:
+            stores = {{"models": MODELS, "hub": HUB}[name]: Disk(Path(name), free) for name, free in disks.items()}
+            steps = plan(replace(machine(8.0, 80, 60, disk=out), other_disks=stores), published=True)
+            return {name: text for name, text in steps.items() if "GB of disk" in text}
+
+        self.assertEqual(lacks(14, hub=26), {})
+        self.assertEqual(lacks(7, models=5, hub=26), {})
+        self.assertEqual(lacks(6, models=5, hub=26), {"wan-convert": "needs 6.5 GB of disk, has 6.0"})
+        self.assertEqual(lacks(500, hub=20), {"wan-convert": "needs 17.5 GB of disk in hub, has 13.0"})
+        self.assertEqual(lacks(500, models=3), {"flashvsr-plus-turbo": "needs 3.6 GB of disk in models, has 2.4"})
+
+    def test_folders_on_one_disk_share_its_space(self) -> None:
+        folders = {MODELS: Path("models"), HUB: Path("hub")}
+        for free, found in [((9, 9.01, 9), {}), ((9, 9, 27), {HUB: "hub"}), ((9, 5, 27), {MODELS: "models", HUB: "hub"}),
+                            ((9, 27, 27), {MODELS: "models", HUB: "models"})]:
+            with mock.patch("checks.machine.free_disk", side_effect=free):
+                disks = find_other_disks(Path("out"), folders)
+            self.assertEqual({store: str(disk.folder) for store, disk in disks.items()}, found)
+        host = replace(machine(8.0, 80, 60), other_disks=disks)
+        self.assertEqual(plan(host, published=True)["wan-convert"], "needs 17.5 GB of disk in models, has 15.7")
+
+    def test_downloads_are_expected_where_the_programs_put_them(self) -> None:
+        self.enterContext(mock.patch.dict(os.environ, HOME="/h", HF_HOME="", clear=True))
+        self.assertEqual(download_folders(), {MODELS: Path("/h/.cache/oasis/models"), HUB: Path("/h/.cache/huggingface/hub")})
+        for variable, store, folder in [("XDG_CACHE_HOME", HUB, "/huggingface/hub"), ("HF_HOME", HUB, "/hub"),
+                                        ("HUGGINGFACE_HUB_CACHE", HUB, ""), ("HF_HUB_CACHE", HUB, ""), ("OASIS_MODELS_DIR", MODELS, "")]:
+            os.environ[variable] = f"/{variable}"
+            self.assertEqual(download_folders()[store], Path(f"/{variable}{folder}"))
+
     def test_downloads_have_the_sizes_of_the_catalogue_and_the_smallest_is_first(self) -> None:
         catalogue = (REPOSITORY / "models/catalogue.yaml").read_text()
         for name, gigabytes in DOWNLOADS.items():
             entry = re.findall(rf"(?ms)^  {name}:\n(.*?)^  (?:\w|  or:)", catalogue)[0]
             self.assertAlmostEqual(sum(map(int, re.findall(r"size: (\d+)", entry))) / 1e9, gigabytes, delta=1e-3, msg=name)
+            self.assertEqual("from: https://huggingface.co/" in entry, name in FROM_HUB, name)
         sizes = [sum(DOWNLOADS[name] for name in step.downloads) for step in published_steps(machine(8.0, 80, 60))
                  if step.downloads and step.after != "wan-convert"]
         self.assertEqual(sizes, sorted(sizes))
@@ -93,6 +128,17 @@ class Verdicts(unittest.TestCase):
     def test_a_missing_or_non_finite_score_fails(self) -> None:
         for value in ("null", '"nan"', '"inf"'):
             self.assertRaises(StepFailed, require_finite, {"lpips": json.loads(value)})
+
+    def test_only_three_value_cases_have_wider_limits_on_a_real_gpu(self) -> None:
+        folder = REPOSITORY / "tests/mock_cuda/values"
+        self.enterContext(mock.patch.object(sys, "path", [str(folder), *sys.path]))
+        cases = runpy.run_path(str(folder / "compare.py"))["read_cases"]()
+        wider = [case for case in cases if "real:" in case.limits]
+        self.assertEqual([case.name for case in wider], ["flashvsr-fp32", "flashvsr-t4", "flashvsr-tiles"])
+        for case in wider:
+            self.assertEqual(case.missed_limits({"max": 1, "rms": 0.021}, real=False), ["wanted rms<0.02"])
+            self.assertEqual(case.missed_limits({"max": 1, "rms": 0.05}, real=True), [])
+            self.assertEqual(case.missed_limits({"max": 2, "rms": 0.051}, real=True), ["wanted max<1", "wanted rms<0.05"])
 
 
 class Script(MachineTest):
@@ -179,6 +225,36 @@ class Script(MachineTest):
         report = self.check(1)
         self.assertIn("FAIL wan rms=9", report)
         self.assertNotIn("noise", report)
+
+    def sanitizer_says(self, *lines: str) -> None:
+        text = "".join(f"========= {line}\n" for line in ("COMPUTE-SANITIZER", *lines, "ERROR SUMMARY: 2 errors"))
+        self.write("../bin/compute-sanitizer", f"#!/bin/bash\nprintf '{text}'\nexit 9")
+
+    def test_a_sanitizer_that_cannot_run_skips_its_steps(self) -> None:
+        for message in ("Unable to find injection library libsanitizer-collection.so",
+                        "Error: Failed to initialize WDDM debugger interface. Please run EnableDebuggerInterface.bat as an administrator"):
+            self.sanitizer_says(message)
+            self.assertEqual(self.check(0).count(f"(compute-sanitizer cannot run here: {message})"), 4)
+
+    def test_a_sanitizers_finding_fails_and_names_its_kernel(self) -> None:
+        self.sanitizer_says("Invalid __global__ read of size 4 bytes", "    at oasis::kernels::gelu+0x70", *["    Host Frame: main"] * 99,
+                            "Invalid __global__ write of size 2 bytes")
+        report = self.check(1)
+        self.assertIn("failed: memcheck-self-check racecheck-self-check memcheck racecheck\n", report)
+        self.assertIn("\n  Invalid __global__ read of size 4 bytes\n  at oasis::kernels::gelu+0x70\n", report)
+        self.assertIn("ERROR SUMMARY: 2 errors", report)
+        self.assertNotIn("write of size", report)
+
+    def test_only_memcheck_runs_without_the_caching_allocator(self) -> None:
+        report = self.check(1, BEFORE='[ "$PYTORCH_NO_CUDA_MEMORY_CACHING" != 1 ] || exit 1')
+        self.assertIn("\nfailed: memcheck-self-check memcheck\n", report)
+
+    def test_the_plan_of_published_weights_measures_the_hugging_face_cache(self) -> None:
+        with (self.checkout / "scripts/checks/machine.py").open("a") as module:
+            module.write("free_disk = lambda folder: 200 if 'volume' in folder.parts else 19.5\n")
+        self.assertRegex(self.script("gpu_check --published --plan").stdout, "wan-convert +skipped")
+        self.assertRegex(self.script("gpu_check --published --plan", HF_HOME="/volume").stdout,
+                         "(?s)200 GB in /volume/hub.*wan-convert +runs")
 
     def test_the_finished_steps_survive_a_kill(self) -> None:
         for name, status in [("KILL", -9), ("TERM", 143)]:
