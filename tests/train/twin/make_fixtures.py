@@ -14,7 +14,6 @@ import json
 import math
 import re
 import sys
-from collections.abc import Callable
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
@@ -26,6 +25,9 @@ from diffusers import AutoencoderKLWan, WanTransformer3DModel
 from safetensors.torch import save_file
 from torch import Tensor
 from torchvision.models.optical_flow import raft_small
+
+sys.path.insert(1, str(Path(__file__).resolve().parents[2] / "golden_suite"))
+from recompute_fixtures import decode_unclamped, pattern_masks, project, route_heads, warp  # noqa: E402
 
 Tensors = dict[str, Tensor]
 
@@ -102,42 +104,15 @@ class Twin:
             tensor.uniform_(low, high, generator=generator)
             recipe[name] = [list(tensor.shape), low, high]
 
-    def route_heads(self, grid: tuple[int, int, int]) -> None:
-        """Eq. 5 to 7, as masks for diffusers' own attention."""
-        places = torch.cartesian_prod(*map(torch.arange, grid))
-        apart = (places[:, None] - places[None]).abs()
-        masks = {"global": apart[..., 0] >= 0, "intra": apart[..., 0] == 0,
-                 "window": (apart <= torch.tensor([1, 2, 2])).all(-1)}
-
-        def masked(plain: Callable[..., Tensor], mask: Tensor) -> Callable[..., Tensor]:
-            return lambda attention, x, context, _, rope: plain(attention, x, context, mask, rope)
-
-        for block, patterns in zip(self.dit.blocks, HEADS):
-            mask = torch.stack([masks[pattern] for pattern in patterns])[None]
-            block.attn1.processor = masked(block.attn1.processor, mask)
-
-    def project(self, lq: Tensor) -> Tensor:
-        """Eq. 3: unshuffling by (4, 2, 2) and a linear layer are one strided convolution."""
-        padded = torch.cat([lq[:, :, :1]] * 3 + [lq], 2)
-        kernel = self.projector["proj.weight"].view(16, 3, 4, 2, 2)
-        return F.conv3d(padded, kernel, self.projector["proj.bias"], stride=(4, 2, 2))
-
-    def decode(self, z: Tensor) -> Tensor:
-        """vae.decode without its clamp to [-1, 1]."""
-        pieces: list[Tensor] = []
-        with self.vae.decoder.register_forward_hook(lambda module, inputs, piece: pieces.append(piece)):
-            self.vae.decode(z)
-        return torch.cat(pieces, 2)
-
     def loss_terms(self, hq: Tensor, case: Case, autocast: bool) -> Tensors:
         mean = torch.tensor(self.vae.config.latents_mean).view(1, -1, 1, 1, 1)
         std = torch.tensor(self.vae.config.latents_std).view(1, -1, 1, 1, 1)
         prompt = F.pad(self.prompt, (0, 0, 0, TEXT_LENGTH - 1))[None]
         truth = hq[0].transpose(0, 1).contiguous()
         with torch.autocast("cpu", torch.bfloat16, enabled=autocast):
-            z = self.project(hq[..., ::4, ::4]).float()
+            z = project(hq[..., ::4, ::4], self.projector).float()
             z = z - SIGMA * self.dit(z, torch.tensor([TIMESTEP]), prompt).sample.float()  # eq. 4
-            frames = self.decode(z * std + mean)[0].transpose(0, 1).float()
+            frames = decode_unclamped(self.vae, z * std + mean)[0].transpose(0, 1).float()
             target = (self.vae.encode(hq).latent_dist.mean.float() - mean) / std
         terms = {"latent": F.mse_loss(z, target), "pixel": F.mse_loss(frames, truth)}
         if case.all_losses:
@@ -145,13 +120,6 @@ class Twin:
             backward = self.raft(truth[1:], truth[:-1], num_flow_updates=20)[-1]
             terms |= {"lpips": self.lpips(frames, truth).mean(), "warp": warp_loss(frames, forward, backward)}
         return terms | {"loss": sum(LOSS_WEIGHTS[name] * term for name, term in terms.items())}
-
-
-def warp(frames: Tensor, flow: Tensor) -> Tensor:
-    height, width = frames.shape[2:]
-    y, x = torch.meshgrid(torch.arange(height), torch.arange(width), indexing="ij")
-    grid = torch.stack([(x + flow[:, 0]) / (width - 1), (y + flow[:, 1]) / (height - 1)], -1) * 2 - 1
-    return F.grid_sample(frames, grid, padding_mode="border", align_corners=True)
 
 
 def warp_loss(frames: Tensor, forward: Tensor, backward: Tensor) -> Tensor:
@@ -171,7 +139,8 @@ def make_sample(case: Case, number: int) -> Tensor:
 def train(case: Case, autocast: bool) -> Tensors:
     """`curve.NAME`: a value for each step; `raw.NAME` and `ema.NAME`: final minus starting weights."""
     twin = Twin()
-    twin.route_heads((1 + case.frames // 4, case.size // 16, case.size // 16))
+    grid = (1 + case.frames // 4, case.size // 16, case.size // 16)
+    route_heads(twin.dit, HEADS, pattern_masks(grid, window=(3, 5, 5)))
     weights = dict(twin.dit.named_parameters()) | twin.projector
     start = {name: weight.detach().clone() for name, weight in weights.items()}
     ema = {name: weight.clone() for name, weight in start.items()}
