@@ -15,7 +15,9 @@
 #include "convert/export.h"
 #include "convert/model_folders.h"
 #include "convert/wan.h"
+#include "core/files/model_writing.h"
 #include "core/files/stand_in.h"
+#include "core/interrupt.h"
 #include "core/program.h"
 #include "core/threads.h"
 #include "model/family.h"
@@ -374,6 +376,8 @@ int run(int argc, char** argv) {
   set_threads(thread_count(threads));
 
   const std::string command = app.get_subcommands().front()->get_name();
+  install_interrupt_handlers();
+  const ModelWriting writing({.interruptible = true, .hashes_writes = command != "export"});
   if (command == "init") convert::initialise(init);
   if (command == "wan") convert::from_wan(wan);
   if (command == "realesrgan") {

@@ -11,6 +11,7 @@
 #include "config/config_node.h"
 #include "config/words.h"
 #include "core/files/json_file.h"
+#include "core/files/model_writing.h"
 #include "core/files/write_file.h"
 #include "oasis/core/version.h"
 #include "trainable/legacy_facts.h"
@@ -152,6 +153,7 @@ void write_state(const fs::path& folder, const TrainingState& state, int world) 
 }
 
 void write_shard(const fs::path& folder, const checkpoint::StateDict& shard, int rank, int world) {
+  const ModelWriting shows_progress({.interruptible = false, .hashes_writes = false});
   checkpoint::write_safetensors(folder / shard_name(rank, world), shard, sums_of(shard));
 }
 

@@ -34,7 +34,8 @@ void copy_bytes(const fs::path& from, const fs::path& to) {
   } else if (fs::is_regular_file(status)) {
     std::ifstream source(from, std::ios::binary);
     if (!source) throw failure(std::strerror(errno));
-    WholeFile copy(to);
+    const std::uintmax_t size = fs::file_size(from, error);
+    WholeFile copy(to, error ? 0 : size);
     std::vector<char> block(std::size_t{1} << 20);
     while (source) {
       source.read(block.data(), std::ssize(block));

@@ -14,8 +14,11 @@
 
 namespace oasis {
 
-WholeFile::WholeFile(const std::filesystem::path& path)
-    : path_(path), part_(name_beside(path, ".part")), file_(nullptr) {
+WholeFile::WholeFile(const std::filesystem::path& path, std::uintmax_t bytes)
+    : path_(path),
+      part_(name_beside(path, ".part")),
+      file_(nullptr),
+      pass_(ModelWriting::Pass::Kind::write, path, bytes) {
   refuse_bundled_target(path);
   file_ = std::fopen(part_.c_str(), "wbe");
   check(file_ != nullptr);
@@ -32,6 +35,7 @@ void WholeFile::check(bool good) const {
 }
 
 void WholeFile::write(const void* bytes, std::size_t count) {
+  pass_.add(bytes, count);
   check(std::fwrite(bytes, 1, count, file_) == count);
 }
 
@@ -40,6 +44,7 @@ void WholeFile::finish() {
   check(std::fclose(std::exchange(file_, nullptr)) == 0);
   check(std::rename(part_.c_str(), path_.c_str()) == 0);
   part_.clear();
+  pass_.finish();
 }
 
 void write_file(const std::filesystem::path& path, const std::string& bytes) {

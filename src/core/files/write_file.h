@@ -1,9 +1,12 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <cstdio>
 #include <filesystem>
 #include <string>
+
+#include "core/files/model_writing.h"
 
 namespace oasis {
 
@@ -11,7 +14,8 @@ namespace oasis {
 /// as `path` + ".part", which is removed again without `finish`. All throw `oasis::Error` (failed).
 class WholeFile {
  public:
-  explicit WholeFile(const std::filesystem::path& path);
+  /// `bytes` is the expected size, for the progress of a `ModelWriting`.
+  explicit WholeFile(const std::filesystem::path& path, std::uintmax_t bytes = 0);
   ~WholeFile();
   WholeFile(const WholeFile&) = delete;
   WholeFile& operator=(const WholeFile&) = delete;
@@ -25,6 +29,7 @@ class WholeFile {
 
   std::filesystem::path path_, part_;
   std::FILE* file_;
+  ModelWriting::Pass pass_;
 };
 
 /// The same in one step.

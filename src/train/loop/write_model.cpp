@@ -2,6 +2,7 @@
 
 #include "core/files/copy_bytes.h"
 #include "core/files/exchange_folders.h"
+#include "core/files/model_writing.h"
 #include "core/files/output_claim.h"
 #include "model/custom/custom_folder.h"
 #include "oasis/checkpoint/safetensors.h"
@@ -25,6 +26,7 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
   const std::string problem = failure_of([&] {
     if (comm.rank() != 0) return;
     const OutputClaim claim(folder);
+    const ModelWriting writing({.interruptible = false});
     const TrainableModel& trained = training.model();
     const std::string provenance =
         run_provenance(step, config.stage, trained.origin(), config.teacher);
