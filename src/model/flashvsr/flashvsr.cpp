@@ -16,6 +16,7 @@
 #include "model/flashvsr/scenes.h"
 #include "model/parameters.h"
 #include "model/tiles.h"
+#include "model/weights_room.h"
 
 namespace oasis::flashvsr {
 namespace {
@@ -38,6 +39,7 @@ std::shared_ptr<model::WanDit> load_dit(model::WanDitConfig config, const Weight
                                         const Settings& settings,
                                         const model::LoadOptions& options) {
   config.text_len = weights.prompt.size(0);
+  model::require_room_for_dit(model::parameter_count(config), options);
   auto dit = std::make_shared<model::WanDit>(config, weights_options(options));
   checkpoint::load_strictly(model::frozen_parameters(*dit), transformer_names(weights.dit),
                             "FlashVSR's transformer", checkpoint::SourcePages::release);

@@ -10,6 +10,7 @@
 #include "model/oasis/network.h"
 #include "model/oasis/network_loads.h"
 #include "model/parameters.h"
+#include "model/weights_room.h"
 #include "oasis/core/error.h"
 
 namespace oasis::model {
@@ -77,6 +78,7 @@ Network Network::load(const ModelFolder& model, const LoadOptions& options, Weig
   check_files(model);
   // An unregistered adapter is reported before the large files are read.
   const auto added = load_adapter(model, about, options.device, choice);
+  require_room_for_dit(parameter_count(about.dit), options);
   const auto wide = at::TensorOptions()
                         .dtype(options.precision == at::kDouble ? at::kDouble : at::kFloat)
                         .device(options.device);
