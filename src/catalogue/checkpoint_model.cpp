@@ -22,8 +22,9 @@
 #include "core/precision.h"
 #include "model/family.h"
 #include "model/model_files.h"
-#include "model/wan/dit_lora.h"
+#include "model/wan/dit_keys.h"
 #include "nn/attention/head_map_text.h"
+#include "nn/layers.h"
 #include "trainable/trainable_compact.h"
 
 namespace oasis::catalogue {
@@ -97,7 +98,7 @@ class CheckpointModel final : public model::CheckpointFiles {
     return start_.path / name;
   }
 
-  model::LazyTensors tensors(const std::string& name) const override {
+  checkpoint::LazyWeights tensors(const std::string& name) const override {
     const FileSource& file = files_.at(name);
     if (!file.kind.empty()) verify_kind(file.kind);
     if (!file.from_start.empty()) verify_start_file(file.from_start);
@@ -292,28 +293,29 @@ class CheckpointModel final : public model::CheckpointFiles {
         !shard_offsets_.contains(file.prefix + layer + ".lora_A.weight")) {
       return weight;
     }
-    weight = model::adapted_weight(weight, trained(file, layer + ".lora_A.weight"),
-                                   trained(file, layer + ".lora_B.weight"),
-                                   recipe_.lora->alpha / static_cast<double>(recipe_.lora->rank));
+    weight = nn::adapted_weight(weight, trained(file, layer + ".lora_A.weight"),
+                                trained(file, layer + ".lora_B.weight"),
+                                recipe_.lora->alpha / static_cast<double>(recipe_.lora->rank));
     checkpoint::release_mapped_pages(stored);
     return weight;
   }
 
-  model::LazyTensors unverified_tensors(const FileSource& file) const {
+  checkpoint::LazyWeights unverified_tensors(const FileSource& file) const {
     checkpoint::StateDict frozen;
     if (!file.from_start.empty()) {
       frozen = read_weights(start_, file.from_start);
       checkpoint::require_fit(file.layout, frozen, (start_.path / file.from_start).string());
     }
-    model::LazyTensors tensors;
-    for (const auto& item : file.buffers) tensors[item.first] = [&item] { return item.second; };
-    for (const auto& item : file.layout) {
-      tensors[item.first] = [this, &file, &name = item.first, stored = frozen[item.first]] {
-        if (!stored.defined()) return converted(trained(file, name), file.dtype);
-        return file.kind.empty() ? converted(stored, file.dtype) : merged(file, name, stored);
-      };
+    checkpoint::StateDict layout = file.buffers;
+    for (const auto& [name, tensor] : file.layout) {
+      layout[name] = at::empty(tensor.sizes(), at::TensorOptions(at::kMeta).dtype(file.dtype));
     }
-    return tensors;
+    return {layout, [this, &file, frozen](const std::string& name) {
+              if (file.buffers.contains(name)) return file.buffers.at(name);
+              if (frozen.empty()) return converted(trained(file, name), file.dtype);
+              const at::Tensor& stored = frozen.at(name);
+              return file.kind.empty() ? converted(stored, file.dtype) : merged(file, name, stored);
+            }};
   }
 
   std::string compute_hash(const std::string& name) const {
@@ -322,15 +324,11 @@ class CheckpointModel final : public model::CheckpointFiles {
     }
     if (unchanged_.contains(name)) return start_hashes_.peek(start_.path / name);
     const FileSource& file = files_.at(name);
-    checkpoint::StateDict layout = file.buffers;
-    for (const auto& [key, tensor] : file.layout) {
-      layout[key] = at::empty(tensor.sizes(), at::TensorOptions(at::kMeta).dtype(file.dtype));
-    }
+    const checkpoint::LazyWeights tensors = unverified_tensors(file);
     Sha256 hash;
-    hash.add(checkpoint::safetensors_header(layout, file.metadata));
-    const model::LazyTensors tensors = unverified_tensors(file);
-    for (const std::string& key : checkpoint::safetensors_order(layout)) {
-      const at::Tensor values = tensors.at(key)().contiguous();
+    hash.add(checkpoint::safetensors_header(tensors.layout, file.metadata));
+    for (const std::string& key : checkpoint::safetensors_order(tensors.layout)) {
+      const at::Tensor values = tensors.read(key).contiguous();
       hash.add({static_cast<const char*>(values.const_data_ptr()), values.nbytes()});
       checkpoint::release_mapped_pages(values);
     }

@@ -1,5 +1,6 @@
 #include "catalogue/custom_checkpoint.h"
 
+#include <ATen/Functions.h>
 #include <c10/util/accumulate.h>
 
 #include <memory>
@@ -36,20 +37,19 @@ class CustomCheckpoint final : public model::CheckpointFiles {
   }
   model::ModelDescription description() const override { model::refuse_custom_model(folder_); }
 
-  model::LazyTensors tensors(const std::string& name) const override {
-    model::LazyTensors tensors;
-    if (name == model::kCustomBuffers) {
-      for (const auto& item : buffers_) tensors[item.first] = [&item] { return item.second; };
-      return tensors;
-    }
+  checkpoint::LazyWeights tensors(const std::string& name) const override {
+    if (name == model::kCustomBuffers) return checkpoint::LazyWeights::of(buffers_);
     if (!is_verified_) weights_.verify(kind_);
-    for (std::int64_t first = 0; const auto& parameter : composition_.parameters) {
-      tensors[parameter.first] = [this, first, &parameter] {
-        return weights_.read(kind_, first, parameter.second);
-      };
-      first += c10::multiply_integers(parameter.second);
+    checkpoint::StateDict layout;
+    std::map<std::string, std::int64_t> offsets;
+    for (std::int64_t first = 0; const auto& [key, shape] : composition_.parameters) {
+      layout[key] = at::empty(shape, at::kMeta);
+      offsets[key] = first;
+      first += c10::multiply_integers(shape);
     }
-    return tensors;
+    return {layout, [this, layout, offsets](const std::string& key) {
+              return weights_.read(kind_, offsets.at(key), layout.at(key).sizes());
+            }};
   }
 
   /// No such file is ever written, so the stored checksums stand in for its hash.

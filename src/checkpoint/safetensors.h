@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "checkpoint/lazy_weights.h"
 #include "checkpoint/mapped_file.h"
 #include "checkpoint/state_dict.h"
 #include "oasis/checkpoint/safetensors.h"
@@ -59,6 +60,11 @@ std::filesystem::path model_file(const std::filesystem::path& path);
 /// All tensors of a model in one of its forms: a file; an index (`*.safetensors.index.json`) with
 /// its shards; a folder that holds one index or else one safetensors file.
 StateDict load_safetensors(const std::filesystem::path& path);
+
+/// Like `write_safetensors`, for tensors that are computed while the file is written.
+void write_lazy_weights(const std::filesystem::path& path, const LazyWeights& weights,
+                        const SafetensorsMetadata& metadata = {{"format", "pt"}},
+                        const WriteOptions& options = {});
 
 /// The safetensors name of a dtype ("F32", "BF16", ...), empty if there is none.
 std::string safetensors_dtype_name(at::ScalarType dtype);

@@ -114,8 +114,8 @@ std::string header_text(const fs::path& path, const std::vector<Item>& items,
 }
 
 // The tensor as its bytes lie in the file.
-at::Tensor packed(const fs::path& path, const Item& item) {
-  const at::Tensor plain = item.tensor.detach().cpu().resolve_conj().resolve_neg().contiguous();
+at::Tensor packed(const fs::path& path, const Item& item, const at::Tensor& values) {
+  const at::Tensor plain = values.detach().cpu().resolve_conj().resolve_neg().contiguous();
   if (plain.scalar_type() == item.dtype) return plain;
   at::Tensor cast = plain.to(item.dtype);
   // The larger formats hold every value of the smaller ones; float16 is what usually overflows.
@@ -150,15 +150,26 @@ std::vector<std::string> safetensors_order(const StateDict& tensors) {
 
 void write_safetensors(const std::filesystem::path& path, const StateDict& tensors,
                        const SafetensorsMetadata& metadata, const WriteOptions& options) {
+  write_lazy_weights(path, LazyWeights::of(tensors), metadata, options);
+}
+
+void write_lazy_weights(const std::filesystem::path& path, const LazyWeights& weights,
+                        const SafetensorsMetadata& metadata, const WriteOptions& options) {
   const c10::InferenceMode no_gradients;
-  const std::vector<Item> items = items_in_data_order(path, tensors, options.dtype);
+  const std::vector<Item> items = items_in_data_order(path, weights.layout, options.dtype);
   const std::string header = header_text(path, items, metadata);
-  WholeFile file(path);
+  std::uint64_t size = header.size();
+  for (const Item& item : items) size += item.bytes();
+  WholeFile file(path, size);
   file.write(header.data(), header.size());
   for (const Item& item : items) {
-    const at::Tensor bytes = packed(path, item);
+    const at::Tensor values = weights.read(item.name);
+    TORCH_CHECK(values.sizes() == item.tensor.sizes(), item.name, " differs from its layout");
+    const at::Tensor bytes = packed(path, item, values);
     file.write(bytes.const_data_ptr(), bytes.nbytes());
-    if (options.pages == SourcePages::release) release_mapped_pages(item.tensor);
+    if (options.pages == SourcePages::keep) continue;
+    release_mapped_pages(item.tensor);
+    if (!values.is_same(item.tensor)) release_mapped_pages(values);
   }
   file.finish();
 }

@@ -60,10 +60,12 @@ at::Tensor ScaledWeights::value(const std::string& name) const {
   return weight.to(at::kFloat).mul_(scale->second.to(at::kFloat).reshape(shape));
 }
 
-StateDict ScaledWeights::values() const {
-  StateDict all;
-  for (const auto& entry : stored_) all.emplace(entry.first, value(entry.first));
-  return all;
+LazyWeights ScaledWeights::values() const {
+  StateDict layout = stored_;
+  for (const auto& entry : scales_) {
+    layout[entry.first] = at::empty(stored_.at(entry.first).sizes(), at::kMeta);
+  }
+  return {layout, [*this](const std::string& name) { return value(name); }};
 }
 
 }  // namespace oasis::checkpoint

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "oasis/checkpoint/state_dict.h"
+#include "checkpoint/lazy_weights.h"
 
 namespace oasis::checkpoint {
 
@@ -24,7 +24,7 @@ class ScaledWeights {
   at::Tensor value(const std::string& name) const;
 
   /// Returns `value()` of every stored tensor.
-  StateDict values() const;
+  LazyWeights values() const;
 
  private:
   StateDict stored_;

@@ -153,23 +153,23 @@ void export_weights(const ExportOptions& options) {
   }
 
   const bool diffusers = options.to == "diffusers";
-  const auto write = [&](const fs::path& name, const checkpoint::StateDict& tensors) {
-    checkpoint::write_safetensors(folder ? folder->path() / name : options.out, tensors,
-                                  {{"format", "pt"}}, writing_of(options));
+  const auto write = [&](const fs::path& name, const checkpoint::LazyWeights& tensors) {
+    checkpoint::write_lazy_weights(folder ? folder->path() / name : options.out, tensors,
+                                   {{"format", "pt"}}, writing_of(options));
   };
   if (!options.lora) {
     const model::ModelDescription about = model::read_model_description(source);
     const model::WanDitConfig& dit = about.dit;
-    checkpoint::StateDict tensors = read_weights(source, weights.filename());
-    checkpoint::require_fit(model::dit_targets(dit), tensors, weights.string());
-    if (diffusers) tensors = model::to_diffusers_dit(tensors);
+    checkpoint::LazyWeights tensors = open_weights(source, weights.filename());
+    checkpoint::require_fit(model::dit_targets(dit), tensors.layout, weights.string());
+    if (diffusers) tensors = tensors.renamed(model::to_diffusers_dit);
     write("diffusion_pytorch_model.safetensors", tensors);
     if (folder) {
       const auto config = diffusers ? diffusers_config(dit) : official_config(dit);
       write_file(folder->path() / "config.json", config.dump(2) + "\n");
       if (has_adapter) fs::create_directory(folder->path() / "lora");
     }
-    log::info("{}: {} tensors of {} with {} names", options.out.string(), tensors.size(),
+    log::info("{}: {} tensors of {} with {} names", options.out.string(), tensors.layout.size(),
               weights.string(), options.to);
     if (folder) {
       export_parts(source, options, about, folder->path() / kExportedParts);
@@ -184,7 +184,7 @@ void export_weights(const ExportOptions& options) {
     const auto naming = diffusers ? model::DitNaming::diffusers : model::DitNaming::official;
     const auto tensors = model::published_lora(read_adapter(source, adapter.filename()), naming);
     const fs::path name = "pytorch_lora_weights.safetensors";
-    write(options.lora ? name : "lora" / name, tensors);
+    write(options.lora ? name : "lora" / name, checkpoint::LazyWeights::of(tensors));
     log::info("{}: LoRA for {} layers, with its scale folded into B", adapter.string(),
               tensors.size() / 2);
   }

@@ -45,20 +45,42 @@ MergedAdapters adapters_in(const std::vector<model::ModelFolder>& models) {
 /// Writes the file `weights` of `source` with the LoRA added to it into `folder`.
 void write_merged(const model::ModelFolder& source, const std::string& weights,
                   const model::DitLora& lora, const MergeOptions& options, const fs::path& folder) {
-  const checkpoint::StateDict before = read_weights(source, weights);
-  const checkpoint::StateDict merged = model::merge_lora(before, lora, options.strength);
-  for (const auto& [name, tensor] : merged) {
-    if (tensor.is_same(before.at(name)) || tensor.isfinite().all().item<bool>()) continue;
+  const checkpoint::LazyWeights before = open_weights(source, weights);
+  const checkpoint::LazyWeights merged = model::merge_lora(before, lora, options.strength);
+  const auto checked = [&](const std::string& name) {
+    at::Tensor tensor = merged.read(name);
+    const auto is_finite = [](const at::Tensor& x) { return x.isfinite().all().item<bool>(); };
+    if (is_finite(tensor) || !is_finite(before.read(name))) return tensor;
     throw Error(ExitCode::unreadable_input,
                 fmt::format("{}: merging it makes {} not finite; check its alpha and --strength",
                             options.lora.string(), name));
-  }
+  };
   MergedAdapters adapters;
   adapters.read(source, weights);
   adapters.add(lora, options.strength);
   checkpoint::SafetensorsMetadata metadata = read_metadata(source, weights);
   adapters.record_in(metadata);
-  checkpoint::write_safetensors(folder / weights, merged, metadata);
+  checkpoint::write_lazy_weights(folder / weights, {merged.layout, checked}, metadata,
+                                 {std::nullopt, checkpoint::SourcePages::release});
+}
+
+/// Averages one tensor at a time. The result must not outlive `models`.
+checkpoint::LazyWeights mean_of(const std::vector<model::ModelFolder>& models,
+                                const std::string& part) {
+  std::vector<checkpoint::LazyWeights> trained;
+  for (const model::ModelFolder& each : models) {
+    trained.push_back(open_weights(each, model::weights_name(each, part)));
+    const checkpoint::StateDict& first = trained.front().layout;
+    checkpoint::require_fit({first.begin(), first.end()}, trained.back().layout,
+                            "the weights to average differ");
+  }
+  if (trained.size() == 1) return trained.front();
+  return {trained.front().layout, [trained](const std::string& name) {
+            std::vector<checkpoint::StateDict> values;
+            values.reserve(trained.size());
+            for (const auto& weights : trained) values.push_back({{name, weights.read(name)}});
+            return model::average_weights(values).at(name);
+          }};
 }
 
 /// Writes the mean of the weights that the models are used with under their plain names. The
@@ -69,16 +91,11 @@ void write_mean(const std::vector<model::ModelFolder>& models, const fs::path& f
   for (const std::string part : {"projector", "dit", "decoder", "adapter"}) {
     if (part == "adapter" && !has_file(models.front(), "adapter.safetensors")) continue;
     const bool keeps_dtype = part == "projector" || part == "adapter";
-    std::vector<checkpoint::StateDict> trained;
-    for (const model::ModelFolder& each : models) {
-      trained.push_back(read_weights(each, model::weights_name(each, part)));
-    }
     auto metadata = read_metadata(models.front(), part + ".safetensors");
     if (part == "dit") adapters_in(models).record_in(metadata);
-    checkpoint::write_safetensors(
-        model::raw_weights_file(folder, part),
-        trained.size() == 1 ? std::move(trained.front()) : model::average_weights(trained),
-        metadata, {keeps_dtype ? std::nullopt : precision, checkpoint::SourcePages::release});
+    checkpoint::write_lazy_weights(
+        model::raw_weights_file(folder, part), mean_of(models, part), metadata,
+        {keeps_dtype ? std::nullopt : precision, checkpoint::SourcePages::release});
   }
 }
 

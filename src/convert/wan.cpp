@@ -35,6 +35,7 @@ namespace oasis::convert {
 namespace {
 
 namespace fs = std::filesystem;
+using checkpoint::LazyWeights;
 using checkpoint::StateDict;
 using checkpoint::unreadable;
 
@@ -96,10 +97,10 @@ c10::ScalarType stored_precision(const StateDict& tensors, const WanOptions& opt
   return at::kFloat;
 }
 
-void write_weights(const fs::path& path, const StateDict& tensors, const WanOptions& options) {
-  checkpoint::write_safetensors(
-      path, tensors, {{"format", "pt"}},
-      {stored_precision(tensors, options), checkpoint::SourcePages::release});
+void write_weights(const fs::path& path, const LazyWeights& weights, const WanOptions& options) {
+  checkpoint::write_lazy_weights(
+      path, weights, {{"format", "pt"}},
+      {stored_precision(weights.layout, options), checkpoint::SourcePages::release});
 }
 
 /// The number of heads that the config.json beside the weights tells; the tensors do not.
@@ -148,13 +149,15 @@ StateDict convert_dit(const WanOptions& options, const fs::path& folder,
   if (!fs::exists(path)) throw unreadable(path, "no such file (for the DiT)");
   FoundDit found = find_dit(path, {options.dit_prefix, /*takes_usual=*/!options.trained});
   log::info("DiT: found {} tensors in {}", found.tensors.size(), path.string());
-  Source source{"DiT", path, checkpoint::ScaledWeights(std::move(found.tensors), path).values()};
+  LazyWeights weights = checkpoint::ScaledWeights(std::move(found.tensors), path).values();
+  Source source{"DiT", path, weights.layout};
   const bool diffusers = std::any_of(source.tensors.begin(), source.tensors.end(), [](auto& entry) {
     return entry.first.find(".attn1.to_q.") != std::string::npos;
   });
   const auto heads = options.heads ? options.heads : heads_beside(path);
   try {
-    source.tensors = model::to_official_dit(std::move(source.tensors));
+    weights = weights.renamed(model::to_official_dit);
+    source.tensors = weights.layout;
     about.dit = model::infer_dit_config(source.tensors, heads);
   } catch (const Error& error) {
     throw unreadable(path, "{}", error.what());
@@ -168,7 +171,7 @@ StateDict convert_dit(const WanOptions& options, const fs::path& folder,
   log::info("DiT: {} layers, width {}, {} heads, {} parameters", about.dit.layers, about.dit.dim,
             about.dit.num_heads, model::parameter_count(about.dit));
   about.precision = precision_name(stored_precision(source.tensors, options));
-  write_weights(folder / "dit.safetensors", source.tensors, options);
+  write_weights(folder / "dit.safetensors", weights, options);
   return std::move(found.left_out);
 }
 
@@ -192,7 +195,7 @@ void convert_vae(const WanOptions& options, const fs::path& folder, model::Model
   const auto write_half = [&](const char* file, const auto& parameters) {
     StateDict half;
     for (const auto& [name, shape] : parameters) half.emplace(name, source.tensors.at(name));
-    write_weights(folder / file, half, options);
+    write_weights(folder / file, LazyWeights::of(half), options);
     return half;
   };
   StateDict used = write_half("vae_encoder.safetensors", encoder.parameters());
@@ -324,7 +327,7 @@ model::Credit convert_taehv(const WanOptions& options, const fs::path& folder,
   const StateDict tensors = model::taehv_decoder_weights(source.tensors, decoder);
   checkpoint::require_fit(decoder.parameters(), tensors, source.path);
   for (const auto& [name, tensor] : tensors) checkpoint::require_finite(name, tensor, source.path);
-  write_weights(folder / "decoder.safetensors", tensors, options);
+  write_weights(folder / "decoder.safetensors", LazyWeights::of(tensors), options);
   about.decoder = model::decoder_from_text(taehv_text(config, about.vae), about.vae);
   log_mapping(source, tensors, "TAEHV's own", "the encoder");
   model::Credit credit = credit_of(source.path, "unknown", {});
@@ -375,17 +378,17 @@ void import_dit(const ImportOptions& options) {
   model::ModelDescription about = model::read_model_description(source);
   model::check_files(source);
   const fs::path path = transformer_path(options.dit);
-  const StateDict tensors = model::to_official_dit(
-      checkpoint::ScaledWeights(open_source("DiT", path).tensors, path).values());
-  checkpoint::require_fit(model::dit_targets(about.dit), tensors, path);
+  const checkpoint::ScaledWeights stored(open_source("DiT", path).tensors, path);
+  const LazyWeights weights = stored.values().renamed(model::to_official_dit);
+  checkpoint::require_fit(model::dit_targets(about.dit), weights.layout, path);
   if (const auto heads = heads_beside(path); heads && *heads != about.dit.num_heads) {
     throw unreadable(path, "its config.json has {} attention heads, but {} has {}", *heads,
                      options.model.string(), about.dit.num_heads);
   }
   StagedFolder folder(options.out);
-  write_weights(folder.path() / "dit.safetensors", tensors, {});
+  write_weights(folder.path() / "dit.safetensors", weights, {});
   copy_all_but_dit(source, folder.path(), /*raw=*/false);
-  about.precision = precision_name(stored_precision(tensors, {}));
+  about.precision = precision_name(stored_precision(weights.layout, {}));
   about.origin = model::ModelOrigin{train::origin_of(about).step};
   about.provenance += "; DiT imported from another program";
   model::write_model_description(folder.path(), about);

@@ -41,12 +41,14 @@ std::vector<std::string> weight_files(const ModelFolder& model) {
   return names;
 }
 
-checkpoint::StateDict read_weights(const ModelFolder& model, const std::string& name) {
+checkpoint::LazyWeights open_weights(const ModelFolder& model, const std::string& name) {
   const std::filesystem::path file = file_on_disk(model, name);
-  if (!file.empty()) return checkpoint::load_safetensors(file);
-  checkpoint::StateDict weights;
-  for (const auto& [key, read] : model.checkpoint->tensors(name)) weights.emplace(key, read());
-  return weights;
+  return file.empty() ? model.checkpoint->tensors(name)
+                      : checkpoint::LazyWeights::of(checkpoint::load_safetensors(file));
+}
+
+checkpoint::StateDict read_weights(const ModelFolder& model, const std::string& name) {
+  return open_weights(model, name).all();
 }
 
 checkpoint::SafetensorsMetadata read_metadata(const ModelFolder& model, const std::string& name) {
@@ -70,9 +72,9 @@ void load_weights_into(const nn::NamedTensors& targets, const ModelFolder& model
     checkpoint::load_strictly(targets, checkpoint::load_safetensors(file), file.string(), release);
     return;
   }
-  const LazyTensors tensors = model.checkpoint->tensors(name);
+  const checkpoint::LazyWeights tensors = model.checkpoint->tensors(name);
   for (const auto& [key, target] : targets) {
-    checkpoint::load_strictly({{key, target}}, {{key, tensors.at(key)()}}, model.path.string(),
+    checkpoint::load_strictly({{key, target}}, {{key, tensors.read(key)}}, model.path.string(),
                               release);
   }
 }
@@ -85,8 +87,8 @@ void copy_weight_file(const ModelFolder& model, const std::string& name,
                       const std::filesystem::path& folder) {
   const std::filesystem::path file = file_on_disk(model, name), copy = folder / name;
   if (file.empty()) {
-    checkpoint::write_safetensors(copy, read_weights(model, name), read_metadata(model, name),
-                                  {std::nullopt, checkpoint::SourcePages::release});
+    checkpoint::write_lazy_weights(copy, open_weights(model, name), read_metadata(model, name),
+                                   {std::nullopt, checkpoint::SourcePages::release});
     return;
   }
   std::error_code failed;

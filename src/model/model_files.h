@@ -1,11 +1,11 @@
 #pragma once
 
 #include <filesystem>
-#include <functional>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "checkpoint/lazy_weights.h"
 #include "model/model_folder.h"
 #include "model/wan/dit_lora.h"
 #include "oasis/checkpoint/safetensors.h"
@@ -16,10 +16,6 @@
 namespace oasis::model {
 
 struct ModelDescription;
-
-/// Maps tensor names to functions that each read or compute one tensor, so that a whole file never
-/// has to be in memory.
-using LazyTensors = std::map<std::string, std::function<at::Tensor()>>;
 
 /// Presents a checkpoint as the files of the model folder that its run would have left at that
 /// step. Nothing is written, and only the files that are asked for are read.
@@ -32,8 +28,8 @@ class CheckpointFiles {
   /// If the file is unchanged from the model that training started from, returns its path in that
   /// model. Otherwise returns an empty path.
   virtual std::filesystem::path unchanged_file(const std::string& name) const = 0;
-  /// Returns the tensors of a weight file. The returned functions must not outlive this object.
-  virtual LazyTensors tensors(const std::string& name) const = 0;
+  /// Returns the tensors of a weight file. The result must not outlive this object.
+  virtual checkpoint::LazyWeights tensors(const std::string& name) const = 0;
   virtual checkpoint::SafetensorsMetadata metadata(const std::string& name) const = 0;
   /// Returns the `file_hash` that the file would have.
   virtual std::string hash(const std::string& name) const = 0;
@@ -48,6 +44,9 @@ bool has_file(const ModelFolder& model, const std::string& name);
 /// Returns the names of the model's safetensors files.
 std::vector<std::string> weight_files(const ModelFolder& model);
 
+/// Reads nothing until a tensor is asked for. The result must not outlive `model`.
+checkpoint::LazyWeights open_weights(const ModelFolder& model, const std::string& name);
+/// For a checkpoint, this computes the whole file in memory. Use `open_weights` for a DiT.
 checkpoint::StateDict read_weights(const ModelFolder& model, const std::string& name);
 checkpoint::SafetensorsMetadata read_metadata(const ModelFolder& model, const std::string& name);
 

@@ -41,6 +41,11 @@ void fill_xavier(at::Tensor& parameter, at::Generator& generator) {
   fill_uniform(parameter, std::sqrt(6.0 / (fan_in + fan_out)), generator);
 }
 
+at::Tensor adapted_weight(const at::Tensor& weight, const at::Tensor& a, const at::Tensor& b,
+                          double scale) {
+  return at::mm(b, a).mul_(scale).add_(weight.to(a.scalar_type())).to(weight.scalar_type());
+}
+
 LinearImpl::LinearImpl(std::int64_t in, std::int64_t out, const at::TensorOptions& options)
     : weight(register_parameter("weight", at::empty({out, in}, options))),
       bias(register_parameter("bias", at::empty({out}, options))) {}
@@ -48,11 +53,32 @@ LinearImpl::LinearImpl(std::int64_t in, std::int64_t out, const at::TensorOption
 at::Tensor LinearImpl::forward(const at::Tensor& x) const {
   work_step();
   if (is_packed()) return packed_linear(x, weight, bias).to(x.scalar_type());
-  return at::linear(x, weight.to(x.scalar_type()), bias.to(x.scalar_type()));
+  const auto dtype = x.scalar_type();
+  if (!has_lora() || !(is_training() || nn::is_training())) {
+    return at::linear(x, merged_weight().to(dtype), bias.to(dtype));
+  }
+  const auto rows = x.reshape({-1, x.size(-1)});
+  const auto reduced = at::linear(rows, lora_a_.to(dtype));
+  auto y = at::linear(rows, weight.to(dtype), bias.to(dtype));
+  y.addmm_(reduced, lora_b_.to(dtype).t(), /*beta=*/1, lora_scale_);
+  auto sizes = x.sizes().vec();
+  sizes.back() = y.size(1);
+  return y.view(sizes);
+}
+
+void LinearImpl::add_lora(const at::Tensor& a, const at::Tensor& b, double scale) {
+  // Gradient checkpointing gives gradients only to registered parameters.
+  lora_a_ = register_parameter("lora_A", a);
+  lora_b_ = register_parameter("lora_B", b);
+  lora_scale_ = scale;
+}
+
+at::Tensor LinearImpl::merged_weight() const {
+  return has_lora() ? adapted_weight(weight, lora_a_, lora_b_, lora_scale_) : weight;
 }
 
 void LinearImpl::pack_weight() {
-  if (can_pack_linear(weight)) replace_weight(pack_linear_weight(weight));
+  if (can_pack_linear(weight)) replace_weight(pack_linear_weight(merged_weight()));
 }
 
 void LinearImpl::replace_weight(const at::Tensor& value) {

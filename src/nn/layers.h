@@ -11,6 +11,10 @@
 /// once, without initial values, in their final dtype and on their final device.
 namespace oasis::nn {
 
+/// W + scale * B A, computed in the dtype of the factors, and returned in that of W.
+at::Tensor adapted_weight(const at::Tensor& weight, const at::Tensor& a, const at::Tensor& b,
+                          double scale);
+
 /// y = x Wᵀ + b with `weight` [out, in] and `bias` [out].
 class LinearImpl : public torch::nn::Module {
  public:
@@ -23,9 +27,18 @@ class LinearImpl : public torch::nn::Module {
   /// Xavier-uniform weight, zero bias.
   void reset_parameters(at::Generator& generator);
 
-  /// From now on `value` `[out, in]` is the weight, also among `parameters()`; gradients go where
-  /// it came from.
+  /// From now on `value` `[out, in]` is the weight, also among `parameters()`.
   void replace_weight(const at::Tensor& value);
+
+  /// Gives the layer LoRA factors `a` `[rank, in]` and `b` `[out, rank]`, which become parameters.
+  /// In training mode, or if gradients are recorded, `forward` adds scale * x Aᵀ Bᵀ to its output.
+  /// Otherwise it runs a temporary `merged_weight()`, and so rounds as a saved model does.
+  void add_lora(const at::Tensor& a, const at::Tensor& b, double scale);
+  bool has_lora() const { return lora_a_.defined(); }
+
+  /// Returns the weight with its LoRA, if it has one. Code that computes with the weight instead of
+  /// calling `forward` must use this.
+  at::Tensor merged_weight() const;
 
   /// Replaces the weight by its packed form, if `can_pack_linear` allows it. A packed layer serves
   /// only for inference.
@@ -34,6 +47,10 @@ class LinearImpl : public torch::nn::Module {
 
   at::Tensor weight;
   at::Tensor bias;
+
+ private:
+  at::Tensor lora_a_, lora_b_;
+  double lora_scale_ = 0;
 };
 TORCH_MODULE(Linear);
 

@@ -178,9 +178,10 @@ ParameterCounts count_parameters(const model::ModelDescription& about, TrainedPa
   for (const auto& [name, shape] : model::dit_shapes(about.dit)) {
     if (!name.ends_with(".weight") || shape.size() != 2) continue;
     if (!is_lora_target(name.substr(0, name.rfind('.')), *lora)) continue;
-    counts.trained += lora->rank * (shape[0] + shape[1]);
-    counts.adapted += shape[0] * shape[1];
+    counts.factors += lora->rank * (shape[0] + shape[1]);
+    counts.largest_adapted = std::max(counts.largest_adapted, shape[0] * shape[1]);
   }
+  counts.trained += counts.factors;
   return counts;
 }
 
@@ -194,11 +195,11 @@ std::int64_t optimizer_bytes(std::int64_t trained, const TrainConfig& config, in
 }
 
 MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& config, int world) {
-  const auto [own, frozen, adapted] = count_parameters(about, config.parts, config.lora);
-  const std::int64_t trained = own + config.added_parameters();
+  const ParameterCounts counts = count_parameters(about, config.parts, config.lora);
+  const std::int64_t trained = counts.trained + config.added_parameters();
   MemoryPlan plan;
-  const std::int64_t held_twice = config.offload == Offload::on ? 0 : adapted;
-  plan.weights = (own + frozen + held_twice) * element_bytes(config);
+  plan.weights = (counts.trained - counts.factors + counts.frozen) * element_bytes(config) +
+                 4 * counts.factors;
   plan.optimizer = config.offload == Offload::on ? 0 : optimizer_bytes(trained, config, world);
   plan.gradients = trained * 4;
   plan.helpers = helper_bytes(about, config);
@@ -218,10 +219,10 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
   // The optimizer's windows, when the step's other tensors are gone.
   const double gathering =
       kFp32 * (4 + world) * static_cast<double>(std::min(trained, StatePlacement().window));
-  const double most =
-      std::max({encoder_bytes(about, config), dit.peak + frames, dit.kept + frames + decoder.peak,
-                kept + lpips_bytes(config), kept + flow_bytes(config), gathering,
-                frames + decoding_bytes(about, config)});
+  const double most = std::max(
+      {encoder_bytes(about, config), dit.peak + frames, dit.kept + frames + decoder.peak,
+       kept + lpips_bytes(config), kept + flow_bytes(config), gathering,
+       frames + decoding_bytes(about, config), frames + static_cast<double>(counts.merge_bytes())});
   plan.dit = static_cast<std::int64_t>(dit.kept);
   plan.decoder = static_cast<std::int64_t>(decoder.kept);
   plan.losses = static_cast<std::int64_t>(frames);

@@ -36,7 +36,11 @@ struct MemoryPlan {
 struct ParameterCounts {
   std::int64_t trained = 0;
   std::int64_t frozen = 0;
-  std::int64_t adapted = 0;  ///< frozen weights with low-rank factors: held once more, as effective
+  std::int64_t factors = 0;          ///< the part of `trained` in LoRA factors, which are float32
+  std::int64_t largest_adapted = 0;  ///< the largest weight with such factors
+
+  /// The temporary tensors with which a LoRA is merged into one layer.
+  std::int64_t merge_bytes() const { return 12 * largest_adapted; }
 };
 
 /// From the description alone; `lora`: low-rank factors in place of the transformer's weights.

@@ -54,10 +54,7 @@ double added_seconds(const TrainingPlan& plan, const model::StageMacs& macs,
                      const ParameterCounts& counts, const TrainConfig& config, int world) {
   const double again = (plan.recompute == Recompute::off ? 0 : macs.dit.total()) +
                        (plan.recompute == Recompute::all ? macs.decode : 0);
-  const std::int64_t passes = config.global_batch / config.micro_batch / world;
-  const std::int64_t moved =
-      plan.offload ? 2 * (optimizer_bytes(counts.trained, config, world) + passes * counts.adapted)
-                   : 0;
+  const std::int64_t moved = plan.offload ? 2 * optimizer_bytes(counts.trained, config, world) : 0;
   return again * static_cast<double>(config.global_batch) / world / kGpuMacsPerSecond +
          static_cast<double>(moved) / kBusBytesPerSecond;
 }
@@ -195,11 +192,8 @@ TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfi
       fixed.offload = offload;
       fixed.recompute = recompute;
       const bool in_host = offload == Offload::on;
-      // LoRA's base weights are merged in float32 when saving, and pinned by each rank if
-      // offloaded.
-      const std::int64_t lora = counts.adapted * (4 + (in_host ? 3 * budget.local_ranks : 0));
       plans.push_back({recompute, in_host, plan_memory(about, fixed, budget.world).reserved(),
-                       host_need(counts.trained, config, in_host, budget) + lora,
+                       host_need(counts.trained, config, in_host, budget) + counts.merge_bytes(),
                        loader_need(config, budget)});
     }
   }

@@ -9,7 +9,7 @@
 #include <cmath>
 
 #include "checkpoint/safetensors.h"
-#include "core/pinned_memory.h"
+#include "model/wan/wan_dit_attention.h"
 #include "oasis/core/error.h"
 
 namespace oasis::train {
@@ -35,6 +35,7 @@ nn::NamedTensors lora_layout(const nn::NamedTensors& dit, const LoraOptions& opt
 Lora::Lora(model::WanDit& dit, const LoraOptions& options, std::uint64_t seed) : options_(options) {
   auto generator = nn::make_generator(seed);
   for (const auto& item : dit.named_modules()) {
+    if (auto* layer = item.value()->as<model::WanSelfAttention>()) layer->sorts_activations = true;
     if (!is_lora_target(item.key(), options)) continue;
     const auto linear = std::dynamic_pointer_cast<nn::LinearImpl>(item.value());
     if (!linear) continue;
@@ -51,37 +52,18 @@ Lora::Lora(model::WanDit& dit, const LoraOptions& options, std::uint64_t seed) :
     at::Tensor a = at::empty({options.rank, in}, factor);
     nn::fill_uniform(a, 1.0 / std::sqrt(static_cast<double>(in)), generator);
     const at::Tensor b = at::zeros({out, options.rank}, factor);
-    a.set_requires_grad(true);
-    b.set_requires_grad(true);
+    linear->add_lora(a, b, options.alpha / static_cast<double>(options.rank));
     factors_.emplace_back(item.key() + ".lora_A.weight", a);
     factors_.emplace_back(item.key() + ".lora_B.weight", b);
-    layers_.push_back({nn::Linear(linear), base, a, b});
   }
-  if (layers_.empty()) {
+  dit.eval();
+  if (factors_.empty()) {
     throw Error(ExitCode::usage, fmt::format("lora.targets: the transformer has no layer {}",
                                              fmt::join(options.targets, ", ")));
   }
 }
 
-void Lora::apply() {
-  const double scale = options_.alpha / static_cast<double>(options_.rank);
-  for (Adapted& each : layers_) {
-    const at::Tensor base = each.base.to(each.a.device(), /*non_blocking=*/true);
-    each.layer->replace_weight(model::adapted_weight(base, each.a, each.b, scale));
-  }
-}
-
-void Lora::offload_base() {
-  for (Adapted& each : layers_) {
-    if (each.base.is_cpu()) continue;
-    allow_pageable_fallback();
-    const auto pinned = each.base.options().device(at::kCPU).pinned_memory(true);
-    // In place: the model's list of frozen parameters holds the same tensor.
-    each.base.set_data(at::empty(each.base.sizes(), pinned).copy_(each.base));
-  }
-}
-
-void Lora::save(const std::filesystem::path& folder, const checkpoint::StateDict& dit,
+void Lora::save(const std::filesystem::path& folder, const checkpoint::LazyWeights& dit,
                 const checkpoint::StateDict& master, const checkpoint::StateDict& ema,
                 const std::string& base) const {
   const torch::NoGradGuard no_grad;
@@ -93,8 +75,8 @@ void Lora::save(const std::filesystem::path& folder, const checkpoint::StateDict
       lora.factors.emplace(name, source.detach().to(at::kCPU, at::kFloat));
     }
     model::write_lora(folder / fmt::format("dit_lora{}.safetensors", suffix), lora);
-    checkpoint::write_safetensors(folder / fmt::format("dit{}.safetensors", suffix),
-                                  model::merge_lora(dit, lora));
+    checkpoint::write_lazy_weights(folder / fmt::format("dit{}.safetensors", suffix),
+                                   model::merge_lora(dit, lora));
   };
   write(master, "");
   if (!ema.empty()) write(ema, "_ema");

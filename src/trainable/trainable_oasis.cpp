@@ -39,6 +39,15 @@ void require_fit(const model::DecoderConfig& decoder, TrainedParts parts, const 
       fmt::format("{}: the VAE decoder stays frozen; train.parts must be dit", folder.string()));
 }
 
+/// Downloads and casts each tensor only when it is read.
+checkpoint::LazyWeights on_cpu(const checkpoint::StateDict& tensors, at::ScalarType dtype) {
+  checkpoint::StateDict layout;
+  for (const auto& [name, tensor] : tensors) {
+    layout[name] = at::empty(tensor.sizes(), at::TensorOptions(at::kMeta).dtype(dtype));
+  }
+  return {layout, [=](const std::string& name) { return tensors.at(name).to(at::kCPU, dtype); }};
+}
+
 /// What does not fit is said before gigabytes are read.
 model::Network load_network(const model::ModelFolder& folder, TrainedParts parts,
                             const model::LoadOptions& options, bool ema) {
@@ -88,6 +97,7 @@ void TrainableOasis::add_adapter(std::uint64_t seed, c10::Device device) {
 }
 
 void TrainableOasis::set_training_mode(bool training) {
+  if (lora_) network_.dit->train(training);
   if (network_.adapter) network_.adapter->train(training && latent_learns_);
 }
 
@@ -133,7 +143,6 @@ at::Tensor TrainableOasis::target_latent(const at::Tensor& hq) const {
 }
 
 std::pair<at::Tensor, at::Tensor> TrainableOasis::latents(const at::Tensor& lq) {
-  if (lora_) lora_->apply();
   const at::Tensor z_l = project(lq);
   return {z_l, network_.restore(z_l)};
 }
@@ -145,7 +154,6 @@ void TrainableOasis::set_recompute(bool dit, bool decoder) {
 
 void TrainableOasis::apply_memory_savings(const MemorySavings& savings) {
   set_recompute(savings.checkpoint_dit, savings.checkpoint_decoder);
-  if (savings.offload) offload_adapted_weights();
 }
 
 at::Tensor TrainableOasis::decode(const at::Tensor& z_h, const at::Tensor& lq,
@@ -192,6 +200,7 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
     std::erase_if(unchanged, [](const auto& item) { return item.first.starts_with("dit."); });
   }
   const auto part = [&](const std::string& name, const checkpoint::StateDict& trained) {
+    const auto dtype = name == "projector" ? at::kFloat : precision;
     checkpoint::StateDict tensors;
     for (const Named* group : {&trained_, &frozen_}) {
       for (const auto& [key, tensor] : *group) {
@@ -199,11 +208,10 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
         const checkpoint::StateDict& exact = group == &trained_ ? trained : unchanged;
         const auto value = exact.find(key);
         const at::Tensor source = value != exact.end() ? value->second : tensor;
-        const auto dtype = name == "projector" ? at::kFloat : precision;
-        tensors.emplace(key.substr(name.size() + 1), source.detach().to(at::kCPU, dtype));
+        tensors.emplace(key.substr(name.size() + 1), source.detach());
       }
     }
-    return tensors;
+    return on_cpu(tensors, dtype);
   };
   // What a projector's values are worth depends on where they come from (`projector_is_fit`).
   const auto metadata_of = [&](const std::string& name) -> checkpoint::SafetensorsMetadata {
@@ -221,12 +229,12 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
                   base == about().files.end() ? "" : base->second);
       continue;
     }
-    checkpoint::write_safetensors(folder / fmt::format("{}.safetensors", name), part(name, master),
-                                  metadata_of(name));
+    checkpoint::write_lazy_weights(folder / fmt::format("{}.safetensors", name), part(name, master),
+                                   metadata_of(name));
     const auto learned = checkpoint::below_prefix(ema, std::string(name) + ".");
     if (learned.empty()) continue;
-    checkpoint::write_safetensors(folder / fmt::format("{}_ema.safetensors", name),
-                                  part(name, ema));
+    checkpoint::write_lazy_weights(folder / fmt::format("{}_ema.safetensors", name),
+                                   part(name, ema));
   }
   if (network_.adapter) save_adapter(model::raw_weights_file(folder, "adapter"), master);
   if (!checkpoint::below_prefix(ema, "adapter.").empty()) {

@@ -47,9 +47,7 @@ class TrainableOasis final : public TrainableModel {
   at::Tensor restore(const at::Tensor& lq) { return latents(lq).second; }
   /// Returns z_L and z_H.
   std::pair<at::Tensor, at::Tensor> latents(const at::Tensor& lq);
-  /// A further pass after `restore`, which reuses the LoRA weights that it merged.
-  at::Tensor restore_again(const at::Tensor& lq) const { return network_.restore(project(lq)); }
-  /// Implements `LossInputs::velocity`. It reuses the merged LoRA weights too.
+  /// Implements `LossInputs::velocity`.
   at::Tensor velocity(const at::Tensor& latent, const at::Tensor& timesteps) const {
     return network_.dit->forward_per_sample(latent, timesteps, network_.prompt);
   }
@@ -77,11 +75,6 @@ class TrainableOasis final : public TrainableModel {
   /// Freezes the transformer; low-rank factors beside its weights learn in their place, as
   /// "lora.blocks.0...". To be called before `trained()` is handed on.
   void add_lora(const LoraOptions& options, std::uint64_t seed);
-
-  /// `Lora::offload_base`, if there are such factors.
-  void offload_adapted_weights() {
-    if (lora_) lora_->offload_base();
-  }
 
   /// The latent of an HQ clip (eq. 8's target), without gradients: the encoder's normalised mean.
   at::Tensor encode(const at::Tensor& hq) const;

@@ -39,8 +39,9 @@ class LoraFiles : public test::FolderTest {
     const model::DitLora lora{4, 8, "", factors("blocks.0.self_attn.q")};
     std::filesystem::copy(folder_ / "base", folder_ / name);
     model::write_lora(folder_ / name / "dit_lora.safetensors", lora);
-    checkpoint::write_safetensors(folder_ / name / "dit.safetensors",
-                                  model::merge_lora(dit("base"), lora));
+    const auto base = checkpoint::LazyWeights::of(dit("base"));
+    checkpoint::write_lazy_weights(folder_ / name / "dit.safetensors",
+                                   model::merge_lora(base, lora));
     model::write_model_description(folder_ / name, model::read_model_description(folder_ / name));
   }
 

@@ -96,6 +96,40 @@ TEST_F(RealWidths, TrainingStaysWithinItsPlan) {
   }
 }
 
+TEST_F(RealWidths, LoraSavesTheMatmulsOfTheWeightGradients) {
+  prepare("wan-1.3b", "640x320", 17);
+  const std::string train =
+      "oasis-train --config fast-stage1.yaml --set start=model --set projector_init=keep "
+      "--set head_map=all_window --set data.train=noise.y4m --set batch.global=1 "
+      "--set data.threads=1 --set data.ahead=1 --set data.extra_frames=0 "
+      "--set degradation=bicubic --set train.recompute=off";
+  const std::string variables = "MOCK_CUDA_STEPS=2 MOCK_CUDA_VRAM_MIB=24000";
+  const Outcome full = run(train + " --set output=full", variables);
+  const Outcome lora = run(train + " --set output=lora --set lora.rank=32", variables);
+  ASSERT_TRUE(succeeded(full));
+  expect_within(R"(; about ([\d.]+) )", lora, /*least=*/0.5);
+  EXPECT_GT(lora.after_warm_up("GFLOP of matmuls"), 0.6 * full.after_warm_up("GFLOP of matmuls"));
+  EXPECT_LT(lora.after_warm_up("GFLOP of matmuls"), 0.75 * full.after_warm_up("GFLOP of matmuls"));
+}
+
+TEST_F(RealWidths, WeightsThatDoNotFitAreRefusedBeforeTheyAreLoaded) {
+  prepare("wan-1.3b", "320x180", 5);
+  for (const std::string command : {"oasis-infer noise.y4m out.mkv --offline --model model",
+                                    "oasis-route --model model --videos in.mp4 --frames 5 "
+                                    "--crop 128x128 --out routed"}) {
+    const std::string taken = "MOCK_CUDA_TAKEN_MIB=500 MOCK_CUDA_VRAM_MIB=";
+    const Outcome wide = run(command + " --precision fp32", taken + "900");
+    EXPECT_EQ(wide.status, 4);
+    EXPECT_THAT(wide.output, testing::ContainsRegex(
+                                 "weights alone need 476 MB in fp32, but only 4[0-9]+ MB of VRAM "
+                                 "are free: use --precision bf16, which needs 238 MB"));
+    EXPECT_LT(wide.peak("allocated GB, cuda:0"), 0.01);
+    const Outcome narrow = run(command, taken + "700");
+    EXPECT_EQ(narrow.status, 4);
+    EXPECT_THAT(narrow.output, HasSubstr("use --device cpu --precision bf16"));
+  }
+}
+
 // The GPUs have 12 and 24 GB, minus what the 28 blocks that this model lacks would take.
 TEST_F(RealWidths, AConvertedUpscalerRunsAndAdaptsWithinItsPlans) {
   prepare("wan-1.3b", "320x180", 33);

@@ -47,10 +47,14 @@ class DitLoraTest : public ::testing::Test {
     lora_.factors[layer + ".lora_B.weight"] = at::randn({out, 4});
   }
 
+  StateDict merged_with(const DitLora& lora, double strength = 1) const {
+    return merge_lora(checkpoint::LazyWeights::of(dit_), lora, strength).all();
+  }
+
   /// The largest difference of the weights with this adapter and with `lora_`.
   double difference(const DitLora& other) const {
-    const StateDict ours = merge_lora(dit_, lora_);
-    const StateDict theirs = merge_lora(dit_, other);
+    const StateDict ours = merged_with(lora_);
+    const StateDict theirs = merged_with(other);
     double largest = 0;
     for (const auto& [name, tensor] : ours) {
       largest = std::max(largest, (tensor - theirs.at(name)).abs().max().item<double>());
@@ -80,7 +84,7 @@ class DitLoraTest : public ::testing::Test {
 };
 
 TEST_F(DitLoraTest, MergingAddsTheProductOnce) {
-  const StateDict merged = merge_lora(dit_, lora_);
+  const StateDict merged = merged_with(lora_);
   for (const auto& [name, tensor] : dit_) {
     const std::string layer = name.substr(0, name.rfind('.'));
     if (name.ends_with(".weight") && lora_.factors.contains(layer + ".lora_A.weight")) {
@@ -199,7 +203,7 @@ TEST_F(DitLoraTest, AddsWhatFilesHoldBesidesFactors) {
   names["diffusion_model.blocks.0.self_attn.norm_q.diff"] = gain;
   names["diffusion_model.head.head.lora_down.weight"] = at::ones({1, 64});
   names["diffusion_model.head.head.lora_up.weight"] = at::ones({64, 1});
-  const StateDict merged = merge_lora(dit_, written(names), 2);
+  const StateDict merged = merged_with(written(names), 2);
   const auto change = [&](const std::string& name) { return merged.at(name) - dit_.at(name); };
   EXPECT_TRUE(at::allclose(change("blocks.0.self_attn.q.bias"), 2 * bias, 1e-5, 1e-5));
   EXPECT_TRUE(at::allclose(change("blocks.0.self_attn.norm_q.weight"), 2 * gain, 1e-5, 1e-5));
@@ -216,20 +220,20 @@ TEST_F(DitLoraTest, RefusesWhatDoesNotFit) {
                Error);
   DitLora other = lora_;
   other.factors["blocks.0.self_attn.q.lora_A.weight"] = at::zeros({4, 32});
-  EXPECT_THROW(merge_lora(dit_, other), Error);
+  EXPECT_THROW(merged_with(other), Error);
   other = lora_;
   other.factors.erase("blocks.0.self_attn.q.lora_A.weight");
-  EXPECT_THROW(merge_lora(dit_, other), Error);
+  EXPECT_THROW(merged_with(other), Error);
   other = lora_;
   other.factors["blocks.9.ffn.0.lora_A.weight"] = at::zeros({4, 64});
   other.factors["blocks.9.ffn.0.lora_B.weight"] = at::zeros({256, 4});
-  EXPECT_THROW(merge_lora(dit_, other), Error);
+  EXPECT_THROW(merged_with(other), Error);
 }
 
 TEST_F(DitLoraTest, TheProgramMergesAndExports) {
   write_lora(folder_ / "some_lora.safetensors", lora_);
   ASSERT_EQ(run("merge --model {}/base --lora {}/some_lora.safetensors {}/merged"), 0);
-  const StateDict expected = merge_lora(dit_, lora_);
+  const StateDict expected = merged_with(lora_);
   for (const auto& [name, tensor] :
        checkpoint::load_safetensors(folder_ / "merged/dit.safetensors")) {
     EXPECT_TRUE(at::equal(tensor, expected.at(name))) << name;

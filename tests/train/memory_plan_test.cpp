@@ -36,7 +36,7 @@ TEST(MemoryPlan, LowRankFactorsNeedFewTrainedParameters) {
   config.lora = LoraOptions{.rank = 32, .alpha = 32, .targets = {"self_attn.q", "ffn.0"}};
   const auto counts = count_parameters(about, TrainedParts::dit, config.lora);
   EXPECT_EQ(counts.trained, 784 + 30 * 32 * ((1536 + 1536) + (1536 + 8960)));
-  EXPECT_EQ(counts.adapted, 30 * 1536 * (1536 + 8960));
+  EXPECT_EQ(counts.largest_adapted, 1536 * 8960);
   EXPECT_LT(plan_memory(about, config, 1).peak(), full - 20 * kGiga);
 }
 

@@ -13,6 +13,7 @@
 #include "checkpoint/safetensors.h"
 #include "checkpoint/weights_file.h"
 #include "model/wan/lora_scale.h"
+#include "nn/layers.h"
 #include "oasis/core/error.h"
 
 namespace oasis::model {
@@ -148,6 +149,31 @@ std::set<std::string> layers_of(const DitLora& lora) {
   return layers;
 }
 
+void require_matching_layers(const StateDict& dit, const DitLora& lora) {
+  for (const std::string& layer : layers_of(lora)) {
+    const at::Tensor& a = partner(lora.factors, layer, kA);
+    const at::Tensor& b = partner(lora.factors, layer, kB);
+    const auto weight = dit.find(layer + ".weight");
+    if (weight == dit.end()) {
+      refuse_lora(fmt::format("the LoRA adapts '{}', which the transformer does not have", layer));
+    }
+    const at::Tensor& old = weight->second;
+    if (a.size(0) != b.size(1) || b.size(0) != old.size(0) || a.size(1) != old.size(1)) {
+      refuse_lora(fmt::format("the LoRA's factors of '{}' are for a layer of {} x {}, not {} x {}",
+                              layer, b.size(0), a.size(1), old.size(0), old.size(1)));
+    }
+  }
+  for (const auto& [name, difference] : lora.differences) {
+    const auto found = dit.find(name);
+    // A modulation is stored with or without its leading dimension of one.
+    if (found == dit.end() || found->second.squeeze().sizes() != difference.squeeze().sizes()) {
+      refuse_lora(fmt::format(
+          "the LoRA changes '{}', which is missing from the transformer or has a different shape",
+          name));
+    }
+  }
+}
+
 }  // namespace
 
 const std::vector<std::string>& lora_targets() {
@@ -157,40 +183,22 @@ const std::vector<std::string>& lora_targets() {
   return targets;
 }
 
-at::Tensor adapted_weight(const at::Tensor& weight, const at::Tensor& a, const at::Tensor& b,
-                          double scale) {
-  return (weight.to(a.scalar_type()) + at::mm(b, a) * scale).to(weight.scalar_type());
-}
-
-StateDict merge_lora(const StateDict& dit, const DitLora& lora, double strength) {
-  StateDict merged = dit;
-  for (const std::string& layer : layers_of(lora)) {
-    const at::Tensor a = partner(lora.factors, layer, kA).to(at::kFloat);
-    const at::Tensor b = partner(lora.factors, layer, kB).to(at::kFloat);
-    const auto weight = merged.find(layer + ".weight");
-    if (weight == merged.end()) {
-      refuse_lora(fmt::format("the LoRA adapts '{}', which the transformer does not have", layer));
+checkpoint::LazyWeights merge_lora(const checkpoint::LazyWeights& dit, const DitLora& lora,
+                                   double strength) {
+  require_matching_layers(dit.layout, lora);
+  const auto merged = [read = dit.read, lora, strength](const std::string& name) {
+    at::Tensor weight = read(name);
+    const std::string layer = before(name, ".weight");
+    if (const auto a = lora.factors.find(layer + kA); a != lora.factors.end()) {
+      const at::Tensor b = lora.factors.at(layer + kB).to(at::kFloat);
+      weight = nn::adapted_weight(weight, a->second.to(at::kFloat), b, lora.scale() * strength);
     }
-    const at::Tensor& old = weight->second;
-    if (a.size(0) != b.size(1) || b.size(0) != old.size(0) || a.size(1) != old.size(1)) {
-      refuse_lora(fmt::format("the LoRA's factors of '{}' are for a layer of {} x {}, not {} x {}",
-                              layer, b.size(0), a.size(1), old.size(0), old.size(1)));
-    }
-    weight->second = adapted_weight(old, a, b, lora.scale() * strength);
-  }
-  for (const auto& [name, difference] : lora.differences) {
-    const auto found = merged.find(name);
-    // A modulation is stored with or without its leading dimension of one.
-    if (found == merged.end() || !found->second.squeeze().is_same_size(difference.squeeze())) {
-      refuse_lora(fmt::format(
-          "the LoRA changes '{}', which is missing from the transformer or has a different shape",
-          name));
-    }
-    const at::Tensor& old = found->second;
-    found->second =
-        (old.to(at::kFloat) + difference.to(at::kFloat).reshape_as(old) * strength).to(old.dtype());
-  }
-  return merged;
+    const auto difference = lora.differences.find(name);
+    if (difference == lora.differences.end()) return weight;
+    const at::Tensor added = difference->second.to(at::kFloat).reshape_as(weight) * strength;
+    return (weight.to(at::kFloat) + added).to(weight.dtype());
+  };
+  return {dit.layout, merged};
 }
 
 void write_lora(const std::filesystem::path& path, const DitLora& lora) {

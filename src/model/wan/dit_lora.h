@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "checkpoint/lazy_weights.h"
 #include "checkpoint/state_dict.h"
 #include "model/wan/dit_keys.h"
 
@@ -30,16 +31,11 @@ struct DitLora {
   double scale() const { return alpha / static_cast<double>(rank); }
 };
 
-/// W + scale * B A, computed in the dtype of the factors, returned in that of W. Differentiable
-/// with respect to all three.
-at::Tensor adapted_weight(const at::Tensor& weight, const at::Tensor& a, const at::Tensor& b,
-                          double scale);
-
-/// The tensors of a transformer (official names) with a LoRA added to them `strength` times. The
-/// others are shared with `dit`. `oasis::Error` (unreadable_input) if a layer is not in `dit` or of
-/// another shape.
-checkpoint::StateDict merge_lora(const checkpoint::StateDict& dit, const DitLora& lora,
-                                 double strength = 1);
+/// The tensors of a transformer (official names) with a LoRA added to them `strength` times. Each
+/// is merged when it is read. `oasis::Error` (unreadable_input), at once, if a layer is not in
+/// `dit` or of another shape.
+checkpoint::LazyWeights merge_lora(const checkpoint::LazyWeights& dit, const DitLora& lora,
+                                   double strength = 1);
 
 /// Writes `dit_lora.safetensors`: the factors, with alpha, rank and base in the metadata.
 void write_lora(const std::filesystem::path& path, const DitLora& lora);

@@ -18,6 +18,34 @@ at::Tensor per_head_sums(const at::Tensor& row, std::int64_t heads) {
   return (row.view({heads, -1, 1}) * identity.unsqueeze(1)).reshape({row.numel(), heads});
 }
 
+/// Returns the indices that sort `keys`, with equal ones in their given order.
+template <typename Key>
+std::vector<std::size_t> sorting_order(const std::vector<Key>& keys) {
+  std::vector<std::size_t> order(keys.size());
+  std::iota(order.begin(), order.end(), 0);
+  std::ranges::stable_sort(order, [&](std::size_t a, std::size_t b) { return keys[a] < keys[b]; });
+  return order;
+}
+
+at::Tensor permuted_heads(const at::Tensor& x, const std::vector<std::size_t>& order,
+                          std::int64_t axis) {
+  const auto heads = x.chunk(std::ssize(order), axis);
+  std::vector<at::Tensor> parts;
+  for (const auto head : order) parts.push_back(heads[head]);
+  return at::cat(parts, axis);
+}
+
+/// Computes `nn::routed_attention` with one call for each pattern, in any order of the heads.
+at::Tensor attend_by_pattern(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
+                             const TokenGrid& grid, std::vector<std::string> patterns,
+                             const nn::AttentionWindow& window) {
+  const auto order = sorting_order(patterns);
+  std::ranges::sort(patterns);
+  const auto sorted = [&](const at::Tensor& x) { return permuted_heads(x, order, 2); };
+  const auto mixed = nn::routed_attention(sorted(q), sorted(k), sorted(v), grid, patterns, window);
+  return permuted_heads(mixed, sorting_order(order), 2);
+}
+
 }  // namespace
 
 WanAttention::WanAttention(const WanDitConfig& config, const at::TensorOptions& options)
@@ -37,15 +65,12 @@ void WanAttention::reset_parameters(at::Generator& generator) {
 }
 
 WanSelfAttention WanSelfAttention::sorted_by(const std::vector<std::string>& patterns) const {
-  std::vector<std::size_t> order(patterns.size());
-  std::iota(order.begin(), order.end(), 0);
-  std::stable_sort(order.begin(), order.end(),
-                   [&](std::size_t a, std::size_t b) { return patterns[a] < patterns[b]; });
+  for (const auto& layer : {q, k, v, o}) {
+    TORCH_CHECK(!layer->has_lora(), "the weights of a layer with a LoRA cannot be sorted by head");
+  }
+  const auto order = sorting_order(patterns);
   const auto sorted = [&](const at::Tensor& x, std::int64_t axis) {
-    const auto heads = x.chunk(heads_, axis);
-    std::vector<at::Tensor> parts;
-    for (const auto head : order) parts.push_back(heads[head]);
-    return at::cat(parts, axis);
+    return permuted_heads(x, order, axis);
   };
   WanSelfAttention result(*this);
   for (auto* layer : {&result.q, &result.k, &result.v}) {
@@ -80,7 +105,7 @@ at::Tensor WanSelfAttention::forward(const at::Tensor& y, const at::Tensor& rota
                                      const TokenGrid& grid,
                                      const std::vector<std::string>& patterns,
                                      const nn::AttentionWindow& window) const {
-  if (!observer && !attend && !o->is_packed() &&
+  if (!observer && !attend && !sorts_activations && !o->is_packed() &&
       !std::is_sorted(patterns.begin(), patterns.end())) {
     auto sorted = patterns;
     std::sort(sorted.begin(), sorted.end());
@@ -99,8 +124,10 @@ at::Tensor WanSelfAttention::mix(const at::Tensor& y, const at::Tensor& rotation
       nn::norm_rope(q->forward(y), k->forward(y), norm_q, norm_k, heads_, rotations);
   if (observer) observer(queries, keys);
   const auto values = split(v->forward(y));
-  const auto mixed = attend ? attend(queries, keys, values)
-                            : nn::routed_attention(queries, keys, values, grid, patterns, window);
+  if (attend) return attend(queries, keys, values).reshape(y.sizes());
+  const auto mixed = sorts_activations && !std::ranges::is_sorted(patterns)
+                         ? attend_by_pattern(queries, keys, values, grid, patterns, window)
+                         : nn::routed_attention(queries, keys, values, grid, patterns, window);
   return mixed.reshape(y.sizes());
 }
 
@@ -138,7 +165,7 @@ FoldedCross WanCrossAttention::fold(const CrossContext& context) const {
   folded.difference = per_head_sums(keys, heads_).to(q->weight.scalar_type());
   folded.log_odds = (context.log_counts[0] - context.log_counts[1]).item<double>();
   const auto values = per_head_sums(context.values[0] - context.values[1], heads_);
-  folded.output = at::cat({at::matmul(o->weight.to(dtype), values).t(), folded.output});
+  folded.output = at::cat({at::matmul(o->merged_weight().to(dtype), values).t(), folded.output});
   return folded;
 }
 

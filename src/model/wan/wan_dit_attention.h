@@ -65,6 +65,9 @@ class WanSelfAttention : public WanAttention {
 
   AttentionObserver observer;  ///< called in every `forward`; empty at first
   AttentionFunction attend;    ///< empty: routed attention
+  /// Whether `forward` sorts queries, keys and values by pattern, instead of the weights. LoRA
+  /// needs this, because the backward pass would keep the sorted weights as a second copy.
+  bool sorts_activations = false;
 
  private:
   /// The same layer with its heads sorted by pattern. Its weights are copies through which

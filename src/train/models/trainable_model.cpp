@@ -48,7 +48,7 @@ ForwardPass framewise_pass(TrainableOasis& model, const TrainConfig& config, Pas
     if (!with.video) return {undecoded, chosen(lq), chosen(hq), {}, z_l};
     const at::Tensor restored = decoder.to_frames(latent);
     const FrameRestorer restore = [&model, &decoder](const at::Tensor& crop) {
-      return decoder.to_frames(model.restore_again(crop));
+      return decoder.to_frames(model.restore(crop));
     };
     const auto term = make_loss_term("equivariance", config.loss.equivariance, [=](const auto&) {
       return equivariance_loss(restore, lq, restored, draws);

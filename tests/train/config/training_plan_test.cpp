@@ -42,6 +42,24 @@ TEST(TrainingPlan, SavesOnlyAsMuchAsTheGpuNeeds) {
   EXPECT_FALSE(plan_at_full_size(papers_recipe(), machine_with(48, 60, 8)).offload);
 }
 
+TEST(TrainingPlan, LoraOnWan14bFitsOneGpuAndAnOrdinaryHost) {
+  model::ModelDescription about = model::wan_1_3b_description();
+  about.dit.dim = 5120;
+  about.dit.ffn_dim = 13824;
+  about.dit.layers = about.dit.num_heads = 40;
+  about.head_map.reset();
+  TrainConfig config = papers_recipe();
+  config.lora = LoraOptions();
+  for (const std::int64_t vram : {48, 80}) {
+    const TrainingPlan plan = fastest_plan(about, config, machine_with(vram, 16));
+    EXPECT_TRUE(plan.fits(machine_with(vram, 16))) << vram;
+    EXPECT_LT(plan.host - plan.loader, 8 * kBillion) << vram;
+  }
+  config.recompute = Recompute::all;
+  config.offload = Offload::off;
+  EXPECT_LT(fastest_plan(about, config, machine_with(80)).vram, 50 * kBillion);
+}
+
 TEST(TrainingPlan, KeepsWhatTheConfigurationFixes) {
   TrainConfig config = papers_recipe();
   config.offload = Offload::on;

@@ -1,8 +1,11 @@
 #include "trainable/lora.h"
 
+#include <ATen/record_function.h>
 #include <gtest/gtest.h>
 #include <torch/types.h>
 #include <torch/utils.h>
+
+#include <set>
 
 #include "../tiny_training.h"
 #include "checkpoint/safetensors.h"
@@ -44,10 +47,9 @@ void randomise(const AdamW::Parameters& factors) {
   for (const auto& item : factors) at::Tensor(item.second).normal_(0, 0.2);
 }
 
-std::vector<at::Tensor> gradients(const FrozenDit& frozen, Lora& lora, bool recompute) {
+std::vector<at::Tensor> gradients(const FrozenDit& frozen, const Lora& lora, bool recompute) {
   for (const auto& [name, tensor] : lora.factors()) tensor.mutable_grad() = at::Tensor();
   frozen.dit->set_recompute(recompute);
-  lora.apply();
   frozen.velocity().square().mean().backward();
   std::vector<at::Tensor> all;
   for (const auto& [name, tensor] : lora.factors()) all.push_back(tensor.grad());
@@ -60,10 +62,8 @@ TEST(Lora, ChangesNothingAtFirst) {
   const at::Tensor before = frozen.velocity();
   Lora lora(*frozen.dit, {.rank = 4, .alpha = 8, .targets = {}}, 1);
   EXPECT_EQ(lora.factors().size(), 2U * 2 * 10);
-  lora.apply();
   EXPECT_TRUE(at::equal(before, frozen.velocity()));
   randomise(lora.factors());
-  lora.apply();
   EXPECT_FALSE(at::allclose(before, frozen.velocity(), 1e-2, 1e-2));
 }
 
@@ -109,10 +109,7 @@ TEST(Lora, GradientsAreThoseOfDifferences) {
   Lora lora(*frozen.dit, {.rank = 2, .alpha = 3, .targets = {"self_attn.v", "ffn.0"}}, 1);
   randomise(lora.factors());
   const auto found = gradients(frozen, lora, true);
-  const auto value = [&] {
-    lora.apply();
-    return frozen.velocity().square().mean().item<double>();
-  };
+  const auto value = [&] { return frozen.velocity().square().mean().item<double>(); };
   const torch::NoGradGuard no_grad;
   for (std::size_t i = 0; i < found.size(); ++i) {
     at::Tensor element = lora.factors()[i].second.flatten()[3];
@@ -126,6 +123,96 @@ TEST(Lora, GradientsAreThoseOfDifferences) {
     EXPECT_NEAR((above - below) / (2 * step), expected, 1e-6 * std::abs(expected) + 1e-10)
         << lora.factors()[i].first;
   }
+}
+
+/// Float64, with heads that are not sorted by pattern, and a prompt that cross-attention needs.
+struct RoutedDit : FrozenDit {
+  RoutedDit() {
+    config.num_heads = 4;
+    const auto weights = dit->parameters();
+    dit = std::make_shared<model::WanDit>(config, at::TensorOptions(at::kDouble));
+    const auto copies = dit->parameters();
+    for (std::size_t i = 0; i < copies.size(); ++i) {
+      copies[i].set_requires_grad(false).copy_(weights[i]);
+    }
+    dit->set_head_patterns(
+        {{"window", "global", "intra", "global"}, {"intra", "window", "global", "window"}},
+        {1, 3, 3});
+    latent = at::randn({2, 16, 2, 8, 6}, at::kDouble);
+    prompt = at::randn({1, config.text_dim}, at::kDouble);
+  }
+};
+
+TEST(Lora, GivesTheOutputAndGradientsOfMergedWeights) {
+  const RoutedDit adapted, merged;
+  const Lora lora(*adapted.dit, {.rank = 2, .alpha = 3, .targets = {}}, 1);
+  randomise(lora.factors());
+  const nn::NamedTensors& factors = lora.factors();
+  std::vector<at::Tensor> weights;
+  for (std::size_t i = 0; i < factors.size(); i += 2) {
+    const std::string layer = factors[i].first.substr(0, factors[i].first.find("lora_A"));
+    weights.push_back(merged.dit->named_parameters()[layer + "weight"]);
+    weights.back().add_(factors[i + 1].second.mm(factors[i].second).detach(), 1.5);
+    weights.back().set_requires_grad(true);
+  }
+  const at::Tensor expected = merged.velocity();
+  expected.square().mean().backward();
+  const auto is_close = [](const at::Tensor& found, const at::Tensor& wanted) {
+    return (found - wanted).norm().item<double>() < 1e-9 * wanted.norm().item<double>();
+  };
+  for (const bool checkpointing : {false, true}) {
+    const auto found = gradients(adapted, lora, checkpointing);
+    EXPECT_TRUE(is_close(adapted.velocity(), expected));
+    for (std::size_t i = 0; i < factors.size(); i += 2) {
+      const at::Tensor of_weight = 1.5 * weights[i / 2].grad();
+      EXPECT_TRUE(is_close(found[i], factors[i + 1].second.t().mm(of_weight))) << factors[i].first;
+      EXPECT_TRUE(is_close(found[i + 1], of_weight.mm(factors[i].second.t()))) << factors[i].first;
+    }
+  }
+  const torch::NoGradGuard no_grad;
+  EXPECT_TRUE(is_close(adapted.velocity(), expected));
+  adapted.dit->fold_conditioning(799, adapted.prompt);
+  EXPECT_TRUE(is_close(adapted.dit->forward_folded(adapted.latent), expected));
+  EXPECT_THROW(adapted.dit->sort_heads(), c10::Error);
+}
+
+TEST(Lora, MultipliesByNoCopyOfAWeight) {
+  for (const char* target : {"self_attn.k", "ffn.0"}) {
+    const RoutedDit routed;
+    const Lora lora(*routed.dit, {.rank = 2, .alpha = 2, .targets = {target}}, 1);
+    std::set<const void*> own;
+    for (const at::Tensor& parameter : routed.dit->parameters()) own.insert(parameter.data_ptr());
+    // The callback is a plain function, so its state is static.
+    static int copies = 0, originals = 0;
+    static const std::set<const void*>* known = nullptr;
+    copies = originals = 0;
+    known = &own;
+    const auto count = [](const at::RecordFunction& call) -> std::unique_ptr<at::ObserverContext> {
+      if (std::string_view(call.name()) != "aten::linear") return nullptr;
+      ++(known->contains(call.inputs()[1].toTensor().data_ptr()) ? originals : copies);
+      return nullptr;
+    };
+    const auto handle =
+        at::addThreadLocalCallback(at::RecordFunctionCallback(count).needsInputs(true));
+    routed.velocity();
+    at::removeCallback(handle);
+    EXPECT_EQ(copies, 0) << target;
+    EXPECT_GT(originals, 20) << target;
+  }
+}
+
+TEST(Lora, OnlyEvaluationRoundsTheMergedWeight) {
+  nn::Linear layer(2, 1, at::TensorOptions(at::kBFloat16));
+  const torch::NoGradGuard no_grad;
+  layer->weight.fill_(1);
+  layer->bias.zero_();
+  // In bf16, 1 + 2^-10 is 1.
+  layer->add_lora(at::tensor({1.0F, 0.0F}).view({1, 2}), at::full({1, 1}, 0x1p-10), 1);
+  const at::Tensor x = at::tensor({1.0F, -1.0F}).to(at::kBFloat16).view({1, 2});
+  layer->train();
+  EXPECT_EQ(layer->forward(x).item<double>(), 0x1p-10);
+  layer->eval();
+  EXPECT_EQ(layer->forward(x).item<double>(), 0);
 }
 
 TEST(Lora, RefusesARankLargerThanALayer) {
@@ -180,6 +267,7 @@ TEST_F(LoraModel, TheSavedFolderIsTheAdaptedModel) {
     for (const auto& [name, tensor] : adapted->trained()) master.emplace(name, tensor.detach());
     adapted->save(scratch_ / "end", master, master, "test");
     const auto merged = load("end", precision);
+    const torch::NoGradGuard as_in_validation;
     const at::Tensor lq = clip();
     EXPECT_TRUE(at::equal(adapted->forward(lq).video, merged->forward(lq).video));
 
@@ -233,8 +321,8 @@ TEST_F(LoraModel, TrainsSavesAndResumes) {
   }
   // What the folder's adapter says is what its transformer is.
   const auto base = checkpoint::load_safetensors(scratch_ / "start/dit.safetensors");
-  const auto merged =
-      model::merge_lora(base, model::read_lora(scratch_ / "straight/model/dit_lora.safetensors"));
+  const auto factors = model::read_lora(scratch_ / "straight/model/dit_lora.safetensors");
+  const auto merged = model::merge_lora(checkpoint::LazyWeights::of(base), factors).all();
   const auto result = checkpoint::load_safetensors(scratch_ / "straight/model/dit.safetensors");
   for (const auto& [key, tensor] : result) EXPECT_TRUE(at::equal(tensor, merged.at(key))) << key;
   EXPECT_FALSE(at::equal(result.at("blocks.0.ffn.0.weight"), base.at("blocks.0.ffn.0.weight")));
