@@ -12,6 +12,7 @@
 
 #include "mocked_gpu.h"
 #include "model/wan/vae_layers.h"
+#include "nn/custom_kernels.h"
 #include "nn/layers.h"
 #include "nn/rope.h"
 #include "small_wan_decoder.h"
@@ -84,6 +85,51 @@ TEST_P(GpuGradients, NormRope) {
     return norm_rope(in[0], in[0], norm, norm, 3, rotations.to(in[0].device())).k;
   };
   expect_as_autograd("FusedNormRope", {rows(GetParam()), at::randn({264}).to(GetParam())}, keys);
+}
+
+TEST_P(GpuGradients, RowAndWindowKernelsAtTheWidthOfWan14b) {
+  constexpr std::int64_t heads = 40, width = 5120;
+  const TokenGrid grid{1, 2, 3};
+  const auto wide_rows = [&](at::ScalarType dtype) {
+    return (at::randn({1, grid.count(), width}) + 1).to(dtype);
+  };
+  // Inference has kernels of its own, which may overwrite their input.
+  const auto expect_in_both_modes = [](const std::string& node, const Tensors& inputs,
+                                       const std::function<at::Tensor(const Tensors&)>& layer) {
+    expect_as_autograd(node, inputs, layer);
+    const at::NoGradGuard no_grad;
+    Tensors on_cpu, on_gpu;
+    for (const at::Tensor& input : inputs) {
+      on_cpu.push_back(input.to(at::kDouble));
+      on_gpu.push_back(input.to(test::mocked_gpu()));
+    }
+    const at::Tensor found = layer(on_gpu);
+    const double rounding = found.scalar_type() == at::kFloat ? 1e-6 : 0x1p-8;
+    EXPECT_LT(test::relative_error(found, layer(on_cpu)), rounding) << node;
+  };
+  expect_in_both_modes(
+      "FusedLayerNorm", {wide_rows(at::kFloat), at::randn({width}), at::randn({width})},
+      [](const Tensors& in) {
+        return layer_norm(in[0], in[1], in[2], 1e-6, in[0].is_cuda() ? GetParam() : at::kDouble);
+      });
+  expect_in_both_modes("FusedAddGated",
+                       {wide_rows(at::kFloat), wide_rows(GetParam()), at::randn({width})},
+                       [](const Tensors& in) { return add_gated(in[0], in[1], in[2]); });
+  expect_in_both_modes(
+      "FusedNormRope", {wide_rows(GetParam()), at::randn({width}).to(GetParam())},
+      [&](const Tensors& in) {
+        RmsNorm norm(width, 1e-6, in[1].options().requires_grad(false));
+        norm->weight = in[1];
+        const at::Tensor rotations = rope_rotations(
+            grid, width / heads, in[0].is_cuda() ? at::kFloat : at::kDouble, at::kCPU, 3);
+        return norm_rope(in[0].clone(), in[0], norm, norm, heads, rotations.to(in[0].device())).k;
+      });
+  const auto by_head = [&] { return at::randn({1, grid.count(), heads, 128}).to(GetParam()); };
+  expect_in_both_modes("Window", {by_head(), by_head(), by_head()}, [&](const Tensors& in) {
+    EXPECT_TRUE(in[0].is_cpu() || kernel_enabled(CudaKernel::window_attention, in[0].device()));
+    return routed_attention(in[0], in[1], in[2], grid, std::vector<std::string>(heads, "window"),
+                            {1, 3, 3});
+  });
 }
 
 TEST_P(GpuGradients, NormSiluBehindEarlierFrames) {
