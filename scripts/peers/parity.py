@@ -35,6 +35,7 @@ DEFAULT_GRID = (3, 4, 6)  # large enough that the window excludes tokens along e
 SIZES: dict[str, tuple[dict[str, int], dict[str, int]]] = {
     "small": ({"num_layers": 3, "num_attention_heads": 4, "attention_head_dim": 32, "ffn_dim": 256, "text_dim": 32}, {"base_dim": 8}),
     "1.3b": ({"num_layers": 30, "num_attention_heads": 12, "ffn_dim": 8960}, {}),
+    "14b": ({"num_layers": 2, "num_attention_heads": 40, "ffn_dim": 13824}, {}),  # its width, with 2 of its 40 blocks
 }
 
 HeadMap = list[list[str]]  # the pattern of each head of each layer
