@@ -3,6 +3,7 @@ import argparse
 import functools
 import json
 import statistics
+import time
 from collections.abc import Callable
 
 import diffusers
@@ -69,18 +70,21 @@ def compare_dit(options: argparse.Namespace) -> None:
 
 
 @torch.no_grad()
-def time_whole_model(options: argparse.Namespace) -> float:
-    """Returns the seconds of one run of the projector, the DiT and the decoder. Channels last is its faster layout."""
+def time_whole_model(options: argparse.Namespace) -> dict[str, float]:
+    """Times one run, and returns the seconds under the keys of oasis-infer's report. Channels last is the faster layout."""
     dtype, (frames, rows, columns) = torch_dtype(options), options.grid
     lq = torch.rand(1, 3, 4 * frames - 3, 4 * rows, 4 * columns, dtype=dtype) * 2 - 1
     projector = torch.nn.Conv3d(3, 16, (4, 2, 2), stride=(4, 2, 2), dtype=dtype)  # pixel unshuffle and a linear layer
     dit, decode = random_dit(options.layers, dtype), random_decoder(dtype, channels_last=True)
 
-    def upscale() -> object:
-        latent = projector(torch.cat([lq[:, :, :1]] * 3 + [lq], 2))
-        return decode(latent - 0.8 * dit(latent))
-
-    return time_peer(upscale)
+    start = time.perf_counter()
+    latent = projector(torch.cat([lq[:, :, :1]] * 3 + [lq], 2))
+    projected = time.perf_counter()
+    latent = latent - 0.8 * dit(latent)
+    restored = time.perf_counter()
+    decode(latent)
+    end = time.perf_counter()
+    return {"dit": restored - projected, "decode": end - restored, "model": end - start}
 
 
 @torch.inference_mode()

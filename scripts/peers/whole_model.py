@@ -1,11 +1,12 @@
-"""The whole 1.3B model with random weights: one run of oasis-infer, and one of diffusers.
+"""The whole 1.3B model with random weights: alternating runs of oasis-infer and diffusers.
 
-Each side has its own process, and this one never imports torch, so each peak RSS belongs to one side.
+Each run has its own process, and this one never imports torch, so each peak RSS belongs to one side.
 """
 import argparse
 import importlib.util
 import json
 import os
+import statistics
 import struct
 import subprocess
 import sys
@@ -13,24 +14,30 @@ import tempfile
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from peers.timing import ROOT, Grid
+from peers.timing import ROOT, ROUNDS, Grid
 
 HEADS = 12
 TEXT_WIDTH = 4096
+HUGE_PAGES = "THP_MEM_ALLOC_ENABLE"  # 1 makes PyTorch request transparent huge pages for large tensors
 RUN_PEER = ("import argparse, json, sys; from peers import wan; "
             "print(json.dumps([wan.PEER, wan.time_whole_model(argparse.Namespace(**json.loads(sys.argv[1])))]))")
 
 
-class Side(NamedTuple):
+class Run(NamedTuple):
     name: str
-    seconds: float  # without loading the weights
+    dit_seconds: float
+    decoder_seconds: float
+    total_seconds: float  # includes the projector, but not loading the weights
     peak_bytes: int
 
 
-def run_for_json(*command: object) -> tuple[Any, int]:
+def run_for_json(*command: object, huge_pages: bool = False) -> tuple[Any, int]:
     """Returns the JSON that a command prints, and the peak RSS of its process in bytes."""
     words = [str(word) for word in command]
-    with subprocess.Popen(words, stdout=subprocess.PIPE, cwd=ROOT / "scripts") as process:
+    environment = {name: value for name, value in os.environ.items() if name != HUGE_PAGES}
+    if huge_pages:
+        environment[HUGE_PAGES] = "1"
+    with subprocess.Popen(words, stdout=subprocess.PIPE, cwd=ROOT / "scripts", env=environment) as process:
         assert process.stdout is not None
         output = process.stdout.read()
         _, status, usage = os.wait4(process.pid, 0)
@@ -68,19 +75,33 @@ def write_video(grid: Grid, path: Path) -> None:
             file.write(b"FRAME\n" + luma + bytes([128]) * (height * width // 2))
 
 
-def measure_oasis(options: argparse.Namespace, folder: Path) -> Side:
-    write_video(options.grid, folder / "in.y4m")
+def measure_oasis(options: argparse.Namespace, folder: Path) -> Run:
     report, peak = run_for_json(options.bin / "oasis-infer", folder / "in.y4m", folder / "out.mp4", "--model", folder / "model",
-                                "--device", "cpu", "--precision", options.precision, "--threads", options.threads, "--json")
+                                "--device", "cpu", "--precision", options.precision, "--threads", options.threads,
+                                "--overwrite", "--json")
     seconds = report["seconds"]
-    name = f"OASIS (DiT {seconds['dit']:.1f} s, decoder {seconds['decode']:.1f} s, {report['tiles']} tile(s))"
-    return Side(name, seconds["model"], peak)
+    return Run(f"OASIS in {report['tiles']} tile(s)", seconds["dit"], seconds["decode"], seconds["model"], peak)
 
 
-def measure_diffusers(options: argparse.Namespace) -> Side:
+def measure_diffusers(options: argparse.Namespace) -> Run:
     settings = {key: getattr(options, key) for key in ("grid", "layers", "precision", "threads")}
-    (name, seconds), peak = run_for_json(sys.executable, "-B", "-c", RUN_PEER, json.dumps(settings))
-    return Side(f"{name}, channels last", seconds, peak)
+    (name, seconds), peak = run_for_json(sys.executable, "-B", "-c", RUN_PEER, json.dumps(settings), huge_pages=True)
+    return Run(f"{name}, channels last, {HUGE_PAGES}=1", seconds["dit"], seconds["decode"], seconds["model"], peak)
+
+
+def median_and_range(values: list[float], decimals: int) -> str:
+    return f"{statistics.median(values):.{decimals}f} ({min(values):.{decimals}f} to {max(values):.{decimals}f})"
+
+
+def print_table(pairs: list[tuple[Run, Run]]) -> None:
+    """Prints a Markdown table of (OASIS, diffusers) pairs. Ratios are taken within each pair."""
+    print("| | OASIS | diffusers | diffusers / OASIS |\n|---|--:|--:|--:|")
+    for label, field, unit, decimals in (("DiT (s)", "dit_seconds", 1, 1), ("Decoder (s)", "decoder_seconds", 1, 1),
+                                         ("Total (s)", "total_seconds", 1, 1), ("Peak RSS (GiB)", "peak_bytes", 2**30, 2)):
+        ours, theirs = ([getattr(run, field) / unit for run in side] for side in zip(*pairs))
+        ratios = [peer / own for own, peer in zip(ours, theirs)]
+        print(f"| {label} | {median_and_range(ours, decimals)} | {median_and_range(theirs, decimals)} "
+              f"| {median_and_range(ratios, 2)} |")
 
 
 def compare_model(options: argparse.Namespace) -> None:
@@ -88,12 +109,16 @@ def compare_model(options: argparse.Namespace) -> None:
         if importlib.util.find_spec(package) is None:
             raise ModuleNotFoundError(f"No module named '{package}'")
     options.grid, options.layers = options.grid or (5, 16, 16), options.layers or 30
+    pairs: list[tuple[Run, Run]] = []
     with tempfile.TemporaryDirectory(prefix="oasis-compare-") as folder:
         make_model(options.bin, options.layers, Path(folder, "model"))
-        ours = measure_oasis(options, Path(folder))
-    theirs = measure_diffusers(options)
+        write_video(options.grid, Path(folder, "in.y4m"))
+        for number in range(1, ROUNDS + 1):
+            pairs.append((measure_oasis(options, Path(folder)), measure_diffusers(options)))
+            for run in pairs[-1]:
+                print(f"pair {number} of {ROUNDS}: {run.name}: DiT {run.dit_seconds:.1f} s, decoder {run.decoder_seconds:.1f} s, "
+                      f"total {run.total_seconds:.1f} s, peak RSS {run.peak_bytes / 2**30:.2f} GiB", flush=True)
     frames, rows, columns = options.grid
-    print(f"{4 * frames - 3} output frames of {16 * columns}x{16 * rows}, one run without loading")
-    for side in (ours, theirs):
-        print(f"{side.name}: {side.seconds:.1f} s, peak RSS {side.peak_bytes / 2**30:.2f} GiB")
-    print(f"speed-up {theirs.seconds / ours.seconds:.2f}; peak RSS over diffusers' {ours.peak_bytes / theirs.peak_bytes:.2f}")
+    print(f"\n{4 * frames - 3} output frames of {16 * columns}x{16 * rows}, without loading: "
+          f"median (range) of {ROUNDS} alternating pairs\n")
+    print_table(pairs)

@@ -2,6 +2,7 @@
 import argparse
 import contextlib
 import io
+import os
 import subprocess
 import sys
 import tempfile
@@ -62,6 +63,37 @@ class Compare(unittest.TestCase):
         self.assertLess(small_peak, large / 2)
         with self.assertRaises(subprocess.CalledProcessError):
             whole_model.run_for_json(sys.executable, "-c", "print(0); exit(3)")
+
+    def test_huge_pages_are_never_inherited(self) -> None:
+        command = [sys.executable, "-c", "import json, os; print(json.dumps(os.getenv('THP_MEM_ALLOC_ENABLE')))"]
+        for inherited in ("0", "1"):
+            with mock.patch.dict(os.environ, THP_MEM_ALLOC_ENABLE=inherited):
+                self.assertIsNone(whole_model.run_for_json(*command)[0])
+                self.assertEqual(whole_model.run_for_json(*command, huge_pages=True)[0], "1")
+
+    def test_the_whole_model_is_timed_by_stage_in_alternating_pairs(self) -> None:
+        def seconds(dit: int, decode: int) -> dict[str, int]:
+            return {"dit": dit, "decode": decode, "model": dit + decode + 1}
+
+        reports = []
+        for ours, theirs in (((4, 5), (8, 21)), ((1, 8), (3, 16)), ((2, 2), (2, 12))):
+            reports += [({"seconds": seconds(*ours), "tiles": 1}, 2**30), (["peer", seconds(*theirs)], 2**31)]
+        options = argparse.Namespace(bin=Path("bin"), grid=(1, 2, 2), layers=1, precision="fp32", threads=1)
+        with (
+            mock.patch("importlib.util.find_spec"),
+            mock.patch.object(whole_model, "make_model"),
+            mock.patch.object(whole_model, "run_for_json", side_effect=reports) as run,
+            contextlib.redirect_stdout(io.StringIO()) as output,
+        ):
+            whole_model.compare_model(options)
+        self.assertEqual([(call.args[0], call.kwargs) for call in run.call_args_list],
+                         [(Path("bin/oasis-infer"), {}), (sys.executable, {"huge_pages": True})] * 3)
+        self.assertEqual(output.getvalue().splitlines()[-4:], [
+            "| DiT (s) | 2.0 (1.0 to 4.0) | 3.0 (2.0 to 8.0) | 2.00 (1.00 to 3.00) |",
+            "| Decoder (s) | 5.0 (2.0 to 8.0) | 16.0 (12.0 to 21.0) | 4.20 (2.00 to 6.00) |",
+            "| Total (s) | 10.0 (5.0 to 10.0) | 20.0 (15.0 to 30.0) | 3.00 (2.00 to 3.00) |",
+            "| Peak RSS (GiB) | 1.00 (1.00 to 1.00) | 2.00 (2.00 to 2.00) | 2.00 (2.00 to 2.00) |",
+        ])
 
     def test_the_whole_model_has_the_stated_heads(self) -> None:
         heads = [head for layer in whole_model.head_map(30) for head in layer]
