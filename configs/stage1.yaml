@@ -11,7 +11,7 @@ batch:
   global: 8                    # samples per step, over all GPUs
 
 optimizer:                     # AdamW
-  rate: 1.0e-4                 # the learning rate
+  rate: 1.0e-4                 # the learning rate; also spelled lr
   beta1: 0.9
   beta2: 0.999
 
