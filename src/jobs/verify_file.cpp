@@ -43,8 +43,7 @@ std::string find_fault(const FileOptions& options, std::int64_t& frames) {
   media::ReaderOptions reading = options.reading, plain;
   reading.quiet = plain.quiet = plain.allow_hdr = true;
   media::survey_excerpt(options.input, reading, options.range);
-  const auto open_source = [&] { return media::VideoReader::open(options.input, reading); };
-  const auto source = open_source();
+  const auto source = media::VideoReader::open(options.input, reading);
   const auto result = media::VideoReader::open(options.output, plain);
   media::RangedReader originals(*source, options.range);
   if (media::names_y4m(options.output)) {
@@ -55,7 +54,7 @@ std::string find_fault(const FileOptions& options, std::int64_t& frames) {
   const double result_tick = result->info().time_base.value();
   Progress progress("checking", "frames", originals.expected_frames());
   media::Frame original, made;
-  std::int64_t first_original = 0, first_made = 0;
+  std::int64_t first_original = 0, first_made = 0, last_end = 0;
   media::VideoTimes times;
   for (frames = 0; originals.next(original); ++frames) {
     throw_if_interrupted();
@@ -75,7 +74,7 @@ std::string find_fault(const FileOptions& options, std::int64_t& frames) {
       return fmt::format("frame {} has the timestamp {:.3f} s, but {:.3f} s in the source", frames,
                          shown, due);
     }
-    times.length = due + static_cast<double>(original.duration) * source_tick;
+    last_end = original.pts + original.duration;
     progress.update(frames + 1);
   }
   progress.finish();
@@ -85,8 +84,21 @@ std::string find_fault(const FileOptions& options, std::int64_t& frames) {
   if (!timed || media::is_pipe(options.input)) return "";
   times.source_start = static_cast<double>(first_original) * source_tick;
   times.result_start = static_cast<double>(first_made) * result_tick;
-  times.range = media::copied_range(options.input, options.range, originals, open_source);
-  return media::compare_streams(options.input, options.output, source->info(), times);
+  times.range = originals.pts_range();
+  const bool ends_with_frame = options.range.end_frame != media::FrameRange{}.end_frame &&
+                               !std::isfinite(options.range.end_second);
+  const auto compare_until = [&](std::int64_t end) {
+    times.length = static_cast<double>(end - first_original) * source_tick;
+    if (ends_with_frame) times.range = {first_original, end};
+    return media::compare_streams(options.input, options.output, source->info(), times);
+  };
+  std::string fault = compare_until(last_end);
+  // The last frame of an excerpt may also stay on screen until the source's next one begins.
+  if (!fault.empty() && ends_with_frame && source->skip(original) && original.pts != last_end &&
+      compare_until(original.pts).empty()) {
+    fault.clear();
+  }
+  return fault;
 }
 
 bool verify(const FileOptions& options) {

@@ -206,14 +206,15 @@ std::unique_ptr<UpscaleRun> plan_run(const FileOptions& options, const EarlierCh
 }  // namespace
 
 media::NativeSource PlannedVideo::frames() const {
-  if (plan.network_input == Size{plan.source.width, plan.source.height}) {
-    return media::native_source(*reader, *range);
-  }
-  return media::rgb_source([this](media::Frame& frame) {
+  const auto resized = [this](media::Frame& frame) {
     if (!range->next(frame)) return false;
     resize_frame(frame, plan.network_input, plan.source.color);
     return true;
-  });
+  };
+  const bool keeps_size = plan.network_input == Size{plan.source.width, plan.source.height};
+  auto source = keeps_size ? media::native_source(*reader, *range) : media::rgb_source(resized);
+  if (plan.excerpt_frames == 0) return source;
+  return media::hold_last_frame(std::move(source), *reader, plan.excerpt_frames);
 }
 
 PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& claimed,
@@ -233,13 +234,8 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
                 "an earlier version began this job with the frames that the input's edit list cuts "
                 "off, so they are kept; to omit them, start from scratch");
   }
-  const auto open = [&](bool quiet) {
-    media::ReaderOptions reading = plan.reading;
-    reading.quiet |= quiet;
-    return keeps_cut_frames ? media::open_with_cut_frames(options.input, reading)
-                            : media::VideoReader::open(options.input, reading);
-  };
-  auto reader = open(/*quiet=*/false);
+  auto reader = keeps_cut_frames ? media::open_with_cut_frames(options.input, plan.reading)
+                                 : media::VideoReader::open(options.input, plan.reading);
   plan.source = reader->info();
   auto range = open_range(options, earlier, *reader, plan);
 
@@ -279,8 +275,11 @@ PlannedVideo plan_video(const FileOptions& options, const media::WriterOptions& 
   }
   plan.writing.range = media::names_images(options.output) || media::names_y4m(options.output)
                            ? range->pts_range()
-                           : media::copied_range(options.input, options.range, *range,
-                                                 [&] { return open(/*quiet=*/true); });
+                           : media::copied_range(options.input, options.range, *range);
+  if (plan.writing.range && plan.writing.range->end == media::kUntilLastFrame &&
+      options.range.first_second == 0) {
+    plan.excerpt_frames = options.range.end_frame - options.range.first_frame;
+  }
   auto run = plan_run(options, earlier, plan, *models, request);
   if (run->plan() && !earlier.exist) try_defined_patterns(*models, *run->plan());
   plan.scene = run->scene();

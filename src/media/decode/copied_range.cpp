@@ -1,11 +1,10 @@
 #include "media/decode/copied_range.h"
 
-#include <algorithm>
 #include <cmath>
 #include <cstdint>
 #include <system_error>
+#include <utility>
 
-#include "media/decode/skip_frames.h"
 #include "media/decode/stream_reader.h"
 #include "media/decode/survey.h"
 #include "media/stream_address.h"
@@ -29,36 +28,31 @@ void survey_excerpt(const std::filesystem::path& input, const ReaderOptions& rea
   std::error_code error;
   if (range == FrameRange{} || !reading.filter.empty() || input == "-") return;
   if (!is_regular_file(input, error)) return;
-  const InputHandle file = open_input(input.string());
-  const bool needs_end = ends_by_count(range) && has_more_than_video(*file);
-  survey_file(input.string(), *file,
-              {.first_frame = needs_end ? range.end_frame : range.first_frame,
-               .first_second = range.first_second});
+  survey_file(input.string(), *open_input(input.string()),
+              {.first_frame = range.first_frame, .first_second = range.first_second});
 } catch (const Error& error) {
   if (error.code() != ExitCode::unreadable_input) throw;  // The video reader reports that one.
 }
 
 std::optional<PtsRange> copied_range(const std::filesystem::path& input, const FrameRange& range,
-                                     const RangedReader& frames,
-                                     const std::function<std::unique_ptr<VideoReader>()>& reopen) {
+                                     const RangedReader& frames) {
   std::optional<PtsRange> span = frames.pts_range();
   std::error_code error;
   if (!span || !ends_by_count(range) || is_pipe(input) || is_directory(input, error)) return span;
-  PacketReader packets(input.string());
-  if (!has_more_than_video(packets.file())) return span;
-  const auto reader = reopen();
-  const auto* stream = dynamic_cast<const StreamReader*>(reader.get());
-  const FrameRange rest{.first_frame = range.end_frame};
-  // Where the reader can seek, decoding a few frames is cheaper than reading all packets again.
-  if (stream != nullptr && !stream->is_filtered() && range.first_second == 0 &&
-      !survey_start(input.string(), packets.file(), rest)->entries.before(rest, reader->info())) {
-    const auto end = find_end_of_frames(packets, span->begin, range.end_frame - range.first_frame);
-    if (end) return PtsRange{span->begin, *end};
-  }
-  Frame frame = skip_frames(*reader, range.end_frame);
-  const std::int64_t last_end = frame.pts + frame.duration;
-  span->end = std::max(reader->skip(frame) ? frame.pts : last_end, span->begin + 1);
+  if (has_more_than_video(*open_input(input.string()))) span->end = kUntilLastFrame;
   return span;
+}
+
+NativeSource hold_last_frame(NativeSource frames, VideoReader& reader, std::int64_t count) {
+  auto* const stream = dynamic_cast<StreamReader*>(&reader);
+  return [frames = std::move(frames), stream, count](NativeFrame& native) mutable {
+    if (!frames(native)) return false;
+    if (--count != 0 || stream == nullptr) return true;
+    if (const auto next = stream->end_of_last_read()) {
+      native.frame.duration = *next - native.frame.pts;
+    }
+    return true;
+  };
 }
 
 }  // namespace oasis::media

@@ -114,44 +114,6 @@ EntryPoints find_entry_points(PacketReader& reader, const FrameRange& range,
   return {points, {times.begin(), times.begin() + std::min(std::ssize(times), kMostReordered + 1)}};
 }
 
-std::optional<std::int64_t> find_end_of_frames(PacketReader& reader, std::int64_t first_pts,
-                                               std::int64_t count) {
-  const int video = default_video_stream(reader.file());
-  if (video < 0) return std::nullopt;
-  const AVStream& stream = *reader.file().streams[video];
-  PacketClassifier classifier(*stream.codecpar);
-  Progress progress("counting", "frames", 0);
-  std::vector<std::int64_t> times;
-  std::int64_t selected = 0, last_duration = 0;
-  PacketHandle packet = new_packet(), last_key = new_packet();
-  bool is_sure = true;
-  for (; is_sure && selected - kMostReordered <= count; av_packet_unref(packet.get())) {
-    throw_if_interrupted();
-    if (const int error = reader.read(*packet); error < 0) {
-      is_sure = error == AVERROR_EOF && !reader.is_truncated() && last_duration > 0;
-      break;
-    }
-    if (packet->stream_index != video) continue;
-    const std::int64_t pts = packet->pts;
-    const bool is_key = (packet->flags & AV_PKT_FLAG_KEY) != 0;
-    const bool is_frame =
-        (classifier.classify(*packet) != PacketKind::irregular || (times.empty() && is_key)) &&
-        (packet->flags & AV_PKT_FLAG_DISCARD) == 0;
-    is_sure = insert_timestamp(times, pts) && pts != AV_NOPTS_VALUE &&
-              !reader.timeline().has_jumped() && (is_frame || pts < first_pts);
-    if (pts >= first_pts) ++selected;
-    if (pts == times.back()) last_duration = packet->duration;
-    if (is_key) std::swap(packet, last_key);
-    progress.update(std::ssize(times));
-  }
-  progress.finish_if_shown();
-  // In intra-only codecs, only decoding shows that the video has become interlaced.
-  if (!is_sure || !std::ranges::binary_search(times, first_pts) ||
-      !decodes_alone(stream, *last_key))
-    return std::nullopt;
-  return count < selected ? times.end()[count - selected] : times.back() + last_duration;
-}
-
 std::optional<PacketReader> open_at(const std::string& path, const EntryPoint& entry,
                                     AVPacket& packet) {
   PacketReader reader(path);

@@ -39,12 +39,6 @@ bool has_entry_points(const AVFormatContext& file);
 EntryPoints find_entry_points(PacketReader& reader, const FrameRange& range,
                               const std::function<void(const AVPacket&)>& take);
 
-/// Returns the timestamp at which `count` unfiltered frames end, from the one at `first_pts` on, or
-/// at which the video ends if it has fewer. It counts the packets of a newly opened file, and
-/// returns nullopt if they leave any doubt. Throws `oasis::Error` if the program is interrupted.
-std::optional<std::int64_t> find_end_of_frames(PacketReader& reader, std::int64_t first_pts,
-                                               std::int64_t count);
-
 /// Opens a file, seeks to an entry point and reads its packet into `packet`. Returns nullopt if the
 /// seek misses it, or if it does not decode by itself.
 std::optional<PacketReader> open_at(const std::string& path, const EntryPoint& entry,

@@ -113,7 +113,8 @@ void StreamReader::open_decoder(int threads) {
 }
 
 void StreamReader::note_damage(const std::string& what) {
-  if (before_entry_) return;
+  if (damaged_ahead_) damaged_ahead_ = true;
+  if (before_entry_ || damaged_ahead_) return;
   if (!damaged_) warn(fmt::format("{}: {}; the decodable part is kept", path_, what));
   damaged_ = true;
 }
@@ -281,7 +282,10 @@ double StreamReader::end_of_all_streams() const {
 
 void StreamReader::check_for_missing_end() {
   if (damaged_ || pictures_ == 0) return;
-  const double missing = source_.timeline().has_jumped() ? 0 : missing_seconds();
+  // With all packets present, the remaining time is the last frame's, which a demuxer may not
+  // state.
+  const bool has_all = packets_ == stream_->nb_frames;
+  const double missing = has_all || source_.timeline().has_jumped() ? 0 : missing_seconds();
   const double frame_seconds = 1.0 / std::max(1.0, info_.frame_rate.value());
   if (missing > std::max(0.25, 4 * frame_seconds)) {
     note_damage(
@@ -341,6 +345,15 @@ const AVFrame* StreamReader::next_picture() {
   if (!has_picture_ && !filter()) return nullptr;
   has_picture_ = false;
   return picture_.get();
+}
+
+std::optional<std::int64_t> StreamReader::end_of_last_read() {
+  damaged_ahead_ = false;
+  aspect_warned_ = true;
+  if (next_picture() == nullptr || damaged_ahead_ == true) return std::nullopt;
+  Frame next;
+  take_times(next);
+  return next.pts;
 }
 
 void StreamReader::complete_tags(const ColorInfo& color) {
@@ -421,6 +434,7 @@ std::int64_t StreamReader::skip_to_entry_point(const FrameRange& range) {
   source_ = std::move(*sought);
   stream_ = source_.file().streams[packet->stream_index];
   packet_ = std::move(packet);  // `feed_decoder` starts with this packet
+  packets_ = entry->packet;
   leave_out_other_streams();
   restart_decoder(/*at_key=*/true);
   const KeyFrame& key = entry->key;

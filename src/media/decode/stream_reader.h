@@ -55,6 +55,10 @@ class StreamReader final : public VideoReader {
   /// if that is unknown, or if damage or filters may have ended the video early.
   double end_of_all_streams() const;
 
+  /// Decodes one more frame and returns its timestamp, or nullopt at the end or after damage, which
+  /// is not reported. No frame may be read afterwards.
+  std::optional<std::int64_t> end_of_last_read();
+
   /// From now on, `next` fills in only the timestamps and captions of frames that have `last_yuv`.
   void leave_yuv_unconverted(bool leave = true) { converts_yuv_ = !leave; }
 
@@ -156,6 +160,7 @@ class StreamReader final : public VideoReader {
   int packets_to_damage_ = 0;  ///< until a mark of damage counts, if no joint comes; 0: no mark
   std::int64_t packets_ = 0;  ///< the number of video packets that `feed_decoder` has read
   bool before_entry_ = false;  ///< Frames are being decoded whose references were dropped.
+  std::optional<bool> damaged_ahead_;  ///< set once `end_of_last_read` looks beyond the used frames
   std::int64_t pictures_ = 0;
   std::int64_t last_pts_ = 0;
   std::int64_t last_duration_ = 0;

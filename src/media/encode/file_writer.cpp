@@ -316,6 +316,8 @@ void FileWriter::mux(AVPacket& packet) {
   mend_dts(packet);
   if (is_first) delay_ = packet.pts - packet.dts;
   shown_until_ = std::max(shown_until_, packet.pts + packet.duration);
+  if (is_first || packet.pts > latest_.begin) latest_ = {packet.pts, packet.pts + packet.duration};
+  if (copier_) copier_->follow_video(packet.pts + shift_, packet.size);
   if (!is_first) write_waiting();
   av_packet_move_ref(waiting_.get(), &packet);
 }
@@ -353,6 +355,7 @@ void FileWriter::finish() {
   } else {
     encode(nullptr);
   }
+  if (copier_) copier_->end_range(*output_, latest_.end + shift_);
   if (last_dts_) {
     stretch_last();
     write_waiting();
@@ -372,6 +375,9 @@ void FileWriter::finish() {
 void FileWriter::flush_unfinished() {
   encode(nullptr);
   if (!last_dts_) return;
+  // With a second to spare, copying stops at the next packet instead of at the end of the source.
+  const std::int64_t second = av_rescale_q(1, {1, 1}, time_base_);
+  if (copier_) copier_->end_range(*output_, shown_until_ + second + shift_);
   stretch_last();
   write_waiting();
   if (copier_) {

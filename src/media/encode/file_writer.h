@@ -91,6 +91,7 @@ class FileWriter final : public YuvWriter {
   PacketHandle waiting_;    ///< of the encoder, with times in its time base; empty at the start
   std::int64_t delay_ = 0;  ///< from decoding to showing the first packet
   std::int64_t shown_until_ = 0;  ///< the end of the last picture
+  PtsRange latest_;               ///< when the frame with the highest timestamp is displayed
   bool captions_lost_ = false;
   bool can_flush_ = true;                 ///< nothing has failed between encoder and muxer
   bool has_video_ = false;                ///< the muxer has got a frame

@@ -8,6 +8,7 @@
 #include <new>
 
 #include "media/av_versions.h"
+#include "media/decode/copied_range.h"
 #include "media/streams/container_fit.h"
 #include "media/streams/copied_metadata.h"
 #include "media/streams/copied_stream.h"
@@ -35,6 +36,13 @@ bool is_attachment(const AVStream& stream) {
   return stream.codecpar->codec_type == AVMEDIA_TYPE_ATTACHMENT;
 }
 
+/// FFmpeg's default for the time by which its muxers buffer one stream ahead of another.
+constexpr std::int64_t kInterleaveMicroseconds = 10'000'000;
+
+bool is_open(const std::optional<PtsRange>& range) {
+  return range && range->end == kUntilLastFrame;
+}
+
 std::string name_of(const AVStream& stream) {
   const char* kind = av_get_media_type_string(stream.codecpar->codec_type);
   if (is_cover(stream)) return "cover art";
@@ -53,6 +61,7 @@ StreamCopier::StreamCopier(const std::string& source, int video_stream,
       video_stream_(video_stream),
       range_(range),
       range_base_(range_base),
+      video_reached_(range.value_or(PtsRange()).begin),
       packet_(new_packet()) {
   list_streams();
   if (video_stream_ >= static_cast<int>(routes_.size())) {
@@ -246,7 +255,9 @@ AVStream* StreamCopier::add_streams(AVFormatContext& output, std::string& losses
     if (!kept && !made_again && !is_disc_navigation(*source)) lost.push_back(source);
   }
   copy_file_tags(input_.file(), path_, output);
-  copy_chapters(input_.file(), input_.timeline().start(), range_, range_base_, output);
+  if (!is_open(range_)) {
+    copy_chapters(input_.file(), input_.timeline().start(), range_, range_base_, output);
+  }
   keep_negative_starts(output);
   if (!streams_may_change(input_.file())) {
     ended_ = routes_.size() == 1;  // There is only the video.
@@ -284,11 +295,40 @@ void StreamCopier::keep_negative_starts(AVFormatContext& output) {
   }
 }
 
+void StreamCopier::follow_video(std::int64_t pts, int bytes) {
+  video_reached_ = std::max(video_reached_, pts);
+  if (held_bytes_) *held_bytes_ += bytes;
+}
+
+void StreamCopier::end_range(AVFormatContext& output, std::int64_t end) {
+  if (!range_ || !is_open(range_)) return;
+  range_->end = std::max(end, range_->begin + 1);
+  copy_chapters(input_.file(), input_.timeline().start(), range_, range_base_, output);
+}
+
+bool StreamCopier::must_wait(const AVStream& source, const AVPacket& packet) {
+  // The muxer keeps the video in memory while a subtitle waits. Beyond this size and its usual
+  // buffer, the subtitle is written with its whole duration.
+  constexpr std::int64_t kMostHeldBytes = 256 << 20;
+  const std::int64_t held = std::exchange(held_bytes_, std::nullopt).value_or(0);
+  const std::int64_t time = packet.pts != AV_NOPTS_VALUE ? packet.pts : packet.dts;
+  if (!is_open(range_) || time == AV_NOPTS_VALUE) return false;
+  const std::int64_t shown = av_rescale_q(video_reached_, range_base_, source.time_base) - time;
+  if (shown < 0) return true;
+  if (source.codecpar->codec_type != AVMEDIA_TYPE_SUBTITLE || packet.duration <= shown)
+    return false;
+  const bool is_long =
+      av_rescale_q(shown, source.time_base, {1, AV_TIME_BASE}) > kInterleaveMicroseconds;
+  if (!is_long || held <= kMostHeldBytes) held_bytes_ = held;
+  return held_bytes_.has_value();
+}
+
 /// Cuts and shifts a packet when only a part of the source is written; false: outside of it.
 bool StreamCopier::place_in_range(const AVStream& source, AVPacket& packet) const {
   if (!range_) return true;
   const std::int64_t begin = av_rescale_q(range_->begin, range_base_, source.time_base);
-  const std::int64_t end = av_rescale_q(range_->end, range_base_, source.time_base);
+  const std::int64_t end =
+      is_open(range_) ? kUntilLastFrame : av_rescale_q(range_->end, range_base_, source.time_base);
   const std::int64_t time = packet.pts != AV_NOPTS_VALUE ? packet.pts : packet.dts;
   if (time == AV_NOPTS_VALUE) return true;
   const bool subtitle = source.codecpar->codec_type == AVMEDIA_TYPE_SUBTITLE;
@@ -368,6 +408,10 @@ bool StreamCopier::fetch() {
     if (found == nullptr || found->target == nullptr) continue;
     Route& route = *found;
     const AVStream& source = *route.source;
+    if (must_wait(source, *packet_)) {
+      ahead_.push_front(std::exchange(packet_, new_packet()));
+      break;
+    }
     if (!place_in_range(source, *packet_)) continue;
     if (packet_->dts == AV_NOPTS_VALUE) packet_->dts = packet_->pts;
     if (packet_->dts == AV_NOPTS_VALUE) continue;
@@ -404,7 +448,7 @@ void StreamCopier::copy_until(AVFormatContext& output, double seconds) {
   while (fetch()) {
     const PacketHandle& packet = ready_.front();
     const AVStream& target = *output.streams[packet->stream_index];
-    if (static_cast<double>(packet->dts) * av_q2d(target.time_base) > seconds) return;
+    if (static_cast<double>(packet->dts) * av_q2d(target.time_base) > seconds) break;
     if (check_) check_(packet->size);
     const int error = av_interleaved_write_frame(&output, packet.get());
     ready_.pop_front();
@@ -415,6 +459,8 @@ void StreamCopier::copy_until(AVFormatContext& output, double seconds) {
                               av_message(error)));
     }
   }
+  // Without a limit, the muxer holds the video back until the waiting subtitle is written.
+  output.max_interleave_delta = held_bytes_ ? 0 : kInterleaveMicroseconds;
 }
 
 void StreamCopier::copy_rest(AVFormatContext& output) {

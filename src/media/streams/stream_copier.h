@@ -22,6 +22,7 @@ namespace oasis::media {
 class StreamCopier {
  public:
   /// `video_stream`: the stream that is replaced by the upscaled one. `range` is in `range_base`.
+  /// If it ends at `kUntilLastFrame`, the caller must use `follow_video` and `end_range`.
   StreamCopier(const std::string& source, int video_stream, const std::optional<PtsRange>& range,
                AVRational range_base);
 
@@ -35,6 +36,12 @@ class StreamCopier {
 
   /// Writes the cover pictures, right after the header.
   void write_covers(AVFormatContext& output) const;
+
+  /// Notes that the video has a frame of `bytes` at `pts` on the source's clock. While the range
+  /// has no end, packets that reach beyond all such frames wait.
+  void follow_video(std::int64_t pts, int bytes);
+  /// Ends the range at `end` and adds its chapters, unless it has an end already.
+  void end_range(AVFormatContext& output, std::int64_t end);
 
   /// Reads on and writes packets to `output` until one is due after `seconds`.
   void copy_until(AVFormatContext& output, double seconds);
@@ -80,7 +87,9 @@ class StreamCopier {
   void keep_negative_starts(AVFormatContext& output);
   /// Skips the packets before the range, if the survey has found an entry point there.
   void seek_to_range();
-  /// Reads the source until a packet to write is ready; false at the end.
+  /// Whether it is still unknown if the packet is in the range, or where it must be cut.
+  bool must_wait(const AVStream& source, const AVPacket& packet);
+  /// Reads the source until a packet to write is ready; false at the end, or if one must wait.
   bool fetch();
   /// Puts what becomes of the packet that was read, or of the end of a stream, into `ready_`.
   void take(Route& route, AVPacket* packet);
@@ -94,6 +103,9 @@ class StreamCopier {
   int video_stream_;
   std::optional<PtsRange> range_;
   AVRational range_base_;
+  std::int64_t video_reached_;  ///< the latest timestamp that `follow_video` got
+  /// The bytes of video since a subtitle began to wait for its end; nullopt if none is waiting.
+  std::optional<std::int64_t> held_bytes_;
   std::shared_ptr<const Survey> survey_;
   std::vector<Route> routes_;  ///< by the index of the source's stream
   PacketHandle packet_;
