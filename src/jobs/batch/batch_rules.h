@@ -8,10 +8,11 @@
 namespace oasis::jobs {
 
 enum class InputKind : std::uint8_t {
-  video,   ///< a single video or image sequence
-  photo,   ///< a single photo, written to an image file
-  photos,  ///< a folder of only photos, each upscaled separately
-  files,   ///< all files below a folder, or all that match a glob pattern
+  video,        ///< a single video or image sequence
+  photo,        ///< a single photo, written to an image file
+  photos,       ///< a folder of only photos, each upscaled separately
+  files,        ///< all files below a folder, or all that match a glob pattern
+  added_photo,  ///< a single photo, added to a folder under its own name
 };
 
 /// How a run treats one kind of input. Scripts depend on these rules, so they must not change.
@@ -40,13 +41,14 @@ inline BatchRules rules_of(InputKind kind) {
   using Lock = BatchRules::Lock;
   using Fatal = BatchRules::Fatal;
   // clang-format off
-  constexpr std::array<BatchRules, 4> rules = {{
+  constexpr std::array<BatchRules, 5> rules = {{
       /* video  */ {},
       /* photo  */ {.only_photos = true},
       /* photos */ {.lock = Lock::folder, .fatal = Fatal::write_errors, .only_photos = true},
       /* files  */ {.lock = Lock::each_file, .fatal = Fatal::none, .always_resumes = true,
                     .judges_in_turn = true, .lists_states = true,
-                    .some_failed = ExitCode::batch_partly_failed}}};
+                    .some_failed = ExitCode::batch_partly_failed},
+      /* added  */ {.lock = Lock::each_file, .only_photos = true}}};
   // clang-format on
   return rules[static_cast<std::size_t>(kind)];
 }

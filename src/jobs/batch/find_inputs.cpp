@@ -40,15 +40,33 @@ fs::path real_path(const fs::path& path) {
   return fs::weakly_canonical(fs::absolute(path.has_filename() ? path : path.parent_path()));
 }
 
-/// Whether a photo is HDR. Such photos go through the video pipeline, which preserves HDR.
-bool is_hdr(const fs::path& photo) {
+/// Whether an image goes through the video pipeline, which preserves HDR and, if the output is a
+/// folder, all frames of an animation.
+bool needs_video_pipeline(const fs::path& image, bool to_folder) {
   media::ReaderOptions reading;
   reading.allow_hdr = reading.quiet = true;
   try {
-    return media::VideoReader::open(photo, reading)->info().color.is_hdr();
+    const auto reader = media::VideoReader::open(image, reading);
+    media::Frame frame;
+    return reader->info().color.is_hdr() ||
+           (to_folder && reader->skip(frame) && reader->skip(frame));
   } catch (const Error&) {
     return false;
   }
+}
+
+/// Returns the kind of an input that is a single file.
+InputKind kind_of_file(const FileOptions& options) {
+  const bool asks_for_frames = options.photos == false || options.writing.codec == "exr" ||
+                               !options.reading.filter.empty() || is_distilled(options.model);
+  const bool to_folder = media::names_picture_folder(options.output) && !asks_for_frames;
+  std::error_code error;
+  const bool is_photo =
+      options.range == media::FrameRange{} && media::is_image_file(options.input) &&
+      (to_folder || media::is_written_picture(options.output)) &&
+      fs::exists(options.input, error) && !needs_video_pipeline(options.input, to_folder);
+  if (!is_photo) return InputKind::video;
+  return to_folder ? InputKind::added_photo : InputKind::photo;
 }
 
 /// Collects inputs from folders and single files.
@@ -174,12 +192,7 @@ FoundInputs find_inputs(const FileOptions& options) {
   // A journal means that the job began as a video. An earlier version may have treated photos so.
   if (options.resume && Journal::is_in(Journal::folder_of(options.output))) return one;
   if (is_pattern(input)) return require_some(find_matches(options), options);
-  if (!fs::is_directory(input, error)) {
-    const bool photo = whole && media::is_image_file(input) &&
-                       media::is_written_picture(options.output) && fs::exists(input, error) &&
-                       !is_hdr(input);
-    return {photo ? Kind::photo : Kind::video, one.inputs, {}};
-  }
+  if (!fs::is_directory(input, error)) return {kind_of_file(options), one.inputs, {}};
   if (!media::names_picture_folder(options.output)) return one;
   const fs::path folder = searched_folder(input);
   Search search(folder, options);

@@ -126,6 +126,34 @@ TEST_F(PhotoSet, FramesOfAFilmStayOne) {
   EXPECT_EQ(names_of("photos"), (std::set<std::string>{"1.png", "2.png"}));
 }
 
+TEST_F(PhotoSet, SinglePhotosAreAddedToAFolderAsAWholeSetWouldBe) {
+  put_three();
+  make_clip("in/4.bmp", "-f lavfi -i testsrc2=s=16x16 -frames:v 1");
+  ASSERT_EQ(run("in all --photos"), 0) << log();
+  make_clip("video.mkv", "-i in/1.png -c:v ffv1");
+  ASSERT_EQ(run("video.mkv out/"), 0) << log();
+  auto expected = files_in("all");
+  expected["000001.png"] = read_file("out/000001.png");
+  for (const std::string photo : {"1.png", "2.png", "3.jpg --overwrite", "4.bmp"}) {
+    ASSERT_EQ(run("--out out in/" + photo), 0) << log();
+  }
+  EXPECT_TRUE(files_in("out") == expected);
+  EXPECT_EQ(run("in/1.png out/"), 2);
+  EXPECT_EQ(run("in/1.png out/ --resume"), 0) << log();
+  ASSERT_EQ(run("in/1.png jpeg/ --codec jpg"), 0) << log();
+  EXPECT_EQ(names_of("jpeg"), std::set<std::string>{"1.jpg"});
+}
+
+TEST_F(PhotoSet, AnAnimationOrAPhotoWithVideoOptionsStillGivesNumberedFrames) {
+  put("a.png", 24, 16);
+  make_clip("moving.png", "-f lavfi -i testsrc2=s=16x16 -frames:v 2 -f apng");
+  for (const std::string input : {"moving.png", "a.png --filter hflip", "a.png --no-photos"}) {
+    ASSERT_EQ(run(input + " --out out --overwrite"), 0) << log();
+    EXPECT_TRUE(names_of("out").contains("000001.png")) << input;
+    EXPECT_EQ(names_of("out").size(), input == "moving.png" ? 2U : 1U) << input;
+  }
+}
+
 TEST_F(PhotoSet, ABrokenPhotoIsNamedAndPassedOver) {
   put_three();
   std::ofstream(folder_ / "in/broken.jpg") << "no picture";
