@@ -19,12 +19,12 @@ std::string describe_interlaced_reference(const ClipPair& pair) try {
   reading.deinterlace = media::Deinterlace::automatic;
   const auto progressive = media::VideoReader::open(pair.reference, reading)->info();
   if (progressive.filters.empty()) return {};
-  // The reference's header may only estimate both values.
+  // Headers may only estimate both values, but counting would decode the whole output.
   const auto fits = [](auto value, auto before, auto after) {
     return 8 * std::abs(value - after) < std::abs(before - after);
   };
   if (!fits(output.frame_rate.value(), stored.frame_rate.value(), progressive.frame_rate.value()) &&
-      !fits(count_frames(pair.output, {}), stored.frame_count, progressive.frame_count)) {
+      !fits(output.frame_count, stored.frame_count, progressive.frame_count)) {
     return {};
   }
   return fmt::format(

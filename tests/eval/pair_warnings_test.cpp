@@ -1,4 +1,7 @@
 // oasis-eval notices mistakes that would spoil a score, and its remedies work.
+#include <fstream>
+
+#include "eval/interlaced_reference.h"
 #include "eval_shell.h"
 
 namespace oasis::eval {
@@ -55,6 +58,24 @@ TEST_F(PairWarnings, AnInterlacedReferenceIsNamedWithARemedy) {
   EXPECT_EQ(results()["means"]["psnr_rgb"], "inf");
   make_clip("short.mp4", fields + "-frames:v 6");
   EXPECT_EQ(warnings("short.mp4 tape.mp4 --align crop"), "");
+}
+
+TEST_F(PairWarnings, TheCheckForInterlacingReadsOnlyTheStartOfTheOutput) {
+  make_clip("tape.mp4", "-f lavfi -i testsrc2=s=96x64:r=50:d=20 -vf interlace -flags +ildct+ilme");
+  make_clip("out.mkv", "-i tape.mp4 -vf setfield=prog,noise=alls=99:allf=t -c:v ffv1");
+  const auto bytes_read = [] {
+    std::string name;
+    std::uintmax_t bytes = 0;
+    std::ifstream("/proc/self/io") >> name >> bytes;
+    EXPECT_EQ(name, "rchar:");
+    return bytes;
+  };
+  ClipPair pair;
+  pair.output = folder_ / "out.mkv";
+  pair.reference = folder_ / "tape.mp4";
+  const std::uintmax_t before = bytes_read();
+  EXPECT_EQ(describe_interlaced_reference(pair), "");
+  EXPECT_LT(bytes_read() - before, file_size(pair.output));
 }
 
 TEST_F(PairWarnings, AConvertedOrGreyClipGetsNoMatrixWarning) {

@@ -148,7 +148,9 @@ std::vector<TestSet> sets_in_folder(const fs::path& folder, data::ContentCheck c
         ExitCode::unreadable_input,
         fmt::format(
             "--dataset: {} has no folder LQ-Video, LQ or lq, and no pairs. Name the folder of "
-            "one test set, or create a set with oasis-data pack --whole",
+            "one test set. To create a set from HQ videos, use oasis-data pack --whole; for "
+            "photos, "
+            "put them in a folder hq, and downscaled copies in a folder lq",
             folder.string()));
   }
   if (gt.empty()) {
