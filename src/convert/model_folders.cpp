@@ -234,6 +234,13 @@ void average(const std::vector<fs::path>& paths, const fs::path& out) {
   std::vector<model::ModelFolder> models;
   models.reserve(paths.size());
   for (const fs::path& path : paths) models.push_back(catalogue::folder_at(path));
+  for (const model::ModelFolder& each : models) {
+    if (each.card.network.empty()) continue;
+    throw Error(ExitCode::usage,
+                fmt::format("average takes only OASIS models, but {} is a per-frame network: score "
+                            "the runs with oasis-eval, and use the best one",
+                            each.path.string()));
+  }
   model::ModelDescription about = common_description(models);
   StagedFolder folder(out);
   write_mean(models, folder.path());

@@ -30,10 +30,10 @@ TEST(AverageWeights, OfOneAreTheseAndTheyAreLeftAlone) {
   EXPECT_TRUE(one.at("a").equal(before));
 }
 
-TEST(AverageWeights, KeepsWhatIsNoFloatingPointIfItIsTheSame) {
+TEST(AverageWeights, TakesAnIntegerBufferFromTheFirstModel) {
   const StateDict one = {{"steps", torch::tensor({7})}};
-  EXPECT_TRUE(average_weights({one, one}).at("steps").equal(torch::tensor({7})));
-  EXPECT_THROW(average_weights({one, {{"steps", torch::tensor({8})}}}), Error);
+  const StateDict other = {{"steps", torch::tensor({9})}};
+  EXPECT_TRUE(average_weights({one, other}).at("steps").equal(torch::tensor({7})));
 }
 
 TEST(AverageWeights, RefusesOtherNamesAndShapes) {

@@ -1,7 +1,6 @@
 #include "model/oasis/average_weights.h"
 
 #include <ATen/ATen.h>
-#include <fmt/format.h>
 
 #include "nn/parameter_store.h"
 #include "oasis/core/error.h"
@@ -14,16 +13,7 @@ using checkpoint::StateDict;
 /// The tensors of one name, from every training.
 at::Tensor average(const std::vector<StateDict>& trained, const std::string& name) {
   const at::Tensor& first = trained.front().at(name);
-  if (!first.is_floating_point()) {
-    for (const StateDict& weights : trained) {
-      if (weights.at(name).equal(first)) continue;
-      throw Error(
-          ExitCode::unreadable_input,
-          fmt::format("{} differs and cannot be averaged: it is not a floating-point tensor",
-                      name));
-    }
-    return first;
-  }
+  if (!first.is_floating_point()) return first;
   at::Tensor sum = at::zeros_like(first, at::kDouble);
   for (const StateDict& weights : trained) sum += weights.at(name).to(at::kDouble);
   return (sum / static_cast<double>(trained.size())).to(first.scalar_type());
