@@ -61,7 +61,7 @@ class Stage:
         # `moved` is null for what may be a copy of the videos, and `obstacle` has compared their files.
         changes = [f"{key}: {each['before']} -> {each['now']}" for key, each in self.changed_keys.items()
                    if each["affects_weights"] and key != "start" and each.get("moved", False) is False]
-        return changes + (["the start model has other weights"] if self.plan["start_changed"] else [])
+        return changes + (["the start model has other weights or settings"] if self.plan["start_changed"] else [])
 
 
 def stages(work: Path) -> tuple[Stage, Stage]:
@@ -107,5 +107,6 @@ def refusal(first: Stage, second: Stage) -> str:
         return (f"stage 1 would now train from step {first.plan['step']} to {first.plan['steps']}, but {second.output} "
                 "has already begun, and would never use the result")
     if second.plan["start_changed"]:
-        return f"{second.output} began from other weights than the result of stage 1, {first.recommended}, has now"
+        return (f"{second.output} began from other weights or settings than the result of stage 1, "
+                f"{first.recommended}, has now")
     return ""

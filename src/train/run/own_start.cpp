@@ -16,6 +16,7 @@
 #include "core/files/write_file.h"
 #include "model/family.h"
 #include "model/model_files.h"
+#include "model/stated_settings.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/failure_of.h"
 #include "train/start_model.h"
@@ -161,8 +162,13 @@ std::optional<bool> has_start_changed(const TrainConfig& config, ModelIdentity s
                                     read_metadata(original, projector)["origin"] == "ridge")) {
       now[projector] = saved[projector];
     }
-    now["architecture"] = saved["architecture"];
-    changed = now != saved;
+    // The copy has all settings of model.yaml, and the identity only some.
+    const bool has_settings = original.card.family == "oasis" && fs::exists(copy / "model.yaml");
+    if (has_settings) now["architecture"] = saved["architecture"];
+    const auto settings = [](const model::ModelFolder& folder) {
+      return model::settings_text(model::read_model_description(folder));
+    };
+    changed = now != saved || (has_settings && settings(original) != settings(copy));
   });
   return changed;
 }

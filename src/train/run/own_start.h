@@ -17,9 +17,9 @@ std::filesystem::path stated_start(const TrainConfig& config);
 std::filesystem::path find_own_start(const std::filesystem::path& name,
                                      const std::filesystem::path& output);
 
-/// Whether the model that the key `start` names has other weights than the run began with, apart
-/// from a projector's fit. If `saved` is empty, the run's copy is compared. Returns nothing if
-/// either side is missing or unreadable.
+/// Whether the model that the key `start` names has other weights or settings than the run began
+/// with, apart from a projector's fit. If `saved` is empty, the run's copy is compared. Returns
+/// nothing if either side is missing or unreadable.
 std::optional<bool> has_start_changed(const TrainConfig& config, ModelIdentity saved);
 
 /// Makes sure that the run has an intact copy of `config.start`, at `own_start_path`. Weight files

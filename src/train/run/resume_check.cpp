@@ -238,8 +238,9 @@ void require_same_run(const TrainConfig& config, bool reports) {
   if (!reports) return;
   if (has_start_changed(config, saved.origin.identity).value_or(false)) {
     log::warn(
-        "start: {} now has other weights than when this run began. The run continues from its own "
-        "copy; to train from the new weights, choose another output",
+        "start: {} now has other weights, or other settings in model.yaml, than when this run "
+        "began. The run continues from its own copy; to train from the changed model, choose "
+        "another output",
         now.start.string());
   }
   if (!identified && before.start != now.start) {

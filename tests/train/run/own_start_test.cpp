@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "../saved_runs_fixture.h"
+#include "support/files.h"
 #include "support/paths.h"
 
 namespace oasis::train {
@@ -42,6 +43,20 @@ TEST_F(OwnStart, AFileThatIsRewrittenInPlaceIsCaughtAndTheAdviceCuresIt) {
   EXPECT_THAT(expect(2, infer("out.mkv --model " + kStep2)), HasSubstr("dit.safetensors of its"));
   expect(0, "rm -r run/start start && mv intact start");
   EXPECT_THAT(train(options + " --set train.steps=3"), HasSubstr("resuming from step 2"));
+}
+
+TEST_F(OwnStart, AnEditOfTheOriginalsSettingsGetsAWarningButACommentDoesNot) {
+  const std::string warning = "other settings in model.yaml";
+  train("--out run");
+  const fs::path file = folder_ / "start/model.yaml";
+  const std::string text = test::read_file(file);
+  test::write_file(file, text + "# A comment.\n");
+  EXPECT_THAT(train("--out run"), ::testing::Not(HasSubstr(warning)));
+  test::write_file(file, text + "chunk: 9\n");
+  EXPECT_THAT(train("--out run"), HasSubstr(warning));
+  test::write_file(file, text);
+  expect(0, "sed -i 's/^sigma: .*/sigma: 0.3/' start/model.yaml");
+  EXPECT_THAT(train("--out run --plan --json"), ::testing::ContainsRegex("start_changed.: ?true"));
 }
 
 TEST_F(OwnStart, FittingTheOriginalsProjectorAgainLeavesTheRunAlone) {
