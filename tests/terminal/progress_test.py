@@ -25,6 +25,16 @@ optimizer: {lr: 1.0e-5, warmup: 2, schedule: constant, ema: off}
 TRAIN = "oasis-train --config config.yaml --device cpu --threads 1"
 STEP = r"\d+/1000000"
 ROW_OF_80 = rf"^training: .*{STEP}.*, ETA [^,]+, loss [^ ]+, gain [-+][\d.]+ dB"
+# With a log, progress writes a line there just before it tries to draw its row.
+LOGGED = "OASIS_OUTPUT_FDS=2,3 3> log.txt"
+
+
+def wait_for_a_redraw(test: PaneTest, task: str) -> None:
+    """Returns once the program has tried to draw its row, between two new lines of its log."""
+    log = test.folder / "log.txt"
+    test.wait_until(log.exists)
+    before = log.read_text().count(f"{task}: ")
+    test.wait_until(lambda: log.read_text().count(f"{task}: ") >= before + 2)
 
 
 class Training(PaneTest):
@@ -92,10 +102,8 @@ class Training(PaneTest):
         self.assertEqual(len(self.progress_rows()), 1, self.screen())
 
     def test_ranks_follow_their_launcher_into_the_foreground(self) -> None:
-        self.press(f"{TRAIN} --processes 2 &", "Enter")
-        log = self.folder / "run/log.csv"
-        self.wait_until(lambda: log.exists() and ",loss," in log.read_text())
-        time.sleep(2)  # A row would appear after one second.
+        self.press(f"{LOGGED} {TRAIN} --processes 2 &", "Enter")
+        wait_for_a_redraw(self, "training")
         self.assertEqual(self.progress_rows(), [])
         self.press("fg", "Enter")
         self.wait_for(ROW_OF_80)
@@ -128,12 +136,13 @@ class WaitingJob(PaneTest):
         self.pipe.write((self.folder / "clip.y4m").read_bytes())
 
     def test_a_job_in_the_background_leaves_typed_text_alone(self) -> None:
-        self.feed(self.JOB)
+        self.feed(f"{LOGGED} {self.JOB}")
         self.wait_for("^upscaling: ")
         self.press("C-z")
         self.wait_for("Stopped")
         self.press("bg", "Enter", "the next command")
-        time.sleep(1)  # A row would be drawn five times.
+        self.wait_for(r"\$ the next command")
+        wait_for_a_redraw(self, "upscaling")
         self.assertNotIn("upscaling: ", self.screen().partition("Stopped")[2])
         self.pipe.close()
         self.wait_until(lambda: self.rows("upscaling: 25 frames", "-J"))
