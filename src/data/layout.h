@@ -33,9 +33,10 @@ inline std::string to_string(Layout layout) {
 
 /// The version of the rules by which a dataset is read. Runs and packed folders record its number.
 enum class Reading : std::uint8_t {
-  by_names = 1,     ///< as releases up to 309a23f0: no content checks, and frames pair in order
-  by_likeness = 2,  ///< as 8480a6e9: clips that look like validation clips are left out too
-  checked = 3,
+  by_names = 1,       ///< as releases up to 309a23f0: no content checks, and frames pair in order
+  by_likeness = 2,    ///< as 8480a6e9: clips that look like validation clips are left out too
+  whole_folders = 3,  ///< as 0.11.0: a list's line with an HQ and an LQ folder is always one clip
+  checked = 4,
 };
 
 /// How many clips are decoded to verify what their names suggest, such as HQ/LQ pairs.

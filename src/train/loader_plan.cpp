@@ -10,6 +10,7 @@
 #include <functional>
 
 #include "core/threads.h"
+#include "data/decoding_room.h"
 #include "oasis/core/error.h"
 
 namespace oasis::train {
@@ -35,9 +36,12 @@ std::int64_t loader_thread_bytes(const TrainConfig& config) {
   const DataConfig& data = config.data;
   if (data.packed || config.supplied.samples) return sample_bytes(data);
   // Decoding and degrading the 27 frames of 960x480 of stage1.yaml take about 350 MB.
-  constexpr double bytes_per_pixel = 28;
-  const std::int64_t pixels = (data.frames + data.extra_frames) * data.height * data.width;
-  return std::llround(bytes_per_pixel * data.margin * data.margin * static_cast<double>(pixels));
+  constexpr std::int64_t degrading = 28, float_rgb = 12;  // bytes per pixel
+  const std::int64_t cropped = (data.frames + data.extra_frames) * data.height * data.width;
+  const std::int64_t block = std::llround(data.margin * data.margin * static_cast<double>(cropped));
+  // Before that, the block is cut from whole frames.
+  return std::max(degrading * block,
+                  float_rgb * block + data::kDecodingBytesPerPixel * data.largest_frame);
 }
 
 void size_loader(TrainConfig& config, std::int64_t cpus, std::int64_t ram, int world) {

@@ -61,6 +61,7 @@ struct DataConfig : data::CropOptions {
   std::int64_t repeats = 1;  ///< samples per degraded block
   bool automatic_threads = false, automatic_ahead = false;  ///< `auto`; see `size_loader`
   bool packed = false;  ///< no key: whether `train` holds packed samples
+  std::int64_t largest_frame = 0;  ///< no key: its pixels, once `train` has been indexed
 };
 
 /// What selects `best/`.

@@ -179,6 +179,37 @@ TEST_F(Datasets, ListsMayUseTabsAndNameTheirBadLines) {
               ElementsAre(HasSubstr("list.txt, line 5: ")));
 }
 
+TEST_F(Datasets, ALineWithTwoFoldersPairsTheirClips) {
+  files({"p/big/cat.png", "p/big/dog.png", "p/small/X2/catx2.png", "p/small/X4/catx4.png",
+         "q/big/cat.png", "q/big/owl.png", "q/small/cat.png", "q/small/owl.png", "v/big/a.mp4",
+         "v/small/a.mp4"});
+  frames({"f/big", "f/small", "r/big/000", "r/small/000"});
+  std::string list;
+  for (const char* set : {"f", "p", "q", "r", "v"})
+    list += fmt::format("{0}/big, {0}/small\n", set);
+  write_file("list.txt", list);
+  EXPECT_THAT(read("list.txt", {.exclude = {"q/big/owl"}}),
+              ElementsAre("f/big/ < f/small/", "p/big/cat.png < p/small/X4/catx4.png",
+                          "q/big/cat.png < q/small/cat.png", "r/big/000/ < r/small/000/",
+                          "v/big/a.mp4 < v/small/a.mp4", "!p/big/dog.png"));
+  EXPECT_THAT(read("list.txt", {.layout = Layout::photos}),
+              ::testing::Contains("f/big/im2.png < f/small/im2.png"));
+  EXPECT_THAT(read("list.txt", {.layout = Layout::frames}),
+              ::testing::Contains("q/big/ < q/small/"));
+  const Dataset before = find_dataset(folder_ / "list.txt", {.reading = Reading::whole_folders});
+  EXPECT_EQ(before.summary, "5 pairs among 5 folders of frames");
+  EXPECT_EQ(before.warnings.size(), 4U);
+}
+
+TEST_F(Datasets, ARepeatedLineWeightsItsDataset) {
+  files({"a/HR/x.mp4", "a/LR/x.mp4", "b/big/y.mp4", "b/small/y.mp4", "c/z.mp4"});
+  write_file("list.txt", "a\na\nb/big, b/small\nb/big, b/small\nc\nc\nc\n");
+  const Lines clips = read("list.txt");
+  EXPECT_EQ(clips.size(), 7U);
+  EXPECT_EQ(std::ranges::count(clips, "a/HR/x.mp4 < a/LR/x.mp4"), 2);
+  EXPECT_EQ(std::ranges::count(clips, "c/z.mp4"), 3);
+}
+
 TEST_F(Datasets, ExcludedClipsTakeTheirPartnersAlong) {
   frames({"s/hq/000", "s/hq/001", "s/hq/old/002", "s/lq/000", "s/lq/001", "s/lq/old/002"});
   const std::string list = write_file("out.txt", "000 100 (720,1280,3)\nold/002\n");

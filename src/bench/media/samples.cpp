@@ -23,7 +23,7 @@ Json measure_samples(const SamplesBench& options) {
     std::filesystem::remove_all(config.output, ignored);
   });
   const double start = cpu_seconds();
-  const auto source = train::make_source(config);
+  const auto source = train::make_source_and_size_loader(config);
   const double indexed = cpu_seconds();
   const std::int64_t repeats = source->can_repeat() ? config.data.repeats : 1;
   const std::int64_t samples = options.blocks * repeats;

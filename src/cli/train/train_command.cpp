@@ -421,7 +421,7 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
     set_tf32_for(config.precision);
     train::TrainConfig original = config;
     original.start = train::original_start(config);
-    const auto fit = train::fit_projector(original, train::source_of(config, extensions),
+    const auto fit = train::fit_projector(original, train::source_of(original, extensions),
                                           options->ridge, parse_device(options->device));
     print_fit(original, options->ridge, fit, options->json);
     return 0;

@@ -336,6 +336,11 @@ std::optional<ClipProblem> add_partner(const DatasetClip& pair, const Found& hq,
 }
 
 SampleLimits limits_of(std::vector<Clip> refused, const IndexOptions& options) {
+  // No setting admits a smaller frame, or a video of one frame.
+  constexpr int least_side = 64;
+  std::erase_if(refused, [](const Clip& clip) {
+    return std::min(clip.width, clip.height) < least_side || (!clip.still && clip.frames < 2);
+  });
   if (refused.empty()) return {};
   const auto limit = [&refused](const auto& value, std::int64_t needed) -> std::int64_t {
     const auto middle = refused.begin() + (std::ssize(refused) - 1) / 2;

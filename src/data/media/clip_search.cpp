@@ -123,8 +123,8 @@ class ClipSearch {
   Progress progress_{"searching", "folders", 0};
 };
 
-/// If different listed clips have the same name, as in Vimeo-90K, renames all clips to their
-/// relative paths without the common leading folders.
+}  // namespace
+
 void tell_names_apart(std::vector<FoundClip>& clips) {
   std::map<std::string, fs::path> named;
   if (std::ranges::all_of(clips, [&named](const FoundClip& clip) {
@@ -140,8 +140,6 @@ void tell_names_apart(std::vector<FoundClip>& clips) {
   const std::size_t shared = common.rfind('/') + 1;  // 0 without a slash
   for (FoundClip& clip : clips) clip.name = clip.stem().substr(shared);
 }
-
-}  // namespace
 
 std::string FoundClip::stem() const {
   return kind == Kind::frames ? relative : fs::path(relative).replace_extension().string();

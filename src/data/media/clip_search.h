@@ -57,6 +57,10 @@ FoundClip clip_at(const std::filesystem::path& path, const std::string& relative
 FoundClips search_clips(const std::filesystem::path& path, const std::filesystem::path& list = {},
                         Reading reading = Reading::checked);
 
+/// If different listed clips have the same name, as in Vimeo-90K, renames all clips to their
+/// relative paths without the common leading folders.
+void tell_names_apart(std::vector<FoundClip>& clips);
+
 /// Makes one clip of the listed images of a folder, if they are numbered and mostly consecutive.
 /// `split_photo_folders` undoes that for photos.
 void join_listed_frames(FoundClips& found);

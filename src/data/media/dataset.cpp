@@ -9,6 +9,7 @@
 #include "core/files/folder_search.h"
 #include "core/files/path_list.h"
 #include "core/interrupt.h"
+#include "data/media/folder_pairs.h"
 #include "data/media/look_at_file.h"
 #include "data/media/pairing.h"
 #include "media/file_kind.h"
@@ -81,6 +82,7 @@ Dataset find_dataset(const fs::path& path, const DatasetOptions& options, Signat
     split_photo_folders({&found, &lq}, options.layout, /*single_frames=*/false, options.reading);
   }
   Dataset dataset;
+  search_folder_pairs(found, options, signatures, dataset);
   dataset.hidden = found.hidden + lq.hidden;
   for (const FoundClips* side : {&found, &lq}) {
     dataset.warnings.insert(dataset.warnings.end(), side->warnings.begin(), side->warnings.end());

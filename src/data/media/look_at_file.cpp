@@ -8,6 +8,7 @@
 #include <string>
 
 #include "core/interrupt.h"
+#include "data/decoding_room.h"
 #include "data/media/image_sequence.h"
 #include "data/media/open_videos.h"
 #include "data/media/seek_trial.h"
@@ -163,11 +164,13 @@ bool is_flagged_interlaced(const fs::path& video) {
 Found look_at(const fs::path& path, bool pass_hdr, bool may_deinterlace,
               const FramesIndexed& progress) {
   try {
-    if (std::error_code error; fs::is_directory(path, error)) {
-      if (const auto clip = look_at_headers(path)) return {*clip, std::nullopt};
-    } else if (media::is_image_file(path)) {
-      return look_at_photo(path);
+    std::error_code absent;
+    const bool is_folder = fs::is_directory(path, absent);
+    if (const auto clip = is_folder ? look_at_headers(path) : std::nullopt) {
+      return {*clip, std::nullopt};
     }
+    const DecodingRoom room(path);
+    if (!is_folder && media::is_image_file(path)) return look_at_photo(path);
     return look_at_video(path, pass_hdr,
                          may_deinterlace ? media::Deinterlace::automatic : media::Deinterlace::off,
                          progress);

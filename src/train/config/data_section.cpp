@@ -30,6 +30,12 @@ fs::path existing(const ConfigNode& node, const std::string& key, const char* us
 
 DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing) {
   DataConfig data;
+  for (const char* key : {"train", "validation"}) {
+    if (!node.has(key) || !node.is_list(key)) continue;
+    node.fail(key, fmt::format("'data.{}' takes one path. To combine datasets, set it to a .txt "
+                               "file with one folder per line (docs/datasets.md)",
+                               key));
+  }
   if (!has_samples && !node.has("train")) {
     data.train = catalogue::usual_videos();
     if (!fs::exists(data.train)) {

@@ -256,20 +256,19 @@ void resume_layout(TrainConfig& config) {
   if (layout.empty() || layout == to_string(data::Layout::files)) {
     keep_released_layout(config, config.output);
   }
-  if (reading == static_cast<int>(data::Reading::by_likeness)) {
-    config.data.reading = data::Reading::by_likeness;
-  } else if (reading == static_cast<int>(data::Reading::by_names)) {
+  keep_recorded_reading(config, reading);
+  if (reading == static_cast<int>(data::Reading::by_names)) {
     keep_released_reading(config, config.output, /*whole_clips=*/false);
   }
 }
 
 }  // namespace
 
-std::shared_ptr<const data::SampleSource> source_of(const TrainConfig& config,
+std::shared_ptr<const data::SampleSource> source_of(TrainConfig& config,
                                                     const Extensions& extensions,
                                                     const Warn& warn) {
   return extensions.samples ? checked_source(extensions.samples, config.scale)
-                            : make_source(config, warn);
+                            : make_source_and_size_loader(config, warn);
 }
 
 Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placement& placement,
@@ -306,6 +305,14 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
         "this run will not change the model: its first update is in step {}, but train.steps is "
         "{}. Raise train.steps, or lower optimizer.critic_updates",
         config.optimizer.next_model_step(0) + 1, config.steps));
+  }
+  const RateSchedule& rate = config.optimizer.rate;
+  const std::int64_t decayed = std::max(rate.total_steps, rate.warmup_steps + 1);
+  if (rate.shape != RateShape::constant && config.steps > decayed) {
+    warn(fmt::format(
+        "the learning rate is 0 after step {}, so the later steps up to {} (train.steps) train "
+        "nothing. Raise or remove optimizer.schedule_steps, which is {}",
+        decayed, config.steps, rate.total_steps));
   }
   c10::Device device = parse_device(device_name);
   if (placement.world > 1 && device.is_cuda() && !device_name.starts_with("cuda:")) {

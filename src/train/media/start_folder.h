@@ -26,8 +26,8 @@ namespace oasis::train {
 RidgeFit fit_projector(const TrainConfig& config, std::shared_ptr<const data::SampleSource> source,
                        std::int64_t samples, c10::Device device);
 
-/// The program's own samples, or else those of the configuration.
-std::shared_ptr<const data::SampleSource> source_of(const TrainConfig& config,
+/// The program's own samples, or else those of `make_source_and_size_loader`.
+std::shared_ptr<const data::SampleSource> source_of(TrainConfig& config,
                                                     const Extensions& extensions,
                                                     const Warn& warn = log_warning);
 

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
 #include <opencv2/imgproc.hpp>
 #include <set>
@@ -14,7 +15,9 @@
 #include "core/files/input_identity.h"
 #include "core/files/output_claim.h"
 #include "core/interrupt.h"
+#include "core/memory.h"
 #include "core/progress.h"
+#include "core/threads.h"
 #include "data/media/checks/checked_dataset.h"
 #include "data/media/dataset.h"
 #include "data/pack_record.h"
@@ -28,6 +31,7 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "routing/media/pictures.h"
+#include "train/loader_plan.h"
 #include "train/media/pack_warnings.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/event_file.h"
@@ -199,12 +203,11 @@ data::ClipIndex index_training_set(const TrainConfig& config) {
 }
 
 std::string fitting_settings(const data::ClipIndex& index) {
-  constexpr std::int64_t least_side = 64;
   const auto [frames, width, height] = index.fitting;
   std::string settings;
   if (frames > 0) settings += fmt::format(" --set data.frames={}", (frames - 1) / 4 * 4 + 1);
-  if (width >= least_side) settings += fmt::format(" --set data.width={}", width / 16 * 16);
-  if (height >= least_side) settings += fmt::format(" --set data.height={}", height / 16 * 16);
+  if (width > 0) settings += fmt::format(" --set data.width={}", width / 16 * 16);
+  if (height > 0) settings += fmt::format(" --set data.height={}", height / 16 * 16);
   if (!settings.empty()) return "the clips that are too short or too small would fit" + settings;
   if (!index.clips.empty() || index.skipped_photos == 0) return {};
   return "to use its photos, pass --set data.stills=motion, or --set data.layout=frames if they "
@@ -261,6 +264,12 @@ void keep_released_reading(TrainConfig& config, const std::filesystem::path& wha
   }
 }
 
+void keep_recorded_reading(TrainConfig& config, int number) {
+  for (const auto reading : {data::Reading::by_likeness, data::Reading::whole_folders}) {
+    if (number == static_cast<int>(reading)) config.data.reading = reading;
+  }
+}
+
 void report_warnings(const data::ClipIndex& index, const Warn& warn, const std::string& key,
                      const std::vector<std::string>& exclude) {
   constexpr std::size_t shown = 10;
@@ -301,6 +310,12 @@ std::uint32_t check_degradation(const TrainConfig& config, const Warn& warn) {
 }
 
 std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config, const Warn& warn) {
+  TrainConfig sized = config;
+  return make_source_and_size_loader(sized, warn);
+}
+
+std::shared_ptr<const data::SampleSource> make_source_and_size_loader(TrainConfig& config,
+                                                                      const Warn& warn) {
   const DataConfig& data = config.data;
   if (!data::packed_shards(data.train).empty()) {
     auto packed = std::make_shared<data::PackedSource>(
@@ -312,6 +327,11 @@ std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config,
   }
   data::ClipIndex index = index_training_set(config);
   log_index(config, index, warn);
+  for (const data::Clip& clip : index.clips) {
+    config.data.largest_frame =
+        std::max(data.largest_frame, std::int64_t{clip.width} * clip.height);
+  }
+  size_loader(config, cpu_count(), available_memory() / 2);
   data::VideoSource::Options options;
   options.crop = data;
   options.seed = config.seed;
@@ -390,10 +410,8 @@ void write_packed(const std::filesystem::path& folder, const TrainConfig& asked,
     keep_released_layout(config, folder);
   const auto reading = data::recorded_setting(folder, data::kReadingSetting);
   if (reading == "") keep_released_reading(config, folder, /*whole_clips=*/false);
-  if (reading == std::to_string(static_cast<int>(data::Reading::by_likeness))) {
-    config.data.reading = data::Reading::by_likeness;
-  }
-  const auto source = make_source(config);
+  keep_recorded_reading(config, std::atoi(reading.value_or("").c_str()));
+  const auto source = make_source_and_size_loader(config);
   data::PackSettings settings = sample_settings(config, *source);
   if (taught) settings["teacher"] = teacher.identity;
   constexpr const char* teacher_key = "teacher's settings in model.yaml";

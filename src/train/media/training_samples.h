@@ -45,6 +45,9 @@ void keep_released_layout(TrainConfig& config, const std::filesystem::path& what
 void keep_released_reading(TrainConfig& config, const std::filesystem::path& what,
                            bool whole_clips);
 
+/// Keeps the `Reading` that a run or folder recorded as `number`, if it is one with content checks.
+void keep_recorded_reading(TrainConfig& config, int number);
+
 /// Gives `warn` the first ten of `ClipIndex::warnings`, a count of the rest, and the summary of its
 /// findings. `key` and `exclude` are those of `data::summarise`.
 void report_warnings(const data::ClipIndex& index, const Warn& warn,
@@ -61,6 +64,11 @@ std::uint32_t check_degradation(const TrainConfig& config, const Warn& warn);
 /// configuration wants it sharpened.
 std::shared_ptr<const data::SampleSource> make_source(const TrainConfig& config,
                                                       const Warn& warn = log_warning);
+
+/// Like `make_source`, but also notes the dataset's largest frame in `config`, and fits
+/// `data.threads: auto` to it.
+std::shared_ptr<const data::SampleSource> make_source_and_size_loader(
+    TrainConfig& config, const Warn& warn = log_warning);
 
 /// Calls `take` with samples first .. end - 1 in order, made ahead by `threads` threads. Shows
 /// progress as `what`; throws `oasis::Error` on a signal.

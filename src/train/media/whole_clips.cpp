@@ -15,9 +15,11 @@
 #include "core/files/utf8_name.h"
 #include "core/files/write_file.h"
 #include "core/interrupt.h"
+#include "core/memory.h"
 #include "core/on_threads.h"
 #include "core/progress.h"
 #include "data/clip_index.h"
+#include "data/decoding_room.h"
 #include "data/media/clip_frames.h"
 #include "degrade/named_sample.h"
 #include "degrade/read_options.h"
@@ -315,12 +317,27 @@ bool predates_layouts(const fs::path& folder) {
   return layout == "files";
 }
 
-bool predates_content_checks(const fs::path& folder) {
-  if (!fs::exists(folder / "set.json")) return fs::exists(folder / "lq");
+/// Returns the number of the `Reading` with which the set was begun, or 0 for a new set.
+int recorded_reading(const fs::path& folder) {
   constexpr int by_names = static_cast<int>(data::Reading::by_names);
+  if (!fs::exists(folder / "set.json")) return fs::exists(folder / "lq") ? by_names : 0;
   int reading = 0;
   failure_of([&] { reading = read_json<Json>(folder / "set.json").value("reading", by_names); });
-  return reading == by_names;
+  return reading;
+}
+
+/// Returns `data.threads`. If that is `auto`, each thread must have the RAM for the largest clip.
+std::int64_t threads_for_clips(const DataConfig& config, const std::vector<data::Clip>& clips,
+                               std::int64_t most_frames) {
+  constexpr std::int64_t held = 12;  // bytes per pixel, for four copies in 8-bit RGB
+  std::int64_t bytes = 1;
+  for (const data::Clip& clip : clips) {
+    const std::int64_t frames = most_frames > 0 ? std::min(most_frames, clip.frames) : clip.frames;
+    bytes =
+        std::max(bytes, (held * frames + data::kDecodingBytesPerPixel) * clip.width * clip.height);
+  }
+  if (!config.automatic_threads) return config.threads;
+  return std::clamp<std::int64_t>(available_memory() / 2 / bytes, 1, config.threads);
 }
 
 data::ClipIndex index_whole_clips(const fs::path& folder, const TrainConfig& training) {
@@ -359,7 +376,11 @@ int write_whole_clips(const fs::path& folder, const TrainConfig& requested,
                       const WholeClipOptions& options) {
   TrainConfig config = requested;
   if (predates_layouts(folder)) keep_released_layout(config, folder);
-  if (predates_content_checks(folder)) keep_released_reading(config, folder, /*whole_clips=*/true);
+  const int reading = recorded_reading(folder);
+  keep_recorded_reading(config, reading);
+  if (reading == static_cast<int>(data::Reading::by_names)) {
+    keep_released_reading(config, folder, /*whole_clips=*/true);
+  }
   if (config.degradation == "bicubic" && options.seeds > 1) {
     throw Error(ExitCode::usage,
                 "--seeds must be 1 with degradation: bicubic, which is deterministic");
@@ -375,7 +396,9 @@ int write_whole_clips(const fs::path& folder, const TrainConfig& requested,
   std::mutex mutex;
   std::int64_t done = 0;
   std::size_t unreadable = 0;
-  on_threads(config.data.threads, clips.size(), [&](std::size_t i, std::size_t) {
+  const std::int64_t threads =
+      threads_for_clips(config.data, clips, config.degradation == "bicubic" ? 1 : options.frames);
+  on_threads(threads, clips.size(), [&](std::size_t i, std::size_t) {
     std::string problem;
     try {
       set.make(clips[i], names[i]);

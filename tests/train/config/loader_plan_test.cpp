@@ -61,6 +61,18 @@ TEST(LoaderPlan, TheCpuRecipesFollowTheMachine) {
   }
 }
 
+TEST(LoaderPlan, OnlyLargeFramesCostThreads) {
+  TrainConfig config = with_loader_keys({}, "finetune");
+  for (const auto& [pixels, threads] :
+       {std::pair(1920 * 1080, 8), {3840 * 2160, 5}, {4032 * 3024, 3}, {12000 * 9000, 1}}) {
+    config.data.largest_frame = pixels;
+    EXPECT_EQ(sized_loader(config, 8, 1'500).first, threads) << pixels;
+  }
+  config = with_loader_keys({});
+  config.data.largest_frame = 1920L * 1080;
+  EXPECT_EQ(sized_loader(config, 128, 2'000), std::pair(4, 8));
+}
+
 TEST(LoaderPlan, TheMemoryPlanCountsTheThreadsButNeverRefusesForThem) {
   TrainConfig config = with_loader_keys({"precision=bf16", "data.ahead=16", "data.threads=1"});
   TrainingRoom machine{22'000 * kMegabyte, 64'000 * kMegabyte};

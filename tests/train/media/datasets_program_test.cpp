@@ -153,6 +153,75 @@ TEST_F(DatasetPrograms, WhatAnEarlierReleaseBeganKeepsItsReadingAndSaysSo) {
   EXPECT_THAT(said(), HasSubstr("now read differently"));
 }
 
+TEST_F(DatasetPrograms, WhatAnEarlierReleaseBeganKeepsAListsFoldersAsOneClip) {
+  add_clip("big/%d.png");
+  add_clip("small/%d.png", "24x18");
+  write_file("list.txt", "big, small\n");
+  const auto date_back = [&](const std::string& file) {
+    ASSERT_EQ(shell(R"(sed -i -E 's/("reading": ?"?)4/\13/' )" + file), 0);
+  };
+  const std::string list = " --set data.train=list.txt --set data.stills=motion ";
+  const std::string photos = list + "--set data.layout=photos ";
+  ASSERT_EQ(train("compact", list), 0) << said();
+  EXPECT_THAT(said(),
+              ::testing::AllOf(HasSubstr(": 1 clips to train"), Not(HasSubstr("one clip"))));
+  date_back("run/checkpoints/step-00000002/state.json");
+  for (const char* steps : {"--resume --set train.steps=3", "--resume --set train.steps=4"}) {
+    ASSERT_EQ(train("compact", photos + steps), 0) << said();
+    EXPECT_THAT(said(), HasSubstr("big and small are read as one clip"));
+    EXPECT_THAT(said(), HasSubstr(": 1 clips to train on"));
+  }
+  ASSERT_EQ(train("compact", photos + "--out new"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr(": 7 clips to train on"));
+
+  const std::string pack = "oasis-data pack packed --config compact.yaml" + list;
+  ASSERT_EQ(run(pack + "--samples 1 --set data.layout=frames"), 0) << said();
+  date_back("packed/samples.json");
+  ASSERT_EQ(shell("sed -i '/data.layout/s/frames/photos/' packed/samples.json"), 0);
+  EXPECT_EQ(run(pack + "--samples 2 --set data.layout=photos"), 0) << said();
+  EXPECT_THAT(said(), HasSubstr(": 1 clips to train on"));
+}
+
+TEST_F(DatasetPrograms, RefusalsGiveAdviceThatHelps) {
+  const auto refusal = [&](const std::string& dataset) {
+    EXPECT_EQ(run("oasis-data check --config oasis.yaml --set 'data.train=" + dataset + "'"), 2);
+    return said();
+  };
+  EXPECT_THAT(refusal("[a, b]"), HasSubstr("one folder per line"));
+  add_clip("set/tiny.mkv", "50x50", 3);
+  EXPECT_THAT(refusal("set"), Not(HasSubstr("would fit")));
+  add_clip("set/short.mkv", "96x72", 3);
+  EXPECT_THAT(refusal("set"), ::testing::EndsWith("would fit --set data.frames=1\n"));
+  write_file("a.csv", "video,caption\nset/short.mkv,\"A dog, running\"\nset/tiny.mkv,A cat\n");
+  EXPECT_THAT(refusal("a.csv"), HasSubstr("If they are captions"));
+  EXPECT_EQ(std::ranges::count(said(), '\n'), 1) << said();
+}
+
+TEST_F(DatasetPrograms, StepsAfterTheScheduleAreAnnounced) {
+  add_clip("set/a.mkv");
+  const auto warns = [&](int steps, const std::string& schedule) {
+    EXPECT_EQ(train("compact", fmt::format("--resume --set optimizer.warmup=0 --set train.steps={} "
+                                           "--set optimizer.schedule_steps=2 "
+                                           "--set optimizer.schedule={}",
+                                           steps, schedule)),
+              0)
+        << said();
+    return said().find("learning rate is 0 after step 2") != std::string::npos;
+  };
+  EXPECT_FALSE(warns(2, "linear"));
+  EXPECT_TRUE(warns(3, "cosine"));
+  EXPECT_FALSE(warns(4, "constant"));
+  EXPECT_THAT(logged("rate"),
+              ::testing::ElementsAre(::testing::Gt(0), ::testing::Gt(0), 0, ::testing::Gt(0)));
+}
+
+TEST_F(DatasetPrograms, AverageSaysThatItTakesNoPerFrameNetwork) {
+  add_clip("set/a.mkv");
+  ASSERT_EQ(train("compact"), 0) << said();
+  EXPECT_EQ(run("oasis-convert average run/model run --out mean"), 2);
+  EXPECT_THAT(said(), HasSubstr("average takes only OASIS models"));
+}
+
 TEST_F(DatasetPrograms, ValidationClipsAndExcludedOnesAreNotTrainedOn) {
   for (const int n : {0, 1, 2}) add_scene(fmt::format("set/00{}.mkv", n), n + 1);
   ASSERT_EQ(shell("mkdir val && cp set/001.mkv val/city.mkv"), 0);

@@ -70,6 +70,23 @@ void hold_out(Dataset& training, const std::vector<Twin>& twins, Reading reading
   training.clips = std::move(kept);
 }
 
+/// Throws if a list has no usable line, because none of its second fields is a path.
+void refuse_captions(const fs::path& list, const std::vector<DatasetClip>& clips) {
+  const FoundClip* example = nullptr;
+  for (const DatasetClip& clip : clips) {
+    std::error_code error;
+    if (!fs::exists(clip.hq.path, error)) continue;  // This may be a header row.
+    if (clip.hq.lq.empty() || fs::exists(clip.hq.lq, error)) return;
+    if (example == nullptr) example = &clip.hq;
+  }
+  if (example == nullptr) return;
+  throw Error(ExitCode::usage,
+              fmt::format("{}: a line's second field is read as the path of an LQ clip, but none "
+                          "exists, such as \"{}\". If they are captions, keep only the first "
+                          "column; otherwise correct the paths",
+                          list.string(), example->lq.string()));
+}
+
 /// Describes the first pair that `Reading::by_names` would read differently; empty if there is
 /// none.
 std::string describe_pair_changes(const std::vector<DatasetClip>& clips) {
@@ -122,6 +139,8 @@ Dataset read_checked_dataset(const fs::path& source, const IndexOptions& options
   Signatures signatures(cache_folder / "signatures.cache", options.threads, options.shared);
   const ContentCheck check = options.dataset.content_check();
   Dataset dataset = find_dataset(source, options.dataset, signatures);
+  const fs::path& list = options.dataset.list;
+  if (options.pairs) refuse_captions(list.empty() ? source : list, dataset.clips);
   dataset.sampled = is_sampled(dataset.clips.size(), check);
   if (!options.validation.empty() && options.dataset.reading != Reading::by_names) {
     const Dataset validation =

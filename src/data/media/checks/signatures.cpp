@@ -19,6 +19,7 @@
 #include "core/interrupt.h"
 #include "core/on_threads.h"
 #include "core/progress.h"
+#include "data/decoding_room.h"
 #include "data/media/image_sequence.h"
 #include "data/media/open_videos.h"
 #include "media/image/image_io.h"
@@ -60,6 +61,7 @@ class SignatureFrames {
   /// Returns the thumbnail of the frame at `place`, or nullopt if it cannot be read.
   std::optional<Thumbnail> read(std::int64_t place) {
     try {
+      if (!room_) room_.emplace(images_.empty() ? clip_.path : images_.front());
       if (clip_.kind == FoundClip::Kind::video) return read_from_video(place);
       return make_thumbnail(media::read_image(images_[static_cast<std::size_t>(place)]).frame);
     } catch (const Error& error) {
@@ -98,6 +100,7 @@ class SignatureFrames {
 
   const FoundClip& clip_;
   std::vector<fs::path> images_;
+  std::optional<DecodingRoom> room_;
   std::unique_ptr<media::VideoReader> reader_;
   std::int64_t next_ = 0;
 };
