@@ -5,10 +5,12 @@
 #include <CLI/CLI.hpp>
 #include <filesystem>
 #include <nlohmann/json.hpp>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "catalogue/catalogue.h"
+#include "catalogue/fetch.h"
 #include "catalogue/install.h"
 #include "catalogue/locate_model.h"
 #include "cli/common_options.h"
@@ -106,10 +108,29 @@ bool verify(const Catalogue& all) {
   return good;
 }
 
+/// Lists the entry's files in the Hugging Face cache, which other programs may still use.
+void print_remaining_files(const Entry& entry) {
+  std::set<std::filesystem::path> paths;
+  for (const auto& files : entry.sources) {
+    for (const catalogue::File& file : files) {
+      const auto copies = catalogue::copies_in_hub_cache(file.archive ? *file.archive : file);
+      paths.insert(copies.begin(), copies.end());
+    }
+  }
+  if (paths.empty()) return;
+  fmt::print(
+      "  These files remain in the shared Hugging Face cache. Delete them to free the space:\n");
+  for (const auto& path : paths) {
+    const auto size = static_cast<std::int64_t>(std::filesystem::file_size(path));
+    fmt::print("  {:>8}  {}\n", catalogue::format_size(size), path.string());
+  }
+}
+
 void remove(const Catalogue& all, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     catalogue::remove(all.at(name));
     fmt::print("{}: removed\n", name);
+    print_remaining_files(all.at(name));
   }
 }
 

@@ -9,6 +9,7 @@
 #include <cstdio>
 #include <cstring>
 #include <regex>
+#include <set>
 #include <string_view>
 #include <system_error>
 #include <thread>
@@ -176,6 +177,23 @@ void warn_of_damaged_copies(const File& file) {
     log::warn("{} is damaged (its SHA-256 is not the published one), and is not used",
               path.string());
   }
+}
+
+std::vector<fs::path> copies_in_hub_cache(const File& file) {
+  const auto from = parse_hub_address(file.from);
+  if (!from) return {};
+  std::set<fs::path> copies;
+  for (const fs::path& cache : searched_hub_caches()) {
+    const HubPlaces places(cache, *from, file);
+    // The link holds the data itself on a file system without symbolic links.
+    for (const fs::path& path :
+         {places.link, places.blob, fs::path(places.blob.string() + ".part")}) {
+      std::error_code missing;
+      const fs::path real = fs::canonical(path, missing);
+      if (!missing) copies.insert(real);
+    }
+  }
+  return {copies.begin(), copies.end()};
 }
 
 fs::path find_at_hand(const File& file) {

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "catalogue/catalogue.h"
 #include "catalogue/download.h"
@@ -30,6 +31,9 @@ bool has_published_hash(const std::filesystem::path& path, const File& file);
 
 /// Warns of each copy of the file in the cache of Hugging Face that is damaged, and so not used.
 void warn_of_damaged_copies(const File& file);
+
+/// Returns the files in the Hugging Face cache that hold this file's data, complete or not.
+std::vector<std::filesystem::path> copies_in_hub_cache(const File& file);
 
 /// Where a published file lies already, intact: in the cache of Hugging Face's programs or in
 /// `downloads_folder()`. Empty if nowhere.

@@ -147,6 +147,39 @@ TEST_F(ModelsProgramTest, SaysWhatIsWrong) {
   EXPECT_EQ(run("default raft"), 2);
 }
 
+TEST_F(ModelsProgramTest, RemoveNamesWhatRemainsInTheHuggingFaceCache) {
+  const std::string body = some_bytes(3'000'000);
+  const HttpServer server([&](const Request& request) { return good_reply(body, request); });
+  ::setenv("HF_ENDPOINT", server.address().c_str(), 1);
+  const auto entry_from = [&](const char* name, const std::string& url) {
+    return fmt::format(
+        "  {}: {{summary: s, author: a, licence: l, files: [{{name: a.pth, size: {}, sha256: {}, "
+        "from: '{}'}}]}}\n",
+        name, body.size(), sha256(body), url);
+  };
+  const std::string on_hub = "https://huggingface.co/org/net/resolve/" + std::string(40, 'a');
+  write_file("XDG_CONFIG_HOME/oasis/catalogue.yaml",
+             "weights:\n" + entry_from("shared", on_hub + "/a.pth") +
+                 entry_from("own", server.address("a.pth")));
+  ASSERT_EQ(run("get shared own"), 0) << output_;
+  ASSERT_EQ(run("remove own"), 0);
+  EXPECT_EQ(output_, "own: removed\n");
+
+  const std::string blob =
+      std::filesystem::canonical(folder_ / "HF_HOME/hub/models--org--net/blobs" / sha256(body));
+  ASSERT_EQ(run("remove shared"), 0);
+  EXPECT_THAT(output_, testing::EndsWith(" 3 MB  " + blob + "\n"));
+  EXPECT_EQ(std::ranges::count(output_, '\n'), 3) << output_;
+  EXPECT_EQ(read_file(blob), body);
+
+  std::filesystem::rename(blob, blob + ".part");  // as after an interrupted download
+  ASSERT_EQ(run("remove shared"), 0);
+  EXPECT_THAT(output_, testing::EndsWith(blob + ".part\n"));
+  std::filesystem::remove(blob + ".part");
+  ASSERT_EQ(run("remove shared"), 0);
+  EXPECT_EQ(output_, "shared: removed\n");
+}
+
 TEST_F(ModelsProgramTest, GoesOnAfterBeingKilled) {
   constexpr std::size_t piece = 20'000;
   const std::string body = some_bytes(4 * piece);
