@@ -210,6 +210,12 @@ if(OASIS_WITH_MEDIA AND TARGET oasis_eval)
   target_link_libraries(compat_custom_model PRIVATE oasis_cli)
   target_compile_options(compat_custom_model PRIVATE -O0)
   add_dependencies(compat_test compat_custom_trainer compat_custom_model)
+  foreach(program adapter buffers)
+    add_executable(compat_${program} compat/b5350ce6/${program}.cpp)
+    target_link_libraries(compat_${program} PRIVATE oasis_cli)
+    target_compile_options(compat_${program} PRIVATE -O0)
+    add_dependencies(compat_test compat_${program})
+  endforeach()
   # With the flags of other programs. That of ec361b7 has main().
   add_executable(compat_headers compat/ec361b7/headers.cpp compat/2a1c1b8/headers.cpp compat/7251765f/headers.cpp
                  compat/309a23f0/headers.cpp compat/8480a6e9/headers.cpp compat/be821bc3/headers.cpp

@@ -207,6 +207,16 @@ class Script(MachineTest):
         self.assertEqual(results["routed"]["stages"][0]["median_seconds"], 2)
         self.assertIn("| routed | decode | 2 |", self.result("results.md"))
 
+    def test_steps_json_keeps_its_released_steps_and_fields(self) -> None:
+        released = json.loads((REPOSITORY / "tests/compat/b5350ce6/steps.json").read_text())
+        self.script("gpu_check", 1, DEVICE="cpu", OASIS_BIN_DIR="missing")
+        steps = {step["name"]: step for step in json.loads(self.result("steps.json"))}
+        self.assertEqual(len(released), 7)
+        for then in released:
+            now = steps[then["name"]]
+            self.assertEqual(now["status"], then["status"])
+            self.assertEqual({key: type(now[key]) for key in then}, {key: type(value) for key, value in then.items()})
+
     def test_a_mocked_report_says_so_and_has_no_times(self) -> None:
         report = self.check(0, OASIS_CUSTOM_KERNELS="off", BEFORE='[ -z "$OASIS_CUSTOM_KERNELS" ] || exit 1')
         self.assertIn("MOCKED", report)

@@ -1,0 +1,2 @@
+base: common.yaml
+output: custom_buffers

@@ -1,0 +1,7 @@
+base: common.yaml
+output: lora
+start: base
+head_map: unsorted_heads.yaml
+projector_init: keep
+lora: {rank: 2, alpha: 8}
+projector: frozen
