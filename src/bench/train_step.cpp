@@ -146,7 +146,8 @@ CutStep::CutStep(TrainStepBench& options, const Machine& machine) : config_(opti
 }
 
 void CutStep::add_loss(const train::TrainingLoss& loss) {
-  const at::Tensor total = loss.forward({latent_leaf_, video_leaf_}, hq_, target_).first;
+  const train::StepPrediction pass{{{latent_leaf_, video_leaf_}, target_}, lq_, {{hq_}}};
+  const at::Tensor total = loss.forward(pass).first;
   if (total.requires_grad()) total.backward();
   finite_ = finite_.logical_and(total.isfinite());
 }

@@ -40,22 +40,14 @@ std::pair<at::Tensor, at::Tensor> Distiller::teach(const at::Tensor& hq) const {
   return {latent, decoder_->decode_streamed(latent, {}).clamp(-1, 1)};
 }
 
-std::pair<at::Tensor, LossParts> Distiller::loss(const TrainableModel& student,
-                                                 const TrainingLoss& terms, const at::Tensor& lq,
-                                                 const at::Tensor& hq, const Shifts& shifts) const {
-  const auto [latent, frames] = teach(hq);
-  const TrainableModel::Output output{latent, student.decode_latent(latent, lq)};
-  at::Tensor total = at::zeros({}, at::TensorOptions().dtype(at::kFloat).device(hq.device()));
-  LossParts parts;
-  const auto compare = [&](double weight, const at::Tensor& target, const std::string& prefix) {
-    if (weight == 0) return;
-    const auto [value, each] = terms.forward(output, target, {}, shifts, lq);
-    total = total + weight * value;
-    for (const auto& [name, part] : each) parts.emplace_back(prefix + name, part);
-  };
-  compare(1 - share_, hq, "");
-  compare(share_, frames, "teacher_");
-  return {total, parts};
+StepPrediction Distiller::predict(const TrainableModel& student, const MicroBatch& batch) const {
+  const auto [latent, frames] = teach(batch.hq);
+  // Gradients stay on in a step of the critic alone, since the decoder rounds differently without.
+  const at::AutoGradMode gradients(true);
+  StepPrediction pass{{{latent, student.decode_latent(latent, batch.lq)}, {}}, batch.lq, {}};
+  if (share_ < 1) pass.targets.push_back({batch.hq, 1 - share_});
+  if (share_ > 0) pass.targets.push_back({frames, share_, "teacher_"});
+  return pass;
 }
 
 }  // namespace oasis::train

@@ -9,7 +9,7 @@
 
 #include "model/oasis/model_description.h"
 #include "train/models/trainable_model.h"
-#include "train/training_loss.h"
+#include "train/train_config.h"
 #include "trainable/trainable_oasis.h"
 
 namespace oasis::train {
@@ -27,11 +27,9 @@ class Distiller {
   /// The teacher's latent of `[B, 3, 4n+1, H, W]`, and its frames or an undefined tensor.
   std::pair<at::Tensor, at::Tensor> teach(const at::Tensor& hq) const;
 
-  /// (1 - share) * loss(student, HQ) + share * loss(student, teacher); the parts of the second are
-  /// called "teacher_...". What is differentiated is the student's decoder.
-  std::pair<at::Tensor, LossParts> loss(const TrainableModel& student, const TrainingLoss& terms,
-                                        const at::Tensor& lq, const at::Tensor& hq,
-                                        const Shifts& shifts = {}) const;
+  /// The student's frames, with HQ as a target of weight 1 - share, and the teacher's frames as one
+  /// of weight share, whose values are logged as "teacher_...". Only the decoder gets gradients.
+  StepPrediction predict(const TrainableModel& student, const MicroBatch& batch) const;
 
  private:
   double share_;

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 #include <cctype>
-#include <optional>
+#include <iterator>
 
 #include "checkpoint/weights_file.h"
 #include "core/gpu_memory.h"
@@ -48,18 +48,21 @@ double sum_factor(bool sums, const at::Tensor& batch) {
   return sums ? static_cast<double>(elements) : 1.0;
 }
 
-/// A term without parameters.
+/// A term with one value and without parameters.
 class FunctionTerm final : public LossTerm {
  public:
-  using Function = std::function<std::vector<LossValue>(const LossInputs&)>;
-  explicit FunctionTerm(Function function, std::string name = {})
-      : function_(std::move(function)), name_(std::move(name)) {}
-  std::vector<LossValue> forward(const LossInputs& in) const override { return function_(in); }
+  using Function = std::function<at::Tensor(const LossInputs&)>;
+  FunctionTerm(std::string name, double weight, Function function)
+      : name_(std::move(name)), weight_(weight), function_(std::move(function)) {}
+  std::vector<LossValue> forward(const LossInputs& in) const override {
+    return {{name_, function_(in), weight_}};
+  }
   const std::string& name() const { return name_; }
 
  private:
-  Function function_;
   std::string name_;
+  double weight_;
+  Function function_;
 };
 
 /// Eq. 8.
@@ -81,34 +84,49 @@ LossValue pixel_value(const LossConfig& config, const LossInputs& in) {
           config.pixel_weight * sum_factor(config.sums, in.video)};
 }
 
-/// Eq. 10; nothing for single frames. The ground truth's own value is only logged: a model far
-/// below it has bought temporal consistency with blur.
-class WarpTerm final : public LossTerm {
- public:
-  WarpTerm(LossConfig config, std::unique_ptr<flow::FlowEstimator> flow)
-      : config_(std::move(config)), flow_(std::move(flow)) {}
+/// Eq. 10. The ground truth's own value is only logged: a model far below it has bought temporal
+/// consistency with blur.
+void add_warp_values(std::vector<LossValue>& values, const LossConfig& config,
+                     flow::FlowEstimator& flow, const LossInputs& in) {
+  const auto flows = flow.estimate(in.hq.transpose(1, 2));
+  const auto loss_of = [&](const at::Tensor& video) {
+    return losses::warp_loss(video, flows.forward, flows.backward, config.warp_options);
+  };
+  values.push_back(
+      {"warp", loss_of(in.video), config.warp * sum_factor(config.sums, in.video.select(2, 0))});
+  values.push_back({"warp_truth", loss_of(in.hq.to(in.video.scalar_type())), 0});
+}
 
-  std::vector<LossValue> forward(const LossInputs& in) const override {
-    if (in.video.size(2) < 2) return {};
-    const auto flows = flow_->estimate(in.hq.transpose(1, 2));
-    const auto loss_of = [&](const at::Tensor& video) {
-      return losses::warp_loss(video, flows.forward, flows.backward, config_.warp_options);
-    };
-    return {
-        {"warp", loss_of(in.video), config_.warp * sum_factor(config_.sums, in.video.select(2, 0))},
-        {"warp_truth", loss_of(in.hq.to(in.video.scalar_type())), 0}};
+/// Crops each sample at its own offset, which is at most `limit`.
+at::Tensor shifted_crops(const at::Tensor& video, const Shifts& shifts, std::int64_t limit) {
+  if (shifts.empty()) return video;
+  std::vector<at::Tensor> samples = video.unbind();
+  for (std::size_t i = 0; i < samples.size(); ++i) {
+    for (const int axis : {0, 1}) {
+      samples[i] = samples[i].narrow(2 + axis, shifts[i][axis], video.size(3 + axis) - limit);
+    }
   }
+  return at::stack(samples);
+}
 
- private:
-  LossConfig config_;
-  std::unique_ptr<flow::FlowEstimator> flow_;
-};
+void add_adversarial_values(std::vector<LossValue>& values, const LossConfig& config,
+                            const Discriminator& discriminator, const at::Tensor& video,
+                            const at::Tensor& hq, bool critic_only) {
+  const auto mistaken = [&](const at::Tensor& frames, bool real, bool learns) {
+    const at::Tensor verdict = discriminator.judge(as_frames(frames), learns);
+    return at::softplus(real ? -verdict : verdict).mean();
+  };
+  if (!critic_only) {
+    values.push_back({"adversarial", mistaken(video, true, false), config.adversarial});
+  }
+  const at::Tensor own = mistaken(video.detach(), false, true) + mistaken(hq, true, true);
+  values.push_back({.name = "discriminator", .value = own, .auxiliary = true});
+}
 
-void check_loss_value(const LossValue& part, const LossParts& earlier) {
+void check_loss_value(const LossValue& part, std::set<std::string>& earlier_names) {
   const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_'; };
-  const auto is_taken = [&part](const auto& other) { return other.first == part.name; };
   if (part.name.empty() || !std::ranges::all_of(part.name, is_plain) || part.name == "gain_db" ||
-      std::ranges::any_of(earlier, is_taken)) {
+      !earlier_names.insert(part.name).second) {
     throw Error(
         ExitCode::usage,
         fmt::format("loss term '{}': its name must be unique, and consist of letters, digits "
@@ -135,60 +153,37 @@ std::vector<LossValue> custom_values(const LossTerm& term, const LossInputs& in)
   if (!in.lq_latent.defined()) undefined.push_back("lq_latent");
   if (undefined.empty() || is_out_of_memory(error)) throw;
   const auto* function = dynamic_cast<const FunctionTerm*>(&term);
-  C10_THROW_ERROR(
-      Error, fmt::format("loss term '{}' failed, and these of its inputs are undefined: {}. {}",
-                         function ? function->name() : c10::demangle(typeid(term).name()),
-                         fmt::join(undefined, ", "), error.msg()));
+  throw c10::Error(
+      fmt::format("loss term '{}' failed, and these of its inputs are undefined: {}. {}",
+                  function ? function->name() : c10::demangle(typeid(term).name()),
+                  fmt::join(undefined, ", "), error.msg()),
+      error.backtrace());
 }
 
 }  // namespace
 
-/// LPIPS and the adversarial loss, which look at the same shifted frames. Either may be absent.
-class PerceptualTerms final : public LossTerm {
- public:
-  PerceptualTerms(LossConfig config, std::unique_ptr<losses::Lpips> lpips,
-                  std::optional<Discriminator> discriminator)
-      : config_(std::move(config)),
-        lpips_(std::move(lpips)),
-        discriminator_(std::move(discriminator)) {}
-
-  void set_recompute(bool on) { recompute_ = on; }
-  void set_critic_only(bool on) { critic_only_ = on; }
-  void set_draws(std::vector<PhiloxCounter> draws) { draws_ = std::move(draws); }
-
-  std::vector<LossValue> forward(const LossInputs& in) const override;
-
-  nn::NamedTensors trained() const override {
-    return discriminator_ ? discriminator_->parameters() : nn::NamedTensors{};
-  }
-
- private:
-  at::Tensor shifted(const at::Tensor& video, const Shifts& shifts) const;
-  at::Tensor lpips_term(const at::Tensor& video, const at::Tensor& hq) const;
-
-  LossConfig config_;
-  std::unique_ptr<losses::Lpips> lpips_;
-  std::optional<Discriminator> discriminator_;
-  std::vector<PhiloxCounter> draws_;
-  bool recompute_ = false;
-  bool critic_only_ = false;
-};
-
-at::Tensor PerceptualTerms::shifted(const at::Tensor& video, const Shifts& shifts) const {
-  if (shifts.empty()) return video;
-  std::vector<at::Tensor> samples = video.unbind();
-  for (std::size_t i = 0; i < samples.size(); ++i) {
-    for (const int axis : {0, 1}) {
-      const std::int64_t size = video.size(3 + axis) - config_.shift;
-      samples[i] = samples[i].narrow(2 + axis, shifts[i][axis], size);
-    }
-  }
-  return at::stack(samples);
+std::shared_ptr<const LossTerm> make_loss_term(std::string name, double weight,
+                                               std::function<at::Tensor(const LossInputs&)> loss) {
+  return std::make_shared<FunctionTerm>(std::move(name), weight, std::move(loss));
 }
 
-at::Tensor PerceptualTerms::lpips_term(const at::Tensor& video, const at::Tensor& hq) const {
-  const at::Tensor frames = as_frames(sample_for_lpips(config_, video, draws_));
-  const at::Tensor reference = as_frames(sample_for_lpips(config_, hq, draws_));
+TrainingLoss::TrainingLoss(const LossConfig& config, c10::Device device, c10::ScalarType precision,
+                           LossTerms custom)
+    : config_(config),
+      flow_(make_flow(config, device)),
+      lpips_(make_lpips(config, at::TensorOptions().device(device).dtype(precision))),
+      custom_(std::move(custom)) {
+  if (config.adversarial > 0) discriminator_.emplace(config.discriminator, device);
+}
+
+TrainingLoss::TrainingLoss(LossConfig config, std::unique_ptr<flow::FlowEstimator> flow,
+                           std::unique_ptr<losses::Lpips> lpips)
+    : config_(std::move(config)), flow_(std::move(flow)), lpips_(std::move(lpips)) {}
+
+at::Tensor TrainingLoss::lpips_value(const at::Tensor& video, const at::Tensor& hq,
+                                     const MicroBatch& batch) const {
+  const at::Tensor frames = as_frames(sample_for_lpips(config_, video, batch.lpips_draws));
+  const at::Tensor reference = as_frames(sample_for_lpips(config_, hq, batch.lpips_draws));
   if (!recompute_) return lpips_->forward(frames, reference).mean();
   constexpr std::int64_t at_once = 4;
   at::Tensor sum = at::zeros({}, frames.options());
@@ -204,90 +199,45 @@ at::Tensor PerceptualTerms::lpips_term(const at::Tensor& video, const at::Tensor
   return sum / static_cast<double>(frames.size(0));
 }
 
-std::vector<LossValue> PerceptualTerms::forward(const LossInputs& in) const {
-  const at::Tensor seen = shifted(in.video, in.shifts), reference = shifted(in.hq, in.shifts);
+std::vector<LossValue> TrainingLoss::builtin_values(const LossInputs& in,
+                                                    const MicroBatch& batch) const {
+  const bool of_model = !batch.critic_only;
   std::vector<LossValue> values;
-  if (lpips_ && !critic_only_) {
-    values.push_back({"lpips", lpips_term(seen, reference), config_.lpips_weight});
+  if (of_model && config_.latent > 0) values.push_back(latent_value(config_, in));
+  if (of_model && config_.pixel != PixelLoss::off) values.push_back(pixel_value(config_, in));
+  if (of_model && config_.gradient > 0) {
+    values.push_back({"gradient", losses::gradient_loss(in.video, in.hq), config_.gradient});
   }
-  if (!discriminator_) return values;
-  const Discriminator& discriminator = *discriminator_;
-  const auto mistaken = [&](const at::Tensor& frames, bool real, bool learns) {
-    const at::Tensor verdict = discriminator.judge(as_frames(frames), learns);
-    return at::softplus(real ? -verdict : verdict).mean();
-  };
-  if (!critic_only_) {
-    values.push_back({"adversarial", mistaken(seen, true, false), config_.adversarial});
+  if ((of_model && lpips_) || discriminator_) {
+    const at::Tensor video = shifted_crops(in.video, in.shifts, config_.shift);
+    const at::Tensor hq = shifted_crops(in.hq, in.shifts, config_.shift);
+    if (of_model && lpips_) {
+      values.push_back({"lpips", lpips_value(video, hq, batch), config_.lpips_weight});
+    }
+    if (discriminator_) {
+      add_adversarial_values(values, config_, *discriminator_, video, hq, batch.critic_only);
+    }
   }
-  const at::Tensor own = mistaken(seen.detach(), false, true) + mistaken(reference, true, true);
-  values.push_back({.name = "discriminator", .value = own, .auxiliary = true});
+  if (of_model && flow_ && in.video.size(2) > 1) add_warp_values(values, config_, *flow_, in);
   return values;
 }
 
-std::shared_ptr<const LossTerm> make_loss_term(std::string name, double weight,
-                                               std::function<at::Tensor(const LossInputs&)> loss) {
-  auto values = [name, weight, function = std::move(loss)](const LossInputs& in) {
-    return std::vector<LossValue>{{name, function(in), weight}};
-  };
-  return std::make_shared<FunctionTerm>(std::move(values), std::move(name));
-}
-
-TrainingLoss::TrainingLoss(const LossConfig& config, c10::Device device, c10::ScalarType precision,
-                           const LossTerms& custom)
-    : custom_(custom) {
-  auto flow = make_flow(config, device);
-  auto lpips = make_lpips(config, at::TensorOptions().device(device).dtype(precision));
-  std::optional<Discriminator> discriminator;
-  if (config.adversarial > 0) discriminator.emplace(config.discriminator, device);
-  if (lpips || discriminator) {
-    perceptual_ =
-        std::make_shared<PerceptualTerms>(config, std::move(lpips), std::move(discriminator));
+std::vector<LossValue> TrainingLoss::all_values(const LossInputs& in, const MicroBatch& batch,
+                                                const LossTerms& more) const {
+  std::vector<LossValue> values = builtin_values(in, batch);
+  for (const auto& term : custom_) {
+    for (const LossValue& value : custom_values(*term, in)) {
+      custom_names_.insert(value.name);
+      values.push_back(value);
+    }
   }
-  add_builtin_terms(config, std::move(flow));
-}
-
-TrainingLoss::TrainingLoss(const LossConfig& config, std::unique_ptr<flow::FlowEstimator> flow,
-                           std::unique_ptr<losses::Lpips> lpips) {
-  if (lpips)
-    perceptual_ = std::make_shared<PerceptualTerms>(config, std::move(lpips), std::nullopt);
-  add_builtin_terms(config, std::move(flow));
-}
-
-void TrainingLoss::add_builtin_terms(const LossConfig& config,
-                                     std::unique_ptr<flow::FlowEstimator> flow) {
-  const auto add = [&](LossValue (*value)(const LossConfig&, const LossInputs&)) {
-    terms_.push_back(std::make_shared<FunctionTerm>([config, value](const LossInputs& in) {
-      return std::vector<LossValue>{value(config, in)};
-    }));
-  };
-  if (config.latent > 0) add(latent_value);
-  if (config.pixel != PixelLoss::off) add(pixel_value);
-  if (config.gradient > 0) {
-    terms_.push_back(make_loss_term("gradient", config.gradient, [](const LossInputs& in) {
-      return losses::gradient_loss(in.video, in.hq);
-    }));
-  }
-  if (perceptual_) terms_.push_back(perceptual_);
-  if (flow) terms_.push_back(std::make_shared<WarpTerm>(config, std::move(flow)));
-}
-
-void TrainingLoss::set_recompute(bool on) {
-  if (perceptual_) perceptual_->set_recompute(on);
-}
-
-void TrainingLoss::set_step(std::int64_t step, bool updates_model, bool critic_only) {
-  step_ = step;
-  updates_model_ = updates_model;
-  critic_only_ = critic_only;
-  if (perceptual_) perceptual_->set_critic_only(critic_only);
-}
-
-void TrainingLoss::set_lpips_draws(std::vector<PhiloxCounter> draws) {
-  if (perceptual_) perceptual_->set_draws(std::move(draws));
+  if (batch.critic_only) return values;
+  for (const auto& term : more) std::ranges::move(term->forward(in), std::back_inserter(values));
+  return values;
 }
 
 AdamW::Parameters TrainingLoss::trained() const {
-  AdamW::Parameters all = perceptual_ ? perceptual_->trained() : AdamW::Parameters();
+  AdamW::Parameters all = discriminator_ ? discriminator_->parameters() : AdamW::Parameters();
   for (const auto& term : custom_) {
     const nn::NamedTensors own = term->trained();
     all.insert(all.end(), own.begin(), own.end());
@@ -295,37 +245,34 @@ AdamW::Parameters TrainingLoss::trained() const {
   return all;
 }
 
-std::pair<at::Tensor, LossParts> TrainingLoss::forward(const TrainableModel::Output& output,
-                                                       const at::Tensor& hq,
-                                                       const at::Tensor& z_target,
-                                                       const Shifts& shifts, const at::Tensor& lq,
-                                                       const LossTerms& more,
-                                                       const at::Tensor& lq_latent) const {
-  const at::Tensor& predicted = output.video.defined() ? output.video : output.latent;
+std::pair<at::Tensor, LossParts> TrainingLoss::forward(const StepPrediction& pass,
+                                                       const MicroBatch& batch) const {
+  const auto& [latent, video] = pass.output;
+  const at::Tensor& predicted = video.defined() ? video : latent;
   const auto wide = predicted.scalar_type() == at::kDouble ? at::kDouble : at::kFloat;
-  const at::Tensor video = output.video.defined() ? output.video.to(wide) : at::Tensor();
-  LossInputs inputs{video, hq, lq, output.latent, z_target, shifts, step_, lq_latent, velocity_};
-  inputs.updates_model = updates_model_;
-  at::Tensor total = at::zeros({}, predicted.options().dtype(wide));
+  const at::Tensor zero = at::zeros({}, predicted.options().dtype(wide));
+  at::Tensor total = zero;
   LossParts parts;
-  const auto add = [&](const std::vector<LossValue>& values) {
-    for (const LossValue& part : values) {
-      check_loss_value(part, parts);
+  for (const LossTarget& target : pass.targets) {
+    const LossInputs inputs{.video = video.defined() ? video.to(wide) : video,
+                            .hq = target.frames,
+                            .lq = pass.lq,
+                            .latent = latent,
+                            .target_latent = pass.target_latent,
+                            .shifts = batch.shifts,
+                            .step = batch.step,
+                            .lq_latent = pass.lq_latent,
+                            .velocity = velocity_,
+                            .updates_model = batch.updates_model};
+    at::Tensor sum = zero;
+    std::set<std::string> names;
+    for (const LossValue& part : all_values(inputs, batch, pass.terms)) {
+      check_loss_value(part, names);
       const at::Tensor weighted = part.weight * part.value;
-      total = total + (part.auxiliary ? weighted - weighted.detach() : weighted);
-      parts.emplace_back(part.name, part.value.detach());
+      sum = sum + (part.auxiliary ? weighted - weighted.detach() : weighted);
+      parts.emplace_back(target.prefix + part.name, part.value.detach());
     }
-  };
-  for (const auto& term : terms_) {
-    if (!critic_only_ || !term->trained().empty()) add(term->forward(inputs));
-  }
-  for (const auto& term : custom_) {
-    const std::vector<LossValue> values = custom_values(*term, inputs);
-    for (const LossValue& value : values) custom_names_.insert(value.name);
-    add(values);
-  }
-  for (const auto& term : more) {
-    if (!critic_only_) add(term->forward(inputs));
+    total = total + target.weight * sum;
   }
   return {total, parts};
 }

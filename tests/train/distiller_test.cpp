@@ -45,10 +45,9 @@ class Distilling : public ::testing::Test {
     TrainableOasis model(folder, TrainedParts::decoder, false, kCpu, at::kFloat);
     const Distiller distiller(*run.distil, model.about(), kCpu, at::kFloat);
     const auto sample = testing::WavesSource().sample(1000);
-    return distiller
-        .loss(model, TrainingLoss(run.loss, kCpu, at::kFloat), sample.lq.unsqueeze(0),
-              sample.hq.unsqueeze(0))
-        .first.item<double>();
+    const MicroBatch batch{sample.lq.unsqueeze(0), sample.hq.unsqueeze(0)};
+    const TrainingLoss loss(run.loss, kCpu, at::kFloat);
+    return loss.forward(distiller.predict(model, batch)).first.item<double>();
   }
 
   testing::Scratch scratch_;
@@ -81,8 +80,9 @@ TEST_F(Distilling, TheShareWeighsTeacherAgainstGroundTruth) {
   const at::Tensor hq = sample.hq.unsqueeze(0);
   const auto value = [&](double share, std::size_t parts) {
     const Distiller distiller({scratch_ / "teacher", share}, student.about(), kCpu, at::kFloat);
-    const auto [total, each] = distiller.loss(student, terms, lq, hq);
+    const auto [total, each] = terms.forward(distiller.predict(student, {lq, hq}));
     EXPECT_EQ(each.size(), parts);
+    EXPECT_EQ(each.back().first, share > 0 ? "teacher_gradient" : "gradient");
     EXPECT_TRUE(total.requires_grad());
     return total.item<double>();
   };
@@ -98,6 +98,7 @@ TEST_F(Distilling, TheLossFallsAndOnlyTheDecoderChanges) {
     Trainer trainer(run, std::make_shared<testing::WavesSource>(), kCpu, std::make_shared<Comm>(),
                     {});
     trainer.run();
+    EXPECT_FALSE(read_curves(run.output).contains("gain_db"));
     // A random teacher's frames are mostly noise to so small a student: the bound is modest.
     EXPECT_LT(loss_of(run.output / "model", run), 0.95 * loss_of(run.start, run)) << share;
     for (const char* part : {"projector", "dit", "decoder"}) {

@@ -81,9 +81,9 @@ class WholeChain : public ::testing::Test {
   }
 
   at::Tensor loss() const {
-    const auto output = model_->forward(lq_);
+    const StepPrediction pass{{model_->forward(lq_), z_}, lq_, {{hq_}}};
     at::Tensor sum = at::zeros({}, at::kDouble);
-    for (const auto& each : losses_) sum = sum + each->forward(output, hq_, z_).first;
+    for (const auto& each : losses_) sum = sum + each->forward(pass).first;
     return sum;
   }
 

@@ -151,9 +151,9 @@ TEST(TrainingLossTest, SumsAreMeansTimesTheElementsOfASample) {
   config.latent = 0;
   config.warp = 0;
   const at::Tensor hq = at::rand({2, 3, 5, 16, 16});
-  const TrainableModel::Output output{{}, at::rand({2, 3, 5, 16, 16})};
+  const StepPrediction pass{{{{}, at::rand({2, 3, 5, 16, 16})}, {}}, {}, {{hq}}};
   const auto total = [&] {
-    return TrainingLoss(config, nullptr, nullptr).forward(output, hq, {}).first.item<double>();
+    return TrainingLoss(config, nullptr, nullptr).forward(pass).first.item<double>();
   };
   const double mean = total();
   config.sums = true;

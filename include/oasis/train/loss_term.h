@@ -54,7 +54,7 @@ struct LossValue {
   bool auxiliary = false;
 };
 
-/// A part of the training loss. The built-in losses are such terms too.
+/// A part of the training loss.
 class LossTerm {
  public:
   virtual ~LossTerm() = default;

@@ -5,11 +5,10 @@
 #include <fmt/ranges.h>
 
 #include "core/precision.h"
-#include "model/oasis/oasis_model.h"
+#include "model/bicubic_x4.h"
 #include "oasis/core/error.h"
 #include "train/extensions.h"
 #include "train/sample_draws.h"
-#include "train/sharpness.h"
 #include "train/start_model.h"
 
 namespace oasis::train {
@@ -22,14 +21,6 @@ enum DrawPurpose : std::uint32_t {
   kShiftDraws = 0x73686966U,
   kConditionDraws = 0x636f6e64U,
   kSeedDraws = 0x75736572U
-};
-
-/// A micro-batch on the device, with the random draws of each sample.
-struct MicroBatch {
-  at::Tensor lq, hq;
-  at::Tensor condition;  ///< 1 where the decoder sees the LQ frames; undefined if it always does
-  Shifts shifts;         ///< of the crops that LPIPS and the discriminator see
-  std::vector<PhiloxCounter> lpips_draws, model_draws;
 };
 
 at::Tensor clean_lq(const data::TrainingSample& sample) {
@@ -60,33 +51,12 @@ MicroBatch collate(const std::vector<data::TrainingSample>& samples, const Train
   return batch;
 }
 
-void require_shape_of_target(const StepPrediction& step, bool needs_video) {
-  const at::Tensor& video = step.output.video;
-  const bool latent_suffices = step.output.latent.defined() && !needs_video;
-  if (video.defined() ? video.sizes() == step.hq.sizes() : latent_suffices) return;
+void require_shape_of_target(const StepPrediction& pass, bool needs_video) {
+  const at::Tensor &video = pass.output.video, &target = pass.targets.front().frames;
+  const bool latent_suffices = pass.output.latent.defined() && !needs_video;
+  if (video.defined() ? video.sizes() == target.sizes() : latent_suffices) return;
   throw Error(fmt::format("the model's output is [{}], but its target is [{}]",
-                          fmt::join(video.sizes(), ", "), fmt::join(step.hq.sizes(), ", ")));
-}
-
-void add_value(DeviceValues& values, const std::string& name, const at::Tensor& value) {
-  at::Tensor& sum = values[name];
-  sum = sum.defined() ? sum + value : value;
-}
-
-/// Adds each sample's PSNR over bicubic upscaling, weighted by its detail as in validation.
-void add_gains(DeviceValues& values, const at::Tensor& video, const at::Tensor& lq,
-               const at::Tensor& hq) {
-  const at::NoGradGuard no_grad;
-  const auto error = [&hq](const at::Tensor& frames) {
-    return (frames.to(at::kFloat) - hq).square().mean({1, 2, 3, 4}).clamp_min(1e-10);
-  };
-  const at::Tensor bicubic_error = error(model::bicubic_upscale(lq, hq.size(-1) / lq.size(-1)));
-  const at::Tensor gains = 10 * at::log10(bicubic_error / error(video));
-  for (std::int64_t i = 0; i < hq.size(0); ++i) {
-    const at::Tensor weight = detail_weights(hq[i]).mean();
-    add_value(values, kWeightedGain, weight * gains[i]);
-    add_value(values, kGainWeight, weight);
-  }
+                          fmt::join(video.sizes(), ", "), fmt::join(target.sizes(), ", ")));
 }
 
 }  // namespace
@@ -109,10 +79,6 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
                             "which the {} decoder of {} is not: remove the key",
                             start.decoder->kind(), config.start.string()));
   }
-  if (config.distil) {
-    distiller_ = std::make_unique<Distiller>(*config.distil, start, device,
-                                             precision_from(config.precision, device));
-  }
 }
 
 AdamW::Parameters Objective::parameters() const {
@@ -128,48 +94,44 @@ AdamW::Parameters Objective::parameters() const {
   return checked_parameters(std::move(all), device_);
 }
 
-void Objective::backward(const std::vector<data::TrainingSample>& samples, std::int64_t step,
-                         double fraction, bool with_gain, DeviceValues& values) {
-  const MicroBatch batch = collate(samples, config_, device_);
+MicroBatch Objective::make_batch(const std::vector<data::TrainingSample>& samples,
+                                 std::int64_t step) const {
+  MicroBatch batch = collate(samples, config_, device_);
+  batch.step = step;
+  batch.updates_model = config_.optimizer.updates_model(step);
+  batch.critic_only = !batch.updates_model && !has_callback_;
   // Pretraining and a user's own code draw noise and dropout from the default generator.
   if (config_.supplied.model || config_.supplied.losses || !config_.adapter.empty() ||
       config_.pretrain != Pretraining::off) {
     const PhiloxCounter seed = draw(config_, samples.front().uid, kSeedDraws);
     at::manual_seed(std::uint64_t{seed[1]} << 32 | seed[0]);
   }
-  const bool updates_model = config_.optimizer.updates_model(step);
-  const bool critic_only = !updates_model && !has_callback_;
-  loss_.set_step(step, updates_model, critic_only);
-  loss_.set_lpips_draws(batch.lpips_draws);
-  at::Tensor undecoded;
-  const auto [total, terms] = [&] {
-    if (distiller_) return distiller_->loss(model(), loss_, batch.lq, batch.hq, batch.shifts);
-    const StepPrediction pass = [&] {
-      const at::AutoGradMode gradients(updates_model);
-      const ForwardPass& forward = critic_only ? trained_.critic_pass : trained_.pass;
-      return forward(batch.lq, batch.hq, batch.condition, batch.model_draws);
-    }();
-    require_shape_of_target(
-        pass, critic_only ? config_.loss.adversarial > 0 : config_.loss.needs_video());
-    if (pass.output.video.defined()) {
-      add_gains(values, pass.output.video, pass.lq, pass.hq);
-    } else if (config_.trains_oasis()) {
-      undecoded = pass.output.latent;
-    }
-    return loss_.forward(pass.output, pass.hq, pass.target_latent, batch.shifts, pass.lq,
-                         pass.terms, pass.lq_latent);
-  }();
+  return batch;
+}
+
+StepPrediction Objective::predict(const MicroBatch& batch) {
+  const at::AutoGradMode gradients(batch.updates_model);
+  StepPrediction pass = batch.critic_only ? trained_.critic_pass(batch) : trained_.pass(batch);
+  require_shape_of_target(
+      pass, batch.critic_only ? config_.loss.adversarial > 0 : config_.loss.needs_video());
+  return pass;
+}
+
+void Objective::backward(const std::vector<data::TrainingSample>& samples, std::int64_t step,
+                         double fraction, bool with_gain, DeviceValues& values) {
+  const MicroBatch batch = make_batch(samples, step);
+  const StepPrediction pass = predict(batch);
+  const auto [total, terms] = loss_.forward(pass, batch);  // eq. 11
   if (total.requires_grad()) {
     (total * fraction).backward();
-  } else if (updates_model) {
+  } else if (batch.updates_model) {
     throw Error("no term of the loss depends on a trained parameter");
   }
-  if (!critic_only) add_value(values, "loss", fraction * total.detach());
+
+  if (!batch.critic_only) add_value(values, "loss", fraction * total.detach());
   for (const auto& [name, value] : terms) add_value(values, "loss/" + name, fraction * value);
-  if (!with_gain || !undecoded.defined()) return;
   // The backward pass has freed the DiT's activations, which leaves their memory to the decoder.
-  const at::NoGradGuard no_grad;
-  add_gains(values, model().decode_latent(undecoded, batch.lq), batch.lq, batch.hq);
+  add_gains(values, trained_, pass, batch, /*may_decode=*/with_gain);
 }
 
 }  // namespace oasis::train

@@ -1,26 +1,17 @@
 #pragma once
 
-#include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "oasis/train/trainer.h"
-#include "train/distiller.h"
+#include "train/loop/step_values.h"
 #include "train/models/trainable_model.h"
 #include "train/training_loss.h"
 #include "train/training_plan.h"
 
 namespace oasis::train {
-
-/// Values to log, by name. They are summed over micro-batches on the device.
-using DeviceValues = std::map<std::string, at::Tensor>;
-
-/// The sums from which `gain_db` is computed: of the samples' weighted gains, and of their weights.
-constexpr const char* kWeightedGain = "weighted_gain";
-constexpr const char* kGainWeight = "gain_weight";
 
 /// The model and its losses: turns samples into gradients.
 class Objective {
@@ -46,12 +37,15 @@ class Objective {
   std::set<std::string> take_custom_names() { return loss_.take_custom_names(); }
 
  private:
+  /// Also seeds the default generator, if the run draws from it.
+  MicroBatch make_batch(const std::vector<data::TrainingSample>& samples, std::int64_t step) const;
+  StepPrediction predict(const MicroBatch& batch);
+
   const TrainConfig& config_;
   c10::Device device_;
   bool has_callback_;  ///< a callback gets all values, also in the steps of the critic alone
   TrainingLoss loss_;
   ModelInTraining trained_;
-  std::unique_ptr<Distiller> distiller_;  ///< only with `distil`
 };
 
 }  // namespace oasis::train

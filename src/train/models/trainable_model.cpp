@@ -8,6 +8,7 @@
 #include "model/oasis/model_description.h"
 #include "model/oasis/network_loads.h"
 #include "oasis/core/error.h"
+#include "train/distiller.h"
 #include "train/extensions.h"
 #include "train/framewise_step.h"
 #include "train/models/pretraining.h"
@@ -37,15 +38,16 @@ PassResults results_needed(const TrainConfig& config, bool critic_only) {
 
 /// The pass for `train.decoded_frames` and `loss.equivariance`.
 ForwardPass framewise_pass(TrainableOasis& model, const TrainConfig& config, PassResults with) {
-  return [&model, &config, with, &decoder = model.framewise_decoder()](
-             const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& /*condition*/,
-             const std::vector<PhiloxCounter>& draws) -> StepPrediction {
+  return [&model, &config, with,
+          &decoder = model.framewise_decoder()](const MicroBatch& batch) -> StepPrediction {
+    const at::Tensor &lq = batch.lq, &hq = batch.hq;
+    const std::vector<PhiloxCounter>& draws = batch.model_draws;
     const auto [undecoded, z_l] = model.training_pass(lq, hq, {}, {false, with.target_latent});
     const at::Tensor &latent = undecoded.output.latent, &target = undecoded.target_latent;
     const auto chosen = [&](const at::Tensor& video) {
       return choose_frames(video, config.decoded_frames, draws);
     };
-    if (!with.video) return {undecoded, chosen(lq), chosen(hq), {}, z_l};
+    if (!with.video) return {undecoded, chosen(lq), {{chosen(hq)}}, {}, z_l};
     const at::Tensor restored = decoder.to_frames(latent);
     const FrameRestorer restore = [&model, &decoder](const at::Tensor& crop) {
       return decoder.to_frames(model.restore(crop));
@@ -55,7 +57,7 @@ ForwardPass framewise_pass(TrainableOasis& model, const TrainConfig& config, Pas
     });
     const at::Tensor video = decoder.upscale_frames(chosen(restored));
     const LossTerms terms = config.loss.equivariance > 0 ? LossTerms{term} : LossTerms{};
-    return {{{latent, video}, target}, chosen(lq), chosen(hq), terms, z_l};
+    return {{{latent, video}, target}, chosen(lq), {{chosen(hq)}}, terms, z_l};
   };
 }
 
@@ -63,17 +65,18 @@ ForwardPass pass_of(TrainableOasis& model, const TrainConfig& config, PassResult
   if (config.needs_framewise_decoder() && !config.is_latent_only()) {
     return framewise_pass(model, config, with);
   }
-  return [&model, with](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition,
-                        const auto&) {
-    const auto [prediction, z_l] = model.training_pass(lq, hq, condition, with);
-    return StepPrediction{prediction, lq, hq, {}, z_l};
+  return [&model, with](const MicroBatch& batch) {
+    const auto [prediction, z_l] = model.training_pass(batch.lq, batch.hq, batch.condition, with);
+    return StepPrediction{prediction, batch.lq, {{batch.hq}}, {}, z_l};
   };
 }
 
 ForwardPass pass_of(TrainableModel& model, const TrainConfig& /*config*/, PassResults with) {
-  return [&model, with](const at::Tensor& lq, const at::Tensor& hq, const at::Tensor& condition,
-                        const auto&) {
-    StepPrediction step{model.predict_for_loss(lq, hq, condition, with.target_latent), lq, hq};
+  return [&model, with](const MicroBatch& batch) {
+    // A custom model may change its inputs in place, so it gets copies.
+    const TrainableModel::Prediction prediction = model.predict_for_loss(
+        batch.lq.clone(), batch.hq.clone(), batch.condition, with.target_latent);
+    StepPrediction step{prediction, batch.lq, {{batch.hq}}};
     if (!with.target_latent) return step;
     const at::Tensor &latent = step.output.latent, &target = step.target_latent;
     if (latent.defined() && target.defined()) return step;
@@ -94,6 +97,17 @@ ModelInTraining with_passes(std::unique_ptr<Model> owner, const TrainConfig& con
   Model& model = *owner;
   return {std::move(owner), pass_of(model, config, results_needed(config, /*critic_only=*/false)),
           pass_of(model, config, results_needed(config, /*critic_only=*/true)), velocity};
+}
+
+ModelInTraining with_distillation(std::unique_ptr<TrainableOasis> student,
+                                  const DistilConfig& config, const model::LoadOptions& options,
+                                  const Velocity& velocity) {
+  const auto distiller = std::make_shared<const Distiller>(config, student->about(), options.device,
+                                                           options.precision);
+  const ForwardPass pass = [distiller, &model = *student](const MicroBatch& batch) {
+    return distiller->predict(model, batch);
+  };
+  return {std::move(student), pass, pass, velocity, GainSource::none};
 }
 
 }  // namespace
@@ -125,7 +139,12 @@ ModelInTraining make_trainable_model(const TrainConfig& config, c10::Device devi
   if (config.loss.projected_target) target = LatentTarget::projector;
   auto model = make_oasis(config, start, device, target);
   const Velocity velocity = std::bind_front(&TrainableOasis::velocity, model.get());
-  return with_passes(std::move(model), config, velocity);
+  if (config.distil) {
+    return with_distillation(std::move(model), *config.distil, {device, precision}, velocity);
+  }
+  ModelInTraining made = with_passes(std::move(model), config, velocity);
+  made.gain = GainSource::frames_or_decoded_latent;
+  return made;
 }
 
 std::unique_ptr<TrainableModel> load_start_model(const TrainConfig& config, c10::Device device) {

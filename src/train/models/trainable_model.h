@@ -1,7 +1,9 @@
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "checkpoint/state_dict.h"
@@ -19,17 +21,36 @@ struct TrainConfig;
 /// weights. It computes like a model in training, so that equal weights get equal scores.
 std::unique_ptr<TrainableModel> load_start_model(const TrainConfig& config, c10::Device device);
 
-/// What the losses of a training step compare.
-struct StepPrediction : TrainableModel::Prediction {
-  at::Tensor lq, hq;          ///< the frames of the batch that `output.video` covers
-  LossTerms terms = {};       ///< further losses, which run the model again
-  at::Tensor lq_latent = {};  ///< z_L, if the model is OASIS
+/// A micro-batch on the device, and everything else that changes from one pass to the next.
+struct MicroBatch {
+  at::Tensor lq = {}, hq = {};
+  at::Tensor condition = {};  ///< 1 where the decoder sees the LQ frames; undefined: everywhere
+  Shifts shifts = {};         ///< of the crops that LPIPS and the discriminator see
+  std::vector<PhiloxCounter> lpips_draws = {}, model_draws = {};  ///< random words for each sample
+  std::int64_t step = 0;                                          ///< see `LossInputs`
+  bool updates_model = true;                                      ///< see `LossInputs`
+  bool critic_only = false;  ///< the only built-in loss is then the discriminator's
 };
 
-/// Takes the tensors of `TrainableModel::predict_for_loss`, and random words for each sample.
-using ForwardPass = std::function<StepPrediction(const at::Tensor& lq, const at::Tensor& hq,
-                                                 const at::Tensor& condition,
-                                                 const std::vector<PhiloxCounter>& draws)>;
+/// Frames with which all losses compare the model's output.
+struct LossTarget {
+  at::Tensor frames;
+  double weight = 1;
+  std::string prefix = {};  ///< of the names of its logged values
+};
+
+/// What the losses of a training step compare.
+struct StepPrediction : TrainableModel::Prediction {
+  at::Tensor lq;                    ///< the frames of the batch that `output.video` covers
+  std::vector<LossTarget> targets;  ///< for the same frames; at least one
+  LossTerms terms = {};             ///< further losses, which run the model again
+  at::Tensor lq_latent = {};        ///< z_L, if the model is OASIS
+};
+
+using ForwardPass = std::function<StepPrediction(const MicroBatch&)>;
+
+/// What the logged gain over bicubic is measured on.
+enum class GainSource : std::uint8_t { none, frames, frames_or_decoded_latent };
 
 /// A model, and the functions through which the trainer runs it.
 struct ModelInTraining {
@@ -37,6 +58,7 @@ struct ModelInTraining {
   ForwardPass pass;
   ForwardPass critic_pass;  ///< leaves out the results that only the model's built-in losses read
   Velocity velocity;
+  GainSource gain = GainSource::frames;
   std::string bases = {};            ///< of a custom model; see `model::record_bases`
   checkpoint::StateDict start = {};  ///< the stored weights that a custom model starts from
 };

@@ -70,7 +70,7 @@ TEST_F(LatentOnly, ThePassMakesNoFrames) {
   const TrainConfig run = config("run", 1);
   const auto model = make_trainable_model(run, c10::kCPU);
   const data::TrainingSample pair = testing::WavesSource().sample(0);
-  const StepPrediction step = model.pass(pair.lq.unsqueeze(0), pair.hq.unsqueeze(0), {}, {});
+  const StepPrediction step = model.pass({pair.lq.unsqueeze(0), pair.hq.unsqueeze(0)});
   EXPECT_FALSE(step.output.video.defined());
   EXPECT_TRUE(step.output.latent.requires_grad());
   EXPECT_EQ(step.output.latent.sizes(), step.target_latent.sizes());

@@ -30,12 +30,16 @@ struct Gradients {
   std::vector<at::Tensor> learning;
 };
 
+StepPrediction frames_against(const at::Tensor& video, const at::Tensor& hq) {
+  return {{{{}, video}, {}}, {}, {{hq}}};
+}
+
 Gradients gradients_of(const TrainingLoss& loss, const at::Tensor& video, const at::Tensor& hq) {
   const at::Tensor leaf = video.detach().clone().set_requires_grad(true);
   std::vector<at::Tensor> inputs = {leaf};
   for (const auto& item : loss.trained()) inputs.push_back(item.second);
   std::vector<at::Tensor> all =
-      torch::autograd::grad({loss.forward({{}, leaf}, hq, {}).first}, inputs);
+      torch::autograd::grad({loss.forward(frames_against(leaf, hq)).first}, inputs);
   const at::Tensor first = all.front();
   all.erase(all.begin());
   return {first, all};
@@ -107,7 +111,7 @@ TEST(Adversarial, ShiftedSamplesAreSeenFromTheirOwnPlacesOn) {
   };
   const TrainingLoss loss(config, nullptr, lpips());
   const auto value = [&](const at::Tensor& some, const at::Tensor& real, const Shifts& shifts) {
-    return loss.forward({{}, some}, real, {}, shifts).first.item<double>();
+    return loss.forward(frames_against(some, real), {.shifts = shifts}).first.item<double>();
   };
   const double shifted = value(video, hq, {{3, 0}, {1, 2}});
   EXPECT_NE(shifted, 0);

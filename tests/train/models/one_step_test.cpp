@@ -45,7 +45,7 @@ TEST(OneStep, TrainingRoutingAndInferenceCallTheSameFunction) {
   config.start = folder;
   config.head_map = "all_global";
   const ModelInTraining training = make_trainable_model(config, at::kCPU);
-  EXPECT_EQ(restore_calls([&] { video = training.pass(lq, hq, {}, {}).output.video; }), 1);
+  EXPECT_EQ(restore_calls([&] { video = training.pass({lq, hq}).output.video; }), 1);
   EXPECT_TRUE(at::allclose(video, expected, 1e-4, 1e-4));
 
   const auto upscaler = model::load_clip_model(folder, {});
