@@ -16,8 +16,7 @@ namespace oasis::config {
 template <typename Reader = SettingsReader>
 class SettingsSection final : public Reader {
  public:
-  /// If `start` is given, all values are those of that section, and `root` may only repeat them.
-  /// Both must outlive this object.
+  /// If `start` is given, its values replace the fallbacks. It and `root` must outlive this object.
   SettingsSection(const ConfigNode& root, const std::string& name,
                   const SettingsSection* start = nullptr)
       : root_(root), name_(name), start_(start) {
@@ -61,17 +60,15 @@ class SettingsSection final : public Reader {
                               ".$&");  // as YAML spells them
   }
 
+  bool has(const std::string& key) const { return root_.flattened().contains(name_ + "." + key); }
+
   template <typename T>
   T value_of(const std::string& key, std::optional<T> fallback,
              T (ConfigNode::*reader)(const std::string&) const) const {
-    if (start_ != nullptr) fallback = start_->find(key, fallback, reader);
+    if (start_ != nullptr && start_->has(key)) fallback = start_->find(key, fallback, reader);
     T value = find(key, fallback, reader);
     read_[key] = as_yaml(value);
-    if (start_ == nullptr || read_[key] == as_yaml(*fallback)) return value;
-    root_.child(name_).fail(
-        key, fmt::format("{}.{} is {}, but the start model has {}: remove the key, or choose "
-                         "another start",
-                         name_, key, as_yaml(value), as_yaml(*fallback)));
+    return value;
   }
 
   template <typename T>

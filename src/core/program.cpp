@@ -27,6 +27,12 @@ int fail(ExitCode code, const std::string& message) {
 
 }  // namespace
 
+void log_requested_trace(const std::exception& error) {
+  const char* requested = std::getenv("TORCH_SHOW_CPP_STACKTRACES");
+  if (requested == nullptr || std::strcmp(requested, "1") != 0) return;
+  if (dynamic_cast<const c10::Error*>(&error) != nullptr) log::error("{}", error.what());
+}
+
 int run_program(const std::function<int()>& body, const char* memory_hint) {
 #ifndef __SANITIZE_ADDRESS__
   // Runs before the libraries' own: LibTorch would spend a tenth of a second taking itself apart.
@@ -49,9 +55,11 @@ int run_program(const std::function<int()>& body, const char* memory_hint) {
     log::error("{}", error.what());
     return static_cast<int>(error.code());
   } catch (const c10::OutOfMemoryError& error) {
+    log_requested_trace(error);
     return fail(ExitCode::out_of_memory, fmt::format("not enough memory on the device: {}; {}",
                                                      memory_hint, error.what_without_backtrace()));
   } catch (const std::exception& error) {
+    log_requested_trace(error);
     if (is_out_of_memory(error)) {
       return fail(ExitCode::out_of_memory, fmt::format("not enough memory: {}", memory_hint));
     }

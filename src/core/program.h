@@ -1,5 +1,6 @@
 #pragma once
 
+#include <exception>
 #include <filesystem>
 #include <functional>
 
@@ -10,6 +11,10 @@ namespace oasis {
 /// that ended by itself; `memory_hint` completes "not enough memory: ..." with what the user can
 /// do.
 int run_program(const std::function<int()>& body, const char* memory_hint);
+
+/// With `TORCH_SHOW_CPP_STACKTRACES=1`, logs the whole message and the stack trace of an error from
+/// LibTorch.
+void log_requested_trace(const std::exception& error);
 
 /// Where something lies that ships with the program, "models/catalogue.yaml": in the source tree
 /// or, below share/oasis, in an installation, found from where the program or its LibTorch is.

@@ -85,6 +85,7 @@ at::Tensor ClipUpscaler::whole_latent(const std::vector<at::Tensor>& frames) {
   const TilePlan tiles =
       model::tiles_for(rules, layout_.tiles.frame, tiling_.dit_tile, tiling_.dit_overlap);
   const std::vector<at::Tensor> weights = model::tile_weights(tiles, device(), 1);
+  dit_tiles_ = tiles.count();
   auto weight = weights.begin();
   at::Tensor whole;
   WorkStage stage("tile", tiles.count());

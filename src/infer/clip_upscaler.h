@@ -2,6 +2,7 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -43,7 +44,9 @@ class ClipUpscaler {
 
   c10::Device device() const { return model_.device(); }
 
-  ModelWork work() const { return {clips_, layout_.tiles.count(), model_.times()}; }
+  ModelWork work() const {
+    return {clips_, std::max(layout_.tiles.count(), dit_tiles_), model_.times()};
+  }
 
  private:
   void lay_out(Size frame, c10::Device home);
@@ -54,6 +57,7 @@ class ClipUpscaler {
   model::LatentModel* stages_ = Capabilities(model_).latent;  ///< needed with `Tiling::dit_tile`
   Tiling tiling_;
   ClipResult::Layout layout_;  ///< of the last clip
+  std::int64_t dit_tiles_ = 0;  ///< of the last clip, with `Tiling::dit_tile`
   std::int64_t clips_ = 0;
   bool recovered_ = false;
 };

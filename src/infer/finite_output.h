@@ -2,6 +2,7 @@
 
 #include <cmath>
 
+#include "model/user_code.h"
 #include "oasis/core/error.h"
 
 namespace oasis::infer {
@@ -10,9 +11,9 @@ namespace oasis::infer {
 /// written as black or white pixels.
 inline void require_finite_output(float sum) {
   if (std::isfinite(sum)) return;
-  throw Error(
-      "the model's output is not finite (NaN or infinity): try --precision fp32; if that is in use "
-      "already, the weights are damaged or have diverged");
+  throw Error("the model's output is not finite (NaN or infinity): " + model::advice_on_hooks() +
+              "try --precision fp32; if that is in use already, the weights are damaged or have "
+              "diverged");
 }
 
 }  // namespace oasis::infer

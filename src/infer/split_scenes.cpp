@@ -1,5 +1,6 @@
 #include "infer/split_scenes.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -57,7 +58,7 @@ class SplitScenes final : public SceneDriver {
   ModelWork work() const override {
     ModelWork work = restoring_->work();
     const ModelWork decoding = upscaling_.work();
-    work.tiles = decoding.tiles;
+    work.tiles = std::max(work.tiles, decoding.tiles);
     work.times.decode = decoding.times.decode;
     return work;
   }

@@ -13,6 +13,7 @@
 #include "core/interrupt.h"
 #include "model/model_files.h"
 #include "model/oasis/model_description.h"
+#include "model/user_code.h"
 #include "oasis/core/error.h"
 #include "routing/output_score.h"
 #include "routing/router.h"
@@ -85,7 +86,8 @@ at::Tensor RoutingModel::score(const at::Tensor& lq, Score wanted) const {
                                 ? output_scores(network_, z, grid, options_.scores).unsqueeze(2)
                                 : observe(z, sums) / grid.count();
   if (!scores.isfinite().all().item<bool>()) {
-    throw Error("a head's score is not finite: check the weights, or try --precision fp32");
+    throw Error("a head's score is not finite: " + model::advice_on_hooks() +
+                "check the weights, or try --precision fp32");
   }
   return scores;
 }

@@ -180,9 +180,15 @@ StepReport AdamW::step(const at::Tensor& gradient) {
   const at::NoGradGuard no_grad;
   const at::Tensor mine = piece_of(gradient);
   const bool updates_model = options_.updates_model(steps_);
-  RateSchedule critic_schedule = options_.rate;
-  if (options_.critic) critic_schedule.base = options_.critic->rate;
-  StepReport report{.rate = options_.rate.at(steps_), .critic_rate = critic_schedule.at(steps_)};
+  const auto scheduled = [this](double base) {
+    RateSchedule schedule = options_.rate;
+    schedule.base = base;
+    return schedule.at(steps_);
+  };
+  const double base = options_.rate.base;
+  StepReport report{.rate = scheduled(base),
+                    .critic_rate = scheduled(options_.critic ? options_.critic->rate : base),
+                    .adapter_rate = scheduled(options_.adapter_rate.value_or(base))};
   ++steps_;
   std::tie(report.grad_norm, report.critic_grad_norm) = norms_of(mine);
   if (!updates_model) report.grad_norm = 0;
@@ -198,8 +204,11 @@ StepReport AdamW::step(const at::Tensor& gradient) {
     return at::full({}, static_cast<double>(++updates), mine.options());
   };
   std::vector<Group> groups;
-  if (updates_model) groups.push_back({false, report.rate, counted(updates_)});
-  groups.push_back({true, report.critic_rate, counted(critic_updates_)});
+  if (updates_model) {
+    const at::Tensor updates = counted(updates_);
+    groups = {{Owner::model, report.rate, updates}, {Owner::adapter, report.adapter_rate, updates}};
+  }
+  groups.push_back({Owner::critic, report.critic_rate, counted(critic_updates_)});
   for (const Window& window : windows()) update(window, mine, groups);
   wait_for_transfers();
   return report;
@@ -209,14 +218,17 @@ void AdamW::update(const Window& window, const at::Tensor& gradient,
                    const std::vector<Group>& groups) {
   const at::Tensor master = fetch("master", window);
   const std::int64_t critic_first = std::max<std::int64_t>(critic_first_ - window.first, 0);
-  const std::int64_t first_moved = groups.front().is_critic ? critic_first : 0;
+  const std::int64_t first_moved = groups.front().owner == Owner::critic ? critic_first : 0;
   if (first_moved >= window.count) return publish(window, master);
   const at::Tensor exp_avg = fetch("exp_avg", window);
   const at::Tensor exp_avg_sq = fetch("exp_avg_sq", window);
   for (const Group& group : groups) {
     auto parts = overlaps(ends_, comm_->rank() * shard_ + window.first, window.count);
     std::erase_if(parts, [&](const Overlap& part) {
-      return (part.in_range >= critic_first) != group.is_critic;
+      if (part.in_range >= critic_first) return group.owner != Owner::critic;
+      const bool of_adapter =
+          options_.adapter_rate && parameters_[part.tensor].first.starts_with("adapter.");
+      return group.owner != (of_adapter ? Owner::adapter : Owner::model);
     });
     for (const bool decays : {true, false}) {
       const auto views_of = [&](const at::Tensor& values) {
@@ -366,6 +378,9 @@ std::string describe_rates(const AdamWOptions& options, const std::string& key) 
   std::string adamw = fmt::format("{} (now {})", key, options.rate.base);
   if (options.critic)
     adamw += fmt::format(" and optimizer.critic_lr (now {})", options.critic->rate);
+  if (options.adapter_rate) {
+    adamw += fmt::format(" and optimizer.adapter_lr (now {})", *options.adapter_rate);
+  }
   if (options.muon_rate == 0) return adamw;
   return fmt::format("{} and optimizer.muon (now {})", adamw, options.muon_rate);
 }

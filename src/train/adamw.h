@@ -47,6 +47,7 @@ struct AdamWOptions {
   RateSchedule rate;
   double muon_rate = 0;        ///< replaces `rate.base` for `muon`
   std::set<std::string> muon;  ///< names of matrices that `muon_step` updates; needs a single rank
+  std::optional<double> adapter_rate;  ///< replaces `rate.base` for the parameters "adapter.*"
   std::int64_t critic_elements = 0;  ///< the size of the critic, whose parameters come last
   /// If set, the model and the critic are clipped separately.
   std::optional<CriticOptions> critic;
@@ -77,6 +78,7 @@ struct StepReport {
   bool skipped = false;  ///< the gradient was not usable: nothing changed but the step's number
   /// With `AdamWOptions::critic`, the values above are the model's. Otherwise these equal them.
   double critic_rate = 0, critic_grad_norm = 0;
+  double adapter_rate = 0;
 };
 
 /// AdamW (Loshchilov and Hutter, ICLR 2019) with float32 master weights, clipping, schedule and
@@ -134,9 +136,10 @@ class AdamW {
     std::int64_t count;
   };
 
+  enum class Owner : std::uint8_t { model, adapter, critic };
   /// The parameters that a step updates with one learning rate.
   struct Group {
-    bool is_critic;
+    Owner owner;  ///< without `AdamWOptions::adapter_rate`, an adapter counts as the model
     double rate;
     at::Tensor updates;  ///< the group's update count, on the device
   };
@@ -150,7 +153,7 @@ class AdamW {
   void wait_for_transfers() const;
 
   void initialise(const checkpoint::StateDict& unrounded);
-  /// `gradient`: this rank's piece. `groups`: the model and then the critic, or the critic alone.
+  /// `gradient`: this rank's piece. `groups` has only the critic in a step of the critic alone.
   void update(const Window& window, const at::Tensor& gradient, const std::vector<Group>& groups);
   /// Writes this window of every rank into the parameters. A call of all ranks.
   void publish(const Window& window, const at::Tensor& values);

@@ -62,7 +62,15 @@ TEST(SplitScenes, DecodeAFrameThatChunksShareOnce) {
     ASSERT_NE(model.upscaler, nullptr);
     EXPECT_EQ(model.upscaler->calls, frames);
     EXPECT_EQ(model.upscaler->longest_clip, 1);
+    EXPECT_GT(scenes->work().tiles, 1) << "those of the DiT, since the decoder has only one";
   }
+}
+
+TEST(SplitScenes, AModelThatDoesNotSplitAlsoCountsTheTilesOfItsDit) {
+  const auto model = model::load_clip_model(test::source_dir() + "/models/oasis-tiny", {});
+  const auto scenes = drive_scenes(*model, {}, {.chunk = 5, .dit_tile = {28, 16}});
+  in_one_scene(*scenes, torch::rand({1, 3, 16, 40}));
+  EXPECT_GT(scenes->work().tiles, 1);
 }
 
 TEST(SplitScenes, DoNotDecodeTheFinishedFramesOfAResumedJob) {

@@ -19,8 +19,9 @@ namespace oasis::model {
 ///   lq -> projector -> [hook] -> block -> [hook] -> ... -> eq. 4 -> [hook] -> decoder
 ///
 /// In every precision, all arguments of the hooks are float32 tensors on the network's device.
-/// A hook returns a tensor with the shape of its first argument, in any floating-point dtype, and
-/// must not change its arguments in place. Gradient checkpointing does not repeat the hooks.
+/// A hook returns a tensor with the shape of its first argument, in any floating-point dtype. It
+/// may keep its arguments and its result, and an in-place change of an argument has no effect
+/// outside the adapter unless it is returned. Gradient checkpointing does not repeat the hooks.
 ///
 /// Only registered parameters and buffers are stored. Parameters are float32, and those that the
 /// factory leaves without `requires_grad` stay frozen. Buffers keep their dtype and shape, and are
@@ -33,9 +34,8 @@ class Adapter : public torch::nn::Module {
     return z_l;
   }
 
-  /// The tokens `[B, grid.count(), dim]` after a block, counted from 0. Later blocks may overwrite
-  /// both the argument and the result, so clone what you keep. This hook also runs without the
-  /// other two where the DiT is called directly, as by `LossInputs::velocity`.
+  /// The tokens `[B, grid.count(), dim]` after a block, counted from 0. This hook also runs
+  /// without the other two where the DiT is called directly, as by `LossInputs::velocity`.
   virtual at::Tensor after_block(const at::Tensor& tokens, std::int64_t /*block*/,
                                  const TokenGrid& /*grid*/) {
     return tokens;

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/clock.h"
+#include "core/program.h"
 #include "core/progress.h"
 #include "infer/resources.h"
 #include "jobs/batch/file_plan.h"
@@ -250,6 +251,7 @@ class BatchRun {
         throw;
       }
       if (may_retry && code == ExitCode::usage) return false;
+      log_requested_trace(error);
       std::string text = error.what();
       text = text.substr(0, text.find('\n'));
       if (text.find(made.input) == std::string::npos) text.insert(0, made.input + ": ");

@@ -6,9 +6,11 @@
 #include <map>
 #include <mutex>
 #include <utility>
+#include <vector>
 
 #include "checkpoint/state_dict.h"
 #include "config/settings_section.h"
+#include "core/gpu_memory.h"
 #include "oasis/core/error.h"
 
 namespace oasis::model {
@@ -17,6 +19,7 @@ namespace {
 struct AdapterRegistry {
   std::mutex mutex;
   std::map<std::string, AdapterFactory> factories;
+  std::vector<std::pair<std::string, std::weak_ptr<Adapter>>> instances;
 };
 
 AdapterRegistry& adapter_registry() {
@@ -35,6 +38,43 @@ AdapterFactory find_adapter(const std::string& name, const config::ConfigNode& r
                         "C++ program that calls model::register_adapter for it, as "
                         "examples/adapter does",
                         name, known.empty() ? "none" : known));
+}
+
+void remember_instance(const std::string& name, const std::shared_ptr<Adapter>& adapter) {
+  AdapterRegistry& registry = adapter_registry();
+  const std::lock_guard lock(registry.mutex);
+  std::erase_if(registry.instances, [](const auto& item) { return item.second.expired(); });
+  registry.instances.emplace_back(name, adapter);
+}
+
+std::string describe_place(const HookPlace& place) {
+  const std::string name =
+      place.adapter.empty() ? "" : adapter_document(place.adapter).child("adapter").text("name");
+  return fmt::format("adapter '{}', {}{}", name, place.hook,
+                     place.block ? fmt::format(" of block {}", *place.block) : "");
+}
+
+/// Out-of-memory errors keep their type, since callers retry with a smaller plan.
+at::Tensor with_place_in_errors(const HookPlace& place,
+                                const std::function<at::Tensor()>& hook) try {
+  return hook();
+} catch (const Error& error) {
+  throw Error(error.code(), fmt::format("{}: {}", describe_place(place), error.what()));
+} catch (const c10::Error& error) {
+  if (is_out_of_memory(error)) throw;
+  throw c10::Error(fmt::format("{}: {}", describe_place(place), error.what_without_backtrace()),
+                   error.backtrace());
+} catch (const std::exception& error) {
+  if (is_out_of_memory(error)) throw;
+  throw Error(fmt::format("{}: {}", describe_place(place), error.what()));
+}
+
+/// Whether anything but the caller's `result` and `input` may refer to the memory of `result`.
+/// Memory that LibTorch does not own, as from `at::from_blob`, is not resizable.
+bool may_be_kept(const at::Tensor& result, const at::Tensor& input) {
+  const std::size_t own_references = result.is_same(input) ? 2 : 1;
+  return result.use_count() > own_references || !result.storage().unique() ||
+         !result.storage().resizable();
 }
 
 }  // namespace
@@ -58,6 +98,22 @@ std::string adapter_name(const ModelDescription& about) {
   return adapter_document(about.adapter).child("adapter").text("name");
 }
 
+bool is_registered_adapter(const std::string& name) {
+  AdapterRegistry& registry = adapter_registry();
+  const std::lock_guard lock(registry.mutex);
+  return registry.factories.contains(name);
+}
+
+std::set<std::string> adapters_in_use() {
+  AdapterRegistry& registry = adapter_registry();
+  const std::lock_guard lock(registry.mutex);
+  std::set<std::string> names;
+  for (const auto& [name, adapter] : registry.instances) {
+    if (!adapter.expired()) names.insert(name);
+  }
+  return names;
+}
+
 std::shared_ptr<Adapter> make_adapter(const config::ConfigNode& root, ModelDescription& about,
                                       c10::Device device) {
   const config::ConfigNode document = adapter_document(about.adapter, "the start model's settings");
@@ -65,10 +121,15 @@ std::shared_ptr<Adapter> make_adapter(const config::ConfigNode& root, ModelDescr
   const config::SettingsSection<> settings(root, "adapter",
                                            about.adapter.empty() ? nullptr : &stored);
   const std::string name = settings.text("name", {});
+  if (!about.adapter.empty() && name != adapter_name(about)) {
+    root.child("adapter").fail(
+        "name", fmt::format("adapter.name is \"{}\", but the start model has \"{}\": remove the "
+                            "key, or choose another start",
+                            name, adapter_name(about)));
+  }
   std::shared_ptr<Adapter> adapter = find_adapter(name, root)(settings, about.dit);
   if (!adapter) root.fail("adapter", fmt::format("the factory of '{}' returned no adapter", name));
   settings.reject_unknown();
-  stored.reject_unknown();
   about.adapter = settings.values_read();
   const at::NoGradGuard no_grad;
   for (const at::Tensor& parameter : adapter->parameters()) {
@@ -76,6 +137,7 @@ std::shared_ptr<Adapter> make_adapter(const config::ConfigNode& root, ModelDescr
   }
   adapter->to(device);
   adapter->eval();
+  remember_instance(name, adapter);
   return adapter;
 }
 
@@ -96,15 +158,21 @@ void load_adapter_state(const Adapter& adapter, const checkpoint::StateDict& sta
   for (const auto& [name, tensor] : own) tensor.detach().copy_(state.at(name).detach());
 }
 
-at::Tensor checked_result(const char* hook, const at::Tensor& result, const at::Tensor& input) {
+at::Tensor run_hook(const HookPlace& place, const at::Tensor& input,
+                    const std::function<at::Tensor()>& hook) {
+  const at::Tensor result = with_place_in_errors(place, hook);
   if (result.defined() && result.sizes() == input.sizes() && result.device() == input.device()) {
-    return result.to(input.scalar_type());
+    // Later layers may work in place on any tensor that autograd does not track.
+    const bool is_tracked = at::GradMode::is_enabled() && result.requires_grad();
+    return result.to(input.scalar_type(), /*non_blocking=*/false,
+                     /*copy=*/!is_tracked && may_be_kept(result, input));
   }
   const auto describe = [](const at::Tensor& x) {
     return fmt::format("[{}] on {}", fmt::join(x.sizes(), ", "), x.device().str());
   };
-  throw Error(fmt::format("Adapter::{} must return {}, like its first argument, but returned {}",
-                          hook, describe(input), result.defined() ? describe(result) : "nothing"));
+  throw Error(fmt::format("{} must return {}, like its first argument, but returned {}",
+                          describe_place(place), describe(input),
+                          result.defined() ? describe(result) : "nothing"));
 }
 
 void refuse_adapter(const ModelFolder& model, const std::string& action) {

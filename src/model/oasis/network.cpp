@@ -7,6 +7,14 @@
 #include "model/oasis/adapter.h"
 
 namespace oasis::model {
+namespace {
+
+/// A hook may change its arguments in place, so it gets copies of tensors that others read too.
+at::Tensor copy_for_hook(const at::Tensor& tensor, c10::Device device) {
+  return tensor.to(device, at::kFloat, /*non_blocking=*/false, /*copy=*/true);
+}
+
+}  // namespace
 
 at::Tensor Network::project(const at::Tensor& lq) const {
   const at::Tensor z_l = about.encodes_lq ? encoder->encode_streamed(upscale_for_encoder(lq, about))
@@ -20,22 +28,25 @@ at::Tensor Network::restore(const at::Tensor& z_l) const {
       folded_ ? dit->forward_folded(z_l) : dit->forward(z_l, about.timestep, prompt);
   at::Tensor z_h = z_l - about.sigma * velocity;
   if (!adapter) return z_h;
-  const at::Tensor changed = adapter->after_step(z_h.to(at::kFloat), z_l.to(at::kFloat));
-  return checked_result("after_step", changed, z_h);
+  return run_hook({about.adapter, "after_step"}, z_h, [&] {
+    return adapter->after_step(z_h.to(at::kFloat), copy_for_hook(z_l, z_h.device()));
+  });
 }
 
 at::Tensor Network::after_projector(const at::Tensor& z_l, const at::Tensor& lq) const {
   if (!adapter) return z_l;
-  const at::Tensor frames = lq.to(z_l.device(), at::kFloat);
-  const at::Tensor changed = adapter->after_projector(z_l.to(at::kFloat), frames);
-  return checked_result("after_projector", changed, z_l);
+  return run_hook({about.adapter, "after_projector"}, z_l, [&] {
+    const c10::Device device = z_l.device();
+    return adapter->after_projector(copy_for_hook(z_l, device), copy_for_hook(lq, device));
+  });
 }
 
 void Network::set_adapter(const std::shared_ptr<Adapter>& added) {
   adapter = added;
-  dit->set_token_hook([added](const at::Tensor& tokens, std::int64_t block, const TokenGrid& grid) {
-    const at::Tensor changed = added->after_block(tokens.to(at::kFloat), block, grid);
-    return checked_result("after_block", changed, tokens).contiguous();
+  dit->set_token_hook([added, settings = about.adapter](const at::Tensor& tokens,
+                                                        std::int64_t block, const TokenGrid& grid) {
+    const auto hook = [&] { return added->after_block(tokens.to(at::kFloat), block, grid); };
+    return run_hook({settings, "after_block", block}, tokens, hook).contiguous();
   });
 }
 

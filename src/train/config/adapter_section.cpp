@@ -1,9 +1,61 @@
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include "catalogue/saved_runs.h"
+#include "checkpoint/state_dict.h"
+#include "model/model_files.h"
 #include "model/oasis/adapter.h"
+#include "oasis/core/error.h"
 #include "train/config/sections.h"
+#include "train/run/failure_of.h"
 #include "train/start_model.h"
 
 namespace oasis::train {
+namespace {
+
+/// Refuses changed settings with which the adapter cannot take the start model's weights.
+void require_fit_to_start(const TrainConfig& config) {
+  const std::string changes = adapter_changes_since_start(config);
+  if (changes.empty()) return;
+  const auto own = adapter_state(*config.adapter_needs.instance);
+  const auto stored = read_weights(catalogue::folder_at(config.start), "adapter.safetensors");
+  const std::string misfit = failure_of([&] {
+    checkpoint::require_fit({own.begin(), own.end()}, stored, config.start.string());
+  });
+  if (misfit.empty()) return;
+  throw Error(ExitCode::usage,
+              fmt::format("the adapter's new settings ({}) change its shapes: restore "
+                          "them, or choose another start. {}",
+                          changes, misfit));
+}
+
+void count_adapter_tensors(TrainConfig& config) {
+  AdapterNeeds& needs = config.adapter_needs;
+  for (const at::Tensor& parameter : needs.instance->parameters()) {
+    if (parameter.requires_grad() && config.parts != TrainedParts::decoder) {
+      needs.trained_parameters += parameter.numel();
+    } else {
+      config.needs.frozen_bytes += parameter.numel() * parameter.element_size();
+    }
+  }
+  for (const at::Tensor& buffer : needs.instance->buffers()) {
+    needs.buffer_bytes += buffer.numel() * buffer.element_size();
+  }
+}
+
+}  // namespace
+
+std::string adapter_changes_since_start(const TrainConfig& config) {
+  if (config.adapter.empty()) return {};
+  const auto now = model::adapter_document(config.adapter).flattened();
+  std::vector<std::string> changes;
+  for (const auto& [key, before] :
+       model::adapter_document(describe_start(config).adapter).flattened()) {
+    const std::string value = now.contains(key) ? now.at(key) : "(not set)";
+    if (value != before) changes.push_back(fmt::format("{}: {} -> {}", key, before, value));
+  }
+  return fmt::format("{}", fmt::join(changes, "; "));
+}
 
 void configure_adapter(const config::ConfigNode& root, TrainConfig& config) {
   const bool is_stored = !config.start.empty() && model_has(config.start, "adapter.safetensors") &&
@@ -16,17 +68,17 @@ void configure_adapter(const config::ConfigNode& root, TrainConfig& config) {
     model::ModelDescription about = describe_start(config);
     needs.instance = make_adapter(root, about, at::kCPU);
     config.adapter = about.adapter;
-    for (const auto& [name, tensor] : adapter_state(*needs.instance)) {
-      if (tensor.requires_grad() && config.parts != TrainedParts::decoder) {
-        needs.trained_parameters += tensor.numel();
-      } else {
-        needs.buffer_bytes += tensor.numel() * tensor.element_size();
-      }
-    }
+    require_fit_to_start(config);
+    count_adapter_tensors(config);
   }
   if (config.parts == TrainedParts::adapter && needs.trained_parameters == 0) {
-    root.child("train").fail(
-        "parts", "train.parts: adapter needs an adapter with parameters: set adapter.name");
+    root.child("train").fail("parts",
+                             "train.parts: adapter needs an adapter with parameters: set "
+                             "adapter.name, and pass its layers to register_module");
+  }
+  if (config.optimizer.adapter_rate && !needs.instance) {
+    root.child("optimizer")
+        .fail("adapter_lr", "optimizer.adapter_lr needs an adapter: set adapter.name");
   }
 }
 

@@ -20,6 +20,7 @@ AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps) 
   const auto is_on = [&node](const char* key) {
     return node.has(key) && config::small_letters(node.text(key)) != "off";
   };
+  if (is_on("adapter_lr")) read(node, "adapter_lr", options.adapter_rate.emplace(), 0, 1);
   CriticOptions critic{.rate = options.rate.base};
   if (is_on("critic_lr")) read(node, "critic_lr", critic.rate, 0, 1);
   if (is_on("critic_updates")) read(node, "critic_updates", critic.updates, 1, 1000);

@@ -45,6 +45,9 @@ void configure_inference(const config::ConfigNode& root,
 
 /// Sets the run's adapter from the section `adapter:` and the start model, which must exist.
 void configure_adapter(const config::ConfigNode& root, TrainConfig& config);
+/// Returns "KEY: BEFORE -> NOW; ..." for the settings of the start model's adapter that the run
+/// changes, or an empty string.
+std::string adapter_changes_since_start(const TrainConfig& config);
 
 inline constexpr const char* kAdapterAdvice =
     "To add layers to OASIS and keep its keys, use an adapter (docs/library.md)";

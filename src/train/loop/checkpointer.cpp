@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "model/user_code.h"
 #include "oasis/core/log.h"
 #include "train/run/run_results.h"
 
@@ -110,14 +111,21 @@ void Checkpointer::confirm_stop(std::int64_t step) const {
 void Checkpointer::end_diverged() const {
   std::int64_t good = comm_.rank() == 0 ? folder_.retreat(resumed_at_, health_.last_finite()) : 0;
   good = comm_.all_gather(good).front();
+  if (health_.last_finite() == 0) {
+    throw Error(fmt::format(
+        "{} consecutive steps without a finite gradient: the run has diverged before its first "
+        "update, so the learning rate is not the cause: {}check the start model, the losses and "
+        "the samples, or try precision: fp32",
+        config_.stop_after_skipped, model::advice_on_hooks()));
+  }
   const std::optional<double>& clip = config_.optimizer.max_grad_norm;
   throw Error(fmt::format(
       "{} consecutive steps without a finite gradient: the run has diverged. {}; with the same "
-      "settings it would diverge again: lower {}, or {}",
+      "settings it would diverge again: {}lower {}, or {}",
       config_.stop_after_skipped,
       good > 0 ? fmt::format("--resume auto resumes from the last good checkpoint, step {}", good)
                : "No good checkpoint is left: --resume auto starts from scratch",
-      describe_rates(config_.optimizer),
+      model::advice_on_hooks(), describe_rates(config_.optimizer),
       clip ? fmt::format("optimizer.clip (now {})", *clip) : "set optimizer.clip (now off)"));
 }
 

@@ -4,10 +4,13 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <utility>
+
 #include "core/precision.h"
 #include "model/bicubic_x4.h"
 #include "oasis/core/error.h"
 #include "train/extensions.h"
+#include "train/loop/unregistered_tensors.h"
 #include "train/sample_draws.h"
 #include "train/start_model.h"
 
@@ -62,10 +65,11 @@ void require_shape_of_target(const StepPrediction& pass, bool needs_video) {
 }  // namespace
 
 Objective::Objective(const TrainConfig& config, c10::Device device, const Extensions& extensions,
-                     const std::optional<TrainingPlan>& plan)
+                     const std::optional<TrainingPlan>& plan, bool warns)
     : config_(config),
       device_(device),
       has_callback_(extensions.on_step != nullptr),
+      checks_graph_(warns),
       loss_(config.loss, device, precision_from(config.precision, device),
             make_custom_losses(extensions, config, device)),
       trained_(make_trainable_model(config, device, extensions)) {
@@ -114,6 +118,9 @@ StepPrediction Objective::predict(const MicroBatch& batch) {
   StepPrediction pass = batch.critic_only ? trained_.critic_pass(batch) : trained_.pass(batch);
   require_shape_of_target(
       pass, batch.critic_only ? config_.loss.adversarial > 0 : config_.loss.needs_video());
+  if (batch.updates_model && std::exchange(checks_graph_, false)) {
+    warn_of_unregistered_tensors(pass.output, model(), parameters());
+  }
   return pass;
 }
 

@@ -16,9 +16,10 @@ namespace oasis::train {
 /// The model and its losses: turns samples into gradients.
 class Objective {
  public:
-  /// `plan` is given for OASIS, whose memory is planned before it is loaded.
+  /// `plan` is given for OASIS, whose memory is planned before it is loaded. `warns` is true on the
+  /// rank that reports.
   Objective(const TrainConfig& config, c10::Device device, const Extensions& extensions,
-            const std::optional<TrainingPlan>& plan);
+            const std::optional<TrainingPlan>& plan, bool warns = false);
 
   TrainableModel& model() const { return *trained_.model; }
   const std::string& bases() const { return trained_.bases; }
@@ -44,6 +45,7 @@ class Objective {
   const TrainConfig& config_;
   c10::Device device_;
   bool has_callback_;  ///< a callback gets all values, also in the steps of the critic alone
+  bool checks_graph_;  ///< until the first pass that updates the model
   TrainingLoss loss_;
   ModelInTraining trained_;
 };

@@ -12,6 +12,7 @@
 #include "core/memory.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/config/sections.h"
 #include "train/loader_plan.h"
 #include "train/sharpness.h"
 
@@ -25,9 +26,13 @@ TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::Samp
       comm_(std::move(comm)),
       oasis_plan_(config.trains_oasis() ? std::optional(plan_training(config, device, *comm_))
                                         : std::nullopt),
-      objective_(config, device, extensions, oasis_plan_),
+      objective_(config, device, extensions, oasis_plan_, /*warns=*/comm_->rank() == 0),
       composition_(parameters_, extensions, /*warns=*/comm_->rank() == 0, objective_.bases()) {
   require_divisible_batch(config, comm_->world());
+  if (const auto changes = adapter_changes_since_start(config);
+      !changes.empty() && comm_->rank() == 0) {
+    log::info("changed since the start model: {}", changes);
+  }
   const Recompute stated =
       config.recompute == Recompute::automatic ? Recompute::off : config.recompute;
   const TrainingPlan plan = oasis_plan_.value_or(TrainingPlan{stated, optimizer_.offloads()});
@@ -63,6 +68,15 @@ AdamW TrainStep::make_optimizer() {
   placement.offload =
       (oasis_plan_ ? *oasis_plan_ : plan_training(parameters_, config_, device_, *comm_)).offload;
   return {parameters_, options, comm_, placement, objective_.take_unrounded()};
+}
+
+nn::NamedTensors TrainStep::find_changing_buffers() const {
+  nn::NamedTensors buffers = model().stored_buffers();
+  if (config_.adapter.empty()) return buffers;
+  for (const auto& frozen : model().frozen()) {
+    std::erase_if(buffers, [&](const auto& item) { return item.second.is_same(frozen.second); });
+  }
+  return buffers;
 }
 
 std::int64_t TrainStep::peak_memory() const {
@@ -102,7 +116,7 @@ void TrainStep::restore(const TrainingState& saved) {
 
 TrainStep::Passes TrainStep::run_passes(std::int64_t steps_done, std::int64_t decoded,
                                         DeviceValues& values) {
-  const BufferSnapshot before(model().stored_buffers(), device_);
+  const BufferSnapshot before(changing_buffers_, device_);
   const std::int64_t count = config_.global_batch / comm_->world() / config_.micro_batch;
   std::exception_ptr failure;
   model().set_training_mode(true);
@@ -120,7 +134,7 @@ TrainStep::Passes TrainStep::run_passes(std::int64_t steps_done, std::int64_t de
   model().set_training_mode(false);
   // A rank without data still sends its gradients, since the others are waiting for them.
   at::Tensor mean = gradients_.finish();
-  const BufferSnapshot updated(model().stored_buffers(), device_);
+  const BufferSnapshot updated(changing_buffers_, device_);
   before.restore();
   share_data_failure(*comm_, failure);
   return {mean, updated};
@@ -162,6 +176,7 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   }
   row["rate"] = update.rate;
   if (options.muon_rate > 0) row["muon_rate"] = update.rate * options.muon_rate / options.rate.base;
+  if (options.adapter_rate) row["adapter_rate"] = update.adapter_rate;
   row["grad_norm"] = update.grad_norm;
   if (options.critic) {
     row["critic_rate"] = update.critic_rate;

@@ -58,6 +58,8 @@ class TrainStep {
   };
 
   AdamW make_optimizer();
+  /// The stored buffers without an adapter's frozen parameters, which no step changes.
+  nn::NamedTensors find_changing_buffers() const;
   /// Runs the micro-batches in training mode, and leaves the model as it was.
   Passes run_passes(std::int64_t steps_done, std::int64_t decoded, DeviceValues& values);
   StepResult reduce_over_ranks(const DeviceValues& values, double waited) const;
@@ -69,6 +71,7 @@ class TrainStep {
   std::optional<TrainingPlan> oasis_plan_;  ///< other models are planned after they are loaded
   Objective objective_;
   AdamW::Parameters parameters_ = objective_.parameters();
+  nn::NamedTensors changing_buffers_ = find_changing_buffers();
   AdamW optimizer_ = make_optimizer();
   GradientBuckets gradients_{parameters_, comm_};
   PartGradients part_gradients_{parameters_};

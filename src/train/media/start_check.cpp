@@ -97,6 +97,7 @@ nlohmann::json check_start(const TrainConfig& config, const Extensions& extensio
   const model::ModelFolder folder = catalogue::folder_at(config.start);
   const bool has_vae = describe_start(config).decoder->is_vae();
   auto network = model::Network::load(folder, options, model::WeightsChoice::raw, has_vae);
+  network.dit->set_token_hook({});  // The check is of the base model, without an adapter.
   network.encoder = model::load_encoder(folder, network.about, options);
   const auto [error, ratio] = pretraining_losses(network, crops, config.seed);
 

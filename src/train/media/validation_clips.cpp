@@ -144,7 +144,7 @@ class Clips {
       throw_if_interrupted();
       const data::TrainingSample sample = i < kKept ? samples_[i] : make_sample(i);
       const at::Tensor lq = sample.lq.unsqueeze(0).to(device_);
-      const TrainableModel::Output restored = model.forward(lq);
+      const TrainableModel::Output restored = model.forward(lq.clone());  // may change it in place
       const at::Tensor output = restored.video[0].cpu();
       const at::Tensor weights = detail_weights(sample.hq);
       count += weights.mean().item<double>();

@@ -42,10 +42,14 @@ class CustomUpscaler final : public model::ClipModel {
 
   at::Tensor upscale(const at::Tensor& lq) override {
     const at::NoGradGuard no_grad;
-    const at::Tensor video = model_->forward(lq.to(device_, at::kFloat)).video;
+    // The model may change its input in place, and keep its output, which the caller overwrites.
+    const auto copy = [](const at::Tensor& clip, c10::Device device) {
+      return clip.to(device, at::kFloat, /*non_blocking=*/false, /*copy=*/true);
+    };
+    const at::Tensor video = model_->forward(copy(lq, device_)).video;
     const std::vector<std::int64_t> shape = {lq.size(0), 3, lq.size(2), model::kScale * lq.size(3),
                                              model::kScale * lq.size(4)};
-    if (video.defined() && video.sizes() == at::IntArrayRef(shape)) return video.to(at::kFloat);
+    if (video.defined() && video.sizes() == at::IntArrayRef(shape)) return copy(video, device_);
     throw Error(fmt::format(
         "the custom model's output is [{}], but should be [{}]: if it needs other clips, override "
         "TrainableModel::inference_rules",

@@ -93,14 +93,30 @@ KeyValues step_keys(const TrainConfig& config, const ModelRecipe& recipe) {
   return {{"timestep", fmt::to_string(about.timestep)}, {"sigma", fmt::to_string(about.sigma)}};
 }
 
-/// Describes how the run's adapter differs from the saved one, apart from settings that the program
-/// has gained since.
-std::vector<std::string> adapter_changes(const std::string& saved, const TrainConfig& config) {
-  const KeyValues before = model::adapter_document(saved, "state.json").flattened();
+/// The keys of a configuration, with the values that its adapter has read, defaults included.
+KeyValues keys_with_adapter(const std::string& text, const std::string& adapter) {
+  KeyValues keys = model::adapter_document(as_recorded(adapter), "state.json").flattened();
+  keys.merge(stated_keys(text));
+  return keys;
+}
+
+/// If the run's adapter has another name than the saved one, or trains parameters of other shapes,
+/// returns its changed settings. The buffers are checked when they are loaded.
+std::vector<std::string> adapter_conflicts(const TrainingState& saved, const TrainConfig& config) {
+  KeyValues before = model::adapter_document(saved.adapter, "state.json").flattened();
   KeyValues now = model::adapter_document(as_recorded(config.adapter)).flattened();
-  std::erase_if(now,
-                [&](const auto& key) { return !saved.empty() && !before.contains(key.first); });
-  return changed_keys(before, now);
+  std::vector<std::string> changes = changed_keys(before, now);
+  if (before["adapter.name"] != now["adapter.name"]) return changes;
+  const auto& adapter = config.adapter_needs.instance;
+  if (!adapter || !saved.composition || config.parts == TrainedParts::decoder) return {};
+  std::map<std::string, std::vector<std::int64_t>> saved_shapes, shapes;
+  for (const auto& parameter : saved.composition->parameters) {
+    if (parameter.first.starts_with("adapter.")) saved_shapes.insert(parameter);
+  }
+  for (const auto& [name, tensor] : adapter_state(*adapter)) {
+    if (tensor.requires_grad()) shapes["adapter." + name] = tensor.sizes().vec();
+  }
+  return shapes == saved_shapes ? std::vector<std::string>() : changes;
 }
 
 bool is_saved_start(const TrainConfig& config, const RunOrigin& origin) {
@@ -217,7 +233,7 @@ void require_same_run(const TrainConfig& config, bool reports) {
   if (config.supplied.model && !identified && before.start != now.start) {
     conflicts.push_back(fmt::format("start: {} -> {}", before.start.string(), now.start.string()));
   }
-  if (conflicts.empty()) conflicts = adapter_changes(saved.adapter, config);
+  if (conflicts.empty()) conflicts = adapter_conflicts(saved, config);
   if (conflicts.empty() && config.trains_oasis()) {
     conflicts = changed_keys(step_keys(config, before), step_keys(config, now));
   }
@@ -249,8 +265,8 @@ void require_same_run(const TrainConfig& config, bool reports) {
         "model",
         before.start.string(), now.start.string());
   }
-  for (const std::string& change :
-       changed_keys(stated_keys(saved.config), stated_keys(config.text))) {
+  for (const std::string& change : changed_keys(keys_with_adapter(saved.config, saved.adapter),
+                                                keys_with_adapter(config.text, config.adapter))) {
     log::info("changed since step {}: {}", saved.step, change);
   }
   std::int64_t kept = TrainConfig().keep_last;

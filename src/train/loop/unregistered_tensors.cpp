@@ -1,0 +1,62 @@
+#include "train/loop/unregistered_tensors.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <torch/csrc/autograd/functions/accumulate_grad.h>
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "oasis/core/log.h"
+
+namespace oasis::train {
+namespace {
+
+/// Returns the leaves that a backward pass from `outputs` would reach.
+std::vector<at::Tensor> graph_leaves(const std::vector<at::Tensor>& outputs) {
+  std::vector<at::Tensor> leaves;
+  torch::autograd::edge_list open;
+  for (const at::Tensor& output : outputs) {
+    if (output.defined()) open.push_back(torch::autograd::impl::gradient_edge(output));
+  }
+  std::set<const torch::autograd::Node*> seen;
+  while (!open.empty()) {
+    const auto node = std::move(open.back().function);
+    open.pop_back();
+    if (!node || !seen.insert(node.get()).second) continue;
+    const auto* leaf = dynamic_cast<const torch::autograd::AccumulateGrad*>(node.get());
+    if (leaf != nullptr) leaves.push_back(leaf->variable);
+    open.insert(open.end(), node->next_edges().begin(), node->next_edges().end());
+  }
+  return leaves;
+}
+
+}  // namespace
+
+void warn_of_unregistered_tensors(const TrainableModel::Output& output, const TrainableModel& model,
+                                  const nn::NamedTensors& trained) {
+  std::set<const void*> known;
+  for (const nn::NamedTensors* group : {&trained, &model.frozen()}) {
+    for (const auto& item : *group) known.insert(item.second.unsafeGetTensorImpl());
+  }
+  std::map<std::vector<std::int64_t>, int> counts;
+  for (const at::Tensor& leaf : graph_leaves({output.latent, output.video})) {
+    if (known.insert(leaf.unsafeGetTensorImpl()).second) ++counts[leaf.sizes().vec()];
+  }
+  if (counts.empty()) return;
+  std::string shapes;
+  for (const auto& [shape, count] : counts) {
+    shapes += fmt::format("{}{} of shape [{}]", shapes.empty() ? "" : ", ", count,
+                          fmt::join(shape, ", "));
+  }
+  log::warn(
+      "the model's output depends on tensors that require gradients but are not registered ({}), "
+      "so they are neither trained nor saved. In an adapter's constructor, pass them to "
+      "register_module or register_parameter; in a custom model, list them in trained_. If they "
+      "are meant to be constant, call requires_grad_(false)",
+      shapes);
+}
+
+}  // namespace oasis::train
