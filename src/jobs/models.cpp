@@ -12,6 +12,7 @@
 #include "model/custom/custom_folder.h"
 #include "model/family.h"
 #include "model/model_files.h"
+#include "model/user_code.h"
 #include "oasis/core/error.h"
 #include "trainable/legacy_facts.h"
 
@@ -132,7 +133,8 @@ std::shared_ptr<const Models> OpenModels::open(const std::string& name,
   options_ = options;
   models_.reset();
   const auto folders = find_models(name, denoise);
-  identity_ = {model_identity(folders), catalogue::SettingsHash(folders)};
+  identity_ = {model_identity(folders), catalogue::SettingsHash(folders),
+               model::user_code_hash(folders)};
   steps_ = steps_of_runs(name, folders);
   models_ = std::make_shared<const Models>(open_models(folders, options));
   description_ = describe(*models_, folders);

@@ -80,6 +80,8 @@ std::optional<Journal> open_journal(const FileOptions& options, const PlannedVid
   }
   Journal::Record record = journal_record(options, video.plan);
   record.settled[kVideoParts] = plan_video_parts(options, video);
+  const std::string& program = video.plan.model_identity.program;
+  if (!program.empty()) record.settled[kModelProgram] = program;
   Journal journal(folder, record.work, record.settled, input);
   const std::string redo = fmt::format("delete {} to start from scratch", folder.string());
   if (!video.plan.model_identity.settings.accepts(journal.settled(kModelSettings), redo)) {
@@ -88,6 +90,7 @@ std::optional<Journal> open_journal(const FileOptions& options, const PlannedVid
                             "restore them, or {}",
                             video.plan.model, redo));
   }
+  warn_of_changed_program(journal.settled(kModelProgram), redo);
   return journal;
 }
 

@@ -17,6 +17,7 @@
 #include "checkpoint/safetensors.h"
 #include "model/oasis/flop_count.h"
 #include "model/oasis/oasis_model.h"
+#include "model/user_code.h"
 #include "oasis/nn/attention_pattern.h"
 #include "routing/router.h"
 #include "routing/routing_model.h"
@@ -114,6 +115,19 @@ TEST_F(CustomPattern, IsGivenToTheHeadThatAttendsThatWay) {
     const Router router{Score::forward_floor, policy, options.patterns, cost};
     EXPECT_THAT(router.assign(scores)[0], testing::ElementsAre("intra", "global", "temporal"));
   }
+}
+
+TEST_F(CustomPattern, OnlyOneThatTheProgramRegistersTiesStoredWorkToTheProgram) {
+  make_model();
+  const auto hash_with = [&](const std::string& pattern) {
+    nn::HeadMap map = nn::all_global(2, 2);
+    map.layers[1][1] = pattern;
+    write_head_map(folder_ / "head_map.yaml", map);
+    return model::user_code_hash({model::ModelFolder(folder_)});
+  };
+  EXPECT_EQ(hash_with("window:1x3x3"), "");
+  EXPECT_EQ(hash_with("still=dy == 0"), "");
+  EXPECT_EQ(hash_with("temporal").size(), 16U);
 }
 
 TEST_F(CustomPattern, IsScoredAssignedSavedLoadedAndTrained) {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdlib>
 #include <utility>
 
@@ -18,6 +19,7 @@
 #include "media/file_kind.h"
 #include "media/result_mark.h"
 #include "model/full_size_model.h"
+#include "model/user_code.h"
 #include "oasis/core/device.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -83,7 +85,7 @@ std::string resampling_note(const ClipSizes& sizes, std::int64_t scale) {
 /// Throws if it is not an unmodified output of oasis-eval, because such a file must not be
 /// replaced.
 std::int64_t finished_frames(const fs::path& output, jobs::Fingerprint work,
-                             const catalogue::SettingsHash& settings) {
+                             const jobs::ModelRecord& model) {
   if (!fs::exists(fs::symlink_status(output))) return 0;
   const std::string found = fs::is_symlink(output) ? "" : media::stored_fingerprint(output);
   if (found.empty()) {
@@ -97,10 +99,18 @@ std::int64_t finished_frames(const fs::path& output, jobs::Fingerprint work,
     frames = std::strtoll(&found[cut + kCutAt.size()], nullptr, 10);
     work.options += fmt::format("{}{}", kCutAt, frames);
   }
-  if (work.matches(found) && settings.accepts(jobs::settings_of_mark(found), "pass --fresh")) {
-    return frames;
+  if (!work.matches(found) ||
+      !model.settings.accepts(jobs::settings_of_mark(found), "pass --fresh")) {
+    log::info("{} is from another input, model or settings; replacing it", output.string());
+    return 0;
   }
-  log::info("{} is from another input, model or settings; replacing it", output.string());
+  if (model.program.empty() || model.program == jobs::program_of_mark(found)) return frames;
+  static std::atomic_bool said = false;
+  if (!said.exchange(true)) {
+    log::info(
+        "this program has changed since it upscaled the clips, and the model runs its code: "
+        "upscaling and scoring them again");
+  }
   return 0;
 }
 
@@ -126,6 +136,7 @@ SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
     full_size_.push_back(std::move(restorer));
   }
   identity_.settings = catalogue::SettingsHash(folders);
+  identity_.program = model::user_code_hash(folders);
   identity_.text = fmt::format("{}; {}, color-fix {}, chunk {}, overlap {}, tile {}x{}",
                                jobs::model_identity(folders), precision_name(loading.precision),
                                scene.color_fix.empty() ? "auto" : scene.color_fix, scene.chunk,
@@ -146,8 +157,8 @@ UpscaledSet SetUpscaler::upscale(const TestSet& set, const fs::path& folder, boo
     try {
       const ClipSizes sizes = sizes_of(clip);
       const jobs::Fingerprint work = fingerprint_of(clip, sizes);
-      const std::int64_t finished = finished_frames(
-          clip.output, work, resume ? identity_.settings : catalogue::SettingsHash());
+      const std::int64_t finished =
+          finished_frames(clip.output, work, resume ? identity_ : jobs::ModelRecord());
       const std::int64_t end = std::max(finished, evaluation_.frames.end_frame);
       const bool kept = resume && finished == end;
       log::info("{} [{}/{}] {}: {}", set.name, number, done.pairs.size(), clip.name,

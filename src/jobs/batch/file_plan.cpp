@@ -127,12 +127,13 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
   const bool has_mark = exists && (alone || !fs::is_symlink(job.output, error));
   const std::string work = has_mark ? media::stored_fingerprint(job.output) : "";
   Mismatch mismatch = skip ? job.work.compare(work, selected, may_hash) : Mismatch::unknown;
+  constexpr const char* redo = "pass --overwrite without --resume";
   if (mismatch == Mismatch::none &&
-      !settings(model_of_mark(work))
-           .accepts(settings_of_mark(work), "pass --overwrite without --resume")) {
+      !settings(model_of_mark(work)).accepts(settings_of_mark(work), redo)) {
     mismatch = Mismatch::settings;
   }
   job.done = mismatch == Mismatch::none;
+  if (job.done) warn_of_changed_program(program_of_mark(work), redo);
   job.damaged = job.done && work.starts_with(kDamagedMark);
   job.made_by = job.done ? model_of_mark(work) : "";
   job.replace = exists && options.writing.overwrite;

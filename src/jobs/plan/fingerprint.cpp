@@ -3,14 +3,18 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <atomic>
 #include <sstream>
+
+#include "core/files/program_hash.h"
+#include "oasis/core/log.h"
 
 namespace oasis::jobs {
 namespace {
 
-std::array<std::string, 6> fields_of_mark(const std::string& mark) {
+std::array<std::string, 7> fields_of_mark(const std::string& mark) {
   std::istringstream text(mark);
-  std::array<std::string, 6> fields;
+  std::array<std::string, 7> fields;
   // A student's record of version 1 is free text, which may hold commas.
   if (!mark.starts_with("2,") && !mark.starts_with(kDamagedMark)) return fields;
   for (std::string& field : fields) std::getline(text, field, ',');
@@ -23,9 +27,21 @@ std::string model_of_mark(const std::string& mark) { return fields_of_mark(mark)
 
 std::string settings_of_mark(const std::string& mark) { return fields_of_mark(mark)[5]; }
 
+std::string program_of_mark(const std::string& mark) { return fields_of_mark(mark)[6]; }
+
+void warn_of_changed_program(const std::string& stored, const std::string& redo) {
+  static std::atomic_bool warned = false;
+  if (stored.empty() || stored == program_hash() || warned.exchange(true)) return;
+  log::warn(
+      "this program has changed since it upscaled the frames that are kept. If you have edited its "
+      "adapter, model or attention pattern, {}",
+      redo);
+}
+
 std::string Fingerprint::mark(const ModelRecord& model) const {
-  return fmt::format("2,{},{},{},{},{}", options, request, short_hash(model.text),
-                     input.record(name), model.settings.text());
+  return fmt::format("2,{},{},{},{},{}{}", options, request, short_hash(model.text),
+                     input.record(name), model.settings.text(),
+                     model.program.empty() ? "" : "," + model.program);
 }
 
 Mismatch Fingerprint::compare(const std::string& stored,
@@ -34,7 +50,7 @@ Mismatch Fingerprint::compare(const std::string& stored,
   for (const std::string& old : {version1, released}) {
     if (!old.empty() && old.substr(start) == stored.substr(start)) return Mismatch::none;
   }
-  const auto [version, its_options, its_request, its_model, its_input, its_settings] =
+  const auto [version, its_options, its_request, its_model, its_input, its_settings, its_program] =
       fields_of_mark(stored.substr(start));
   if (version != "2") return Mismatch::unknown;
   if (its_options != options) return Mismatch::options;

@@ -16,6 +16,7 @@ enum class Mismatch : std::uint8_t { none, options, input, model, settings, unkn
 struct ModelRecord {
   std::string text;  ///< see `model_identity`
   catalogue::SettingsHash settings = {};
+  std::string program = {};  ///< see `model::user_code_hash`
 };
 
 /// Identifies a request, to decide whether an existing output or distilled network can be reused.
@@ -29,7 +30,7 @@ struct Fingerprint {
   std::string released = {};
 
   /// Returns the mark for a result of `model`. It hashes the input. The format is
-  /// "2,OPTIONS,REQUEST,MODEL,INPUT,SETTINGS".
+  /// "2,OPTIONS,REQUEST,MODEL,INPUT,SETTINGS", and ",PROGRAM" if the model has one.
   std::string mark(const ModelRecord& model) const;
 
   /// Compares a stored mark. If only its request differs, it still matches if its model is the one
@@ -45,6 +46,13 @@ std::string model_of_mark(const std::string& mark);
 
 /// Returns the `catalogue::SettingsHash` that a mark records; empty up to release 0.10.0.
 std::string settings_of_mark(const std::string& mark);
+
+/// Returns the `ModelRecord::program` of a mark; empty up to release 0.11.0.
+std::string program_of_mark(const std::string& mark);
+
+/// Warns, once per process, if work that is kept has recorded another `ModelRecord::program` than
+/// this one. The warning ends with the advice `redo`.
+void warn_of_changed_program(const std::string& stored, const std::string& redo);
 
 /// The prefix of a mark whose input was damaged. In version 1, it replaces the first characters.
 inline constexpr std::string_view kDamagedMark = "damaged:";

@@ -20,6 +20,8 @@ inline constexpr const char* kInputPath = "input";
 inline constexpr const char* kInputStamp = "state of the input";
 /// The key of the model's `catalogue::SettingsHash`, in `Record::settled`.
 inline constexpr const char* kModelSettings = "model settings";
+/// The key of `ModelRecord::program`, in `Record::settled`.
+inline constexpr const char* kModelProgram = "model program";
 
 /// The state of a resumable run: `journal.json` in a folder next to the output, where the writer
 /// also keeps its finished parts.

@@ -21,6 +21,7 @@
 #include "degrade/named_sample.h"
 #include "degrade/read_options.h"
 #include "model/model_files.h"
+#include "model/user_code.h"
 #include "nn/attention/mask/block_mask.h"
 #include "nn/attention/mask/expression_pattern.h"
 #include "oasis/core/device.h"
@@ -269,7 +270,8 @@ RouteReport route(const RouteOptions& requested) {
   const auto weights = hash_of_file(folder, weights_name(folder, "dit", options.on_base));
   const StatisticsStore store(options.out / "statistics" / (by_output ? "output" : ""),
                               fingerprint(options, model_options, folder, about, weights),
-                              catalogue::SettingsHash(std::vector{folder}));
+                              catalogue::SettingsHash(std::vector{folder}),
+                              model::user_code_hash(about, patterns));
   const OutputClaim claim(options.out / "summary.txt");
 
   RouteReport report = begin_report(folder, model_options);

@@ -44,8 +44,12 @@ bool is_of_video(const ordered_json& json, const RouteVideo& video,
 }  // namespace
 
 StatisticsStore::StatisticsStore(const std::filesystem::path& folder,
-                                 const std::string& fingerprint, catalogue::SettingsHash settings)
-    : folder_(folder), fingerprint_(fingerprint), settings_(std::move(settings)) {
+                                 const std::string& fingerprint, catalogue::SettingsHash settings,
+                                 std::string program)
+    : folder_(folder),
+      fingerprint_(fingerprint),
+      settings_(std::move(settings)),
+      program_(std::move(program)) {
   std::filesystem::create_directories(folder_);
 }
 
@@ -63,6 +67,14 @@ std::optional<at::Tensor> StatisticsStore::find(
     const auto json = read_json<ordered_json>(file);
     if (json.at("fingerprint") != fingerprint_ || !is_of_video(json, video, frames_hash) ||
         !settings_.accepts(json.value("settings", ""), "delete " + folder_.string())) {
+      return std::nullopt;
+    }
+    if (!program_.empty() && json.value("program", "") != program_) {
+      if (!told_of_program_.exchange(true)) {
+        log::info(
+            "this program has changed since it scored the videos, and routing runs its code: "
+            "scoring them again");
+      }
       return std::nullopt;
     }
     const at::Tensor scores = at::tensor(json.at("scores").get<std::vector<double>>(), at::kDouble);
@@ -96,6 +108,7 @@ void StatisticsStore::save(const RouteVideo& video, const at::Tensor& scores,
       {"input", video.is_large() ? video.input.stamp_record(path) : video.input.record(path)},
       {"shape", values.sizes().vec()},
       {"scores", std::vector<double>(first, first + values.numel())}};
+  if (!program_.empty()) json["program"] = program_;
   if (video.is_large() && !frames_hash.empty()) json["frames"] = frames_hash;
   write_file(path_of(video.name), json.dump() + "\n");
 }

@@ -2,6 +2,7 @@
 
 #include <ATen/core/Tensor.h>
 
+#include <atomic>
 #include <filesystem>
 #include <functional>
 #include <optional>
@@ -17,9 +18,10 @@ namespace oasis::routing {
 class StatisticsStore {
  public:
   /// `fingerprint`: everything that the scores of a video depend on beside the video; files with
-  /// another one, or with other model `settings`, are ignored and replaced. Makes the folder.
+  /// another one, with other model `settings`, or from another `program` (see
+  /// `model::user_code_hash`) if one is given, are ignored and replaced. Makes the folder.
   StatisticsStore(const std::filesystem::path& folder, const std::string& fingerprint,
-                  catalogue::SettingsHash settings = {});
+                  catalogue::SettingsHash settings = {}, std::string program = {});
 
   /// The scores of a video, if they are there, whole, and of its content and these settings.
   /// A large video with another stamp is recognised by its `hash_frames`, which `frames_hash`
@@ -38,6 +40,8 @@ class StatisticsStore {
   std::filesystem::path folder_;
   std::string fingerprint_;
   catalogue::SettingsHash settings_;
+  std::string program_;
+  mutable std::atomic_bool told_of_program_ = false;
 };
 
 }  // namespace oasis::routing
