@@ -1,15 +1,9 @@
 // An adapter in training, in the model's folder, and in all that reads that folder.
 #include <gmock/gmock.h>
 
-#include <mutex>
-
-#include "../loop/toy_run.h"
-#include "catalogue/install.h"
-#include "model/model_files.h"
+#include "adapters_fixture.h"
 #include "oasis/routing/routing_model.h"
 #include "oasis/train/training_network.h"
-#include "probe_adapter.h"
-#include "support/error_of.h"
 #include "support/forked.h"
 #include "train/memory_plan.h"
 #include "train/run/training_log.h"
@@ -19,71 +13,7 @@ namespace oasis::train::testing {
 namespace {
 
 using ::testing::HasSubstr;
-
-struct MisshapenAdapter : model::Adapter {
-  at::Tensor after_step(const at::Tensor& z_h, const at::Tensor& /*z_l*/) override {
-    return z_h[0];
-  }
-};
-
-class Adapters : public ToyRun {
- protected:
-  Adapters() {
-    static std::once_flag once;
-    std::call_once(once, [] {
-      register_probe();
-      model::register_adapter("empty",
-                              [](auto&&...) { return std::make_shared<model::Adapter>(); });
-      model::register_adapter("misshapen",
-                              [](auto&&...) { return std::make_shared<MisshapenAdapter>(); });
-    });
-    model::ModelDescription about = smallest_model();
-    about.dit.layers = 2;
-    about.projector = model::ProjectorMode::upsampled_8x;
-    model::initialise_model_folder(folder_ / "base", about, 3);
-    wake_last_layer(folder_ / "base", "dit.safetensors", "head.head");
-    wake_last_layer(folder_ / "base", "decoder.safetensors", about.decoder->zero_layer());
-  }
-
-  Overrides settings(const std::string& name, Overrides more,
-                     const std::string& start = "base") const {
-    more.insert(more.begin(),
-                {"output=" + (folder_ / name).string(), "start=" + (folder_ / start).string(),
-                 "head_map=all_global", "loss.pixel=mse", "loss.latent=off",
-                 "data={frames: 5, width: 64, height: 64}"});
-    return more;
-  }
-
-  void train(const std::string& name, const Overrides& more,
-             const std::string& start = "base") const {
-    Trainer trainer = open_run(extensions_, settings(name, more, start));
-    trainer.resume();
-    trainer.run();
-  }
-
-  std::string refusal(const std::string& name, const Overrides& more,
-                      const std::string& start = "base") const {
-    return test::error_of([&] { train(name, more, start); });
-  }
-
-  model::ModelFolder stored(const std::string& name) const {
-    return catalogue::find_model(folder_ / name);
-  }
-  std::string hash(const std::string& name, const std::string& part) const {
-    return hash_of_file(stored(name), part + ".safetensors");
-  }
-  at::Tensor value(const std::string& name, const std::string& key) const {
-    return read_weights(stored(name), "adapter.safetensors").at(key);
-  }
-  std::unique_ptr<model::OasisModel> open(const std::string& name) const {
-    return model::OasisModel::load(stored(name), {});
-  }
-
-  const std::string active_ = "adapter={name: probe, gains: [1, 1, 1]}";
-  const std::string step_2_ = "run/checkpoints/step-00000002";
-  const at::Tensor lq_ = WavesSource().sample(0).lq.unsqueeze(0);
-  Extensions extensions_{.samples = std::make_shared<WavesSource>()};
-};
+using ::testing::Not;
 
 TEST_F(Adapters, OneThatChangesNothingGivesTheStockResults) {
   train("stock", {});
@@ -178,14 +108,63 @@ TEST_F(Adapters, WrongSettingsAreNamed) {
 
   train("run", {active_});
   EXPECT_THAT(refusal("b", {"adapter.name=empty"}, "run"), HasSubstr("start model has \"probe\""));
-  EXPECT_THAT(refusal("b", {"adapter.dropout.rate=0"}, "run"),
-              HasSubstr("adapter.dropout.rate is 0, but the start model has 0.5"));
-  EXPECT_THAT(refusal("run", {active_, "adapter.bytes=1"}), HasSubstr("adapter.bytes: 0 -> 1"));
+  EXPECT_THAT(refusal("run", {"adapter.name=empty"}), HasSubstr("adapter.name: probe -> empty"));
+  EXPECT_THAT(refusal("a", {"optimizer.adapter_lr=0.1"}), HasSubstr("adapter_lr needs an adapter"));
   EXPECT_THAT(refusal("run", {}), HasSubstr("adapter.name: probe -> (not set)"));
   const Overrides pretraining = {"pretrain=decoder", "loss.pixel=mse", "loss.latent=off",
                                  "start=" + (folder_ / "run").string()};
   EXPECT_THAT(test::error_of([&] { open_run(extensions_, pretraining); }),
               HasSubstr("which pretraining cannot keep"));
+}
+
+TEST_F(Adapters, ALaterStageOrAResumeMayChangeSettingsThatKeepTheShapes) {
+  const auto stored_settings = [&](const std::string& name) {
+    return model::read_model_description(stored(name)).adapter;
+  };
+  train("run", {"adapter={name: slip, width: 8, strength: 2}"});
+  EXPECT_THAT(log_of("same", {}, "run"), Not(HasSubstr("changed since")));
+  EXPECT_THAT(log_of("next", {"adapter.strength=0", "optimizer.lr=0"}, "run"),
+              HasSubstr("changed since the start model: adapter.strength: 2 -> 0\n"));
+  for (const char* name : {"next", "next/checkpoints/step-00000002"}) {
+    EXPECT_THAT(stored_settings(name), HasSubstr("strength: 0, width: 8")) << name;
+  }
+  EXPECT_TRUE(value("next", "up").equal(value("run", "up")));
+  EXPECT_THAT(refusal("wide", {"adapter.width=9"}, "run"),
+              HasSubstr("settings (adapter.width: 8 -> 9) change its shapes"));
+
+  EXPECT_THAT(refusal("run", {"adapter={name: slip, width: 9, strength: 2}"}),
+              HasSubstr("holds another run (adapter.width: 8 -> 9)"));
+  EXPECT_THAT(log_of("run", {"adapter={name: slip, width: 8}", "train.steps=3"}),
+              HasSubstr("changed since step 2: adapter.strength: 2 -> 1\n"));
+  EXPECT_THAT(stored_settings("run"), HasSubstr("strength: 1,"));
+}
+
+TEST_F(Adapters, ItsOwnLearningRateFollowsTheSchedule) {
+  train("default", {active_});
+  train("same", {active_, "optimizer.adapter_lr=0.01"});
+  EXPECT_EQ(hash("same", "adapter"), hash("default", "adapter"));
+  EXPECT_EQ(hash("same", "dit"), hash("default", "dit"));
+
+  const std::string schedule = "optimizer={warmup: 4, clip: off}";
+  train("alone", {active_, schedule, "optimizer.lr=0.02", "train.parts=adapter"});
+  train("own", {active_, schedule, "optimizer.lr=0", "optimizer.adapter_lr=0.02"});
+  EXPECT_EQ(hash("own", "dit"), hash("base", "dit"));
+  EXPECT_TRUE(at::allclose(value("own", "gains"), value("alone", "gains"), 0, 1e-6));
+  EXPECT_GT((value("own", "gains") - 1).abs().max().item<double>(), 1e-3);
+  EXPECT_EQ(read_curves(folder_ / "own").at("adapter_rate"),
+            read_curves(folder_ / "alone").at("rate"));
+}
+
+TEST_F(Adapters, StepsDoNotRewriteItsFrozenParameters) {
+  std::vector<std::int64_t> versions;
+  extensions_.on_step = [&](StepInfo& info) {
+    const checkpoint::StateDict frozen(info.model.frozen().begin(), info.model.frozen().end());
+    versions.push_back(frozen.at("adapter.frozen")._version());
+  };
+  train("run", {active_});
+  ASSERT_EQ(versions.size(), 2U);
+  EXPECT_EQ(versions[0], versions[1]);
+  EXPECT_TRUE(value(step_2_, "frozen").equal(value("run", "frozen")));
 }
 
 TEST_F(Adapters, ConversionsKeepItOrRefuse) {

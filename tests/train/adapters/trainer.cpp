@@ -1,12 +1,22 @@
-// oasis-train with the tests' adapter. With KILL_AT_STEP, each rank kills itself after that step.
+// oasis-train with the tests' adapters, or the program that the first argument names: infer, eval
+// or route. With KILL_AT_STEP, each rank kills itself after that step.
 #include <csignal>
 #include <cstdlib>
 
+#include "oasis/cli/eval.h"
+#include "oasis/cli/infer.h"
+#include "oasis/cli/route.h"
 #include "oasis/cli/train.h"
 #include "probe_adapter.h"
+#include "slip_adapter.h"
 
 int main(int argc, char** argv) {
   oasis::train::testing::register_probe();
+  oasis::train::testing::register_slip();
+  const std::string command = argc > 1 ? argv[1] : "";
+  if (command == "infer") return oasis::cli::infer_main(argc - 1, argv + 1);
+  if (command == "eval") return oasis::cli::eval_main(argc - 1, argv + 1);
+  if (command == "route") return oasis::cli::route_main(argc - 1, argv + 1);
   const auto on_step = [](oasis::train::StepInfo& info) {
     const char* step = std::getenv("KILL_AT_STEP");
     if (step != nullptr && step == std::to_string(info.step)) std::raise(SIGKILL);

@@ -5,9 +5,11 @@
 
 #include "../loop/toy_run.h"
 #include "catalogue/install.h"
+#include "core/files/program_hash.h"
 #include "model/custom/custom_folder.h"
 #include "model/family.h"
 #include "model/stated_settings.h"
+#include "model/user_code.h"
 #include "oasis/checkpoint/weights_file.h"
 #include "oasis/train/training_network.h"
 #include "support/error_of.h"
@@ -101,6 +103,56 @@ TEST_F(CustomModel, ItsResultAndItsCheckpointComputeItsForwardWithTheEmaWeights)
   ASSERT_FALSE(at::allclose(frames_with("weights.safetensors"), expected, 0, 1e-4));
   for (const char* name : {"run", "run/model", "run/checkpoints/step-00000002"}) {
     EXPECT_TRUE(at::allclose(open(name)->upscale(lq_), expected, 0, 1e-4)) << name;
+  }
+}
+
+TEST_F(CustomModel, InPlaceChangesOfItsInputsStayInItAndItsKeptOutputIsIntact) {
+  static at::Tensor kept;
+  struct Careless : GainModel {
+    Output forward(const at::Tensor& lq, const at::Tensor& condition) override {
+      kept = GainModel::forward(lq, condition).video;
+      lq.zero_();
+      return {{}, kept};
+    }
+    Prediction predict_for_loss(const at::Tensor& lq, const at::Tensor& hq,
+                                const at::Tensor& condition, bool /*with_latent*/) override {
+      hq.zero_();
+      return {forward(lq, condition), {}};
+    }
+  };
+  use<GainModel>();
+  train({"output=" + (folder_ / "sound").string()});
+  use<Careless>();
+  train();
+  for (const char* curve : {"loss", "gain_db"}) {
+    EXPECT_EQ(read_curves(folder_ / "run").at(curve), read_curves(folder_ / "sound").at(curve));
+  }
+  const at::Tensor lq = lq_.clone();
+  open("run")->upscale(lq).zero_();
+  EXPECT_TRUE(lq.equal(lq_));
+  EXPECT_GT(std::exchange(kept, {}).abs().max().item<double>(), 0.1);
+  EXPECT_EQ(model::user_code_hash({catalogue::find_model(folder_ / "run")}), program_hash());
+  EXPECT_EQ(model::user_code_hash({catalogue::find_model(folder_ / "base")}), "");
+}
+
+TEST_F(CustomModel, ATensorThatItListsNowhereIsReported) {
+  static bool is_listed = false;
+  struct Forgetful : GainModel {
+    Forgetful() {
+      if (is_listed) frozen_ = {{"bias", bias}};
+    }
+    Output forward(const at::Tensor& lq, const at::Tensor& condition) override {
+      return {{}, GainModel::forward(lq, condition).video + bias};
+    }
+    at::Tensor bias = at::zeros({3, 1, 1, 1}).requires_grad_();
+  };
+  use<Forgetful>();
+  for (const bool listed : {false, true}) {
+    is_listed = listed;
+    ::testing::internal::CaptureStderr();
+    train({"output=" + (folder_ / std::to_string(listed)).string()});
+    const std::string log = ::testing::internal::GetCapturedStderr();
+    EXPECT_EQ(log.find("not registered (1 of shape [3, 1, 1, 1])") == std::string::npos, listed);
   }
 }
 

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <ATen/ATen.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "oasis/model/adapter.h"
+
+namespace oasis::train::testing {
+
+/// A narrow branch after each block, which makes the mistake that `adapter.slip` names.
+struct SlipAdapter : model::Adapter {
+  SlipAdapter(const SettingsReader& settings, const model::WanDitConfig& dit)
+      : slip(settings.text("slip", "none")),
+        strength(settings.number("strength", 1)),
+        down((at::randn({dit.dim, settings.integer("width", 4)}) / dit.dim).requires_grad_()),
+        up(register_parameter("up", at::zeros({down.size(1), dit.dim}))) {
+    if (slip != "unregistered") register_parameter("down", down);
+  }
+
+  at::Tensor after_projector(const at::Tensor& z_l, const at::Tensor& lq) override {
+    brightness = lq.mean();
+    if (slip == "in_place") lq.add_(1).div_(2);
+    if (slip == "huge") return at::empty({std::int64_t{1} << 50});
+    keep(lq);
+    return keep(z_l);
+  }
+
+  at::Tensor after_block(const at::Tensor& tokens, std::int64_t block,
+                         const TokenGrid& /*grid*/) override {
+    if (slip == "keep") return keep(block == 0 ? tokens : keep(tokens) + 1);
+    if (slip == "matmul") return block == 0 ? tokens : tokens.matmul(up);
+    if (slip == "nan") return tokens + tokens.log() * up.sum();
+    return tokens + strength * (tokens + brightness).matmul(down).matmul(up);
+  }
+
+  at::Tensor after_step(const at::Tensor& z_h, const at::Tensor& z_l) override {
+    if (slip == "in_place") z_l.zero_();
+    if (slip == "range") return std::vector<at::Tensor>().at(1);
+    if (slip == "product") return z_h.matmul(up);
+    keep(z_l);
+    return keep(z_h);
+  }
+
+  /// With the slip "keep", records a tensor without cloning it, beside its present values.
+  at::Tensor keep(const at::Tensor& tensor) {
+    if (slip == "keep") kept.emplace_back(tensor, tensor.detach().clone());
+    return tensor;
+  }
+
+  std::string slip;
+  double strength;
+  at::Tensor down, up, brightness;
+  static inline std::vector<std::pair<at::Tensor, at::Tensor>> kept;
+};
+
+inline void register_slip() {
+  model::register_adapter("slip", [](const auto& settings, const auto& dit) {
+    return std::make_shared<SlipAdapter>(settings, dit);
+  });
+}
+
+}  // namespace oasis::train::testing
