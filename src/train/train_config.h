@@ -144,7 +144,7 @@ struct Supplied {
 /// What the memory plans know of the run's adapter.
 struct AdapterNeeds {
   std::int64_t trained_parameters = 0;
-  std::int64_t buffer_bytes = 0;                   ///< frozen parameters included
+  std::int64_t buffer_bytes = 0;
   std::shared_ptr<const model::Adapter> instance;  ///< only for `activation_bytes`; may be null
 };
 
@@ -192,7 +192,7 @@ struct TrainConfig : ModelRecipe {
   /// The result that a custom model starts from, until its run has a checkpoint. `start` is empty.
   std::optional<model::ModelFolder> custom_start;
   Supplied supplied;
-  ExtensionNeeds needs;  ///< the result of `supplied.configure`
+  ExtensionNeeds needs;  ///< the result of `supplied.configure`, plus an adapter's frozen bytes
   AdapterNeeds adapter_needs;
 
   /// The trained parameters that the program's own code adds to those of the stock model.
