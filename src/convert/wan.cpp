@@ -140,11 +140,13 @@ model::Credit settle_credit(const WanOptions& options) {
   return credit;
 }
 
-// Each of these writes its files into `folder` and fills in what `about` says of them.
+struct OpenedDit {
+  LazyWeights weights;  ///< with the official names
+  StateDict left_out;   ///< the file's other tensors
+};
 
-/// Returns the file's other tensors.
-StateDict convert_dit(const WanOptions& options, const fs::path& folder,
-                      model::ModelDescription& about) {
+/// Checks the DiT, and fills in what `about` says of it.
+OpenedDit open_dit(const WanOptions& options, model::ModelDescription& about) {
   const fs::path path = transformer_path(options.dit);
   if (!fs::exists(path)) throw unreadable(path, "no such file (for the DiT)");
   FoundDit found = find_dit(path, {options.dit_prefix, /*takes_usual=*/!options.trained});
@@ -171,9 +173,10 @@ StateDict convert_dit(const WanOptions& options, const fs::path& folder,
   log::info("DiT: {} layers, width {}, {} heads, {} parameters", about.dit.layers, about.dit.dim,
             about.dit.num_heads, model::parameter_count(about.dit));
   about.precision = precision_name(stored_precision(source.tensors, options));
-  write_weights(folder / "dit.safetensors", weights, options);
-  return std::move(found.left_out);
+  return {weights, std::move(found.left_out)};
 }
+
+// Each of these writes its files into `folder` and fills in what `about` says of them.
 
 /// The encoder, which training needs and upscaling does not, and the decoder unless a TAEHV takes
 /// its place.
@@ -348,8 +351,8 @@ void from_wan(WanOptions options) {
   StagedFolder folder(options.out);
   model::ModelDescription about = model::wan_1_3b_description();
   about.projector = model::projector_mode_from(options.projector);
-  const StateDict beside_dit = convert_dit(options, folder.path(), about);
-  if (!options.vae.empty()) convert_vae(options, folder.path(), about, beside_dit);
+  const OpenedDit dit = open_dit(options, about);
+  if (!options.vae.empty()) convert_vae(options, folder.path(), about, dit.left_out);
   if (!options.taehv.empty()) convert_taehv(options, folder.path(), about);
   if (!options.prompt.empty()) {
     import_prompt(options.prompt, options.trained, folder.path(), about);
@@ -363,6 +366,8 @@ void from_wan(WanOptions options) {
   }
   configure_step(options, folder.path(), about);
   static_cast<model::Credit&>(about) = settle_credit(options);
+  // This can take minutes, so it comes after everything that can refuse another input.
+  write_weights(folder.path() / "dit.safetensors", dit.weights, options);
   model::write_model_description(folder.path(), about);
   require_usable_encoder(folder.path());
   folder.finish();

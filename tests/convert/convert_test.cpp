@@ -15,6 +15,7 @@
 #include "model/oasis/oasis_model.h"
 #include "model/wan/empty_prompt.h"
 #include "model/wan/wan_dit.h"
+#include "support/file_steps.h"
 #include "support/forked.h"
 #include "support/paths.h"
 
@@ -535,6 +536,14 @@ INSTANTIATE_TEST_SUITE_P(
               },
               "--dit {}/wan --vae {}/text.pth", 3, "not a PyTorch checkpoint"}),
     [](const auto& tested) { return std::string(tested.param.name); });
+
+TEST_F(Convert, OtherInputsAreCheckedBeforeTheDitIsWritten) {
+  write_official();
+  const auto hooks = test::FileHooks::interrupt_after(folder_ / "out.part/dit.safetensors.part");
+  const std::string both = "wan --dit {}/wan --vae {}/wan/vae.pth {}/out";
+  EXPECT_EQ(run(both + " --prompt {}/missing.safetensors").code, 3);
+  EXPECT_EQ(run(both).code, 130);
+}
 
 TEST_F(Convert, ADamagedPthIsRefused) {
   write_official();
