@@ -8,9 +8,10 @@
 
 namespace oasis::jobs {
 
-/// Returns the current settings of the models that may have written a batch's outputs, by
-/// `model_of_mark`: the named one, or else the user's default and all installed ones. Marks of
-/// version 1 name no model, so the named or default model also has the empty key.
+/// Returns the current settings of each model that may have written a batch's outputs: the
+/// requested model, or else the user's default and all installed ones. The key is the model hash
+/// that an output records (`model_of_mark`). Outputs with a version 1 mark record no hash, so the
+/// requested or default model is also stored under the empty key.
 std::map<std::string, catalogue::SettingsHash> known_settings(const FileOptions& options);
 
 }  // namespace oasis::jobs
