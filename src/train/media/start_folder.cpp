@@ -12,6 +12,7 @@
 #include "core/files/bundled_models.h"
 #include "core/files/copy_bytes.h"
 #include "core/files/file_hash.h"
+#include "core/files/model_writing.h"
 #include "core/files/write_file.h"
 #include "core/precision.h"
 #include "core/progress.h"
@@ -101,6 +102,7 @@ void prepare_projector(const TrainConfig& config, std::shared_ptr<const data::Sa
 /// replaces the encoder.
 void prepare_start(TrainConfig config, const std::shared_ptr<const data::SampleSource>& source,
                    c10::Device device, const Warn& warn) {
+  const ModelWriting hashes_once({});
   const bool is_new = CheckpointFolder(config.output).steps().empty();
   const bool only_in_copy = config.replaces_encoder || is_bundled_model(config.start);
   if (is_new && !only_in_copy && !catalogue::model_at(config.start).checkpoint) {
