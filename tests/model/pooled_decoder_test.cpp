@@ -1,5 +1,6 @@
 #include <ATen/ATen.h>
 #include <ATen/core/grad_mode.h>
+#include <c10/util/ScopeExit.h>
 #include <c10/util/ThreadLocalDebugInfo.h>
 #include <gtest/gtest.h>
 
@@ -31,7 +32,7 @@ struct DecoderMemory : c10::MemoryReportingInfoBase {
 };
 
 // Frames of 8 channels and 512x512 pixels are the smallest that inference decodes with a pool.
-TEST(PooledDecoder, GivesTheFramesOfTheDecoderInTrainingWithinItsPlan) {
+void check_pooled_decoder() {
   const at::NoGradGuard no_grad;
   at::manual_seed(0);
   WanVaeConfig vae;
@@ -50,12 +51,19 @@ TEST(PooledDecoder, GivesTheFramesOfTheDecoderInTrainingWithinItsPlan) {
   EXPECT_EQ(memory->pooled > memory->large / 4, has_pool);
   const ClipExtent lq{9, 128, 128}, smaller{9, 128, 124};
   const std::int64_t planned = result_bytes(lq) + config->packed_step_bytes(lq, 4);
-  if (has_pool) {  // Otherwise the peak depends on the convolution that LibTorch chooses.
-    EXPECT_GE(planned, memory->peak);
-  }
+  EXPECT_GE(planned, memory->peak);
   EXPECT_EQ(planned < config->step_bytes(lq, 4), has_pool);
   EXPECT_EQ(config->packed_step_bytes(smaller, 4), config->step_bytes(smaller, 4));
   EXPECT_LT(((pooled - expected).abs().max() / expected.std()).item<double>(), 1e-3);
+}
+
+TEST(PooledDecoder, GivesTheFramesOfTheDecoderInTrainingWithinItsPlan) { check_pooled_decoder(); }
+
+// Without oneDNN, every CPU takes the path of those that lack AVX2.
+TEST(PooledDecoder, StaysWithinItsPlanWithoutAPool) {
+  at::globalContext().setUserEnabledMkldnn(false);
+  const auto restore = c10::make_scope_exit([] { at::globalContext().setUserEnabledMkldnn(true); });
+  check_pooled_decoder();
 }
 
 }  // namespace
