@@ -189,6 +189,13 @@ TEST_F(Adapters, ConversionsKeepItOrRefuse) {
     EXPECT_THAT(said(), HasSubstr("has the adapter 'probe'")) << command;
   }
   EXPECT_EQ(convert("average --out out other run"), 2);
+
+  train("short", {active_, "lora.rank=2", "train.steps=1"});
+  ASSERT_EQ(convert("average --out out short run"), 0) << said();
+  const auto mean = read_weights(stored("out"), "adapter.safetensors");
+  ASSERT_FALSE(value("short", "passes").equal(value("run", "passes")));
+  EXPECT_TRUE(mean.at("passes").equal(value("short", "passes")));
+  EXPECT_TRUE(at::allclose(2 * mean.at("mean"), value("short", "mean") + value("run", "mean")));
 }
 
 TEST_F(Adapters, ThePlansCountItsParametersAndActivations) {
