@@ -1,11 +1,13 @@
 #include <ATen/ATen.h>
 #include <ATen/core/grad_mode.h>
+#include <ATen/record_function.h>
 #include <c10/util/ScopeExit.h>
 #include <c10/util/ThreadLocalDebugInfo.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <memory>
+#include <string_view>
 #include <mutex>
 
 #include "model/decoders/decoder.h"
@@ -59,10 +61,25 @@ void check_pooled_decoder() {
 
 TEST(PooledDecoder, GivesTheFramesOfTheDecoderInTrainingWithinItsPlan) { check_pooled_decoder(); }
 
-// Without oneDNN, every CPU takes the path of those that lack AVX2.
+// Without AVX2, only LibTorch's convolutions use oneDNN. This test does the same on every CPU.
 TEST(PooledDecoder, StaysWithinItsPlanWithoutAPool) {
+  static constexpr auto enable_in_convolution = [](const at::RecordFunction& call, bool enabled) {
+    if (std::string_view(call.name()) != "aten::convolution") return;
+    at::globalContext().setUserEnabledMkldnn(enabled);
+  };
+  const auto callback = at::addThreadLocalCallback(at::RecordFunctionCallback(
+      [](const at::RecordFunction& call) -> std::unique_ptr<at::ObserverContext> {
+        enable_in_convolution(call, true);
+        return nullptr;
+      },
+      [](const at::RecordFunction& call, at::ObserverContext*) {
+        enable_in_convolution(call, false);
+      }));
   at::globalContext().setUserEnabledMkldnn(false);
-  const auto restore = c10::make_scope_exit([] { at::globalContext().setUserEnabledMkldnn(true); });
+  const auto restore = c10::make_scope_exit([callback] {
+    at::removeCallback(callback);
+    at::globalContext().setUserEnabledMkldnn(true);
+  });
   check_pooled_decoder();
 }
 
