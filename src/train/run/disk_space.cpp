@@ -67,7 +67,8 @@ DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint) {
   const std::int64_t ema = config.optimizer.ema_decay ? checkpoint / 4 : 0;
   const std::int64_t start = bytes_without_ema(config.start);
   const std::int64_t weights = start > 0 ? start : (checkpoint - ema) / 3;
-  const std::int64_t model = weights + std::min(weights, ema);
+  // The EMA of a LoRA is merged into a second DiT.
+  const std::int64_t model = weights + (config.lora && ema > 0 ? weights : std::min(weights, ema));
   // A model is written beside the one that it replaces.
   const int copies =
       (config.data.validation.empty() ? 1 : 2) + (fs::exists(config.output / "model") ? 1 : 0);

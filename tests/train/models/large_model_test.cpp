@@ -16,6 +16,7 @@
 #include "support/file_steps.h"
 #include "support/folder_test.h"
 #include "support/waiting.h"
+#include "train/run/disk_space.h"
 #include "trainable/saved_state.h"
 
 namespace oasis::train {
@@ -88,6 +89,19 @@ TEST_F(LargeModel, MergingHoldsOneTensorAtATime) {
   for (const char* result : {"packed", "merged", "mean", "exported"}) {
     EXPECT_LT(growth(result), 0.4 * growth("weights")) << result;
   }
+}
+
+TEST_F(LargeModel, TheDiskPlanCountsBothMergedDits) {
+  const double dit = make_start(2, 384);
+  TrainConfig config;
+  config.start = folder_ / "start";
+  config.output = folder_ / "run";
+  config.lora = LoraOptions();
+  const auto dits = [&] { return static_cast<double>(disk_need(config, 4000).models) / dit; };
+  config.optimizer.ema_decay.reset();
+  EXPECT_NEAR(dits(), 1, 0.1);
+  config.optimizer.ema_decay = 0.999;
+  EXPECT_NEAR(dits(), 2, 0.1);
 }
 
 TEST_F(LargeModel, CtrlCStopsAConversionButNotTheSaveOfATraining) {
