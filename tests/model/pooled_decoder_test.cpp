@@ -7,8 +7,8 @@
 
 #include <algorithm>
 #include <memory>
-#include <string_view>
 #include <mutex>
+#include <string_view>
 
 #include "model/decoders/decoder.h"
 #include "nn/conv/frame_pool.h"
