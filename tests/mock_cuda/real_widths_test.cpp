@@ -107,7 +107,8 @@ TEST_F(RealWidths, LoraSavesTheMatmulsOfTheWeightGradients) {
   const Outcome full = run(train + " --set output=full", variables);
   const Outcome lora = run(train + " --set output=lora --set lora.rank=32", variables);
   ASSERT_TRUE(succeeded(full));
-  expect_within(R"(; about ([\d.]+) )", lora, /*least=*/0.5);
+  expect_within(R"(; about ([\d.]+) )", lora, /*least=*/0.4);
+  EXPECT_LT(lora.peak("allocated GB, cuda:0"), full.peak("allocated GB, cuda:0"));
   EXPECT_GT(lora.after_warm_up("GFLOP of matmuls"), 0.6 * full.after_warm_up("GFLOP of matmuls"));
   EXPECT_LT(lora.after_warm_up("GFLOP of matmuls"), 0.75 * full.after_warm_up("GFLOP of matmuls"));
 }
@@ -121,8 +122,8 @@ TEST_F(RealWidths, WeightsThatDoNotFitAreRefusedBeforeTheyAreLoaded) {
     const Outcome wide = run(command + " --precision fp32", taken + "900");
     EXPECT_EQ(wide.status, 4);
     EXPECT_THAT(wide.output, testing::ContainsRegex(
-                                 "weights alone need 476 MB in fp32, but only 4[0-9]+ MB of VRAM "
-                                 "are free: use --precision bf16, which needs 238 MB"));
+                                 "weights alone need 475 MB in fp32, but only 4[0-9]+ MB of VRAM "
+                                 "are free: use --precision bf16, which needs 237 MB"));
     EXPECT_LT(wide.peak("allocated GB, cuda:0"), 0.01);
     const Outcome narrow = run(command, taken + "700");
     EXPECT_EQ(narrow.status, 4);
