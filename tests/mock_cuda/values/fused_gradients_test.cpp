@@ -125,7 +125,7 @@ TEST_P(GpuGradients, RowAndWindowKernelsAtTheWidthOfWan14b) {
         return norm_rope(in[0].clone(), in[0], norm, norm, heads, rotations.to(in[0].device())).k;
       });
   const auto by_head = [&] { return at::randn({1, grid.count(), heads, 128}).to(GetParam()); };
-  expect_in_both_modes("Window", {by_head(), by_head(), by_head()}, [&](const Tensors& in) {
+  expect_in_both_modes("oasis::nn", {by_head(), by_head(), by_head()}, [&](const Tensors& in) {
     EXPECT_TRUE(in[0].is_cpu() || kernel_enabled(CudaKernel::window_attention, in[0].device()));
     return routed_attention(in[0], in[1], in[2], grid, std::vector<std::string>(heads, "window"),
                             {1, 3, 3});
