@@ -145,6 +145,6 @@ def published_steps(machine: Machine) -> list[Step]:
         Step("wan-start", needs(6, 11, 5), check_start, "17 frames of 384x256", "wan-convert", hours=hours),
         Step("wan-route", needs(6, 11, 5), route, "8 sample clips", "wan-convert", hours=hours),
         Step("wan-train", needs(22, 35, 29), rehearse_stage1, sample, "wan-convert", losses, hours),
-        Step("wan-train", needs(15.2, 29, 14), partial(rehearse_stage1, options="--set lora.rank=32"), "LoRA, " + sample,
+        Step("wan-train", needs(15.2, 29, 6), partial(rehearse_stage1, options="--set lora.rank=32"), "LoRA, " + sample,
              "wan-convert", losses, hours),
     ]
