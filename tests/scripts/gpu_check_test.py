@@ -59,8 +59,8 @@ class Plans(unittest.TestCase):
         self.assertEqual((steps["routed"], steps["train-step"]), ("33 frames of 1280x720", "17 frames of 640x320"))
 
     def test_stage_1_takes_lora_only_if_nothing_else_fits(self) -> None:
-        for vram, ram, start in [(24, 60, "one sample"), (24, 20, "LoRA"), (16, 60, "LoRA"), (12, 60, "needs"), (24, 10, "needs"),
-                                 (None, 100, "one sample"), (None, 35, "LoRA")]:
+        for vram, ram, start in [(24, 60, "one sample"), (24, 20, "LoRA"), (16, 60, "LoRA"), (12, 60, "needs"), (24, 5, "needs"),
+                                 (24, 10, "LoRA"), (None, 100, "one sample"), (None, 35, "LoRA")]:
             self.assertRegex(plan(machine(8.9, vram, ram), published=True)["wan-train"], "^" + start)
 
     def test_downloads_share_the_disk(self) -> None:
