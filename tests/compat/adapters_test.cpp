@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 
-#include <cmath>
 #include <map>
 #include <string>
 
@@ -23,11 +22,10 @@ class WithAdapters : public Released {
   /// upscale, and resuming reaches the final model. Commands are `program` + "train" or "infer".
   void expect_run_works(const std::string& program, const std::string& name) {
     const auto upscale = [&](const std::string& model, const std::string& output) {
-      EXPECT_EQ(shell(fmt::format("{}infer clips/a.mkv {} --model {} --codec ffv1 --color-fix none "
-                                  "--no-stabilise --precision fp32 --device cpu --threads 1",
-                                  program, output, model)),
-                0)
-          << said();
+      EXPECT_TRUE(
+          succeeds(fmt::format("{}infer clips/a.mkv {} --model {} --codec ffv1 --color-fix none "
+                               "--no-stabilise --precision fp32 --device cpu --threads 1",
+                               program, output, model)));
       return folder_ / output;
     };
     const fs::path released = folder_ / (name + ".mkv");
@@ -38,6 +36,7 @@ class WithAdapters : public Released {
     const fs::path checkpoint = upscale(name + "/checkpoints/step-00000002", "checkpoint.mkv");
     EXPECT_LT(difference(checkpoint, halfway).of_a_frame, 0.2);
 
+    // This call is not forked, so that each program also starts normally.
     ASSERT_EQ(shell(fmt::format("{}train --config {}.yaml --resume --device cpu --threads 1",
                                 program, name)),
               0)
@@ -49,14 +48,10 @@ class WithAdapters : public Released {
 
   /// The Euclidean distance of a file of the LoRA run's model from that of the release's result.
   double distance_from_lora_result(const std::string& file) const {
-    const auto now = checkpoint::load_safetensors(folder_ / "lora/model" / file);
-    const auto then = checkpoint::load_safetensors(folder_ / "lora_result" / file);
-    EXPECT_EQ(now.size(), then.size()) << file;
-    double squares = 0;
-    for (const auto& [name, tensor] : then) {
-      squares += (now.at(name) - tensor).square().sum().item<double>();
-    }
-    return std::sqrt(squares);
+    const fs::path now = folder_ / "lora/model" / file, then = folder_ / "lora_result" / file;
+    EXPECT_EQ(checkpoint::load_safetensors(now).size(), checkpoint::load_safetensors(then).size())
+        << file;
+    return distance(then, now);
   }
 
   void edit_settings_of_base() {
@@ -95,10 +90,10 @@ TEST_P(WithAdapters, ALoraRunResumesToItsFactorsAndMergedWeights) {
 TEST_P(WithAdapters, AnOutputIsReusedUntilTheModelsSettingsChange) {
   const std::string command =
       "oasis-infer clips upscaled --model base --precision fp32 --device cpu";
-  ASSERT_EQ(shell(command), 0) << said();
+  ASSERT_TRUE(succeeds(command));
   EXPECT_THAT(said(), testing::ContainsRegex("done before +1"));
   edit_settings_of_base();
-  EXPECT_NE(shell(command), 0);
+  EXPECT_NE(execute(command), 0);
   EXPECT_THAT(said(), testing::HasSubstr("other settings in model.yaml"));
 }
 
@@ -106,15 +101,14 @@ TEST_P(WithAdapters, RoutingStatisticsAreReusedUntilTheModelsSettingsChange) {
   const std::string command =
       "oasis-route --model base --videos videos --frames 5 --out routing --precision fp32 "
       "--device cpu";
-  ASSERT_EQ(shell(command), 0) << said();
+  ASSERT_TRUE(succeeds(command));
   EXPECT_THAT(said(), testing::HasSubstr("(1 from an earlier run"));
   edit_settings_of_base();
-  ASSERT_EQ(shell(command), 0) << said();
+  ASSERT_TRUE(succeeds(command));
   EXPECT_THAT(said(), testing::HasSubstr("(0 from an earlier run"));
 }
 
-INSTANTIATE_TEST_SUITE_P(, WithAdapters, testing::Values("b5350ce6"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, WithAdapters, testing::Values("b5350ce6"), commit_of);
 
 }  // namespace
 }  // namespace oasis::compat

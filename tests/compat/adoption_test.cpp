@@ -18,7 +18,7 @@ class Adoption : public Released {
   }
 
   int resume_stage2(const std::string& options) const {
-    return shell("oasis-train --config second.yaml --resume --device cpu --threads 1 " + options);
+    return execute("oasis-train --config second.yaml --resume --device cpu --threads 1 " + options);
   }
 
   void expect_released_losses() const {
@@ -29,21 +29,20 @@ class Adoption : public Released {
 TEST_P(Adoption, AfterOneResumeStage1MayBeDeleted) {
   ASSERT_EQ(resume_stage2("--set train.steps=3"), 0) << said();
   fs::remove_all(folder_ / "run");
-  EXPECT_EQ(shell("oasis-convert pack second/checkpoints/step-00000002 step2"), 0) << said();
+  EXPECT_TRUE(succeeds("oasis-convert pack second/checkpoints/step-00000002 step2"));
   ASSERT_EQ(resume_stage2(""), 0) << said();
   expect_released_losses();
 }
 
 TEST_P(Adoption, AChangedOrMissingStartNamesTheCheckpointThatStillMatches) {
-  ASSERT_EQ(shell("oasis-train --config train.yaml --resume --device cpu --threads 1 --set "
-                  "train.steps=4 --set train.keep_last=2"),
-            0)
-      << said();
+  ASSERT_TRUE(
+      succeeds("oasis-train --config train.yaml --resume --device cpu --threads 1 --set "
+               "train.steps=4 --set train.keep_last=2"));
   const std::string advice = "--set start=run/checkpoints/step-00000002";
   for (int attempt = 0; attempt < 2; ++attempt) {
     EXPECT_EQ(resume_stage2(""), 2);
     EXPECT_THAT(said(), testing::HasSubstr(advice));
-    EXPECT_EQ(shell("oasis-convert pack second out"), 2);
+    EXPECT_EQ(execute("oasis-convert pack second out"), 2);
     EXPECT_THAT(said(), testing::HasSubstr(advice));
     fs::remove_all(folder_ / "run/model");
   }
@@ -62,8 +61,7 @@ TEST_P(Adoption, ACheckpointKeepsTheIdentityThatTheReleaseRecorded) {
   EXPECT_EQ(identity("run/checkpoints/step-00000002"), identity("run/model"));
 }
 
-INSTANTIATE_TEST_SUITE_P(, Adoption, testing::Values("be821bc3"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, Adoption, testing::Values("be821bc3"), commit_of);
 
 }  // namespace
 }  // namespace oasis::compat

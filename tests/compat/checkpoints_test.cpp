@@ -10,9 +10,8 @@ TEST_P(Checkpoints, UpscaleAsTheModelThatTheReleaseWroteAtThatStep) {
   for (const auto& [model, out] : {std::pair{"start", "start.mkv"},
                                    {"run/model", "model.mkv"},
                                    {"run/checkpoints/step-00000002", "step.mkv"}}) {
-    ASSERT_EQ(shell("oasis-infer --codec ffv1 --model " + kept(model).string() + " in.mkv " + out),
-              0)
-        << said();
+    ASSERT_TRUE(
+        succeeds("oasis-infer --codec ffv1 --model " + kept(model).string() + " in.mkv " + out));
   }
   EXPECT_EQ(difference(folder_ / "step.mkv", folder_ / "model.mkv").most, 0);
   EXPECT_GT(difference(folder_ / "step.mkv", folder_ / "start.mkv").most, 0);
@@ -22,15 +21,14 @@ TEST_P(Checkpoints, OnlyWarnOfAnotherPathToTheStartModel) {
   for (const char* name : {"run", "samples", "train.yaml"}) copied(name);
   const std::string resume =
       "oasis-train --config train.yaml --resume --set start=" + kept("start").string();
-  EXPECT_EQ(shell(resume + " --set stage=2"), 2) << said();
-  EXPECT_EQ(shell(resume), 0) << said();
+  EXPECT_EQ(execute(resume + " --set stage=2"), 2) << said();
+  EXPECT_TRUE(succeeds(resume));
   EXPECT_EQ(said().find("warning: start was start and is now") != std::string::npos,
             !has_hashes_of_start())
       << said();
 }
 
-INSTANTIATE_TEST_SUITE_P(, Checkpoints, testing::ValuesIn(releases_with("run")),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, Checkpoints, testing::ValuesIn(releases_with("run")), commit_of);
 
 }  // namespace
 

@@ -124,17 +124,16 @@ TEST_P(Configurations, AnUnfinishedRunResumesWithoutListingAChange) {
   // warp.yaml inherits from stage1.yaml. The release stopped its run with train.steps=2.
   const std::string resume =
       "oasis-train --config warp.yaml --resume --device cpu --threads 1 --set data.ahead=16 ";
-  ASSERT_EQ(shell(resume + "--set train.steps=2"), 0) << said();
+  ASSERT_TRUE(succeeds(resume + "--set train.steps=2"));
   EXPECT_THAT(said(), testing::HasSubstr("resuming from step 2"));
   EXPECT_THAT(said(), testing::Not(testing::HasSubstr("changed since")));
 
-  ASSERT_EQ(shell(resume + "--set train.steps=3 --set optimizer.eps=0.5"), 0) << said();
+  ASSERT_TRUE(succeeds(resume + "--set train.steps=3 --set optimizer.eps=0.5"));
   EXPECT_THAT(said(), testing::HasSubstr("changed since step 2: optimizer.eps: 1.0e-8 -> 0.5"));
 }
 
 // The configurations of 6c8dceb2 differ from these only in a comment.
-INSTANTIATE_TEST_SUITE_P(, Configurations, testing::Values("be821bc3"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, Configurations, testing::Values("be821bc3"), commit_of);
 
 }  // namespace
 }  // namespace oasis::compat

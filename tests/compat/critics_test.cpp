@@ -17,16 +17,6 @@ namespace {
 class WithCritics : public Released {
  protected:
   WithCritics() { fs::copy(kept("unfinished"), folder_, fs::copy_options::recursive); }
-
-  /// The Euclidean distance of the tensors in `file` from those of their names in `released`.
-  double distance(const std::string& file, const std::string& released) const {
-    const auto then = checkpoint::load_safetensors(folder_ / released);
-    double squares = 0;
-    for (const auto& [name, tensor] : checkpoint::load_safetensors(folder_ / file)) {
-      squares += (tensor - then.at(name)).square().sum().item<double>();
-    }
-    return std::sqrt(squares);
-  }
 };
 
 // The model's only update is its first, which Adam makes about the learning rate times the sign of
@@ -43,17 +33,16 @@ TEST_P(WithCritics, ARunResumesBetweenTwoUpdatesOfItsCritic) {
     return count;
   };
   const std::int64_t before = weights_unlike_release();
-  ASSERT_EQ(shell("oasis-train --config critic.yaml --resume --device cpu --threads 1 --set "
-                  "train.save_every=1"),
-            0)
-      << said();
+  ASSERT_TRUE(
+      succeeds("oasis-train --config critic.yaml --resume --device cpu --threads 1 --set "
+               "train.save_every=1"));
   EXPECT_THAT(said(), testing::HasSubstr("resuming from step 2"));
   EXPECT_LT(weights_unlike_release(), before / 20);
   expect_third_adam_update(kept("unfinished/critic"), folder_ / "critic", 0.02);
 }
 
 TEST_P(WithCritics, ACustomModelResumesToTheResultOfItsRelease) {
-  ASSERT_EQ(shell("OMP_NUM_THREADS=1 compat_custom_trainer custom.yaml"), 0) << said();
+  ASSERT_EQ(shell("compat_custom_trainer custom.yaml"), 0) << said();
   EXPECT_THAT(said(), testing::HasSubstr("resuming from step 2"));
   EXPECT_THAT(said(), testing::Not(testing::HasSubstr("warning: the run")));
   for (const std::string name : {"weights.safetensors", "weights_ema.safetensors"}) {
@@ -63,7 +52,7 @@ TEST_P(WithCritics, ACustomModelResumesToTheResultOfItsRelease) {
 }
 
 TEST_P(WithCritics, ScoresWithAFailedMetricAreComparedAndCompleted) {
-  ASSERT_EQ(shell("oasis-eval --compare complete.json failed.json"), 0) << said();
+  ASSERT_TRUE(succeeds("oasis-eval --compare complete.json failed.json"));
   EXPECT_THAT(said(), testing::ContainsRegex("iqa:paired +failed +\\+0.0000 .* of 1 clip"));
   // The cache knows a clip by its path and time, and names its file by a hash of these.
   set_times(folder_ / "clips");
@@ -71,10 +60,10 @@ TEST_P(WithCritics, ScoresWithAFailedMetricAreComparedAndCompleted) {
   const std::string cached = read_file("cached.json");
   const std::string key = nlohmann::json::parse(cached).at("versions").at("key");
   write_file(fmt::format("failed.json.clips/b-{:016x}.json", hash_text(key)), cached);
-  ASSERT_EQ(shell(fmt::format("PYTHONDONTWRITEBYTECODE=1 PYTHONPATH={} oasis-eval clips clips "
-                              "--metrics psnr,iqa:paired --device cpu --threads 1 --name failed "
-                              "--json failed.json",
-                              test::shell_word(test::source_dir() + "/tests/eval/iqa_stand_in"))),
+  const std::string stand_in = test::source_dir() + "/tests/eval/iqa_stand_in";
+  ASSERT_EQ(shell("PYTHONDONTWRITEBYTECODE=1 PYTHONPATH=" + test::shell_word(stand_in) + " " +
+                  test::forked("oasis-eval clips clips --metrics psnr,iqa:paired --device cpu "
+                               "--threads 1 --name failed --json failed.json")),
             0)
       << said();
   EXPECT_THAT(said(), testing::HasSubstr("already done"));
@@ -84,26 +73,15 @@ TEST_P(WithCritics, ScoresWithAFailedMetricAreComparedAndCompleted) {
 
 TEST_P(WithCritics, RoutingStatisticsAreReused) {
   const std::string scores = read_file("routing/scores.csv");
-  ASSERT_EQ(shell("rm routing/scores.csv && oasis-route --model base --videos videos --frames 5 "
-                  "--out routing --device cpu --precision fp32"),
-            0)
-      << said();
+  ASSERT_TRUE(fs::remove(folder_ / "routing/scores.csv"));
+  ASSERT_TRUE(
+      succeeds("oasis-route --model base --videos videos --frames 5 "
+               "--out routing --device cpu --precision fp32"));
   EXPECT_THAT(said(), testing::HasSubstr("(1 from an earlier run"));
   EXPECT_EQ(read_file("routing/scores.csv"), scores);
 }
 
-TEST_P(WithCritics, TheOptionsOfItsReleaseRemain) {
-  std::istringstream options(read_file(kept("new_options.txt")));
-  int count = 0;
-  for (std::string program, option; options >> program >> option; ++count) {
-    ASSERT_EQ(shell(program + " --help"), 0);
-    EXPECT_THAT(said(), testing::HasSubstr(option));
-  }
-  EXPECT_GT(count, 0);
-}
-
-INSTANTIATE_TEST_SUITE_P(, WithCritics, testing::Values("76c3c84d"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, WithCritics, testing::Values("76c3c84d"), commit_of);
 
 }  // namespace
 }  // namespace oasis::compat

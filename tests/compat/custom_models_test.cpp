@@ -1,5 +1,4 @@
 // The example of a custom model in release 7d7b05fa, and the files that were new in that release.
-#include <ATen/TensorOperators.h>
 #include <gmock/gmock.h>
 
 #include "adam_step.h"
@@ -16,12 +15,10 @@ class CustomModels : public Released {
 
   /// How far the frames of `model` are from those of the release's result, in 8-bit levels.
   double distance_of_frames(const std::string& model) {
-    EXPECT_EQ(
-        shell("compat_custom_model infer in.mkv out.mkv --overwrite --codec ffv1 --device cpu "
-              "--color-fix none --no-stabilise --precision fp32 --threads 1 --model " +
-              model),
-        0)
-        << said();
+    EXPECT_TRUE(
+        succeeds("compat_custom_model infer in.mkv out.mkv --overwrite --codec ffv1 --device cpu "
+                 "--color-fix none --no-stabilise --precision fp32 --threads 1 --model " +
+                 model));
     return difference(folder_ / "out.mkv", folder_ / "custom_result.mkv").of_a_frame;
   }
 };
@@ -54,8 +51,7 @@ TEST_P(CustomModels, ACriticAndAMeanOverSomeClipsAreRead) {
   EXPECT_EQ(eval::read_results(folder_ / "failed.json").mean_clips.at("iqa:paired"), 1);
 }
 
-INSTANTIATE_TEST_SUITE_P(, CustomModels, testing::Values("7d7b05fa"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, CustomModels, testing::Values("7d7b05fa"), commit_of);
 
 }  // namespace
 }  // namespace oasis::compat

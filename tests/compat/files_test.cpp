@@ -31,8 +31,7 @@ TEST_P(StoredFiles, AreAsTheyWereMade) {
   EXPECT_GT(files, fs::exists(kept("run")) ? 50 : 10);
 }
 
-INSTANTIATE_TEST_SUITE_P(, StoredFiles, testing::ValuesIn(releases_with("SHA256SUMS")),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, StoredFiles, testing::ValuesIn(releases_with("SHA256SUMS")), commit_of);
 
 class Files : public Released {};
 
@@ -88,10 +87,9 @@ TEST_P(Files, ATrainingGoesOnAsItWouldHave) {
   copied("samples");
   copied("train.yaml");
   copied("start");
-  ASSERT_EQ(shell("oasis-train --config train.yaml --set train.steps=4 --resume auto --device cpu "
-                  "--threads 1 --quiet"),
-            0)
-      << said();
+  ASSERT_TRUE(
+      succeeds("oasis-train --config train.yaml --set train.steps=4 --resume auto --device cpu "
+               "--threads 1 --quiet"));
   expect_losses_of_4_steps(folder_ / "run/log.csv", kept("log_of_4_steps.csv"));
 }
 
@@ -167,8 +165,7 @@ TEST_P(Files, ConfigurationsAreUnderstood) {
   EXPECT_GE(files, 5);
 }
 
-INSTANTIATE_TEST_SUITE_P(, Files, testing::ValuesIn(releases_with("run")),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, Files, testing::ValuesIn(releases_with("run")), commit_of);
 
 }  // namespace
 }  // namespace oasis::compat

@@ -28,8 +28,8 @@ class LoraStages : public Released {
   void expect_merge(const std::string& model, const std::string& lora,
                     const std::string& result) const {
     fs::remove_all(folder_ / "merged");
-    ASSERT_EQ(shell(fmt::format("oasis-convert merge --model {} --lora {} merged", model, lora)), 0)
-        << said();
+    ASSERT_TRUE(
+        succeeds(fmt::format("oasis-convert merge --model {} --lora {} merged", model, lora)));
     EXPECT_THAT(said(), Not(HasSubstr("warning"))) << lora;
     const auto now = checkpoint::load_safetensors(folder_ / "merged/dit.safetensors");
     for (const auto& [name, then] : checkpoint::load_safetensors(folder_ / result)) {
@@ -38,20 +38,16 @@ class LoraStages : public Released {
   }
 
   void expect_resume(const std::string& program, const std::string& run) const {
-    ASSERT_EQ(
-        shell(fmt::format("{} --config {}.yaml --resume --device cpu --threads 1", program, run)),
-        0)
-        << said();
+    ASSERT_TRUE(succeeds(
+        fmt::format("{} --config {}.yaml --resume --device cpu --threads 1", program, run)));
     EXPECT_THAT(said(), HasSubstr("resuming from step 2"));
     expect_losses_of_4_steps(folder_ / run / "log.csv", folder_ / (run + ".csv"));
   }
 
   /// Runs today's build of the program that supplied the release's adapter, and returns its output.
   std::string with_adapter(const std::string& arguments) const {
-    EXPECT_EQ(shell("compat_adapter " + arguments +
-                    " --model adapter_result --precision fp32 --device cpu --threads 1"),
-              0)
-        << said();
+    EXPECT_TRUE(succeeds("compat_adapter " + arguments +
+                         " --model adapter_result --precision fp32 --device cpu --threads 1"));
     return said();
   }
 };
@@ -73,7 +69,7 @@ TEST_P(LoraStages, ARunAndAPackKeepThePairsOfListedFolders) {
   expect_resume("oasis-train", "paired");
   const fs::path samples = folder_ / "packed_pairs/samples-000000.safetensors";
   const auto written = fs::last_write_time(samples);
-  ASSERT_EQ(shell("oasis-data pack packed_pairs --config paired.yaml --samples 2"), 0) << said();
+  ASSERT_TRUE(succeeds("oasis-data pack packed_pairs --config paired.yaml --samples 2"));
   EXPECT_THAT(said(), HasSubstr("2 pairs among 2 photos"));
   EXPECT_TRUE(fs::last_write_time(samples) == written);
 }
@@ -101,8 +97,7 @@ TEST_P(LoraStages, OnlyAChangedProgramScoresAgain) {
   EXPECT_THAT(with_adapter(route), HasSubstr("(1 from an earlier run"));
 }
 
-INSTANTIATE_TEST_SUITE_P(, LoraStages, testing::Values("08645315"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, LoraStages, testing::Values("08645315"), commit_of);
 
 }  // namespace
 }  // namespace oasis::compat

@@ -10,15 +10,14 @@ class PairedRuns : public Released {};
 
 TEST_P(PairedRuns, ResumeWithTheLossesOfAnUninterruptedRun) {
   for (const char* name : {"paired/pairs", "paired/run", "start", "train.yaml"}) copied(name);
-  ASSERT_EQ(shell("oasis-train --config train.yaml --set data.train=pairs --set train.steps=4 "
-                  "--resume --device cpu --threads 1"),
-            0)
-      << said();
+  ASSERT_TRUE(
+      succeeds("oasis-train --config train.yaml --set data.train=pairs --set train.steps=4 "
+               "--resume --device cpu --threads 1"));
   expect_losses_of_4_steps(folder_ / "run/log.csv", kept("paired/log_of_4_steps.csv"));
 }
 
 INSTANTIATE_TEST_SUITE_P(, PairedRuns, testing::Values("309a23f0", "8480a6e9", "be821bc3"),
-                         [](const auto& version) { return version.param; });
+                         commit_of);
 
 }  // namespace
 }  // namespace oasis::compat

@@ -11,7 +11,7 @@ namespace {
 class Records : public Released {
  protected:
   int infer(const std::string& arguments) const {
-    return shell("oasis-infer --offline --device cpu --threads 1 " + arguments);
+    return execute("oasis-infer --offline --device cpu --threads 1 " + arguments);
   }
 
   /// Copies a job that is split into parts, and points its journal at the copied input.
@@ -80,14 +80,14 @@ TEST_P(Records, PackedSamplesAreExtendedWithTheirOwnSettingsOnly) {
   for (const char* name : {"samples", "clips", "start", "train.yaml"}) copied(name);
   const std::string pack =
       "oasis-data pack samples --config train.yaml --set data.train=clips --samples 2";
-  EXPECT_EQ(shell(pack + " --set seed=7"), 2);
+  EXPECT_EQ(execute(pack + " --set seed=7"), 2);
   EXPECT_THAT(said(), testing::HasSubstr("seed 5, now 7"));
-  EXPECT_EQ(shell(pack), 0) << said();
+  EXPECT_TRUE(succeeds(pack));
 }
 
 INSTANTIATE_TEST_SUITE_P(, Records,
                          testing::Values("2a1c1b8", "7251765f", "309a23f0", "8480a6e9", "be821bc3"),
-                         [](const auto& version) { return version.param; });
+                         commit_of);
 
 }  // namespace
 }  // namespace oasis::compat

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <ATen/TensorOperators.h>
 #include <gtest/gtest.h>
 #include <stdlib.h>
 
@@ -15,10 +16,12 @@
 #include <vector>
 
 #include "catalogue/install.h"
+#include "checkpoint/safetensors.h"
 #include "core/progress.h"
 #include "oasis/core/log.h"
 #include "oasis/media/video_reader.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::compat {
@@ -36,6 +39,9 @@ inline std::vector<std::string> releases_with(const std::string& name) {
   return commits;
 }
 
+/// Names each instance of a test after its release.
+inline std::string commit_of(const testing::TestParamInfo<std::string>& info) { return info.param; }
+
 /// A fixture with the files that a release wrote (README.md) and a temporary folder.
 class Released : public test::FolderTest, public testing::WithParamInterface<std::string> {
  protected:
@@ -45,6 +51,26 @@ class Released : public test::FolderTest, public testing::WithParamInterface<std
     catalogue::allow_downloads(false);
     log::set_level(log::Level::warn);
     Progress::silence(true);
+    setenv("OMP_NUM_THREADS", "1", 1);  // more threads only slow down models this small
+  }
+
+  /// Like `shell`, but forks the program in the command's first word.
+  int execute(const std::string& command) const { return shell(test::forked(command)); }
+
+  /// Whether `execute(command)` returns 0. A failure shows the command and its output.
+  testing::AssertionResult succeeds(const std::string& command) const {
+    const int status = execute(command);
+    return testing::AssertionResult(status == 0) << command << "\nexit code " << status << "\n"
+                                                 << said();
+  }
+
+  /// Runs a command of scripts/, and forks the `programs` that it calls.
+  int run_script(const std::string& command, const std::vector<std::string>& programs) const {
+    for (const std::string& program : programs) {
+      const std::string wrapper = "#!/bin/sh\nexec " + test::forked(program) + " \"$@\"\n";
+      fs::permissions(write_file("bin/" + program, wrapper), fs::perms::owner_all);
+    }
+    return shell("OASIS_BIN_DIR=$PWD/bin " + test::source_dir() + "/scripts/" + command);
   }
 
   /// Returns the path of one of the release's files or folders.
@@ -103,6 +129,16 @@ class Released : public test::FolderTest, public testing::WithParamInterface<std
           std::max(found.of_a_frame, std::sqrt(squares / static_cast<double>(one.rgb.size())));
     }
     return second->next(other) ? all : found;
+  }
+
+  /// The Euclidean distance of the tensors in `file` from those of the same names in `other`.
+  double distance(const fs::path& file, const fs::path& other) const {
+    const auto others = checkpoint::load_safetensors(folder_ / other);
+    double squares = 0;
+    for (const auto& [name, tensor] : checkpoint::load_safetensors(folder_ / file)) {
+      squares += (tensor - others.at(name)).square().sum().item<double>();
+    }
+    return std::sqrt(squares);
   }
 
   /// Expects that `log` has the same loss as `released_log` at each of that log's four steps.

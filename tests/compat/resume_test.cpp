@@ -80,10 +80,8 @@ TEST_P(Resume, GoesOnWithFinishedParts) {
 
 TEST_P(Resume, SaysWhereAnEarlierStabiliserEnds) {
   interrupted("model");
-  ASSERT_EQ(shell("oasis-infer " + (folder_ / "model/in.mkv").string() +
-                  " model/out.mkv --offline --codec ffv1 --resume --part-frames 2"),
-            0)
-      << said();
+  ASSERT_TRUE(succeeds("oasis-infer " + (folder_ / "model/in.mkv").string() +
+                       " model/out.mkv --offline --codec ffv1 --resume --part-frames 2"));
   const bool has_todays_stabiliser = GetParam() == "309a23f0" || GetParam() == "8480a6e9";
   EXPECT_EQ(said().find("the first 2 frames are kept as an earlier version") != std::string::npos,
             chose_student() && !has_todays_stabiliser)
@@ -124,8 +122,7 @@ TEST_P(Resume, KnowsTheModelThatTheProgramChose) {
   EXPECT_TRUE(fs::exists(journal_.parent_path() / "000001.packets"));
 }
 
-INSTANTIATE_TEST_SUITE_P(, Resume, testing::ValuesIn(releases_with("resume/video")),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, Resume, testing::ValuesIn(releases_with("resume/video")), commit_of);
 
 /// The release chose its version of `oasis-small` for the job `model`.
 class ResumeSmall : public Resume {};
@@ -141,8 +138,7 @@ TEST_P(ResumeSmall, ContinuesWithThatModelAndGivesTheSameFrames) {
   EXPECT_LT(difference(options.output, kept("resume/model/whole.mkv")).most, 1.5);
 }
 
-INSTANTIATE_TEST_SUITE_P(, ResumeSmall, testing::Values("6c8dceb2", "d0a70380"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, ResumeSmall, testing::Values("6c8dceb2", "d0a70380"), commit_of);
 
 /// The input of the job `repeats` shows each of three frames four times.
 class ResumeRepeats : public Resume {};
@@ -162,15 +158,13 @@ TEST_P(ResumeRepeats, SaysSoOnlyIfTheKeptFramesHaveRepeats) {
     interrupted(name);
     const fs::path job = folder_ / name;
     const std::string files = (job / "in.mkv").string() + " " + (job / "out.mkv").string();
-    ASSERT_EQ(shell("oasis-infer --offline --codec ffv1 --resume --part-frames 2 " + files), 0)
-        << said();
+    ASSERT_TRUE(succeeds("oasis-infer --offline --codec ffv1 --resume --part-frames 2 " + files));
     EXPECT_EQ(said().find("repeated frames may flicker") != std::string::npos, name == "repeats")
         << said();
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(, ResumeRepeats, testing::Values("be821bc3"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, ResumeRepeats, testing::Values("be821bc3"), commit_of);
 
 }  // namespace
 }  // namespace oasis::compat

@@ -12,10 +12,9 @@ class TestSets : public Released {};
 
 TEST_P(TestSets, KeepTheirUpscaledClipsAndTheFieldsOfTheirSummaries) {
   for (const char* name : {"set", "run", "scored"}) copied(name);
-  ASSERT_EQ(shell("oasis-eval --model run/model --dataset set --output scored --metrics psnr,ssim "
-                  "--device cpu --precision fp32 --threads 1 --offline --json summary.json"),
-            0)
-      << said();
+  ASSERT_TRUE(
+      succeeds("oasis-eval --model run/model --dataset set --output scored --metrics psnr,ssim "
+               "--device cpu --precision fp32 --threads 1 --offline --json summary.json"));
   EXPECT_THAT(said(), testing::HasSubstr("already upscaled"));
   EXPECT_THAT(said(), testing::ContainsRegex("run/model could not be checked.*--fresh"));
   EXPECT_EQ(read_file(folder_ / "scored/summary.csv"), read_file(kept("scored/summary.csv")));
@@ -34,7 +33,7 @@ TEST_P(TestSets, KeepTheirUpscaledClipsAndTheFieldsOfTheirSummaries) {
 
 INSTANTIATE_TEST_SUITE_P(, TestSets,
                          testing::Values("7251765f", "309a23f0", "8480a6e9", "be821bc3"),
-                         [](const auto& version) { return version.param; });
+                         commit_of);
 
 }  // namespace
 }  // namespace oasis::compat

@@ -3,7 +3,6 @@
 #include <gmock/gmock.h>
 #include <nlohmann/json.hpp>
 
-#include "checkpoint/safetensors.h"
 #include "model/oasis/model_description.h"
 #include "oasis/routing/head_scores.h"
 #include "released.h"
@@ -21,10 +20,8 @@ class Unfinished : public Released {
   }
 
   void resume(const std::string& run, const std::string& options = "") const {
-    ASSERT_EQ(shell(fmt::format("oasis-train --config {}.yaml --resume --device cpu --threads 1 {}",
-                                run, options)),
-              0)
-        << said();
+    ASSERT_TRUE(succeeds(fmt::format(
+        "oasis-train --config {}.yaml --resume --device cpu --threads 1 {}", run, options)));
     EXPECT_THAT(said(), testing::HasSubstr("resuming from step"));
   }
 
@@ -39,7 +36,7 @@ class Unfinished : public Released {
 TEST_P(Unfinished, ARunFromWanMiniResumes) {
   fs::copy(test::source_dir() + "/models/wan-mini", folder_ / "mini/start",
            fs::copy_options::recursive | fs::copy_options::skip_existing);
-  ASSERT_EQ(shell("oasis-convert pack mini step2"), 0) << said();
+  ASSERT_TRUE(succeeds("oasis-convert pack mini step2"));
   EXPECT_EQ(said().find("mini/start, unchanged") != std::string::npos, !has_hashes_of_start())
       << said();
   EXPECT_EQ(read_file("step2/head_map.yaml"), read_file("mini/head_map.yaml"));
@@ -47,7 +44,7 @@ TEST_P(Unfinished, ARunFromWanMiniResumes) {
 }
 
 TEST_P(Unfinished, PretrainingResumes) {
-  EXPECT_EQ(shell("oasis-convert pack pretrain out"), 2);
+  EXPECT_EQ(execute("oasis-convert pack pretrain out"), 2);
   EXPECT_THAT(said(), testing::HasSubstr("checkpoint of pretraining"));
   for (const char* run : {"autoencoder", "pretrain", "decoder"}) expect_released_losses(run);
 }
@@ -56,7 +53,7 @@ TEST_P(Unfinished, ALookAlikeOfAValidationClipIsTreatedAsInItsRelease) {
   const char* clips = GetParam() == "8480a6e9" ? "1 clips to train on" : "2 clips to train on";
   expect_released_losses("lookalike");
   EXPECT_THAT(said(), testing::HasSubstr(clips));
-  ASSERT_EQ(shell("oasis-data pack packed --config lookalike.yaml --samples 2"), 0) << said();
+  ASSERT_TRUE(succeeds("oasis-data pack packed --config lookalike.yaml --samples 2"));
   EXPECT_THAT(said(), testing::HasSubstr(clips));
 }
 
@@ -77,8 +74,7 @@ TEST_P(Unfinished, AStudyKeepsItsScores) {
   EXPECT_THAT(said(), testing::HasSubstr(table.substr(table.find("\n| warp |"), 40)));
 }
 
-INSTANTIATE_TEST_SUITE_P(, Unfinished, testing::Values("8480a6e9", "be821bc3"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, Unfinished, testing::Values("8480a6e9", "be821bc3"), commit_of);
 
 class SecondStage : public Unfinished {};
 
@@ -87,30 +83,23 @@ TEST_P(SecondStage, ResumesFromTheModelOfAnotherRun) {
   expect_released_losses("second");
 }
 
-INSTANTIATE_TEST_SUITE_P(, SecondStage, testing::Values("be821bc3"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, SecondStage, testing::Values("be821bc3"), commit_of);
 
 class OwnStart : public Unfinished {};
 
 TEST_P(OwnStart, ARunWithTheEquivarianceLossResumesWithoutItsFirstStage) {
-  EXPECT_EQ(shell("oasis-convert pack equivariance step2"), 0) << said();
+  EXPECT_TRUE(succeeds("oasis-convert pack equivariance step2"));
   expect_released_losses("equivariance");
 }
 
-INSTANTIATE_TEST_SUITE_P(, OwnStart, testing::Values("6c8dceb2"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, OwnStart, testing::Values("6c8dceb2"), commit_of);
 
 class LatentLoss : public Unfinished {};
 
 TEST_P(LatentLoss, AValidatedRunResumesToTheWeightsOfItsRelease) {
   expect_released_losses("latent");
-  const auto now = checkpoint::load_safetensors(folder_ / "latent/model/dit.safetensors");
-  const auto then = checkpoint::load_safetensors(folder_ / "dit_after_4_steps.safetensors");
-  double squares = 0;  // of all differences; another CPU may round differently
-  for (const auto& [name, tensor] : then) {
-    squares += (now.at(name) - tensor).square().sum().item<double>();
-  }
-  EXPECT_LT(std::sqrt(squares), 1e-2);
+  // Another CPU may round differently.
+  EXPECT_LT(distance("dit_after_4_steps.safetensors", "latent/model/dit.safetensors"), 1e-2);
   const auto about = model::read_model_description(folder_ / "latent/model");
   EXPECT_EQ(about.timestep, 556);
   EXPECT_EQ(about.overlap, 2);
@@ -126,18 +115,7 @@ TEST_P(LatentLoss, ScoresOfTheReleaseAreNotComparedWithNewOnes) {
   EXPECT_THAT(said(), testing::Not(testing::HasSubstr("its start model: validation")));
 }
 
-TEST_P(LatentLoss, TheOptionsOfItsReleaseRemain) {
-  ASSERT_EQ(shell("oasis-convert wan --help"), 0);
-  std::istringstream options(read_file(kept("new_options.txt")));
-  int count = 0;
-  for (std::string line; std::getline(options, line); ++count) {
-    EXPECT_THAT(said(), testing::ContainsRegex("\n " + line.substr(line.rfind(' ')) + "[ \n]"));
-  }
-  EXPECT_GT(count, 4);
-}
-
-INSTANTIATE_TEST_SUITE_P(, LatentLoss, testing::Values("d0a70380"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, LatentLoss, testing::Values("d0a70380"), commit_of);
 
 class Validated : public Unfinished {};
 
@@ -149,7 +127,7 @@ TEST_P(Validated, ARunResumesWithItsIndexBestModelAndStartScore) {
   EXPECT_EQ(nlohmann::json::parse(read_file("validated/index.json")), index);
   EXPECT_FALSE(fs::exists(folder_ / "validated/best-before-4"));
   EXPECT_THAT(said(), testing::Not(testing::HasSubstr("has changed")));
-  ASSERT_EQ(shell("oasis-train --config validated.yaml --resume --json now.json"), 0) << said();
+  ASSERT_TRUE(succeeds("oasis-train --config validated.yaml --resume --json now.json"));
   const auto now = nlohmann::json::parse(read_file("now.json")).at("comparison");
   const auto then = nlohmann::json::parse(read_file("whole.json")).at("comparison");
   EXPECT_EQ(now.at("verdict"), then.at("verdict"));
@@ -158,11 +136,11 @@ TEST_P(Validated, ARunResumesWithItsIndexBestModelAndStartScore) {
 
 TEST_P(Validated, ItsBestGainSignalsNoDivergenceAndAnEditedDegradationIsNoticed) {
   write_file("resize.yaml", "degradation: {scale: 4, pipeline: [{op: resize_to_target}]}");
-  ASSERT_EQ(shell("sed -i 's/\"best_gain\": [^,]*/\"best_gain\": 60/' "
-                  "validated/checkpoints/*/state.json && "
-                  "oasis-train --config validated.yaml --threads 1 --resume --set train.steps=13"),
-            0)
-      << said();
+  ASSERT_EQ(
+      shell(R"(sed -i 's/"best_gain": [^,]*/"best_gain": 60/' validated/checkpoints/*/state.json)"),
+      0);
+  ASSERT_TRUE(
+      succeeds("oasis-train --config validated.yaml --threads 1 --resume --set train.steps=13"));
   EXPECT_THAT(said(), testing::Not(testing::HasSubstr("diverging")));
   EXPECT_THAT(said(), testing::HasSubstr("resize.yaml has changed since step 2"));
 }
@@ -171,31 +149,20 @@ TEST_P(Validated, OutputsOfAnAutomaticChoiceCountAsFinished) {
   set_times(folder_ / "photos");
   const auto written = fs::last_write_time(folder_ / "upscaled/a.png");
   for (const std::string model : {"", " --model auto"}) {
-    EXPECT_EQ(shell("oasis-infer photos upscaled --offline --device cpu --resume" + model), 0)
-        << said();
+    EXPECT_TRUE(succeeds("oasis-infer photos upscaled --offline --device cpu --resume" + model));
   }
   EXPECT_TRUE(fs::last_write_time(folder_ / "upscaled/a.png") == written);
 }
 
-TEST_P(Validated, TheOptionsOfItsReleaseRemain) {
-  ASSERT_EQ(shell("oasis-convert decoder --help && oasis-bench train-step --help"), 0);
-  std::istringstream options(read_file(kept("new_options.txt")));
-  for (std::string line; std::getline(options, line);) {
-    EXPECT_THAT(said(), testing::HasSubstr(line.substr(line.rfind(' '))));
-  }
-}
-
-INSTANTIATE_TEST_SUITE_P(, Validated, testing::Values("09519b27"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, Validated, testing::Values("09519b27"), commit_of);
 
 class Reproduced : public Unfinished {};
 
 TEST_P(Reproduced, TheScriptContinuesInStage2) {
   const std::string stage1 = read_file("runs/mini-stage1/log.csv");
-  ASSERT_EQ(shell(fmt::format("grep -rl FOLDER runs | xargs -r sed -i \"s#FOLDER#$PWD#g\" && "
-                              "OMP_NUM_THREADS=1 OASIS_BIN_DIR={} {}/scripts/reproduce mini videos "
-                              "--device cpu $(cat settings.txt)",
-                              test::bin_dir(), test::source_dir())),
+  ASSERT_EQ(shell(R"(grep -rl FOLDER runs | xargs -r sed -i "s#FOLDER#$PWD#g")"), 0) << said();
+  ASSERT_EQ(run_script("reproduce mini videos --device cpu $(cat settings.txt)",
+                       {"oasis-train", "oasis-infer", "oasis-eval"}),
             0)
       << said();
   EXPECT_THAT(said(), testing::HasSubstr("resuming from step 2"));
@@ -203,42 +170,31 @@ TEST_P(Reproduced, TheScriptContinuesInStage2) {
   expect_losses_of_4_steps(folder_ / "runs/mini-stage2/log.csv", folder_ / "stage2.csv");
 }
 
-TEST_P(Reproduced, TheOptionsOfItsReleaseRemain) {
-  ASSERT_EQ(shell("oasis-train --help && oasis-route --help && oasis-bench samples --help"), 0);
-  std::istringstream options(read_file(kept("new_options.txt")));
-  for (std::string line; std::getline(options, line);) {
-    EXPECT_THAT(said(), testing::HasSubstr(line.substr(line.rfind(' '))));
-  }
-}
-
-INSTANTIATE_TEST_SUITE_P(, Reproduced, testing::Values("b1e93ba6", "b08a029c"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, Reproduced, testing::Values("b1e93ba6", "b08a029c"), commit_of);
 
 class Unhashed : public Unfinished {};
 
 TEST_P(Unhashed, MarksWithoutAModelMatchBothRequestsButNoCopy) {
   const std::string batch = "oasis-infer clips upscaled --offline --device cpu";
-  EXPECT_EQ(shell(batch), 6) << said();
+  EXPECT_EQ(execute(batch), 6) << said();
   set_times(folder_ / "clips");
   for (const char* model : {"", " --model auto"}) {
-    EXPECT_EQ(shell(batch + model), 0) << said();
+    EXPECT_TRUE(succeeds(batch + model));
     EXPECT_THAT(said(), testing::ContainsRegex("done before +2"));
   }
 }
 
 TEST_P(Unhashed, StatisticsOfVideosAreKeptAndThoseOfFoldersAreNot) {
   const std::string list = read_file("routing/videos.txt");
-  ASSERT_EQ(shell("oasis-route --model base --videos routed --frames 5 --out routing --device cpu "
-                  "--precision fp32"),
-            0)
-      << said();
+  ASSERT_TRUE(
+      succeeds("oasis-route --model base --videos routed --frames 5 --out routing --device cpu "
+               "--precision fp32"));
   EXPECT_THAT(said(), testing::HasSubstr("2 videos (1 from an earlier run"));
   EXPECT_THAT(read_file("routing/videos.txt"), testing::StartsWith("frames\tsha256:"));
   EXPECT_THAT(read_file("routing/videos.txt"), testing::EndsWith(list.substr(list.find('\n'))));
 }
 
-INSTANTIATE_TEST_SUITE_P(, Unhashed, testing::Values("b1e93ba6"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, Unhashed, testing::Values("b1e93ba6"), commit_of);
 
 /// The release stored content hashes. The inputs here are copies, with other paths and times.
 class Hashed : public Unfinished {};
@@ -246,29 +202,26 @@ class Hashed : public Unfinished {};
 TEST_P(Hashed, AJobResumesOnlyWithTheSameContent) {
   const std::string options =
       " job/out.mkv --offline --device cpu --precision fp32 --codec ffv1 --resume --part-frames 2";
-  EXPECT_EQ(shell("ffmpeg -v error -i clips/a.mkv -vf negate -c:v ffv1 -pix_fmt bgr0 a.mkv && "
-                  "oasis-infer a.mkv" +
-                  options),
-            2)
-      << said();
-  ASSERT_EQ(shell("oasis-infer clips/a.mkv" + options), 0) << said();
+  make_clip("a.mkv", "-i clips/a.mkv -vf negate -c:v ffv1 -pix_fmt bgr0");
+  EXPECT_EQ(execute("oasis-infer a.mkv" + options), 2) << said();
+  ASSERT_TRUE(succeeds("oasis-infer clips/a.mkv" + options));
   EXPECT_THAT(said(), testing::HasSubstr("resuming after 2 finished frames"));
   // Rounding may differ by one code value.
   EXPECT_LT(difference(folder_ / "job/out.mkv", folder_ / "job/whole.mkv").most, 1.5);
 }
 
 TEST_P(Hashed, TheOutputsOfABatchCountAsFinished) {
-  EXPECT_EQ(shell("oasis-infer clips upscaled --offline --device cpu"), 0) << said();
+  EXPECT_TRUE(succeeds("oasis-infer clips upscaled --offline --device cpu"));
   EXPECT_THAT(said(), testing::ContainsRegex("done before +2"));
 }
 
 TEST_P(Hashed, OutputScoreStatisticsAreReused) {
   static_assert(routing::Score::output != routing::Score::forward_floor);  // new in its headers
   const std::string scores = read_file("routing/scores.csv");
-  ASSERT_EQ(shell("rm routing/scores.csv && oasis-route --model base --videos routed --frames 5 "
-                  "--score output --out routing --device cpu --precision fp32"),
-            0)
-      << said();
+  ASSERT_TRUE(fs::remove(folder_ / "routing/scores.csv"));
+  ASSERT_TRUE(
+      succeeds("oasis-route --model base --videos routed --frames 5 "
+               "--score output --out routing --device cpu --precision fp32"));
   EXPECT_THAT(said(), testing::HasSubstr("2 videos (2 from an earlier run"));
   EXPECT_EQ(read_file("routing/scores.csv"), scores);
 }
@@ -277,8 +230,7 @@ TEST_P(Hashed, ARunWithADiscriminatorResumesOnItsPackedSamples) {
   expect_released_losses("adversarial");
 }
 
-INSTANTIATE_TEST_SUITE_P(, Hashed, testing::Values("b08a029c"),
-                         [](const auto& version) { return version.param; });
+INSTANTIATE_TEST_SUITE_P(, Hashed, testing::Values("b08a029c"), commit_of);
 
 }  // namespace
 }  // namespace oasis::compat
