@@ -8,8 +8,6 @@ from __future__ import annotations
 
 import csv
 import math
-import os
-import shlex
 import shutil
 import subprocess
 import sys
@@ -19,6 +17,7 @@ from pathlib import Path
 
 import miniatures
 from manual import Page, pages
+from programs import Programs
 
 OTHER_LANGUAGES = {"cmake", "cpp", "json", "python", "text", "yaml"}  # tests/python runs the Python blocks
 
@@ -44,25 +43,7 @@ OUTCOMES: dict[str, Callable[[Path], bool]] = {
 }
 
 
-def write_wrappers(programs: Path, folder: Path) -> None:
-    folder.mkdir()
-    for program in programs.glob("oasis-*"):
-        command = shlex.join([sys.executable, "-BS", miniatures.__file__, str(program)])
-        wrapper = folder / program.name
-        wrapper.write_text(f'#!/bin/sh\nexec {command} "$@"\n', encoding="utf-8")
-        wrapper.chmod(0o755)
-
-
-def run_shell(code: str, folder: Path, wrappers: Path) -> subprocess.CompletedProcess[str]:
-    own_places = ("OASIS_", "XDG_", "HF_")  # these variables could expose the user's installed models
-    environment = {k: v for k, v in os.environ.items() if k == "OASIS_ASSUME_CPU_BF16" or not k.startswith(own_places)}
-    environment.update(HOME=str(folder), PATH=f"{wrappers}:{os.environ['PATH']}", OMP_NUM_THREADS="1")
-    return subprocess.run(
-        ["bash", "-exo", "pipefail", "-c", code], cwd=folder, env=environment, text=True,
-        stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-
-
-def run_page(page: Page, scratch: Path) -> str | None:
+def run_page(page: Page, programs: Programs, scratch: Path) -> str | None:
     """Returns the first failure, if any."""
     folder = scratch / page.name.replace("/", "-")
     for block in page.blocks:
@@ -73,7 +54,7 @@ def run_page(page: Page, scratch: Path) -> str | None:
         if not folder.exists():
             shutil.copytree(scratch / "inputs", folder)
         print(f"running: {page.name}:{block.line}", flush=True)
-        result = run_shell(block.code, folder, scratch / "bin")
+        result = programs.run(block.code, folder)
         if result.returncode != 0:
             return f"{page.name}:{block.line}: exit code {result.returncode}\n{result.stdout}"
     outcome = OUTCOMES.get(page.name)
@@ -82,19 +63,18 @@ def run_page(page: Page, scratch: Path) -> str | None:
     return None
 
 
-def main(programs: Path, names: list[str]) -> int:
+def main(built: Path, names: list[str]) -> int:
     chosen = [page for page in pages() if not names or page.name in names]
     blocks = [(page, block) for page in chosen for block in page.blocks if block.language == "sh"]
     skipped = [(page, block) for page, block in blocks if block.not_run]
     for page, block in skipped:
         print(f"not run: {page.name}:{block.line}: {block.not_run}")
-    with tempfile.TemporaryDirectory(prefix="oasis-docs-") as name:
+    with tempfile.TemporaryDirectory(prefix="oasis-docs-") as name, Programs(built, Path(name) / "bin") as programs:
         scratch = Path(name)
         miniatures.make_inputs(scratch / "inputs")
-        write_wrappers(programs, scratch / "bin")
         failures = 0
         for page in chosen:
-            if failure := run_page(page, scratch):
+            if failure := run_page(page, programs, scratch):
                 print(f"FAILED {failure}", flush=True)
                 failures += 1
     runnable = len(blocks) - len(skipped)

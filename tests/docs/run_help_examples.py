@@ -15,7 +15,7 @@ from pathlib import Path
 
 import miniatures
 from manual import ROOT
-from run_commands import run_shell, write_wrappers
+from programs import Programs
 
 # An example is indented by two spaces. A backslash continues it, and a wider gap starts its description.
 EXAMPLE = re.compile(r"^  ((?:oasis-[a-z]+|cp)\b.*?)(?:   .*)?$", re.MULTILINE)
@@ -56,17 +56,16 @@ SMALL_BENCHMARKS = {
 }
 
 
-def help_of(*command: str | Path) -> str:
-    return subprocess.check_output([*command, "--help"], text=True)
-
-
 def examples_of(program: Path) -> list[str]:
-    return EXAMPLE.findall(re.sub(r" *\\\n *", " ", help_of(program)))
+    text = subprocess.check_output([program, "--help"], text=True)  # not forked, so each program also starts normally
+    return EXAMPLE.findall(re.sub(r" *\\\n *", " ", text))
 
 
-def unknown_options(program: Path, example: str) -> set[str]:
-    subcommand = re.findall(r"^\S+ ([a-z][a-z-]*) ", example)
-    described = re.findall(r"^ +(?:-[a-zA-Z],|[A-Z]+,)?(--[a-z][a-z0-9-]*)", help_of(program, *subcommand), re.MULTILINE)
+def unknown_options(example: str, programs: Programs, folder: Path) -> set[str]:
+    command = re.findall(r"^\S+(?: [a-z][a-z-]*(?= ))?", example)[0]
+    text = programs.run(f"{command} --help", folder)
+    text.check_returncode()
+    described = re.findall(r"^ +(?:-[a-zA-Z],|[A-Z]+,)?(--[a-z][a-z0-9-]*)", text.stdout, re.MULTILINE)
     return set(re.findall(r" (--[a-z][a-z0-9-]*)", example)) - set(described)
 
 
@@ -80,7 +79,7 @@ def make_folder(program: str, scratch: Path) -> Path:
     return folder
 
 
-def check_program(program: Path, scratch: Path) -> list[str]:
+def check_program(program: Path, programs: Programs, scratch: Path) -> list[str]:
     """Returns the failures."""
     examples = examples_of(program)
     failures = [] if examples else [f"{program.name} --help has no examples"]
@@ -88,22 +87,21 @@ def check_program(program: Path, scratch: Path) -> list[str]:
     for example in [PREPARATIONS.get(program.name, "true"), *examples]:
         if reason := next((why for pattern, why in NOT_RUN.items() if re.search(pattern, example)), None):
             print(f"not run: {example}: {reason}")
-            failures += [f"{example}: {option} is not in --help" for option in unknown_options(program, example)]
+            failures += [f"{example}: {option} is not in --help" for option in unknown_options(example, programs, folder)]
             continue
         print(f"running: {example}", flush=True)
-        result = run_shell(example + SMALL_BENCHMARKS.get(" ".join(example.split()[:2]), ""), folder, scratch / "bin")
+        result = programs.run(example + SMALL_BENCHMARKS.get(" ".join(example.split()[:2]), ""), folder)
         if result.returncode != 0:
             failures.append(f"{example}: exit code {result.returncode}\n{result.stdout}")
     return failures
 
 
-def main(programs: Path, names: list[str]) -> int:
-    chosen = [programs / name for name in names] or sorted(set(programs.glob("oasis-*")) - {programs / "oasis-infer-like"})
-    with tempfile.TemporaryDirectory(prefix="oasis-help-") as name:
+def main(built: Path, names: list[str]) -> int:
+    chosen = [built / name for name in names] or sorted(set(built.glob("oasis-*")) - {built / "oasis-infer-like"})
+    with tempfile.TemporaryDirectory(prefix="oasis-help-") as name, Programs(built, Path(name) / "bin") as programs:
         scratch = Path(name)
         miniatures.make_inputs(scratch / "inputs")
-        write_wrappers(programs, scratch / "bin")
-        failures = [failure for program in chosen for failure in check_program(program, scratch)]
+        failures = [failure for program in chosen for failure in check_program(program, programs, scratch)]
     for failure in failures:
         print(f"FAILED {failure}")
     return 1 if failures or not chosen else 0
