@@ -12,7 +12,7 @@ from pane import PaneTest
 
 CONFIG = """
 output: run
-start: start
+start: oasis-tiny
 head_map: all_global
 precision: fp32
 train: {parts: all, steps: 1000000, save_every: 1000000}
@@ -23,25 +23,23 @@ loss: {latent: off, pixel: charbonnier, lpips: off, warp: off, flow: off}
 optimizer: {lr: 1.0e-5, warmup: 2, schedule: constant, ema: off}
 """
 TRAIN = "oasis-train --config config.yaml --device cpu --threads 1"
+# The ranks train for as long as a test watches them, so they share one CPU.
+TWO_RANKS = f"taskset -c {max(os.sched_getaffinity(0))} {TRAIN} --processes 2"
 STEP = r"\d+/1000000"
 ROW_OF_80 = rf"^training: .*{STEP}.*, ETA [^,]+, loss [^ ]+, gain [-+][\d.]+ dB"
 # With a log, progress writes a line there just before it tries to draw its row.
 LOGGED = "OASIS_OUTPUT_FDS=2,3 3> log.txt"
 
 
-def wait_for_a_redraw(test: PaneTest, task: str) -> None:
-    """Returns once the program has tried to draw its row, between two new lines of its log."""
+def logged_lines(test: PaneTest, task: str) -> int:
     log = test.folder / "log.txt"
-    test.wait_until(log.exists)
-    before = log.read_text().count(f"{task}: ")
-    test.wait_until(lambda: log.read_text().count(f"{task}: ") >= before + 2)
+    return log.read_text().count(f"{task}: ") if log.exists() else 0
 
 
 class Training(PaneTest):
     def setUp(self) -> None:
         super().setUp()
         self.make_clip("clip.mkv", "96x96", 12)
-        self.call("oasis-convert init --size nano --layers 1 start")
         (self.folder / "config.yaml").write_text(CONFIG)
         self.open(80)
 
@@ -90,7 +88,7 @@ class Training(PaneTest):
             self.assertNotIn("ETA", row)
 
     def test_two_ranks_share_one_row_with_their_launcher(self) -> None:
-        self.start(f"{TRAIN} --processes 2")
+        self.start(TWO_RANKS)
         self.wait_for(ROW_OF_80)
         self.press("C-z")
         self.wait_for("^warning: several ranks cannot be suspended")
@@ -102,8 +100,8 @@ class Training(PaneTest):
         self.assertEqual(len(self.progress_rows()), 1, self.screen())
 
     def test_ranks_follow_their_launcher_into_the_foreground(self) -> None:
-        self.press(f"{LOGGED} {TRAIN} --processes 2 &", "Enter")
-        wait_for_a_redraw(self, "training")
+        self.press(f"{LOGGED} {TWO_RANKS} &", "Enter")
+        self.wait_until(lambda: logged_lines(self, "training"))  # The row is due a second before the first line.
         self.assertEqual(self.progress_rows(), [])
         self.press("fg", "Enter")
         self.wait_for(ROW_OF_80)
@@ -114,7 +112,7 @@ class Training(PaneTest):
                                             f"begin_steps work; trap - EXIT; run {TRAIN}\n")
         self.start("bash -eu script")
         self.wait_for(ROW_OF_80)
-        self.wait_until(lambda: (self.folder / "work/log.txt").read_text().count("for data\n") >= 2)
+        self.wait_until(lambda: "for data\n" in (self.folder / "work/log.txt").read_text())
         self.assert_one_row(80)
         self.press("C-c")
         self.finish(130)
@@ -142,7 +140,8 @@ class WaitingJob(PaneTest):
         self.wait_for("Stopped")
         self.press("bg", "Enter", "the next command")
         self.wait_for(r"\$ the next command")
-        wait_for_a_redraw(self, "upscaling")
+        before = logged_lines(self, "upscaling")
+        self.wait_until(lambda: logged_lines(self, "upscaling") >= before + 2)  # A redraw lies between two lines.
         self.assertNotIn("upscaling: ", self.screen().partition("Stopped")[2])
         self.pipe.close()
         self.wait_until(lambda: self.rows("upscaling: 25 frames", "-J"))
