@@ -29,6 +29,10 @@ class Torchrun(TrainingTest):
         self.assert_weights_of_an_uninterrupted_run()
 
     def test_the_cpu_gets_one_process_and_resume_may_be_repeated(self) -> None:
-        self.set_steps(1)
-        self.assertEqual(self.launch("--device=cpu", "--resume", "auto").wait(PATIENCE_SECONDS), 0, self.output())
-        self.assertEqual(self.shards(), 1)
+        stand_in = self.folder / "torchrun"
+        stand_in.write_text('#!/bin/sh\necho "$*"\n')
+        stand_in.chmod(0o755)
+        agent = self.launch("--device=cpu", "--resume", "auto", PATH=f"{self.folder}:{os.environ['PATH']}")
+        self.assertEqual(agent.wait(PATIENCE_SECONDS), 0, self.output())
+        self.assertIn(" --nproc-per-node 1 ", self.output())
+        self.assertIn(f"/oasis-train {' '.join(TRAIN)} --device=cpu --resume auto\n", self.output())
