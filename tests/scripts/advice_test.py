@@ -1,44 +1,33 @@
 """What oasis-train says about its result, for a few steps on small crops."""
 
-import csv
 import json
-import os
 import signal
 import subprocess
-import tempfile
-import unittest
-from pathlib import Path
 
-TRAIN = Path(os.environ["OASIS_BIN_DIR"]) / "oasis-train"
+from programs import PROGRAMS, ProgramTest, settings
+
 SMALL = ("data.train=videos", "data.validation=held", "data.width=64", "data.height=64", "data.frames=5", "data.threads=1",
          "train.validation_frames=5", "train.steps=2", "batch.global=1", "batch.micro=1", "optimizer.warmup=0",
          "precision=fp32", "degradation=bicubic")
 FLAT = "color=0x96c8f0:size=64x64"
 
 
-class Advice(unittest.TestCase):
+def arguments(config: str, output: str, *keys: str) -> list[str]:
+    return ["--config", config, "--out", output, "--threads", "1", "--json", f"{output}.json", "--resume", "auto",
+            *settings(*SMALL, *keys)]
+
+
+class Advice(ProgramTest):
     def setUp(self) -> None:
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        super().setUp()
         self.make_clip("videos/a.mkv", "testsrc2=size=64x64")
         self.make_clip("held/b.mkv", "testsrc=size=64x64")
 
-    def make_clip(self, name: str, graph: str) -> None:
-        (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
-        subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-f", "lavfi", "-i", graph, "-frames:v", "5", "-c:v", "ffv1", name],
-                       cwd=self.folder, check=True)
-
-    def command(self, config: str, output: str, *keys: str) -> list[str]:
-        return [str(TRAIN), "--config", config, "--out", output, "--threads", "1", "--json", f"{output}.json", "--resume", "auto",
-                *(f"--set={key}" for key in (*SMALL, *keys))]
-
     def train(self, config: str, output: str, *keys: str) -> str:
-        finished = subprocess.run(self.command(config, output, *keys), cwd=self.folder, text=True, stderr=subprocess.PIPE, check=False)
-        self.assertEqual(finished.returncode, 0, finished.stderr)
-        return finished.stderr
+        return self.run_program("oasis-train", *arguments(config, output, *keys))
 
-    def logged(self, output: str, name: str = "validation/psnr_y") -> list[float]:
-        with (self.folder / output / "log.csv").open() as log:
-            return [float(row["value"]) for row in csv.DictReader(log) if row["name"] == name]
+    def values(self, output: str, name: str = "validation/psnr_y") -> list[float]:
+        return [value for _, value in self.logged(output, name)]
 
     def comparison(self, output: str) -> dict[str, object]:
         return json.loads((self.folder / f"{output}.json").read_text())["comparison"]
@@ -47,8 +36,8 @@ class Advice(unittest.TestCase):
         self.train("mini-stage1.yaml", "first", "start=oasis-mini", "encodes_lq=true", "head_map=all_global", "optimizer.ema=0.9")
         self.train("mini-stage1.yaml", "second", "start=first/model", "projector_init=replace_encoder", "projector_init_samples=2",
                    "head_map=all_intra", "timestep=300")
-        start = self.logged("first")[-1]
-        self.assertAlmostEqual(self.logged("second")[0], start, delta=0.01)  # the saved weights are rounded to bf16
+        start = self.values("first")[-1]
+        self.assertAlmostEqual(self.values("second")[0], start, delta=0.01)  # the saved weights are rounded to bf16
         self.assertAlmostEqual(float(str(self.comparison("second")["start"])), start, delta=0.01)
 
     def test_a_flat_clip_changes_neither_psnr_nor_sharpness(self) -> None:
@@ -56,7 +45,7 @@ class Advice(unittest.TestCase):
         self.make_clip("held/slide.mkv", FLAT)
         self.train("finetune.yaml", "with")
         for name in ("validation/psnr_y", "validation/sharpness"):
-            for found, expected in zip(self.logged("with", name), self.logged("without", name), strict=True):
+            for found, expected in zip(self.values("with", name), self.values("without", name), strict=True):
                 self.assertAlmostEqual(found, expected, places=3, msg=name)
 
     def test_flat_training_samples_do_not_decide_the_gain(self) -> None:
@@ -64,8 +53,8 @@ class Advice(unittest.TestCase):
         keys = ("optimizer.warmup=100000", "data.check_content=false")
         self.train("finetune.yaml", "apart", *keys)
         self.train("finetune.yaml", "together", *keys, "batch.global=2", "train.steps=1")
-        (with_detail,) = self.logged("apart", "gain_db")
-        self.assertAlmostEqual(self.logged("together", "gain_db")[0], with_detail, delta=0.05)
+        (with_detail,) = self.values("apart", "gain_db")
+        self.assertAlmostEqual(self.values("together", "gain_db")[0], with_detail, delta=0.05)
 
     def test_a_collapse_recommends_best_or_fails_an_untrained_start(self) -> None:
         # With its random projector, the start is so poor that two small steps improve it on a similar clip.
@@ -92,7 +81,7 @@ class Advice(unittest.TestCase):
     def test_a_flat_crop_is_drawn_again(self) -> None:
         self.make_clip("slides/a.mkv", "testsrc=size=128x64,pad=512:64:0:0:white")
         self.train("finetune.yaml", "run", "data.validation=slides")
-        self.assertGreater(self.logged("run", "validation/weight")[0], 0.5)
+        self.assertGreater(self.values("run", "validation/weight")[0], 0.5)
 
     def test_only_flat_clips_give_no_verdict(self) -> None:
         self.make_clip("flat/a.mkv", FLAT)
@@ -112,12 +101,12 @@ class Advice(unittest.TestCase):
         said = self.train("finetune.yaml", "run", "optimizer.lr=0.02", "optimizer.schedule=constant")
         self.assertIn("a lower optimizer.lr (now 0.02) and optimizer.muon (now 0.001)", said)
         self.assertIn("set optimizer.muon (now 0.001) too", said)
-        self.assertEqual(self.logged("run", "muon_rate"), [0.001, 0.001])
+        self.assertEqual(self.values("run", "muon_rate"), [0.001, 0.001])
         verdict = self.comparison("run")
         self.assertEqual((verdict["verdict"], verdict["recommended"]), ("not_better", "oasis-small-v3"))
 
     def test_a_stopped_run_says_where_it_saved(self) -> None:
-        command = [*self.command("finetune.yaml", "run", "train.steps=1000000"), "--verbose"]
+        command = [str(PROGRAMS / "oasis-train"), *arguments("finetune.yaml", "run", "train.steps=1000000"), "--verbose"]
         with subprocess.Popen(command, cwd=self.folder, text=True, stderr=subprocess.PIPE) as process:
             assert process.stderr is not None
             next(line for line in process.stderr if "step 1: loss" in line)

@@ -7,23 +7,22 @@ import json
 import os
 import subprocess
 import sys
-import tempfile
 import threading
-import unittest
-from pathlib import Path
+from unittest import mock
 
-ROOT = Path(__file__).resolve().parents[2]
-EVAL = Path(os.environ["OASIS_BIN_DIR"]) / "oasis-eval"
+from programs import ROOT, ProgramTest
+
 ENTRIES = {"dover": "DOVER*", "lpips-alex": "*alex*", "raft": "raft-things*"}
 
 
-class FourNumbers(unittest.TestCase):
+class FourNumbers(ProgramTest):
     def setUp(self) -> None:
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        super().setUp()
         self.weights = self.folder / "weights"
         subprocess.run([sys.executable, ROOT / "tests/mock_cuda/zero_weights", self.weights], check=True)
-        subprocess.run("ffmpeg -nostdin -v error -f lavfi -i testsrc2=s=128x128:d=0.08 gt.mp4 -vf gblur out.mp4".split(),
-                       cwd=self.folder, check=True)
+        self.ffmpeg(*"-f lavfi -i testsrc2=s=128x128:d=0.08 gt.mp4 -vf gblur out.mp4".split())
+        self.enterContext(mock.patch.dict(os.environ, XDG_CONFIG_HOME=str(self.folder), OASIS_MODELS_DIR=str(self.folder / "models"),
+                                          OASIS_DOWNLOADS_DIR=str(self.folder / "downloads"), no_proxy="127.0.0.1"))
 
     def serve_weights(self) -> None:
         handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=str(self.weights))
@@ -39,12 +38,8 @@ class FourNumbers(unittest.TestCase):
 
     def score(self, options: str, status: int = 0) -> list[str]:
         """Returns the keys of the scores, in the order of their columns."""
-        places = {"XDG_CONFIG_HOME": str(self.folder), "OASIS_MODELS_DIR": str(self.folder / "models"),
-                  "OASIS_DOWNLOADS_DIR": str(self.folder / "downloads"), "no_proxy": "127.0.0.1"}
-        done = subprocess.run([EVAL, "out.mp4", "gt.mp4", *options.split(), "--json"], cwd=self.folder, text=True,
-                              env=os.environ | places, capture_output=True, check=False)
-        self.assertEqual(done.returncode, status, done.stderr)
-        self.result, self.said = json.loads(done.stdout), done.stderr
+        self.said = self.run_program("oasis-eval", "out.mp4", "gt.mp4", *options.split(), "--json", status=status)
+        self.result = json.loads(self.printed)
         return [column["key"] for column in self.result["metrics"] if column["key"] in self.result["means"]]
 
     def test_a_failed_download_cancels_nothing_and_the_next_command_gives_all_four(self) -> None:

@@ -2,23 +2,19 @@
 
 import json
 import subprocess
-import tempfile
-import unittest
 from collections.abc import Callable
 from itertools import accumulate
-from pathlib import Path
 
-TABLE = Path(__file__).resolve().parents[2] / "models/oasis-mini/table"
+from programs import ROOT, ProgramTest, forking_environment
+
+TABLE = ROOT / "models/oasis-mini/table"
 # The width is not a multiple of the grid's period, so the grid's phases have unequal numbers of columns.
 WIDTH, HEIGHT = 56, 8
 
 Luma = Callable[[int, int], int]  # maps a column and a row to a luma value
 
 
-class MiniTable(unittest.TestCase):
-    def setUp(self) -> None:
-        self.out = Path(self.enterContext(tempfile.TemporaryDirectory()))
-
+class MiniTable(ProgramTest):
     def write_clip(self, folder: str, luma: Luma) -> None:
         """Writes ten frames. The frames that the table must not read are black."""
         frame = bytes(luma(x, y) for y in range(HEIGHT) for x in range(WIDTH))
@@ -26,19 +22,19 @@ class MiniTable(unittest.TestCase):
         self.write_video(f"{folder}/clip.mkv", video)
 
     def write_video(self, name: str, video: bytes) -> None:
-        (self.out / name).parent.mkdir(parents=True)
-        subprocess.run(["ffmpeg", "-v", "error", "-f", "rawvideo", "-pix_fmt", "gray", "-s", f"{WIDTH}x{HEIGHT}", "-i", "-",
-                        "-c:v", "ffv1", "-pix_fmt", "bgr0", self.out / name], input=video, check=True)
+        (self.folder / name).parent.mkdir(parents=True)
+        self.ffmpeg("-f", "rawvideo", "-pix_fmt", "gray", "-s", f"{WIDTH}x{HEIGHT}", "-i", "-", "-c:v", "ffv1", "-pix_fmt", "bgr0", name,
+                    data=video)
 
     def write_sampling(self, name: str, luma: Luma | None = None, **means: float) -> None:
-        results = self.out / "scores" / f"{name}.json"
+        results = self.folder / "scores" / f"{name}.json"
         results.parent.mkdir(parents=True, exist_ok=True)
         results.write_text(json.dumps({"means": means, "clips": [{"name": "clip", "width": WIDTH, "height": HEIGHT}]}))
         if luma:
             self.write_clip(f"upscaled/{name}", luma)
 
     def table(self) -> subprocess.CompletedProcess[str]:
-        return subprocess.run([TABLE, self.out], capture_output=True, text=True, check=False)
+        return subprocess.run([TABLE, self.folder], env=forking_environment("ffmpeg"), capture_output=True, text=True, check=False)
 
     def test_gives_the_known_figures(self) -> None:
         for seed, (bicubic, model) in enumerate([(20.0, 20.5), (30.0, 30.7)]):

@@ -5,28 +5,16 @@ Each test also runs a model that is known to have the artefact, and so shows tha
 
 import itertools
 import math
-import os
-import subprocess
-import tempfile
-import unittest
 from collections.abc import Callable
 from pathlib import Path
 
-PROGRAMS = Path(os.environ["OASIS_BIN_DIR"])
+from programs import ROOT, ProgramTest
+
 OPTIONS = ["--offline", "--no-reuse", "--precision", "fp32", "--threads", "1", "--codec", "ffv1", "--overwrite"]
 EXACT = "flags=area+accurate_rnd+full_chroma_int"
 WIDTH, HEIGHT = 96, 64
 SLIDE = ("drawtext=text=Results:fontsize=15:x=5:y=5:fontcolor=0x8c1414,"
          "drawtext=text=42 runs in May:fontsize=10:x=5:y=26")
-
-
-def ffmpeg(*arguments: object, data: bytes = b"") -> bytes:
-    command = ["ffmpeg", "-v", "error", "-y", "-threads", "1", *map(str, arguments)]
-    return subprocess.run(command, input=data, stdout=subprocess.PIPE, check=True).stdout
-
-
-def read(path: Path, filters: str = "null", pixels: str = "rgb24") -> bytes:
-    return ffmpeg("-i", path, "-vf", f"{filters},scale={EXACT}", "-f", "rawvideo", "-pix_fmt", pixels, "-")
 
 
 def split(data: bytes, size: int) -> list[bytes]:
@@ -37,27 +25,25 @@ def plain(colour: str, frames: int = 13, size: str = f"{WIDTH}x{HEIGHT}") -> str
     return f"color={colour}:s={size}:r=25,trim=end_frame={frames}"
 
 
-class Picture(unittest.TestCase):
-    def setUp(self) -> None:
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+class Picture(ProgramTest):
+    def read(self, path: Path, filters: str = "null", pixels: str = "rgb24") -> bytes:
+        return self.ffmpeg("-threads", "1", "-i", path, "-vf", f"{filters},scale={EXACT}", "-f", "rawvideo", "-pix_fmt", pixels, "-")
 
     def generate(self, graph: str, name: str = "in") -> Path:
         path = self.folder / f"{name}.mkv"
-        ffmpeg("-filter_complex", graph, "-pix_fmt", "yuv420p", "-c:v", "ffv1", path)
+        self.ffmpeg("-filter_complex", graph, "-pix_fmt", "yuv420p", "-c:v", "ffv1", path)
         return path
 
     def upscale(self, path: Path, model: str) -> Path:
         """An empty `model` selects the offline default."""
         out = path.with_name(f"{path.stem}-x4.mkv")
         choice = ["--model", model] if model else []
-        finished = subprocess.run([PROGRAMS / "oasis-infer", path, out, *OPTIONS, *choice], text=True,
-                                  capture_output=True, check=False)
-        self.assertEqual(finished.returncode, 0, finished.stderr)
+        self.run_program("oasis-infer", path, out, *OPTIONS, *choice)
         return out
 
-    def assert_within(self, limit: float, error_of: Callable[[str], float], faulty: str = "oasis-small") -> None:
+    def assert_within(self, limit: float, measure: Callable[[str], float], faulty: str = "oasis-small") -> None:
         """The default's error is within `limit`, and that of the model `faulty` is not."""
-        ours, theirs = error_of(""), error_of(faulty)
+        ours, theirs = measure(""), measure(faulty)
         print(f"{self.id().rpartition('.')[2]}: default {ours:.1f}, limit {limit}, {faulty} {theirs:.1f}")
         self.assertLessEqual(ours, limit)
         self.assertGreater(theirs, limit, f"the test does not catch {faulty}")
@@ -66,13 +52,13 @@ class Picture(unittest.TestCase):
         """Where an input frame is flat for four pixels around, the output must have its colour."""
         path = self.generate(graph)
         wider, narrower = ",".join(["dilation"] * 4), ",".join(["erosion"] * 4)
-        contrast = read(path, f"format=gbrp,split[a][b];[a]{wider}[c];[b]{narrower}[d];[c][d]blend=all_mode=difference")
-        before = read(path)
+        contrast = self.read(path, f"format=gbrp,split[a][b];[a]{wider}[c];[b]{narrower}[d];[c][d]blend=all_mode=difference")
+        before = self.read(path)
         flat = [first for first in range(0, len(before), 3) if max(contrast[first:first + 3]) < 5]
         self.assertGreater(len(flat), len(before) / 3 / 2)
 
         def ghost(model: str) -> float:
-            after = read(self.upscale(path, model), f"scale=iw/4:ih/4:{EXACT}")
+            after = self.read(self.upscale(path, model), f"scale=iw/4:ih/4:{EXACT}")
             self.assertEqual(len(before), len(after))
             return max(abs(before[i] - after[i]) for first in flat for i in range(first, first + 3))
 
@@ -81,11 +67,11 @@ class Picture(unittest.TestCase):
     def test_flat_colours_stay_flat(self) -> None:
         frames = b"".join(bytes(colour) * 32 * 32 * 5 for colour in itertools.product((0, 85, 170, 255), repeat=3))
         path = self.folder / "cube.mkv"
-        ffmpeg("-f", "rawvideo", "-pix_fmt", "rgb24", "-s", "32x32", "-i", "-", "-pix_fmt", "yuv420p", "-c:v", "ffv1",
-               path, data=frames)
+        self.ffmpeg("-f", "rawvideo", "-pix_fmt", "rgb24", "-s", "32x32", "-i", "-", "-pix_fmt", "yuv420p", "-c:v", "ffv1",
+                    path, data=frames)
 
         def pattern(model: str) -> float:
-            lumas = split(read(self.upscale(path, model), "crop=96:96", "gray"), 96 * 96)
+            lumas = split(self.read(self.upscale(path, model), "crop=96:96", "gray"), 96 * 96)
             self.assertEqual(len(lumas), 64 * 5)
             return max(max(luma) - min(luma) for luma in lumas)
 
@@ -115,20 +101,20 @@ class Picture(unittest.TestCase):
         path = self.generate(f"{plain('white', 16)},{SLIDE}[a];{plain('black', 16, '4x6')}[b];[a][b]overlay=6+5*n:54")
 
         def shimmer(model: str) -> float:
-            frames = split(read(self.upscale(path, model), "crop=iw:160:0:0", "gray"), 4 * WIDTH * 160)
+            frames = split(self.read(self.upscale(path, model), "crop=iw:160:0:0", "gray"), 4 * WIDTH * 160)
             self.assertGreater(max(frames[0]) - min(frames[0]), 128)
             return max(abs(a - b) for pair in itertools.pairwise(frames) for a, b in zip(*pair))
 
         self.assert_within(6, shimmer)
 
     def test_a_soft_original_is_not_oversharpened(self) -> None:
-        clip = Path(__file__).resolve().parents[2] / "samples/test/hq/dogs.mp4"
+        clip = ROOT / "samples/test/hq/dogs.mp4"
         original = self.generate(f"movie='{clip}',trim=end_frame=5,crop=384:256,gblur=sigma=2:steps=3", "original")
         small = self.generate(f"movie='{original}',scale={WIDTH}:{HEIGHT}")
-        truth = read(original, pixels="gray")
+        truth = self.read(original, pixels="gray")
 
         def error(model: str) -> float:
-            return math.dist(truth, read(self.upscale(small, model), pixels="gray"))
+            return math.dist(truth, self.read(self.upscale(small, model), pixels="gray"))
 
         # The original is so blurred that bicubic is nearly exact. The limit is in dB below it.
         bicubic = error("bicubic")
@@ -139,8 +125,8 @@ class Picture(unittest.TestCase):
         whole_input, part_input = self.generate(scene, "whole"), self.generate(f"{scene},crop=96:64:2:2", "part")
 
         def grid(model: str) -> float:
-            whole = read(self.upscale(whole_input, model), "crop=320:192:40:40", "gray")
-            part = read(self.upscale(part_input, model), "crop=320:192:32:32", "gray")
+            whole = self.read(self.upscale(whole_input, model), "crop=320:192:40:40", "gray")
+            part = self.read(self.upscale(part_input, model), "crop=320:192:32:32", "gray")
             self.assertEqual(len(whole), len(part))
             return math.dist(whole, part) / math.sqrt(len(whole))
 
@@ -151,7 +137,7 @@ class Picture(unittest.TestCase):
         path = self.generate(f"{plain('gray', 9)},noise=alls=14:allf=t")
 
         def flicker(model: str) -> float:
-            frames = split(read(self.upscale(path, model), pixels="gray"), 16 * WIDTH * HEIGHT)
+            frames = split(self.read(self.upscale(path, model), pixels="gray"), 16 * WIDTH * HEIGHT)
             return max(math.dist(*pair) for pair in itertools.pairwise(frames)) / math.sqrt(len(frames[0]))
 
         self.assert_within(4, flicker, faulty="bicubic")

@@ -1,21 +1,16 @@
 """scripts/round_trip with the real programs."""
 
-import shutil
 import subprocess
-import tempfile
-import unittest
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+from programs import ROOT, ProgramTest, forking_environment
 
 
-class RoundTrip(unittest.TestCase):
+class RoundTrip(ProgramTest):
     def test_a_row_has_the_mean_and_the_worst_gain_of_each_degradation(self) -> None:
-        videos = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        shutil.copy(ROOT / "samples/test/hq/dogs.mp4", videos)
-        subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-f", "lavfi", "-i", "testsrc2=size=320x256", "-frames:v", "5",
-                        videos / "pattern.mp4"], check=True)
-        table = subprocess.check_output([ROOT / "scripts/round_trip", videos, "bicubic", "oasis-small-v3"], text=True)
+        (self.folder / "dogs.mp4").symlink_to(ROOT / "samples/test/hq/dogs.mp4")
+        self.ffmpeg("-f", "lavfi", "-i", "testsrc2=size=320x256", "-frames:v", "5", "pattern.mp4")
+        table = subprocess.check_output([ROOT / "scripts/round_trip", self.folder, "bicubic", "oasis-small-v3"], text=True,
+                                        env=forking_environment("oasis-infer", "oasis-eval", "ffmpeg"))
         bicubic, model = ([float(cell) for cell in row.split("|")[2:-1]] for row in table.splitlines()[2:])
         self.assertEqual(bicubic, [0] * 6)
         self.assertEqual(len(model), 6)

@@ -5,15 +5,12 @@ import json
 import os
 import re
 import shutil
-import subprocess
-import tempfile
-import unittest
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-ROOT = Path(__file__).resolve().parents[2]
-PROGRAMS = Path(os.environ["OASIS_BIN_DIR"])
+from programs import ROOT, ProgramTest, settings
+
 SMALL = ("start=base", "data.train=videos", "data.width=96", "data.height=96", "data.frames=5", "precision=fp32", "train.steps=1",
          "projector_init_samples=2", "head_map=all_global", "degradation=bicubic")
 Tensors = Mapping[str, Sequence[int]]
@@ -47,23 +44,19 @@ def copy_wan_mini(folder: Path, fault: Callable[[str, Tensors], Sequence[int]] =
     (folder / "model.yaml").write_text((folder / "model.yaml").read_text().partition("files:")[0])
 
 
-class StartModel(unittest.TestCase):
+class StartModel(ProgramTest):
     def setUp(self) -> None:
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        super().setUp()
         copy_wan_mini(self.folder / "base")
-        self.make_clip("videos", "-i", ROOT / "samples/train/astronaut.mp4", "-vf", "crop=256:192")
+        self.encode("videos", "-i", ROOT / "samples/train/astronaut.mp4", "-vf", "crop=256:192")
 
-    def make_clip(self, folder: str, *options: str | Path) -> None:
+    def encode(self, folder: str, *options: str | Path) -> None:
         (self.folder / folder).mkdir()
-        subprocess.run(["ffmpeg", "-nostdin", "-v", "error", *options, "-frames:v", "5", "-qp", "10", f"{folder}/a.mp4"],
-                       cwd=self.folder, check=True)
+        self.ffmpeg(*options, "-frames:v", "5", "-qp", "10", f"{folder}/a.mp4")
 
     def train(self, *options: str, status: int = 0) -> Any:
-        done = subprocess.run([PROGRAMS / "oasis-train", "--config=mini-stage1.yaml", *(f"--set={key}" for key in SMALL), *options,
-                               "--json"], cwd=self.folder, capture_output=True, errors="replace", check=False)
-        self.said = done.stderr
-        self.assertEqual(done.returncode, status, self.said)
-        return json.loads(done.stdout or "null")
+        self.said = self.run_program("oasis-train", "--config=mini-stage1.yaml", *settings(*SMALL), *options, "--json", status=status)
+        return json.loads(self.printed or "null")
 
     def test_intact_weights_pass_and_nothing_is_written(self) -> None:
         before = {path: path.stat().st_mtime_ns for path in self.folder.rglob("*")}
@@ -78,13 +71,13 @@ class StartModel(unittest.TestCase):
             copy_wan_mini(self.folder / "base", fault)
             (warning,) = self.train("--check-start", status=status)["warnings"]
             self.assertIn(text, warning)
-        subprocess.run([PROGRAMS / "oasis-convert", "init", "--quiet", "--size=nano", "--vae", self.folder / "random"], check=True)
+        self.run_program("oasis-convert", "init", "--size=nano", "--vae", "random")
         self.train("--check-start", "--set=start=random", "--set=data.frames=1", "--set=loss.warp=off")
         self.assertIn("warning: the VAE's round trip", self.said)
 
     def test_a_figure_without_meaning_is_left_out(self) -> None:
-        self.make_clip("flat", "-f", "lavfi", "-i", "color=black:size=96x96")
-        self.make_clip("noise", "-f", "lavfi", "-i", "color=gray:size=96x96,noise=alls=100:allf=t")
+        self.encode("flat", "-f", "lavfi", "-i", "color=black:size=96x96")
+        self.encode("noise", "-f", "lavfi", "-i", "color=gray:size=96x96,noise=alls=100:allf=t")
         for key in ("data.train=flat", "data.train=noise", "start=oasis-mini"):
             report = self.train("--check-start", "--set", key)
             self.assertEqual((report["flow_ratio"], report["warnings"]), (None, []))
