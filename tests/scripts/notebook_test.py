@@ -15,7 +15,8 @@ except ImportError:
     print("Jupyter is missing: install Debian's python3-nbclient and python3-ipykernel")
     sys.exit(1 if os.environ.get("OASIS_TEST_JUPYTER") == "ON" else 77)
 
-from reproduce_test import PROGRAMS, ROOT, SHORT
+from programs import PROGRAMS, ROOT
+from reproduce_test import SHORT
 
 
 def make_repository(folder: Path) -> None:
@@ -43,7 +44,7 @@ class Notebook(unittest.TestCase):
         self.assertFalse(any(cell.outputs or cell.execution_count for cell in cells.values()))
         settings = (str(repository), str(video), " ".join([*SHORT, "--set=train.steps=2", "--device=cpu"]))
         cells["settings"].source += f"\nREPOSITORY, VIDEO, TRAINING_OPTIONS = {settings}"
-        os.environ.update(DEVICE="cpu", OUT="", CUDA_VISIBLE_DEVICES="", HOME=str(folder), OASIS_BIN_DIR=str(PROGRAMS.resolve()))
+        os.environ.update(DEVICE="cpu", OUT="", CUDA_VISIBLE_DEVICES="", HOME=str(folder), OASIS_BIN_DIR=str(PROGRAMS))
 
         nbclient.NotebookClient(notebook, startup_timeout=600, resources={"metadata": {"path": str(folder)}}).execute()
 

@@ -9,7 +9,8 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from reproduce_test import PROGRAMS, ScriptTest
+from programs import PRELOAD, ROOT
+from reproduce_test import ScriptTest
 
 TRAINER = f"""
 json=$(sed 's/.*--json \\([^ ]*\\).*/\\1/' <<< "$*")
@@ -20,7 +21,7 @@ case $* in
     echo '{{"timed": {{"steps": 1, "seconds": 1, "waited": 0}}}}' > "$json"; exit ;;
   *--resume*) if [ -e "kill-$2" ]; then
       OASIS_TEST_INTERRUPT_AFTER=runs/${{2%.yaml}}/checkpoints/step-$(< "kill-$2") \\
-        LD_PRELOAD={PROGRAMS}/../tests/support/preload/liboasis_file_hooks.so "$real" "$@"
+        LD_PRELOAD={PRELOAD}/liboasis_file_hooks.so "$real" "$@"
       rm "kill-$2"
       kill -KILL 0
     fi ;;
@@ -43,16 +44,23 @@ class LaterCalls(ScriptTest):
 
     def setUp(self) -> None:
         super().setUp()
-        self.put_before_trainer(TRAINER)
+        self.wrap_program("oasis-train", TRAINER)
         self.write_program("oasis-infer", "")
         self.write_program("oasis-eval", SCORER)
         self.first, self.second = (self.folder / f"runs/mini-stage{stage}" for stage in "12")
         (self.folder / "my videos/broken.mp4").write_text("This is no video.")
         if not LaterCalls.finished:
+            self.make_base_model()
             self.call()
             LaterCalls.finished = self.enterClassContext(tempfile.TemporaryDirectory())
             shutil.copytree(self.folder / "runs", self.finished, dirs_exist_ok=True)
         self.reset()
+
+    def make_base_model(self) -> None:
+        """Writes wan-mini with a tiny DiT. It is below runs/, because training fits its projector."""
+        card = (ROOT / "models/wan-mini/model.yaml").read_text().partition("files:")[0]
+        (self.folder / "model.yaml").write_text(re.sub(r"dim: 192, .*768", "dim: 32, layers: 1, num_heads: 1, ffn_dim: 32", card))
+        self.run_program("oasis-convert", "init", "--like", ".", "runs/base")
 
     def reset(self) -> None:
         shutil.rmtree(self.folder / "runs", ignore_errors=True)
@@ -60,7 +68,7 @@ class LaterCalls(ScriptTest):
 
     def call(self, *options: str, steps: int = 2, status: int | None = 0) -> str:
         said = self.reproduce(f"--set=train.steps={steps}", "--set=train.save_every=1", "--set=head_map=all_global",
-                              "--set=degradation=bicubic", *options, status=status)
+                              "--set=degradation=bicubic", "--set=stage1.start=runs/base", *options, status=status)
         if self.status == 0 and "--check" not in options:
             self.assertEqual(self.dit_of(self.second / "start"), self.dit_of(self.first / "model"))
             self.assertIn(self.dit_of(self.second / "model"), self.report())
@@ -115,8 +123,8 @@ class LaterCalls(ScriptTest):
         self.assertIn("Earlier in stage 1, warning: skipped: my videos/broken.mp4", self.report())
 
     def test_a_skipped_clip_may_be_deleted_if_the_validation_clips_are_elsewhere(self) -> None:
-        self.shell("rm -r runs/mini-stage? && mkdir held-out && "
-                   "ffmpeg -nostdin -v error -i 'my videos/cat.mp4' -vf vflip,negate -frames:v 5 held-out/other.mp4")
+        self.shell("rm -r runs/mini-stage?")
+        self.make_clip("held-out/other.mkv", "testsrc2=size=128x96")
         self.kill_in(1, step=1)
         self.call("--set=data.validation=held-out", status=-signal.SIGKILL)
         (self.folder / "my videos/broken.mp4").unlink()
@@ -165,8 +173,8 @@ class LaterCalls(ScriptTest):
     def test_one_signal_to_the_script_or_its_group_saves_the_run(self) -> None:
         shutil.rmtree(self.second)
         for kill, status in (("-TERM $PPID", 143), ("-TERM 0", 143), ("-INT 0", 130)):
-            self.put_before_trainer(f"""{TRAINER}
+            self.wrap_program("oasis-train", f"""{TRAINER}
                 [[ $* != *--resume* ]] || exec "$real" "$@" --verbose 2> >(
                   trap '' INT TERM; sed -u '/step [0-9]*: loss/q'; kill {kill}; cat)""")
-            self.assertIn("and saved it", self.call("--set=train.save_every=1000", steps=1000, status=status))
+            self.assertIn("and saved it", self.call("--set=train.save_every=100000", steps=100000, status=status))
             self.assertIn(f"exit code {status}", self.report())

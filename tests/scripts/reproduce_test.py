@@ -1,18 +1,18 @@
-"""A shortened `scripts/reproduce mini`. tests/train/rehearsal_test.cpp runs `fast` on stand-ins."""
+"""A shortened `scripts/reproduce mini`. tests/train/rehearsal_test.cpp runs `fast` on stand-ins.
+
+notebook_test.py runs the script with nothing between it and the programs.
+"""
 
 import os
 import shutil
 import signal
 import subprocess
-import tempfile
-import unittest
-from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
-PROGRAMS = Path(os.environ["OASIS_BIN_DIR"])
-SHORT = [f"--set={key}" for key in (
-    "train.steps=13", "train.save_every=4", "train.keep_last=2", "data.width=64", "data.height=64", "data.frames=5", "data.ahead=1",
-    "batch.global=1", "batch.micro=1", "projector_init_samples=2", "precision=fp32", "train.validation_frames=5")]
+from programs import PRELOAD, ROOT, ProgramTest, settings
+
+SHORT = settings("train.steps=13", "train.save_every=4", "train.keep_last=2", "data.width=64", "data.height=64", "data.frames=5",
+                 "data.ahead=1", "batch.global=1", "batch.micro=1", "projector_init_samples=2", "routing_samples=2",
+                 "precision=fp32", "train.validation_frames=5")
 # Kills the whole script once in each real stage. The hooks interrupt the trainer at its first checkpoint, and its last
 # one is then left unfinished, so the outcome does not depend on the machine's speed.
 KILLER = f"""
@@ -20,30 +20,18 @@ if [[ $* == *--resume* && ! -e killed-$2 ]]; then
   touch "killed-$2"
   checkpoints=runs/${{2%.yaml}}/checkpoints
   OASIS_TEST_INTERRUPT_AFTER=$checkpoints/step-00000004 \\
-    LD_PRELOAD={PROGRAMS}/../tests/support/preload/liboasis_file_hooks.so "$real" "$@"
+    LD_PRELOAD={PRELOAD}/liboasis_file_hooks.so "$real" "$@"
   mv $checkpoints/step-00000005{{,.part}}
   kill -KILL 0
 fi"""
 
 
-class ScriptTest(unittest.TestCase):
+class ScriptTest(ProgramTest):
     def setUp(self) -> None:
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in ("bin", "my videos"):
-            (self.folder / name).mkdir()
-        subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-i", ROOT / "samples/train/cat.mp4", "-vf", "crop=128:96",
-                        "-frames:v", "9", "my videos/cat.mp4"], cwd=self.folder, check=True)
-        for name in ("oasis-infer", "oasis-eval"):
-            (self.folder / "bin" / name).symlink_to(PROGRAMS / name)
-        self.put_before_trainer("")
-
-    def write_program(self, name: str, commands: str) -> None:
-        (self.folder / "bin" / name).unlink(missing_ok=True)
-        (self.folder / "bin" / name).write_text(f"#!/bin/bash\n{commands}\n")
-        (self.folder / "bin" / name).chmod(0o755)
-
-    def put_before_trainer(self, commands: str) -> None:
-        self.write_program("oasis-train", f'real="{PROGRAMS}/oasis-train"\n{commands}\nexec "$real" "$@"')
+        super().setUp()
+        (self.folder / "my videos").mkdir()
+        self.ffmpeg("-i", ROOT / "samples/train/cat.mp4", "-vf", "crop=128:96", "-frames:v", "9", "my videos/cat.mp4")
+        self.wrap_program("oasis-train")
 
     def reproduce(self, *options: str, status: int | None = 0, recipe: str = "mini") -> str:
         environment = os.environ | {"OASIS_BIN_DIR": "bin", "PATH": f"{self.folder}/bin:{os.environ['PATH']}"}
@@ -58,8 +46,13 @@ class ScriptTest(unittest.TestCase):
 
 
 class Reproduce(ScriptTest):
+    def setUp(self) -> None:
+        super().setUp()
+        for name in ("oasis-infer", "oasis-eval"):  # The scores need only the first frames of the sample clip.
+            self.wrap_program(name, '[[ $* == *--frames* ]] || set -- "$@" --frames 0:2')
+
     def test_killed_in_each_stage_it_gives_the_weights_of_the_separate_commands(self) -> None:
-        self.put_before_trainer(KILLER)
+        self.wrap_program("oasis-train", KILLER)
         self.assertRegex(self.reproduce(status=-signal.SIGKILL), r"Stage 2: about [\d.]+ hours \(13 steps .*% of them waiting")
         self.assertFalse((self.folder / "runs/reproduce-mini/rehearsal").exists())
         self.assertIn("resuming from step", self.reproduce(status=-signal.SIGKILL))
@@ -73,8 +66,8 @@ class Reproduce(ScriptTest):
         self.assertNotIn("data.width=64 replaces", said)
 
         for stage, start in (("1", "wan-mini"), ("2", "1/model")):
-            subprocess.run([PROGRAMS / "oasis-train", "--quiet", "--config", f"mini-stage{stage}.yaml", *SHORT, "--out", stage,
-                            "--set", "data.train=my videos", "--set", f"start={start}"], cwd=self.folder, check=True)
+            self.run_program("oasis-train", "--config", f"mini-stage{stage}.yaml", *SHORT, "--out", stage,
+                             *settings("data.train=my videos", f"start={start}"))
         subprocess.run(["cmp", "2/model/dit.safetensors", "runs/mini-stage2/model/dit.safetensors"], cwd=self.folder, check=True)
 
         (self.folder / "my videos/cat.mp4").rename(self.folder / "my videos/other.mp4")
@@ -94,8 +87,8 @@ class Reproduce(ScriptTest):
         self.assertFalse((self.folder / "runs/mini-stage2").exists())
 
     def test_a_stage_2_that_does_not_fit_stops_it_before_any_clip_is_read(self) -> None:
-        self.put_before_trainer('[[ $2 != *stage2* ]] || set -- "$@" --set batch.global=1000000 --set batch.micro=1000000 '
-                                "--set data.frames=401")
+        self.wrap_program("oasis-train", '[[ $2 != *stage2* ]] || set -- "$@" --set batch.global=1000000 --set batch.micro=1000000 '
+                                         "--set data.frames=401")
         self.write_program("python3", "exit 1")  # It is not the Python of scripts/setup.
         self.reproduce(status=4)
         self.assertRegex(self.report(), r"(?s)exit code 4.*error: runs/mini-stage2 needs about")
@@ -111,12 +104,12 @@ class Reproduce(ScriptTest):
 
     def test_a_gpu_that_only_nvidia_smi_sees_stops_it_before_any_download(self) -> None:
         self.write_program("nvidia-smi", "[[ $1 == *compute_cap ]] && echo 8.0 || echo 580.65")
-        self.write_program("oasis-infer", f'CUDA_VISIBLE_DEVICES= exec "{PROGRAMS}/oasis-infer" "$@"')
-        self.put_before_trainer("exit 99")
+        self.wrap_program("oasis-infer", "export CUDA_VISIBLE_DEVICES=")
+        self.wrap_program("oasis-train", "exit 99")
         self.assertIn("--device cuda", self.reproduce(recipe="fast", status=1))
 
     def test_without_a_gpu_nothing_is_downloaded(self) -> None:
         self.write_program("nvidia-smi", "exit 9")
-        self.put_before_trainer("exit 99")
+        self.wrap_program("oasis-train", "exit 99")
         self.assertNotIn("$ ", self.reproduce(recipe="paper", status=1))
         self.assertIn("--device cpu", self.report())
