@@ -1,39 +1,44 @@
 """scripts/ablate on the real programs, with runs of one step."""
 
 import json
+import os
 import re
 import runpy
 import subprocess
-import tempfile
-import unittest
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+from programs import ROOT, ProgramTest, settings
+
 SETTINGS = ["data.train=train.mkv", "data.width=64", "data.height=64", "data.frames=5", "train.validation_frames=5",
             "train.steps=1", "batch.global=1", "batch.micro=1", "projector_init_samples=2", "precision=fp32",
-            "optimizer.warmup=0", "loss.lpips=off"]
+            "optimizer.warmup=0", "loss.lpips=off", "routing_samples=2", "data.ahead=1"]
+BENCH = """echo '{"stages": [{"name": "dit", "median_seconds": 1}]}'"""
 
 
 def patterns(head_map: Path) -> list[str]:
     return re.findall(r"global|intra|window", head_map.read_text().split("layers:")[1].split("scores:")[0])[:24]
 
 
-class Ablate(unittest.TestCase):
+class Ablate(ProgramTest):
     def setUp(self) -> None:
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name, source in (("train.mkv", "testsrc2=size=96x96"), ("hq/a.mkv", "testsrc=size=64x64"),
-                             ("lq/a.mkv", "testsrc=size=64x64,scale=16:16")):
-            (self.folder / name).parent.mkdir(exist_ok=True)
-            subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-f", "lavfi", "-i", source, "-frames:v", "9",
-                            "-c:v", "ffv1", name], cwd=self.folder, check=True)
+        super().setUp()
+        self.make_clip("train.mkv", "testsrc2=size=96x96", frames=9)
+        self.make_clip("hq/a.mkv", "testsrc=size=64x64", frames=9)
+        self.make_clip("lq/a.mkv", "testsrc=size=64x64,scale=16:16", frames=9)
+        self.wrap_program("oasis-train")
+        self.wrap_program("oasis-models")
+        self.write_program("oasis-bench", BENCH)
+
+    def script(self, *arguments: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([ROOT / "scripts/ablate", "out", *arguments, "--hq", "hq", "--lq", "lq"], cwd=self.folder, text=True,
+                              env=os.environ | {"OASIS_BIN_DIR": "bin"}, capture_output=True, check=False)
 
     def ablate(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        settings = [word for each in SETTINGS for word in ("--set", each)]
-        return subprocess.run([ROOT / "scripts/ablate", "out", *arguments, "--hq", "hq", "--lq", "lq", "--seeds", "2",
-                               "--time", "16x16x5", "--threads", "1", *settings],
-                              cwd=self.folder, capture_output=True, text=True, check=False)
+        return self.script(*arguments, "--seeds", "2", "--time", "16x16x5", "--threads", "1", *settings(*SETTINGS))
 
     def test_trains_shuffles_chains_and_resumes(self) -> None:
+        # The real oasis-bench runs only once, because each call spends over a second on measuring the machine.
+        self.wrap_program("oasis-bench", f"if [ -e timed ]; then {BENCH}; exit; fi; touch timed")
         variants = ["ablation/mini/routed", "ablation/mini/routed:shuffled",
                     "ablation/mini/both-stages-first+ablation/mini/both-stages"]
         first = self.ablate(*variants)
@@ -75,15 +80,13 @@ class Ablate(unittest.TestCase):
         self.assertEqual(self.ablate("mine.yaml").stdout, first.stdout)
         # Before version 0.5, a record had a default only if the configuration stated it.
         record = self.folder / "out/mine/seed0/last.settings.json"
-        settings = json.loads(record.read_text())
-        del settings["optimizer.eps"]
-        record.write_text(json.dumps(settings))
+        stored = json.loads(record.read_text())
+        del stored["optimizer.eps"]
+        record.write_text(json.dumps(stored))
         self.assertEqual(self.ablate("mine.yaml").stdout, first.stdout)
 
     def test_variants_with_other_crops_are_refused_before_training(self) -> None:
-        result = subprocess.run([ROOT / "scripts/ablate", "out", "ablation/mini/baseline", "mini-stage1", "--hq", "hq", "--lq", "lq"],
-                                cwd=self.folder, capture_output=True, text=True, check=False)
-        self.assertIn("data.width: 128 -> 160", result.stderr)
+        self.assertIn("data.width: 128 -> 160", self.script("ablation/mini/baseline", "mini-stage1").stderr)
         self.assertFalse((self.folder / "out").exists())
 
     def test_differences_are_paired_by_seed(self) -> None:
