@@ -5,21 +5,14 @@ import hashlib
 import os
 import re
 import shutil
-import subprocess
-import tempfile
-import unittest
 from pathlib import Path
 from unittest import mock
 
-ROOT = Path(__file__).resolve().parents[2]
+from programs import ROOT, ProgramTest, settings
+
 BASE = ROOT / "models/wan-mini"
-PROGRAMS = Path(os.environ["OASIS_BIN_DIR"])
 PAIR = ROOT / "samples/test"
-RUN = ("train.steps=160", "batch.global=4", "batch.micro=4", "data.train=packed")
-
-
-def settings(*assignments: str) -> list[str]:
-    return [word for each in assignments for word in ("--set", each)]
+RUN = ("train.steps=60", "batch.global=4", "batch.micro=4", "data.train=packed", "routing_samples=4")
 
 
 def fingerprint(folder: Path) -> dict[str, str]:
@@ -32,17 +25,8 @@ def disable_dit(model: Path) -> None:
     card.write_text(card.read_text().replace("sigma: 0.799", "sigma: 0"))
 
 
-class MiniRecipe(unittest.TestCase):
+class MiniRecipe(ProgramTest):
     bicubic_score: float | None = None
-
-    def setUp(self) -> None:
-        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-
-    def run_program(self, program: str, *arguments: str | Path, status: int = 0) -> str:
-        finished = subprocess.run([PROGRAMS / program, *map(str, arguments)], cwd=self.folder, text=True,
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
-        self.assertEqual(finished.returncode, status, finished.stdout)
-        return finished.stdout
 
     def train(self, output: str | Path, *more: str, status: int = 0) -> str:
         small = settings(f"output={output}", f"data.train={ROOT / 'samples/train'}", "data.width=64", "data.height=64",
@@ -52,8 +36,7 @@ class MiniRecipe(unittest.TestCase):
     def psnr(self, model: str, lq: str | Path = PAIR / "lq/dogs.mp4") -> float:
         """Returns the PSNR-Y on the sample pair, in dB. An empty `model` selects the offline default."""
         choice = ["--model", model] if model else ["--offline"]
-        self.run_program("oasis-infer", lq, "out.mkv", *choice, "--frames", "0:9", "--codec", "ffv1",
-                         "--precision", "fp32", "--threads", "1", "--overwrite")
+        self.upscaled(lq, *choice, "--frames", "0:9")
         self.run_program("oasis-eval", "--output", "out.mkv", "--reference", PAIR / "hq/dogs.mp4", "--frames", "0:9",
                          "--metrics", "psnr_y", "--threads", "1", "--fresh", "--csv", "scores.csv")
         with (self.folder / "scores.csv").open() as scores:
@@ -66,7 +49,7 @@ class MiniRecipe(unittest.TestCase):
         return MiniRecipe.bicubic_score
 
     def test_stage_1_trains_the_dit_and_beats_bicubic(self) -> None:
-        self.run_program("oasis-data", "pack", "packed", "--config", "mini-stage1.yaml", "--samples", "96", *settings(
+        self.run_program("oasis-data", "pack", "packed", "--config", "mini-stage1.yaml", "--samples", "40", *settings(
             f"data.train={ROOT / 'samples/train'}", "data.width=96", "data.height=96", "data.frames=5"))
         bundled = fingerprint(BASE)
         said = self.train("run", *RUN)
@@ -91,21 +74,18 @@ class MiniRecipe(unittest.TestCase):
         self.assertGreater(self.psnr("oasis-mini"), self.bicubic_psnr() + 0.4)
 
     def test_the_offline_default_beats_bicubic_on_clean_and_degraded_input(self) -> None:
-        subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-i", PAIR / "hq/dogs.mp4", "-s", "128x96", "-c:v", "ffv1", "clean.mkv"],
-                       cwd=self.folder, check=True)
+        self.ffmpeg("-i", PAIR / "hq/dogs.mp4", "-s", "128x96", "-c:v", "ffv1", "clean.mkv")
         # oasis-small-v3 was neither trained nor tuned on this clip. It gains 1.65 and 0.91 dB.
         self.assertGreater(self.psnr("", "clean.mkv"), self.psnr("bicubic", "clean.mkv") + 1.2)
-        self.assertGreater(self.psnr(""), self.bicubic_psnr() + 0.5)
-
-    def test_the_defaults_dit_restores_degraded_input(self) -> None:
-        """This is what the README's picture shows."""
+        degraded = self.psnr("")
+        self.assertGreater(degraded, self.bicubic_psnr() + 0.5)
+        # Its DiT is what restores degraded input, as the README's image shows.
         disable_dit(shutil.copytree(ROOT / "models/oasis-small-v3", self.folder / "without_dit"))
-        self.assertGreater(self.psnr("oasis-small-v3"), self.psnr("without_dit") + 0.4)
+        self.assertGreater(degraded, self.psnr("without_dit") + 0.4)
 
     def test_a_preview_leaves_out_the_untrained_base(self) -> None:
         self.enterContext(mock.patch.dict(os.environ, OASIS_MODELS_DIR=str(self.folder / "none")))
-        subprocess.run(["ffmpeg", "-nostdin", "-v", "error", "-f", "lavfi", "-i", "testsrc2=size=32x24:duration=0.2", "in.mkv"],
-                       cwd=self.folder, check=True)
+        self.make_clip("in.mkv", "testsrc2=size=32x24")
         self.run_program("oasis-infer", "in.mkv", "--preview", "--threads", "1")
         names = re.findall(r'"name": ?"([^"]+)"', (self.folder / "in.mkv.preview.html").read_text())
         self.assertNotIn("wan-mini", names)
@@ -118,12 +98,10 @@ class MiniRecipe(unittest.TestCase):
             status=2))
 
     def test_the_models_chunk_and_tile_are_defaults(self) -> None:
-        def frames(name: str, *options: str) -> bytes:
-            self.run_program("oasis-infer", PAIR / "lq/dogs.mp4", name, "--model", "wan-mini", "--frames", "0:10",
-                             "--codec", "ffv1", "--precision", "fp32", "--threads", "1", *options)
-            return subprocess.check_output(["ffmpeg", "-v", "error", "-i", name, "-f", "md5", "-"], cwd=self.folder)
-
-        default = frames("default.mkv")
-        self.assertEqual(default, frames("named.mkv", "--chunk", "9", "--overlap", "2"))
-        self.assertNotEqual(default, frames("long.mkv", "--chunk", "13"))
-        self.assertNotEqual(default, frames("whole.mkv", "--tile", "512x384"))
+        # The clip is larger than the model's tile of 64x64 pixels, and longer than its chunk of 9 frames.
+        self.make_clip("in.mkv", f"movie='{PAIR}/lq/dogs.mp4',crop=96:64", frames=10)
+        clip = ("in.mkv", "--model", "wan-mini")
+        default = self.upscaled(*clip)
+        self.assertEqual(default, self.upscaled(*clip, "--chunk", "9", "--overlap", "2"))
+        self.assertNotEqual(default, self.upscaled(*clip, "--chunk", "13"))
+        self.assertNotEqual(default, self.upscaled(*clip, "--tile", "512x384"))
