@@ -29,6 +29,8 @@ def main(programs: Path) -> int:
     for number, line in enumerate(LIST.read_text().splitlines(), 1):
         words = line.partition("#")[0].split()
         for pattern in words[1:]:
+            if pattern == "*" and (programs / words[0]).exists():  # Listing a program's cases takes half a second.
+                continue
             if not fnmatch.filter(cases_of(programs / words[0]), pattern.removeprefix("-")):
                 print(f"{LIST}:{number}: {pattern} matches no case of {words[0]}; update or remove it")
                 status = 1

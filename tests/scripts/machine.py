@@ -1,5 +1,6 @@
 """Runs a copy of scripts/ on a mock machine: nothing is downloaded, installed or compiled."""
 
+import functools
 import os
 import re
 import shutil
@@ -22,6 +23,7 @@ WHEEL_FILES = {
 }
 
 
+@functools.cache
 def pinned_wheels() -> dict[str, str]:
     return dict(re.findall(r"^(\S+)==(\S+)", (REPOSITORY / "scripts/requirements.txt").read_text(), re.MULTILINE))
 
