@@ -110,8 +110,9 @@ if(OASIS_WITH_MEDIA)
     add_dependencies(routing_test oasis-route)
   endif()
   add_executable(adapter_trainer train/adapters/trainer.cpp)
-  target_link_libraries(adapter_trainer PRIVATE oasis_cli)
-  target_compile_options(adapter_trainer PRIVATE -O0)
+  target_link_libraries(adapter_trainer PRIVATE oasis_cli oasis_test_support)
+  target_precompile_headers(adapter_trainer REUSE_FROM oasis_test_precompiled)
+  set_target_properties(adapter_trainer PROPERTIES OASIS_HIDE_CUDA ON)
   add_dependencies(train_test adapter_trainer)
   add_dependencies(train_test oasis-train oasis-data oasis-convert oasis-route oasis-eval oasis-infer
                    oasis-models oasis-bench)
@@ -149,7 +150,7 @@ target_link_libraries(oasis_golden_test PRIVATE ${golden_deps} nlohmann_json::nl
                       oasis_test_support)
 target_precompile_headers(oasis_golden_test REUSE_FROM oasis_test_precompiled)
 set_target_properties(oasis_golden_test PROPERTIES OASIS_HIDE_CUDA ON)
-set_source_files_properties(golden_suite/formula.cpp golden_suite/plan_sample.cpp golden_suite/plan_statistics.cpp
+set_source_files_properties(golden_suite/noise.cpp golden_suite/plan_sample.cpp golden_suite/plan_statistics.cpp
                             PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
 add_test(NAME golden COMMAND oasis_golden_test --gtest_output=xml:${PROJECT_BINARY_DIR}/test-results/golden.xml)
 set_tests_properties(golden PROPERTIES TIMEOUT 900 COST 3)

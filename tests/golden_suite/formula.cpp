@@ -2,11 +2,12 @@
 
 #include <ATen/ops/empty.h>
 
-#include <cmath>
 #include <cstdint>
 #include <stdexcept>
 #include <string>
 #include <vector>
+
+#include "noise.h"
 
 namespace oasis::golden {
 namespace {
@@ -20,36 +21,16 @@ std::uint32_t fnv1a(const std::string& text) {
   return hash;
 }
 
-// The i-th 32 random bits of the stream that `start` names.
-std::uint32_t noise(std::uint32_t start, std::uint32_t i) {
-  std::uint32_t x = start + 2654435761U * i;
-  x ^= x >> 16;
-  x *= 0x85ebca6bU;
-  x ^= x >> 13;
-  x *= 0xc2b2ae35U;
-  x ^= x >> 16;
-  return x;
-}
-
 at::Tensor byte_tensor(const std::vector<std::int64_t>& shape, std::uint32_t start) {
   at::Tensor result = at::empty(shape, at::kByte);
-  auto* values = result.mutable_data_ptr<std::uint8_t>();
-  for (std::int64_t i = 0; i < result.numel(); ++i) {
-    values[i] = static_cast<std::uint8_t>(noise(start, static_cast<std::uint32_t>(i)) >> 24);
-  }
+  fill_with_noise(result.mutable_data_ptr<std::uint8_t>(), result.numel(), start);
   return result;
 }
 
 at::Tensor float_tensor(const std::vector<std::int64_t>& shape, std::uint32_t start, double scale,
                         double shift) {
   at::Tensor result = at::empty(shape, at::kFloat);
-  auto* values = result.mutable_data_ptr<float>();
-  for (std::int64_t i = 0; i < result.numel(); ++i) {
-    const double u = noise(start, static_cast<std::uint32_t>(i)) / 4294967296.0 - 0.5;
-    // The reference rounds the product before it adds: no fused multiply-add.
-    const volatile double product = u * scale;
-    values[i] = static_cast<float>(product + shift);
-  }
+  fill_with_noise(result.mutable_data_ptr<float>(), result.numel(), start, scale, shift);
   return result;
 }
 
