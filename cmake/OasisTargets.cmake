@@ -163,6 +163,16 @@ function(oasis_gtest program)
   endforeach()
 endfunction()
 
+# oasis_emulated_kernels(TARGET FILE...) compiles these files of kernels/ for the host, against tests/kernels/emulation.
+function(oasis_emulated_kernels target)
+  set(apart ${ARGN})
+  list(FILTER apart INCLUDE REGEX "/(block_attention|routing_cells_mma|window_attention_plain)\\.cu$")
+  set_source_files_properties(${apart} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON) # they reuse file-local names
+  set_source_files_properties(${ARGN} PROPERTIES LANGUAGE CXX)
+  add_library(${target} OBJECT ${ARGN})
+  target_link_libraries(${target} PUBLIC oasis_emulator)
+endfunction()
+
 # oasis_test(nn) builds tests/nn/*_test.cpp into nn_test. TENSORS gives it the precompiled LibTorch; the other options
 # are those of oasis_gtest.
 function(oasis_test folder)

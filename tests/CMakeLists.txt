@@ -22,17 +22,23 @@ target_precompile_headers(oasis_test_precompiled PRIVATE <torch/nn/module.h> <to
 set_target_properties(oasis_test_precompiled PROPERTIES OASIS_HIDE_CUDA ON)
 
 # The CUDA kernels' own sources, run on the host by an emulation of the GPU's threads.
-file(GLOB kernel_tests CONFIGURE_DEPENDS kernels/*_test.cpp kernels/emulation/*.cpp)
-if(kernel_tests)
-  find_package(Boost REQUIRED COMPONENTS context)
-  add_executable(kernels_test ${kernel_tests})
-  # The emulation's device_intrinsics.h stands in for the real one.
-  target_include_directories(kernels_test PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/kernels/emulation ${PROJECT_SOURCE_DIR})
-  target_link_libraries(kernels_test PRIVATE Boost::context GTest::gtest GTest::gmock GTest::gtest_main fmt::fmt
-                        oasis_flags)
-  set_target_properties(kernels_test PROPERTIES UNITY_BUILD OFF) # each file has a Problem of its own
-  oasis_gtest(kernels_test)
-endif()
+find_package(Boost REQUIRED COMPONENTS context)
+file(GLOB emulator_sources CONFIGURE_DEPENDS kernels/emulation/*.cpp)
+add_library(oasis_emulator STATIC ${emulator_sources})
+set_source_files_properties(kernels/emulation/run_grid.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON) # self_check has its own
+# The emulation's device_intrinsics.h stands in for the real one.
+target_include_directories(oasis_emulator PUBLIC kernels/emulation ${PROJECT_SOURCE_DIR})
+target_link_libraries(oasis_emulator PUBLIC Boost::context fmt::fmt PRIVATE oasis_flags)
+target_compile_options(oasis_emulator PRIVATE -O3 -fno-strict-aliasing)
+set_target_properties(oasis_emulator PROPERTIES POSITION_INDEPENDENT_CODE ON CXX_VISIBILITY_PRESET hidden) # for the mock
+
+file(GLOB kernel_tests CONFIGURE_DEPENDS kernels/*_test.cpp)
+add_executable(kernels_test ${kernel_tests})
+set_source_files_properties(kernels/block_attention_test.cpp kernels/window_plain_test.cpp
+                            PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON) # their kernels reuse file-local names
+target_link_libraries(kernels_test PRIVATE oasis_emulator GTest::gtest GTest::gmock GTest::gtest_main oasis_flags)
+target_compile_options(kernels_test PRIVATE $<$<CONFIG:Release>:-O1>) # compiles faster, and runs as fast
+oasis_gtest(kernels_test)
 
 # The same tests as programs for a GPU; scripts/gpu_check runs them.
 file(GLOB device_tests CONFIGURE_DEPENDS kernels/device/*.cu)

@@ -12,7 +12,7 @@
 
 #include "emulator.h"
 
-namespace oasis::kernels {
+namespace oasis::kernels::broken_kernels_test {
 namespace {
 
 using emulation::FaultKind;
@@ -319,4 +319,4 @@ TEST(BrokenKernels, LdmatrixRowNotAligned) {
 }
 
 }  // namespace
-}  // namespace oasis::kernels
+}  // namespace oasis::kernels::broken_kernels_test

@@ -4,7 +4,7 @@
 
 #include "element_array.h"
 
-namespace oasis::kernels {
+namespace oasis::kernels::gated_residual_test {
 namespace {
 
 constexpr float kEps = 1e-6f;
@@ -111,4 +111,4 @@ TEST(GatedResidual, RefusesMixedSixteenBitTypes) {
 }
 
 }  // namespace
-}  // namespace oasis::kernels
+}  // namespace oasis::kernels::gated_residual_test

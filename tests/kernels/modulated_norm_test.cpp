@@ -4,7 +4,7 @@
 
 #include "element_array.h"
 
-namespace oasis::kernels {
+namespace oasis::kernels::modulated_norm_test {
 namespace {
 
 constexpr float kEps = 1e-6f;
@@ -99,4 +99,4 @@ TEST(ModulatedNorm, RefusesTooManyChannels) {
 }
 
 }  // namespace
-}  // namespace oasis::kernels
+}  // namespace oasis::kernels::modulated_norm_test

@@ -5,7 +5,7 @@
 #include "kernels/biased_residual.cu"
 #include "kernels/norm_silu.cu"
 
-namespace oasis::kernels {
+namespace oasis::kernels::narrow_rows_test {
 namespace {
 
 /// Published widths, one below and above what a lane holds, and the widest; rows that fill their
@@ -115,4 +115,4 @@ TEST(BiasedResidual, AddsBothAndRoundsOnce) {
 }
 
 }  // namespace
-}  // namespace oasis::kernels
+}  // namespace oasis::kernels::narrow_rows_test

@@ -7,7 +7,7 @@
 
 #include "element_array.h"
 
-namespace oasis::kernels {
+namespace oasis::kernels::norm_rope_test {
 namespace {
 
 constexpr float kEps = 1e-6f;
@@ -153,4 +153,4 @@ TEST(NormRope, RefusesShapesItCannotTake) {
 }
 
 }  // namespace
-}  // namespace oasis::kernels
+}  // namespace oasis::kernels::norm_rope_test

@@ -7,7 +7,7 @@
 
 #include "element_array.h"
 
-namespace oasis::kernels {
+namespace oasis::kernels::routing_cells_test {
 namespace {
 
 struct Setting {
@@ -191,4 +191,4 @@ TEST(RoutingCells, RefusesEvenWindowsAndLargeHeads) {
 }
 
 }  // namespace
-}  // namespace oasis::kernels
+}  // namespace oasis::kernels::routing_cells_test

@@ -3,7 +3,6 @@ if(OASIS_WITH_CUDA) # oasis_nn then holds the real kernels, which nn_test checks
   return()
 endif()
 
-set(emulation ${CMAKE_CURRENT_SOURCE_DIR}/../emulation)
 file(GLOB kernels CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/kernels/*.cu)
 list(FILTER kernels EXCLUDE REGEX "/build_info\\.cu$")
 
@@ -28,15 +27,13 @@ plant_faults(window_attention_mma_tiles.cuh wrong_block_row "tile / across * Blo
 list(REMOVE_ITEM kernels ${PROJECT_SOURCE_DIR}/kernels/window_attention_mma_rolling.cu)
 list(APPEND kernels ${planted}/kernels/window_attention_mma_rolling.cu)
 
-set_source_files_properties(${kernels} PROPERTIES LANGUAGE CXX)
-file(GLOB emulator CONFIGURE_DEPENDS ${emulation}/*.cpp)
+oasis_emulated_kernels(mock_emulated_kernels ${kernels})
 # launch_faults.cpp takes the place of run_grid, to plant faults in launches.
-set_source_files_properties(${emulation}/run_grid.cpp PROPERTIES COMPILE_DEFINITIONS run_grid=run_grid_unchanged)
-add_library(mock_emulated_kernels OBJECT ${kernels} ${emulator} launch_faults.cpp)
-target_include_directories(mock_emulated_kernels PRIVATE ${emulation} ${planted} ${PROJECT_SOURCE_DIR})
-target_link_libraries(mock_emulated_kernels PUBLIC Boost::context PRIVATE fmt::fmt oasis_flags)
+set_source_files_properties(../emulation/run_grid.cpp PROPERTIES COMPILE_DEFINITIONS run_grid=run_grid_unchanged)
+target_sources(mock_emulated_kernels PRIVATE ../emulation/run_grid.cpp launch_faults.cpp)
+target_include_directories(mock_emulated_kernels PRIVATE ${planted})
+target_link_libraries(mock_emulated_kernels PRIVATE oasis_flags)
 target_compile_options(mock_emulated_kernels PRIVATE -O2 -Wno-error) # kernels_test reports their warnings
-set_target_properties(mock_emulated_kernels PROPERTIES UNITY_BUILD OFF) # kernels reuse file-local names
 
 file(GLOB callers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/nn/cuda/*.cpp ${PROJECT_SOURCE_DIR}/src/frame_ops/cuda/*.cpp)
 list(FILTER callers EXCLUDE REGEX "/(custom_kernels|kernel_device|kernel_gate)\\.cpp$") # these need CUDA

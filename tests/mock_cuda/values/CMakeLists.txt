@@ -1,25 +1,24 @@
 # The mode in which the mock computes (../README.md).
-set(emulation ${PROJECT_SOURCE_DIR}/tests/kernels/emulation)
-find_package(Boost REQUIRED COMPONENTS context)
-
-# Kernels are found by file and name in the library's own symbol table, so each file is compiled by itself.
 file(GLOB kernels CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/kernels/*.cu)
 list(FILTER kernels EXCLUDE REGEX /build_info.cu$)
-file(GLOB emulator CONFIGURE_DEPENDS ${emulation}/*.cpp)
-set_source_files_properties(${kernels} PROPERTIES LANGUAGE CXX)
-set_source_files_properties(${emulator} PROPERTIES COMPILE_OPTIONS -O3)
-add_library(mock_emulated_kernels OBJECT ${kernels} ${emulator})
-target_include_directories(mock_emulated_kernels PUBLIC library ${emulation} ${PROJECT_SOURCE_DIR})
+oasis_emulated_kernels(mock_emulated_kernels ${kernels})
+target_include_directories(mock_emulated_kernels PUBLIC library)
 target_compile_options(mock_emulated_kernels PRIVATE -O1 -fno-strict-aliasing -fvisibility=hidden)
-target_link_libraries(mock_emulated_kernels PUBLIC Boost::context fmt::fmt)
 
-file(GLOB sources CONFIGURE_DEPENDS library/*.cpp)
+# The files that parse LibTorch are one unit.
+set(with_torch library/operators.cpp library/substitutes.cpp)
+file(GLOB sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} library/*.cpp)
+list(REMOVE_ITEM sources ${with_torch})
+add_library(mock_operators OBJECT ${with_torch})
+target_compile_options(mock_operators PRIVATE -O0)
 add_library(mock_values SHARED ${sources})
-target_include_directories(mock_values PRIVATE ../library)
-target_include_directories(mock_values SYSTEM PRIVATE ${OASIS_CUDA_ROOT}/include)
-target_link_libraries(mock_values PRIVATE mock_emulated_kernels oasis_torch oasis_flags ${CMAKE_DL_LIBS})
+foreach(target mock_operators mock_values)
+  target_include_directories(${target} PRIVATE ../library)
+  target_include_directories(${target} SYSTEM PRIVATE ${OASIS_CUDA_ROOT}/include)
+  target_link_libraries(${target} PRIVATE oasis_torch oasis_flags)
+endforeach()
+target_link_libraries(mock_values PRIVATE mock_operators mock_emulated_kernels ${CMAKE_DL_LIBS})
 target_link_options(mock_values PRIVATE LINKER:-z,lazy)
-set_source_files_properties(library/operators.cpp library/substitutes.cpp PROPERTIES COMPILE_OPTIONS -O0)
 
 add_library(mock_same_flow SHARED same_flow.cpp ${PROJECT_SOURCE_DIR}/src/frame_ops/temporal/inverse_search.cpp)
 target_include_directories(mock_same_flow PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/include)
@@ -27,7 +26,8 @@ target_link_libraries(mock_same_flow PRIVATE oasis_torch opencv_core opencv_vide
 target_compile_options(mock_same_flow PRIVATE -O0)
 target_link_options(mock_same_flow PRIVATE LINKER:-z,lazy) # it never reaches the kernels' entry point
 
-set_target_properties(mock_emulated_kernels mock_values PROPERTIES POSITION_INDEPENDENT_CODE ON UNITY_BUILD OFF)
+set_target_properties(mock_emulated_kernels mock_operators PROPERTIES POSITION_INDEPENDENT_CODE ON)
+set_target_properties(mock_values PROPERTIES UNITY_BUILD OFF)
 set_target_properties(mock_values mock_same_flow PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${mock_folder})
 
 # Parts of the library on a mocked GPU. The two files of infer_test have cases that take a GPU where there is one.

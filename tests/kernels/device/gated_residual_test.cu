@@ -1,1 +1,0 @@
-#include "../gated_residual_test.cpp"

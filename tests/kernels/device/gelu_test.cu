@@ -1,1 +1,0 @@
-#include "../gelu_test.cpp"

@@ -1,1 +1,0 @@
-#include "../modulated_norm_test.cpp"

@@ -1,1 +1,0 @@
-#include "../narrow_rows_test.cpp"

@@ -1,1 +1,0 @@
-#include "../routing_cells_test.cpp"

@@ -1,1 +1,0 @@
-#include "../window_fixture_test.cpp"

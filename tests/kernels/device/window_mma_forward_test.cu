@@ -1,1 +1,0 @@
-#include "../window_mma_forward_test.cpp"
