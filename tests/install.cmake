@@ -18,6 +18,9 @@ if(OASIS_CCACHE)
   set(ENV{CCACHE_SLOPPINESS} pch_defines,time_macros)
 endif()
 
+# GCC compiles faster if it collects garbage later (cmake/CompilerFlags.cmake). Clang ignores this option.
+set(ENV{CXXFLAGS} "$ENV{CXXFLAGS} --param=ggc-min-heapsize=1048576")
+
 # Builds a project of the source tree against the installation, without optimisation, and makes ${folder} its build
 # folder and ${there} a prefix for commands that run in it.
 function(build_project path)
