@@ -35,7 +35,9 @@ Strings read_entries(const std::string& path) {
 std::set<std::string> load_time_variables(const Strings& environment, bool is_server) {
   std::set<std::string> found;
   for (std::string entry : environment) {
-    if (is_server && entry.starts_with("LD_PRELOAD=")) entry.erase(entry.rfind(':'));
+    if (is_server && entry.starts_with("LD_PRELOAD=")) {
+      entry.erase(entry.find_last_not_of(':', entry.rfind(':')) + 1);
+    }
     if (entry.ends_with('=')) continue;
     if (entry.starts_with("LD_") || entry.starts_with("OMP_")) found.insert(entry);
   }
@@ -50,7 +52,9 @@ struct Call {
 
   bool can_be_forked() const {
     // oasis-train starts its ranks from /proc/self/cmdline, which a fork cannot change.
-    const auto starts_ranks = [](const auto& word) { return word.starts_with("--processes"); };
+    const auto starts_ranks = [](const auto& word) {
+      return word.starts_with("--processes") || word.starts_with("--gpus");
+    };
     return std::ranges::none_of(arguments, starts_ranks) &&
            read_entries(proc + "/limits") == read_entries("/proc/self/limits") &&
            load_time_variables(environment, false) ==
