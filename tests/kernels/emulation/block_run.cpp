@@ -68,7 +68,7 @@ void fault(FaultKind kind, const std::string& what, const Location& where) {
 }
 
 void BlockRun::suspend() {
-  running_->stack.suspend();
+  running_->runs_on->suspend();
   if (cancelled_) throw Cancelled{};
 }
 
@@ -88,7 +88,7 @@ void BlockRun::wait_for_block(const Location& where) {
   suspend();
 }
 
-void BlockRun::start_threads(int threads, const std::function<void()>& body) {
+void BlockRun::reset_threads(int threads) {
   while (static_cast<int>(threads_.size()) < threads) {
     threads_.push_back(std::make_unique<Thread>());
     threads_.back()->index = static_cast<int>(threads_.size()) - 1;
@@ -101,21 +101,32 @@ void BlockRun::start_threads(int threads, const std::function<void()>& body) {
     thread.warp_epoch = 0;
     thread.copy_groups.clear();
     thread.open_group.clear();
-    thread.stack.start([this, &thread, &body] {
-      try {
-        if (!cancelled_) body();
-      } catch (const Cancelled&) {
-      } catch (...) {
-        thrown_ = std::current_exception();
-      }
-      thread.state = Thread::State::ended;
-    });
+    thread.runs_on = nullptr;
+  }
+}
+
+/// Runs on the stack of the first lane. A lane that ends without waiting leaves that stack to the
+/// next, since starting a fiber takes longer than most kernels' threads.
+void BlockRun::run_new_lanes(std::span<const int> lanes) {
+  FiberStack* const stack = running_->runs_on;
+  for (const int index : lanes) {
+    auto& thread = *threads_[static_cast<std::size_t>(index)];
+    if (index != lanes.front() && (thread.runs_on != nullptr || thrown_ || cancelled_)) return;
+    running_ = &thread;
+    thread.runs_on = stack;
+    try {
+      (*body_)();
+    } catch (const Cancelled&) {
+    } catch (...) {
+      thrown_ = std::current_exception();
+    }
+    thread.state = Thread::State::ended;
   }
 }
 
 void BlockRun::resume(Thread& thread) {
   running_ = &thread;
-  thread.stack.resume();
+  thread.runs_on->resume();
   if (thrown_) std::rethrow_exception(std::exchange(thrown_, nullptr));
 }
 
@@ -152,8 +163,12 @@ bool BlockRun::complete_operation(int warp) {
 
 void BlockRun::run_warp(const std::vector<int>& lanes) {
   do {
-    for (const int index : lanes) {
-      auto& thread = *threads_[static_cast<std::size_t>(index)];
+    for (std::span rest(lanes); !rest.empty(); rest = rest.subspan(1)) {
+      auto& thread = *threads_[static_cast<std::size_t>(rest.front())];
+      if (thread.runs_on == nullptr) {
+        thread.runs_on = &thread.stack;
+        thread.stack.start([this, &rest] { run_new_lanes(rest); });
+      }
       if (thread.state == Thread::State::ready) resume(thread);
     }
   } while (complete_operation(lanes.front() / kWarpSize));
@@ -184,7 +199,7 @@ void BlockRun::unwind() {
   cancelled_ = true;
   for (auto& thread : threads_) {
     running_ = thread.get();
-    if (!thread->stack.ended()) thread->stack.resume();
+    if (thread->runs_on != nullptr && !thread->runs_on->ended()) thread->runs_on->resume();
     thread->state = Thread::State::ended;
   }
   cancelled_ = false;
@@ -198,7 +213,8 @@ void BlockRun::run(const char* kernel, const Coordinates& grid, const Coordinate
   grid_ = grid;
   block_ = block;
   shared_.begin_block(shared_bytes);
-  start_threads(threads, body);
+  body_ = &body;
+  reset_threads(threads);
   const auto warps = lanes_by_warp(thread_order);
   const auto ended = [](const auto& thread) { return thread->state == Thread::State::ended; };
   std::exception_ptr failure;

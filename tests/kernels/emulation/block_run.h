@@ -6,6 +6,7 @@
 #include <exception>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,7 @@ struct Thread {
   std::deque<std::vector<AsyncCopy>> copy_groups;  ///< committed, oldest first
   std::vector<AsyncCopy> open_group;
   FiberStack stack;
+  FiberStack* runs_on = nullptr;  ///< null until it starts; then its stack or an ended thread's
 
   int warp() const { return index / kWarpSize; }
   Accessor accessor() const { return {static_cast<std::uint32_t>(index), warp_epoch}; }
@@ -78,7 +80,8 @@ class BlockRun {
   std::string place(const Thread& thread) const;
 
  private:
-  void start_threads(int threads, const std::function<void()>& body);
+  void reset_threads(int threads);
+  void run_new_lanes(std::span<const int> lanes);
   void suspend();
   void resume(Thread& thread);
   void run_warp(const std::vector<int>& lanes);
@@ -90,6 +93,7 @@ class BlockRun {
   SharedMemory shared_;
   Thread* running_ = nullptr;
   const char* kernel_ = "";
+  const std::function<void()>* body_ = nullptr;
   Coordinates grid_;
   Coordinates block_;
   int count_ = 0;
