@@ -8,6 +8,7 @@ no case launches one of the kernels.
 import argparse
 import dataclasses
 import fnmatch
+import functools
 import os
 import re
 import shlex
@@ -16,15 +17,16 @@ import subprocess
 import sys
 import tempfile
 import time
-from concurrent.futures import ProcessPoolExecutor
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from xml.etree import ElementTree
 
 sys.dont_write_bytecode = True
 HERE = Path(__file__).resolve().parent
 SOURCE = HERE.parents[2]
-sys.path.insert(1, str(SOURCE / "scripts"))
+sys.path[1:1] = [str(SOURCE / "scripts"), str(SOURCE / "tests/support")]
 import fixtures  # noqa: E402
+import forked  # noqa: E402
 from checks.machine import AMPERE, find_gpus  # noqa: E402
 from results import Results, differences, read_results, report_rows  # noqa: E402
 
@@ -74,6 +76,12 @@ class Case:
     def is_planted(self) -> bool:
         return ">" in self.limits
 
+    @property
+    def lines(self) -> list[str]:
+        """The commands, with their shorthands expanded."""
+        steps = [step.split(maxsplit=1) for step in VARIABLE.sub("", self.command).partition("=>")[0].split("&&")]
+        return [f"{SHORTHANDS[program]} {rest}" for program, rest in steps]
+
     def missed_limits(self, measures: dict[str, float], real: bool) -> list[str]:
         text = self.limits if real else self.limits.partition("real:")[0]
         limits = {(key, side): bound for key, side, bound in re.findall(r"(\w+)([<>])(\S+)", text)}
@@ -90,8 +98,9 @@ class Outcome:
     kernels: set[str] = dataclasses.field(default_factory=set)
 
 
-def read_cases() -> list[Case]:
+def read_cases(quick: bool = False) -> list[Case]:
     lines = [line for line in (HERE / "cases.txt").read_text().splitlines() if line and not line.startswith("#")]
+    lines = [re.sub(r"\[(.*?)\|(.*?)\]", r"\2" if quick else r"\1", line) for line in lines]
     rows = [[part.strip() for part in line.split("|", 3)] for line in lines]
     return [Case(head.split()[0], head.split()[1:], gpu, limits, command) for head, gpu, limits, command in rows]
 
@@ -117,11 +126,13 @@ class Comparison:
                      if name == "OASIS_ASSUME_CPU_BF16" or not name.startswith(("OASIS_", "MOCK_CUDA_ARCH"))}
         environment = inherited | {"XDG_CACHE_HOME": str(folder / "cache"), "XDG_CONFIG_HOME": str(folder / "config"),
                                    "OMP_NUM_THREADS": "1"} | variables
+        # On a real GPU, the programs start as they do for users.
+        start = subprocess.run if self.options.real else functools.partial(forked.run, self.options.build, launcher=launcher)
         for line in lines:
             program, *arguments = (word.replace("{in}", str(self.work / "fixtures")) for word in shlex.split(line))
             with (folder / "log.txt").open("a") as log:
-                status = subprocess.call([*launcher, self.options.build / "bin" / program, *arguments], cwd=folder,
-                                         env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                status = start([self.options.build / "bin" / program, *arguments], cwd=folder, env=environment,
+                               stdin=subprocess.DEVNULL, stdout=log, stderr=log).returncode
             text = (folder / "log.txt").read_text(errors="replace")
             fault = FAULTS.search(text)
             if status != 0 or fault:
@@ -150,9 +161,7 @@ class Comparison:
         return self.run(lines, launcher, folder, variables | dict(VARIABLE.findall(case.command)) | more)
 
     def compare(self, case: Case, folder: Path, variables: dict[str, str]) -> Outcome:
-        command, _, expected_text = VARIABLE.sub("", case.command).partition("=>")
-        steps = [step.split(maxsplit=1) for step in command.split("&&")]
-        lines = [f"{SHORTHANDS[program]} {rest}" for program, rest in steps]
+        lines, expected_text = case.lines, case.command.partition("=>")[2]
         expected = self.run([on_cpu(line) for line in lines], [], folder / "cpu", self.same_flow())
         found = self.on_gpu(case, lines, folder / "gpu", variables)
         measures = differences(expected, found)
@@ -212,7 +221,7 @@ def write_junit(path: Path, outcomes: list[Outcome]) -> None:
 
 
 def select_cases(options: argparse.Namespace) -> list[Case]:
-    cases = [case for case in read_cases() if "quick" in case.flags or not options.quick]
+    cases = [case for case in read_cases(options.quick) if "quick" in case.flags or not options.quick]
     cases = [case for case in cases if any(fnmatch.fnmatch(case.name, pattern) for pattern in options.names or ["*"])]
     cases = [case for case in cases if not any(fnmatch.fnmatch(case.name, pattern) for pattern in options.without)]
     if not options.real:
@@ -253,12 +262,8 @@ def main() -> int:
         inputs = work / "fixtures"
         shutil.rmtree(inputs, ignore_errors=True)
         inputs.mkdir(parents=True)
-        with ProcessPoolExecutor(options.jobs) as pool:
-            commands = " ".join(case.command for case in cases)
-            for made in [pool.submit(fixtures.make_models, SOURCE, options.build / "bin", inputs, commands),
-                         pool.submit(fixtures.make_videos, SOURCE, inputs),
-                         pool.submit(fixtures.make_metric_weights, SOURCE, inputs, commands)]:
-                made.result()
+        fixtures.make(SOURCE, options.build / "bin", inputs, " ".join(line for case in cases for line in case.lines))
+        with ThreadPoolExecutor(options.jobs) as pool:
             outcomes = list(pool.map(Comparison(options, work).check, cases))
     if not (options.names or options.without or options.real):
         outcomes.append(check_coverage(outcomes))

@@ -5,15 +5,18 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "flashvsr/published_folder.h"
+#include "infer/frame_transfer.h"
 #include "infer/nano_model.h"
 #include "infer/nearest_model.h"
 #include "infer/noise_video.h"
 #include "infer/stabiliser.h"
 #include "mocked_gpu.h"
 #include "model/flashvsr/flashvsr.h"
+#include "oasis/core/error.h"
 #include "support/paths.h"
 
 // Tests properties of frame processing on a GPU that the programs' output does not reveal.
@@ -21,8 +24,9 @@
 namespace oasis::infer {
 namespace {
 
-std::unique_ptr<model::OasisModel> load(const std::filesystem::path& folder, c10::Device device) {
-  return model::OasisModel::load(folder, {device});
+std::unique_ptr<model::OasisModel> load_nano() {
+  static const NanoModels models;
+  return model::OasisModel::load(models.random(), {test::mocked_gpu()});
 }
 
 /// Expects that the model's thread waits for the GPU only during a scene's first frames, which set
@@ -45,14 +49,12 @@ void expect_no_waits(model::ClipModel& network, const SceneSettings& settings) {
 }
 
 TEST(GpuPath, TheModelsThreadNeverWaits) {
-  const NanoModels models;
-  const auto network = load(models.random(), test::mocked_gpu());
+  const auto network = load_nano();
   for (const Size tile : {Size{}, Size{24, 16}}) expect_no_waits(*network, settings_of(5, 2, tile));
 }
 
 TEST(GpuPath, AModelEndsWithoutGoingToTheHost) {
-  const NanoModels models;
-  auto network = load(models.random(), test::mocked_gpu());
+  auto network = load_nano();
   const std::int64_t before = test::gpu_waits();
   network.reset();
   EXPECT_EQ(test::gpu_waits(), before);
@@ -60,7 +62,7 @@ TEST(GpuPath, AModelEndsWithoutGoingToTheHost) {
 
 TEST(GpuPath, NothingWaitsForTheMotionOfFrames) {
   const auto shipped = std::filesystem::path(test::source_dir()) / "models" / "oasis-tiny";
-  expect_no_waits(*load(shipped, test::mocked_gpu()), settings_of(5, 2, {}));
+  expect_no_waits(*model::OasisModel::load(shipped, {test::mocked_gpu()}), settings_of(5, 2, {}));
 }
 
 TEST(GpuPath, FlashVsrWaitsOnlyForItsListsOfBlocks) {
@@ -69,7 +71,7 @@ TEST(GpuPath, FlashVsrWaitsOnlyForItsListsOfBlocks) {
       flashvsr::FlashVsr::load(published.converted("plus-turbo"), {test::mocked_gpu()});
   const auto model = make_scene_model(*network, {});
   model->begin({});
-  const auto frame = torch::rand({3, 18, 37}).to(model->device());
+  const auto frame = torch::rand({3, 9, 13}).to(model->device());
   std::size_t finished = 0;
   const auto push = [&](int frames) {
     for (int i = 0; i < frames; ++i) finished += model->push(frame).size();
@@ -110,11 +112,20 @@ TEST(GpuPath, ChangedAreasAreNotSought) {
   EXPECT_EQ(network.calls, 3);
 }
 
+TEST(GpuPath, AChecksumThatIsNotFiniteStopsTheWriter) {
+  const at::Tensor frame = at::zeros({3, 2, 2}).to(test::mocked_gpu());
+  const std::optional<media::YuvLayout> rgb, yuv = media::YuvLayout{.width = 2, .height = 2};
+  for (const auto& layout : {rgb, yuv}) {
+    FrameTransfer transfer(frame.device(), layout);
+    const at::Tensor finite = frame.sum(), damaged = finite + std::nan("");
+    EXPECT_NO_THROW(transfer.download(frame, finite).wait());
+    EXPECT_THROW(transfer.download(frame, damaged).wait(), Error);
+  }
+}
+
 TEST(GpuPath, StagesAreTimedByEvents) {
-  const NanoModels models;
   UpscaleReport report;
-  upscale_video(*load(models.random(), test::mocked_gpu()), noise_video(5, 24, 16),
-                settings_of(5, 2, {}), &report);
+  upscale_video(*load_nano(), noise_video(5, 24, 16), settings_of(5, 2, {}), &report);
   EXPECT_GT(report.times.dit, 0);
   EXPECT_GE(report.times.model, report.times.dit);
 }

@@ -17,6 +17,7 @@ VIDEOS = {
     "in8.mkv": (7, "scale=160:90,crop=64:48", "yuv420p"),
     "in10.mkv": (5, "scale=160:90,crop=64:48", "yuv420p10le"),
     "odd.mkv": (5, "format=yuv444p,scale=160:90,crop=53:37", "yuv420p"),
+    "small.mkv": (5, "scale=160:90,crop=38:26", "yuv420p"),
     "one-frame.mkv": (1, "format=yuv444p,scale=160:90,crop=53:37", "yuv420p"),
     "wide.mkv": (9, "scale=256:144,crop=104:32", "yuv420p"),
     "rgb.mkv": (5, "scale=160:90,crop=50:34", "bgr0"),
@@ -24,6 +25,10 @@ VIDEOS = {
     "cuts.mkv": (16, "scale=128:72,crop=48:32,negate=enable='between(n,3,5)',fps=2*source_fps", "yuv420p"),
     "hq.mkv": (20, "crop=160:128", "yuv420p"),
     "blurred.mkv": (20, "crop=160:128,gblur=1.5", "yuv420p"),
+    "hdr.mkv": (5, "scale=160:90,crop=64:48,format=yuv420p10le,"
+                   "setparams=color_trc=smpte2084:color_primaries=bt2020:colorspace=bt2020nc", "yuv420p10le"),
+    "photo.png": (1, "format=rgb24,crop=45:31", "rgb24"),
+    "alpha.png": (1, "format=rgb24,crop=45:31,format=gbrap16le,geq=r='r(X,Y)':g='g(X,Y)':b='b(X,Y)':a='X*1400'", "rgba64be"),
 }
 WAN = """format: 1
 name: small-wan
@@ -142,17 +147,15 @@ def make_weight_files(oasis: pathlib.Path, folder: pathlib.Path, commands: str) 
     })
 
 
-def make_videos(oasis: pathlib.Path, folder: pathlib.Path) -> None:
-    ffmpeg: list[str | pathlib.Path] = ["ffmpeg", "-nostdin", "-v", "error", "-y", "-i", oasis / "samples/noisy.mp4", "-an"]
-    for name, (frames, filters, pixels) in VIDEOS.items():
-        options = ["-frames:v", str(frames), "-vf", filters, "-pix_fmt", pixels, "-c:v", "ffv1"]
-        subprocess.run([*ffmpeg, *options, folder / name], check=True)
-    hdr = "setparams=color_trc=smpte2084:color_primaries=bt2020:colorspace=bt2020nc"
-    subprocess.run([*ffmpeg, "-frames:v", "5", "-vf", f"scale=160:90,crop=64:48,format=yuv420p10le,{hdr}", "-c:v", "ffv1",
-                    folder / "hdr.mkv"], check=True)
-    subprocess.run([*ffmpeg, "-frames:v", "1", "-vf", "format=rgb24,crop=45:31", folder / "photo.png"], check=True)
-    alpha = "format=rgb24,crop=45:31,format=gbrap16le,geq=r='r(X,Y)':g='g(X,Y)':b='b(X,Y)':a='X*1400'"
-    subprocess.run([*ffmpeg, "-frames:v", "1", "-vf", alpha, "-pix_fmt", "rgba64be", folder / "alpha.png"], check=True)
+def make_videos(oasis: pathlib.Path, folder: pathlib.Path, names: set[str]) -> None:
+    """Writes all the named videos and images in one call."""
+    command: list[str | pathlib.Path] = ["ffmpeg", "-nostdin", "-v", "error", "-y", "-i", oasis / "samples/noisy.mp4"]
+    for name in names:
+        frames, filters, pixels = VIDEOS[name]
+        codec = "ffv1" if name.endswith(".mkv") else "png"
+        command += ["-an", "-frames:v", str(frames), "-vf", filters, "-pix_fmt", pixels, "-c:v", codec, folder / name]
+    if names:
+        subprocess.run(command, check=True)
 
 
 def make_models(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Path, commands: str) -> None:
@@ -187,3 +190,13 @@ def make_metric_weights(oasis: pathlib.Path, folder: pathlib.Path, commands: str
             if name.startswith("raft"):  # RAFT stores these norms under two names
                 tensors = {key: tensors.get(key.replace("downsample.1", "norm3"), each) for key, each in tensors.items()}
             write_tensors(folder / f"weights/{name}.safetensors", tensors)
+
+
+def make(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Path, commands: str) -> None:
+    """Writes what `commands` need. The models are written together, since they draw from one random sequence."""
+    names = set(re.findall(r"\{in\}/([^/\s]+)", commands))
+    make_videos(oasis, folder, names & VIDEOS.keys())
+    if "weights" in names:
+        make_metric_weights(oasis, folder, commands)
+    if names - {"weights", *VIDEOS} or "start=start" in commands:
+        make_models(oasis, programs, folder, commands)

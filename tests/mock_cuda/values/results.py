@@ -6,25 +6,27 @@ import math
 import operator
 import re
 import subprocess
+from collections.abc import Iterator
 from pathlib import Path
 
 from safetensors_io import read_tensors
 
-Results = dict[str, list[float]]
+Results = dict[str, array.array]
 
 TIMES = re.compile("seconds|time|memory|bytes|_gb|wait|per_second")
 
 
 def pixels(path: Path) -> list[float]:
     """All samples in the file's own format, as 8-bit code values."""
-    probe = "ffprobe -v error -select_streams v -show_entries stream=pix_fmt -of csv=p=0".split()
-    form = subprocess.check_output([*probe, path], text=True).strip(", \n").replace("be", "le")
-    decode = ["ffmpeg", "-nostdin", "-v", "error", "-i", str(path), "-f", "rawvideo", "-pix_fmt", form, "-"]
-    raw = subprocess.check_output(decode)
-    if not form.endswith("le"):
-        return list(raw)
+    done = subprocess.run(["ffmpeg", "-nostdin", "-i", path, "-f", "rawvideo", "-"], capture_output=True, check=True)
+    form = re.findall(rb"Video: rawvideo[^,]*, (\w+)", done.stderr)[-1].decode()
+    if not form.endswith(("le", "be")):
+        return list(done.stdout)
+    words = array.array("H", done.stdout)
+    if form.endswith("be"):
+        words.byteswap()
     unit = 2 ** (min(16, int(form[-4:-2])) - 8)
-    return [word / unit for word in array.array("H", raw)]
+    return [word / unit for word in words]
 
 
 def page_pixels(page: Path) -> list[float]:
@@ -40,23 +42,29 @@ def numbers(path: Path) -> list[float]:
 
 
 def read_results(folder: Path) -> Results:
-    found: Results = {"pixels": [], "numbers": [], "weights": [], "gradients": []}
+    found: Results = {"pixels": array.array("f"), "numbers": array.array("d"), "weights": array.array("f"),
+                      "gradients": array.array("f")}
     for path in sorted([*folder.glob("out.*"), *folder.glob("out/*"), *folder.glob("out/model/*"),
                         *folder.glob("start/projector.*")]):
         if path.suffix in (".mkv", ".mp4") or path.name == "out.png":
-            found["pixels"] += pixels(path)
+            found["pixels"].fromlist(pixels(path))
         elif path.name == "out.html":
-            found["pixels"] += page_pixels(path)
+            found["pixels"].fromlist(page_pixels(path))
         elif path.suffix == ".csv":
-            found["numbers"] += numbers(path)
+            found["numbers"].fromlist(numbers(path))
         elif path.suffix == ".safetensors":
             for _, (_, values) in sorted(read_tensors(path).items()):
                 found["weights"] += values
     for path in folder.glob("validation.json"):
-        found["numbers"] += map(float, re.findall(r'change": ([^,\s]+)', path.read_text()))
+        found["numbers"].extend(map(float, re.findall(r'change": ([^,\s]+)', path.read_text())))
     for path in sorted(folder.glob("out/checkpoints/*/optimizer-*.safetensors")):
         found["gradients"] += read_tensors(path)["exp_avg"][1]
     return {kind: values for kind, values in found.items() if values}
+
+
+def slices(values: array.array) -> Iterator[tuple[float, ...]]:
+    """Yields the values in parts, since millions of Python floats at once take much time and memory."""
+    return (tuple(values[first : first + 4096]) for first in range(0, len(values), 4096))
 
 
 def differences(cpu: Results, gpu: Results) -> dict[str, float]:
@@ -65,11 +73,14 @@ def differences(cpu: Results, gpu: Results) -> dict[str, float]:
         raise RuntimeError("the results are missing or differ in size")
     measures: dict[str, float] = {}
     for kind in cpu:
-        if kind in ("weights", "gradients"):  # millions of values; a NaN fails every limit
-            measures[kind] = math.dist(cpu[kind], gpu[kind]) / math.hypot(*cpu[kind])
+        if kind in ("weights", "gradients"):  # a NaN fails every limit
+            parts = [(math.dist(a, b), math.hypot(*a)) for a, b in zip(slices(cpu[kind]), slices(gpu[kind]))]
+            distance, norm = (math.hypot(*column) for column in zip(*parts))
+            measures[kind] = distance / norm
         elif kind == "pixels":  # decoded from integers, so never NaN
-            measures["max"] = max(map(abs, map(operator.sub, cpu[kind], gpu[kind])))
-            measures["rms"] = math.dist(cpu[kind], gpu[kind]) / math.sqrt(len(cpu[kind]))
+            changes = list(map(operator.sub, cpu[kind], gpu[kind]))
+            measures["max"] = max(map(abs, changes))
+            measures["rms"] = math.hypot(*changes) / math.sqrt(len(changes))
         else:
             errors = [0 if a == b else math.inf if math.isnan(a - b) else abs(a - b) for a, b in zip(cpu[kind], gpu[kind])]
             measures[kind] = max(error and error / (abs(a) + 1e-4) for error, a in zip(errors, cpu[kind]))

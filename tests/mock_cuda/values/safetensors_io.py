@@ -23,7 +23,9 @@ def read_tensors(path: pathlib.Path) -> Tensors:
             continue
         raw = data[slice(*entry["data_offsets"])]
         if entry["dtype"] == "BF16":
-            raw = array.array("I", (word << 16 for word in array.array("H", raw))).tobytes()
+            wide = bytearray(2 * len(raw))
+            wide[2::4], wide[3::4] = raw[::2], raw[1::2]
+            raw = bytes(wide)
         tensors[name] = entry["shape"], array.array("f", raw)
     return tensors
 
