@@ -12,10 +12,11 @@ class DecoderConv : public DryRun {
  protected:
   void SetUp() override {
     make_clip("in.mp4", "-f lavfi -i testsrc2=size=32x32 -frames:v 9");
-    ASSERT_EQ(shell("oasis-convert init --quiet --size nano like && sed -i 's/^decoder:.*/decoder: "
-                    "{kind: wan_vae, dim: 8, num_res_blocks: 1}/' like/model.yaml && "
-                    "oasis-convert init --quiet --like like wan"),
+    convert("init --size nano like");
+    ASSERT_EQ(shell("sed -i 's/^decoder:.*/decoder: {kind: wan_vae, dim: 8, num_res_blocks: 1}/' "
+                    "like/model.yaml"),
               0);
+    convert("init --like like wan");
   }
 
   Outcome upscale(const std::string& options) const {
@@ -37,7 +38,7 @@ TEST_F(DecoderConv, IsWinogradUnlessDirectOrFp32IsRequested) {
 }
 
 TEST_F(DecoderConv, EvalUpscalesAgainWhenItChanges) {
-  ASSERT_EQ(shell("mkdir -p set/lq set/hq && cp in.mp4 set/lq && cp in.mp4 set/hq"), 0);
+  make_test_set();
   const std::string eval =
       "oasis-eval --model wan --offline --dataset set --output out --metrics psnr";
   const Outcome usual = run(eval), direct = run(eval + " --decoder-conv direct");

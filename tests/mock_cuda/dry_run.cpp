@@ -1,19 +1,18 @@
 #include "dry_run.h"
 
-#include <sys/wait.h>
-
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
 #include <iostream>
-#include <sstream>
 
+#include "support/forked.h"
 #include "support/paths.h"
 
 namespace mock {
 namespace {
 
 namespace fs = std::filesystem;
+using oasis::test::shell_word;
 
 double value_or_zero(const std::map<std::string, double>& table, const std::string& label) {
   const auto found = table.find(label);
@@ -32,6 +31,28 @@ void add_report(const fs::path& path, Outcome& outcome) {
     if (table == "peak") outcome.peaks[label] = std::max(outcome.peaks[label], number);
     if (table == "problem") outcome.problems.push_back(label);
   }
+}
+
+/// Puts an entry in front of a list in the environment, for as long as it lives.
+class Prepended {
+ public:
+  Prepended(const char* name, const std::string& entry) : name_(name) {
+    if (const char* value = std::getenv(name)) before_ = value;
+    ::setenv(name, (before_.empty() ? entry : entry + ":" + before_).c_str(), 1);
+  }
+  ~Prepended() { ::setenv(name_, before_.c_str(), 1); }
+
+ private:
+  const char* name_;
+  std::string before_;
+};
+
+std::string mock_dir() { return oasis::test::build_dir() + "/mock_cuda"; }
+
+/// Is `test::forked` with a server that has loaded the mock, as tests/mock_cuda/run would.
+std::string forked_under_mock(const std::string& command) {
+  const Prepended folder("LD_LIBRARY_PATH", mock_dir()), library("LD_PRELOAD", "libcuda.so.1");
+  return oasis::test::forked(command);
 }
 
 }  // namespace
@@ -57,6 +78,14 @@ testing::AssertionResult succeeded(const Outcome& outcome) {
   return testing::AssertionFailure() << outcome.output;
 }
 
+void DryRun::SetUpTestSuite() {
+  ::setenv("SOURCE", oasis::test::source_dir().c_str(), 1);
+  ::setenv("MOCK_CUDA_DIR", mock_dir().c_str(), 1);
+  ::setenv("OMP_NUM_THREADS", "1", 1);
+  ::setenv("OMP_WAIT_POLICY", "passive", 1);
+  ::unsetenv("OASIS_SKIP_KERNEL_CHECK");
+}
+
 void DryRun::SetUp() {
   const fs::path shared = fs::temp_directory_path() / "in.mp4";
   if (!fs::exists(shared)) {
@@ -69,24 +98,58 @@ void DryRun::SetUp() {
 
 int DryRun::shell(const std::string& command) const {
   const int status = FolderTest::shell(
-      "unset OASIS_SKIP_KERNEL_CHECK OASIS_MODELS_DIR OASIS_DOWNLOADS_DIR && export "
-      "SOURCE='" +
-      oasis::test::source_dir() + "' MOCK_CUDA_DIR='" + oasis::test::build_dir() +
-      "/mock_cuda' PATH=\"$PWD/bin:$PATH\" XDG_CACHE_HOME=\"$PWD/cache\" "
-      "XDG_CONFIG_HOME=\"$PWD/config\" "
-      "OMP_NUM_THREADS=1 && " +
+      R"(export PATH="$PWD/bin:$PATH" XDG_CACHE_HOME="$PWD/cache" XDG_CONFIG_HOME="$PWD/config" && )" +
       command);
   if (status != 0) std::cerr << said();
   return status;
 }
 
-int DryRun::link_large_model(const std::string& size, int layers) const {
-  const fs::path shared = fs::temp_directory_path() / (size + "-" + std::to_string(layers));
-  const std::string quoted = "'" + shared.string() + "'";
-  std::string init = "oasis-convert init --quiet --precision bf16 --size " + size + " --layers " +
-                     std::to_string(layers) + " " + quoted + " && ";
-  if (size == "wan-1.3b") init += "\"$SOURCE/tests/mock_cuda/add_prompt\" " + quoted + " && ";
-  return shell((fs::exists(shared) ? "" : init) + "cp -rl " + quoted + " model");
+void DryRun::convert(const std::string& arguments) const {
+  ASSERT_EQ(shell(oasis::test::forked("oasis-convert " + arguments + " --quiet")), 0);
+}
+
+void DryRun::link_large_model(const std::string& size, int layers) const {
+  const std::string script = "\"$SOURCE/tests/mock_cuda/";
+  const fs::path first = fs::temp_directory_path() / size;
+  const fs::path shared = first.string() + "-" + std::to_string(layers);
+  if (!fs::exists(first)) {
+    convert("init --precision bf16 --layers 1 --size " + size + " " + shell_word(first));
+    if (size == "wan-1.3b") {
+      ASSERT_EQ(shell(script + "add_prompt\" " + shell_word(first)), 0);
+    }
+  }
+  if (!fs::exists(shared)) {
+    ASSERT_EQ(shell(script + "repeat_blocks\" " + shell_word(first) + " " + std::to_string(layers) +
+                    " " + shell_word(shared)),
+              0);
+  }
+  ASSERT_EQ(shell("rm -rf model && cp -rl " + shell_word(shared) + " model"), 0);
+}
+
+void DryRun::write_mixed_heads(int layers) const {
+  const std::string four = "window, global, intra, global";
+  const std::string row = "  - [" + four + ", " + four + ", " + four + "]\n";
+  std::string map = "format: 1\nwindow: [3, 5, 5]\nlayers:\n";
+  for (int layer = 0; layer < layers; ++layer) map += row;
+  write_file("model/head_map.yaml", map);
+}
+
+void DryRun::link_zero_weights() const {
+  const fs::path shared = fs::temp_directory_path() / "weights";
+  if (!fs::exists(shared)) {
+    ASSERT_EQ(shell("\"$SOURCE/tests/mock_cuda/zero_weights\" " + shell_word(shared)), 0);
+  }
+  fs::create_directory_symlink(shared, folder_ / "weights");
+}
+
+void DryRun::make_noise(const std::string& size, int frames) const {
+  make_clip("noise.y4m", "-f lavfi -i color=gray:size=" + size +
+                             ",format=yuv420p,noise=c0_strength=12:c0_flags=t -frames:v " +
+                             std::to_string(frames));
+}
+
+void DryRun::make_test_set() const {
+  ASSERT_EQ(shell("mkdir -p set/lq set/hq && cp in.mp4 set/lq && cp in.mp4 set/hq"), 0);
 }
 
 Outcome DryRun::run(const std::string& command, const std::string& variables, int gpus) const {
@@ -102,7 +165,8 @@ Outcome DryRun::run_on(const std::string& gpu, const std::string& command,
   Outcome outcome;
   outcome.status = shell("MOCK_CUDA_KNOWN_BUGS=1 " + variables +
                          " MOCK_CUDA_REPORTS=reports \"$SOURCE/tests/mock_cuda/run\" " + gpu + " " +
-                         command + " > output.txt 2>&1");
+                         (command.starts_with("oasis-") ? forked_under_mock(command) : command) +
+                         " > output.txt 2>&1");
   outcome.output = read_file("output.txt");
   for (const auto& report : fs::directory_iterator(reports)) add_report(report.path(), outcome);
   return outcome;

@@ -39,6 +39,9 @@ testing::AssertionResult succeeded(const Outcome& outcome);
 /// Runs shell commands under the mock in a temporary folder, which holds their caches and
 /// `in.mp4` (9 frames of 128x128). The programs are on the PATH, and $SOURCE is the repository.
 class DryRun : public oasis::test::FolderTest {
+ public:
+  static void SetUpTestSuite();
+
  protected:
   void SetUp() override;
 
@@ -53,9 +56,23 @@ class DryRun : public oasis::test::FolderTest {
   /// Runs `command` without the mock, and returns its exit status.
   int shell(const std::string& command) const;
 
-  /// Makes the folder `model` with random bf16 weights, and returns the exit status. Each size is
-  /// generated once per process and then hard-linked, so a test must not write to these files.
-  int link_large_model(const std::string& size, int layers = 2) const;
+  void convert(const std::string& arguments) const;
+
+  /// Makes the folder `model`, with bf16 weights. Each size is generated once per process and then
+  /// hard-linked, so a test must not write to these files.
+  void link_large_model(const std::string& size, int layers = 2) const;
+
+  /// Gives the large Wan in `model` heads of all three patterns, in no sorted order.
+  void write_mixed_heads(int layers) const;
+
+  /// Makes the folder `weights`, with the files of the script zero_weights.
+  void link_zero_weights() const;
+
+  /// Makes `noise.y4m`, in which no frame is a repeat or a scene cut.
+  void make_noise(const std::string& size, int frames) const;
+
+  /// Makes the test set `set`, whose input and reference are both `in.mp4`.
+  void make_test_set() const;
 
   bool exists(const std::string& name) const { return std::filesystem::exists(folder_ / name); }
 };
@@ -66,16 +83,21 @@ inline const std::string kUpscale =
 inline const std::string kRoute =
     "oasis-route --model \"$SOURCE/models/oasis-tiny\" --videos in.mp4 --out routed --frames 5 "
     "--crop 128x128";
-inline const std::string kRunWan =
-    "oasis-bench model --model wan-1.3b --random --layers 1 --routed 40/20/40 --frames 5 "
-    "--width 32 --height 32 --repeat 1";
-/// A benchmark of FlashVSR. The caller must append `--model`.
-inline const std::string kRunFlashVsr = "oasis-bench model --width 32 --height 32 --repeat 1";
+/// A benchmark. The caller must append `--model`.
+inline const std::string kBench = "oasis-bench model --width 32 --height 32 --repeat 1";
 /// A training command. The caller must append `--set train.steps=N`.
 inline const std::string kTrain =
     "oasis-train --config \"$SOURCE/configs/nano-stage1.yaml\" --set output=run "
     "--set start=\"$SOURCE/models/oasis-tiny\" --set data.train=in.mp4 --set data.width=64 "
     "--set data.height=64 --set data.threads=1 --set data.ahead=2 --set train.save_every=1 "
     "--set optimizer.warmup=1 --set batch.micro=1";
+/// Training options that read the samples of a short video in one thread, without degrading them.
+inline const std::string kPlainData =
+    " --set data.threads=1 --set data.ahead=1 --set data.extra_frames=0 --set degradation=bicubic";
+/// Training options for the networks of `link_zero_weights`.
+inline const std::string kZeroLosses =
+    " --set loss.raft=weights/raft-things.safetensors"
+    " --set loss.lpips_trunk=weights/vgg16-397923af.safetensors"
+    " --set loss.lpips_linear=weights/LPIPS_v0.1_vgg-a78928a0.safetensors";
 
 }  // namespace mock

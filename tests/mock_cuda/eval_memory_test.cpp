@@ -10,9 +10,8 @@ namespace {
 using EvalMemory = DryRun;
 
 TEST_F(EvalMemory, TheWarpingErrorOf4kFramesFits8Gigabytes) {
-  ASSERT_EQ(shell("\"$SOURCE/tests/mock_cuda/zero_weights\" weights && ffmpeg -nostdin -v error "
-                  "-f lavfi -i color=size=3840x2160 -frames:v 5 -preset ultrafast 4k.mp4"),
-            0);
+  link_zero_weights();
+  make_clip("4k.mp4", "-f lavfi -i color=size=3840x2160 -frames:v 5 -preset ultrafast");
   // The plain protocol computes optical flow at full resolution.
   const Outcome outcome =
       run("oasis-eval --output 4k.mp4 --reference 4k.mp4 --weights weights --unchecked-weights "
@@ -23,9 +22,8 @@ TEST_F(EvalMemory, TheWarpingErrorOf4kFramesFits8Gigabytes) {
 }
 
 TEST_F(EvalMemory, AModelAndTheMetricsShareOneGpu) {
-  ASSERT_EQ(shell("\"$SOURCE/tests/mock_cuda/zero_weights\" weights && mkdir -p set/lq set/hq && "
-                  "cp in.mp4 set/lq && cp in.mp4 set/hq"),
-            0);
+  link_zero_weights();
+  make_test_set();
   const Outcome outcome =
       run("oasis-eval --model oasis-tiny --offline --dataset set --output out --weights weights "
           "--unchecked-weights --metrics psnr,lpips");

@@ -22,10 +22,9 @@ struct PerFrame {
 class FramePath : public DryRun {
  protected:
   /// Writes a clip with moving content, so that no frame is a repeat or a scene cut.
-  void make_clip(const std::string& size, const std::string& format) const {
-    ASSERT_EQ(shell("ffmpeg -v error -y -f lavfi -i testsrc2=size=" + size +
-                    ",scroll=h=0.01 -frames:v 9 -strict -1 -pix_fmt " + format + " moving.y4m"),
-              0);
+  void make_moving(const std::string& size, const std::string& format) const {
+    make_clip("moving.y4m", "-f lavfi -i testsrc2=size=" + size +
+                                ",scroll=h=0.01 -frames:v 9 -strict -1 -pix_fmt " + format);
   }
 
   Outcome upscale(int frames, const std::string& options, int gpus = 1) const {
@@ -39,7 +38,7 @@ class FramePath : public DryRun {
 
 TEST_F(FramePath, TheHostNeverHoldsTheGpuBack) {
   constexpr double input_megapixels = 854 * 480 / 1e6, output_megapixels = 16 * input_megapixels;
-  make_clip("854x480", "yuv420p");
+  make_moving("854x480", "yuv420p");
   const std::string quick_encoder = "--encoder-options preset=ultrafast";
   const PerFrame frame{upscale(PerFrame::kShort, quick_encoder),
                        upscale(PerFrame::kLong, quick_encoder)};
@@ -63,7 +62,7 @@ TEST_F(FramePath, TheHostNeverHoldsTheGpuBack) {
 }
 
 TEST_F(FramePath, TenBitsTravelAsYuvOnTwoGpusWithResume) {
-  make_clip("128x96", "yuv420p10le");
+  make_moving("128x96", "yuv420p10le");
   const Outcome outcome = upscale(5, "--codec ffv1 --devices all --resume --part-frames 8", 2);
   ASSERT_TRUE(succeeded(outcome));
   EXPECT_EQ(outcome.total("frames"), 5);
@@ -72,8 +71,8 @@ TEST_F(FramePath, TenBitsTravelAsYuvOnTwoGpusWithResume) {
 }
 
 TEST_F(FramePath, TheEncoderGetsTheDownloadedSamples) {
-  make_clip("64x48", "yuv420p");
-  ASSERT_EQ(shell("ffmpeg -v error -i moving.y4m -s 256x192 -f rawvideo frames.raw"), 0);
+  make_moving("64x48", "yuv420p");
+  make_clip("frames.raw", "-i moving.y4m -s 256x192 -f rawvideo");
   ASSERT_TRUE(succeeded(run("oasis-infer moving.y4m out.mkv --model bicubic --codec ffv1",
                             "MOCK_CUDA_FRAMES=frames.raw")));
   EXPECT_EQ(shell("ffmpeg -v error -i out.mkv -f rawvideo - | cmp - frames.raw"), 0);

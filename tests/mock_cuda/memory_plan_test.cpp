@@ -16,10 +16,7 @@ class InferenceMemory : public DryRun {
  protected:
   /// Upscales `frames` frames of noise, 480x270 each, on a GPU with `free_mib` of free VRAM.
   Outcome upscale(int frames, int free_mib, const std::string& options) const {
-    EXPECT_EQ(shell("ffmpeg -v error -y -f lavfi -i color=gray:size=480x270,format=yuv420p,"
-                    "noise=c0_strength=12:c0_flags=t -frames:v " +
-                    std::to_string(frames) + " noise.y4m"),
-              0);
+    make_noise("480x270", frames);
     return run(
         "oasis-infer noise.y4m out.mkv --offline --overwrite --fit 320x180 --codec ffv1 " + options,
         "MOCK_CUDA_VRAM_MIB=8192 MOCK_CUDA_TAKEN_MIB=" + std::to_string(8192 - free_mib));

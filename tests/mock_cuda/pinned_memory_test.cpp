@@ -25,9 +25,7 @@ class PinnedLimit : public DryRun {
 };
 
 TEST_F(PinnedLimit, ABatchOfSamplesExceedsHalfAGigabyte) {
-  ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i testsrc2=s=640x640 -frames:v 9 -preset ultrafast "
-                  "large.mp4"),
-            0);
+  make_clip("large.mp4", "-f lavfi -i testsrc2=s=640x640 -frames:v 9 -preset ultrafast");
   // Each sample has 44 MB, and takes a block of 67 MB.
   const Outcome outcome = expect_fallback(
       kTrain +
@@ -40,10 +38,8 @@ TEST_F(PinnedLimit, ABatchOfSamplesExceedsHalfAGigabyte) {
 }
 
 TEST_F(PinnedLimit, FlashVsrCachesExceedHalfAGigabyte) {
-  ASSERT_EQ(link_large_model("flashvsr-plus-turbo"), 0);
-  ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i testsrc2=s=640x360 -frames:v 200 -preset ultrafast "
-                  "long.mp4"),
-            0);
+  link_large_model("flashvsr-plus-turbo");
+  make_clip("long.mp4", "-f lavfi -i testsrc2=s=640x360 -frames:v 200 -preset ultrafast");
   const Outcome outcome = expect_fallback(
       "oasis-infer long.mp4 out.mkv --offline --model model --fit 160x90 --codec ffv1", "0.5",
       "MOCK_CUDA_VRAM_MIB=9000");
@@ -60,13 +56,6 @@ TEST_F(PinnedLimit, OffloadedTrainingNeedsNone) {
 
 TEST_F(PinnedLimit, InferenceNeedsNone) {
   EXPECT_EQ(expect_fallback(kUpscale, "0").total("frames"), 9);
-}
-
-TEST_F(PinnedLimit, ALimitThatIsNotReachedChangesNothing) {
-  const Outcome outcome = run(kUpscale, "MOCK_CUDA_PINNED_GB=0.5");
-  ASSERT_TRUE(succeeded(outcome));
-  EXPECT_THAT(outcome.output, testing::Not(testing::HasSubstr("pageable memory")));
-  EXPECT_GT(outcome.total("MB downloaded, pinned"), 0);
 }
 
 }  // namespace

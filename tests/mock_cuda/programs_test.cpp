@@ -12,13 +12,16 @@ const std::string kTrainOneBlock = kTrain +
 
 class Programs : public DryRun {
  protected:
-  /// Writes the model `block`, and returns the exit status.
-  int init_one_block(int heads, int channels) {
-    return shell(
-        "rm -rf like block && oasis-convert init --quiet --size nano like && rm like/head_map.yaml "
-        "&& sed -i -E 's/^dit: .dim: [0-9]+, layers: [0-9]+, num_heads: [0-9]+/dit: {dim: " +
-        std::to_string(heads * channels) + ", layers: 1, num_heads: " + std::to_string(heads) +
-        "/' like/model.yaml && oasis-convert init --quiet --like like block");
+  /// Writes the model `block`.
+  void init_one_block(int heads, int channels) {
+    ASSERT_EQ(shell("rm -rf like block"), 0);
+    convert("init --size nano like");
+    ASSERT_EQ(shell("rm like/head_map.yaml && sed -i -E 's/^dit: .dim: [0-9]+, layers: [0-9]+, "
+                    "num_heads: [0-9]+/dit: {dim: " +
+                    std::to_string(heads * channels) +
+                    ", layers: 1, num_heads: " + std::to_string(heads) + "/' like/model.yaml"),
+              0);
+    convert("init --like like block");
   }
 };
 
@@ -27,15 +30,17 @@ void expect_launched(const Outcome& outcome, std::initializer_list<const char*> 
 }
 
 TEST_F(Programs, InferUsesTheGpuByDefault) {
-  const Outcome outcome = run(kUpscale);
+  const Outcome outcome = run(kUpscale, "MOCK_CUDA_PINNED_GB=0.5");  // This limit is not reached.
   ASSERT_TRUE(succeeded(outcome));
+  EXPECT_THAT(outcome.output, testing::Not(testing::HasSubstr("pageable memory")));
+  EXPECT_GT(outcome.total("MB downloaded, pinned"), 0);
   expect_launched(outcome, {"modulated_norm_kernel", "norm_rope_kernel", "gated_residual_kernel",
                             "gelu_kernel", "masked_forward_kernel", "cudnn conv", "cublas"});
   EXPECT_GT(outcome.peak("allocated GB, cuda:0"), 0);
   ASSERT_EQ(shell("ffprobe -v error -count_frames -select_streams v -of csv=p=0 "
-                  "-show_entries stream=width,height,nb_read_frames out.mp4 > probe.txt"),
+                  "-show_entries stream=width,height,nb_read_frames out.mp4"),
             0);
-  EXPECT_THAT(read_file("probe.txt"), testing::StartsWith("512,512,9"));
+  EXPECT_THAT(said(), testing::StartsWith("512,512,9"));
 }
 
 TEST_F(Programs, InferRunsTheStudentOnTheChosenGpuOnly) {
@@ -86,7 +91,8 @@ TEST_F(Programs, RouteScoresHeadsOnTheGpu) {
 }
 
 TEST_F(Programs, EvalRunsItsNetworksOnTheGpu) {
-  ASSERT_EQ(shell("\"$SOURCE/tests/mock_cuda/zero_weights\" weights && cp in.mp4 out.mp4"), 0);
+  link_zero_weights();
+  ASSERT_EQ(shell("cp in.mp4 out.mp4"), 0);
   const Outcome outcome =
       run("oasis-eval --output out.mp4 --reference in.mp4 --frames 0:2 --weights weights "
           "--unchecked-weights --metrics psnr_rgb,ssim_y,lpips,ewarp --csv scores.csv");
@@ -96,7 +102,8 @@ TEST_F(Programs, EvalRunsItsNetworksOnTheGpu) {
 }
 
 TEST_F(Programs, WanUsesEveryKernelThatIsMeantForIt) {
-  const Outcome outcome = run(kRunWan);
+  const Outcome outcome =
+      run(kBench + " --model wan-1.3b --random --layers 1 --routed 40/20/40 --frames 5");
   ASSERT_TRUE(succeeded(outcome));
   expect_launched(outcome, {"modulated_norm_kernel", "norm_rope_kernel", "window_forward_kernel",
                             "gated_residual_kernel", "gelu_kernel", "norm_silu_kernel",
@@ -110,15 +117,16 @@ TEST_F(Programs, WanUsesEveryKernelThatIsMeantForIt) {
 }
 
 TEST_F(Programs, AMaskedHeadTakesTheSameLaunchesOnAnyGrid) {
-  ASSERT_EQ(init_one_block(1, 128), 0);
+  init_one_block(1, 128);
   write_file("map.yaml",
              "format: 2\nwindow: [3, 5, 5]\nlayers: [[w]]\n"
              "patterns: {w: abs(dt) <= 1 and abs(dy) <= 2 and abs(dx) <= 2}\n");
-  const std::string command =
-      "sh -c '" + kTrainOneBlock +
-      " --set output=run$SIDE --set data.width=$SIDE --set data.height=$SIDE'";
-  for (const std::string side : {"64", "128"}) {  // one and two tiles of queries, respectively
-    const Outcome outcome = run(command, "SIDE=" + side);
+  const auto train_at = [&](const std::string& side) {
+    return run(kTrainOneBlock + " --set output=run" + side + " --set data.width=" + side +
+               " --set data.height=" + side);
+  };
+  for (const char* side : {"64", "128"}) {  // one and two tiles of queries, respectively
+    const Outcome outcome = train_at(side);
     ASSERT_TRUE(succeeded(outcome));
     EXPECT_EQ(outcome.launches("masked_forward_kernel"), 1) << side;
     EXPECT_EQ(outcome.launches("window_delta_kernel") + outcome.launches("masked_backward_kernel"),
@@ -132,7 +140,7 @@ TEST_F(Programs, OtherWindowsAndNarrowHeadsUseTheMaskedKernel) {
              "format: 2\nwindow: [5, 9, 9]\npatterns: {column: dx == 0}\n"
              "layers: [[window, 'window:9x15x15', column]]\n");
   for (const int channels : {32, 64, 128}) {
-    ASSERT_EQ(init_one_block(3, channels), 0);
+    init_one_block(3, channels);
     const Outcome outcome = run(kTrainOneBlock + " --set output=run" + std::to_string(channels));
     ASSERT_TRUE(succeeded(outcome));
     EXPECT_EQ(outcome.launches("masked_forward_kernel"), 3) << channels;
@@ -142,7 +150,7 @@ TEST_F(Programs, OtherWindowsAndNarrowHeadsUseTheMaskedKernel) {
 }
 
 TEST_F(Programs, HopperTrainsWithFlashAttention) {
-  ASSERT_EQ(init_one_block(2, 128), 0);
+  init_one_block(2, 128);
   write_file("map.yaml", "format: 1\nwindow: [3, 5, 5]\nlayers: [[global, intra]]\n");
   const Outcome outcome = run_on("h200", kTrainOneBlock + " --set precision=bf16");
   ASSERT_TRUE(succeeded(outcome));
@@ -150,7 +158,7 @@ TEST_F(Programs, HopperTrainsWithFlashAttention) {
 }
 
 TEST_F(Programs, HopperTrainsMaskedHeadsWithoutCudnn) {
-  ASSERT_EQ(init_one_block(1, 16), 0);  // too narrow for the masked kernel
+  init_one_block(1, 16);  // too narrow for the masked kernel
   write_file("map.yaml", "format: 2\nwindow: [3, 5, 5]\nlayers: [[c]]\npatterns: {c: dx <= 0}\n");
   const Outcome outcome = run_on("h200", kTrainOneBlock + " --set precision=bf16");
   ASSERT_TRUE(succeeded(outcome));
@@ -158,7 +166,7 @@ TEST_F(Programs, HopperTrainsMaskedHeadsWithoutCudnn) {
 }
 
 TEST_F(Programs, FlashVsrUsesBlockAttention) {
-  const Outcome outcome = run(kRunFlashVsr + " --model flashvsr-plus-turbo --random --layers 1");
+  const Outcome outcome = run(kBench + " --model flashvsr-plus-turbo --random --layers 1");
   ASSERT_TRUE(succeeded(outcome));
   expect_launched(outcome, {"block_attention_kernel"});
 }

@@ -1,4 +1,4 @@
-// Compares memory plans with allocations for the large models, at real widths but with two blocks.
+// Compares memory plans with allocations for the large models, at real widths but with few blocks.
 #include <regex>
 #include <string>
 
@@ -15,11 +15,8 @@ class RealWidths : public DryRun {
 
   /// Makes the folder `model`, and a video of noise.
   void prepare(const std::string& architecture, const std::string& size, int frames) const {
-    ASSERT_EQ(link_large_model(architecture), 0);
-    ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i color=gray:size=" + size +
-                    ",format=yuv420p,noise=c0_strength=12:c0_flags=t -frames:v " +
-                    std::to_string(frames) + " noise.y4m"),
-              0);
+    link_large_model(architecture);
+    make_noise(size, frames);
   }
 
   Outcome upscale(int vram_mib, const std::string& options = "",
@@ -31,21 +28,27 @@ class RealWidths : public DryRun {
         variables + " MOCK_CUDA_VRAM_MIB=" + std::to_string(vram_mib));
   }
 
-  /// Expects that the peak allocation is neither above the plan nor far below it. `plan` is a regex
-  /// that captures the planned GB from the output.
+  /// `plan` is a regex that captures the planned GB from the output. Without a match, returns 0.
+  static double planned_gb(const char* plan, const Outcome& outcome) {
+    std::smatch found;
+    return std::regex_search(outcome.output, found, std::regex(plan)) ? std::stod(found[1]) : 0;
+  }
+
+  /// Expects that the peak allocation is neither above the plan nor far below it.
   static void expect_within(const char* plan, const Outcome& outcome, double least = 0.75) {
     ASSERT_TRUE(succeeded(outcome));
     EXPECT_EQ(outcome.peak("out-of-memory errors"), 0);
     EXPECT_LT(outcome.peak("largest convolution tensor, 2^31 elements"), 1) << outcome.output;
-    std::smatch found;
-    ASSERT_TRUE(std::regex_search(outcome.output, found, std::regex(plan))) << outcome.output;
-    const double planned = std::stod(found[1]), allocated = outcome.peak("allocated GB, cuda:0");
+    const double planned = planned_gb(plan, outcome),
+                 allocated = outcome.peak("allocated GB, cuda:0");
+    ASSERT_GT(planned, 0) << outcome.output;
     EXPECT_LE(allocated, kMostExcess * planned) << outcome.output;
     EXPECT_GE(allocated, least * planned) << outcome.output;
   }
 };
 
 constexpr const char* kInferencePlan = R"(; VRAM ([\d.]+) GB)";
+constexpr const char* kTrainingPlan = R"(; about ([\d.]+) )";
 
 TEST_F(RealWidths, WanStaysWithinItsPlan) {
   prepare("wan-1.3b", "320x180", 58);
@@ -79,35 +82,44 @@ TEST_F(RealWidths, FlashVsrStaysWithinItsPlan) {
 
 TEST_F(RealWidths, TrainingStaysWithinItsPlan) {
   prepare("wan-1.3b", "640x320", 17);
-  ASSERT_EQ(shell("\"$SOURCE/tests/mock_cuda/zero_weights\" weights"), 0);
-  for (const char* plan : {"all --set train.offload=on", "off --set train.offload=off"}) {
-    expect_within(
-        R"(; about ([\d.]+) )",
-        run(std::string(
-                "oasis-train --config stage1.yaml --set start=model --set projector_init=keep "
-                "--set head_map=all_window --set data.train=noise.y4m --set batch.global=2 "
-                "--set data.threads=1 --set data.ahead=1 --set data.extra_frames=0 "
-                "--set degradation=bicubic --set loss.raft=weights/raft-things.safetensors "
-                "--set loss.lpips_trunk=weights/vgg16-397923af.safetensors "
-                "--set loss.lpips_linear=weights/LPIPS_v0.1_vgg-a78928a0.safetensors "
-                "--set train.recompute=") +
-                plan,
-            "MOCK_CUDA_STEPS=2 MOCK_CUDA_VRAM_MIB=141000"));
+  link_zero_weights();
+  const std::string train =
+      "oasis-train --config stage1.yaml --set start=model --set projector_init=keep "
+      "--set head_map=all_window --set data.train=noise.y4m --set batch.global=2" +
+      kPlainData + kZeroLosses;
+  for (const char* plan : {" --set train.recompute=all --set train.offload=on",
+                           " --set train.recompute=off --set train.offload=off"}) {
+    expect_within(kTrainingPlan, run(train + plan, "MOCK_CUDA_STEPS=2 MOCK_CUDA_VRAM_MIB=141000"));
   }
+}
+
+const std::string kTrainOnLatents =
+    "oasis-train --config fast-stage1.yaml --set start=model --set projector_init=keep "
+    "--set data.train=noise.y4m --set batch.global=1 --set train.recompute=off" +
+    kPlainData;
+
+// With fewer blocks, the plan would be that of decoding a sample for gain_db, which these steps
+// omit. LoRA copies the activations of heads that are not sorted by pattern.
+TEST_F(RealWidths, LoraWithUnsortedHeadsStaysWithinItsPlan) {
+  link_large_model("wan-1.3b", 10);
+  make_noise("640x320", 17);
+  write_mixed_heads(10);
+  const Outcome outcome =
+      run(kTrainOnLatents + " --set head_map=model/head_map.yaml --set lora.rank=32",
+          "MOCK_CUDA_STEPS=2");
+  // The plan adds a fifth to the activations for fragmentation, so it must cover reserved VRAM too.
+  expect_within(kTrainingPlan, outcome, /*least=*/0.7);
+  EXPECT_LE(outcome.peak("reserved GB, cuda:0"), planned_gb(kTrainingPlan, outcome));
 }
 
 TEST_F(RealWidths, LoraSavesTheMatmulsOfTheWeightGradients) {
   prepare("wan-1.3b", "640x320", 17);
-  const std::string train =
-      "oasis-train --config fast-stage1.yaml --set start=model --set projector_init=keep "
-      "--set head_map=all_window --set data.train=noise.y4m --set batch.global=1 "
-      "--set data.threads=1 --set data.ahead=1 --set data.extra_frames=0 "
-      "--set degradation=bicubic --set train.recompute=off";
+  const std::string train = kTrainOnLatents + " --set head_map=all_window";
   const std::string variables = "MOCK_CUDA_STEPS=2 MOCK_CUDA_VRAM_MIB=24000";
   const Outcome full = run(train + " --set output=full", variables);
   const Outcome lora = run(train + " --set output=lora --set lora.rank=32", variables);
   ASSERT_TRUE(succeeded(full));
-  expect_within(R"(; about ([\d.]+) )", lora, /*least=*/0.4);
+  ASSERT_TRUE(succeeded(lora));
   EXPECT_LT(lora.peak("allocated GB, cuda:0"), full.peak("allocated GB, cuda:0"));
   EXPECT_GT(lora.after_warm_up("GFLOP of matmuls"), 0.6 * full.after_warm_up("GFLOP of matmuls"));
   EXPECT_LT(lora.after_warm_up("GFLOP of matmuls"), 0.75 * full.after_warm_up("GFLOP of matmuls"));
@@ -134,24 +146,21 @@ TEST_F(RealWidths, WeightsThatDoNotFitAreRefusedBeforeTheyAreLoaded) {
 // The GPUs have 12 and 24 GB, minus what the 28 blocks that this model lacks would take.
 TEST_F(RealWidths, AConvertedUpscalerRunsAndAdaptsWithinItsPlans) {
   prepare("wan-1.3b", "320x180", 33);
-  ASSERT_EQ(shell("mv model base && \"$SOURCE/tests/mock_cuda/published_files\" base && "
-                  "oasis-convert wan --quiet --dit base/dit.safetensors --vae base/vae.index.json "
-                  "--prompt base/empty_prompt.safetensors --trained --encode-lq bilinear "
-                  "--timestep 556 --sigma 0.5555556 model && "
-                  "\"$SOURCE/tests/mock_cuda/zero_weights\" weights && "
-                  "ffmpeg -v error -i noise.y4m -vf scale=640:320 -frames:v 17 hq.y4m"),
-            0);
+  ASSERT_EQ(shell("mv model base && \"$SOURCE/tests/mock_cuda/published_files\" base"), 0);
+  convert(
+      "wan --dit base/dit.safetensors --vae base/vae.index.json "
+      "--prompt base/empty_prompt.safetensors --trained --encode-lq bilinear "
+      "--timestep 556 --sigma 0.5555556 model");
+  link_zero_weights();
+  make_clip("hq.y4m", "-i noise.y4m -vf scale=640:320 -frames:v 17");
   expect_within(kInferencePlan, upscale(12288 - 2500));
   // On a smaller GPU, it is the encoder that limits the DiT's tiles.
   expect_within(kInferencePlan, upscale(4500));
   expect_within(
-      R"(; about ([\d.]+) )",
+      kTrainingPlan,
       run("oasis-train --config adapt.yaml --set start=model --set projector_init_samples=1 "
-          "--set data.train=hq.y4m --set batch.global=1 --set data.threads=1 --set data.ahead=1 "
-          "--set data.extra_frames=0 --set degradation=bicubic "
-          "--set loss.raft=weights/raft-things.safetensors "
-          "--set loss.lpips_trunk=weights/vgg16-397923af.safetensors "
-          "--set loss.lpips_linear=weights/LPIPS_v0.1_vgg-a78928a0.safetensors",
+          "--set data.train=hq.y4m --set batch.global=1" +
+              kPlainData + kZeroLosses,
           "MOCK_CUDA_STEPS=2 MOCK_CUDA_VRAM_MIB=" + std::to_string(24564 - 7000)),
       /*least=*/0.65);
 }

@@ -36,15 +36,21 @@ TEST_F(SelfCheck, WrongKernelsAreNamedAndReplaced) {
   EXPECT_EQ(first.launches("gelu_kernel"), 1) << "by the check alone";
   EXPECT_GT(first.launches("GeluCUDAKernelImpl"), 0);
 
-  ASSERT_EQ(link_large_model("flashvsr-plus-turbo"), 0);
-  for (const std::string& command : {kUpscale, kTrain + " --set train.steps=1", kRoute, kRunWan,
-                                     kRunFlashVsr + " --model model"}) {
+  const auto expect_replaced = [&](const std::string& command) {
     const Outcome cached = run_checked(command);
     EXPECT_TRUE(succeeded(cached));
     EXPECT_THAT(cached.output, HasSubstr("failed its self-check"));
     EXPECT_GT(cached.total("launches"), 0) << command;
     EXPECT_EQ(cached.custom_launches(), 0) << command;
+  };
+  for (const std::string& command : {kUpscale, kTrain + " --set train.steps=1", kRoute}) {
+    expect_replaced(command);
   }
+  link_large_model("flashvsr-plus-turbo");
+  expect_replaced(kBench + " --model model");
+  link_large_model("wan-1.3b");
+  write_mixed_heads(2);
+  expect_replaced(kBench + " --model model --frames 5");
 }
 
 TEST_F(SelfCheck, OnlyTheFailedKernelIsReplacedUntilTheDriverChanges) {

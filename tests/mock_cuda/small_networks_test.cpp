@@ -40,7 +40,7 @@ TEST_F(SmallNetworks, UseGuardedFp16OnTuring) {
 }
 
 TEST_F(SmallNetworks, AreEvaluatedInFp16OnTuringToo) {
-  ASSERT_EQ(shell("mkdir -p set/lq set/hq && cp in.mp4 set/lq && cp in.mp4 set/hq"), 0);
+  make_test_set();
   expect_fused_in_16_bits(
       run_on("t4",
              "oasis-eval --model oasis-student --offline --dataset set --output out --metrics psnr "

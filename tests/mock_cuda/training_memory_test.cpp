@@ -12,16 +12,12 @@ class TrainingMemory : public DryRun {
  protected:
   /// The paper's recipe, with all four losses, on a small model.
   std::string stage_1() const {
-    EXPECT_EQ(shell("oasis-convert init --quiet --size nano --vae start && "
-                    "\"$SOURCE/tests/mock_cuda/zero_weights\" weights"),
-              0);
+    convert("init --size nano --vae start");
+    link_zero_weights();
     return "oasis-train --config \"$SOURCE/configs/stage1.yaml\" --set start=start "
            "--set output=run --set projector_init=keep --set data.train=in.mp4 --set data.frames=5 "
-           "--set data.width=128 --set data.height=128 --set data.margin=1 --set data.threads=1 "
-           "--set data.ahead=1 --set data.extra_frames=0 --set degradation=bicubic "
-           "--set batch.global=2 --set loss.raft=weights/raft-things.safetensors "
-           "--set loss.lpips_trunk=weights/vgg16-397923af.safetensors "
-           "--set loss.lpips_linear=weights/LPIPS_v0.1_vgg-a78928a0.safetensors";
+           "--set data.width=128 --set data.height=128 --set data.margin=1 --set batch.global=2" +
+           kPlainData + kZeroLosses;
   }
 };
 
@@ -38,9 +34,7 @@ TEST_F(TrainingMemory, AStepWaitsForTheGpuAtMostFourTimes) {
 // RAFT samples its correlations with a batch size of flows x positions, which exceeds the limit of
 // cuDNN's grid sampler.
 TEST_F(TrainingMemory, AStepWithRaftRunsOnLargeCrops) {
-  ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i testsrc2=s=512x384 -frames:v 17 -preset ultrafast "
-                  "large.mp4"),
-            0);
+  make_clip("large.mp4", "-f lavfi -i testsrc2=s=512x384 -frames:v 17 -preset ultrafast");
   const std::string command =
       stage_1() + " --set data.train=large.mp4 --set data.frames=17 --set batch.global=1";
   for (const std::string crop : {" --set data.width=512 --set data.height=288 --set output=wide",

@@ -7,7 +7,14 @@ namespace {
 using testing::AllOf;
 using testing::HasSubstr;
 
-using Unsupported = DryRun;
+class Unsupported : public DryRun {
+ protected:
+  void install_driver(const std::string& version) const {
+    ASSERT_EQ(shell("mkdir -p bin && printf '#!/bin/sh\\necho " + version +
+                    "\\n' > bin/nvidia-smi && chmod +x bin/nvidia-smi"),
+              0);
+  }
+};
 
 const std::string kUpscaleOnCpu = "oasis-infer in.mp4 out.mp4 --offline --model bicubic";
 
@@ -42,9 +49,7 @@ TEST_F(Unsupported, PascalLeavesTheWorkToTheCpu) {
 }
 
 TEST_F(Unsupported, OldDriverIsExplained) {
-  ASSERT_EQ(shell("mkdir bin && printf '#!/bin/sh\\necho 550.163.01\\n' > bin/nvidia-smi && "
-                  "chmod +x bin/nvidia-smi"),
-            0);
+  install_driver("550.163.01");
   const std::string old_driver = "MOCK_CUDA_DRIVER_CUDA=12040";
   const auto advice = AllOf(HasSubstr("NVIDIA driver 550.163.01 is too old"), HasSubstr("580"),
                             HasSubstr("Upgrade"), testing::Not(HasSubstr("Warning: CUDA init")));
@@ -62,17 +67,13 @@ TEST_F(Unsupported, OldDriverIsExplained) {
 }
 
 TEST_F(Unsupported, TheDriverLibraryDecidesWhetherADriverIsTooOld) {
-  const auto install_driver = [&](const std::string& version) {
-    return shell("mkdir -p bin && printf '#!/bin/sh\\necho " + version +
-                 "\\n' > bin/nvidia-smi && chmod +x bin/nvidia-smi");
-  };
-  ASSERT_EQ(install_driver("570.86.15"), 0);
+  install_driver("570.86.15");
   EXPECT_THAT(run("oasis-infer --doctor", "MOCK_CUDA_DRIVER_CUDA=12080").output,
               HasSubstr("cuda-compat-13-0"));
   const Outcome compatible = run(kUpscale);
   ASSERT_TRUE(succeeded(compatible));
   EXPECT_GT(compatible.total("launches"), 0);
-  ASSERT_EQ(install_driver("580.65.06"), 0);
+  install_driver("580.65.06");
   EXPECT_THAT(run("oasis-infer --doctor", "MOCK_CUDA_DRIVER_CUDA=12080").output,
               HasSubstr("supports only CUDA 12.8"));
 }

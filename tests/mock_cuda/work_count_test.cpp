@@ -18,7 +18,7 @@ class WorkCount : public DryRun {
 
   /// Makes the folder `model`, with the heads of `--routed 40/20/40`.
   void make_routed_model() const {
-    ASSERT_EQ(link_large_model("wan-1.3b", 5), 0);
+    link_large_model("wan-1.3b", 5);
     std::string map = "format: 1\nwindow: [3, 5, 5]\nlayers:\n";
     for (const auto& [global, intra] : {std::pair{4, 3}, {5, 2}, {5, 2}, {5, 2}, {5, 3}}) {
       map += "  -\n";
