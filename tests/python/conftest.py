@@ -1,9 +1,14 @@
 """Isolates the tests from each other and from the user's installed models."""
 
+import gc
 from pathlib import Path
 
 import pytest
 import torch
+
+# Otherwise the collector scans torch's modules again and again while dynamo, diffusers and pyiqa are imported.
+gc.freeze()
+gc.set_threshold(100_000)
 
 
 @pytest.fixture(autouse=True)

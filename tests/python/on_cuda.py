@@ -16,7 +16,7 @@ from test_attention import GRID, masked, operands, routed, with_gradients
 GPU = torch.device("cuda", torch.cuda.device_count() - 1)  # With two GPUs, this is not the current device.
 PIN_BEYOND_THE_LIMIT = """
 import os, torch, oasis_vsr as ov
-ov.upscale(torch.zeros(1, 3, 16, 16).cuda(), "oasis-tiny")
+ov.upscale(torch.zeros(1, 3, 16, 16).cuda(), "oasis-tiny").cpu()
 os.environ["MOCK_CUDA_PINNED_GB"] = "0"
 try:
     torch.empty(1 << 28, dtype=torch.uint8, pin_memory=True)
@@ -72,15 +72,10 @@ def test_a_wrong_device_is_named() -> None:
 
 @pytest.mark.skipif(Path("/dev/dxg").exists(), reason="under WSL the package falls back to pageable memory")
 def test_the_pinned_allocator_of_torch_is_kept() -> None:
-    # In a process of its own, so that the refused allocation cannot affect other tests.
+    # In a process of its own, so that the refused allocation cannot affect other tests. It runs under the mock without
+    # values, which must be able to copy Python's tensors too.
+    dry = os.environ | {"LD_PRELOAD": os.environ.get("LD_PRELOAD", "").replace("libmock_values.so:", "")}
     command = [sys.executable, "-c", PIN_BEYOND_THE_LIMIT]
-    done = subprocess.run(command, cwd=Path(ov.__file__).parents[1], capture_output=True, text=True, check=False)
+    done = subprocess.run(command, cwd=Path(ov.__file__).parents[1], env=dry, capture_output=True, text=True)
     assert "refused" in done.stdout, done.stderr  # The programs' allocator would return pageable memory.
-    assert done.returncode == 0, done.stderr
-
-
-def test_python_copies_tensors_under_the_mock_without_values() -> None:
-    preload = os.environ.get("LD_PRELOAD", "").replace("libmock_values.so:", "")
-    command = [sys.executable, "-c", "import torch; torch.ones(4).cuda().cpu()"]
-    done = subprocess.run(command, env=os.environ | {"LD_PRELOAD": preload}, capture_output=True, check=False)
     assert done.returncode == 0, done.stderr

@@ -1,20 +1,44 @@
 """Clips, files and programs for the tests."""
 
+import functools
+import importlib
 import json
+import os
+import shlex
 import subprocess
 import sys
 from pathlib import Path
+from typing import Any
 
 import torch
 from torch import Tensor
 
 ROOT = Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests/support"))
+forked = importlib.import_module("forked")
+
+
+def execute(*command: object, **options: Any) -> subprocess.CompletedProcess[Any]:
+    """Is `subprocess.run`. In a build, our programs and FFmpeg are forked, which saves loading them."""
+    words, build = [str(word) for word in command], os.environ.get("OASIS_TEST_BUILD")
+    start: Any = subprocess.run
+    if build is not None and words[0].startswith(("oasis-", "ffmpeg")):
+        start = functools.partial(forked.run, Path(build))
+    result: subprocess.CompletedProcess[Any] = start(words, timeout=600, **options)
+    return result
 
 
 def run(*command: object) -> str:
-    result = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=600)
+    result: subprocess.CompletedProcess[str] = execute(*command, capture_output=True, text=True)
     assert result.returncode == 0, result.stdout + result.stderr
     return result.stdout
+
+
+def shell(line: str, status: int = 0) -> str:
+    """Runs a command line that must end with `status`, and returns its standard output and standard error."""
+    result = execute(*shlex.split(line), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    assert result.returncode == status, result.stdout
+    return str(result.stdout)
 
 
 def restore_release(commit: str) -> Path:
@@ -31,7 +55,7 @@ def write_program(path: Path, script: str) -> Path:
 
 
 def ffmpeg(*arguments: object, data: bytes = b"") -> bytes:
-    return subprocess.check_output(["ffmpeg", "-v", "error", *map(str, arguments)], input=data)
+    return bytes(execute("ffmpeg", "-v", "error", *arguments, input=data, stdout=subprocess.PIPE, check=True).stdout)
 
 
 def read_clip(*source: object, height: int, width: int) -> Tensor:

@@ -1,7 +1,6 @@
 """oasis-convert export and import, and what ov.diffusers reads of an export. with_diffusers.py runs diffusers."""
 
 import shutil
-import subprocess
 import sys
 from pathlib import Path
 from types import SimpleNamespace
@@ -12,7 +11,7 @@ import torch
 from torch.testing import assert_close
 
 import oasis_vsr as ov
-from support import ROOT, read_safetensors, run
+from support import ROOT, read_safetensors, run, shell
 
 TINY = ROOT / "models/oasis-tiny"
 
@@ -89,7 +88,6 @@ def test_import_refuses_another_architecture() -> None:
     run("oasis-convert", "init", "nano")
     config = Path("export/config.json")
     config.write_text(config.read_text().replace('"num_attention_heads": 4', '"num_attention_heads": 2'))
-    for model, reason in ("nano", "blocks."), (str(TINY), "2 attention heads"):
-        command = ["oasis-convert", "import", "--model", model, "--dit", "export", "out"]
-        result = subprocess.run(command, capture_output=True, text=True)
-        assert (result.returncode, reason in result.stderr, Path("out").exists()) == (3, True, False), result.stderr
+    for model, reason in ("nano", "blocks."), ("oasis-tiny", "2 attention heads"):
+        assert reason in shell(f"oasis-convert import --model {model} --dit export out", status=3)
+        assert not Path("out").exists()

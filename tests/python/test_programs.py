@@ -14,7 +14,7 @@ import tomllib
 import torch
 
 import oasis_vsr_launcher
-from support import ROOT, make_clip, run, write_clip, write_program
+from support import ROOT, make_clip, run, shell, write_clip, write_program
 
 ENTRY_POINTS = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]["scripts"]
 SMALL = ["data.width=64", "data.height=64", "data.frames=5", "batch.micro=1", "projector_init_samples=2"]
@@ -179,6 +179,7 @@ def test_the_bundled_models_of_another_checkout_are_never_changed(env: Environme
     env.run("oasis-train", *TRAIN, "--set", f"start={start}", "--set", "train.steps=1", "--set", "head_map=all_global")
     assert "bundled model" in env.run("oasis-route", *ROUTE, "--out", start, status=2)
     for model in Path("checkout/models").glob("*/model.yaml"):
-        assert "bundled model" in env.run("oasis-convert", "verify", "--update", model.parent, status=2)
+        assert "bundled model" in shell(f"oasis-convert verify --update {model.parent}", status=2)
+    assert "bundled model" in env.run("oasis-convert", "verify", "--update", start, status=2)
     assert contents(Path("checkout")) == before
     env.run("oasis-convert", "verify", "--update", shutil.copytree(start, "models/wan-mini"))

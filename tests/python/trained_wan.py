@@ -3,9 +3,7 @@
 import argparse
 import importlib
 import json
-import shlex
 import shutil
-import subprocess
 import sys
 from pathlib import Path
 
@@ -16,7 +14,7 @@ from torch import Tensor
 from torch.testing import assert_close
 
 import oasis_vsr as ov
-from support import ROOT, make_clip, read_clip, run, write_clip
+from support import ROOT, make_clip, read_clip, run, shell, write_clip
 
 sys.path += [str(ROOT / "scripts"), str(ROOT / "tests/docs")]
 parity = importlib.import_module("peers.parity")
@@ -49,13 +47,6 @@ SMALL_RUN = " ".join(
     )
 )
 SMALL_ROUTE = "--videos videos --frames 5 --crop 64x64 --precision fp32"
-
-
-def shell(line: str, status: int = 0) -> str:
-    """Returns what the command printed."""
-    result = subprocess.run(shlex.split(line), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=600)
-    assert result.returncode == status, result.stdout
-    return result.stdout
 
 
 def convert(
