@@ -1,17 +1,16 @@
 #ifdef OASIS_WITH_MEDIA
 #include "data/clip_index.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <stdlib.h>
 
-#include <algorithm>
 #include <csignal>
 #include <fstream>
 #include <map>
 
 #include "core/interrupt.h"
 #include "oasis/core/error.h"
-#include "oasis/media/video_writer.h"
 #include "support/folder_test.h"
 
 namespace oasis::data {
@@ -27,24 +26,8 @@ class Index : public test::FolderTest {
     options_.least_width = options_.least_height = 16;
   }
 
-  void make_video(const std::string& name, int frames) const {
-    media::VideoInfo info;
-    info.width = info.height = 16;
-    info.layout = media::PixelLayout::rgb;
-    info.color.matrix = 0;
-    info.color.full_range = true;
-    media::WriterOptions lossless;
-    lossless.codec = "ffv1";
-    const auto writer = media::VideoWriter::create(folder_ / name, lossless, info, 16, 16);
-    media::Frame frame;
-    frame.resize(16, 16);
-    for (int t = 0; t < frames; ++t) {
-      std::fill(frame.rgb.begin(), frame.rgb.end(), 0.5F);
-      frame.pts = t;
-      frame.duration = 1;
-      writer->write(frame);
-    }
-    writer->finish();
+  void write_gray_video(const std::string& name, int frames) const {
+    make_clip(name, fmt::format("-f lavfi -i color=gray:s=16x16 -frames:v {} -c:v ffv1", frames));
   }
   ClipIndex index(const std::string& source = "set") const {
     return index_clips(folder_ / source, options_, folder_ / "index.json");
@@ -54,8 +37,8 @@ class Index : public test::FolderTest {
 };
 
 TEST_F(Index, NamesWhatCannotBeUsed) {
-  make_video("set/good.mkv", 5);
-  make_video("set/short.mkv", 3);
+  write_gray_video("set/good.mkv", 5);
+  write_gray_video("set/short.mkv", 3);
   std::ofstream(folder_ / "set/page.mp4") << "<html>404</html>";
   for (const char* kind : {"jpg", "png", "webp", "tiff", "bmp", "ppm"}) {
     const fs::path photo = folder_ / "set" / (std::string("whole.") + kind);
@@ -78,7 +61,7 @@ TEST_F(Index, NamesWhatCannotBeUsed) {
 }
 
 TEST_F(Index, AVideoCountsAsOftenAsAListNamesIt) {
-  make_video("set/a.mkv", 2);
+  write_gray_video("set/a.mkv", 2);
   std::ofstream(folder_ / "list.txt") << "set/a.mkv\n./set/a.mkv\nset/a.mkv\n";
   EXPECT_EQ(index("list.txt").clips.size(), 3U);
   options_.each_once = true;
@@ -86,11 +69,11 @@ TEST_F(Index, AVideoCountsAsOftenAsAListNamesIt) {
 }
 
 TEST_F(Index, KeepsWhatItHasWhenInterrupted) {
-  make_video("set/a.mkv", 2);
+  write_gray_video("set/a.mkv", 2);
   ASSERT_EQ(index().clips.size(), 1U);
   fs::rename(folder_ / "index.json", folder_ / "before.json");
   fs::copy_file(folder_ / "before.json", folder_ / "index.json");
-  make_video("set/b.mkv", 2);
+  write_gray_video("set/b.mkv", 2);
   EXPECT_EXIT(
       {
         install_interrupt_handlers();

@@ -5,10 +5,12 @@
 #include <gmock/gmock.h>
 #include <torch/types.h>
 
+#include <array>
 #include <filesystem>
 #include <string>
 #include <vector>
 
+#include "data/media/checks/thumbnail.h"
 #include "data/video_source.h"
 #include "support/error_of.h"
 #include "support/folder_test.h"
@@ -61,7 +63,7 @@ class ContentChecks : public test::FolderTest {
     }
     return lines;
   }
-  std::string refusal(const std::string& source) const {
+  std::string error_of_training(const std::string& source) const {
     return test::error_of([&] { trained(source); });
   }
 
@@ -167,15 +169,15 @@ TEST_F(ContentChecks, PairsOfOtherContentAreAnErrorOnlyIfTheyAreMost) {
                 ElementsAre(AllOf(HasSubstr("but are used: 1"), HasSubstr("blur/2.mkv"))));
   }
   write_file("list.txt", "s/sharp/2.mkv\ts/blur/2.mkv\n");
-  EXPECT_THAT(refusal("list.txt"), names_both);
+  EXPECT_THAT(error_of_training("list.txt"), names_both);
   ASSERT_EQ(shell("mkdir -p t/GT t/LQ && cp s/sharp/2.mkv t/GT && cp s/blur/2.mkv t/LQ"), 0);
-  EXPECT_THAT(refusal("t"), names_both);
+  EXPECT_THAT(error_of_training("t"), names_both);
   shoot("t/LQ/2.mkv", 2, fmt::format("{},lutrgb=0:0:0", kQuarter));
-  EXPECT_THAT(refusal("t"), names_both) << "a black LQ";
+  EXPECT_THAT(error_of_training("t"), names_both) << "a black LQ";
   options_.dataset.lq = folder_ / "s/blur/2.mkv";
-  EXPECT_THAT(refusal("s/sharp/2.mkv"), names_both);
+  EXPECT_THAT(error_of_training("s/sharp/2.mkv"), names_both);
   options_.dataset.check = ContentCheck::off;
-  EXPECT_EQ(refusal("s/sharp/2.mkv"), "");
+  EXPECT_EQ(error_of_training("s/sharp/2.mkv"), "");
 }
 
 TEST_F(ContentChecks, SiblingFoldersOfCopiesGetAWarningWithTheKeysToSet) {
@@ -243,7 +245,20 @@ TEST_F(ContentChecks, BlackBarsAndFadesHideNothing) {
   options_.validation = folder_ / "val";
   EXPECT_THAT(look_alikes("s"), ElementsAre("s/b.mkv"));
   options_.dataset.lq = folder_ / "s/b.mkv";
-  EXPECT_THAT(refusal("s/a.mkv"), HasSubstr("different content"));
+  EXPECT_THAT(error_of_training("s/a.mkv"), HasSubstr("different content"));
+}
+
+TEST(Thumbnails, TheCellsInWhichBlackBarsEndAreIgnored) {
+  constexpr int side = Thumbnail::kSide, bar = 3;
+  std::array<Thumbnail, 2> both;
+  for (int copy = 0; copy < 2; ++copy) {
+    both[copy] = {.width = 96, .height = 96, .contrast = 20};
+    for (int cell = bar * side; cell < (side - bar) * side; ++cell) {
+      const bool ends_bar = cell / side == bar || cell / side == side - 1 - bar;
+      both[copy].cells[cell] = ends_bar ? 20 + 200 * copy : cell * cell % 251;
+    }
+  }
+  EXPECT_GT(compare_thumbnails({both.data(), 1}, {both.data() + 1, 1}).mean, 0.999);
 }
 
 TEST_F(ContentChecks, ValidatingOnTheTrainingSetOnlyWarns) {
@@ -290,15 +305,15 @@ TEST_F(ContentChecks, TrainingSamplesALargeTreeAndCheckReadsAll) {
 TEST_F(ContentChecks, SignaturesAreCachedUntilTheFileChanges) {
   shoot("s/hq/a.mkv", 1);
   shoot("s/lq/a.mkv", 2, kQuarter);
-  ASSERT_NE(refusal("s"), "");
+  ASSERT_NE(error_of_training("s"), "");
   const auto file = folder_ / "s/lq/a.mkv";
   const auto time = std::filesystem::last_write_time(file);
   write_file(file, std::string(std::filesystem::file_size(file), 'x'));
   std::filesystem::last_write_time(file, time);
-  EXPECT_THAT(refusal("s"), HasSubstr("different content")) << "from the cache";
+  EXPECT_THAT(error_of_training("s"), HasSubstr("different content")) << "from the cache";
   std::filesystem::resize_file(folder_ / "signatures.cache", 700);
   shoot("s/lq/a.mkv", 1, kQuarter);
-  EXPECT_EQ(refusal("s"), "");
+  EXPECT_EQ(error_of_training("s"), "");
 }
 
 TEST_F(ContentChecks, FramesPairByNumber) {
@@ -387,7 +402,7 @@ TEST_F(ContentChecks, AFaintPairNeverClearlyDiffers) {
   const std::string dark = "lutrgb=val/6:val/6:val/6";
   shoot("s/hq/a.mkv", 1, dark);
   shoot("s/lq/a.mkv", 2, dark);
-  EXPECT_EQ(refusal("s"), "");
+  EXPECT_EQ(error_of_training("s"), "");
   EXPECT_THAT(warnings("s"), ElementsAre(HasSubstr("look different, but are used")));
 }
 

@@ -18,7 +18,8 @@ using ::testing::HasSubstr;
 class DatasetSamples : public test::FolderTest {
  protected:
   /// Writes a moving 96x72 clip with a scene cut before frame 4.
-  void make_video(const std::string& name, int frames, const std::string& filter = "null") const {
+  void write_two_scenes(const std::string& name, int frames,
+                        const std::string& filter = "null") const {
     make_clip(name, fmt::format("-f lavfi -i testsrc2=s=96x72 -frames:v {} -vf "
                                 "'format=gbrp,scroll=h=0.01,negate=enable=gte(n\\,4),{}' {}",
                                 frames, filter, name.ends_with(".mkv") ? "-c:v ffv1" : ""));
@@ -39,7 +40,7 @@ TEST_F(DatasetSamples, FramesGiveTheSamplesOfTheirLosslessVideo) {
   // instead of being indexed.
   for (const int frames : {7, 20}) {
     const std::string video = fmt::format("v{}", frames), images = fmt::format("f{}", frames);
-    make_video(video + "/a.mkv", frames);
+    write_two_scenes(video + "/a.mkv", frames);
     make_clip(images + "/a/%08d.png", "-i " + video + "/a.mkv");
     const ClipIndex index = index_clips(folder_ / video, {16, 16}, folder_ / "cuts.json");
     ASSERT_THAT(index.clips.at(0).cuts, ::testing::ElementsAre(4));
@@ -52,7 +53,7 @@ TEST_F(DatasetSamples, FramesGiveTheSamplesOfTheirLosslessVideo) {
 }
 
 TEST_F(DatasetSamples, AShortSceneGivesEveryRunOfRealFramesAndNoOther) {
-  make_video("a.mkv", 9);
+  write_two_scenes("a.mkv", 9);
   // The scenes have 4 and 5 frames.
   for (const auto& [frames, runs] : {std::pair{3, 5}, {4, 3}, {5, 1}}) {
     const VideoSource clips(folder_ / "a.mkv", folder_ / "index.json",
@@ -73,9 +74,9 @@ TEST_F(DatasetSamples, CropsOfAPairAreAlignedAtEveryScale) {
     const std::string set = fmt::format("x{}", scale);
     // HQ is the negative of LQ with each pixel repeated, so that the stored LQ cannot be mistaken
     // for one computed from HQ.
-    make_video(set + "/lq/a.mkv", 7);
-    make_video(set + "/hq/a.mkv", 7,
-               fmt::format("negate,scale=iw*{0}:ih*{0}:flags=neighbor", scale));
+    write_two_scenes(set + "/lq/a.mkv", 7);
+    write_two_scenes(set + "/hq/a.mkv", 7,
+                     fmt::format("negate,scale=iw*{0}:ih*{0}:flags=neighbor", scale));
     const VideoSource pairs = source(set, scale);
     for (std::uint64_t uid = 0; uid < 4; ++uid) {
       const TrainingSample sample = pairs.sample(uid);
@@ -86,8 +87,8 @@ TEST_F(DatasetSamples, CropsOfAPairAreAlignedAtEveryScale) {
 }
 
 TEST_F(DatasetSamples, LqOfEqualSizeIsDownscaledAsAWholeFrameWouldBe) {
-  make_video("s/GT/a.png", 1, "negate");
-  make_video("s/LQ/a.png", 1);
+  write_two_scenes("s/GT/a.png", 1, "negate");
+  write_two_scenes("s/LQ/a.png", 1);
   VideoSource::Options options;
   options.crop = {.frames = 1, .width = 96, .height = 72, .flip = false};
   options.check_content = false;
@@ -107,18 +108,18 @@ TEST_F(DatasetSamples, LqOfEqualSizeIsDownscaledAsAWholeFrameWouldBe) {
 }
 
 TEST_F(DatasetSamples, AMismatchNamesThePair) {
-  make_video("size/hq/a.mkv", 3);
-  make_video("size/lq/a.mkv", 3, "scale=48:36");
+  write_two_scenes("size/hq/a.mkv", 3);
+  write_two_scenes("size/lq/a.mkv", 3, "scale=48:36");
   EXPECT_THAT(test::error_of([&] { source("size"); }),
               AllOf(HasSubstr("hq/a.mkv"), HasSubstr("lq/a.mkv is 48x36"), HasSubstr("24x18")));
-  make_video("length/hq/a.mkv", 3);
-  make_video("length/lq/a.mkv", 4, "scale=24:18");
+  write_two_scenes("length/hq/a.mkv", 3);
+  write_two_scenes("length/lq/a.mkv", 4, "scale=24:18");
   EXPECT_THAT(test::error_of([&] { source("length"); }),
               AllOf(HasSubstr("hq/a.mkv: it has 3 frames"), HasSubstr("lq/a.mkv has 4")));
 }
 
 TEST_F(DatasetSamples, ACutOffFrameOfAShortFolderIsFound) {
-  make_video("s/a/%d.png", 4);
+  write_two_scenes("s/a/%d.png", 4);
   std::filesystem::resize_file(folder_ / "s/a/3.png", 100);
   const ClipIndex index = index_clips(folder_ / "s", {16, 16}, folder_ / "index.json");
   EXPECT_TRUE(index.clips.empty());
@@ -126,7 +127,7 @@ TEST_F(DatasetSamples, ACutOffFrameOfAShortFolderIsFound) {
 }
 
 TEST_F(DatasetSamples, AShortFolderIsIndexedOnceAndWithoutDecoding) {
-  make_video("s/a/%d.png", 4);
+  write_two_scenes("s/a/%d.png", 4);
   // Corrupt the pixel data, but leave the PNG's header and trailer intact.
   std::string image = read_file("s/a/4.png");
   std::fill(image.begin() + 200, image.end() - 200, '\0');

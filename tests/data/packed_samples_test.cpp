@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 #include <torch/types.h>
 #include <torch/utils.h>
-#include <unistd.h>
 
 #include <filesystem>
 #include <set>
@@ -13,6 +12,7 @@
 #include "oasis/core/error.h"
 #include "orientation_search.h"
 #include "support/files.h"
+#include "support/folder_test.h"
 
 namespace oasis::data {
 namespace {
@@ -45,17 +45,8 @@ bool same(const at::Tensor& a, const at::Tensor& b) {
   return a.sizes() == b.sizes() && (a - b).abs().max().item<float>() < 1e-6;
 }
 
-class PackedFolder : public ::testing::Test {
+class PackedFolder : public test::FolderTest {
  protected:
-  void SetUp() override {
-    folder_ = fs::temp_directory_path() /
-              ("oasis_packed_" +
-               std::string(::testing::UnitTest::GetInstance()->current_test_info()->name()) +
-               std::to_string(::getpid()));
-    fs::remove_all(folder_);
-  }
-  void TearDown() override { fs::remove_all(folder_); }
-
   void pack(const fs::path& where, std::uint64_t first, std::uint64_t count,
             std::int64_t height = 16, std::int64_t width = 16) const {
     PackedWriter writer(where, 64);
@@ -64,8 +55,6 @@ class PackedFolder : public ::testing::Test {
     }
     writer.finish();
   }
-
-  fs::path folder_;
 };
 
 TEST_F(PackedFolder, GivesBackWhatWasWritten) {
@@ -263,7 +252,6 @@ TEST_F(PackedFolder, OnlyTheTeacherThatTheyWerePackedWithIsTaken) {
 }
 
 TEST_F(PackedFolder, AnEmptyFolderIsAnError) {
-  fs::create_directories(folder_);
   EXPECT_TRUE(packed_shards(folder_).empty());
   EXPECT_FALSE(refusal(folder_, crop_of(5, 16, 16)).empty());
 }
