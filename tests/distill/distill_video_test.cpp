@@ -10,7 +10,9 @@
 #include <iterator>
 
 #include "../model/tiny_weights.h"
+#include "checkpoint/safetensors.h"
 #include "core/interrupt.h"
+#include "distill/distillation_run.h"
 #include "distill/student_scale.h"
 #include "distill/teacher.h"
 #include "jobs/plan/job_plan.h"
@@ -50,7 +52,7 @@ class DistillVideo : public ::testing::Test {
   std::string learn() { return distill_video(jobs::distillation_job(job_), like_); }
 
   /// Runs `learn`, and returns what it prints to stderr.
-  std::string said() {
+  std::string log_of_learning() {
     ::testing::internal::CaptureStderr();
     learn();
     return ::testing::internal::GetCapturedStderr();
@@ -92,10 +94,10 @@ TEST_F(DistillVideo, TheStudentComesNearerAndEnlargesTheFilm) {
   };
   EXPECT_LT(error(student), 0.5 * error(like_.start));
   EXPECT_FALSE(fs::exists(folder_ / "large.student.part"));
-  EXPECT_NE(said().find("already distilled on this video"), std::string::npos);
+  EXPECT_NE(log_of_learning().find("already distilled on this video"), std::string::npos);
   fs::copy(job_.input, folder_ / "copy");
   job_.input = folder_ / "copy";
-  EXPECT_THAT(said(), ::testing::HasSubstr("already distilled on this video"));
+  EXPECT_THAT(log_of_learning(), ::testing::HasSubstr("already distilled on this video"));
 
   job_.output = folder_ / "same/";
   job_.model = student;
@@ -109,6 +111,20 @@ TEST_F(DistillVideo, TheStudentComesNearerAndEnlargesTheFilm) {
   EXPECT_EQ(frames, 5);
 }
 
+TEST_F(DistillVideo, PatchesAndTargetsKeepTheLevelsOfTheVideo) {
+  job_.input = folder_ / "dark.mkv";
+  job_.reading.filter.clear();
+  test::make_clip(job_.input,
+                  "-f lavfi -i testsrc2=s=32x24,format=gbrp,lutrgb=val/4:val/4:val/4 "
+                  "-frames:v 5 -c:v ffv1");
+  const jobs::DistillationJob job = jobs::distillation_job(job_);
+  DistillationRun(job, like_, folder_ / "work").make_targets(10);
+  const auto patch = checkpoint::load_safetensors(folder_ / "work/kept/samples-000000.safetensors");
+  const at::Tensor &lq = patch.at("lq.00000000"), &hq = patch.at("hq.00000000");
+  EXPECT_NEAR(lq.max().item<double>(), 255.0 / 4, 5);
+  EXPECT_NEAR(hq.mean(at::kDouble).item<double>(), lq.mean(at::kDouble).item<double>(), 2);
+}
+
 TEST_F(DistillVideo, AStudentOfOtherTeacherSettingsIsRefused) {
   like_ = {folder_ / "teacher", like_.start, LearningPlan{10, 20}};
   job_.range.end_frame = 20;
@@ -116,7 +132,7 @@ TEST_F(DistillVideo, AStudentOfOtherTeacherSettingsIsRefused) {
   learn();
   const fs::path yaml = folder_ / "teacher/model.yaml";
   test::write_file(yaml, test::read_file(yaml) + "# a comment\n");
-  EXPECT_THAT(said(), HasSubstr("already distilled"));
+  EXPECT_THAT(log_of_learning(), HasSubstr("already distilled"));
   test::write_file(yaml, test::read_file(yaml) + "overlap: 1\n");
   EXPECT_THAT([&] { learn(); }, ::testing::ThrowsMessage<Error>(HasSubstr("other settings")));
 }
@@ -128,7 +144,7 @@ TEST_F(DistillVideo, AStoppedOneGoesOn) {
   const auto taught = fs::last_write_time(work / "places/samples-000011.safetensors");
   learn_until(work / "run/log.csv");
   EXPECT_EQ(fs::last_write_time(work / "places/samples-000011.safetensors"), taught);
-  const std::string rest = said();
+  const std::string rest = log_of_learning();
   EXPECT_NE(rest.find("resuming from step"), std::string::npos) << rest;
   EXPECT_EQ(rest.find("teacher targets"), std::string::npos) << rest;
 }
@@ -136,7 +152,8 @@ TEST_F(DistillVideo, AStoppedOneGoesOn) {
 TEST_F(DistillVideo, OneThatLearnedNothingIsNotUsed) {
   like_.teacher = like_.start;
   like_.plan = LearningPlan{20, 2};
-  EXPECT_NE(said().find("before training, so the initial weights are used"), std::string::npos);
+  EXPECT_NE(log_of_learning().find("before training, so the initial weights are used"),
+            std::string::npos);
   const at::Tensor lq = at::rand({3, 1, 16, 16});
   const auto image = [&](const fs::path& model) {
     return open_teacher(model, c10::kCPU).enlarge(lq);
@@ -184,7 +201,7 @@ TEST_F(DistillVideo, PatchesAndTrainingEndAtTheDeadline) {
   // The plan is far too large, as if the time estimates had been far too low.
   like_.plan = LearningPlan{60, 1'000'000};
   job_.within = 0.001;
-  const std::string log = said();
+  const std::string log = log_of_learning();
   EXPECT_THAT(log, HasSubstr("using 20 of 60 patches"));
   EXPECT_THAT(log, HasSubstr("training ended after 1 of 1000000 steps"));
   EXPECT_TRUE(fs::exists(folder_ / "large.student/model.yaml"));
@@ -193,7 +210,7 @@ TEST_F(DistillVideo, PatchesAndTrainingEndAtTheDeadline) {
 TEST_F(DistillVideo, TrainingIsCompleteIfTheDeadlineAllows) {
   like_.plan = LearningPlan{30, 3};
   job_.within = 3600;
-  EXPECT_THAT(said(), ::testing::Not(HasSubstr("--within")));
+  EXPECT_THAT(log_of_learning(), ::testing::Not(HasSubstr("--within")));
 }
 
 TEST_F(DistillVideo, ADeadlineThatCannotBeMetIsRefusedBeforeTheWork) {

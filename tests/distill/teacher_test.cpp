@@ -14,6 +14,7 @@
 #include "model/oasis/oasis_model.h"
 #include "model/realesrgan/convert.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::distill {
@@ -77,9 +78,9 @@ TEST_F(Teaching, AStudentLearnsFromSamplesOfItsTeacher) {
   const at::Tensor error = packed.at("hq.00000001").to(at::kFloat) - expected.clamp(0, 255);
   EXPECT_LE(error.abs().max().item<double>(), 0.6);  // allows for rounding to 8 bits
 
-  EXPECT_NE(shell("oasis-train" + settings + videos), 0);
+  EXPECT_NE(shell(test::forked("oasis-train") + settings + videos), 0);
   EXPECT_NE(said().find("oasis-data pack"), std::string::npos) << said();
-  ASSERT_EQ(shell("oasis-train" + settings + samples), 0) << said();
+  ASSERT_EQ(shell(test::forked("oasis-train") + settings + samples), 0) << said();
   const model::ModelFolder student(folder_ / "run/model");
   EXPECT_NE(student.card.provenance.find("taught by " + teacher.string()), std::string::npos);
   EXPECT_EQ(model::load_clip_model(student.path, {})->upscale(lq).size(3), 64);
