@@ -40,6 +40,7 @@ struct Store {
   std::array<std::string, 2> models = {"bicubic", "oasis-student"};
   std::vector<std::string> first = {};  ///< The first run, if `commands` only continue it.
   std::string interrupt_after = {};
+  int side = 32;  ///< of the clip
 };
 
 void PrintTo(const Store& store, std::ostream* stream) { *stream << store.name; }
@@ -74,24 +75,25 @@ std::vector<Store> stores() {
      .stored = "out/*.png", .result = "ffmpeg -v error -i out/%d.png -f md5 -"},
     {.name = "ClipIndex", .extension = ".avi", .commands = {"oasis-data check" + data + "--set data.hdr=$HDR --json out/check.json"},
      .expected = {kReused, kFresh, kFresh, kNoModel, kFresh, kFresh, kReused},
-     .stored = "out/index.json", .result = "cat out/check.json"},
+     .stored = "out/index.json", .result = "cat out/check.json", .side = 64},
     {.name = "SharedIndex", .extension = ".avi",
-     .commands = {"oasis-train" + data + "--device cpu --set data.hdr=$HDR --out out/$RUN --set train.steps=1 --set batch.global=1"
+     .commands = {"oasis-train --config student.yaml --set network.channels=4 --set network.layers=1" + sizes +
+                  "--device cpu --set data.hdr=$HDR --out out/$RUN --set train.steps=1 --set batch.global=1"
                   " --set batch.micro=1 --set precision=fp32"},
      .expected = {kReused, kFresh, kFresh, kNoModel, kFresh, kFresh, kReused},
-     .stored = "out/.cache/*", .result = "grep ,loss, out/$RUN/log.csv"},
+     .stored = "out/.cache/*", .result = "grep ,loss, out/$RUN/log.csv", .side = 64},
     {.name = "Pack", .extension = ".avi", .commands = {"oasis-data pack out/pack --samples 1 --config student.yaml --set seed=$N --set teacher=$MODEL --set teacher_frames=5" + sizes},
      .expected = {kReused, kReused, "has changed", "teacher", "seed 0, now 1", kFresh, kReused},
-     .stored = "out/pack/*.safetensors", .result = "cksum out/pack/*.safetensors"},
+     .stored = "out/pack/*.safetensors", .result = "cksum out/pack/*.safetensors", .side = 64},
     {.name = "EvaluationSet", .extension = "", .commands = {"oasis-data pack out --whole --frames $((3 + N))" + data},
      .expected = {kReused, kReused, "has changed", kNoModel, "frames 3, not 4", kFresh, kReused},
-     .stored = "out/hq/*", .result = "ffmpeg -v error -i out/lq/seed0/* -f md5 -"},
+     .stored = "out/hq/*", .result = "ffmpeg -v error -i out/lq/seed0/* -f md5 -", .side = 64},
     {.name = "RoutedVideos", .extension = ".avi", .commands = {route},
      .expected = {kReused, kReused, kFresh, kFresh, kFresh, kFresh, kReused},
-     .stored = "out/statistics/*", .result = "cat out/scores.csv out/head_map.yaml", .models = {"oasis-tiny", "wan-mini"}},
+     .stored = "out/statistics/*", .result = "cat out/scores.csv out/head_map.yaml", .models = {"oasis-tiny", "wan-mini"}, .side = 64},
     {.name = "RoutedFrames", .extension = "", .commands = {route},
      .expected = {kReused, kReused, kFresh, kFresh, kFresh, kFresh, kReused},
-     .stored = "out/statistics/*", .result = "cat out/scores.csv out/head_map.yaml", .models = {"oasis-tiny", "wan-mini"}},
+     .stored = "out/statistics/*", .result = "cat out/scores.csv out/head_map.yaml", .models = {"oasis-tiny", "wan-mini"}, .side = 64},
     {.name = "Scores", .extension = ".avi", .commands = {eval + "in/$CLIP set/GT/$CLIP --json out/scores.json"},
      .expected = {kReused, kFresh, kFresh, kNoModel, kFresh, kFresh, kReused},
      .phrase = "already done", .result = "cat out/scores.json"},
@@ -109,9 +111,10 @@ class SecondRun : public test::FolderTest, public testing::WithParamInterface<St
     for (const auto& [name, hue] : {std::pair{"original", 0}, {"other", 10}, {"truth", 3}}) {
       const std::string& extension = store_.extension;
       if (extension.empty()) create_directory(folder_ / name);
-      make_clip(name + (extension.empty() ? "/%d.bmp" : extension),
-                fmt::format("-f lavfi -i testsrc2=s=64x64,hue=h={} -frames:v 5 -pix_fmt bgr24 {}",
-                            hue, extension.empty() ? "" : "-c:v rawvideo"));
+      make_clip(
+          name + (extension.empty() ? "/%d.bmp" : extension),
+          fmt::format("-f lavfi -i testsrc2=s={0}x{0},hue=h={1} -frames:v 5 -pix_fmt bgr24 {2}",
+                      store_.side, hue, extension.empty() ? "" : "-c:v rawvideo"));
     }
     write_file("oasis/catalogue.yaml",
                "models: {realesrgan-x4plus: {summary: a stand-in, author: nobody, licence: MIT, "
