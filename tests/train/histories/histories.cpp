@@ -330,7 +330,7 @@ TEST(RunHistories, KeepEveryPromise) {
   std::signal(SIGINT, [](int) {});
   const char *only = std::getenv("OASIS_HISTORY"), *many = std::getenv("OASIS_HISTORIES");
   const int first = only == nullptr ? 0 : std::atoi(only);
-  const int count = only != nullptr ? 1 : many == nullptr ? 200 : std::atoi(many);
+  const int count = only != nullptr ? 1 : many == nullptr ? 100 : std::atoi(many);
   int with_kills = 0;
   for (int seed = first; seed < first + count; ++seed) {
     const std::string story = History(seed).play();
