@@ -1,12 +1,12 @@
 #include <gtest/gtest.h>
 #include <torch/types.h>
 #include <torch/utils.h>
-#include <unistd.h>
 
 #include <filesystem>
 
 #include "data/video_source.h"
 #include "model/oasis/oasis_model.h"
+#include "small_run.h"
 #include "support/paths.h"
 #include "train/loop/training_loop.h"
 
@@ -17,10 +17,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int kSide = 64;
+constexpr int kSide = 32;
 constexpr int kFrames = 5;
 
-// 5 frames of 64x64 of samples/sample.mp4; LQ is antialiased bicubic / 4 in 8 bits.
+// 5 frames of 32x32 of samples/sample.mp4; LQ is antialiased bicubic / 4 in 8 bits.
 data::TrainingSample sample_clip(const fs::path& folder) {
   data::IndexOptions indexing;
   indexing.least_width = kSide;
@@ -61,30 +61,18 @@ double psnr_y(const at::Tensor& video, const at::Tensor& truth) {
 }
 
 TEST(Overfit, OneClipIsLearntByHeart) {
-  const fs::path folder =
-      fs::temp_directory_path() / ("oasis_overfit_" + std::to_string(::getpid()));
-  fs::create_directories(folder);
+  const test::TemporaryFolder temporary;
+  const fs::path& folder = temporary.path();
   const data::TrainingSample sample = sample_clip(folder);
   model::initialise_model_folder(folder / "start", model::nano_description(), 1);
 
-  TrainConfig config;
-  config.output = folder / "run";
-  config.start = folder / "start";
+  TrainConfig config = testing::small_run(folder, "run", 50);
   config.head_map = "start";
   config.parts = TrainedParts::all;
-  config.steps = 80;
-  config.save_every = 1000;
-  config.validate_every = 1000;
-  config.global_batch = 1;
-  config.data.threads = 1;
-  config.loss.latent = 0;
-  config.loss.warp = 0;
   config.optimizer.rate = {3e-3, RateShape::cosine, 10, config.steps};
   config.optimizer.max_grad_norm = 1.0;
   config.optimizer.weight_decay = 0;
-  Trainer(config, std::make_shared<OneClip>(sample), c10::Device(c10::kCPU),
-          std::make_shared<Comm>(), {})
-      .run();
+  testing::cpu_trainer(config, std::make_shared<OneClip>(sample)).run();
 
   const torch::NoGradGuard no_grad;
   const auto model = model::OasisModel::load(config.output / "model", {});
@@ -93,7 +81,6 @@ TEST(Overfit, OneClipIsLearntByHeart) {
   const double learnt = psnr_y(model->upscale(lq)[0], sample.hq);
   EXPECT_GE(learnt, bicubic + 5.0) << "bicubic " << bicubic;
   RecordProperty("gain_db", std::to_string(learnt - bicubic));
-  fs::remove_all(folder);
 }
 
 }  // namespace

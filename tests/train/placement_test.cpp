@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <map>
 
-#include "oasis/core/error.h"
+#include "support/error_of.h"
 
 namespace oasis::train {
 namespace {
@@ -104,12 +104,7 @@ INSTANTIATE_TEST_SUITE_P(
 
 TEST(Placement, NamesWhatIsMissing) {
   const auto message = [](const Variables& variables) {
-    try {
-      find_placement(environment(variables));
-    } catch (const Error& error) {
-      return std::string(error.what());
-    }
-    return std::string("no error");
+    return test::error_of([&] { find_placement(environment(variables)); });
   };
   const Variables slurm = {
       {"SLURM_PROCID", "0"}, {"SLURM_STEP_NUM_TASKS", "2"}, {"SLURM_LOCALID", "0"}};

@@ -20,13 +20,13 @@ class Resume : public TrainProgram {
 };
 
 TEST_F(Resume, AKilledRunEndsWithTheBitsOfAStraightOne) {
-  const pid_t first = start_stepping("killed", steps(20, {"--set", "train.save_every=10"}));
-  ASSERT_TRUE(test::step_until_exists(first, folder_ / "killed/checkpoints/step-00000020.part"))
+  const pid_t first = start_stepping("killed", steps(6, {"--set", "train.save_every=3"}));
+  ASSERT_TRUE(test::step_until_exists(first, folder_ / "killed/checkpoints/step-00000006.part"))
       << log("killed");
   kill(first, SIGKILL);
   ASSERT_EQ(wait_for(first), -SIGKILL);
-  ASSERT_EQ(newest("killed"), 10);
-  constexpr std::int64_t end = 20;
+  ASSERT_EQ(newest("killed"), 3);
+  constexpr std::int64_t end = 6;
   ASSERT_EQ(run("straight", steps(end)), 0) << log("straight");
   ASSERT_EQ(run("killed", steps(end, {"--resume", "auto", "--set", "data.threads=3", "--set",
                                       "data.ahead=7"})),

@@ -4,9 +4,6 @@
 
 #include <algorithm>
 
-#include "support/files.h"
-#include "support/forked.h"
-#include "support/programs.h"
 #include "train_program.h"
 
 namespace oasis::train {
@@ -14,28 +11,25 @@ namespace oasis::train {
 /// A fixture for loading runs and checkpoints as models, and for testing what `--resume` accepts.
 class SavedRuns : public TrainProgram {
  protected:
-  /// Returns the command's output.
+  /// Returns the command's output. Its programs run as forks.
   std::string expect(int status, const std::string& command) const {
-    const test::Finished finished = test::run_shell(command, folder_);
-    EXPECT_EQ(finished.status, status) << command << "\n" << finished.output;
-    return finished.output;
+    EXPECT_EQ(shell_forked(command), status) << command << "\n" << said();
+    return said();
   }
 
   std::string train(const std::string& options, int status = 0,
                     const std::string& config = "config.yaml") const {
-    return expect(
-        status,
-        test::forked(
-            "oasis-train --threads 1 --resume --set batch.global=2 --set train.save_every=2 "
-            "--set train.steps=2 --set optimizer.warmup=0 --config ") +
-            config + " " + options);
+    return expect(status, as_ranks("oasis-train --threads 1 --resume --set batch.global=2 --set "
+                                   "train.save_every=2 --set train.steps=2 --set "
+                                   "optimizer.warmup=0 --config " +
+                                   config + " " + options));
   }
 
   /// Packs a model, and returns the copy's description, hashes and head map.
   std::string packed(const std::string& model) const {
     std::filesystem::remove_all(folder_ / "packed");
-    return expect(0, test::forked("oasis-convert pack --quiet --precision fp32 ") + model +
-                         " packed && cat packed/*.yaml");
+    return expect(
+        0, "oasis-convert pack --quiet --precision fp32 " + model + " packed && cat packed/*.yaml");
   }
 
   void expect_model_of_step_2(const std::string& options,
@@ -50,14 +44,14 @@ class SavedRuns : public TrainProgram {
 
   /// Upscales a small clip with `model`, and returns the output as Y4M.
   std::string upscaled(const std::string& model, const std::string& variables = "") const {
-    expect(0, variables + test::forked(infer("frames.y4m --overwrite --model " + model)));
-    return test::read_file(folder_ / "frames.y4m");
+    expect(0, variables + infer("frames.y4m --overwrite --model " + model));
+    return read_file("frames.y4m");
   }
 
   /// Returns the command that upscales the small clip, which is created if necessary.
   std::string infer(const std::string& arguments) const {
     if (!std::filesystem::exists(folder_ / "in.mkv")) {
-      test::make_clip("in.mkv", "-f lavfi -i testsrc2=size=16x16 -frames:v 5 -c:v ffv1", folder_);
+      make_clip("in.mkv", "-f lavfi -i testsrc2=size=16x16 -frames:v 5 -c:v ffv1");
     }
     return "oasis-infer --threads 1 --device cpu --precision fp32 in.mkv " + arguments;
   }

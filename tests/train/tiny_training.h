@@ -1,37 +1,41 @@
 #pragma once
 
 #include <gtest/gtest.h>
-#include <stdlib.h>
 #include <torch/types.h>
 #include <torch/utils.h>
 
 #include <cmath>
 #include <filesystem>
 #include <memory>
-#include <stdexcept>
 #include <string>
 
 #include "checkpoint/safetensors.h"
 #include "data/sample_source.h"
 #include "model/oasis/oasis_model.h"
+#include "support/temporary_folder.h"
 
 namespace oasis::train::testing {
 
-/// Smooth clips of 5 frames of 64x64; the LQ is the mean over 4x4 pixels.
+/// The side of samples for tests that need no particular size. A DiT gets 2x2x2 tokens.
+inline constexpr int kSmallSide = 32;
+
+/// Smooth square clips of 5 frames; the LQ is the mean over 4x4 pixels.
 class WavesSource : public data::SampleSource {
  public:
+  explicit WavesSource(int side = 64) : side_(side) {}
+
   data::TrainingSample sample(std::uint64_t uid) const override {
     const double phase = 0.7 * static_cast<double>(uid);
     data::TrainingSample result;
     result.uid = uid;
-    result.hq = at::empty({3, 5, 64, 64});
+    result.hq = at::empty({3, 5, side_, side_});
     auto* hq = result.hq.mutable_data_ptr<float>();
     // Not by torch: now and then one thread's share of such a clip, made by at::sin, came out
     // rounded differently.
     for (int c = 0; c < 3; ++c) {
       for (int t = 0; t < 5; ++t) {
-        for (int y = 0; y < 64; ++y) {
-          for (int x = 0; x < 64; ++x) {
+        for (int y = 0; y < side_; ++y) {
+          for (int x = 0; x < side_; ++x) {
             const double wave = std::sin(0.9 * x + 0.5 * y + 0.4 * t + c + phase);
             *hq++ = static_cast<float>(0.8 * wave);
           }
@@ -42,7 +46,14 @@ class WavesSource : public data::SampleSource {
     return result;
   }
   std::size_t epoch_size() const override { return 16; }
+
+ private:
+  int side_;
 };
+
+inline std::shared_ptr<WavesSource> small_waves() {
+  return std::make_shared<WavesSource>(kSmallSide);
+}
 
 /// One layer of two heads and a narrow light decoder.
 inline model::ModelDescription smallest_model() {
@@ -65,25 +76,19 @@ inline model::ModelDescription smallest_with_vae() {
   return about;
 }
 
+/// One layer of two heads and a narrow rescaler.
+inline model::ModelDescription smallest_with_rescaler() {
+  model::ModelDescription about = model::mini_description();
+  about.dit.dim = about.dit.ffn_dim = 32;
+  about.dit.layers = 1;
+  about.dit.num_heads = 2;
+  about.decoder = model::decoder_from_text("{kind: rescaler, width: 8, layers: 1}", about.vae);
+  return about;
+}
+
 /// A folder that goes at the end.
-class Scratch {
- public:
-  Scratch() {
-    std::string name = (std::filesystem::temp_directory_path() / "oasis-train-XXXXXX").string();
-    if (mkdtemp(name.data()) == nullptr) throw std::runtime_error("no temporary folder");
-    path_ = name;
-  }
-  ~Scratch() {
-    std::error_code ignored;
-    std::filesystem::remove_all(path_, ignored);
-  }
-  Scratch(const Scratch&) = delete;
-  Scratch& operator=(const Scratch&) = delete;
-
-  std::filesystem::path operator/(const std::string& name) const { return path_ / name; }
-
- private:
-  std::filesystem::path path_;
+struct Scratch : test::TemporaryFolder {
+  std::filesystem::path operator/(const std::string& name) const { return path() / name; }
 };
 
 /// Gives the tensors of a file that are zero in a new model (its last layer) random values, so that

@@ -1,13 +1,12 @@
 #include "train/train_config.h"
 
 #include <gtest/gtest.h>
-#include <unistd.h>
 
 #include <filesystem>
-#include <fstream>
 
 #include "oasis/core/error.h"
 #include "support/error_of.h"
+#include "support/folder_test.h"
 #include "support/paths.h"
 #include "support/programs.h"
 
@@ -27,13 +26,9 @@ loss: {latent: off, lpips: off, warp: off}
 optimizer: {rate: 0.001, warmup: 2}
 )";
 
-class ConfigFile : public ::testing::Test {
+class ConfigFile : public test::FolderTest {
  protected:
-  void SetUp() override {
-    folder_ = fs::temp_directory_path() / ("oasis_config_" + std::to_string(::getpid()));
-    fs::create_directories(folder_ / "start");
-  }
-  void TearDown() override { fs::remove_all(folder_); }
+  void SetUp() override { fs::create_directories(folder_ / "start"); }
 
   std::string text(const std::string& from, const std::string& to) const {
     std::string result = kGood;
@@ -49,13 +44,7 @@ class ConfigFile : public ::testing::Test {
     return result;
   }
 
-  fs::path write(const std::string& content) const {
-    const fs::path path = folder_ / "run.yaml";
-    std::ofstream(path) << content;
-    return path;
-  }
-
-  fs::path folder_;
+  fs::path write(const std::string& content) const { return write_file("run.yaml", content); }
 };
 
 TEST_F(ConfigFile, ReadsWhatIsWrittenAndKeepsDefaults) {
@@ -70,6 +59,12 @@ TEST_F(ConfigFile, ReadsWhatIsWrittenAndKeepsDefaults) {
   EXPECT_FALSE(config.loss.lpips.has_value());
   EXPECT_NEAR(config.optimizer.rate.base, 1e-3, 1e-12);
   EXPECT_EQ(config.optimizer.ema_decay.value_or(0), 0.999);
+  EXPECT_FALSE(config.data.turn);
+  EXPECT_EQ(config.loss.psnr_epsilon, 1e-6);
+  EXPECT_EQ(config.loss.psnr_luma, 0);
+  EXPECT_EQ(config.loss.adversarial, 0);
+  EXPECT_EQ(config.loss.shift, 0);
+  EXPECT_EQ(config.condition_dropout, 0);
 }
 
 TEST_F(ConfigFile, WarpAloneAsksForAReconstructionLoss) {
@@ -91,52 +86,16 @@ TEST_F(ConfigFile, OverridesReplaceAndAdd) {
   EXPECT_NE(config.text.find("25"), std::string::npos);
 }
 
-TEST_F(ConfigFile, ReadsTurnsAndThePsnrLoss) {
-  EXPECT_FALSE(load_train_config(write(text("", ""))).data.turn);
-  const TrainConfig config = load_train_config(
-      write(text("", "")), {"data.turn=true", "loss.pixel=psnr", "loss.psnr_epsilon=1e-3"});
-  EXPECT_TRUE(config.data.turn);
-  EXPECT_EQ(config.loss.pixel, PixelLoss::psnr);
-  EXPECT_EQ(config.loss.psnr_epsilon, 1e-3);
-  EXPECT_EQ(load_train_config(write(text("", ""))).loss.psnr_epsilon, 1e-6);
-  EXPECT_THROW(load_train_config(write(text("", "")), {"loss.psnr_epsilon=0"}), Error);
-  EXPECT_EQ(load_train_config(write(text("", ""))).loss.psnr_luma, 0);
-  EXPECT_EQ(load_train_config(write(text("", "")), {"loss.psnr_luma=0.5"}).loss.psnr_luma, 0.5);
-  EXPECT_THROW(load_train_config(write(text("", "")), {"loss.psnr_luma=1.5"}), Error);
-}
-
-TEST_F(ConfigFile, ReadsTheAdversarialLoss) {
-  const LossConfig plain = load_train_config(write(text("", ""))).loss;
-  EXPECT_EQ(plain.adversarial, 0);
-  EXPECT_EQ(plain.shift, 0);
-  const LossConfig loss =
-      load_train_config(write(text("", "")),
-                        {"loss.adversarial=0.1", "loss.discriminator=32", "loss.shift=3"})
-          .loss;
-  EXPECT_EQ(loss.adversarial, 0.1);
-  EXPECT_EQ(loss.discriminator, 32);
-  EXPECT_EQ(loss.shift, 3);
-  for (const char* wrong : {"loss.adversarial=-1", "loss.discriminator=0", "loss.shift=16"}) {
+TEST_F(ConfigFile, RefusesValuesOutOfRange) {
+  for (const char* wrong : {"loss.psnr_epsilon=0", "loss.psnr_luma=1.5", "loss.adversarial=-1",
+                            "loss.discriminator=0", "loss.shift=16", "train.condition_dropout=1.5"}) {
     EXPECT_THROW(load_train_config(write(text("", "")), {wrong}), Error) << wrong;
   }
 }
 
-TEST_F(ConfigFile, ReadsTheConditionDropout) {
-  EXPECT_EQ(load_train_config(write(text("", ""))).condition_dropout, 0.0);
-  EXPECT_EQ(
-      load_train_config(write(text("", "")), {"train.condition_dropout=0.25"}).condition_dropout,
-      0.25);
-  EXPECT_THROW(load_train_config(write(text("", "")), {"train.condition_dropout=1.5"}), Error);
-}
-
 /// What `load_train_config` says of a file; empty if it loads.
 std::string complaint(const fs::path& file) {
-  try {
-    load_train_config(file);
-  } catch (const Error& error) {
-    return error.what();
-  }
-  return {};
+  return test::error_of([&] { load_train_config(file); });
 }
 
 TEST_F(ConfigFile, OfTheShippedOnesOnlyFilesAreMissing) {

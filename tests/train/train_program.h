@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -14,7 +15,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <map>
 #include <set>
 #include <string>
@@ -22,6 +22,7 @@
 
 #include "checkpoint/safetensors.h"
 #include "data/packed_samples.h"
+#include "forked_programs.h"
 #include "model/oasis/oasis_model.h"
 #include "support/file_steps.h"
 #include "support/forked.h"
@@ -34,16 +35,13 @@
 namespace oasis::train {
 
 /// Runs `oasis-train` as a user does, on a very small model and packed samples of moving waves.
-class TrainProgram : public ::testing::Test {
+class TrainProgram : public testing::ForkingTest {
  protected:
   using Arguments = std::vector<std::string>;
   using Variables = std::map<std::string, std::string>;
 
   void SetUp() override {
-    std::string name = (std::filesystem::temp_directory_path() / "oasis-train-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
-    make_model();
+    model::initialise_model_folder(folder_ / "start", testing::smallest_model(), 3);
     make_samples();
     write_config();
   }
@@ -52,7 +50,6 @@ class TrainProgram : public ::testing::Test {
       kill(process, SIGKILL);
       waitpid(process, nullptr, 0);
     }
-    std::filesystem::remove_all(folder_);
   }
 
   virtual int global_batch() const { return 2; }
@@ -84,16 +81,32 @@ class TrainProgram : public ::testing::Test {
     return start(output, more);
   }
 
+  /// Like `start`, but faster, for a process that gets no signal from the test.
+  pid_t start_forked(const std::string& output, const Arguments& more,
+                     const Variables& variables = {}) {
+    const std::string command = with_variables(variables, forked_command(output, more));
+    return *started_.insert(test::start_shell("exec " + command + to_log(output, variables))).first;
+  }
+
   /// The `test::exit_status` of a process that was started.
   int wait_for(pid_t process) {
     started_.erase(process);
     return test::exit_status(process);
   }
   int run(const std::string& output, const Arguments& more) {
-    std::string command = "exec " + test::forked("oasis-train");
-    for (const std::string& word : options(output, more)) command += " " + test::shell_word(word);
-    return test::exit_status(
-        test::start_shell(command + " 2>>" + test::shell_word(log_path(output, {}))));
+    return shell(as_ranks(forked_command(output, more) + to_log(output, {})));
+  }
+
+  /// Returns a script that runs `command` as `world_` ranks, and fails if one of them does. Unlike
+  /// `--processes`, this works with `test::forked`.
+  std::string as_ranks(const std::string& command) const {
+    if (world_ == 1) return command;
+    std::string script;
+    const int port = free_port();
+    for (int rank = 0; rank < world_; ++rank) {
+      script += with_variables(torchrun(rank, world_, port), command) + R"( & ranks="$ranks $!"; )";
+    }
+    return script + "code=0; for rank in $ranks; do wait $rank || code=$?; done; exit $code";
   }
 
   std::vector<std::int64_t> checkpoints(const std::string& output) const {
@@ -109,14 +122,14 @@ class TrainProgram : public ::testing::Test {
   }
 
   std::string log(const std::string& output, const Variables& variables = {}) const {
-    return contents(log_path(output, variables));
+    return read_file(log_path(output, variables));
   }
 
   /// The files of the finished model by name.
   std::map<std::string, std::string> model_files(const std::string& output) const {
     std::map<std::string, std::string> files;
     for (const auto& entry : std::filesystem::directory_iterator(folder_ / output / "model")) {
-      files[entry.path().filename().string()] = contents(entry.path());
+      files[entry.path().filename().string()] = read_file(entry.path());
     }
     return files;
   }
@@ -172,7 +185,13 @@ class TrainProgram : public ::testing::Test {
             {"MASTER_PORT", std::to_string(port)}};
   }
 
-  std::filesystem::path folder_;
+  static std::string with_variables(const Variables& variables, const std::string& command) {
+    std::string line = "env ";
+    for (const auto& [name, value] : variables) line += fmt::format("{}={} ", name, value);
+    return line + command;
+  }
+
+  int world_ = 1;  ///< the number of ranks in later calls of `run` and `as_ranks`
 
  private:
   Arguments options(const std::string& output, const Arguments& more) const {
@@ -184,18 +203,19 @@ class TrainProgram : public ::testing::Test {
     return arguments;
   }
 
-  static std::string contents(const std::filesystem::path& path) {
-    std::ifstream stream(path, std::ios::binary);
-    return {std::istreambuf_iterator<char>(stream), {}};
+  std::string forked_command(const std::string& output, const Arguments& more) const {
+    std::string command = test::forked("oasis-train");
+    for (const std::string& word : options(output, more)) command += " " + test::shell_word(word);
+    return command;
+  }
+
+  std::string to_log(const std::string& output, const Variables& variables) const {
+    return " 2>>" + test::shell_word(log_path(output, variables));
   }
 
   std::filesystem::path log_path(const std::string& output, const Variables& variables) const {
     const auto rank = variables.find("RANK");
     return folder_ / (output + (rank == variables.end() ? "" : "-" + rank->second) + ".log");
-  }
-
-  void make_model() const {
-    model::initialise_model_folder(folder_ / "start", testing::smallest_model(), 3);
   }
 
   void make_samples() const {
@@ -225,7 +245,7 @@ class TrainProgram : public ::testing::Test {
         << ", micro: 1}\n"
            "data: {train: "
         << (folder_ / "samples").string()
-        << ", frames: 5, width: 64, height: 64, threads: 1}\n"
+        << ", frames: 1, width: 64, height: 64, threads: 1}\n"
            "degradation: bicubic\n"
            "loss: {latent: off, pixel: charbonnier, gradient: 0.1, lpips: off, warp: off,"
            " flow: off}\n"

@@ -2,23 +2,20 @@
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
-#include <sys/wait.h>
 #include <torch/types.h>
 #include <torch/utils.h>
 
 #include <cstdint>
-#include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <map>
 #include <string>
 #include <vector>
 
+#include "forked_programs.h"
 #include "lossless_clip.h"
 #include "model/oasis/oasis_model.h"
+#include "support/folder_test.h"
 #include "support/paths.h"
-#include "tiny_training.h"
 
 namespace oasis::train {
 namespace {
@@ -26,7 +23,7 @@ namespace {
 namespace fs = std::filesystem;
 
 /// The recipe of the shipped model, shortened, with the programs of this build.
-class TrainTiny : public ::testing::Test {
+class TrainTiny : public test::FolderTest {
  protected:
   /// A lossless clip of smoothed noise that moves: 5 frames of 96x80.
   void make_clip(const std::string& name, int seed) const {
@@ -35,40 +32,38 @@ class TrainTiny : public ::testing::Test {
     for (std::int64_t t = 0; t < 5; ++t) {
       frames.push_back(plain.narrow(1, t, 80).narrow(2, 2 * t, 96));
     }
-    testing::write_lossless_clip(scratch_ / "clips" / name, at::stack(frames));
+    testing::write_lossless_clip(folder_ / "clips" / name, at::stack(frames));
   }
 
-  int run(const std::string& arguments) const {
-    const int status = std::system(fmt::format("cd {} && GOMP_SPINCOUNT=0 OASIS_BIN_DIR={} "
-                                               "{}/models/oasis-tiny/recipe/train {} >said 2>&1",
-                                               (scratch_ / "").string(), test::bin_dir(),
-                                               test::source_dir(), arguments)
-                                       .c_str());
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-  }
-  std::string said() const {
-    std::ifstream stream(scratch_ / "said");
-    return {std::istreambuf_iterator<char>(stream), {}};
+  int run(const std::string& arguments, const std::string& programs = test::bin_dir()) const {
+    return shell(
+        fmt::format("GOMP_SPINCOUNT=0 OASIS_BIN_DIR={} {}/models/oasis-tiny/recipe/train {}",
+                    programs, test::source_dir(), arguments));
   }
 
   /// When each file below a folder was last written.
   std::map<std::string, fs::file_time_type> times(const std::string& folder) const {
     std::map<std::string, fs::file_time_type> result;
-    for (const auto& entry : fs::recursive_directory_iterator(scratch_ / folder)) {
+    for (const auto& entry : fs::recursive_directory_iterator(folder_ / folder)) {
       if (entry.is_regular_file()) result[entry.path().string()] = entry.last_write_time();
     }
     return result;
   }
-
-  testing::Scratch scratch_;
 };
 
 TEST_F(TrainTiny, ShortMakesATrainedModelOnce) {
   make_clip("a.mkv", 1);
   make_clip("b.mkv", 2);
+  for (const char* program : {"oasis-convert", "oasis-data", "oasis-route"}) {
+    testing::write_forked_program(folder_ / "bin", program);
+  }
+  testing::write_forked_program(
+      folder_ / "bin", "oasis-train",
+      "--set train.steps=1 --set optimizer.warmup=0 --set batch.global=1 --set batch.micro=1 "
+      "--set data.frames=1 --set precision=fp32");
   const std::string arguments = "clips out --short --provenance 'two clips of noise'";
-  ASSERT_EQ(run(arguments), 0) << said();
-  const fs::path folder = scratch_ / "out" / "oasis-tiny";
+  ASSERT_EQ(run(arguments, folder_ / "bin"), 0) << said();
+  const fs::path folder = folder_ / "out" / "oasis-tiny";
   const model::ModelDescription about = model::read_model_description(folder);
   EXPECT_TRUE(about.trained);
   EXPECT_EQ(about.name, "oasis-tiny");
@@ -86,7 +81,7 @@ TEST_F(TrainTiny, ShortMakesATrainedModelOnce) {
   EXPECT_GT((out - model::bicubic_x4(lq)).abs().max().item<double>(), 1e-3);
 
   const auto before = times("out");
-  ASSERT_EQ(run(arguments), 0) << said();
+  ASSERT_EQ(run(arguments, folder_ / "bin"), 0) << said();
   EXPECT_EQ(times("out"), before) << "everything was there already";
   EXPECT_EQ(run("clips out"), 2) << "OUT was made with --short";
 }

@@ -3,7 +3,6 @@
 #include <gtest/gtest.h>
 #include <torch/types.h>
 #include <torch/utils.h>
-#include <unistd.h>
 
 #include <cmath>
 #include <filesystem>
@@ -15,7 +14,8 @@
 #include "model/oasis/oasis_model.h"
 #include "oasis/core/error.h"
 #include "rank_threads.h"
-#include "tiny_training.h"
+#include "small_run.h"
+#include "support/folder_test.h"
 
 namespace oasis::train {
 namespace {
@@ -25,33 +25,16 @@ namespace fs = std::filesystem;
 using testing::smallest_model;
 using testing::WavesSource;
 
-class TrainerTest : public ::testing::Test {
+class TrainerTest : public test::FolderTest {
  protected:
-  void SetUp() override {
-    folder_ = fs::temp_directory_path() /
-              ("oasis_trainer_" +
-               std::string(::testing::UnitTest::GetInstance()->current_test_info()->name()) +
-               std::to_string(::getpid()));
-    fs::remove_all(folder_);
-    fs::create_directories(folder_);
-    model::initialise_model_folder(folder_ / "start", smallest_model(), 3);
-  }
-  void TearDown() override { fs::remove_all(folder_); }
+  void SetUp() override { model::initialise_model_folder(folder_ / "start", smallest_model(), 3); }
 
   TrainConfig config(const std::string& output, std::int64_t steps) const {
-    TrainConfig config;
-    config.output = folder_ / output;
-    config.start = folder_ / "start";
-    config.head_map = "all_global";
+    TrainConfig config = testing::small_run(folder_, output, steps);
     config.parts = TrainedParts::all;
-    config.steps = steps;
     config.save_every = 3;
     config.keep_last = 2;
     config.global_batch = 4;
-    config.micro_batch = 1;
-    config.data.threads = 1;
-    config.loss.latent = 0;
-    config.loss.warp = 0;
     config.loss.gradient = 0.1;
     config.optimizer.rate.base = 3e-3;
     config.optimizer.ema_decay = 0.9;
@@ -60,8 +43,7 @@ class TrainerTest : public ::testing::Test {
 
   static TrainingResult train(const TrainConfig& config, bool resume,
                               std::shared_ptr<Comm> comm = std::make_shared<Comm>()) {
-    Trainer trainer(config, std::make_shared<WavesSource>(), c10::Device(c10::kCPU),
-                    std::move(comm), {});
+    Trainer trainer(config, testing::small_waves(), c10::Device(c10::kCPU), std::move(comm), {});
     EXPECT_EQ(resume && trainer.resume(), resume);
     return trainer.run();
   }
@@ -93,8 +75,6 @@ class TrainerTest : public ::testing::Test {
     }
     return std::sqrt(error / size);
   }
-
-  fs::path folder_;
 };
 
 TEST_F(TrainerTest, TheLossFallsAndTheResultIsAModel) {
@@ -104,6 +84,11 @@ TEST_F(TrainerTest, TheLossFallsAndTheResultIsAModel) {
   const auto curve = read_curves(run.output).at("loss");
   ASSERT_EQ(curve.size(), 12U);
   EXPECT_LT(curve.back().second, 0.9 * curve.front().second);
+  for (const char* part : {"grad_norm/projector", "grad_norm/dit", "grad_norm/decoder"}) {
+    const auto norms = read_curves(run.output).at(part);
+    ASSERT_EQ(norms.size(), 12U) << part;
+    EXPECT_GT(norms[2].second, 0.0) << part;
+  }
   const auto model = model::OasisModel::load(run.output / "model", {});
   EXPECT_TRUE(model->about().trained);
   EXPECT_EQ(model->upscale(at::zeros({1, 3, 5, 16, 16})).sizes(),
@@ -183,6 +168,7 @@ TEST_F(TrainerTest, ResumingGivesTheSameBits) {
     run.loss.adversarial = 0.1;
     run.loss.discriminator = 4;
     run.loss.shift = 3;
+    run.global_batch = 2;
     return run;
   };
   train(with_all_that_is_drawn("straight", 8), false);
@@ -205,8 +191,8 @@ TEST_F(TrainerTest, ValidatesTheMovingAverageAndLearnsAsWithout) {
   TrainConfig run = config("run", 4);
   run.validate_every = 1;
   checkpoint::StateDict seen;
-  Trainer trainer(run, std::make_shared<WavesSource>(), c10::Device(c10::kCPU),
-                  std::make_shared<Comm>(), [&](TrainableModel& model, std::int64_t) {
+  Trainer trainer(run, testing::small_waves(), c10::Device(c10::kCPU), std::make_shared<Comm>(),
+                  [&](TrainableModel& model, std::int64_t) {
                     for (const auto& [name, tensor] : model.trained()) seen[name] = tensor.clone();
                     return ValidationResult{};
                   });
@@ -266,16 +252,6 @@ TEST_F(TrainerTest, ConditionDropoutNeedsAConditionalDecoder) {
   EXPECT_THROW(train(run, false), Error);
 }
 
-TEST_F(TrainerTest, LogsTheGradientOfEachPart) {
-  const TrainConfig run = config("run", 3);
-  train(run, false);
-  for (const char* part : {"grad_norm/projector", "grad_norm/dit", "grad_norm/decoder"}) {
-    const auto curve = read_curves(run.output).at(part);
-    ASSERT_EQ(curve.size(), 3U) << part;
-    EXPECT_GT(curve.back().second, 0.0) << part;
-  }
-}
-
 TEST_F(TrainerTest, KeepsTheNewestCheckpointsAndIgnoresUnfinishedOnes) {
   TrainConfig run = config("run", 4);
   run.save_every = 1;
@@ -293,8 +269,7 @@ TEST_F(TrainerTest, AModelOfAnotherShapeDoesNotResume) {
   other.dit.ffn_dim = 64;
   fs::remove_all(folder_ / "start");
   model::initialise_model_folder(folder_ / "start", other, 3);
-  Trainer trainer(run, std::make_shared<WavesSource>(), c10::Device(c10::kCPU),
-                  std::make_shared<Comm>(), {});
+  Trainer trainer = testing::cpu_trainer(run);
   EXPECT_THROW(trainer.resume(), Error);
 }
 

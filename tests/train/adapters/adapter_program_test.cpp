@@ -9,15 +9,17 @@ namespace {
 using AdapterProgram = SavedRuns;
 
 TEST_F(AdapterProgram, AKilledRunOnTwoRanksResumesExactlyAndItsCheckpointIsItsModel) {
-  const std::string command =
-      "adapter_trainer --config config.yaml --threads 1 --processes 2 --resume "
+  world_ = 2;
+  const std::string command = test::forked(
+      "adapter_trainer --config config.yaml --threads 1 --resume "
       "--set adapter.name=probe --set 'adapter.gains=[1, 1, 1]' --set lora.rank=2 "
       "--set loss.adversarial=0.1 --set loss.discriminator=4 --set optimizer.critic_updates=2 "
-      "--set precision=bf16 --set train.steps=4 --set train.save_every=2 --out ";
-  expect(0, command + "whole");
-  EXPECT_NE(test::run_shell("KILL_AT_STEP=3 " + command + "run", folder_).status, 0);
+      "--set precision=bf16 --set train.steps=4 --set train.save_every=2 --out ");
+  expect(0, as_ranks(command + "whole"));
+  EXPECT_NE(shell(as_ranks("KILL_AT_STEP=3 " + command + "run")), 0);
   ASSERT_EQ(newest("run"), 2);
-  expect(0, command + "run");
+  expect(0, command + "run --processes 2");
+  world_ = 1;
   expect_same_model("whole", "run");
 
   const model::ModelFolder result(folder_ / "run/model");
@@ -30,12 +32,12 @@ TEST_F(AdapterProgram, AKilledRunOnTwoRanksResumesExactlyAndItsCheckpointIsItsMo
   EXPECT_EQ(packed(kStep4), packed("run/model"));
 
   const auto names_it = ::testing::HasSubstr("the adapter 'probe' is not registered");
-  EXPECT_THAT(expect(2, test::forked(infer("out.y4m --model packed"))), names_it);
-  EXPECT_THAT(expect(2, test::forked(infer("out.y4m --model " + kStep2))), names_it);
+  EXPECT_THAT(expect(2, infer("out.y4m --model packed")), names_it);
+  EXPECT_THAT(expect(2, infer("out.y4m --model " + kStep2)), names_it);
   EXPECT_THAT(train("--out next --set start=packed", 2), names_it);
 
   damage(kStep2 + "/optimizer-0-of-2.safetensors", "buffer.mean");
-  EXPECT_THAT(expect(3, test::forked("oasis-convert pack " + kStep2 + " damaged")),
+  EXPECT_THAT(expect(3, "oasis-convert pack " + kStep2 + " damaged"),
               ::testing::HasSubstr("'buffer.mean' does not match its checksum"));
 }
 

@@ -96,21 +96,26 @@ TEST_F(Adapters, TrainPartsSelectsWhatChanges) {
 }
 
 TEST_F(Adapters, WrongSettingsAreNamed) {
-  EXPECT_THAT(refusal("a", {"adapter.name=prob"}), HasSubstr("which has empty, misshapen, probe"));
-  EXPECT_THAT(refusal("a", {"adapter.bytes=1"}), HasSubstr("'adapter.name' is missing"));
-  EXPECT_THAT(refusal("a", {active_, "adapter.byte=1"}), HasSubstr("unknown key 'adapter.byte'"));
-  EXPECT_THAT(refusal("a", {"train.parts=adapter"}), HasSubstr("set adapter.name"));
-  EXPECT_THAT(refusal("a", {active_, "train.parts=adapter", "lora.rank=2"}),
+  EXPECT_THAT(error_of_training("a", {"adapter.name=prob"}),
+              HasSubstr("which has empty, misshapen, probe"));
+  EXPECT_THAT(error_of_training("a", {"adapter.bytes=1"}), HasSubstr("'adapter.name' is missing"));
+  EXPECT_THAT(error_of_training("a", {active_, "adapter.byte=1"}),
+              HasSubstr("unknown key 'adapter.byte'"));
+  EXPECT_THAT(error_of_training("a", {"train.parts=adapter"}), HasSubstr("set adapter.name"));
+  EXPECT_THAT(error_of_training("a", {active_, "train.parts=adapter", "lora.rank=2"}),
               HasSubstr("dit or all"));
-  EXPECT_THAT(refusal("a", {"adapter.name=misshapen"}),
+  EXPECT_THAT(error_of_training("a", {"adapter.name=misshapen"}),
               HasSubstr("after_step must return [1, 16,"));
   EXPECT_THAT(test::error_of(register_probe), HasSubstr("not yet registered"));
 
   train("run", {active_});
-  EXPECT_THAT(refusal("b", {"adapter.name=empty"}, "run"), HasSubstr("start model has \"probe\""));
-  EXPECT_THAT(refusal("run", {"adapter.name=empty"}), HasSubstr("adapter.name: probe -> empty"));
-  EXPECT_THAT(refusal("a", {"optimizer.adapter_lr=0.1"}), HasSubstr("adapter_lr needs an adapter"));
-  EXPECT_THAT(refusal("run", {}), HasSubstr("adapter.name: probe -> (not set)"));
+  EXPECT_THAT(error_of_training("b", {"adapter.name=empty"}, "run"),
+              HasSubstr("start model has \"probe\""));
+  EXPECT_THAT(error_of_training("run", {"adapter.name=empty"}),
+              HasSubstr("adapter.name: probe -> empty"));
+  EXPECT_THAT(error_of_training("a", {"optimizer.adapter_lr=0.1"}),
+              HasSubstr("adapter_lr needs an adapter"));
+  EXPECT_THAT(error_of_training("run", {}), HasSubstr("adapter.name: probe -> (not set)"));
   const Overrides pretraining = {"pretrain=decoder", "loss.pixel=mse", "loss.latent=off",
                                  "start=" + (folder_ / "run").string()};
   EXPECT_THAT(test::error_of([&] { open_run(extensions_, pretraining); }),
@@ -130,10 +135,10 @@ TEST_F(Adapters, ALaterStageOrAResumeMayChangeSettingsThatKeepTheShapes) {
   }
   EXPECT_TRUE(value("next", "up").equal(value("run", "up"))) << "strength 0 gives no gradient";
   EXPECT_FALSE(value("same", "up").equal(value("run", "up")));
-  EXPECT_THAT(refusal("wide", {"adapter.width=9"}, "run"),
+  EXPECT_THAT(error_of_training("wide", {"adapter.width=9"}, "run"),
               HasSubstr("settings (adapter.width: 8 -> 9) change its shapes"));
 
-  EXPECT_THAT(refusal("run", {"adapter={name: slip, width: 9, strength: 2}"}),
+  EXPECT_THAT(error_of_training("run", {"adapter={name: slip, width: 9, strength: 2}"}),
               HasSubstr("holds another run (adapter.width: 8 -> 9)"));
   EXPECT_THAT(log_of("run", {"adapter={name: slip, width: 8}", "train.steps=3"}),
               HasSubstr("changed since step 2: adapter.strength: 2 -> 1\n"));

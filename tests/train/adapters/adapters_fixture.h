@@ -57,14 +57,14 @@ class Adapters : public ToyRun {
   std::string log_of(const std::string& name, const Overrides& more,
                      const std::string& start = "base") const {
     ::testing::internal::CaptureStderr();
-    const std::string error = refusal(name, more, start);
+    const std::string error = error_of_training(name, more, start);
     const std::string log = ::testing::internal::GetCapturedStderr();
     EXPECT_EQ(error, "");
     return log;
   }
 
-  std::string refusal(const std::string& name, const Overrides& more,
-                      const std::string& start = "base") const {
+  std::string error_of_training(const std::string& name, const Overrides& more,
+                                const std::string& start = "base") const {
     return test::error_of([&] { train(name, more, start); });
   }
 
@@ -84,7 +84,7 @@ class Adapters : public ToyRun {
   const std::string active_ = "adapter={name: probe, gains: [1, 1, 1]}";
   const std::string step_2_ = "run/checkpoints/step-00000002";
   const at::Tensor lq_ = WavesSource().sample(0).lq.unsqueeze(0);
-  Extensions extensions_{.samples = std::make_shared<WavesSource>()};
+  Extensions extensions_{.samples = small_waves()};
 };
 
 }  // namespace oasis::train::testing

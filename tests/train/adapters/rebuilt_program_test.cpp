@@ -19,23 +19,24 @@ class OwnProgram : public SavedRuns {
                   test::shell_word(test::bin_dir() + "/adapter_trainer") + " build/bin/own");
     for (const std::string name : {"a.mkv", "b.mkv"}) {
       const std::string source = name == "a.mkv" ? "testsrc2" : "testsrc";
-      const auto clip = [&](const char* folder, const char* size) {
-        test::make_clip(folder + name,
-                        "-f lavfi -i " + source + "=size=64x64 -frames:v 5 -c:v ffv1 -s " + size,
-                        folder_);
-      };
-      clip("set/hq/", "64x64");
-      clip("set/lq/", "16x16");
+      const std::string options =
+          fmt::format("-f lavfi -i {}=size=64x64 -frames:v 5 -c:v ffv1", source);
+      make_clip("set/hq/" + name, options);
+      make_clip("set/lq/" + name, options + " -s 16x16");
     }
+    program_ = folder_ / "build/bin/own";
     own(kTrain + "--set train.steps=1");
   }
 
   std::string own(const std::string& arguments, int status = 0) const {
-    return expect(status, "build/bin/own " + arguments + " --threads 1");
+    return expect(status, test::forked(program_) + " " + arguments + " --threads 1");
   }
 
   /// Changes the executable's content, and with it what its adapter computes.
-  void rebuild() const { expect(0, "echo >> build/bin/own"); }
+  void rebuild() {
+    expect(0, "cd build/bin && cp own new && echo >> new && mv new own");
+    program_ = folder_ / "build/bin/./own";  // Forks of the old path would run the old file.
+  }
 
   static void expect_told_once(const std::string& output) {
     const std::size_t first = output.find(kChanged);
@@ -43,6 +44,7 @@ class OwnProgram : public SavedRuns {
     EXPECT_EQ(first, output.rfind(kChanged)) << output;
   }
 
+  std::string program_;
   static constexpr const char* kChanged = "this program has changed";
   static inline const std::string kTrain =
       "--config config.yaml --resume --out run --set adapter.name=slip ";
@@ -69,7 +71,7 @@ TEST_F(OwnProgram, ARebuildRedoesScoresAndStatisticsOfModelsThatRunItsCode) {
   EXPECT_NE(expect(0, "cat scores/set.csv"), scores);
   EXPECT_NE(expect(0, "cat heads/scores.csv"), statistics);
   // The stock program cannot load this model, so it succeeds only by reusing the statistics.
-  expect(0, test::forked("oasis-" + route + " --threads 1"));
+  expect(0, "oasis-" + route + " --threads 1");
 }
 
 TEST_F(OwnProgram, ARebuildKeepsBatchesJobsAndRuns) {

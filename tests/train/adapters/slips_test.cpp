@@ -89,7 +89,7 @@ TEST_F(AdapterSlips, ErrorsNameTheAdapterTheHookAndTheBlock) {
 }
 
 TEST_F(AdapterSlips, NanBeforeTheFirstUpdateIsNotBlamedOnTheLearningRate) {
-  EXPECT_THAT(refusal("run", {with_slip("nan"), "train.stop_after_skipped=2"}),
+  EXPECT_THAT(error_of_training("run", {with_slip("nan"), "train.stop_after_skipped=2"}),
               HasSubstr("the learning rate is not the cause: first check the hooks of the adapter "
                         "'slip'"));
 }

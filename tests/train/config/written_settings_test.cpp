@@ -6,9 +6,9 @@
 #include <filesystem>
 #include <string>
 
+#include "../forked_programs.h"
+#include "../tiny_training.h"
 #include "catalogue/saved_runs.h"
-#include "model/oasis/oasis_model.h"
-#include "support/folder_test.h"
 #include "support/forked.h"
 #include "support/paths.h"
 
@@ -18,7 +18,7 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-class WrittenSettings : public test::FolderTest {
+class WrittenSettings : public testing::ForkingTest {
  protected:
   void SetUp() override {
     std::filesystem::create_directory(folder_ / "clips");
@@ -28,20 +28,18 @@ class WrittenSettings : public test::FolderTest {
                "degradation: stage1\ntrain: {parts: all, steps: 1}\nbatch: {global: 1}\n"
                "data: {train: clips, frames: 5, width: 64, height: 64, margin: 1, extra_frames: 0,"
                " threads: 1}\nloss: {latent: off, lpips: off, warp: off, flow: off}\n");
-    model::initialise_model_folder(folder_ / "start", model::nano_description(), 0);
+    model::initialise_model_folder(folder_ / "start", testing::smallest_model(), 0);
   }
 
   void succeeds(const std::string& command) const {
-    EXPECT_EQ(shell(command.starts_with("oasis-") ? test::forked(command) : command), 0)
-        << command << '\n'
-        << said();
+    EXPECT_EQ(shell_forked(command), 0) << command << '\n' << said();
   }
 
-  /// Copies a program to where it finds this test's own configs/, and returns its path.
+  /// Copies a program to where it finds this test's own configs/, and returns its command.
   std::string checkout_of(const std::string& program) const {
     succeeds("mkdir -p build/bin configs && cp -r '" + test::source_dir() +
              "/configs/degrade' configs && cp \"$(command -v " + program + ")\" build/bin");
-    return "build/bin/" + program;
+    return test::forked(folder_ / "build/bin" / program);
   }
   void edit(const std::string& file, const std::string& expression) const {
     succeeds("sed -i '" + expression + "' configs/degrade/" + file);
@@ -92,7 +90,7 @@ TEST_F(WrittenSettings, CopiesOfDegradationsAreFoundOrReportedAsUnused) {
   EXPECT_TRUE(sample("oasis-data", "own") != bundled);
 
   write_file("unusable.yaml", "degradation: {pipeline: [{op: jpeg}]}");
-  EXPECT_EQ(shell("oasis-data check --config c.yaml --set degradation=unusable.yaml"), 2);
+  EXPECT_EQ(shell_forked("oasis-data check --config c.yaml --set degradation=unusable.yaml"), 2);
 }
 
 TEST_F(WrittenSettings, RoutingTakesBundledDegradationsAndNoticesAnEditedBase) {
@@ -203,14 +201,14 @@ TEST_F(WrittenSettings, FolderNamesAreLiteral) {
   succeeds("oasis-data preview --config c.yaml --set 'data.train=clips #2' --samples 1 --out '&b'");
   EXPECT_TRUE(std::filesystem::is_directory(folder_ / "&b"));
   succeeds("cp -r '[a] try #2/model' '[c]' && oasis-convert average '[c]' '[a] try #2' --out mean");
-  EXPECT_EQ(shell("oasis-train --config c.yaml --set 'data.train=clips #2' --out ''"), 2);
+  EXPECT_EQ(shell_forked("oasis-train --config c.yaml --set 'data.train=clips #2' --out ''"), 2);
 }
 
 TEST_F(WrittenSettings, AnOasisOfAnotherScaleIsRefusedBeforeAnyWork) {
   succeeds("sed -i 's/^scale: 4/scale: 2/' start/model.yaml && rm -f start/head_map.yaml");
   for (const char* command : {"oasis-train --config c.yaml --set head_map=start",
                               "oasis-route --model start --videos clips --frames 5 --out run"}) {
-    EXPECT_EQ(shell(command), 2) << said();
+    EXPECT_EQ(shell_forked(command), 2) << said();
     EXPECT_THAT(said(), ::testing::ContainsRegex("start/model.yaml:.*only scale 4"));
     EXPECT_FALSE(std::filesystem::exists(folder_ / "run/start"));
     EXPECT_FALSE(std::filesystem::exists(folder_ / "run/head_map.yaml"));

@@ -12,13 +12,13 @@ namespace {
 
 class Cluster : public TrainProgram {
  protected:
-  /// Starts one of two ranks, whose torchrun agent has restarted its workers `restarts` times.
-  pid_t start_worker(int rank, int port, int restarts, int steps) {
+  /// The variables of one of two ranks, whose torchrun agent has restarted its workers `restarts`
+  /// times.
+  static Variables worker(int rank, int port, int restarts) {
     Variables variables = torchrun(rank, 2, port);
     variables["TORCHELASTIC_USE_AGENT_STORE"] = "True";
     variables["TORCHELASTIC_RESTART_COUNT"] = std::to_string(restarts);
-    return start("run", {"--resume", "auto", "--set", fmt::format("train.steps={}", steps)},
-                 variables);
+    return variables;
   }
 };
 
@@ -33,14 +33,15 @@ TEST_F(Cluster, RanksMeetAgainWhateverTheirRestartCounts) {
 
   // An attempt that ends while one rank is still waiting for the other.
   const std::int64_t keys = agent->getNumKeys();
-  const pid_t alone = start_worker(1, options.port, 0, 1);
+  const pid_t alone = start("run", {}, worker(1, options.port, 0));
   ASSERT_TRUE(test::eventually([&] { return agent->getNumKeys() >= keys + 2; }));
   kill(alone, SIGKILL);
   ASSERT_EQ(wait_for(alone), -SIGKILL);
 
   for (const int steps : {1, 2}) {
-    const pid_t first = start_worker(0, options.port, 0, steps);
-    const pid_t second = start_worker(1, options.port, 1, steps);
+    const Arguments more = {"--resume", "auto", "--set", fmt::format("train.steps={}", steps)};
+    const pid_t first = start_forked("run", more, worker(0, options.port, 0));
+    const pid_t second = start_forked("run", more, worker(1, options.port, 1));
     ASSERT_EQ(wait_for(first), 0) << log("run", {{"RANK", "0"}});
     ASSERT_EQ(wait_for(second), 0) << log("run", {{"RANK", "1"}});
     EXPECT_EQ(newest("run"), steps);
@@ -55,7 +56,7 @@ TEST_F(Cluster, GlooTakesAListOfInterfaces) {
     // This is a loopback address, but the trainer does not treat it as a single-machine run.
     variables["MASTER_ADDR"] = "127.0.0.2";
     variables["GLOO_SOCKET_IFNAME"] = "lo,lo";
-    ranks.push_back(start("run", {"--set", "train.steps=1"}, variables));
+    ranks.push_back(start_forked("run", {"--set", "train.steps=1"}, variables));
   }
   for (const pid_t rank : ranks) EXPECT_EQ(wait_for(rank), 0) << log("run", {{"RANK", "0"}});
 }

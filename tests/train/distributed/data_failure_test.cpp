@@ -5,7 +5,7 @@
 #include <torch/csrc/distributed/c10d/HashStore.hpp>
 
 #include "../rank_threads.h"
-#include "../tiny_training.h"
+#include "../small_run.h"
 #include "oasis/core/error.h"
 #include "support/folder_test.h"
 #include "train/loop/training_loop.h"
@@ -16,7 +16,8 @@ namespace {
 /// Cannot read the sample `lost`, and fills the sample `broken` with NaN.
 class VanishingWaves : public testing::WavesSource {
  public:
-  explicit VanishingWaves(int lost = -1, int broken = -1) : lost_(lost), broken_(broken) {}
+  explicit VanishingWaves(int lost = -1, int broken = -1)
+      : WavesSource(testing::kSmallSide), lost_(lost), broken_(broken) {}
 
   data::TrainingSample sample(std::uint64_t uid) const override {
     if (static_cast<int>(uid) == lost_) throw Error(ExitCode::unreadable_input, "the disk is gone");
@@ -38,17 +39,10 @@ class DataOutage : public test::FolderTest {
   /// Starts or resumes a run of three steps with six samples each. Returns each rank's error.
   Messages train(const std::string& output, int world, const VanishingWaves& source,
                  const Validation& validation = {}) const {
-    TrainConfig config;
-    config.output = folder_ / output;
-    config.start = folder_ / "start";
-    config.head_map = "all_global";
+    TrainConfig config = testing::small_run(folder_, output, 3);
     config.parts = TrainedParts::all;
     config.precision = "fp32";
-    config.steps = 3;
     config.global_batch = 6;
-    config.data.threads = 1;
-    config.loss.latent = 0;
-    config.loss.warp = 0;
     const auto store = c10::make_intrusive<c10d::HashStore>();
     Messages errors(world);
     const auto run_rank = [&](int rank) {

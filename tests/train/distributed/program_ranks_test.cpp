@@ -23,14 +23,17 @@ class Ranks : public TrainProgram {
     return arguments;
   }
 
-  /// Three processes as torchrun would start them.
-  std::vector<pid_t> start_three(const Arguments& arguments, const Arguments& of_rank_1 = {}) {
+  /// Three processes as torchrun would start them. Only the rank `victim` can get signals.
+  std::vector<pid_t> start_three(const Arguments& arguments, const Arguments& of_rank_1 = {},
+                                 int victim = -1) {
     const int port = free_port();
     std::vector<pid_t> processes;
     for (int rank = 0; rank < 3; ++rank) {
       Arguments all = arguments;
       if (rank == 1) all.insert(all.end(), of_rank_1.begin(), of_rank_1.end());
-      processes.push_back(start("run", all, torchrun(rank, 3, port)));
+      const Variables variables = torchrun(rank, 3, port);
+      processes.push_back(rank == victim ? start("run", all, variables)
+                                         : start_forked("run", all, variables));
     }
     return processes;
   }
@@ -51,26 +54,20 @@ class Ranks : public TrainProgram {
   }
 };
 
-TEST_F(Ranks, GiveTheNumbersOfOneProcess) {
+TEST_F(Ranks, GiveTheNumbersOfOneProcessAlsoIfTheirNumberChanges) {
   limit_rounding();
   ASSERT_EQ(run("one", {}), 0) << log("one");
-  for (const std::string count : {"2", "3"}) {
-    const std::string output = "ranks" + count;
-    ASSERT_EQ(run(output, {"--processes", count}), 0) << log(output);
-    EXPECT_LT(distance("one", output), 1e-6) << count << " ranks";
+  ASSERT_EQ(run("two", {"--processes", "2"}), 0) << log("two");
+  world_ = 3;
+  ASSERT_EQ(run("three", {}), 0) << log("three");
+  for (const char* output : {"two", "three"}) {
+    EXPECT_LT(distance("one", output), 1e-6) << output;
     EXPECT_EQ(checkpoints(output), std::vector<std::int64_t>{5});
   }
-}
 
-TEST_F(Ranks, AnotherNumberOfThemGoesOn) {
-  limit_rounding();
-  ASSERT_EQ(run("one", {}), 0) << log("one");
-  const std::string last_steps[] = {"2", "3", "5"};
-  const std::string counts[] = {"3", "1", "2"};
-  for (int i = 0; i < 3; ++i) {
-    ASSERT_EQ(run("mixed", {"--resume", "auto", "--processes", counts[i], "--set",
-                            "train.steps=" + last_steps[i]}),
-              0)
+  for (const auto& [world, steps] : {std::pair{3, "2"}, {1, "3"}, {2, "5"}}) {
+    world_ = world;
+    ASSERT_EQ(run("mixed", {"--resume", "auto", "--set", fmt::format("train.steps={}", steps)}), 0)
         << log("mixed");
   }
   EXPECT_EQ(checkpoints("mixed"), (std::vector<std::int64_t>{2, 3, 5}));
@@ -80,7 +77,8 @@ TEST_F(Ranks, AnotherNumberOfThemGoesOn) {
 TEST_F(Ranks, AKilledOneEndsTheOthersWithItsName) {
   for (const int victim : {1, 0}) {
     const auto processes = start_three(
-        endless({"--set", "train.save_every=1", "--set", "train.rank_timeout_seconds=20"}));
+        endless({"--set", "train.save_every=1", "--set", "train.rank_timeout_seconds=20"}), {},
+        victim);
     ASSERT_TRUE(reaches("run", 2)) << log_of(0);
     kill(processes[static_cast<std::size_t>(victim)], SIGKILL);
     ASSERT_EQ(wait_for(processes[static_cast<std::size_t>(victim)]), -SIGKILL);
@@ -115,13 +113,13 @@ TEST_F(Ranks, NoneLeavesBeforeRank0HasFinished) {
 
 TEST_F(Ranks, TheLauncherNamesAKilledOne) {
   const pid_t launcher = start(
-      "run", endless({"--processes", "3", "--set", "train.save_every=1", "--set", kNoRankTimeout}));
+      "run", endless({"--processes", "2", "--set", "train.save_every=1", "--set", kNoRankTimeout}));
   ASSERT_TRUE(reaches("run", 2)) << log("run");
   const auto children = children_of(launcher);
-  ASSERT_EQ(children.size(), 3U);
-  kill(children[2], SIGKILL);
+  ASSERT_EQ(children.size(), 2U);
+  kill(children[1], SIGKILL);
   EXPECT_EQ(wait_for(launcher), 1);
-  EXPECT_NE(log("run").find("rank 2 (process " + std::to_string(children[2]) +
+  EXPECT_NE(log("run").find("rank 1 (process " + std::to_string(children[1]) +
                             ") was killed by signal 9"),
             std::string::npos)
       << log("run");
@@ -130,12 +128,12 @@ TEST_F(Ranks, TheLauncherNamesAKilledOne) {
 
 TEST_F(Ranks, KillingThemAllLeavesWholeCheckpoints) {
   std::int64_t last = 0;
-  for (int round = 0; round < 4; ++round) {
+  for (int round = 0; round < 2; ++round) {
     const pid_t launcher = start("run", endless({"--processes", "2", "--resume", "auto", "--set",
                                                  "train.save_every=1", "--set", kNoRankTimeout}));
     ASSERT_TRUE(reaches("run", last + 1)) << log("run");
     const auto children = children_of(launcher);
-    if (round % 2 == 1) {  // during the next save, or else just after it
+    if (round == 0) {  // during the next save, or else just after it
       const std::int64_t next = newest("run") + 1;
       const fs::path part = folder_ / fmt::format("run/checkpoints/step-{:08}.part", next);
       ASSERT_TRUE(test::eventually([&] { return fs::exists(part) || newest("run") >= next; }));

@@ -18,7 +18,7 @@ class CriticSteps : public ToyRun {
   CriticSteps() { model::initialise_model_folder(folder_ / "start", smallest_with_vae(), 3); }
 
   Trainer open_oasis(const std::string& output, Extensions extensions, Overrides settings) const {
-    extensions.samples = std::make_shared<WavesSource>();
+    extensions.samples = small_waves();
     settings.insert(
         settings.begin(),
         {"output=" + (folder_ / output).string(), "start=" + (folder_ / "start").string(),

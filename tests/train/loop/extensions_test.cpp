@@ -6,16 +6,15 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <future>
 #include <string>
 #include <vector>
 
 #include "../tiny_training.h"
 #include "../train_program.h"
 #include "oasis/checkpoint/weights_file.h"
-#include "oasis/core/error.h"
 #include "oasis/nn/head_map.h"
 #include "oasis/train/trainer.h"
+#include "support/error_of.h"
 #include "support/programs.h"
 
 namespace oasis::train {
@@ -97,12 +96,7 @@ class ExtensionsTest : public TrainProgram {
   }
 
   std::string failure(const std::string& output, const Extensions& extensions) const {
-    try {
-      open_trainer(output, extensions).run();
-    } catch (const Error& error) {
-      return error.what();
-    }
-    return "no error";
+    return test::error_of([&] { open_trainer(output, extensions).run(); });
   }
 };
 
@@ -143,22 +137,12 @@ TEST_F(ExtensionsTest, TwoProcessesTrainAsOneAndStopTogether) {
     EXPECT_EQ(open_trainer(output, extensions).run().step, 3);
     return;
   }
-  const int port = free_port();
-  const auto run_rank = [&](int rank) {
-    std::string command = "env -u GTEST_TOTAL_SHARDS -u GTEST_SHARD_INDEX OASIS_TEST_OUTPUT='" +
-                          (folder_ / "two").string() + "'";
-    for (const auto& [name, value] : torchrun(rank, 2, port)) {
-      command.append(" ").append(name).append("=").append(value);
-    }
-    command += " timeout 300 '" + std::filesystem::read_symlink("/proc/self/exe").string() +
-               "' --gtest_brief=1 --gtest_filter=ExtensionsTest.TwoProcessesTrainAsOne*";
-    const auto [status, output] = test::run_shell(command);
-    EXPECT_EQ(status, 0) << output;
-    return status;
-  };
-  auto second = std::async(std::launch::async, run_rank, 1);
-  ASSERT_EQ(run_rank(0), 0);
-  ASSERT_EQ(second.get(), 0);
+  world_ = 2;
+  const std::string command = fmt::format(
+      "env -u GTEST_TOTAL_SHARDS -u GTEST_SHARD_INDEX OASIS_TEST_OUTPUT='{}' timeout 300 '{}' "
+      "--gtest_brief=1 --gtest_filter=ExtensionsTest.TwoProcessesTrainAsOne*",
+      (folder_ / "two").string(), std::filesystem::read_symlink("/proc/self/exe").string());
+  ASSERT_EQ(shell(as_ranks(command)), 0) << said();
   extensions.on_step = [](StepInfo& info) { info.stop = info.step == 3; };
   open_trainer("one", extensions).run();
   EXPECT_TRUE(at::allclose(weight("two"), weight("one"), 1e-5, 1e-6));
@@ -213,6 +197,12 @@ TEST_F(ExtensionsTest, MistakesAreNamed) {
   Extensions extensions = everything();
   extensions.samples = std::make_shared<UnnumberedWaves>(15);
   EXPECT_THAT(failure("g", extensions), HasSubstr("[3, 5, 15, 16]"));
+  struct NoWaves : UnnumberedWaves {
+    std::size_t epoch_size() const override { return 0; }
+  };
+  Extensions empty = everything();
+  empty.samples = std::make_shared<NoWaves>();
+  EXPECT_THAT(failure("empty", empty), HasSubstr("Extensions::samples is empty"));
   extensions.model = [](c10::Device, c10::ScalarType) { return nullptr; };
   EXPECT_THAT(failure("h", extensions), HasSubstr("must return a model"));
 
@@ -232,8 +222,8 @@ TEST_F(ExtensionsTest, AnOwnModelHearsTheMemoryPlanAndItsCheckpointIsNoModel) {
   extensions.model = [](c10::Device, c10::ScalarType) { return std::make_unique<Listening>(); };
   open_trainer("run", extensions).run();
   EXPECT_EQ(offloads, std::vector{false});
-  EXPECT_THAT(test::run_shell("oasis-convert pack run out", folder_).output,
-              ::testing::HasSubstr("is a custom model"));
+  EXPECT_NE(shell_forked("oasis-convert pack run out"), 0);
+  EXPECT_THAT(said(), ::testing::HasSubstr("is a custom model"));
 }
 
 }  // namespace

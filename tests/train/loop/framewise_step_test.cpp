@@ -10,9 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "../forked_programs.h"
 #include "../tiny_training.h"
-#include "support/folder_test.h"
-#include "support/forked.h"
 #include "train/run/training_log.h"
 
 namespace oasis::train {
@@ -62,16 +61,10 @@ TEST(EquivarianceLoss, SeesAMarkInEachTokenAtEveryOffset) {
 
 #ifdef OASIS_WITH_MEDIA
 
-class RescalerTraining : public test::FolderTest {
+class RescalerTraining : public testing::ForkingTest {
  protected:
   void SetUp() override {
-    model::ModelDescription about = model::mini_description();
-    about.dit.dim = 32;
-    about.dit.layers = 1;
-    about.dit.num_heads = 2;
-    about.dit.ffn_dim = 32;
-    about.decoder = model::decoder_from_text("{kind: rescaler, width: 8, layers: 1}", about.vae);
-    model::initialise_model_folder(folder_ / "start", about, 1);
+    model::initialise_model_folder(folder_ / "start", testing::smallest_with_rescaler(), 1);
     testing::wake_last_layer(folder_ / "start", "dit.safetensors", "head.head");
     make_clip("clip.mkv", "-f lavfi -i testsrc2=size=64x64 -frames:v 9 -c:v ffv1");
     std::ofstream(folder_ / "run.yaml")
@@ -84,10 +77,9 @@ class RescalerTraining : public test::FolderTest {
 
   /// `keys` are values of `--set`.
   int train(const std::string& out, const std::vector<std::string>& keys) {
-    std::string command =
-        test::forked("oasis-train --threads 1 --config run.yaml --resume --out ") + out;
+    std::string command = "oasis-train --threads 1 --config run.yaml --resume --out " + out;
     for (const std::string& key : keys) command += " --set " + key;
-    return shell(command);
+    return shell_forked(command);
   }
 
   bool have_same_weights(const std::string& a, const std::string& b,
@@ -178,7 +170,8 @@ TEST_F(RescalerTraining, RefusesWhatItCannotDo) {
   }
   EXPECT_EQ(train("out", {"train.decoded_frames=1", "loss.warp=1", "loss.flow=dis"}), 2);
   EXPECT_THAT(said(), HasSubstr("loss.warp compares frames"));
-  EXPECT_EQ(shell("oasis-train --config mini-autoencoder.yaml --set loss.equivariance=1"), 2);
+  EXPECT_EQ(shell_forked("oasis-train --config mini-autoencoder.yaml --set loss.equivariance=1"),
+            2);
   EXPECT_THAT(said(), HasSubstr("remove loss.equivariance"));
 }
 

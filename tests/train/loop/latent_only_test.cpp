@@ -3,9 +3,10 @@
 
 #include <vector>
 
-#include "../tiny_training.h"
+#include "../small_run.h"
 #include "model/bicubic_x4.h"
 #include "support/files.h"
+#include "support/folder_test.h"
 #include "train/loop/training_loop.h"
 #include "train/memory_plan.h"
 
@@ -15,7 +16,8 @@ namespace {
 /// From `first` to before `end`, bicubic upscaling is exact, so any model's gain collapses.
 class CollapsingWaves : public testing::WavesSource {
  public:
-  CollapsingWaves(std::uint64_t first, std::uint64_t end) : first_(first), end_(end) {}
+  CollapsingWaves(std::uint64_t first, std::uint64_t end)
+      : WavesSource(testing::kSmallSide), first_(first), end_(end) {}
   data::TrainingSample sample(std::uint64_t uid) const override {
     data::TrainingSample pair = WavesSource::sample(uid);
     if (uid >= first_ && uid < end_) pair.hq = model::bicubic_x4(pair.lq.unsqueeze(0))[0];
@@ -26,23 +28,17 @@ class CollapsingWaves : public testing::WavesSource {
   std::uint64_t first_, end_;
 };
 
-class LatentOnly : public ::testing::Test {
+class LatentOnly : public test::FolderTest {
  protected:
   void SetUp() override {
-    model::initialise_model_folder(scratch_ / "start", testing::smallest_with_vae(), 3);
+    model::initialise_model_folder(folder_ / "start", testing::smallest_with_vae(), 3);
   }
 
   TrainConfig config(const std::string& output, std::int64_t steps) const {
-    TrainConfig run;
-    run.output = scratch_ / output;
-    run.start = scratch_ / "start";
-    run.head_map = "all_global";
-    run.steps = steps;
+    TrainConfig run = testing::small_run(folder_, output, steps);
     run.keep_last = 100;
-    run.global_batch = 1;
-    run.data.threads = 1;
+    run.loss.latent = 1;
     run.loss.pixel = PixelLoss::off;
-    run.loss.warp = 0;
     run.optimizer.rate.base = 1e-3;
     return run;
   }
@@ -61,9 +57,7 @@ class LatentOnly : public ::testing::Test {
     return {.losses = [mean](c10::Device) { return LossTerms{make_loss_term("mean", 0, mean)}; }};
   }
 
-  Curve gains(const std::string& output) const { return read_curves(scratch_ / output)["gain_db"]; }
-
-  testing::Scratch scratch_;
+  Curve gains(const std::string& output) const { return read_curves(folder_ / output)["gain_db"]; }
 };
 
 TEST_F(LatentOnly, ThePassMakesNoFrames) {
@@ -80,8 +74,8 @@ TEST_F(LatentOnly, TheWeightsAndTheGainAreThoseOfARunThatDecodes) {
   train(config("latent", 3));
   train(config("decoded", 3), with_decoder());
   for (const std::string file : {"/model/dit.safetensors", "/model/projector.safetensors"}) {
-    EXPECT_TRUE(test::read_file(scratch_ / ("latent" + file)) ==
-                test::read_file(scratch_ / ("decoded" + file)))
+    EXPECT_TRUE(test::read_file(folder_ / ("latent" + file)) ==
+                test::read_file(folder_ / ("decoded" + file)))
         << file;
   }
   EXPECT_NEAR(gains("latent").at(2).second, gains("decoded").at(2).second, 1e-3);
@@ -106,7 +100,7 @@ TEST_F(LatentOnly, ACallbackGetsTheGainOfTheWholeBatchInEveryStep) {
   TrainConfig run = config("decoded", 12);
   run.global_batch = 2;
   train(run, with_decoder());
-  run.output = scratch_ / "latent";
+  run.output = folder_ / "latent";
   const Curve expected = gains("decoded");
   std::size_t calls = 0;
   train(run, {.on_step = [&](StepInfo& info) {

@@ -1,5 +1,6 @@
 #include "train/lpips_sampling.h"
 
+#include "../small_run.h"
 #include "../train_program.h"
 
 namespace oasis::train {
@@ -20,18 +21,12 @@ TEST(LpipsSampling, TakesEvenlySpacedFramesAndACropOfEachSample) {
 using SampledLpips = TrainProgram;
 
 TEST_F(SampledLpips, ResumesToTheSameBitsAndAgreesBetweenRanks) {
-  checkpoint::StateDict trunk, linear;
-  for (const auto& [name, tensor] :
-       model::initialised(losses::Lpips(losses::LpipsNet::vgg).parameters(), 1)) {
-    name.starts_with("lin") ? linear.emplace(name, tensor.abs()) : trunk.emplace(name, tensor);
-  }
-  checkpoint::write_safetensors(folder_ / "trunk.safetensors", trunk);
-  checkpoint::write_safetensors(folder_ / "linear.safetensors", linear);
+  testing::write_lpips(folder_);
   const auto train = [this](const std::string& output, const Arguments& more) {
     Arguments arguments;
     for (const std::string& setting :
-         Arguments{"loss.lpips=vgg", "loss.lpips_frames=2", "loss.lpips_crop=32", "loss.pixel=off",
-                   "loss.gradient=off", "train.steps=3",
+         Arguments{"loss.lpips=alex", "data.frames=5", "loss.lpips_frames=2", "loss.lpips_crop=32",
+                   "loss.pixel=off", "loss.gradient=off", "train.steps=3",
                    "loss.lpips_trunk=" + (folder_ / "trunk.safetensors").string(),
                    "loss.lpips_linear=" + (folder_ / "linear.safetensors").string()}) {
       arguments.insert(arguments.end(), {"--set", setting});
@@ -43,10 +38,12 @@ TEST_F(SampledLpips, ResumesToTheSameBitsAndAgreesBetweenRanks) {
   train("resumed", {"--set", "train.steps=1"});
   train("resumed", {"--resume"});
   expect_same_model("whole", "resumed");
-  train("ranks", {"--processes", "2"});
-  EXPECT_LT(distance("whole", "ranks"), 1e-6);
+
   train("one_frame", {"--set", "loss.lpips_frames=1"});
   EXPECT_GT(distance("whole", "one_frame"), 1e-4);
+  world_ = 2;
+  train("ranks", {});
+  EXPECT_LT(distance("whole", "ranks"), 1e-6);
 }
 #endif
 

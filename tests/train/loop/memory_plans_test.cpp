@@ -10,31 +10,26 @@
 #include <utility>
 #include <vector>
 
-#include "../tiny_training.h"
+#include "../small_run.h"
 #include "flow/dis_flow.h"
 #include "losses/warp_loss.h"
 #include "model/bicubic_x4.h"
-#include "model/parameters.h"
+#include "support/folder_test.h"
 #include "train/loop/training_loop.h"
 
 namespace oasis::train {
 namespace {
 
-class MemoryPlans : public ::testing::Test {
+class MemoryPlans : public test::FolderTest {
  protected:
   void SetUp() override {
-    model::initialise_model_folder(scratch_ / "start", testing::smallest_with_vae(), 3);
-    testing::wake_last_layer(scratch_ / "start", "dit.safetensors", "head.head.");
+    model::initialise_model_folder(folder_ / "start", testing::smallest_with_vae(), 3);
+    testing::wake_last_layer(folder_ / "start", "dit.safetensors", "head.head.");
   }
 
   TrainConfig plan(const std::string& output, Recompute recompute, Offload offload) const {
-    TrainConfig config;
-    config.output = scratch_ / output;
-    config.start = scratch_ / "start";
-    config.head_map = "all_global";
-    config.steps = 2;
-    config.global_batch = 1;
-    config.data.threads = 1;
+    TrainConfig config = testing::small_run(folder_, output, 2);
+    config.loss = LossConfig();
     config.loss.flow = FlowKind::dis;
     config.optimizer.rate.base = 1e-3;
     config.optimizer.eps = 1e-5;  // otherwise Adam amplifies the rounding of tiny gradients
@@ -44,25 +39,9 @@ class MemoryPlans : public ::testing::Test {
     return config;
   }
 
-  void add_lpips(TrainConfig& config) const {
-    config.loss.lpips = losses::LpipsNet::alex;
-    config.loss.lpips_trunk = scratch_ / "trunk.safetensors";
-    config.loss.lpips_linear = scratch_ / "linear.safetensors";
-    if (std::filesystem::exists(config.loss.lpips_trunk)) return;
-    checkpoint::StateDict trunk, linear;
-    for (const auto& [name, tensor] :
-         model::initialised(losses::Lpips(losses::LpipsNet::alex).parameters(), 1)) {
-      if (name.starts_with("lin")) linear.emplace(name, tensor.abs());
-      if (name.starts_with("features")) trunk.emplace(name, tensor);
-    }
-    checkpoint::write_safetensors(config.loss.lpips_trunk, trunk);
-    checkpoint::write_safetensors(config.loss.lpips_linear, linear);
-  }
-
   /// Trains, and returns whether the run resumed from a checkpoint.
   static bool train(const TrainConfig& config) {
-    Trainer trainer(config, std::make_shared<testing::WavesSource>(), c10::Device(c10::kCPU),
-                    std::make_shared<Comm>(), {});
+    Trainer trainer = testing::cpu_trainer(config, std::make_shared<testing::WavesSource>());
     const bool resumed = trainer.resume();
     trainer.run();
     return resumed;
@@ -71,7 +50,7 @@ class MemoryPlans : public ::testing::Test {
   at::Tensor weights(const std::string& folder, const std::string& part = "dit") const {
     std::vector<at::Tensor> all;
     for (const auto& item :
-         checkpoint::load_safetensors(scratch_ / folder / (part + ".safetensors"))) {
+         checkpoint::load_safetensors(folder_ / folder / (part + ".safetensors"))) {
       all.push_back(item.second.flatten());
     }
     return at::cat(all);
@@ -87,16 +66,17 @@ class MemoryPlans : public ::testing::Test {
           << output << ", " << part;
     }
   }
-
-  testing::Scratch scratch_;
 };
 
 TEST_F(MemoryPlans, EachGivesThePlainWeightsAndResumesUnderAnother) {
+  testing::write_lpips(folder_);
   const auto train_as = [this](const std::string& output, Recompute recompute, Offload offload,
                                std::int64_t steps) {
     TrainConfig config = plan(output, recompute, offload);
     config.steps = steps;
-    add_lpips(config);
+    config.loss.lpips = losses::LpipsNet::alex;
+    config.loss.lpips_trunk = folder_ / "trunk.safetensors";
+    config.loss.lpips_linear = folder_ / "linear.safetensors";
     return train(config);
   };
   train_as("plain", Recompute::off, Offload::off, 2);
@@ -137,7 +117,7 @@ class LearntOffset : public LossTerm {
 };
 
 TEST_F(MemoryPlans, OffloadingServesACustomModelAndLossTerm) {
-  std::ofstream(scratch_ / "own.yaml")
+  std::ofstream(folder_ / "own.yaml")
       << "output: unset\nprecision: fp32\ntrain: {steps: 3}\nbatch: {global: 1}\n"
          "loss: {pixel: off, lpips: off, warp: off}\noptimizer: {rate: 0.1, warmup: 0, ema: 0.3}\n";
   Extensions own;
@@ -145,9 +125,9 @@ TEST_F(MemoryPlans, OffloadingServesACustomModelAndLossTerm) {
   own.losses = [](c10::Device) { return LossTerms{std::make_shared<LearntOffset>()}; };
   own.samples = std::make_shared<testing::WavesSource>();
   const auto last_loss = [&](const std::string& offload) {
-    const std::vector<std::string> settings = {"output=" + (scratch_ / offload).string(),
+    const std::vector<std::string> settings = {"output=" + (folder_ / offload).string(),
                                                "train.offload=" + offload};
-    return Trainer(scratch_ / "own.yaml", settings, "cpu", own).run().last_loss;
+    return Trainer(folder_ / "own.yaml", settings, "cpu", own).run().last_loss;
   };
   const double offloaded = last_loss("on");
   EXPECT_LT(offloaded, 1.0) << "the initial offset of 1 alone would give that much";

@@ -43,7 +43,7 @@ class ToyRun : public test::FolderTest {
   static Extensions with_terms(const LossTerms& terms) {
     return {.model = [](c10::Device, c10::ScalarType) { return std::make_unique<ToyModel>(); },
             .losses = [terms](c10::Device) { return terms; },
-            .samples = std::make_shared<WavesSource>()};
+            .samples = small_waves()};
   }
 
   Trainer open_run(const Extensions& extensions, const Overrides& overrides = {}) const {

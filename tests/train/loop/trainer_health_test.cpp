@@ -5,9 +5,10 @@
 #include <string>
 
 #include "../file_size_limit.h"
-#include "../tiny_training.h"
+#include "../small_run.h"
 #include "oasis/core/error.h"
 #include "support/error_of.h"
+#include "support/folder_test.h"
 #include "train/loop/training_loop.h"
 #include "train/run/disk_space.h"
 
@@ -20,7 +21,8 @@ using Steps = std::vector<std::int64_t>;
 /// A `WavesSource` whose samples in [first, end) are NaN, so that their gradients are too.
 class BrokenWaves : public testing::WavesSource {
  public:
-  BrokenWaves(std::uint64_t first, std::uint64_t end) : first_(first), end_(end) {}
+  BrokenWaves(std::uint64_t first, std::uint64_t end)
+      : WavesSource(testing::kSmallSide), first_(first), end_(end) {}
   data::TrainingSample sample(std::uint64_t uid) const override {
     data::TrainingSample sample = WavesSource::sample(uid);
     if (uid >= first_ && uid < end_) sample.hq.fill_(std::numeric_limits<float>::quiet_NaN());
@@ -31,40 +33,29 @@ class BrokenWaves : public testing::WavesSource {
   std::uint64_t first_, end_;
 };
 
-class TrainerHealth : public ::testing::Test {
+class TrainerHealth : public test::FolderTest {
  protected:
   void SetUp() override {
-    model::initialise_model_folder(scratch_ / "start", testing::smallest_model(), 3);
+    model::initialise_model_folder(folder_ / "start", testing::smallest_model(), 3);
   }
 
   /// Each step uses one sample: step n + 1 uses sample n.
   TrainConfig config(std::int64_t steps) const {
-    TrainConfig config;
-    config.output = scratch_ / "run";
-    config.start = scratch_ / "start";
-    config.head_map = "all_global";
+    TrainConfig config = testing::small_run(folder_, "run", steps);
     config.parts = TrainedParts::all;
-    config.steps = steps;
     config.save_every = 1;
     config.keep_last = 100;
     config.stop_after_skipped = 3;
-    config.global_batch = 1;
-    config.data.threads = 1;
-    config.loss.latent = 0;
-    config.loss.warp = 0;
     config.optimizer.rate.base = 1e-3;
     return config;
   }
   TrainingResult train(const TrainConfig& config, std::uint64_t broken, std::uint64_t end,
                        bool resume = false) {
-    Trainer trainer(config, std::make_shared<BrokenWaves>(broken, end), c10::Device(c10::kCPU),
-                    std::make_shared<Comm>(), {});
+    Trainer trainer = testing::cpu_trainer(config, std::make_shared<BrokenWaves>(broken, end));
     if (resume) trainer.resume();
     return trainer.run();
   }
-  Steps checkpoints() const { return CheckpointFolder(scratch_ / "run").steps(); }
-
-  testing::Scratch scratch_;
+  Steps checkpoints() const { return CheckpointFolder(folder_ / "run").steps(); }
 };
 
 TEST_F(TrainerHealth, NothingIsSavedWhileStepsAreSkipped) {
@@ -90,7 +81,7 @@ TEST_F(TrainerHealth, ADivergedRunLeavesWhatHasProvedGoodAndSaysWhatToChange) {
     EXPECT_NE(text.find("lower optimizer.rate (now 0.001)"), std::string::npos) << text;
   }
   EXPECT_EQ(checkpoints(), (Steps{1, 2, 3, 4})) << "three finite steps followed step 4, not step 5";
-  EXPECT_FALSE(fs::exists(scratch_ / "run/model"));
+  EXPECT_FALSE(fs::exists(folder_ / "run/model"));
   EXPECT_THAT(test::error_of([&] { train(config(9), 4, 100, true); }),
               ::testing::HasSubstr("the last good checkpoint, step 4"));
   EXPECT_EQ(train(config(9), 0, 0, true).step, 9);
@@ -111,12 +102,12 @@ TEST_F(TrainerHealth, AResumedRunKeepsItsBestGain) {
 TEST_F(TrainerHealth, ARunWhoseLastStepsAreSkippedFinishesIfItsStateIsGood) {
   EXPECT_EQ(train(config(5), 4, 6).step, 5);
   EXPECT_EQ(checkpoints(), (Steps{1, 2, 3, 4, 5}));
-  EXPECT_TRUE(fs::exists(scratch_ / "run/model/model.yaml"));
+  EXPECT_TRUE(fs::exists(folder_ / "run/model/model.yaml"));
 }
 
 TEST_F(TrainerHealth, ButNotIfNoFiniteGradientFollows) {
   EXPECT_THROW(train(config(5), 4, 100), Error);
-  EXPECT_FALSE(fs::exists(scratch_ / "run/model"));
+  EXPECT_FALSE(fs::exists(folder_ / "run/model"));
 }
 
 TEST_F(TrainerHealth, AFinishedModelThatCannotBeWrittenIsWrittenByTheNextStart) {
@@ -128,23 +119,19 @@ TEST_F(TrainerHealth, AFinishedModelThatCannotBeWrittenIsWrittenByTheNextStart) 
   }
   EXPECT_TRUE(checkpoints().empty());
   EXPECT_EQ(train(config(2), 0, 0, true).step, 2);
-  EXPECT_TRUE(fs::exists(scratch_ / "run/model/model.yaml"));
+  EXPECT_TRUE(fs::exists(folder_ / "run/model/model.yaml"));
 }
 
 TEST_F(TrainerHealth, OnlyTheComputePrecisionTurnsTf32Off) {
-  ASSERT_EQ(model::read_model_description(scratch_ / "start").precision, "fp32");
+  ASSERT_EQ(model::read_model_description(folder_ / "start").precision, "fp32");
   for (const std::string precision : {"bf16", "fp32"}) {
     at::globalContext().setAllowTF32CuDNN(true);
     TrainConfig run = config(1);
-    run.output = scratch_ / precision;
+    run.output = folder_ / precision;
     run.precision = precision;
     run.validate_every = 1;
-    Trainer(run, std::make_shared<testing::WavesSource>(), c10::Device(c10::kCPU),
-            std::make_shared<Comm>(),
-            [](TrainableModel&, std::int64_t) {
-              return ValidationResult{30, {}};
-            })
-        .run();
+    const auto validation = [](TrainableModel&, std::int64_t) { return ValidationResult{30, {}}; };
+    testing::cpu_trainer(run, testing::small_waves(), validation).run();
     ASSERT_TRUE(fs::exists(run.output / "best/model.yaml"));
     EXPECT_EQ(at::globalContext().allowTF32CuDNN(), precision == "bf16");
   }

@@ -25,8 +25,7 @@ class ValidationHistory : public SavedRuns {
   }
 
   void add_clip(const std::string& name, const std::string& source) const {
-    fs::create_directories((folder_ / name).parent_path());
-    test::make_clip(name, "-f lavfi -i " + source + " -frames:v 9 -c:v ffv1", folder_);
+    make_clip(name, "-f lavfi -i " + source + " -frames:v 9 -c:v ffv1");
   }
 
   std::string validate(int steps, const std::string& options) const {
@@ -51,7 +50,8 @@ TEST_F(ValidationHistory, BestStartsAgainWithOtherClipsOrSettingsAndTheEarlierOn
   EXPECT_THAT(card_of("best"), HasSubstr(": 4 steps"));
   EXPECT_EQ(card_of("best-before-4"), earlier);
 
-  const std::string longer = same + "--set train.validation_frames=9 --processes 2 ";
+  world_ = 2;
+  const std::string longer = same + "--set train.validation_frames=9 ";
   EXPECT_THAT(validate(5, longer), HasSubstr("start again"));
   EXPECT_THAT(card_of("best-before-5"), HasSubstr(": 4 steps"));
   validate(6, longer + "--set train.best_metric=ssim");

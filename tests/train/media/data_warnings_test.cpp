@@ -6,8 +6,7 @@
 
 #include <string>
 
-#include "support/folder_test.h"
-#include "support/forked.h"
+#include "../forked_programs.h"
 
 namespace oasis::train {
 namespace {
@@ -15,7 +14,7 @@ namespace {
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-class DataWarnings : public test::FolderTest {
+class DataWarnings : public testing::ForkingTest {
  protected:
   DataWarnings() {
     write_file("c.yaml",
@@ -32,10 +31,10 @@ class DataWarnings : public test::FolderTest {
                                 filter, 7 * part));
   }
   int train(const std::string& options) const {
-    return shell(test::forked("oasis-train --config c.yaml --device cpu ") + options);
+    return shell_forked("oasis-train --config c.yaml --device cpu " + options);
   }
   int check(const std::string& options) const {
-    return shell(test::forked("oasis-data check --config c.yaml ") + options);
+    return shell_forked("oasis-data check --config c.yaml " + options);
   }
 };
 
@@ -76,14 +75,14 @@ TEST_F(DataWarnings, AFixedCameraKeepsItsClipsAndGetsOneWarningWithALineToPaste)
 
 TEST_F(DataWarnings, PackedPairsAreNeverChecked) {
   cut("videos/a.mkv", 0, "null");
-  ASSERT_EQ(shell("oasis-data pack set --config c.yaml --set data.train=videos --whole"), 0)
+  ASSERT_EQ(shell_forked("oasis-data pack set --config c.yaml --set data.train=videos --whole"), 0)
       << said();
   // Imitate a degradation so strong that LQ no longer resembles HQ.
   cut("set/lq/seed0/a.mkv", 0, "hflip,scale=32:24");
   ASSERT_EQ(train("--set data.validation=set/hq --set data.validation_lq=set/lq/seed0"), 0)
       << said();
   EXPECT_THAT(said(), Not(HasSubstr("different")));
-  EXPECT_EQ(shell("oasis-eval --model bicubic --dataset set --output out --metrics psnr"), 0)
+  EXPECT_EQ(shell_forked("oasis-eval --model bicubic --dataset set --output out --metrics psnr"), 0)
       << said();
   write_file("set/set.json", R"({"clips": "of another tool"})");
   EXPECT_EQ(check(""), 2);

@@ -5,11 +5,8 @@
 
 #include <csignal>
 #include <nlohmann/json.hpp>
-#include <regex>
 
-#include "../tiny_training.h"
-#include "checkpoint/safetensors.h"
-#include "losses/lpips.h"
+#include "../small_run.h"
 #include "model/model_folder.h"
 #include "support/file_steps.h"
 #include "support/folder_test.h"
@@ -64,12 +61,9 @@ class DatasetPrograms : public test::FolderTest {
   }
   /// Returns the values of `name` in the run's log.
   std::vector<double> logged(const std::string& name) const {
-    const std::string log = read_file("run/log.csv");
-    const std::regex row("," + name + ",(.*)");
-    std::vector<double> values;
-    for (std::sregex_iterator found(log.begin(), log.end(), row), end; found != end; ++found) {
-      values.push_back(std::stod((*found)[1]));
-    }
+    const Curve curve = read_curves(folder_ / "run")[name];
+    std::vector<double> values(curve.size());
+    std::ranges::transform(curve, values.begin(), &Curve::value_type::second);
     return values;
   }
   /// Removes the key at `pointer` from a JSON file, to imitate a release from before dataset
@@ -109,7 +103,7 @@ TEST_F(DatasetPrograms, APairedRunThatIsKilledResumesToTheSameBits) {
   EXPECT_THAT(said(), HasSubstr("1 pairs"));
   const std::string command =
       "oasis-train --threads 1 --config oasis.yaml --set data.validation=set --resume "
-      "--set train.steps=12 --set train.save_every=1 --set output=";
+      "--set train.steps=5  --set train.save_every=1 --set output=";
   ASSERT_EQ(run(command + "whole"), 0) << said();
   EXPECT_THAT(said(), HasSubstr("found 1 pair among 2 videos in set: 1 validation clips"));
   const pid_t child = test::start_stepping(isolated("exec " + command + "run --quiet"), folder_);
@@ -183,17 +177,17 @@ TEST_F(DatasetPrograms, WhatAnEarlierReleaseBeganKeepsAListsFoldersAsOneClip) {
 }
 
 TEST_F(DatasetPrograms, RefusalsGiveAdviceThatHelps) {
-  const auto refusal = [&](const std::string& dataset) {
+  const auto advice_on = [&](const std::string& dataset) {
     EXPECT_EQ(run("oasis-data check --config oasis.yaml --set 'data.train=" + dataset + "'"), 2);
     return said();
   };
-  EXPECT_THAT(refusal("[a, b]"), HasSubstr("one folder per line"));
+  EXPECT_THAT(advice_on("[a, b]"), HasSubstr("one folder per line"));
   add_clip("set/tiny.mkv", "50x50", 3);
-  EXPECT_THAT(refusal("set"), Not(HasSubstr("would fit")));
+  EXPECT_THAT(advice_on("set"), Not(HasSubstr("would fit")));
   add_clip("set/short.mkv", "96x72", 3);
-  EXPECT_THAT(refusal("set"), ::testing::EndsWith("would fit --set data.frames=1\n"));
+  EXPECT_THAT(advice_on("set"), ::testing::EndsWith("would fit --set data.frames=1\n"));
   write_file("a.csv", "video,caption\nset/short.mkv,\"A dog, running\"\nset/tiny.mkv,A cat\n");
-  EXPECT_THAT(refusal("a.csv"), HasSubstr("If they are captions"));
+  EXPECT_THAT(advice_on("a.csv"), HasSubstr("If they are captions"));
   EXPECT_EQ(std::ranges::count(said(), '\n'), 1) << said();
 }
 
@@ -304,14 +298,7 @@ TEST_F(DatasetPrograms, StartTakesTheNameOfAModel) {
 
 TEST_F(DatasetPrograms, LpipsCanSelectTheBestModel) {
   add_pair();
-  torch::manual_seed(1);
-  checkpoint::StateDict trunk, linear;
-  for (const auto& [name, tensor] : losses::Lpips(losses::LpipsNet::alex).parameters()) {
-    if (name.starts_with("lin")) linear[name] = at::rand(tensor.sizes());
-    if (!name.starts_with("lin")) trunk[name] = 0.05 * at::randn(tensor.sizes());
-  }
-  checkpoint::write_safetensors(folder_ / "trunk.safetensors", trunk);
-  checkpoint::write_safetensors(folder_ / "linear.safetensors", linear);
+  testing::write_lpips(folder_);
   const std::string options =
       "--resume --set data.validation=set --set train.validate_every=1 --set optimizer.lr=0.01 "
       "--set optimizer.warmup=0 --set optimizer.ema=off ";

@@ -16,11 +16,11 @@ namespace {
 using LoaderMemory = test::FolderTest;
 
 TEST_F(LoaderMemory, EightCpusStayWithinTheRamOnLargePhotos) {
-  constexpr std::int64_t ram = 780'000'000, cpus = 8;
+  constexpr std::int64_t ram = 390'000'000, cpus = 8;
   for (int i = 0; i < cpus; ++i) {
-    // Eight threads would need 1.7 GB. Unnumbered names spare the comparison of the photos.
+    // Eight threads would need 0.9 GB. Unnumbered names spare the comparison of the photos.
     make_clip(fmt::format("photos/{:c}.jpg", 'a' + i),
-              fmt::format("-f lavfi -i color=0x{0}0{0}0{0}0:s=3400x2400 -frames:v 1", i));
+              fmt::format("-f lavfi -i color=0x{0}0{0}0{0}0:s=2400x1700 -frames:v 1", i));
   }
   TrainConfig config = load_train_config(
       "finetune",

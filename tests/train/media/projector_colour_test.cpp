@@ -5,18 +5,18 @@
 
 #include <vector>
 
+#include "../forked_programs.h"
 #include "model/oasis/network.h"
-#include "support/folder_test.h"
 #include "support/paths.h"
 
 namespace oasis::train {
 namespace {
 
-using FittedProjector = test::FolderTest;
+using FittedProjector = testing::ForkingTest;
 
 TEST_F(FittedProjector, KeepsAColourInTheFrameThatHasIt) {
   std::filesystem::copy(test::source_dir() + "/models/wan-mini", folder_ / "base");
-  ASSERT_EQ(shell("oasis-train --config mini-stage1.yaml --set start=base --ridge 32"), 0)
+  ASSERT_EQ(shell_forked("oasis-train --config mini-stage1.yaml --set start=base --ridge 32"), 0)
       << said();
   const auto network = model::Network::load(folder_ / "base");
   const auto& decoder = dynamic_cast<const model::FramewiseDecoder&>(*network.decoder);

@@ -8,8 +8,8 @@
 
 #include "../loop/toy_run.h"
 #include "../lossless_clip.h"
+#include "../small_run.h"
 #include "data/packed_samples.h"
-#include "model/parameters.h"
 #include "train/loop/objective.h"
 #include "train/media/training_samples.h"
 
@@ -117,12 +117,7 @@ TEST_F(RandomDraws, OfTheTrainerDependOnTheSeedAndTheSample) {
     });
   };
 
-  model::ModelDescription about = model::mini_description();
-  about.dit.dim = about.dit.ffn_dim = 32;
-  about.dit.layers = 1;
-  about.dit.num_heads = 2;
-  about.decoder = model::decoder_from_text("{kind: rescaler, width: 8, layers: 1}", about.vae);
-  model::initialise_model_folder(config.start = folder_ / "start", about, 1);
+  model::initialise_model_folder(config.start = folder_ / "start", smallest_with_rescaler(), 1);
   config.head_map = "all_global";
   config.loss.latent = config.loss.warp = 0;
   config.loss.shift = 15;
@@ -155,14 +150,10 @@ TEST_F(RandomDraws, OfTheTrainerDependOnTheSeedAndTheSample) {
       return {{}, video};
     }
   };
-  checkpoint::StateDict trunk, linear;
-  for (const auto& [name, tensor] :
-       model::initialised(losses::Lpips(losses::LpipsNet::alex).parameters(), 1)) {
-    (name.starts_with("lin") ? linear : trunk).emplace(name, tensor);
-  }
+  write_lpips(folder_);
   LossConfig& loss = config.loss;
-  checkpoint::write_safetensors(loss.lpips_trunk = folder_ / "trunk.safetensors", trunk);
-  checkpoint::write_safetensors(loss.lpips_linear = folder_ / "linear.safetensors", linear);
+  loss.lpips_trunk = folder_ / "trunk.safetensors";
+  loss.lpips_linear = folder_ / "linear.safetensors";
   loss.pixel = PixelLoss::off;
   loss.lpips = losses::LpipsNet::alex;
   loss.lpips_frames = 1;

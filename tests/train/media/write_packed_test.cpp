@@ -32,7 +32,7 @@ class WritePacked : public ::testing::Test {
     config_.degradation = "bicubic";
   }
   void pack(std::int64_t count) const { write_packed(scratch_ / "packed", config_, count); }
-  std::string refusal(std::int64_t count) const {
+  std::string usage_error_of_packing(std::int64_t count) const {
     try {
       pack(count);
     } catch (const Error& error) {
@@ -84,7 +84,7 @@ TEST_F(WritePacked, OtherSettingsAreRefusedByName) {
   config_.degradation = "stage2";
   config_.data.width = 32;
   for (const std::int64_t count : {3, 5}) {
-    const std::string text = refusal(count);
+    const std::string text = usage_error_of_packing(count);
     for (const char* part :
          {"seed 0, now 7", "degradation bicubic, now stage2", "data.width 16, now 32"}) {
       EXPECT_NE(text.find(part), std::string::npos) << text;
@@ -116,7 +116,8 @@ TEST_F(WritePacked, ATeachersPicturesTakeThePlaceOfHq) {
   EXPECT_THROW(write_packed(scratch_ / "packed", config_, 3, teacher), Error);
   config_.teacher.clear();
   config_.data.frames = 5;
-  EXPECT_NE(refusal(3).find("teacher the inverse, now none"), std::string::npos) << refusal(3);
+  EXPECT_NE(usage_error_of_packing(3).find("teacher the inverse, now none"), std::string::npos)
+      << usage_error_of_packing(3);
 }
 
 TEST_F(WritePacked, SharpeningIsLeftToTraining) {
@@ -135,8 +136,8 @@ TEST_F(WritePacked, AFolderThatDoesNotKnowItsSettingsTrainsButTakesNoMore) {
   pack(3);
   fs::remove(scratch_ / "packed" / "samples.json");  // Earlier releases did not write this file.
   EXPECT_EQ(samples(), 3U);
-  EXPECT_EQ(refusal(3), "") << "nothing has to be added";
-  EXPECT_NE(refusal(4).find("another folder"), std::string::npos);
+  EXPECT_EQ(usage_error_of_packing(3), "") << "nothing has to be added";
+  EXPECT_NE(usage_error_of_packing(4).find("another folder"), std::string::npos);
   EXPECT_EQ(samples(), 3U);
 }
 

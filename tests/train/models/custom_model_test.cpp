@@ -13,6 +13,7 @@
 #include "oasis/checkpoint/weights_file.h"
 #include "oasis/train/training_network.h"
 #include "support/error_of.h"
+#include "support/forked.h"
 #include "support/paths.h"
 #include "train/models/custom_upscaler.h"
 #include "train/run/training_log.h"
@@ -82,7 +83,7 @@ class CustomModel : public ToyRun {
                              [this](c10::Device, c10::ScalarType) {
                                return std::make_unique<OffsetModel>(folder_ / "base", scale_);
                              },
-                         .samples = std::make_shared<WavesSource>(),
+                         .samples = small_waves(),
                          .configure =
                              [this](const CustomSettings& custom) {
                                scale_ = custom.number("offset.scale", custom.number("gain", 0));
@@ -196,12 +197,12 @@ TEST_F(CustomModel, AnotherModelAndTheStockProgramsRefuseItsResult) {
   for (const char* command :
        {"oasis-infer in.mkv out.mkv --model run", "oasis-infer in.mkv out.mkv --model run/model"}) {
     make_clip("in.mkv", "-f lavfi -i testsrc=size=32x32 -frames:v 1");
-    EXPECT_EQ(shell(command), 2) << command;
+    EXPECT_EQ(shell(test::forked(command)), 2) << command;
     EXPECT_THAT(said(), HasSubstr("pass the same train::Extensions to cli::infer_main"));
   }
   for (const char* command : {"oasis-convert pack run/checkpoints/step-00000002 out",
                               "oasis-route --model run --videos in.mkv"}) {
-    EXPECT_EQ(shell(command), 2) << command;
+    EXPECT_EQ(shell(test::forked(command)), 2) << command;
     EXPECT_THAT(said(), HasSubstr("cannot be routed, converted"));
   }
 }

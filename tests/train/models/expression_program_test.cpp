@@ -4,9 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "../forked_programs.h"
 #include "../tiny_training.h"
-#include "support/folder_test.h"
-#include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::train {
@@ -14,7 +13,7 @@ namespace {
 
 using ::testing::HasSubstr;
 
-class ExpressionPrograms : public test::FolderTest {
+class ExpressionPrograms : public testing::ForkingTest {
  protected:
   static constexpr const char* kDefinition = "  strided: \"dt % 2 == 0 and abs(dx) <= 1\"\n";
 
@@ -32,8 +31,7 @@ class ExpressionPrograms : public test::FolderTest {
   }
 
   int route(const std::string& options) const {
-    return shell(test::forked("oasis-route --videos videos --crop 64x64 --frames 5 --rho 0 ") +
-                 options);
+    return shell_forked("oasis-route --videos videos --crop 64x64 --frames 5 --rho 0 " + options);
   }
 };
 
@@ -50,20 +48,22 @@ TEST_F(ExpressionPrograms, RouteTrainResumeUpscaleScorePackAndExport) {
   EXPECT_EQ(report["flops_fraction"], 0.5 * 10 / 16);
   EXPECT_GE(report["computed_pairs_fraction"]["strided"], report["flops_fraction"]);
 
-  ASSERT_EQ(shell("oasis-train --config train.yaml"), 0);
-  ASSERT_EQ(shell("oasis-train --config train.yaml --set train.steps=4 --resume"), 0);
-  ASSERT_EQ(shell("oasis-train --config train.yaml --set train.steps=4 --set output=whole"), 0);
+  ASSERT_EQ(shell_forked("oasis-train --config train.yaml"), 0);
+  ASSERT_EQ(shell_forked("oasis-train --config train.yaml --set train.steps=4 --resume"), 0);
+  ASSERT_EQ(shell_forked("oasis-train --config train.yaml --set train.steps=4 --set output=whole"),
+            0);
   EXPECT_EQ(read_file("run/model/dit.safetensors"), read_file("whole/model/dit.safetensors"));
   EXPECT_THAT(read_file("run/model/head_map.yaml"), HasSubstr(kDefinition));
 
   const std::string upscale = "oasis-infer in.mkv --codec ffv1 --offline --model ";
-  ASSERT_EQ(shell(upscale + "run/model out.mkv"), 0);
-  EXPECT_EQ(shell("oasis-eval out.mkv videos/a.mkv --metrics psnr"), 0);
-  EXPECT_EQ(shell("mkdir -p set/lq set/hq && cp in.mkv set/lq/a.mkv && cp videos/a.mkv set/hq && "
-                  "oasis-eval --model run/model --dataset set --output scores --metrics psnr"),
-            0);
-  ASSERT_EQ(shell("oasis-convert pack run/model packed && "
-                  "oasis-convert export --to diffusers --model run/model --out exported"),
+  ASSERT_EQ(shell_forked(upscale + "run/model out.mkv"), 0);
+  EXPECT_EQ(shell_forked("oasis-eval out.mkv videos/a.mkv --metrics psnr"), 0);
+  EXPECT_EQ(
+      shell_forked("mkdir -p set/lq set/hq && cp in.mkv set/lq/a.mkv && cp videos/a.mkv set/hq && "
+                   "oasis-eval --model run/model --dataset set --output scores --metrics psnr"),
+      0);
+  ASSERT_EQ(shell_forked("oasis-convert pack run/model packed && "
+                         "oasis-convert export --to diffusers --model run/model --out exported"),
             0);
   EXPECT_THAT(read_file("packed/head_map.yaml"), HasSubstr(kDefinition));
   EXPECT_THAT(read_file("exported/head_map.yaml"), HasSubstr(kDefinition));
@@ -72,13 +72,14 @@ TEST_F(ExpressionPrograms, RouteTrainResumeUpscaleScorePackAndExport) {
   // when training routes again.
   EXPECT_EQ(route("--model run/model --patterns strided --out again"), 0);
   EXPECT_THAT(read_file("again/head_map.yaml"), HasSubstr(kDefinition));
-  ASSERT_EQ(shell("oasis-train --config train.yaml --set start=run/model --set head_map=start "
-                  "--set rho=0.5 --set output=rerouted"),
-            0);
+  ASSERT_EQ(
+      shell_forked("oasis-train --config train.yaml --set start=run/model --set head_map=start "
+                   "--set rho=0.5 --set output=rerouted"),
+      0);
   EXPECT_THAT(read_file("rerouted/routing/scores.csv"), HasSubstr(",forward_floor_strided,"));
 
   ASSERT_EQ(shell("cp -r run/model bad && sed -i 's/dt % 2/2 % dt/' bad/head_map.yaml"), 0);
-  EXPECT_EQ(shell(upscale + "bad bad.mkv"), 2);
+  EXPECT_EQ(shell_forked(upscale + "bad bad.mkv"), 2);
   EXPECT_THAT(said(), HasSubstr("column 3: division by zero"));
 }
 

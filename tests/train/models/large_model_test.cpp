@@ -17,6 +17,7 @@
 #include "support/error_of.h"
 #include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/resource_cap.h"
 #include "support/waiting.h"
 #include "train/run/disk_space.h"
@@ -120,7 +121,7 @@ TEST_F(LargeModel, CtrlCStopsAConversionButNotTheSaveOfATraining) {
     shell("oasis-train --config lora.yaml");
     EXPECT_THAT(said(), ::testing::HasSubstr("stopping"));
   }
-  EXPECT_EQ(shell("oasis-convert verify run/model"), 0) << said();
+  EXPECT_EQ(shell(test::forked("oasis-convert verify run/model")), 0) << said();
 
   std::filesystem::create_directory(folder_ / "packed");
   const auto hooks = test::FileHooks::interrupt_after("packed.part/dit.safetensors.part");
@@ -131,7 +132,7 @@ TEST_F(LargeModel, CtrlCStopsAConversionButNotTheSaveOfATraining) {
 }
 
 TEST(WeightsRoom, RefusesOnlyWeightsThatCannotFit) {
-  const auto refusal = [](std::int64_t parameters) {
+  const auto error_for = [](std::int64_t parameters) {
     return test::error_of([&] { model::require_room_for_dit(parameters, {at::kCPU, at::kFloat}); });
   };
   const test::ResourceCap cap;  // Other programs then hardly change the free RAM.
@@ -139,9 +140,9 @@ TEST(WeightsRoom, RefusesOnlyWeightsThatCannotFit) {
   ASSERT_EQ(::sysinfo(&system), 0);
   const auto room =
       (available_memory() + static_cast<std::int64_t>(system.freeswap * system.mem_unit)) / 4;
-  EXPECT_EQ(refusal(room - room / 10), "");
-  EXPECT_THAT(refusal(room + room / 10), ::testing::HasSubstr("use --precision bf16"));
-  EXPECT_THAT(refusal(1'000'000'000'000'000),
+  EXPECT_EQ(error_for(room - room / 10), "");
+  EXPECT_THAT(error_for(room + room / 10), ::testing::HasSubstr("use --precision bf16"));
+  EXPECT_THAT(error_for(1'000'000'000'000'000),
               ::testing::MatchesRegex("the DiT's weights alone need 4000000.0 GB in fp32, but only "
                                       ".* of RAM are free: use a machine with more .*"));
 }

@@ -7,7 +7,7 @@
 
 #include <set>
 
-#include "../tiny_training.h"
+#include "../small_run.h"
 #include "checkpoint/safetensors.h"
 #include "oasis/core/error.h"
 #include "train/loop/training_loop.h"
@@ -288,21 +288,12 @@ TEST_F(LoraModel, TheSavedFolderIsTheAdaptedModel) {
 
 TEST_F(LoraModel, TrainsSavesAndResumes) {
   const auto train = [&](const std::string& output, std::int64_t steps, bool resume) {
-    TrainConfig config;
-    config.output = scratch_ / output;
-    config.start = scratch_ / "start";
-    config.head_map = "all_global";
-    config.steps = steps;
-    config.save_every = 100;
+    TrainConfig config = testing::small_run(scratch_.path(), output, steps);
     config.global_batch = 2;
-    config.data.threads = 1;
-    config.loss.latent = 0;
-    config.loss.warp = 0;
     config.optimizer.rate.base = 1e-2;
     config.optimizer.ema_decay = 0.5;
     config.lora = LoraOptions{.rank = 4, .alpha = 4, .targets = {}};
-    Trainer trainer(config, std::make_shared<testing::WavesSource>(), c10::kCPU,
-                    std::make_shared<Comm>(), {});
+    Trainer trainer = testing::cpu_trainer(config);
     EXPECT_EQ(resume && trainer.resume(), resume);
     trainer.run();
     return read_curves(config.output).at("loss");

@@ -7,35 +7,28 @@
 
 #include <string>
 
+#include "../forked_programs.h"
 #include "../tiny_training.h"
 #include "model/bicubic_x4.h"
-#include "support/folder_test.h"
-#include "support/forked.h"
 
 namespace oasis::train {
 namespace {
 
 using ::testing::HasSubstr;
 
-class PretrainingRun : public test::FolderTest {
+class PretrainingRun : public testing::ForkingTest {
  protected:
   void SetUp() override {
-    model::ModelDescription about = model::mini_description();
-    about.dit.dim = 32;
-    about.dit.layers = 1;
-    about.dit.num_heads = 2;
-    about.dit.ffn_dim = 32;
-    about.decoder = model::decoder_from_text("{kind: rescaler, width: 8, layers: 1}", about.vae);
-    model::initialise_model_folder(folder_ / "start", about, 1);
+    model::initialise_model_folder(folder_ / "start", testing::smallest_with_rescaler(), 1);
     make_clip("clip.mkv", "-f lavfi -i testsrc2=size=64x64 -frames:v 9 -c:v ffv1");
   }
 
   int pretrain(const std::string& config, const std::string& options) {
-    return shell(test::forked("oasis-train --threads 1 --config ") + config +
-                 " --set start=start --set data.train=clip.mkv --set data.width=64"
-                 " --set data.height=64 --set batch.global=2 --set batch.micro=2"
-                 " --set optimizer.warmup=1 --set precision=fp32 " +
-                 options);
+    return shell_forked("oasis-train --threads 1 --config " + config +
+                        " --set start=start --set data.train=clip.mkv --set data.width=64"
+                        " --set data.height=64 --set batch.global=2 --set batch.micro=2"
+                        " --set optimizer.warmup=1 --set precision=fp32 " +
+                        options);
   }
 
   bool is_unchanged(const std::string& file) const {
@@ -60,7 +53,7 @@ TEST_F(PretrainingRun, TrainsBothHalvesOfTheAutoencoderAndNothingElse) {
   EXPECT_FALSE(is_unchanged("decoder.safetensors"));
   EXPECT_TRUE(is_unchanged("dit.safetensors"));
   EXPECT_FALSE(model::projector_is_fit(folder_ / "out/model"));
-  EXPECT_EQ(shell("oasis-convert verify out/model"), 0) << said();
+  EXPECT_EQ(shell_forked("oasis-convert verify out/model"), 0) << said();
 
   // The master weights of a run in bf16 start from these values.
   const auto part = make_pretrained_part(Pretraining::autoencoder, folder_ / "start", {});
@@ -125,6 +118,10 @@ TEST_F(PretrainingRun, RefusesWhatItCannotDo) {
   EXPECT_THAT(said(), HasSubstr("decodes no frames"));
   EXPECT_EQ(pretrain("mini-pretrain.yaml", "--set data.validation=clip.mkv"), 2);
   EXPECT_THAT(said(), HasSubstr("remove data.validation"));
+  EXPECT_EQ(
+      pretrain("mini-autoencoder.yaml", "--set train.steps=1 --set loss.latent_target=projector"),
+      2);
+  EXPECT_THAT(said(), HasSubstr("remove loss.latent_target"));
   EXPECT_EQ(pretrain("mini-autoencoder.yaml", "--set optimizer.muon=1e-3"), 2);
   EXPECT_THAT(said(), HasSubstr("only for pretrain: dit"));
   EXPECT_EQ(pretrain("mini-decoder.yaml", "--set loss.latent=1 --set train.steps=1"), 2);

@@ -5,7 +5,7 @@
 
 #include <set>
 
-#include "../tiny_training.h"
+#include "../small_run.h"
 #include "checkpoint/safetensors.h"
 #include "model/realesrgan/convert.h"
 #include "oasis/core/error.h"
@@ -35,8 +35,7 @@ class CompactTraining : public ::testing::Test {
   }
 
   static void train(const TrainConfig& config, bool resume = false) {
-    Trainer trainer(config, std::make_shared<testing::WavesSource>(), c10::Device(c10::kCPU),
-                    std::make_shared<Comm>(), {});
+    Trainer trainer = testing::cpu_trainer(config);
     EXPECT_EQ(resume && trainer.resume(), resume);
     trainer.run();
   }
@@ -68,7 +67,9 @@ TEST_F(CompactTraining, SeesAPublishedNetworkAsInferenceDoesAndSavesItWhole) {
     const at::Tensor expected = model::load_clip_model(folder, {})->upscale(lq);
     EXPECT_LE((video - expected).abs().max().item<double>(), 1e-4) << folder;
   }
-  EXPECT_EQ(model::ModelFolder(scratch_ / "saved").card.provenance, "a test");
+  const model::ModelCard card = model::ModelFolder(scratch_ / "saved").card;
+  EXPECT_EQ(card.provenance, "a test");
+  EXPECT_TRUE(card.origin && card.origin->inherits_name);
 }
 
 TEST_F(CompactTraining, LearnsAndTheResultIsTheMovingAverage) {
@@ -130,9 +131,7 @@ TEST_F(CompactTraining, SeesASampleFromAnotherPlaceOnEachTime) {
   for (const std::int64_t shift : {0, 3}) {
     run.output = scratch_ / std::to_string(shift);
     run.loss.shift = shift;
-    Trainer(run, std::make_shared<OneSample>(), c10::Device(c10::kCPU), std::make_shared<Comm>(),
-            {})
-        .run();
+    testing::cpu_trainer(run, std::make_shared<OneSample>()).run();
     std::set<double> values;
     const auto curve = read_curves(run.output).at("loss/adversarial");
     for (const auto& point : curve) values.insert(point.second);

@@ -14,7 +14,7 @@ class AdvisedSettings : public SavedRuns {};
 
 TEST_F(AdvisedSettings, LpipsNeedsOnlyItsPublishedWeights) {
   const std::string command =
-      "OASIS_MODELS_DIR=none " + test::forked("oasis-train --config config.yaml --set loss.lpips=");
+      "OASIS_MODELS_DIR=none oasis-train --config config.yaml --set loss.lpips=";
   EXPECT_THAT(expect(2, command + "vgg"), AllOf(HasSubstr("LPIPS_v0.1_vgg-a78928a0.pth"),
                                                 HasSubstr("oasis-models get lpips-vgg\n")));
   EXPECT_THAT(expect(2, command + "alex"), HasSubstr("oasis-models get lpips-alex\n"));

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "../tiny_training.h"
+#include "../small_run.h"
 #include "oasis/core/log.h"
 #include "train/loop/training_loop.h"
 
@@ -73,8 +73,7 @@ TEST(BlurWatch, TheTrainerWarnsOnceAndCountsValidationsBeforeAResume) {
   ::testing::internal::CaptureStderr();
   for (const std::int64_t steps : {2, 6}) {
     config.steps = steps;
-    Trainer trainer(config, std::make_shared<testing::WavesSource>(), c10::Device(c10::kCPU),
-                    std::make_shared<Comm>(), blurred);
+    Trainer trainer = testing::cpu_trainer(config, testing::small_waves(), blurred);
     trainer.resume();
     trainer.run();
   }

@@ -51,8 +51,9 @@ TEST_F(CheckpointLoading, EveryConversionGivesWhatItGivesForTheFinishedModel) {
   model::ModelDescription about = testing::smallest_with_vae();
   about.precision = "bf16";
   model::initialise_model_folder(folder_ / "start", about, 3);
-  train("--out run --processes 2 --set train.parts=dit --set lora.rank=2 --set head_map=all_intra");
-  test::make_clip("clip.mkv", "-f lavfi -i testsrc2=size=64x64 -frames:v 17 -c:v ffv1", folder_);
+  world_ = 2;
+  train("--out run --set train.parts=dit --set lora.rank=2 --set head_map=all_intra");
+  make_clip("clip.mkv", "-f lavfi -i testsrc2=size=64x64 -frames:v 5 -c:v ffv1");
   for (const std::string& model : {kStep2, std::string("run/model")}) {
     expect(0, "set -e; export TMPDIR=clip.mkv/none; m=" + model + R"(; o=out-$(basename $m)
       oasis-convert export --model $m --out $o/ema
@@ -61,7 +62,7 @@ TEST_F(CheckpointLoading, EveryConversionGivesWhatItGivesForTheFinishedModel) {
       oasis-convert merge --model $m --lora run/model/dit_lora.safetensors --strength -1 $o/merge
       oasis-convert student --model $m --widths 8,8,8,8 $o/student
       oasis-convert average $m $m --out $o/average
-      oasis-route --model $m --videos clip.mkv --out routed
+      oasis-route --model $m --videos clip.mkv --frames 5 --out routed
       mv routed/head_map.yaml $o; rm -r routed)");
   }
   expect(0, "diff -r out-model out-step-00000002");

@@ -13,7 +13,7 @@ using LoraStages = SavedRuns;
 TEST_F(LoraStages, ASecondStageAndItsCheckpointKnowTheFirst) {
   using ::testing::HasSubstr;
   const auto convert = [&](int status, const std::string& arguments) {
-    return expect(status, test::forked("oasis-convert --quiet " + arguments));
+    return expect(status, "oasis-convert --quiet " + arguments);
   };
   // Last layers of zeros would keep every gradient from the LoRA.
   testing::wake_last_layer(folder_ / "start", "dit.safetensors", "head.");

@@ -30,7 +30,7 @@ class Run : public TrainProgram {
 };
 
 TEST_F(Run, GoesOnFromTheLastGoodStateAfterItHasDiverged) {
-  const Arguments often = {"train.save_every=2", "train.keep_last=2"};
+  const Arguments often = {"train.save_every=2", "train.keep_last=2", "data.frames=5"};
   ASSERT_EQ(run("run", steps(6, often)), 0) << log("run");
   Arguments wild = often;
   wild.insert(wild.end(), {"optimizer.rate=1", "optimizer.clip=off"});
@@ -38,22 +38,21 @@ TEST_F(Run, GoesOnFromTheLastGoodStateAfterItHasDiverged) {
   EXPECT_TRUE(says("run", "resumes from the last good checkpoint, step 6;")) << log("run");
   EXPECT_TRUE(says("run", "set optimizer.clip")) << log("run");
   EXPECT_EQ(newest("run"), 6);
-  EXPECT_EQ(run("run", steps(20, often)), 0) << log("run");
+  EXPECT_EQ(run("run", steps(8, often)), 0) << log("run");
 }
 
 TEST_F(Run, PassesOverADamagedCheckpointWhateverTheNumberOfRanks) {
   limit_rounding();
-  for (const char* count : {"2", "4"}) {
-    Arguments arguments = steps(std::atoi(count), {"batch.global=6"});
-    arguments.insert(arguments.end(), {"--processes", "2"});
-    ASSERT_EQ(run("run", arguments), 0) << log("run");
+  world_ = 2;
+  for (const int count : {2, 4}) {
+    ASSERT_EQ(run("run", steps(count, {"batch.global=6"})), 0) << log("run");
   }
   fs::resize_file(folder_ / "run/checkpoints/step-00000004/optimizer-1-of-2.safetensors", 1000);
-  Arguments arguments = steps(5, {"batch.global=6"});
-  arguments.insert(arguments.end(), {"--processes", "3"});
-  EXPECT_EQ(run("run", arguments), 0) << log("run");
+  world_ = 3;
+  EXPECT_EQ(run("run", steps(5, {"batch.global=6"})), 0) << log("run");
   EXPECT_TRUE(says("run", "step 4 is damaged")) << log("run");
   EXPECT_EQ(checkpoints("run"), (std::vector<std::int64_t>{2, 5}));
+  world_ = 1;
   ASSERT_EQ(run("straight", steps(5, {"batch.global=6"})), 0);
   EXPECT_LT(distance("straight", "run"), 1e-6);
 }

@@ -11,10 +11,8 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 
 TEST_F(SavedRuns, ACheckpointScoresAsARunThatStoppedThere) {
-  fs::create_directories(folder_ / "set/hq");
-  fs::create_directories(folder_ / "set/lq");
-  test::make_clip("set/hq/a.mkv", "-f lavfi -i testsrc2=size=64x64 -frames:v 5 -c:v ffv1", folder_);
-  test::make_clip("set/lq/a.mkv", "-i set/hq/a.mkv -s 16x16 -c:v ffv1", folder_);
+  make_clip("set/hq/a.mkv", "-f lavfi -i testsrc2=size=64x64 -frames:v 5 -c:v ffv1");
+  make_clip("set/lq/a.mkv", "-i set/hq/a.mkv -s 16x16 -c:v ffv1");
   const auto score = [this](const std::string& model) {
     expect(0,
            "rm -rf scores; oasis-eval --name any --dataset set --out scores --metrics psnr --csv "
@@ -59,7 +57,9 @@ TEST_F(SavedRuns, ALiveRunMayDeleteTheCheckpointThatIsBeingRead) {
 }
 
 TEST_F(SavedRuns, ACheckpointIsTheModelOfItsStepInEveryKindOfRun) {
-  expect_model_of_step_2("--processes 2 --set head_map=all_window");
+  world_ = 2;
+  expect_model_of_step_2("--set head_map=all_window");
+  world_ = 1;
   expect_model_of_step_2("--set lora.rank=2 --set precision=bf16 --set projector=frozen");
   expect_model_of_step_2(
       "--set train.parts=decoder --set optimizer.ema=off --set loss.adversarial=0.1 --set "
@@ -136,7 +136,7 @@ TEST_F(SavedRuns, AMistypedNameGetsWhatExistsAndNoDownload) {
 TEST_F(SavedRuns, Stage2WarnsOfARandomProjectorAndFindsTheBundledSamples) {
   const std::string options =
       "--set start=wan_mini --set head_map=all_global --set data.width=64 --set data.height=64 "
-      "--set data.frames=5";
+      "--set data.frames=1 --set loss.warp=off";
   EXPECT_THAT(train(options, 0, "mini-stage2.yaml"), HasSubstr("is still random"));
   EXPECT_THAT(
       train(options + " --out fitted --set projector_init=ridge --set projector_init_samples=2", 0,

@@ -31,10 +31,12 @@ namespace oasis::train::testing {
 class TwinRun {
  public:
   /// `options`: more arguments of `oasis-train`, such as "--set precision=bf16".
-  explicit TwinRun(const std::string& name, const std::string& options = "")
+  /// `steps`: if not 0, only the first so many steps are run.
+  explicit TwinRun(const std::string& name, const std::string& options = "", int steps = 0)
       : setup_(nlohmann::json::parse(std::ifstream(kFixtures + std::string("setup.json")))),
         case_(setup_.at("cases").at(name)),
         expected_(checkpoint::load_safetensors(kFixtures + name + ".safetensors")) {
+    if (steps != 0) case_["steps"] = steps;
     make_start();
     make_samples();
     write_config();
@@ -49,13 +51,14 @@ class TwinRun {
     for (const auto& point : curves_.at(curves_.contains(name) ? name : "loss/" + name)) {
       values.push_back(point.second);
     }
-    return error_of(at::tensor(values, at::kDouble), name);
+    if (case_.at("steps") != values.size()) throw std::runtime_error("steps are missing: " + name);
+    return relative_error(at::tensor(values, at::kDouble), name);
   }
 
   /// Like `curve_error`, but for PyTorch's own run under bf16 autocast. Only the case
   /// "mixed_precision" has such a run.
   double autocast_error(const std::string& name) const {
-    return error_of(expected_.at("autocast.curve." + name), name);
+    return relative_error(expected_.at("autocast.curve." + name), name);
   }
 
   /// Returns the distance of the final weights ("raw" or "ema") from PyTorch's, divided by the norm
@@ -172,9 +175,9 @@ class TwinRun {
          {{"rate", case_.at("rate")}, {"warmup", setup_.at("warmup")}, {"ema", setup_.at("ema")}}}};
   }
 
-  double error_of(const at::Tensor& curve, const std::string& name) const {
-    const at::Tensor reference = expected_.at("curve." + name).to(at::kDouble);
-    if (curve.sizes() != reference.sizes()) throw std::runtime_error("steps are missing: " + name);
+  double relative_error(const at::Tensor& curve, const std::string& name) const {
+    const at::Tensor reference =
+        expected_.at("curve." + name).to(at::kDouble).narrow(0, 0, curve.size(0));
     return (curve / reference - 1).abs().max().item<double>();
   }
 
