@@ -1,30 +1,23 @@
 // Runs oasis-infer on inputs whose format changes midway, and tests what --verify detects.
 #include <fmt/format.h>
-#include <sys/wait.h>
 
 #include <fstream>
 #include <nlohmann/json.hpp>
 
 #include "../media/decode/wave_video.h"
 #include "support/forked.h"
-#include "support/paths.h"
-#include "support/programs.h"
 
 namespace oasis::jobs {
 namespace {
 
 class ChangingInput : public media::WaveVideoTest {
  protected:
-  int shell(const std::string& command) const {
-    return test::run_shell("{ " + command + "; } >log 2>&1", folder_).status;
-  }
   int infer(const std::string& arguments) const {
     return shell(test::forked("oasis-infer --model bicubic --scale 1 --threads 1 ") + arguments);
   }
   void ffmpeg(const std::string& arguments) const {
     ASSERT_EQ(shell(test::forked("ffmpeg -nostdin -v error -y ") + arguments), 0) << said();
   }
-  std::string said() const { return run("cat " + at("log")); }
   std::string frames_of(const std::string& name) const {
     return run(test::forked("ffmpeg -nostdin -v error -i ") + at(name) +
                " -an -fps_mode passthrough -f framemd5 -");
@@ -36,9 +29,9 @@ class ChangingInput : public media::WaveVideoTest {
 };
 
 TEST_F(ChangingInput, PartsRangesAndPipesAgreeWithOneRun) {
-  make_video("in.ts", {{progressive, 30}, {top_first, 60}, {progressive, 30}}, "", {25, 1});
+  make_video("in.ts", {{progressive, 30}, {top_first, 30}, {progressive, 15}}, "", {25, 1});
   ASSERT_EQ(infer("in.ts whole.mkv --codec ffv1"), 0) << said();
-  expect_clean(watch(at("whole.mkv"), {}), 4.8, 0.006);
+  expect_clean(watch(at("whole.mkv"), {}), 3, 0.006);
   EXPECT_EQ(infer("in.ts whole.mkv --verify"), 0) << said();
 
   for (const char* step : {"--plan 2", "--part 2", "--part 1", "--join"}) {
@@ -47,7 +40,7 @@ TEST_F(ChangingInput, PartsRangesAndPipesAgreeWithOneRun) {
   EXPECT_EQ(frames_of("parts.mkv"), frames_of("whole.mkv"));
 
   ASSERT_EQ(infer("- piped.mkv --codec ffv1 < in.ts"), 0) << said();
-  expect_clean(watch(at("piped.mkv"), {}), 4.8, 0.006);
+  expect_clean(watch(at("piped.mkv"), {}), 3, 0.006);
 
   // The range covers 25 progressive frames and 10 fields.
   ASSERT_EQ(infer("in.ts range.mkv --frames 5:40"), 0) << said();

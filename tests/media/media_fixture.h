@@ -1,7 +1,6 @@
 #pragma once
 
 #include <gtest/gtest.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -13,24 +12,15 @@
 
 #include "oasis/media/video_reader.h"
 #include "oasis/media/video_writer.h"
+#include "support/folder_test.h"
 #include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::media {
 
 /// A folder per test, and ways to make and look at clips with FFmpeg's programs.
-class MediaTest : public ::testing::Test {
+class MediaTest : public test::FolderTest {
  protected:
-  void SetUp() override {
-    const auto* test = ::testing::UnitTest::GetInstance()->current_test_info();
-    std::string name = "oasis_media_" + std::to_string(::getpid()) + "_" + test->test_suite_name() +
-                       "_" + test->name();
-    std::replace(name.begin(), name.end(), '/', '_');
-    folder_ = std::filesystem::temp_directory_path() / name;
-    std::filesystem::create_directories(folder_);
-  }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
-
   std::string at(const std::string& name) const { return (folder_ / name).string(); }
 
   /// What a command prints; a failing one fails the test.
@@ -49,7 +39,7 @@ class MediaTest : public ::testing::Test {
 
   /// Makes a clip with the ffmpeg program: `arguments` are inputs and options.
   std::string make(const std::string& name, const std::string& arguments) {
-    run(test::forked("ffmpeg -nostdin -v error -y ") + arguments + " " + at(name));
+    make_clip(name, arguments);
     return at(name);
   }
 
@@ -73,8 +63,8 @@ class MediaTest : public ::testing::Test {
     while (reader->next(frame)) {
       if (options.range && frame.pts < options.range->begin) continue;
       if (options.range && frame.pts >= options.range->end) break;
-      enlarge(frame, scale, large);
-      writer->write(large);
+      if (scale != 1) enlarge(frame, scale, large);
+      writer->write(scale == 1 ? frame : large);
     }
     writer->finish();
     writer_warnings_ = writer->warnings();
@@ -117,7 +107,6 @@ class MediaTest : public ::testing::Test {
     return test::source_dir() + "/tests/clips/" + name;
   }
 
-  std::filesystem::path folder_;
   static inline std::vector<std::string> writer_warnings_;
 };
 

@@ -21,7 +21,6 @@ namespace fs = std::filesystem;
 class PartPathTest : public MediaTest {
  protected:
   void SetUp() override {
-    MediaTest::SetUp();
     in_ =
         make("in.mkv", "-f lavfi -i testsrc2=s=64x48:r=25 -pix_fmt yuv420p -c:v ffv1 -frames:v 3");
   }

@@ -54,7 +54,7 @@ TEST_P(HdrContainers, KeepColoursScreenAndLightLevels) {
   copy(graded, out);
   EXPECT_EQ(info_of(out).color, color);
   EXPECT_EQ(info_of(out).bit_depth, 10);
-  const std::string stated = run("ffprobe -v error -show_streams " + out);
+  const std::string stated = run(test::forked("ffprobe -v error -show_streams ") + out);
   EXPECT_NE(stated.find("max_content=1234"), std::string::npos) << "not in the container";
   EXPECT_NE(stated.find("Mastering display metadata"), std::string::npos);
 }

@@ -33,6 +33,12 @@ TEST_F(DeinterlacerTest, MixedPulldownGivesEveryFilmFrameOnce) {
   }
 }
 
+TEST_F(DeinterlacerTest, OneCycleOfSoftPulldownBetweenFieldsIsNotDeinterlaced) {
+  const std::string in =
+      make_video("in.ts", {{top_first, 15}, {soft_pulldown, 5}, {top_first, 15}});
+  EXPECT_EQ(watch(in, automatically()).size(), 64u);
+}
+
 TEST_F(DeinterlacerTest, GapsStayGaps) {
   const std::string drop = "-bsf:v \"noise=drop='between(n,24,35)+between(n,60,83)'\"";
   for (const Structure structure : {hard_pulldown, top_first}) {

@@ -2,6 +2,8 @@
 #include <cmath>
 
 #include "../media_fixture.h"
+#include "media/decode/field_kind.h"
+#include "media/decode/frame_filter.h"
 #include "oasis/core/error.h"
 
 namespace oasis::media {
@@ -85,6 +87,7 @@ TEST_F(FrameFilterTest, AFilmInFieldsComesBackAsItsFrames) {
 TEST_F(FrameFilterTest, WholePicturesStayThoughTheFileCallsThemInterlaced) {
   make_fields("25", "1.6", "gblur=3,setfield=tff");
   EXPECT_TRUE(VideoReader::open(at("fields.mpg"))->info().interlaced);
+  EXPECT_EQ(sample_fields(at("fields.mpg"), /*marked=*/true).kind, FieldKind::whole);
   const auto frames = read(at("fields.mpg"), automatically());
   const auto stored = read(at("fields.mpg"));
   ASSERT_EQ(frames.size(), stored.size());
@@ -103,9 +106,9 @@ TEST_F(FrameFilterTest, FieldsWithoutAMarkAreFoundWhenAskedFor) {
 TEST_F(FrameFilterTest, FiltersSeeUprightPictures) {
   make("plain.mp4", std::string(kMoving) + "25 -frames:v 5 -pix_fmt yuv444p -c:v libx264");
   // The first command is for FFmpeg 6 and later, the second for older versions.
-  run("cd " + folder_.string() +
-      "; ffmpeg -display_rotation 90 -i plain.mp4 -c copy turned.mp4"
-      " || ffmpeg -y -i plain.mp4 -c copy -metadata:s:v rotate=270 turned.mp4");
+  const std::string ffmpeg = test::forked("ffmpeg -y ");
+  shell(ffmpeg + "-display_rotation 90 -i plain.mp4 -c copy turned.mp4 || " + ffmpeg +
+        "-i plain.mp4 -c copy -metadata:s:v rotate=270 turned.mp4");
   const auto upright = read(at("turned.mp4"));
   ASSERT_EQ(upright[0].height, 160);
   const auto reader = VideoReader::open(at("turned.mp4"), with("crop=96:32:0:128"));
@@ -140,6 +143,20 @@ TEST_F(FrameFilterTest, NamesTheFilterThatFFmpegDoesNotKnow) {
   EXPECT_NE(message("crop=size=64").find("size"), std::string::npos);
   EXPECT_NE(message("split").find("rejects the filters"), std::string::npos);
   EXPECT_NE(message("select=0").find("no frame"), std::string::npos);
+}
+
+TEST_F(FrameFilterTest, ARestartDiscardsFramesFromBeforeAChangeOfSize) {
+  FrameFilter filter("null", {{1, 25}, {25, 1}, {1, 1}});
+  const FrameHandle frame = new_frame();
+  for (const int side : {16, 32}) {
+    frame->format = AV_PIX_FMT_GRAY8;
+    frame->width = frame->height = side;
+    frame->best_effort_timestamp = side;
+    ASSERT_EQ(av_frame_get_buffer(frame.get(), 0), 0);
+    filter.push(frame.get());
+  }
+  filter.restart();
+  EXPECT_FALSE(filter.pull(*frame));
 }
 
 TEST_F(FrameFilterTest, CaptionsKeepTheirPace) {

@@ -14,10 +14,11 @@ TEST_P(RotationTest, FramesAreUprightAndNoMatrixIsLeft) {
            "-frames:v 2");
   // Older programs set the angle by a tag, newer ones by an option.
   const std::string clip = at("turned.mp4"), angle = std::to_string(degrees);
-  run("ffmpeg -nostdin -v error -y -i " + flat + " -c copy -metadata:s:v rotate=" + angle + " " +
-      clip + " && ffprobe -v error -show_streams " + clip + " | grep -q rotation= || " +
-      "ffmpeg -nostdin -v error -y -display_rotation " + angle + " -i " + flat + " -c copy " +
-      clip);
+  const std::string ffmpeg = test::forked("ffmpeg -nostdin -v error -y ");
+  const std::string show_streams = test::forked("ffprobe -v error -show_streams ");
+  run(ffmpeg + "-i " + flat + " -c copy -metadata:s:v rotate=" + angle + " " + clip + " && " +
+      show_streams + clip + " | grep -q rotation= || " + ffmpeg + "-display_rotation " + angle +
+      " -i " + flat + " -c copy " + clip);
   const std::string out = at("out.mkv");
   WriterOptions options;
   options.codec = "ffv1";
@@ -25,10 +26,9 @@ TEST_P(RotationTest, FramesAreUprightAndNoMatrixIsLeft) {
   const bool swap = degrees % 180 != 0;
   EXPECT_EQ(reader->info().width, swap ? 64 : 96);
   EXPECT_EQ(reader->info().sample_aspect, (swap ? Rational{3, 4} : Rational{4, 3}));
-  EXPECT_EQ(run("ffprobe -v error -show_streams " + out).find("rotation="), std::string::npos);
+  EXPECT_EQ(run(show_streams + out).find("rotation="), std::string::npos);
   // The ffmpeg program turns pictures itself when it is let.
-  const std::string expected =
-      run("ffmpeg -nostdin -v error -i " + clip + " -pix_fmt gray -f rawvideo -");
+  const std::string expected = run(ffmpeg + "-i " + clip + " -pix_fmt gray -f rawvideo -");
   const std::vector<std::uint8_t> ours = samples(out, "gray");
   EXPECT_LE(largest_difference(ours, {expected.begin(), expected.end()}), 1);
 

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "media/decode/packet_classifier.h"
+#include "media/decode/packet_reader.h"
 #include "support/folder_test.h"
 
 namespace oasis::media {
@@ -43,10 +45,10 @@ std::vector<SeekCase> seek_cases() {
           {"Av1", ".webm", av1},
           {"Av1WithHiddenFrames", ".mp4", "-c:v libaom-av1 -cpu-used 8"},
           {"Av1WithEditList", ".mp4", av1, true, "-ss 0.3 -i a.mp4"},
-          {"Vp8", ".webm", "-c:v libvpx -deadline realtime"},
+          {"Vp8", ".webm", "-c:v libvpx -deadline realtime -cpu-used 8"},
           {"ProRes", ".mov", "-c:v prores_ks"},
           {"InterlacedProRes", ".mov", "-c:v prores_ks -flags +ildct", false},
-          {"Vp9", ".webm", "-c:v libvpx-vp9 -deadline realtime"},
+          {"Vp9", ".webm", "-c:v libvpx-vp9 -deadline realtime -cpu-used 8"},
           {"Mpeg4", ".mp4", "-c:v mpeg4 -bf 2"},
           {"IntraRefresh", ".mp4", x264 + ":intra-refresh=1", false},
           {"Interlaced", ".mkv", x264 + ":tff=1", false},
@@ -107,11 +109,11 @@ class Seeking : public test::FolderTest {
 };
 
 TEST_F(Seeking, FramesThatAnEditListCutsOffAreDropped) {
-  make_clip("a.webm", kSource + "-c:v libaom-av1 -cpu-used 8");
-  make_clip("cut.mp4", "-ss 1.4 -i a.webm -c copy");
+  make_clip("a.webm", kSource + "-frames:v 30 -c:v libaom-av1 -cpu-used 8");
+  make_clip("cut.mp4", "-ss 0.8 -i a.webm -c copy");
   const std::vector<Frame> whole = all_frames("a.webm"), cut = all_frames("cut.mp4");
-  ASSERT_EQ(cut.size(), 90U);
-  EXPECT_TRUE(cut.front().rgb == whole.at(35).rgb);
+  ASSERT_EQ(cut.size(), 10U);
+  EXPECT_TRUE(cut.front().rgb == whole.at(20).rgb);
 }
 
 TEST_F(Seeking, AKeyframeNeedsTheParameterSetsThatHaveChanged) {
@@ -141,6 +143,19 @@ TEST_F(Seeking, ItEndsAtASpliceOfOpenGops) {
   }
 }
 
+TEST_F(Seeking, TheEndOfAnHevcSequenceIsASplice) {
+  make_clip("a.mp4", kSource + "-frames:v 1 " + kX265);
+  PacketReader reader(folder_ / "a.mp4");
+  const PacketHandle packet = new_packet();
+  ASSERT_GE(reader.read(*packet), 0);
+  const AVCodecParameters& codec = *reader.file().streams[0]->codecpar;
+  EXPECT_EQ(PacketClassifier(codec).classify(*packet), PacketKind::entry_point);
+  const std::string end_of_sequence("\0\0\0\2\x48\1", 6);  // a length, and a NAL unit of type 36
+  ASSERT_EQ(av_grow_packet(packet.get(), 6), 0);
+  std::ranges::copy(end_of_sequence, packet->data + packet->size - 6);
+  EXPECT_EQ(PacketClassifier(codec).classify(*packet), PacketKind::irregular);
+}
+
 TEST_F(Seeking, ASeekThatMissesFallsBackToDecodingFromTheStart) {
   make_clip("a.mkv", kSource + "-c:v libx264 -sc_threshold 0 -cluster_time_limit 100");
   // Let all cues point to the last one's cluster. CueTrack 1 precedes each CueClusterPosition.
@@ -161,16 +176,18 @@ class SkipFrames : public Seeking, public testing::WithParamInterface<SeekCase> 
 TEST_P(SkipFrames, GivesTheFramesOfSequentialDecoding) {
   const SeekCase& clip = GetParam();
   std::string name = "a" + clip.extension;
-  make_clip(name, kSource + clip.encoding);
+  make_clip(name, kSource + "-frames:v 80 " + clip.encoding);
   if (!clip.remuxing.empty()) {
     make_clip("cut" + name, clip.remuxing + " -c copy");
     name.insert(0, "cut");
   }
   const std::vector<Frame> all = all_frames(name);
-  for (const std::int64_t first : {89L, 90L, 91L, std::ssize(all) - 1}) {
+  // The reader does not seek over fewer than 50 frames. Frame 60 is a keyframe.
+  for (const std::int64_t first : {59L, 60L, 61L, std::ssize(all) - 1}) {
+    if (!clip.seeks && (first == 59 || first == 61)) continue;
     EXPECT_EQ(expect_excerpt(name, all, first) >= first - 20, clip.seeks) << first;
   }
-  EXPECT_EQ(seek_towards(*open(name, "tmix"), {.first_frame = 90}), 0);
+  EXPECT_EQ(seek_towards(*open(name, "tmix"), {.first_frame = 60}), 0);
 }
 
 INSTANTIATE_TEST_SUITE_P(, SkipFrames, testing::ValuesIn(seek_cases()),

@@ -1,10 +1,13 @@
 // Resolutions that grow, streams that start late, and audio that changes its format.
+#include "media/decode/survey.h"
+
 #include <fmt/format.h>
 
 #include <cmath>
 #include <fstream>
 
 #include "../media_fixture.h"
+#include "media/decode/packet_reader.h"
 #include "support/files.h"
 #include "support/forked.h"
 
@@ -19,16 +22,20 @@ class SurveyTest : public MediaTest {
     return at(name);
   }
 
-  /// Writes ten frames of each size, concatenated without re-encoding.
+  /// Writes ten frames of one size, unless the test has already done so.
+  std::string part(const std::string& codec, const std::string& container,
+                   const std::string& size) {
+    const std::string arguments =
+        fmt::format("-f lavfi -i testsrc2=d=0.4:s={} -c:v {}", size, codec);
+    const std::string name = fmt::format("{}.{}", std::hash<std::string>()(arguments), container);
+    return std::filesystem::exists(at(name)) ? at(name) : make(name, arguments);
+  }
+
+  /// Concatenates a `part` of each size without re-encoding.
   std::string with_sizes(const std::string& name, const std::string& codec,
                          const std::string& container, const std::vector<std::string>& sizes) {
     std::ofstream list(at("list.txt"));
-    for (std::size_t i = 0; i < sizes.size(); ++i) {
-      list << "file "
-           << make(fmt::format("{}.{}", i, container),
-                   fmt::format("-f lavfi -i testsrc2=d=0.4:s={} -c:v {}", sizes[i], codec))
-           << '\n';
-    }
+    for (const std::string& size : sizes) list << "file " << part(codec, container, size) << '\n';
     list.close();
     return make(name, "-f concat -safe 0 -i " + at("list.txt") + " -c copy");
   }
@@ -67,10 +74,14 @@ class SurveyTest : public MediaTest {
 TEST_F(SurveyTest, FramesOfTheLargestSizeAreNotShrunk) {
   const struct {
     const char *name, *codec, *container;
-  } cases[] = {{"a.ts", "libx264", "ts"},        {"a.mkv", "libx264", "ts"},
-               {"a.mp4", "libx264", "ts"},       {"a.vob", "mpeg2video", "ts"},
-               {"b.ts", "libx265", "ts"},        {"a.webm", "libvpx", "webm"},
-               {"b.webm", "libvpx-vp9", "webm"}, {"a.avi", "mjpeg", "avi"}};
+  } cases[] = {{"a.ts", "libx264", "ts"},
+               {"a.mkv", "libx264", "ts"},
+               {"a.mp4", "libx264", "ts"},
+               {"a.vob", "mpeg2video", "ts"},
+               {"b.ts", "libx265 -preset ultrafast", "ts"},
+               {"a.webm", "libvpx -cpu-used 8", "webm"},
+               {"b.webm", "libvpx-vp9 -deadline realtime", "webm"},
+               {"a.avi", "mjpeg", "avi"}};
   for (const auto& test : cases) {
     SCOPED_TRACE(test.name);
     const std::string in =
@@ -79,7 +90,7 @@ TEST_F(SurveyTest, FramesOfTheLargestSizeAreNotShrunk) {
     ASSERT_EQ(reader->info().width, 192);
     ASSERT_EQ(reader->info().height, 128);
     Frame frame, expected;
-    ASSERT_TRUE(VideoReader::open(at(std::string("2.") + test.container))->next(expected));
+    ASSERT_TRUE(VideoReader::open(part(test.codec, test.container, "192x128"))->next(expected));
     int frames = 0;
     for (; reader->next(frame); ++frames) {
       ASSERT_EQ(frame.width, 192);
@@ -104,10 +115,10 @@ TEST_F(SurveyTest, FiltersAndPixelShapeFollowTheLargestSize) {
 }
 
 TEST_F(SurveyTest, AacThatChangesIsHeardWholeAndInSync) {
-  // Each recording is 2 s of video, with audio in its first second.
+  // Each recording is 1 s of video, with audio in its first half.
   const auto recording = [&](const std::string& name, const std::string& audio) {
     return make(name,
-                "-f lavfi -i testsrc2=s=32x32:d=2 -f lavfi -i sine=d=1:r=48000 -c:v libx264 "
+                "-f lavfi -i testsrc2=s=32x32:d=1 -f lavfi -i sine=d=0.5:r=48000 -c:v libx264 "
                 "-bf 0 -c:a aac " +
                     audio);
   };
@@ -120,7 +131,7 @@ TEST_F(SurveyTest, AacThatChangesIsHeardWholeAndInSync) {
       std::filesystem::remove(out);
       copy(in, out);
       EXPECT_EQ(probe(out, "stream=sample_rate,channels", "-select_streams a"), "48000,6\n");
-      expect_audible(out, {0, 1, 2, 3, 4, 5});
+      expect_audible(out, {0, 0.5, 1, 1.5, 2, 2.5});
     }
   }
 }
@@ -136,6 +147,9 @@ TEST_F(SurveyTest, AudioThatStartsLateIsKept) {
         make(test.name, std::string("-f lavfi -i testsrc2=s=96x64:d=24 -itsoffset 10 -f lavfi -i "
                                     "sine=d=2:r=48000 -c:v mpeg2video -q:v 1 -g 1 -c:a ") +
                             test.codec);
+    PacketReader packets(in);
+    const auto survey = survey_file(in, packets.file());
+    EXPECT_EQ(survey->streams->streams[1]->codecpar->sample_rate, 48000);
     for (const std::string& out : {at("out.mkv"), at("out.mp4")}) {
       std::filesystem::remove(out);
       WriterOptions options;

@@ -16,7 +16,8 @@ class TimelineTest : public MediaTest {
  protected:
   static constexpr const char* kSource =
       "-f lavfi -i testsrc2=s=64x48:r=25:d=1 -f lavfi -i sine=d=1 ";
-  static constexpr const char* kCodecs = "-c:v libx264 -pix_fmt yuv420p -g 12 -c:a aac ";
+  static constexpr const char* kCodecs =
+      "-c:v libx264 -pix_fmt yuv420p -g 12 -c:a aac -aac_coder fast ";
 
   /// Writes one second of MPEG-TS whose timestamps start at `seconds`.
   std::string broadcast(const std::string& name, double seconds) {
@@ -113,7 +114,7 @@ TEST_F(TimelineTest, APictureThatStandsUnderSoundIsWhole) {
       "-vf \"setpts='if(eq(N,4),12/TB,N/25/TB)'\" -fps_mode vfr -bf 0 ";
   for (const std::string name : {"in.mkv", "in.ts", "in.mp4"}) {
     // FFmpeg 7 cuts off the last frame with an edit list. Only AAC needs one, so the MP4 uses ALAC.
-    const char* const sound = name == "in.mp4" ? "alac -use_editlist 0" : "aac";
+    const char* const sound = name == "in.mp4" ? "alac -use_editlist 0" : "aac -aac_coder fast";
     const std::string in =
         make(name, fmt::format("{}-c:v libx264 -pix_fmt yuv420p -c:a {}", slides, sound));
     const auto reader = copy(in, at("out.mkv"));
@@ -129,8 +130,8 @@ TEST_F(TimelineTest, APictureThatStandsUnderSoundIsWhole) {
 
 /// Resumes from parts of earlier versions, whose packets kept the input file's timestamps.
 TEST_F(TimelineTest, PartsWithStoredTimesGoOn) {
+  WriterOptions options;
   const auto write = [&](const std::string& in, const std::string& out, int frames) {
-    WriterOptions options;
     options.source = in;
     options.parts = out + ".d";
     options.part_frames = 5;
@@ -170,6 +171,16 @@ TEST_F(TimelineTest, PartsWithStoredTimesGoOn) {
   }
   EXPECT_EQ(write(in, at("out.mp4"), 25), 10);
   EXPECT_EQ(times(at("out.mp4"), "v:0"), times(at("whole.mp4"), "v:0"));
+
+  // The parts of an excerpt have always counted from its own start.
+  options.range = PtsRange{0, 180000};
+  write(in, at("excerpt.mp4"), 12);
+  for (const char* part : {"/000001.packets", "/000002.packets"}) {
+    age(at("excerpt.mp4.d") + part, 0);
+  }
+  EXPECT_EQ(write(in, at("excerpt.mp4"), 25), 10);
+  EXPECT_EQ(times(at("excerpt.mp4"), "v:0"), times(at("whole.mp4"), "v:0"));
+  options.range.reset();
 
   const std::string joined = join("joined.ts", {broadcast("a.ts", 0), in});
   write(joined, at("joined.mp4"), 12);

@@ -88,7 +88,7 @@ TEST_F(VideoReaderTest, GuessesTheMatrixBySize) {
 
 TEST_F(VideoReaderTest, TakesTheMatrixThatItIsToldForUntaggedFiles) {
   const std::string picture =
-      "-f lavfi -i testsrc2=s=1280x720:r=25 -pix_fmt yuv420p -c:v ffv1 -frames:v 1 ";
+      "-f lavfi -i testsrc2=s=1280x64:r=25 -pix_fmt yuv420p -c:v ffv1 -frames:v 1 ";
   ReaderOptions options;
   options.untagged_matrix = 6;
   const auto first = [&](const std::string& clip) {
@@ -226,6 +226,19 @@ TEST_F(VideoReaderTest, DamageInTheMiddleDoesNotEndTheRun) {
   }
   EXPECT_GE(count, 18);
   EXPECT_EQ(last, 760);
+  EXPECT_TRUE(reader->damaged());
+}
+
+TEST_F(VideoReaderTest, AGapInATransportStreamIsDamageEvenIfAllFramesDecode) {
+  const std::string clip = make("a.ts", "-f lavfi -i testsrc2=s=64x48:d=1 -c:v mpeg2video -g 1");
+  std::string bytes = read_file(clip);
+  // Changes the continuity counter of a packet in the middle of a frame. The video's PID is 256.
+  const std::size_t header = bytes.find(std::string("\x47\1\0", 3), bytes.size() / 2);
+  bytes.at(header + 3) ^= 8;
+  const auto reader = VideoReader::open(write_file(clip, bytes));
+  int frames = 0;
+  for (Frame frame; reader->skip(frame);) ++frames;
+  EXPECT_EQ(frames, 25);
   EXPECT_TRUE(reader->damaged());
 }
 

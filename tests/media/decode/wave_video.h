@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <cmath>
 #include <complex>
 #include <cstddef>
 #include <fstream>
-#include <iterator>
 #include <numbers>
 #include <string>
 #include <vector>
@@ -95,12 +95,14 @@ class WaveVideoTest : public MediaTest {
   /// Returns the capture time of the even or odd rows, in seconds modulo the wave's period.
   static double moment(const Frame& frame, int parity) {
     constexpr double kTurn = 2 * std::numbers::pi;
-    std::complex<double> sum;
+    std::array<double, kWavelength> period{};  // the sum of all periods of the wave
+    double* const sums = period.data();
     for (int y = 8 + parity; y < frame.height - 8; y += 2) {
       const float* row = frame.plane(1) + static_cast<std::ptrdiff_t>(y) * frame.width;
-      for (int x = 0; x < frame.width; ++x)
-        sum += std::polar(1.0, kTurn * x / kWavelength) * (row[x] - 0.5);
+      for (int x = 0; x < frame.width; ++x) sums[x % kWavelength] += row[x] - 0.5;
     }
+    std::complex<double> sum;
+    for (int x = 0; x < kWavelength; ++x) sum += std::polar(1.0, kTurn * x / kWavelength) * sums[x];
     return std::arg(sum) / kTurn * kPeriod;
   }
 
@@ -120,7 +122,8 @@ class WaveVideoTest : public MediaTest {
                                                     : "";
     const std::string flags =
         flag < 0 ? "" : fmt::format(",setfield={} -flags +ildct+ilme", flag == 1 ? "tff" : "bff");
-    const char* output = codec == "libx264" ? "-crf 8 -f h264" : "-q:v 2 -f mpeg2video";
+    const char* output =
+        codec == "libx264" ? "-preset veryfast -crf 8 -f h264" : "-q:v 2 -f mpeg2video";
     std::string stream = run(test::forked(
         fmt::format("ffmpeg -nostdin -v error -f lavfi -i "
                     "\"nullsrc=s=96x2:r={}/{},trim=end_frame={},format=gray,"

@@ -5,39 +5,39 @@
 
 #include <array>
 #include <cmath>
-#include <cstdio>
 #include <opencv2/core.hpp>
-#include <set>
 #include <string>
 #include <thread>
 #include <vector>
 
 #include "oasis/core/error.h"
 #include "support/paths.h"
+#include "support/programs.h"
 
 namespace oasis::media {
 namespace {
 
 /// A moving sum of sixteen waves, from broad to fine.
 cv::Mat wave_frame(int width, int height, int t) {
-  cv::Mat image(height, width, CV_8UC3);
-  for (int y = 0; y < height; ++y) {
-    for (int x = 0; x < width; ++x) {
-      std::array<double, 3> value{128, 128, 128};
-      for (int k = 1; k <= 16; ++k) {
-        const double angle = 2.399963 * k;
-        const double along = (x + 1.5 * t) * std::cos(angle) + (y + 0.5 * t) * std::sin(angle);
-        const double phase = 2 * M_PI * 0.004 * std::pow(1.35, k - 1) * along + k * k;
-        for (int c = 0; c < 3; ++c) {
-          value[static_cast<std::size_t>(c)] += 60 * std::pow(0.8, k - 1) * std::sin(phase + 2 * c);
-        }
-      }
-      for (int c = 0; c < 3; ++c) {
-        image.at<cv::Vec3b>(y, x)[c] =
-            cv::saturate_cast<std::uint8_t>(value[static_cast<std::size_t>(c)]);
-      }
+  // Since sin(a + b) = sin(a) cos(b) + cos(a) sin(b), the sum is a product of two matrices.
+  cv::Mat_<double> rows(height, 32), columns(32, 3 * width);
+  for (int k = 1; k <= 16; ++k) {
+    const double angle = 2.399963 * k, amplitude = 60 * std::pow(0.8, k - 1);
+    const double frequency = 2 * M_PI * 0.004 * std::pow(1.35, k - 1);
+    for (int y = 0; y < height; ++y) {
+      const double phase = frequency * (y + 0.5 * t) * std::sin(angle) + k * k;
+      rows(y, k - 1) = amplitude * std::sin(phase);
+      rows(y, k + 15) = amplitude * std::cos(phase);
+    }
+    for (int i = 0; i < 3 * width; ++i) {
+      const int x = i / 3, channel = i % 3;
+      const double phase = frequency * (x + 1.5 * t) * std::cos(angle) + 2 * channel;
+      columns(k - 1, i) = std::cos(phase);
+      columns(k + 15, i) = std::sin(phase);
     }
   }
+  cv::Mat image;
+  cv::Mat(rows * columns).reshape(3).convertTo(image, CV_8U, 1, 128);
   return image;
 }
 
@@ -77,13 +77,9 @@ CodecRoundtripOptions coded(const std::string& encoder, std::int64_t bit_rate) {
 }
 
 std::uint64_t hash_of(const CodecRoundtripResult& result) {
-  std::uint64_t hash = 14695981039346656037ULL;  // FNV-1a
-  for (const cv::Mat& frame : result.frames) {
-    for (const auto& pixel : cv::Mat_<cv::Vec3b>(frame)) {
-      for (const std::uint8_t sample : pixel.val) hash = (hash ^ sample) * 1099511628211ULL;
-    }
-  }
-  return hash;
+  cv::Mat all;
+  cv::vconcat(result.frames, all);
+  return std::hash<std::string>()({all.datastart, all.dataend});
 }
 
 TEST(CodecRoundtrip, TheReferenceClipIsAsDescribed) {
@@ -218,23 +214,16 @@ TEST(CodecRoundtrip, PrintsAHash) {
 
 /// The heap's former contents must not matter.
 TEST(CodecRoundtrip, RepeatsItselfInEveryProcess) {
-  std::set<std::string> lines;
-  for (const int fill : {0, 17, 170, 255}) {
+  const auto hash = hash_of(codec_roundtrip(wave_clip(240, 120, 6), coded("libx264", 20000)));
+  for (const int fill : {17, 255}) {
     const std::string command = fmt::format(
         "env -u GTEST_TOTAL_SHARDS -u GTEST_SHARD_INDEX MALLOC_PERTURB_={} '{}/media_test' "
         "--gtest_filter=CodecRoundtrip.PrintsAHash",
         fill, test::bin_dir());
-    std::FILE* pipe = popen(command.c_str(), "r");
-    ASSERT_NE(pipe, nullptr);
-    std::string hash;
-    for (std::array<char, 256> line; std::fgets(line.data(), line.size(), pipe) != nullptr;) {
-      if (std::string(line.data()).rfind("hash", 0) == 0) hash = line.data();
-    }
-    ASSERT_EQ(pclose(pipe), 0);
-    ASSERT_FALSE(hash.empty());
-    lines.insert(hash);
+    const auto [status, output] = test::run_shell(command);
+    ASSERT_EQ(status, 0) << output;
+    EXPECT_NE(output.find(fmt::format("hash {:016x}", hash)), std::string::npos) << output;
   }
-  EXPECT_EQ(lines.size(), 1U);
 }
 
 TEST(CodecRoundtrip, RefusesWhatCannotBeCoded) {

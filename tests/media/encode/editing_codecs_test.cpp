@@ -12,7 +12,6 @@ namespace {
 class EditingCodecs : public MediaTest {
  protected:
   void SetUp() override {
-    MediaTest::SetUp();
     in_ = make("in.mkv", "-f lavfi -i testsrc2=s=64x48:r=25,format=yuv420p -c:v ffv1 -frames:v 6");
   }
 

@@ -64,7 +64,7 @@ TEST_F(VideoWriterTest, KeepsTheNumberOfFrames) {
     const std::string number = std::to_string(count);
     const std::string in =
         make(number + ".mp4", std::string(kTestPicture) + "-c:v libx264 -bf 2 -frames:v " + number);
-    copy(in, at(number + "_out.mp4"), {}, 4);
+    copy(in, at(number + "_out.mp4"));
     EXPECT_EQ(count_frames(at(number + "_out.mp4")), count);
     expect_same_times(in, at(number + "_out.mp4"), 1e-6);
   }
@@ -216,6 +216,20 @@ TEST_F(VideoWriterTest, LeavesNothingWhenNotFinished) {
     EXPECT_FALSE(std::filesystem::exists(out + ".part"));
     EXPECT_FALSE(std::filesystem::exists(out));
   }
+}
+
+TEST_F(VideoWriterTest, EqualFramesGiveEqualMatroskaFiles) {
+  Frame frame;
+  frame.resize(16, 16);
+  std::fill(frame.rgb.begin(), frame.rgb.end(), 0.5F);
+  VideoInfo info;
+  info.width = info.height = 16;
+  for (const char* name : {"a.mkv", "b.mkv"}) {
+    const auto writer = VideoWriter::create(at(name), {}, info, 16, 16);
+    writer->write(frame);
+    writer->finish();
+  }
+  EXPECT_TRUE(read_file("a.mkv") == read_file("b.mkv"));
 }
 
 TEST_F(VideoWriterTest, KeepsSampleAspect) {

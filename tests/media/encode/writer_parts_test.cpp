@@ -1,6 +1,3 @@
-#include <fstream>
-#include <iterator>
-
 #include "../media_fixture.h"
 #include "oasis/core/error.h"
 
@@ -39,9 +36,9 @@ class WriterParts : public MediaTest, public testing::WithParamInterface<Output>
     Frame result;
     result.resize(kWidth, kHeight);
     for (int c = 0; c < 3; ++c) {
+      float* const plane = result.plane(c);
       for (int i = 0; i < kWidth * kHeight; ++i) {
-        result.plane(c)[i] =
-            static_cast<float>((i % kWidth + 3 * index + 40 * c) % kWidth) / kWidth;
+        plane[i] = static_cast<float>((i % kWidth + 3 * index + 40 * c) % kWidth) / kWidth;
       }
     }
     result.pts = 100 + 40 * index + 13 * (index % 3);
@@ -79,10 +76,7 @@ class WriterParts : public MediaTest, public testing::WithParamInterface<Output>
     } else {
       files.push_back(path);
     }
-    for (const auto& file : files) {
-      std::ifstream stream(file, std::ios::binary);
-      all.append(std::istreambuf_iterator<char>(stream), {});
-    }
+    for (const auto& file : files) all += test::read_file(file);
     return all;
   }
 };

@@ -226,7 +226,9 @@ TEST_F(PhotoTest, PlayersPassOverTheMarkOfAVideo) {
     mark_result(path, "0123456789abcdef");
     EXPECT_EQ(stored_fingerprint(path), "0123456789abcdef") << name;
     EXPECT_EQ(samples(path, "rgb24"), before) << name;
-    EXPECT_EQ(test::run_shell("ffmpeg -v warning -i '" + path + "' -f null -").output, "") << name;
+    EXPECT_EQ(test::run_shell(test::forked("ffmpeg -v warning -i '") + path + "' -f null -").output,
+              "")
+        << name;
     std::filesystem::resize_file(path, std::filesystem::file_size(path) - 1);
     EXPECT_EQ(stored_fingerprint(path), "") << name;
   }

@@ -1,6 +1,6 @@
 #include <cmath>
 #include <fstream>
-#include <iterator>
+#include <utility>
 
 #include "../media_fixture.h"
 #include "support/files.h"
@@ -17,10 +17,11 @@ class StreamCopierTest : public MediaTest {
  protected:
   /// Writes one second of video whose audio is silent for the first half.
   std::string with_sound(const std::string& name, const std::string& codec) {
-    return make(name, std::string(kPicture) +
-                          "-f lavfi -i \"aevalsrc='if(gt(t,0.5),sin(2764*t)/2,0)':s=48000:d=1\" "
-                          "-c:v mpeg4 -c:a " +
-                          codec);
+    return make(name,
+                "-f lavfi -i testsrc2=s=16x16:r=25:d=1 "
+                "-f lavfi -i \"aevalsrc='if(gt(t,0.5),sin(2764*t)/2,0)':s=48000:d=1\" "
+                "-c:v mpeg4 -c:a " +
+                    codec);
   }
 
   /// Returns the time from the first frame until the audio becomes loud, in seconds.
@@ -67,12 +68,18 @@ TEST_F(StreamCopierTest, SoundIsKeptOrCodedForTheContainer) {
       {"a.wmv", "wmav2", "mkv", "wmav2"},         {"a.wmv", "wmav2", "mp4", "aac"},
       {"a.wmv", "wmav2", "webm", "opus"},         {"a.avi", "adpcm_ms", "mkv", "adpcm_ms"},
       {"a.avi", "adpcm_ms", "mov", nullptr},      {"a.mkv", "flac", "mov", "aac"},
-      {"a.mkv", "libopus", "mov", "aac"},         {"a.mkv", "libopus", "webm", "opus"},
-      {"a.mkv", "pcm_s16le", "mp4", nullptr},     {"a.mkv", "flac", "mp4", "flac"},
+      {"a.mkv", "flac", "mp4", "flac"},           {"a.mkv", "libopus", "mov", "aac"},
+      {"a.mkv", "libopus", "webm", "opus"},       {"a.mkv", "pcm_s16le", "mp4", nullptr},
       {"a.mkv", "pcm_s16le", "mov", "pcm_s16le"}, {"a.mkv", "libmp3lame -ar 11025", "mp4", "aac"},
   };
+  std::string codec;
+  double source_onset = 0, source_end = 0;
   for (const auto& test : cases) {
-    const std::string in = with_sound(test.name, test.codec);
+    const std::string in = at(test.name);
+    if (std::exchange(codec, test.codec) != test.codec) {
+      source_onset = onset(with_sound(test.name, codec));
+      source_end = end(in);
+    }
     const std::string out = at(std::string("out.") + test.output);
     WriterOptions options;
     options.overwrite = true;
@@ -82,8 +89,8 @@ TEST_F(StreamCopierTest, SoundIsKeptOrCodedForTheContainer) {
     if (test.result != nullptr) {
       EXPECT_EQ(codecs(out, "a"), std::string(test.result) + "\n") << what;
     }
-    EXPECT_NEAR(onset(out), onset(in), 0.01) << what;
-    EXPECT_NEAR(end(out), end(in), 0.08) << what;
+    EXPECT_NEAR(onset(out), source_onset, 0.01) << what;
+    EXPECT_NEAR(end(out), source_end, 0.08) << what;
   }
 }
 
