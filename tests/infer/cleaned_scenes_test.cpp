@@ -36,6 +36,7 @@ TEST(CleanedScenes, GivesEveryFrameOnceFromAnyPlaceOn) {
       EXPECT_TRUE(at::allclose(results[i], expected, 0, 1e-5)) << i;
     }
   }
+  EXPECT_EQ(model.work().clips, cleaning.calls + enlarging.calls);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "checkpoint/safetensors.h"
 #include "model/tiny_weights.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 
 namespace oasis::infer {
 namespace {
@@ -28,9 +29,9 @@ class DivergedModel : public test::FolderTest {
     const std::string input = output.ends_with(".png") ? "in.png" : "in.mp4";
     make_clip(input, "-f lavfi -i testsrc=s=32x24 -frames:v " +
                          std::string(input == "in.png" ? "1" : "3"));
-    EXPECT_EQ(
-        shell("oasis-infer " + input + " " + output + " --model diverged.safetensors " + options),
-        code);
+    EXPECT_EQ(shell(test::forked("oasis-infer ") + input + " " + output +
+                    " --model diverged.safetensors " + options),
+              code);
     EXPECT_THAT(said(), ::testing::HasSubstr(message));
     EXPECT_FALSE(std::filesystem::exists(folder_ / output));
   }

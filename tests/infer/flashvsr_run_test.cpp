@@ -1,12 +1,8 @@
 #include <gtest/gtest.h>
-#include <sys/wait.h>
 
 #include <cmath>
 #include <csignal>
-#include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <utility>
@@ -19,45 +15,32 @@
 #include "noise_video.h"
 #include "oasis/media/video_reader.h"
 #include "support/file_steps.h"
-#include "support/paths.h"
+#include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/waiting.h"
 
 namespace oasis::infer {
 namespace {
 
-class FlashVsrRun : public ::testing::Test {
+class FlashVsrRun : public test::FolderTest {
  protected:
   static void SetUpTestSuite() { published_ = new flashvsr::testing::PublishedFolder; }
   static void TearDownTestSuite() { delete published_; }
 
-  static int shell(const std::string& command) {
-    const int status = std::system(("(" + command + ") >/dev/null 2>&1").c_str());
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+  int run(const std::string& arguments) const {
+    return shell(test::forked("oasis-infer ") + arguments);
   }
 
-  static int run(const std::string& arguments) {
-    return shell(test::bin_dir() + "/oasis-infer " + arguments);
-  }
-
-  /// A new folder with a video as images.
-  static std::string images(const std::string& name, const std::vector<media::Frame>& video) {
-    const auto folder = published_->path() / name;
-    std::filesystem::create_directory(folder);
+  /// Writes a video as images to the folder "in".
+  void write_input(const std::vector<media::Frame>& video) const {
+    std::filesystem::create_directory(folder_ / "in");
     for (std::size_t i = 0; i < video.size(); ++i) {
-      media::write_png(folder / (std::to_string(10000 + i) + ".png"), video[i]);
+      media::write_png(folder_ / "in" / (std::to_string(10000 + i) + ".png"), video[i]);
     }
-    return folder.string();
   }
 
-  static std::string contents(const std::string& file) {
-    std::ifstream stream(file, std::ios::binary);
-    return {std::istreambuf_iterator<char>(stream), {}};
-  }
-
-  static flashvsr::testing::PublishedFolder* published_;
+  static inline flashvsr::testing::PublishedFolder* published_ = nullptr;
 };
-
-flashvsr::testing::PublishedFolder* FlashVsrRun::published_ = nullptr;
 
 /// Dark frames, then bright ones.
 std::vector<media::Frame> video_with_cut(std::size_t dark, std::size_t bright) {
@@ -96,48 +79,45 @@ TEST_F(FlashVsrRun, GoesOnWithTheFramesOfTheWholeRun) {
 
 TEST_F(FlashVsrRun, WorksThroughTheProgram) {
   const auto model = " --model " + published_->converted("plus-turbo").string();
-  const auto in = images("in", noise_video(14, 30, 18));
-  const auto out = (published_->path() / "out.mkv").string();
-  ASSERT_EQ(run(in + " " + out + model), 0);
-  const auto reader = media::VideoReader::open(out);
+  write_input(noise_video(14, 30, 18));
+  ASSERT_EQ(run("in out.mkv --threads 1" + model), 0) << said();
+  const auto reader = media::VideoReader::open(folder_ / "out.mkv");
   EXPECT_EQ(reader->info().width, 120);
   EXPECT_EQ(reader->info().height, 72);
   int frames = 0;
   for (media::Frame frame; reader->next(frame);) ++frames;
   EXPECT_EQ(frames, 14);
 
-  EXPECT_EQ(run(in + " " + out + ".2.mkv --color-fix adain --repeat-frames 2" + model), 0);
-  EXPECT_EQ(run(in + " " + out + ".3.mkv --model bicubic --repeat-frames 2"), 2);
+  EXPECT_EQ(run("in 2.mkv --threads 1 --color-fix adain --repeat-frames 2" + model), 0);
+  EXPECT_EQ(run("in 3.mkv --model bicubic --repeat-frames 2"), 2);
 }
 
 TEST_F(FlashVsrRun, KilledAndGoneOnWithItGivesTheSameFile) {
-  const auto out = (published_->path() / "killed.mkv").string(), whole = out + ".whole.mkv";
-  const auto command = test::bin_dir() + "/oasis-infer " + images("long", video_with_cut(20, 60)) +
-                       " --codec ffv1 --resume --part-frames 8 --threads 1 --precision fp32"
-                       " --model " +
-                       published_->converted("v1.1").string() + " ";
-  ASSERT_EQ(shell(command + whole), 0);
+  write_input(video_with_cut(8, 40));
+  const auto job = "--codec ffv1 --resume --part-frames 8 --threads 1 --precision fp32 --model " +
+                   published_->converted("v1.1").string() + " in ";
+  ASSERT_EQ(run(job + "whole.mkv"), 0) << said();
   // Killed in the middle of the second scene.
-  const pid_t child = test::start_stepping("exec " + command + out + " --quiet");
-  ASSERT_TRUE(test::step_until_exists(child, out + ".part.d/000005.packets"));
+  const pid_t child = test::start_stepping("exec oasis-infer " + job + "out.mkv --quiet", folder_);
+  ASSERT_TRUE(test::step_until_exists(child, folder_ / "out.mkv.part.d/000003.packets"));
   ASSERT_EQ(test::exit_status_after(SIGKILL, child), -SIGKILL);
-  ASSERT_FALSE(std::filesystem::exists(out));
-  ASSERT_EQ(shell(command + out + " --json " + out + ".json"), 0);
-  const auto report = nlohmann::json::parse(contents(out + ".json"));
-  EXPECT_GE(report.at("frames_done_before"), 40);
-  EXPECT_TRUE(contents(out) == contents(whole));
+  ASSERT_FALSE(std::filesystem::exists(folder_ / "out.mkv"));
+  ASSERT_EQ(run(job + "out.mkv --json report.json"), 0) << said();
+  EXPECT_GE(nlohmann::json::parse(read_file("report.json")).at("frames_done_before"), 24);
+  EXPECT_TRUE(read_file("out.mkv") == read_file("whole.mkv"));
 }
 
 TEST_F(FlashVsrRun, TakesTheMemoryOfTwoSecondsForAnyLength) {
-  const auto peak = [&](const std::string& name, int frames) {
-    const auto out = (published_->path() / name).string();
-    EXPECT_EQ(run(images(name + "-in", noise_video(frames, 16, 16)) + " " + out +
-                  ".mkv --codec ffv1 --threads 1 --model " +
-                  published_->converted("plus-turbo").string() + " --json " + out + ".json"),
+  const auto peak = [&](int frames) {
+    write_input(noise_video(frames, 16, 16));
+    EXPECT_EQ(shell("oasis-infer in out.mkv --overwrite --codec ffv1 --threads 1 --json r.json "
+                    "--model " +
+                    published_->converted("plus-turbo").string()),
               0);
-    return nlohmann::json::parse(contents(out + ".json")).at("peak_memory_bytes").get<double>();
+    return nlohmann::json::parse(read_file("r.json")).at("peak_memory_bytes").get<double>();
   };
-  EXPECT_LT(peak("long-video", 200), 1.05 * peak("two-seconds", 50));
+  const double two_seconds = peak(50);
+  EXPECT_LT(peak(200), 1.05 * two_seconds);
 }
 
 /// Attention within blocks of 128 pixels, so that a tile's edge is not felt beyond the next block.

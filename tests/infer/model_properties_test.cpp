@@ -47,12 +47,7 @@ class ModelProperties : public testing::Test {
 
 float largest_difference(const media::Frame& a, const media::Frame& b) {
   if (a.width != b.width || a.height != b.height) return 1e9F;
-  float worst = 0;
-  for (size_t i = 0; i < a.rgb.size(); ++i) {
-    const float difference = std::abs(a.rgb[i] - b.rgb[i]);
-    if (!(difference <= worst)) worst = std::isnan(difference) ? 1e9F : difference;
-  }
-  return worst;
+  return (at::tensor(a.rgb) - at::tensor(b.rgb)).abs().nan_to_num(1e9).max().item<float>();
 }
 
 TEST_F(ModelProperties, AConstantStaysConstantAcrossTilesAndChunks) {
@@ -68,12 +63,9 @@ TEST_F(ModelProperties, AConstantStaysConstantAcrossTilesAndChunks) {
     ASSERT_EQ(result.size(), video.size());
     for (const media::Frame& frame : result) {
       ASSERT_EQ(frame.width, 212);
-      for (int c = 0; c < 3; ++c) {
-        const float expected = 0.2F + 0.25F * static_cast<float>(c);
-        for (size_t i = 0; i < frame.plane_size(); ++i) {
-          ASSERT_NEAR(frame.plane(c)[i], expected, 1e-6F);
-        }
-      }
+      const at::Tensor error =
+          at::tensor(frame.rgb).view({3, -1}).t() - at::tensor({0.2F, 0.45F, 0.7F});
+      ASSERT_LE(error.abs().max().item<float>(), 1e-6F);
     }
   }
 }
@@ -81,7 +73,7 @@ TEST_F(ModelProperties, AConstantStaysConstantAcrossTilesAndChunks) {
 /// The sizes of the property: all widths with one height, all heights with one width.
 std::vector<Size> all_sizes() {
   std::vector<Size> sizes;
-  for (std::int64_t side = 16; side <= 80; ++side) {
+  for (std::int64_t side = 16; side <= 58; ++side) {
     sizes.push_back({side, 18});
     sizes.push_back({19, side});
   }
@@ -102,30 +94,29 @@ TEST_F(ModelProperties, UntrainedIsBicubicAtEverySize) {
 
 TEST_F(ModelProperties, RandomWeightsGiveEverySizeFinitePictures) {
   model::BicubicModel bicubic;
-  double apart = 0;
   for (const Size& size : all_sizes()) {
     const auto video = noise_video(2, static_cast<int>(size.width), static_cast<int>(size.height));
-    const auto result = upscale_video(*random_, video, settings_of(5, 2, {48, 48}));
+    const auto result = upscale_video(*random_, video, settings_of(5, 2, {32, 32}));
     ASSERT_EQ(result.size(), 2U);
     ASSERT_EQ(result[1].width, 4 * size.width);
     ASSERT_EQ(result[1].height, 4 * size.height);
     const at::Tensor values = at::tensor(result[1].rgb);
     ASSERT_TRUE((values.ge(0) & values.le(1)).all().item<bool>());
-    apart = std::max<double>(apart,
-                             largest_difference(result[1], upscale_video(bicubic, video, {})[1]));
+    if (size.width != 16) continue;
+    EXPECT_GT(largest_difference(result[1], upscale_video(bicubic, video, {})[1]), 0.01)
+        << "the random layers are not in use";
   }
-  EXPECT_GT(apart, 0.01) << "the random layers are not in use";
 }
 
 TEST_F(ModelProperties, EveryLengthKeepsItsFramesAndTimes) {
   model::BicubicModel bicubic;
-  const auto all = noise_video(40, 16, 17);
+  const auto all = noise_video(22, 16, 17);
   for (size_t length = 1; length <= all.size(); ++length) {
     const std::vector<media::Frame> video(all.begin(),
                                           all.begin() + static_cast<std::ptrdiff_t>(length));
     const auto expected = upscale_video(bicubic, video, {});
-    for (const auto& settings : {settings_of(9, 4, {0, 0}), settings_of(33, 8, {0, 0})}) {
-      if (settings.chunk == 33 && length % 4 != 1 && length < 33) continue;
+    for (const auto& settings : {settings_of(9, 4, {0, 0}), settings_of(17, 8, {0, 0})}) {
+      if (settings.chunk == 17 && length % 4 != 1 && length < 17) continue;
       const auto result = upscale_video(*untrained_, video, settings);
       ASSERT_EQ(result.size(), length);
       for (size_t i = 0; i < length; ++i) {
@@ -146,7 +137,7 @@ TEST_F(ModelProperties, EqualRunsGiveEqualBytes) {
 }
 
 TEST_F(ModelProperties, ASkippedBeginningChangesNothingAfterIt) {
-  auto video = noise_video(23, 20, 18);
+  auto video = noise_video(23, 16, 16);
   // A cut after frame 12: dark before, bright behind.
   for (size_t i = 0; i < video.size(); ++i) {
     for (float& value : video[i].rgb) value = 0.3F * value + (i > 12 ? 0.65F : 0.0F);

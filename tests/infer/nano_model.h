@@ -1,7 +1,6 @@
 #pragma once
 
 #include <gtest/gtest.h>
-#include <stdlib.h>
 #include <torch/types.h>
 #include <torch/utils.h>
 
@@ -11,6 +10,7 @@
 
 #include "checkpoint/safetensors.h"
 #include "model/oasis/oasis_model.h"
+#include "support/temporary_folder.h"
 
 namespace oasis::infer {
 
@@ -18,26 +18,16 @@ namespace oasis::infer {
 class NanoModels {
  public:
   explicit NanoModels(const model::ModelDescription& about = model::nano_description()) {
-    std::string name =
-        (std::filesystem::temp_directory_path() / "oasis-nano-models-XXXXXX").string();
-    if (mkdtemp(name.data()) == nullptr) throw std::runtime_error("no temporary folder");
-    folder_ = name;
     model::initialise_model_folder(untrained(), about, 1);
     model::initialise_model_folder(random(), about, 2);
     randomise("dit.safetensors", "head.");
     randomise("decoder.safetensors", "head.");
     model::write_model_description(random(), model::read_model_description(random()));
   }
-  ~NanoModels() {
-    std::error_code ignored;
-    std::filesystem::remove_all(folder_, ignored);
-  }
-  NanoModels(const NanoModels&) = delete;
-  NanoModels& operator=(const NanoModels&) = delete;
 
-  std::filesystem::path untrained() const { return folder_ / "untrained"; }
+  std::filesystem::path untrained() const { return folder_.path() / "untrained"; }
   /// The last layers, zero when training begins, have random weights.
-  std::filesystem::path random() const { return folder_ / "random"; }
+  std::filesystem::path random() const { return folder_.path() / "random"; }
 
   static std::unique_ptr<model::OasisModel> load(const std::filesystem::path& folder) {
     return model::OasisModel::load(folder, {});
@@ -59,7 +49,7 @@ class NanoModels {
     checkpoint::write_safetensors(random() / file, tensors);
   }
 
-  std::filesystem::path folder_;
+  test::TemporaryFolder folder_;
 };
 
 }  // namespace oasis::infer

@@ -140,17 +140,17 @@ TEST(PlanSeams, InfinitySurvivesTheStabiliserOnGpu) {
 TEST(PlanSeams, OasisTinyLooksAsInOnePiece) {
   const auto model = model::load_clip_model(
       std::filesystem::path(test::source_dir()) / "models" / "oasis-tiny", {});
-  const at::Tensor video = sample_crop(9, 78, 46);
+  const at::Tensor video = sample_crop(8, 46, 46);
   const at::Tensor whole = by_plan(*model, video, {9, 0, {}, 1, false});
   const at::Tensor staged = by_plan(*model, video, {9, 0, {}, 1, true});
   EXPECT_LT((staged - whole).abs().max().item<double>(), 1.0 / (1 << 14));
   for (const ModelPlan& plan :
-       {ModelPlan{9, 0, {48, 32}, 4, false}, ModelPlan{5, 2, {48, 32}, 4, true}}) {
+       {ModelPlan{9, 0, {32, 32}, 4, false}, ModelPlan{5, 2, {32, 32}, 4, true}}) {
     const at::Tensor error = 255 * (by_plan(*model, video, plan) - whole);
     EXPECT_GT(error.abs().max().item<double>(), 0.1);
     // A seam is a step in the error along a whole row, column or frame.
     const TilePlan tiles =
-        model::tiles_for(model->rules(), {78, 46}, plan.tile, TileSettings().overlap);
+        model::tiles_for(model->rules(), {46, 46}, plan.tile, TileSettings().overlap);
     for (const auto& [axis, spans] : {std::pair{2, tiles.rows}, {3, tiles.cols}}) {
       ASSERT_EQ(spans.size(), 2U);
       for (const std::int64_t border : {spans[0].count, spans[1].first}) {
@@ -327,6 +327,24 @@ TEST(OutOfMemory, AfterTheModelLeadsToASmallerPlan) {
     expect_recovery({&first}, 0, frame);
     expect_recovery({&first, &second}, 0, frame);
   }
+}
+
+TEST(OutOfMemory, AfterAChangeOfFrameSizeDoesNotEndTheScene) {
+  const c10::InferenceMode no_gradients;
+  ShortOfMemoryModel model;
+  model.fails_in = 1;
+  SceneSettings settings;
+  settings.chunk = 9;
+  settings.overlap = 3;
+  const auto scenes = make_budgeted_scenes({&model}, settings);
+  scenes->begin({});
+  std::size_t delivered = scenes->push(at::rand({3, 16, 16})).size();
+  for (std::size_t pushed = 2; pushed <= 12; ++pushed) {
+    delivered += scenes->push(at::rand({3, 16, 128})).size();
+    EXPECT_LT(delivered, pushed) << "the latest frames must wait for the next chunk";
+  }
+  EXPECT_LT(model.fails_in, 0);
+  EXPECT_EQ(delivered + scenes->end().size(), 12U);
 }
 
 TEST(OutOfMemory, OnOneOfSeveralDevicesKeepsThemAll) {

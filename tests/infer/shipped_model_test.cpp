@@ -96,7 +96,7 @@ TEST(ShippedModel, CleansANoisySample) { EXPECT_GT(gain_on_sample(8), 0.0); }
 // models/oasis-tiny/README.md.
 TEST(ShippedModel, ItsTransformerReachesThePicture) {
   const torch::NoGradGuard no_grad;
-  const at::Tensor lq = quarter(sample_frames(5)).unsqueeze(0);
+  const at::Tensor lq = quarter(sample_frames(5).narrow(2, 0, 128).narrow(3, 0, 128)).unsqueeze(0);
   const auto model = model::OasisModel::load(shipped, {});
   const at::Tensor latent = model->project(lq);
   const at::Tensor with = model->decode(model->restore(latent), lq)[0];

@@ -66,6 +66,13 @@ TEST(SplitScenes, DecodeAFrameThatChunksShareOnce) {
   }
 }
 
+TEST(SplitScenes, CountTheTilesOfTheDecoderIfTheDitHasOnlyOne) {
+  SplittingModel model;
+  const auto scenes = drive_scenes(model, {}, {.chunk = 5, .tile = {32, 24}, .dit_tile = {48, 24}});
+  in_one_scene(*scenes, torch::rand({1, 3, 24, 48}));
+  EXPECT_EQ(scenes->work().tiles, 2);
+}
+
 TEST(SplitScenes, AModelThatDoesNotSplitAlsoCountsTheTilesOfItsDit) {
   const auto model = model::load_clip_model(test::source_dir() + "/models/oasis-tiny", {});
   const auto scenes = drive_scenes(*model, {}, {.chunk = 5, .dit_tile = {28, 16}});
