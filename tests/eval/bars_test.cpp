@@ -1,5 +1,6 @@
 #include "eval/bars.h"
 
+#include <cmath>
 #include <nlohmann/json.hpp>
 
 #include "eval_fixture.h"
@@ -12,7 +13,6 @@ namespace {
 class BarsTest : public EvalTest {
  protected:
   void SetUp() override {
-    EvalTest::SetUp();
     // In PSNR, "tiny" gains 1 and 2 dB over "base" on clip x, and 0 and 1 dB on clip y.
     save("base", 1, {30, 0.90, 1}, {20, 0.80, 2});
     save("base", 2, {32, 0.90, 1}, {22, 0.80, 2});
@@ -68,6 +68,8 @@ TEST_F(BarsTest, WhatWasNotMeasuredIsNotPassed) {
   EXPECT_TRUE(result.at("measured").is_null());
   EXPECT_EQ(result.at("passed"), false);
   EXPECT_THROW(judged("metric: psnr_y, rule: best"), Error);
+  for (const int variant : {1, 2}) save("tiny", variant, {40, 0.9, 1}, {std::nan(""), 0.8, 2});
+  EXPECT_EQ(judged("metric: psnr_y, rule: every_clip").at("passed"), false);
 }
 
 TEST_F(BarsTest, ClipsAndVariantsThatOnlyOneSideHasMeetNoBar) {

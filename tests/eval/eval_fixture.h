@@ -8,13 +8,13 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
-#include <iterator>
 #include <string>
 
 #include "eval/metric.h"
 #include "media/image/image_io.h"
 #include "oasis/eval/evaluator.h"
 #include "oasis/media/frame.h"
+#include "support/folder_test.h"
 
 namespace oasis::eval {
 
@@ -50,16 +50,10 @@ inline Paint pattern_distorted(int height, int width) {
 }
 
 /// A folder per test and clips in it.
-class EvalTest : public testing::Test {
+class EvalTest : public test::FolderTest {
  protected:
-  void SetUp() override {
-    std::string name = (std::filesystem::temp_directory_path() / "oasis-eval-test-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
-    // What the user has installed makes no difference.
-    setenv("OASIS_MODELS_DIR", (folder_ / "models").c_str(), 1);
-  }
-  void TearDown() override { std::filesystem::remove_all(folder_); }
+  // What the user has installed makes no difference.
+  EvalTest() { setenv("OASIS_MODELS_DIR", (folder_ / "models").c_str(), 1); }
 
   /// `count` PNG images in the folder `name`.
   std::filesystem::path make_clip(const std::string& name, int count, int width, int height,
@@ -79,16 +73,6 @@ class EvalTest : public testing::Test {
       media::write_png(clip / (std::to_string(t) + ".png"), frame);
     }
     return clip;
-  }
-
-  void write_file(const std::string& name, const std::string& text) const {
-    std::filesystem::create_directories((folder_ / name).parent_path());
-    std::ofstream(folder_ / name) << text;
-  }
-
-  std::string read_file(const std::string& name) const {
-    std::ifstream stream(folder_ / name);
-    return {std::istreambuf_iterator<char>(stream), {}};
   }
 
   static EvaluationOptions options(const std::string& metrics,
@@ -113,8 +97,6 @@ class EvalTest : public testing::Test {
     EXPECT_EQ(evaluation.result.clips.size(), 1U);
     return evaluation.result.clips.at(0);
   }
-
-  std::filesystem::path folder_;
 };
 
 }  // namespace oasis::eval

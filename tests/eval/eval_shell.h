@@ -26,7 +26,6 @@ class EvalShell : public test::FolderTest {
   /// Writes a lossless clip of FFmpeg's test pattern, which has static and moving parts.
   void pattern(const std::string& name, const std::string& size, int frames,
                const std::string& filters = "null") const {
-    std::filesystem::create_directories((folder_ / name).parent_path());
     make_clip(name,
               fmt::format("-f lavfi -i testsrc2=s={} -frames:v {} -vf {} -qp 0 -preset ultrafast",
                           size, frames, filters));

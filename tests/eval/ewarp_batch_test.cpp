@@ -41,10 +41,11 @@ TEST_F(EwarpBatch, OneAndSixteenThreadsGiveEqualScores) {
   pattern("gt.mp4", "528x144", 11);
   pattern("out.mp4", "528x144", 11, "noise=alls=9:allf=t");
   const auto scores = [&](int threads) {
-    EXPECT_EQ(shell(fmt::format("OMP_WAIT_POLICY=passive oasis-eval out.mp4 gt.mp4 --device cpu "
-                                "--metrics psnr_y,ssim_rgb,ewarp,ewarp_evalcrafter --flow dis "
-                                "--fresh --json r.json --threads {}",
-                                threads)),
+    EXPECT_EQ(shell("OMP_WAIT_POLICY=passive " +
+                    test::forked(
+                        "oasis-eval out.mp4 gt.mp4 --device cpu --flow dis --fresh --json r.json "
+                        "--metrics psnr_y,ssim_rgb,ewarp,ewarp_evalcrafter --threads ") +
+                    std::to_string(threads)),
               0)
         << said();
     return results()["clips"][0]["per_frame"];

@@ -20,7 +20,6 @@ class Fairness : public test::FolderTest {
  protected:
   /// Writes two frames of a real clip through `filters`.
   std::filesystem::path filtered(const std::string& name, const std::string& filters) const {
-    std::filesystem::create_directories((folder_ / name).parent_path());
     make_clip(name, fmt::format(
                         "-i '{}/samples/test/hq/dogs.mp4' -frames:v 2 -c:v ffv1 -vf format=gbrp,{}",
                         test::source_dir(), filters));

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <filesystem>
 #include <optional>
 #include <regex>
 #include <sstream>
@@ -11,12 +12,15 @@
 #include <string>
 #include <vector>
 
-#include "page_demo.h"
+#include "support/files.h"
+#include "support/programs.h"
 
 /// A headless browser of the Chromium family.
 namespace page_browser {
 
 namespace fs = std::filesystem;
+using oasis::test::read_file;
+using oasis::test::shell_word;
 
 /// OASIS_BROWSER, or the first known name in PATH.
 inline std::optional<std::string> find() {
@@ -60,42 +64,35 @@ struct Visit {
   }
 };
 
-inline std::string quoted(const std::string& text) {
-  std::string result = "'";
-  for (const char character : text)
-    result += character == '\'' ? "'\\''" : std::string(1, character);
-  return result + "'";
-}
-
 /// Leaves the browser's output in "dom" and "log" in `folder`. Throws if it fails or hangs.
 inline void launch(const std::string& browser, const std::string& options, const fs::path& page,
-                   const Window& window, const page_demo::Folder& folder) {
+                   const Window& window, const fs::path& folder) {
   const std::string command =
-      "timeout 300 " + quoted(browser) +
+      "timeout 300 " + shell_word(browser) +
       " --headless --no-sandbox --disable-gpu --disable-dev-shm-usage --hide-scrollbars"
       " --enable-logging=stderr --user-data-dir=" +
-      quoted((folder / "profile").string()) + " --window-size=" + std::to_string(window.width) +
-      "," + std::to_string(window.height) +
+      shell_word(folder / "profile") + " --window-size=" + std::to_string(window.width) + "," +
+      std::to_string(window.height) +
       (window.dark ? " --blink-settings=preferredColorScheme=0" : "") + " " + options +
-      " --dump-dom " + quoted("file://" + page.string()) + " >" +
-      quoted((folder / "dom").string()) + " 2>" + quoted((folder / "log").string());
+      " --dump-dom " + shell_word("file://" + page.string()) + " >" + shell_word(folder / "dom") +
+      " 2>" + shell_word(folder / "log");
   if (const int status = std::system(command.c_str()); status != 0) {
     throw std::runtime_error("exit code " + std::to_string(WEXITSTATUS(status)) +
                              " (124 is a timeout) from " + command + "\n" +
-                             page_demo::text_of(folder / "log"));
+                             read_file(folder / "log"));
   }
 }
 
 /// Opens the page and runs its timers for two seconds of virtual time.
 inline Visit visit(const std::string& browser, const fs::path& page, const Window& window,
-                   const page_demo::Folder& folder) {
+                   const fs::path& folder) {
   launch(browser, "--virtual-time-budget=2000", page, window, folder);
   Visit result;
-  result.dom = page_demo::text_of(folder / "dom");
+  result.dom = read_file(folder / "dom");
   if (const auto begin = result.dom.find("<html"); begin != std::string::npos) {
     result.root = result.dom.substr(begin, result.dom.find('>', begin) - begin + 1);
   }
-  std::istringstream log(page_demo::text_of(folder / "log"));
+  std::istringstream log(read_file(folder / "log"));
   for (std::string line; std::getline(log, line);) {
     if (line.find(":CONSOLE") != std::string::npos) result.console.push_back(line);
   }
@@ -105,9 +102,9 @@ inline Visit visit(const std::string& browser, const fs::path& page, const Windo
 /// Saves a PNG of the loaded page in `folder`. This is separate from `visit` because Chromium 156
 /// can hang on a screenshot under virtual time.
 inline fs::path screenshot(const std::string& browser, const fs::path& page, const Window& window,
-                           const page_demo::Folder& folder) {
+                           const fs::path& folder) {
   fs::path image = folder / "screenshot.png";
-  launch(browser, "--screenshot=" + quoted(image.string()), page, window, folder);
+  launch(browser, "--screenshot=" + shell_word(image), page, window, folder);
   return image;
 }
 

@@ -1,12 +1,8 @@
 #pragma once
 
-#include <stdlib.h>
-
 #include <algorithm>
 #include <cmath>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <numeric>
 #include <string>
 #include <vector>
@@ -14,6 +10,7 @@
 #include "media/image/image_io.h"
 #include "oasis/eval/results.h"
 #include "report/page.h"
+#include "support/files.h"
 
 /// Invented results for the tests of the pages: plausible numbers and synthetic pictures.
 namespace page_demo {
@@ -24,32 +21,6 @@ using oasis::eval::Comparison;
 using oasis::eval::EvaluationResult;
 using oasis::eval::Picture;
 
-/// A folder that goes away.
-class Folder {
- public:
-  Folder() {
-    std::string name = (fs::temp_directory_path() / "oasis-page-test-XXXXXX").string();
-    path_ = mkdtemp(name.data()) == nullptr ? fs::path() : fs::path(name);
-  }
-  ~Folder() {
-    std::error_code error;
-    fs::remove_all(path_, error);
-  }
-  Folder(const Folder&) = delete;
-  Folder& operator=(const Folder&) = delete;
-
-  fs::path operator/(const std::string& name) const { return path_ / name; }
-  const fs::path& path() const { return path_; }
-
- private:
-  fs::path path_;
-};
-
-inline std::string text_of(const fs::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
 /// A number in [-1, 1) from a place, always the same.
 inline double noise(int a, int b) {
   const unsigned mixed = (static_cast<unsigned>(a) * 2654435761U) ^
@@ -57,68 +28,14 @@ inline double noise(int a, int b) {
   return static_cast<double>((mixed ^ mixed >> 15) * 2654435769U >> 8) / 8388608.0 - 1.0;
 }
 
-/// The brightness of an invented scene: hills, rings that get finer, and bars.
-inline double scene(double x, double y, int number, int frame) {
-  const double shift = x + 0.006 * frame;
-  const double hill = 0.55 + 0.1 * std::sin(5 * shift + number) + 0.05 * std::sin(17 * shift);
-  const double rings = std::sin(260 * ((x - 0.7) * (x - 0.7) + (y - 0.35) * (y - 0.35)) - number);
-  const double sky = 0.85 - 0.5 * y + 0.12 * rings * std::exp(-6 * std::abs(x - 0.7));
-  const double ground = 0.3 + 0.15 * std::sin(90 * shift + 40 * y * y) * (y - hill + 0.3);
-  const bool bars = y > 0.72 && y < 0.9 && x > 0.08 && x < 0.42;
-  if (bars) return std::fmod(shift * (60 + 200 * (x - 0.08)), 1.0) < 0.5 ? 0.9 : 0.08;
-  return y < hill ? sky : ground;
-}
-
-/// The scene at `width` x `height`; detail finer than `blur` pixels is lost.
-inline oasis::media::Frame scene_frame(int width, int height, int number, int frame, int blur) {
-  const int rows = (height + blur - 1) / blur + 1, columns = (width + blur - 1) / blur + 1;
-  std::vector<double> coarse(static_cast<std::size_t>(rows * columns));
-  for (int y = 0; y < rows; ++y) {
-    for (int x = 0; x < columns; ++x) {
-      coarse[static_cast<std::size_t>(y * columns + x)] =
-          scene(static_cast<double>(x * blur) / width, static_cast<double>(y * blur) / height,
-                number, frame);
-    }
-  }
-  oasis::media::Frame result;
-  result.resize(width, height);
-  for (int y = 0; y < height; ++y) {
-    for (int x = 0; x < width; ++x) {
-      const double u = static_cast<double>(x % blur) / blur;
-      const double v = static_cast<double>(y % blur) / blur;
-      const double* at = &coarse[static_cast<std::size_t>(y / blur * columns + x / blur)];
-      const double value = (1 - v) * ((1 - u) * at[0] + u * at[1]) +
-                           v * ((1 - u) * at[columns] + u * at[columns + 1]);
-      for (int channel = 0; channel < 3; ++channel) {
-        const double tint = 1 - 0.12 * std::abs((channel + number) % 3 - 1.0);
-        result.plane(channel)[y * width + x] = static_cast<float>(value * tint);
-      }
-    }
-  }
-  return result;
-}
-
-inline Picture encoded(const oasis::media::Frame& frame, const Folder& folder) {
+/// A PNG of one grey level, which depends on `number`.
+inline Picture grey_picture(int width, int height, int number, const fs::path& folder) {
+  oasis::media::Frame frame;
+  frame.resize(width, height);
+  std::fill(frame.rgb.begin(), frame.rgb.end(), static_cast<float>(number % 256) / 255);
   oasis::media::write_png(folder / "picture.png", frame);
-  const std::string bytes = text_of(folder / "picture.png");
-  return {oasis::report::data_uri("image/png", {bytes.begin(), bytes.end()}), frame.width,
-          frame.height};
-}
-
-/// One row of the scene over `frames` frames.
-inline Picture slice(int width, int frames, int number, int blur, const Folder& folder) {
-  oasis::media::Frame result;
-  result.resize(width, frames);
-  for (int t = 0; t < frames; ++t) {
-    const auto row = scene_frame(width, blur, number, t, blur);
-    for (int channel = 0; channel < 3; ++channel) {
-      const double pulse = blur > 1 ? 0.03 * std::cos(t * std::acos(0.0)) : 0;
-      for (int x = 0; x < width; ++x) {
-        result.plane(channel)[t * width + x] = row.plane(channel)[x] + static_cast<float>(pulse);
-      }
-    }
-  }
-  return encoded(result, folder);
+  const std::string bytes = oasis::test::read_file(folder / "picture.png");
+  return {oasis::report::data_uri("image/png", {bytes.begin(), bytes.end()}), width, height};
 }
 
 struct Size {
@@ -131,19 +48,18 @@ inline double mean_of(const std::vector<double>& values) {
   return std::accumulate(values.begin(), values.end(), 0.0) / static_cast<double>(values.size());
 }
 
-inline void add_pictures(ClipResult& clip, int number, int blur, const Size& size,
-                         const Folder& folder) {
-  const auto picture = [&](int frame, int detail) {
-    return encoded(scene_frame(size.width, size.height, number, frame, detail), folder);
+inline void add_pictures(ClipResult& clip, int number, const Size& size, const fs::path& folder) {
+  const auto picture = [&](int height) {
+    return grey_picture(size.width, height, ++number, folder);
   };
   for (const auto& [frame, why] :
        {std::pair{size.frames * 2 / 3, "lowest PSNR-Y"},
         std::pair{size.frames / 5, "highest LPIPS"}, std::pair{size.frames / 2, "middle"}}) {
     clip.pictures.frames.push_back(
-        {frame, why, picture(frame, blur), picture(frame, 1), picture(frame, 8)});
+        {frame, why, picture(size.height), picture(size.height), picture(size.height)});
   }
-  clip.pictures.slice_output = slice(size.width, size.frames, number, blur, folder);
-  clip.pictures.slice_reference = slice(size.width, size.frames, number, 1, folder);
+  clip.pictures.slice_output = picture(size.frames);
+  clip.pictures.slice_reference = picture(size.frames);
 }
 
 inline ClipResult clip(const std::string& name, int number, int quality, const Size& size) {
@@ -200,7 +116,7 @@ inline void set_means(EvaluationResult& result) {
 }
 
 /// A run of five clips, one of which failed.
-inline EvaluationResult evaluation(const Folder& folder, const Size& size = {}, int quality = 3,
+inline EvaluationResult evaluation(const fs::path& folder, const Size& size = {}, int quality = 3,
                                    const std::string& method = "oasis-tiny") {
   EvaluationResult result;
   result.method = method;
@@ -220,7 +136,7 @@ inline EvaluationResult evaluation(const Folder& folder, const Size& size = {}, 
   int number = 0;
   for (const char* name : {"coffee_pour", "football_juggle", "garden_walk", "street_camden"}) {
     result.clips.push_back(clip(name, ++number, quality, size));
-    add_pictures(result.clips.back(), number, 11 - 2 * quality, size, folder);
+    add_pictures(result.clips.back(), 11 * (5 * quality + number), size, folder);
   }
   result.clips[2].notes = {"cut to 33 frames (--align crop)"};
   ClipResult failed;
@@ -250,7 +166,7 @@ inline EvaluationResult evaluation(const Folder& folder, const Size& size = {}, 
 }
 
 /// Three methods on the same clips; the third lacks one clip.
-inline Comparison comparison(const Folder& folder, const Size& size = {}) {
+inline Comparison comparison(const fs::path& folder, const Size& size = {}) {
   Comparison result;
   result.methods = {evaluation(folder, size, 2, "bicubic"),
                     evaluation(folder, size, 3, "oasis-tiny"),

@@ -1,11 +1,14 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <fstream>
+
 #include "media/image/image_io.h"
 #include "oasis/core/error.h"
 #include "oasis/eval/results_file.h"
 #include "page_browser.h"
 #include "page_demo.h"
+#include "support/folder_test.h"
 
 namespace {
 
@@ -13,7 +16,6 @@ using oasis::eval::Comparison;
 using oasis::eval::EvaluationResult;
 using page_browser::Visit;
 using page_browser::Window;
-using page_demo::Folder;
 using testing::HasSubstr;
 using testing::IsEmpty;
 using testing::Not;
@@ -118,15 +120,16 @@ addEventListener('load', () => {
 </script>
 )js";
 
-std::string page_of(const EvaluationResult& result) {
-  const Folder folder;
-  oasis::eval::write_page(result, folder / "page.html");
-  return page_demo::text_of(folder / "page.html");
-}
+class Page : public oasis::test::FolderTest {
+ protected:
+  std::string page_of(const EvaluationResult& result) const {
+    oasis::eval::write_page(result, folder_ / "page.html");
+    return read_file("page.html");
+  }
+};
 
-TEST(Page, NeedsNothingButItself) {
-  const Folder folder;
-  const std::string html = page_of(page_demo::evaluation(folder, {32, 18, 9}));
+TEST_F(Page, NeedsNothingButItself) {
+  const std::string html = page_of(page_demo::evaluation(folder_, {32, 18, 9}));
   EXPECT_THAT(html, HasSubstr("Content-Security-Policy\" content=\"default-src 'none'"));
   for (const char* outside : {"src=\"page.js", "href=\"page.css", "@import", "url(", "fetch("}) {
     EXPECT_EQ(html.find(outside), std::string::npos) << outside;
@@ -135,7 +138,7 @@ TEST(Page, NeedsNothingButItself) {
   EXPECT_NE(html.find("data:image/png;base64,iVBORw0KGgoAAAANSUhEUgAAACAAAAAS"), std::string::npos);
 }
 
-TEST(Page, NoTextOfTheDataLeavesItsElement) {
+TEST_F(Page, NoTextOfTheDataLeavesItsElement) {
   EvaluationResult result;
   result.method = "</script><script>alert(1)</script>\xFF";
   const std::string html = page_of(result);
@@ -144,26 +147,24 @@ TEST(Page, NoTextOfTheDataLeavesItsElement) {
   EXPECT_EQ(html.find('\xFF'), std::string::npos);
 }
 
-TEST(Page, ReplacesTheFileOrLeavesIt) {
-  const Folder folder;
-  std::ofstream(folder / "page.html") << "old";
-  oasis::eval::write_page(EvaluationResult{}, folder / "page.html");
-  EXPECT_GT(page_demo::text_of(folder / "page.html").size(), 1000U);
-  EXPECT_FALSE(page_demo::fs::exists(folder / "page.html.part"));
+TEST_F(Page, ReplacesTheFileOrLeavesIt) {
+  write_file("page.html", "old");
+  EXPECT_GT(page_of({}).size(), 1000U);
+  EXPECT_FALSE(page_demo::fs::exists(folder_ / "page.html.part"));
   try {
-    oasis::eval::write_page(EvaluationResult{}, folder / "none" / "page.html");
+    oasis::eval::write_page(EvaluationResult{}, folder_ / "none" / "page.html");
     FAIL() << "the folder does not exist";
   } catch (const oasis::Error& error) {
     EXPECT_EQ(error.code(), oasis::ExitCode::failed);
     EXPECT_THAT(error.what(), HasSubstr("page.html"));
   }
-  page_demo::fs::create_directory(folder / "taken.html");
-  EXPECT_THROW(oasis::eval::write_page(Comparison{}, folder / "taken.html"), oasis::Error);
-  EXPECT_FALSE(page_demo::fs::exists(folder / "taken.html.part"));
+  page_demo::fs::create_directory(folder_ / "taken.html");
+  EXPECT_THROW(oasis::eval::write_page(Comparison{}, folder_ / "taken.html"), oasis::Error);
+  EXPECT_FALSE(page_demo::fs::exists(folder_ / "taken.html.part"));
 }
 
 /// Each launch of a browser takes about a second.
-class PageInBrowser : public testing::Test {
+class PageInBrowser : public oasis::test::FolderTest {
  protected:
   void SetUp() override {
     const auto found = page_browser::find();
@@ -203,8 +204,6 @@ class PageInBrowser : public testing::Test {
     EXPECT_EQ(found, count) << probe;
   }
 
-  Folder folder_;
-
  private:
   page_demo::fs::path page() const { return folder_ / "page.html"; }
 
@@ -238,22 +237,20 @@ TEST_F(PageInBrowser, EvaluationOnADesktop) {
   }
 }
 
-TEST_F(PageInBrowser, EvaluationInTheDark) {
-  const Window dark{1200, 900, true};
-  expect_clean(open(page_demo::evaluation(folder_), dark));
-  EXPECT_LT(mean_brightness(oasis::media::read_image(screenshot(dark)).frame, 20), 0.15);
-}
-
 TEST_F(PageInBrowser, EvaluationAnswersItsReader) {
   const Visit visit = open(page_demo::evaluation(folder_), kDesktop, kEvaluationProbe);
   expect_clean(visit);
   expect_probe(visit, 18);
 }
 
-TEST_F(PageInBrowser, EvaluationOnAPhone) {
-  const Visit visit = open(page_demo::evaluation(folder_), kPhone, kEvaluationProbe);
+TEST_F(PageInBrowser, EvaluationOnAPhoneInTheDark) {
+  const Window dark{kPhone.width, kPhone.height, true};
+  const EvaluationResult result = page_demo::evaluation(folder_);
+  const Visit visit = open(result, dark, kEvaluationProbe);
   expect_clean(visit);
   expect_probe(visit, 18);
+  oasis::eval::write_page(result, folder_ / "page.html");  // without the probe, which scrolls
+  EXPECT_LT(mean_brightness(oasis::media::read_image(screenshot(dark)).frame, 10), 0.15);
 }
 
 TEST_F(PageInBrowser, ComparisonOnADesktop) {

@@ -23,7 +23,7 @@ class PairWarnings : public EvalShell {
 };
 
 TEST_F(PairWarnings, AWronglyGuessedMatrixIsNamedWithARemedy) {
-  for (const auto& [size, matrix] : {std::pair("1280x720", "smpte170m"), {"96x64", "bt709"}}) {
+  for (const auto& [size, matrix] : {std::pair("1280x64", "smpte170m"), {"96x64", "bt709"}}) {
     pattern("untagged.mp4", size, 1);
     pattern("stated.mp4", size, 1, fmt::format("setparams=colorspace={}", matrix));
     make_clip("rgb.mkv", "-i stated.mp4 -c:v ffv1 -pix_fmt bgr0");
@@ -61,7 +61,9 @@ TEST_F(PairWarnings, AnInterlacedReferenceIsNamedWithARemedy) {
 }
 
 TEST_F(PairWarnings, TheCheckForInterlacingReadsOnlyTheStartOfTheOutput) {
-  make_clip("tape.mp4", "-f lavfi -i testsrc2=s=96x64:r=50:d=20 -vf interlace -flags +ildct+ilme");
+  make_clip(
+      "tape.mp4",
+      "-f lavfi -i testsrc2=s=96x64:r=50:d=20 -vf interlace -flags +ildct+ilme -preset superfast");
   make_clip("out.mkv", "-i tape.mp4 -vf setfield=prog,noise=alls=99:allf=t -c:v ffv1");
   const auto bytes_read = [] {
     std::string name;

@@ -1,14 +1,11 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
-#include <sys/wait.h>
 
-#include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <sstream>
 
 #include "eval_fixture.h"
 #include "support/forked.h"
-#include "support/paths.h"
 
 namespace oasis::eval {
 namespace {
@@ -17,16 +14,9 @@ using testing::HasSubstr;
 
 class EvalProgram : public EvalTest {
  protected:
-  /// Runs a command in the test's folder; what it says is in `said`.
-  int run_command(const std::string& command) const {
-    const int status =
-        std::system(fmt::format("cd {} && {} >said 2>&1", folder_.string(), command).c_str());
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-  }
   int run(const std::string& arguments) const {
-    return run_command(test::forked("oasis-eval ") + arguments);
+    return shell(test::forked("oasis-eval ") + arguments);
   }
-  std::string said() const { return read_file("said"); }
 };
 
 TEST_F(EvalProgram, ScoresWhatItCanAndSaysTheRest) {
@@ -155,18 +145,15 @@ TEST_F(EvalProgram, ResultsKeepNamesApartThatAreNotUtf8) {
 
 /// FFmpeg's own numbers of the same 8-bit frames: "... psnr_avg:26.77 ...", a line a frame.
 TEST_F(EvalProgram, PsnrIsThatOfFfmpegsFilter) {
-  ASSERT_EQ(run_command("ffmpeg -version"), 0)
-      << "no ffmpeg program in PATH: scripts/setup installs it";
   make_clip("gt", 3, 64, 48, pattern_reference);
   make_clip("out", 3, 64, 48, [](int t, int c, int y, int x) {
     return std::min(255, pattern_distorted(48, 64)(t, c, y, x) + 2 * t);
   });
   ASSERT_EQ(run("--output out --reference gt --metrics psnr_rgb --json r.json"), 0) << said();
-  ASSERT_EQ(run_command("ffmpeg -nostdin -v error -i out/%d.png -i gt/%d.png -lavfi "
-                        "'[0:v]format=gbrp[a];[1:v]format=gbrp[b];[a][b]psnr=stats_file=log' "
-                        "-f null -"),
-            0)
-      << said();
+  test::make_clip("-",
+                  "-i out/%d.png -i gt/%d.png -lavfi "
+                  "'[0:v]format=gbrp[a];[1:v]format=gbrp[b];[a][b]psnr=stats_file=log' -f null",
+                  folder_);
   const auto json = nlohmann::json::parse(read_file("r.json"));
   const auto& curve = json.at("clips")[0].at("per_frame").at("psnr_rgb");
   std::istringstream log(read_file("log"));

@@ -47,8 +47,7 @@ TEST_F(EvalTest, UnknownProtocolNamesTheKnown) {
 }
 
 TEST_F(EvalTest, UnknownKeyIsRefusedWithTheNearest) {
-  std::ifstream shipped(configs_folder("protocols") / "plain.yaml");
-  std::string text{std::istreambuf_iterator<char>(shipped), {}};
+  std::string text = test::read_file(configs_folder("protocols") / "plain.yaml");
   text.replace(text.find("centred:"), 8, "centered:");
   write_file("mine.yaml", text);
   EXPECT_THAT(error_of([&] { load_protocol((folder_ / "mine.yaml").string()); }),
@@ -60,8 +59,7 @@ TEST_F(EvalTest, UnknownKeyIsRefusedWithTheNearest) {
 }
 
 TEST_F(EvalTest, WrongValueIsRefusedWithItsLine) {
-  std::ifstream shipped(configs_folder("protocols") / "plain.yaml");
-  std::string text{std::istreambuf_iterator<char>(shipped), {}};
+  std::string text = test::read_file(configs_folder("protocols") / "plain.yaml");
   text.replace(text.find("align: refuse"), 13, "align: squash");
   write_file("mine.yaml", text);
   EXPECT_THAT(error_of([&] { load_protocol((folder_ / "mine.yaml").string()); }),

@@ -1,10 +1,8 @@
 // oasis-eval --model --dataset on miniature test sets.
 #include <fmt/format.h>
 #include <gmock/gmock.h>
-#include <sys/wait.h>
 
 #include <cmath>
-#include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <vector>
 
@@ -111,14 +109,11 @@ double bicubic_psnr(const Paint& lq, int side) {
 
 class TestSets : public EvalTest {
  protected:
-  int shell(const std::string& command) const {
-    return test::run_shell(command + " >said 2>&1", folder_).status;
-  }
   int run(const std::string& arguments, const std::string& model = "bicubic") const {
-    return shell(test::forked(fmt::format(
-        "oasis-eval --offline --model {} --output out --metrics psnr {}", model, arguments)));
+    return shell(test::forked(
+        fmt::format("oasis-eval --offline --threads 1 --model {} --output out --metrics psnr {}",
+                    model, arguments)));
   }
-  std::string said() const { return read_file("said"); }
 
   // Selects fp32, also for scripts/rho_curve, which has no option for the precision.
   const test::AssumedCpuBf16 fp32_{"0"};
@@ -130,12 +125,9 @@ class TestSets : public EvalTest {
   }
 
   /// Encodes clip 000 of the folder `frames` as a video in `frames`-Video, and removes the folder.
-  void make_video(const std::string& frames) const {
-    ASSERT_EQ(shell(fmt::format("mkdir {0}-Video && ffmpeg -nostdin -v error -i {0}/000/%d.png "
-                                "-c:v ffv1 {0}-Video/000.mkv && rm -r {0}",
-                                frames)),
-              0)
-        << said();
+  void convert_to_video(const std::string& frames) const {
+    test::make_clip(frames + "-Video/000.mkv", "-i " + frames + "/000/%d.png -c:v ffv1", folder_);
+    std::filesystem::remove_all(folder_ / frames);
   }
 
   double psnr_of(const std::string& set) const {
@@ -146,8 +138,8 @@ class TestSets : public EvalTest {
 TEST_F(TestSets, BothKindsAgreeWithAnIndependentComputation) {
   add_clip("UDM10", "000", 16, quarter_waves);
   add_clip("MVSR4x", "000", 64, rough_waves);
-  make_video("UDM10/LQ");
-  make_video("MVSR4x/GT");
+  convert_to_video("UDM10/LQ");
+  convert_to_video("MVSR4x/GT");
   ASSERT_EQ(run("--dataset UDM10 MVSR4x/ --json r.json --csv r.csv --html r.html"), 0) << said();
   EXPECT_NEAR(psnr_of("UDM10"), bicubic_psnr(quarter_waves, 16), 0.002);
   EXPECT_NEAR(psnr_of("MVSR4x"), kRoughWavesPsnr, 0.002) << "the input itself is scored";
@@ -172,10 +164,10 @@ TEST_F(TestSets, BothKindsAgreeWithAnIndependentComputation) {
 
 TEST_F(TestSets, EachSeedOfAPackedSetIsScored) {
   make_clip("clips/000", kSetFrames, 64, 64, colour_waves);
-  make_video("clips");
-  const std::string pack =
+  convert_to_video("clips");
+  const std::string pack = test::forked(
       "oasis-data pack --whole --config nano-stage2.yaml --set start=. "
-      "--set data.train=clips-Video ";
+      "--set data.train=clips-Video ");
   ASSERT_EQ(shell(pack + "one --set degradation=bicubic"), 0) << said();
   ASSERT_EQ(shell(pack + "two --seeds 2"), 0) << said();
   ASSERT_EQ(run("--dataset one --dataset two"), 0) << said();
@@ -257,14 +249,10 @@ TEST_F(TestSets, FramesKeepTheirNumbersThroughTheUpscaledVideo) {
 
 TEST_F(TestSets, EqualNamesMakeOneSetAndWrongInputsAreScoredUnlessTheyAreMost) {
   for (const int n : {1, 2, 3, 4}) {
-    const std::string source = test::forked(fmt::format(
-        "ffmpeg -nostdin -v error -f lavfi -i color=gray:s=12x12,noise=alls=100:all_seed={} "
-        "-frames:v 1 -c:v ffv1",
-        n));
-    ASSERT_EQ(shell(fmt::format("mkdir -p set/HR set/LR && {0} -s 96x96 set/HR/box{1}.mkv && "
-                                "{0} -s 24x24 set/LR/box{1}.mkv",
-                                source, n)),
-              0);
+    const std::string source = fmt::format(
+        "-f lavfi -i color=gray:s=12x12,noise=alls=100:all_seed={} -frames:v 1 -c:v ffv1", n);
+    test::make_clip(fmt::format("set/HR/box{}.mkv", n), source + " -s 96x96", folder_);
+    test::make_clip(fmt::format("set/LR/box{}.mkv", n), source + " -s 24x24", folder_);
   }
   ASSERT_EQ(run("--dataset set"), 0) << said();
   EXPECT_EQ(nlohmann::json::parse(read_file("out/set.json"))["clips"].size(), 4U);
@@ -286,20 +274,21 @@ TEST_F(TestSets, EqualNamesMakeOneSetAndWrongInputsAreScoredUnlessTheyAreMost) {
 }
 
 TEST_F(TestSets, InputAndGroundTruthGetOneColourMatrix) {
-  ASSERT_EQ(shell("F='ffmpeg -nostdin -v error'; mkdir -p none/GT none/LQ both/GT both/LQ && "
-                  "$F -f lavfi -i smptebars=s=1280x64 -frames:v 1 none/GT/a.y4m && "
-                  "$F -i none/GT/a.y4m -s 320x16 none/LQ/a.y4m && for s in GT LQ; do "
-                  "$F -i none/$s/a.y4m -vf setparams=colorspace=bt709 -c:v ffv1 both/$s/a.mkv; "
-                  "mkdir -p only$s && cp -r both/$s only$s; done && "
-                  "cp -r none/LQ onlyGT && cp -r none/GT onlyLQ"),
-            0)
-      << said();
+  test::make_clip("none/GT/a.y4m", "-f lavfi -i smptebars=s=1280x16 -frames:v 1", folder_);
+  test::make_clip("none/LQ/a.y4m", "-i none/GT/a.y4m -s 320x4", folder_);
+  for (const std::string side : {"GT", "LQ"}) {
+    test::make_clip("both/" + side + "/a.mkv",
+                    "-i none/" + side + "/a.y4m -vf setparams=colorspace=bt709 -c:v ffv1", folder_);
+  }
+  ASSERT_EQ(
+      shell("mkdir onlyGT onlyLQ && cp -r both/GT none/LQ onlyGT && cp -r none/GT both/LQ onlyLQ"),
+      0);
   ASSERT_EQ(run("--dataset both onlyGT onlyLQ"), 0) << said();
   const double tagged = psnr_of("both");
-  EXPECT_NEAR(psnr_of("onlyGT"), tagged, 0.5);
-  EXPECT_NEAR(psnr_of("onlyLQ"), tagged, 0.5);
+  EXPECT_NEAR(psnr_of("onlyGT"), tagged, 0.001);
+  EXPECT_NEAR(psnr_of("onlyLQ"), tagged, 0.001);
   ASSERT_EQ(run("--dataset none --protocol plain"), 0) << said();
-  EXPECT_NEAR(psnr_of("none"), tagged, 0.5);
+  EXPECT_NEAR(psnr_of("none"), tagged, 0.001);
 }
 
 TEST_F(TestSets, MistakesStopTheRunBeforeAnyWork) {
@@ -315,7 +304,8 @@ TEST_F(TestSets, AProtocolAloneCropsAtMost16Pixels) {
   make_clip("gt/a", 1, 32, 32, colour_waves);
   make_clip("near/a", 1, 48, 16, colour_waves);
   make_clip("far/a", 1, 32, 49, colour_waves);
-  const std::string score = "oasis-eval --reference gt --protocol dove --metrics psnr --output ";
+  const std::string score =
+      test::forked("oasis-eval --reference gt --protocol dove --metrics psnr --output ");
   EXPECT_EQ(shell(score + "near"), 0) << said();
   EXPECT_EQ(shell(score + "far --align crop"), 0) << said();
   EXPECT_EQ(shell(score + "far"), 3) << said();  // fails although a score is cached
@@ -324,7 +314,7 @@ TEST_F(TestSets, AProtocolAloneCropsAtMost16Pixels) {
 
 TEST_F(TestSets, RhoCurveScoresASetsOwnInput) {
   add_clip("MVSR4x", "000", 64, colour_waves);
-  make_video("MVSR4x/LQ");
+  convert_to_video("MVSR4x/LQ");
   ASSERT_EQ(run("--dataset MVSR4x", "oasis-tiny"), 0) << said();
   // The script finds the programs relative to its own path.
   ASSERT_EQ(shell(fmt::format("mkdir scripts build && ln -s '{0}' build/bin && "

@@ -2,11 +2,11 @@
 
 #include <gmock/gmock.h>
 
-#include <cstdlib>
+#include <fstream>
 #include <nlohmann/json.hpp>
 
 #include "../eval/page_browser.h"
-#include "support/programs.h"
+#include "support/folder_test.h"
 
 namespace oasis::jobs {
 namespace {
@@ -43,31 +43,27 @@ addEventListener('load', () => {
 </script>
 )js";
 
-class Preview : public ::testing::Test {
+/// The tests' home folder is empty, so only the bundled models are available.
+class Preview : public test::FolderTest {
  protected:
-  void SetUp() override {
-    // An empty models folder leaves only the bundled models available.
-    setenv("OASIS_MODELS_DIR", (folder_ / "models").c_str(), 1);
-    test::make_clip(video(), "-f lavfi -i testsrc2=s=64x48:r=25:d=4 -c:v ffv1 -g 25");
-    options_.input = video();
+  Preview() {
+    options_.input = folder_ / "a film.mkv";
+    make_clip(options_.input,
+              "-f lavfi -i testsrc2=s=24x16:r=25:d=4,noise=alls=20:allf=t -c:v ffv1 -g 25");
   }
-  void TearDown() override { unsetenv("OASIS_MODELS_DIR"); }
 
-  std::filesystem::path video() const { return folder_ / "a film.mkv"; }
-
-  const page_demo::Folder folder_;
   FileOptions options_;
 };
 
 TEST_F(Preview, ShowsAFilmByTheModelsThatAreHere) {
   const auto page = write_preview(options_, {"--filter", "hflip, vflip"});
   EXPECT_EQ(page, folder_ / "a film.mkv.preview.html");
-  const std::string text = page_demo::text_of(page);
+  const std::string text = read_file(page);
   const auto begin = text.find('>', text.find("id=\"data\"")) + 1;
   const auto data =
       nlohmann::json::parse(text.substr(begin, text.find("</script>", begin) - begin));
   ASSERT_GE(data["models"].size(), 2U) << "bicubic and what ships";
-  EXPECT_EQ(data["width"], 256);
+  EXPECT_EQ(data["width"], 96);
   for (const auto& model : data["models"]) {
     EXPECT_EQ(model["pictures"].size(), 3U);
     EXPECT_GT(model["seconds"], 0);
@@ -85,10 +81,9 @@ TEST_F(Preview, ShowsAFilmByTheModelsThatAreHere) {
 }
 
 TEST_F(Preview, ReplacesNothingUnasked) {
-  std::ofstream(folder_ / "page.html") << "mine";
-  options_.output = folder_ / "page.html";
+  options_.output = write_file("page.html", "mine");
   EXPECT_THROW(write_preview(options_), Error);
-  EXPECT_EQ(page_demo::text_of(options_.output), "mine");
+  EXPECT_EQ(read_file(options_.output), "mine");
   options_.output = folder_ / "large.mkv";
   EXPECT_THROW(write_preview(options_), Error);
   options_.input = "-";
