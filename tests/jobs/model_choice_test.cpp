@@ -20,6 +20,7 @@
 #include "model/realesrgan/convert.h"
 #include "oasis/core/error.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::jobs {
@@ -173,7 +174,7 @@ TEST_F(ChooseModel, TheShippedOneIfNoOtherCanBeHad) {
 
 TEST_F(ChooseModel, OfflineAMissingModelIsNoWarning) {
   make_clip("in.png", "-f lavfi -i testsrc2=size=16x16 -frames:v 1");
-  ASSERT_EQ(shell("oasis-infer --offline in.png out.png --model auto"), 0) << said();
+  ASSERT_EQ(shell(test::forked("oasis-infer --offline in.png out.png --model auto")), 0) << said();
   EXPECT_NE(said().find("(the bundled model)"), std::string::npos) << said();
   EXPECT_NE(said().find("oasis-models get realesr"), std::string::npos) << said();
   EXPECT_EQ(said().find("warning"), std::string::npos) << said();
@@ -186,7 +187,8 @@ TEST_F(ChooseModel, TheBareCommandRunsOasisAndMakesNoRequest) {
   const catalogue::HttpServer proxy(
       [](const auto&) { return catalogue::Reply{"HTTP/1.1 403 No\r\n\r\n"}; });
   const auto runs = [&](const std::string& arguments, const std::string& model) {
-    EXPECT_EQ(shell("https_proxy=" + proxy.address() + " oasis-infer --overwrite " + arguments), 0);
+    const std::string command = test::forked("oasis-infer --overwrite " + arguments);
+    EXPECT_EQ(shell("https_proxy=" + proxy.address() + " " + command), 0);
     EXPECT_NE(said().find("model: " + model), std::string::npos) << arguments << "\n" << said();
   };
   runs("in.mkv out.mkv --scale 2", "oasis-small-v3 (the bundled model); --model auto");
@@ -200,9 +202,9 @@ TEST_F(ChooseModel, TheBareCommandRunsOasisAndMakesNoRequest) {
   catalogue::set_default_model("oasis-tiny");
   runs("in.png out.png --within 100h", "oasis-tiny");
   runs("in.png out.png --model auto --within 100h", "realesrgan-x4plus");
-  ASSERT_EQ(shell("oasis-models default auto"), 0);
+  ASSERT_EQ(shell(test::forked("oasis-models default auto")), 0);
   runs("in.png out.png", "realesrgan-x4plus");
-  ASSERT_EQ(shell("oasis-models default none"), 0);
+  ASSERT_EQ(shell(test::forked("oasis-models default none")), 0);
   EXPECT_EQ(catalogue::default_model(), "");
 }
 

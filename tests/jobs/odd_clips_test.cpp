@@ -1,12 +1,9 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
-#include <sys/wait.h>
 
 #include <algorithm>
 #include <cctype>
 #include <cmath>
-#include <cstdio>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <nlohmann/json.hpp>
@@ -14,6 +11,7 @@
 #include <vector>
 
 #include "oasis/media/video_reader.h"
+#include "support/folder_test.h"
 #include "support/forked.h"
 #include "support/paths.h"
 
@@ -62,25 +60,17 @@ std::string test_name(const testing::TestParamInfo<std::string>& file) {
   return name;
 }
 
-int exit_code(int status) { return WIFEXITED(status) ? WEXITSTATUS(status) : -1; }
-
 /// All that ffprobe says of a clip; null when it cannot be run or read.
 json probe(const fs::path& clip) {
   const std::string input =
       fs::is_directory(clip)
           ? fmt::format("-f image2 -pattern_type glob -framerate 25 '{}/*.png'", clip.string())
           : fmt::format("'{}'", clip.string());
-  const std::string command = oasis::test::forked(fmt::format(
-      "ffprobe -v error -of json -show_streams -show_format -show_chapters -show_packets "
+  const auto finished = oasis::test::run_shell(oasis::test::forked(fmt::format(
+      "ffprobe -v quiet -of json -show_streams -show_format -show_chapters -show_packets "
       "-show_frames -show_data_hash sha256 {}",
-      input));
-  FILE* pipe = popen(command.c_str(), "r");
-  if (pipe == nullptr) return {};
-  std::string text;
-  char buffer[4096];
-  for (size_t got; (got = fread(buffer, 1, sizeof buffer, pipe)) > 0;) text.append(buffer, got);
-  if (exit_code(pclose(pipe)) != 0) return {};
-  return json::parse(text, nullptr, false);
+      input)));
+  return finished.status == 0 ? json::parse(finished.output, nullptr, false) : json();
 }
 
 double fraction(const std::string& text, char divider = '/') {
@@ -151,20 +141,9 @@ void read_clip(const fs::path& path, Clip& clip) {
   }
 }
 
-class OddClips : public testing::TestWithParam<std::string> {
+class OddClips : public oasis::test::FolderTest, public testing::WithParamInterface<std::string> {
  protected:
-  static void SetUpTestSuite() {
-    ASSERT_EQ(std::system("ffprobe -version >/dev/null 2>&1"), 0) << "scripts/setup installs it";
-  }
-  void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-odd-clips-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
-    fs::create_directory(folder_ / "out");
-  }
-  void TearDown() override {
-    if (!folder_.empty()) fs::remove_all(folder_);
-  }
+  OddClips() { fs::create_directory(folder_ / "out"); }
 
   /// Upscales a clip of `set`; the result has the source's container where that can be written.
   /// Nothing is asked of the pictures' quality, and coding them well takes most of the time.
@@ -178,11 +157,9 @@ class OddClips : public testing::TestWithParam<std::string> {
               (input_.stem().string() + (!container.empty() ? container
                                          : kept             ? extension
                                                             : ".mkv"));
-    return exit_code(std::system(fmt::format("{} '{}' '{}' {} --overwrite --quiet "
-                                             "--deinterlace off >/dev/null 2>'{}/messages'",
-                                             oasis::test::forked("oasis-infer"), input_.string(),
-                                             output_.string(), options, folder_.string())
-                                     .c_str()));
+    return shell(oasis::test::forked(
+        fmt::format("oasis-infer '{}' '{}' {} --overwrite --quiet --deinterlace off 2>messages",
+                    input_.string(), output_.string(), options)));
   }
 
   std::vector<std::string> messages() const {
@@ -199,7 +176,7 @@ class OddClips : public testing::TestWithParam<std::string> {
     EXPECT_TRUE(fs::is_empty(folder_ / "out"));
   }
 
-  fs::path folder_, input_, output_;
+  fs::path input_, output_;
 };
 
 /// The result counts from the start of the source.
@@ -275,7 +252,8 @@ TEST_P(OddClips, KeepEverythingButTheSize) {
   // Coding large pictures takes most of the time; only clips of an odd shape need them here.
   const auto begins = [](const char* text) { return GetParam().rfind(text, 0) == 0; };
   const int scale = begins("dims_") || begins("rotate_") || begins("sar_") ? 2 : 1;
-  const int code = upscale("odd", fmt::format("--model bicubic --crf 51 --scale {}", scale));
+  const int code =
+      upscale("odd", fmt::format("--model bicubic --crf 51 --threads 1 --scale {}", scale));
   ASSERT_EQ(code, 0) << (messages().empty() ? "" : messages().back());
   Clip source, result;
   ASSERT_NO_FATAL_FAILURE(read_clip(input_, source));
@@ -298,7 +276,7 @@ INSTANTIATE_TEST_SUITE_P(Clips, OddClips, testing::ValuesIn(names_in("odd")), te
 class ShippedModel : public OddClips {};
 
 TEST_P(ShippedModel, UpscalesFiveFrames) {
-  const char* options = "--model oasis-tiny --precision fp32 --frames 0:5 --codec ffv1";
+  const char* options = "--model oasis-tiny --precision fp32 --threads 1 --frames 0:5 --codec ffv1";
   ASSERT_EQ(upscale("odd", options, ".mkv"), 0) << (messages().empty() ? "" : messages().back());
   Clip source, result;
   ASSERT_NO_FATAL_FAILURE(read_clip(input_, source));

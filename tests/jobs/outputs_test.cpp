@@ -1,18 +1,14 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
-#include <sys/wait.h>
 
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <string>
 
 #include "support/folder_test.h"
 #include "support/forked.h"
-#include "support/paths.h"
 
 // Runs oasis-infer to test which format, codec, name and frame rate an output gets.
 
@@ -27,12 +23,12 @@ using testing::UnorderedElementsAre;
 class Outputs : public test::FolderTest {
  protected:
   int run(const std::string& arguments, const std::string& model = "bicubic") const {
-    return shell(test::forked(fmt::format("oasis-infer {} --model {}", arguments, model)));
+    return shell(
+        test::forked(fmt::format("oasis-infer {} --model {} --threads 1", arguments, model)));
   }
 
   /// Writes three frames of a test pattern, unless `options` say otherwise.
   void put(const std::string& name, const std::string& options = "") const {
-    fs::create_directories((folder_ / name).parent_path());
     make_clip(name, "-f lavfi -i testsrc2=s=32x32 -frames:v 3 " + options);
   }
 
@@ -181,9 +177,8 @@ TEST_F(Outputs, NumberedPagesDoNotAffectEachOther) {
 
 TEST_F(Outputs, ThePreviewRepeatsTheOptions) {
   put("in.mkv", "-frames:v 1");
-  ASSERT_EQ(shell("OASIS_MODELS_DIR=none " + test::bin_dir() +
-                  "/oasis-infer in.mkv --preview --overwrite --filter 'hqdn3d=4, crop=16:16' "
-                  "--no-stabilise --model bicubic --codec exr --scale=2 --deinterlace"),
+  ASSERT_EQ(run("in.mkv --preview --overwrite --filter 'hqdn3d=4, crop=16:16' --no-stabilise "
+                "--codec exr --scale=2 --deinterlace"),
             0)
       << said();
   const std::string page = read_file("in.mkv.preview.html");
@@ -193,7 +188,7 @@ TEST_F(Outputs, ThePreviewRepeatsTheOptions) {
   EXPECT_EQ(data["upscaled"], "in-large/");
   EXPECT_EQ(data["options"],
             nlohmann::json({"--no-stabilise", "--scale", "2", "--deinterlace", "on", "--filter",
-                            "hqdn3d=4, crop=16:16", "--codec", "exr"}));
+                            "hqdn3d=4, crop=16:16", "--codec", "exr", "--threads", "1"}));
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "../model/tiny_weights.h"
 #include "model/realesrgan/convert.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::jobs {
@@ -36,7 +37,8 @@ class ProbeImage : public test::FolderTest {
   }
 
   std::string said_with(const std::string& model) const {
-    EXPECT_EQ(shell("oasis-infer in.mkv out.mkv --overwrite --quiet --model " + model), 0)
+    EXPECT_EQ(
+        shell(test::forked("oasis-infer in.mkv out.mkv --overwrite --quiet --model ") + model), 0)
         << said();
     return said();
   }

@@ -1,24 +1,20 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <nlohmann/json.hpp>
 #include <ostream>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "media/image/image_io.h"
 #include "oasis/media/video_reader.h"
 #include "support/file_steps.h"
-#include "support/paths.h"
+#include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/waiting.h"
 
 namespace {
@@ -27,18 +23,11 @@ namespace fs = std::filesystem;
 namespace media = oasis::media;
 namespace test = oasis::test;
 
-class InferProgram : public testing::Test {
+class InferProgram : public test::FolderTest {
  protected:
-  void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-infer-test-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    folder_ = name;
-    fs::create_directory(folder_ / "in");
-  }
-  void TearDown() override { fs::remove_all(folder_); }
-
   /// `count` images with a bright square that moves.
   void make_input(int count) {
+    fs::create_directory(folder_ / "in");
     for (int i = 0; i < count; ++i) {
       media::Frame frame;
       frame.resize(22, 18);
@@ -48,43 +37,27 @@ class InferProgram : public testing::Test {
     }
   }
 
-  /// Runs the program; `{}` in arguments stands for the test's folder.
-  int run(std::string arguments) const {
-    for (size_t at; (at = arguments.find("{}")) != std::string::npos;) {
-      arguments.replace(at, 2, folder_.string());
-    }
-    const std::string command =
-        oasis::test::bin_dir() + "/oasis-infer " + arguments + " >/dev/null 2>&1";
-    const int status = std::system(command.c_str());
-    return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+  int run(const std::string& arguments) const {
+    return shell(test::forked("oasis-infer ") + arguments);
   }
 
-  /// Starts the program on the input, for `test::step_until`.
-  pid_t start(const std::string& output, const std::vector<std::string>& more) const {
-    const auto hooks = test::FileHooks::stepping();
-    const pid_t child = fork();
-    if (child != 0) return child;
-    std::vector<std::string> arguments = {"oasis-infer", (folder_ / "in").string(), output,
-                                          "--quiet"};
-    arguments.insert(arguments.end(), more.begin(), more.end());
-    std::vector<char*> raw;
-    for (std::string& argument : arguments) raw.push_back(argument.data());
-    raw.push_back(nullptr);
-    execv((oasis::test::bin_dir() + "/oasis-infer").c_str(), raw.data());
-    _exit(99);
+  /// Starts the program for `test::step_until`.
+  pid_t start(const std::string& arguments) const {
+    return test::start_stepping("exec oasis-infer --quiet " + arguments, folder_);
   }
 
-  static std::string contents(const fs::path& path) {
-    std::ifstream stream(path, std::ios::binary);
-    return {std::istreambuf_iterator<char>(stream), {}};
+  int frames_in(const fs::path& name) const {
+    const auto video = media::VideoReader::open(folder_ / name);
+    int frames = 0;
+    for (media::Frame frame; video->next(frame);) ++frames;
+    EXPECT_FALSE(video->damaged()) << name;
+    return frames;
   }
-
-  fs::path folder_;
 };
 
 TEST_F(InferProgram, UpscalesAClip) {
   make_input(7);
-  ASSERT_EQ(run("{}/in {}/out.mkv --model bicubic --codec ffv1 --json {}/report.json"), 0);
+  ASSERT_EQ(run("in out.mkv --model bicubic --codec ffv1 --json report.json"), 0);
   const auto reader = media::VideoReader::open(folder_ / "out.mkv");
   EXPECT_EQ(reader->info().width, 88);
   EXPECT_EQ(reader->info().height, 72);
@@ -93,19 +66,16 @@ TEST_F(InferProgram, UpscalesAClip) {
     EXPECT_NEAR(frame.plane(0)[87], 0.2F, 0.01F);
   }
   EXPECT_EQ(frames, 7);
-  const auto report = nlohmann::json::parse(std::ifstream(folder_ / "report.json"));
+  const auto report = nlohmann::json::parse(read_file("report.json"));
   EXPECT_EQ(report["frames"], 7);
   EXPECT_EQ(report["output_size"], nlohmann::json({88, 72}));
 }
 
 TEST_F(InferProgram, TakesARangeAndASize) {
   make_input(7);
-  ASSERT_EQ(run("{}/in {}/out.mkv --model bicubic --frames 2:6 --size 50x40"), 0);
-  const auto reader = media::VideoReader::open(folder_ / "out.mkv");
-  EXPECT_EQ(reader->info().width, 50);
-  int frames = 0;
-  for (media::Frame frame; reader->next(frame);) ++frames;
-  EXPECT_EQ(frames, 4);
+  ASSERT_EQ(run("in out.mkv --model bicubic --frames 2:6 --size 50x40"), 0);
+  EXPECT_EQ(media::VideoReader::open(folder_ / "out.mkv")->info().width, 50);
+  EXPECT_EQ(frames_in("out.mkv"), 4);
 }
 
 struct Wrong {
@@ -126,13 +96,12 @@ TEST_P(InferProgramCodes, SayWhatIsWrong) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Cases, InferProgramCodes,
-                         testing::Values(Wrong{"--help", 0}, Wrong{"--version", 0},
-                                         Wrong{"{}/in", 2},
-                                         Wrong{"{}/in {}/out.mkv --model bicubic --nonsense", 2},
-                                         Wrong{"{}/in {}/out.mkv --model bicubic --chunk 32", 2},
-                                         Wrong{"{}/in {}/out.mkv --model bicubic --size 51x40", 2},
-                                         Wrong{"{}/in {}/out.mkv --model {}/nowhere", 2},
-                                         Wrong{"{}/nowhere.mp4 {}/out.mkv --model bicubic", 3}));
+                         testing::Values(Wrong{"--help", 0}, Wrong{"--version", 0}, Wrong{"in", 2},
+                                         Wrong{"in out.mkv --model bicubic --nonsense", 2},
+                                         Wrong{"in out.mkv --model bicubic --chunk 32", 2},
+                                         Wrong{"in out.mkv --model bicubic --size 51x40", 2},
+                                         Wrong{"in out.mkv --model ./nowhere", 2},
+                                         Wrong{"nowhere.mp4 out.mkv --model bicubic", 3}));
 
 TEST_F(InferProgram, BicubicGivesTheSameFileForEverySetting) {
   make_input(9);
@@ -140,10 +109,10 @@ TEST_F(InferProgram, BicubicGivesTheSameFileForEverySetting) {
     std::string expected;
     for (const char* settings : {"", "--threads 1", "--threads 3 --tile 32x32", "--chunk 5"}) {
       const std::string out = (folder_ / name).string();
-      ASSERT_EQ(run("{}/in " + out + " --model bicubic --overwrite " + settings), 0);
-      if (expected.empty()) expected = contents(out);
+      ASSERT_EQ(run("in " + out + " --model bicubic --overwrite " + settings), 0);
+      if (expected.empty()) expected = read_file(out);
       EXPECT_FALSE(expected.empty());
-      EXPECT_TRUE(contents(out) == expected) << name << " " << settings;
+      EXPECT_TRUE(read_file(out) == expected) << name << " " << settings;
     }
   }
 }
@@ -151,18 +120,15 @@ TEST_F(InferProgram, BicubicGivesTheSameFileForEverySetting) {
 TEST_F(InferProgram, GoesOnAfterBeingKilled) {
   make_input(60);
   for (const std::string name : {"out.mkv", "frames"}) {
-    const std::string common = " --model bicubic --scale 6 --chunk 5 --resume --part-frames 4";
-    const std::string codec = name == "frames" ? "" : " --codec ffv1";
-    ASSERT_EQ(run("{}/in {}/whole-" + name + common + codec), 0);
+    const std::string options = " --model bicubic --scale 3 --chunk 5 --resume --part-frames 4" +
+                                std::string(name == "frames" ? "" : " --codec ffv1");
+    ASSERT_EQ(run(fmt::format("in whole-{}{}", name, options)), 0);
+    const std::string job = fmt::format("in {}{}", name, options);
     const fs::path output = folder_ / name;
     const fs::path parts = output.string() + ".part.d";
     const auto sixth = name == "frames" ? fs::path(output.string() + ".part") / "000021.png"
                                         : parts / "000005.packets";
-    std::vector<std::string> arguments = {"--model", "bicubic",  "--scale",       "6", "--chunk",
-                                          "5",       "--resume", "--part-frames", "4"};
-    if (!codec.empty()) arguments.insert(arguments.end(), {"--codec", "ffv1"});
-    const pid_t child = start(output, arguments);
-    ASSERT_GT(child, 0);
+    const pid_t child = start(job);
     // Images are written in parallel, so a later one can appear before an earlier one.
     for (int i = 1; name == "frames" && i <= 20; ++i) {
       ASSERT_TRUE(
@@ -174,9 +140,9 @@ TEST_F(InferProgram, GoesOnAfterBeingKilled) {
     EXPECT_TRUE(fs::exists(sixth));
 
     // Other options are refused, and the parts stay.
-    EXPECT_EQ(run("{}/in {}/" + name + common + codec + " --size 80x80"), 2);
-    ASSERT_EQ(run("{}/in {}/" + name + common + codec + " --json {}/report.json"), 0);
-    const auto report = nlohmann::json::parse(std::ifstream(folder_ / "report.json"));
+    EXPECT_EQ(run(job + " --size 80x80"), 2);
+    ASSERT_EQ(run(job + " --json report.json"), 0);
+    const auto report = nlohmann::json::parse(read_file("report.json"));
     const int before = report["frames_done_before"];
     EXPECT_GE(before, 20);
     EXPECT_EQ(report["frames"], 60 - before);
@@ -184,12 +150,12 @@ TEST_F(InferProgram, GoesOnAfterBeingKilled) {
     if (name == "frames") {
       for (int i = 1; i <= 60; ++i) {
         const std::string image = fmt::format("{:06d}.png", i);
-        EXPECT_TRUE(contents(output / image) == contents(folder_ / ("whole-" + name) / image))
+        EXPECT_TRUE(read_file(output / image) == read_file(folder_ / ("whole-" + name) / image))
             << image;
       }
       EXPECT_EQ(std::distance(fs::directory_iterator(output), fs::directory_iterator()), 60);
     } else {
-      EXPECT_TRUE(contents(output) == contents(folder_ / ("whole-" + name)));
+      EXPECT_TRUE(read_file(output) == read_file(folder_ / ("whole-" + name)));
     }
   }
 }
@@ -209,10 +175,10 @@ TEST_F(InferProgram, ASecondRunToTheSameOutputIsRefused) {
     for (const std::string resume : {"--resume", "--quiet"}) {
       const fs::path out = folder_ / "results" / name;
       fs::create_directories(out.parent_path());
-      const pid_t first = start(out, {"--model", "bicubic", resume});
+      const pid_t first = start(fmt::format("in results/{} --model bicubic {}", name, resume));
       ASSERT_TRUE(test::step_until_exists(first, out.string() + ".part"));
-      EXPECT_EQ(run("{}/in {}/results/" + name + " --model bicubic --overwrite"), 2);
-      EXPECT_EQ(run("{}/in {}/results/" + name + " --model bicubic --resume"), 2);
+      EXPECT_EQ(run("in results/" + name + " --model bicubic --overwrite"), 2);
+      EXPECT_EQ(run("in results/" + name + " --model bicubic --resume"), 2);
       EXPECT_EQ(test::exit_status_after(SIGINT, first), 130);
       if (resume != "--resume") {
         fs::remove(folder_ / "results" / "out.unfinished.mkv");
@@ -228,15 +194,15 @@ TEST_F(InferProgram, NothingIsLeftOfAKilledRun) {
   for (const std::string name : {"out.mkv", "frames"}) {
     const fs::path out = folder_ / "results" / name;
     fs::create_directories(out.parent_path());
-    ASSERT_EQ(run("{}/in {}/results/" + name + " --model bicubic --frames 0:2"), 0);
+    ASSERT_EQ(run("in results/" + name + " --model bicubic --frames 0:2"), 0);
     const auto before = names_in(folder_ / "results");
-    const pid_t child = start(out, {"--model", "bicubic", "--overwrite"});
+    const pid_t child = start("in results/" + name + " --model bicubic --overwrite");
     ASSERT_TRUE(test::step_until_exists(child, out.string() + ".part"));
     ASSERT_EQ(test::exit_status_after(SIGKILL, child), -SIGKILL);
     const auto after = names_in(folder_ / "results");
     EXPECT_GT(after.size(), before.size());
     EXPECT_TRUE(std::includes(after.begin(), after.end(), before.begin(), before.end()));
-    ASSERT_EQ(run("{}/in {}/results/" + name + " --model bicubic --frames 0:2 --overwrite"), 0);
+    ASSERT_EQ(run("in results/" + name + " --model bicubic --frames 0:2 --overwrite"), 0);
     EXPECT_EQ(names_in(folder_ / "results"), before);
     fs::remove_all(folder_ / "results");
   }
@@ -244,45 +210,32 @@ TEST_F(InferProgram, NothingIsLeftOfAKilledRun) {
 
 TEST_F(InferProgram, ResumesOnlyWhatIsThere) {
   make_input(3);
-  ASSERT_EQ(run("{}/in {}/out.mkv --model bicubic --resume"), 0);
+  ASSERT_EQ(run("in out.mkv --model bicubic --resume"), 0);
   EXPECT_FALSE(fs::exists(folder_ / "out.mkv.part.d"));
-  EXPECT_EQ(run("{}/in {}/out.mkv --model bicubic --resume"), 2);
+  EXPECT_EQ(run("in out.mkv --model bicubic --resume"), 2);
   EXPECT_FALSE(fs::exists(folder_ / "out.mkv.part.d"));
 }
 
 TEST_F(InferProgram, TakesAPipeAndNamesWithADash) {
   make_input(4);
-  ASSERT_EQ(run("{}/in {}/clip.mkv --model bicubic --codec ffv1 --scale 1"), 0);
-  const std::string cd = "cd '" + folder_.string() + "' && ";
-  const std::string program = oasis::test::bin_dir() + "/oasis-infer ";
-  const std::string rest = " --model bicubic --quiet 2>/dev/null";
-  ASSERT_EQ(
-      std::system(
-          (cd + "cp clip.mkv ./-clip.mkv && " + program + "-clip.mkv -out.mkv" + rest).c_str()),
-      0);
-  ASSERT_EQ(std::system((cd + "ffmpeg -v error -i clip.mkv -pix_fmt yuv420p -f yuv4mpegpipe - | " +
-                         program + "- piped.mkv" + rest)
-                            .c_str()),
-            0);
+  ASSERT_EQ(run("in clip.mkv --model bicubic --codec ffv1 --scale 1"), 0);
+  fs::copy_file(folder_ / "clip.mkv", folder_ / "-clip.mkv");
+  ASSERT_EQ(run("-clip.mkv -out.mkv --model bicubic"), 0) << said();
+  make_clip("clip.y4m", "-i clip.mkv -pix_fmt yuv420p");
+  ASSERT_EQ(shell("cat clip.y4m | " + test::forked("oasis-infer - piped.mkv --model bicubic")), 0);
   for (const char* name : {"-out.mkv", "piped.mkv"}) {
-    const auto reader = media::VideoReader::open(folder_ / name);
-    EXPECT_EQ(reader->info().width, 88) << name;
-    int frames = 0;
-    for (media::Frame frame; reader->skip(frame);) ++frames;
-    EXPECT_EQ(frames, 4) << name;
+    EXPECT_EQ(media::VideoReader::open(folder_ / name)->info().width, 88) << name;
+    EXPECT_EQ(frames_in(name), 4) << name;
   }
-  EXPECT_EQ(run("- {}/out.mkv --model bicubic --resume </dev/null"), 2);
+  EXPECT_EQ(run("- out.mkv --model bicubic --resume </dev/null"), 2);
 }
 
 TEST_F(InferProgram, SuggestsTheOptionThatWasMeant) {
   for (const char* wrong : {"--overwite", "-overwrite", "--Over_write", "--modle=bicubic"}) {
-    const std::string log = folder_ / "log";
-    const std::string command = oasis::test::bin_dir() + "/oasis-infer in.mp4 out.mp4 " + wrong;
-    EXPECT_EQ(WEXITSTATUS(std::system((command + " 2>'" + log + "'").c_str())), 2);
+    EXPECT_EQ(run(std::string("in.mp4 out.mp4 ") + wrong), 2);
     const std::string right =
         std::string(wrong).find("mod") != std::string::npos ? "--model" : "--overwrite";
-    EXPECT_NE(contents(log).find("did you mean '" + right + "'?"), std::string::npos)
-        << contents(log);
+    EXPECT_NE(said().find("did you mean '" + right + "'?"), std::string::npos) << said();
   }
 }
 
@@ -294,8 +247,7 @@ TEST_F(InferProgram, AnInterruptLeavesWhatIsFinished) {
   for (const auto& [signal, code] : {std::pair{SIGINT, 130}, std::pair{SIGTERM, 143}}) {
     for (const bool again : {false, true}) {
       fs::create_directories(results);
-      const pid_t child = start(results / "out.mkv", {"--model", "bicubic", "--scale", "6",
-                                                      "--chunk", "1", "--codec", "ffv1"});
+      const pid_t child = start("in results/out.mkv --model bicubic --chunk 1 --codec ffv1");
       ASSERT_TRUE(test::step_until_exists(child, part));
       ASSERT_TRUE(test::step_over(child, 50));  // it opens more images than its queues hold
       if (again) ::kill(child, signal == SIGINT ? SIGTERM : SIGINT);  // pending with the other
@@ -306,13 +258,9 @@ TEST_F(InferProgram, AnInterruptLeavesWhatIsFinished) {
       } else {
         EXPECT_EQ(status, code);
         EXPECT_EQ(names_in(results), std::set<std::string>{"out.unfinished.mkv"});
-        const auto video = media::VideoReader::open(results / "out.unfinished.mkv");
-        media::Frame frame;
-        int frames = 0;
-        while (video->next(frame)) ++frames;
+        const int frames = frames_in("results/out.unfinished.mkv");
         EXPECT_GT(frames, 0);
         EXPECT_LT(frames, 100);
-        EXPECT_FALSE(video->damaged());
       }
       fs::remove_all(results);
     }

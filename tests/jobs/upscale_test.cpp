@@ -4,6 +4,7 @@
 
 #include "oasis/core/error.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 
 namespace oasis {
 namespace {
@@ -11,10 +12,11 @@ namespace {
 using PublicUpscale = test::FolderTest;
 
 TEST_F(PublicUpscale, WritesTheFramesOfTheProgramAndKeepsAnExistingFile) {
-  ASSERT_EQ(shell("ffmpeg -nostdin -v error -f lavfi -i testsrc2=size=48x32 -frames:v 3 in.mkv && "
-                  "oasis-infer in.mkv --precision fp32 "
-                  "program.mkv --model oasis-student --scale 2 --codec ffv1 --device cpu"),
-            0)
+  make_clip("in.mkv", "-f lavfi -i testsrc2=size=48x32 -frames:v 3");
+  ASSERT_EQ(
+      shell(test::forked("oasis-infer in.mkv program.mkv --precision fp32 --model oasis-student "
+                         "--scale 2 --codec ffv1 --device cpu")),
+      0)
       << said();
   const UpscaleOptions options{
       .model = "oasis-student", .device = "cpu", .precision = "fp32", .scale = 2, .codec = "ffv1"};
@@ -22,11 +24,9 @@ TEST_F(PublicUpscale, WritesTheFramesOfTheProgramAndKeepsAnExistingFile) {
   const infer::UpscaleReport report = call();
   EXPECT_EQ(report.frames, 3);
   EXPECT_EQ(report.output, (infer::Size{96, 64}));
-  EXPECT_EQ(shell("for f in library program; do ffmpeg -nostdin -v error -i $f.mkv -f framemd5 "
-                  "$f.framemd5; "
-                  "done && cmp library.framemd5 program.framemd5"),
-            0)
-      << said();
+  make_clip("library.framemd5", "-i library.mkv -f framemd5");
+  make_clip("program.framemd5", "-i program.mkv -f framemd5");
+  EXPECT_EQ(read_file("library.framemd5"), read_file("program.framemd5"));
   EXPECT_THROW(call(), Error);
 }
 

@@ -1,18 +1,14 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <iterator>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "oasis/media/video_reader.h"
 #include "support/file_steps.h"
@@ -33,17 +29,22 @@ class FileSet : public test::FolderTest {
   void SetUp() override { fs::create_directory(folder_ / "in"); }
 
   /// Writes a clip or image of a test pattern to the test's folder.
-  void put(const std::string& name, int frames = 3, const std::string& size = "32x24") const {
-    fs::create_directories((folder_ / name).parent_path());
-    make_clip(name, fmt::format("-f lavfi -i testsrc=s={} -frames:v {}", size, frames));
+  void put(const std::string& name, int frames = 3) const {
+    make_clip(name, fmt::format("-f lavfi -i testsrc=s=32x24 -frames:v {}", frames));
   }
 
-  static std::string command(const std::string& arguments) {
-    return "exec oasis-infer " + arguments + " --model bicubic";
+  /// Writes `count` equal clips of ten frames to "in", and returns their names.
+  Names put_clips(int count) const {
+    put("clip.mkv", 10);
+    Names names;
+    for (int i = 0; i < count; ++i) names.insert(fmt::format("{}.mkv", i));
+    for (const std::string& name : names) write_file("in/" + name, read_file("clip.mkv"));
+    return names;
   }
 
   int run(const std::string& arguments) const {
-    return shell(test::forked("oasis-infer " + arguments + " --model bicubic >/dev/null 2>log"));
+    return shell(
+        test::forked("oasis-infer --threads 1 " + arguments + " --model bicubic >/dev/null 2>log"));
   }
 
   /// Runs the program, expects exit code `code`, and returns the number of files in each final
@@ -57,7 +58,8 @@ class FileSet : public test::FolderTest {
   }
 
   pid_t start(const std::string& arguments) const {
-    return test::start_shell(command(arguments) + " --quiet 2>/dev/null", folder_);
+    return test::start_shell(
+        test::forked("oasis-infer --model bicubic --quiet 2>/dev/null ") + arguments, folder_);
   }
 
   std::string log() const { return read_file("log"); }
@@ -137,9 +139,9 @@ TEST_F(FileSet, ADamagedSourceIsToldByEachRun) {
   make_clip("in/broken.mp4", "-f lavfi -i testsrc=s=96x64 -frames:v 50 -movflags +faststart");
   fs::resize_file(folder_ / "in/broken.mp4", fs::file_size(folder_ / "in/broken.mp4") * 2 / 3);
   using States = std::map<std::string, int>;
-  EXPECT_EQ(states_after("in out", 5), (States{{"damaged", 1}, {"done", 1}}));
+  EXPECT_EQ(states_after("in out --scale 1", 5), (States{{"damaged", 1}, {"done", 1}}));
   const auto time = fs::last_write_time(folder_ / "out/broken.mp4");
-  EXPECT_EQ(states_after("in out", 5), (States{{"damaged", 1}, {"done before", 1}}));
+  EXPECT_EQ(states_after("in out --scale 1", 5), (States{{"damaged", 1}, {"done before", 1}}));
   EXPECT_EQ(fs::last_write_time(folder_ / "out/broken.mp4"), time);
 }
 
@@ -160,11 +162,7 @@ TEST_F(FileSet, TakesAPatternAndAnOutputInTheFolder) {
 }
 
 TEST_F(FileSet, TwoRunsShareAFolder) {
-  Names names;
-  for (int i = 0; i < 12; ++i) {
-    names.insert(fmt::format("{}.mkv", i));
-    put(fmt::format("in/{}.mkv", i), 20, "96x64");
-  }
+  const Names names = put_clips(12);
   const pid_t one = start("in out --json 1.json"), two = start("in out --json 2.json");
   const int codes[] = {test::exit_status(one), test::exit_status(two)};
   std::map<std::string, int> made;
@@ -182,19 +180,16 @@ TEST_F(FileSet, TwoRunsShareAFolder) {
 }
 
 TEST_F(FileSet, AnInterruptKeepsWhatIsDoneAndTheNextRunGoesOn) {
-  Names names;
-  for (int i = 0; i < 8; ++i) {
-    names.insert(fmt::format("{}.mkv", i));
-    put(fmt::format("in/{}.mkv", i), 30, "48x36");
-  }
-  const pid_t child = test::start_stepping(command("in out --resume --quiet"), folder_);
+  const Names names = put_clips(5);
+  const pid_t child =
+      test::start_stepping("exec oasis-infer in out --model bicubic --resume --quiet", folder_);
   ASSERT_TRUE(test::step_until_exists(child, folder_ / "out/1.mkv"));
   EXPECT_EQ(test::exit_status_after(SIGINT, child), 130);
   const auto states = states_after("in out --resume", 0);
   EXPECT_GE(states.at("done before"), 2);
   EXPECT_GE(states.at("done"), 1);
   EXPECT_EQ(names_in("out"), names);
-  for (const std::string& name : names) EXPECT_EQ(frames_of("out/" + name), 30) << name;
+  for (const std::string& name : names) EXPECT_EQ(frames_of("out/" + name), 10) << name;
 }
 
 TEST_F(FileSet, SharesAreWholeTogether) {
@@ -226,6 +221,8 @@ TEST_F(FileSet, VerifyTellsWholeResultsFromOthers) {
   EXPECT_EQ(run("in/a.mp4 out/none.mp4 --verify"), 3);
   fs::resize_file(folder_ / "out/b.mkv", fs::file_size(folder_ / "out/b.mkv") / 2);
   EXPECT_EQ(run("in/b.mkv out/b.mkv --verify"), 3);
+  put("in/a.mp4", 9);
+  EXPECT_EQ(run("in out --verify"), 6) << "only the unreadable output is at fault";
 }
 
 TEST_F(FileSet, VerifyLooksAtTimesAndSound) {

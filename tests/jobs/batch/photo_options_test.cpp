@@ -6,7 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "media/color/icc_profile.h"
 #include "media/image/image_header.h"
+#include "media/image/image_io.h"
+#include "media/image/photo_reader.h"
 #include "media/image/photo_writer.h"
 #include "support/folder_test.h"
 #include "support/forked.h"
@@ -28,7 +31,7 @@ class PhotoOptions : public test::FolderTest {
   }
 
   int upscale(const std::string& arguments) const {
-    return shell(test::forked("oasis-infer --model bicubic --overwrite ") + arguments);
+    return shell(test::forked("oasis-infer --model bicubic --threads 1 --overwrite ") + arguments);
   }
 
   static std::string bytes_of(std::size_t value, int count) {
@@ -126,6 +129,15 @@ TEST_F(PhotoOptions, AnUnquotedPatternIsExplained) {
     EXPECT_EQ(upscale(arguments), 2);
     EXPECT_THAT(said(), ::testing::Not(advice));
   }
+}
+
+TEST_F(PhotoOptions, TheColourProfileIsKept) {
+  constexpr int kDisplayP3 = 12, kSrgbCurve = 13;
+  const std::string profile = media::make_icc_profile(kDisplayP3, kSrgbCurve);
+  media::write_png(folder_ / "p3.png", media::read_image(folder_ / "in/a.png").frame, 8, {},
+                   profile);
+  ASSERT_EQ(upscale("p3.png out.jpg"), 0) << said();
+  EXPECT_TRUE(media::read_photo(folder_ / "out.jpg").icc == profile);
 }
 
 TEST_F(PhotoOptions, TheThumbnailIsErasedAndOtherExifValuesStayInPlace) {

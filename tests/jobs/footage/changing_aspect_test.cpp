@@ -37,7 +37,8 @@ TEST_F(ChangingAspect, MostSelectedFramesDecide) {
 }
 
 TEST_F(ChangingAspect, InEveryCodecAndContainer) {
-  for (const char* codec : {"mpeg4", "libx265 -x265-params log-level=none", "libx264"}) {
+  for (const char* codec :
+       {"mpeg4", "libx265 -preset ultrafast -x265-params log-level=none", "libx264"}) {
     SCOPED_TRACE(codec);
     make_recording("in.ts", fmt::format("-c:v {} -f mpegts", codec));
     expect_aspect("in.ts", "", "16:9", 1);

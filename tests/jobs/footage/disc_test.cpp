@@ -15,7 +15,7 @@ TEST_F(Disc, LpcmStaysLosslessInMatroska) {
                {"b.vob", "pcm_dvd -sample_fmt s32 -ac 2"},
                {"c.m2ts", "pcm_bluray -sample_fmt s32 -ac 6"}};
   const auto samples = [this](const std::string& file) {
-    return output_of(kFfmpeg + "-i " + file + " -vn -c:a pcm_s32le -f md5 -");
+    return output_of(test::forked(kFfmpeg) + "-i " + file + " -vn -c:a pcm_s32le -f md5 -");
   };
   for (const auto& [name, audio] : cases) {
     SCOPED_TRACE(name);

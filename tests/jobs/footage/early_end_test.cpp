@@ -24,7 +24,7 @@ class EarlyEnd : public FootageTest {
   int unfinished_frames(const std::string& extension) const {
     const std::string name = "out.unfinished." + extension;
     EXPECT_EQ(output_of("ls -d out.*"), name + "\n");
-    EXPECT_EQ(output_of(kFfmpeg + "-i " + name + " -f null -"), "");
+    EXPECT_EQ(output_of(test::forked(kFfmpeg) + "-i " + name + " -f null -"), "");
     const int frames = frame_count(name);
     std::filesystem::remove(folder_ / name);
     return frames;
@@ -39,15 +39,18 @@ class EarlyEnd : public FootageTest {
     make_clip("in.mkv", "-f lavfi -i testsrc2=s=16x16,noise=alls=20:allf=t -frames:v 12 -c:v ffv1");
   }
   int run_model() const {
-    return shell("oasis-infer in.mkv out.mkv --threads 1 --model model --chunk 9 --overlap 0");
+    return shell(
+        test::forked("oasis-infer in.mkv out.mkv --threads 1 --model model --chunk 9 --overlap 0"));
   }
 };
 
 TEST_F(EarlyEnd, AStreamThatBreaksOffIsDamaged) {
-  const std::string from_pipe = " | " + kInfer + "- out.mkv --scale 1 --overwrite";
+  const std::string from_pipe =
+      " | " + test::forked(kInfer) + "- out.mkv --scale 1 --codec ffv1 --overwrite";
   for (const char* format : {"yuv4mpegpipe", "matroska -c:v ffv1", "mpegts"}) {
     SCOPED_TRACE(format);
-    output_of(kFfmpeg + "-f lavfi -i testsrc2=s=64x48:d=1 -f " + format + " - > whole");
+    output_of(test::forked(kFfmpeg) + "-f lavfi -i testsrc2=s=64x48:d=1 -f " + format +
+              " - > whole");
     truncate("whole", "cut");
     EXPECT_EQ(shell("cat whole" + from_pipe), 0) << said();
     EXPECT_EQ(infer("cut out.mkv --scale 1 --overwrite"), 5) << said();

@@ -68,7 +68,7 @@ class Excerpt : public FootageTest {
     make_clip("joined.mkv", "-f concat -i list -c copy");
     make_clip(name,
               "-i joined.mkv -f lavfi -i sine=d=8:r=48000 -i a.srt -i chapters.txt -c:v copy "
-              "-c:a aac -bsf:v setts=ts=N*40");
+              "-c:a aac -aac_coder fast -bsf:v setts=ts=N*40");
   }
 };
 
@@ -124,7 +124,7 @@ TEST_F(Excerpt, TheLastFrameAndItsAudioLastUntilTheNextFrameOrTheEndOfTheVideo) 
 TEST_F(Excerpt, TheAudioEndsWithTheLastFrameIfTheHeaderHidesAVariableRate) {
   make_clip("in.mkv",
             "-f lavfi -i testsrc2=s=32x32:d=6 -f lavfi -i sine=r=48000:d=6 -c:v libx264 -c:a aac "
-            "-vf \"select='lt(t,2)+not(mod(n,2))'\" -fps_mode vfr");
+            "-aac_coder fast -vf \"select='lt(t,2)+not(mod(n,2))'\" -fps_mode vfr");
   const std::string options = " --scale 1 --frames 50:75";
   ASSERT_EQ(infer("in.mkv out.mp4" + options), 0) << said();
   EXPECT_NEAR(std::stod(stream_entry("out.mp4", "duration", "a")), 2, 0.05);

@@ -47,9 +47,10 @@ class FootageTest : public test::FolderTest {
 
   /// Writes 12 s of 10 fps video with audio, which has no new frame between 1 s and 8 s.
   void make_screen_recording(const std::string& name) const {
-    make_clip(name,
-              "-f lavfi -i testsrc2=s=64x48:r=10:d=12 -f lavfi -i sine=r=8000:d=12 "
-              "-vf \"select='lt(t,1)+gte(t,8)'\" -fps_mode vfr -c:v libx264 -c:a aac");
+    make_clip(
+        name,
+        "-f lavfi -i testsrc2=s=64x48:r=10:d=12 -f lavfi -i sine=r=8000:d=12 "
+        "-vf \"select='lt(t,1)+gte(t,8)'\" -fps_mode vfr -c:v libx264 -c:a aac -aac_coder fast");
   }
 
   /// How often the last command has printed `text`.

@@ -1,4 +1,5 @@
 // Y4M on standard output, in a named pipe and in a file.
+#include <regex>
 #include <string>
 
 #include "footage_fixture.h"
@@ -16,17 +17,21 @@ class Y4mOutput : public FootageTest {
     std::string commands = page.substr(begin, page.find("```", begin) - begin);
     commands.insert(commands.find("encoded.mkv"), "-y -c:v ffv1 ");
     commands.insert(commands.find("| ffmpeg"), "--model bicubic ");
+    for (const std::string program : {"oasis-infer ", "ffmpeg "}) {
+      commands = std::regex_replace(commands, std::regex(program), test::forked(program));
+    }
     ASSERT_EQ(shell(commands), 0) << said();
   }
 };
 
 TEST_F(Y4mOutput, APipelineGivesTheFramesOfARunBetweenFiles) {
-  const std::string pipeline = kFfmpeg + "-i in.mkv -strict -1 -f yuv4mpegpipe - | " + kInfer +
-                               "- - | " + kFfmpeg + "-i - -c:v ffv1 piped.mkv";
+  const std::string pipeline = test::forked(kFfmpeg + "-i in.mkv -strict -1 -f yuv4mpegpipe - | ") +
+                               test::forked(kInfer + "- - | ") +
+                               test::forked(kFfmpeg + "-i - -c:v ffv1 piped.mkv");
   for (const std::string format : {"yuv420p", "yuv420p10le", "yuv422p", "yuv444p12le", "gray"}) {
     SCOPED_TRACE(format);
     make_clip("in.mkv",
-              "-f lavfi -i testsrc2=s=64x48:r=24000/1001 -frames:v 5 -vf setsar=32/27 "
+              "-f lavfi -i testsrc2=s=32x24:r=24000/1001 -frames:v 5 -vf setsar=32/27 "
               "-chroma_sample_location left -c:v ffv1 -pix_fmt " +
                   format);
     ASSERT_EQ(infer("in.mkv file.mkv --codec ffv1 --overwrite"), 0) << said();
@@ -107,16 +112,16 @@ TEST_F(Y4mOutput, OptionsThatNeedAnotherOutputAreRefused) {
 
 TEST_F(Y4mOutput, TheDocumentedPipelineKeepsSyncWhicheverStreamStartsLate) {
   const std::string flash_and_tone =
-      "-f lavfi -i \"color=s=32x32:r=25:d=2,geq=lum='if(gte(T,1),235,16)':cb=128:cr=128\" "
-      "-f lavfi -i \"aevalsrc='gte(t,1)*sin(6000*t)':d=2:s=48000\" -fps_mode passthrough -c:v "
+      "-f lavfi -i \"color=s=16x16:r=25:d=1.4,geq=lum='if(gte(T,1),235,16)':cb=128:cr=128\" "
+      "-f lavfi -i \"aevalsrc='gte(t,1)*sin(6000*t)':d=1.4:s=48000\" -fps_mode passthrough -c:v "
       "libx264 -c:a mp2 ";
   const std::string late_video = "-vf trim=start=0.6 -f ", late_audio = "-af atrim=start=0.6 -f ";
   for (const std::string& late : {late_audio + "mpegts", late_video + "mpegts", late_video + "mp4",
                                   late_video + "matroska"}) {
     make_clip("in.mp4", flash_and_tone + late);
     run_documented_pipeline();
-    const std::string events = output_of(
-        "ffmpeg -nostdin -i encoded.mkv -vf blackdetect=d=0.1 -af silencedetect=d=0.1 -f null -");
+    const std::string events = output_of(test::forked(
+        "ffmpeg -nostdin -i encoded.mkv -vf blackdetect=d=0.1 -af silencedetect=d=0.1 -f null -"));
     const auto time_of = [&events](const std::string& event) {
       return std::stod(events.substr(events.find(event) + event.size()));
     };

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "support/folder_test.h"
+#include "support/forked.h"
 
 namespace oasis::jobs {
 namespace {
@@ -13,8 +14,9 @@ class AssumedPrecision : public test::FolderTest {
   AssumedPrecision() { make_clip("in.png", "-f lavfi -i testsrc2=size=32x24 -frames:v 1"); }
 
   int upscale(const std::string& assumed, const std::string& arguments) const {
-    return shell("OASIS_ASSUME_CPU_BF16=" + assumed +
-                 " oasis-infer --model oasis-student --device cpu --offline in.png " + arguments);
+    return shell("OASIS_ASSUME_CPU_BF16=" + assumed + " " +
+                 test::forked("oasis-infer --model oasis-student --device cpu --offline in.png ") +
+                 arguments);
   }
 };
 
@@ -24,7 +26,8 @@ TEST_F(AssumedPrecision, ChoosesTheDefaultAndChangesNoExplicitResult) {
   ASSERT_EQ(upscale("1", "fp32.png --precision fp32"), 0) << said();
   ASSERT_EQ(upscale("0", "bf16.png --precision bf16"), 0) << said();
   const auto pixels = [&](const std::string& name) {
-    EXPECT_EQ(shell("ffmpeg -nostdin -v error -i " + name + ".png -f md5 -"), 0) << said();
+    EXPECT_EQ(shell(test::forked("ffmpeg -nostdin -v error -i ") + name + ".png -f md5 -"), 0)
+        << said();
     return said();
   };
   EXPECT_EQ(pixels("default0"), pixels("fp32"));

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "oasis/core/error.h"
+#include "support/temporary_folder.h"
 
 namespace oasis::jobs {
 namespace {
@@ -16,14 +17,6 @@ namespace fs = std::filesystem;
 
 class JournalTest : public testing::Test {
  protected:
-  void SetUp() override {
-    std::string name = (fs::temp_directory_path() / "oasis-journal-XXXXXX").string();
-    ASSERT_NE(mkdtemp(name.data()), nullptr);
-    root_ = name;
-    folder_ = Journal::folder_of(root_ / "out.mp4");
-  }
-  void TearDown() override { fs::remove_all(root_); }
-
   static std::string message_of(const std::function<void()>& work, ExitCode code) {
     try {
       work();
@@ -35,7 +28,8 @@ class JournalTest : public testing::Test {
     return {};
   }
 
-  fs::path root_, folder_;
+  const test::TemporaryFolder root_;
+  const fs::path folder_ = Journal::folder_of(root_.path() / "out.mp4");
 };
 
 TEST_F(JournalTest, LiesBesideTheOutput) {

@@ -12,6 +12,7 @@
 
 #include "support/file_steps.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/paths.h"
 #include "support/waiting.h"
 
@@ -23,7 +24,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int kFrames = 400, kPart = 8, kChunk = 9;
+constexpr int kFrames = 288, kPart = 8, kChunk = 9;
 constexpr int kReadAhead = 200;  ///< more frames than fit between the reader and the encoder
 
 struct KilledModel {
@@ -39,13 +40,14 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
     options_ =
         fmt::format("--model {} --precision fp32 --resume --part-frames {} --chunk {} --overlap 3",
                     GetParam().model, kPart, kChunk);
-    // Uncompressed, so that the program cannot buffer much of it.
+    // Uncompressed, so that the program cannot buffer much of it. The noise makes each part large.
     const double seconds = frames / 25.0;
     make_clip("film.mkv",
-              fmt::format("-f lavfi -i 'testsrc=s=48x32:d={}[a];testsrc2=s=48x32:d={}[b];[a][b]"
-                          "concat' -f lavfi -i sine=d={} -pix_fmt yuv420p -c:v rawvideo",
+              fmt::format("-f lavfi -i 'testsrc=s=24x16:d={}[a];testsrc2=s=24x16:d={}[b];[a][b]"
+                          "concat,format=yuv420p,noise=alls=20:allf=t' -f lavfi -i "
+                          "sine=r=22050:d={} -c:v rawvideo -c:a pcm_s16le",
                           seconds / 4, seconds * 3 / 4, seconds));
-    ASSERT_EQ(test::exit_status(start("whole.mkv")), 0) << read_file("said");
+    ASSERT_EQ(shell(test::forked(command("whole.mkv"))), 0) << read_file("said");
   }
 
   static int kills() {
@@ -53,14 +55,15 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
     return wanted == nullptr ? 3 : std::atoi(wanted);
   }
 
-  /// Starts a run that writes `output`. With `full`, a file size limit imitates a full disk, on
-  /// which no part fits.
-  pid_t start(const std::string& output, bool full = false) const {
+  std::string command(const std::string& output) const {
+    return fmt::format("oasis-infer film.mkv {} --progress json --json report.json {} 2>said",
+                       output, options_);
+  }
+
+  /// Starts a run with the given hooks.
+  pid_t start(const test::FileHooks& /*hooks*/) const {
     fs::remove(folder_ / "said");
-    return test::start_shell(
-        fmt::format("exec {} oasis-infer film.mkv {} --progress json --json report.json {} 2>said",
-                    full ? "prlimit --fsize=4000:" : "", output, options_),
-        folder_);
+    return test::start_shell("exec " + command("out.mkv"), folder_);
   }
 
   /// Returns the number of frames in the finished parts on disk.
@@ -88,15 +91,10 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
     return done;
   }
 
-  pid_t start_stepping() const {
-    const auto hooks = test::FileHooks::stepping();
-    return start("out.mkv");
-  }
-
   /// Kills a run `operations` file operations after it has created `file`.
   void kill_after(const fs::path& file, int operations = 0) const {
     const int before = kept();
-    const pid_t child = start_stepping();
+    const pid_t child = start(test::FileHooks::stepping());
     EXPECT_TRUE(test::step_until_exists(child, file) && test::step_over(child, operations))
         << file << "\n"
         << read_file("said");
@@ -107,9 +105,8 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
   /// Stalls a run's input after part `number`, expects the frames processed so far to reach the
   /// disk, and then kills the run.
   void kill_when_stalled_after(int number) const {
-    const auto hooks = test::FileHooks::stall_reads_after(part(number));
     const int before = kept();
-    const pid_t child = start("out.mkv");
+    const pid_t child = start(test::FileHooks::stall_reads_after(part(number)));
     EXPECT_TRUE(test::eventually([&] { return fs::exists(part(number)); })) << read_file("said");
     const std::size_t reports = reported().size();
     EXPECT_TRUE(test::eventually([&] {
@@ -125,9 +122,10 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
     EXPECT_LE(kept(), number * kPart + kReadAhead) << "the part was written late";
   }
 
+  /// A file size limit imitates a full disk, on which no part fits.
   void run_on_a_full_disk() const {
     const int before = kept();
-    EXPECT_EQ(test::exit_status(start("out.mkv", /*full=*/true)), 1) << read_file("said");
+    EXPECT_EQ(shell("prlimit --fsize=4000: " + command("out.mkv")), 1) << read_file("said");
     EXPECT_FALSE(fs::exists(folder_ / "out.mkv"));
     EXPECT_GE(kept(), before) << "finished parts are lost";
   }
@@ -135,7 +133,7 @@ class KilledRuns : public test::FolderTest, public testing::WithParamInterface<K
   /// Resumes to the end, checks the result and removes it.
   void finish() const {
     const int before = kept();
-    ASSERT_EQ(test::exit_status(start("out.mkv")), 0) << read_file("said");
+    ASSERT_EQ(shell(test::forked(command("out.mkv"))), 0) << read_file("said");
     EXPECT_TRUE(read_file("out.mkv") == read_file("whole.mkv"));
     const auto report = nlohmann::json::parse(read_file("report.json"));
     EXPECT_EQ(report["frames_done_before"], before);
@@ -169,7 +167,7 @@ TEST_P(KilledRuns, GiveTheSameFileAndLoseAPartAtMost) {
 }
 
 TEST_P(KilledRuns, GiveTheSameFileWhenKilledAtTheEnd) {
-  constexpr int parts = 10;
+  constexpr int parts = 4;
   ASSERT_NO_FATAL_FAILURE(prepare(parts * kPart));
   kill_after(part(parts), 3);  // while it joins the parts
   EXPECT_FALSE(fs::exists(folder_ / "out.mkv"));

@@ -3,13 +3,9 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <string>
 #include <vector>
 
@@ -62,14 +58,12 @@ class FilmProgram : public test::FolderTest {
 };
 
 TEST_F(FilmProgram, PartsGiveTheFilmOfOneRun) {
-  std::ofstream(folder_ / "a.srt") << "1\n00:00:01,000 --> 00:00:03,000\nHello\n";
-  ASSERT_EQ(
-      shell("ffmpeg -v error -f lavfi -i 'testsrc=s=64x48:d=1.6[a];color=white:s=64x48:d=2[b];"
-            "testsrc2=s=64x48:d=1.4[c];[a][b][c]concat=3' -f lavfi -i sine=d=5 -i a.srt "
-            "-pix_fmt yuv420p film.mkv"),
-      0)
-      << said();
-  const std::string options = " --model bicubic --codec ffv1 --part-frames 8";
+  write_file("a.srt", "1\n00:00:00,500 --> 00:00:01,500\nHello\n");
+  make_clip("film.mkv",
+            "-f lavfi -i 'testsrc=s=32x24:d=0.8[a];color=white:s=32x24:d=1[b];"
+            "testsrc2=s=32x24:d=0.72[c];[a][b][c]concat=3' -f lavfi -i sine=d=2.5 -i a.srt "
+            "-pix_fmt yuv420p");
+  const std::string options = " --model bicubic --threads 1 --codec ffv1 --part-frames 8";
   ASSERT_EQ(run("film.mkv whole.mkv" + options), 0) << said();
   EXPECT_EQ(run("film.mkv large.mkv --part 1" + options), 2) << "nothing is planned";
   ASSERT_EQ(run("film.mkv large.mkv --plan 3" + options + " --json plan.json"), 0) << said();
@@ -81,8 +75,7 @@ TEST_F(FilmProgram, PartsGiveTheFilmOfOneRun) {
   EXPECT_EQ(run("film.mkv large.mkv --join" + options), 1);
   EXPECT_NE(said().find("not finished: 1 2"), std::string::npos) << said();
   // Run two parts concurrently.
-  const std::string part =
-      test::bin_dir() + "/oasis-infer film.mkv large.mkv" + options + " --part ";
+  const std::string part = test::forked("oasis-infer film.mkv large.mkv") + options + " --part ";
   ASSERT_EQ(shell("( " + part + "1 & " + part + "2 && wait $! )"), 0) << said();
   ASSERT_EQ(run("film.mkv large.mkv --join" + options), 0) << said();
   EXPECT_EQ(content("large.mkv"), content("whole.mkv"));
@@ -91,7 +84,7 @@ TEST_F(FilmProgram, PartsGiveTheFilmOfOneRun) {
 }
 
 TEST_F(FilmProgram, AFilmOfOneFrameIsOnePart) {
-  ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i testsrc=s=32x24 -frames:v 1 film.mkv"), 0);
+  make_clip("film.mkv", "-f lavfi -i testsrc=s=32x24 -frames:v 1");
   const std::string options = " --model bicubic --codec ffv1";
   for (const char* step : {" --plan 3", " --part 1", " --join"}) {
     ASSERT_EQ(run("film.mkv large.mkv" + options + step), 0) << said();
@@ -100,9 +93,10 @@ TEST_F(FilmProgram, AFilmOfOneFrameIsOnePart) {
 }
 
 TEST_F(FilmProgram, AKilledPartGoesOnInTheMiddleOfAScene) {
-  ASSERT_EQ(shell("ffmpeg -v error -f lavfi -i testsrc=s=32x24 -frames:v 48 film.mkv"), 0);
+  make_clip("film.mkv", "-f lavfi -i testsrc=s=16x16,noise=alls=20:allf=t -frames:v 36 -c:v ffv1");
   const std::string options =
-      " --model oasis-tiny --precision fp32 --codec ffv1 --part-frames 4 --chunk 9 --overlap 3";
+      " --model oasis-tiny --precision fp32 --threads 1 --codec ffv1 --part-frames 4 --chunk 9 "
+      "--overlap 3";
   ASSERT_EQ(run("film.mkv whole.mkv" + options), 0) << said();
   ASSERT_EQ(run("film.mkv large.mkv --plan 2" + options), 0) << said();
   ASSERT_EQ(run("film.mkv large.mkv --part 1" + options), 0) << said();
@@ -117,12 +111,11 @@ TEST_F(FilmProgram, AKilledPartGoesOnInTheMiddleOfAScene) {
 }
 
 TEST_F(FilmProgram, DevicesMakeTheFilmOfOne) {
-  ASSERT_EQ(
-      shell("ffmpeg -v error -f lavfi -i 'testsrc=s=32x24:d=0.6[a];color=white:s=32x24:d=0.2[b];"
-            "testsrc2=s=32x24:d=0.4[c];[a][b][c]concat=3' -pix_fmt yuv420p film.mkv && "
-            "mkdir in && cp film.mkv in/1.mkv && ffmpeg -v error -i film.mkv -frames:v 1 in/2.png"),
-      0)
-      << said();
+  make_clip("film.mkv",
+            "-f lavfi -i 'testsrc=s=32x24:d=0.6[a];color=white:s=32x24:d=0.2[b];"
+            "testsrc2=s=32x24:d=0.4[c];[a][b][c]concat=3' -pix_fmt yuv420p");
+  write_file("in/1.mkv", read_file("film.mkv"));
+  make_clip("in/2.png", "-i film.mkv -frames:v 1");
   const std::string options = " --codec ffv1 --precision fp32 --threads 2 --part-frames 8";
   for (const std::string& model : {" --model " + test::compat_dir() + "/ec361b7/models/compact",
                                    std::string(" --model bicubic")}) {
