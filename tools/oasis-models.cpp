@@ -15,6 +15,7 @@
 #include "catalogue/locate_model.h"
 #include "cli/common_options.h"
 #include "convert/download_weights.h"
+#include "core/format_size.h"
 #include "core/interrupt.h"
 #include "core/program.h"
 #include "model/family.h"
@@ -45,12 +46,12 @@ OASIS_DOWNLOADS_DIR. To add models of your own, list them in
 
 std::string state_of(const Entry& entry) {
   if (!catalogue::installed(entry).empty()) {
-    return "installed, " + catalogue::format_size(catalogue::installed_size(entry));
+    return "installed, " + format_size(catalogue::installed_size(entry));
   }
   if (!catalogue::saved_weights(entry).empty()) return "in " + entry.folder.string();
   if (entry.sources.empty()) return "missing from " + entry.folder.string();
   const auto size = catalogue::download_size(entry.sources.front());
-  return size > 0 ? catalogue::format_size(size) + " to download" : "not installed";
+  return size > 0 ? format_size(size) + " to download" : "not installed";
 }
 
 void print_section(const Catalogue& all, bool upscales, const std::string& title) {
@@ -122,7 +123,7 @@ void print_remaining_files(const Entry& entry) {
       "  These files remain in the shared Hugging Face cache. Delete them to free the space:\n");
   for (const auto& path : paths) {
     const auto size = static_cast<std::int64_t>(std::filesystem::file_size(path));
-    fmt::print("  {:>8}  {}\n", catalogue::format_size(size), path.string());
+    fmt::print("  {:>8}  {}\n", format_size(size), path.string());
   }
 }
 

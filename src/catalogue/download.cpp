@@ -15,8 +15,9 @@
 #include <utility>
 
 #include "catalogue/part_file.h"
-#include "catalogue/places.h"
+#include "core/environment.h"
 #include "core/files/file_hash.h"
+#include "core/format_size.h"
 #include "core/interrupt.h"
 #include "core/progress.h"
 #include "oasis/core/error.h"
@@ -346,13 +347,6 @@ void check_room(const fs::path& folder, std::int64_t needed) {
       "{}: {} are needed and {} are free: free some disk space, or link the folder to another disk",
       folder.string(), format_size(needed),
       format_size(static_cast<std::int64_t>(space.available))));
-}
-
-std::string format_size(std::int64_t bytes) {
-  const auto size = static_cast<double>(bytes);
-  if (size >= 999.5e6) return fmt::format("{:.1f} GB", size / 1e9);
-  return size >= 999.5e3 ? fmt::format("{:.0f} MB", size / 1e6)
-                         : fmt::format("{:.0f} kB", std::max(1.0, size / 1e3));
 }
 
 void download(const Download& file, const Patience& patience) {

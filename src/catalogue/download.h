@@ -47,7 +47,4 @@ void download(const Download& file, const Patience& patience = {});
 /// Throws `oasis::Error` (failed) if the disk of `folder` has fewer than `needed` bytes free.
 void check_room(const std::filesystem::path& folder, std::int64_t needed);
 
-/// "43 MB", "5.7 GB"
-std::string format_size(std::int64_t bytes);
-
 }  // namespace oasis::catalogue

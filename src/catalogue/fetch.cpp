@@ -5,14 +5,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cmath>
-#include <cstdio>
 #include <cstring>
 #include <regex>
 #include <set>
-#include <string_view>
+#include <sstream>
 #include <system_error>
 #include <thread>
 #include <utility>
@@ -21,12 +19,15 @@
 #include "catalogue/hub_settings.h"
 #include "catalogue/part_file.h"
 #include "catalogue/places.h"
+#include "core/child_process.h"
+#include "core/environment.h"
 #include "core/files/clean_up.h"
 #include "core/files/file_hash.h"
 #include "core/files/home_path.h"
 #include "core/files/installation.h"
 #include "core/files/rename_path.h"
 #include "core/files/staged_folder.h"
+#include "core/format_size.h"
 #include "core/interrupt.h"
 #include "oasis/core/log.h"
 
@@ -36,22 +37,17 @@ namespace {
 
 /// The cache that Hugging Face's own programs keep, by the order of `huggingface_hub.constants`.
 fs::path hub_cache() {
-  for (const auto& [variable, below] : {std::pair<const char*, const char*>{"HF_HUB_CACHE", ""},
-                                        {"HUGGINGFACE_HUB_CACHE", ""},
-                                        {"HF_HOME", "hub"},
-                                        {"XDG_CACHE_HOME", "huggingface/hub"}}) {
-    const std::string folder = from_environment(variable, "");
-    if (!folder.empty()) return path_from(folder) / below;
-  }
-  return in_home(".cache/huggingface/hub");
+  const auto named = from_environment("HF_HUB_CACHE", from_environment("HUGGINGFACE_HUB_CACHE"));
+  return named.empty() ? require_home(hub_home()) / "hub" : path_from(named);
 }
 
 /// The caches in which a file may lie: that one, and the one of versions that knew only `HF_HOME`
 /// and `HF_HUB_CACHE`.
 std::vector<fs::path> searched_hub_caches() {
   std::vector<fs::path> caches = {hub_cache()};
-  if (from_environment("HF_HUB_CACHE", "").empty() && !from_environment("HOME", "").empty()) {
-    caches.push_back(fs::path(from_environment("HF_HOME", in_home(".cache/huggingface"))) / "hub");
+  const fs::path home = from_environment("HOME");
+  if (from_environment("HF_HUB_CACHE").empty() && !home.empty()) {
+    caches.push_back(fs::path(from_environment("HF_HOME", home / ".cache/huggingface")) / "hub");
   }
   return caches;
 }
@@ -123,25 +119,21 @@ fs::path download_to_hub_cache(const HubFile& from, const File& file, const Pati
 
 /// Has pip put a package into `folder`; what it says last of an error, or nothing if it could.
 std::string run_pip(const std::string& package, const fs::path& folder, const Patience& patience) {
-  const std::string hurry =
-      patience.begin_seconds > 0
-          ? fmt::format("--retries 0 --timeout {}", std::ceil(patience.begin_seconds))
-          : "";
-  const std::string command =
-      fmt::format("{} -m pip download {} --no-deps --only-binary=:all: --dest {} {} 2>&1",
-                  as_typed(python_program()), hurry, as_typed(folder), as_typed(package));
-  std::string reason = python_program() + " with pip is not installed: install it";
-  std::FILE* output = ::popen(command.c_str(), "re");
-  if (output == nullptr) return reason;
-  std::array<char, 4096> line{};
-  while (std::fgets(line.data(), line.size(), output) != nullptr) {
-    const std::string_view said(line.data());
-    if (!said.starts_with("ERROR: ")) continue;
-    reason = fmt::format("{}: check the network", said.substr(7, said.find('\n') - 7));
+  std::vector<std::string> command = {python_program(),      "-m",     "pip",  "download", "--no-deps",
+                                      "--only-binary=:all:", "--dest", folder, package};
+  if (patience.begin_seconds > 0) {
+    const std::string seconds = fmt::format("{}", std::ceil(patience.begin_seconds));
+    command.insert(command.end(), {"--retries", "0", "--timeout", seconds});
   }
-  const bool good = ::pclose(output) == 0;
+  const auto output = run_child(command, /*with_errors=*/true);
   throw_if_interrupted();  // the terminal's Ctrl-C has reached pip too
-  return good ? "" : reason;
+  if (output && output->succeeded) return "";
+  std::string reason = python_program() + " with pip is not installed: install it";
+  std::istringstream lines(output ? output->text : "");
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with("ERROR: ")) reason = line.substr(7) + ": check the network";
+  }
+  return reason;
 }
 
 /// `file` comes from "pypi:NAME==VERSION".

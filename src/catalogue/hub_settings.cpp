@@ -4,10 +4,9 @@
 #include <fstream>
 #include <iomanip>
 #include <sstream>
-#include <utility>
 
-#include "catalogue/places.h"
 #include "config/words.h"
+#include "core/environment.h"
 #include "core/files/home_path.h"
 
 namespace oasis::catalogue {
@@ -21,13 +20,8 @@ bool hub_switch(const char* variable) {
 std::filesystem::path token_file() {
   const auto named = from_environment("HF_TOKEN_PATH", "");
   if (!named.empty()) return path_from(named);
-  for (const auto& [variable, below] : {std::pair{"HF_HOME", "token"},
-                                        {"XDG_CACHE_HOME", "huggingface/token"},
-                                        {"HOME", ".cache/huggingface/token"}}) {
-    const auto folder = from_environment(variable, "");
-    if (!folder.empty()) return path_from(folder) / below;
-  }
-  return {};
+  const std::filesystem::path home = hub_home();
+  return home.empty() ? home : home / "token";
 }
 
 std::string first_word(std::istream&& text) {
@@ -38,6 +32,10 @@ std::string first_word(std::istream&& text) {
 }
 
 }  // namespace
+
+std::filesystem::path hub_home() {
+  return path_from(from_environment("HF_HOME", in_user_cache("huggingface")));
+}
 
 std::string hub_token() {
   if (hub_switch("HF_HUB_DISABLE_IMPLICIT_TOKEN")) return {};

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <filesystem>
-#include <string>
 
 #include "core/files/hash_cache.h"
 
@@ -22,10 +21,7 @@ HashCache known_hashes();
 /// The user's own catalogue and choices: `oasis` in `XDG_CONFIG_HOME` (~/.config).
 std::filesystem::path settings_folder();
 
-/// The value of an environment variable, or `absent` where it is not set or empty.
-std::string from_environment(const char* name, const std::string& absent);
-
-/// ~/`name`. `oasis::Error` if HOME is not set.
-std::filesystem::path in_home(const char* name);
+/// Returns `folder`. Throws `oasis::Error` if it is empty, as it is when HOME is not set.
+std::filesystem::path require_home(std::filesystem::path folder);
 
 }  // namespace oasis::catalogue

@@ -11,18 +11,14 @@
 
 #include "checkpoint/mapped_file.h"
 #include "checkpoint/strict_json.h"
+#include "core/short_list.h"
 
 namespace oasis::checkpoint {
 namespace {
 
 /// "2 missing: a, b", at most eight names; empty if there are none.
-std::string list_some(const std::string& title, std::vector<std::string> names) {
-  constexpr std::size_t most = 8;
-  const std::size_t count = names.size();
-  if (count == 0) return {};
-  names.resize(std::min(count, most));
-  return fmt::format("; {} {}: {}{}", count, title, fmt::join(names, ", "),
-                     count > most ? ", ..." : "");
+std::string list_some(const std::string& title, const std::vector<std::string>& names) {
+  return names.empty() ? "" : fmt::format("; {} {}: {}", names.size(), title, short_list(names, 8));
 }
 
 }  // namespace

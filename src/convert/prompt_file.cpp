@@ -10,6 +10,7 @@
 #include "checkpoint/safetensors.h"
 #include "checkpoint/strict_json.h"
 #include "checkpoint/weights_file.h"
+#include "core/short_list.h"
 #include "oasis/core/log.h"
 
 namespace oasis::convert {
@@ -23,15 +24,13 @@ bool is_prompt(const at::Tensor& tensor, const model::WanDitConfig& dit) {
 
 /// Lists the names, shapes and dtypes of the first few tensors.
 std::string describe_tensors(const checkpoint::StateDict& tensors) {
-  constexpr std::size_t most = 4;
   std::vector<std::string> items;
   for (const auto& [name, tensor] : tensors) {
-    if (items.size() == most) return fmt::format("{}, ...", fmt::join(items, ", "));
     items.push_back(fmt::format("{} [{}] ({})", name.empty() ? "a tensor" : quoted_name(name),
                                 fmt::join(tensor.sizes(), ", "),
                                 c10::toString(tensor.scalar_type())));
   }
-  return items.empty() ? "no tensor" : fmt::format("{}", fmt::join(items, ", "));
+  return items.empty() ? "no tensor" : short_list(items, 4);
 }
 
 /// Returns the name and the values `[n, text_dim]` of the file's only prompt embedding.

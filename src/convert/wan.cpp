@@ -23,6 +23,7 @@
 #include "convert/prompt_file.h"
 #include "core/files/staged_folder.h"
 #include "core/precision.h"
+#include "core/short_list.h"
 #include "model/decoders/taehv_net.h"
 #include "model/oasis/network.h"
 #include "model/oasis/oasis_model.h"
@@ -58,16 +59,13 @@ Source open_source(const std::string& part, const fs::path& path) {
 void log_mapping(const Source& source, const StateDict& used, const std::string& naming,
                  const std::string& why) {
   log::info("{}: {} tensors mapped ({} names)", source.part, used.size(), naming);
-  constexpr std::size_t most = 4;
   std::vector<std::string> left_out;
   for (const auto& entry : source.tensors) {
     if (!used.contains(entry.first)) left_out.push_back(entry.first);
   }
-  const std::size_t count = left_out.size();
-  if (count == 0) return;
-  left_out.resize(std::min(most, count));
-  log::info("{}: {} tensors skipped ({}): {}{}", source.part, count, why, fmt::join(left_out, ", "),
-            count > most ? ", ..." : "");
+  if (left_out.empty()) return;
+  log::info("{}: {} tensors skipped ({}): {}", source.part, left_out.size(), why,
+            short_list(left_out, 4));
 }
 
 /// The size of one axis of a tensor that tells a network's shape.

@@ -1,79 +1,28 @@
 #include "core/gpu_driver.h"
 
 #include <dlfcn.h>
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <poll.h>
-#include <spawn.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include <cerrno>
 #include <charconv>
-#include <csignal>
 #include <fstream>
 #include <sstream>
 
+#include "core/child_process.h"
 #include "core/cuda_advice.h"
 
 namespace oasis {
 namespace {
 
-/// Starts `program` (nvidia-smi) with its standard output on the descriptor `output`. Returns its
-/// process ID, or -1 if it cannot be started.
-pid_t start_driver_query(std::string program, const std::string& field, int output) {
-  std::string query = "--query-gpu=" + field;
-  std::string format = "--format=csv,noheader";
-  char* const arguments[] = {program.data(), query.data(), format.data(), nullptr};
-  posix_spawn_file_actions_t actions;
-  posix_spawn_file_actions_init(&actions);
-  posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-  // Standard input may carry the video.
-  posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-  pid_t child = -1;
-  const int error = posix_spawnp(&child, program.c_str(), &actions, nullptr, arguments, environ);
-  posix_spawn_file_actions_destroy(&actions);
-  return error == 0 ? child : -1;
-}
-
-/// Appends everything read from `input` to `text`. Returns false unless EOF is reached in time.
-bool read_to_end(int input, std::chrono::milliseconds timeout, std::string& text) {
-  constexpr std::size_t longest = 65536;
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
-  while (text.size() < longest) {
-    const auto left =
-        std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-    if (left.count() <= 0) break;
-    pollfd request{input, POLLIN, 0};
-    if (::poll(&request, 1, static_cast<int>(left.count())) <= 0) continue;
-    char buffer[256];
-    const ssize_t count = ::read(input, buffer, sizeof buffer);
-    if (count == 0) return true;
-    if (count > 0) text.append(buffer, static_cast<std::size_t>(count));
-  }
-  return false;
-}
-
 /// Returns the output of `nvidia-smi`; empty if it is missing, fails, or hangs, as it does with a
 /// broken driver.
 std::string query_driver(const std::string& field, std::chrono::milliseconds timeout,
                          const std::string& elsewhere) {
-  int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) return {};
-  pid_t child = start_driver_query("nvidia-smi", field, ends[1]);
-  if (child <= 0) child = start_driver_query(elsewhere, field, ends[1]);
-  ::close(ends[1]);
-  std::string text;
-  const bool ended = child > 0 && read_to_end(ends[0], timeout, text);
-  ::close(ends[0]);
-  if (child <= 0) return {};
-  if (!ended) ::kill(child, SIGKILL);
-  // A process that is stuck in the driver does not even react to SIGKILL.
-  int status = 0;
-  while (::waitpid(child, &status, ended ? 0 : WNOHANG) < 0 && errno == EINTR) {
+  for (const std::string& program : {std::string("nvidia-smi"), elsewhere}) {
+    const auto output = run_child({program, "--query-gpu=" + field, "--format=csv,noheader"},
+                                  /*with_errors=*/false, timeout);
+    if (output) return output->succeeded ? output->text : "";
   }
-  return ended && status == 0 ? text : std::string();
+  return {};
 }
 
 /// The first word of the form "550.163.01".

@@ -9,6 +9,7 @@
 #include "checkpoint/safetensors.h"
 #include "core/files/utf8_name.h"
 #include "core/philox.h"
+#include "core/short_list.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -163,13 +164,12 @@ PackedSource::PackedSource(const fs::path& folder, const PackedOptions& options)
                 fmt::format("a crop of {} frames of {}x{} pixels: sides must be multiples of {}",
                             options.frames, options.width, options.height, scale));
   }
-  std::vector<fs::path> others;
+  std::vector<std::string> others;
   for (const fs::path& path : safetensors_below(folder)) {
     is_packed_shard(path) ? add_shard(path) : others.push_back(path);
   }
   if (!others.empty()) {
-    log::warn("skipped: {}{}: no readable packed samples", others.front().string(),
-              others.size() > 1 ? fmt::format(" and {} more", others.size() - 1) : "");
+    log::warn("skipped: {}: no readable packed samples", short_list(others, 1));
   }
   if (entries_.empty()) {
     throw Error(ExitCode::unreadable_input,

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <numeric>
 
+#include "core/short_list.h"
 #include "data/media/frame_pairing.h"
 #include "data/media/image_sequence.h"
 
@@ -131,14 +132,6 @@ FrameMatch match_in_order(const ClipPair& pair, const StreamOptions& reading) {
   return match;
 }
 
-// Formats a shortened list, such as "a/005.png, a/006.png and 3 more".
-std::string some_of(const std::vector<std::string>& names) {
-  constexpr std::size_t most = 6;
-  const auto shown = names.begin() + static_cast<std::ptrdiff_t>(std::min(most, names.size()));
-  const std::string text = fmt::format("{}", fmt::join(names.begin(), shown, ", "));
-  return names.size() <= most ? text : fmt::format("{} and {} more", text, names.size() - most);
-}
-
 }  // namespace
 
 bool may_pair_by_number(const ClipPair& pair) {
@@ -172,7 +165,7 @@ FrameMatch match_frames(const ClipPair& pair, const StreamOptions& reading) {
     match.difference = fmt::format("{}; unpaired: {}",
                                    lengths(pair, ours.common.size() + ours.lonely.size(),
                                            theirs.common.size() + theirs.lonely.size()),
-                                   some_of(lonely));
+                                   short_list(lonely, 6));
   }
   return match;
 }

@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "core/format_size.h"
 #include "core/gpu_memory.h"
 #include "core/memory.h"
 #include "core/precision.h"
@@ -22,11 +23,6 @@ std::int64_t free_ram_and_swap() {
   return ram + static_cast<std::int64_t>(system.freeswap * system.mem_unit);
 }
 
-std::string size_text(std::int64_t bytes) {
-  const auto size = static_cast<double>(bytes);
-  return size < 1e9 ? fmt::format("{:.0f} MB", size / 1e6) : fmt::format("{:.1f} GB", size / 1e9);
-}
-
 }  // namespace
 
 void require_room_for_dit(std::int64_t parameters, const LoadOptions& options) {
@@ -41,14 +37,14 @@ void require_room_for_dit(std::int64_t parameters, const LoadOptions& options) {
   std::string remedy;
   if (in_16_bits < free) {
     remedy = fmt::format("--precision {}, which needs {}, ", lacks_bf16 ? "fp16" : "bf16",
-                         size_text(in_16_bits));
+                         format_size(in_16_bits));
   } else if (device.is_cuda() && in_16_bits < available_memory()) {
     remedy = "--device cpu --precision bf16, which is far slower, ";
   }
   throw Error(ExitCode::out_of_memory,
               fmt::format("the DiT's weights alone need {} in {}, but only {} of {} are free: use "
                           "{}{} with more free memory, or a smaller model",
-                          size_text(bytes), precision_name(options.precision), size_text(free),
+                          format_size(bytes), precision_name(options.precision), format_size(free),
                           device.is_cpu() ? "RAM" : "VRAM", remedy,
                           device.is_cpu() ? "a machine" : "a GPU"));
 }

@@ -145,6 +145,25 @@ TEST_F(InstallTest, PrefersTheSourceThatIsAtHand) {
   EXPECT_THAT(server_.requests(), IsEmpty());
 }
 
+TEST_F(InstallTest, PipDownloadsAWheelWhoseHashIsChecked) {
+  const auto error_with_pip = [this](const std::string& script) {
+    // Its arguments are: -m pip download --no-deps --only-binary=:all: --dest FOLDER PACKAGE.
+    const fs::path python = write_file("python", "#!/bin/sh\n" + script);
+    fs::permissions(python, fs::perms::owner_all);
+    ::setenv("OASIS_LAUNCHER_PYTHON", python.c_str(), 1);
+    std::string error = error_of([&] { fetch(published("net.whl", "pypi:net==1"), folder_, {}); });
+    ::unsetenv("OASIS_LAUNCHER_PYTHON");
+    return error;
+  };
+  EXPECT_THAT(error_with_pip("seq 99999; echo ERROR: no \"$8\" >&2; exit 1"),
+              HasSubstr("no net==1: check the network"));
+  EXPECT_THAT(error_with_pip("echo other > \"$7/net.whl\""), HasSubstr("not the published file"));
+  EXPECT_FALSE(fs::exists(folder_ / "net.whl"));
+  const std::string wheel = test::shell_word(write_file("published", body_));
+  EXPECT_EQ(error_with_pip("cp " + wheel + " \"$7/net.whl\""), "");
+  EXPECT_EQ(read_file("net.whl"), body_);
+}
+
 TEST_F(InstallTest, TriesTheNextSource) {
   const HttpServer broken([](const Request&) { return status_reply("404 Not Found"); });
   const Entry entry =

@@ -44,7 +44,7 @@ TEST(StateDict, TheErrorNamesAFewOfEachKind) {
     targets.emplace_back(name, at::zeros({1}));
   }
   const std::string message = error_of_loading(targets, {});
-  EXPECT_TRUE(message.ends_with("9 missing: a, b, c, d, e, f, g, h, ...")) << message;
+  EXPECT_TRUE(message.ends_with("9 missing: a, b, c, d, e, f, g, h, and 1 more")) << message;
 }
 
 TEST(StateDict, APrefixIsStrippedOnlyWhereAllNamesHaveIt) {

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "catalogue/download.h"
 #include "cli/train/closing_advice.h"
+#include "core/format_size.h"
 #include "core/memory.h"
 #include "core/terminal.h"
 #include "core/threads.h"
@@ -74,7 +74,7 @@ void require_ram(const train::TrainConfig& config, std::int64_t ram, const char*
   if (ram <= available_memory()) return;
   throw Error(ExitCode::out_of_memory,
               fmt::format("{} needs about {} of RAM, more than is available: {}",
-                          config.output.string(), catalogue::format_size(ram), remedy));
+                          config.output.string(), format_size(ram), remedy));
 }
 
 /// Checks the memory of a run of OASIS, and returns its number of trained parameters.
@@ -102,7 +102,7 @@ std::int64_t plan_custom_model(const train::TrainConfig& config, c10::Device dev
   log::info(
       "{} trained parameters need {} per process beyond the weights. That leaves out the "
       "activations of a custom model, which --dry-run measures",
-      count, catalogue::format_size(bytes));
+      count, format_size(bytes));
   require_training_room(trained, config, device, processes);
   if (device.is_cpu()) require_ram(config, processes * bytes, "train fewer parameters");
   return count;

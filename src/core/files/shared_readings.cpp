@@ -2,11 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 
+#include "core/environment.h"
 #include "core/files/file_hash.h"
 #include "oasis/core/log.h"
 #include "oasis/core/version.h"
@@ -15,14 +15,9 @@ namespace oasis {
 namespace {
 
 std::filesystem::path file_of_reading(const std::string& key) {
-  for (const auto& [variable, below] : {std::pair{"OASIS_CLIP_CACHE_DIR", ""},
-                                        {"XDG_CACHE_HOME", "oasis/clips"},
-                                        {"HOME", ".cache/oasis/clips"}}) {
-    const char* folder = std::getenv(variable);
-    if (folder == nullptr || *folder == '\0') continue;
-    return std::filesystem::path(folder) / below / fmt::format("{:016x}", hash_text(key));
-  }
-  return {};
+  const std::filesystem::path folder =
+      from_environment("OASIS_CLIP_CACHE_DIR", in_user_cache("oasis/clips"));
+  return folder.empty() ? folder : folder / fmt::format("{:016x}", hash_text(key));
 }
 
 /// Another version of OASIS may read clips differently, so its entries do not match.

@@ -1,9 +1,7 @@
 #include "eval/iqa/python_process.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -13,6 +11,7 @@
 #include <csignal>
 #include <cstring>
 
+#include "core/child_process.h"
 #include "core/files/installation.h"
 #include "core/interrupt.h"
 #include "eval/metric_failure.h"
@@ -21,32 +20,18 @@ namespace oasis::eval {
 
 PythonProcess::PythonProcess(const std::string& script, std::vector<std::string> arguments) {
   arguments.insert(arguments.begin(), {python_program(), "-c", script});
-  std::vector<char*> argv(arguments.size() + 1);
-  for (std::size_t i = 0; i < arguments.size(); ++i) argv[i] = arguments[i].data();
-  std::string safe_path = "PYTHONSAFEPATH=1";  // No imports from the working directory.
-  std::vector<char*> environment = {safe_path.data()};
-  for (char** entry = environ; *entry != nullptr; ++entry) environment.push_back(*entry);
-  environment.push_back(nullptr);
-
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     throw MetricFailure(fmt::format("cannot connect to python3: {}", std::strerror(errno)));
   }
-  posix_spawn_file_actions_t files;
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, ends[1], 3);
-  posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-  posix_spawn_file_actions_addopen(&files, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
-  const int error =
-      posix_spawnp(&process_, argv[0], &files, &attributes, argv.data(), environment.data());
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&files);
+  // PYTHONSAFEPATH prevents imports from the working directory.
+  process_ = start_child(arguments, {.files = {{ends[1], 3}, {STDERR_FILENO, STDERR_FILENO}},
+                                     .environment = {"PYTHONSAFEPATH=1"},
+                                     .own_process_group = true});
+  const int error = errno;
   ::close(ends[1]);
   socket_ = ends[0];
-  if (error == 0) return;
+  if (process_ > 0) return;
   ::close(socket_);
   throw MetricFailure(ExitCode::usage,
                       fmt::format("cannot start {} ({}); put a Python with pyiqa on the PATH",

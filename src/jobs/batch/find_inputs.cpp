@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/files/folder_search.h"
+#include "core/short_list.h"
 #include "jobs/resume/journal.h"
 #include "media/file_kind.h"
 #include "media/image/photo_folder.h"
@@ -209,14 +210,9 @@ FoundInputs find_inputs(const FileOptions& options) {
 }
 
 void log_skipped_files(const std::vector<fs::path>& others) {
-  constexpr std::size_t most = 5;
   if (others.empty()) return;
-  std::string names;
-  for (std::size_t i = 0; i < std::min(most, others.size()); ++i) {
-    names.append(i == 0 ? "" : ", ").append(others[i].string());
-  }
-  if (others.size() > most) names += fmt::format(" and {} more", others.size() - most);
-  log::info("skipping files that are neither videos nor photos with a known extension: {}", names);
+  log::info("skipping files that are neither videos nor photos with a known extension: {}",
+            short_list({others.begin(), others.end()}, 5));
 }
 
 }  // namespace oasis::jobs

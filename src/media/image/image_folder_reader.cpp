@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "core/short_list.h"
 #include "media/image/image_io.h"
 #include "media/image/photo_folder.h"
 #include "oasis/core/error.h"
@@ -63,21 +64,18 @@ void ImageFolderReader::describe(const ReaderOptions& options) {
 }
 
 void ImageFolderReader::report_gaps() {
-  std::string missing;
-  int gaps = 0;
+  std::vector<std::string> gaps;
   for (std::size_t i = 1; i < files_.size(); ++i) {
     const long long before = number_in(files_[i - 1]), after = number_in(files_[i]);
     if (before < 0 || after <= before + 1) continue;
-    if (++gaps > 5) continue;
-    missing += missing.empty() ? "" : ", ";
-    missing += after == before + 2 ? fmt::format("{}", before + 1)
-                                   : fmt::format("{} to {}", before + 1, after - 1);
+    gaps.push_back(after == before + 2 ? fmt::format("{}", before + 1)
+                                       : fmt::format("{} to {}", before + 1, after - 1));
   }
-  if (gaps == 0) return;
+  if (gaps.empty()) return;
   warn(
-      fmt::format("{}: image numbers are missing ({}{}); the remaining images are treated as "
+      fmt::format("{}: image numbers are missing ({}); the remaining images are treated as "
                   "consecutive frames",
-                  folder_.string(), missing, gaps > 5 ? ", ..." : ""));
+                  folder_.string(), short_list(gaps, 5)));
 }
 
 bool ImageFolderReader::next(Frame& frame) {

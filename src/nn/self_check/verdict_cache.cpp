@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <cstdlib>
 #include <exception>
 #include <fstream>
 
+#include "core/environment.h"
 #include "core/files/write_file.h"
 #include "oasis/core/log.h"
 
@@ -49,14 +49,7 @@ bool VerdictCache::store(const Verdicts& verdicts) const {
 }
 
 std::filesystem::path verdict_file(const std::string& gpu_id) {
-  const auto variable = [](const char* name) {
-    const char* value = std::getenv(name);
-    return std::filesystem::path(value != nullptr ? value : "");
-  };
-  std::filesystem::path cache = variable("XDG_CACHE_HOME");
-  if (cache.empty() && !variable("HOME").empty()) cache = variable("HOME") / ".cache";
-  if (cache.empty()) return {};
-  return cache / "oasis" / "kernel-check" / fmt::format("{}.txt", gpu_id);
+  return in_user_cache(fmt::format("oasis/kernel-check/{}.txt", gpu_id));
 }
 
 }  // namespace oasis::nn::self_check

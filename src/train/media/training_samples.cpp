@@ -17,6 +17,7 @@
 #include "core/interrupt.h"
 #include "core/memory.h"
 #include "core/progress.h"
+#include "core/short_list.h"
 #include "core/threads.h"
 #include "data/media/checks/checked_dataset.h"
 #include "data/media/dataset.h"
@@ -69,16 +70,12 @@ data::IndexOptions training_indexing(const TrainConfig& config) {
 
 void log_held_out(const TrainConfig& config, const data::ClipIndex& index, const Warn& warn) {
   if (index.held_out.empty()) return;
-  constexpr std::size_t shown = 10;
-  std::string names;
-  for (std::size_t i = 0; i < std::min(shown, index.held_out.size()); ++i) {
-    const auto& [path, twin] = index.held_out[i];
-    names += (i == 0 ? "" : ", ") + path.string();
-    if (twin != path) names += fmt::format(" (as {})", twin.string());
+  std::vector<std::string> names;
+  for (const auto& [path, twin] : index.held_out) {
+    names.push_back(path.string() + (twin == path ? "" : fmt::format(" (as {})", twin.string())));
   }
-  if (index.held_out.size() > shown) names += ", ...";
   const std::string text = fmt::format("left out of training, since data.validation has them: {}",
-                                       names);
+                                       short_list(names, 10));
   if (index.clips.empty() && index.problems.empty()) {
     throw Error(
         ExitCode::usage,

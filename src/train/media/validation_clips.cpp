@@ -10,6 +10,7 @@
 #include "checkpoint/weights_file.h"
 #include "core/interrupt.h"
 #include "core/progress.h"
+#include "core/short_list.h"
 #include "data/sample_source.h"
 #include "data/video_source.h"
 #include "flow/dis_flow.h"
@@ -82,16 +83,12 @@ data::ClipIndex index_validation_set(const TrainConfig& config, const Warn& warn
   data::ClipIndex index = index_validation_clips(config);
   report_warnings(index, warn, "data.validation");
   data::require_matching_pairs(index);
-  constexpr std::size_t shown = 10;
-  std::string problems;
-  for (std::size_t i = 0; i < std::min(shown, index.problems.size()); ++i) {
-    const auto& problem = index.problems[i];
-    problems += fmt::format("{}{}: {} ({})", problems.empty() ? "" : "; ", problem.path.string(),
-                            data::to_string(problem.kind), problem.detail);
+  std::vector<std::string> skipped;
+  for (const auto& problem : index.problems) {
+    skipped.push_back(fmt::format("{}: {} ({})", problem.path.string(),
+                                  data::to_string(problem.kind), problem.detail));
   }
-  if (index.problems.size() > shown) {
-    problems += fmt::format("; and {} more", index.problems.size() - shown);
-  }
+  const std::string problems = short_list(skipped, 10, "; ");
   if (index.clips.empty()) {
     throw Error(ExitCode::usage,
                 fmt::format("data.validation: {} contains no usable clip: {}",

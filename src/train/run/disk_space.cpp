@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <system_error>
 
-#include "catalogue/download.h"
+#include "core/format_size.h"
 #include "oasis/core/log.h"
 #include "train/run/run_health.h"
 #include "train/run/run_rules.h"
@@ -41,7 +41,6 @@ std::int64_t bytes_without_ema(const fs::path& model) {
 }
 
 std::string describe_need(const DiskNeed& need) {
-  using catalogue::format_size;
   return fmt::format("{} ({} checkpoint{} of {}, and {} for models)", format_size(need.all()),
                      need.checkpoints, need.checkpoints == 1 ? "" : "s",
                      format_size(need.checkpoint), format_size(need.models));
@@ -56,7 +55,7 @@ std::string describe_shortage(const fs::path& output, const DiskNeed& need, std:
   return fmt::format(
       "{}: the run will need {}, which is {} more than is available: free some disk space, or "
       "lower train.keep_last",
-      output.string(), describe_need(need), catalogue::format_size(missing));
+      output.string(), describe_need(need), format_size(missing));
 }
 
 DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint) {

@@ -8,8 +8,8 @@
 #include <sstream>
 
 #include "catalogue/catalogue.h"
-#include "catalogue/download.h"
 #include "catalogue/install.h"
+#include "core/format_size.h"
 
 namespace oasis::train {
 namespace {
@@ -55,7 +55,7 @@ std::string describe_missing(const std::string& where, const std::vector<Missing
     text += fmt::format("  {:<{}}  {}", file.path.string(), width, file.use);
     const auto [entry, size] = origin_of(known, file.path.filename().string());
     if (entry != nullptr) {
-      text += fmt::format(", {}, by {}", catalogue::format_size(size), entry->author);
+      text += fmt::format(", {}, by {}", format_size(size), entry->author);
     }
     text += '\n';
     if (!file.command.empty()) commands += fmt::format("  {}\n", file.command);
