@@ -82,6 +82,17 @@ TEST_F(TorchPickleTest, AViewBeyondItsStorageIsRefused) {
   EXPECT_NE(message.find("beyond its storage"), std::string::npos) << message;
 }
 
+TEST_F(TorchPickleTest, ATensorMayRepeatAnElementButNotABillionTimes) {
+  const auto error_with_size = [this](std::uint64_t size) {
+    std::string tensor = tensor_at(0);  // It gets another size, and a stride of 0.
+    tensor.replace(tensor.find("K\x02\x85"), 5, "J" + number(size, 4) + "\x85K" + number(0, 1));
+    const auto path = write_file("e.pth", legacy_file(std::string("}") + item("a", tensor)));
+    return test::error_of([&] { read_pth(path); });
+  };
+  EXPECT_EQ(error_with_size(1000), "");
+  EXPECT_NE(error_with_size(1'000'000'000).find("implausible size"), std::string::npos);
+}
+
 TEST_F(TorchPickleTest, TwoIdsOfOneStorageMustAgreeOnItsSize) {
   std::string second = tensor_at(1);
   second[second.find("K\x03t") + 1] = 9;

@@ -127,6 +127,16 @@ TEST_F(SharingLora, TwoFoldersRebuildTwoStages) {
   }
 }
 
+TEST_F(SharingLora, AModelKeepsItsPromptWhenItGetsTheLoraOfAnother) {
+  train("base", "one", {});
+  model::ModelDescription about = model::read_model_description(folder_ / "base");
+  ASSERT_EQ(about.prompt, "zeros");
+  about.prompt = "t5_empty";
+  model::initialise_model_folder(folder_ / "other", about, 6);
+  merge("other", "one", "merged");
+  EXPECT_EQ(model::read_model_description(folder_ / "merged").prompt, "t5_empty");
+}
+
 TEST_F(SharingLora, TheOrderIsKnownWhateverTheRounding) {
   train("base", "one", {});
   train("one", "two", {});

@@ -27,7 +27,11 @@ TEST_F(FullSizeInput, TakesThePlaceOfTheModelsOwnUpscaling) {
     const auto full_size = at_full_size(*model);
     ASSERT_NE(full_size, nullptr);
     EXPECT_EQ(full_size->scale(), 1);
-    EXPECT_EQ(full_size->rules().size_step, 16);
+    const ClipRules lq_rules = model->rules(), rules = full_size->rules();
+    EXPECT_EQ(rules.size_step, 16);
+    EXPECT_EQ(rules.min_size, 4 * lq_rules.min_size);
+    EXPECT_EQ(rules.tile_overlap, 4 * lq_rules.tile_overlap);
+    EXPECT_EQ(rules.most_pixels, 16 * lq_rules.most_pixels);
     const at::Tensor expected = model->upscale(lq);
     EXPECT_GT(expected.std().item<double>(), 0.05);
     EXPECT_TRUE(at::allclose(full_size->upscale(bicubic_x4(lq)), expected, 0, 1e-5));

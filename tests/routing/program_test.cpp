@@ -111,16 +111,29 @@ TEST_F(RouteProgram, WritesAMapThatTheModelTakes) {
   EXPECT_EQ(report.at("heads").at("global"), 2);
   EXPECT_EQ(report.at("stability").at("videos_per_subset"), 2);
   EXPECT_EQ(text_of(folder_ / "out/summary.txt").find("2 of 4 heads stay global; "), 0U);
+  const std::string image = text_of(folder_ / "out/head_map.png");
   for (const std::string seed : {"1", "2", "3"}) {  // The first two subsets share no video.
-    ASSERT_EQ(
-        run("--videos {}/list.txt --out {}/out --stability 2 --json {}/two.json --seed " + seed),
-        0);
+    ASSERT_EQ(run("--videos {}/list.txt --out {}/out --rho 0.25 --stability 2 --json {}/two.json "
+                  "--seed " + seed),
+              0);
     EXPECT_EQ(nlohmann::json::parse(text_of(folder_ / "two.json"))["stability"]["video_overlap"],
               0);
   }
+  EXPECT_TRUE(text_of(folder_ / "out/head_map.png") != image) << "it shows another map";
   fs::copy(folder_ / "out/head_map.yaml", folder_ / "model/head_map.yaml",
            fs::copy_options::overwrite_existing);
   EXPECT_NO_THROW(oasis::model::OasisModel::load(folder_ / "model", {}));
+}
+
+TEST_F(RouteProgram, AnUntrainedModelIsRoutedOnTheLatentsOfItsEncoder) {
+  auto about = oasis::model::mini_description();
+  about.dit.layers = 1;
+  fs::remove_all(folder_ / "model");
+  oasis::model::initialise_model_folder(folder_ / "model", about, 1);
+  make_video("clip", 1, 5);
+  make_list("list.txt", "clip\n");
+  ASSERT_EQ(run("--videos {}/list.txt --frames 5 --out {}/out --json {}/report.json"), 0);
+  EXPECT_EQ(nlohmann::json::parse(text_of(folder_ / "report.json")).at("latent"), "encoder");
 }
 
 TEST_F(RouteProgram, ScoresAnySetOfPatternsWithinABudget) {
