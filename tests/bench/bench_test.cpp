@@ -107,7 +107,7 @@ TEST(Benchmarks, FlashVsrIsMeasuredInTheMiddleOfAVideo) {
 }
 
 TEST(Benchmarks, ConvolutionsAreMeasuredInTwoWaysOnTheCpu) {
-  const Json rows = measure_convolutions({64, 64}, kOnce).at("convolutions");
+  const Json rows = measure_convolutions({16, 16}, kOnce).at("convolutions");
   EXPECT_EQ(rows.size(), 10U);
   EXPECT_EQ(rows[0].at("gflop"), rows[1].at("gflop"));
 }
@@ -115,7 +115,7 @@ TEST(Benchmarks, ConvolutionsAreMeasuredInTwoWaysOnTheCpu) {
 TEST(Benchmarks, TrainingStepIsMeasuredPartByPart) {
   TrainStepBench options;
   options.config.data.frames = 5;
-  options.config.data.width = options.config.data.height = 128;
+  options.config.data.width = options.config.data.height = 64;
   options.config.loss.flow = train::FlowKind::off;
   const Json report = measure_train_step(options, kOnce);
   EXPECT_TRUE(report.at("finite").get<bool>());

@@ -43,7 +43,7 @@ void check_pooled_decoder() {
   const auto decoder = config->make(at::kFloat);
   for (const auto& parameter : decoder->parameters()) parameter.second.normal_(0, 0.2);
   const at::Tensor latent = at::randn({1, 4, 3, 64, 64});
-  const at::Tensor expected = decoder->decode_streamed(latent, {});
+  static const at::Tensor expected = decoder->decode_streamed(latent, {});
   decoder->pack_weights();
   const auto memory = std::make_shared<DecoderMemory>();
   const c10::DebugInfoGuard guard(c10::DebugInfoKind::PROFILER_STATE, memory);

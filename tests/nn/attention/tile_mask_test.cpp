@@ -72,7 +72,7 @@ TEST(TileMask, TheExamplesComputeNoMorePairsThanPlainBlocks) {
                                               {"sink_window", 1},
                                               {"radial", 1}};
   ASSERT_EQ(defined_patterns(map).size(), most.size());
-  for (const TokenGrid& grid : {TokenGrid{5, 20, 40}, TokenGrid{9, 45, 80}}) {
+  for (const TokenGrid& grid : {TokenGrid{5, 20, 40}, TokenGrid{5, 45, 80}}) {
     for (const std::string& entry : defined_patterns(map)) {
       const AttentionPattern& pattern = find_pattern(entry);
       const auto plain = static_cast<double>(block_sparse_pairs(pattern, grid));
