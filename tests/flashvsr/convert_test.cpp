@@ -7,6 +7,7 @@
 #include "model/flashvsr/versions.h"
 #include "oasis/core/error.h"
 #include "published_folder.h"
+#include "support/error_of.h"
 
 namespace oasis::flashvsr {
 namespace {
@@ -16,13 +17,10 @@ using ::testing::HasSubstr;
 class FlashVsrConvert : public ::testing::Test {
  protected:
   std::string refusal(const std::filesystem::path& folder, const ConvertOptions& options) const {
-    try {
-      convert_flashvsr(folder, published_.path() / "refused", options);
-    } catch (const Error& error) {
-      EXPECT_FALSE(std::filesystem::exists(published_.path() / "refused"));
-      return error.what();
-    }
-    return "converted";
+    const std::filesystem::path out = published_.path() / "refused";
+    std::string message = test::error_of([&] { convert_flashvsr(folder, out, options); });
+    EXPECT_FALSE(std::filesystem::exists(out));
+    return message;
   }
 
   testing::PublishedFolder published_;

@@ -41,7 +41,7 @@ class SpandrelFixture {
   }
 
   /// The largest difference from spandrel over all images.
-  double error_of(ClipModel& model) const {
+  double max_difference(ClipModel& model) const {
     at::Tensor largest;
     for (int i = 0; file_.has("input." + std::to_string(i)); ++i) {
       const at::Tensor image = file_.tensor("input." + std::to_string(i));
@@ -88,12 +88,12 @@ TEST_P(SpandrelParity, HoldsForFilesAndConvertedFolders) {
   const auto model = load_clip_model(file, {});
   EXPECT_EQ(model->scale(), scale);
   EXPECT_EQ(model->description(), "2xMisleading");
-  EXPECT_LE(fixture.error_of(*model), 1e-4);
+  EXPECT_LE(fixture.max_difference(*model), 1e-4);
 
   // Without oneDNN the convolutions are torch's, as on a GPU.
   at::globalContext().setUserEnabledMkldnn(false);
   realesrgan::convert_realesrgan(file, folder_ / "converted");
-  EXPECT_LE(fixture.error_of(*load_clip_model(folder_ / "converted", {})), 1e-4);
+  EXPECT_LE(fixture.max_difference(*load_clip_model(folder_ / "converted", {})), 1e-4);
 }
 
 INSTANTIATE_TEST_SUITE_P(
@@ -111,10 +111,11 @@ TEST_F(WeightFiles, AreFoundInsideWrappersAndBehindPrefixes) {
   for (const char* wrapper : {"params_ema", "params-ema", "params", "model_state_dict", "G"}) {
     for (const char* prefix : {"module.", "netG."}) {
       testing::write_pth(folder_ / "net.pth", fixture.weights(prefix), {wrapper});
-      EXPECT_LE(fixture.error_of(*load_clip_model(folder_ / "net.pth", {})), 1e-4) << wrapper;
+      EXPECT_LE(fixture.max_difference(*load_clip_model(folder_ / "net.pth", {})), 1e-4) << wrapper;
     }
   }
-  EXPECT_LE(fixture.error_of(*load_clip_model(saved(fixture.weights("params_ema.")), {})), 1e-4);
+  EXPECT_LE(fixture.max_difference(*load_clip_model(saved(fixture.weights("params_ema.")), {})),
+            1e-4);
 }
 
 TEST_F(WeightFiles, RunInHalfPrecision) {
@@ -122,8 +123,9 @@ TEST_F(WeightFiles, RunInHalfPrecision) {
     const SpandrelFixture fixture(name);
     auto weights = fixture.weights();
     for (auto& [key, tensor] : weights) tensor = tensor.to(at::kHalf);
-    EXPECT_LE(fixture.error_of(*load_clip_model(saved(weights), {})), 0.01) << name;
-    EXPECT_LE(fixture.error_of(*load_clip_model(saved(weights), {at::kCPU, at::kBFloat16})), 0.1)
+    EXPECT_LE(fixture.max_difference(*load_clip_model(saved(weights), {})), 0.01) << name;
+    EXPECT_LE(fixture.max_difference(*load_clip_model(saved(weights), {at::kCPU, at::kBFloat16})),
+              0.1)
         << name;
   }
 }
@@ -153,7 +155,7 @@ TEST_F(WeightFiles, OfSpanMayHoldNanInAFusedConvolutionThatIsNotUsed) {
   weights["conv_1.eval_conv.weight"] =
       at::full({weights.at("conv_1.sk.bias").size(0), 3, 3, 3}, NAN);
   weights["conv_1.eval_conv.bias"] = weights.at("conv_1.sk.bias").clone();
-  EXPECT_LE(fixture.error_of(*load_clip_model(saved(weights), {})), 1e-4);
+  EXPECT_LE(fixture.max_difference(*load_clip_model(saved(weights), {})), 1e-4);
 }
 
 TEST_F(WeightFiles, OfOtherKindsGetOneLineThatSaysWhatIsSupported) {
@@ -220,7 +222,7 @@ TEST_F(WeightFiles, MayHoldTheGeneratorBesideOtherNetworks) {
     weights["discriminator.conv_0.weight"] = at::full({4, 3, 3, 3}, NAN);
     weights["step_counter"] = at::zeros({1});
     testing::write_pth(folder_ / "net.pth", weights, {"state_dict"});
-    EXPECT_LE(fixture.error_of(*load_clip_model(folder_ / "net.pth", {})), 1e-4) << prefix;
+    EXPECT_LE(fixture.max_difference(*load_clip_model(folder_ / "net.pth", {})), 1e-4) << prefix;
   }
 }
 

@@ -16,7 +16,7 @@ namespace {
 class LargeRoutedVideo : public test::FolderTest {
  protected:
   /// Writes 9 MB of raw video, in which the frame with this number is inverted.
-  void make_video(int inverted) const {
+  void invert_frame(int inverted) const {
     make_clip("a.y4m", "-f lavfi -i testsrc2=s=640x480 -frames:v 20 -vf \"negate=enable='eq(n," +
                            std::to_string(inverted) + ")'\"");
   }
@@ -31,16 +31,16 @@ class LargeRoutedVideo : public test::FolderTest {
 };
 
 TEST_F(LargeRoutedVideo, IsScoredAgainOnlyIfTheScoredFramesChange) {
-  make_video(0);
+  invert_frame(0);
   EXPECT_FALSE(reuses_scores());
-  make_video(19);
+  invert_frame(19);
   EXPECT_TRUE(reuses_scores());
-  make_video(9);
+  invert_frame(9);
   EXPECT_FALSE(reuses_scores());
 }
 
 TEST_F(LargeRoutedVideo, ARecordWithTheWholeHashIsReusedAndGetsTheNewStamp) {
-  make_video(0);
+  invert_frame(0);
   EXPECT_FALSE(reuses_scores());
   const auto file = std::filesystem::directory_iterator(folder_ / "routing/statistics")->path();
   const std::string current = read_file(file);

@@ -18,6 +18,7 @@
 #include "nn/attention/mask/masked_attention.h"
 #include "nn/attention/routed_attention.h"
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 
 namespace oasis::nn {
 namespace {
@@ -116,15 +117,6 @@ double largest_difference(const at::Tensor& a, const at::Tensor& b) {
   return (a - b).abs().max().item<double>();
 }
 
-std::string error_of(const std::function<void()>& work) {
-  try {
-    work();
-  } catch (const Error& error) {
-    return error.what();
-  }
-  return "no error";
-}
-
 TEST(AttentionPattern, AMaskAloneGivesOutputGradientsAndPairs) {
   const std::vector<MaskFunction> masks = {same_position, earlier_tokens, frame_or_position,
                                            first_frame};
@@ -183,7 +175,7 @@ TEST(AttentionPattern, RefusesInvalidMasksAndInputs) {
   const TokenGrid grid{2, 3, 4};
   const auto x = torch::zeros({1, grid.count(), 1, 4});
   const auto error_with = [&](const MaskFunction& mask) {
-    return error_of([&] { TestPattern(mask).attend(x, x, x, grid); });
+    return test::error_of([&] { TestPattern(mask).attend(x, x, x, grid); });
   };
   EXPECT_THAT(error_with([](auto& query, auto& key, auto&) { return key.frame > query.frame; }),
               testing::ContainsRegex("at frame 1, .* attends to no key"));
@@ -196,7 +188,7 @@ TEST(AttentionPattern, RefusesInvalidMasksAndInputs) {
   EXPECT_THROW(pattern.attend(x, x, x, {2, 3, 5}), Error);
   EXPECT_THROW(pattern.pairs({0, 3, 4}), Error);
   const auto leaf = x.clone().requires_grad_();
-  EXPECT_THAT(error_of([&] {
+  EXPECT_THAT(test::error_of([&] {
                 torch::autograd::grad({pattern.attend(leaf, x, x, grid).sum()}, {leaf}, {}, true,
                                       /*create_graph=*/true);
               }),
@@ -268,7 +260,7 @@ TEST(PatternRegistry, PassesParametersAndUsesAFastPath) {
   EXPECT_EQ(find_pattern("values:4").name(), "values:4");
   const auto q = torch::randn({1, 6, 1, 4}), v = torch::randn_like(q);
   EXPECT_TRUE(at::equal(routed_attention(q, q, v, {2, 1, 3}, {"values:4"}, {}), v));
-  EXPECT_THAT(error_of([&] {
+  EXPECT_THAT(test::error_of([&] {
                 routed_attention(q, q, v, {2, 1, 3}, {"values:3"}, {});
               }),
               HasSubstr("'values:3': attend() must return"));
@@ -282,7 +274,8 @@ TEST(PatternRegistry, RefusesInvalidNamesAndParameters) {
   for (const char* name :
        {"", "empty", "intra:1", "window:", "window:3x5", "window:3x5x", "window:3x5x5a",
         "window:3x-5x5", "window:3x4x5", "window:99999999999999999999x1x1"}) {
-    EXPECT_THAT(error_of([&] { find_pattern(name); }), HasSubstr(std::string("'") + name + "'"));
+    EXPECT_THAT(test::error_of([&] { find_pattern(name); }),
+                HasSubstr(std::string("'") + name + "'"));
   }
 }
 
