@@ -69,7 +69,8 @@ def main(built: Path, names: list[str]) -> int:
     skipped = [(page, block) for page, block in blocks if block.not_run]
     for page, block in skipped:
         print(f"not run: {page.name}:{block.line}: {block.not_run}")
-    with tempfile.TemporaryDirectory(prefix="oasis-docs-") as name, Programs(built, Path(name) / "bin") as programs:
+    with tempfile.TemporaryDirectory(prefix="oasis-docs-") as name:
+        programs = Programs(built, Path(name) / "bin")
         scratch = Path(name)
         miniatures.make_inputs(scratch / "inputs")
         failures = 0

@@ -98,7 +98,8 @@ def check_program(program: Path, programs: Programs, scratch: Path) -> list[str]
 
 def main(built: Path, names: list[str]) -> int:
     chosen = [built / name for name in names] or sorted(set(built.glob("oasis-*")) - {built / "oasis-infer-like"})
-    with tempfile.TemporaryDirectory(prefix="oasis-help-") as name, Programs(built, Path(name) / "bin") as programs:
+    with tempfile.TemporaryDirectory(prefix="oasis-help-") as name:
+        programs = Programs(built, Path(name) / "bin")
         scratch = Path(name)
         miniatures.make_inputs(scratch / "inputs")
         failures = [failure for program in chosen for failure in check_program(program, programs, scratch)]

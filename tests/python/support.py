@@ -19,7 +19,7 @@ forked = importlib.import_module("forked")
 
 
 def execute(*command: object, **options: Any) -> subprocess.CompletedProcess[Any]:
-    """Is `subprocess.run`. In a build, our programs and FFmpeg are forked, which saves loading them."""
+    """Like `subprocess.run`. In a build, our programs and FFmpeg are forked, which saves loading them."""
     words, build = [str(word) for word in command], os.environ.get("OASIS_TEST_BUILD")
     start: Any = subprocess.run
     if build is not None and words[0].startswith(("oasis-", "ffmpeg")):

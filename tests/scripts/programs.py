@@ -18,6 +18,9 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests/support"))
+from forked import IS_ON, start_server  # noqa: E402
+
 PROGRAMS = Path(os.environ["OASIS_BIN_DIR"]).resolve()
 PRELOAD = PROGRAMS.parent / "tests/support/preload"
 LAUNCHERS = Path(tempfile.mkdtemp())
@@ -34,20 +37,15 @@ posix.execv({client!r}, ["fork_client", str(server.fileno()), {program!r}, *sys.
 
 
 def start_fork_server(program: str, address: str) -> None:
-    environment = os.environ | {"LD_PRELOAD": f"{os.environ.get('LD_PRELOAD', '')}:{PRELOAD}/liboasis_fork_server.so",
-                                "ASAN_OPTIONS": f"{os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"}
     prctl = ctypes.CDLL(None).prctl  # The server must not outlive a test that is killed.
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as requests:
         requests.bind(address)
-        server = subprocess.Popen([program, "--fork-server"], stdin=requests.fileno(), env=environment,
-                                  preexec_fn=lambda: prctl(PR_SET_PDEATHSIG, signal.SIGKILL))
+        start_server(PROGRAMS.parent, [program], requests, os.environ, preexec_fn=lambda: prctl(PR_SET_PDEATHSIG, signal.SIGKILL))
 
     @atexit.register
     def stop() -> None:
-        """An empty request ends the server. Waiting for it makes the CPU time of its forks count as this process's."""
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as client:
             client.sendto(b"", address)
-        server.wait()
 
 
 def forked(name: str) -> Path:
@@ -55,7 +53,7 @@ def forked(name: str) -> Path:
     launcher = LAUNCHERS / name
     if not launcher.exists():
         program = str(PROGRAMS / name) if name.startswith("oasis-") else shutil.which(name) or name
-        if os.environ.get("OASIS_TEST_FORK", "").upper() == "OFF":
+        if not IS_ON:
             launcher.symlink_to(program)
         else:
             address = f"{launcher}.socket"
