@@ -119,8 +119,9 @@ fs::path download_to_hub_cache(const HubFile& from, const File& file, const Pati
 
 /// Has pip put a package into `folder`; what it says last of an error, or nothing if it could.
 std::string run_pip(const std::string& package, const fs::path& folder, const Patience& patience) {
-  std::vector<std::string> command = {python_program(),      "-m",     "pip",  "download", "--no-deps",
-                                      "--only-binary=:all:", "--dest", folder, package};
+  std::vector<std::string> command = {
+      python_program(),      "-m",     "pip",  "download", "--no-deps",
+      "--only-binary=:all:", "--dest", folder, package};
   if (patience.begin_seconds > 0) {
     const std::string seconds = fmt::format("{}", std::ceil(patience.begin_seconds));
     command.insert(command.end(), {"--retries", "0", "--timeout", seconds});

@@ -6,19 +6,15 @@
 #include <cmath>
 
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 
 namespace oasis::checkpoint {
 namespace {
 
 std::string error_of_loading(const std::vector<std::pair<std::string, at::Tensor>>& targets,
                              const StateDict& source) {
-  try {
-    load_strictly(targets, source, "model.safetensors");
-  } catch (const Error& error) {
-    EXPECT_EQ(error.code(), ExitCode::unreadable_input);
-    return error.what();
-  }
-  return {};
+  return test::error_of(ExitCode::unreadable_input,
+                        [&] { load_strictly(targets, source, "model.safetensors"); });
 }
 
 TEST(StateDict, LoadingCastsIntoParametersThatNeedGradients) {

@@ -6,19 +6,14 @@
 #include <fstream>
 
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 
 namespace oasis::config {
 namespace {
 
 template <typename Action>
 std::string message_of(Action action) {
-  try {
-    action();
-  } catch (const Error& error) {
-    EXPECT_EQ(error.code(), ExitCode::usage);
-    return error.what();
-  }
-  return "";
+  return test::error_of(ExitCode::usage, action);
 }
 
 TEST(ConfigNode, ReadsTypedValues) {

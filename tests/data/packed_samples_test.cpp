@@ -11,6 +11,7 @@
 #include "checkpoint/safetensors.h"
 #include "oasis/core/error.h"
 #include "orientation_search.h"
+#include "support/error_of.h"
 #include "support/files.h"
 #include "support/folder_test.h"
 
@@ -192,14 +193,9 @@ TEST_F(PackedFolder, ACropDependsOnSeedAndNumberAlone) {
   EXPECT_FALSE(at::equal(source.sample(0).hq, source.sample(1).hq));
 }
 
-// The message of the error, empty if there is none or it has another code.
 std::string refusal(const fs::path& folder, const PackedOptions& options) {
-  try {
-    const PackedSource source(folder, options);
-  } catch (const Error& error) {
-    if (error.code() == ExitCode::unreadable_input) return error.what();
-  }
-  return {};
+  return test::error_of(ExitCode::unreadable_input,
+                        [&] { const PackedSource source(folder, options); });
 }
 
 TEST_F(PackedFolder, ASampleSmallerThanTheCropIsNamed) {

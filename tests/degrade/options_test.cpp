@@ -9,6 +9,7 @@
 #include "degrade/plan.h"
 #include "degrade/read_options.h"
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 #include "support/paths.h"
 
 namespace oasis::degrade {
@@ -20,13 +21,7 @@ DegradationOptions parse(const std::string& text) {
 }
 
 std::string message_of(const std::string& text) {
-  try {
-    parse(text);
-  } catch (const Error& error) {
-    EXPECT_EQ(error.code(), ExitCode::usage);
-    return error.what();
-  }
-  return "";
+  return test::error_of(ExitCode::usage, [&] { parse(text); });
 }
 
 // Everything that a plan shows of its options, over some clips.

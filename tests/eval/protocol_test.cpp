@@ -8,22 +8,13 @@
 
 #include "eval_fixture.h"
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 
 namespace oasis::eval {
 namespace {
 
 using testing::ElementsAre;
 using testing::HasSubstr;
-
-std::string error_of(const std::function<void()>& work) {
-  try {
-    work();
-  } catch (const Error& error) {
-    EXPECT_EQ(error.code(), ExitCode::usage);
-    return error.what();
-  }
-  return "";
-}
 
 TEST_F(EvalTest, ShippedProtocolsDiffer) {
   const auto dove = load_protocol("dove");
@@ -41,29 +32,34 @@ TEST_F(EvalTest, ShippedProtocolsDiffer) {
 }
 
 TEST_F(EvalTest, UnknownProtocolNamesTheKnown) {
-  EXPECT_THAT(error_of([] { load_protocol("nosuch"); }), HasSubstr("dove, plain"));
-  EXPECT_THAT(error_of([] { load_protocol("plain", {"frames.align=sideways"}); }),
-              testing::StartsWith("protocol setting frames.align=sideways: "));
+  EXPECT_THAT(test::error_of(ExitCode::usage, [] { load_protocol("nosuch"); }),
+              HasSubstr("dove, plain"));
+  EXPECT_THAT(
+      test::error_of(ExitCode::usage, [] { load_protocol("plain", {"frames.align=sideways"}); }),
+      testing::StartsWith("protocol setting frames.align=sideways: "));
 }
 
 TEST_F(EvalTest, UnknownKeyIsRefusedWithTheNearest) {
   std::string text = test::read_file(configs_folder("protocols") / "plain.yaml");
   text.replace(text.find("centred:"), 8, "centered:");
   write_file("mine.yaml", text);
-  EXPECT_THAT(error_of([&] { load_protocol((folder_ / "mine.yaml").string()); }),
-              HasSubstr("'frames.centred' is missing"));
+  EXPECT_THAT(
+      test::error_of(ExitCode::usage, [&] { load_protocol((folder_ / "mine.yaml").string()); }),
+      HasSubstr("'frames.centred' is missing"));
   text.insert(text.find("centered:"), "centred: false\n  ");
   write_file("mine.yaml", text);
-  EXPECT_THAT(error_of([&] { load_protocol((folder_ / "mine.yaml").string()); }),
-              HasSubstr("did you mean 'centred'?"));
+  EXPECT_THAT(
+      test::error_of(ExitCode::usage, [&] { load_protocol((folder_ / "mine.yaml").string()); }),
+      HasSubstr("did you mean 'centred'?"));
 }
 
 TEST_F(EvalTest, WrongValueIsRefusedWithItsLine) {
   std::string text = test::read_file(configs_folder("protocols") / "plain.yaml");
   text.replace(text.find("align: refuse"), 13, "align: squash");
   write_file("mine.yaml", text);
-  EXPECT_THAT(error_of([&] { load_protocol((folder_ / "mine.yaml").string()); }),
-              HasSubstr("mine.yaml:8: align: 'squash' is not one of refuse, crop, resize"));
+  EXPECT_THAT(
+      test::error_of(ExitCode::usage, [&] { load_protocol((folder_ / "mine.yaml").string()); }),
+      HasSubstr("mine.yaml:8: align: 'squash' is not one of refuse, crop, resize"));
 }
 
 TEST_F(EvalTest, DeviationsAreTheLinesThatDiffer) {
@@ -89,7 +85,8 @@ TEST_F(EvalTest, MeansAreRoundedTwice) {
 
 TEST_F(EvalTest, MetricsAreChosenByName) {
   EXPECT_THAT(select_metrics("ssim,psnr"), ElementsAre("psnr_rgb", "ssim_y"));
-  EXPECT_THAT(error_of([] { select_metrics("pnsr_y"); }), HasSubstr("did you mean psnr_y?"));
+  EXPECT_THAT(test::error_of(ExitCode::usage, [] { select_metrics("pnsr_y"); }),
+              HasSubstr("did you mean psnr_y?"));
   EXPECT_THAT(select_metrics("E_warp"), ElementsAre("ewarp"));
   EXPECT_EQ(select_metrics("all"), known_metrics());
 }

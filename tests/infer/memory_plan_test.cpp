@@ -12,6 +12,7 @@
 #include "model/flashvsr/memory.h"
 #include "model/flashvsr/versions.h"
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 
 // The planner's choices for GPUs. Nothing is computed: the models only state their cost.
 
@@ -50,13 +51,8 @@ double computed_over_frame(const ModelPlan& plan, Size frame) {
 /// Returns the error message with which `request` is refused, or "" if it is accepted.
 std::string refusal_of(model::ClipModel& model, const SceneSettings& settings,
                        const PlanRequest& request, const MemoryBudget& budget) {
-  try {
-    plan_memory({&model}, settings, request, budget);
-    return {};
-  } catch (const Error& error) {
-    EXPECT_EQ(error.code(), ExitCode::out_of_memory);
-    return error.what();
-  }
+  return test::error_of(ExitCode::out_of_memory,
+                        [&] { plan_memory({&model}, settings, request, budget); });
 }
 
 TEST(MemoryPlanner, CountsSharedRamOnce) {

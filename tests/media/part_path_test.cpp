@@ -9,6 +9,7 @@
 #include "media/image/result_image.h"
 #include "media_fixture.h"
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 #include "support/files.h"
 
 // Tests which files a folder contains before and after an output is written to it.
@@ -47,12 +48,7 @@ class PartPathTest : public MediaTest {
   static std::string write(const std::string& in, const std::string& out, bool overwrite) {
     WriterOptions options;
     options.overwrite = overwrite;
-    try {
-      copy(in, out, options);
-    } catch (const Error& error) {
-      return error.what();
-    }
-    return {};
+    return test::error_of([&] { copy(in, out, options); });
   }
 
   void expect_refused(const std::string& in, const std::string& out, const std::string& why) {

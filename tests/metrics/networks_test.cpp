@@ -11,6 +11,7 @@
 #include "metrics/dover_swin.h"
 #include "metrics/swin_windows.h"
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 
 namespace oasis::metrics {
 namespace {
@@ -62,15 +63,6 @@ TEST(SwinWindows, WindowsOfTheFirstLayer) {
   EXPECT_EQ(windows.tokens(), 392);
 }
 
-std::string error_of_loading(const std::function<void()>& load) {
-  try {
-    load();
-  } catch (const Error& error) {
-    return error.what();
-  }
-  return "";
-}
-
 TEST(DoverNetworks, RefuseForeignWeights) {
   const checkpoint::StateDict foreign = {{"model.0.weight", at::zeros({1})}};
   DoverSwinConfig swin;
@@ -79,14 +71,14 @@ TEST(DoverNetworks, RefuseForeignWeights) {
   swin.heads = {1};
   swin.fragment_bias = {true};
   const std::string technical =
-      error_of_loading([&] { dover_swin(swin)->load(foreign, "dover.pth"); });
+      test::error_of([&] { dover_swin(swin)->load(foreign, "dover.pth"); });
   EXPECT_EQ(technical.rfind("dover.pth, technical branch", 0), 0U) << technical;
   EXPECT_NE(technical.find("model.0.weight"), std::string::npos) << technical;
   DoverConvNextConfig convnext;
   convnext.depths = {1, 1, 1, 1};
   convnext.dims = {2, 2, 2, 2};
   const std::string aesthetic =
-      error_of_loading([&] { dover_convnext(convnext)->load(foreign, "dover.pth"); });
+      test::error_of([&] { dover_convnext(convnext)->load(foreign, "dover.pth"); });
   EXPECT_EQ(aesthetic.rfind("dover.pth, aesthetic branch", 0), 0U) << aesthetic;
 }
 
@@ -98,7 +90,7 @@ TEST(Clip, RefusesSmallPicturesAndForeignWeights) {
   config.embed_dim = 8;
   ClipIqa iqa(config, 1);
   EXPECT_THROW(iqa.forward(at::zeros({1, 3, 31, 64})), Error);
-  const std::string message = error_of_loading([&] { iqa.load({}, "clip.safetensors"); });
+  const std::string message = test::error_of([&] { iqa.load({}, "clip.safetensors"); });
   EXPECT_EQ(message.rfind("clip.safetensors, image tower", 0), 0U) << message;
 }
 

@@ -13,6 +13,7 @@
 #include "model/realesrgan/convert.h"
 #include "oasis/core/error.h"
 #include "oasis/model/scene_model.h"
+#include "support/error_of.h"
 #include "support/paths.h"
 
 namespace oasis::model {
@@ -24,13 +25,7 @@ class Families : public ::testing::Test {
  protected:
   /// Returns the message of the usage error that `open_model` throws.
   static std::string complaint(const ModelFolder& folder, const LoadOptions& options) {
-    try {
-      open_model(folder, options);
-    } catch (const Error& error) {
-      EXPECT_EQ(error.code(), ExitCode::usage);
-      return error.what();
-    }
-    return "";
+    return test::error_of(ExitCode::usage, [&] { open_model(folder, options); });
   }
 
   const flashvsr::testing::PublishedFolder published_;

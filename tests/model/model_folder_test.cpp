@@ -12,6 +12,7 @@
 #include "core/files/file_hash.h"
 #include "model/oasis/oasis_model.h"
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 
 namespace oasis::model {
 namespace {
@@ -29,20 +30,8 @@ class ModelFolder : public ::testing::Test {
   }
   void TearDown() override { fs::remove_all(folder_); }
 
-  /// The message of the error of that code; empty if there is none.
-  template <typename Action>
-  static std::string error_of(ExitCode code, Action action) {
-    try {
-      action();
-    } catch (const Error& error) {
-      EXPECT_EQ(error.code(), code) << error.what();
-      return error.what();
-    }
-    return {};
-  }
-
   std::string loading_error(ExitCode code) const {
-    return error_of(code, [&] { OasisModel::load(folder_, {}); });
+    return test::error_of(code, [&] { OasisModel::load(folder_, {}); });
   }
 
   void append(const std::string& file, const std::string& text) const {
@@ -187,7 +176,7 @@ TEST_F(ModelFolder, FixedWeightsAreCopiedOverOldOnesAndNothingElseIs) {
   EXPECT_EQ(fs::file_size(to / "vae_encoder.safetensors"), 27U);
   EXPECT_EQ(std::distance(fs::directory_iterator(to), fs::directory_iterator()), 2);
   const std::string message =
-      error_of(ExitCode::failed, [&] { copy_fixed_weights(folder_, folder_ / "nowhere"); });
+      test::error_of(ExitCode::failed, [&] { copy_fixed_weights(folder_, folder_ / "nowhere"); });
   EXPECT_NE(message.find("empty_prompt.safetensors cannot be written"), std::string::npos)
       << message;
 }

@@ -13,6 +13,7 @@
 #include "model/oasis/oasis_model.h"
 #include "model/wan/wan_dit.h"
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 
 namespace oasis::routing {
 namespace {
@@ -38,13 +39,7 @@ class RoutingModelTest : public testing::Test {
   }
 
   std::string refusal_on_base() const {
-    try {
-      RoutingModel(folder_, {.on_base = true});
-    } catch (const Error& error) {
-      EXPECT_EQ(error.code(), ExitCode::usage);
-      return error.what();
-    }
-    return "accepted";
+    return test::error_of(ExitCode::usage, [&] { RoutingModel(folder_, {.on_base = true}); });
   }
 
   fs::path folder_;

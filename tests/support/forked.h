@@ -9,8 +9,8 @@ namespace oasis::test {
 /// before `main`, and forked for each call. No call sees the state of an earlier one.
 ///
 /// A fork gets the command's arguments, environment, working directory and three standard streams.
-/// The program starts normally if it is linked statically, is given `--processes`, or has other
-/// resource limits or load-time variables (`LD_*`, `OMP_*`) than at the first call.
+/// The program starts normally if it is linked statically, is given `--processes` or `--gpus`, or
+/// has other resource limits or load-time variables (`LD_*`, `OMP_*`) than at the first call.
 /// `OASIS_TEST_FORK=OFF` starts every program normally.
 ///
 /// Do not use this where the process is the subject of the test: its start-up, process id, signals,

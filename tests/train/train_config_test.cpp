@@ -87,8 +87,9 @@ TEST_F(ConfigFile, OverridesReplaceAndAdd) {
 }
 
 TEST_F(ConfigFile, RefusesValuesOutOfRange) {
-  for (const char* wrong : {"loss.psnr_epsilon=0", "loss.psnr_luma=1.5", "loss.adversarial=-1",
-                            "loss.discriminator=0", "loss.shift=16", "train.condition_dropout=1.5"}) {
+  for (const char* wrong :
+       {"loss.psnr_epsilon=0", "loss.psnr_luma=1.5", "loss.adversarial=-1", "loss.discriminator=0",
+        "loss.shift=16", "train.condition_dropout=1.5"}) {
     EXPECT_THROW(load_train_config(write(text("", "")), {wrong}), Error) << wrong;
   }
 }

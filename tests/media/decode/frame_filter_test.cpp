@@ -5,6 +5,7 @@
 #include "media/decode/field_kind.h"
 #include "media/decode/frame_filter.h"
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 
 namespace oasis::media {
 namespace {
@@ -131,13 +132,7 @@ TEST_F(FrameFilterTest, SeveralInputsCanBeJoined) {
 TEST_F(FrameFilterTest, NamesTheFilterThatFFmpegDoesNotKnow) {
   const std::string clip = make("plain.mkv", std::string(kMoving) + "25 -frames:v 2 -c:v ffv1");
   const auto message = [&](const std::string& filter) -> std::string {
-    try {
-      VideoReader::open(clip, with(filter));
-    } catch (const Error& error) {
-      EXPECT_EQ(error.code(), ExitCode::usage);
-      return error.what();
-    }
-    return "taken";
+    return test::error_of(ExitCode::usage, [&] { VideoReader::open(clip, with(filter)); });
   };
   EXPECT_NE(message("crop=64:64,yadiff").find("'yadiff'"), std::string::npos);
   EXPECT_NE(message("crop=size=64").find("size"), std::string::npos);

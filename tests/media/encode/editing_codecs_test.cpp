@@ -5,6 +5,7 @@
 #include "../media_fixture.h"
 #include "media/encode/codec_roundtrip.h"
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 
 namespace oasis::media {
 namespace {
@@ -29,13 +30,8 @@ class EditingCodecs : public MediaTest {
     WriterOptions options;
     options.codec = codec;
     options.encoder_options = encoder_options;
-    try {
-      VideoWriter::claim(at(out), options);  // validates the options before any encoding
-    } catch (const Error& error) {
-      EXPECT_EQ(error.code(), ExitCode::usage);
-      return error.what();
-    }
-    return "";
+    // This validates the options before any encoding.
+    return test::error_of(ExitCode::usage, [&] { VideoWriter::claim(at(out), options); });
   }
 
   std::string in_;

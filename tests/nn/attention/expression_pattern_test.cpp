@@ -7,6 +7,7 @@
 #include "nn/attention/mask/tile_mask.h"
 #include "nn/attention/pattern_cost.h"
 #include "random_masks.h"
+#include "support/error_of.h"
 #include "support/folder_test.h"
 #include "support/paths.h"
 
@@ -18,20 +19,9 @@ using ::testing::HasSubstr;
 constexpr const char* kWindowExpression = "w=abs(dt) <= 1 and abs(dy) <= 2 and abs(dx) <= 2";
 constexpr const char* kDilatedExpression = "d=dy % 4 == 0 and dx % 4 == 0";
 
-/// Returns the message of the usage error (exit code 2) that `work` throws.
-template <class Work>
-std::string usage_error(const Work& work) {
-  try {
-    work();
-  } catch (const Error& error) {
-    EXPECT_EQ(error.code(), ExitCode::usage) << error.what();
-    return error.what();
-  }
-  return "no error";
-}
-
 std::string error_in_use(const std::string& expression, const TokenGrid& grid = {2, 3, 4}) {
-  return usage_error([&] { BlockMask(find_pattern("p=" + expression), grid, at::kCPU); });
+  return test::error_of(ExitCode::usage,
+                        [&] { BlockMask(find_pattern("p=" + expression), grid, at::kCPU); });
 }
 
 at::Tensor mask_of_blocks(const AttentionPattern& pattern, const TokenGrid& grid, bool transposed) {
@@ -54,7 +44,7 @@ TEST(ExpressionPattern, MeansWhatPythonMeans) {
     const AttentionPattern& pattern = find_pattern("p=" + text);
     if (!mask.defined()) {
       ++divisions_by_zero;
-      EXPECT_THAT(usage_error([&] { mask_of_blocks(pattern, grid, true); }),
+      EXPECT_THAT(test::error_of(ExitCode::usage, [&] { mask_of_blocks(pattern, grid, true); }),
                   HasSubstr("division by zero"));
       continue;
     }
@@ -109,7 +99,8 @@ TEST(ExpressionPattern, SyntaxErrorsNameTheColumn) {
     EXPECT_THAT(error_in_use(text), HasSubstr(fmt::format("'p': column {} ", column))) << text;
   }
   for (const char* entry : {"window=1", "Upper=1", "=1", "a:1=1"}) {
-    EXPECT_THAT(usage_error([&] { find_pattern(entry); }), HasSubstr("name")) << entry;
+    EXPECT_THAT(test::error_of(ExitCode::usage, [&] { find_pattern(entry); }), HasSubstr("name"))
+        << entry;
   }
 }
 
@@ -174,20 +165,24 @@ TEST_F(DefinedHeadMap, KeepsItsOwnDefinitions) {
       read_file("out.yaml"),
       "format: 2\nwindow: [3, 5, 5]\npatterns:\n  a: \"dt % 2 == 0\"\nlayers:\n  - [global, a]\n");
   map.layers[0][0] = other.layers[0][1];
-  EXPECT_THAT(usage_error([&] { write_head_map(folder_ / "out.yaml", map); }), HasSubstr("rename"));
+  EXPECT_THAT(test::error_of(ExitCode::usage, [&] { write_head_map(folder_ / "out.yaml", map); }),
+              HasSubstr("rename"));
   write_head_map(folder_ / "out.yaml", read("2", "patterns: {a: 1}\n", "global, intra"));
   EXPECT_THAT(read_file("out.yaml"), testing::StartsWith("format: 1\nwindow: [3, 5, 5]\nlayers"));
 }
 
 TEST_F(DefinedHeadMap, ErrorsNameTheLine) {
-  EXPECT_THAT(usage_error([&] { read("2", "patterns:\n  a: dt +\n"); }),
+  EXPECT_THAT(test::error_of(ExitCode::usage, [&] { read("2", "patterns:\n  a: dt +\n"); }),
               testing::ContainsRegex("map.yaml:4: .*column 5"));
-  EXPECT_THAT(usage_error([&] { read("1", "patterns: {a: 1}\n"); }), HasSubstr("format: 2"));
-  EXPECT_THAT(usage_error([&] { read("2", "patterns: {b: 1}\n"); }), HasSubstr("unknown"));
-  EXPECT_THAT(usage_error([&] { read("1", "", "global, a=1"); }), HasSubstr("under 'patterns:'"));
+  EXPECT_THAT(test::error_of(ExitCode::usage, [&] { read("1", "patterns: {a: 1}\n"); }),
+              HasSubstr("format: 2"));
+  EXPECT_THAT(test::error_of(ExitCode::usage, [&] { read("2", "patterns: {b: 1}\n"); }),
+              HasSubstr("unknown"));
+  EXPECT_THAT(test::error_of(ExitCode::usage, [&] { read("1", "", "global, a=1"); }),
+              HasSubstr("under 'patterns:'"));
   std::string many = "patterns:\n";
   for (char name = 'a'; name < 'a' + 17; ++name) many += fmt::format("  {}: 1\n", name);
-  EXPECT_THAT(usage_error([&] { read("2", many); }), HasSubstr("16 patterns"));
+  EXPECT_THAT(test::error_of(ExitCode::usage, [&] { read("2", many); }), HasSubstr("16 patterns"));
 }
 
 TEST(ExamplePatterns, WorkOnAnyGrid) {

@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 
 namespace oasis::nn {
 namespace {
@@ -21,14 +22,8 @@ HeadMap parse(const std::string& text) {
 }
 
 std::string refusal(const std::string& text) {
-  try {
-    parse(text);
-  } catch (const Error& error) {
-    EXPECT_EQ(error.code(), ExitCode::usage);
-    const std::string message = error.what();
-    return message.substr(message.find("head_map.yaml"));
-  }
-  return "accepted";
+  const std::string message = test::error_of(ExitCode::usage, [&] { parse(text); });
+  return message.empty() ? "accepted" : message.substr(message.find("head_map.yaml"));
 }
 
 TEST(HeadMap, ReadsKindsInTheOrderOfLayersAndHeads) {

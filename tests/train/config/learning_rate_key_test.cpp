@@ -8,6 +8,7 @@
 
 #include "../train_program.h"
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 #include "train/train_config.h"
 
 namespace oasis::train {
@@ -26,13 +27,7 @@ class LearningRateKey : public TrainProgram {
 
   std::string refusal_of(const std::string& name,
                          const std::vector<std::string>& overrides = {}) const {
-    try {
-      rate_of(name, overrides);
-    } catch (const Error& error) {
-      EXPECT_EQ(error.code(), ExitCode::usage);
-      return error.what();
-    }
-    return "accepted";
+    return test::error_of(ExitCode::usage, [&] { rate_of(name, overrides); });
   }
 };
 

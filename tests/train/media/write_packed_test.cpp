@@ -9,6 +9,7 @@
 #include "data/packed_samples.h"
 #include "data/sharpen.h"
 #include "oasis/core/error.h"
+#include "support/error_of.h"
 #include "support/files.h"
 #include "train/media/training_samples.h"
 
@@ -33,12 +34,7 @@ class WritePacked : public ::testing::Test {
   }
   void pack(std::int64_t count) const { write_packed(scratch_ / "packed", config_, count); }
   std::string usage_error_of_packing(std::int64_t count) const {
-    try {
-      pack(count);
-    } catch (const Error& error) {
-      if (error.code() == ExitCode::usage) return error.what();
-    }
-    return {};
+    return test::error_of(ExitCode::usage, [&] { pack(count); });
   }
   std::size_t samples() const {
     const data::PackedOptions crop{1, 16, 16, false, false, 0};
