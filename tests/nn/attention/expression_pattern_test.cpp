@@ -116,12 +116,12 @@ TEST(ExpressionPattern, LengthAndNestingAreLimited) {
   const auto nested = [](std::size_t depth) {
     return std::string(depth, '(') + "1" + std::string(depth, ')');
   };
-  EXPECT_EQ(error_in_use(nested(kMaxExpressionDepth)), "no error");
+  EXPECT_EQ(error_in_use(nested(kMaxExpressionDepth)), "");
   EXPECT_THAT(error_in_use(nested(kMaxExpressionDepth + 1)), HasSubstr("32 levels"));
   EXPECT_THAT(error_in_use(std::string(900, '-') + "1"), HasSubstr("32 levels"));
   std::string longest = "10";
   while (longest.size() < kMaxExpressionLength) longest += "+1";
-  EXPECT_EQ(error_in_use(longest), "no error");
+  EXPECT_EQ(error_in_use(longest), "");
   EXPECT_THAT(error_in_use(longest + " "), HasSubstr("the limit is 1000"));
 }
 
