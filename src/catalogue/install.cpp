@@ -15,6 +15,7 @@
 #include <system_error>
 
 #include "catalogue/fetch.h"
+#include "catalogue/locate_model.h"
 #include "catalogue/part_file.h"
 #include "catalogue/places.h"
 #include "checkpoint/zip_directory.h"
