@@ -41,6 +41,7 @@ done
 # When a rank fails, srun sends SIGTERM to the others, and it returns the highest exit code. Their
 # 143 would hide the failure, so a rank that fails before any SIGTERM exits with 200 plus its code.
 # Codes above 50 become 1. Slurm signals this shell too, which must outlive the rank.
+# Slurm can signal the ranks first, so after a failure the shell waits three seconds for SIGTERM.
 # After SIGTERM, only a failed save counts as a failure: a requeued job would repeat its work.
 export OASIS_UNSAVED_EXIT_CODE=74
 # shellcheck disable=SC2016 # each task expands this itself
@@ -51,6 +52,7 @@ rank='
   "$@" && exit 0
   code=$?
   if [ $code -eq $OASIS_UNSAVED_EXIT_CODE ]; then exit 201; fi
+  if [ $terminated = no ] && [ $code -ne 143 ]; then (trap "" TERM; sleep 3); fi
   if [ $terminated = yes ] || [ $code -eq 143 ]; then exit 143; fi
   exit $((200 + (code > 50 ? 1 : code)))'
 

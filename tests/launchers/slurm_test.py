@@ -131,10 +131,13 @@ class Training(SlurmTest):
         self.assertEqual(self.outcome(job), "REQUEUED", self.output())
         self.assertIn(f"stopped at step {self.saved_step()} ", self.output())
 
-    def test_another_failure_after_sigterm_is_requeued(self) -> None:
-        self.put_before("oasis-train", "trap 'exit 1' TERM; touch on-$SLURMD_NODENAME; sleep 600 & wait; exit 1")
+    def test_another_failure_after_sigterm_is_requeued_although_the_shell_is_signalled_last(self) -> None:
+        self.put_before("oasis-train", "trap 'exit 1' TERM; touch pid-$$; while :; do sleep 0.1; done")
         job = self.train(minutes=30)
-        self.wait_until(lambda: len(list(self.folder.glob("on-*"))) == 2)
+        self.wait_until(lambda: len(list(self.folder.glob("pid-*"))) == 2)
+        first = int(next(self.folder.glob("pid-*")).name.removeprefix("pid-"))
+        os.kill(first, signal.SIGTERM)
+        self.wait_until(lambda: not Path(f"/proc/{first}").exists())
         self.call("scancel", "--signal=TERM", job)
         self.assertEqual(self.outcome(job), "REQUEUED", self.output())
 
