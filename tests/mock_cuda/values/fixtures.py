@@ -16,9 +16,9 @@ from safetensors_io import Tensors, read_safetensors, read_tensors, write_tensor
 VIDEOS = {
     "in8.mkv": (7, "scale=160:90,crop=64:48", "yuv420p"),
     "in10.mkv": (5, "scale=160:90,crop=64:48", "yuv420p10le"),
-    "odd.mkv": (5, "format=yuv444p,scale=160:90,crop=53:37", "yuv420p"),
+    "odd.mkv": (5, "scale=160:90,crop=53:37:exact=1", "yuv420p"),
     "small.mkv": (5, "scale=160:90,crop=38:26", "yuv420p"),
-    "one-frame.mkv": (1, "format=yuv444p,scale=160:90,crop=53:37", "yuv420p"),
+    "one-frame.mkv": (1, "scale=160:90,crop=53:37:exact=1", "yuv420p"),
     "wide.mkv": (9, "scale=256:144,crop=104:32", "yuv420p"),
     "rgb.mkv": (5, "scale=160:90,crop=50:34", "bgr0"),
     "long.mkv": (20, "scale=128:72,crop=48:32", "yuv420p"),
