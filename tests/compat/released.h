@@ -66,10 +66,7 @@ class Released : public test::FolderTest, public testing::WithParamInterface<std
 
   /// Runs a command of scripts/, and forks the `programs` that it calls.
   int run_script(const std::string& command, const std::vector<std::string>& programs) const {
-    for (const std::string& program : programs) {
-      const std::string wrapper = "#!/bin/sh\nexec " + test::forked(program) + " \"$@\"\n";
-      fs::permissions(write_file("bin/" + program, wrapper), fs::perms::owner_all);
-    }
+    for (const auto& program : programs) test::write_forked_program(folder_ / "bin", program);
     return shell("OASIS_BIN_DIR=$PWD/bin " + test::source_dir() + "/scripts/" + command);
   }
 

@@ -12,6 +12,7 @@
 #include <map>
 #include <system_error>
 
+#include "support/files.h"
 #include "support/paths.h"
 #include "support/preload/fork_request.h"
 #include "support/programs.h"
@@ -70,6 +71,13 @@ std::string forked(const std::string& command) {
   const ForkServer& server = servers.try_emplace(program, program).first->second;
   return shell_word(bin_dir() + "/fork_client") + " " + std::to_string(server.socket()) + " " +
          shell_word(program) + command.substr(name.size());
+}
+
+void write_forked_program(const std::filesystem::path& folder, const std::string& program,
+                          const std::string& more) {
+  write_file(folder / program, "#!/bin/sh\nPATH=" + shell_word(bin_dir()) + ":$PATH\nexec " +
+                                   forked(program) + " \"$@\" " + more + "\n");
+  std::filesystem::permissions(folder / program, std::filesystem::perms::owner_all);
 }
 
 }  // namespace oasis::test

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <filesystem>
 #include <string>
 
 namespace oasis::test {
@@ -16,5 +17,10 @@ namespace oasis::test {
 /// Do not use this where the process is the subject of the test: its start-up, process id, signals,
 /// umask, other file descriptors or memory use. All forks also share one address layout.
 std::string forked(const std::string& command);
+
+/// Writes a script that runs `forked(program)` with its arguments and then `more`. `folder` can
+/// then serve as OASIS_BIN_DIR.
+void write_forked_program(const std::filesystem::path& folder, const std::string& program,
+                          const std::string& more = "");
 
 }  // namespace oasis::test

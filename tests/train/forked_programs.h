@@ -2,14 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <filesystem>
 #include <string>
 
-#include "support/files.h"
 #include "support/folder_test.h"
 #include "support/forked.h"
-#include "support/paths.h"
-#include "support/programs.h"
 
 namespace oasis::train::testing {
 
@@ -31,15 +27,5 @@ class ForkingTest : public test::FolderTest {
  protected:
   int shell_forked(const std::string& script) const { return shell(with_forks(script)); }
 };
-
-/// Writes a script that runs `test::forked(program)` with its arguments and then `more`. `folder`
-/// can then serve as OASIS_BIN_DIR.
-inline void write_forked_program(const std::filesystem::path& folder, const std::string& program,
-                                 const std::string& more = "") {
-  test::write_file(folder / program,
-                   fmt::format("#!/bin/sh\nPATH={}:$PATH\nexec {} \"$@\" {}\n",
-                               test::shell_word(test::bin_dir()), test::forked(program), more));
-  std::filesystem::permissions(folder / program, std::filesystem::perms::owner_all);
-}
 
 }  // namespace oasis::train::testing

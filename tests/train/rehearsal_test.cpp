@@ -25,6 +25,7 @@
 #include "model/oasis/model_description.h"
 #include "oasis/nn/head_map.h"
 #include "support/file_steps.h"
+#include "support/forked.h"
 #include "support/paths.h"
 #include "support/waiting.h"
 #include "train/run/training_log.h"
@@ -169,7 +170,7 @@ void Rehearsal::expect_reproduce_to_finish(const std::string& options) const {
               std::string("-f lavfi -i testsrc2 -frames:v 2 -c:v ffv1 -s ") + size);
   }
   for (const char* program : {"oasis-eval", "oasis-infer", "oasis-train"}) {
-    testing::write_forked_program(here("bin"), program);
+    test::write_forked_program(here("bin"), program);
   }
   const std::string command = "cd script && OASIS_BIN_DIR=$HOME/bin " + test::source_dir() +
                               "/scripts/reproduce fast ../videos --test UDM10" + options;

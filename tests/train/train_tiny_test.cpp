@@ -15,6 +15,7 @@
 #include "lossless_clip.h"
 #include "model/oasis/oasis_model.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 #include "support/paths.h"
 
 namespace oasis::train {
@@ -55,9 +56,9 @@ TEST_F(TrainTiny, ShortMakesATrainedModelOnce) {
   make_clip("a.mkv", 1);
   make_clip("b.mkv", 2);
   for (const char* program : {"oasis-convert", "oasis-data", "oasis-route"}) {
-    testing::write_forked_program(folder_ / "bin", program);
+    test::write_forked_program(folder_ / "bin", program);
   }
-  testing::write_forked_program(
+  test::write_forked_program(
       folder_ / "bin", "oasis-train",
       "--set train.steps=1 --set optimizer.warmup=0 --set batch.global=1 --set batch.micro=1 "
       "--set data.frames=1 --set precision=fp32");

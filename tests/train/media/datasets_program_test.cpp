@@ -103,7 +103,7 @@ TEST_F(DatasetPrograms, APairedRunThatIsKilledResumesToTheSameBits) {
   EXPECT_THAT(said(), HasSubstr("1 pairs"));
   const std::string command =
       "oasis-train --threads 1 --config oasis.yaml --set data.validation=set --resume "
-      "--set train.steps=5  --set train.save_every=1 --set output=";
+      "--set train.steps=5 --set train.save_every=1 --set output=";
   ASSERT_EQ(run(command + "whole"), 0) << said();
   EXPECT_THAT(said(), HasSubstr("found 1 pair among 2 videos in set: 1 validation clips"));
   const pid_t child = test::start_stepping(isolated("exec " + command + "run --quiet"), folder_);
