@@ -52,6 +52,15 @@ TEST_F(Forked, CallsRunConcurrently) {
   EXPECT_EQ(said(), "1000000\n");
 }
 
+TEST_F(Forked, TheServerOutlivesAKilledClient) {
+  // The fork ends only after its client, so its status cannot be delivered.
+  const std::string script = forked("sh -c 'echo $$ > pid; until [ -e go ]; do sleep 0.01; done'") +
+                             " & until [ -s pid ]; do sleep 0.01; done; kill -KILL $!; wait; "
+                             "touch go; while [ -e /proc/$(cat pid) ]; do sleep 0.01; done";
+  ASSERT_EQ(shell(script), 0);
+  EXPECT_TRUE(is_fork(""));
+}
+
 TEST_F(Forked, StartsNormallyWhereAForkWouldDiffer) {
   EXPECT_TRUE(is_fork(""));
   EXPECT_FALSE(is_fork("OMP_NUM_THREADS=97 "));

@@ -1,6 +1,6 @@
 // `fork_client SOCKET PROGRAM ARGUMENTS...` has a fork server run a call, and ends as the call did.
 // If the server declines, it starts the program itself. See support/forked.h.
-#include <fcntl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -14,13 +14,15 @@
 int main(int argc, char** argv) {
   constexpr int kNotRun = 127;
   std::array<int, 2> reply{};
-  if (argc < 3 || ::pipe2(reply.data(), O_CLOEXEC) != 0) return kNotRun;
+  if (argc < 3 || ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, reply.data()) != 0) {
+    return kNotRun;
+  }
   oasis::test::ForkRequest request{::getpid(), {{0, 1, 2}, reply[1]}};
   const bool sent = request.send(std::atoi(argv[1]));
   ::close(reply[1]);
 
   pid_t process = 0;
-  if (!sent || ::read(reply[0], &process, sizeof(process)) <= 0) {
+  if (!sent || ::read(reply[0], &process, sizeof(process)) <= 0 || process == 0) {
     ::execvp(argv[2], argv + 2);
     std::perror(argv[2]);
     return kNotRun;

@@ -16,8 +16,8 @@ struct ForkRequest {
   pid_t client = 0;
   struct Files {
     std::array<int, 3> streams;
-    /// A pipe. The server writes the fork's process id and then its wait status, or closes the pipe
-    /// to decline.
+    /// A socket. It gets the fork's process id, or 0 if the call is declined, and then its wait
+    /// status.
     int reply;
   } files{};
 

@@ -1,14 +1,18 @@
-// Holds a program before `main`, and forks it for each request on standard input. The first fork
-// reports to the client, and its child runs `main`. See support/forked.h.
+// Holds a program before `main`, and forks it for each request on standard input. See
+// support/forked.h.
 #include <dlfcn.h>
+#include <poll.h>
+#include <sys/eventfd.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -72,43 +76,51 @@ struct Call {
   }
 };
 
-/// Forks a child that is killed when its parent ends.
-pid_t fork_dependent() {
-  const pid_t child = ::fork();
-  if (child == 0) ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-  return child;
-}
+void reply(int socket, int value) { ::send(socket, &value, sizeof(value), MSG_NOSIGNAL); }
 
-void close_files(const ForkRequest& request) {
+/// Runs in the fork.
+[[noreturn]] void answer(const ForkRequest& request) {
+  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  Call call{"/proc/" + std::to_string(request.client)};
+  const bool accepted = call.can_be_forked() && ::chdir((call.proc + "/cwd").c_str()) == 0;
+  reply(request.files.reply, accepted ? ::getpid() : 0);
+  if (!accepted) ::_exit(0);
+  for (int stream = 0; stream < 3; ++stream) ::dup2(request.files.streams[stream], stream);
   for (const int stream : request.files.streams) ::close(stream);
   ::close(request.files.reply);
-}
-
-/// Returns whether the call has run and the client has its status.
-bool answer(const ForkRequest& request) {
-  Call call{"/proc/" + std::to_string(request.client)};
-  if (!call.can_be_forked() || ::chdir((call.proc + "/cwd").c_str()) != 0) return false;
-  const pid_t child = fork_dependent();
-  if (child == 0) {
-    for (int stream = 0; stream < 3; ++stream) ::dup2(request.files.streams[stream], stream);
-    close_files(request);
-    call.run();
-  }
-  const auto reply = [&](int value) {
-    return ::write(request.files.reply, &value, sizeof(value)) > 0;
-  };
-  int status = 0;
-  return child > 0 && reply(child) && ::waitpid(child, &status, 0) == child && reply(status);
+  call.run();
 }
 
 int serve(int /*argc*/, char** /*argv*/, char** /*environment*/) {
+  // A library's thread may get SIGCHLD, so the handler wakes the loop through a descriptor.
+  static const int ended = ::eventfd(0, EFD_NONBLOCK);
+  const auto original_handler = std::signal(SIGCHLD, [](int) { ::eventfd_write(ended, 1); });
+  std::map<pid_t, int> clients;  // the reply socket of each running fork
   for (;;) {
+    std::array<pollfd, 2> events{{{STDIN_FILENO, POLLIN, 0}, {ended, POLLIN, 0}}};
+    ::poll(events.data(), events.size(), -1);
+    eventfd_t count = 0;
+    ::eventfd_read(ended, &count);
+    for (int child = 0, status = 0; (child = ::waitpid(-1, &status, WNOHANG)) > 0;) {
+      if (const auto client = clients.extract(child)) {
+        reply(client.mapped(), status);
+        ::close(client.mapped());
+      }
+    }
+    if (events[0].revents == 0) continue;
+
     ForkRequest request;
-    const bool received = request.receive(STDIN_FILENO);
-    while (::waitpid(-1, nullptr, WNOHANG) > 0) continue;
-    if (!received) ::_exit(0);
-    if (fork_dependent() == 0) ::_exit(answer(request) ? 0 : 1);
-    close_files(request);
+    if (!request.receive(STDIN_FILENO)) ::_exit(0);
+    const pid_t child = ::fork();
+    if (child < 0) ::_exit(1);
+    if (child == 0) {
+      std::signal(SIGCHLD, original_handler);
+      ::close(ended);
+      for (const auto& client : clients) ::close(client.second);
+      answer(request);
+    }
+    clients[child] = request.files.reply;
+    for (const int stream : request.files.streams) ::close(stream);
   }
 }
 
