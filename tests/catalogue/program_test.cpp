@@ -1,7 +1,6 @@
 #include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <signal.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,7 +10,9 @@
 #include "catalogue/part_file.h"
 #include "catalogue/places.h"
 #include "catalogue_fixture.h"
+#include "support/forked.h"
 #include "support/paths.h"
+#include "support/programs.h"
 #include "support/waiting.h"
 
 namespace oasis::catalogue {
@@ -23,11 +24,9 @@ class ModelsProgramTest : public CatalogueTest {
  protected:
   /// The exit code; the output is in `output_`.
   int run(const std::string& arguments) {
-    const std::string log = folder_ / "log";
-    const int status = std::system(
-        (test::bin_dir() + "/oasis-models " + arguments + " >" + log + " 2>&1").c_str());
-    output_ = read_file(log);
-    return WEXITSTATUS(status);
+    const test::Finished finished = test::run_shell(test::forked("oasis-models ") + arguments);
+    output_ = finished.output;
+    return finished.status;
   }
 
   /// Starts `oasis-models get mine` and kills it once a part of `file` has grown to `size`.

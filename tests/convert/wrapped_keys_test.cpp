@@ -3,11 +3,13 @@
 #include <gmock/gmock.h>
 #include <torch/types.h>
 
+#include <filesystem>
 #include <regex>
 
 #include "../model/published_checkpoints.h"
 #include "checkpoint/safetensors.h"
 #include "support/folder_test.h"
+#include "support/forked.h"
 
 namespace oasis::convert {
 namespace {
@@ -43,9 +45,10 @@ class WrappedKeys : public test::FolderTest {
     checkpoint::write_safetensors(folder_ / (name + ".safetensors"), tensors);
   }
   int convert(const std::string& dit, const std::string& arguments) const {
-    return shell(fmt::format(
-        "rm -rf out; oasis-convert wan --dit {}.safetensors --vae vae.safetensors --heads {} {}",
-        dit, model::testing::small_dit().num_heads, arguments));
+    std::filesystem::remove_all(folder_ / "out");
+    return shell(test::forked(
+        fmt::format("oasis-convert wan --dit {}.safetensors --vae vae.safetensors --heads {} {}",
+                    dit, model::testing::small_dit().num_heads, arguments)));
   }
   bool is_as_base(const std::string& part = "dit") const {
     return read_file("out/" + part + ".safetensors") == read_file("base/" + part + ".safetensors");
