@@ -4,6 +4,7 @@
 #include <c10/util/Type.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <torch/csrc/autograd/variable.h>
 
 #include <algorithm>
 #include <cctype>
@@ -139,11 +140,17 @@ void check_loss_value(const LossValue& part, std::set<std::string>& earlier_name
   }
 }
 
-/// A custom term may change its inputs in place, so it gets copies.
+/// A custom term may change its inputs in place, so it gets copies. Each copy takes the original's
+/// place in the autograd graph. A plain clone would be a new branch, on which the other inputs do
+/// not depend, and whose hooks see only this term's gradient.
 LossInputs copy_for_term(LossInputs in) {
   for (at::Tensor* tensor :
        {&in.video, &in.hq, &in.lq, &in.latent, &in.target_latent, &in.lq_latent}) {
-    if (tensor->defined()) *tensor = tensor->clone();
+    if (!tensor->defined()) continue;
+    const at::Tensor original = std::exchange(*tensor, tensor->detach().clone());
+    if (!original.requires_grad()) continue;
+    torch::autograd::impl::set_gradient_edge(*tensor,
+                                             torch::autograd::impl::gradient_edge(original));
   }
   return in;
 }

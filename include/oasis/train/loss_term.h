@@ -21,7 +21,8 @@ using Shifts = std::vector<std::array<std::int64_t, 2>>;
 using Velocity = std::function<at::Tensor(const at::Tensor& latent, const at::Tensor& timesteps)>;
 
 /// One micro-batch, on the training device. Each term gets its own copies of the tensors, so an
-/// in-place change affects only that term.
+/// in-place change affects only that term. For autograd, the copies are the originals: a term can
+/// differentiate `video` with respect to `latent`, and a hook sees the gradient of the whole loss.
 struct LossInputs {
   /// The prediction `[B, 3, T, H, W]`, float32, not clamped; undefined if the model has none, or
   /// if no loss needs frames (`ExtensionNeeds::frames`).

@@ -34,6 +34,26 @@ TEST_F(TermSlips, InPlaceChangesStayInTheTerm) {
   }
 }
 
+TEST_F(TermSlips, OneInputCanBeDifferentiatedByAnother) {
+  const auto slope = [](const at::Tensor& output, const at::Tensor& input) {
+    return torch::autograd::grad({output.square().sum()}, {input}, {}, true)[0].norm();
+  };
+  const auto term = make_loss_term("slopes", 0, [&](const LossInputs& in) {
+    return slope(in.video, in.latent) * slope(in.latent, in.lq_latent);
+  });
+  log_with("run", {term});
+  EXPECT_GT(read_curves(folder_ / "run").at("loss/slopes").front().second, 0);
+}
+
+TEST_F(TermSlips, AHookSeesTheGradientOfTheWholeLoss) {
+  const auto blocking = make_loss_term("blocking", 1, [](const LossInputs& in) {
+    in.latent.register_hook([](const at::Tensor& gradient) { return at::zeros_like(gradient); });
+    return in.latent.mul_(2).square().mean();
+  });
+  log_with("run", {blocking});
+  EXPECT_EQ(read_curves(folder_ / "run").at("grad_norm").back().second, 0);
+}
+
 TEST_F(TermSlips, OnlyTermsThatCannotLearnGetAWarning) {
   const at::Tensor head = toy_weight(2, 3), critic = toy_weight(1, 2);
   const at::Tensor frozen = toy_weight(4, 4).requires_grad_(false);
