@@ -21,6 +21,7 @@
 #include "train/distributed/gradient_buckets.h"
 #include "train/memory_plan.h"
 #include "train/models/trainable_model.h"
+#include "train/parameter_groups.h"
 #include "train/training_loss.h"
 #include "train/training_plan.h"
 #include "trainable/trainable_oasis.h"
@@ -133,7 +134,9 @@ CutStep::CutStep(TrainStepBench& options, const Machine& machine) : config_(opti
                                                 nullptr);
   train::StatePlacement placement;
   placement.offload = plan.offload;
-  optimizer_ = std::make_unique<train::AdamW>(model_->trained(), config.optimizer, comm, placement);
+  optimizer_ = std::make_unique<train::AdamW>(
+      model_->trained(), train::assign_update_rules(model_->trained(), config.optimizer),
+      config.optimizer, comm, placement);
   gradients_ = std::make_unique<train::GradientBuckets>(model_->trained(), comm);
 
   model_->set_recompute(config.recompute != Recompute::off, config.recompute == Recompute::all);

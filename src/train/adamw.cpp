@@ -15,6 +15,7 @@
 #include "oasis/core/log.h"
 #include "train/muon.h"
 #include "train/pinned_buffer.h"
+#include "train/run/run_results.h"
 
 namespace oasis::train {
 namespace {
@@ -59,15 +60,23 @@ void write_overlap(const at::Tensor& parameter, const Overlap& overlap, const at
   if (!dense.is_same(parameter)) parameter.copy_(dense);
 }
 
+std::string updates_key(const std::string& parameter) {
+  return "updates." + as_recorded(parameter);
+}
+
 }  // namespace
 
-double RateSchedule::at(std::int64_t k) const {
-  if (k < warmup_steps) return base * static_cast<double>(k) / static_cast<double>(warmup_steps);
-  if (shape == RateShape::constant) return base;
+double RateSchedule::at(std::int64_t k, double own) const {
+  if (shape == RateShape::multistep) {
+    for (const std::int64_t milestone : milestones) own *= milestone <= k ? gamma : 1.0;
+  }
+  if (k < warmup_steps) return own * static_cast<double>(k) / static_cast<double>(warmup_steps);
+  if (!decays()) return own;
   const auto span = static_cast<double>(std::max<std::int64_t>(total_steps - warmup_steps, 1));
   const double done = std::min(static_cast<double>(k - warmup_steps) / span, 1.0);
-  if (shape == RateShape::linear) return base * (1.0 - done);
-  return base * 0.5 * (1.0 + std::cos(std::numbers::pi * done));
+  const double least = min_rate > 0 ? min_rate * (own / base) : 0;
+  if (shape == RateShape::linear) return least + (own - least) * (1.0 - done);
+  return least + (own - least) * 0.5 * (1.0 + std::cos(std::numbers::pi * done));
 }
 
 std::int64_t element_count(const AdamW::Parameters& parameters) {
@@ -76,19 +85,25 @@ std::int64_t element_count(const AdamW::Parameters& parameters) {
   return count;
 }
 
-AdamW::AdamW(Parameters parameters, const AdamWOptions& options, std::shared_ptr<Comm> comm,
-             const StatePlacement& placement, const checkpoint::StateDict& unrounded)
+AdamW::AdamW(Parameters parameters, std::vector<UpdateRule> rules, AdamWOptions options,
+             std::shared_ptr<Comm> comm, const StatePlacement& placement,
+             const checkpoint::StateDict& unrounded)
     : parameters_(std::move(parameters)),
-      options_(options),
+      rules_(std::move(rules)),
+      options_(std::move(options)),
       comm_(std::move(comm)),
       placement_(placement),
       count_(element_count(parameters_)),
-      shard_((count_ + comm_->world() - 1) / comm_->world()) {
+      shard_((count_ + comm_->world() - 1) / comm_->world()),
+      own_updates_(parameters_.size()) {
   if (count_ == 0) throw Error(ExitCode::failed, "the optimizer was given no parameters");
   device_ = parameters_.front().second.device();
-  critic_first_ = std::clamp<std::int64_t>(
-      count_ - options_.critic_elements - comm_->rank() * shard_, 0, shard_);
-  if (!options_.muon.empty()) {
+  for (std::size_t i = 0; i < parameters_.size(); ++i) {
+    if (rules_.at(i).of_critic) critic_count_ += parameters_[i].second.numel();
+  }
+  critic_first_ =
+      std::clamp<std::int64_t>(count_ - critic_count_ - comm_->rank() * shard_, 0, shard_);
+  if (std::ranges::any_of(rules_, &UpdateRule::muon)) {
     if (comm_->world() > 1) {
       throw Error(ExitCode::usage,
                   "optimizer.muon needs whole matrices, which several processes split among "
@@ -170,28 +185,41 @@ bool AdamW::is_usable(double norm) const {
          (options_.max_grad_norm || norm * norm < std::numeric_limits<float>::max());
 }
 
+bool AdamW::is_updated(const UpdateRule& rule, std::int64_t k) const {
+  return k >= rule.from_step && (rule.of_critic || options_.updates_model(k));
+}
+
+void AdamW::drop_unused(const at::Tensor& gradient, std::int64_t k) const {
+  std::vector<at::Tensor> unused;
+  for (const Overlap& part : overlaps(ends_, 0, count_)) {
+    if (!is_updated(rules_[part.tensor], k)) unused.push_back(part.of_range(gradient));
+  }
+  if (!unused.empty()) at::_foreach_zero_(unused);
+}
+
+std::int64_t AdamW::updates_of_owner(std::size_t parameter) const {
+  return rules_[parameter].of_critic ? critic_updates_ : updates_;
+}
+
 bool AdamW::takes(const at::Tensor& gradient) const {
   const at::NoGradGuard no_grad;
+  drop_unused(gradient, options_.next_model_step(steps_));
   const auto [of_model, of_critic] = norms_of(piece_of(gradient));
   return is_usable(of_model) && is_usable(of_critic);
 }
 
 StepReport AdamW::step(const at::Tensor& gradient) {
   const at::NoGradGuard no_grad;
+  const std::int64_t k = steps_++;
+  drop_unused(gradient, k);
+  // A critic that is clipped along with the model is first clipped alone, or it would dominate.
+  if (options_.max_grad_norm && !options_.critic && critic_count_ > 0) {
+    const at::Tensor of_critic = gradient.slice(0, count_ - critic_count_, count_);
+    of_critic.mul_((*options_.max_grad_norm / of_critic.norm()).clamp_max(1));
+  }
   const at::Tensor mine = piece_of(gradient);
-  const bool updates_model = options_.updates_model(steps_);
-  const auto scheduled = [this](double base) {
-    RateSchedule schedule = options_.rate;
-    schedule.base = base;
-    return schedule.at(steps_);
-  };
-  const double base = options_.rate.base;
-  StepReport report{.rate = scheduled(base),
-                    .critic_rate = scheduled(options_.critic ? options_.critic->rate : base),
-                    .adapter_rate = scheduled(options_.adapter_rate.value_or(base))};
-  ++steps_;
+  StepReport report{.rate = options_.rate.at(k)};
   std::tie(report.grad_norm, report.critic_grad_norm) = norms_of(mine);
-  if (!updates_model) report.grad_norm = 0;
   report.skipped = !is_usable(report.grad_norm) || !is_usable(report.critic_grad_norm);
   if (report.skipped) return report;
   const auto clip = [this](const at::Tensor& values, double norm) {
@@ -200,67 +228,61 @@ StepReport AdamW::step(const at::Tensor& gradient) {
   };
   clip(mine.slice(0, 0, critic_first_), report.grad_norm);
   clip(mine.slice(0, critic_first_), report.critic_grad_norm);
-  const auto counted = [&mine](std::int64_t& updates) {
-    return at::full({}, static_cast<double>(++updates), mine.options());
-  };
-  std::vector<Group> groups;
-  if (updates_model) {
-    const at::Tensor updates = counted(updates_);
-    groups = {{Owner::model, report.rate, updates}, {Owner::adapter, report.adapter_rate, updates}};
+  if (options_.updates_model(k)) ++updates_;
+  ++critic_updates_;
+  DeviceCounts counts;
+  for (std::size_t i = 0; i < rules_.size(); ++i) {
+    if (!is_updated(rules_[i], k)) continue;
+    at::Tensor& count = counts[++own_updates_[i]];
+    if (!count.defined()) count = at::full({}, static_cast<double>(own_updates_[i]), mine.options());
+    if (!rules_[i].of_critic && options_.rate.at(k, rules_[i].rate) > 0) report.moved_model = true;
   }
-  groups.push_back({Owner::critic, report.critic_rate, counted(critic_updates_)});
-  for (const Window& window : windows()) update(window, mine, groups);
+  for (const Window& window : windows()) update(window, mine, k, counts);
   wait_for_transfers();
   return report;
 }
 
-void AdamW::update(const Window& window, const at::Tensor& gradient,
-                   const std::vector<Group>& groups) {
+void AdamW::update(const Window& window, const at::Tensor& gradient, std::int64_t k,
+                   const DeviceCounts& counts) {
   const at::Tensor master = fetch("master", window);
   const std::int64_t critic_first = std::max<std::int64_t>(critic_first_ - window.first, 0);
-  const std::int64_t first_moved = groups.front().owner == Owner::critic ? critic_first : 0;
+  const std::int64_t first_moved = options_.updates_model(k) ? 0 : critic_first;
   if (first_moved >= window.count) return publish(window, master);
   const at::Tensor exp_avg = fetch("exp_avg", window);
   const at::Tensor exp_avg_sq = fetch("exp_avg_sq", window);
-  for (const Group& group : groups) {
-    auto parts = overlaps(ends_, comm_->rank() * shard_ + window.first, window.count);
-    std::erase_if(parts, [&](const Overlap& part) {
-      if (part.in_range >= critic_first) return group.owner != Owner::critic;
-      const bool of_adapter =
-          options_.adapter_rate && parameters_[part.tensor].first.starts_with("adapter.");
-      return group.owner != (of_adapter ? Owner::adapter : Owner::model);
-    });
-    for (const bool decays : {true, false}) {
-      const auto views_of = [&](const at::Tensor& values) {
-        std::vector<at::Tensor> views;
-        for (const Overlap& part : parts) {
-          const std::string& name = parameters_[part.tensor].first;
-          if (options_.no_decay.contains(name) == decays || options_.muon.contains(name)) continue;
-          views.push_back(part.of_range(values));
-        }
-        return views;
-      };
-      const std::vector<at::Tensor> weights = views_of(master);
-      if (weights.empty()) continue;
-      at::_fused_adamw_(weights, views_of(gradient.narrow(0, window.first, window.count)),
-                        views_of(exp_avg), views_of(exp_avg_sq), {},
-                        std::vector<at::Tensor>(weights.size(), group.updates), group.rate,
-                        options_.beta1, options_.beta2, decays ? options_.weight_decay : 0.0,
-                        options_.eps, /*amsgrad=*/false, /*maximize=*/false);
-    }
-    std::vector<MuonMatrix> matrices;
-    for (const Overlap& part : parts) {
-      const auto& [name, parameter] = parameters_[part.tensor];
-      if (!options_.muon.contains(name)) continue;
+  const at::Tensor in_window = gradient.narrow(0, window.first, window.count);
+  struct FusedGroup {
+    std::vector<at::Tensor> weights, gradients, exp_avg, exp_avg_sq, counts;
+  };
+  std::map<std::pair<double, double>, FusedGroup> groups;  // by base rate and weight decay
+  std::vector<MuonMatrix> matrices;
+  for (const Overlap& part : overlaps(ends_, comm_->rank() * shard_ + window.first, window.count)) {
+    const UpdateRule& rule = rules_[part.tensor];
+    if (!is_updated(rule, k)) continue;
+    if (rule.muon) {
+      const at::Tensor& parameter = parameters_[part.tensor].second;
       const std::int64_t rows = parameter.size(0);  // a convolution has one per output channel
       matrices.push_back({part.of_range(master).view({rows, -1}),
                           part.of_range(exp_avg).view({rows, -1}),
-                          part.of_range(gradient).view({rows, -1}),
-                          {group.rate * options_.muon_rate / options_.rate.base,
-                           options_.weight_decay, parameter.scalar_type()}});
+                          part.of_range(in_window).view({rows, -1}),
+                          {options_.rate.at(k) * rule.rate / options_.rate.base, rule.weight_decay,
+                           parameter.scalar_type()}});
+      continue;
     }
-    muon_steps(matrices);
+    FusedGroup& group = groups[{rule.rate, rule.weight_decay}];
+    group.weights.push_back(part.of_range(master));
+    group.gradients.push_back(part.of_range(in_window));
+    group.exp_avg.push_back(part.of_range(exp_avg));
+    group.exp_avg_sq.push_back(part.of_range(exp_avg_sq));
+    group.counts.push_back(counts.at(own_updates_[part.tensor]));
   }
+  for (const auto& [settings, group] : groups) {
+    const auto [rate, weight_decay] = settings;
+    at::_fused_adamw_(group.weights, group.gradients, group.exp_avg, group.exp_avg_sq, {},
+                      group.counts, options_.rate.at(k, rate), options_.beta1, options_.beta2,
+                      weight_decay, options_.eps, /*amsgrad=*/false, /*maximize=*/false);
+  }
+  muon_steps(matrices);
   store("master", window, master);
   store("exp_avg", window, exp_avg);
   store("exp_avg_sq", window, exp_avg_sq);
@@ -319,6 +341,10 @@ checkpoint::StateDict AdamW::shard() const {
   checkpoint::StateDict piece = pieces_;
   piece.emplace("updates", at::tensor(updates_, at::kLong));
   if (critic_updates_ != updates_) piece["critic_updates"] = at::tensor(critic_updates_, at::kLong);
+  for (std::size_t i = 0; i < parameters_.size(); ++i) {
+    if (own_updates_[i] == updates_of_owner(i)) continue;
+    piece[updates_key(parameters_[i].first)] = at::tensor(own_updates_[i], at::kLong);
+  }
   return piece;
 }
 
@@ -353,8 +379,13 @@ void AdamW::restore(const std::vector<checkpoint::StateDict>& pieces, std::int64
   }
   mend_average();
   updates_ = pieces.front().at("updates").item<std::int64_t>();
-  const auto own = pieces.front().find("critic_updates");
-  critic_updates_ = own == pieces.front().end() ? updates_ : own->second.item<std::int64_t>();
+  const auto saved_count = [&first = pieces.front()](const std::string& key, std::int64_t absent) {
+    return first.contains(key) ? first.at(key).item<std::int64_t>() : absent;
+  };
+  critic_updates_ = saved_count("critic_updates", updates_);
+  for (std::size_t i = 0; i < parameters_.size(); ++i) {
+    own_updates_[i] = saved_count(updates_key(parameters_[i].first), updates_of_owner(i));
+  }
   steps_ = steps;
   write_parameters();
 }

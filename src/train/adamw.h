@@ -3,9 +3,9 @@
 #include <ATen/core/Tensor.h>
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,7 +16,7 @@
 namespace oasis::train {
 
 /// How the learning rate goes on after the warm-up.
-enum class RateShape { constant, linear, cosine };
+enum class RateShape { constant, linear, cosine, multistep };
 
 /// The learning rate by step, as diffusers' `get_scheduler` has it: `base * k / warmup_steps`
 /// during the warm-up (so step 0 has rate 0 if there is one), then the shape's course.
@@ -24,10 +24,26 @@ struct RateSchedule {
   double base = 1e-4;  ///< the rate after the warm-up
   RateShape shape = RateShape::constant;
   std::int64_t warmup_steps = 0;
-  std::int64_t total_steps = 0;  ///< where linear and cosine reach 0 and stay there
+  std::int64_t total_steps = 0;  ///< where linear and cosine reach `min_rate` and stay there
+  double min_rate = 0;
+  /// As in PyTorch's MultiStepLR, multistep multiplies the rate by `gamma` from each of these steps
+  /// on. They count from step 0, so they also apply during the warm-up.
+  std::vector<std::int64_t> milestones = {};
+  double gamma = 0.1;
 
+  /// Whether the rate falls continuously to `min_rate`.
+  bool decays() const { return shape == RateShape::linear || shape == RateShape::cosine; }
   /// The rate of step k, counted from 0.
-  double at(std::int64_t k) const;
+  double at(std::int64_t k) const { return at(k, base); }
+  /// The same for a parameter whose base rate is `own`. Its minimum is scaled by `own / base`.
+  double at(std::int64_t k, double own) const;
+};
+
+/// One entry of `optimizer.groups`.
+struct GroupOptions {
+  std::string match;  ///< a parameter's whole name, in which `*` stands for any text
+  double lr_factor = 1;
+  std::int64_t from_step = 0;
 };
 
 /// Separate settings for the critic, which means all parameters of the losses.
@@ -41,22 +57,29 @@ struct AdamWOptions {
   double beta2 = 0.999;
   double eps = 1e-8;                    ///< added outside the root, after the bias correction
   double weight_decay = 1e-2;           ///< decoupled, before the step
-  std::set<std::string> no_decay;       ///< names of parameters without weight decay
   std::optional<double> max_grad_norm;  ///< clips the norm over all parameters
   std::optional<double> ema_decay;      ///< keeps an exponential moving average
   RateSchedule rate;
-  double muon_rate = 0;        ///< replaces `rate.base` for `muon`
-  std::set<std::string> muon;  ///< names of matrices that `muon_step` updates; needs a single rank
+  double muon_rate = 0;                ///< replaces `rate.base` for Muon's matrices; 0: no Muon
   std::optional<double> adapter_rate;  ///< replaces `rate.base` for the parameters "adapter.*"
-  std::int64_t critic_elements = 0;  ///< the size of the critic, whose parameters come last
   /// If set, the model and the critic are clipped separately.
   std::optional<CriticOptions> critic;
+  std::vector<GroupOptions> groups;  ///< the first one that matches a parameter applies
 
   /// The first step from k on that updates the model, counted from 0. Each step updates the critic.
   std::int64_t next_model_step(std::int64_t k) const {
     return critic ? k - k % critic->updates + critic->updates - 1 : k;
   }
   bool updates_model(std::int64_t k) const { return next_model_step(k) == k; }
+};
+
+/// How one parameter is updated. `assign_update_rules` derives it from the options.
+struct UpdateRule {
+  double rate = 0;  ///< its base rate, which follows `AdamWOptions::rate`
+  double weight_decay = 0;
+  bool muon = false;           ///< Muon updates it instead of AdamW; needs a single rank
+  bool of_critic = false;      ///< it belongs to a loss; such parameters come last
+  std::int64_t from_step = 0;  ///< it is paused before this step, counted from 0
 };
 
 /// Where the master weights, moments and EMA are kept. It does not change the results.
@@ -73,12 +96,12 @@ std::string describe_rates(const AdamWOptions& options, const std::string& key =
 
 /// What one step did.
 struct StepReport {
-  double rate = 0;       ///< learning rate
+  double rate = 0;       ///< the scheduled learning rate, without any group's factor
   double grad_norm = 0;  ///< over all parameters and ranks, before clipping
   bool skipped = false;  ///< the gradient was not usable: nothing changed but the step's number
-  /// With `AdamWOptions::critic`, the values above are the model's. Otherwise these equal them.
-  double critic_rate = 0, critic_grad_norm = 0;
-  double adapter_rate = 0;
+  /// With `AdamWOptions::critic`, `grad_norm` is the model's alone. Otherwise this equals it.
+  double critic_grad_norm = 0;
+  bool moved_model = false;  ///< whether a parameter of the model was updated at a rate above 0
 };
 
 /// AdamW (Loshchilov and Hutter, ICLR 2019) with float32 master weights, clipping, schedule and
@@ -91,18 +114,20 @@ class AdamW {
 
   /// Parameters of any floating dtype, the same on every rank, all on one device. The master
   /// weights and the EMA start from the tensor of the same name in `unrounded`, or else from the
-  /// parameter.
-  AdamW(Parameters parameters, const AdamWOptions& options, std::shared_ptr<Comm> comm,
-        const StatePlacement& placement = {}, const checkpoint::StateDict& unrounded = {});
+  /// parameter. `rules` has one entry for each parameter.
+  AdamW(Parameters parameters, std::vector<UpdateRule> rules, AdamWOptions options,
+        std::shared_ptr<Comm> comm, const StatePlacement& placement = {},
+        const checkpoint::StateDict& unrounded = {});
 
   /// Updates the parameters. `gradient`: what `GradientBuckets::finish` returns, the mean over the
   /// ranks of all parameters laid end to end, float32, padded to a multiple of the number of ranks.
-  /// It is clipped in place. A step of the critic alone ignores the model's part.
+  /// It is clipped in place, after the parts of parameters that this step does not update have
+  /// been set to zero.
   StepReport step(const at::Tensor& gradient);
 
   /// Whether a step with this gradient would be made: not if it has values that are not finite, or,
   /// without clipping, so large ones that the second moment could not hold their squares and those
-  /// weights would never learn again.
+  /// weights would never learn again. It judges the model's next update, and changes `gradient`.
   bool takes(const at::Tensor& gradient) const;
 
   /// Gives the parameters the values of "master" or "ema"; without a moving average the latter does
@@ -116,7 +141,8 @@ class AdamW {
   checkpoint::StateDict gather(const std::string& what) const;
 
   /// This rank's piece of a checkpoint: those four, and "updates" (AdamW steps really made). With
-  /// the number of steps they restore this object. "critic_updates" is added if that count differs.
+  /// the number of steps they restore this object. "critic_updates" is added if that count differs,
+  /// and "updates.NAME" for each parameter that has missed updates while it was paused.
   checkpoint::StateDict shard() const;
   /// The inverse of `shard()` for any number of ranks: `pieces` are those of all ranks that saved,
   /// in order. Writes the parameters too. A moving average that is not finite somewhere, and would
@@ -136,13 +162,8 @@ class AdamW {
     std::int64_t count;
   };
 
-  enum class Owner : std::uint8_t { model, adapter, critic };
-  /// The parameters that a step updates with one learning rate.
-  struct Group {
-    Owner owner;  ///< without `AdamWOptions::adapter_rate`, an adapter counts as the model
-    double rate;
-    at::Tensor updates;  ///< the group's update count, on the device
-  };
+  /// Update counts as scalars on the device, as the fused AdamW takes them.
+  using DeviceCounts = std::map<std::int64_t, at::Tensor>;
 
   std::vector<Window> windows() const;
   /// A window of "master", "exp_avg", "exp_avg_sq" or "ema" on the device: a view, or a copy if the
@@ -153,9 +174,14 @@ class AdamW {
   void wait_for_transfers() const;
 
   void initialise(const checkpoint::StateDict& unrounded);
-  /// Applies AdamW or Muon to those elements of `window` that belong to one of `groups`. `gradient`
-  /// is this rank's whole shard.
-  void update(const Window& window, const at::Tensor& gradient, const std::vector<Group>& groups);
+  bool is_updated(const UpdateRule& rule, std::int64_t k) const;
+  /// Zeroes the gradients of the parameters that step k does not update.
+  void drop_unused(const at::Tensor& gradient, std::int64_t k) const;
+  /// The updates of the model, or of the critic, whichever this parameter belongs to.
+  std::int64_t updates_of_owner(std::size_t parameter) const;
+  /// Applies step k of AdamW or Muon to `window`. `gradient` is this rank's whole shard.
+  void update(const Window& window, const at::Tensor& gradient, std::int64_t k,
+              const DeviceCounts& counts);
   /// Writes this window of every rank into the parameters. A call of all ranks.
   void publish(const Window& window, const at::Tensor& values);
   /// The pieces of all ranks end to end on the CPU of rank 0; empty elsewhere.
@@ -168,6 +194,7 @@ class AdamW {
   void mend_average();
 
   Parameters parameters_;
+  std::vector<UpdateRule> rules_;
   AdamWOptions options_;
   std::shared_ptr<Comm> comm_;
   StatePlacement placement_;
@@ -175,10 +202,12 @@ class AdamW {
   std::vector<std::int64_t> ends_;  ///< of each parameter, when they are laid end to end
   std::int64_t count_ = 0;          ///< elements of all parameters
   std::int64_t shard_ = 0;          ///< elements of a piece
+  std::int64_t critic_count_ = 0;   ///< elements of the critic
   std::int64_t critic_first_ = 0;   ///< where the critic begins in this rank's piece
   std::int64_t steps_ = 0;
   std::int64_t updates_ = 0;
   std::int64_t critic_updates_ = 0;
+  std::vector<std::int64_t> own_updates_;  ///< of each parameter, for its bias correction
   checkpoint::StateDict pieces_;  ///< [shard] each
 };
 

@@ -34,7 +34,6 @@ train::AdamWOptions options_of(const nlohmann::json& config) {
   options.beta2 = config.at("betas").at(1);
   options.eps = config.at("eps");
   options.weight_decay = config.at("weight_decay");
-  options.no_decay = config.at("no_decay").get<std::set<std::string>>();
   if (!config.at("max_grad_norm").is_null()) options.max_grad_norm = config.at("max_grad_norm");
   if (!config.at("ema_decay").is_null()) options.ema_decay = config.at("ema_decay");
   options.rate = schedule_of(config);
@@ -97,7 +96,13 @@ Outputs run(const Fixture& fixture, const std::shared_ptr<train::Comm>& comm) {
   for (const auto& [name, tensor] : checkpoint::below_prefix(fixture.group("input"), "param.")) {
     parameters.emplace_back(name, tensor.clone());
   }
-  train::AdamW optimizer(parameters, options_of(config), comm);
+  const train::AdamWOptions options = options_of(config);
+  const auto no_decay = config.at("no_decay").get<std::set<std::string>>();
+  std::vector<train::UpdateRule> rules;
+  for (const auto& [name, tensor] : parameters) {
+    rules.push_back({options.rate.base, no_decay.contains(name) ? 0 : options.weight_decay});
+  }
+  train::AdamW optimizer(parameters, rules, options, comm);
   const auto ema = checkpoint::below_prefix(fixture.group("input"), "ema.");
   if (!ema.empty()) set_average(optimizer, parameters, ema);
   train::testing::GivenGradients given(parameters, comm);

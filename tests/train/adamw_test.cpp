@@ -12,6 +12,7 @@
 
 #include "oasis/core/error.h"
 #include "rank_threads.h"
+#include "train/parameter_groups.h"
 
 namespace oasis::train {
 namespace {
@@ -31,20 +32,22 @@ std::vector<at::Tensor> some_gradients(std::int64_t step) {
 
 AdamWOptions some_options() {
   AdamWOptions options;
-  options.no_decay = {"b"};
   options.max_grad_norm = 1.0;
   options.ema_decay = 0.9;
   options.rate.base = 1e-2;
   return options;
 }
 
+AdamW optimizer_for(const AdamW::Parameters& parameters, const AdamWOptions& options,
+                    std::shared_ptr<Comm> comm = std::make_shared<Comm>()) {
+  return {parameters, assign_update_rules(parameters, options), options, std::move(comm)};
+}
+
 TEST(AdamW, AgreesWithTorchsOwn) {
   AdamW::Parameters ours = some_parameters();
   AdamWOptions options;
-  options.rate.base = 1e-2;
-  options.weight_decay = 0.1;
   const auto comm = std::make_shared<Comm>();
-  AdamW optimizer(ours, options, comm);
+  AdamW optimizer(ours, {ours.size(), UpdateRule{.rate = 1e-2, .weight_decay = 0.1}}, options, comm);
   testing::GivenGradients given(ours, comm);
   std::vector<at::Tensor> theirs;
   for (auto& [name, tensor] : some_parameters()) theirs.push_back(tensor.requires_grad_(true));
@@ -63,7 +66,7 @@ TEST(AdamW, AgreesWithTorchsOwn) {
 
 TEST(AdamW, TheMovingAverageForgetsItsStartAsSaid) {
   const AdamW::Parameters parameters = {{"b", at::zeros({4})}};
-  AdamW optimizer(parameters, some_options(), std::make_shared<Comm>());
+  AdamW optimizer = optimizer_for(parameters, some_options());
   checkpoint::StateDict start = optimizer.shard();
   start["ema"] = at::ones({4});
   optimizer.restore({start}, 0);
@@ -74,7 +77,7 @@ TEST(AdamW, TheMovingAverageForgetsItsStartAsSaid) {
 TEST(AdamW, ANonFiniteGradientChangesNothing) {
   const AdamW::Parameters parameters = some_parameters();
   const auto comm = std::make_shared<Comm>();
-  AdamW optimizer(parameters, some_options(), comm);
+  AdamW optimizer = optimizer_for(parameters, some_options(), comm);
   testing::GivenGradients given(parameters, comm);
   auto gradients = some_gradients(0);
   given.step(optimizer, gradients);
@@ -108,7 +111,7 @@ TrainedRun run_ranks(int world, std::int64_t from, std::int64_t to,
       const auto index = static_cast<std::size_t>(rank);
       const auto comm = world == 1 ? std::make_shared<Comm>()
                                    : std::make_shared<Comm>(gloo_group(store, rank, world));
-      AdamW optimizer(each[index], some_options(), comm);
+      AdamW optimizer = optimizer_for(each[index], some_options(), comm);
       if (!saved.empty()) optimizer.restore(saved, from);
       testing::GivenGradients given(each[index], comm);
       for (const auto& step : gradients) given.step(optimizer, step);
@@ -155,7 +158,7 @@ TEST(AdamW, RefusesAStateOfAnotherModel) {
   const TrainedRun saved = run_ranks(1, 0, 1);
   AdamW::Parameters other = {{"a", at::zeros({4})}};
   AdamWOptions options;
-  AdamW optimizer(other, options, std::make_shared<Comm>());
+  AdamW optimizer = optimizer_for(other, options);
   EXPECT_THROW(optimizer.restore(saved.pieces, 1), Error);
 }
 
@@ -167,6 +170,32 @@ TEST(RateSchedule, WarmsUpFromZeroAndStaysAtTheEnd) {
   EXPECT_NEAR(schedule.at(12), 5e-4, 1e-12);
   EXPECT_NEAR(schedule.at(20), 0.0, 1e-12);
   EXPECT_NEAR(schedule.at(30), 0.0, 1e-12);
+}
+
+TEST(RateSchedule, ACosineWithAMinimumIsCosineAnnealingLR) {
+  // PyTorch's recursive form, which shares no formula with ours.
+  const RateSchedule schedule{1e-3, RateShape::cosine, 0, 20, 1e-4};
+  const auto height = [](int k) { return 1 + std::cos(std::acos(-1.0) * k / 20); };
+  double rate = 1e-3;
+  for (int k = 0; k <= 20; ++k) {
+    if (k > 0) rate = height(k) / height(k - 1) * (rate - 1e-4) + 1e-4;
+    EXPECT_NEAR(schedule.at(k), rate, 1e-15) << k;
+  }
+  EXPECT_DOUBLE_EQ(schedule.at(30), 1e-4);
+}
+
+TEST(RateSchedule, OtherBaseRatesEndAtTheSameFraction) {
+  const RateSchedule schedule{1e-3, RateShape::linear, 4, 20, 1e-4};
+  EXPECT_DOUBLE_EQ(schedule.at(2, 0.5), 0.25);
+  EXPECT_DOUBLE_EQ(schedule.at(12, 0.5), 0.275);
+  EXPECT_DOUBLE_EQ(schedule.at(30, 0.5), 0.05);
+  EXPECT_DOUBLE_EQ((RateSchedule{0, RateShape::linear, 0, 20}.at(10, 0.5)), 0.25);
+}
+
+TEST(RateSchedule, MilestonesCountFromStepZeroAndMayRepeat) {
+  const RateSchedule schedule{1, RateShape::multistep, 4, 5, 0, {8, 2, 8}, 0.5};
+  const std::vector<double> rates = {0, 0.25, 0.25, 0.375, 0.5, 0.5, 0.5, 0.5, 0.125, 0.125};
+  for (std::int64_t k = 0; const double rate : rates) EXPECT_EQ(schedule.at(k++), rate);
 }
 
 }  // namespace

@@ -1,7 +1,60 @@
+#include <algorithm>
+
 #include "config/read_value.h"
 #include "train/config/sections.h"
 
 namespace oasis::train {
+namespace {
+
+/// `rate.base` must be set already.
+void read_schedule(const config::ConfigNode& node, RateSchedule& rate) {
+  read(node, "warmup", rate.warmup_steps, 0);
+  read(node, "schedule", rate.shape,
+       {{"constant", RateShape::constant},
+        {"linear", RateShape::linear},
+        {"cosine", RateShape::cosine},
+        {"multistep", RateShape::multistep}});
+  read(node, "schedule_steps", rate.total_steps, 1);
+  read(node, "min_lr", rate.min_rate, 0);
+  if (rate.min_rate > rate.base) {
+    node.fail("min_lr", fmt::format("optimizer.min_lr ({}) must not exceed optimizer.lr ({})",
+                                    rate.min_rate, rate.base));
+  }
+  if (rate.min_rate > 0 && !rate.decays()) {
+    node.fail("min_lr",
+              "optimizer.min_lr is where a decay ends: set optimizer.schedule to linear or cosine, "
+              "or min_lr to 0");
+  }
+  if (node.has("milestones")) rate.milestones = node.integers("milestones");
+  if (std::ranges::any_of(rate.milestones, [](std::int64_t step) { return step < 0; })) {
+    node.fail("milestones", "optimizer.milestones are steps, so they must be at least 0");
+  }
+  if (rate.shape == RateShape::multistep && rate.milestones.empty()) {
+    node.fail("schedule", "schedule: multistep needs optimizer.milestones, such as [10000, 20000]");
+  }
+  if (rate.shape != RateShape::multistep && !rate.milestones.empty()) {
+    node.fail("milestones",
+              "optimizer.milestones need optimizer.schedule: multistep; set that, or set "
+              "milestones to []");
+  }
+  read(node, "gamma", rate.gamma, 0);
+  if (rate.gamma == 0) node.fail("gamma", "gamma multiplies the rate, so it must be above 0");
+}
+
+std::vector<GroupOptions> read_groups(const config::ConfigNode& node) {
+  std::vector<GroupOptions> groups;
+  if (!node.has("groups")) return groups;
+  for (const config::ConfigNode& item : node.items("groups")) {
+    GroupOptions& group = groups.emplace_back();
+    read(item, "lr_factor", group.lr_factor, 0);
+    read(item, "from_step", group.from_step, 0);
+    group.match = item.text("match");
+    item.reject_unknown();
+  }
+  return groups;
+}
+
+}  // namespace
 
 AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps) {
   AdamWOptions options;
@@ -25,12 +78,8 @@ AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps) 
   if (is_on("critic_lr")) read(node, "critic_lr", critic.rate, 0, 1);
   if (is_on("critic_updates")) read(node, "critic_updates", critic.updates, 1, 1000);
   if (is_on("critic_lr") || is_on("critic_updates")) options.critic = critic;
-  read(node, "warmup", options.rate.warmup_steps, 0);
-  read(node, "schedule", options.rate.shape,
-       {{"constant", RateShape::constant},
-        {"linear", RateShape::linear},
-        {"cosine", RateShape::cosine}});
-  read(node, "schedule_steps", options.rate.total_steps, 1);
+  read_schedule(node, options.rate);
+  options.groups = read_groups(node);
   constexpr double below_one = 0.9999999;
   read(node, "beta1", options.beta1, 0, below_one);
   read(node, "beta2", options.beta2, 0, below_one);

@@ -14,6 +14,7 @@
 #include "oasis/core/log.h"
 #include "train/config/sections.h"
 #include "train/loader_plan.h"
+#include "train/parameter_groups.h"
 #include "train/sharpness.h"
 
 namespace oasis::train {
@@ -41,33 +42,15 @@ TrainStep::TrainStep(const TrainConfig& config, std::shared_ptr<const data::Samp
                                 .offload = plan.offload});
 }
 
-// Vectors and modulation tables have no weight decay. Muon, if it is on, trains the matrices of
-// self-attention and feed-forward layers, and a rescaler's hidden convolutions.
 AdamW TrainStep::make_optimizer() {
-  AdamWOptions options = config_.optimizer;
-  options.critic_elements = element_count(parameters_) - element_count(model().trained());
-  if (options.critic && options.critic_elements == 0) {
-    throw Error(
-        ExitCode::usage,
-        "optimizer.critic_lr and optimizer.critic_updates need a loss with parameters, such "
-        "as loss.adversarial: add one, or set both keys to off");
-  }
-  for (std::size_t index = 0; const auto& parameter : parameters_) {
-    const bool is_critic = index++ >= model().trained().size() && options.critic;
-    const std::string& name = parameter.first;
-    const bool is_adapter = !config_.adapter.empty() && name.starts_with("adapter.");
-    const auto has = [&name](const char* part) { return name.find(part) != std::string::npos; };
-    if (parameter.second.dim() < 2 || has("modulation")) {
-      options.no_decay.insert(name);
-    } else if (options.muon_rate > 0 && !is_critic && !is_adapter &&
-               (name.starts_with("decoder.body.") || has(".self_attn.") || has(".ffn."))) {
-      options.muon.insert(name);
-    }
-  }
+  const AdamWOptions& options = config_.optimizer;
+  auto rules =
+      assign_update_rules(parameters_, options, parameters_.size() - model().trained().size());
+  if (comm_->rank() == 0) report_groups(parameters_, options.groups, config_.steps);
   StatePlacement placement;
   placement.offload =
       (oasis_plan_ ? *oasis_plan_ : plan_training(parameters_, config_, device_, *comm_)).offload;
-  return {parameters_, options, comm_, placement, objective_.take_unrounded()};
+  return {parameters_, std::move(rules), options, comm_, placement, objective_.take_unrounded()};
 }
 
 nn::NamedTensors TrainStep::find_changing_buffers() const {
@@ -164,14 +147,8 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   auto [gradient, buffers] = run_passes(steps_done, decoded, values);
   const bool updates_model = options.updates_model(steps_done);
   composition_.add_step(updates_model, objective_.take_custom_names());
-  const std::int64_t model_elements = element_count(model().trained());
-  if (!updates_model) gradient.slice(0, 0, model_elements).zero_();
+  if (!updates_model) gradient.slice(0, 0, element_count(model().trained())).zero_();
   values.merge(part_gradients_.norms(gradient));
-  // A discriminator's gradient is clipped first, or it would dominate the norm that AdamW clips.
-  const at::Tensor of_losses = gradient.slice(0, model_elements, element_count(parameters_));
-  if (options.max_grad_norm && !options.critic && of_losses.numel() > 0) {
-    of_losses.mul_((*options.max_grad_norm / of_losses.norm()).clamp_max(1));
-  }
   const StepReport update = optimizer_.step(gradient);
   if (!update.skipped) buffers.broadcast(*comm_);
 
@@ -187,15 +164,16 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   }
   row["rate"] = update.rate;
   if (options.muon_rate > 0) row["muon_rate"] = update.rate * options.muon_rate / options.rate.base;
-  if (options.adapter_rate) row["adapter_rate"] = update.adapter_rate;
+  if (options.adapter_rate)
+    row["adapter_rate"] = options.rate.at(steps_done, *options.adapter_rate);
   row["grad_norm"] = update.grad_norm;
   if (options.critic) {
-    row["critic_rate"] = update.critic_rate;
+    row["critic_rate"] = options.rate.at(steps_done, options.critic->rate);
     row["critic_grad_norm"] = update.critic_grad_norm;
   }
   result.finite = !update.skipped;
   result.updates_model = updates_model;
-  result.moved_model = updates_model && result.finite && update.rate + update.adapter_rate > 0;
+  result.moved_model = update.moved_model;
   // RssAnon leaves out packed samples, which are mapped files that the kernel can evict.
   result.memory = device_.is_cpu() ? process_memory("RssAnon") : peak_memory();
   result.seconds = seconds_since(start);

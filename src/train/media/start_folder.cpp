@@ -311,7 +311,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   }
   const RateSchedule& rate = config.optimizer.rate;
   const std::int64_t decayed = std::max(rate.total_steps, rate.warmup_steps + 1);
-  if (rate.shape != RateShape::constant && config.steps > decayed) {
+  if (config.steps > decayed && rate.decays() && rate.min_rate == 0) {
     warn(fmt::format(
         "the learning rate is 0 after step {}, so the later steps up to {} (train.steps) train "
         "nothing. Raise or remove optimizer.schedule_steps, which is {}",

@@ -7,6 +7,7 @@
 #include "toy_run.h"
 #include "train/loop/train_step.h"
 #include "train/loop/training_loop.h"
+#include "train/parameter_groups.h"
 
 namespace oasis::train::testing {
 namespace {
@@ -89,12 +90,12 @@ TEST_F(Critic, ADryRunReportsOneNonFiniteGradient) {
 }
 
 TEST_F(Critic, TheBoundaryMayLieAnywhereInAWindow) {
-  config_.optimizer.critic_elements = 14;
   for (const std::int64_t window : {1, 4, 9}) {
     const auto work = [&](const std::shared_ptr<Comm>& comm) {
       const at::Tensor model = toy_weight(3, 3), critic = toy_weight(2, 7);
       const AdamW::Parameters both = {{"toy.weight", model}, {"critic.weight", critic}};
-      AdamW optimizer(both, config_.optimizer, comm, {.offload = true, .window = window});
+      AdamW optimizer(both, assign_update_rules(both, config_.optimizer, 1), config_.optimizer,
+                      comm, {.offload = true, .window = window});
       GradientBuckets gradients(both, comm);
       for (int step = 0; step < 12; ++step) {
         gradients.begin(true, true);

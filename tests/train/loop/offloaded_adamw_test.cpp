@@ -11,6 +11,7 @@
 #include "../rank_threads.h"
 #include "oasis/core/error.h"
 #include "train/adamw.h"
+#include "train/parameter_groups.h"
 
 namespace oasis::train {
 namespace {
@@ -29,7 +30,7 @@ AdamW::Parameters mixed_layouts() {
 
 AdamWOptions options_with_everything() {
   AdamWOptions options;
-  options.no_decay = {"bias"};
+  options.groups = {{"kernel", 2, 2}};
   options.weight_decay = 0.1;
   options.max_grad_norm = 1.0;
   options.ema_decay = 0.8;
@@ -51,7 +52,8 @@ PlacedRun run_placed(const StatePlacement& placement, int world, int from, int t
     const auto comm = world == 1 ? std::make_shared<Comm>()
                                  : std::make_shared<Comm>(gloo_group(store, rank, world));
     const AdamW::Parameters parameters = mixed_layouts();
-    AdamW optimizer(parameters, options_with_everything(), comm, placement);
+    const AdamWOptions options = options_with_everything();
+    AdamW optimizer(parameters, assign_update_rules(parameters, options), options, comm, placement);
     if (!saved.empty()) optimizer.restore(saved, from);
     const int padded = (46 + world - 1) / world * world;
     for (int step = from; step < to; ++step) {
@@ -107,14 +109,15 @@ TEST(OffloadedAdamW, MasterWeightsStartFromUnroundedValues) {
   const AdamW::Parameters parameters = {{"given", exact.to(at::kBFloat16)},
                                         {"other", exact.to(at::kBFloat16)}};
   const auto alone = std::make_shared<Comm>();
-  const AdamW optimizer(parameters, options_with_everything(), alone, {true, 4},
+  const std::vector<UpdateRule> rules(parameters.size());
+  const AdamW optimizer(parameters, rules, options_with_everything(), alone, {true, 4},
                         {{"given", exact}});
   for (const char* what : {"master", "ema"}) {
     EXPECT_TRUE(at::equal(optimizer.gather(what).at("given"), exact));
     EXPECT_TRUE(at::equal(optimizer.gather(what).at("other"), parameters[1].second.to(at::kFloat)));
   }
   const checkpoint::StateDict misshapen = {{"given", at::zeros({12})}};
-  EXPECT_THROW(AdamW(parameters, AdamWOptions(), alone, StatePlacement(), misshapen), Error);
+  EXPECT_THROW(AdamW(parameters, rules, AdamWOptions(), alone, StatePlacement(), misshapen), Error);
 }
 
 }  // namespace

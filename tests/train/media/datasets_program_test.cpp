@@ -205,8 +205,11 @@ TEST_F(DatasetPrograms, StepsAfterTheScheduleAreAnnounced) {
   EXPECT_FALSE(warns(2, "linear"));
   EXPECT_TRUE(warns(3, "cosine"));
   EXPECT_FALSE(warns(4, "constant"));
+  EXPECT_FALSE(warns(5, "cosine --set optimizer.min_lr=1e-6"));
+  EXPECT_FALSE(warns(6, "multistep --set optimizer.milestones=[2]"));
+  const auto positive = ::testing::Gt(0);
   EXPECT_THAT(logged("rate"),
-              ::testing::ElementsAre(::testing::Gt(0), ::testing::Gt(0), 0, ::testing::Gt(0)));
+              ::testing::ElementsAre(positive, positive, 0, positive, 1e-6, positive));
 }
 
 TEST_F(DatasetPrograms, AverageSaysThatItTakesNoPerFrameNetwork) {
