@@ -14,7 +14,8 @@ namespace oasis::metrics {
 namespace {
 
 at::Tensor l2_pool(const at::Tensor& features) {
-  const at::Tensor hann = at::tensor({0.25F, 0.5F, 0.25F}).to(features.device());
+  const at::Tensor hann =
+      at::tensor({0.25F, 0.5F, 0.25F}).to(features.device(), /*non_blocking=*/true);
   const std::int64_t channels = features.size(1);
   const at::Tensor window = at::outer(hann, hann).repeat({channels, 1, 1, 1});
   const at::Tensor power =
@@ -64,7 +65,9 @@ at::Tensor Dists::forward(const at::Tensor& output, const at::Tensor& reference)
                             fmt::join(output.sizes(), ", "), fmt::join(reference.sizes(), ", ")));
   }
   const auto per_channel = [&output](float red, float green, float blue) {
-    return at::tensor({red, green, blue}).view({1, 3, 1, 1}).to(output.device());
+    return at::tensor({red, green, blue})
+        .view({1, 3, 1, 1})
+        .to(output.device(), /*non_blocking=*/true);
   };
   const at::Tensor mean = per_channel(0.485F, 0.456F, 0.406F);
   const at::Tensor deviation = per_channel(0.229F, 0.224F, 0.225F);

@@ -11,7 +11,7 @@
 
 namespace oasis::train {
 
-/// Returns the {frames, height, width} of the part of a sample on which LPIPS is computed, given
+/// Returns the {frames, height, width} of the part of a sample that LPIPS and DISTS see, given
 /// those of the whole sample.
 std::array<std::int64_t, 3> lpips_extent(const LossConfig& config,
                                          std::array<std::int64_t, 3> sample);

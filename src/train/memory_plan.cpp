@@ -69,16 +69,20 @@ bool uses_raft(const TrainConfig& config) {
   return config.loss.warp > 0 && config.loss.flow == FlowKind::raft;
 }
 
-double lpips_bytes(const TrainConfig& config) {
-  if (!config.loss.lpips) return 0;
+/// The activations of LPIPS and DISTS. With checkpointing, only one of them is held at a time.
+double perceptual_bytes(const TrainConfig& config) {
   const DataConfig& data = config.data;
   const auto [frames, height, width] =
       lpips_extent(config.loss, {data.frames, data.height, data.width});
+  const bool in_parts = config.recompute == Recompute::all;
   std::int64_t at_once = config.micro_batch * frames;
-  if (config.recompute == Recompute::all) at_once = std::min<std::int64_t>(at_once, 4);
-  const auto pixels = static_cast<double>(at_once * height * width);
-  if (*config.loss.lpips == losses::LpipsNet::alex) return pixels * 300;
-  return pixels * (510 * kFp32 + 233 * static_cast<double>(element_bytes(config)));
+  if (in_parts) at_once = std::min<std::int64_t>(at_once, 4);
+  const double with_vgg = 510 * kFp32 + 233 * static_cast<double>(element_bytes(config));
+  double lpips = config.loss.lpips == losses::LpipsNet::alex ? 300 : with_vgg;
+  if (!config.loss.lpips) lpips = 0;
+  const double dists = config.loss.dists > 0 ? 720 * kFp32 : 0;
+  return static_cast<double>(at_once * height * width) *
+         (in_parts ? std::max(lpips, dists) : lpips + dists);
 }
 
 /// What the layers of the discriminator make, in three passes.
@@ -143,6 +147,7 @@ std::int64_t helper_bytes(const model::ModelDescription& about, const TrainConfi
     bytes += element_bytes(config) *
              (*config.loss.lpips == losses::LpipsNet::vgg ? kVggTrunk : kAlexTrunk);
   }
+  if (config.loss.dists > 0) bytes += 4 * kVggTrunk;
   if (uses_raft(config)) bytes += 4 * kRaft;
   bytes += mask_bytes(about, config);
   if (runs_encoder(about, config)) {
@@ -214,6 +219,7 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
   // HQ, LQ, the result in both precisions, its gradient, and three pictures of differences.
   const double frames =
       3 * output_pixels(config) * (6 * kFp32 + static_cast<double>(element_bytes(config))) +
+      (config.loss.frame_difference > 0 ? 3 * output_pixels(config) * kFp32 : 0) +
       discriminator_bytes(config) + static_cast<double>(config.needs.activation_bytes);
   const double kept = dit.kept + decoder.kept + frames;
   // The optimizer's windows, when the step's other tensors are gone.
@@ -221,7 +227,7 @@ MemoryPlan plan_memory(const model::ModelDescription& about, const TrainConfig& 
       kFp32 * (4 + world) * static_cast<double>(std::min(trained, StatePlacement().window));
   const double most = std::max(
       {encoder_bytes(about, config), dit.peak + frames, dit.kept + frames + decoder.peak,
-       kept + lpips_bytes(config), kept + flow_bytes(config), gathering,
+       kept + perceptual_bytes(config), kept + flow_bytes(config), gathering,
        frames + decoding_bytes(about, config), frames + static_cast<double>(counts.merge_bytes())});
   plan.dit = static_cast<std::int64_t>(dit.kept);
   plan.decoder = static_cast<std::int64_t>(decoder.kept);

@@ -17,7 +17,7 @@ struct MemoryPlan {
   std::int64_t optimizer =
       0;  ///< master weights, moments, EMA: this rank's shard, unless offloaded
   std::int64_t gradients = 0;  ///< float32, of all trained parameters
-  std::int64_t helpers = 0;    ///< weights of LPIPS, flow, VAE encoder and custom losses
+  std::int64_t helpers = 0;    ///< weights of LPIPS, DISTS, flow, VAE encoder and custom losses
   std::int64_t dit = 0;        ///< what the transformer keeps for the backward pass
   std::int64_t decoder = 0;    ///< what the decoder keeps
   std::int64_t losses = 0;     ///< frames, and what the losses keep

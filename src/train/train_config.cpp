@@ -187,7 +187,7 @@ void check_pretraining(const ConfigNode& root, const TrainConfig& config) {
   if (config.pretrain == Pretraining::dit && config.loss.needs_video()) {
     root.fail("loss",
               "pretrain: dit decodes no frames, and loss.latent weights its flow matching loss: "
-              "set pixel, gradient, lpips, adversarial and warp to off");
+              "set pixel, gradient, frame_difference, lpips, dists, adversarial and warp to off");
   }
 }
 
@@ -265,6 +265,8 @@ TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Suppli
   read_batch(section("batch"), config);
   config.data =
       read_data(supplied.samples ? section("data") : root.child("data"), supplied.samples, missing);
+  // Only the latent of OASIS needs 4n+1 frames.
+  if (!config.network && !supplied.model) read_frames(section("data"), "frames", config.data.frames);
   if (!supplied.samples || root.has("degradation"))
     config.degradation = read_degradation(root, file);
   const bool pretrains = config.pretrain != Pretraining::off;

@@ -28,7 +28,7 @@ enum class Recompute {
   automatic,  ///< the least that the device's memory allows; off on the CPU
   off,
   dit,  ///< the blocks of the DiT
-  all,  ///< also the Wan decoder and LPIPS, over time
+  all,  ///< also the Wan decoder, LPIPS and DISTS, over time
 };
 
 /// "auto", "off", "dit" and "all", in this order.
@@ -45,7 +45,7 @@ enum class Offload {
 /// What photos are in a training set.
 enum class StillUse { skip, still, motion };
 
-/// `data:`; frames are 4n+1, and sides multiples of 16.
+/// `data:`; sides are multiples of 16, and frames are 4n+1 for OASIS.
 struct DataConfig : data::CropOptions {
   std::filesystem::path train;       ///< folder, list file, or folder of packed samples
   std::filesystem::path validation;  ///< folder or file; empty: none
@@ -80,7 +80,7 @@ struct BestConfig {
 };
 
 /// The pixel term.
-enum class PixelLoss { off, mse, charbonnier, psnr };
+enum class PixelLoss { off, mse, l1, charbonnier, psnr };
 
 /// Where the warp loss gets its flow.
 enum class FlowKind { off, raft, dis };
@@ -98,6 +98,7 @@ struct LossConfig {
   double psnr_epsilon = 1e-6;  ///< of `PixelLoss::psnr`: added to the squared error
   double psnr_luma = 0;        ///< of `PixelLoss::psnr`: luma's share of that error, 0..1
   double gradient = 0.0;       ///< of multi-scale gradients
+  double frame_difference = 0;  ///< the weight of the L1 error of consecutive frames' differences
   double equivariance = 0;   ///< the weight of `equivariance_loss`
   std::optional<losses::LpipsNet> lpips;  ///< none: off
   double lpips_weight = 1.0;
@@ -105,6 +106,8 @@ struct LossConfig {
   std::int64_t lpips_crop = 0;    ///< the longest side that it sees of them, in HQ pixels; 0: all
   std::filesystem::path lpips_trunk;   ///< torchvision's classifier
   std::filesystem::path lpips_linear;  ///< LPIPS's own layers
+  double dists = 0;  ///< the weight of DISTS, which sees the same frames and crop as LPIPS
+  std::filesystem::path dists_trunk, dists_head;  ///< VGG-16, and the authors' alpha and beta
   double adversarial = 0;              ///< of passing for HQ with a discriminator that learns too
   std::int64_t discriminator = 64;     ///< channels of its first layer
   /// HQ pixels: for LPIPS and the discriminator, result and HQ begin so far from the corner at
@@ -117,7 +120,8 @@ struct LossConfig {
 
   /// Whether any term that is on compares frames.
   bool needs_video() const {
-    return pixel != PixelLoss::off || gradient > 0 || lpips || adversarial > 0 || warp > 0;
+    return pixel != PixelLoss::off || gradient > 0 || frame_difference > 0 || lpips || dists > 0 ||
+           adversarial > 0 || warp > 0;
   }
 };
 

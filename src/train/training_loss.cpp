@@ -43,6 +43,14 @@ std::unique_ptr<losses::Lpips> make_lpips(const LossConfig& config,
   return lpips;
 }
 
+std::unique_ptr<metrics::Dists> make_dists(const LossConfig& config, c10::Device device) {
+  if (config.dists == 0) return nullptr;
+  auto dists = std::make_unique<metrics::Dists>(device);
+  dists->load(checkpoint::load_weights(config.dists_trunk),
+              checkpoint::load_weights(config.dists_head), "loss.dists");
+  return dists;
+}
+
 /// With `sums`, the factor that turns the mean over a sample's elements into their sum; else 1.
 double sum_factor(bool sums, const at::Tensor& batch) {
   const std::int64_t elements = batch.numel() / batch.size(0);
@@ -79,10 +87,20 @@ LossValue pixel_value(const LossConfig& config, const LossInputs& in) {
     return {"pixel", losses::psnr_loss(in.video, in.hq, config.psnr_epsilon, config.psnr_luma),
             config.pixel_weight};
   }
+  const double weight = config.pixel_weight * sum_factor(config.sums, in.video);
+  if (config.pixel == PixelLoss::l1) return {"pixel", (in.video - in.hq).abs().mean(), weight};
   return {"pixel",
           config.pixel == PixelLoss::mse ? losses::mean_squared_error(in.video, in.hq)
                                          : losses::charbonnier(in.video, in.hq),
-          config.pixel_weight * sum_factor(config.sums, in.video)};
+          weight};
+}
+
+/// The mean absolute value of (x[t+1] - x[t]) - (y[t+1] - y[t]). A single frame has no differences,
+/// and their sum is then a 0 that is still part of the autograd graph.
+at::Tensor frame_difference_loss(const at::Tensor& video, const at::Tensor& hq) {
+  const at::Tensor error = video - hq;
+  const at::Tensor change = (error.slice(2, 1) - error.slice(2, 0, -1)).abs();
+  return video.size(2) > 1 ? change.mean() : change.sum();
 }
 
 /// Eq. 10. The ground truth's own value is only logged: a model far below it has bought temporal
@@ -188,6 +206,7 @@ TrainingLoss::TrainingLoss(const LossConfig& config, c10::Device device, c10::Sc
     : config_(config),
       flow_(make_flow(config, device)),
       lpips_(make_lpips(config, at::TensorOptions().device(device).dtype(precision))),
+      dists_(make_dists(config, device)),
       custom_(std::move(custom)) {
   if (config.adversarial > 0) discriminator_.emplace(config.discriminator, device);
 }
@@ -196,19 +215,20 @@ TrainingLoss::TrainingLoss(LossConfig config, std::unique_ptr<flow::FlowEstimato
                            std::unique_ptr<losses::Lpips> lpips)
     : config_(std::move(config)), flow_(std::move(flow)), lpips_(std::move(lpips)) {}
 
-at::Tensor TrainingLoss::lpips_value(const at::Tensor& video, const at::Tensor& hq,
-                                     const MicroBatch& batch) const {
+template <typename Network>
+at::Tensor TrainingLoss::perceptual_value(const Network& network, const at::Tensor& video,
+                                          const at::Tensor& hq, const MicroBatch& batch) const {
   const at::Tensor frames = as_frames(sample_for_lpips(config_, video, batch.lpips_draws));
   const at::Tensor reference = as_frames(sample_for_lpips(config_, hq, batch.lpips_draws));
-  if (!recompute_) return lpips_->forward(frames, reference).mean();
+  if (!recompute_) return network.forward(frames, reference).mean();
   constexpr std::int64_t at_once = 4;
   at::Tensor sum = at::zeros({}, frames.options());
   for (std::int64_t first = 0; first < frames.size(0); first += at_once) {
     const std::int64_t count = std::min(at_once, frames.size(0) - first);
     const at::Tensor target = reference.narrow(0, first, count);
     sum = sum + nn::recompute(
-                    [this, target](const std::vector<at::Tensor>& in) {
-                      return lpips_->forward(in[0], target).sum();
+                    [&network, target](const std::vector<at::Tensor>& in) {
+                      return network.forward(in[0], target).sum();
                     },
                     {frames.narrow(0, first, count)});
   }
@@ -224,11 +244,18 @@ std::vector<LossValue> TrainingLoss::builtin_values(const LossInputs& in,
   if (of_model && config_.gradient > 0) {
     values.push_back({"gradient", losses::gradient_loss(in.video, in.hq), config_.gradient});
   }
-  if ((of_model && lpips_) || discriminator_) {
+  if (of_model && config_.frame_difference > 0) {
+    values.push_back(
+        {"frame_difference", frame_difference_loss(in.video, in.hq), config_.frame_difference});
+  }
+  if ((of_model && (lpips_ || dists_)) || discriminator_) {
     const at::Tensor video = shifted_crops(in.video, in.shifts, config_.shift);
     const at::Tensor hq = shifted_crops(in.hq, in.shifts, config_.shift);
     if (of_model && lpips_) {
-      values.push_back({"lpips", lpips_value(video, hq, batch), config_.lpips_weight});
+      values.push_back({"lpips", perceptual_value(*lpips_, video, hq, batch), config_.lpips_weight});
+    }
+    if (of_model && dists_) {
+      values.push_back({"dists", perceptual_value(*dists_, video, hq, batch), config_.dists});
     }
     if (discriminator_) {
       add_adversarial_values(values, config_, *discriminator_, video, hq, batch.critic_only);

@@ -11,6 +11,7 @@
 
 #include "flow/flow_estimator.h"
 #include "losses/lpips.h"
+#include "oasis/metrics/dists.h"
 #include "oasis/train/loss_term.h"
 #include "train/models/discriminator.h"
 #include "train/models/trainable_model.h"
@@ -22,7 +23,7 @@ namespace oasis::train {
 using LossParts = std::vector<std::pair<std::string, at::Tensor>>;
 
 /// L = L_latent + L_per + lambda L_warp (eq. 11) with the terms that a configuration switches on.
-/// It holds their helpers: flow and LPIPS, which are frozen, and the discriminator, which learns.
+/// It holds their helpers: the frozen flow, LPIPS and DISTS, and the discriminator, which learns.
 class TrainingLoss {
  public:
   /// Loads the helpers' weights. `oasis::Error` names what is missing. `custom` terms follow.
@@ -33,8 +34,8 @@ class TrainingLoss {
   TrainingLoss(LossConfig config, std::unique_ptr<flow::FlowEstimator> flow,
                std::unique_ptr<losses::Lpips> lpips);
 
-  /// Whether the features that LPIPS needs for its backward pass are computed again there, a few
-  /// frames at a time, instead of being kept. Off at first.
+  /// Whether the features that LPIPS and DISTS need for the backward pass are computed again there,
+  /// a few frames at a time, instead of being kept. Off at first.
   void set_recompute(bool on) { recompute_ = on; }
 
   /// Returns the names of the values that custom terms have given since the last call.
@@ -56,12 +57,15 @@ class TrainingLoss {
   /// The built-in values, then the custom ones, then those of `more`.
   std::vector<LossValue> all_values(const LossInputs& in, const MicroBatch& batch,
                                     const LossTerms& more, std::vector<LossValue>* custom) const;
-  at::Tensor lpips_value(const at::Tensor& video, const at::Tensor& hq,
-                         const MicroBatch& batch) const;
+  /// The mean distance that `network`, LPIPS or DISTS, finds between the sampled frames.
+  template <typename Network>
+  at::Tensor perceptual_value(const Network& network, const at::Tensor& video, const at::Tensor& hq,
+                              const MicroBatch& batch) const;
 
   LossConfig config_;
   std::unique_ptr<flow::FlowEstimator> flow_;
   std::unique_ptr<losses::Lpips> lpips_;
+  std::unique_ptr<metrics::Dists> dists_;
   std::optional<Discriminator> discriminator_;
   LossTerms custom_;
   mutable std::set<std::string> custom_names_;

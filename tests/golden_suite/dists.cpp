@@ -17,7 +17,12 @@ void check_dists(const Fixture& fixture) {
   const auto image = [&](const char* name) {
     return fixture.input(name).to(at::kFloat) / 127.5 - 1;
   };
-  fixture.expect_close("distance", dists.forward(image("pred"), image("ref")));
+  const at::Tensor pred = image("pred").requires_grad_(fixture.config().value("gradient", false));
+  const at::Tensor distance = dists.forward(pred, image("ref"));
+  fixture.expect_close("distance", distance);
+  if (!pred.requires_grad()) return;
+  distance.sum().backward();
+  fixture.expect_close("grad_pred", pred.grad());
 }
 
 const AreaRegistration dists_registration("dists", &check_dists);

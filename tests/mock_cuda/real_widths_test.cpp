@@ -93,6 +93,22 @@ TEST_F(RealWidths, TrainingStaysWithinItsPlan) {
   }
 }
 
+// The first GPU is an RTX 4090 less the weights and gradients of the 28 blocks that this model lacks.
+TEST_F(RealWidths, TrainingWithDistsStaysWithinItsPlan) {
+  prepare("wan-1.3b", "640x320", 17);
+  link_zero_weights();
+  const std::string train =
+      "oasis-train --config stage1.yaml --set start=model --set projector_init=keep "
+      "--set head_map=all_window --set data.train=noise.y4m --set batch.global=2 "
+      "--set loss.dists=1" +
+      kPlainData + kZeroLosses;
+  expect_within(kTrainingPlan,
+                run(train, "MOCK_CUDA_STEPS=2 MOCK_CUDA_VRAM_MIB=" + std::to_string(24564 - 7500)),
+                /*least=*/0.65);
+  expect_within(kTrainingPlan, run(train + " --set train.recompute=off --set train.offload=off",
+                                   "MOCK_CUDA_STEPS=2 MOCK_CUDA_VRAM_MIB=141000"));
+}
+
 const std::string kTrainOnLatents =
     "oasis-train --config fast-stage1.yaml --set start=model --set projector_init=keep "
     "--set data.train=noise.y4m --set batch.global=1 --set train.recompute=off" +

@@ -23,7 +23,9 @@ class TrainingMemory : public DryRun {
 
 TEST_F(TrainingMemory, AStepWaitsForTheGpuAtMostFourTimes) {
   const Outcome outcome =
-      run(stage_1() + " --set train.recompute=all --set train.offload=on", "MOCK_CUDA_STEPS=2");
+      run(stage_1() + " --set train.recompute=all --set train.offload=on --set loss.dists=1" +
+              " --set 'optimizer.groups=[{match: projector.*, from_step: 9}]'",
+          "MOCK_CUDA_STEPS=2");
   ASSERT_TRUE(succeeded(outcome));
   EXPECT_THAT(outcome.output, HasSubstr("optimizer state in host RAM"));
   ASSERT_EQ(outcome.after_warm_up("steps"), 1);

@@ -53,6 +53,23 @@ TEST(MemoryPlan, RecomputingNeedsLess) {
   EXPECT_LT(before, 60 * kGiga);
 }
 
+TEST(MemoryPlan, CountsDistsOnTheFramesThatItSees) {
+  const auto about = model::wan_1_3b_description();
+  const auto added = [&about](TrainConfig config) {
+    const std::int64_t without = plan_memory(about, config, 1).peak();
+    config.loss.dists = 1;
+    return plan_memory(about, config, 1).peak() - without;
+  };
+  TrainConfig config = stage_1();
+  EXPECT_GT(added(config), 8 * kGiga);
+  config.loss.lpips_frames = 2;
+  EXPECT_LT(added(config), 2 * kGiga);
+  config = stage_1();
+  config.recompute = Recompute::all;
+  EXPECT_GT(added(config), 0);
+  EXPECT_LT(added(config), kGiga);
+}
+
 TEST(MemoryPlan, RanksShareTheOptimizer) {
   const auto about = model::wan_1_3b_description();
   EXPECT_EQ(plan_memory(about, stage_1(), 8).optimizer,

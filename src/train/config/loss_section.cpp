@@ -23,6 +23,30 @@ fs::path published_weights(const ConfigNode& node, const std::string& key, const
   return fetched;
 }
 
+/// DISTS uses the VGG-16 of `loss.lpips_trunk`, also if LPIPS is off. Its own weights are taken
+/// from the same folder, or else from the installed models.
+void find_dists_weights(const ConfigNode& node, LossConfig& loss, Missing& missing) {
+  const auto installed = [&missing](const fs::path& name, const char* use) {
+    fs::path file = catalogue::installed_file(name);
+    if (file.empty()) missing.push_back({name, use});
+    return file;
+  };
+  const char* use = "loss.dists, its backbone";
+  if (loss.lpips == losses::LpipsNet::vgg) {
+    loss.dists_trunk = loss.lpips_trunk;
+  } else if (loss.lpips || loss.lpips_trunk.stem() == fs::path(kAlexFiles.trunk).stem()) {
+    loss.dists_trunk = installed(kVggFiles.trunk, use);
+  } else {
+    loss.dists_trunk = published_weights(node, "lpips_trunk", kVggFiles.trunk, use, true, missing);
+  }
+  const fs::path head = "DISTS_weights-f5e65c96.pth";
+  for (const char* extension : {".pth", ".safetensors"}) {
+    loss.dists_head = (loss.dists_trunk.parent_path() / head).replace_extension(extension);
+    if (fs::exists(loss.dists_head)) return;
+  }
+  loss.dists_head = installed(head, "loss.dists");
+}
+
 }  // namespace
 
 LossConfig read_loss(const ConfigNode& node, bool has_latent, const Supplied& supplied,
@@ -40,12 +64,14 @@ LossConfig read_loss(const ConfigNode& node, bool has_latent, const Supplied& su
   read(node, "pixel", loss.pixel,
        {{"off", PixelLoss::off},
         {"mse", PixelLoss::mse},
+        {"l1", PixelLoss::l1},
         {"charbonnier", PixelLoss::charbonnier},
         {"psnr", PixelLoss::psnr}});
   read(node, "pixel_weight", loss.pixel_weight, 0);
   read(node, "psnr_epsilon", loss.psnr_epsilon, 1e-12, 1);
   read(node, "psnr_luma", loss.psnr_luma, 0, 1);
   read_or_off(node, "gradient", loss.gradient);
+  read_or_off(node, "frame_difference", loss.frame_difference);
   loss.lpips = losses::LpipsNet::vgg;
   read(node, "lpips", loss.lpips,
        {{"vgg", losses::LpipsNet::vgg}, {"alex", losses::LpipsNet::alex}, {"off", std::nullopt}});
@@ -64,6 +90,8 @@ LossConfig read_loss(const ConfigNode& node, bool has_latent, const Supplied& su
   loss.lpips_linear =
       published_weights(node, "lpips_linear", alex ? kAlexFiles.linear : kVggFiles.linear,
                         "LPIPS (eq. 9)", lpips, missing);
+  read_or_off(node, "dists", loss.dists);
+  if (loss.dists > 0) find_dists_weights(node, loss, missing);
   read_or_off(node, "adversarial", loss.adversarial);
   read(node, "discriminator", loss.discriminator, 1, 1024);
   read(node, "shift", loss.shift, 0, 15);
@@ -90,7 +118,7 @@ LossConfig read_loss(const ConfigNode& node, bool has_latent, const Supplied& su
         {"mean_pairs", losses::PairReduction::mean_pairs}});
   node.reject_unknown();
   if (!supplied.losses && loss.latent == 0 && loss.pixel == PixelLoss::off && loss.gradient == 0 &&
-      !loss.lpips) {
+      loss.frame_difference == 0 && !loss.lpips && loss.dists == 0) {
     const bool auxiliary = loss.warp > 0 || loss.adversarial > 0;
     node.fail("", fmt::format("{}; enable {}pixel, gradient or lpips",
                               auxiliary ? "warp and adversarial need a reconstruction loss as well"

@@ -62,7 +62,7 @@ def noise(shape: list[int], deviation: float, mean: float = 0) -> tuple[list[int
 
 def random_network(shapes: dict[str, list[int]], gain: float) -> Tensors:
     def draw(name: str, shape: list[int]) -> tuple[list[int], array.array]:
-        if name.startswith("lin"):  # LPIPS's weights are positive
+        if name.startswith("lin") or name in ("alpha", "beta"):  # the weights of LPIPS and DISTS are positive
             return noise(shape, 0.01, 0.1)
         if math.prod(shape[1:]) > 1:
             return noise(shape, gain / math.sqrt(math.prod(shape[1:])))
@@ -180,16 +180,20 @@ def make_models(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Pat
 
 def make_metric_weights(oasis: pathlib.Path, folder: pathlib.Path, commands: str) -> None:
     """Writes random weights for the metrics. The large networks are written only if `commands` need them."""
-    unused = ["realesr", "vgg16", "LPIPS_v0.1_vgg"]
+    unused = ["realesr", "vgg16", "LPIPS_v0.1_vgg", "DISTS"]
     unused += [name for name, metric in (("DOVER", "dover"), ("clip", "clipiqa")) if metric not in commands]
     random.seed(0)
     (folder / "weights").mkdir()
-    for name, shapes in runpy.run_path(str(oasis / "tests/mock_cuda/zero_weights"))["networks"]().items():
+    networks = runpy.run_path(str(oasis / "tests/mock_cuda/zero_weights"))["networks"]()
+    for name, shapes in networks.items():
         if not name.startswith(tuple(unused)):
             tensors = random_network(shapes, 1)
             if name.startswith("raft"):  # RAFT stores these norms under two names
                 tensors = {key: tensors.get(key.replace("downsample.1", "norm3"), each) for key, each in tensors.items()}
             write_tensors(folder / f"weights/{name}.safetensors", tensors)
+    if "loss.dists" in commands:  # last, so that the other networks get the same values either way
+        for name in ("vgg16-397923af", "DISTS_weights-f5e65c96"):
+            write_tensors(folder / f"weights/{name}.safetensors", random_network(networks[name], 1.4))
 
 
 def make(oasis: pathlib.Path, programs: pathlib.Path, folder: pathlib.Path, commands: str) -> None:

@@ -109,6 +109,13 @@ TEST_F(ConfigurationKeys, EachReachesTheTrainersSettings) {
          ROW("data.validation_list=.", !c.data.validation_options.list.empty()),
          ROW("loss.lpips=alex", c.loss.lpips == losses::LpipsNet::alex),
          ROW("loss.warp=0.3", c.loss.warp == 0.3)});
+  check(oasis_with({"optimizer.schedule=multistep", "optimizer.milestones=[3]"}),
+        {ROW("optimizer.milestones=[3, 7]", c.optimizer.rate.milestones.back() == 7),
+         ROW("optimizer.gamma=0.3", c.optimizer.rate.gamma == 0.3)});
+  write_file("DISTS_weights-f5e65c96.pth", "");
+  check(oasis_with({"optimizer.schedule=linear", "loss.lpips_trunk=" + keys_.string()}),
+        {ROW("optimizer.min_lr=1e-5", c.optimizer.rate.min_rate == 1e-5),
+         ROW("loss.dists=0.3", c.loss.dists == 0.3)});
   check(oasis_with({}),
         {ROW("output=" + other, c.output.filename() == "other"),
          ROW("degradation=stage2", c.degradation == "stage2"),
@@ -164,6 +171,7 @@ TEST_F(ConfigurationKeys, EachReachesTheTrainersSettings) {
          ROW("loss.psnr_epsilon=0.3", c.loss.psnr_epsilon == 0.3),
          ROW("loss.psnr_luma=0.3", c.loss.psnr_luma == 0.3),
          ROW("loss.gradient=0.3", c.loss.gradient == 0.3),
+         ROW("loss.frame_difference=0.3", c.loss.frame_difference == 0.3),
          ROW("loss.equivariance=0.3", c.loss.equivariance == 0.3),
          ROW("loss.lpips_weight=0.3", c.loss.lpips_weight == 0.3),
          ROW("loss.lpips_frames=7", c.loss.lpips_frames == 7),
@@ -184,6 +192,7 @@ TEST_F(ConfigurationKeys, EachReachesTheTrainersSettings) {
          ROW("optimizer.rate=0.3", c.optimizer.rate.base == 0.3),
          ROW("optimizer.critic_lr=0.3", c.optimizer.critic && c.optimizer.critic->rate == 0.3),
          ROW("optimizer.critic_updates=7", c.optimizer.next_model_step(0) == 6),
+         ROW("optimizer.groups=[{match: a}]", c.optimizer.groups.size() == 1),
          ROW("optimizer.warmup=7", c.optimizer.rate.warmup_steps == 7),
          ROW("optimizer.schedule=cosine", c.optimizer.rate.shape == RateShape::cosine),
          ROW("optimizer.schedule_steps=7", c.optimizer.rate.total_steps == 7),

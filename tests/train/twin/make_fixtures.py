@@ -33,8 +33,16 @@ Tensors = dict[str, Tensor]
 
 HEADS = [["global", "intra", "window", "window"], ["window", "global", "intra", "global"]]
 TEXT_DIM, TEXT_LENGTH, TIMESTEP, SIGMA = 16, 512, 799.0, 0.799
-LOSS_WEIGHTS = {"latent": 1.0, "pixel": 1.0, "lpips": 1.0, "warp": 0.1}  # eq. 11
+LOSS_WEIGHTS = {"latent": 1.0, "pixel": 1.0, "lpips": 1.0, "warp": 0.1, "frame_difference": 0.5}
 WARMUP, EMA_DECAY = 2, 0.8
+MILESTONES, GAMMA = [6, 9], 0.5
+PROJECTOR_FACTOR, FFN_START = 10, 4
+RECIPE = {  # the same settings as keys of OASIS
+    "loss": {"pixel": "l1", "frame_difference": LOSS_WEIGHTS["frame_difference"]},
+    "optimizer": {"schedule": "multistep", "milestones": MILESTONES, "gamma": GAMMA, "warmup": 0,
+                  "groups": [{"match": "projector.*", "lr_factor": PROJECTOR_FACTOR},
+                             {"match": "dit.blocks.*.ffn.*", "from_step": FFN_START}]},
+}
 STRIDE = 31  # of each tensor's update, every 31st value is stored
 
 
@@ -47,6 +55,7 @@ class Case:
     rate: float
     all_losses: bool = False
     autocast: bool = False  # also store the run under bf16 autocast
+    recipe: bool = False  # train with RECIPE
 
 
 CASES = {
@@ -55,6 +64,9 @@ CASES = {
     "two_samples": Case(size=64, frames=9, samples=2, steps=5, rate=1e-3),
     # At this learning rate, an update is smaller than the spacing of bf16 values.
     "mixed_precision": Case(size=64, frames=5, samples=1, steps=10, rate=1e-4, autocast=True),
+    # L1's gradient jumps where an error changes sign. At a rate of 1e-3, that amplifies rounding errors until two
+    # runs of PyTorch itself differ by several percent.
+    "recipe": Case(size=64, frames=5, samples=1, steps=12, rate=5e-5, recipe=True),
 }
 
 
@@ -115,6 +127,9 @@ class Twin:
             frames = decode_unclamped(self.vae, z * std + mean)[0].transpose(0, 1).float()
             target = (self.vae.encode(hq).latent_dist.mean.float() - mean) / std
         terms = {"latent": F.mse_loss(z, target), "pixel": F.mse_loss(frames, truth)}
+        if case.recipe:
+            terms |= {"pixel": F.l1_loss(frames, truth),
+                      "frame_difference": F.l1_loss(frames.diff(dim=0), truth.diff(dim=0))}
         if case.all_losses:
             forward = self.raft(truth[:-1], truth[1:], num_flow_updates=20)[-1]
             backward = self.raft(truth[1:], truth[:-1], num_flow_updates=20)[-1]
@@ -136,6 +151,20 @@ def make_sample(case: Case, number: int) -> Tensor:
     return (first.abs() + second.abs())[None] / 127.5 - 1
 
 
+def make_optimizer(weights: Tensors, case: Case) -> tuple[torch.optim.AdamW, torch.optim.lr_scheduler.LRScheduler]:
+    groups: dict[tuple[float, float], list[Tensor]] = {}
+    for name, weight in weights.items():
+        factor = PROJECTOR_FACTOR if case.recipe and name.startswith("proj.") else 1
+        decay = 0.01 if weight.ndim > 1 and "scale_shift" not in name else 0
+        groups.setdefault((case.rate * factor, decay), []).append(weight)
+    optimizer = torch.optim.AdamW(
+        [{"params": members, "lr": rate, "weight_decay": decay} for (rate, decay), members in groups.items()],
+        betas=(0.9, 0.999), eps=1e-8)
+    if case.recipe:
+        return optimizer, torch.optim.lr_scheduler.MultiStepLR(optimizer, MILESTONES, GAMMA)
+    return optimizer, torch.optim.lr_scheduler.LambdaLR(optimizer, lambda step: min(1, step / WARMUP))
+
+
 def train(case: Case, autocast: bool) -> Tensors:
     """`curve.NAME`: a value for each step; `raw.NAME` and `ema.NAME`: final minus starting weights."""
     twin = Twin()
@@ -144,14 +173,11 @@ def train(case: Case, autocast: bool) -> Tensors:
     weights = dict(twin.dit.named_parameters()) | twin.projector
     start = {name: weight.detach().clone() for name, weight in weights.items()}
     ema = {name: weight.clone() for name, weight in start.items()}
-    decayed = {name for name, weight in weights.items() if weight.ndim > 1 and "scale_shift" not in name}
-    optimizer = torch.optim.AdamW(
-        [{"params": [v for k, v in weights.items() if k in decayed], "weight_decay": 0.01},
-         {"params": [v for k, v in weights.items() if k not in decayed], "weight_decay": 0}],
-        lr=case.rate, betas=(0.9, 0.999), eps=1e-8)
-    schedule = torch.optim.lr_scheduler.LambdaLR(optimizer, lambda step: min(1, step / WARMUP))
+    optimizer, schedule = make_optimizer(weights, case)
     rows = []
-    for _ in range(case.steps):
+    for step in range(case.steps):
+        for name, weight in weights.items():
+            weight.requires_grad_(not (case.recipe and ".ffn." in name and step < FFN_START))
         row: dict[str, float] = {}
         optimizer.zero_grad()
         for number in range(case.samples):
@@ -175,7 +201,7 @@ def train(case: Case, autocast: bool) -> Tensors:
 def main() -> None:
     folder = Path(sys.argv[1]) if len(sys.argv) > 1 else Path(__file__).parent
     torch.set_num_threads(1)
-    setup = {"heads": HEADS, "warmup": WARMUP, "ema": EMA_DECAY, "stride": STRIDE,
+    setup = {"heads": HEADS, "warmup": WARMUP, "ema": EMA_DECAY, "stride": STRIDE, "recipe": RECIPE,
              "cases": {name: asdict(case) for name, case in CASES.items()}, "weights": Twin().recipes}
     text = json.dumps(setup, separators=(",", ":"))
     (folder / "setup.json").write_text(re.sub(r'([\]}],)"', '\\1\n"', text) + "\n")

@@ -153,7 +153,7 @@ class TwinRun {
     }
     std::ofstream(folder_ / "heads.yaml")
         << Json{{"format", 1}, {"window", {3, 5, 5}}, {"layers", setup_.at("heads")}};
-    std::ofstream(folder_ / "twin.yaml") << Json{
+    Json config = {
         {"base", test::source_dir() + "/configs/stage1.yaml"},
         {"output", "run"},
         {"start", "start"},
@@ -173,6 +173,8 @@ class TwinRun {
         {"loss", loss},
         {"optimizer",
          {{"rate", case_.at("rate")}, {"warmup", setup_.at("warmup")}, {"ema", setup_.at("ema")}}}};
+    if (case_.at("recipe").get<bool>()) config.merge_patch(setup_.at("recipe"));
+    std::ofstream(folder_ / "twin.yaml") << config;
   }
 
   double relative_error(const at::Tensor& curve, const std::string& name) const {

@@ -31,5 +31,9 @@ TEST(PyTorchTwin, GradientAccumulation) {
   expect_pytorchs_trajectory(TwinRun("two_samples"), {"loss", "latent", "pixel"});
 }
 
+TEST(PyTorchTwin, GroupsMilestonesL1AndTheFrameDifference) {
+  expect_pytorchs_trajectory(TwinRun("recipe"), {"loss", "latent", "pixel", "frame_difference"});
+}
+
 }  // namespace
 }  // namespace oasis::train
