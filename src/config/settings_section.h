@@ -12,7 +12,8 @@
 
 namespace oasis::config {
 
-/// Implements `SettingsReader`, or a subclass of it, for one section of `root`.
+/// Implements `SettingsReader`, or a subclass of it, for one section of `root`. An empty name
+/// means `root` itself, whose unknown keys are then left to the caller.
 template <typename Reader = SettingsReader>
 class SettingsSection final : public Reader {
  public:
@@ -20,7 +21,7 @@ class SettingsSection final : public Reader {
   SettingsSection(const ConfigNode& root, const std::string& name,
                   const SettingsSection* start = nullptr)
       : root_(root), name_(name), start_(start) {
-    if (root.has(name)) opened_.emplace(name, root.child(name));
+    if (!name.empty() && root.has(name)) opened_.emplace(name, root.child(name));
   }
 
   double number(const std::string& key, std::optional<double> fallback) const override {
@@ -74,7 +75,7 @@ class SettingsSection final : public Reader {
   template <typename T>
   T find(const std::string& key, const std::optional<T>& fallback,
          T (ConfigNode::*reader)(const std::string&) const) const {
-    const std::string path = name_ + "." + key;
+    const std::string path = name_.empty() ? key : name_ + "." + key;
     const ConfigNode* node = &root_;
     for (std::size_t first = 0;;) {
       const std::size_t dot = path.find('.', first);

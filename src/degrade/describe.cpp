@@ -71,8 +71,25 @@ std::string text_of(const JpegPlan& jpeg) {
 }
 
 std::string text_of(const VideoPlan& video) {
-  return fmt::format("{} {:.1f} kbit/s at {} fps", word_of(codec_words, video.codec),
-                     static_cast<double>(video.bitrate) / 1000, video.frames_per_second);
+  const std::string rate =
+      video.crf ? fmt::format("crf {:.1f}", *video.crf)
+                : fmt::format("{:.1f} kbit/s", static_cast<double>(video.bitrate) / 1000);
+  return fmt::format("{} {} at {} fps", word_of(codec_words, video.codec), rate,
+                     video.frames_per_second);
+}
+
+std::string text_of(const RegisteredPlan& plan) {
+  const RegisteredState &a = plan.frames.front(), &b = plan.frames.back();
+  std::string text;
+  for (const auto& [key, name] : a.choices) {
+    text += fmt::format(" {} {}", key, span(name, b.choices.at(key)));
+  }
+  for (const auto& [key, value] : a.numbers) {
+    text += fmt::format(
+        " {} {}", key,
+        span(fmt::format("{:.4g}", value), fmt::format("{:.4g}", b.numbers.at(key))));
+  }
+  return text.empty() ? "applied" : text.substr(1);
 }
 
 }  // namespace

@@ -16,11 +16,16 @@ struct Named {
   std::map<std::string, std::string> values = {};
 };
 
+/// Returns no value for a stage whose file is not installed, so that its built-in copy is used.
+std::optional<std::filesystem::path> file_named(const std::string& name) {
+  if (!is_stage(name)) return name;
+  const std::filesystem::path file = config::find_shipped_config("degrade/" + name);
+  return file.empty() ? std::nullopt : std::optional(file);
+}
+
 Named read_named(const std::string& name) {
-  const std::filesystem::path file =
-      is_stage(name) ? config::find_shipped_config("degrade/" + name).string() : name;
-  if (!is_stage(name) || !file.empty()) {
-    return {load_options(file), config::load_degradation(file).flattened()};
+  if (const auto file = file_named(name)) {
+    return {load_options(*file), config::load_degradation(*file).flattened()};
   }
   const auto root = config::ConfigNode::parse(name == "stage1" ? kStage1Text : kStage2Text,
                                               "the built-in " + name + ".yaml");
@@ -54,7 +59,10 @@ std::uint32_t values_hash(const std::map<std::string, std::string>& values) {
 }
 
 std::uint32_t values_hash(const std::string& name) {
-  return name == "bicubic" ? 0 : values_hash(read_named(name).values);
+  if (name == "bicubic") return 0;
+  // The operators are not built, since packed samples may come from a program with other ones.
+  const auto file = file_named(name);
+  return values_hash(file ? config::load_degradation(*file).flattened() : read_named(name).values);
 }
 
 }  // namespace oasis::degrade

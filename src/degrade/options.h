@@ -1,6 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -79,10 +82,21 @@ struct VideoOptions {
   std::int64_t bitrate_low = 10000;    ///< bits per second
   std::int64_t bitrate_high = 100000;  ///< bits per second, included
   std::int64_t frames_per_second = 1;  ///< 1: the bit rate is that of a frame
+  std::optional<Walk> crf = {};        ///< replaces the bit rate; drawn once for each clip
 };
 
-using OperatorKind =
-    std::variant<BlurOptions, ResizeOptions, NoiseOptions, JpegOptions, VideoOptions>;
+struct RegisteredFunction;
+
+/// An operator of `register_operator`, with the random parameters that it declared, by key.
+struct RegisteredOptions {
+  std::string op;
+  std::shared_ptr<const RegisteredFunction> function = {};
+  std::map<std::string, Walk> ranges = {};
+  std::map<std::string, Choice<std::string>> choices = {};
+};
+
+using OperatorKind = std::variant<BlurOptions, ResizeOptions, NoiseOptions, JpegOptions,
+                                  VideoOptions, RegisteredOptions>;
 
 /// One operator of the pipeline.
 struct OperatorOptions {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <mutex>
@@ -15,6 +16,7 @@
 #include "degrade/blur.h"
 #include "degrade/operator_names.h"
 #include "degrade/read_options.h"
+#include "degrade/registered_operator.h"
 #include "media/encode/codec_roundtrip.h"
 #include "oasis/core/error.h"
 
@@ -82,13 +84,16 @@ class Run {
     for (const std::size_t instance : plan_.order) {
       if (!plan_.operators[instance].applied) continue;
       const auto* video = std::get_if<VideoPlan>(&plan_.operators[instance].drawn);
-      if (video == nullptr) {
+      const auto* registered = std::get_if<RegisteredPlan>(&plan_.operators[instance].drawn);
+      if (video == nullptr && registered == nullptr) {
         waiting.push_back(instance);
         continue;
       }
       apply(waiting, frames);
       waiting.clear();
-      frames = timed(instance, [&] { return code(*video, frames); });
+      frames = timed(instance, [&] {
+        return video != nullptr ? code(*video, frames) : call(*registered, instance, frames);
+      });
     }
     apply(waiting, frames);
     return frames;
@@ -165,6 +170,21 @@ class Run {
   }
 
   FrameOperator make(const VideoPlan&, std::size_t) const { return {}; }
+  FrameOperator make(const RegisteredPlan&, std::size_t) const { return {}; }
+
+  Frames call(const RegisteredPlan& registered, std::size_t instance, const Frames& frames) const {
+    const bool keeps_size = std::none_of(
+        std::ranges::find(plan_.order, instance), plan_.order.end(), [this](std::size_t later) {
+          const auto* resizing = std::get_if<ResizePlan>(&plan_.operators[later].drawn);
+          return resizing != nullptr && resizing->to_target;
+        });
+    Frames result;
+    with_operator_name(plan_.operators[instance].name, [&] {
+      result = run_registered(registered, frames, source_, static_cast<std::uint32_t>(instance),
+                              keeps_size);
+    });
+    return result;
+  }
 
   // The clip after a video codec; all frames have the size of the first.
   Frames code(const VideoPlan& video, const Frames& frames) const {
@@ -172,7 +192,7 @@ class Run {
     for (const cv::Mat& frame : frames) clip.push_back(quantise(frame));
     return media::codec_roundtrip(
                clip, {word_of(codec_words, video.codec), video.bitrate, video.frames_per_second,
-                      options_.swscale == SwscaleMode::unbiased})
+                      options_.swscale == SwscaleMode::unbiased, video.crf})
         .frames;
   }
 

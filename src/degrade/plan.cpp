@@ -173,7 +173,26 @@ class OperatorSampler {
     const Dice dice = first();
     return {dice.choose(draw_type, options.codecs),
             dice.integer(draw_bitrate, options.bitrate_low, options.bitrate_high),
-            static_cast<int>(options.frames_per_second)};
+            static_cast<int>(options.frames_per_second),
+            options.crf ? std::optional(dice.start(draw_first_walk, *options.crf)) : std::nullopt};
+  }
+
+  RegisteredPlan operator()(const RegisteredOptions& options) const {
+    const auto choose = [&](const Dice& now, RegisteredState& next) {
+      auto draw = static_cast<std::uint32_t>(draw_first_walk + options.ranges.size());
+      for (const auto& [key, names] : options.choices) {
+        next.choices[key] = now.choose(draw++, names);
+      }
+    };
+    const auto move = [&](const Dice& now, RegisteredState& next) {
+      std::uint32_t draw = draw_first_walk;
+      for (const auto& [key, walk] : options.ranges) now.move(draw++, walk, next.numbers[key]);
+    };
+    RegisteredState state;
+    choose(first(), state);
+    std::uint32_t draw = draw_first_walk;
+    for (const auto& [key, walk] : options.ranges) state.numbers[key] = first().start(draw++, walk);
+    return {options.function, chain(state, choose, move)};
   }
 
  private:

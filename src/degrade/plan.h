@@ -60,13 +60,24 @@ struct VideoPlan {
   VideoCodec codec = VideoCodec::libx264;
   std::int64_t bitrate = 0;  ///< bits per second
   int frames_per_second = 1;
+  std::optional<double> crf = {};  ///< replaces the bit rate
+};
+
+/// The parameters of a registered operator in one frame, by key.
+struct RegisteredState {
+  std::map<std::string, double> numbers;
+  std::map<std::string, std::string> choices;
+};
+struct RegisteredPlan {
+  std::shared_ptr<const RegisteredFunction> function;
+  std::vector<RegisteredState> frames;
 };
 
 /// What is drawn for one operator; also when it is not applied.
 struct OperatorPlan {
   std::string name;
   bool applied = true;
-  std::variant<BlurPlan, ResizePlan, NoisePlan, JpegPlan, VideoPlan> drawn;
+  std::variant<BlurPlan, ResizePlan, NoisePlan, JpegPlan, VideoPlan, RegisteredPlan> drawn;
 };
 
 /// All that is random in a clip but the noise itself.

@@ -1,14 +1,19 @@
 #include "degrade/read_options.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cmath>
 #include <limits>
 #include <utility>
 
 #include "config/degradation_file.h"
+#include "config/settings_section.h"
 #include "config/words.h"
 #include "degrade/operator_names.h"
+#include "degrade/registered_operator.h"
+#include "oasis/core/error.h"
 
 namespace oasis::degrade {
 namespace {
@@ -145,9 +150,27 @@ OperatorKind read_jpeg(const ConfigNode& entry) {
   return jpeg;
 }
 
+void read_crf(const ConfigNode& entry, VideoOptions& video) {
+  const auto range = entry.numbers("crf");
+  if (range.size() != 2 || !(range[0] >= 0 && range[0] <= range[1] && range[1] <= 51)) {
+    entry.fail("crf", "'crf' should be [lowest, highest], from 0 to 51");
+  }
+  video.crf = Walk{range[0], range[1]};
+  if (entry.has("bitrate")) entry.fail("crf", "'crf' replaces 'bitrate': remove one of them");
+  if (!entry.has("codec")) video.codecs = {{VideoCodec::libx264}, {1}};
+  for (std::size_t i = 0; i < video.codecs.values.size(); ++i) {
+    if (video.codecs.values[i] == VideoCodec::mpeg4 && video.codecs.probabilities[i] > 0) {
+      entry.fail("codec", "mpeg4 has no 'crf': remove it from 'codec', or use 'bitrate'");
+    }
+  }
+  // x264 gives longer frames more bits, so at 1 fps a CRF would be far milder than in real video.
+  video.frames_per_second = 25;
+}
+
 OperatorKind read_video(const ConfigNode& entry) {
   VideoOptions video;
   read_choice(entry, "codec", codec_words, video.codecs);
+  if (entry.has("crf")) read_crf(entry, video);
   if (entry.has("bitrate")) {
     const auto range = entry.integers("bitrate");
     if (range.size() != 2 || range[0] < 1000 || range[0] > range[1] || range[1] > 1000000000) {
@@ -165,6 +188,68 @@ OperatorKind read_video(const ConfigNode& entry) {
   return video;
 }
 
+/// Reads the random parameters that a factory declares from `entry` into `options`.
+struct DeclaredParameters : OperatorSettings {
+  Range add_range(const std::string& key, const Range& fallback) override {
+    constexpr double limit = 1e30;
+    if (!(fallback.low <= fallback.high && std::isfinite(fallback.high - fallback.low) &&
+          fallback.step >= 0 && fallback.step < infinity)) {
+      throw Error(fmt::format("the default of '{}' needs finite low <= high and step >= 0", key));
+    }
+    Walk& walk = options.ranges[key] = {fallback.low, fallback.high, fallback.step};
+    read_walk(*entry, key, -limit, limit, walk);
+    return {walk.low, walk.high, walk.step};
+  }
+
+  void add_choice(const std::string& key, const WeightedNames& fallback) override {
+    Choice<std::string>& choice = options.choices[key] = {};
+    Words<std::string> words;
+    double sum = 0;
+    for (const auto& [name, weight] : fallback) sum += weight >= 0 ? weight : infinity;
+    if (!(sum > 0 && sum < infinity)) {
+      throw Error(fmt::format("the default of '{}' needs weights >= 0 with a positive sum", key));
+    }
+    for (const auto& [name, weight] : fallback) {
+      words.emplace_back(config::small_letters(name), name);
+      choice.values.push_back(name);
+      choice.probabilities.push_back(weight / sum);
+    }
+    read_choice(*entry, key, words, choice);
+  }
+
+  const ConfigNode* entry = nullptr;
+  RegisteredOptions options;
+};
+
+/// The first operator of a kind has the name `op`, and further ones are `op#2` and so on.
+OperatorOptions read_registered(const ConfigNode& entry, const std::string& op,
+                                const std::vector<OperatorOptions>& earlier) {
+  const OperatorFactory factory = find_operator(op);
+  if (!factory) {
+    entry.fail("op", fmt::format("'op': unknown operator '{}'; choose one of {}, or use a program "
+                                 "that registers it (docs/changing-the-recipe.md)",
+                                 op, fmt::join(known_operators(), ", ")));
+  }
+  const auto before = std::ranges::count_if(earlier, [&](const OperatorOptions& other) {
+    const auto* registered = std::get_if<RegisteredOptions>(&other.kind);
+    return registered != nullptr && registered->op == op;
+  });
+  OperatorOptions result{before == 0 ? op : fmt::format("{}#{}", op, before + 1), 1, {}};
+  with_operator_name(result.name, [&] {
+    config::SettingsSection<DeclaredParameters> settings(entry, "");
+    settings.entry = &entry;
+    Operator function = factory(settings);
+    if (!function) throw Error("its factory returned no function");
+    result.probability = read_probability(entry, "prob", 1);
+    settings.reject_unknown();
+    entry.reject_unknown();
+    settings.options.op = op;
+    settings.options.function = std::make_shared<RegisteredFunction>(RegisteredFunction{function});
+    result.kind = std::move(settings.options);
+  });
+  return result;
+}
+
 // Adds an entry of `pipeline`, anything but `shuffle`, to the operators; returns its number there.
 std::size_t add_operator(const ConfigNode& entry, std::vector<OperatorOptions>& operators) {
   static const std::vector<std::pair<std::string, OperatorKind (*)(const ConfigNode&)>> readers{
@@ -174,14 +259,14 @@ std::size_t add_operator(const ConfigNode& entry, std::vector<OperatorOptions>& 
   const auto reader = std::find_if(readers.begin(), readers.end(),
                                    [&](const auto& known) { return known.first == op; });
   if (reader == readers.end()) {
-    entry.fail("op", fmt::format("'op': unknown operator '{}'; choose blur, resize, "
-                                 "resize_to_target, noise, jpeg, video or shuffle",
-                                 op));
+    if (op == "shuffle") entry.fail("op", "'op': a shuffle cannot contain another one");
+    operators.push_back(read_registered(entry, op, operators));
+    return operators.size() - 1;
   }
   const std::string kind = op == "resize_to_target" ? "resize" : op;
-  const auto before =
-      std::count_if(operators.begin(), operators.end(),
-                    [&](const OperatorOptions& other) { return other.name.starts_with(kind); });
+  const auto before = std::ranges::count_if(operators, [&](const OperatorOptions& other) {
+    return other.name.starts_with(kind) && !std::holds_alternative<RegisteredOptions>(other.kind);
+  });
   operators.push_back({fmt::format("{}{}", kind, before + 1), read_probability(entry, "prob", 1),
                        reader->second(entry)});
   entry.reject_unknown();

@@ -133,6 +133,11 @@ TEST(DegradationOptions, RefusesWhatCannotBeMeant) {
       {"pipeline: [{op: jpeg, quality: {range: [0, 50]}}]", "exceeds"},
       {"pipeline: [{op: video, codec: {h265: 1}}]", "'h265' is not one of"},
       {"pipeline: [{op: video, bitrate: [5, 1]}]", "bits per second"},
+      {"pipeline: [{op: video, crf: [30, 20]}]", "from 0 to 51"},
+      {"pipeline: [{op: video, crf: [20, 52]}]", "from 0 to 51"},
+      {"pipeline: [{op: video, crf: [20, 30], bitrate: [1000, 2000]}]", "remove one of them"},
+      {"pipeline: [{op: video, crf: [20, 30], codec: {libx264: 9, mpeg4: 1}}]", "mpeg4 has no"},
+      {"pipeline: [{op: shuffle, groups: [[{op: shuffle}]]}]", "cannot contain another"},
       {"pipeline: [{op: shuffle, groups: [{op: blur}]}]", "should be a list"},
       {"pipeline: [{op: shuffle, groups: [[]]}]", "empty group"},
       {"pipeline: [{op: shuffle, groups: [[{op: jpeg, quality: {step: -1}}]]}]", "0 or more"}};

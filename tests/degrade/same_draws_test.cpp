@@ -39,6 +39,7 @@ class Digest {
     for (const int quality : plan.quality) add(quality);
   }
   void add_plan(const VideoPlan& plan) { add(plan.codec, plan.bitrate); }
+  static void add_plan(const RegisteredPlan&) { FAIL() << "a stage has only built-in operators"; }
 
   std::uint64_t value() const { return value_; }
 

@@ -42,6 +42,9 @@ std::vector<std::string> columns(const NoiseOptions&) {
 }
 std::vector<std::string> columns(const JpegOptions&) { return {"quality"}; }
 std::vector<std::string> columns(const VideoOptions&) { return {"codec", "bitrate"}; }
+std::vector<std::string> columns(const RegisteredOptions&) {
+  throw std::logic_error("the fixtures have only built-in operators");
+}
 
 std::vector<double> observe(const BlurOptions& options, const BlurPlan& plan, std::size_t frame) {
   const BlurState& state = plan.frames[frame];

@@ -65,7 +65,6 @@ void add_pack_options(CLI::App& app, PackOptions& options) {
 
 int check_data(const train::TrainConfig& config, const JsonOutput& output) {
   const bool as_text = output.prints_text();
-  train::make_pipeline(config);  // refuses a degradation that training would refuse
   train::TrainConfig thorough = config;
   thorough.data.train_options.check = thorough.data.validation_options.check =
       data::ContentCheck::all;
@@ -78,6 +77,7 @@ int check_data(const train::TrainConfig& config, const JsonOutput& output) {
     std::filesystem::create_directories(config.output);
     index.summary = fmt::format("{} packed samples", packed);
   } else {
+    train::make_pipeline(config);  // refuses a degradation that training would refuse
     index = train::index_training_set(thorough);
   }
   const std::vector<std::string> warnings = all_warnings(thorough, index);

@@ -111,11 +111,12 @@ class Loop {
     encoder_->thread_count = 1;
     // Also moves the header's bytes out of the first packet, where x264 would count them.
     encoder_->flags |= AV_CODEC_FLAG_GLOBAL_HEADER;
-    encoder_->bit_rate = options.bit_rate;
+    encoder_->bit_rate = options.crf ? 0 : options.bit_rate;
     encoder_->bit_rate_tolerance = kBitRateTolerance;
     if (options.encoder == "libx264") {
       av_opt_set(encoder_->priv_data, "x264-params", kRepeatableX264, 0);
     }
+    if (options.crf) check(av_opt_set_double(encoder_->priv_data, "crf", *options.crf, 0), "encode");
     check(avcodec_open2(encoder_.get(), codec, nullptr), "encode");
   }
 

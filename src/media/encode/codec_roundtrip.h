@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <opencv2/core/mat.hpp>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@ struct CodecRoundtripOptions {
   /// swscale's plain bilinear conversion truncates on the way back and darkens coloured pictures by
   /// about 1.2 of 255; with this it rounds.
   bool unbiased = false;
+  std::optional<double> crf = {};  ///< libx264's constant rate factor, which replaces `bit_rate`
 };
 
 /// A clip after encoding and decoding.

@@ -13,6 +13,7 @@
 #include "core/files/bundled_models.h"
 #include "core/files/file_hash.h"
 #include "core/files/output_claim.h"
+#include "core/files/program_hash.h"
 #include "core/files/write_file.h"
 #include "core/gpu_inventory.h"
 #include "core/interrupt.h"
@@ -94,6 +95,13 @@ std::string fingerprint(const RouteOptions& options, const RoutingModelOptions& 
     }
   }
   return json.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+}
+
+bool has_registered_operator(const degrade::Pipeline* pipeline) {
+  return pipeline != nullptr &&
+         std::ranges::any_of(pipeline->options().operators, [](const auto& entry) {
+           return std::holds_alternative<degrade::RegisteredOptions>(entry.kind);
+         });
 }
 
 /// Random subsets of all videos; the first two share none.
@@ -271,7 +279,9 @@ RouteReport route(const RouteOptions& requested) {
   const StatisticsStore store(options.out / "statistics" / (by_output ? "output" : ""),
                               fingerprint(options, model_options, folder, about, weights),
                               catalogue::SettingsHash(std::vector{folder}),
-                              model::user_code_hash(about, patterns));
+                              has_registered_operator(options.clip.pipeline.get())
+                                  ? program_hash()
+                                  : model::user_code_hash(about, patterns));
   const OutputClaim claim(options.out / "summary.txt");
 
   RouteReport report = begin_report(folder, model_options);

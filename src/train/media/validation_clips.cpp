@@ -3,6 +3,7 @@
 #include <ATen/ATen.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -113,6 +114,15 @@ data::VideoSource::Options validation_options(const TrainConfig& config) {
   return options;
 }
 
+/// Pairs are not degraded, so they also serve a program that lacks an operator of the degradation.
+std::shared_ptr<const degrade::Pipeline> validation_pipeline(const TrainConfig& config,
+                                                             const data::ClipIndex& index) try {
+  const auto is_pair = [](const data::Clip& clip) { return clip.lq != nullptr; };
+  return std::ranges::all_of(index.clips, is_pair) ? nullptr : make_pipeline(config);
+} catch (const Error& error) {
+  throw Error(error.code(), fmt::format("data.validation cannot be degraded: {}", error.what()));
+}
+
 class Clips {
  public:
   Clips(const TrainConfig& config, c10::Device device, const Warn& warn)
@@ -120,7 +130,7 @@ class Clips {
         folder_(config.output / "pictures"),
         index_(index_validation_set(config, warn)),
         options_(validation_options(config)),
-        pipeline_(make_pipeline(config)),
+        pipeline_(validation_pipeline(config, index_)),
         source_(index_, options_, pipeline_),
         sharpen_(config.trains_oasis() ? std::nullopt : config.sharpen),
         metric_(config.best.metric),
