@@ -31,6 +31,10 @@ struct CropOptions {
   bool flip = true;   ///< mirror half of the samples horizontally
   bool turn = false;  ///< mirror half of the samples vertically; if square, transpose half
   double shrink = 0;  ///< fraction of video samples taken at half resolution, for finer texture
+  /// A sample takes every k-th frame of one scene, with k drawn from the values that fit a scene of
+  /// its clip. If none fits, or the list is empty, k is 1. Values are from 1 to 10000.
+  std::vector<std::int64_t> intervals = {};
+  bool reverse = false;  ///< play half of the video samples backwards, before they are degraded
 };
 
 /// A source of training samples. `sample(uid)` is a pure function of the source and `uid`: any

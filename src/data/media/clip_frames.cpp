@@ -43,8 +43,8 @@ cv::Mat antialiased_bicubic(const cv::Mat& frame, int scale) {
 }
 
 degrade::Frames read_either(OpenVideos& videos, const Clip& clip, std::int64_t first,
-                            std::int64_t count, const cv::Rect& block) {
-  if (!clip.still) return read_block(videos, clip, first, count, block);
+                            std::int64_t count, const cv::Rect& block, std::int64_t interval) {
+  if (!clip.still) return read_block(videos, clip, first, count, block, interval);
   const media::Image image = media::read_image(clip.path);
   check_size(clip, image.frame);
   degrade::Frames frames;
@@ -89,7 +89,7 @@ cv::Mat cut_picture(const media::Frame& frame, const cv::Rect& part) {
 }
 
 degrade::Frames read_block(OpenVideos& videos, const Clip& clip, std::int64_t first,
-                           std::int64_t count, const cv::Rect& block) {
+                           std::int64_t count, const cv::Rect& block, std::int64_t interval) {
   const std::int64_t place =
       clip.places.empty() ? first : clip.places.at(static_cast<std::size_t>(first));
   OpenVideos::Reader reader = videos.open_at(clip, place);
@@ -97,6 +97,8 @@ degrade::Frames read_block(OpenVideos& videos, const Clip& clip, std::int64_t fi
   degrade::Frames frames;
   while (static_cast<std::int64_t>(frames.size()) < count && reader->next(frame)) {
     frames.push_back(cut_native(clip, frame, block));
+    const std::int64_t taken = std::ssize(frames);
+    if (interval > 1 && taken < count && !reader->go_to(place + taken * interval)) break;
   }
   // Behind an image that was skipped, the others have the wrong numbers.
   if (frames.empty() || (reader->video().info().image_folder && reader->video().damaged())) {
@@ -143,18 +145,20 @@ cv::Mat downscale(const cv::Mat& frame, int scale) {
 }
 
 degrade::DegradedClip read_pair(OpenVideos& videos, const Clip& clip, std::int64_t first,
-                                std::int64_t count, const cv::Rect& block, int scale) {
+                                std::int64_t count, const cv::Rect& block, int scale,
+                                std::int64_t interval) {
   degrade::DegradedClip pair;
-  pair.hq = read_either(videos, clip, first, count, scaled(block, scale));
+  pair.hq = read_either(videos, clip, first, count, scaled(block, scale), interval);
   if (scale == 1 || clip.lq->width != clip.width) {
-    pair.lq = read_either(videos, *clip.lq, first, count, block);
+    pair.lq = read_either(videos, *clip.lq, first, count, block, interval);
     return pair;
   }
   constexpr int reach =
       2;  // of the kernel: with this margin, the block is a part of the whole frame
   const cv::Rect around = (block - cv::Point(reach, reach) + cv::Size(2 * reach, 2 * reach)) &
                           cv::Rect(0, 0, clip.width / scale, clip.height / scale);
-  for (const cv::Mat& frame : read_either(videos, *clip.lq, first, count, scaled(around, scale))) {
+  for (const cv::Mat& frame :
+       read_either(videos, *clip.lq, first, count, scaled(around, scale), interval)) {
     cv::Mat small = antialiased_bicubic(frame, scale)(block - around.tl());
     cv::max(small, cv::Scalar::all(0), small);
     cv::min(small, cv::Scalar::all(255), small);

@@ -16,8 +16,9 @@ cv::Mat cut_picture(const media::Frame& frame, const cv::Rect& part);
 
 /// Frames first .. first + count - 1 of a video, cut to `block`; the last frame is repeated where
 /// the video is shorter. As `cut_picture`. Throws `oasis::Error` (unreadable_input).
+/// With an `interval` of k, the `count` frames are first, first + k and so on.
 degrade::Frames read_block(OpenVideos& videos, const Clip& clip, std::int64_t first,
-                           std::int64_t count, const cv::Rect& block);
+                           std::int64_t count, const cv::Rect& block, std::int64_t interval = 1);
 
 /// A camera that glides over a photo: numbers in [0, 1) choose direction, speed and zoom.
 struct CameraPath {
@@ -37,6 +38,7 @@ cv::Mat downscale(const cv::Mat& frame, int scale);
 /// As `read_block`, of both clips of a pair; `block` is in pixels of LQ. An LQ clip of the size of
 /// HQ is downscaled as by `oasis-eval --dataset`. A pair of photos is held still.
 degrade::DegradedClip read_pair(OpenVideos& videos, const Clip& clip, std::int64_t first,
-                                std::int64_t count, const cv::Rect& block, int scale);
+                                std::int64_t count, const cv::Rect& block, int scale,
+                                std::int64_t interval = 1);
 
 }  // namespace oasis::data

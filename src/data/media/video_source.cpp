@@ -12,6 +12,7 @@
 #include "data/media/clip_frames.h"
 #include "data/media/frame_pairing.h"
 #include "data/media/look_at_file.h"
+#include "data/sample_source.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
@@ -37,7 +38,9 @@ enum CropDraw : std::uint32_t {
   kZoom,
   kTurn,
   kTranspose,
-  kShrink
+  kShrink,
+  kInterval,
+  kReverse
 };
 
 DrawPlace place(CropDraw draw) { return {draw, 0, 0, Purpose::crop}; }
@@ -55,12 +58,34 @@ int draw_reduction(const Clip& clip, const CropOptions& crop, const RandomSource
   return !clip.still && fits && random.uniform(place(kShrink)) < crop.shrink ? 2 : 1;
 }
 
-// Frames first .. first + count - 1 of a video, cut to `block` of the reduced picture.
-degrade::Frames read_reduced(OpenVideos& videos, const Clip& clip, std::int64_t first,
-                             std::int64_t count, const cv::Rect& block, int reduction) {
+// The frames of one scene that a sample uses: `count` of them, `interval` apart, from `first` on.
+struct Stretch {
+  std::int64_t first = 0, count = 1, interval = 1;
+  bool reversed = false;
+
+  // Puts frames that were read in the video's order into the sample's, and repeats the last one
+  // until there are `length`.
+  void arrange(degrade::Frames& frames, std::int64_t length) const {
+    if (reversed) std::ranges::reverse(frames);
+    while (std::ssize(frames) < length) frames.push_back(frames.back());
+  }
+
+  // Describes a sample that starts at position `offset` of the arranged frames.
+  std::string describe(std::int64_t offset) const {
+    const std::int64_t steps = reversed ? std::max<std::int64_t>(count - 1 - offset, 0) : offset;
+    return fmt::format("frame {}{}{}", first + steps * interval,
+                       interval == 1 ? "" : fmt::format(" interval {}", interval),
+                       reversed ? " reversed" : "");
+  }
+};
+
+// The frames of a stretch, cut to `block` of the reduced picture.
+degrade::Frames read_reduced(OpenVideos& videos, const Clip& clip, const Stretch& stretch,
+                             const cv::Rect& block, int reduction) {
   const cv::Rect original(block.x * reduction, block.y * reduction, block.width * reduction,
                           block.height * reduction);
-  degrade::Frames frames = read_block(videos, clip, first, count, original);
+  degrade::Frames frames =
+      read_block(videos, clip, stretch.first, stretch.count, original, stretch.interval);
   if (reduction == 1) return frames;
   for (cv::Mat& frame : frames) {
     cv::Mat small;
@@ -70,9 +95,19 @@ degrade::Frames read_reduced(OpenVideos& videos, const Clip& clip, std::int64_t 
   return frames;
 }
 
-// First frame and count of a stretch of frames within one scene.
-std::pair<std::int64_t, std::int64_t> draw_stretch(const Clip& clip, std::int64_t wanted,
-                                                   std::int64_t least, const RandomSource& random) {
+// Draws one of the intervals with which a sample fits into a scene of `longest` frames, or else 1.
+std::int64_t draw_interval(const CropOptions& crop, std::int64_t longest,
+                           const RandomSource& random) {
+  std::vector<std::int64_t> fitting = crop.intervals;
+  std::erase_if(fitting, [&](std::int64_t k) { return (crop.frames - 1) * k >= longest; });
+  if (fitting.empty()) return 1;
+  const std::int64_t drawn = random.integer(place(kInterval), 0, std::ssize(fitting) - 1);
+  return fitting[static_cast<std::size_t>(drawn)];
+}
+
+// A stretch of `wanted` frames, or of fewer if no scene is long enough.
+Stretch draw_stretch(const Clip& clip, std::int64_t wanted, const CropOptions& crop,
+                     const RandomSource& random) {
   // Scenes long enough for all; else those that hold the sample itself; else the longest.
   Clip whole{{}, 0, 0, clip.frames, false, clip.cuts};
   if (!clip.cuts_known && wanted > 1) {
@@ -80,7 +115,12 @@ std::pair<std::int64_t, std::int64_t> draw_stretch(const Clip& clip, std::int64_
     whole.cuts = clip.places.empty() ? cuts : unite(clip.cuts, cuts_among(clip.places, cuts));
   }
   const auto scenes = scenes_of(whole);
-  for (const std::int64_t need : {wanted, least}) {
+  const auto longest =
+      *std::ranges::max_element(scenes, {}, [](const auto& scene) { return scene.second; });
+  const std::int64_t interval = draw_interval(crop, longest.second, random);
+  const bool reversed = crop.reverse && !clip.still && random.uniform(place(kReverse)) < 0.5;
+  const auto span = [interval](std::int64_t frames) { return (frames - 1) * interval + 1; };
+  for (const std::int64_t need : {span(wanted), span(crop.frames)}) {
     std::int64_t starts = 0;
     for (const auto& [first, count] : scenes) starts += std::max<std::int64_t>(count - need + 1, 0);
     if (starts == 0) continue;
@@ -88,11 +128,15 @@ std::pair<std::int64_t, std::int64_t> draw_stretch(const Clip& clip, std::int64_
     for (const auto& [first, count] : scenes) {
       const std::int64_t here = std::max<std::int64_t>(count - need + 1, 0);
       // A scene shorter than `wanted` is taken whole, so that all its samples are equally likely.
-      if (chosen < here) return {count < wanted ? first : first + chosen, std::min(wanted, count)};
+      if (chosen < here) {
+        const std::int64_t skipped = count < span(wanted) ? chosen % interval : chosen;
+        return {first + skipped, std::min(wanted, (count - skipped - 1) / interval + 1), interval,
+                reversed};
+      }
       chosen -= here;
     }
   }
-  return *std::ranges::max_element(scenes, {}, [](const auto& scene) { return scene.second; });
+  return {longest.first, longest.second, 1, reversed};
 }
 
 // Frames [first, first + count) cut to `part`, as [3, T, H, W] in [-1, 1].
@@ -180,6 +224,11 @@ VideoSource::VideoSource(ClipIndex index, const Options& options,
                 fmt::format("training samples need a degradation of scale {}, not {}",
                             options.scale, pipeline_->options().scale));
   }
+  for (const std::int64_t interval : options.crop.intervals) {
+    if (interval >= 1 && interval <= kLargestInterval) continue;
+    throw Error(ExitCode::usage, fmt::format("a frame interval must be from 1 to {}, not {}",
+                                             kLargestInterval, interval));
+  }
   require_matching_pairs(*index_);
   if (index_->clips.empty()) {
     throw Error(ExitCode::usage, fmt::format("no clip can be used for training ({} files were "
@@ -231,16 +280,16 @@ TrainingSample VideoSource::cut_pair(const Clip& clip, std::uint64_t uid) const 
   const cv::Size room = cv::Size(clip.width, clip.height) / scale - size / scale;
   const cv::Point corner(static_cast<int>(random.integer(place(kBlockX), 0, room.width)),
                          static_cast<int>(random.integer(place(kBlockY), 0, room.height)));
-  const auto [first, count] = draw_stretch(clip, crop.frames, crop.frames, random);
-  degrade::DegradedClip pair =
-      read_pair(*videos_, clip, first, count, {corner, size / scale}, scale);
+  const Stretch stretch = draw_stretch(clip, crop.frames, crop, random);
+  degrade::DegradedClip pair = read_pair(*videos_, clip, stretch.first, stretch.count,
+                                         {corner, size / scale}, scale, stretch.interval);
   const Orientation orientation = draw_orientation(crop, random);
   const auto cut = [&](degrade::Frames& frames) {
-    while (std::ssize(frames) < crop.frames) frames.push_back(frames.back());
+    stretch.arrange(frames, crop.frames);
     return to_tensor(frames, 0, crop.frames, {{}, frames[0].size()}, orientation);
   };
   return {uid, cut(pair.hq), cut(pair.lq),
-          fmt::format("{} frame {} at {},{}", clip.path.filename().string(), first,
+          fmt::format("{} {} at {},{}", clip.path.filename().string(), stretch.describe(0),
                       corner.x * scale, corner.y * scale),
           "paired with " + clip.lq->path.string()};
 }
@@ -261,19 +310,19 @@ std::vector<TrainingSample> VideoSource::cut_from(const Clip& clip, std::uint64_
                        width, height);
 
   degrade::Frames frames;
-  std::int64_t first = 0, last_start = crop.extra_frames;
+  Stretch stretch;
+  std::int64_t last_start = crop.extra_frames;
   const std::int64_t wanted = crop.frames + crop.extra_frames;
   if (clip.still) {
     const CameraPath path{random.uniform(place(kAngle)), random.uniform(place(kSpeed)),
                           random.uniform(place(kZoom))};
     frames = glide_over(clip, wanted, block, options_.still_motion ? path : CameraPath{});
   } else {
-    const auto [start, count] = draw_stretch(clip, wanted, crop.frames, random);
-    first = start;
-    frames = read_reduced(*videos_, clip, start, count, block, reduction);
+    stretch = draw_stretch(clip, wanted, crop, random);
+    frames = read_reduced(*videos_, clip, stretch, block, reduction);
     // Samples reach into the padding only if the scene is shorter than they are.
-    if (count >= crop.frames) last_start = count - crop.frames;
-    while (static_cast<std::int64_t>(frames.size()) < wanted) frames.push_back(frames.back());
+    if (stretch.count >= crop.frames) last_start = stretch.count - crop.frames;
+    stretch.arrange(frames, wanted);
   }
 
   const auto [degraded, description] = degrade_block(pipeline_.get(), frames, key, scale);
@@ -290,7 +339,7 @@ std::vector<TrainingSample> VideoSource::cut_from(const Clip& clip, std::uint64_
     samples.push_back(
         {uid, to_tensor(degraded.hq, inner, crop.frames, high, orientation),
          to_tensor(degraded.lq, inner, crop.frames, low, orientation),
-         fmt::format("{} frame {} at {},{}{}", clip.path.filename().string(), first + inner,
+         fmt::format("{} {} at {},{}{}", clip.path.filename().string(), stretch.describe(inner),
                      block.x + high.x, block.y + high.y, reduction == 1 ? "" : " of half the size"),
          description});
   }

@@ -1,11 +1,13 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string_view>
 
 #include "catalogue/usual_paths.h"
 #include "config/degradation_file.h"
 #include "config/read_value.h"
 #include "core/files/home_path.h"
+#include "data/sample_source.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/config/sections.h"
@@ -71,7 +73,19 @@ DataConfig read_data(const ConfigNode& node, bool has_samples, Missing& missing)
   read(node, "hdr", data.pass_hdr, {{"skip", false}, {"pass", true}});
   read(node, "stills", data.stills,
        {{"skip", StillUse::skip}, {"still", StillUse::still}, {"motion", StillUse::motion}});
-  read_frames(node, "frames", data.frames);
+  read(node, "frames", data.frames, 1);
+  if (node.has("intervals")) data.intervals = node.integers("intervals");
+  for (const std::int64_t interval : data.intervals) {
+    config::require_range<std::int64_t>(node, "intervals", interval, 1, data::kLargestInterval);
+  }
+  // [1] is the default, which must not keep a packed folder from being resumed.
+  if (std::ranges::all_of(data.intervals, [](std::int64_t k) { return k == 1; })) {
+    data.intervals.clear();
+  }
+  data.reverse = node.boolean("reverse", data.reverse);
+  if (has_samples && (!data.intervals.empty() || data.reverse)) {
+    log::warn("data.intervals and data.reverse are ignored: this program has its own samples");
+  }
   for (const auto& [key, side] : {std::pair{"width", &data.width}, {"height", &data.height}}) {
     read(node, key, *side, 64);
     if (*side % 16 != 0) {

@@ -1,6 +1,7 @@
 #include "train/media/pack_warnings.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <set>
 
@@ -11,6 +12,7 @@
 #include "data/pack_record.h"
 #include "data/packed_samples.h"
 #include "degrade/read_options.h"
+#include "oasis/core/log.h"
 #include "train/run/failure_of.h"
 #include "trainable/legacy_facts.h"
 
@@ -56,7 +58,37 @@ void warn_of_packed_clips(const TrainConfig& config, const data::PackedClips& cl
   }
 }
 
+void warn_of_packed_frame_order(const TrainConfig& config,
+                                const std::map<std::filesystem::path, data::PackedClips>& packs,
+                                const Warn& warn) {
+  for (const auto& setting : frame_order_settings(config.data)) {
+    const auto other = std::ranges::find_if(packs, [&](const auto& pack) {
+      bool same = false;
+      failure_of(
+          [&] { same = data::recorded_setting(pack.first, setting.first) == setting.second; });
+      return !same;
+    });
+    if (other == packs.end()) {
+      log::info("{} was applied when the samples were packed", setting.first);
+      continue;
+    }
+    warn(fmt::format(
+        "{} has no effect on packed samples, and {} was packed without this value: pack the "
+        "videos with this configuration, or train on them",
+        setting.first, other->first.string()));
+  }
+}
+
 }  // namespace
+
+data::PackSettings frame_order_settings(const DataConfig& data) {
+  data::PackSettings settings;
+  if (!data.intervals.empty()) {
+    settings["data.intervals"] = fmt::format("[{}]", fmt::join(data.intervals, ", "));
+  }
+  if (data.reverse) settings["data.reverse"] = "true";
+  return settings;
+}
 
 void warn_of_packed_samples(const TrainConfig& config, std::size_t count, const Warn& warn) {
   std::set<std::string> degradations;
@@ -85,6 +117,7 @@ void warn_of_packed_samples(const TrainConfig& config, std::size_t count, const 
                     "again with this configuration, or train on the videos",
                     config.degradation, config.data.train.string()));
   }
+  warn_of_packed_frame_order(config, packs, warn);
   warn_of_packed_clips(config, clips, warn);
   const double visits =
       static_cast<double>(config.steps * config.global_batch) / static_cast<double>(count);

@@ -116,6 +116,29 @@ void log_index(const TrainConfig& config, const data::ClipIndex& index, const Wa
   if (!fitting.empty()) log::info("{}", fitting);
 }
 
+/// Warns if no sample can have another interval, or a direction.
+void warn_of_unused_frame_order(const DataConfig& data, const data::ClipIndex& index,
+                                const Warn& warn) {
+  std::int64_t longest = 1;
+  for (const data::Clip& clip : index.clips) {
+    for (const auto& scene : data::scenes_of(clip)) longest = std::max(longest, scene.second);
+  }
+  if (data.frames == 1 || longest == 1) {
+    for (const auto& setting : frame_order_settings(data)) {
+      warn(fmt::format("{} has no use with photos or with data.frames: 1", setting.first));
+    }
+    return;
+  }
+  for (const std::int64_t interval : std::set(data.intervals.begin(), data.intervals.end())) {
+    const std::int64_t needed = (data.frames - 1) * interval + 1;
+    if (interval == 1 || needed <= longest) continue;
+    warn(fmt::format(
+        "data.intervals: {} is never used, because it needs a scene of {} frames and the longest "
+        "has {}",
+        interval, needed, longest));
+  }
+}
+
 /// The clips and photos in their order, which decides what a sample shows.
 std::string describe_clips(const TrainConfig& config) {
   std::string all;
@@ -179,6 +202,7 @@ data::PackSettings sample_settings(const TrainConfig& config, const data::Sample
   if (data.reading != data::Reading::by_names) {
     settings[data::kReadingSetting] = fmt::format("{}", static_cast<int>(data.reading));
   }
+  if (!packed) settings.merge(frame_order_settings(data));
   if (config.scale != 4) settings["scale"] = fmt::format("{}", config.scale);
   return settings;
 }
@@ -322,8 +346,11 @@ std::shared_ptr<const data::SampleSource> make_source_and_size_loader(TrainConfi
     warn_of_packed_samples(config, packed->epoch_size(), warn);
     return as_learnt(std::move(packed), config);
   }
+  // An invalid degradation is refused before the clips are indexed, which can take long.
+  auto pipeline = make_pipeline(config);
   data::ClipIndex index = index_training_set(config);
   log_index(config, index, warn);
+  if (!index.clips.empty()) warn_of_unused_frame_order(data, index, warn);
   for (const data::Clip& clip : index.clips) {
     config.data.largest_frame =
         std::max(data.largest_frame, std::int64_t{clip.width} * clip.height);
@@ -336,7 +363,7 @@ std::shared_ptr<const data::SampleSource> make_source_and_size_loader(TrainConfi
   options.scale = config.scale;
   options.still_motion = data.stills == StillUse::motion;
   return as_learnt(
-      std::make_shared<data::VideoSource>(std::move(index), options, make_pipeline(config)),
+      std::make_shared<data::VideoSource>(std::move(index), options, std::move(pipeline)),
       config);
 }
 

@@ -385,6 +385,9 @@ int write_whole_clips(const fs::path& folder, const TrainConfig& requested,
     throw Error(ExitCode::usage,
                 "--seeds must be 1 with degradation: bicubic, which is deterministic");
   }
+  if (!config.data.intervals.empty() || config.data.reverse) {
+    log::warn("data.intervals and data.reverse are ignored: --whole keeps all frames in order");
+  }
   const data::ClipIndex index = index_whole_clips(folder, config);
   const auto& clips = index.clips;
   const std::vector<std::string> names = names_of(clips, config.data.train);
