@@ -175,15 +175,15 @@ oasis_gtest(fuzz_test)
 
 # What other programs get: headers, libraries and find_package(oasis).
 if(OASIS_WITH_MEDIA AND NOT OASIS_SANITIZE)
-  foreach(part setup public_headers upscale_frames custom_attention custom_loss custom_model adapter distillation paper miniature cleanup)
+  foreach(part setup public_headers upscale_frames custom_attention custom_loss custom_model adapter recipe distillation paper miniature cleanup)
     add_test(NAME install.${part} COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DBUILD=${PROJECT_BINARY_DIR}
                                           -DPART=${part} -P ${CMAKE_CURRENT_SOURCE_DIR}/install.cmake)
     oasis_isolate_tests(install.${part})
   endforeach()
   set_tests_properties(install.setup PROPERTIES FIXTURES_SETUP installed COST 4)
   set_tests_properties(install.public_headers install.upscale_frames install.custom_attention install.custom_loss
-                       install.custom_model install.adapter install.distillation install.paper install.miniature
-                       PROPERTIES FIXTURES_REQUIRED installed COST 4)
+                       install.custom_model install.adapter install.recipe install.distillation install.paper
+                       install.miniature PROPERTIES FIXTURES_REQUIRED installed COST 4)
   set_tests_properties(install.cleanup PROPERTIES FIXTURES_CLEANUP installed)
 endif()
 # OASIS as a part of another build, which compiles it as a release; another kind of build would not share its objects.

@@ -148,6 +148,37 @@ function(check_adapter)
   check_inference()
 endfunction()
 
+# The program of docs/changing-the-recipe.md, and what the stock programs can do without its operator.
+function(check_recipe)
+  build_project(examples/recipe)
+  file(COPY ${SOURCE}/examples/recipe/motion1.yaml ${SOURCE}/examples/recipe/motion2.yaml DESTINATION ${folder})
+  set(small --set data.train=${video} --set data.width=64 --set data.height=64 --set data.frames=5 --set batch.global=1
+      --set batch.micro=1 --set projector_init_samples=2 --set routing_samples=2 ${common})
+  set(stage1 --config mini-stage1.yaml --set degradation=motion1.yaml ${small})
+  set(stage2 --config mini-stage2.yaml --set degradation=motion2.yaml --set start=run/model --out two ${small})
+  run(${there} ./recipe ${stage1} --set train.steps=1 --out run)
+  run(${there} ./recipe ${stage2} --degrade-to packed --samples 4)
+  run(${there} ${prefix}/bin/oasis-infer ${few_frames})
+
+  execute_process(COMMAND ${there} ${prefix}/bin/oasis-train ${stage2} RESULT_VARIABLE status ERROR_VARIABLE said)
+  if(NOT status EQUAL 2 OR NOT said MATCHES "unknown operator 'motion_blur'")
+    message(FATAL_ERROR "oasis-train did not refuse the operator by name: ${said}")
+  endif()
+  file(MAKE_DIRECTORY ${folder}/set/lq ${folder}/set/hq)
+  file(COPY_FILE ${folder}/out.mkv ${folder}/set/lq/a.mkv)
+  file(COPY_FILE ${folder}/out.mkv ${folder}/set/hq/a.mkv)
+  run(${there} ${prefix}/bin/oasis-train ${stage2} --set train.steps=1 --set data.train=packed --set data.validation=set)
+
+  # The routing statistics belong to the program that degraded the clips.
+  run(${there} ./recipe route --model run/model --videos ${video} --degradation motion1.yaml --crop 64x64 --frames 5
+      --out routing ${common})
+  file(GLOB statistics ${folder}/routing/statistics/*.json)
+  expect_in_file(${statistics} "\"program\":")
+
+  run(${there} ./recipe ${stage2} --set train.steps=2 --set adapter.name=conv_projector --out conv)
+  expect_in_file(${folder}/conv/log.csv "2,grad_norm/adapter,0\\.0*[1-9]")
+endfunction()
+
 function(check_distillation)
   build_project(examples/distillation)
   set(config --config ${SOURCE}/examples/distillation/train.yaml --set data.width=64 --set data.height=64

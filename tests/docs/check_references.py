@@ -80,6 +80,16 @@ class References(unittest.TestCase):
                     broken.append(f"{name}: {path} {anchor}{heading}")
         self.assertEqual(broken, [])
 
+    def test_recipe_page_quotes_its_example(self) -> None:
+        # tests/install.cmake builds and runs the example. The page shows its lines in order, with omissions.
+        example = ROOT / "examples/recipe"
+        for block in Page(ROOT / "docs/changing-the-recipe.md").blocks:
+            name = {"cpp": "main.cpp", "cmake": "CMakeLists.txt"}.get(block.language, block.file_name)
+            if name is None or (block.language == "yaml" and not name.startswith("motion")):
+                continue
+            lines = (line.partition(" # ")[0] for line in (example / name).read_text("utf-8").splitlines())
+            self.assertEqual([line for line in block.code.splitlines() if line not in lines], [])
+
     def test_architecture_names_every_source_folder(self) -> None:
         names = Page(ROOT / "docs/architecture.md").table_names(3)
         folders = [*ROOT.glob("src/*/"), *ROOT.glob("src/*/*/")]

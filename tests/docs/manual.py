@@ -23,6 +23,12 @@ class Block:
     code: str
     not_run: str | None  # the reason given in `<!-- not run: REASON -->`
 
+    @property
+    def file_name(self) -> str | None:
+        """The name in the first line of a YAML block, such as `# groups.yaml`."""
+        match = re.match(r"# ([\w-]+\.yaml)\n", self.code)
+        return match[1] if match and self.language == "yaml" else None
+
 
 class Page:
     def __init__(self, path: Path) -> None:

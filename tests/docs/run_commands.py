@@ -1,7 +1,8 @@
 """Runs the manual's `sh` blocks on miniature inputs: `run_commands.py BIN_FOLDER [PAGE...]`.
 
 Each page gets a fresh folder, in which its blocks run in order. A block after
-`<!-- not run: REASON -->` is listed and counted instead.
+`<!-- not run: REASON -->` is listed and counted instead. A `yaml` block whose first line is
+`# NAME.yaml` is saved under that name.
 """
 
 from __future__ import annotations
@@ -46,13 +47,19 @@ OUTCOMES: dict[str, Callable[[Path], bool]] = {
 def run_page(page: Page, programs: Programs, scratch: Path) -> str | None:
     """Returns the first failure, if any."""
     folder = scratch / page.name.replace("/", "-")
+    files: dict[str, str] = {}
     for block in page.blocks:
+        if block.file_name:
+            files[block.file_name] = block.code
         if block.language in OTHER_LANGUAGES or block.not_run:
             continue
         if block.language != "sh":
             return f"{page.name}:{block.line}: tag it sh, or one of {sorted(OTHER_LANGUAGES)}"
         if not folder.exists():
             shutil.copytree(scratch / "inputs", folder)
+        while files:
+            name, text = files.popitem()
+            (folder / name).write_text(text, encoding="utf-8")
         print(f"running: {page.name}:{block.line}", flush=True)
         result = programs.run(block.code, folder)
         if result.returncode != 0:

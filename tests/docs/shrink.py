@@ -18,15 +18,24 @@ def with_option(arguments: list[str], option: str, value: str) -> list[str]:
     return [*arguments[:place], value, *arguments[place + 1:]]
 
 
+def base_of(name: str) -> str:
+    """The `base` of a configuration that a page has written, or else `name` itself."""
+    if not name.endswith(".yaml") or "/" in name or not os.path.isfile(name):
+        return name
+    with open(name, encoding="utf-8") as file:
+        return next((line.split()[1] for line in file if line.startswith("base: ")), name)
+
+
 def shrink(program: str, arguments: list[str]) -> list[str]:
     """The arguments of a documented command, made small and offline."""
     if "--help" in arguments:
         return arguments
     crop = settings("data.width=64", "data.height=64")
     if program == "oasis-train":
-        if any(word.endswith("stage1.yaml") for word in arguments):
+        names = [base_of(word) for word in arguments]
+        if any(name.endswith("stage1.yaml") for name in names):
             crop += settings("projector_init_samples=2", "routing_samples=2")
-        if any(word.endswith(("stage1.yaml", "stage2.yaml", "pretrain.yaml")) for word in arguments):
+        if any(name.endswith(("stage1.yaml", "stage2.yaml", "pretrain.yaml")) for name in names):
             crop += settings("data.frames=5")
         steps = 3 if "--resume" in arguments else 2
         return arguments + crop + settings(

@@ -7,8 +7,8 @@ namespace oasis::train {
 void explain_foreign_keys(const config::ConfigNode& root) {
   if (root.has("network_g")) {
     root.fail("network_g",
-              "this is a BasicSR configuration; \"From BasicSR\" in docs/datasets.md translates "
-              "its keys, such as total_iter to train.steps");
+              "this is a BasicSR configuration; \"From BasicSR\" in "
+              "docs/changing-the-recipe.md translates its keys, such as total_iter to train.steps");
   }
   const auto explain = [](const config::ConfigNode& node, const char* prefix) {
     for (const std::string& key : node.keys()) {

@@ -22,7 +22,7 @@ TEST_F(ForeignKeys, ErrorsNameOurKeys) {
   EXPECT_THAT(error_for(base + "train: {stepz: 3}"), ::testing::HasSubstr("did you mean 'steps'"));
   EXPECT_THAT(error_for("name: x\nnetwork_g:\n  type: BasicVSR\npath:\n  resume_state: ~\n"
                         "train:\n  optim_g:\n    lr: !!float 2e-4\n"),
-              ::testing::HasSubstr("\"From BasicSR\" in docs/datasets.md"));
+              ::testing::HasSubstr("\"From BasicSR\" in docs/changing-the-recipe.md"));
 }
 
 }  // namespace

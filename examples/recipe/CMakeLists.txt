@@ -1,0 +1,5 @@
+cmake_minimum_required(VERSION 3.25)
+project(recipe CXX)
+find_package(oasis REQUIRED) # where `cmake --install build --prefix DIR` put it: -DCMAKE_PREFIX_PATH=DIR
+add_executable(recipe main.cpp)
+target_link_libraries(recipe PRIVATE oasis::cli)
