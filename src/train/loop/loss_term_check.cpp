@@ -33,8 +33,9 @@ void LossTermCheck::warn() const {
   for (const auto& [name, value] : values_) {
     if (!value.is_fine) {
       log::warn(
-          "loss term '{}' has a weight, but no gradient in the model's first update, so it trains "
-          "nothing. Look for a detach() or NoGradGuard; to only log it, set its weight to 0",
+          "loss term '{}' has a weight, but no gradient in the model's first update. Unless it "
+          "starts later, it trains nothing: look for a detach() or NoGradGuard. To only log it, "
+          "set its weight to 0",
           name);
     }
     std::vector<at::Tensor> weights;

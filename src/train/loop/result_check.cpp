@@ -9,6 +9,7 @@
 #include <functional>
 #include <utility>
 
+#include "checkpoint/buffers.h"
 #include "checkpoint/state_dict.h"
 #include "core/gpu_memory.h"
 #include "core/memory.h"
@@ -30,9 +31,6 @@ namespace {
 // The largest relative differences that a GPU's varying order of summation explains. In bf16 it
 // flips roundings, and a whole network amplifies these more than one hook does.
 constexpr double kFp32Tolerance = 1e-4, kBf16HookTolerance = 4e-3, kBf16ModelTolerance = 2e-2;
-
-/// A second custom model of up to this size may stay in memory until the first save.
-constexpr std::int64_t kMaxEarlyBytes = std::int64_t{256} << 20;
 
 /// Returns the norm of the difference over that of `own`. It is infinite if only `second` fails or
 /// is not finite.
@@ -72,17 +70,12 @@ struct AdapterPair final : model::Adapter {
   double difference = 0;
 };
 
-void copy_stored_state(const TrainableModel& from, const TrainableModel& to) {
-  for (const auto group : {&TrainableModel::trained, &TrainableModel::stored_buffers}) {
-    const checkpoint::StateDict state((from.*group)().begin(), (from.*group)().end());
-    checkpoint::require_fit((to.*group)(), state, "the custom model");
-    for (const auto& [name, tensor] : (to.*group)()) tensor.detach().copy_(state.at(name).detach());
+checkpoint::StateDict copy_to_host(const nn::NamedTensors& tensors) {
+  checkpoint::StateDict copy;
+  for (const auto& [name, tensor] : tensors) {
+    copy[name] = tensor.detach().to(at::kCPU, /*non_blocking=*/false, /*copy=*/true);
   }
-}
-
-/// Returns 0 if that is unknown.
-std::int64_t free_bytes_of(c10::Device device) {
-  return device.is_cpu() ? available_memory() : free_vram(device).free;
+  return copy;
 }
 
 /// Returns a guard that gives the default random generator of `device` its present state again.
@@ -106,35 +99,17 @@ ResultCheck::ResultCheck(const TrainConfig& config, c10::Device device, Extensio
 
 Extensions ResultCheck::observed_extensions() {
   Extensions observed = extensions_;
-  if (is_active_ && observed.model) observed.model = [this](auto...) { return make_own_model(); };
+  if (!is_active_ || !observed.model) return observed;
+  observed.model = [this](c10::Device device, c10::ScalarType precision) {
+    const std::int64_t before = process_memory("RssAnon");
+    auto model = extensions_.model(device, precision);
+    model_bytes_ = process_memory("RssAnon") - before;
+    return model;
+  };
   return observed;
 }
 
-std::unique_ptr<TrainableModel> ResultCheck::make_own_model() {
-  const auto used = [this] {
-    return device_.is_cpu() ? process_memory("RssAnon") : -free_vram(device_).free;
-  };
-  const std::int64_t before = used();
-  auto model = extensions_.model(device_, precision_from(config_.precision, device_));
-  model_bytes_ = used() - before;
-  if (!model || !(extensions_.losses || extensions_.on_step) || model_bytes_ > kMaxEarlyBytes) {
-    return model;
-  }
-  failure_of([&] {
-    auto last = make_second_model();
-    copy_stored_state(*model, *last);
-    second_model_ = std::exchange(model, std::move(last));
-  });
-  return model;
-}
-
 // Inference builds a custom model with the run's seed, but an adapter with any seed.
-std::unique_ptr<TrainableModel> ResultCheck::make_second_model() const {
-  const model::NetworkLoads not_recorded_as_bases(/*inference=*/false);
-  return make_custom_model(extensions_, config_.seed, device_,
-                           precision_from(config_.precision, device_));
-}
-
 std::shared_ptr<model::Adapter> ResultCheck::make_second_adapter() const {
   model::ModelDescription about = describe_start(config_, config_);
   at::manual_seed(~config_.seed);
@@ -146,12 +121,14 @@ void ResultCheck::set_sample(const at::Tensor& lq) {
 }
 
 void ResultCheck::after_save(TrainableModel& model) {
-  if (!std::exchange(has_saved_, true)) check(model, /*trains_on=*/true);
+  if (extensions_.model || std::exchange(has_saved_, true)) return;
+  check(model);
+  second_adapter_.reset();
 }
 
-void ResultCheck::at_end(TrainableModel& model) { check(model, /*trains_on=*/false); }
+void ResultCheck::at_end(TrainableModel& model) { check(model); }
 
-std::optional<double> ResultCheck::compare_adapters(TrainableModel& model) {
+double ResultCheck::compare_adapters(TrainableModel& model) {
   auto& oasis = dynamic_cast<TrainableOasis&>(model);
   if (!second_adapter_) second_adapter_ = make_second_adapter();
   second_adapter_->to(device_);
@@ -163,16 +140,21 @@ std::optional<double> ResultCheck::compare_adapters(TrainableModel& model) {
   return pair->difference;
 }
 
-std::optional<double> ResultCheck::compare_models(TrainableModel& model, bool trains_on) {
-  if (!second_model_) {
-    if (trains_on && (extensions_.losses || extensions_.on_step)) return std::nullopt;
-    if (const std::int64_t free = free_bytes_of(device_); free > 0 && free < 2 * model_bytes_) {
-      throw Error("a second instance does not fit in memory");
-    }
-    second_model_ = make_second_model();
-  }
-  second_model_->set_training_mode(false);
-  if (!failure_of([&] { copy_stored_state(model, *second_model_); }).empty()) return HUGE_VAL;
+double ResultCheck::compare_models(TrainableModel& model) {
+  // Unlike a lack of VRAM, a lack of RAM cannot be caught.
+  const std::int64_t free = available_memory();
+  if (free > 0 && free < 2 * model_bytes_) throw Error("a second instance does not fit in memory");
+  // If the factory resets a network that both instances share, these copies restore it.
+  const auto weights = copy_to_host(model.trained()),
+             buffers = copy_to_host(model.stored_buffers());
+  const model::NetworkLoads not_recorded_as_bases(/*inference=*/false);
+  second_model_ = make_custom_model(extensions_, config_.seed, device_,
+                                    precision_from(config_.precision, device_));
+  const std::string misfit = failure_of([&] {
+    checkpoint::load_strictly(second_model_->trained(), weights, "the custom model");
+    checkpoint::load_buffers(second_model_->stored_buffers(), buffers, "the custom model");
+  });
+  if (!misfit.empty()) return HUGE_VAL;
   const auto output_of = [this](TrainableModel& each) {
     const TrainableModel::Output output = each.forward(sample_.clone());
     return (output.video.defined() ? output.video : output.latent).clone();
@@ -180,7 +162,7 @@ std::optional<double> ResultCheck::compare_models(TrainableModel& model, bool tr
   return relative_difference(output_of(model), [&] { return output_of(*second_model_); });
 }
 
-void ResultCheck::check(TrainableModel& model, bool trains_on) {
+void ResultCheck::check(TrainableModel& model) {
   if (!is_active_ || !sample_.defined()) return;
   const bool is_adapter = !extensions_.model;
   const std::string name =
@@ -188,7 +170,7 @@ void ResultCheck::check(TrainableModel& model, bool trains_on) {
           ? fmt::format("the adapter '{}'",
                         model::adapter_document(config_.adapter).child("adapter").text("name"))
           : "the custom model";
-  std::optional<double> difference;
+  double difference = 0;
   const std::string problem = failure_of([&] {
     const UncountedWork not_training;
     const BufferSnapshot buffers(model.stored_buffers(), device_);
@@ -199,23 +181,17 @@ void ResultCheck::check(TrainableModel& model, bool trains_on) {
     // The model may drop values that it has cached from the EMA weights during validation.
     model.set_training_mode(true);
     model.set_training_mode(false);
-    difference = is_adapter ? compare_adapters(model) : compare_models(model, trains_on);
+    difference = is_adapter ? compare_adapters(model) : compare_models(model);
   });
-  if (trains_on) {
-    second_adapter_.reset();
-    second_model_.reset();
-  }
   if (!problem.empty()) log::info("{} is not compared with its stored state: {}", name, problem);
   const double in_bf16 = is_adapter ? kBf16HookTolerance : kBf16ModelTolerance;
-  if (!difference || *difference <= (config_.precision == "bf16" ? in_bf16 : kFp32Tolerance))
-    return;
+  if (difference <= (config_.precision == "bf16" ? in_bf16 : kFp32Tolerance)) return;
   is_active_ = false;
   log::warn(
       "{} {} after it is stored and loaded, so the result is not the model that this run scores. "
       "Likely causes: a layer, tensor or counter that is not {}; a buffer that is assigned instead "
       "of updated in place; dropout or noise that stays on in evaluation mode",
-      name,
-      std::isinf(*difference) ? "fails" : fmt::format("differs by {:.3g}%", 100 * *difference),
+      name, std::isinf(difference) ? "fails" : fmt::format("differs by {:.3g}%", 100 * difference),
       is_adapter ? "registered" : "listed in trained_ or buffers_");
 }
 

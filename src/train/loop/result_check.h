@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 
 #include "oasis/train/trainer.h"
 #include "train/train_config.h"
@@ -13,30 +12,29 @@ namespace oasis::train {
 /// the stored state into a second instance, and compares both on one sample. A difference gives
 /// one warning. The check changes nothing of the run, and throws nothing.
 ///
-/// A user's losses and callback may refer to the instance that a factory made last, so that must
-/// remain the run's own. Construct this object before the run's model.
+/// A custom model is checked only at the end, because its factory may reset something that both
+/// instances share. A user's losses and callback may refer to the adapter that its factory made
+/// last, so that must remain the run's own. Construct this object before the run's model.
 class ResultCheck {
  public:
   /// Does nothing unless `is_active`, and the run has an adapter or a custom model.
   ResultCheck(const TrainConfig& config, c10::Device device, Extensions extensions, bool is_active);
 
-  /// Returns the extensions with which to build the run's model.
+  /// Returns the extensions with which to build the run's model. They measure its memory.
   Extensions observed_extensions();
   /// Keeps the first clip of a batch as the sample.
   void set_sample(const at::Tensor& lq);
 
-  /// Checks at its first call only.
+  /// Checks an adapter, at the first call only.
   void after_save(TrainableModel& model);
   void at_end(TrainableModel& model);
 
  private:
-  std::unique_ptr<TrainableModel> make_own_model();
-  std::unique_ptr<TrainableModel> make_second_model() const;
   std::shared_ptr<model::Adapter> make_second_adapter() const;
-  void check(TrainableModel& model, bool trains_on);
-  /// These return the relative difference, or nothing if the check must wait for the run's end.
-  std::optional<double> compare_adapters(TrainableModel& model);
-  std::optional<double> compare_models(TrainableModel& model, bool trains_on);
+  void check(TrainableModel& model);
+  /// These return the relative difference.
+  double compare_adapters(TrainableModel& model);
+  double compare_models(TrainableModel& model);
 
   const TrainConfig& config_;
   c10::Device device_;
@@ -44,9 +42,9 @@ class ResultCheck {
   bool is_active_;
   bool has_saved_ = false;
   at::Tensor sample_;
-  std::int64_t model_bytes_ = 0;  ///< of one instance of the custom model
+  std::int64_t model_bytes_ = 0;  ///< the RAM of one instance of the custom model
   std::shared_ptr<model::Adapter> second_adapter_;
-  std::unique_ptr<TrainableModel> second_model_;
+  std::unique_ptr<TrainableModel> second_model_;  ///< kept, since the caller may refer to it
 };
 
 }  // namespace oasis::train
