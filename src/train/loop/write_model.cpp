@@ -13,6 +13,28 @@
 #include "trainable/run_origin.h"
 
 namespace oasis::train {
+namespace {
+
+/// Returns the folder to replace. A link is followed if its target is empty, or holds an earlier
+/// model with this run's start that is in no run's folder. Any other target is left alone.
+std::filesystem::path folder_to_replace(const std::filesystem::path& folder,
+                                        const TrainConfig& config, const std::string& start) {
+  std::filesystem::path resolved = resolve_output_folder(folder);
+  if (!is_symlink(resolved)) return resolved;
+  const std::filesystem::path target = canonical(resolved);
+  bool is_own = false;
+  failure_of([&] {
+    const std::int64_t step = step_of_model(target).value_or(0);
+    is_own = model::ModelFolder(target).card.provenance ==
+             run_provenance(step, config.stage, start, config.teacher);
+  });
+  if (is_own && !exists(target.parent_path() / "run.json")) return resolve_output_folder(target);
+  log::warn("{} links to {}, which is not this run's own folder: only the link is replaced",
+            folder.string(), target.string());
+  return resolved;
+}
+
+}  // namespace
 
 bool write_model(const std::filesystem::path& folder, TrainStep& training,
                  const TrainConfig& config, Comm& comm, std::int64_t step,
@@ -26,10 +48,10 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
   }
   const std::string problem = failure_of([&] {
     if (comm.rank() != 0) return;
-    const std::filesystem::path target = resolve_output_folder(folder);
+    const TrainableModel& trained = training.model();
+    const std::filesystem::path target = folder_to_replace(folder, config, trained.origin());
     OutputClaim claim(target);
     const ModelWriting writing({.interruptible = false});
-    const TrainableModel& trained = training.model();
     const std::string provenance =
         run_provenance(step, config.stage, trained.origin(), config.teacher);
     trained.save(claim.part(), master, ema, provenance);

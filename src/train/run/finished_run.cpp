@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "checkpoint/safetensors.h"
 #include "model/custom/custom_folder.h"
+#include "oasis/core/log.h"
 #include "train/config/sections.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/failure_of.h"
@@ -30,13 +32,17 @@ bool lacks_validation(const TrainConfig& config, const TrainingState& state) {
 }  // namespace
 
 bool has_result(const std::filesystem::path& output, std::int64_t step) {
-  bool is_complete = false;
+  if (finished_step(output) != step) return false;
+  bool is_intact = false;
   failure_of([&] {
-    const model::ModelFolder result(output / "model");
-    is_complete = std::ranges::all_of(
-        result.card.files, [&](const auto& file) { return exists(result.path / file.first); });
+    // The critic's file has no hash, but opening it checks its size.
+    if (exists(output / kCriticFile)) checkpoint::read_safetensors(output / kCriticFile);
+    is_intact = std::ranges::all_of(model::verify_files(output / "model"), [](const auto& file) {
+      return file.state == model::FileState::good || file.state == model::FileState::unlisted;
+    });
   });
-  return is_complete && finished_step(output) == step;
+  if (!is_intact) log::warn("the result in {} is damaged, and is written again", output.string());
+  return is_intact;
 }
 
 void keep_finished_settings(TrainConfig& config) {

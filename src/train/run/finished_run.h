@@ -10,7 +10,8 @@
 // reach the run's results.
 namespace oasis::train {
 
-/// Whether `output`/model is the result of `step`, and has all of its files.
+/// Whether `output`/model is the result of `step`, and is intact. It reads all weights, and warns
+/// of damage.
 bool has_result(const std::filesystem::path& output, std::int64_t step);
 
 /// If no step is left, gives `config` those settings of the newest checkpoint that determine what

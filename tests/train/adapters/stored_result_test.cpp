@@ -3,6 +3,7 @@
 
 #include "adapters_fixture.h"
 #include "train/loop/validator.h"
+#include "train/run/run_results.h"
 #include "trainable/trainable_oasis.h"
 
 namespace oasis::train::testing {
@@ -98,6 +99,60 @@ TEST_F(StoredResult, ACustomModelIsCheckedWithoutChangingItsRun) {
   open_run(extensions_, {"loss.pixel=mse"}).run();
   EXPECT_EQ(calls, 2);
   EXPECT_TRUE(at::rand({}).equal(next_draw));
+}
+
+TEST_F(StoredResult, AFactoryMayResetANetworkThatItShares) {
+  const at::Tensor gain = at::ones({}).requires_grad_();
+  struct SharingModel : ScalingModel {
+    explicit SharingModel(const at::Tensor& shared) : ScalingModel("none") {
+      shared.detach().fill_(1);
+      trained_ = {{"gain", shared}};
+    }
+  };
+  int calls = 0;
+  float trained = 1;
+  extensions_.model = [&](auto...) {
+    if (++calls > 1) trained = gain.item<float>();
+    return std::make_unique<SharingModel>(gain);
+  };
+  extensions_.on_step = [&](StepInfo&) { EXPECT_EQ(calls, 1); };
+  open_run(extensions_, {"loss.pixel=mse", "train.save_every=1"}).run();
+  EXPECT_NE(trained, 1);
+  EXPECT_EQ(gain.item<float>(), trained);
+}
+
+TEST_F(StoredResult, ADamagedResultIsWrittenAgain) {
+  train("run", {});
+  const std::string weights = read_file("run/model/dit.safetensors");
+  write_file("run/model/dit.safetensors", std::string(weights.size(), '\0'));
+  EXPECT_THAT(log_of("run", {}), HasSubstr("is damaged"));
+  EXPECT_TRUE(read_file("run/model/dit.safetensors") == weights);
+}
+
+TEST_F(StoredResult, ALinkIsFollowedOnlyToTheRunsOwnModel) {
+  namespace fs = std::filesystem;
+  const auto train_to = [&](int steps) {
+    return log_of_custom("run", "none", {fmt::format("train.steps={}", steps)});
+  };
+  const fs::path link = folder_ / "run/model";
+  fs::create_directories(folder_ / "disk/model");
+  fs::create_directories(folder_ / "run");
+  fs::create_symlink("../disk/model", link);
+  train_to(1);
+  train_to(2);
+  EXPECT_TRUE(fs::is_symlink(link));
+  EXPECT_EQ(step_of_model(folder_ / "disk/model"), 2);
+
+  log_of_custom("other", "none", {"train.steps=1"});
+  int steps = 2;
+  for (const char* foreign : {"other/model", "base"}) {
+    const std::string card = read_file(fs::path(foreign) / "model.yaml");
+    fs::remove_all(link);
+    fs::create_symlink(folder_ / foreign, link);
+    EXPECT_THAT(train_to(++steps), HasSubstr("only the link is replaced"));
+    EXPECT_EQ(read_file(fs::path(foreign) / "model.yaml"), card);
+    EXPECT_EQ(step_of_model(link), steps);
+  }
 }
 
 TEST_F(StoredResult, ACallWithoutAStepKeepsTheCheckpointsSettings) {
