@@ -4,8 +4,8 @@
 
 #include <CLI/CLI.hpp>
 #include <filesystem>
+#include <map>
 #include <nlohmann/json.hpp>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -111,20 +111,17 @@ bool verify(const Catalogue& all) {
 
 /// Lists the entry's files in the Hugging Face cache, which other programs may still use.
 void print_remaining_files(const Entry& entry) {
-  std::set<std::filesystem::path> paths;
+  std::map<std::string, std::int64_t> commands;
   for (const auto& files : entry.sources) {
     for (const catalogue::File& file : files) {
-      const auto copies = catalogue::copies_in_hub_cache(file.archive ? *file.archive : file);
-      paths.insert(copies.begin(), copies.end());
+      commands.merge(catalogue::hub_removal_commands(file.archive ? *file.archive : file));
     }
   }
-  if (paths.empty()) return;
+  if (commands.empty()) return;
   fmt::print(
-      "  These files remain in the shared Hugging Face cache. Delete them to free the space:\n");
-  for (const auto& path : paths) {
-    const auto size = static_cast<std::int64_t>(std::filesystem::file_size(path));
-    fmt::print("  {:>8}  {}\n", format_size(size), path.string());
-  }
+      "  Files remain in the shared Hugging Face cache. These commands free the space\n"
+      "  (to get hf, run pip install -U huggingface_hub):\n");
+  for (const auto& [command, size] : commands) fmt::print("  {:>8}  {}\n", format_size(size), command);
 }
 
 void remove(const Catalogue& all, const std::vector<std::string>& names) {

@@ -9,7 +9,6 @@
 #include <cmath>
 #include <cstring>
 #include <regex>
-#include <set>
 #include <sstream>
 #include <system_error>
 #include <thread>
@@ -189,22 +188,20 @@ void warn_of_damaged_copies(const File& file) {
   }
 }
 
-std::vector<fs::path> copies_in_hub_cache(const File& file) {
+std::map<std::string, std::int64_t> hub_removal_commands(const File& file) {
   const auto from = parse_hub_address(file.from);
   if (!from) return {};
-  std::set<fs::path> copies;
+  std::map<std::string, std::int64_t> commands;
   for (const fs::path& cache : searched_hub_caches()) {
     const HubPlaces places(cache, *from, file);
+    for (const auto& part : places.parts()) commands["rm " + as_typed(part)] = size_or_zero(part);
     // The link holds the data itself on a file system without symbolic links.
-    std::vector<fs::path> paths = places.parts();
-    paths.insert(paths.end(), {places.link, places.blob});
-    for (const fs::path& path : paths) {
-      std::error_code missing;
-      const fs::path real = fs::canonical(path, missing);
-      if (!missing) copies.insert(real);
-    }
+    const std::int64_t size = std::max(size_or_zero(places.link), size_or_zero(places.blob));
+    if (size == 0) continue;
+    commands[fmt::format("hf cache rm hf://models/{}/{}{}", from->repository, from->path,
+                         cache == hub_cache() ? "" : " --cache-dir " + as_typed(cache))] = size;
   }
-  return {copies.begin(), copies.end()};
+  return commands;
 }
 
 fs::path find_at_hand(const File& file) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <filesystem>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -32,8 +33,9 @@ bool has_published_hash(const std::filesystem::path& path, const File& file);
 /// Warns of each copy of the file in the cache of Hugging Face that is damaged, and so not used.
 void warn_of_damaged_copies(const File& file);
 
-/// Returns the files in the Hugging Face cache that hold this file's data, complete or not.
-std::vector<std::filesystem::path> copies_in_hub_cache(const File& file);
+/// Returns the shell commands that delete this file from the Hugging Face cache, complete or not,
+/// each with its size in bytes. Repositories can share their data, which only `hf` deletes safely.
+std::map<std::string, std::int64_t> hub_removal_commands(const File& file);
 
 /// Where a published file lies already, intact: in the cache of Hugging Face's programs or in
 /// `downloads_folder()`. Empty if nowhere.
