@@ -15,6 +15,7 @@
 #include "nn/attention/builtin_patterns.h"
 #include "nn/attention/mask/block_mask.h"
 #include "nn/custom_kernels.h"
+#include "nn/linear.h"
 #include "oasis/core/error.h"
 #include "routing/assignment_problem.h"
 
@@ -254,8 +255,8 @@ at::Tensor pooled_attention(const at::Tensor& q, const at::Tensor& k, std::int64
   const auto cells =
       at::arange(tokens, q.options().dtype(at::kLong)).mul(side).div(tokens, "floor");
   const auto members = at::one_hot(cells, side).to(at::kFloat);  // [N, side]
-  const auto queries = q.transpose(1, 2).to(at::kFloat) / std::sqrt(static_cast<double>(q.size(3)));
-  const auto keys = k.transpose(1, 2).to(at::kFloat).transpose(2, 3);
+  const auto queries = nn::separate_matrices(q.transpose(1, 2)).to(at::kFloat) / std::sqrt(static_cast<double>(q.size(3)));
+  const auto keys = nn::separate_matrices(k.transpose(1, 2)).to(at::kFloat).transpose(2, 3);
   const auto block =
       std::clamp<std::int64_t>(weights_per_block / (q.size(0) * q.size(2) * tokens), 1, tokens);
   at::Tensor sums = at::zeros({q.size(0), q.size(2), side, side}, members.options());
@@ -273,7 +274,7 @@ at::Tensor pooled_attention(const at::Tensor& q, const at::Tensor& k, std::int64
 at::Tensor query_attention(const at::Tensor& q, const at::Tensor& k, std::int64_t token) {
   const at::NoGradGuard no_grad;
   const auto query = q.select(1, token).unsqueeze(2).to(at::kFloat);  // [B, heads, 1, D]
-  const auto keys = k.permute({0, 2, 3, 1}).to(at::kFloat);           // [B, heads, D, N]
+  const auto keys = nn::separate_matrices(k.permute({0, 2, 3, 1})).to(at::kFloat);  // [B, heads, D, N]
   const auto logits = at::matmul(query, keys).squeeze(2);
   return (logits / std::sqrt(static_cast<double>(q.size(3)))).softmax(-1);
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "model/wan/wan_dit_block.h"
+#include "nn/linear.h"
 
 namespace oasis::routing {
 namespace {
@@ -16,7 +17,8 @@ namespace {
 /// `[N, dim]`.
 at::Tensor layer_output_scores(const std::vector<at::Tensor>& changes, const at::Tensor& projection,
                                const at::Tensor& stream) {
-  const at::Tensor columns = projection.unflatten(1, {changes.front().size(0), -1}).transpose(0, 1);
+  const at::Tensor columns =
+      nn::separate_matrices(projection.unflatten(1, {changes.front().size(0), -1}).transpose(0, 1));
   // |Wd|² = dᵀ(WᵀW)d, so no head's change is ever expanded to the stream's width.
   const at::Tensor gram = at::bmm(columns.mT(), columns) / projection.size(0);
   const at::Tensor variance =
@@ -41,7 +43,7 @@ at::Tensor output_scores(const model::Network& network, const at::Tensor& latent
     changes.clear();
     for (const std::string& name : options.patterns) {
       const at::Tensor sparse = nn::resolve_pattern(name, options.window).attend(q, k, v, grid);
-      changes.push_back((sparse.to(wide) - global)[0].transpose(0, 1));
+      changes.push_back(nn::separate_matrices((sparse.to(wide) - global)[0].transpose(0, 1)));
     }
     return global;
   };
