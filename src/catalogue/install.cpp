@@ -1,20 +1,14 @@
 #include "catalogue/install.h"
 
-#include <c10/util/ScopeExit.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
-#include <cerrno>
-#include <csignal>
-#include <cstdlib>
 #include <fstream>
-#include <set>
-#include <system_error>
 
 #include "catalogue/fetch.h"
+#include "catalogue/installed_files.h"
 #include "catalogue/locate_model.h"
 #include "catalogue/part_file.h"
 #include "catalogue/places.h"
@@ -22,12 +16,12 @@
 #include "core/files/clean_up.h"
 #include "core/files/exchange_folders.h"
 #include "core/files/file_hash.h"
+#include "core/files/output_claim.h"
 #include "core/files/rename_path.h"
 #include "core/files/write_file.h"
 #include "core/format_size.h"
 #include "core/interrupt.h"
 #include "model/family.h"
-#include "oasis/core/error.h"
 #include "oasis/core/log.h"
 
 namespace oasis::catalogue {
@@ -35,34 +29,6 @@ namespace fs = std::filesystem;
 namespace {
 
 std::atomic<bool> downloads_allowed{true};
-
-/// The hashes of an entry's files, in the form of sha256sum(1).
-constexpr const char* sums_name = "SHA256SUMS";
-
-std::string hash_of(const fs::path& path) {
-  return file_hash(path).substr(std::string("sha256:").size());
-}
-
-/// Returns the hashes that the files of an installed folder had at first, as `file_hash` gives
-/// them.
-std::map<std::string, std::string> read_sums(const fs::path& folder) {
-  std::map<std::string, std::string> sums;
-  std::ifstream lines(folder / sums_name);
-  for (std::string sum, name; lines >> sum && std::getline(lines >> std::ws, name);) {
-    sums[name] = "sha256:" + sum;
-  }
-  return sums;
-}
-
-/// Returns the folder of an installed entry if its files are unchanged, and else an empty path.
-fs::path installed_intact(const Entry& entry) {
-  fs::path folder = installed(entry);
-  if (folder.empty() || entry.sources.empty()) return folder;
-  for (const auto& [name, sum] : read_sums(folder)) {
-    if (!fs::exists(folder / name) || known_hashes().hash(folder / name) != sum) return {};
-  }
-  return folder;
-}
 
 /// Deletes the files that an earlier attempt has left in `folder` and that were damaged since.
 void drop_damaged(const Entry& entry, const fs::path& folder) {
@@ -86,7 +52,7 @@ void unpack(const File& file, const fs::path& archive, const fs::path& to) {
   const std::string bytes =
       checkpoint::ZipDirectory(checkpoint::MappedFile::open(archive)).read(file.member);
   write_file(to, bytes);
-  if (!file.sha256.empty() && hash_of(to) != file.sha256) {
+  if (!file.sha256.empty() && file_hash(to) != "sha256:" + file.sha256) {
     throw Error(fmt::format("{}: {} is not the published file", archive.string(), file.member));
   }
 }
@@ -196,25 +162,6 @@ std::pair<std::vector<File>, fs::path> place_any(const Entry& entry, const fs::p
   }
 }
 
-/// Records the hashes of all files of `folder`, from `files` where they were checked already.
-void write_sums(const fs::path& folder, const std::vector<File>& files) {
-  std::map<std::string, std::string> sums;
-  for (const File& file : files) {
-    sums[file.name] = file.sha256;
-    if (!file.sha256.empty()) continue;
-    log::info("{}: no published hash; recording the hash of the download for oasis-models verify",
-              file.name);
-  }
-  std::string text;
-  for (const auto& there : fs::directory_iterator(folder)) {
-    const std::string name = there.path().filename().string();
-    std::string& sum = sums[name];
-    if (sum.empty()) sum = known_hashes().hash(there.path()).substr(std::string("sha256:").size());
-    text += fmt::format("{}  {}\n", sum, name);
-  }
-  write_file(folder / sums_name, text);
-}
-
 /// Gives a complete folder the entry's name, unless another process has installed the entry.
 void publish(const Entry& entry, const fs::path& result) {
   const fs::path folder = models_folder() / entry.name;
@@ -226,44 +173,24 @@ void publish(const Entry& entry, const fs::path& result) {
   }
 }
 
-/// Returns the start of the names of this machine's attempts, which continue with a process ID.
-std::string attempt_prefix() {
+/// Claims this machine's folder in `work`, which also deletes what a killed attempt has left there.
+OutputClaim claim_attempt(const fs::path& work) try {
   std::string boot;
   std::ifstream("/proc/sys/kernel/random/boot_id") >> boot;
-  return ".attempt-" + boot + "-";
-}
-
-/// Installs the result of an earlier attempt that only lacked its last rename, and returns whether
-/// there was one. Deletes the other attempts of this machine's dead processes.
-bool finish_earlier_attempt(const Entry& entry, const fs::path& work) {
-  const std::string prefix = attempt_prefix();
-  for (const fs::path& attempt : fs::directory_iterator(work)) {
-    const std::string name = attempt.filename();
-    if (!name.starts_with(".attempt-")) continue;
-    std::error_code gone;
-    for (const fs::path& result : fs::directory_iterator(attempt, gone)) {
-      if (!fs::exists(result / sums_name, gone)) continue;
-      publish(entry, result);
-      if (!installed_intact(entry).empty()) return true;
-    }
-    if (!name.starts_with(prefix)) continue;
-    if (::kill(std::atoi(&name[prefix.size()]), 0) != 0 && errno == ESRCH) clean_up(attempt);
-  }
-  return false;
+  return OutputClaim(work / (".attempt-" + boot));
+} catch (const Error&) {  // Without working locks, another process may be using it.
+  return OutputClaim(work / (".attempt-" + random_name()));
 }
 
 /// Locks may not reach other machines. Processes therefore share only the downloads in `work`, and
 /// each prepares the entry in its own folder.
 void install(const Entry& entry, const fs::path& work, const FetchOptions& options) {
-  fs::create_directories(work);
-  if (finish_earlier_attempt(entry, work)) return;
+  OutputClaim own = claim_attempt(work);
   drop_damaged(entry, work);
-  const fs::path own = work / fmt::format("{}{}-{}", attempt_prefix(), ::getpid(), random_name());
-  auto discard = c10::make_scope_exit([&] { clean_up(own); });
-  auto [files, result] = place_any(entry, work, own, options);
+  auto [files, result] = place_any(entry, work, own.part(), options);
   if (!entry.convert.empty()) {
     const fs::path source = result / files.front().name;
-    result = own / "converted.part";
+    result = own.part() / "converted.part";
     try {
       options.converters.at(entry.convert)(source, result, entry);
     } catch (const WorkKept& error) {
@@ -273,8 +200,12 @@ void install(const Entry& entry, const fs::path& work, const FetchOptions& optio
     files.clear();
   }
   write_sums(result, files);
-  discard.release();
-  publish(entry, result);
+  try {
+    publish(entry, result);
+  } catch (const WorkKept&) {
+    own.keep();
+    throw;
+  }
 }
 
 }  // namespace
@@ -292,17 +223,6 @@ Converters model_converters() {
 }
 
 void allow_downloads(bool allowed) { downloads_allowed = allowed; }
-
-fs::path installed(const Entry& entry) {
-  std::error_code error;
-  const bool ours = entry.sources.empty();
-  const fs::path folder = ours ? entry.folder : models_folder() / entry.name;
-  if (!fs::exists(folder / (ours ? "model.yaml" : sums_name), error)) return {};
-  for (const auto& there : fs::directory_iterator(folder, error)) {
-    if (!fs::exists(there.path(), error)) return {};  // a link into a cache that was emptied
-  }
-  return folder;
-}
 
 fs::path ensure(const Entry& entry, const FetchOptions& options) {
   fs::path folder = installed_intact(entry);
@@ -356,31 +276,6 @@ std::string describe_download(const std::set<std::string>& names) {
   return (complete ? "" : "at least ") + format_size(bytes);
 }
 
-std::vector<std::string> changed_files(const Entry& entry) {
-  const fs::path folder = installed(entry);
-  std::vector<std::string> changed;
-  if (entry.sources.empty()) {
-    for (const auto& file : model::verify_files(folder)) {
-      if (file.state == model::FileState::changed) changed.push_back(file.name);
-    }
-    return changed;
-  }
-  for (const auto& [name, sum] : read_sums(folder)) {
-    const fs::path file = folder / name;
-    if (!fs::exists(file) || known_hashes().refresh(file) != sum) changed.push_back(name);
-  }
-  return changed;
-}
-
-std::string describe_damage(const Entry& entry, const fs::path& file) {
-  const auto sums = read_sums(file.parent_path());
-  const auto sum = sums.find(file.filename());
-  if (sum == sums.end() || known_hashes().hash(file) == sum->second) return "";
-  return fmt::format(
-      "{} is damaged (its SHA-256 has changed since it was installed): run oasis-models get {}",
-      file.string(), entry.name);
-}
-
 void remove(const Entry& entry) {
   if (entry.sources.empty()) {
     throw Error(ExitCode::usage, fmt::format("{} was not downloaded, so it is not removed from {}",
@@ -390,31 +285,6 @@ void remove(const Entry& entry) {
   clean_up(models_folder() / ("." + entry.name));
   if (clean_up(models_folder() / entry.name)) return;
   throw Error(fmt::format("{} could not be removed: close the programs that use it", entry.name));
-}
-
-std::int64_t installed_size(const Entry& entry) {
-  std::int64_t total = 0;
-  for (const auto& there : fs::directory_iterator(installed(entry))) {
-    if (there.is_regular_file()) total += static_cast<std::int64_t>(there.file_size());
-  }
-  return total;
-}
-
-fs::path installed_file(const std::string& name) {
-  const auto all = Catalogue::load();
-  std::vector<fs::path> names = {name};
-  if (name.ends_with(".pth")) names.push_back(fs::path(name).replace_extension(".safetensors"));
-  if (name.ends_with(".safetensors")) names.push_back(fs::path(name).replace_extension(".pth"));
-  for (const fs::path& each : names) {
-    for (const Entry& entry : all.entries()) {
-      const fs::path folder = installed(entry);
-      if (folder.empty() || !fs::exists(folder / each)) continue;
-      const std::string damage = describe_damage(entry, folder / each);
-      if (!damage.empty()) throw Error(ExitCode::unreadable_input, damage);
-      return folder / each;
-    }
-  }
-  return {};
 }
 
 }  // namespace oasis::catalogue

@@ -100,7 +100,7 @@ at::Tensor mapped_tensor(const std::shared_ptr<const MappedFile>& file, std::uin
         .make_tensor();
   }
   at::Tensor copy = at::empty(shape, options);
-  std::memcpy(copy.mutable_data_ptr(), bytes, static_cast<std::size_t>(count) * item);
+  if (count > 0) std::memcpy(copy.mutable_data_ptr(), bytes, copy.nbytes());
   return copy;
 }
 

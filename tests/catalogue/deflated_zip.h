@@ -18,7 +18,7 @@ inline std::string deflated_zip(const std::string& name, const std::string& byte
 
   const auto number = [](std::uint64_t value, int count) {
     std::string text;
-    for (int i = 0; i < count; ++i) text += static_cast<char>(value >> 8 * i);
+    for (int i = 0; i < count; ++i, value >>= 8U) text += static_cast<char>(value);
     return text;
   };
   const std::string common = number(20, 2) + number(0, 2) + number(8, 2) + number(0, 4) +

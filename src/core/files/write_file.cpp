@@ -6,7 +6,6 @@
 
 #include <cerrno>
 #include <cstring>
-#include <fstream>
 #include <utility>
 
 #include "core/files/bundled_models.h"
@@ -15,16 +14,6 @@
 #include "oasis/core/error.h"
 
 namespace oasis {
-namespace {
-
-/// Marks a part that holds finished weights, so that no later write reuses its name.
-std::filesystem::path finished_mark(const std::filesystem::path& part) {
-  return name_beside(part, ".finished");
-}
-
-bool holds_weights(const std::filesystem::path& path) { return path.extension() == ".safetensors"; }
-
-}  // namespace
 
 WholeFile::WholeFile(const std::filesystem::path& path, std::uintmax_t bytes)
     : path_(path),
@@ -35,13 +24,6 @@ WholeFile::WholeFile(const std::filesystem::path& path, std::uintmax_t bytes)
   std::error_code error;
   if (is_directory(symlink_status(path, error))) {
     throw Error(fmt::format("{} cannot be written: {}", path.string(), std::strerror(EISDIR)));
-  }
-  if (holds_weights(path) && exists(finished_mark(part_), error)) {
-    if (exists(part_, error)) {
-      part_ = name_beside(path, "." + random_name() + ".part");
-    } else {
-      std::filesystem::remove(finished_mark(part_), error);
-    }
   }
   file_ = std::fopen(part_.c_str(), "wbe");
   check(file_ != nullptr);
@@ -58,6 +40,7 @@ void WholeFile::check(bool good) const {
 }
 
 void WholeFile::write(const void* bytes, std::size_t count) {
+  if (count == 0) return;  // The data of an empty tensor is a null pointer.
   pass_.add(bytes, count);
   check(std::fwrite(bytes, 1, count, file_) == count);
 }
@@ -69,12 +52,7 @@ void WholeFile::finish() {
   if (path_.parent_path().extension().string().starts_with(".part")) {
     rename_path(part, path_);  // An unfinished folder is deleted with all that it holds.
   } else {
-    try {
-      rename_finished(part, path_);
-    } catch (const WorkKept&) {
-      if (holds_weights(path_)) std::ofstream(finished_mark(part)).close();
-      throw;
-    }
+    rename_finished(part, path_);
   }
   pass_.finish();
 }

@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <fstream>
 #include <regex>
 
 #include "core/files/clean_up.h"
@@ -27,7 +26,6 @@ constexpr const char* kProved = "proved";
 constexpr const char* kDoubted = "doubted";  // a run that went on from it has diverged
 constexpr const char* kDiverged = ".diverged";
 constexpr const char* kDamaged = ".damaged";
-constexpr const char* kFinished = "finished";  // in a complete part that could not be renamed
 
 /// Something that is named like a checkpoint, but with a suffix that a run gives it.
 struct Leftover {
@@ -36,6 +34,14 @@ struct Leftover {
   bool is_set_aside, is_finished;
 };
 
+/// Whether `OutputClaim::keep` has left this part. That of a killed run is incomplete, or still has
+/// its lock file.
+bool is_kept_part(const fs::path& part) {
+  const auto open = [&] { SavedWeights(part, static_cast<int>(read_state(part).shards.size())); };
+  return !fs::exists(fs::path(part).replace_extension(".oasis-lock")) && failure_of(open).empty();
+}
+
+/// Lists each part before its lock file, which is the order in which to delete them.
 std::vector<Leftover> leftovers_in(const fs::path& folder) {
   static const std::regex form(
       R"(step-(\d{8,18})\.(?:(diverged|damaged)|(part\d*)|(?:part\d*\.)?old|oasis-lock))");
@@ -46,8 +52,9 @@ std::vector<Leftover> leftovers_in(const fs::path& folder) {
     std::smatch parts;
     if (!std::regex_match(name, parts, form)) continue;
     all.push_back({path, std::stoll(parts[1]), parts[2].matched,
-                   parts[3].matched && fs::exists(path / kFinished, error)});
+                   parts[3].matched && is_kept_part(path)});
   }
+  std::ranges::sort(all, std::greater(), &Leftover::path);
   return all;
 }
 
@@ -126,12 +133,7 @@ bool CheckpointFolder::save(const TrainingState& state, const Retention& retenti
               write_shard(part, state.shards.front(), comm.rank(), comm.world());
             }) &&
             all_do([&] {
-              try {
-                if (claim) replace_folder(*claim, final_path);
-              } catch (const WorkKept&) {
-                std::ofstream(part / kFinished).close();
-                throw;
-              }
+              if (claim) replace_folder(*claim, final_path);
             });
   }
   claim.reset();

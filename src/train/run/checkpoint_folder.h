@@ -24,8 +24,8 @@ namespace oasis::train {
 /// file `proved`. `step-00001200.diverged` and `.damaged` are no longer checkpoints, and are
 /// removed when the run saves that step again.
 ///
-/// A complete checkpoint whose rename was refused stays as `step-00001200.part`, with a file
-/// `finished`, until there are `keep_last` later ones. A failed deletion never fails a save.
+/// A complete checkpoint whose rename was refused stays as `step-00001200.part`, until there are
+/// `keep_last` later ones. A failed deletion never fails a save.
 class CheckpointFolder {
  public:
   explicit CheckpointFolder(const std::filesystem::path& output);

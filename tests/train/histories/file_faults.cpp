@@ -109,7 +109,9 @@ int watched_unlinkat(int folder, const char* path, int flags) {
 }
 
 // A killed process loses nothing that it has written, so waiting for the disk only costs time.
-int skipped_fsync(int /*file*/) { return 0; }
+int skipped_fsync(int file) {
+  return is_refused(FileCall::sync, ("/proc/self/fd/" + std::to_string(file)).c_str()) ? -1 : 0;
+}
 
 ssize_t imitated_pwrite(int file, const void* bytes, size_t count, off_t offset) {
   if (is_refused(FileCall::write, "")) return -1;

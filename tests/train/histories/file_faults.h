@@ -15,7 +15,7 @@ using FileWatcher = std::function<bool(std::string_view path, bool creates)>;
 
 void watch_files(FileWatcher watcher);
 
-enum class FileCall : std::uint8_t { create, write, rename, exchange, remove, link };
+enum class FileCall : std::uint8_t { create, write, sync, rename, exchange, remove, link };
 
 /// The file system that this thread sees while the object exists. The thread does not sleep
 /// meanwhile, so that retries take no time.

@@ -135,6 +135,18 @@ TEST_F(RefusedOperations, AFinishedCheckpointStaysUntilItIsSurplus) {
   EXPECT_THAT(names_in("checkpoints"), ElementsAre("step-00000004"));
 }
 
+TEST_F(RefusedOperations, ThePartOfAKilledSaveIsNotKept) {
+  save({8});
+  const fs::path all = folder_ / "checkpoints";
+  fs::rename(all / "step-00000008", all / "step-00000008.part");
+  write_file(all / "step-00000008.oasis-lock", "1\n");
+  // A second Ctrl-C removes the lock file, but leaves the incomplete part.
+  fs::create_directory(all / "step-00000009.part");
+  fs::copy(all / "step-00000008.part/state.json", all / "step-00000009.part");
+  save({1});
+  EXPECT_THAT(names_in("checkpoints"), ElementsAre("step-00000001"));
+}
+
 TEST_F(RefusedOperations, AConversionIsRetriedAndThenKept) {
   refuse_folder_renames(10);
   EXPECT_EQ(convert("first"), "");
@@ -148,16 +160,28 @@ TEST_F(RefusedOperations, AConversionIsRetriedAndThenKept) {
   EXPECT_EQ(read_file("second.part/weights"), "finished");
 }
 
-TEST_F(RefusedOperations, AFileOfWeightsIsKeptThroughLaterWrites) {
+TEST_F(RefusedOperations, AFileIsKeptUntilItIsWrittenAgain) {
   const fs::path file = folder_ / "a.safetensors";
   refuse({FileCall::rename}, "a.safetensors");
   EXPECT_THAT(test::error_of([&] { oasis::write_file(file, "first"); }), HasSubstr("kept in"));
+  EXPECT_EQ(read_file("a.safetensors.part"), "first");
   disk_.refusal = {};
   oasis::write_file(file, "second");
-  EXPECT_EQ(read_file("a.safetensors.part"), "first");
-  fs::remove(folder_ / "a.safetensors.part");
-  oasis::write_file(file, "third");
   EXPECT_THAT(names_in(""), ElementsAre("a.safetensors"));
+}
+
+TEST_F(RefusedOperations, AFileReachesTheDiskBeforeItGetsItsName) {
+  const fs::path file = write_file("a", "old");
+  std::string synced;
+  disk_.refusal = [&](FileCall call, std::string_view path) {
+    if (call != FileCall::sync) return 0;
+    synced = read_file(path);
+    return EIO;
+  };
+  EXPECT_THAT(test::error_of([&] { oasis::write_file(file, "new"); }),
+              HasSubstr("cannot be written"));
+  EXPECT_EQ(synced, "new");
+  EXPECT_EQ(read_file(file), "old");
 }
 
 TEST_F(RefusedOperations, AnExchangeThatFailsAtAnyRenameLosesNothing) {

@@ -4,6 +4,7 @@
 
 #include <cerrno>
 #include <fstream>
+#include <regex>
 
 #include "../../catalogue/catalogue_fixture.h"
 #include "catalogue/places.h"
@@ -23,10 +24,9 @@ class SharedDownloads : public CatalogueTest {
     CatalogueTest::SetUp();
     ::setenv("HF_ENDPOINT", server_.address().c_str(), 1);
     options_.patience = test_patience();
-    options_.converters["copy"] = [this](const fs::path& file, const fs::path& to, const Entry&) {
+    options_.converters["copy"] = [](const fs::path& file, const fs::path& to, const Entry&) {
       StagedFolder staged(to);
       fs::copy_file(file, staged.path() / "a.pth");
-      ++conversions_;
       staged.finish();
     };
   }
@@ -91,7 +91,6 @@ class SharedDownloads : public CatalogueTest {
     return is_down_ ? status_reply("404 Not Found") : good_reply(body_, request);
   }};
   FetchOptions options_;
-  int conversions_ = 0;
   train::ImitatedFileSystem disk_;
 };
 
@@ -104,35 +103,36 @@ TEST_F(SharedDownloads, TwoAtOnceSucceedWithoutLocks) {
   }
 }
 
-TEST_F(SharedDownloads, FinishedWorkIsKeptAndThenInstalled) {
+TEST_F(SharedDownloads, FinishedWorkIsKeptUntilTheEntryIsInstalled) {
   const Entry entry = entry_of(/*on_hub=*/false, "copy");
   for (const bool of_folders : {false, true}) {
     disk_.refusal = [=](FileCall call, std::string_view path) {
       return call == FileCall::rename && fs::is_directory(path) == of_folders ? EACCES : 0;
     };
-    EXPECT_THAT(get(entry), HasSubstr("the finished work is kept in"));
+    const std::string error = get(entry);
+    std::smatch kept;
+    ASSERT_TRUE(std::regex_search(error, kept, std::regex("is kept in (.*): to use"))) << error;
+    EXPECT_EQ(read_file(kept.str(1) + (of_folders ? "/a.pth" : "")), body_);
   }
   disk_.refusal = {};
   EXPECT_EQ(get(entry), "");
   EXPECT_EQ(server_.requests().size(), 1U);
-  EXPECT_EQ(conversions_, 1);
   expect_no_leftovers();
 }
 
-TEST_F(SharedDownloads, OnlyTheAttemptsOfThisMachinesDeadProcessesAreDeleted) {
+TEST_F(SharedDownloads, OnlyTheKilledAttemptOfThisMachineIsDeleted) {
   std::string boot;
   std::ifstream("/proc/sys/kernel/random/boot_id") >> boot;
-  const auto attempt = [&](const std::string& machine, int process) {
-    return write_file(models_folder() /
-                      fmt::format(".thing/.attempt-{}-{}-0/half", machine, process));
+  const auto killed_attempt = [&](const std::string& machine) {
+    const std::string stem = models_folder() / (".thing/.attempt-" + machine);
+    write_file(stem + ".oasis-lock", "1\n");
+    return write_file(stem + ".part/half");
   };
-  constexpr int no_process = 99'999'999;
-  const fs::path dead = attempt(boot, no_process), live = attempt(boot, ::getpid()),
-                 elsewhere = attempt("other", no_process);
+  const fs::path here = killed_attempt(boot), elsewhere = killed_attempt("other");
   is_down_ = true;
   EXPECT_THAT(get(entry_of(/*on_hub=*/false)), HasSubstr("404"));
-  EXPECT_FALSE(fs::exists(dead));
-  EXPECT_TRUE(fs::exists(live) && fs::exists(elsewhere));
+  EXPECT_FALSE(fs::exists(here));
+  EXPECT_TRUE(fs::exists(elsewhere));
 }
 
 TEST_F(SharedDownloads, AFailedCleanUpDoesNotFailAnInstall) {
