@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "checkpoint/safetensors.h"
+#include "checkpoint/strict_json.h"
 #include "checkpoint/torch_pickle.h"
 #include "core/files/special_file.h"
 
@@ -25,6 +26,11 @@ bool holds_safetensors(const std::filesystem::path& path) {
   std::error_code error;
   const std::string head = head_of(path);
   const bool pickled = head.starts_with("PK") || head.starts_with('\x80');
+  const bool is_gguf = head.starts_with("GGUF");
+  if (is_gguf || (path.extension() == ".onnx" && head.starts_with('\x08'))) {
+    throw unreadable(path, "{} is not supported; use the model's .safetensors or .pth file",
+                     is_gguf ? "GGUF" : "ONNX");
+  }
   // If the first bytes match neither format, the file extension decides.
   const bool named = path.extension() == ".safetensors" || path.extension() == ".json";
   return std::filesystem::is_directory(path, error) || head.back() == '{' || (named && !pickled);

@@ -165,8 +165,8 @@ void export_lora(const model::ModelFolder& source, bool raw, const ExportOptions
 void export_network(const model::ModelFolder& source, const ExportOptions& options) {
   if (options.out.extension() != ".safetensors" || options.lora || options.weights != "auto") {
     throw Error(ExitCode::usage,
-                fmt::format("{}: this model has a single set of weights: pass --out "
-                            "NAME.safetensors, and neither --lora nor --weights",
+                fmt::format("{}: a per-frame network is exported only as safetensors, not as .pth "
+                            "or ONNX: pass --out NAME.safetensors, without --lora or --weights",
                             options.model.string()));
   }
   refuse_to_replace(options.out);

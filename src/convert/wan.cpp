@@ -81,8 +81,9 @@ std::int64_t extent(const Source& source, const std::string& name, std::int64_t 
 void require_latent_channels(const Source& source, std::int64_t channels,
                              const model::ModelDescription& about) {
   if (channels == about.vae.z_dim) return;
-  throw unreadable(source.path, "a {} of {} latent channels; the model's latent has {}",
-                   source.part, channels, about.vae.z_dim);
+  throw unreadable(source.path, "a {} of {} latent channels; the model's latent has {}{}",
+                   source.part, channels, about.vae.z_dim,
+                   channels == 48 ? ". Wan2.2 has 48, and is not supported" : "");
 }
 
 /// The requested precision, or else one that holds every value of `tensors` unrounded: training
@@ -149,6 +150,9 @@ struct OpenedDit {
 OpenedDit open_dit(const WanOptions& options, model::ModelDescription& about) {
   const fs::path path = transformer_path(options.dit);
   if (!fs::exists(path)) throw unreadable(path, "no such file (for the DiT)");
+  if (fs::is_directory(path / "high_noise_model")) {
+    throw unreadable(path, "this is Wan2.2, which has two DiTs and is not supported; use Wan2.1");
+  }
   FoundDit found = find_dit(path, {options.dit_prefix, /*takes_usual=*/!options.trained});
   log::info("DiT: found {} tensors in {}", found.tensors.size(), path.string());
   LazyWeights weights = checkpoint::ScaledWeights(std::move(found.tensors), path).values();
@@ -165,10 +169,8 @@ OpenedDit open_dit(const WanOptions& options, model::ModelDescription& about) {
     throw unreadable(path, "{}", error.what());
   }
   checkpoint::require_fit(model::dit_targets(about.dit), source.tensors, path);
-  if (about.dit.in_channels != about.vae.z_dim || about.dit.out_channels != about.vae.z_dim) {
-    throw unreadable(path, "the transformer has {} and {} channels, Wan2.1's latents have {}",
-                     about.dit.in_channels, about.dit.out_channels, about.vae.z_dim);
-  }
+  require_latent_channels(source, about.dit.out_channels, about);
+  require_latent_channels(source, about.dit.in_channels, about);
   log_mapping(source, source.tensors, diffusers ? "diffusers" : "official", "");
   log::info("DiT: {} layers, width {}, {} heads, {} parameters", about.dit.layers, about.dit.dim,
             about.dit.num_heads, model::parameter_count(about.dit));
