@@ -83,6 +83,7 @@ TEST_F(CompactTraining, LearnsAndTheResultIsTheMovingAverage) {
   EXPECT_TRUE(
       result("run").at("body.0.weight").flatten().equal(ema.narrow(0, 0, std::int64_t{12} * 27)));
   EXPECT_FALSE(saved->shards.front().at("master").equal(ema));
+  EXPECT_TRUE(model::ModelFolder(run.output / "model").card.trained);
   const auto model = model::load_clip_model(run.output / "model", {});
   EXPECT_EQ(model->upscale(at::zeros({1, 3, 1, 7, 5})).size(3), 28);
 }
