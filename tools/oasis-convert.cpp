@@ -185,7 +185,7 @@ void add_flashvsr(CLI::App& command, fs::path& folder, fs::path& out,
 }
 
 void add_export(CLI::App& command, convert::ExportOptions& options) {
-  command.add_option("--to", options.to, "Tensor naming convention")
+  command.add_option("--to", options.to, "Tensor naming convention. ComfyUI applies only a LoRA that is exported with --to official")
       ->check(CLI::IsMember({"diffusers", "official"}));
   add_model_option(command, options.model)->required();
   command
@@ -357,7 +357,7 @@ int run(int argc, char** argv) {
       ->required();
   add_pack(
       *app.add_subcommand(
-          "pack", "Package a model for distribution: EMA weights, without LoRA files or encoder"),
+          "pack", "Package a model for distribution: EMA weights, without LoRA files. --precision fp32 keeps the encoder, for training"),
       pack);
   auto* clip = app.add_subcommand(
       "clip", "Convert CLIP's RN50.pt to clip_iqa.safetensors, for oasis-eval's CLIP-IQA");

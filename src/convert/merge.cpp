@@ -35,7 +35,6 @@ class Merger {
         about_(model::read_model_description(source_)),
         lora_(open_shared_lora(options.lora)),
         is_start_(source_is_start()) {
-    // The updates of two short stages can be nearly parallel, so the start is not searched.
     if (!is_start_) held_ = find_in_source();
   }
 
@@ -45,6 +44,8 @@ class Merger {
     StagedFolder folder(options_.out);
     if (lora_.run && held_ == 0) {
       rebuild(*lora_.run, folder.path());
+    } else if (is_start_ && !lora_.raw.base.empty()) {
+      merge_file_into_start(folder.path());
     } else {
       copy_weights(source_, folder.path(), {"dit"});
       for (const std::string& file : dit_files()) {
@@ -55,6 +56,7 @@ class Merger {
     about_.origin = model::ModelOrigin{train::origin_of(about_).step};
     const auto name = (options_.lora / "").parent_path().filename();
     about_.provenance += fmt::format("; LoRA {} merged", name.string());
+    add_licence(lora_.run ? lora_.run->card.licence : recorded(train::kLoraLicence));
     model::write_model_description(folder.path(), about_);
     if (lora_.run) require_usable_encoder(folder.path());
     if (held_ == 0) warn_of_missing_parts(folder.path());
@@ -80,10 +82,8 @@ class Merger {
   }
 
   bool source_is_start() const {
-    const std::string& base = lora_.raw.base;
     if (adapters_of(kRawDit).matches(train::start_dit_of(lora_.raw))) return true;
-    return !base.empty() && (read_metadata(source_, kRawDit)[train::kRebuiltDit] == base ||
-                             listed_hash(source_, kRawDit) == base);
+    return !lora_.raw.base.empty() && listed_hash(source_, kRawDit) == lora_.raw.base;
   }
 
   /// Returns the strength at which the model contains the LoRA, or 0.
@@ -97,54 +97,55 @@ class Merger {
         lora_.ema = ema;
       }
     }
+    // Weakening by a single file is recorded as negative in a DiT that has the run's other LoRA.
+    double held = 0;
     for (const std::string& file : dit_files()) {
       const double strength = adapters_of(file).strength_of(lora_for(file));
-      if (strength != 0) return std::round(strength * 100) / 100;
+      if (strength != 0 && held <= 0) held = strength;
     }
-    return 0;
+    return std::round(held * 1000) / 1000;
   }
 
   /// The EMA of a later stage contains the raw LoRA, and a packed model contains its EMA.
   const model::DitLora& lora_for(const std::string& file) const {
     if (!lora_.ema) return lora_.raw;
     const MergedAdapters adapters(source_, file);
-    if (adapters.contains_exactly(*lora_.ema)) return *lora_.ema;
-    return file == kRawDit || adapters.contains_exactly(lora_.raw) ? lora_.raw : *lora_.ema;
+    if (adapters.contains_rather(*lora_.ema, lora_.raw)) return *lora_.ema;
+    const bool is_raw = file == kRawDit || adapters.contains_rather(lora_.raw, *lora_.ema);
+    return is_raw ? lora_.raw : *lora_.ema;
   }
 
   void check_strength() const {
-    const double wanted = options_.strength;
-    if (held_ != 0 && wanted == 0) {
+    if (held_ != 0 && options_.strength == 0) {
       log::warn("--strength 0 leaves the LoRA in {} as it is; to remove it, pass --strength {}",
                 options_.model.string(), -held_);
     }
-    if (held_ * wanted <= 0) return;
-    std::string advice = "use that model as it is";
-    if (std::abs(wanted) < std::abs(held_)) {
-      advice = fmt::format("for a strength of {}, pass --strength {:.4g}", wanted, wanted - held_);
-    } else if (wanted != held_) {
-      advice = fmt::format("remove it with --strength {}, then merge it again with --strength {}",
-                           -held_, wanted);
-    }
+    if (held_ * options_.strength <= 0) return;
     throw Error(ExitCode::usage,
                 fmt::format("{} already contains the LoRA {} at strength {}, which merging would "
-                            "apply twice: {}",
-                            options_.model.string(), options_.lora.string(), held_, advice));
+                            "apply twice: use that model, or remove the LoRA with --strength {}",
+                            options_.model.string(), options_.lora.string(), held_, -held_));
   }
 
   void warn_of_other_start() const {
+    if (lora_.raw.base.empty()) return;
     const MergedAdapters ours = adapters_of(kRawDit), start = train::start_dit_of(lora_.raw);
-    const bool same_base = ours.base == start.base;
-    // An older LoRA has only its start's hash, which an earlier merge of a file does not reproduce.
-    const bool may_be_start = !train::knows_start(lora_.raw) && !same_base && !ours.empty() &&
-                              !has_file(source_, "dit_lora.safetensors") &&
-                              !read_metadata(source_, kRawDit).contains(train::kRebuiltDit);
-    if (lora_.raw.base.empty() || may_be_start) return;
-    log::warn("{}: this LoRA was trained on different weights from those of {}{}",
-              options_.lora.string(), options_.model.string(),
-              same_base && !start.empty()
-                  ? "; first merge the folders of all earlier stages, in order and at strength 1"
-                  : "");
+    std::string advice = "merge it into the start model of its run";
+    if (ours.base == start.base && !start.empty()) {
+      advice += ", which has the folders of all earlier stages merged, in order and at strength 1";
+    } else if (!train::knows_start(lora_.raw) && ours.base != start.base && !ours.empty()) {
+      advice += ", unless you rebuilt that model by merging and only its rounding differs";
+    }
+    log::warn("{}: this LoRA was trained on different weights from those of {}; {}",
+              options_.lora.string(), options_.model.string(), advice);
+  }
+
+  /// Names the LoRA's licence beside the model's, unless it is already there.
+  void add_licence(const std::string& licence) {
+    const std::string listed = fmt::format(": {};", about_.licence);
+    if (licence.empty() || listed.find(fmt::format(": {};", licence)) != std::string::npos) return;
+    about_.licence = fmt::format("{}; LoRA: {}",
+                                 about_.licence.empty() ? "not stated" : about_.licence, licence);
   }
 
   void warn_of_missing_parts(const model::ModelFolder& merged) const {
@@ -162,7 +163,20 @@ class Merger {
                           "oasis-convert export --lora makes of it, as --lora");
   }
 
-  /// Training starts from the raw weights, so the result has none of the model's EMA.
+  /// Training starts from the raw weights, so the result has none of the model's EMA. A part that
+  /// the model already got from the LoRA's run stays whole.
+  void merge_file_into_start(const std::filesystem::path& folder) const {
+    copy_weights(source_, folder, {"dit"});
+    const auto changed = train::changed_parts(lora_.raw);
+    const auto missing = changed.empty() ? changed : train::missing_parts(lora_.raw, source_);
+    for (const std::string part : {"projector", "decoder", "adapter"}) {
+      if (std::ranges::count(changed, part) > std::ranges::count(missing, part)) continue;
+      std::filesystem::remove(model::averaged_weights_file(folder, part));
+    }
+    write_dit(kRawDit, lora_.raw, folder / kRawDit);
+  }
+
+  /// Combines the model's raw weights with the LoRA and the parts that its run changed.
   void rebuild(const model::ModelFolder& run, const std::filesystem::path& folder) {
     model::ModelDescription about = model::read_model_description(run);
     if (model::sizes_text(about.dit, about.vae) != model::sizes_text(about_.dit, about_.vae)) {
@@ -225,10 +239,6 @@ class Merger {
     adapters.add(lora, options_.strength);
     checkpoint::SafetensorsMetadata metadata = read_metadata(source_, file);
     adapters.record_in(metadata);
-    const std::string result = recorded(train::kLoraRecord + train::kRebuiltDit);
-    if (is_start_ && options_.strength == 1 && !result.empty()) {
-      metadata[train::kRebuiltDit] = result;
-    }
     checkpoint::write_lazy_weights(target, {merged.layout, checked}, metadata,
                                    {std::nullopt, checkpoint::SourcePages::release});
   }

@@ -60,7 +60,8 @@ struct PackOptions {
   model::Credit credit;            ///< empty fields: those of the model
 };
 
-/// A trained model without what only training needs: raw weights, adapters, the encoder.
+/// A trained model without what only training needs: raw weights, LoRA files and, unless it is
+/// packed in fp32, the encoder.
 void pack(const PackOptions& options);
 
 /// Copies the safetensors files whose names begin with none of `left_out`.

@@ -60,9 +60,7 @@ model::DitLora lora_of_result(const model::ModelFolder& result, bool raw) {
   model::check_files(needed);
   model::DitLora lora = read_adapter(result, model::weights_name(result, "dit_lora", raw));
   train::record_result(lora.metadata, result, model::read_model_description(result), raw);
-  if (raw) {
-    lora.metadata[train::kLoraRecord + train::kRebuiltDit] = listed_hash(result, "dit.safetensors");
-  }
+  if (!result.card.licence.empty()) lora.metadata[train::kLoraLicence] = result.card.licence;
   return lora;
 }
 

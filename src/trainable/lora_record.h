@@ -18,6 +18,8 @@ inline const std::string kLoraRecord = "oasis.";
 /// The precision that the frozen weights had in training, and that in which the result is stored.
 inline const std::string kLoraTrainedIn = kLoraRecord + "trained_in";
 inline const std::string kLoraStoredIn = kLoraRecord + "stored_in";
+/// The licence of the run's result. Only an exported LoRA has this entry.
+inline const std::string kLoraLicence = kLoraRecord + "licence";
 
 /// Returns the metadata for the DiT of a run's result, which lists the LoRAs of `start`.
 /// `dit_learns` is false if the DiT is frozen, or gets only a LoRA.

@@ -8,7 +8,6 @@
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <numeric>
 #include <random>
 #include <sstream>
@@ -26,9 +25,8 @@ constexpr const char* kAdaptersKey = "merged_loras";
 constexpr const char* kBaseKey = "merged_into";
 constexpr std::int64_t kProjections = std::tuple_size_v<Projection>;
 
-/// Two updates count as the same above this cosine similarity. That of unrelated updates has a mean
-/// of 0 and a standard deviation of 0.18.
-constexpr double kSameDirection = 0.95;
+/// The relative error up to which two updates count as equal. A LoRA file in bf16 has about 0.0023.
+constexpr double kRoundingError = 0.02;
 
 /// Returns a `[rows, kProjections]` matrix of random 1 and -1. Projections are stored in model
 /// files, so the generated values must never change.
@@ -44,7 +42,7 @@ at::Tensor random_signs(std::int64_t rows, std::mt19937& random) {
 
 /// Returns the random projection of a LoRA's update B A: for each pair of random vectors u and v,
 /// the sum of u^T (B A) v over all layers.
-Projection project_update(const model::DitLora& lora, double strength) {
+Projection project_update(const model::DitLora& lora) {
   constexpr std::string_view kFactorA = "lora_A.weight";
   at::Tensor sums = at::zeros({kProjections}, at::kDouble);
   for (const auto& [name, a] : lora.factors) {
@@ -60,27 +58,35 @@ Projection project_update(const model::DitLora& lora, double strength) {
         b->second.to(at::kFloat).t().mm(random_signs(b->second.size(0), random));
     sums += (left.to(at::kDouble) * right).sum(0);
   }
-  sums *= lora.scale() * strength;
+  sums *= lora.scale();
   Projection projection{};
   std::copy_n(sums.const_data_ptr<double>(), kProjections, projection.begin());
   return projection;
 }
 
-double norm_of(const Projection& a) {
-  return std::sqrt(std::inner_product(a.begin(), a.end(), a.begin(), 0.0));
+double dot_of(const Projection& a, const Projection& b) {
+  return std::inner_product(a.begin(), a.end(), b.begin(), 0.0);
 }
 
-/// Returns the cosine similarity, or 0 if either vector is zero.
-double cosine_of(const Projection& a, const Projection& b) {
-  const double norms = norm_of(a) * norm_of(b);
-  return norms > 0 ? std::inner_product(a.begin(), a.end(), b.begin(), 0.0) / norms : 0;
+double norm_of(const Projection& a) { return std::sqrt(dot_of(a, a)); }
+
+/// Returns the norm of `a - factor * b`.
+double distance_of(Projection a, double factor, const Projection& b) {
+  for (std::size_t i = 0; i < a.size(); ++i) a[i] -= factor * b[i];
+  return norm_of(a);
 }
 
-/// Whether two updates are equal, apart from what a file in bf16 rounds away.
 bool is_same_update(const Projection& a, const Projection& b) {
-  Projection difference{};
-  std::ranges::transform(a, b, difference.begin(), std::minus());
-  return norm_of(difference) <= 0.02 * norm_of(a);
+  return distance_of(a, 1, b) <= kRoundingError * norm_of(a);
+}
+
+/// Returns the factor by which `known` is a multiple of `update`, or 0 if it is not one.
+double factor_of(const Projection& known, const Projection& update) {
+  const double factor = dot_of(known, update) / dot_of(update, update), norm = norm_of(known);
+  // Releases up to 0.13.0 left the rounding error of the whole update in a weakened record, which
+  // could be 20 times smaller than the update.
+  const double allowed = std::clamp(0.005 * norm_of(update), kRoundingError * norm, 0.1 * norm);
+  return distance_of(known, factor, update) <= allowed ? factor : 0;
 }
 
 }  // namespace
@@ -110,13 +116,11 @@ MergedAdapters::MergedAdapters(const model::ModelFolder& model, const std::strin
 
 double MergedAdapters::strength_of(const model::DitLora& lora) const {
   if (updates_.empty()) return 0;
-  const Projection update = project_update(lora, 1);
-  const auto similarity = [&](const Projection& known) {
-    return std::abs(cosine_of(known, update));
-  };
-  const Projection nearest = std::ranges::max(updates_, {}, similarity);
-  if (similarity(nearest) <= kSameDirection) return 0;
-  return cosine_of(nearest, update) * norm_of(nearest) / norm_of(update);
+  const Projection update = project_update(lora);
+  for (const Projection& known : updates_) {
+    if (const double factor = factor_of(known, update); factor != 0) return factor;
+  }
+  return 0;
 }
 
 bool MergedAdapters::lists(const Projection& update) const {
@@ -124,8 +128,12 @@ bool MergedAdapters::lists(const Projection& update) const {
       updates_, [&](const Projection& known) { return is_same_update(known, update); });
 }
 
-bool MergedAdapters::contains_exactly(const model::DitLora& lora) const {
-  return lists(project_update(lora, 1));
+bool MergedAdapters::contains_rather(const model::DitLora& lora,
+                                     const model::DitLora& other) const {
+  const Projection update = project_update(lora), rival = project_update(other);
+  return lists(update) || std::ranges::any_of(updates_, [&](const Projection& known) {
+           return factor_of(known, update) != 0 && factor_of(known, rival) == 0;
+         });
 }
 
 bool MergedAdapters::matches(const MergedAdapters& other) const {
@@ -134,16 +142,18 @@ bool MergedAdapters::matches(const MergedAdapters& other) const {
 }
 
 void MergedAdapters::add(const model::DitLora& lora, double strength) {
-  const Projection update = project_update(lora, strength);
-  const auto cosine = [&](const Projection& known) { return cosine_of(known, update); };
-  const auto opposite = std::ranges::min_element(updates_, {}, cosine);
-  if (opposite == updates_.end() || cosine(*opposite) >= -kSameDirection) {
+  Projection update = project_update(lora);
+  const auto opposite = std::ranges::find_if(
+      updates_, [&](const Projection& known) { return factor_of(known, update) * strength < 0; });
+  if (opposite == updates_.end()) {
+    for (double& value : update) value *= strength;
     if (norm_of(update) > 0) updates_.push_back(update);
     return;
   }
-  for (std::size_t i = 0; i < update.size(); ++i) (*opposite)[i] += update[i];
-  constexpr double kRoundingError = 0.05;
-  if (norm_of(*opposite) < kRoundingError * norm_of(update)) updates_.erase(opposite);
+  // Scaling the record keeps it a multiple, however the file was rounded.
+  const double left = 1 + strength / factor_of(*opposite, update);
+  for (double& value : *opposite) value *= left;
+  if (std::abs(left) <= kRoundingError) updates_.erase(opposite);
 }
 
 void MergedAdapters::include(const MergedAdapters& other) {
@@ -154,7 +164,7 @@ void MergedAdapters::include(const MergedAdapters& other) {
 
 void MergedAdapters::record_in(checkpoint::SafetensorsMetadata& metadata,
                                const std::string& prefix) const {
-  for (const char* key : {kAdaptersKey, kBaseKey, kRebuiltDit}) metadata.erase(prefix + key);
+  for (const char* key : {kAdaptersKey, kBaseKey}) metadata.erase(prefix + key);
   if (!empty() || base != kOwnBase) metadata[prefix + kBaseKey] = base;
   for (const Projection& update : updates_) {
     metadata[prefix + kAdaptersKey] += fmt::format("{:.4g} ", fmt::join(update, " "));
@@ -162,7 +172,7 @@ void MergedAdapters::record_in(checkpoint::SafetensorsMetadata& metadata,
 }
 
 bool is_same_lora(const model::DitLora& a, const model::DitLora& b) {
-  return is_same_update(project_update(a, 1), project_update(b, 1));
+  return is_same_update(project_update(a), project_update(b));
 }
 
 }  // namespace oasis::train

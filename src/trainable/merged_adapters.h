@@ -27,11 +27,13 @@ class MergedAdapters {
 
   bool empty() const { return updates_.empty(); }
 
-  /// Returns the strength at which `lora` is merged, or 0 if it is not.
+  /// Returns the strength at which `lora` is merged, or 0 if no recorded update is a multiple of
+  /// its update, within rounding.
   double strength_of(const model::DitLora& lora) const;
 
-  /// Whether `lora` is merged at strength 1. This tells a LoRA from its EMA.
-  bool contains_exactly(const model::DitLora& lora) const;
+  /// Tells a LoRA from its EMA, which can be nearly a multiple of it. Returns whether `lora` is
+  /// merged at strength 1, or a recorded update is a multiple of `lora` but not of `other`.
+  bool contains_rather(const model::DitLora& lora, const model::DitLora& other) const;
 
   /// Whether both have the same LoRAs at the same strengths, and no different bases.
   bool matches(const MergedAdapters& other) const;
@@ -55,10 +57,6 @@ class MergedAdapters {
 
   std::vector<Projection> updates_;
 };
-
-/// The metadata entry of a merged DiT with the hash of the run's DiT that it equals, apart from
-/// rounding. LoRAs of releases up to 0.12.0 know their start model only by that hash.
-inline constexpr const char* kRebuiltDit = "rebuilds";
 
 /// Whether two LoRAs have the same update, apart from rounding.
 bool is_same_lora(const model::DitLora& a, const model::DitLora& b);

@@ -314,6 +314,7 @@ TEST_F(Convert, ExportOfASmallNetworkHasThePublishedNames) {
   expect_same_tensors(folder_ / "small/network.safetensors", folder_ / "back/network.safetensors");
   EXPECT_EQ(run("export --model {}/small --out {}/small.safetensors").code, 2);
   EXPECT_EQ(run("export --model {}/small --out {}/folder").code, 2);
+  EXPECT_TRUE(run("export --model {}/small --out {}/small.pth").says("not as .pth or ONNX"));
 }
 
 TEST_F(Convert, ExportRefusesWhatIsNotThere) {
@@ -404,6 +405,14 @@ TEST_F(Convert, PackHoldsTheAveragedWeightsAlone) {
   EXPECT_EQ(read_model_description(folder_ / "wide").name, "oasis-nano");
   EXPECT_LT(fs::file_size(folder_ / "slim/dit.safetensors"),
             fs::file_size(folder_ / "wide/dit.safetensors") * 6 / 10);
+}
+
+TEST_F(Convert, PackKeepsTheEncoderOnlyInFp32) {
+  ASSERT_EQ(run("init --size nano --vae {}/start").code, 0);
+  for (const std::string precision : {"fp32", "bf16"}) {
+    ASSERT_EQ(run("pack {}/start {}/" + precision + " --precision " + precision).code, 0);
+    EXPECT_EQ(fs::exists(folder_ / precision / "vae_encoder.safetensors"), precision == "fp32");
+  }
 }
 
 TEST_F(Convert, PackRefusesWhatItCannotMake) {
@@ -543,6 +552,28 @@ TEST_F(Convert, OtherInputsAreCheckedBeforeTheDitIsWritten) {
   const std::string both = "wan --dit {}/wan --vae {}/wan/vae.pth {}/out";
   EXPECT_EQ(run(both + " --prompt {}/missing.safetensors").code, 3);
   EXPECT_EQ(run(both).code, 130);
+}
+
+TEST_F(Convert, GgufOnnxAndWan22AreRefusedByName) {
+  write_official();
+  const auto expect_refusal = [&](const std::string& files, const std::string& reason) {
+    const Outcome outcome = run("wan {}/out --heads 2 " + files);
+    EXPECT_EQ(outcome.code, 3) << files;
+    EXPECT_TRUE(outcome.says(reason)) << outcome.text;
+  };
+  write_text("quantised.bin", "GGUF, and the rest of its header");
+  expect_refusal("--dit {}/quantised.bin --vae {}/wan/vae.pth", "GGUF is not");
+  write_text("vae.onnx", "\x08\x07\x12\x07pytorch");
+  expect_refusal("--dit {}/wan --vae {}/vae.onnx", "ONNX is not");
+  write_text("experts/high_noise_model/config.json", "{}");
+  expect_refusal("--dit {}/experts --vae {}/wan/vae.pth", "Wan2.2");
+  WanDitConfig wide = testing::small_dit();
+  wide.in_channels = wide.out_channels = 48;
+  write_safetensors(folder_ / "dit.safetensors", testing::dit_checkpoint(wide));
+  expect_refusal("--dit {}/dit.safetensors --vae {}/wan/vae.pth", "Wan2.2");
+  vae_["conv2.weight"] = at::zeros({48, 48, 1, 1, 1});
+  write_safetensors(folder_ / "vae.safetensors", vae_);
+  expect_refusal("--dit {}/wan --vae {}/vae.safetensors", "Wan2.2");
 }
 
 TEST_F(Convert, ADamagedPthIsRefused) {

@@ -6,6 +6,7 @@
 
 #include <filesystem>
 #include <string>
+#include <utility>
 
 #include "checkpoint/safetensors.h"
 #include "model/model_files.h"
@@ -25,6 +26,7 @@ class SharingLora : public test::FolderTest {
     bool other_parts = false;  ///< whether projector, decoder, head map and timestep change
     bool ema = false;
     at::ScalarType precision = at::kFloat;
+    double ema_share = 0.5;  ///< the fraction of each update that the EMA has
   };
 
   SharingLora() { make_base("fp32"); }
@@ -58,7 +60,7 @@ class SharingLora : public test::FolderTest {
     for (const auto& [key, tensor] : trained->trained()) {
       const at::Tensor update = 0.1 * at::randn(tensor.sizes());
       raw[key] = tensor.detach() + update;
-      if (stage.ema) ema[key] = tensor.detach() + 0.5 * update;
+      if (stage.ema) ema[key] = tensor.detach() + stage.ema_share * update;
     }
     trained->save(folder_ / name, raw, ema, "test");
   }
@@ -186,20 +188,79 @@ TEST_F(SharingLora, AFittedProjectorCountsAsChanged) {
   EXPECT_EQ(convert("export --lora --model two --out two.safetensors"), "");
 }
 
-TEST_F(SharingLora, TheStrengthOfAResultChangesAsAdvised) {
+TEST_F(SharingLora, ANegativeStrengthWeakensOrRemovesTheLoraOfAResult) {
   train("base", "one", {.other_parts = true, .ema = true});
   const std::string file = "one/dit_lora.safetensors";
-  EXPECT_THAT(merge("one", file, "--strength 0.25 no", 2), has("pass --strength -0.75"));
+  EXPECT_THAT(merge("one", file, "--strength 0.25 no", 2), has("at strength 1,"));
   EXPECT_THAT(merge("one", file, "--strength 0 same"), has("pass --strength -1"));
   EXPECT_EQ(merge("one", "one", "--strength -0.75 weakened"), "");
   merge("base", "one", "--strength 0.25 weak");
   expect_same_model("weakened", "weak");
 
-  EXPECT_THAT(merge("weak", "one", "--strength 2 no", 2), has("remove it with --strength -0.25"));
+  EXPECT_THAT(merge("weak", "one", "--strength 2 no", 2), has("with --strength -0.25"));
   EXPECT_EQ(merge("one", file, "--strength -1 removed"), "");
   expect_same("removed", "base", "dit");
   expect_same("removed", "one", "projector");
   EXPECT_EQ(merge("removed", file, "--strength 2 doubled"), "");
+  expect_same("doubled", "one", "projector");
+}
+
+// The LoRA and its EMA are similar here, as after a long run, but not multiples of each other.
+TEST_F(SharingLora, ALoraIsWeakenedTwiceAndRemoved) {
+  train("base", "one", {.ema = true, .ema_share = 0.8});
+  convert("export --lora --model one --precision bf16 --out one.safetensors");
+  convert("pack one packed --precision fp32");
+  for (const auto& [model, lora] : {std::pair{"one", "one.safetensors"}, {"packed", "one"}}) {
+    EXPECT_EQ(merge(model, lora, "--strength -0.25 a"), "");
+    EXPECT_EQ(merge("a", lora, "--strength -0.5 b"), "");
+    EXPECT_THAT(merge("b", lora, "no", 2), has("at strength 0.25"));
+    EXPECT_EQ(merge("b", lora, "--strength -0.25 removed"), "");
+    const model::ModelFolder removed(folder_ / "removed");
+    const auto base = read_weights(model::ModelFolder(folder_ / "base"), "dit.safetensors");
+    for (const auto& [name, tensor] : read_weights(removed, model::weights_name(removed, "dit"))) {
+      ASSERT_TRUE(at::allclose(tensor, base.at(name), 0, 2e-3)) << model << " " << name;
+    }
+    ASSERT_EQ(shell("rm -r a b removed"), 0);
+  }
+}
+
+TEST_F(SharingLora, ASimilarLoraIsAnotherLora) {
+  train("base", "one", {.ema = true, .ema_share = 0.8});
+  EXPECT_EQ(merge("base", "one/dit_lora_ema.safetensors", "earlier"), "");
+  EXPECT_THAT(merge("earlier", "one/dit_lora.safetensors", "both"), has("into the start model"));
+}
+
+TEST_F(SharingLora, ASingleFileLeavesOutTheEmaOfItsStart) {
+  train("base", "one", {.other_parts = true, .ema = true});
+  train("one", "two", {});
+  EXPECT_EQ(merge("one", "two/dit_lora.safetensors", "merged"), "");
+  expect_same_model("merged", "two");
+
+  // Another program's LoRA does not name its start, so it goes into both sets of weights.
+  model::DitLora foreign = model::read_lora(folder_ / "two/dit_lora.safetensors");
+  foreign.base.clear();
+  foreign.metadata.clear();
+  model::write_lora(folder_ / "foreign.safetensors", foreign);
+  train("base", "full", {.lora = false, .ema = true});
+  EXPECT_EQ(merge("full", "foreign.safetensors", "both"), "");
+  EXPECT_TRUE(std::filesystem::exists(folder_ / "both/dit_ema.safetensors"));
+}
+
+TEST_F(SharingLora, AMergeNamesEachLicenceOnce) {
+  const auto licence_after = [&](const char* model, const char* lora, const std::string& out) {
+    merge(model, lora, "--strength -0.5 " + out);
+    return model::ModelFolder(folder_ / out).card.licence;
+  };
+  train("base", "one", {});
+  EXPECT_EQ(licence_after("base", "one", "same"), "Apache-2.0");
+  ASSERT_EQ(shell("sed -i 's/Apache-2.0/CC-BY-NC-4.0/' one/model.yaml"), 0);
+  convert("export --lora --model one --out sent");
+  convert("export --lora --model one --out sent.safetensors");
+  const std::string both = "Apache-2.0; LoRA: CC-BY-NC-4.0";
+  EXPECT_EQ(licence_after("base", "sent", "from-folder"), both);
+  EXPECT_EQ(licence_after("base", "sent.safetensors", "from-file"), both);
+  merge("base", "sent", "merged");
+  EXPECT_EQ(licence_after("merged", "sent", "weakened"), both);
 }
 
 TEST_F(SharingLora, AStartInFp32StandsForItsOriginal) {
@@ -210,19 +271,21 @@ TEST_F(SharingLora, AStartInFp32StandsForItsOriginal) {
   expect_same_model("merged", "one");
 }
 
-TEST_F(SharingLora, OlderResultsGetNoFalseWarning) {
+TEST_F(SharingLora, OlderResultsKnowTheirStartOnlyByItsHash) {
   train("base", "one", {.other_parts = true});
   make_old("one");
   train("one", "two", {});
   make_old("two");
   EXPECT_EQ(convert("export --lora --model one --out one.safetensors"), "");
   EXPECT_EQ(merge("base", "one/dit_lora.safetensors", "a"), "");
-  EXPECT_EQ(merge("a", "two/dit_lora.safetensors", "b"), "");
+  const auto doubt = has("unless you rebuilt that model");
+  EXPECT_THAT(merge("a", "two/dit_lora.safetensors", "b"), doubt);
   convert("export --lora --model one --out one-lora");
   EXPECT_EQ(merge("base", "one-lora", "first"), "");
-  EXPECT_EQ(merge("first", "two", "second"), "");
+  EXPECT_THAT(merge("first", "two", "second"), doubt);
   expect_same_model("second", "two");
-  EXPECT_THAT(merge("base", "two", "skipped"), has("different weights"));
+  EXPECT_THAT(merge("base", "two", "skipped"),
+              testing::AllOf(has("different weights"), testing::Not(doubt)));
 }
 
 TEST_F(SharingLora, MistakesAreNamed) {
