@@ -38,23 +38,35 @@ for argument in "$@"; do
   esac
 done
 
-# When a rank fails, srun sends SIGTERM to the others, and it returns the highest exit code. Their
-# 143 would hide the failure, so a rank that fails before any SIGTERM exits with 200 plus its code.
-# Codes above 50 become 1. Slurm signals this shell too, which must outlive the rank.
-# Slurm can signal the ranks first, so after a failure the shell waits three seconds for SIGTERM.
-# After SIGTERM, only a failed save counts as a failure: a requeued job would repeat its work.
-export OASIS_UNSAVED_EXIT_CODE=74
+# Each task is a shell around one rank, because srun's exit code alone cannot tell a failure from a
+# stop: when a rank fails, srun sends SIGTERM to the others, and returns their 143. The shell exits with
+#   143             after SIGTERM, even if the rank then failed or crashed, so that the job can be requeued;
+#   201             if the save at that stop failed, since a requeued job would repeat its work;
+#   200 plus CODE   if the rank failed before any SIGTERM. Codes above 50 become 1.
+# Slurm signals either this shell alone (proctrack/cgroup, the default) or also the rank, in any order.
+# The shell therefore forwards signals, and the two variables tell the rank to expect them twice.
+export OASIS_UNSAVED_EXIT_CODE=74 OASIS_FORWARDS_SIGNALS=1
 # shellcheck disable=SC2016 # each task expands this itself
 rank='
-  terminated=no
-  trap terminated=yes TERM
-  trap : HUP INT USR1
-  "$@" && exit 0
-  code=$?
+  pid= stop_code=
+  forward() { kill -$1 $pid 2> /dev/null; }
+  trap "stop_code=\${stop_code:-143}; forward TERM" TERM HUP
+  trap "stop_code=\${stop_code:-201}; forward TERM" INT
+  trap "" USR1 # The rank inherits this, so the signal cannot end it while it loads.
+  "$@" <&0 &
+  pid=$!
+  trap "forward USR1" USR1
+  if [ -n "$stop_code" ]; then forward TERM; fi
+  while kill -0 $pid 2> /dev/null; do wait $pid; done # Each signal ends a wait early.
+  trap "" TERM HUP INT USR1
+  wait $pid && exit 0
+  code=$? # Bash gives -1 if a signal arrived just as the rank ended.
   if [ $code -eq $OASIS_UNSAVED_EXIT_CODE ]; then exit 201; fi
-  if [ $terminated = no ] && [ $code -ne 143 ]; then (trap "" TERM; sleep 3); fi
-  if [ $terminated = yes ] || [ $code -eq 143 ]; then exit 143; fi
-  exit $((200 + (code > 50 ? 1 : code)))'
+  if [ -n "$stop_code" ] || [ $code -eq 143 ]; then exit ${stop_code:-143}; fi
+  exit $((200 + (code < 0 || code > 50 ? 1 : code)))'
+
+# scancel and preemption also signal this script. Its exit would end srun, which carries the ranks' messages.
+trap : TERM
 
 # Rank, number of ranks and GPU of a task come from SLURM's own variables. All tasks must see all
 # GPUs of their machine (no --gpus-per-task: NCCL would lose the direct way between two GPUs), and
@@ -68,7 +80,8 @@ if ((status > 200 && status <= 250)); then exit $((status - 200)); fi
 
 # Stopped by SIGTERM. A preempted job has a date, and with less than an hour left it is the time limit.
 read -r state left preempted <<< "$(SLURM_TIME_FORMAT=standard squeue --noheader --jobs "$SLURM_JOB_ID" --Format State,TimeLeft,PreemptTime)"
-if [[ $state != COMPLETING && ($preempted == [0-9]* || ($left != *:*:* && $left != UNLIMITED)) ]]; then
+[ "$state" != COMPLETING ] || exit 143 # Slurm has already cancelled or requeued the job.
+if [[ $preempted == [0-9]* || ($left != *:*:* && $left != UNLIMITED) ]]; then
   scontrol requeue "$SLURM_JOB_ID"
 else
   echo "not requeued: the job was stopped before its time limit" >&2

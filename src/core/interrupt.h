@@ -5,7 +5,8 @@
 namespace oasis {
 
 /// From now on SIGINT and SIGTERM set a flag instead of ending the process, and Ctrl-C is answered
-/// on standard error; a second one of either ends the process at once.
+/// on standard error; a second one of either ends the process at once. SIGTERM may repeat under
+/// Slurm, and under a script that forwards signals and sets OASIS_FORWARDS_SIGNALS.
 void install_interrupt_handlers();
 
 /// Files that such an end removes before, in the place of those named last; empty: none.

@@ -1,33 +1,20 @@
-"""scripts/train_slurm.sbatch and examples/slurm on a real Slurm cluster (with_slurm)."""
+"""scripts/train_slurm.sbatch and examples/slurm on a real Slurm cluster (with_slurm), which signals all processes of a task."""
 
 import os
 import re
 import resource
 import signal
 from pathlib import Path
-from unittest import mock
 
-from training import ENDLESS, PROGRAMS, ROOT, TRAIN, TrainingTest
+from training import ENDLESS, PROGRAMS, ROOT, TRAIN, BatchScriptTest, has_pending_sigterm
 
 ENDED = ("COMPLETED", "FAILED", "CANCELLED", "TIMEOUT")
 
 
-class SlurmTest(TrainingTest):
+class SlurmTest(BatchScriptTest):
     def setUp(self) -> None:
         super().setUp()
-        self.programs = self.folder / "build/bin"  # the training script looks below the folder of sbatch
-        self.programs.mkdir(parents=True)
-        for name in ("oasis-train", "oasis-infer"):
-            (self.programs / name).symlink_to(PROGRAMS / name)
-        self.enterContext(mock.patch.dict(os.environ, PATH=f"{self.programs}:{os.environ['PATH']}", OASIS_HOME=""))
         self.addCleanup(self.call, "scancel", "--me")
-
-    def put_before(self, program: str, commands: str) -> None:
-        """Every task runs these shell commands before the program."""
-        path = self.programs / program
-        path.unlink()
-        path.write_text(f'#!/bin/bash\n{commands}\nexec "{PROGRAMS / program}" "$@"\n')
-        path.chmod(0o755)
 
     def submit(self, *arguments: str | Path) -> str:
         return self.call("sbatch", "--parsable", *arguments)
@@ -106,9 +93,13 @@ class Training(SlurmTest):
         self.assertEqual(self.outcome(job), "REQUEUED", self.output())
         self.assertGreater(self.saved_step(), 0, self.output())
 
-    def limit_file_size(self, size: int) -> None:
-        for rank in self.ranks():
-            resource.prlimit(rank, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
+    def test_preemption_without_a_grace_time_saves_and_requeues_the_job(self) -> None:
+        os.environ.update(SBATCH_PARTITION="no_grace")
+        job = self.start_without_saving(minutes=1440)
+        self.preempt()
+        self.assertEqual(self.outcome(job), "REQUEUED", self.output())
+        self.wait_until(lambda: not self.ranks())
+        self.assertGreater(self.saved_step(), 0, self.output())
 
     def test_a_failed_save_at_the_stop_fails_the_job(self) -> None:
         job = self.start_training(minutes=30)
@@ -130,16 +121,6 @@ class Training(SlurmTest):
         os.kill(second, signal.SIGCONT)
         self.assertEqual(self.outcome(job), "REQUEUED", self.output())
         self.assertIn(f"stopped at step {self.saved_step()} ", self.output())
-
-    def test_another_failure_after_sigterm_is_requeued_although_the_shell_is_signalled_last(self) -> None:
-        self.put_before("oasis-train", "trap 'exit 1' TERM; touch pid-$$; while :; do sleep 0.1; done")
-        job = self.train(minutes=30)
-        self.wait_until(lambda: len(list(self.folder.glob("pid-*"))) == 2)
-        first = int(next(self.folder.glob("pid-*")).name.removeprefix("pid-"))
-        os.kill(first, signal.SIGTERM)
-        self.wait_until(lambda: not Path(f"/proc/{first}").exists())
-        self.call("scancel", "--signal=TERM", job)
-        self.assertEqual(self.outcome(job), "REQUEUED", self.output())
 
     def test_scancel_saves_and_ends_the_job(self) -> None:
         job = self.start_without_saving(minutes=30)
@@ -196,8 +177,3 @@ class Examples(SlurmTest):
             self.assertEqual(self.outcome(f"{array}_7"), "REQUEUED", self.output())
             self.assert_fails(f"{array}_5", 143)
             self.assertEqual(self.field(f"{array}_3", "JobState"), "RUNNING")
-
-
-def has_pending_sigterm(process: int) -> bool:
-    pending = re.findall(r"ShdPnd:\s*(\w+)", Path(f"/proc/{process}/status").read_text())[0]
-    return bool(int(pending, 16) >> (signal.SIGTERM - 1) & 1)

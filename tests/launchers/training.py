@@ -1,6 +1,8 @@
 """A very small training run for the launchers to start, and ways to watch it."""
 
 import os
+import re
+import resource
 import shutil
 import signal
 import subprocess
@@ -10,6 +12,7 @@ import unittest
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
+from unittest import mock
 
 ROOT = Path(__file__).resolve().parents[2]
 PROGRAMS = Path(os.environ["OASIS_BIN_DIR"])
@@ -96,3 +99,39 @@ class TrainingTest(unittest.TestCase):
         self.assertIn("dit.safetensors", [file.name for file in files])
         for file in files:
             self.assertTrue(file.read_bytes() == (self.folder / "run/model" / file.name).read_bytes(), file.name)
+
+
+class BatchScriptTest(TrainingTest):
+    """Has the programs where the Slurm scripts look for them: in build/bin and on the PATH."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.programs = self.folder / "build/bin"
+        self.programs.mkdir(parents=True)
+        for name in ("oasis-train", "oasis-infer"):
+            (self.programs / name).symlink_to(PROGRAMS / name)
+        self.enterContext(mock.patch.dict(os.environ, PATH=f"{self.programs}:{os.environ['PATH']}", OASIS_HOME=""))
+
+    def write_program(self, program: str, commands: str) -> None:
+        path = self.programs / program
+        path.unlink(missing_ok=True)
+        path.write_text(f"#!/bin/bash\n{commands}\n")
+        path.chmod(0o755)
+
+    def put_before(self, program: str, commands: str) -> None:
+        """Every task runs these shell commands before the program."""
+        self.write_program(program, f'{commands}\nexec "{PROGRAMS / program}" "$@"')
+
+    def limit_file_size(self, size: int) -> None:
+        for rank in self.ranks():
+            resource.prlimit(rank, resource.RLIMIT_FSIZE, (size, resource.RLIM_INFINITY))
+
+
+def is_in_mask(process: int, mask: str, number: int) -> bool:
+    """Whether a signal is in one of the masks of /proc/PID/status."""
+    bits = re.findall(rf"{mask}:\s*(\w+)", Path(f"/proc/{process}/status").read_text())[0]
+    return bool(int(bits, 16) >> (number - 1) & 1)
+
+
+def has_pending_sigterm(process: int) -> bool:
+    return is_in_mask(process, "ShdPnd", signal.SIGTERM)

@@ -9,6 +9,7 @@
 #include <array>
 #include <charconv>
 #include <condition_variable>
+#include <csignal>
 #include <cstdlib>
 #include <exception>
 #include <mutex>
@@ -16,6 +17,7 @@
 #include <torch/csrc/distributed/c10d/PrefixStore.hpp>
 #include <torch/csrc/distributed/c10d/TCPStore.hpp>
 
+#include "core/interrupt.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/distributed/rendezvous.h"
@@ -67,6 +69,34 @@ std::jthread watch_first_collective(int rank, c10::Device device, std::chrono::s
                             "NCCL_P2P_DISABLE=1, or NCCL_DEBUG=INFO for details",
                             device.str(), deadline.count()));
   });
+}
+
+/// Ends the process five seconds after a signal, unless the returned thread is destroyed by then.
+/// Ranks that can still meet stop together, but the signal may have ended one that was loading.
+std::jthread watch_rendezvous(int rank) {
+  return std::jthread([rank](const std::stop_token& joined) {
+    for (int ticks = 0; ticks < 250; ticks += pending_signal() != 0 ? 1 : 0) {
+      if (joined.stop_requested()) return;
+      std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    }
+    end_process(rank, pending_signal() == SIGINT ? ExitCode::interrupted : ExitCode::terminated,
+                "it was stopped before the other ranks had joined");
+  });
+}
+
+/// Under scripts/train_slurm.sbatch, which sets both variables, an error after SIGTERM counts as a
+/// stop unless it is a failed save. The script cannot tell, as it may get the signal later.
+int run_for_script(const std::function<int()>& work) try {
+  return work();
+} catch (const std::exception& failure) {
+  const char* unsaved = std::getenv("OASIS_UNSAVED_EXIT_CODE");
+  const bool has_script = unsaved != nullptr && std::getenv("OASIS_FORWARDS_SIGNALS") != nullptr;
+  if (!has_script || pending_signal() != SIGTERM) throw;
+  // After a lost connection, the exit code is that of the rank that failed first.
+  if (dynamic_cast<const LostPeer*>(&failure) != nullptr) throw;
+  const auto* error = dynamic_cast<const Error*>(&failure);
+  if (error != nullptr && static_cast<int>(error->code()) == std::atoi(unsaved)) throw;
+  throw Error(ExitCode::terminated, first_line(failure.what()));
 }
 
 // The names under which a launcher gives rank, number of processes and local rank.
@@ -137,6 +167,7 @@ Placement find_placement(const Environment& environment) {
 RankGroup::RankGroup(const Placement& placement, double timeout_seconds) : placement_(placement) {
   if (placement.world == 1) return;
   FLAGS_caffe2_log_level = 2;  // c10d's pages about closed connections say less than one line here
+  const std::jthread watchdog = watch_rendezvous(placement.rank);
   const bool holds_store = placement.rank == 0 && !placement.store_is_up;
   const auto shared = connect(placement, holds_store);
   const std::string attempt = rendezvous(*shared, placement.rank, placement.world, kStart);
@@ -159,9 +190,9 @@ RankGroup::RankGroup(const Placement& placement, double timeout_seconds) : place
 RankGroup::~RankGroup() = default;
 
 int RankGroup::run(const std::function<int()>& work) {
-  if (!watch_) return work();
+  if (!watch_) return run_for_script(work);
   try {
-    const int result = work();
+    const int result = run_for_script(work);
     // srun terminates all ranks once one exits with 143, but rank 0 may still be writing reports.
     Comm(group_).barrier();
     return result;

@@ -39,6 +39,7 @@ class RankGroup {
  public:
   /// Meets the others. A rank that dies later ends this process within about `timeout_seconds`,
   /// with a line that names the rank. Throws `oasis::Error` if the store cannot be reached.
+  /// Ends the process if the others are still missing five seconds after SIGTERM or SIGINT.
   RankGroup(const Placement& placement, double timeout_seconds);
   /// Leaves; rank 0 waits for the others.
   ~RankGroup();
