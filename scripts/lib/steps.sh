@@ -17,6 +17,7 @@ begin_steps() {
   export OASIS_FORWARDS_SIGNALS=1
   trap 'stop_steps 130' INT
   trap 'stop_steps 143' TERM HUP
+  trap '' USR1 # Commands inherit this, so SIGUSR1 makes a trainer save and ends no other program.
   trap 'write_report $?' EXIT
 }
 
@@ -70,11 +71,13 @@ run_logged() {
     exec "$@" 1>&"$pipe" 2>&1 {pipe}>&-
   ) <&0 &
   steps_child=$!
+  trap 'steps_signals=$((steps_signals + 1)); kill -USR1 "$steps_child" 2> /dev/null || true' USR1
   exec {pipe}>&- {plain}>&-
   while [ "$seen" -ne "$steps_signals" ]; do # Each signal ends a wait early.
     seen=$steps_signals status=0
     wait "$steps_child" || status=$?
   done
+  trap '' USR1
   steps_child=''
   wait "${loggers[@]}" 2> /dev/null || sleep 1 # Before version 5, bash cannot wait for it.
   return "$status"

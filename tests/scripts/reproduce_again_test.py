@@ -178,3 +178,18 @@ class LaterCalls(ScriptTest):
                   trap '' INT TERM; sed -u '/step [0-9]*: loss/q'; kill {kill}; cat)""")
             self.assertIn("and saved it", self.call("--set=train.save_every=100000", steps=100000, status=status))
             self.assertIn(f"exit code {status}", self.report())
+
+    def test_sigusr1_to_the_script_or_its_group_saves_the_run_and_it_continues(self) -> None:
+        shutil.rmtree(self.second)
+        for target in ("$PPID", "0"):
+            # After the first step, this sends SIGUSR1, waits for a new checkpoint, and then stops the trainer.
+            self.wrap_program("oasis-train", f"""{TRAINER}
+                saved() {{ echo runs/mini-stage1/checkpoints/step-*[0-9]; }}
+                stop_after_a_save() {{
+                  for _ in {{1..2400}}; do [ "$(saved)" = "$1" ] && sleep 0.1 || break; done
+                  [ "$(saved)" = "$1" ] || echo "saved on request"
+                  kill -TERM $$
+                }}
+                [[ $* != *--resume* ]] || exec "$real" "$@" --verbose 2> >(
+                  sed -u '/step [0-9]*: loss/q'; before=$(saved); kill -USR1 {target}; stop_after_a_save "$before" & cat)""")
+            self.assertIn("saved on request", self.call("--set=train.save_every=100000", steps=100000, status=143))
