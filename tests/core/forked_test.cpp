@@ -3,8 +3,10 @@
 
 #include <gmock/gmock.h>
 
+#include <set>
 #include <string>
 
+#include "core/threads.h"
 #include "support/folder_test.h"
 
 namespace oasis::test {
@@ -46,6 +48,19 @@ TEST_F(Forked, ReportsExitCodesAndSignals) {
   EXPECT_EQ(shell("exec " + forked("sh -c 'kill -KILL $$'")), -1);
 }
 
+TEST_F(Forked, ASignalToTheClientReachesTheProgram) {
+  // The client replaces the shell, so $$ is the client. Without the signal, the loop ends with 0.
+  const std::string call = forked(
+      R"(sh -c 'trap "exit 7" $1; kill -s $1 $2; for _ in $(seq 600); do sleep 0.1; done' sh )");
+  for (const char* name : {"TERM", "USR1"}) EXPECT_EQ(shell("exec " + call + name + " $$"), 7);
+}
+
+TEST_F(Forked, IgnoresTheSignalsThatItsCommandIgnores) {
+  const std::string call = forked("sh -c 'kill -TERM $$; exit 7'");
+  EXPECT_EQ(shell("trap '' TERM; exec " + call), 7);
+  EXPECT_EQ(shell("exec " + call), -1);
+}
+
 TEST_F(Forked, CallsRunConcurrently) {
   const std::string head = "timeout 300 " + forked("head -c 1000000");
   ASSERT_EQ(shell(head + " /dev/zero | " + head + " | wc -c"), 0);
@@ -64,6 +79,11 @@ TEST_F(Forked, TheServerOutlivesAKilledClient) {
 TEST_F(Forked, StartsNormallyWhereAForkWouldDiffer) {
   EXPECT_TRUE(is_fork(""));
   EXPECT_FALSE(is_fork("OMP_NUM_THREADS=97 "));
+  EXPECT_FALSE(is_fork("GOMP_SPINCOUNT=97 "));
+  EXPECT_FALSE(is_fork("MALLOC_PERTURB_=97 "));
+  EXPECT_FALSE(is_fork("GLIBC_TUNABLES=glibc.malloc.arena_max=97 "));
+  const std::set<int> cpus = allowed_cpus();
+  EXPECT_EQ(is_fork("taskset -c " + std::to_string(*cpus.begin()) + " "), cpus.size() == 1);
   EXPECT_FALSE(is_fork("LD_PRELOAD=libm.so.6 "));
   EXPECT_FALSE(is_fork("ulimit -f 97; "));
   EXPECT_FALSE(is_fork("", "--processes 2"));

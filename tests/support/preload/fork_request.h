@@ -4,12 +4,17 @@
 #include <sys/types.h>
 
 #include <array>
+#include <csignal>
 #include <cstring>
 
 namespace oasis::test {
 
 /// The only argument of a program that is to become a fork server.
 inline constexpr const char* kForkServerOption = "--fork-server";
+
+/// The signals that fork_client passes on to its fork.
+inline constexpr std::array kForwardedSignals = {SIGHUP,  SIGINT,  SIGQUIT,
+                                                 SIGTERM, SIGUSR1, SIGUSR2};
 
 /// What fork_client sends to fork_server, which reads the rest of the call from /proc.
 struct ForkRequest {

@@ -35,6 +35,21 @@ Strings read_entries(const std::string& path) {
   return entries;
 }
 
+/// Returns the value of a line in a process's status file, such as "Cpus_allowed:".
+std::string status_field(const std::string& proc, std::string_view name) {
+  std::ifstream file(proc + "/status");
+  for (std::string line; std::getline(file, line);) {
+    if (line.starts_with(name)) return line.substr(name.size());
+  }
+  return "";
+}
+
+/// Whether tools/short_spin.cpp adds this entry. A server has it already, and its client not yet.
+bool is_set_by_restart(const std::string& entry) {
+  return entry == "GOMP_SPINCOUNT=1000" ||
+         entry.starts_with("GLIBC_TUNABLES=glibc.malloc.tcache_count=0");
+}
+
 /// Returns the variables that take effect as a program loads, without this library's own entry.
 std::set<std::string> load_time_variables(const Strings& environment, bool is_server) {
   std::set<std::string> found;
@@ -42,8 +57,10 @@ std::set<std::string> load_time_variables(const Strings& environment, bool is_se
     if (is_server && entry.starts_with("LD_PRELOAD=")) {
       entry.erase(entry.find_last_not_of(':', entry.rfind(':')) + 1);
     }
-    if (entry.ends_with('=')) continue;
-    if (entry.starts_with("LD_") || entry.starts_with("OMP_")) found.insert(entry);
+    if (entry.ends_with('=') || is_set_by_restart(entry)) continue;
+    for (const char* prefix : {"LD_", "OMP_", "GOMP_", "MALLOC_", "MIMALLOC_", "GLIBC_TUNABLES="}) {
+      if (entry.starts_with(prefix)) found.insert(entry);
+    }
   }
   return found;
 }
@@ -61,8 +78,17 @@ struct Call {
     };
     return std::ranges::none_of(arguments, starts_ranks) &&
            read_entries(proc + "/limits") == read_entries("/proc/self/limits") &&
+           status_field(proc, "Cpus_allowed:") == status_field("/proc/self", "Cpus_allowed:") &&
            load_time_variables(environment, false) ==
                load_time_variables(read_entries("/proc/self/environ"), true);
+  }
+
+  /// Ignores the forwarded signals that the client was started to ignore, as under nohup.
+  void copy_ignored_signals() const {
+    const auto ignored = std::strtoull(status_field(proc, "SigIgn:").c_str(), nullptr, 16);
+    for (const int signal : oasis::test::kForwardedSignals) {
+      std::signal(signal, (ignored >> (signal - 1) & 1) != 0 ? SIG_IGN : SIG_DFL);
+    }
   }
 
   [[noreturn]] void run() {
@@ -83,6 +109,7 @@ void reply(int socket, int value) { ::send(socket, &value, sizeof(value), MSG_NO
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   Call call{"/proc/" + std::to_string(request.client)};
   const bool accepted = call.can_be_forked() && ::chdir((call.proc + "/cwd").c_str()) == 0;
+  call.copy_ignored_signals();  // The reply makes the client install its own handlers.
   reply(request.files.reply, accepted ? ::getpid() : 0);
   if (!accepted) ::_exit(0);
   for (int stream = 0; stream < 3; ++stream) ::dup2(request.files.streams[stream], stream);
