@@ -34,6 +34,10 @@ LossConfig read_loss(const config::ConfigNode& node, bool has_latent, const Supp
 
 AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps);
 
+/// Lists the parameters that a run of OASIS will train, without loading the model, and without
+/// those of custom losses. Only their names are meaningful. The adapter must be configured.
+nn::NamedTensors trained_layout(const TrainConfig& config);
+
 /// Passes the `custom:` section to the program's extensions, and refuses keys that they leave
 /// unread.
 ExtensionNeeds configure_extensions(const config::ConfigNode& root, const Supplied& supplied);
