@@ -148,6 +148,8 @@ TEST_F(ConfigurationKeys, EachReachesTheTrainersSettings) {
          ROW("data.check_content=false", c.dataset({}).check == data::ContentCheck::off),
          ROW("data.layout=photos", c.dataset({}).layout == data::Layout::photos),
          ROW("data.frames=9", c.data.frames == 9),
+         ROW("data.intervals=[2, 3]", c.data.intervals.size() == 2),
+         ROW("data.reverse=true", c.data.reverse),
          ROW("data.width=96", c.data.width == 96),
          ROW("data.height=96", c.data.height == 96),
          ROW("data.hdr=pass", c.data.pass_hdr),
