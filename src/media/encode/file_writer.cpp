@@ -189,6 +189,8 @@ void FileWriter::open_output() {
   if (error < 0) {
     throw Error(fmt::format("cannot write the header of {}: {}", part, av_message(error)));
   }
+  // The muxer has taken the time for the movie header, and would store it again with custom tags.
+  if (is_mp4_family(*container_)) av_dict_set(&output_->metadata, "creation_time", nullptr, 0);
 }
 
 void FileWriter::write(const Frame& frame) {

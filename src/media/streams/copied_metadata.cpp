@@ -41,7 +41,8 @@ bool is_standard(std::string key) {
       "composer copyright creation_time date description director disc encoded_by episode_id "
       "episode_sort episode_uid filename firmware gapless_playback genre grouping hd_video "
       "keywords language location lyrics make media_type model network performer podcast producer "
-      "publisher purchase_date rating season_number show sort_* synopsis timecode title tmpo track "
+      "publisher purchase_date purl rating season_number show sort_* synopsis timecode title tmpo "
+      "track "
       // Muxers and encoders; the second half is from FLV and ASF
       "bps duration encoder_options encoder_settings encoding* handler_name itun* number_of_* "
       "_statistics* premiere_version quicktime_version software variant_bitrate writing* "
@@ -71,6 +72,7 @@ void copy_file_tags(const AVFormatContext& input, const std::string& path,
   const std::string source = input.iformat->name;
   if (source == "avi" || source == "mxf") return;  // These define all of their keys.
   std::vector<std::string> own;
+  bool from_phone = false;
   const AVDictionaryEntry* entry = nullptr;
   while ((entry = av_dict_get(input.metadata, "", entry, AV_DICT_IGNORE_SUFFIX)) != nullptr) {
     const std::string key = config::small_letters(entry->key);  // Matroska's are upper-case
@@ -78,17 +80,21 @@ void copy_file_tags(const AVFormatContext& input, const std::string& path,
       av_dict_set(&output.metadata, entry->key, nullptr, 0);
     } else if (!is_standard(key) && *entry->value != '\0') {
       own.emplace_back(entry->key);
+      from_phone |= key.starts_with("com.apple.") || key.starts_with("com.android.");
     }
   }
   // The muxer writes keys such as "workflow" or a phone's "com.apple.quicktime.creationdate" only
   // with a flag. It then drops cover art, and stores standard tags where fewer players find them.
   if (own.empty()) return;
   const std::span streams(output.streams, output.nb_streams);
-  if (std::ranges::any_of(streams, [](const AVStream* stream) { return is_cover(*stream); })) {
+  const bool has_cover =
+      std::ranges::any_of(streams, [](const AVStream* stream) { return is_cover(*stream); });
+  const AVDictionaryEntry* title = av_dict_get(input.metadata, "title", nullptr, 0);
+  if (has_cover || (title != nullptr && *title->value != '\0' && !from_phone)) {
     log::warn(
-        "{}: {} cannot hold these tags beside cover art, so they are dropped: {}; an output named "
+        "{}: {} cannot hold these tags beside {}, so they are dropped: {}; an output named "
         ".mkv keeps them",
-        path, output.oformat->name, fmt::join(own, ", "));
+        path, output.oformat->name, has_cover ? "cover art" : "a title", fmt::join(own, ", "));
     return;
   }
   av_opt_set(output.priv_data, "movflags", "+use_metadata_tags", 0);

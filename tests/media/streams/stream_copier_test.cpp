@@ -223,19 +223,45 @@ TEST_F(StreamCopierTest, PhonesNotesAreKept) {
   }
 }
 
-TEST_F(StreamCopierTest, CustomTagsAreKeptWithTheTitle) {
+TEST_F(StreamCopierTest, CustomTagsAreKeptWithoutATitle) {
   for (const std::string type : {"mp4", "mkv"}) {
     const std::string in =
         make("in." + type, std::string(kPicture) +
-                               "-c:v mpeg4 -movflags use_metadata_tags -metadata title=Walk "
+                               "-c:v mpeg4 -movflags use_metadata_tags -metadata artist=Walk "
                                "-metadata workflow=nodes -metadata major_brand=old");
     for (const std::string& out : {at(type + ".mp4"), at(type + ".mov")}) {
       copy(in, out);
-      const std::string kept = probe(out, "format_tags=title,workflow,major_brand");
+      const std::string kept = probe(out, "format_tags=artist,workflow,major_brand");
       EXPECT_NE(kept.find("Walk"), std::string::npos) << out << ": " << kept;
       EXPECT_NE(kept.find("nodes"), std::string::npos) << out << ": " << kept;
       EXPECT_EQ(kept.find("old"), std::string::npos) << out << ": " << kept;
     }
+  }
+}
+
+TEST_F(StreamCopierTest, ATitleIsKeptInsteadOfCustomTagsWithAWarning) {
+  const std::string in = make("in.mkv", std::string(kPicture) +
+                                            "-c:v mpeg4 -metadata title=Walk -metadata imdb=tt1 "
+                                            "-metadata purl=address");
+  for (const std::string& out : {at("out.mp4"), at("out.mov")}) {
+    testing::internal::CaptureStderr();
+    copy(in, out);
+    const std::string said = testing::internal::GetCapturedStderr();
+    EXPECT_NE(said.find("beside a title, so they are dropped: IMDB;"), std::string::npos) << said;
+    EXPECT_NE(test::read_file(out).find("\251nam"), std::string::npos) << out;
+  }
+}
+
+TEST_F(StreamCopierTest, TheCreationTimeIsStoredOnce) {
+  const std::string in = make("in.mkv", std::string(kPicture) +
+                                            "-c:v mpeg4 -metadata com.android.version=14 "
+                                            "-metadata title=Walk "
+                                            "-metadata creation_time=2020-01-02T03:04:05Z");
+  for (const std::string& out : {at("out.mp4"), at("out.mov")}) {
+    copy(in, out);
+    EXPECT_NE(test::read_file(out).find("mdtaCOM.ANDROID.VERSION"), std::string::npos) << out;
+    EXPECT_EQ(test::read_file(out).find("creation_time"), std::string::npos) << out;
+    EXPECT_EQ(probe(out, "format_tags=creation_time"), "2020-01-02T03:04:05.000000Z\n");
   }
 }
 
