@@ -13,6 +13,7 @@
 #include "catalogue/install.h"
 #include "catalogue/locate_model.h"
 #include "core/files/staged_folder.h"
+#include "core/files/write_file.h"
 #include "core/progress.h"
 #include "core/threads.h"
 #include "jobs/frame_format.h"
@@ -55,6 +56,15 @@ fs::path page_for(const FileOptions& options) {
     throw Error(ExitCode::usage, fmt::format("{} exists; --overwrite replaces it", page.string()));
   }
   return page;
+}
+
+void require_writable_page(const fs::path& page) try {
+  const WholeFile trial(page);  // removed again, since it is not finished
+} catch (const Error& error) {
+  throw Error(error.code(),
+              fmt::format("{}; name a page in a writable folder, as in: oasis-infer IN page.html "
+                          "--preview",
+                          error.what()));
 }
 
 /// The output in the page's commands. Matroska holds every codec but OpenEXR, which needs a folder.
@@ -215,6 +225,7 @@ fs::path write_preview(const FileOptions& options, const std::vector<std::string
   const fs::path page = page_for(options);
   set_threads(thread_count(options.threads));
   const auto reader = media::VideoReader::open(options.input, options.reading);
+  require_writable_page(page);
   const media::VideoInfo& video = reader->info();
   std::vector<Clip> moments =
       media::spread_clips(options.input, kMoments, kClipFrames, options.reading);

@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "../eval/page_browser.h"
+#include "support/error_of.h"
 #include "support/folder_test.h"
 
 namespace oasis::jobs {
@@ -78,6 +79,14 @@ TEST_F(Preview, ShowsAFilmByTheModelsThatAreHere) {
   EXPECT_EQ(visit.data("overflow"), "0");
   EXPECT_EQ(visit.data("probe"), "three-moments:yes bicubic-first:yes moves:yes stops:yes");
   EXPECT_THAT(visit.dom, HasSubstr("a film-large.mkv' --model oasis-tiny --filter 'hflip, vflip'"));
+}
+
+TEST_F(Preview, AnUnwritablePageIsRefusedBeforeAnyModelRuns) {
+  options_.output = folder_ / "missing/page.html";
+  testing::internal::CaptureStderr();
+  const std::string error = test::error_of([&] { write_preview(options_); });
+  EXPECT_THAT(testing::internal::GetCapturedStderr(), testing::Not(HasSubstr("previewing")));
+  EXPECT_THAT(error, HasSubstr("oasis-infer IN page.html --preview"));
 }
 
 TEST_F(Preview, ReplacesNothingUnasked) {

@@ -367,8 +367,8 @@ int run_infer(int argc, char** argv, const LearnLike& learn_like) {
       "--verify", verify,
       "Instead of upscaling, decode an existing OUT and check against IN that it is complete");
   app.add_flag("--preview", preview,
-               "Write an HTML page next to IN that compares the installed models on sample frames, "
-               "with estimated run times");
+               "Write an HTML page that compares the installed models on sample frames, with "
+               "estimated run times. OUT names the page (default: IN.preview.html)");
   app.add_flag("--doctor", doctor, "Check this installation and exit");
   app.set_version_flag("--version", "oasis-infer " + version());
   app.footer(kExamples);
