@@ -221,6 +221,12 @@ TEST_F(Datasets, ExcludedClipsTakeTheirPartnersAlong) {
               HasSubstr("data.exclude: no clip or folder of the dataset is named '0'"));
 }
 
+TEST(MatchNames, ANameHasOnlyOnePartner) {
+  const std::map<std::string, std::string> expected = {{"a", "a"}};
+  EXPECT_EQ(match_names({"a", "a_x4"}, {"a"}), expected);
+  EXPECT_EQ(match_names({"a"}, {"a", "a_x4"}), expected);
+}
+
 TEST(MatchNames, MarksOfRoleAndScaleAreNoObstacleWhereOnlyOneFits) {
   const std::map<std::string, std::string> expected = {
       {"a_SR", "a_HR"}, {"lr_b", "hr_b"}, {"c_LRBI_x4", "c_HR_x4"}, {"d_LR4", "d_HR"}};

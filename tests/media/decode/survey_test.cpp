@@ -101,6 +101,11 @@ TEST_F(SurveyTest, FramesOfTheLargestSizeAreNotShrunk) {
   }
 }
 
+TEST_F(SurveyTest, TheSurveyForAnExcerptIncludesThePacketsBeforeIt) {
+  const std::string in = with_sizes("a.mkv", "libx264", "ts", {"96x64", "192x128", "96x64"});
+  EXPECT_EQ(survey_file(in, *open_input(in), {.first_frame = 25})->width, 192);
+}
+
 TEST_F(SurveyTest, FiltersAndPixelShapeFollowTheLargestSize) {
   const std::string in =
       with_sizes("a.ts", "libx264", "ts", {"96x64,setsar=32/27", "192x108", "96x64"});
