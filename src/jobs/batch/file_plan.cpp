@@ -159,9 +159,12 @@ void look_for_result(FileJob& job, const FileOptions& options, const BatchRules&
       {Mismatch::settings, " with other settings in model.yaml:"},
       {Mismatch::unknown, skip ? " with other options or another input:"
                                : ": --resume upscales only what is missing,"}};
-  throw Error(ExitCode::usage,
-              fmt::format("{} exists from an earlier run{} --overwrite replaces it",
-                          job.output.string(), causes.at(mismatch)));
+  const char* remedy =
+      alone  ? "--overwrite replaces it"
+      : skip ? "--resume --overwrite replaces it, and keeps up-to-date outputs"
+             : "--resume --overwrite also what has changed, and --overwrite everything";
+  throw Error(ExitCode::usage, fmt::format("{} exists from an earlier run{} {}",
+                                           job.output.string(), causes.at(mismatch), remedy));
 }
 
 std::vector<FileJob> plan_files(const FoundInputs& found, const FileOptions& options) {
