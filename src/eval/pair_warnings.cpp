@@ -12,6 +12,7 @@
 #include "eval/alignment.h"
 #include "eval/interlaced_reference.h"
 #include "eval/matrix_check.h"
+#include "media/image/tiff_directories.h"
 #include "oasis/core/log.h"
 
 namespace oasis::eval {
@@ -85,6 +86,11 @@ void warn_of_unfair_pairs(const std::vector<ClipPair>& pairs, const EvaluationOp
                           EvaluationResult& result) {
   warn_of_misalignment(pairs, options, result);
   warn_of_wrong_matrices(pairs, options, result);
+  for (const ClipPair& pair : pairs) {
+    std::string pages = media::describe_unread_pages(pair.output);
+    if (pages.empty()) pages = media::describe_unread_pages(pair.reference);
+    if (!pages.empty()) result.warnings.push_back(pages);
+  }
   for (const std::string& warning : result.warnings) log::warn("{}", warning);
 }
 

@@ -12,6 +12,7 @@
 #include "av_versions.h"
 #include "core/files/home_path.h"
 #include "core/files/stand_in.h"
+#include "media/image/undeveloped.h"
 #include "media/stream_address.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
@@ -121,10 +122,11 @@ InputHandle open_input(const std::string& path) {
   AVFormatContext* context = nullptr;
   AVDictionary* options = nullptr;
   const std::string address = stream_address(path);
-  // Else an image's name with a percent sign or an asterisk stands for many files.
+  refuse_undeveloped(path);
   if (const std::string other = stand_in(address); !other.empty()) {
     throw Error(ExitCode::unreadable_input, fmt::format("{} {}", path, other));
   }
+  // Else an image's name with a percent sign or an asterisk stands for many files.
   if (std::filesystem::exists(address)) av_dict_set(&options, "pattern_type", "none", 0);
   int error = avformat_open_input(&context, address.c_str(), nullptr, &options);
   av_dict_free(&options);

@@ -8,7 +8,6 @@
 #include "media/av_handles.h"
 #include "media/file_kind.h"
 #include "media/image/heif_reader.h"
-#include "media/stored_bytes.h"
 #include "media/stream_address.h"
 #include "oasis/core/error.h"
 
@@ -40,11 +39,6 @@ bool is_video_demuxer(const AVInputFormat& demuxer) {
   return !name.ends_with("_pipe") && !others.contains(name);
 }
 
-/// Whether a file is a still image in an MP4-style container: HEIF or a Canon raw photo.
-bool is_boxed_image(const std::filesystem::path& path) {
-  return !heif_kind(path).empty() || first_bytes(path, 12).ends_with("ftypcrx ");
-}
-
 }  // namespace
 
 bool holds_video(const std::filesystem::path& path) {
@@ -55,7 +49,7 @@ bool holds_video(const std::filesystem::path& path) {
     return false;
   }
   const AVInputFormat* demuxer = probe_demuxer(path);
-  if (demuxer == nullptr || !is_video_demuxer(*demuxer) || is_boxed_image(path)) return false;
+  if (demuxer == nullptr || !is_video_demuxer(*demuxer) || !heif_kind(path).empty()) return false;
   try {
     const InputHandle file = open_input(path.string());
     const int index = default_video_stream(*file);

@@ -2,14 +2,17 @@
 #include "data/clip_index.h"
 
 #include <fmt/format.h>
-#include <gtest/gtest.h>
+#include <gmock/gmock.h>
 #include <stdlib.h>
 
+#include <algorithm>
 #include <csignal>
 #include <fstream>
 #include <map>
+#include <nlohmann/json.hpp>
 
 #include "core/interrupt.h"
+#include "media/stored_bytes.h"
 #include "oasis/core/error.h"
 #include "support/folder_test.h"
 
@@ -58,6 +61,63 @@ TEST_F(Index, NamesWhatCannotBeUsed) {
     EXPECT_EQ(problems[std::string("half.") + kind], Kind::unreadable) << kind;
   }
   EXPECT_EQ(problems.size(), 8U);
+}
+
+TEST_F(Index, FindsACutAtTheLastFrame) {
+  make_clip("set/a.mkv",
+            "-f lavfi -i \"color=black:s=32x32,negate=enable='eq(n,5)'\" -frames:v 6 -c:v ffv1");
+  EXPECT_THAT(index().clips.at(0).cuts, testing::ElementsAre(5));
+}
+
+TEST_F(Index, WarnsOfTransparencyAlsoFromItsCache) {
+  const auto write = [&](const std::string& name, const std::string& options, bool transparent) {
+    // The left half of the last frame is transparent.
+    const int frames = name.ends_with("photo.png") ? 1 : 3;
+    make_clip("set/" + name,
+              fmt::format("-f lavfi -i \"color=gray:s=16x16,format=rgba,geq=r=128:g=128:b=128:"
+                          "a='255-{}*eq(N,{})*lt(X,8)'\" -frames:v {} {}",
+                          transparent ? 255 : 0, frames - 1, frames, options));
+  };
+  for (const std::string kind : {"opaque", "cutout"}) {
+    write(kind + "-photo.png", "", kind == "cutout");
+    write(kind + "-frames/%d.png", "", kind == "cutout");
+    write(kind + ".mov", "-c:v prores_ks -pix_fmt yuva444p10le", kind == "cutout");
+    write(kind + ".webm", "-pix_fmt yuva420p", kind == "cutout");
+  }
+  options_.dataset.check = ContentCheck::all;
+  const ClipIndex fresh = index();
+  ASSERT_EQ(fresh.clips.size(), 8U);
+  ASSERT_EQ(fresh.warnings.size(), 1U);
+  for (const char* name : {"cutout-photo.png", "cutout-frames", "cutout.mov", "cutout.webm"}) {
+    EXPECT_THAT(fresh.warnings[0], testing::HasSubstr(name));
+  }
+  EXPECT_THAT(fresh.warnings[0], testing::Not(testing::HasSubstr("opaque")));
+  EXPECT_EQ(index().warnings, fresh.warnings);
+
+  auto older = nlohmann::json::parse(read_file("index.json"));
+  for (auto& clip : older["clips"]) ASSERT_EQ(clip.erase("transparent"), 1U);
+  write_file("index.json", older.dump());
+  EXPECT_EQ(index().warnings, fresh.warnings);
+}
+
+TEST_F(Index, RawFilesAreNamedOnlyIfThereIsNoClip) {
+  write_file("set/a/1.raf", "FUJIFILMCCD-RAW 0201");
+  EXPECT_THAT(index().warnings, testing::ElementsAre(testing::HasSubstr("camera raw")));
+  write_gray_video("set/b/1.mkv", 2);
+  EXPECT_THAT(index().warnings, testing::IsEmpty());
+}
+
+TEST_F(Index, WarnsOfTiffPagesAlsoFromItsCache) {
+  make_clip("set/a.tif", "-f lavfi -i color=gray:s=16x16,format=rgb24 -frames:v 1");
+  // FFmpeg writes the directory last. A copy of it becomes the second page.
+  std::string tiff = read_file("set/a.tif");
+  const std::string directory = tiff.substr(media::stored_number(tiff, 4, 4, true));
+  const std::string next = media::big_endian(tiff.size(), 4);
+  std::ranges::reverse_copy(next, tiff.end() - 4);
+  write_file("set/a.tif", tiff + directory);
+  for (int run = 0; run < 2; ++run) {
+    EXPECT_THAT(index().warnings, testing::ElementsAre(testing::HasSubstr("first page")));
+  }
 }
 
 TEST_F(Index, AVideoCountsAsOftenAsAListNamesIt) {

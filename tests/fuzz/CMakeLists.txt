@@ -59,7 +59,8 @@ parsers(patterns tests/fuzz/targets/mask_expression.cpp src/nn/attention/mask/ma
 fuzzers(patterns mask_expression)
 
 parsers(media tests/fuzz/targets/media.cpp src/media/image/exif.cpp src/media/image/exif_thumbnail.cpp
-        src/media/image/image_header.cpp
+        src/media/image/image_header.cpp src/media/image/tiff_directories.cpp src/media/image/undeveloped.cpp
+        src/media/file_kind.cpp
         src/media/image/heif_reader.cpp src/media/image/result_image.cpp src/media/result_mark.cpp
         src/media/encode/packet_store.cpp src/media/encode/parameter_sets.cpp src/media/av_handles.cpp
         src/jobs/resume/journal.cpp DEPS common support PkgConfig::FFMPEG PkgConfig::HEIF ZLIB::ZLIB)

@@ -22,6 +22,7 @@
 #include "core/files/write_file.h"
 #include "core/on_threads.h"
 #include "core/progress.h"
+#include "core/short_list.h"
 #include "data/media/checks/checked_dataset.h"
 #include "data/media/frame_pairing.h"
 #include "data/media/image_sequence.h"
@@ -55,11 +56,14 @@ Found found_of(const Json& item, const fs::path& file) {
   if (item.contains("matrix")) {
     found.matrix = MatrixTag{item.at("matrix"), item.at("matrix_guessed")};
   }
+  if (item.contains("transparent")) {
+    found.ignored = IgnoredContent{item.at("transparent"), item.contains("pages")};
+  }
   return found;
 }
 
 Json item_of(const std::string& key, const Found& found) {
-  const auto& [clip, problem, tag] = found;
+  const auto& [clip, problem, tag, ignored] = found;
   Json item = {{"key", key},
                {"path", utf8_name(clip.path)},
                {"width", clip.width},
@@ -75,7 +79,14 @@ Json item_of(const std::string& key, const Found& found) {
     item["key_frames"].push_back({number, pts, position});
   }
   if (tag) item.update({{"matrix", tag->matrix}, {"matrix_guessed", tag->guessed}});
+  if (ignored) item["transparent"] = ignored->transparency;
+  if (ignored && ignored->pages) item["pages"] = true;
   return item;
+}
+
+Found with_ignored_content(Found found) {
+  if (!found.problem && !found.ignored) found.ignored = find_ignored_content(found.clip.path);
+  return found;
 }
 
 /// Like `look_at`, but shares successful readings with other runs if `options` allow it.
@@ -87,7 +98,8 @@ Found look_up(const fs::path& path, const IndexOptions& options, const Json& set
                               done <= expected ? fmt::format("/{}", expected) : ""));
   };
   const auto read = [&] {
-    return look_at(path, options.pass_hdr, options.dataset.layout != Layout::files, note_frames);
+    return with_ignored_content(
+        look_at(path, options.pass_hdr, options.dataset.layout != Layout::files, note_frames));
   };
   if (!options.shared || ::access(path.c_str(), R_OK) != 0) return read();
   const std::string key = fmt::format("{} {} {} {}", fs::canonical(path).string(), file_stamp(path),
@@ -176,9 +188,14 @@ void look_at_all(const std::vector<std::pair<std::string, fs::path>>& files,
   std::exception_ptr failure;
   try {
     on_threads(options.threads, files.size(), [&](std::size_t i, std::size_t) {
-      Found found = look_up(files[i].second, options, settings, progress);
+      std::unique_lock lock(mutex);
+      const auto older = known.find(files[i].first);
+      const bool is_new = older == known.end();
+      lock.unlock();
+      Found found = with_ignored_content(
+          is_new ? look_up(files[i].second, options, settings, progress) : older->second);
       progress.note("");
-      const std::lock_guard lock(mutex);
+      lock.lock();
       changed |= !found.problem;
       known.insert_or_assign(files[i].first, std::move(found));
       progress.update(++done);
@@ -375,13 +392,16 @@ ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const
   if (options.dataset.reopen && forget_unopenable(known, options.threads)) {
     write_cache(cache, settings, known);
   }
-  std::erase_if(unknown, [&](const auto& file) { return known.contains(file.first); });
+  std::erase_if(unknown, [&](const auto& file) {
+    return known.contains(file.first) && known.at(file.first).ignored;
+  });
   if (!unknown.empty()) {
     look_at_all({unknown.begin(), unknown.end()}, options, cache, settings, known);
   }
   if (add_matrices(selected, options.threads, known)) write_cache(cache, settings, known);
 
   std::vector<Clip> refused;
+  std::set<std::string> transparent, paged;
   for (const auto& [found, hq_key, lq_key] : selected) {
     const Found& hq = known.at(hq_key);
     Clip clip = hq.clip;
@@ -399,8 +419,24 @@ ClipIndex index_clips(const fs::path& source, const IndexOptions& options, const
       index.problems.push_back(*problem);
     } else {
       index.clips.push_back(std::move(clip));
+      for (const Found* used : {&hq, lq_key.empty() ? &hq : &known.at(lq_key)}) {
+        const IgnoredContent ignored = used->ignored.value_or(IgnoredContent{});
+        if (ignored.transparency) transparent.insert(used->clip.path);
+        if (ignored.pages) paged.insert(used->clip.path);
+      }
     }
   }
+  // These warnings come first, because training shows only the first few.
+  const auto warn_of = [&](const std::set<std::string>& clips, const std::string& text) {
+    if (clips.empty()) return;
+    const std::size_t shown = options.dataset.check == ContentCheck::all ? clips.size() : 3;
+    index.warnings.insert(index.warnings.begin(),
+                          text + short_list({clips.begin(), clips.end()}, shown));
+  };
+  warn_of(paged, "only the first page of a TIFF file is read; split those with several pages: ");
+  warn_of(transparent,
+          "transparency is ignored, so samples show the colours under transparent pixels; "
+          "composite these clips on a background first: ");
   index.fitting = limits_of(std::move(refused), options);
   return index;
 }

@@ -20,6 +20,7 @@
 #include "data/media/image_sequence.h"
 #include "media/file_kind.h"
 #include "media/image/photo_folder.h"
+#include "media/image/undeveloped.h"
 
 namespace oasis::data {
 namespace {
@@ -57,14 +58,20 @@ class ClipSearch {
   /// Adds all clips below `root`. `listed` is the folder's name in a dataset list, or empty.
   void add_folder(const fs::path& root, const std::string& listed) {
     const std::size_t before = found_.clips.size();
+    std::string cause;  // why the folder has no clip, if it holds raw or OpenEXR files
     walk_folders(root, [&](const fs::path& folder, const FolderContent& content) {
       throw_if_interrupted();
       const fs::path below = folder == root ? fs::path() : folder.lexically_relative(root);
       add_content(folder, content, below, listed);
+      for (const fs::path& file : content.files) {
+        if (found_.clips.size() > before || !cause.empty()) break;
+        cause = media::explain_undeveloped(file);
+      }
       progress_.update(++folders_);
     });
     if (found_.clips.size() == before) {
       if (!listed.empty()) found_.unreadable.push_back(root);
+      if (!cause.empty()) found_.warnings.push_back(cause);
     } else if (found_.clips[before].path == root && found_.clips.size() > before + 1) {
       found_.clips[before].loose = true;
     }

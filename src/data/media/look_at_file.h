@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "data/clip_index.h"
+#include "data/media/ignored_content.h"
 #include "data/media/pair_matrix.h"
 
 namespace oasis::data {
@@ -20,7 +21,8 @@ constexpr std::int64_t kFilmFrames = 1000;
 struct Found {
   Clip clip;
   std::optional<ClipProblem> problem;
-  std::optional<MatrixTag> matrix = {};  ///< read only for pairs of videos
+  std::optional<MatrixTag> matrix = {};        ///< read only for pairs of videos
+  std::optional<IgnoredContent> ignored = {};  ///< absent from the indexes of earlier releases
 };
 
 /// Receives the number of frames decoded so far, and the number that the file states, or 0.

@@ -15,6 +15,7 @@
 #include "jobs/resume/journal.h"
 #include "media/file_kind.h"
 #include "media/image/photo_folder.h"
+#include "media/image/undeveloped.h"
 #include "media/stream_address.h"
 #include "media/video_probe.h"
 #include "oasis/core/error.h"
@@ -163,6 +164,7 @@ FoundInputs find_matches(const FileOptions& options) {
 
 FoundInputs require_some(FoundInputs found, const FileOptions& options) {
   if (found.inputs.empty()) {
+    std::ranges::for_each(found.others, media::refuse_undeveloped);
     throw Error(ExitCode::unreadable_input,
                 fmt::format("{}: no video or photo found", options.input.string()));
   }

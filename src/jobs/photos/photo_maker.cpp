@@ -14,6 +14,7 @@
 #include "media/file_kind.h"
 #include "media/image/exif.h"
 #include "media/image/image_io.h"
+#include "media/image/tiff_directories.h"
 #include "media/part_path.h"
 #include "oasis/core/error.h"
 
@@ -71,6 +72,8 @@ void PhotoMaker::make(const FileJob& job, const std::shared_ptr<OutputClaim>& cl
     report.damaged = true;
     report.warn(text + "; the decodable part is kept");
   }
+  const std::string pages = media::describe_unread_pages(job.input);
+  if (!pages.empty()) report.warn(pages);
   made.source = {photo.picture.width, photo.picture.height};
   infer::UpscaleSettings settings = run_.frames();
   made.result = settings.output = photo_size(made.source, options_.size, rules_.scale);

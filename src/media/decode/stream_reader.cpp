@@ -12,6 +12,7 @@
 #include "media/decode/display_aspect.h"
 #include "media/decode/entry_point.h"
 #include "media/decode/survey.h"
+#include "media/image/undeveloped.h"
 #include "media/stream_address.h"
 #include "oasis/core/error.h"
 
@@ -92,6 +93,9 @@ void StreamReader::tell_of_other_streams() {
 }
 
 void StreamReader::open_decoder(int threads) {
+  if (stream_->codecpar->codec_id == AV_CODEC_ID_EXR) {  // from a pipe, a URL or a container
+    throw Error(ExitCode::unreadable_input, explain_linear_light(path_));
+  }
   const AVCodec* codec = avcodec_find_decoder(stream_->codecpar->codec_id);
   if (codec == nullptr) {
     throw Error(

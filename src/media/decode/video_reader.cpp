@@ -7,15 +7,21 @@
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "media/image/photo_reader.h"
+#include "media/image/tiff_directories.h"
 #include "media/decode/stream_reader.h"
 
 namespace oasis::media {
 
 std::unique_ptr<VideoReader> VideoReader::open(const std::filesystem::path& path,
                                                const ReaderOptions& options) {
+  const auto with_page_warning = [&](std::unique_ptr<VideoReader> reader) {
+    const std::string pages = options.quiet ? "" : describe_unread_pages(path);
+    if (!pages.empty()) reader->warn(pages);
+    return reader;
+  };
   std::error_code error;
   if (std::filesystem::is_directory(path, error)) {
-    return std::make_unique<ImageFolderReader>(path, options);
+    return with_page_warning(std::make_unique<ImageFolderReader>(path, options));
   }
   // Addresses such as https://... are left to FFmpeg.
   const bool is_address = path == "-" || path.string().find(":/") != std::string::npos;
@@ -23,7 +29,7 @@ std::unique_ptr<VideoReader> VideoReader::open(const std::filesystem::path& path
     throw Error(ExitCode::unreadable_input, fmt::format("{} does not exist", path.string()));
   }
   try {
-    return std::make_unique<StreamReader>(path.string(), options);
+    return with_page_warning(std::make_unique<StreamReader>(path.string(), options));
   } catch (const Error& failure) {
     const bool unread = failure.code() == ExitCode::unreadable_input && !is_address;
     const std::string known = unread ? explain_unread(path) : "";

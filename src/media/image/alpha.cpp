@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <opencv2/imgproc.hpp>
 
+#include "core/interrupt.h"
 #include "media/color/picture_kind.h"
 
 namespace oasis::media {
@@ -46,6 +47,41 @@ std::vector<float> read_alpha(const AVFrame& image) {
   }
   if (std::all_of(alpha.begin(), alpha.end(), [](float value) { return value == 1; })) return {};
   return alpha;
+}
+
+bool has_transparent_frame(const std::string& path) {
+  const InputHandle file = open_input(path);
+  const int index = default_video_stream(*file);
+  if (index < 0) return false;
+  const AVCodecParameters& stored = *file->streams[index]->codecpar;
+  const AVCodec* codec = avcodec_find_decoder(stored.codec_id);
+  const auto* format = av_pix_fmt_desc_get(static_cast<AVPixelFormat>(stored.format));
+  if (av_dict_get(file->streams[index]->metadata, "alpha_mode", nullptr, 0) != nullptr &&
+      (stored.codec_id == AV_CODEC_ID_VP8 || stored.codec_id == AV_CODEC_ID_VP9)) {
+    // Only libvpx decodes the alpha channel of WebM.
+    codec =
+        avcodec_find_decoder_by_name(stored.codec_id == AV_CODEC_ID_VP8 ? "libvpx" : "libvpx-vp9");
+    if (codec == nullptr) return true;
+  } else if (format == nullptr || (format->flags & AV_PIX_FMT_FLAG_ALPHA) == 0) {
+    return false;
+  }
+  const CodecHandle decoder(avcodec_alloc_context3(codec));
+  avcodec_parameters_to_context(decoder.get(), &stored);
+  if (avcodec_open2(decoder.get(), codec, nullptr) < 0) return false;
+  const FrameHandle frame = new_frame();
+  for (const PacketHandle packet = new_packet(); av_read_frame(file.get(), packet.get()) >= 0;
+       av_packet_unref(packet.get())) {
+    throw_if_interrupted();
+    if (packet->stream_index == index) avcodec_send_packet(decoder.get(), packet.get());
+    while (avcodec_receive_frame(decoder.get(), frame.get()) == 0) {
+      const std::vector<float> alpha = read_alpha(*frame);
+      if (alpha.empty()) continue;
+      // Lossy codecs store "opaque" inexactly, and an unused alpha channel may be zero throughout.
+      const auto [least, most] = std::ranges::minmax(alpha);
+      if (least < 0.95F && most > 0) return true;
+    }
+  }
+  return false;
 }
 
 void spread_colors(Frame& image, const std::vector<float>& alpha) {

@@ -42,6 +42,7 @@ void take_exif(std::string data, PictureHeader& header) {
 
 // A JPEG file consists of segments with a marker, a length and data (ITU-T T.81, annex B).
 void read_jpeg(std::istream& file, PictureHeader& header) {
+  header.may_have_alpha = false;
   file.seekg(2);
   while (file && file.get() == 0xFF) {
     int mark = 0xFF;
@@ -81,9 +82,11 @@ void read_png(std::istream& file, PictureHeader& header) {
     const std::int64_t length = stored_number(start, 0, 4, false);
     const std::string type = start.substr(4);
     const bool wanted = type == "IHDR" || type == "eXIf" || type == "acTL" || type == "pHYs";
+    if (type == "tRNS") header.may_have_alpha = true;
     if (wanted && length < (1 << 24)) {
       const std::string data = take(file, static_cast<std::size_t>(length));
       if (type == "IHDR") header.width = big(data, 0, 4), header.height = big(data, 4, 4);
+      if (type == "IHDR") header.may_have_alpha = (big(data, 9, 1) & 4) != 0;  // the colour type
       if (type == "eXIf") take_exif(data, header);
       if (type == "acTL") header.animated = big(data, 0, 4) > 1;
       if (type == "pHYs" && big(data, 8, 1) == 1) {

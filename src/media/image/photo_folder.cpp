@@ -9,6 +9,7 @@
 
 #include "media/file_kind.h"
 #include "media/image/image_header.h"
+#include "media/image/undeveloped.h"
 #include "oasis/core/error.h"
 
 namespace oasis::media {
@@ -54,6 +55,7 @@ std::vector<std::filesystem::path> pictures_in(const std::filesystem::path& fold
     if (entry.is_regular_file() && is_image_file(entry.path())) files.push_back(entry.path());
   }
   if (files.empty()) {
+    for (const auto& entry : std::filesystem::directory_iterator(folder)) refuse_undeveloped(entry);
     throw Error(
         ExitCode::unreadable_input,
         fmt::format(

@@ -11,6 +11,7 @@
 #include "media/image/alpha.h"
 #include "media/image/heif_reader.h"
 #include "media/image/image_header.h"
+#include "media/image/undeveloped.h"
 #include "oasis/core/error.h"
 
 namespace oasis::media {
@@ -132,6 +133,7 @@ std::string read_icc_profile(const std::filesystem::path& path) {
 }
 
 std::string explain_unread(const std::filesystem::path& path) {
+  if (std::string reason = explain_undeveloped(path); !reason.empty()) return reason;
   const PictureHeader header = read_picture_header(path);
   if (std::string oversized = explain_oversized(path, header); !oversized.empty()) return oversized;
   if (const std::string kind = heif_kind(path); !kind.empty()) {

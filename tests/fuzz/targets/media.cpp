@@ -10,6 +10,8 @@
 #include "media/image/heif_reader.h"
 #include "media/image/image_header.h"
 #include "media/image/result_image.h"
+#include "media/image/tiff_directories.h"
+#include "media/image/undeveloped.h"
 #include "media/result_mark.h"
 
 namespace oasis::fuzz {
@@ -26,6 +28,8 @@ void rewrite_exif(const std::string& exif) {
 void fuzz_image_header(std::string_view input) {
   rewrite_exif(std::string(input));
   const auto path = scratch_file("image", input);
+  media::explain_undeveloped(path);
+  media::describe_unread_pages(path);
   if (!media::heif_kind(path).empty()) return;  // HEIF files are parsed by libheif, not by OASIS
   accepts([&] {
     const media::PictureHeader header = media::read_picture_header(path);

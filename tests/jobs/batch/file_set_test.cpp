@@ -127,11 +127,25 @@ TEST_F(FileSet, OnlyWhatIsWholeAndOfTheseOptionsIsSkipped) {
   fs::remove(folder_ / "out/3.webm");
   EXPECT_EQ(states_after("in out", 6), (std::map<std::string, int>{{"done", 1}, {"failed", 3}}));
   EXPECT_EQ(frames_of("out/2.mkv"), 3) << "replaced without --overwrite";
+  EXPECT_NE(log().find("another input: --resume --overwrite"), std::string::npos) << log();
   EXPECT_EQ(states_after("in out --resume --overwrite", 6),
             (std::map<std::string, int>{{"done before", 1}, {"done", 1}, {"failed", 2}}));
   EXPECT_EQ(frames_of("out/2.mkv"), 4);
   EXPECT_EQ(read_file("out/4.mov"), "mine");
   EXPECT_EQ(run("in in"), 2) << "the sources themselves";
+}
+
+TEST_F(FileSet, TheReportSumsTheFramesOfAllVideos) {
+  put("in/a.mkv", 2);
+  put("in/b.mkv", 3);
+  ASSERT_EQ(run("in out --json report.json"), 0) << log();
+  EXPECT_EQ(nlohmann::json::parse(read_file("report.json"))["frames"], 5);
+}
+
+TEST_F(FileSet, AFolderOfRawFilesIsRefusedWithTheCause) {
+  write_file("in/a.raf", "FUJIFILMCCD-RAW 0201");
+  EXPECT_EQ(run("in out"), 3);
+  EXPECT_NE(log().find("a.raf is a camera raw file"), std::string::npos) << log();
 }
 
 TEST_F(FileSet, ADamagedSourceIsToldByEachRun) {
