@@ -288,8 +288,16 @@ void ConfigNode::reject_unknown() const {
 }
 
 void ConfigNode::fail(const std::string& key, const std::string& message) const {
-  const YamlEntry* entry = state_->node->mapping.find(key);
-  (entry != nullptr ? entry->value : state_->node)->origin.fail(message);
+  const YamlValue* value = state_->node.get();
+  const std::size_t dot = key.find('.');
+  const bool is_nested = dot != std::string::npos && value->mapping.find(key) == nullptr;
+  for (const std::string& part :
+       is_nested ? std::vector{key.substr(0, dot), key.substr(dot + 1)} : std::vector{key}) {
+    const YamlEntry* entry = value->mapping.find(part);
+    if (entry == nullptr) break;
+    value = entry->value.get();
+  }
+  value->origin.fail(message);
 }
 
 void ConfigNode::fail_at(int line, const std::string& message) const {

@@ -77,7 +77,7 @@ DistilConfig read_distil(const ConfigNode& node, Missing& missing) {
 void find_best_metric_weights(const ConfigNode& root, TrainConfig& config, Missing& missing) {
   BestConfig& best = config.best;
   if (best.metric != BestMetric::psnr && config.data.validation.empty()) {
-    root.fail("train", "train.best_metric needs held-out clips: set data.validation");
+    root.fail("train.best_metric", "train.best_metric needs held-out clips: set data.validation");
   }
   const auto installed = [&missing](const char* name) {
     fs::path file = catalogue::installed_file(name);
@@ -116,7 +116,8 @@ void read_target(const ConfigNode& root, TrainConfig& config) {
   read_frames(root, "teacher_frames", config.teacher_frames);
   read_target_sharpening(root, config);
   if (config.clean_fraction > 0 && (!config.teacher.empty() || config.sharpen)) {
-    root.fail("train", "train.clean_fraction needs plain HQ targets: remove teacher and sharpen");
+    root.fail("train.clean_fraction",
+              "train.clean_fraction needs plain HQ targets: remove teacher and sharpen");
   }
 }
 
@@ -150,8 +151,9 @@ void read_variants(const ConfigNode& root, TrainConfig& config, Missing& missing
   }
   if (!config.supplied.samples) read_target_sharpening(root, config);
   if (config.decoded_frames == 1 && config.loss.warp > 0) {
-    root.fail("train", "loss.warp compares frames: set train.decoded_frames to 2 or more, or "
-                       "loss.warp to off");
+    root.fail("train.decoded_frames",
+              "loss.warp compares frames: set train.decoded_frames to 2 or more, or "
+              "loss.warp to off");
   }
   if (root.has("lora")) {
     if (!trains_dit(config.parts)) {
@@ -174,16 +176,19 @@ void read_variants(const ConfigNode& root, TrainConfig& config, Missing& missing
 
 void check_pretraining(const ConfigNode& root, const TrainConfig& config) {
   if (!config.data.validation.empty()) {
-    root.fail("data", "pretrain does not upscale, so it cannot be validated: remove data.validation");
+    root.fail("data.validation",
+              "pretrain does not upscale, so it cannot be validated: remove data.validation");
   }
   if (config.loss.equivariance > 0) {
-    root.fail("loss", "pretrain does not restore LQ frames: remove loss.equivariance");
+    root.fail("loss.equivariance", "pretrain does not restore LQ frames: remove loss.equivariance");
   }
   if (config.loss.projected_target) {
-    root.fail("loss", "pretrain does not use the projector: remove loss.latent_target");
+    root.fail("loss.latent_target",
+              "pretrain does not use the projector: remove loss.latent_target");
   }
   if (config.pretrain == Pretraining::decoder && config.loss.latent > 0) {
-    root.fail("loss", "pretrain: decoder does not change the latent: set loss.latent to off");
+    root.fail("loss.latent",
+              "pretrain: decoder does not change the latent: set loss.latent to off");
   }
   if (config.pretrain == Pretraining::dit && config.loss.needs_video()) {
     root.fail("loss",
@@ -288,7 +293,7 @@ TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Suppli
   }
   if (config.optimizer.muon_rate > 0 && config.pretrain != Pretraining::dit &&
       config.pretrain != Pretraining::decoder && !trains_decoder(config.parts)) {
-    root.fail("optimizer",
+    root.fail("optimizer.muon",
               "optimizer.muon is only for pretrain: dit or decoder, and train.parts: all or "
               "decoder; remove the key");
   }
