@@ -324,6 +324,13 @@ TrainConfig read_config(const ConfigNode& root, const fs::path& file, const Supp
 
 }  // namespace
 
+TrainConfig read_train_keys(const fs::path& name, const std::vector<std::string>& overrides,
+                            const Supplied& supplied) {
+  Missing missing;
+  const fs::path file = find_config(name);
+  return read_config(ConfigNode::load(file, overrides), file, supplied, missing);
+}
+
 std::vector<std::string> weights_to_download(const fs::path& name,
                                              const std::vector<std::string>& overrides,
                                              const Supplied& supplied) {

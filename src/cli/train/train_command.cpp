@@ -38,6 +38,7 @@
 #include "train/media/training_samples.h"
 #include "train/media/used_data.h"
 #include "train/memory_plan.h"
+#include "train/run/failure_of.h"
 #include "train/run/finished_run.h"
 #include "train/run/missing_files.h"
 #include "train/run/output_lock.h"
@@ -369,6 +370,10 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
     const auto root =
         config::ConfigNode::load(train::find_config(options->config), options->overrides);
     for (const auto& [key, value] : train::stated_settings(root)) fmt::print("{}={}\n", key, value);
+    const std::string problem = train::failure_of([&] {
+      train::read_train_keys(options->config, options->overrides, train::supplied_by(extensions));
+    });
+    if (!problem.empty()) log::warn("training would refuse this configuration: {}", problem);
     return 0;
   }
   if (options->download_weights) {

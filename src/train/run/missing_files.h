@@ -8,6 +8,7 @@
 namespace oasis::train {
 
 struct Supplied;
+struct TrainConfig;
 
 /// The entries of the catalogue that `oasis-convert wan` reads.
 constexpr const char* kWanEntries = "wan2.1-t2v-1.3b wan2.1-umt5";
@@ -27,6 +28,10 @@ std::string describe_missing(const std::string& where, const std::vector<Missing
 /// The entries of the catalogue that hold these files, or what their commands need, and are not
 /// installed.
 std::set<std::string> entries_for(const std::vector<MissingFile>& missing);
+
+/// Checks the keys like `load_train_config`, but accepts missing files and downloads nothing.
+TrainConfig read_train_keys(const std::filesystem::path& name,
+                            const std::vector<std::string>& overrides, const Supplied& supplied);
 
 /// The entries of the catalogue that training with a configuration would lack. The arguments are
 /// those of `load_train_config`.
