@@ -69,6 +69,9 @@ DitLora read_adapter(const ModelFolder& model, const std::string& name) {
 
 void load_weights_into(const nn::NamedTensors& targets, const ModelFolder& model,
                        const std::string& name) {
+  if (!targets.empty() && targets.front().second.is_meta()) {
+    return checkpoint::require_fit(targets, open_weights(model, name).layout, model.path / name);
+  }
   constexpr auto release = checkpoint::SourcePages::release;
   const std::filesystem::path file = file_on_disk(model, name);
   if (!file.empty()) {

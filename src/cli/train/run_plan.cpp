@@ -7,11 +7,14 @@
 #include "core/memory.h"
 #include "core/terminal.h"
 #include "core/threads.h"
+#include "data/packed_samples.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/loader_plan.h"
 #include "train/loop/objective.h"
+#include "train/media/training_samples.h"
 #include "train/memory_plan.h"
+#include "train/models/trainable_start.h"
 #include "train/precision.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/disk_space.h"
@@ -79,6 +82,7 @@ void require_ram(const train::TrainConfig& config, std::int64_t ram, const char*
 
 /// Checks the memory of a run of OASIS, and returns its number of trained parameters.
 std::int64_t plan_oasis(train::TrainConfig config, c10::Device device, int processes) {
+  require_trainable_start(config, processes);
   const model::ModelDescription start = describe_start(config);
   log::info("estimated VRAM per GPU:\n{}",
             describe_cards(start, config, processes, terminal::width(terminal::Stream::err)));
@@ -116,6 +120,8 @@ nlohmann::json plan_run(train::TrainConfig config, c10::Device device, int proce
     throw Error(ExitCode::usage, "--plan is for OASIS and custom models; use --dry-run");
   }
   require_divisible_batch(config, processes);
+  refuse_output_among_data(config);
+  if (!extensions.samples && data::packed_shards(config.data.train).empty()) make_pipeline(config);
   config.precision = training_precision(config, device);
   size_loader(config, cpu_count() / processes, available_memory() / processes, processes);
   const std::int64_t trained = config.supplied.model

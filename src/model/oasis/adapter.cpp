@@ -135,7 +135,7 @@ std::shared_ptr<Adapter> make_adapter(const config::ConfigNode& root, ModelDescr
   for (const at::Tensor& parameter : adapter->parameters()) {
     parameter.set_data(parameter.to(at::kFloat));
   }
-  adapter->to(device);
+  if (!device.is_meta()) adapter->to(device);  // A module cannot be moved to the meta device.
   adapter->eval();
   remember_instance(name, adapter);
   return adapter;

@@ -12,7 +12,6 @@
 #include "train/extensions.h"
 #include "train/loop/unregistered_tensors.h"
 #include "train/sample_draws.h"
-#include "train/start_model.h"
 
 namespace oasis::train {
 namespace {
@@ -77,14 +76,6 @@ Objective::Objective(const TrainConfig& config, c10::Device device, const Extens
       trained_(make_trainable_model(config, device, result_check_.observed_extensions())) {
   loss_.set_velocity(trained_.velocity);
   loss_.set_recompute((plan ? plan->recompute : config.recompute) == Recompute::all);
-  if (!plan) return;
-  const model::ModelDescription start = describe_start(config);
-  if (config.condition_dropout > 0 && !start.decoder->sees_lq()) {
-    throw Error(ExitCode::usage,
-                fmt::format("train.condition_dropout needs a decoder conditioned on the LQ frames, "
-                            "which the {} decoder of {} is not: remove the key",
-                            start.decoder->kind(), config.start.string()));
-  }
 }
 
 AdamW::Parameters Objective::parameters() const {

@@ -31,6 +31,7 @@
 #include "train/loader_plan.h"
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
+#include "train/models/trainable_start.h"
 #include "train/precision.h"
 #include "train/run/finished_run.h"
 #include "train/run/ignored_changes.h"
@@ -325,7 +326,10 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   prepared.precision = training_precision(prepared, device);
   set_tf32_for(prepared.precision);
   if (placement.rank == 0) describe_precision(config, prepared.precision, device);
-  if (config.trains_oasis()) require_training_room(prepared, device, placement.world);
+  if (config.trains_oasis()) {
+    require_trainable_start(prepared, placement.world);
+    require_training_room(prepared, device, placement.world);
+  }
   Validation validation;
   if (!dry_run) {
     ranks.rank_0_first([&] {

@@ -138,6 +138,13 @@ ModelInTraining make_trainable_model(const TrainConfig& config, c10::Device devi
   LatentTarget target = config.needs_target_latent() ? LatentTarget::encoder : LatentTarget::none;
   if (config.loss.projected_target) target = LatentTarget::projector;
   auto model = make_oasis(config, start, device, target);
+  if (const auto& decoder = *model->about().decoder;
+      config.condition_dropout > 0 && !decoder.sees_lq()) {
+    throw Error(ExitCode::usage,
+                fmt::format("train.condition_dropout needs a decoder conditioned on the LQ frames, "
+                            "which the {} decoder of {} is not: remove the key",
+                            decoder.kind(), config.start.string()));
+  }
   const Velocity velocity = std::bind_front(&TrainableOasis::velocity, model.get());
   const auto round_as_stored = std::bind_front(&TrainableOasis::round_as_stored, model.get());
   ModelInTraining made =

@@ -1,0 +1,30 @@
+#include "train/models/trainable_start.h"
+
+#include <ATen/Functions.h>
+
+#include "catalogue/saved_runs.h"
+#include "train/models/trainable_model.h"
+#include "train/start_model.h"
+#include "trainable/trainable_oasis.h"
+
+namespace oasis::train {
+
+void require_trainable_start(TrainConfig config, int /*world*/) {
+  const model::ModelDescription about = describe_start(config, config);
+  const bool routes = config.head_map == "start";
+  config.head_map = resolve_head_map(config, about, config.output);
+  // A head map that the run makes itself always fits, and may not exist yet.
+  if (routes && !is_named_head_map(config.head_map)) config.head_map = "all_global";
+  const ModelInTraining built = make_trainable_model(config, at::kMeta);
+  if (config.loss.projected_target && config.needs_target_latent() &&
+      about.projector == model::ProjectorMode::native_2x) {
+    // This projector refuses HQ frames, and says why.
+    dynamic_cast<TrainableOasis&>(*built.model).target_latent(at::empty({1, 3, 1, 16, 16}));
+  }
+  const model::ModelFolder start = catalogue::folder_at(config.start);
+  if (config.projector_init.ridge && !about.encodes_lq && !model::projector_is_fit(start)) {
+    model::load_encoder(start, about, {at::kMeta});
+  }
+}
+
+}  // namespace oasis::train
