@@ -1,10 +1,12 @@
 #include "core/gpu_memory.h"
 
 #include <ATen/Context.h>
+#include <ATen/core/CachingHostAllocator.h>
 #include <c10/core/CachingDeviceAllocator.h>
 #include <c10/core/DeviceGuard.h>
 #include <c10/util/Exception.h>
 #include <fmt/format.h>
+#include <malloc.h>
 
 #include <algorithm>
 #include <array>
@@ -31,6 +33,16 @@ FreeVram free_vram(c10::Device device) {
   const auto [free, total] = allocator.getMemoryInfo(guard.current_device().index());
   return {shared ? available_memory() : static_cast<std::int64_t>(free),
           static_cast<std::int64_t>(total), shared};
+}
+
+void release_cached_memory(c10::Device device) {
+  if (device.is_cuda()) {
+    c10::getDeviceAllocator(c10::kCUDA)->emptyCache();
+    at::getHostAllocator(c10::kCUDA)->empty_cache();
+  }
+#ifdef __GLIBC__
+  malloc_trim(0);
+#endif
 }
 
 GpuMemory claim_gpu_memory(c10::Device device) {

@@ -18,6 +18,9 @@ struct FreeVram {
 /// Returns LibTorch's cached blocks to the driver, and measures the VRAM of a CUDA device.
 FreeVram free_vram(c10::Device device);
 
+/// Returns the memory that the allocators have cached for `device` to the system.
+void release_cached_memory(c10::Device device);
+
 /// How a GPU's VRAM is divided, in bytes.
 struct GpuMemory {
   std::int64_t allocated = 0;  ///< used by this process's tensors

@@ -5,6 +5,7 @@
 
 #include <mutex>
 
+#include "core/quiet_work.h"
 #include "core/terminal.h"
 
 namespace oasis::log {
@@ -47,6 +48,10 @@ const Kind& kind_of(Level level) {
 void set_level(Level level) { logger().set_level(kind_of(level).level); }
 
 void write(Level level, const std::string& message) {
+  if (QuietWork* quiet = QuietWork::current()) {
+    if (level == Level::warn) quiet->warnings.push_back(message);
+    level = Level::debug;
+  }
   logger().log(kind_of(level).level, "{}{}", kind_of(level).label, message);
 }
 

@@ -11,6 +11,7 @@
 
 #include "core/clock.h"
 #include "core/duration.h"
+#include "core/quiet_work.h"
 #include "core/terminal.h"
 #include "core/work_stage.h"
 #include "core/work_step.h"
@@ -67,7 +68,7 @@ Progress::Progress(std::string what, std::string unit, std::int64_t total, std::
       done_(done_before),
       first_step_(work_steps()),
       step_(first_step_),
-      finished_(silenced),
+      finished_(silenced || QuietWork::current() != nullptr),
       start_(std::chrono::steady_clock::now()),
       written_(start_) {
   if (!finished_) drawer_ = std::jthread([this](const std::stop_token& s) { keep_drawing(s); });

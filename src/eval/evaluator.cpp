@@ -14,6 +14,7 @@
 #include "core/files/utf8_name.h"
 #include "core/full_float32.h"
 #include "core/gpu_memory.h"
+#include "eval/clip_done.h"
 #include "eval/clip_evaluation.h"
 #include "eval/clip_pictures.h"
 #include "eval/clip_store.h"
@@ -169,6 +170,11 @@ std::string scores_line(const EvaluationResult& result, const ClipResult& clip) 
 }  // namespace
 
 Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions& options) {
+  return evaluate(pairs, options, [] {});
+}
+
+Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions& options,
+                    const ClipDone& clip_done) {
   const c10::InferenceMode frozen;
   const FullFloat32 as_published(/*needed=*/true);
   Evaluation evaluation;
@@ -247,6 +253,7 @@ Evaluation evaluate(const std::vector<ClipPair>& pairs, const EvaluationOptions&
       log::info("[{}/{}] {}: {} frames: {}", result.clips.size(), pairs.size(), clip.name,
                 clip.frames, scores_line(result, clip));
     }
+    clip_done();
   }
   if (options.pictures && !used.pictures) add_pictures(pairs, options, store, evaluation);
   warn_of_unfair_pairs(pairs, options, result);

@@ -49,6 +49,13 @@ using MakeMeter = std::function<std::unique_ptr<Meter>(std::int64_t frames)>;
 MakeMeter mean_over_frames(const std::string& key,
                            const std::function<double(const FramePair&)>& score);
 
+/// A rough estimate of the peak memory of a metric's networks.
+struct MetricMemory {
+  std::int64_t fixed = 0, per_pixel = 0;
+
+  std::int64_t bytes(std::int64_t pixels) const { return fixed + per_pixel * pixels; }
+};
+
 /// A metric as a protocol has it.
 struct Metric {
   std::string name;                 ///< on the command line: "psnr_y"
@@ -56,6 +63,7 @@ struct Metric {
   bool usual = true;                ///< measured when no metrics are named
   bool needs_reference = false;
   std::vector<WeightFile> files;
+  MetricMemory memory;
   /// Loads the files, once for all clips; null: there is nothing to load.
   std::function<MakeMeter(const std::vector<std::filesystem::path>& files, c10::Device device)>
       load;

@@ -155,7 +155,7 @@ std::string summary_remarks(const SetResult& set) {
     text += fmt::format("warning: {}: only {} of {} clips were scored\n", set.name,
                         scored_clips(result), result.clips.size());
   }
-  if (!result.published.empty() && (result.protocol != "dove" || !result.deviations.empty())) {
+  if (!result.published.empty() && !follows_published_protocol(result)) {
     text +=
         fmt::format("warning: {}: this run deviates from the published protocol, dove\n", set.name);
   }

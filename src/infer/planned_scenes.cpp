@@ -188,6 +188,9 @@ class PlannedScenes final : public SceneDriver {
   /// After running out of memory, switches to ever smaller plans until the held frames replay
   /// successfully, which also completes the failed step.
   void recover() {
+    if (request_.fixed_budget) {
+      throw Error(ExitCode::out_of_memory, "out of memory with " + plan_.layout);
+    }
     do {
       retire();
       budget_ = measure_();

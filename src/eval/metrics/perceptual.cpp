@@ -17,6 +17,7 @@ at::Tensor network_input(const at::Tensor& frame, std::int64_t border, c10::Devi
 }
 
 const WeightFile kVggFile = {"lpips-vgg", {"vgg16-397923af.pth", "vgg16-397923af.safetensors"}};
+constexpr MetricMemory kVggMemory{100'000'000, 1400};
 
 /// `files` holds the weight files of the backbone and of the metric's own layers, in that order.
 template <typename Network>
@@ -43,6 +44,7 @@ Metric lpips_metric(const std::string& name, const Protocol& protocol) {
                      fmt::format("v0.1, {}, RGB in [-1, 1]", vgg ? "VGG-16" : "AlexNet"), false,
                      4}};
   metric.needs_reference = true;
+  metric.memory = vgg ? kVggMemory : MetricMemory{50'000'000, 150};
   if (vgg) {
     metric.files = {
         kVggFile,
@@ -66,6 +68,7 @@ Metric dists_metric(const std::string& name, const Protocol& protocol) {
   Metric metric;
   metric.columns = {{name, "DISTS", "", "VGG-16, at full resolution", false, 4}};
   metric.usual = false;
+  metric.memory = kVggMemory;
   metric.needs_reference = true;
   metric.files = {kVggFile,
                   {"dists", {"DISTS_weights-f5e65c96.pth", "DISTS_weights-f5e65c96.safetensors"}}};

@@ -65,6 +65,38 @@ void add_cautions(const TestSet& set, const std::string& shift, EvaluationResult
 
 }  // namespace
 
+std::vector<ListedSet> list_sets(const ModelEvaluation& job) {
+  std::vector<ListedSet> sets;
+  for (const TestSet& set : find_test_sets(job.datasets, job.check_content)) {
+    sets.push_back({set, rows_to_show(job, set), describe_shift(set.clips)});
+    if (!sets.back().shift.empty()) log::warn("{}: {}", set.name, sets.back().shift);
+  }
+  return sets;
+}
+
+std::pair<SetResult, ExitCode> score_set(const ListedSet& set, UpscaledSet upscaled,
+                                         const jobs::ModelRecord& model,
+                                         const EvaluationOptions& options,
+                                         const ClipDone& clip_done) {
+  Evaluation done = evaluate(upscaled.pairs, options, clip_done);
+  done.result.versions["model"] = model.text;
+  done.result.versions["model_settings"] = model.settings.text();
+  done.result.published = set.published;
+  add_cautions(set, set.shift, done.result, upscaled.notes);
+  if (upscaled.downscaled && !done.result.published.empty()) {
+    done.result.deviations.emplace_back("input downscaled");
+    upscaled.notes.emplace_back(
+        "the input of the published rows was not downscaled, so they are not comparable");
+  }
+  const ExitCode code = metrics_exit_code(done);
+  return {{set.name, std::move(done.result), std::move(upscaled.notes)}, code};
+}
+
+void write_set_results(const fs::path& folder, const SetResult& set) {
+  write_file(folder / (set.name + ".json"), to_json(set.result));
+  write_file(folder / (set.name + ".csv"), to_csv(set.result));
+}
+
 std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOptions options,
                                       const SetScored& scored) {
   if (!job.published.empty() && job.datasets.size() > 1) {
@@ -73,16 +105,7 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
                 "the published rows");
   }
   prepare_iqa_metrics(options);  // Refuses now; other failures are counted when scoring meets them.
-  const std::vector<TestSet> sets = find_test_sets(job.datasets, job.check_content);
-  std::vector<std::vector<PublishedRow>> published;
-  published.reserve(sets.size());
-  for (const TestSet& set : sets) published.push_back(rows_to_show(job, set));
-
-  std::vector<std::string> shifts;
-  for (const TestSet& set : sets) {
-    shifts.push_back(describe_shift(set.clips));
-    if (!shifts.back().empty()) log::warn("{}: {}", set.name, shifts.back());
-  }
+  const std::vector<ListedSet> sets = list_sets(job);
 
   std::vector<UpscaledSet> upscaled;
   jobs::ModelRecord identity;
@@ -103,24 +126,12 @@ std::vector<SetResult> evaluate_model(const ModelEvaluation& job, EvaluationOpti
   if (options.method.empty()) options.method = job.model.name;
   std::vector<SetResult> results;
   for (std::size_t i = 0; i < sets.size(); ++i) {
-    const std::string& name = sets[i].name;
-    if (job.resume) options.clips = job.output / (name + ".clips");
-    Evaluation done = evaluate(upscaled[i].pairs, options);
+    if (job.resume) options.clips = job.output / (sets[i].name + ".clips");
+    auto [result, code] = score_set(sets[i], std::move(upscaled[i]), identity, options);
     // The first set with ground truth has already reported all missing weight files.
     if (!sets[i].gt.empty()) options.warn_of_missing_weights = false;
-    done.result.versions["model"] = identity.text;
-    done.result.versions["model_settings"] = identity.settings.text();
-    done.result.published = std::move(published[i]);
-    add_cautions(sets[i], shifts[i], done.result, upscaled[i].notes);
-    if (upscaled[i].downscaled && !done.result.published.empty()) {
-      done.result.deviations.emplace_back("input downscaled");
-      upscaled[i].notes.emplace_back(
-          "the input of the published rows was not downscaled, so they are not comparable");
-    }
-    write_file(job.output / (name + ".json"), to_json(done.result));
-    write_file(job.output / (name + ".csv"), to_csv(done.result));
-    results.push_back({name, std::move(done.result), std::move(upscaled[i].notes)});
-    scored(results.back(), metrics_exit_code(done));
+    write_set_results(job.output, result);
+    scored(results.emplace_back(std::move(result)), code);
   }
   write_file(job.output / "summary.csv", to_csv(results));
   return results;

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "eval/sets/set_results.h"
@@ -21,6 +22,23 @@ struct ModelEvaluation {
   bool resume = true;         ///< keep the outputs and scores of an earlier run
   bool check_content = true;  ///< check that LQ and GT clips show the same content
 };
+
+/// A test set, with what its results show beside the scores.
+struct ListedSet : TestSet {
+  std::vector<PublishedRow> published;
+  std::string shift;  ///< see `describe_shift`
+};
+
+/// Finds the sets of `job`, and warns of pairs that look wrong. Throws as `find_test_sets` does.
+std::vector<ListedSet> list_sets(const ModelEvaluation& job);
+
+/// Scores the outputs of `model` for a set. Also returns the `metrics_exit_code`.
+std::pair<SetResult, ExitCode> score_set(
+    const ListedSet& set, UpscaledSet upscaled, const jobs::ModelRecord& model,
+    const EvaluationOptions& options, const ClipDone& clip_done = [] {});
+
+/// Writes SET.json and SET.csv into `folder`.
+void write_set_results(const std::filesystem::path& folder, const SetResult& set);
 
 /// Called after each set is scored. `code` is its `metrics_exit_code`.
 using SetScored = std::function<void(const SetResult& set, ExitCode code)>;

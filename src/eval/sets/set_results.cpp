@@ -15,6 +15,10 @@ std::vector<MetricInfo> measured_metrics(const std::vector<SetResult>& sets) {
   return metrics;
 }
 
+bool follows_published_protocol(const EvaluationResult& result) {
+  return result.protocol == "dove" && result.deviations.empty();
+}
+
 std::size_t scored_clips(const EvaluationResult& result) {
   return static_cast<std::size_t>(std::ranges::count_if(
       result.clips, [](const ClipResult& clip) { return clip.error.empty(); }));

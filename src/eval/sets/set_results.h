@@ -24,6 +24,9 @@ std::string to_json(const std::vector<SetResult>& sets);
 /// The metrics that at least one set has a mean of, in the order of the tables.
 std::vector<MetricInfo> measured_metrics(const std::vector<SetResult>& sets);
 
+/// Whether `result` was measured as the published tables were: by the protocol dove, unchanged.
+bool follows_published_protocol(const EvaluationResult& result);
+
 /// The number of clips without an error.
 std::size_t scored_clips(const EvaluationResult& result);
 

@@ -131,10 +131,7 @@ SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
   const auto folders = jobs::find_models(model_.name);
   const infer::SceneSettings& scene = model_.scene;
   models_ = jobs::open_models(folders, loading);
-  scale_ = jobs::UpscaleRun(models_, model_).scenes().scale();
-  if (auto restorer = models_.size() == 1 ? model::at_full_size(*models_.front()) : nullptr) {
-    full_size_.push_back(std::move(restorer));
-  }
+  inspect_models();
   identity_.settings = catalogue::SettingsHash(folders);
   identity_.program = model::user_code_hash(folders);
   identity_.text = fmt::format("{}; {}, color-fix {}, chunk {}, overlap {}, tile {}x{}",
@@ -146,7 +143,54 @@ SetUpscaler::SetUpscaler(ModelSettings settings, EvaluationOptions evaluation)
             jobs::device_names(loading));
 }
 
-UpscaledSet SetUpscaler::upscale(const TestSet& set, const fs::path& folder, bool resume) const {
+SetUpscaler::SetUpscaler(std::unique_ptr<model::ClipModel> model, ModelSettings settings,
+                         EvaluationOptions evaluation)
+    : model_(std::move(settings)), evaluation_(std::move(evaluation)) {
+  models_.push_back(std::move(model));
+  inspect_models();
+  identity_.text = evaluation_.method;
+}
+
+void SetUpscaler::inspect_models() {
+  scale_ = jobs::UpscaleRun(models_, model_).scenes().scale();
+  if (auto restorer = models_.size() == 1 ? model::at_full_size(*models_.front()) : nullptr) {
+    full_size_.push_back(std::move(restorer));
+  }
+}
+
+jobs::UpscaleRun SetUpscaler::make_run(const ClipSizes& sizes, const media::VideoInfo& lq,
+                                       bool quiet) const {
+  jobs::UpscaleRequest request = model_;
+  request.scene.ahead = true;
+  request.frames.output = sizes.output;
+  const bool full_size = runs_at_full_size(sizes);
+  if (full_size) request.scene.tiles.overlap *= scale_;  // the overlap is in input pixels
+  return {full_size ? full_size_ : models_,
+          request,
+          {.frame = sizes.network,
+           .frames = jobs::frame_limit(lq, {}),
+           .quiet = quiet,
+           .fixed_budget = model_.budget}};
+}
+
+ClipPlan SetUpscaler::plan(const ClipPair& clip) const {
+  const ClipSizes sizes = sizes_of(clip);
+  const media::VideoInfo lq = FrameStream(clip.input, {}).info();
+  // A header's count may be absent or wrong, so only counted frames refuse a clip.
+  const std::int64_t stated = lq.frame_count > evaluation_.frames.first_frame
+                                  ? lq.frame_count
+                                  : count_frames(clip.input, {});
+  if (stated <= evaluation_.frames.first_frame) {
+    throw Error(ExitCode::unreadable_input,
+                fmt::format("{} has no frames in the range of --frames", clip.input.string()));
+  }
+  const std::int64_t frame = sizes.output.width * sizes.output.height * (lq.bit_depth > 8 ? 6 : 3);
+  return {make_run(sizes, lq, /*quiet=*/true).plan().value_or(infer::MemoryPlan()), sizes.output,
+          frame * std::min(stated, evaluation_.frames.end_frame)};
+}
+
+UpscaledSet SetUpscaler::upscale(const TestSet& set, const fs::path& folder, bool resume,
+                                 const ClipDone& clip_done) const {
   UpscaledSet done{set.clips, {}};
   std::size_t number = 0;
   for (ClipPair& clip : done.pairs) {
@@ -175,6 +219,7 @@ UpscaledSet SetUpscaler::upscale(const TestSet& set, const fs::path& folder, boo
       if (error.code() != ExitCode::unreadable_input) throw;
       clip.problem = error.what();
     }
+    clip_done();
   }
   return done;
 }
@@ -236,14 +281,7 @@ void SetUpscaler::write_clip(const ClipPair& clip, const ClipSizes& sizes, jobs:
   const auto writer = media::VideoWriter::create(clip.output, writing, lossless_format(lq.info()),
                                                  static_cast<int>(sizes.output.width),
                                                  static_cast<int>(sizes.output.height));
-  jobs::UpscaleRequest request = model_;
-  request.scene.ahead = true;
-  request.frames.output = sizes.output;
-  const bool full_size = runs_at_full_size(sizes);
-  if (full_size) request.scene.tiles.overlap *= scale_;  // the overlap is in input pixels
-  jobs::UpscaleRun run(
-      full_size ? full_size_ : models_, request,
-      {.frame = sizes.network, .frames = jobs::frame_limit(lq.info(), reading.frames)});
+  jobs::UpscaleRun run = make_run(sizes, lq.info(), /*quiet=*/false);
   Progress progress("upscaling", "frames", std::min(lq.info().frame_count, end));
   std::int64_t frames = 0;
   const auto read = [&](media::Frame& frame) {

@@ -2,13 +2,17 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "eval/clip_done.h"
 #include "eval/sets/test_set.h"
 #include "jobs/model_choice/model_choice.h"
 #include "jobs/plan/fingerprint.h"
 #include "jobs/upscale_request.h"
+#include "jobs/upscale_run.h"
 #include "oasis/eval/evaluator.h"
 
 namespace oasis::eval {
@@ -31,6 +35,7 @@ ClipSizes plan_clip_sizes(infer::Size lq, infer::Size gt, std::int64_t scale,
 struct ModelSettings : jobs::UpscaleRequest {
   std::string name;  ///< see `jobs::find_models`
   model::LoadOptions loading;
+  std::optional<infer::MemoryBudget> budget;  ///< see `infer::PlanRequest::fixed_budget`
 };
 
 /// The outputs of a model for one set.
@@ -40,22 +45,40 @@ struct UpscaledSet {
   bool downscaled = false;         ///< whether the input of any clip was downscaled
 };
 
+/// What upscaling one clip will take.
+struct ClipPlan {
+  infer::MemoryPlan memory;
+  infer::Size output;
+  std::int64_t disk_bytes = 0;  ///< the size of the uncompressed frames
+};
+
 /// Upscales test sets to lossless RGB videos (FFV1), with one loaded model.
 class SetUpscaler {
  public:
   /// Clips are decoded as `evaluation` decodes the ground truth. Throws if the model cannot be
   /// loaded.
   SetUpscaler(ModelSettings settings, EvaluationOptions evaluation);
+  /// Takes a model that is loaded already, and is not stored in a folder.
+  SetUpscaler(std::unique_ptr<model::ClipModel> model, ModelSettings settings,
+              EvaluationOptions evaluation);
+
+  /// Throws what `upscale` would report before the clip's first frame.
+  ClipPlan plan(const ClipPair& clip) const;
 
   /// Writes `folder`/CLIP.mkv for each clip. With `resume`, an earlier output of the same input,
   /// model and settings is kept if it reaches the end of the frame range. An unusable clip gets a
   /// `problem` and is skipped.
-  UpscaledSet upscale(const TestSet& set, const std::filesystem::path& folder, bool resume) const;
+  UpscaledSet upscale(
+      const TestSet& set, const std::filesystem::path& folder, bool resume,
+      const ClipDone& clip_done = [] {}) const;
 
   /// Returns the model's record, whose text also has the options that affect its output.
   const jobs::ModelRecord& identity() const { return identity_; }
 
  private:
+  /// Sets the members that follow from `models_`.
+  void inspect_models();
+  jobs::UpscaleRun make_run(const ClipSizes& sizes, const media::VideoInfo& lq, bool quiet) const;
   ClipSizes sizes_of(const ClipPair& clip) const;
   bool runs_at_full_size(const ClipSizes& sizes) const;
   jobs::Fingerprint fingerprint_of(const ClipPair& clip, const ClipSizes& sizes) const;

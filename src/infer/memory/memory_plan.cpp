@@ -341,7 +341,8 @@ MemoryPlan plan_memory(const ModelChain& models, const SceneSettings& settings,
 
 MemoryPlan plan_memory(const ModelChain& models, const SceneSettings& settings,
                        const PlanRequest& request) {
-  return plan_memory(models, settings, request, measure_budget_of(models));
+  return plan_memory(models, settings, request,
+                     request.fixed_budget ? *request.fixed_budget : measure_budget_of(models));
 }
 
 std::optional<MemoryPlan> smaller_plan(const ModelChain& models, const SceneSettings& settings,

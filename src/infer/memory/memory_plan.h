@@ -25,6 +25,9 @@ struct PlanRequest {
   std::string recorded = {};   ///< `MemoryPlan::record` of a job that is resumed or split
   bool quiet = false;          ///< the plan is not logged
   std::int64_t yuv_bytes = 0;  ///< size of an output frame queued as YUV; 0: it is queued as RGB
+  /// If set, plans use this in place of the free memory, and running out of memory is an error
+  /// instead of a reason for a smaller plan. The output then cannot depend on other programs.
+  std::optional<MemoryBudget> fixed_budget = {};
 };
 
 struct MemoryPlan {
