@@ -549,7 +549,7 @@
 
   /** The curves of a training run: logged values faint, their running mean, outliers at the edge. */
   function training() {
-    const plot = ({ name, values: texts }) => {
+    const plot = ({ name, values: texts, paper }) => {
       const values = texts.map(number);
       const share = 1 - 1 / Math.max(1, values.length / 50);
       let [sum, weight] = [0, 0];
@@ -558,8 +558,13 @@
         return weight > 0 ? sum / weight : NaN;
       });
       const decimals = clamp(4 - Math.ceil(Math.log10(Math.abs(means.at(-1)) || 1)), 0, 9);
-      return { label: name, unit: '', decimals, outliers: true, summary: ['', format(means.at(-1), decimals)],
-        series: [{ name, values, faint: true }, { name: 'running mean', values: means }] };
+      const summary = ['', format(means.at(-1), decimals)];
+      const series = [{ name, values, faint: true }, { name: 'running mean', values: means }];
+      if (paper !== undefined) {
+        summary.push(`paper ${paper}`);
+        series.push({ name: 'paper', values: values.map(() => paper) });
+      }
+      return { label: name, unit: '', decimals, outliers: true, summary, series };
     };
     // Those of the same steps share a cursor.
     const groups = Object.values(Object.groupBy(data.curves, (curve) => String(curve.steps)));

@@ -45,7 +45,11 @@ void read_train(const ConfigNode& node, TrainConfig& config) {
   read(node, "rank_timeout_seconds", config.rank_timeout_seconds, 1, 3600);
   read(node, "validate_every", config.validate_every, 1);
   read(node, "validation_frames", config.validation_frames, 1);
-  read(node, "best_metric", config.best.metric, best_metric_names());
+  if (const std::string best = node.text("best_metric", ""); best.find('/') != std::string::npos) {
+    config.best.set_score = best;
+  } else {
+    read(node, "best_metric", config.best.metric, best_metric_names());
+  }
   node.reject_unknown();
 }
 
@@ -76,6 +80,9 @@ DistilConfig read_distil(const ConfigNode& node, Missing& missing) {
 
 void find_best_metric_weights(const ConfigNode& root, TrainConfig& config, Missing& missing) {
   BestConfig& best = config.best;
+  if (!best.set_score.empty() && !config.evaluation) {
+    root.fail("train.best_metric", "train.best_metric names a test set: set evaluation.datasets");
+  }
   if (best.metric != BestMetric::psnr && config.data.validation.empty()) {
     root.fail("train.best_metric", "train.best_metric needs held-out clips: set data.validation");
   }
@@ -179,6 +186,9 @@ void check_pretraining(const ConfigNode& root, const TrainConfig& config) {
     root.fail("data.validation",
               "pretrain does not upscale, so it cannot be validated: remove data.validation");
   }
+  if (config.evaluation) {
+    root.fail("evaluation", "pretrain does not upscale, so it cannot be scored: remove evaluation");
+  }
   if (config.loss.equivariance > 0) {
     root.fail("loss.equivariance", "pretrain does not restore LQ frames: remove loss.equivariance");
   }
@@ -279,6 +289,7 @@ TrainConfig read_root(const ConfigNode& root, const fs::path& file, const Suppli
   config.loss =
       read_loss(root.child("loss"), config.trains_oasis() || pretrains, supplied, missing);
   apply_scale(root, config);
+  config.evaluation = read_evaluation(root, missing);
   find_best_metric_weights(root, config, missing);
   config.optimizer = read_optimizer(section("optimizer"), config.steps);
   if (config.trains_oasis()) {

@@ -76,7 +76,21 @@ struct BestConfig {
   losses::LpipsNet lpips = losses::LpipsNet::alex;  ///< that of the loss, if it has one
   std::filesystem::path trunk, head;
 
-  std::string name() const { return best_metric_names()[static_cast<std::size_t>(metric)].first; }
+  /// "SET/METRIC", if a score of `evaluation` selects `best/` in place of `metric`.
+  std::string set_score = {};
+
+  std::string name() const {
+    return set_score.empty() ? best_metric_names()[static_cast<std::size_t>(metric)].first
+                             : set_score;
+  }
+};
+
+/// `evaluation:`, whose values are those of the options of `oasis-eval` with the same names.
+struct EvaluationConfig {
+  std::vector<std::filesystem::path> datasets;
+  std::string metrics = "psnr,ssim";
+  std::string protocol = "dove";
+  std::string frames;  ///< "A:B"; empty: all
 };
 
 /// The pixel term.
@@ -181,6 +195,7 @@ struct TrainConfig : ModelRecipe {
   std::int64_t validate_every = 500;
   std::int64_t validation_frames = 17;  ///< of each validation clip
   BestConfig best;
+  std::optional<EvaluationConfig> evaluation;
 
   DataConfig data;
   std::string degradation = "stage1";  ///< makes LQ clips: also "stage2", "bicubic" or a file

@@ -10,14 +10,14 @@ namespace oasis::train {
 
 Trainer::Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> source,
                  c10::Device device, std::shared_ptr<Comm> comm, Validation validation,
-                 const Extensions& extensions) {
+                 const Extensions& extensions, std::shared_ptr<TestSets> test_sets) {
   config.precision = training_precision(config, device);
   set_tf32_for(config.precision);
   config.supplied.model = extensions.model != nullptr;
   config.supplied.losses = extensions.losses != nullptr;
   plan_loader(config, device, *comm);
   loop_ = std::make_unique<Loop>(std::move(config), std::move(source), device, std::move(comm),
-                                 std::move(validation), extensions);
+                                 std::move(validation), extensions, std::move(test_sets));
 }
 
 Trainer::Trainer(Trainer&& other) noexcept = default;

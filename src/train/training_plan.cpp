@@ -305,6 +305,20 @@ void plan_loader(TrainConfig& config, c10::Device device, Comm& comm) {
             config.data.ahead * config.data.repeats);
 }
 
+std::pair<std::int64_t, std::int64_t> held_between_steps(TrainConfig config, c10::Device device,
+                                                         int world) {
+  const model::ModelDescription about = describe_start(config);
+  const TrainingRoom room = device.is_cpu() ? TrainingRoom() : budget_of_this_rank(device, world);
+  const bool offloads = !device.is_cpu() && fastest_plan(about, config, room).offload;
+  config.recompute = Recompute::off;
+  config.offload = Offload::off;
+  const MemoryPlan plan = plan_memory(about, config, world);
+  const std::int64_t held = plan.weights + plan.gradients + plan.helpers;
+  if (device.is_cpu()) return {0, world * (held + plan.optimizer)};
+  return offloads ? std::pair(held, room.local_ranks * plan.optimizer)
+                  : std::pair(held + plan.optimizer, std::int64_t{0});
+}
+
 void require_training_room(const TrainConfig& config, c10::Device device, int world) {
   if (!device.is_cpu()) fitting_plan(config, budget_of_this_rank(device, world));
 }

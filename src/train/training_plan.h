@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "train/adamw.h"
 #include "train/train_config.h"
@@ -82,6 +83,11 @@ TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& 
 /// Resolves `data.threads: auto` with this rank's CPUs and the RAM that the rest of the run leaves.
 /// All ranks must call this, before `plan_training`.
 void plan_loader(TrainConfig& config, c10::Device device, Comm& comm);
+
+/// Estimates the bytes that a run of OASIS will hold between its steps: on one device, and in the
+/// host's RAM for its ranks together. Call it before the model is loaded.
+std::pair<std::int64_t, std::int64_t> held_between_steps(TrainConfig config, c10::Device device,
+                                                         int world);
 
 /// Throws if `plan_training` would throw for OASIS, but does not involve the other ranks. Call it
 /// before slow preparations to fail early.

@@ -9,12 +9,17 @@ namespace oasis::train {
 
 bool ValidationSet::matches(const ValidationSet& other) const {
   const auto differ = [](double a, double b) { return std::abs(a - b) > 1e-4; };
-  return !differ(bicubic_psnr, other.bicubic_psnr) &&
+  return identity == other.identity && !differ(bicubic_psnr, other.bicubic_psnr) &&
          !differ(bicubic_sharpness, other.bicubic_sharpness);
 }
 
 double ModelScore::merit(const std::string& name) const {
   return merits.contains(name) && !std::isnan(merits.at(name)) ? merits.at(name) : -HUGE_VAL;
+}
+
+double ModelScore::value(const std::string& name) const {
+  if (values.contains(name)) return values.at(name);
+  return (name == "psnr" || name == "ssim" ? 1 : -1) * merits.at(name);
 }
 
 ModelScore make_score(std::int64_t step, const std::string& metric, double merit,
@@ -40,7 +45,11 @@ std::string selection_metric(const std::string& best_metric, const std::string& 
   return config::small_letters(keys["loss.lpips"]) == "vgg" ? "lpips_vgg" : best_metric;
 }
 
-void ValidationRecord::add(const ModelScore& score) {
+ScoreHistory ValidationRecord::of_set(const std::string& name) const {
+  return test_sets.contains(name) ? test_sets.at(name) : ScoreHistory();
+}
+
+void ScoreHistory::add(const ModelScore& score) {
   if (score.step == 0) start = score;
   if (latest && !latest->set.matches(score.set)) same_set_since = score.step;
   latest = score;
@@ -54,6 +63,9 @@ void to_json(nlohmann::ordered_json& json, const ModelScore& score) {
           {"weight", score.weight},
           {"bicubic_psnr", score.set.bicubic_psnr},
           {"bicubic_sharpness", score.set.bicubic_sharpness}};
+  if (score.set.identity.empty()) return;
+  json["set_identity"] = score.set.identity;
+  json["values"] = score.values;
 }
 
 void from_json(const nlohmann::ordered_json& json, ModelScore& score) {
@@ -66,19 +78,33 @@ void from_json(const nlohmann::ordered_json& json, ModelScore& score) {
     score.merits[item.key()] = number(item.value());
   score.gain_db = number(json.at("gain_db"));
   score.weight = number(json.at("weight"));
-  score.set = {number(json.at("bicubic_psnr")), number(json.at("bicubic_sharpness"))};
+  score.set = {number(json.at("bicubic_psnr")), number(json.at("bicubic_sharpness")),
+               json.value("set_identity", "")};
+  if (!json.contains("values")) return;
+  for (const auto& item : json.at("values").items())
+    score.values[item.key()] = number(item.value());
 }
 
-void to_json(nlohmann::ordered_json& json, const ValidationRecord& record) {
+void to_json(nlohmann::ordered_json& json, const ScoreHistory& record) {
   json["same_set_since"] = record.same_set_since;
   if (record.start) json["start"] = *record.start;
   if (record.latest) json["latest"] = *record.latest;
 }
 
-void from_json(const nlohmann::ordered_json& json, ValidationRecord& record) {
+void from_json(const nlohmann::ordered_json& json, ScoreHistory& record) {
   record.same_set_since = json.at("same_set_since");
   if (json.contains("start")) record.start = json.at("start").get<ModelScore>();
   if (json.contains("latest")) record.latest = json.at("latest").get<ModelScore>();
+}
+
+void to_json(nlohmann::ordered_json& json, const ValidationRecord& record) {
+  to_json(json, static_cast<const ScoreHistory&>(record));
+  if (!record.test_sets.empty()) json["test_sets"] = record.test_sets;
+}
+
+void from_json(const nlohmann::ordered_json& json, ValidationRecord& record) {
+  from_json(json, static_cast<ScoreHistory&>(record));
+  if (json.contains("test_sets")) json.at("test_sets").get_to(record.test_sets);
 }
 
 }  // namespace oasis::train

@@ -15,6 +15,8 @@ namespace oasis::train {
 struct ValidationSet {
   double bicubic_psnr = NAN;
   double bicubic_sharpness = NAN;
+  /// For a test set of `evaluation`, a hash of its clips, frames and protocol; otherwise empty.
+  std::string identity = {};
 
   /// Allows for another CPU's rounding, and ignores unknown values.
   bool matches(const ValidationSet& other) const;
@@ -29,6 +31,12 @@ struct ModelScore {
   double gain_db = NAN;  ///< PSNR-Y over bicubic
   double weight = NAN;   ///< the sum of the clips' detail weights
   ValidationSet set = {};
+  /// For a test set of `evaluation`, the scores as they are logged. Their names, like those of
+  /// `merits`, are "SET/METRIC".
+  std::map<std::string, double> values = {};
+
+  /// Returns the score as it is logged, which is not negated.
+  double value(const std::string& name) const;
 
   /// Returns the lowest possible value if the score is missing or not a number.
   double merit(const std::string& name) const;
@@ -41,13 +49,21 @@ ModelScore make_score(std::int64_t step, const std::string& metric, double merit
 /// Returns `best_metric`, or "lpips_vgg" if it is "lpips" and the configuration's loss uses VGG.
 std::string selection_metric(const std::string& best_metric, const std::string& config_text);
 
-/// The validations that a checkpoint remembers. `best/` holds its own score.
-struct ValidationRecord {
+/// The scores that a run remembers of one set of clips.
+struct ScoreHistory {
   std::optional<ModelScore> start = {};
   std::optional<ModelScore> latest = {};
   std::int64_t same_set_since = 0;  ///< the first validation after the set last changed
 
   void add(const ModelScore& score);
+};
+
+/// The validations that a checkpoint remembers. `best/` holds its own score.
+struct ValidationRecord : ScoreHistory {
+  std::map<std::string, ScoreHistory> test_sets = {};  ///< the sets of `evaluation`, by name
+
+  /// Returns an empty history for a set that has no score.
+  ScoreHistory of_set(const std::string& name) const;
 };
 
 struct DegradationRecord {
@@ -57,6 +73,8 @@ struct DegradationRecord {
 
 void to_json(nlohmann::ordered_json& json, const ModelScore& score);
 void from_json(const nlohmann::ordered_json& json, ModelScore& score);
+void to_json(nlohmann::ordered_json& json, const ScoreHistory& record);
+void from_json(const nlohmann::ordered_json& json, ScoreHistory& record);
 void to_json(nlohmann::ordered_json& json, const ValidationRecord& record);
 void from_json(const nlohmann::ordered_json& json, ValidationRecord& record);
 

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <nlohmann/json_fwd.hpp>
 #include <optional>
 #include <string>
@@ -37,6 +38,8 @@ struct RunRecord {
   std::optional<std::string> config;
   std::optional<ModelIdentity> start;
   std::optional<RunResult> result;
+  /// The paper's values of the logged scores that are comparable with them, by the logged name.
+  std::map<std::string, double> paper;
   std::string damage;  ///< why the file or one of its fields could not be read; not stored
 };
 

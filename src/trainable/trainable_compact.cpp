@@ -113,6 +113,16 @@ void TrainableCompact::save(const fs::path& folder, const checkpoint::StateDict&
   model::write_model_card(folder, trained_card(provenance));
 }
 
+std::unique_ptr<model::ClipModel> TrainableCompact::copy_for_inference(
+    const model::LoadOptions& options) const {
+  checkpoint::StateDict weights;
+  for (const auto& [name, tensor] : trained_) {
+    weights[name] = tensor.detach().to(at::kCPU, at::kFloat, false, /*copy=*/true);
+  }
+  return realesrgan::make_frame_network(card_, checkpoint::below_prefix(weights, kNetworkPart),
+                                        options);
+}
+
 model::ModelCard TrainableCompact::trained_card(const std::string& provenance) const {
   model::ModelCard card = card_;
   card.files.clear();

@@ -91,6 +91,10 @@ class TrainableOasis final : public TrainableModel {
   checkpoint::StateDict unrounded() const override { return as_stored(trained_); }
   std::string origin() const override { return about().name; }
 
+  /// Returns a copy of the present weights for inference, with any LoRA merged. The copy runs this
+  /// model's own adapter and encoder.
+  model::Network copy_for_inference(const model::LoadOptions& options) const;
+
   /// Implements `ModelInTraining::round_as_stored`.
   void round_as_stored(bool on);
 

@@ -65,6 +65,9 @@ struct Network {
   static Network load(const ModelFolder& model, const LoadOptions& options, WeightsChoice choice,
                       bool with_decoder = true);
 
+  /// Returns a projector, DiT and decoder whose weights the caller must fill in.
+  static Network uninitialised(const ModelDescription& description, const LoadOptions& options);
+
   /// Sets `adapter`, and connects it to the DiT.
   void set_adapter(const std::shared_ptr<Adapter>& added);
   /// The last part of `project`, for a caller that has made the latent in another way.

@@ -19,6 +19,7 @@
 namespace oasis::train {
 
 class Comm;
+class TestSets;
 struct DryRun;
 struct RunScores;
 struct RunSession;
@@ -110,7 +111,7 @@ class Trainer {
   Trainer(TrainConfig config, std::shared_ptr<const data::SampleSource> source, c10::Device device,
           std::shared_ptr<Comm> comm,
           std::function<ValidationResult(TrainableModel&, std::int64_t)> validation,
-          const Extensions& extensions = {});
+          const Extensions& extensions = {}, std::shared_ptr<TestSets> test_sets = {});
   /// Times a few training steps without saving anything.
   DryRun dry_run();
   /// The validation scores and the speed after `run`, on rank 0.

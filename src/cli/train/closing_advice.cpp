@@ -47,7 +47,7 @@ void explain_verdict(const train::TrainConfig& config, const train::StartCompari
       return log::warn(
           "the final model is not the best: {}. Use best/, which had {:.4f} at step {}; to start "
           "the next stage from it, pass --set start={}",
-          change, std::abs(scores.best->merit(scores.last->metric)), scores.best->step,
+          change, scores.best->value(scores.last->metric), scores.best->step,
           as_typed(config.output / "best"));
     case train::Verdict::not_better:
       return log::warn(
@@ -112,16 +112,17 @@ train::RunResult summarise_result(const train::TrainConfig& config, const train:
   if (advice.verdict) {
     const std::string& metric = scores.last->metric;
     const bool is_distance = metric != "psnr" && metric != "ssim";
-    const double sign = is_distance ? -1 : 1;
+    const bool is_of_test_set = !scores.last->set.identity.empty();
     const auto start = train::own_start_path(config.output);
     const bool is_configured = metric == train::selection_metric(config.best.name(), config.text);
     const std::string name = is_configured ? config.best.name() : metric;
     const bool has_no_folder =
         config.supplied.model && advice.verdict == train::Verdict::not_better;
     comparison = {.verdict = *advice.verdict,
-                  .metric = "validation/" + name + (is_distance ? "" : "_y"),
-                  .start = sign * scores.start->merits.at(metric),
-                  .last = sign * scores.last->merits.at(metric),
+                  .metric = is_of_test_set ? "evaluation/" + name
+                                           : "validation/" + name + (is_distance ? "" : "_y"),
+                  .start = scores.start->value(metric),
+                  .last = scores.last->value(metric),
                   .recommended = has_no_folder ? "" : recommended.string(),
                   .failed = keeps_start && !model::model_at(start).card.trained};
   }

@@ -12,6 +12,7 @@
 #include "oasis/core/log.h"
 #include "train/loader_plan.h"
 #include "train/loop/objective.h"
+#include "train/media/run_evaluation.h"
 #include "train/media/training_samples.h"
 #include "train/memory_plan.h"
 #include "train/models/trainable_start.h"
@@ -19,6 +20,7 @@
 #include "train/run/checkpoint_folder.h"
 #include "train/run/disk_space.h"
 #include "train/run/failure_of.h"
+#include "train/run/output_lock.h"
 #include "train/run/own_start.h"
 #include "train/run/resume_check.h"
 #include "train/run/run_results.h"
@@ -97,7 +99,7 @@ std::int64_t plan_oasis(train::TrainConfig config, c10::Device device, int proce
 
 /// The same for a custom model, which is built with its losses in order to count the parameters.
 std::int64_t plan_custom_model(const train::TrainConfig& config, c10::Device device, int processes,
-                               const train::Extensions& extensions) {
+                               const train::Extensions& extensions, train::TestSets* test_sets) {
   const train::Objective objective(config, device, extensions, std::nullopt);
   const nn::NamedTensors trained = objective.parameters();
   const std::int64_t count = train::element_count(trained);
@@ -109,6 +111,7 @@ std::int64_t plan_custom_model(const train::TrainConfig& config, c10::Device dev
       count, format_size(bytes));
   require_training_room(trained, config, device, processes);
   if (device.is_cpu()) require_ram(config, processes * bytes, "train fewer parameters");
+  if (test_sets != nullptr) test_sets->plan(objective.make_upscaler());
   return count;
 }
 
@@ -116,6 +119,8 @@ std::int64_t plan_custom_model(const train::TrainConfig& config, c10::Device dev
 
 nlohmann::json plan_run(train::TrainConfig config, c10::Device device, int processes,
                         const train::Extensions& extensions) {
+  const auto evaluation =
+      config.evaluation ? std::make_unique<train::RunEvaluation>(config) : nullptr;
   if (!config.trains_oasis() && !config.supplied.model) {
     throw Error(ExitCode::usage, "--plan is for OASIS and custom models; use --dry-run");
   }
@@ -124,13 +129,16 @@ nlohmann::json plan_run(train::TrainConfig config, c10::Device device, int proce
   if (!extensions.samples && data::packed_shards(config.data.train).empty()) make_pipeline(config);
   config.precision = training_precision(config, device);
   size_loader(config, cpu_count() / processes, available_memory() / processes, processes);
-  const std::int64_t trained = config.supplied.model
-                                   ? plan_custom_model(config, device, processes, extensions)
-                                   : plan_oasis(config, device, processes);
+  std::int64_t trained = config.trains_oasis() ? plan_oasis(config, device, processes) : 0;
+  if (evaluation) evaluation->prepare(config, device, processes);
+  if (config.supplied.model) {
+    trained = plan_custom_model(config, device, processes, extensions, evaluation.get());
+  }
   nlohmann::json plan = describe_output(config);
   plan["steps"] = config.steps;
   plan["untimed_steps"] = untimed_steps(config, processes);
-  plan["disk_bytes"] = report_disk_need(config, optimizer_bytes(trained, config, 1));
+  plan["disk_bytes"] = report_disk_need(config, optimizer_bytes(trained, config, 1),
+                                        evaluation ? evaluation->disk_bytes() : 0);
   const std::map<std::string, std::string> paths = {
       {"output", config.output}, {"start", config.start}, {"videos", config.data.train}};
   for (const auto& [key, path] : paths) {

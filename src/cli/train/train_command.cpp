@@ -24,6 +24,7 @@
 #include "core/progress.h"
 #include "core/terminal.h"
 #include "core/threads.h"
+#include "eval/iqa/iqa_metrics.h"
 #include "model/oasis/model_description.h"
 #include "oasis/cli/train.h"
 #include "oasis/core/device.h"
@@ -33,6 +34,7 @@
 #include "train/distributed/launch_ranks.h"
 #include "train/distributed/rank_group.h"
 #include "train/extensions.h"
+#include "train/media/run_evaluation.h"
 #include "train/media/start_check.h"
 #include "train/media/start_folder.h"
 #include "train/media/training_samples.h"
@@ -128,7 +130,7 @@ std::optional<TrainOptions> parse_options(int argc, char** argv) {
   auto* plan = app.add_flag(
       "--plan", options.plan,
       "Check that the weights exist and that the run fits in memory, print the RAM and disk "
-      "that it needs, and exit; read no clip");
+      "that it needs, and exit; read no training clip");
   app.add_flag("--list-data", options.list_data,
                "Index the clips too, and list the files that the run would use in --json")
       ->needs(plan);
@@ -363,6 +365,27 @@ void convert_wan_start(const TrainOptions& options, const train::Extensions& ext
   convert::from_wan(wan);
 }
 
+/// Checks all keys, and returns the options of the section `evaluation`, or none with no metrics.
+eval::EvaluationOptions read_evaluation_keys(const TrainOptions& options,
+                                             const train::Extensions& extensions) {
+  const auto section =
+      train::read_train_keys(options.config, options.overrides, train::supplied_by(extensions))
+          .evaluation;
+  return section ? train::evaluation_options(*section) : eval::EvaluationOptions();
+}
+
+int download_weights(const TrainOptions& options, const train::Extensions& extensions) {
+  auto entries =
+      train::weights_to_download(options.config, options.overrides, train::supplied_by(extensions));
+  eval::EvaluationOptions evaluation = read_evaluation_keys(options, extensions);
+  for (const std::string& entry : eval::weights_of(evaluation.metrics, evaluation.protocol)) {
+    if (std::ranges::count(entries, entry) == 0) entries.push_back(entry);
+  }
+  convert::download_weights(entries);
+  evaluation.download_iqa_weights = true;
+  return static_cast<int>(eval::prepare_iqa_metrics(evaluation));
+}
+
 int run_train(int argc, char** argv, const train::Extensions& extensions) {
   const auto options = parse_options(argc, argv);
   if (!options) return 0;
@@ -370,17 +393,14 @@ int run_train(int argc, char** argv, const train::Extensions& extensions) {
     const auto root =
         config::ConfigNode::load(train::find_config(options->config), options->overrides);
     for (const auto& [key, value] : train::stated_settings(root)) fmt::print("{}={}\n", key, value);
-    const std::string problem = train::failure_of([&] {
-      train::read_train_keys(options->config, options->overrides, train::supplied_by(extensions));
-    });
+    const std::string problem =
+        train::failure_of([&] { read_evaluation_keys(*options, extensions); });
     if (!problem.empty()) log::warn("training would refuse this configuration: {}", problem);
     return 0;
   }
   if (options->download_weights) {
     install_interrupt_handlers();
-    convert::download_weights(train::weights_to_download(options->config, options->overrides,
-                                                         train::supplied_by(extensions)));
-    return 0;
+    return download_weights(*options, extensions);
   }
   const bool makes_data =
       options->check_data || options->preview > 0 || !options->packing.folder.empty();

@@ -63,6 +63,15 @@ Network Network::load(const std::filesystem::path& folder, const LoadOptions& op
   return load_for_use(folder, options);
 }
 
+Network Network::uninitialised(const ModelDescription& description, const LoadOptions& options) {
+  Network network(std::make_unique<ModelDescription>(description));
+  network.projector = std::make_shared<Projector>(description.projector, description.vae.z_dim,
+                                                  at::device(options.device).dtype(at::kFloat));
+  network.dit = std::make_shared<WanDit>(description.dit, weights_options(options));
+  network.decoder = description.decoder->make(weights_options(options));
+  return network;
+}
+
 Network load_for_use(const ModelFolder& model, const LoadOptions& options) {
   Network network = Network::load(model, options, WeightsChoice::averaged);
   const auto& map = network.about.head_map;

@@ -5,6 +5,7 @@
 
 #include "model/bicubic_x4.h"
 #include "model/oasis/adapter.h"
+#include "model/oasis/network_loads.h"
 
 namespace oasis::model {
 namespace {
@@ -57,8 +58,10 @@ void Network::fold_conditioning() {
 
 at::Tensor Network::decode(const at::Tensor& z_h, const at::Tensor& lq) const {
   const at::Tensor frames = lq.to(z_h.device());
-  return streams_ && !at::GradMode::is_enabled() ? decoder->decode_streamed(z_h, frames)
-                                                 : decoder->decode(z_h, frames, {});
+  const NetworkLoads* context = NetworkLoads::current();
+  const bool streams = streams_ || (context != nullptr && context->for_inference);
+  return streams && !at::GradMode::is_enabled() ? decoder->decode_streamed(z_h, frames)
+                                                : decoder->decode(z_h, frames, {});
 }
 
 at::Tensor Network::forward(const at::Tensor& lq) const {

@@ -24,7 +24,8 @@ struct NetworkLoads {
     return observer;
   }
 
-  /// If set, those networks decode in parts when gradients are off, as `oasis-infer` does.
+  /// If set, those networks decode in parts when gradients are off, as `oasis-infer` does. So do
+  /// all others that run on this thread meanwhile.
   bool for_inference;
   std::vector<Load> loads;
 };

@@ -72,8 +72,11 @@ OasisModel::OasisModel(Network network, const LoadOptions& options)
 
 std::unique_ptr<OasisModel> OasisModel::load(const ModelFolder& folder,
                                              const LoadOptions& options) {
+  return for_inference(Network::load(folder, options, WeightsChoice::averaged), options);
+}
+
+std::unique_ptr<OasisModel> OasisModel::for_inference(Network network, const LoadOptions& options) {
   const at::NoGradGuard no_grad;
-  Network network = Network::load(folder, options, WeightsChoice::averaged);
   const ModelDescription& about = network.about;
   if (about.head_map) {
     network.dit->set_head_patterns(about.head_map->layers, about.window);

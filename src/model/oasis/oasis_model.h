@@ -21,6 +21,9 @@ class OasisModel : public ClipModel, public LatentModel, public FullSizeModel {
   /// weights. `oasis::Error` names what does not fit.
   static std::unique_ptr<OasisModel> load(const ModelFolder& folder, const LoadOptions& options);
 
+  /// Rearranges the weights of `network` for inference, and returns its model.
+  static std::unique_ptr<OasisModel> for_inference(Network network, const LoadOptions& options);
+
   /// With an outline from `NetworkLoads`, only the rules and the memory estimates work.
   OasisModel(Network network, const LoadOptions& options);
 

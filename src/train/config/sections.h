@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,8 @@ AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps);
 /// Lists the parameters that a run of OASIS will train, without loading the model, and without
 /// those of custom losses. Only their names are meaningful. The adapter must be configured.
 nn::NamedTensors trained_layout(const TrainConfig& config);
+/// Returns nothing if the section is absent or off. The evaluator checks its names later.
+std::optional<EvaluationConfig> read_evaluation(const config::ConfigNode& root, Missing& missing);
 
 /// Passes the `custom:` section to the program's extensions, and refuses keys that they leave
 /// unread.

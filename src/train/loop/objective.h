@@ -26,6 +26,7 @@ class Objective {
   TrainableModel& model() const { return *trained_.model; }
   const std::string& bases() const { return trained_.bases; }
   ResultCheck& result_check() { return result_check_; }
+  const MakeUpscaler& make_upscaler() const { return trained_.make_upscaler; }
   /// See `ModelInTraining::round_as_stored`.
   void round_as_stored(bool on) const { trained_.round_as_stored(on); }
   /// Returns the initial values of the optimizer's master weights. Call it once.

@@ -26,6 +26,7 @@ class Reporter {
   void begin(std::int64_t step);
   void add_step(std::int64_t step, const StepResult& result);
   void add_validation(std::int64_t step, const LogRow& row, std::int64_t same_set_since);
+  void add_evaluation(std::int64_t step, const LogRow& row) { log_->add(step, row); }
   void flush();
   void finish();
   const StepTimes& times() const { return times_; }

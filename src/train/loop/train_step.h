@@ -31,6 +31,8 @@ class TrainStep {
             c10::Device device, std::shared_ptr<Comm> comm, const Extensions& extensions);
 
   TrainableModel& model() const { return objective_.model(); }
+  const MakeUpscaler& make_upscaler() const { return objective_.make_upscaler(); }
+  c10::Device device() const { return device_; }
   AdamW& optimizer() { return optimizer_; }
   CompositionCheck& composition() { return composition_; }
   ResultCheck& result_check() { return objective_.result_check(); }

@@ -42,14 +42,22 @@ TrainingResult Trainer::Loop::run() try {
       checkpointer_.judge(step, training_.has_finite_gradient(step), std::nullopt);
     }
     int signal = outcome.signal;
-    if (signal == 0 && (last || validator_.is_due(step))) {
+    const bool is_scored = last || validator_.is_due(step);
+    if (signal == 0 && is_scored) {
       signal = validator_.validate(training_, reporter_, step, checkpointer_.may_save());
     }
     if (outcome.row.contains("loss")) last_loss = outcome.row.at("loss");
     if (!last_loss) last_loss = logged_loss(config_, step);
     result = {.step = step, .skipped = state_.skipped, .last_loss = *last_loss};
-    if (checkpointer_.is_due(step, last || outcome.save_requested || signal != 0)) {
+    // The evaluation takes long, so a checkpoint that is due comes first.
+    bool saves = checkpointer_.is_due(step, last || outcome.save_requested || signal != 0);
+    if (saves) save();
+    if (signal == 0 && is_scored) signal = evaluate();
+    if (!saves && checkpointer_.is_due(step, signal != 0)) {
+      saves = true;
       save();
+    }
+    if (saves) {
       result.signal = signal;
       const bool ends_here = last && signal == 0;
       if (has_moved_model_ && !ends_here) training_.result_check().after_save(training_.model());
@@ -64,12 +72,12 @@ TrainingResult Trainer::Loop::run() try {
 
 Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource> source,
                     c10::Device device, std::shared_ptr<Comm> comm, Validation validation,
-                    const Extensions& extensions)
+                    const Extensions& extensions, std::shared_ptr<TestSets> test_sets)
     : config_(std::move(config)),
       comm_(std::move(comm)),
       on_step_(extensions.on_step),
       training_(config_, std::move(source), device, comm_, extensions),
-      validator_(config_, *comm_, std::move(validation)) {
+      validator_(config_, *comm_, std::move(validation), std::move(test_sets)) {
   // Only a dry run, which saves nothing, starts from a checkpoint and not from a copy of it.
   if (!extensions.model && !config_.start.empty() &&
       !catalogue::model_at(config_.start).checkpoint) {
@@ -103,7 +111,8 @@ void Trainer::Loop::begin() {
     keep_finished_work(config_.output, state_.step);
     std::size_t shard_bytes = 0;
     for (const auto& item : training_.optimizer().shard()) shard_bytes += item.second.nbytes();
-    report_disk_need(config_, static_cast<std::int64_t>(shard_bytes) * comm_->world());
+    report_disk_need(config_, static_cast<std::int64_t>(shard_bytes) * comm_->world(),
+                     validator_.plan_evaluation(training_));
     reporter_.begin(state_.step);
   }
   training_.start_loader(state_.step);
@@ -111,13 +120,27 @@ void Trainer::Loop::begin() {
 }
 
 int Trainer::Loop::make_up_validation() {
-  if (state_.step == 0 || !validator_.is_missing(state_.step)) return 0;
+  if (state_.step == 0 || !validator_.is_due(state_.step)) return 0;
+  if (!validator_.is_missing(state_.step)) return evaluate();
   const int signal = validator_.validate(training_, reporter_, state_.step, /*may_save=*/true);
-  reporter_.flush();
-  if (comm_->rank() == 0) {
-    CheckpointFolder(config_.output).record_validation(state_.step, validator_.record());
-  }
+  record_scores();
+  return signal != 0 ? signal : evaluate();
+}
+
+int Trainer::Loop::evaluate() {
+  if (!validator_.lacks_evaluation(state_.step)) return 0;
+  const int signal =
+      validator_.evaluate(training_, reporter_, state_.step, checkpointer_.may_save());
+  record_scores();
   return signal;
+}
+
+void Trainer::Loop::record_scores() {
+  reporter_.flush();
+  const CheckpointFolder folder(config_.output);
+  if (comm_->rank() == 0 && std::ranges::count(folder.steps(), state_.step) > 0) {
+    folder.record_validation(state_.step, validator_.record());
+  }
 }
 
 StepResult Trainer::Loop::take_step() {

@@ -19,7 +19,8 @@ struct DryRun {
 class Trainer::Loop {
  public:
   Loop(TrainConfig config, std::shared_ptr<const data::SampleSource> source, c10::Device device,
-       std::shared_ptr<Comm> comm, Validation validation, const Extensions& extensions);
+       std::shared_ptr<Comm> comm, Validation validation, const Extensions& extensions,
+       std::shared_ptr<TestSets> test_sets);
 
   bool resume();
   TrainingResult run();
@@ -29,8 +30,12 @@ class Trainer::Loop {
 
  private:
   void begin();
-  /// Runs a validation that is missing at the resumed step, and returns as `Validator::validate`.
+  /// Runs a validation or evaluation that is missing at the resumed step. Returns any signal.
   int make_up_validation();
+  /// Scores the test sets that lack a score for this step, and returns as `Validator::evaluate`.
+  int evaluate();
+  /// Adds the latest scores to this step's checkpoint, if it has one.
+  void record_scores();
   StepResult take_step();
   /// Runs the user's callback, and returns whether it asked to stop on any rank.
   bool callback_stops(const LogRow& row);

@@ -9,6 +9,7 @@
 #include "core/uncounted_work.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
+#include "train/loop/isolated_pass.h"
 #include "train/loop/write_model.h"
 #include "train/run/failure_of.h"
 #include "train/run/run_results.h"
@@ -17,10 +18,12 @@
 
 namespace oasis::train {
 
-Validator::Validator(const TrainConfig& config, Comm& comm, Validation validation)
+Validator::Validator(const TrainConfig& config, Comm& comm, Validation validation,
+                     std::shared_ptr<TestSets> test_sets)
     : config_(config),
       comm_(comm),
       validation_(std::move(validation)),
+      test_sets_(std::move(test_sets)),
       metric_(selection_metric(config.best.name(), config.text)) {}
 
 void Validator::restore(TrainingState& state) {
@@ -45,14 +48,15 @@ TrainingState Validator::recorded_in(TrainingState state) const {
 }
 
 bool Validator::is_due(std::int64_t step) const {
-  return validation_ && (step >= config_.steps || step % config_.validate_every == 0);
+  return step >= config_.steps || step % config_.validate_every == 0;
 }
 
 bool Validator::is_missing(std::int64_t step) const {
   // A changed metric starts with the next validation, unless the run ends here.
-  const bool is_scored = step >= config_.steps ? scores(step).last.has_value()
-                                               : record_.latest && record_.latest->step == step;
-  return is_due(step) && comm_.all_gather(is_scored ? 0 : 1).front() == 1;
+  const bool is_scored = step >= config_.steps && selecting_set_.empty()
+                             ? scores(step).last.has_value()
+                             : record_.latest && record_.latest->step == step;
+  return validation_ && is_due(step) && comm_.all_gather(is_scored ? 0 : 1).front() == 1;
 }
 
 void Validator::score(TrainableModel& model, Reporter& reporter, std::int64_t step) {
@@ -60,13 +64,20 @@ void Validator::score(TrainableModel& model, Reporter& reporter, std::int64_t st
   const UncountedWork not_training;
   const ValidationResult result = validation_(model, step);
   if (step == 0 && result.row.empty()) return;
-  record_.add(make_score(step, metric_, result.score, result.row));
+  record_.add(
+      make_score(step, selecting_set_.empty() ? metric_ : "psnr", result.score, result.row));
   reporter.add_validation(step, result.row, record_.same_set_since);
 }
 
 void Validator::validate_start(TrainStep& training, Reporter& reporter) {
-  if (!validation_ || (config_.start.empty() && !config_.supplied.model)) return;
-  if (comm_.rank() == 0) score(training.model(), reporter, 0);
+  if (!validation_ && !config_.evaluation) return;
+  if (config_.start.empty() && !config_.supplied.model) return;
+  if (validation_ && comm_.rank() == 0) score(training.model(), reporter, 0);
+  if (test_sets_) {
+    // A custom model has no start folder: it is scored as its factory built it.
+    record_test_sets(config_.supplied.model ? score_test_sets(training, 0) : test_sets_->of_start,
+                     reporter);
+  }
   comm_.barrier();
 }
 
@@ -87,12 +98,60 @@ int Validator::validate(TrainStep& training, Reporter& reporter, std::int64_t st
   }
   training.use_training_weights();
   share_data_failure(comm_, unreadable);
-  const bool is_best =
-      comm_.rank() == 0 && is_complete && may_save && make_way_for(*record_.latest);
-  if (comm_.all_gather(is_best ? 1 : 0).front() == 1) {
-    write_model(best_, training, config_, comm_, step, record_.latest);
-  }
+  update_best(training, step, is_complete && may_save && selecting_set_.empty());
   return static_cast<int>(std::ranges::max(comm_.all_gather(pending_signal())));
+}
+
+std::int64_t Validator::plan_evaluation(TrainStep& training) {
+  return test_sets_ ? test_sets_->plan(training.make_upscaler()) : 0;
+}
+
+bool Validator::lacks_evaluation(std::int64_t step) const {
+  if (!config_.evaluation) return false;
+  return comm_.all_gather(test_sets_ && !test_sets_->are_scored(record_, step) ? 1 : 0).front() ==
+         1;
+}
+
+SetScores Validator::score_test_sets(TrainStep& training, std::int64_t step) {
+  const IsolatedPass isolated(training.model(), training.device());
+  return test_sets_->score(training.make_upscaler(), step, record_);
+}
+
+void Validator::record_test_sets(const SetScores& scores, Reporter& reporter) {
+  for (const auto& [name, score] : scores) {
+    ScoreHistory& history = record_.test_sets[name];
+    // A resume that adds a metric scores a step again, and must not log the others twice.
+    const bool is_repeat = history.latest && history.latest->step == score.step &&
+                           history.latest->set.matches(score.set);
+    LogRow row;
+    for (const auto& [key, value] : score.values) {
+      if (!is_repeat || !history.latest->values.contains(key)) row["evaluation/" + key] = value;
+    }
+    reporter.add_evaluation(score.step, row);
+    history.add(score);
+  }
+}
+
+int Validator::evaluate(TrainStep& training, Reporter& reporter, std::int64_t step, bool may_save) {
+  training.use_result_weights();
+  const SetScores scores = test_sets_ ? score_test_sets(training, step) : SetScores();
+  training.use_training_weights();
+  record_test_sets(scores, reporter);
+  update_best(training, step, may_save && scores.contains(selecting_set_));
+  return static_cast<int>(std::ranges::max(comm_.all_gather(pending_signal())));
+}
+
+ScoreHistory Validator::selecting_history() const {
+  if (selecting_set_.empty()) return static_cast<const ScoreHistory&>(record_);
+  return record_.of_set(selecting_set_);
+}
+
+void Validator::update_best(TrainStep& training, std::int64_t step, bool competes) {
+  const std::optional<ModelScore> latest = selecting_history().latest;
+  const bool is_best = comm_.rank() == 0 && competes && latest && make_way_for(*latest);
+  if (comm_.all_gather(is_best ? 1 : 0).front() == 1) {
+    write_model(best_, training, config_, comm_, step, latest);
+  }
 }
 
 bool Validator::make_way_for(const ModelScore& candidate) const {
@@ -109,9 +168,10 @@ bool Validator::make_way_for(const ModelScore& candidate) const {
 }
 
 RunScores Validator::scores(std::int64_t step) const {
-  RunScores all{record_.start, read_score(best_)};
-  if (record_.latest && record_.latest->step == step && record_.latest->merits.contains(metric_)) {
-    all.last = record_.latest;
+  const auto [start, latest, same_set_since] = selecting_history();
+  RunScores all{start, read_score(best_)};
+  if (latest && latest->step == step && latest->merits.contains(metric_)) {
+    all.last = latest;
     all.last->metric = metric_;
   }
   return all;

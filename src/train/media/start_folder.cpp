@@ -29,6 +29,7 @@
 #include "routing/routing_model.h"
 #include "train/extensions.h"
 #include "train/loader_plan.h"
+#include "train/media/run_evaluation.h"
 #include "train/media/training_samples.h"
 #include "train/media/validation_clips.h"
 #include "train/models/trainable_start.h"
@@ -246,7 +247,8 @@ std::string prepare_head_map(const TrainConfig& config,
 /// Returns the model that a new run is compared with, or an empty path. That is the original, since
 /// the run's `copy` has no EMA weights, unless only the copy has a usable projector.
 std::filesystem::path start_to_score(const TrainConfig& config, const std::filesystem::path& copy) {
-  if (config.data.validation.empty() || !CheckpointFolder(config.output).steps().empty()) return {};
+  if (config.data.validation.empty() && !config.evaluation) return {};
+  if (!CheckpointFolder(config.output).steps().empty()) return {};
   const bool is_random = config.trains_oasis() && !describe_start(config).encodes_lq &&
                          !model::projector_is_fit(catalogue::folder_at(config.start));
   return is_random && config.projector_init.ridge ? copy : config.start;
@@ -291,7 +293,11 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
   const Warn ignore = [](const std::string&) {};
   Warn warn = ignore;
   if (placement.rank == 0) warn = dry_run ? log_warning : keep_warnings(config.output);
+  std::shared_ptr<RunEvaluation> evaluation;
   ranks.rank_0_first([&] {
+    if (config.evaluation && placement.rank == 0) {
+      evaluation = std::make_shared<RunEvaluation>(config);
+    }
     resume_layout(prepared);
     prepared.degradation_hash = check_degradation(config, warn);
     source = source_of(prepared, extensions, warn);
@@ -330,6 +336,7 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
     require_trainable_start(prepared, placement.world);
     require_training_room(prepared, device, placement.world);
   }
+  if (evaluation) evaluation->prepare(prepared, device, placement.world);
   Validation validation;
   if (!dry_run) {
     ranks.rank_0_first([&] {
@@ -342,15 +349,17 @@ Trainer make_trainer(const TrainConfig& config, RankGroup& ranks, const Placemen
         prepared.head_map = prepare_head_map(prepared, source, device, warn);
       }
       // This can take longer than NCCL waits for a connection, so the other ranks must wait here.
-      validation = make_validation(prepared, device, placement.rank, warn,
-                                   start_to_score(config, prepared.start));
+      const std::filesystem::path start = start_to_score(config, prepared.start);
+      validation = make_validation(prepared, device, placement.rank, warn, start);
+      if (evaluation && !start.empty()) evaluation->score_start(start);
     });
   } else if (config.trains_oasis() && !describe_start(config).head_map &&
              config.head_map == "start") {
     prepared.head_map = "all_global";  // the map that training will find costs less
   }
   return {std::move(prepared),       std::move(source),     device,
-          ranks.collectives(device), std::move(validation), extensions};
+          ranks.collectives(device), std::move(validation), extensions,
+          std::move(evaluation)};
 }
 
 Trainer::Trainer(const std::filesystem::path& config, const std::vector<std::string>& overrides,

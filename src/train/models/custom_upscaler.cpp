@@ -1,6 +1,7 @@
 #include "train/models/custom_upscaler.h"
 
 #include <ATen/ATen.h>
+#include <c10/core/InferenceMode.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -20,15 +21,26 @@
 namespace oasis::train {
 namespace {
 
+/// The networks that a custom model has loaded, without weights. They give rules and estimates.
+using NetworkOutlines = std::vector<std::shared_ptr<const model::ClipModel>>;
+
+NetworkOutlines take_outlines(model::NetworkLoads& observed) {
+  NetworkOutlines outlines;
+  for (auto& [folder, options, outline] : observed.loads) {
+    outlines.push_back(std::make_shared<model::OasisModel>(std::move(outline), options));
+  }
+  return outlines;
+}
+
 /// Runs a `TrainableModel` on the clips that inference cuts from a video.
 class CustomUpscaler final : public model::ClipModel {
  public:
-  CustomUpscaler(std::unique_ptr<TrainableModel> trained, model::NetworkLoads& observed,
+  CustomUpscaler(std::shared_ptr<TrainableModel> trained, NetworkOutlines networks,
                  c10::Device device, std::string name)
-      : model_(std::move(trained)), device_(device), name_(std::move(name)) {
-    for (auto& [folder, options, outline] : observed.loads) {
-      networks_.push_back(std::make_unique<model::OasisModel>(std::move(outline), options));
-    }
+      : model_(std::move(trained)),
+        networks_(std::move(networks)),
+        device_(device),
+        name_(std::move(name)) {
     rules_ = model_->inference_rules(
         networks_.empty() ? model::ClipRules{.frame_step = 4, .size_step = 4, .min_size = 16}
                           : networks_.front()->rules());
@@ -41,7 +53,10 @@ class CustomUpscaler final : public model::ClipModel {
   }
 
   at::Tensor upscale(const at::Tensor& lq) override {
+    // A model in training may cache tensors, which its next backward pass must be able to use.
+    const c10::InferenceMode ordinary_tensors(false);
     const at::NoGradGuard no_grad;
+    const model::NetworkLoads decodes_in_parts(/*inference=*/true);
     // The model may change its input in place, and keep its output, which the caller overwrites.
     const auto copy = [](const at::Tensor& clip, c10::Device device) {
       return clip.to(device, at::kFloat, /*non_blocking=*/false, /*copy=*/true);
@@ -77,8 +92,8 @@ class CustomUpscaler final : public model::ClipModel {
   std::string description() const override { return name_; }
 
  private:
-  std::unique_ptr<TrainableModel> model_;
-  std::vector<std::unique_ptr<model::ClipModel>> networks_;  ///< only for rules and estimates
+  std::shared_ptr<TrainableModel> model_;
+  NetworkOutlines networks_;
   model::ClipRules rules_;
   c10::Device device_;
   std::string name_;
@@ -124,8 +139,16 @@ std::unique_ptr<model::ClipModel> open_custom_upscaler(const Extensions& extensi
   }
   model::warn_of_changed_bases(settings->dump(), record_bases(observed), folder.path);
   load_custom_weights(*trained, folder);
-  return std::make_unique<CustomUpscaler>(std::move(trained), observed, options.device,
-                                          folder.card.name);
+  return std::make_unique<CustomUpscaler>(std::move(trained), take_outlines(observed),
+                                          options.device, folder.card.name);
+}
+
+MakeUpscaler borrow_as_upscaler(TrainableModel& model, model::NetworkLoads& observed,
+                                c10::Device device) {
+  const std::shared_ptr<TrainableModel> borrowed(&model, [](TrainableModel*) {});
+  return [borrowed, outlines = take_outlines(observed), device] {
+    return std::make_unique<CustomUpscaler>(borrowed, outlines, device, "the custom model");
+  };
 }
 
 }  // namespace oasis::train

@@ -7,11 +7,14 @@
 #include "model/custom/base_models.h"
 #include "model/oasis/model_description.h"
 #include "model/oasis/network_loads.h"
+#include "model/oasis/oasis_model.h"
 #include "oasis/core/error.h"
 #include "train/distiller.h"
 #include "train/extensions.h"
 #include "train/framewise_step.h"
+#include "train/models/custom_upscaler.h"
 #include "train/models/pretraining.h"
+#include "trainable/trainable_compact.h"
 #include "trainable/trainable_oasis.h"
 
 namespace oasis::train {
@@ -119,6 +122,7 @@ ModelInTraining make_trainable_model(const TrainConfig& config, c10::Device devi
     model::NetworkLoads observed(/*inference=*/false);
     auto made = with_passes(make_custom_model(extensions, config.seed, device, precision), config);
     made.bases = record_bases(observed);
+    if (config.evaluation) made.make_upscaler = borrow_as_upscaler(*made.model, observed, device);
     if (const auto& start = config.custom_start) {
       if (start->yaml) model::warn_of_changed_bases(start->yaml->dump(), made.bases, start->path);
       made.start = load_custom_weights(*made.model, *start);
@@ -133,7 +137,14 @@ ModelInTraining make_trainable_model(const TrainConfig& config, c10::Device devi
         make_pretrained_part(config.pretrain, start, {device, precision}, config.latent_noise),
         config);
   }
-  if (config.network) return with_passes(make_compact(config, start, device), config);
+  const model::LoadOptions options{device, precision};
+  if (config.network) {
+    ModelInTraining made = with_passes(make_compact(config, start, device), config);
+    made.make_upscaler = [&network = dynamic_cast<const TrainableCompact&>(*made.model), options] {
+      return network.copy_for_inference(options);
+    };
+    return made;
+  }
   if (config.needs_framewise_decoder()) require_framewise_decoder(config, start);
   LatentTarget target = config.needs_target_latent() ? LatentTarget::encoder : LatentTarget::none;
   if (config.loss.projected_target) target = LatentTarget::projector;
@@ -147,10 +158,13 @@ ModelInTraining make_trainable_model(const TrainConfig& config, c10::Device devi
   }
   const Velocity velocity = std::bind_front(&TrainableOasis::velocity, model.get());
   const auto round_as_stored = std::bind_front(&TrainableOasis::round_as_stored, model.get());
-  ModelInTraining made =
-      config.distil
-          ? with_distillation(std::move(model), *config.distil, {device, precision}, velocity)
-          : with_passes(std::move(model), config, velocity);
+  const MakeUpscaler make_upscaler = [&trained = *model, options] {
+    return model::OasisModel::for_inference(trained.copy_for_inference(options), options);
+  };
+  ModelInTraining made = config.distil
+                             ? with_distillation(std::move(model), *config.distil, options, velocity)
+                             : with_passes(std::move(model), config, velocity);
+  made.make_upscaler = make_upscaler;
   if (!config.distil) made.gain = GainSource::frames_or_decoded_latent;
   made.round_as_stored = round_as_stored;
   return made;

@@ -52,6 +52,8 @@ using ForwardPass = std::function<StepPrediction(const MicroBatch&)>;
 /// What the logged gain over bicubic is measured on.
 enum class GainSource : std::uint8_t { none, frames, frames_or_decoded_latent };
 
+using MakeUpscaler = std::function<std::unique_ptr<model::ClipModel>()>;
+
 /// A model, and the functions through which the trainer runs it.
 struct ModelInTraining {
   std::unique_ptr<TrainableModel> model;
@@ -64,6 +66,9 @@ struct ModelInTraining {
   /// With true, rounds the weights as the model's result stores them. With false, restores the
   /// frozen ones; the optimizer must restore the others.
   std::function<void(bool)> round_as_stored = [](bool) {};
+  /// Returns the model as inference would run it with the present weights. A user's adapter or
+  /// custom model is not copied. Only runs with `evaluation` can rely on this function.
+  MakeUpscaler make_upscaler = {};
 };
 
 /// Builds the model that `config` trains; `config` must outlive it. Throws `oasis::Error` if

@@ -9,12 +9,17 @@ namespace {
 
 constexpr double kToleratedDecibels = 2;
 
+/// Whether `metric`, such as "psnr" or "UDM10/psnr_rgb", is a variant of `kind`.
+bool measures(const std::string& metric, const char* kind) {
+  return metric.find(kind, metric.find('/') + 1) != std::string::npos;
+}
+
 Verdict verdict_of(const std::string& metric, double start, double best, double last,
                    bool has_lpips_loss) {
   if (metric == "psnr" && has_lpips_loss && std::max(start, best) - last <= kToleratedDecibels) {
     return last > start ? Verdict::better : Verdict::inconclusive;
   }
-  const double near_tie = metric == "psnr" ? 0.1 : metric == "ssim" ? 0.002 : 0.005;
+  const double near_tie = measures(metric, "psnr") ? 0.1 : measures(metric, "ssim") ? 0.002 : 0.005;
   if (last > start && best - last <= near_tie) return Verdict::better;
   return best > start ? Verdict::best_is_better : Verdict::not_better;
 }

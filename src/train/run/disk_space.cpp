@@ -41,9 +41,11 @@ std::int64_t bytes_without_ema(const fs::path& model) {
 }
 
 std::string describe_need(const DiskNeed& need) {
-  return fmt::format("{} ({} checkpoint{} of {}, and {} for models)", format_size(need.all()),
+  return fmt::format("{} ({} checkpoint{} of {}, {}and {} for models)", format_size(need.all()),
                      need.checkpoints, need.checkpoints == 1 ? "" : "s",
-                     format_size(need.checkpoint), format_size(need.models));
+                     format_size(need.checkpoint),
+                     need.clips > 0 ? format_size(need.clips) + " for evaluated clips, " : "",
+                     format_size(need.models));
 }
 
 }  // namespace
@@ -69,21 +71,23 @@ DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint) {
   // The EMA of a LoRA is merged into a second DiT.
   const std::int64_t model = weights + (config.lora && ema > 0 ? weights : std::min(weights, ema));
   // A model is written beside the one that it replaces.
-  const int copies =
-      (config.data.validation.empty() ? 1 : 2) + (fs::exists(config.output / "model") ? 1 : 0);
+  const bool has_best = !config.data.validation.empty() || !config.best.set_score.empty();
+  const int copies = (has_best ? 2 : 1) + (fs::exists(config.output / "model") ? 1 : 0);
   return {.checkpoint = checkpoint,
           .checkpoints = peak_checkpoints(config.steps, config.save_every, config.keep_last,
                                           health.proof_steps()),
           .models = model * copies};
 }
 
-std::int64_t report_disk_need(const TrainConfig& config, std::int64_t checkpoint) {
-  const DiskNeed need = disk_need(config, checkpoint);
+std::int64_t report_disk_need(const TrainConfig& config, std::int64_t checkpoint,
+                              std::int64_t clips) {
+  DiskNeed need = disk_need(config, checkpoint);
+  need.clips = clips;
   log::info("disk: the run will need about {}", describe_need(need));
   std::error_code error;
   const fs::space_info space = fs::space(config.output, error);
   std::int64_t present = 0;
-  for (const char* name : {"checkpoints", "model", "best"}) {
+  for (const char* name : {"checkpoints", "model", "best", "evaluation"}) {
     present += bytes_in(config.output / name);
   }
   const std::string shortage = describe_shortage(config.output, need, std::min(present, need.all()),

@@ -13,8 +13,9 @@ struct DiskNeed {
   std::int64_t checkpoint = 0;   ///< the size of one checkpoint
   std::int64_t checkpoints = 0;  ///< the peak number of checkpoints
   std::int64_t models = 0;       ///< the size of `model/` and `best/` together
+  std::int64_t clips = 0;        ///< the upscaled clips in `evaluation/`
 
-  std::int64_t all() const { return checkpoint * checkpoints + models; }
+  std::int64_t all() const { return checkpoint * checkpoints + models + clips; }
 };
 
 /// Returns a one-line warning if the run needs more than the `present` bytes that it has already
@@ -26,7 +27,8 @@ std::string describe_shortage(const std::filesystem::path& output, const DiskNee
 DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint);
 
 /// Logs the estimate of `disk_need`, and warns if the output's file system has too little space.
-/// Returns the bytes that the run has yet to write.
-std::int64_t report_disk_need(const TrainConfig& config, std::int64_t checkpoint);
+/// Returns the bytes that the run has yet to write. `clips` is `DiskNeed::clips`.
+std::int64_t report_disk_need(const TrainConfig& config, std::int64_t checkpoint,
+                              std::int64_t clips = 0);
 
 }  // namespace oasis::train

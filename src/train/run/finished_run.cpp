@@ -25,8 +25,8 @@ std::optional<TrainingState> final_state(const TrainConfig& config) {
 bool lacks_validation(const TrainConfig& config, const TrainingState& state) {
   const auto latest = state.validation.value_or(ValidationRecord()).latest.value_or(ModelScore());
   const std::string metric = selection_metric(config.best.name(), config.text);
-  return !config.data.validation.empty() &&
-         (latest.step != state.step || !latest.merits.contains(metric));
+  return config.evaluation || (!config.data.validation.empty() &&
+                               (latest.step != state.step || !latest.merits.contains(metric)));
 }
 
 }  // namespace

@@ -199,7 +199,7 @@ nlohmann::json changed_settings(const std::string& before, const std::string& no
   // These keys change the weights of model/ by no more than rounding. The validation clips are
   // not among them, since they are left out of training.
   const std::regex neutral(
-      R"(output|data\.(threads|ahead)|train\.(validat.*|best_metric|save_every|)"
+      R"(output|evaluation\..*|data\.(threads|ahead)|train\.(validat.*|best_metric|save_every|)"
       R"(keep_last|recompute|offload|stop_after_skipped|rank_timeout_seconds))");
   auto changes = nlohmann::json::array();
   const KeyValues old_keys = keys_with_adapter(before, adapter_before);

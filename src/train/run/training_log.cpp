@@ -10,6 +10,7 @@
 
 #include "report/page.h"
 #include "train/run/run_warnings.h"
+#include "trainable/run_record.h"
 
 namespace oasis::train {
 namespace {
@@ -101,7 +102,11 @@ std::map<std::string, Curve> read_curves(const fs::path& output) {
 
 void write_report_page(const fs::path& output) {
   Json curves = Json::array();
-  for (const auto& [name, curve] : read_curves(output)) curves.push_back(curve_json(name, curve));
+  const std::map<std::string, double> paper = read_run_record(output).paper;
+  for (const auto& [name, curve] : read_curves(output)) {
+    curves.push_back(curve_json(name, curve));
+    if (paper.contains(name)) curves.back()["paper"] = paper.at(name);
+  }
   report::write_page({{"output", fs::absolute(output).filename().string()},
                       {"warnings", kept_warnings(output)},
                       {"curves", std::move(curves)},

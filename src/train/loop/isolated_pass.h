@@ -1,0 +1,39 @@
+#pragma once
+
+#include <ATen/Context.h>
+#include <ATen/core/grad_mode.h>
+
+#include "core/uncounted_work.h"
+#include "oasis/train/trainable_model.h"
+#include "train/loop/buffer_snapshot.h"
+
+namespace oasis::train {
+
+/// While it exists, a run's model can be used without any effect on its training. Gradients are
+/// off, and the model's buffers and the default random generators are restored afterwards.
+class IsolatedPass {
+ public:
+  IsolatedPass(TrainableModel& model, c10::Device device)
+      : buffers_(model.stored_buffers(), device),
+        of_device_(at::globalContext().defaultGenerator(device)) {
+    // This lets the model drop values that it has cached from other weights.
+    model.set_training_mode(true);
+    model.set_training_mode(false);
+  }
+  ~IsolatedPass() {
+    buffers_.restore();
+    of_cpu_.set_state(cpu_state_);
+    of_device_.set_state(device_state_);
+  }
+  IsolatedPass(const IsolatedPass&) = delete;
+  IsolatedPass& operator=(const IsolatedPass&) = delete;
+
+ private:
+  UncountedWork not_training_;
+  at::NoGradGuard no_grad_;
+  BufferSnapshot buffers_;
+  at::Generator of_cpu_ = at::globalContext().defaultGenerator(at::kCPU), of_device_;
+  at::Tensor cpu_state_ = of_cpu_.get_state(), device_state_ = of_device_.get_state();
+};
+
+}  // namespace oasis::train

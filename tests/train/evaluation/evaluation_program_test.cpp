@@ -1,0 +1,135 @@
+// The section `evaluation` in oasis-train: refusals, resumes, best/ and the reports.
+#include "../saved_runs_fixture.h"
+#include "test_set.h"
+#include "train/run/advice.h"
+#include "train/run/run_results.h"
+
+namespace oasis::train {
+namespace {
+
+class EvaluationProgram : public SavedRuns {
+ protected:
+  EvaluationProgram() { testing::make_test_set(folder_ / "UDM10"); }
+
+  std::string evaluate(const std::string& options, int status = 0) const {
+    return train(
+        "--out run --set evaluation.datasets=UDM10 --set train.validate_every=1 " + options,
+        status);
+  }
+  std::vector<std::int64_t> scored(const std::string& name = "UDM10/psnr_rgb") const {
+    return testing::scored_steps(folder_ / "run", name);
+  }
+};
+
+TEST_F(EvaluationProgram, WhatCannotBeScoredIsRefusedBeforeTheFirstStepAndByPlan) {
+  expect(0, "mkdir real && cp -r UDM10/LQ real && cp -r UDM10 unpaired && rm unpaired/LQ/b.mkv");
+  const std::map<std::string, std::pair<int, std::string>> refusals = {
+      {"evaluation.datasets=absent", {2, "absent  evaluation.datasets"}},
+      {"evaluation.datasets=unpaired", {3, "has no LQ clip named b"}},
+      {"evaluation.datasets=real", {2, "real has no ground truth"}},
+      {"evaluation.metrics=psrn", {2, "evaluation.metrics: unknown metric"}},
+      {"evaluation.metrics=dover", {2, "oasis-models get dover"}},
+      {"evaluation.frames=5:2", {2, "evaluation.frames: \"5:2\" is not A:B"}},
+      {"evaluation.frames=6:9", {3, "has no frames"}},
+      {"train.best_metric=UDM10/psnr", {2, "choose from UDM10/psnr_rgb, UDM10/ssim_y"}}};
+  for (const auto& [setting, refusal] : refusals) {
+    for (const char* mode : {"", " --plan"}) {
+      EXPECT_THAT(evaluate("--set " + setting + mode, refusal.first),
+                  ::testing::HasSubstr(refusal.second));
+    }
+  }
+  EXPECT_FALSE(exists(folder_ / "run/log.csv"));
+  EXPECT_THAT(evaluate("--plan"), ::testing::ContainsRegex("evaluation of UDM10: 33 frames at a "
+                                                           "time, untiled.* 147.* for evaluated"));
+  EXPECT_THAT(expect(2, "oasis-train --config mini-pretrain.yaml --set evaluation.datasets=UDM10"),
+              ::testing::HasSubstr("remove evaluation"));
+}
+
+TEST_F(EvaluationProgram, AScoreSelectsBestUntilItsFramesChange) {
+  const std::string options = "--set train.best_metric=UDM10/ssim_y --json result.json ";
+  const std::string log = evaluate(options);
+  EXPECT_THAT(log, ::testing::ContainsRegex("evaluating step 2: 2/2 clips[^\n]*\nstep 2: UDM10: "
+                                            "psnr_rgb [0-9.]+, ssim_y 0.[0-9]+\n"));
+  EXPECT_THAT(log, ::testing::Not(::testing::HasSubstr("upscaling")));
+  const Curve curve = read_curves(folder_ / "run").at("evaluation/UDM10/ssim_y");
+  EXPECT_EQ(step_of_model(folder_ / "run/best"), curve[2].second > curve[1].second ? 2 : 1);
+  const auto comparison = read_run_record(folder_ / "run").result.value_or(RunResult()).comparison;
+  EXPECT_EQ(comparison.value_or(StartComparison()).metric, "evaluation/UDM10/ssim_y");
+  EXPECT_EQ(comparison.value_or(StartComparison()).start, curve[0].second);
+  EXPECT_THAT(read_file("run/report.html"), ::testing::HasSubstr("\"paper\":25.63"));
+  expect(0, "oasis-eval --compare run/evaluation/UDM10.json run/evaluation/UDM10.json");
+
+  // A copy of the same clips is the same set.
+  expect(0, "mkdir copy && cp -r UDM10 copy");
+  evaluate(options + "--set train.steps=3 --set evaluation.datasets=copy/UDM10");
+  EXPECT_THAT(scored(), ::testing::ElementsAre(0, 1, 2, 3));
+  EXPECT_EQ(expect(0, "ls -d run/best*"), "run/best\n");
+
+  evaluate(options + "--set train.steps=3 --set evaluation.frames=0:5");
+  EXPECT_EQ(expect(0, "ls -d run/best*"), "run/best\nrun/best-before-3\n");
+  EXPECT_THAT(read_file("result.json"), ::testing::HasSubstr("\"comparison\":null"));
+  EXPECT_THAT(read_file("run/report.html"), ::testing::Not(::testing::HasSubstr("\"paper\":")));
+}
+
+TEST_F(EvaluationProgram, AFinishedRunIsScoredOnceAndASetWithoutTruthByFewerMetrics) {
+  train("--out run");
+  expect(0, "mkdir real && cp -r UDM10/LQ real && cp -r run/model model");
+  for (int repeat = 0; repeat < 2; ++repeat) {
+    EXPECT_THAT(evaluate(""), ::testing::Not(::testing::HasSubstr("warning")));
+  }
+  evaluate("--set 'evaluation={datasets: [UDM10, real], metrics: [psnr, luma_pulse]}'");
+  EXPECT_THAT(scored(), ::testing::ElementsAre(2));
+  EXPECT_THAT(scored("UDM10/luma_pulse"), ::testing::ElementsAre(2));
+  EXPECT_THAT(scored("real/luma_pulse"), ::testing::ElementsAre(2));
+  EXPECT_THAT(scored("real/psnr_rgb"), ::testing::IsEmpty());
+  expect(0, "diff -r run/model model");
+}
+
+TEST_F(EvaluationProgram, AnInterruptedEvaluationIsMadeUpOnTwoRanks) {
+  world_ = 2;
+  const std::string options = "--set train.best_metric=UDM10/psnr_rgb --set train.steps=3 ";
+  evaluate(options);
+  rename(folder_ / "run", folder_ / "whole");
+  // A run that stops while it scores its start model has nothing to save.
+  world_ = 1;
+  {
+    const auto hooks = test::FileHooks::interrupt_after(folder_ / "run/evaluation/UDM10/a.mkv");
+    evaluate(options + "--processes 2", 130);
+  }
+  EXPECT_EQ(newest("run"), 0);
+  world_ = 2;
+  evaluate(options + "--set train.steps=1 --set evaluation=off --set train.best_metric=psnr");
+  remove_all(folder_ / "run/evaluation");
+  world_ = 1;
+  {
+    const auto hooks = test::FileHooks::interrupt_after(folder_ / "run/evaluation/UDM10/a.mkv");
+    EXPECT_THAT(evaluate(options + "--processes 2 --set train.validate_every=2 --set "
+                                   "train.save_every=9",
+                         130),
+                ::testing::HasSubstr("stopped at step 2 and saved it"));
+  }
+  EXPECT_THAT(scored(), ::testing::IsEmpty());
+  world_ = 2;
+  evaluate(options);
+  const auto curve = [this](const char* run) {
+    return read_curves(folder_ / run).at("evaluation/UDM10/psnr_rgb");
+  };
+  EXPECT_THAT(curve("run"), ::testing::ElementsAre(curve("whole").at(2), curve("whole").at(3)));
+}
+
+TEST(EvaluationVerdict, TheMarginFollowsTheMetricAndNotTheSetsName) {
+  const auto folder = [](const std::string& metric, double behind_best) {
+    const auto score = [&](double merit) {
+      return ModelScore{.metric = metric, .merits = {{metric, merit}}, .weight = 1};
+    };
+    return advise({score(-9), score(0), score(-behind_best)}, /*has_lpips_loss=*/true).folder;
+  };
+  EXPECT_EQ(folder("UDM10/psnr_rgb", 0.09), "model");
+  EXPECT_EQ(folder("UDM10/psnr_y", 0.11), "best");
+  EXPECT_EQ(folder("UDM10/ssim_y", 0.003), "best");
+  EXPECT_EQ(folder("psnr-set/clipiqa", 0.004), "model");
+  EXPECT_EQ(folder("psnr-set/clipiqa", 0.006), "best");
+}
+
+}  // namespace
+}  // namespace oasis::train
