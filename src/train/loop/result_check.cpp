@@ -1,7 +1,6 @@
 #include "train/loop/result_check.h"
 
 #include <ATen/ATen.h>
-#include <c10/util/ScopeExit.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -14,13 +13,12 @@
 #include "core/gpu_memory.h"
 #include "core/memory.h"
 #include "core/precision.h"
-#include "core/uncounted_work.h"
 #include "model/oasis/adapter.h"
 #include "model/oasis/network_loads.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/extensions.h"
-#include "train/loop/buffer_snapshot.h"
+#include "train/loop/isolated_pass.h"
 #include "train/run/failure_of.h"
 #include "train/start_model.h"
 #include "trainable/trainable_oasis.h"
@@ -76,13 +74,6 @@ checkpoint::StateDict copy_to_host(const nn::NamedTensors& tensors) {
     copy[name] = tensor.detach().to(at::kCPU, /*non_blocking=*/false, /*copy=*/true);
   }
   return copy;
-}
-
-/// Returns a guard that gives the default random generator of `device` its present state again.
-auto restore_random_state(c10::Device device) {
-  at::Generator generator = at::globalContext().defaultGenerator(device);
-  return c10::make_scope_exit(
-      [generator, state = generator.get_state()]() mutable { generator.set_state(state); });
 }
 
 }  // namespace
@@ -172,15 +163,8 @@ void ResultCheck::check(TrainableModel& model) {
           : "the custom model";
   double difference = 0;
   const std::string problem = failure_of([&] {
-    const UncountedWork not_training;
-    const BufferSnapshot buffers(model.stored_buffers(), device_);
-    const auto restore_buffers = c10::make_scope_exit([&] { buffers.restore(); });
     // The second pass continues the random sequence of the first, so its draws differ.
-    const auto of_cpu = restore_random_state(at::kCPU), of_device = restore_random_state(device_);
-    const at::NoGradGuard no_grad;
-    // The model may drop values that it has cached from the EMA weights during validation.
-    model.set_training_mode(true);
-    model.set_training_mode(false);
+    const IsolatedPass isolated(model, device_);
     difference = is_adapter ? compare_adapters(model) : compare_models(model);
   });
   if (!problem.empty()) log::info("{} is not compared with its stored state: {}", name, problem);
