@@ -85,6 +85,13 @@ std::int64_t element_count(const AdamW::Parameters& parameters) {
   return count;
 }
 
+void require_shardable(const std::vector<UpdateRule>& rules, int world) {
+  if (world == 1 || std::ranges::none_of(rules, &UpdateRule::muon)) return;
+  throw Error(ExitCode::usage,
+              "optimizer.muon needs whole matrices, which several processes split among "
+              "them: use one process, or --set optimizer.muon=off");
+}
+
 AdamW::AdamW(Parameters parameters, std::vector<UpdateRule> rules, AdamWOptions options,
              std::shared_ptr<Comm> comm, const StatePlacement& placement,
              const checkpoint::StateDict& unrounded)
@@ -103,14 +110,8 @@ AdamW::AdamW(Parameters parameters, std::vector<UpdateRule> rules, AdamWOptions 
   }
   critic_first_ =
       std::clamp<std::int64_t>(count_ - critic_count_ - comm_->rank() * shard_, 0, shard_);
-  if (std::ranges::any_of(rules_, &UpdateRule::muon)) {
-    if (comm_->world() > 1) {
-      throw Error(ExitCode::usage,
-                  "optimizer.muon needs whole matrices, which several processes split among "
-                  "them: use one process, or --set optimizer.muon=off");
-    }
-    placement_.window = shard_;
-  }
+  require_shardable(rules_, comm_->world());
+  if (std::ranges::any_of(rules_, &UpdateRule::muon)) placement_.window = shard_;
   std::int64_t end = 0;
   for (const auto& [name, tensor] : parameters_) ends_.push_back(end += tensor.numel());
   std::vector<std::string> kept = {"master", "exp_avg", "exp_avg_sq"};

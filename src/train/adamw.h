@@ -214,4 +214,7 @@ class AdamW {
 /// Elements of all parameters together.
 std::int64_t element_count(const AdamW::Parameters& parameters);
 
+/// Throws `oasis::Error` (usage) if `world` ranks cannot share the state of these rules.
+void require_shardable(const std::vector<UpdateRule>& rules, int world);
+
 }  // namespace oasis::train

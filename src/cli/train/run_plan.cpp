@@ -16,6 +16,7 @@
 #include "train/media/training_samples.h"
 #include "train/memory_plan.h"
 #include "train/models/trainable_start.h"
+#include "train/parameter_groups.h"
 #include "train/precision.h"
 #include "train/run/checkpoint_folder.h"
 #include "train/run/disk_space.h"
@@ -102,6 +103,8 @@ std::int64_t plan_custom_model(const train::TrainConfig& config, c10::Device dev
                                const train::Extensions& extensions, train::TestSets* test_sets) {
   const train::Objective objective(config, device, extensions, std::nullopt);
   const nn::NamedTensors trained = objective.parameters();
+  const std::size_t of_critic = trained.size() - objective.model().trained().size();
+  require_shardable(assign_update_rules(trained, config.optimizer, of_critic), processes);
   const std::int64_t count = train::element_count(trained);
   const std::int64_t bytes =
       4 * count + optimizer_bytes(count, config, processes) + config.needs.activation_bytes;

@@ -3,13 +3,15 @@
 #include <ATen/Functions.h>
 
 #include "catalogue/saved_runs.h"
+#include "train/models/discriminator.h"
 #include "train/models/trainable_model.h"
+#include "train/parameter_groups.h"
 #include "train/start_model.h"
 #include "trainable/trainable_oasis.h"
 
 namespace oasis::train {
 
-void require_trainable_start(TrainConfig config, int /*world*/) {
+void require_trainable_start(TrainConfig config, int world) {
   const model::ModelDescription about = describe_start(config, config);
   const bool routes = config.head_map == "start";
   config.head_map = resolve_head_map(config, about, config.output);
@@ -25,6 +27,15 @@ void require_trainable_start(TrainConfig config, int /*world*/) {
   if (config.projector_init.ridge && !about.encodes_lq && !model::projector_is_fit(start)) {
     model::load_encoder(start, about, {at::kMeta});
   }
+  if (config.supplied.losses) return;  // Their parameters are unknown until they are built.
+  AdamW::Parameters parameters = built.model->trained();
+  const std::size_t of_model = parameters.size();
+  if (config.loss.adversarial > 0) {
+    const Discriminator critic(config.loss.discriminator, at::kCPU);
+    parameters.insert(parameters.end(), critic.parameters().begin(), critic.parameters().end());
+  }
+  require_shardable(assign_update_rules(parameters, config.optimizer, parameters.size() - of_model),
+                    world);
 }
 
 }  // namespace oasis::train

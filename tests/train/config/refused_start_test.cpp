@@ -10,6 +10,8 @@ TEST_F(RefusedSettings, PlanAndTrainingRefuseWhatTheStartModelRulesOut) {
   expect(0, "oasis-convert init --size nano --vae wan && cp -r wan untouched");
   const std::map<std::string, std::string> messages = {
       {"train.parts=all", "the VAE decoder stays frozen"},
+      {"optimizer.critic_lr=0.1", "need a loss with parameters"},
+      {"'optimizer.groups=[{match: decoder.*}]'", "matches no trained parameter"},
       {"lora.rank=4096", "lora.rank 4096 is larger"},
       {"train.condition_dropout=0.5", "needs a decoder conditioned"},
       {"loss.equivariance=1", "needs a rescaler"},
