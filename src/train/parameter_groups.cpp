@@ -36,6 +36,16 @@ std::vector<std::string> example_names(const AdamW::Parameters& parameters) {
   return examples;
 }
 
+void require_match(const AdamW::Parameters& parameters, const std::string& pattern) {
+  const auto matches = [&](const auto& item) { return matches_pattern(item.first, pattern); };
+  if (std::ranges::any_of(parameters, matches)) return;
+  throw Error(ExitCode::usage,
+              fmt::format("optimizer.groups: '{}' matches no trained parameter. A pattern must "
+                          "match a whole name, and * stands for any text. This run trains, for "
+                          "example, {}",
+                          pattern, fmt::join(example_names(parameters), ", ")));
+}
+
 /// The rule of a parameter that is in none of the user's groups.
 UpdateRule default_rule(const std::string& name, const at::Tensor& tensor, bool of_critic,
                         const AdamWOptions& options) {
@@ -75,19 +85,6 @@ bool matches_pattern(std::string_view name, std::string_view pattern) {
   return name.ends_with(pattern);
 }
 
-void require_matching_groups(const AdamW::Parameters& parameters,
-                             const std::vector<GroupOptions>& groups) {
-  for (const GroupOptions& group : groups) {
-    const auto matches = [&](const auto& item) { return matches_pattern(item.first, group.match); };
-    if (std::ranges::any_of(parameters, matches)) continue;
-    throw Error(ExitCode::usage,
-                fmt::format("optimizer.groups: '{}' matches no trained parameter. A pattern must "
-                            "match a whole name, and * stands for any text. This run trains, for "
-                            "example, {}",
-                            group.match, fmt::join(example_names(parameters), ", ")));
-  }
-}
-
 std::vector<UpdateRule> assign_update_rules(const AdamW::Parameters& parameters,
                                             const AdamWOptions& options, std::size_t of_critic) {
   if (options.critic && of_critic == 0) {
@@ -96,7 +93,7 @@ std::vector<UpdateRule> assign_update_rules(const AdamW::Parameters& parameters,
         "optimizer.critic_lr and optimizer.critic_updates need a loss with parameters, such "
         "as loss.adversarial: add one, or set both keys to off");
   }
-  require_matching_groups(parameters, options.groups);
+  for (const GroupOptions& group : options.groups) require_match(parameters, group.match);
   std::vector<UpdateRule> rules;
   for (const auto& [name, tensor] : parameters) {
     const bool is_critic = rules.size() + of_critic >= parameters.size();

@@ -13,11 +13,6 @@ namespace oasis::train {
 /// for themselves.
 bool matches_pattern(std::string_view name, std::string_view pattern);
 
-/// Throws `oasis::Error` (usage), with some names that exist, if a group's pattern matches none of
-/// `parameters`.
-void require_matching_groups(const AdamW::Parameters& parameters,
-                             const std::vector<GroupOptions>& groups);
-
 /// Decides each parameter's learning rate, weight decay, update algorithm and first step. The last
 /// `of_critic` parameters are those of the losses. Throws `oasis::Error` (usage) if a pattern of
 /// `options.groups` matches no parameter, or if `options.critic` is set without a critic.

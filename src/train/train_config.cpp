@@ -16,7 +16,6 @@
 #include "oasis/core/error.h"
 #include "train/config/sections.h"
 #include "train/loader_plan.h"
-#include "train/parameter_groups.h"
 #include "train/run/missing_files.h"
 #include "train/start_model.h"
 
@@ -384,11 +383,6 @@ TrainConfig load_train_config(const fs::path& name, const std::vector<std::strin
   }
   if (!missing.empty()) throw Error(ExitCode::usage, describe_missing(file.string(), missing));
   if (use == ConfigUse::training) configure_adapter(root, config);
-  // The trainer checks the groups too, but only after it has fitted the projector and routed heads.
-  if (use == ConfigUse::training && !config.optimizer.groups.empty() && config.trains_oasis() &&
-      !supplied.losses) {
-    require_matching_groups(trained_layout(config), config.optimizer.groups);
-  }
   // This serves the work of a single process. `Trainer` sizes its loader again, for each rank.
   size_loader(config, cpu_count(), available_memory() / 2);
   return config;

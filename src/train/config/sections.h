@@ -35,9 +35,6 @@ LossConfig read_loss(const config::ConfigNode& node, bool has_latent, const Supp
 
 AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps);
 
-/// Lists the parameters that a run of OASIS will train, without loading the model, and without
-/// those of custom losses. Only their names are meaningful. The adapter must be configured.
-nn::NamedTensors trained_layout(const TrainConfig& config);
 /// Returns nothing if the section is absent or off. The evaluator checks its names later.
 std::optional<EvaluationConfig> read_evaluation(const config::ConfigNode& root, Missing& missing);
 

@@ -194,7 +194,7 @@ TEST_F(ConfigurationKeys, EachReachesTheTrainersSettings) {
          ROW("optimizer.rate=0.3", c.optimizer.rate.base == 0.3),
          ROW("optimizer.critic_lr=0.3", c.optimizer.critic && c.optimizer.critic->rate == 0.3),
          ROW("optimizer.critic_updates=7", c.optimizer.next_model_step(0) == 6),
-         ROW("optimizer.groups=[{match: dit.*}]", c.optimizer.groups.size() == 1),
+         ROW("optimizer.groups=[{match: a}]", c.optimizer.groups.size() == 1),
          ROW("optimizer.warmup=7", c.optimizer.rate.warmup_steps == 7),
          ROW("optimizer.schedule=cosine", c.optimizer.rate.shape == RateShape::cosine),
          ROW("optimizer.schedule_steps=7", c.optimizer.rate.total_steps == 7),

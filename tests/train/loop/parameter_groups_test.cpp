@@ -4,8 +4,6 @@
 
 #include "../adapters/adapters_fixture.h"
 #include "on_ranks.h"
-#include "train/config/sections.h"
-#include "train/loop/objective.h"
 #include "trainable/saved_state.h"
 
 namespace oasis::train::testing {
@@ -150,31 +148,6 @@ TEST_F(GroupedOasis, LoraAndAdaptersHaveGroupsWhoseSizesAreReported) {
   for (const auto& [name, shape] : saved.composition->parameters) {
     const int expected = name.starts_with("lora.") ? 0 : name.starts_with("adapter.") ? 1 : 2;
     EXPECT_EQ(shard.at(expected == 2 ? "updates" : "updates." + name).item<int>(), expected);
-  }
-}
-
-TEST_F(GroupedOasis, PatternsAreCheckedBeforeTheModelIsLoaded) {
-  const auto load = [this](const Overrides& more) {
-    return load_train_config(file_, settings("run", more), ConfigUse::training, {.samples = true});
-  };
-  EXPECT_THAT(test::error_of([&] {
-                load({"lora.rank=2", "optimizer.groups=[{match: dit.*}]"});
-              }),
-              ::testing::ContainsRegex("'dit.\\*' matches no trained .* lora.blocks.0."));
-  const auto names = [](const nn::NamedTensors& parameters) {
-    std::set<std::string> all;
-    for (const auto& [name, tensor] : parameters) all.insert(name);
-    return all;
-  };
-  for (const Overrides& more :
-       std::vector<Overrides>{{},
-                              {active_, "train.parts=all", "projector=frozen"},
-                              {active_, "train.parts=adapter"},
-                              {active_, "train.parts=decoder"},
-                              {"lora={rank: 2, targets: [ffn.0]}", "loss.adversarial=1"}}) {
-    const TrainConfig config = load(more);
-    EXPECT_EQ(names(trained_layout(config)),
-              names(Objective(config, c10::kCPU, {}, std::nullopt).parameters()));
   }
 }
 
