@@ -34,6 +34,7 @@ nlohmann::json record_json(const RunRecord& record) {
   if (record.ended_step) json["ended_step"] = *record.ended_step;
   if (record.config) json["config"] = *record.config;
   if (record.start) json["start"] = *record.start;
+  if (!record.written.empty()) json["written"] = record.written;
   if (!record.paper.empty()) json["paper"] = record.paper;
   return json;
 }
@@ -48,6 +49,7 @@ RunRecord read_run_record(const std::filesystem::path& output) {
     if (json["ended_step"].is_number()) record.ended_step = json["ended_step"].get<std::int64_t>();
     if (json["config"].is_string()) record.config = json["config"].get<std::string>();
     if (json["start"].is_object()) record.start = json["start"].get<ModelIdentity>();
+    if (json["written"].is_object()) json["written"].get_to(record.written);
     if (json["paper"].is_object()) json["paper"].get_to(record.paper);
     if (nlohmann::json& result = json["result"]; !result.is_null()) {
       record.result =

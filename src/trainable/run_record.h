@@ -38,6 +38,8 @@ struct RunRecord {
   std::optional<std::string> config;
   std::optional<ModelIdentity> start;
   std::optional<RunResult> result;
+  /// The hash of the model.yaml that the run last wrote into "model" and "best", by those names.
+  std::map<std::string, std::string> written;
   /// The paper's values of the logged scores that are comparable with them, by the logged name.
   std::map<std::string, double> paper;
   std::string damage;  ///< why the file or one of its fields could not be read; not stored

@@ -2,6 +2,7 @@
 
 #include "core/files/copy_bytes.h"
 #include "core/files/exchange_folders.h"
+#include "core/files/file_hash.h"
 #include "core/files/model_writing.h"
 #include "core/files/output_claim.h"
 #include "core/files/rename_path.h"
@@ -15,19 +16,18 @@
 namespace oasis::train {
 namespace {
 
-/// Returns the folder to replace. A link is followed if its target is empty, or holds an earlier
-/// model with this run's start that is in no run's folder. Any other target is left alone.
+/// Returns the folder to replace. A link is followed if its target is empty, or holds the model
+/// that this run last wrote under the link's name. Any other target is left alone.
 std::filesystem::path folder_to_replace(const std::filesystem::path& folder,
-                                        const TrainConfig& config, const std::string& start) {
+                                        const std::filesystem::path& output) {
   std::filesystem::path resolved = resolve_output_folder(folder);
   if (!is_symlink(resolved)) return resolved;
   const std::filesystem::path target = canonical(resolved);
   bool is_own = false;
   failure_of([&] {
-    const std::int64_t step = step_of_model(target).value_or(0);
-    is_own = model::ModelFolder(target).card.provenance ==
-             run_provenance(step, config.stage, start, config.teacher);
+    is_own = read_run_record(output).written[folder.filename()] == file_hash(target / "model.yaml");
   });
+  // An identical run has an identical model.
   if (is_own && !exists(target.parent_path() / "run.json")) return resolve_output_folder(target);
   log::warn("{} links to {}, which is not this run's own folder: only the link is replaced",
             folder.string(), target.string());
@@ -49,7 +49,7 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
   const std::string problem = failure_of([&] {
     if (comm.rank() != 0) return;
     const TrainableModel& trained = training.model();
-    const std::filesystem::path target = folder_to_replace(folder, config, trained.origin());
+    const std::filesystem::path target = folder_to_replace(folder, config.output);
     OutputClaim claim(target);
     const ModelWriting writing({.interruptible = false});
     const std::string provenance =
@@ -79,7 +79,10 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
         log::warn("{}", error.what());  // The model is complete, so it is not given up.
       }
     }
+    const std::string card = file_hash(claim.part() / "model.yaml");
     replace_folder(claim, target);
+    update_run_record(config.output,
+                      [&](RunRecord& run) { run.written[folder.filename()] = card; });
   });
   if (!problem.empty()) log::warn("{}: cannot be written ({})", folder.string(), problem);
   return comm.all_gather(problem.empty() ? 1 : 0).front() == 1;

@@ -144,8 +144,9 @@ TEST_F(StoredResult, ALinkIsFollowedOnlyToTheRunsOwnModel) {
   EXPECT_EQ(step_of_model(folder_ / "disk/model"), 2);
 
   log_of_custom("other", "none", {"train.steps=1"});
+  fs::copy(folder_ / "other/model", folder_ / "disk/other");
   int steps = 2;
-  for (const char* foreign : {"other/model", "base"}) {
+  for (const char* foreign : {"disk/other", "other/model", "base"}) {
     const std::string card = read_file(fs::path(foreign) / "model.yaml");
     fs::remove_all(link);
     fs::create_symlink(folder_ / foreign, link);
