@@ -29,13 +29,15 @@ def citing_sources() -> Iterator[tuple[str, str]]:
 def keys_read_by(source: Path, sections: set[str]) -> set[str]:
     """Returns the keys that a parser reads. Keys read within a section are named `section.key`."""
     keys = set()
-    prefix = ""
+    # These files read nothing but their own section, also in helper functions.
+    of_file = {"loss_section": "loss.", "optimizer_section": "optimizer."}.get(source.stem, "")
+    prefix = of_file
     for line in source.read_text(encoding="utf-8").splitlines():
         section = re.search(r'^\S.*\bread_(\w+)\(| node = root\.child\("(\w+)"\)', line)
         if section and (name := section[1] or section[2]) in sections:
             prefix = f"{name}."
         elif line == "}":
-            prefix = ""
+            prefix = of_file
         else:
             keys |= {prefix + (match[1] or match[2]) for match in KEY_READ.finditer(line)}
     return keys - sections
@@ -102,7 +104,8 @@ class References(unittest.TestCase):
         sources = [ROOT / "src/train/train_config.cpp", ROOT / "src/trainable/model_recipe.cpp",
                    *ROOT.glob("src/train/config/*_section.cpp")]
         read = {key for source in sources for key in keys_read_by(source, sections)}
-        self.assertEqual(read, documented)
+        # The first is the section itself, and the second is explained with the groups.
+        self.assertEqual(read - {"evaluation.evaluation", "optimizer.match"}, documented)
 
     def test_degradation_keys_are_documented(self) -> None:
         documented = Page(ROOT / "docs/degradations.md").table_names(2)
