@@ -49,11 +49,9 @@ using MakeMeter = std::function<std::unique_ptr<Meter>(std::int64_t frames)>;
 MakeMeter mean_over_frames(const std::string& key,
                            const std::function<double(const FramePair&)>& score);
 
-/// A rough estimate of the peak memory of a metric's networks.
+/// The peak bytes of a metric's networks, as fitted to dry runs from 360p to 1080p.
 struct MetricMemory {
   std::int64_t fixed = 0, per_pixel = 0;
-
-  std::int64_t bytes(std::int64_t pixels) const { return fixed + per_pixel * pixels; }
 };
 
 /// A metric as a protocol has it.

@@ -56,6 +56,23 @@ TEST_F(TrainingMemory, ARunThatCannotFitStopsAndNamesASettingThatDoes) {
   EXPECT_THAT(refused.output, HasSubstr("it would fit with --set batch.micro=1"));
 }
 
+TEST_F(TrainingMemory, AnEvaluationTakesTheTilesThatFitBetweenSteps) {
+  ASSERT_EQ(shell("mkdir -p set/lq && ffmpeg -nostdin -v error -f lavfi -i color=size=320x180 "
+                  "-frames:v 2 -c:v ffv1 -pix_fmt bgr0 set/lq/a.mkv"),
+            0);
+  const std::string command = kTrain + " --set train.steps=2 --set train.validate_every=1 " +
+                              "--set 'evaluation={datasets: set, metrics: luma_pulse}'";
+  const Outcome refused = run(command, "MOCK_CUDA_VRAM_MIB=850");
+  EXPECT_EQ(refused.status, 4);
+  EXPECT_THAT(refused.output, HasSubstr("the evaluation does not fit"));
+  EXPECT_EQ(refused.total("launches"), 0);
+
+  const Outcome outcome = run(command, "MOCK_CUDA_VRAM_MIB=1100");
+  ASSERT_TRUE(succeeded(outcome));
+  EXPECT_THAT(outcome.output, testing::ContainsRegex("evaluation of set: [^\n]* tiles of .*"
+                                                     "step 1: set: .*step 2: set: "));
+}
+
 TEST_F(TrainingMemory, OffloadedStateIsSavedAndResumedOnTheGpu) {
   ASSERT_TRUE(succeeded(run(kTrain + " --set train.steps=1 --set train.offload=on")));
   const Outcome resumed = run(kTrain + " --set train.steps=2 --resume auto");

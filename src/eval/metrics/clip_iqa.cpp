@@ -13,7 +13,7 @@ Metric clip_iqa_metric(const std::string& name, const Protocol& protocol) {
                      pairs == 5 ? "RN50, five pairs of prompts (IQA-PyTorch), 0 to 1"
                                 : "RN50, one pair of prompts (the original), 0 to 1",
                      true, 4}};
-  metric.memory = {200'000'000, 300};
+  metric.memory = {200'000'000, 400};
   metric.files = {{"clip-iqa", {"clip_iqa.safetensors"}}};
   metric.load = [=](const auto& files, c10::Device device) {
     auto network = std::make_shared<metrics::ClipIqa>(metrics::ClipImageConfig{}, pairs, device);

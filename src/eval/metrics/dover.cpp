@@ -111,7 +111,7 @@ Metric dover_metric(const std::string&, const Protocol& protocol) {
   if (protocol.dover_antialias) {
     metric.columns.push_back({kDoverNoAntialias, "DOVER no AA", "", kDoverAdvice, true, 4});
   }
-  metric.memory = {1'000'000'000, 0};
+  metric.memory = {700'000'000, 0};
   metric.files = {{"dover", {"DOVER.pth", "DOVER.safetensors"}}};
   metric.load = [=](const auto& files, c10::Device device) -> MakeMeter {
     const auto network = std::make_shared<Dover>(

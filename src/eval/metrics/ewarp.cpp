@@ -117,7 +117,7 @@ Metric ewarp_metric(const std::string& name, const Protocol& protocol) {
                      definition, false, 3}};
   metric.usual = name == "ewarp";
   metric.needs_reference = mode == EwarpMode::lai;
-  if (!dis) metric.memory = {2'000'000'000, 600};
+  if (!dis) metric.memory = {500'000'000, 400};
   if (!dis) metric.files = {{"raft", {"raft-things.pth", "raft-things.safetensors"}}};
   metric.load = [=](const auto& files, c10::Device device) -> MakeMeter {
     const auto raft = dis ? nullptr : load_raft(files[0], protocol, device);

@@ -36,6 +36,16 @@ std::vector<Metric> available_metrics(const EvaluationOptions& options) {
                           kRunOasisModels, fmt::join(weights.absent(), " ")));
 }
 
+/// All networks are loaded together, but only one of them runs at a time.
+std::int64_t metric_bytes(const std::vector<Metric>& metrics, std::int64_t pixels) {
+  std::int64_t fixed = 0, per_pixel = 0;
+  for (const Metric& metric : metrics) {
+    fixed += metric.memory.fixed;
+    per_pixel = std::max(per_pixel, metric.memory.per_pixel);
+  }
+  return fixed + per_pixel * pixels;
+}
+
 std::string first_problem(const std::vector<ClipPair>& clips) {
   const auto failed =
       std::ranges::find_if(clips, [](const ClipPair& clip) { return !clip.problem.empty(); });
@@ -98,9 +108,7 @@ std::int64_t RepeatedEvaluation::plan(std::unique_ptr<model::ClipModel> model, c
       auto& kept = largest.try_emplace(plan.layout, plan).first->second;
       if (plan.need.device > kept.need.device) kept = plan;
       disk += bytes;
-      for (const Metric& metric : set.metrics) {
-        metrics = std::max(metrics, metric.memory.bytes(size.width * size.height));
-      }
+      metrics = std::max(metrics, metric_bytes(set.metrics, size.width * size.height));
     }
     for (const auto& item : largest)
       log::info("evaluation of {}: {}", set.name, describe(item.second));
