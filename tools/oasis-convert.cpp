@@ -185,7 +185,9 @@ void add_flashvsr(CLI::App& command, fs::path& folder, fs::path& out,
 }
 
 void add_export(CLI::App& command, convert::ExportOptions& options) {
-  command.add_option("--to", options.to, "Tensor naming convention. ComfyUI applies only a LoRA that is exported with --to official")
+  command
+      .add_option("--to", options.to,
+                  "Tensor naming convention. For ComfyUI, export a LoRA with --to official")
       ->check(CLI::IsMember({"diffusers", "official"}));
   add_model_option(command, options.model)->required();
   command
@@ -268,7 +270,8 @@ void add_pack(CLI::App& command, convert::PackOptions& options) {
       ->required()
       ->transform(resolve_model);
   add_out(command, options.out);
-  add_stored_precision(command, options.precision);
+  add_stored_precision(command, options.precision)
+      ->description("Precision of the stored weights; fp32 also keeps the encoder, for training");
   add_credit(command, options.credit, "the name of MODEL");
 }
 
@@ -357,7 +360,7 @@ int run(int argc, char** argv) {
       ->required();
   add_pack(
       *app.add_subcommand(
-          "pack", "Package a model for distribution: EMA weights, without LoRA files. --precision fp32 keeps the encoder, for training"),
+          "pack", "Package a model for distribution: EMA weights, without LoRA files"),
       pack);
   auto* clip = app.add_subcommand(
       "clip", "Convert CLIP's RN50.pt to clip_iqa.safetensors, for oasis-eval's CLIP-IQA");

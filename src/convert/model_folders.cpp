@@ -213,7 +213,9 @@ void pack(const PackOptions& options) {
   write_mean({source}, folder.path(), precision_from(options.precision, c10::Device(c10::kCPU)));
   copy_weights(source, folder.path(), {"projector", "dit", "decoder", "adapter", "vae_encoder"});
   // A copy in fp32 serves as a start model, whose latent loss needs the encoder.
-  if (about.encodes_lq || options.precision == "fp32") model::copy_fixed_weights(source, folder.path());
+  if (about.encodes_lq || options.precision == "fp32") {
+    model::copy_fixed_weights(source, folder.path());
+  }
   about.precision = options.precision;
   apply_credit(options.credit, about);
   model::write_model_description(folder.path(), about);
