@@ -97,13 +97,12 @@ class Merger {
         lora_.ema = ema;
       }
     }
-    // Weakening by a single file is recorded as negative in a DiT that has the run's other LoRA.
-    double held = 0;
-    for (const std::string& file : dit_files()) {
-      const double strength = adapters_of(file).strength_of(lora_for(file));
-      if (strength != 0 && held <= 0) held = strength;
-    }
-    return std::round(held * 1000) / 1000;
+    const auto strength_in = [&](const std::string& file) {
+      return std::round(adapters_of(file).strength_of(lora_for(file)) * 1000) / 1000;
+    };
+    // A single file is in only one of two DiTs, and weakening records it as negative in the other.
+    const double raw = strength_in(kRawDit), used = strength_in(dit_files().back());
+    return used <= 0 && raw > 0 ? raw : used;
   }
 
   /// The EMA of a later stage contains the raw LoRA, and a packed model contains its EMA.

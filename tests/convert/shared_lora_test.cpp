@@ -220,8 +220,10 @@ TEST_F(SharingLora, ALoraIsWeakenedTwiceAndRemoved) {
     for (const auto& [name, tensor] : read_weights(removed, model::weights_name(removed, "dit"))) {
       ASSERT_TRUE(at::allclose(tensor, base.at(name), 0, 2e-3)) << model << " " << name;
     }
-    ASSERT_EQ(shell("rm -r a b removed"), 0);
+    ASSERT_EQ(shell(fmt::format("rm -r a b && mv removed removed-from-{}", model)), 0);
   }
+  merge("removed-from-one", "one.safetensors", "again");
+  EXPECT_THAT(merge("again", "one.safetensors", "no", 2), has("at strength 1,"));
 }
 
 TEST_F(SharingLora, ASimilarLoraIsAnotherLora) {
