@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "core/files/clean_up.h"
 #include "core/files/copy_bytes.h"
 #include "core/files/home_path.h"
 #include "core/files/json_file.h"
@@ -46,6 +47,7 @@ void refuse_finished_model(const fs::path& output) {
 
 void keep_finished_work(const fs::path& output, std::int64_t step) {
   fs::create_directories(output);
+  empty_trash(output);
   resolve_output_folder(output / "model");  // refuses now what would fail after the last step
   const ResultSteps results = read_result_steps(output);
   const SetAside aside = results_to_set_aside(results, step);
