@@ -49,7 +49,7 @@ void write_sums(const fs::path& folder, const std::vector<File>& files) {
 fs::path installed(const Entry& entry) {
   std::error_code error;
   const bool ours = entry.sources.empty();
-  const fs::path folder = ours ? entry.folder : models_folder() / entry.name;
+  fs::path folder = ours ? entry.folder : models_folder() / entry.name;
   if (!fs::exists(folder / (ours ? "model.yaml" : sums_name), error)) return {};
   for (const auto& there : fs::directory_iterator(folder, error)) {
     if (!fs::exists(there.path(), error)) return {};  // a link into a cache that was emptied
