@@ -93,7 +93,7 @@ TEST_F(RealWidths, TrainingStaysWithinItsPlan) {
   }
 }
 
-// The first GPU is an RTX 4090 less the weights and gradients of the 28 blocks that this model lacks.
+// The first GPU is an RTX 4090, less the weights and gradients of the 28 missing blocks.
 TEST_F(RealWidths, TrainingWithDistsStaysWithinItsPlan) {
   prepare("wan-1.3b", "640x320", 17);
   link_zero_weights();

@@ -1,5 +1,6 @@
 #include "train/parameter_groups.h"
 
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 
 #include "../adapters/adapters_fixture.h"
