@@ -116,7 +116,8 @@ function(check_custom_model)
   build_project(examples/custom_model)
   set(program ${there} ./custom_model)
   set(train ${program} train --config ${SOURCE}/examples/custom_model/train.yaml --set data.width=64 --set data.height=64
-      --set data.train=${video} --set data.validation=${SOURCE}/samples/test/hq --set custom.width=4 ${common})
+      --set data.train=${video} --set data.validation=${SOURCE}/samples/test/hq --set custom.width=4
+      --set data.frames=4 ${common}) # only OASIS needs 4n+1 frames
   run(${train} --set train.steps=3 --out whole)
   expect_in_file(${folder}/whole/log.csv "0,validation/psnr_y,.*3,loss/pixel,")
   if(NOT said MATCHES "psnr_y went from")
@@ -170,7 +171,7 @@ function(check_recipe)
   run(${there} ${prefix}/bin/oasis-train ${stage2} --set train.steps=1 --set data.train=packed --set data.validation=set)
 
   # The routing statistics belong to the program that degraded the clips.
-  run(${there} ./recipe route --model run/model --videos ${video} --degradation motion1.yaml --crop 64x64 --frames 5
+  run(${there} ./recipe route --model run/model --videos ${video} --degrade motion1.yaml --crop 64x64 --frames 5
       --out routing ${common})
   file(GLOB statistics ${folder}/routing/statistics/*.json)
   expect_in_file(${statistics} "\"program\":")
