@@ -156,7 +156,7 @@ function(check_recipe)
   set(small --set data.train=${video} --set data.width=64 --set data.height=64 --set data.frames=5 --set batch.global=1
       --set batch.micro=1 --set projector_init_samples=2 --set routing_samples=2 ${common})
   set(stage1 --config mini-stage1.yaml --set degradation=motion1.yaml ${small})
-  set(stage2 --config mini-stage2.yaml --set degradation=motion2.yaml --set start=run/model --out two ${small})
+  set(stage2 --config mini-stage2.yaml --set degradation=motion2.yaml --set start=run/model ${small})
   run(${there} ./recipe ${stage1} --set train.steps=1 --out run)
   run(${there} ./recipe ${stage2} --degrade-to packed --samples 4)
   run(${there} ${prefix}/bin/oasis-infer ${few_frames})
