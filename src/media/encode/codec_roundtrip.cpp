@@ -116,7 +116,9 @@ class Loop {
     if (options.encoder == "libx264") {
       av_opt_set(encoder_->priv_data, "x264-params", kRepeatableX264, 0);
     }
-    if (options.crf) check(av_opt_set_double(encoder_->priv_data, "crf", *options.crf, 0), "encode");
+    if (options.crf) {
+      check(av_opt_set_double(encoder_->priv_data, "crf", *options.crf, 0), "encode");
+    }
     check(avcodec_open2(encoder_.get(), codec, nullptr), "encode");
   }
 
