@@ -35,8 +35,9 @@ FreeVram free_vram(c10::Device device) {
           static_cast<std::int64_t>(total), shared};
 }
 
-void release_cached_memory(c10::Device device) {
+void release_memory(c10::Device device) {
   if (device.is_cuda()) {
+    limit_gpu_memory(c10::DeviceGuard(device).current_device().index(), 1.0);
     c10::getDeviceAllocator(c10::kCUDA)->emptyCache();
     at::getHostAllocator(c10::kCUDA)->empty_cache();
   }

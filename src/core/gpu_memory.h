@@ -18,9 +18,6 @@ struct FreeVram {
 /// Returns LibTorch's cached blocks to the driver, and measures the VRAM of a CUDA device.
 FreeVram free_vram(c10::Device device);
 
-/// Returns the memory that the allocators have cached for `device` to the system.
-void release_cached_memory(c10::Device device);
-
 /// How a GPU's VRAM is divided, in bytes.
 struct GpuMemory {
   std::int64_t allocated = 0;  ///< used by this process's tensors
@@ -33,6 +30,10 @@ struct GpuMemory {
 /// the allocator empties its cache and then throws, even where the driver would spill to host RAM
 /// instead (WSL 2), or take all of it (shared RAM).
 GpuMemory claim_gpu_memory(c10::Device device);
+
+/// Returns the memory that the allocators have cached for `device` to the system, and lifts the
+/// limit of `claim_gpu_memory`. The device may be the CPU.
+void release_memory(c10::Device device);
 
 /// Whether `error` reports a failed allocation on the host or a device. False for any
 /// `oasis::Error`.

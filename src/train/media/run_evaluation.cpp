@@ -197,10 +197,10 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
   const std::vector<std::size_t> indices = unscored_sets(record, step);
   std::vector<eval::RepeatedEvaluation::Scores> results;
   const std::string problem = failure_of([&] {
-    release_cached_memory(loading_.device);
+    if (loading_.device.is_cuda()) claim_gpu_memory(loading_.device);
     results = evaluator_.run(make_model, fmt::format("step {}", step), indices);
   });
-  release_cached_memory(loading_.device);
+  release_memory(loading_.device);
   // There is nothing to save yet, and no resume could score the start after a first step.
   if (step == 0) throw_if_interrupted();
   if (!problem.empty() && pending_signal() == 0) {
