@@ -154,13 +154,12 @@ std::int64_t RunEvaluation::plan(const MakeUpscaler& make_model) {
       ExitCode::out_of_memory,
       fmt::format("the evaluation does not fit: {} are free between steps, for {}the clips. Set "
                   "evaluation=off, and score the checkpoints on another device with oasis-eval "
-                  "--model {} --dataset SET --output FOLDER{}",
+                  "--model {} --dataset SET --output FOLDER",
                   format_size(std::max<std::int64_t>(free, 0)),
                   second_instance_ > 0
                       ? fmt::format("a copy of the model ({}) and ", format_size(second_instance_))
                       : "",
-                  output_.string(),
-                  device.is_cuda() && held_on_host_ == 0 ? ", or try train.offload=on" : ""));
+                  output_.string()));
 }
 
 void RunEvaluation::score_start(const std::filesystem::path& start) {
