@@ -113,12 +113,8 @@ void TrainableCompact::save(const fs::path& folder, const checkpoint::StateDict&
   model::write_model_card(folder, trained_card(provenance));
 }
 
-std::unique_ptr<model::ClipModel> TrainableCompact::copy_for_inference(
-    const model::LoadOptions& options) const {
-  checkpoint::StateDict weights;
-  for (const auto& [name, tensor] : trained_) {
-    weights[name] = tensor.detach().to(at::kCPU, at::kFloat, false, /*copy=*/true);
-  }
+std::unique_ptr<model::ClipModel> TrainableCompact::for_inference(
+    const checkpoint::StateDict& weights, const model::LoadOptions& options) const {
   return realesrgan::make_frame_network(card_, checkpoint::below_prefix(weights, kNetworkPart),
                                         options);
 }

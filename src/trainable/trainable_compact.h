@@ -35,8 +35,9 @@ class TrainableCompact final : public TrainableModel {
   /// Returns the model card that `save` writes, without the hash of the weight file.
   model::ModelCard trained_card(const std::string& provenance) const;
 
-  /// Returns the network that inference runs, with a copy of the present weights.
-  std::unique_ptr<model::ClipModel> copy_for_inference(const model::LoadOptions& options) const;
+  /// Returns the network that inference runs. `weights` has the names of `trained()`.
+  std::unique_ptr<model::ClipModel> for_inference(const checkpoint::StateDict& weights,
+                                                  const model::LoadOptions& options) const;
 
  private:
   struct Layer {

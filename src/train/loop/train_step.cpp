@@ -10,12 +10,14 @@
 #include "core/clock.h"
 #include "core/interrupt.h"
 #include "core/memory.h"
+#include "core/precision.h"
 #include "oasis/core/error.h"
 #include "oasis/core/log.h"
 #include "train/config/sections.h"
 #include "train/loader_plan.h"
 #include "train/parameter_groups.h"
 #include "train/sharpness.h"
+#include "trainable/trainable_compact.h"
 
 namespace oasis::train {
 
@@ -105,6 +107,16 @@ void TrainStep::use_result_weights() {
 void TrainStep::use_training_weights() {
   objective_.round_as_stored(false);
   optimizer_.write_parameters("master");
+}
+
+MakeUpscaler TrainStep::result_upscaler() {
+  const auto* network = dynamic_cast<const TrainableCompact*>(&model());
+  if (network == nullptr) return make_upscaler();
+  // Inference keeps the biases of a per-frame network in fp32, but its parameters may be in bf16.
+  return [this, network,
+          weights = optimizer_.gather(config_.optimizer.ema_decay ? "ema" : "master")] {
+    return network->for_inference(weights, {device_, precision_from(config_.precision, device_)});
+  };
 }
 
 TrainStep::Passes TrainStep::run_passes(std::int64_t steps_done, std::int64_t decoded,

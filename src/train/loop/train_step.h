@@ -47,6 +47,9 @@ class TrainStep {
   /// is one, rounded to the stored precision. All ranks must call both functions.
   void use_result_weights();
   void use_training_weights();
+  /// Returns a function with which rank 0 can run a result of this step, between those two calls.
+  /// All ranks must call this.
+  MakeUpscaler result_upscaler();
 
   /// Starts to prefetch the samples that follow `steps_done` steps.
   void start_loader(std::int64_t steps_done);

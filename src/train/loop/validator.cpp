@@ -75,7 +75,8 @@ void Validator::validate_start(TrainStep& training, Reporter& reporter) {
   if (validation_ && comm_.rank() == 0) score(training.model(), reporter, 0);
   if (test_sets_) {
     // A custom model has no start folder: it is scored as its factory built it.
-    record_test_sets(config_.supplied.model ? score_test_sets(training, 0) : test_sets_->of_start,
+    record_test_sets(config_.supplied.model ? score_test_sets(training, training.make_upscaler(), 0)
+                                            : test_sets_->of_start,
                      reporter);
   }
   comm_.barrier();
@@ -112,9 +113,10 @@ bool Validator::lacks_evaluation(std::int64_t step) const {
          1;
 }
 
-SetScores Validator::score_test_sets(TrainStep& training, std::int64_t step) {
+SetScores Validator::score_test_sets(TrainStep& training, const MakeUpscaler& make_model,
+                                     std::int64_t step) {
   const IsolatedPass isolated(training.model(), training.device());
-  return test_sets_->score(training.make_upscaler(), step, record_);
+  return test_sets_->score(make_model, step, record_);
 }
 
 void Validator::record_test_sets(const SetScores& scores, Reporter& reporter) {
@@ -134,7 +136,8 @@ void Validator::record_test_sets(const SetScores& scores, Reporter& reporter) {
 
 int Validator::evaluate(TrainStep& training, Reporter& reporter, std::int64_t step, bool may_save) {
   training.use_result_weights();
-  const SetScores scores = test_sets_ ? score_test_sets(training, step) : SetScores();
+  const MakeUpscaler make_model = training.result_upscaler();
+  const SetScores scores = test_sets_ ? score_test_sets(training, make_model, step) : SetScores();
   training.use_training_weights();
   record_test_sets(scores, reporter);
   update_best(training, step, may_save && scores.contains(selecting_set_));

@@ -59,7 +59,7 @@ class Validator {
 
  private:
   void score(TrainableModel& model, Reporter& reporter, std::int64_t step);
-  SetScores score_test_sets(TrainStep& training, std::int64_t step);
+  SetScores score_test_sets(TrainStep& training, const MakeUpscaler& make_model, std::int64_t step);
   void record_test_sets(const SetScores& scores, Reporter& reporter);
   /// The scores of the clips that select `best/`.
   ScoreHistory selecting_history() const;

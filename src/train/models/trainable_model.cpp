@@ -141,7 +141,7 @@ ModelInTraining make_trainable_model(const TrainConfig& config, c10::Device devi
   if (config.network) {
     ModelInTraining made = with_passes(make_compact(config, start, device), config);
     made.make_upscaler = [&network = dynamic_cast<const TrainableCompact&>(*made.model), options] {
-      return network.copy_for_inference(options);
+      return network.for_inference(network.unrounded(), options);
     };
     return made;
   }

@@ -66,8 +66,9 @@ struct ModelInTraining {
   /// With true, rounds the weights as the model's result stores them. With false, restores the
   /// frozen ones; the optimizer must restore the others.
   std::function<void(bool)> round_as_stored = [](bool) {};
-  /// Returns the model as inference would run it with the present weights. A user's adapter or
-  /// custom model is not copied. Only runs with `evaluation` can rely on this function.
+  /// Returns the model as inference would run it, with the present weights, or for a per-frame
+  /// network with the initial ones. A user's adapter or custom model is not copied. Only runs with
+  /// `evaluation` can rely on this function.
   MakeUpscaler make_upscaler = {};
 };
 

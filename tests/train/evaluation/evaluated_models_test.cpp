@@ -58,6 +58,7 @@ class EvaluatedModels : public Adapters {
                               .published = {},
                               .resume = false};
     job.model.name = folder_ / model;
+    job.model.loading.precision = precision_;
     job.model.scene.color_fix = "none";
     eval::EvaluationOptions options;
     options.protocol = eval::load_protocol("dove");
@@ -104,6 +105,7 @@ class EvaluatedModels : public Adapters {
   std::vector<std::int64_t> scored() const { return scored_steps(folder_ / "run", "set/psnr_rgb"); }
 
   CachingModel* latest_ = nullptr;
+  at::ScalarType precision_ = at::kFloat;
 };
 
 TEST_F(EvaluatedModels, OasisAndItsStartModel) {
@@ -119,8 +121,10 @@ TEST_F(EvaluatedModels, ALora) {
       settings("run", {"lora.rank=2", "projector=frozen", "optimizer.lr=0.1"}));
 }
 
-TEST_F(EvaluatedModels, APerFrameNetwork) {
-  expect_scored_and_unchanged({"network={channels: 4, layers: 1}", "loss.pixel=mse"});
+TEST_F(EvaluatedModels, APerFrameNetworkInBf16) {
+  precision_ = at::kBFloat16;
+  expect_scored_and_unchanged(
+      {"network={channels: 4, layers: 1}", "loss.pixel=mse", "precision=bf16", "optimizer.lr=0.1"});
   EXPECT_THAT(scored(), ::testing::ElementsAre(1, 2)) << "there is no start model";
 }
 
