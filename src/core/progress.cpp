@@ -91,6 +91,7 @@ void Progress::keep_drawing(const std::stop_token& stopped) {
   while (!stopped.stop_requested() && !finished_) {
     const auto tick = std::chrono::steady_clock::now();
     ended_.wait_for(lock, stopped, std::chrono::milliseconds(200), [this] { return finished_; });
+    if (paused_since_) continue;
     speed_.tick(seconds_since(tick), static_cast<double>(done_));
     const double elapsed = seconds_since(start_);
     if (finished_ || elapsed < 1) continue;
@@ -118,6 +119,12 @@ void Progress::report(ProgressValues values) {
   const std::lock_guard lock(mutex_);
   values_ = std::move(values);
   if (!history_) history_.emplace(before_, total_);
+}
+
+void Progress::set_paused(bool paused) {
+  const std::lock_guard lock(mutex_);
+  if (paused_since_) paused_seconds_ += seconds_since(*paused_since_);
+  paused_since_ = paused ? std::optional(std::chrono::steady_clock::now()) : std::nullopt;
 }
 
 void Progress::finish() {
@@ -153,7 +160,8 @@ double Progress::units_done() const {
 
 ProgressRow Progress::row(double done) const {
   const double elapsed = seconds_since(start_);
-  const double mean = elapsed > 0 ? (done - static_cast<double>(before_)) / elapsed : 0;
+  const double working = elapsed - paused_seconds_;
+  const double mean = working > 0 ? (done - static_cast<double>(before_)) / working : 0;
   const double rate = finished_ ? mean : speed_.rate(done);
   const auto whole = static_cast<std::int64_t>(done);
   ProgressRow row{.task = what_,

@@ -38,6 +38,8 @@ class Progress {
   /// Like `note`, for more values than fit in a row. On a terminal, the task then also leaves
   /// permanent lines with all of them (`ProgressHistory`).
   void report(ProgressValues values);
+  /// While a task is paused, it draws nothing, and the time does not count for its speed.
+  void set_paused(bool paused);
   /// Draws the last state and ends the line; later updates are ignored.
   void finish();
   /// Like `finish`, but work that was too short to be drawn prints nothing.
@@ -67,6 +69,8 @@ class Progress {
   RecentSpeed speed_{static_cast<double>(before_)};
   ProgressValues values_;
   std::optional<ProgressHistory> history_;
+  std::optional<std::chrono::steady_clock::time_point> paused_since_;
+  double paused_seconds_ = 0;
   bool was_shown_ = false;
   bool finished_ = false;
   std::chrono::steady_clock::time_point start_;

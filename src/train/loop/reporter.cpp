@@ -92,6 +92,10 @@ void Reporter::add_validation(std::int64_t step, const LogRow& row, std::int64_t
   if (warned_of_blur_) log::warn("step {}: {}", step, warning);
 }
 
+void Reporter::set_paused(bool paused) {
+  if (progress_) progress_->set_paused(paused);
+}
+
 void Reporter::flush() {
   if (log_) log_->flush();
 }

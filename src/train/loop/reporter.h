@@ -27,6 +27,8 @@ class Reporter {
   void add_step(std::int64_t step, const StepResult& result);
   void add_validation(std::int64_t step, const LogRow& row, std::int64_t same_set_since);
   void add_evaluation(std::int64_t step, const LogRow& row) { log_->add(step, row); }
+  /// See `Progress::set_paused`.
+  void set_paused(bool paused);
   void flush();
   void finish();
   const StepTimes& times() const { return times_; }

@@ -116,7 +116,9 @@ void Trainer::Loop::begin() {
     reporter_.begin(state_.step);
   }
   training_.start_loader(state_.step);
+  reporter_.set_paused(true);
   if (state_.step == 0) validator_.validate_start(training_, reporter_);
+  reporter_.set_paused(false);
 }
 
 int Trainer::Loop::make_up_validation() {
@@ -129,8 +131,10 @@ int Trainer::Loop::make_up_validation() {
 
 int Trainer::Loop::evaluate() {
   if (!validator_.lacks_evaluation(state_.step)) return 0;
+  reporter_.set_paused(true);
   const int signal =
       validator_.evaluate(training_, reporter_, state_.step, checkpointer_.may_save());
+  reporter_.set_paused(false);
   record_scores();
   return signal;
 }
