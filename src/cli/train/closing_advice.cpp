@@ -40,7 +40,7 @@ void explain_verdict(const train::TrainConfig& config, const train::StartCompari
       return log::info("the trained model beats its start model: {}", change);
     case train::Verdict::inconclusive:
       return log::warn(
-          "{}, but the LPIPS loss trades PSNR for detail. Compare the two models by eye or by "
+          "{}, but a perceptual loss trades PSNR for detail. Compare the two models by eye or by "
           "LPIPS; train.best_metric=lpips does so in a new run",
           change);
     case train::Verdict::best_is_better:
@@ -90,7 +90,8 @@ std::string how_to_extend(const train::TrainConfig& config) {
 }
 
 train::Advice advice_for(const train::TrainConfig& config, const train::RunScores& scores) {
-  const bool has_lpips_loss = config.loss.lpips && config.loss.lpips_weight > 0;
+  const bool has_lpips_loss =
+      (config.loss.lpips && config.loss.lpips_weight > 0) || config.loss.dists > 0;
   train::Advice advice = advise(scores, has_lpips_loss);
   if (!config.supplied.model || !advice.folder.empty()) return advice;
   // The start of a custom model is not stored, so only a trained folder can be named.
