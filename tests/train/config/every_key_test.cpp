@@ -91,6 +91,11 @@ TEST_F(ConfigurationKeys, EachReachesTheTrainersSettings) {
          ROW("network.layers=3", c.network && c.network->layers == 3),
          ROW("network.scale=2", c.scale == 2)},
         /*saved=*/true);
+  check(oasis_with({"evaluation.datasets=."}),
+        {ROW("evaluation.datasets=[., ..]", c.evaluation && c.evaluation->datasets.size() == 2),
+         ROW("evaluation.metrics=[a, b]", c.evaluation && c.evaluation->metrics == "a,b"),
+         ROW("evaluation.protocol=plain", c.evaluation && c.evaluation->protocol == "plain"),
+         ROW("evaluation.frames=1:2", c.evaluation && c.evaluation->frames == "1:2")});
   check({"network.layers=2"}, {ROW("teacher=bicubic", c.teacher == "bicubic"),
                                ROW("teacher_frames=9", c.teacher_frames == 9)});
   const Overrides pretraining = {"start=" + wan, "pretrain=decoder", "loss.latent=off"};
