@@ -33,8 +33,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Tells where the tensors of one weight file come from. A file with both `kind` and `from_start`
-/// is the start model's DiT with the LoRA merged into it.
+/// Describes how one weight file of a model folder is assembled from a training checkpoint. Trained
+/// tensors come from the checkpoint (`kind`), and frozen ones from the model that the run started
+/// from (`from_start`). If both are set, the file is the start model's DiT with the checkpoint's
+/// LoRA merged into it.
 struct FileSource {
   nn::NamedTensors layout;  ///< the tensors' names and shapes, on the meta device
   at::ScalarType dtype = at::kFloat;
@@ -43,7 +45,8 @@ struct FileSource {
   std::string prefix = {};      ///< the prefix of the tensors' names in the checkpoint
   std::string from_start = {};  ///< the start model's file with the frozen values
   checkpoint::SafetensorsMetadata metadata = {{"format", "pt"}};
-  checkpoint::StateDict buffers = {};  ///< further tensors, which keep their dtype
+  /// Tensors that are not trained, such as an adapter's buffers. They are not cast to `dtype`.
+  checkpoint::StateDict buffers = {};
 };
 
 nn::NamedTensors layout_of(const nn::NamedTensors& tensors) {
@@ -54,15 +57,17 @@ nn::NamedTensors layout_of(const nn::NamedTensors& tensors) {
   return layout;
 }
 
-/// Converts a mapped tensor without keeping both versions in memory.
+/// Casts a memory-mapped tensor to `dtype`, and releases the mapped pages so that the original does
+/// not stay in RAM beside the result.
 at::Tensor converted(const at::Tensor& mapped, at::ScalarType dtype) {
   at::Tensor result = mapped.to(dtype);
   checkpoint::release_mapped_pages(mapped);
   return result;
 }
 
-/// Presents a checkpoint as a model folder. Its files are byte for byte those that
-/// `TrainableOasis::save` or `TrainableCompact::save` would write.
+/// Lets a training checkpoint be read like a model folder, without writing one. The files are
+/// assembled on demand, and are byte for byte those that `TrainableOasis::save` or
+/// `TrainableCompact::save` would write.
 class CheckpointModel final : public model::CheckpointFiles,
                               public std::enable_shared_from_this<CheckpointModel> {
  public:
@@ -109,7 +114,9 @@ class CheckpointModel final : public model::CheckpointFiles,
 
   checkpoint::SafetensorsMetadata metadata(const std::string& name) const override {
     const FileSource& file = files_.at(name);
-    // Stored work that knows this checkpoint by its files' hashes predates these records.
+    // DiT and LoRA files get extra metadata about merged LoRAs and the start model. It is left out
+    // with `by_file_hashes_`: outputs that identify a checkpoint by its files' hashes predate this
+    // metadata, and adding it would change the hashes.
     if (by_file_hashes_ || !name.starts_with("dit")) return file.metadata;
     if (!name.starts_with("dit_lora")) {
       return train::result_dit_metadata(start_, trains_dit(recipe_.parts) && !recipe_.lora);
@@ -154,8 +161,9 @@ class CheckpointModel final : public model::CheckpointFiles,
 
   std::string kind_in_use() const { return weights_.has("ema") ? "ema" : "master"; }
 
-  /// Records the offsets of trained parameters in the shards. Calls must follow the order of
-  /// `TrainableModel::trained`, which is the order in the shards.
+  /// The checkpoint stores all trained parameters as one flat vector, split into shards. This
+  /// records the offset of each parameter of `layout` in that vector, so calls must follow the
+  /// stored order, which is that of `TrainableModel::trained`.
   void add_trained(const std::string& prefix, const nn::NamedTensors& layout) {
     for (const auto& [name, tensor] : layout) {
       shard_offsets_[prefix + name] = {trained_count_, tensor.sizes().vec()};
@@ -195,7 +203,9 @@ class CheckpointModel final : public model::CheckpointFiles,
     add_both_kinds("dit", {dit.layout, dit.dtype, "", factors.prefix, "dit.safetensors"});
   }
 
-  /// The checkpoint lists the adapter's parameters, so this needs none of its code.
+  /// Adds the weight files of the adapter, a user-defined module of the network. The names and
+  /// shapes of its parameters are read from the checkpoint, so the adapter's code need not be in
+  /// this program.
   void add_adapter() {
     FileSource file{.layout = {}, .prefix = "adapter.", .buffers = weights_.buffers()};
     const train::RunComposition composition = state_.composition.value_or(train::RunComposition());
@@ -245,7 +255,8 @@ class CheckpointModel final : public model::CheckpointFiles,
     }
   }
 
-  /// A per-frame network is small, so it is simply built to learn its layout.
+  /// Adds the weight file of a per-frame network. Such a network is small, so an instance is built
+  /// just to get the names and shapes of its parameters.
   void add_network(const std::string& teacher) {
     const auto network =
         start_.path.empty()
@@ -296,7 +307,9 @@ class CheckpointModel final : public model::CheckpointFiles,
     return weights_.read(file.kind, first, shape);
   }
 
-  /// A LoRA is merged into the rounded weights that it was trained on.
+  /// Returns the start model's DiT tensor `stored` with the checkpoint's LoRA update added, if its
+  /// layer has one. After a bf16 run, `stored` is first rounded to bf16, because the LoRA was
+  /// trained against the rounded weights.
   at::Tensor merged(const FileSource& file, const std::string& name,
                     const at::Tensor& stored) const {
     const auto rounding = recipe_.precision == "bf16" ? at::kBFloat16 : at::kFloat;
@@ -355,10 +368,12 @@ class CheckpointModel final : public model::CheckpointFiles,
   model::ModelFolder start_;
   HashCache start_hashes_;
   bool by_file_hashes_;
-  model::ModelDescription about_;  ///< for a per-frame network, only the card is set
+  /// The contents of model.yaml. For a per-frame network, only the `ModelCard` base is filled in.
+  model::ModelDescription about_;
   std::map<std::string, FileSource> files_;
   std::set<std::string> unchanged_;
-  /// Holds the position in the shards and the shape of each trained parameter.
+  /// Maps the name of each trained parameter to its offset in the checkpoint's flat weight vector,
+  /// and to its shape.
   std::map<std::string, std::pair<std::int64_t, std::vector<std::int64_t>>> shard_offsets_;
   std::int64_t trained_count_ = 0;
 

@@ -7,16 +7,19 @@
 namespace oasis::catalogue {
 
 struct CheckpointOptions {
-  /// Verifies the weights that inference uses when the checkpoint is opened. Otherwise the master
-  /// and EMA weights are each verified when they are first read.
+  /// If true, the weights that inference uses (the EMA, if there is one) are checked for corruption
+  /// as soon as the checkpoint is opened. Otherwise the master and EMA weights are each checked
+  /// when they are first read.
   bool verify = false;
-  /// Identifies the model by the hashes that its files would have. This requires reading all
-  /// weights.
+  /// If true, the model is identified by the hashes of the weight files that would be exported from
+  /// the checkpoint, instead of by the checksums that the checkpoint stores. Computing those hashes
+  /// reads all weights.
   bool by_file_hashes = false;
 };
 
-/// Opens the model that a run would have left had it ended at `checkpoint`. It writes nothing.
-/// Throws `train::Damaged`, and what `checkpoint_recipe` throws.
+/// Opens a training checkpoint as the model that the run would have saved had it ended at that
+/// step. Nothing is written to disk. Throws `train::Damaged` if the checkpoint is corrupt, and any
+/// error of `checkpoint_recipe`.
 model::ModelFolder open_checkpoint(const std::filesystem::path& checkpoint,
                                    const CheckpointOptions& options = {});
 

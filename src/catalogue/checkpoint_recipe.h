@@ -7,7 +7,8 @@
 
 namespace oasis::catalogue {
 
-/// The start model of a checkpoint is missing or has changed.
+/// Thrown if the model that a checkpoint's run started from is missing or has changed. A checkpoint
+/// holds only the trained weights, and needs that model for the frozen ones.
 struct LostStart : Error {
   explicit LostStart(const std::string& message) : Error(ExitCode::usage, message) {}
 };
@@ -15,8 +16,10 @@ struct LostStart : Error {
 /// Returns the folder of the run that wrote `checkpoint`.
 std::filesystem::path run_of_checkpoint(const std::filesystem::path& checkpoint);
 
-/// Returns the recipe of the checkpoint's model, with the present paths of its start model and head
-/// map. Throws `LostStart`, and `oasis::Error` (usage) for pretraining and for a custom model.
+/// Returns the settings that define the checkpoint's model. The paths of the start model and of the
+/// head map are updated to where those files are now. Throws `LostStart` if the start model is
+/// missing or has changed, and `oasis::Error` (usage) for a checkpoint of pretraining or of a
+/// custom model.
 train::ModelRecipe checkpoint_recipe(const std::filesystem::path& checkpoint,
                                      const train::TrainingState& state);
 

@@ -52,7 +52,8 @@ class CustomCheckpoint final : public model::CheckpointFiles {
             }};
   }
 
-  /// No such file is ever written, so the stored checksums stand in for its hash.
+  /// The weight files are never written to disk, so this hashes the checksums that the checkpoint
+  /// stores instead of a file's bytes.
   std::string hash(const std::string& /*name*/) const override {
     return Sha256().add(weights_.checksums()).finish();
   }

@@ -1,4 +1,5 @@
-// Turns the name of a model into its folder, and installs it first if it is in the catalogue.
+// Resolves a model's name to its folder. A catalogue model that is not installed yet is downloaded
+// first.
 #include <fmt/format.h>
 
 #include <system_error>
@@ -63,7 +64,8 @@ bool has_denoise(const std::string& name) {
   try {
     return !Catalogue::load().at(name).weak_denoise.empty();
   } catch (const Error&) {
-    return false;  // a file, or a name that `find_model` will refuse
+    // `name` is not in the catalogue: it is a weight file, or `find_model` will report it.
+    return false;
   }
 }
 

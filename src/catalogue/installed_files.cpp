@@ -12,11 +12,11 @@ namespace oasis::catalogue {
 namespace fs = std::filesystem;
 namespace {
 
-/// The hashes of an entry's files, in the form of sha256sum(1).
+/// The file in each installed model's folder that lists its files' hashes, in sha256sum(1) format.
 constexpr const char* sums_name = "SHA256SUMS";
 
-/// Returns the hashes that the files of an installed folder had at first, as `file_hash` gives
-/// them.
+/// Returns the hashes that were recorded when `folder` was installed, by file name. Each has the
+/// form "sha256:HEX", like the result of `file_hash`.
 std::map<std::string, std::string> read_sums(const fs::path& folder) {
   std::map<std::string, std::string> sums;
   std::ifstream lines(folder / sums_name);
@@ -52,7 +52,8 @@ fs::path installed(const Entry& entry) {
   fs::path folder = ours ? entry.folder : models_folder() / entry.name;
   if (!fs::exists(folder / (ours ? "model.yaml" : sums_name), error)) return {};
   for (const auto& there : fs::directory_iterator(folder, error)) {
-    if (!fs::exists(there.path(), error)) return {};  // a link into a cache that was emptied
+    // A dangling symlink means that the download cache it pointed into has been emptied.
+    if (!fs::exists(there.path(), error)) return {};
   }
   return folder;
 }

@@ -67,7 +67,8 @@ void warn_of_outdated_model(const fs::path& folder) {
   std::error_code error;
   const fs::path typed = (folder.lexically_normal() / "").parent_path();
   const fs::path real = fs::canonical(folder, error);
-  // The folder may be a link to a run's model/, or a model/ that links to another disk.
+  // Symlinks can go either way: `folder` may link to a run's model/, or be a run's model/ that
+  // links to another disk. Use whichever of the two paths lies in the run's folder.
   const fs::path named = fs::exists(typed.parent_path() / "checkpoints", error) ? typed : real;
   if (named.filename() != "model" || !model::holds_model(folder)) return;
   const fs::path run = run_of(named);
@@ -95,7 +96,8 @@ ModelLocation locate_model(const std::string& name) {
   }
   const bool is_file = fs::is_regular_file(name, error);
   if (name.find('/') == std::string::npos) {
-    // A file or run in the working directory does not hide the model of exactly that name.
+    // An exact catalogue name takes precedence over a file or run of that name in the working
+    // directory. A match that ignores case and punctuation is tried only if no such path exists.
     const auto known = Catalogue::load();
     const Entry* entry = fs::exists(name, error) ? known.find(name) : known.find_loosely(name);
     if (entry != nullptr) return location_of(*entry);
@@ -144,7 +146,8 @@ fs::path recommended_model(const fs::path& final_model) {
     const model::ModelFolder chosen(run / result.folder);
     if (!chosen.card.trained) return final_model;
     if (chosen.path.filename() != train::kOwnStart || !result.comparison) return chosen.path;
-    // The run's copy has no EMA weights, so an unchanged original is preferred.
+    // The run recommends the model that it started from. The run's own copy of that model has no
+    // EMA weights, so return the original if it is unchanged.
     const auto original = locate_model(result.comparison->recommended).path;
     const bool is_unchanged =
         !original.empty() && train::has_identity(model_at(original), train::identity_of(chosen));

@@ -24,7 +24,8 @@ std::int64_t size_or_zero(const fs::path& file) {
 }
 
 std::vector<fs::path> parts_of(const fs::path& target) {
-  static const std::regex suffix(R"((\.[0-9a-f]{16})?\.part)");  // Older versions wrote ".part".
+  // Matches ".RANDOM.part", and the plain ".part" that older versions wrote.
+  static const std::regex suffix(R"((\.[0-9a-f]{16})?\.part)");
   const std::string stem = target.filename();
   std::multimap<std::int64_t, fs::path, std::greater<>> by_size;
   std::error_code no_folder;
@@ -57,7 +58,8 @@ PartFile::~PartFile() {
 }
 
 void PartFile::begin_anew() {
-  // By name, so that a part that was taken over stays intact.
+  // Truncate by path, not by descriptor. If another process has taken over the file by renaming it,
+  // this fails instead of destroying that process's data.
   if (bytes_ > 0 && ::truncate(path_.c_str(), 0) != 0) fail(errno);
   bytes_ = 0;
 }
@@ -94,7 +96,8 @@ void PartFile::throw_if_taken() const {
 }
 
 void PartFile::fail(int error) const {
-  if (file_ >= 0 || bytes_ > 0) throw_if_taken();  // Otherwise the part was never created.
+  // A missing file means a takeover by another process only if the file has existed.
+  if (file_ >= 0 || bytes_ > 0) throw_if_taken();
   const char* advice = error == ENOSPC || error == EDQUOT
                            ? "free some disk space, or link the folder to another disk"
                            : "check the folder's permissions, or set OASIS_MODELS_DIR";

@@ -13,19 +13,21 @@ std::vector<std::filesystem::path> parts_of(const std::filesystem::path& target)
 /// Returns the size of a regular file, or else 0.
 std::int64_t size_or_zero(const std::filesystem::path& file);
 
-/// Another process has taken over a download, or has finished it.
+/// Thrown if another process has taken over this process's download, or has finished it.
 struct PartTaken : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// The unfinished download of one process, `target` + ".RANDOM.part".
+/// The temporary file into which one process downloads `target`, named `target` + ".RANDOM.part".
 ///
-/// Without working locks, nothing tells an abandoned part from one that another machine is writing.
-/// A new download therefore takes over the largest part by renaming it, and deletes the others. An
-/// owner that is still running then gets `PartTaken`. Until it notices, it does no harm, because it
-/// writes the same bytes at the same offsets.
+/// Where file locks do not work, an abandoned part file cannot be told from one that another
+/// machine is still writing. A new download therefore takes over the largest part file by renaming
+/// it, and deletes the others. If the previous owner is still running, it gets `PartTaken`. Its
+/// writes until then do no harm, because both processes write the same bytes at the same offsets.
 class PartFile {
  public:
+  /// What to do with existing part files of the same target: continue the largest and delete the
+  /// rest, delete them all, or leave them alone.
   enum class Others : std::uint8_t { resume, discard, leave };
 
   PartFile(std::filesystem::path target, Others others);
@@ -35,17 +37,19 @@ class PartFile {
 
   const std::filesystem::path& path() const { return path_; }
   std::int64_t bytes() const { return bytes_; }
-  /// Whether anything was appended since it was opened.
+  /// Whether any bytes have been appended since this object opened the file.
   bool has_grown() const { return has_grown_; }
 
   void begin_anew();
-  /// Returns the error number for `fail`, or 0.
+  /// Appends `count` bytes. Returns 0 on success, and otherwise an errno value to pass to `fail`.
   int append(const char* data, std::size_t count);
-  /// Renames the part to its target, and deletes all other parts.
+  /// Completes the download: renames this file to `target`, and deletes any other part files of
+  /// that target.
   void finish();
 
   void throw_if_taken() const;
-  /// Throws `PartTaken`, or else `oasis::Error` (failed).
+  /// Reports a failed write with the errno value `error`. Throws `PartTaken` if another process has
+  /// taken over the file, and otherwise `oasis::Error` (failed).
   [[noreturn]] void fail(int error) const;
 
  private:

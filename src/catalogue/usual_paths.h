@@ -11,7 +11,7 @@ namespace oasis::catalogue {
 
 constexpr const char* kWanStart = "models/oasis-wan-1.3b";  ///< the start model of stage 1
 
-/// `data/train` if it exists, else `videos`.
+/// Returns the default folder of training videos: `data/train` if it exists, else `videos`.
 inline std::filesystem::path usual_videos() {
   std::error_code error;
   return std::filesystem::exists("data/train", error) ? "data/train" : "videos";
@@ -29,8 +29,9 @@ inline std::filesystem::path sample_path(const std::filesystem::path& path) {
   return bundled.empty() ? path : bundled;
 }
 
-/// Returns the existing results of `stage` (1 or 2) of the full-size recipes. That of the paper's
-/// recipe comes first, and then the newer of the others.
+/// Returns the `model/` folders that the full-size training recipes have written for `stage` (1 or
+/// 2). The result of the paper's recipe comes first. Those of the fast and the LSGQuant recipe
+/// follow, the newer one first.
 inline std::vector<std::filesystem::path> stage_results(int stage) {
   const std::string name = "stage" + std::to_string(stage);
   std::vector<std::filesystem::path> results = {"runs/" + name + "/model",
@@ -46,8 +47,9 @@ inline std::vector<std::filesystem::path> stage_results(int stage) {
   return results;
 }
 
-/// Returns the model of the latest finished training stage, or else the start model of stage 1. The
-/// full-size recipes take precedence over the small ones. Returns an empty path if none exists.
+/// Returns the first model that exists of these: the full-size result of stage 2, then of stage 1;
+/// the nano results; the start model of stage 1; the mini results. Returns an empty path if none
+/// exists.
 inline std::filesystem::path newest_stage_model() {
   for (const int stage : {2, 1}) {
     if (const auto results = stage_results(stage); !results.empty()) return results.front();
