@@ -6,8 +6,9 @@
 
 namespace oasis::convert {
 
-/// Returns the attribution for the weights in `file`: that of the catalogue entry with the same
-/// hash, or else that of unknown weights. Non-empty fields of `stated` take precedence.
+/// Returns the name, licence and provenance to record for the weights in `file`. They come from the
+/// catalogue entry with the same hash. If there is none, the model is named after the output
+/// `folder` and has no licence. Non-empty fields of `stated`, which the user gave, take precedence.
 model::Credit credit_of(const std::filesystem::path& file, const std::filesystem::path& folder,
                         const model::Credit& stated);
 

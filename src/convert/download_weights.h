@@ -6,9 +6,9 @@
 
 namespace oasis::convert {
 
-/// Installs these entries of the catalogue and returns their folders. A misspelt name is reported
-/// before anything is downloaded. All entries are tried: the last failure is thrown, and earlier
-/// ones are logged.
+/// Installs the catalogue entries with these names, and returns their folders. A misspelt name is
+/// reported before anything is downloaded. A failed download does not stop the others: the last
+/// error is thrown at the end, and earlier ones are logged.
 std::vector<std::filesystem::path> install_weights(const std::vector<std::string>& names,
                                                    bool print = false);
 

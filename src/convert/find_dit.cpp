@@ -17,7 +17,8 @@
 namespace oasis::convert {
 namespace {
 
-/// Returns the prefix of each DiT, which is empty or ends in a dot.
+/// Finds the Wan DiTs in a state dict, and returns the key prefix of each, such as "pipe.dit.". The
+/// prefix of a DiT at the top level is empty.
 std::vector<std::string> dit_prefixes(const checkpoint::StateDict& tensors) {
   std::vector<std::string> prefixes;
   for (const auto& [name, tensor] : tensors) {
@@ -32,7 +33,7 @@ std::vector<std::string> dit_prefixes(const checkpoint::StateDict& tensors) {
   return prefixes;
 }
 
-/// Returns a prefix as the user writes it.
+/// Returns a key prefix as `--dit-prefix` spells it: without the final dot, or "." if it is empty.
 std::string module_name(const std::string& prefix) {
   return prefix.empty() ? "." : prefix.substr(0, prefix.size() - 1);
 }
@@ -48,7 +49,8 @@ std::string choose_prefix(const std::vector<std::string>& prefixes, const std::s
     options.push_back("--dit-prefix " + module_name(prefix));
   }
   if (chosen.size() == 1) return chosen.front();
-  // The user may name the DiT as the file does, with its wrappers.
+  // The names that torch.compile and FSDP add, such as "_orig_mod.", have been stripped from the
+  // keys, but the user's prefix may still contain them.
   const std::string named = choice.prefix.value_or("");
   const std::string plain = model::without_wrappers(named.ends_with('.') ? named : named + ".");
   if (std::ranges::count(prefixes, plain) == 1) return plain;
@@ -59,7 +61,8 @@ std::string choose_prefix(const std::vector<std::string>& prefixes, const std::s
                           fmt::join(options, " or ")));
 }
 
-/// Names the modules of `left_out`, each up to the first key in which it differs from `prefix`.
+/// Warns of the tensors that are not part of the DiT at `prefix`, counted by module. A module's
+/// name is a tensor's key up to and including the first component that differs from `prefix`.
 void warn_of_left_out(const checkpoint::StateDict& left_out, const std::string& prefix,
                       const std::filesystem::path& path) {
   if (left_out.empty()) return;
@@ -106,10 +109,12 @@ FoundDit find_dit(const std::filesystem::path& path, const DitChoice& choice) {
 void refuse_changed_vae(const checkpoint::StateDict& left_out, const checkpoint::StateDict& vae,
                         const std::filesystem::path& path) {
   for (const auto& [name, tensor] : left_out) {
-    if (tensor.dim() < 4) continue;  // a bias alone does not identify a layer
+    // Compare only convolution kernels, since a bias alone does not identify a layer.
+    if (tensor.dim() < 4) continue;
     bool is_of_vae = false, is_same = false;
     for (const auto& [layer, stock] : vae) {
-      // A file may hold one half under a name of its own, so "encoder" and "decoder" are ignored.
+      // The file may store the VAE's encoder or decoder under another module name, so layers are
+      // matched without their leading "encoder." or "decoder.".
       const std::size_t half =
           layer.starts_with("encoder.") || layer.starts_with("decoder.") ? 8 : 0;
       const std::string ending = "." + layer.substr(half);

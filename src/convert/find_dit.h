@@ -8,24 +8,30 @@
 
 namespace oasis::convert {
 
-/// Decides between several DiTs in one file.
+/// Selects which DiT to import from a weight file that holds several.
 struct DitChoice {
-  std::optional<std::string> prefix;  ///< such as "pipe.dit"; "." is the top level of the file
-  bool takes_usual = false;  ///< without a prefix, take `checkpoint::AllTensors::usual` if it fits
+  /// The DiT's key prefix, such as "pipe.dit". "." selects the top level of the file.
+  std::optional<std::string> prefix;
+  /// If true and no `prefix` is given, selects the DiT in the dictionary that conventionally holds
+  /// a checkpoint's weights, such as "params_ema" or "state_dict".
+  bool takes_usual = false;
 };
 
 struct FoundDit {
-  checkpoint::StateDict tensors;   ///< the DiT's, without their prefix
+  checkpoint::StateDict tensors;   ///< the DiT's tensors, with the key prefix removed
   checkpoint::StateDict left_out;  ///< all other tensors of the file, under their full names
 };
 
-/// Finds the Wan DiT in a weight file by its tensors' names, under any prefix and among other
-/// modules, which a warning names. If there is none, all tensors are returned as the DiT's. Throws
-/// `oasis::Error` if the file is unreadable, or `choice` does not select exactly one DiT.
+/// Finds the Wan DiT in a weight file by the names of its tensors, under any key prefix. A warning
+/// lists the file's other modules, which are left out. If no DiT is recognised, all tensors are
+/// returned in `FoundDit::tensors`. Throws `oasis::Error` if the file is unreadable, or if `choice`
+/// does not select exactly one DiT.
 FoundDit find_dit(const std::filesystem::path& path, const DitChoice& choice);
 
-/// Throws `oasis::Error` (unreadable_input) if `left_out`, from the file `path`, holds layers of a
-/// Wan VAE whose values differ from those in `vae`. Both must have the official names.
+/// Detects a model that was trained with another VAE than `vae`. `left_out` holds the tensors of
+/// the file `path` that are not part of the DiT. Throws `oasis::Error` (unreadable_input) if they
+/// include Wan VAE layers whose values differ from those in `vae`. Both state dicts must use Wan's
+/// official tensor names.
 void refuse_changed_vae(const checkpoint::StateDict& left_out, const checkpoint::StateDict& vae,
                         const std::filesystem::path& path);
 

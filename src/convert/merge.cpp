@@ -25,8 +25,10 @@ using train::MergedAdapters;
 
 const std::string kRawDit = "dit.safetensors", kEmaDit = "dit_ema.safetensors";
 
-/// Merges a LoRA into a model. If the model contains it, only its strength changes. Otherwise a
-/// LoRA that comes with its run's other parts rebuilds the run's result.
+/// Merges a LoRA into the DiT of a source model, and writes the result as a new model folder. If
+/// the source already contains the LoRA, only the LoRA's strength changes. Otherwise, if the LoRA
+/// comes with the other parts that its training run changed, such as the projector, those are taken
+/// too, which reproduces the run's final model.
 class Merger {
  public:
   explicit Merger(const MergeOptions& options)
@@ -86,10 +88,11 @@ class Merger {
     return !lora_.raw.base.empty() && listed_hash(source_, kRawDit) == lora_.raw.base;
   }
 
-  /// Returns the strength at which the model contains the LoRA, or 0.
+  /// Returns the strength at which the LoRA is already merged into the source model, or 0.
   double find_in_source() {
     if (!lora_.ema && has_file(source_, "dit_lora_ema.safetensors")) {
-      // Either LoRA file of an EMA run stands for both, so that -1 restores both DiTs.
+      // A run with an EMA saves a raw and an EMA LoRA. If the user passed either file, use both, so
+      // that `--strength -1` removes the LoRA from both the raw and the EMA DiT.
       const auto raw = read_adapter(source_, "dit_lora.safetensors");
       const auto ema = read_adapter(source_, "dit_lora_ema.safetensors");
       if (train::is_same_lora(lora_.raw, raw) || train::is_same_lora(lora_.raw, ema)) {
@@ -100,12 +103,16 @@ class Merger {
     const auto strength_in = [&](const std::string& file) {
       return std::round(adapters_of(file).strength_of(lora_for(file)) * 1000) / 1000;
     };
-    // A single file is in only one of two DiTs, and weakening records it as negative in the other.
+    // A single LoRA file may be in only one of the raw and the EMA DiT. Weakening it then records a
+    // negative strength in the other DiT, so prefer the positive strength.
     const double raw = strength_in(kRawDit), used = strength_in(dit_files().back());
     return used <= 0 && raw > 0 ? raw : used;
   }
 
-  /// The EMA of a later stage contains the raw LoRA, and a packed model contains its EMA.
+  /// Chooses the raw or the EMA LoRA for the source's DiT `file`. If the file already contains one
+  /// of them, that one is chosen; otherwise the file's name decides. The name alone can mislead:
+  /// the EMA DiT of a later training stage contains the raw LoRA, and dit.safetensors of a model
+  /// from `oasis-convert pack` can contain the EMA LoRA.
   const model::DitLora& lora_for(const std::string& file) const {
     if (!lora_.ema) return lora_.raw;
     const MergedAdapters adapters(source_, file);
@@ -139,7 +146,7 @@ class Merger {
               options_.lora.string(), options_.model.string(), advice);
   }
 
-  /// Names the LoRA's licence beside the model's, unless it is already there.
+  /// Appends the LoRA's licence to the model's licence text, unless that text already lists it.
   void add_licence(const std::string& licence) {
     const std::string listed = fmt::format(": {};", about_.licence);
     if (licence.empty() || listed.find(fmt::format(": {};", licence)) != std::string::npos) return;
@@ -162,8 +169,10 @@ class Merger {
                           "oasis-convert export --lora makes of it, as --lora");
   }
 
-  /// Training starts from the raw weights, so the result has none of the model's EMA. A part that
-  /// the model already got from the LoRA's run stays whole.
+  /// Merges a single LoRA file into the model that it was trained on. Training started from that
+  /// model's raw weights, so the model's EMA files are dropped. A part (projector, decoder or
+  /// adapter) keeps its EMA file only if the LoRA's run trained it and the model already has the
+  /// trained weights.
   void merge_file_into_start(const std::filesystem::path& folder) const {
     copy_weights(source_, folder, {"dit"});
     const auto changed = train::changed_parts(lora_.raw);
@@ -175,7 +184,9 @@ class Merger {
     write_dit(kRawDit, lora_.raw, folder / kRawDit);
   }
 
-  /// Combines the model's raw weights with the LoRA and the parts that its run changed.
+  /// Reproduces the final model of the LoRA's training `run` in `folder`. The LoRA is merged into
+  /// the source's raw DiT. The projector and the decoder come from `run` if it changed them, and
+  /// otherwise from the source.
   void rebuild(const model::ModelFolder& run, const std::filesystem::path& folder) {
     model::ModelDescription about = model::read_model_description(run);
     if (model::sizes_text(about.dit, about.vae) != model::sizes_text(about_.dit, about_.vae)) {
@@ -206,10 +217,12 @@ class Merger {
     about_ = about;
   }
 
-  /// Whether the run started from an fp32 copy of the model.
+  /// Whether the result must be stored in fp32: the LoRA was trained on the source's DiT, and its
+  /// run stored that DiT in fp32.
   bool widens() const { return is_start_ && recorded(train::kLoraStoredIn) == "fp32"; }
 
-  /// Opens a DiT. That of the start model gets the precision and rounding that it had in the run.
+  /// Opens the source's DiT `file`. If the LoRA was trained on this DiT, the weights are rounded
+  /// and cast as they were in that run, so that the merge reproduces the run's result.
   checkpoint::LazyWeights open_dit(const std::string& file) const {
     checkpoint::LazyWeights dit = open_weights(source_, file);
     if (widens()) {
@@ -246,8 +259,10 @@ class Merger {
   model::ModelFolder source_;
   model::ModelDescription about_;
   SharedLora lora_;
-  bool is_start_;    ///< whether the model has the DiT that the LoRA was trained on
-  double held_ = 0;  ///< the strength at which the model contains the LoRA
+  /// Whether the source model has the DiT that the LoRA was trained on.
+  bool is_start_;
+  /// The strength at which the LoRA is already merged into the source model, or 0.
+  double held_ = 0;
 };
 
 }  // namespace

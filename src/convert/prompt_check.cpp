@@ -20,7 +20,8 @@ constexpr std::int64_t kUmt5Width = 4096;
 constexpr std::array<std::int64_t, 6> kKnownChannels = {0, 1, 2, 4093, 4094, 4095};
 constexpr std::array<double, 6> kKnownValues = {-0.0007, -0.0099, 0.0083, 0.0006, -0.0261, -0.0021};
 
-/// The known values are rounded to four decimals, and bf16 weights move them by about 3e-4.
+/// The tolerance for comparing the empty prompt's embedding with `kKnownValues`. Those are rounded
+/// to four decimals, and an encoder with bf16 weights deviates from them by about 3e-4.
 constexpr double kPromptTolerance = 1e-3;
 
 }  // namespace

@@ -8,9 +8,10 @@
 
 namespace oasis::convert {
 
-/// Compares `context` `[1, width]`, the embedding of the empty prompt, with six known values of the
-/// published umT5-XXL, and warns if they differ. `weights` are the stored tensors of `file` that it
-/// was computed from. Encoders of another width or with 8-bit weights are not compared.
+/// Checks the text encoder's output. `context`, `[1, width]`, is the embedding of the empty prompt.
+/// It is compared with six known values from the published umT5-XXL, and a difference gives a
+/// warning. `weights` are the encoder's tensors as stored in `file`. The check is skipped for
+/// encoders of another width or with 8-bit weights.
 void check_empty_prompt(const at::Tensor& context, const checkpoint::StateDict& weights,
                         const std::filesystem::path& file);
 

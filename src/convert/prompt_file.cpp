@@ -71,7 +71,8 @@ void import_prompt(const std::filesystem::path& file, bool trained,
         file.string(), rows.size(0), about.dit.text_len);
     about.dit.text_len = rows.size(0);
   }
-  // The DiT pads with zeros up to `text_len`, and computes all those rows as one.
+  // Trailing rows of zeros need not be stored, because the DiT pads the prompt with zeros up to
+  // `text_len` itself. It computes all padding rows as a single row.
   std::int64_t kept = rows.size(0);
   while (kept > 0 && !rows[kept - 1].any().item<bool>()) --kept;
   if (kept == 0) {

@@ -28,7 +28,8 @@ void save_network(const model::Network& network, const model::ModelFolder& sourc
   }
   if (network.adapter) parts["adapter"] = adapter_state(*network.adapter);
   for (const auto& [part, tensors] : parts) {
-    // The projector's metadata says whether it has been fitted.
+    // Carry over the source file's metadata, which for the projector records whether it has been
+    // fitted or trained.
     const auto original = part + ".safetensors";
     checkpoint::SafetensorsMetadata metadata = {{"format", "pt"}};
     if (as_trained && part == "projector" && !network.about.encodes_lq) {
@@ -40,7 +41,8 @@ void save_network(const model::Network& network, const model::ModelFolder& sourc
     checkpoint::write_safetensors(model::raw_weights_file(folder.path(), part), tensors, metadata);
   }
 
-  // Training may have deleted `source` since it was loaded. The weights must be saved even then.
+  // `source` may be a checkpoint that a running training has deleted since it was loaded. The
+  // network must still be saved, so a missing VAE encoder gives only a warning.
   model::ModelDescription about = network.about;
   model::copy_fixed_weights(source, folder.path());
   if (about.prompt != "zeros") {

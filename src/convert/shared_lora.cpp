@@ -43,7 +43,8 @@ SharedLora open_shared_lora(const std::filesystem::path& path) {
   if (exists(path / kExportedLora, error) && exists(path / kExportedParts, error)) {
     return open_lora_export(path);
   }
-  // This comes first, since another trainer's folder may have a state.json or model.yaml too.
+  // Try to read `path` as a plain LoRA first. Another trainer's LoRA folder may also have a
+  // state.json or model.yaml, and would be mistaken for an OASIS checkpoint or model.
   try {
     return {.raw = model::read_lora(path)};
   } catch (const Error&) {
@@ -54,7 +55,8 @@ SharedLora open_shared_lora(const std::filesystem::path& path) {
 }
 
 model::DitLora lora_of_result(const model::ModelFolder& result, bool raw) {
-  // The merged DiTs are not needed, and may have been deleted to save space.
+  // Leave the DiT files out of the file check: only the LoRA is read, and the user may have deleted
+  // them to save space.
   model::ModelFolder needed = result;
   for (const char* file : {"dit.safetensors", "dit_ema.safetensors"}) needed.card.files.erase(file);
   model::check_files(needed);

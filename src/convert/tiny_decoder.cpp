@@ -1,4 +1,5 @@
-// Gives a model the published TAEHV decoder.
+// Copies a model, and replaces its decoder with TAEHV, the published tiny decoder for Wan's
+// latents.
 #include <fmt/format.h>
 
 #include "catalogue/install.h"
@@ -38,9 +39,10 @@ void check_latent_space(const model::DecoderConfig& decoder, const std::filesyst
             model.string(), decoder.kind());
 }
 
-/// The new hashes of `copy` must not vouch for a damaged file of `source`.
+/// Throws if a file copied from `source` does not match the hash in the source's model.yaml. `copy`
+/// has freshly computed hashes, which would otherwise make a damaged file look intact.
 void require_intact_copy(const model::ModelFolder& source, const model::ModelFolder& copy) {
-  if (source.checkpoint) return;  // it was verified when it was opened
+  if (source.checkpoint) return;  // A checkpoint is verified when it is opened.
   for (const auto& [name, hash] : source.card.files) {
     const auto copied = copy.card.files.find(name);
     if (name.starts_with("decoder") || copied == copy.card.files.end()) continue;
