@@ -1,4 +1,5 @@
-// Copies a model in training, so that it can run as inference runs a stored one.
+// Copies a model that is being trained into an inference network, which runs the same way as a
+// saved model does.
 #include <c10/core/InferenceMode.h>
 
 #include <functional>
@@ -11,8 +12,9 @@
 namespace oasis::train {
 namespace {
 
-/// Calls the hooks of a run's adapter outside inference mode. A tensor that a hook made in that
-/// mode and kept, such as a cached table, would break the next backward pass.
+/// Lets the inference copy of a model share the adapter (a user-defined module) that is being
+/// trained. It calls the adapter's hooks with inference mode turned off: a tensor that a hook
+/// created in that mode and kept, such as a cached table, would break the next backward pass.
 class BorrowedAdapter final : public model::Adapter {
  public:
   explicit BorrowedAdapter(std::shared_ptr<Adapter> own) : own_(std::move(own)) {}

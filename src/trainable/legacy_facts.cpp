@@ -8,7 +8,8 @@
 namespace oasis::train {
 namespace {
 
-/// Up to 0.5.0, records held only the name of a stage, which stood for these values.
+/// Releases up to 0.5.0 recorded only a degradation's name, "stage1" or "stage2". Returns the hash
+/// of the parameter values that the name stood for in those releases, or 0 for any other name.
 std::uint32_t released_values_hash(const std::string& name) {
   return name == "stage1" ? 0x6a396183 : name == "stage2" ? 0x9d20387c : 0;
 }
@@ -31,7 +32,8 @@ model::ModelOrigin origin_of(const model::ModelCard& card) {
 }
 
 std::int64_t legacy_ended_step(const std::filesystem::path& output) {
-  // Only a run that finished, or saved and stopped, wrote its report.
+  // report.html was written only when a run finished, or saved a checkpoint and stopped. So the
+  // file shows that the run has ended at least once.
   const auto page = output / "report.html", best = output / "best/model.yaml";
   if (!exists(page)) return 0;
   const bool ended_after_best = exists(best) && last_write_time(page) >= last_write_time(best);
@@ -57,7 +59,8 @@ std::optional<ModelScore> derive_validation(TrainingState& state, const LoggedCu
     if (step <= state.step) record.add(score);
     if (step == best_step && row.contains(key)) best = score;
   }
-  // These releases let flat crops count fully in gain_db, so their best gain is on another scale.
+  // Reset the best gain over bicubic. Releases up to 0.6.0 gave flat crops full weight in gain_db,
+  // so their value is not comparable with today's.
   state.best_gain = TrainingState().best_gain;
   if (best || state.best_score == TrainingState().best_score) return best;
   return ModelScore{.step = best_step.value_or(state.step),

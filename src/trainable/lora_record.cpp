@@ -15,7 +15,8 @@ namespace {
 const std::string kPartBefore = kLoraRecord + "before.";
 const std::string kPartAfter = kLoraRecord + "after.";
 
-// Fingerprints are stored in files, so their computation must never change.
+// Returns a fingerprint (a hash or a setting's value) of each part of the model other than the DiT.
+// Fingerprints are stored in LoRA files, so their computation must never change.
 std::map<std::string, std::string> part_fingerprints(const model::ModelFolder& model,
                                                      const model::ModelDescription& about,
                                                      bool raw) {
@@ -46,7 +47,8 @@ std::map<std::string, std::string> part_fingerprints(const model::ModelFolder& m
   return parts;
 }
 
-/// Returns the parts of the run's result for which `differs(part, fingerprint)` holds.
+/// The LoRA's metadata has a fingerprint of each part of the model that its run produced. Returns
+/// the names of the parts for which `differs(part, fingerprint)` is true.
 template <class Predicate>
 std::vector<std::string> result_parts_if(const model::DitLora& lora, const Predicate& differs) {
   std::vector<std::string> parts;
@@ -58,7 +60,8 @@ std::vector<std::string> result_parts_if(const model::DitLora& lora, const Predi
   return parts;
 }
 
-/// Describes the DiT of `start` in a way that stays true in another file.
+/// Returns the base and the merged LoRAs of the DiT of `start`, to be recorded in another file. A
+/// base of `kOwnBase` ("this file") would be wrong there, so it is replaced by the DiT file's hash.
 MergedAdapters as_base_of_run(const model::ModelFolder& start) {
   MergedAdapters adapters(start, "dit.safetensors");
   if (adapters.base == MergedAdapters::kOwnBase) {
@@ -89,7 +92,9 @@ checkpoint::SafetensorsMetadata record_of_start(const model::ModelFolder& start,
                                             {kLoraStoredIn, about.precision}};
   as_base_of_run(start).record_in(record, kLoraRecord);
   auto parts = part_fingerprints(start, about, /*raw=*/true);
-  // Training fits a base model's projector before it loads that model, so others do not have it.
+  // The trainer fits an untrained start model's projector by ridge regression before the run. Other
+  // users' copies of that model lack the fitted projector, so omit its fingerprint. The projector
+  // then counts as changed by the run.
   if (!about.trained && read_metadata(start, "projector.safetensors")["origin"] == "ridge") {
     parts.erase("projector");
   }

@@ -25,11 +25,13 @@ constexpr const char* kAdaptersKey = "merged_loras";
 constexpr const char* kBaseKey = "merged_into";
 constexpr std::int64_t kProjections = std::tuple_size_v<Projection>;
 
-/// The relative error up to which two updates count as equal. A LoRA file in bf16 has about 0.0023.
+/// The relative error up to which two LoRA weight updates count as equal. Rounding a LoRA file to
+/// bf16 causes an error of about 0.0023.
 constexpr double kRoundingError = 0.02;
 
-/// Returns a `[rows, kProjections]` matrix of random 1 and -1. Projections are stored in model
-/// files, so the generated values must never change.
+/// Returns a `[rows, kProjections]` matrix whose entries are randomly 1 or -1. The LoRA
+/// fingerprints that are computed with it are stored in model files, so the generated values must
+/// never change.
 at::Tensor random_signs(std::int64_t rows, std::mt19937& random) {
   at::Tensor signs = at::empty({rows, kProjections}, at::kFloat);
   float* sign = signs.mutable_data_ptr<float>();
@@ -80,11 +82,13 @@ bool is_same_update(const Projection& a, const Projection& b) {
   return distance_of(a, 1, b) <= kRoundingError * norm_of(a);
 }
 
-/// Returns the factor by which `known` is a multiple of `update`, or 0 if it is not one.
+/// Returns the factor f for which `known` equals f * `update` within rounding, or 0 if there is
+/// none.
 double factor_of(const Projection& known, const Projection& update) {
   const double factor = dot_of(known, update) / dot_of(update, update), norm = norm_of(known);
-  // Releases up to 0.13.0 left the rounding error of the whole update in a weakened record, which
-  // could be 20 times smaller than the update.
+  // The tolerance also depends on the norm of `update`. When releases up to 0.13.0 weakened a
+  // merged LoRA, the stored projection kept the rounding error of the full update, although it
+  // could be 20 times smaller than that update.
   const double allowed = std::clamp(0.005 * norm_of(update), kRoundingError * norm, 0.1 * norm);
   return distance_of(known, factor, update) <= allowed ? factor : 0;
 }
@@ -94,7 +98,7 @@ double factor_of(const Projection& known, const Projection& update) {
 MergedAdapters::MergedAdapters(const checkpoint::SafetensorsMetadata& metadata,
                                const std::string& prefix) {
   if (const auto found = metadata.find(prefix + kAdaptersKey); found != metadata.end()) {
-    base.clear();  // releases up to 0.12.0 did not record it
+    base.clear();  // Releases up to 0.12.0 did not record the base, so it may be unknown.
     std::istringstream numbers(found->second);
     for (Projection update{}; numbers;) {
       for (double& value : update) numbers >> value;
@@ -150,7 +154,8 @@ void MergedAdapters::add(const model::DitLora& lora, double strength) {
     if (norm_of(update) > 0) updates_.push_back(update);
     return;
   }
-  // Scaling the record keeps it a multiple, however the file was rounded.
+  // Scale the stored projection instead of subtracting from it. It then stays a multiple of the
+  // LoRA's projection, even if this LoRA file was rounded differently from the one merged before.
   const double left = 1 + strength / factor_of(*opposite, update);
   for (double& value : *opposite) value *= left;
   if (std::abs(left) <= kRoundingError) updates_.erase(opposite);

@@ -16,9 +16,9 @@ namespace oasis::train {
 /// Selects the weights that are trained. The others are frozen, and gradients pass through them.
 enum class TrainedParts {
   dit,      ///< projector and DiT, as in the paper
-  decoder,  ///< the light decoder on a fixed latent
-  all,      ///< projector, DiT and light decoder
-  adapter,  ///< only the adapter, which `dit` and `all` train too
+  decoder,  ///< only the lightweight decoder; projector and DiT are frozen
+  all,      ///< projector, DiT and lightweight decoder
+  adapter,  ///< only the adapter (a user-defined module); `dit` and `all` also train it
 };
 
 inline bool trains_dit(TrainedParts parts) {
@@ -28,7 +28,8 @@ inline bool trains_decoder(TrainedParts parts) {
   return parts == TrainedParts::decoder || parts == TrainedParts::all;
 }
 
-/// The key `pretrain`, which selects the part of a base model that is trained on HQ clips alone.
+/// The values of the configuration key `pretrain`. It selects the part of a base model to pretrain
+/// on high-quality clips alone, before any super-resolution training.
 enum class Pretraining {
   off,
   autoencoder,  ///< encoder and decoder, by reconstruction
@@ -36,21 +37,24 @@ enum class Pretraining {
   decoder,      ///< the decoder alone, by reconstruction from noisy latents
 };
 
-/// The section `lora`, which trains a LoRA instead of every weight of the transformer.
+/// The `lora` section of a training configuration. With it, a LoRA is trained instead of the DiT's
+/// own weights.
 struct LoraOptions {
   std::int64_t rank = 32;
   double alpha = 32;  ///< the update is alpha / rank * B A
-  /// The layers to adapt in each block, such as "self_attn.q"; empty means all ten.
+  /// The linear layers of each DiT block that get a LoRA, such as "self_attn.q". Empty means all
+  /// ten.
   std::vector<std::string> targets;
 };
 
-/// Returns the names and shapes of `Lora::factors`, on the meta device, for a DiT with these
-/// parameters.
+/// Returns the names and shapes of the LoRA's A and B matrices (`Lora::factors`) for a DiT with the
+/// parameters `dit`. The tensors are on the meta device.
 nn::NamedTensors lora_layout(const nn::NamedTensors& dit, const LoraOptions& options);
 
-/// The section `network`, which selects a per-frame network: convolutions with a PReLU each, and a
-/// last convolution that predicts scale x scale residuals for each pixel, which are added to the
-/// nearest-neighbour upscale. These sizes apply only if there is no start model.
+/// The `network` section of a training configuration, which trains a per-frame CNN instead of an
+/// OASIS model. The CNN is a stack of convolutions with a PReLU each. Its last convolution predicts
+/// scale x scale residuals for each pixel, which are added to the nearest-neighbour upscale. The
+/// sizes here apply only to training from scratch.
 struct NetworkConfig {
   std::int64_t channels = 48;  ///< the number of channels of each hidden layer
   std::int64_t layers = 8;     ///< the number of convolutions between the first and the last
@@ -62,17 +66,19 @@ struct ModelRecipe {
   /// The model folder or weight file to start from; empty to train `network` from scratch.
   std::filesystem::path start;
   std::int64_t scale = 4;  ///< the model's upscaling factor
-  /// The per-frame network to train. If it is not set, OASIS is trained.
+  /// The per-frame network to train. If it is not set, an OASIS model is trained.
   std::optional<NetworkConfig> network;
-  /// One of `start` (the start model's head map), `all_global`, `all_intra`, `all_window`, or a
+  /// Selects the head map, which assigns an attention pattern to each head of the DiT. It is
+  /// `start` (the start model's map), `all_global`, `all_intra`, `all_window`, or the path of a
   /// file.
   std::string head_map;
-  /// The fraction of heads that stay global, 0 to 1, with `head_map: start`. If the start model's
-  /// map has another fraction, the heads are routed again. Without `rho`, an existing map is kept,
-  /// and a new one is routed with 0.4.
+  /// The fraction of attention heads that keep global attention, 0 to 1. It applies only with
+  /// `head_map: start`. If the start model's head map has another fraction, the heads are assigned
+  /// their patterns (routed) again. Without `rho`, an existing map is kept, and a new one is routed
+  /// with 0.4.
   std::optional<double> rho;
   std::uint64_t seed = 0;
-  int stage = 1;  ///< 1 or 2; gives each stage its own random draws
+  int stage = 1;  ///< the training stage, 1 or 2; each stage draws different random numbers
   /// "fp32" or "bf16". It may be "auto" until `training_precision` resolves it.
   std::string precision = "fp32";
 
@@ -80,42 +86,52 @@ struct ModelRecipe {
   TrainedParts parts = TrainedParts::dit;
   std::optional<LoraOptions> lora;  ///< if not set, every weight of the transformer is trained
   bool projector_learns = true;     ///< whether the projector is trained with the transformer
-  /// Replaces the projector with the Wan encoder, run on bicubic x4 frames (the paper's Table 3b).
-  /// The start model's description can also enable this.
+  /// If true, the LQ frames are upscaled x4 and encoded by Wan's VAE encoder instead of by the
+  /// projector (the paper's Table 3b). The start model's model.yaml can also enable this.
   bool encodes_lq = false;
-  /// `projector_init: replace_encoder`: the run uses the projector, even if its start model encodes
-  /// the LQ frames.
+  /// Set by `projector_init: replace_encoder`. The run then maps LQ frames to latents with the
+  /// projector, even if its start model uses the VAE encoder for that.
   bool replaces_encoder = false;
-  /// These replace the start model's values. Without `sigma`, a `timestep` implies timestep / 1000.
+  /// Overrides for the start model's diffusion timestep (0 to 1000) and noise level sigma (0 to 1).
+  /// If only `timestep` is set, sigma is timestep / 1000.
   std::optional<double> timestep, sigma;
-  /// The run's `ModelDescription::adapter`, with its defaults. Empty means that of the start model.
+  /// The name and settings of the adapter (a user-defined module of the network), as one line of
+  /// YAML with the defaults filled in. If it is empty, the start model's adapter is kept.
   std::string adapter;
-  bool loads_ema = false;  ///< no key: load the weights that inference uses, not the raw ones
+  /// If true, loads the start model's EMA weights, where it has them, instead of its raw weights.
+  /// Only code sets this; there is no configuration key.
+  bool loads_ema = false;
 };
 
-/// Reads the keys `encodes_lq`, `timestep` and `sigma`, and whether the encoder is replaced.
+/// Reads the configuration keys `encodes_lq`, `timestep`, `sigma` and `projector_init:
+/// replace_encoder` into `recipe`.
 void read_network_settings(const config::ConfigNode& root, ModelRecipe& recipe);
 
-/// Applies those settings to the description of the start model.
+/// Overrides `encodes_lq`, `timestep`, `sigma` and `adapter` in `about`, the start model's
+/// description, with the values that `recipe` sets.
 void apply_network_settings(const ModelRecipe& recipe, model::ModelDescription& about);
 
 const config::Words<TrainedParts>& part_names();
 const config::Words<Pretraining>& pretraining_names();
 LoraOptions read_lora(const config::ConfigNode& node);
-/// On entry, `scale` is the start model's scale or else the default. The key `scale` replaces it,
-/// and must match if there is a start model.
+/// Reads the `network` section of a configuration. On entry, `scale` is the start model's upscaling
+/// factor, or the default if there is no start model. The section's `scale` key overwrites it, and
+/// must equal it if `has_start` is set.
 NetworkConfig read_network(const config::ConfigNode& node, bool has_start, std::int64_t& scale);
 
 /// Reads the recipe from a configuration that a run has saved. Paths stay as written, and no file
 /// is read.
 ModelRecipe read_saved_recipe(const config::ConfigNode& root);
 
-/// Whether a `head_map` is a word such as `all_global`, and not a file.
+/// Whether a value of the `head_map` setting is a keyword, such as `all_global`, rather than a
+/// file's path.
 bool is_named_head_map(const std::string& name);
 
-/// Resolves `recipe.head_map` for a run in `output` that starts from the model `start`. The word
-/// `start` becomes `all_global` for a trained model without a map, and `output/head_map.yaml` if
-/// the run has to route the heads itself.
+/// Returns the head map (each attention head's pattern) that a run in the folder `output` will use,
+/// as a keyword or a path. Only the keyword "start" needs resolving. It is kept if the start model
+/// has a map that suits `recipe.rho`. Without a map and without `rho`, it becomes "all_global" if
+/// the start model is trained or only the decoder is to be trained. Otherwise the run has to
+/// compute a map, and the result is `output`/head_map.yaml.
 std::string resolve_head_map(const ModelRecipe& recipe, const model::ModelDescription& start,
                              const std::filesystem::path& output);
 
@@ -124,13 +140,14 @@ std::string resolve_head_map(const ModelRecipe& recipe, const model::ModelDescri
 void set_head_map(model::ModelDescription& about, const std::string& name,
                   const std::filesystem::path& folder);
 
-/// Where the latent loss gets its target.
+/// Selects the module that encodes the HQ clip into the target of the latent loss.
 enum class LatentTarget { none, encoder, projector };
 
 class TrainableOasis;
 
-/// These build the model of a recipe without and with `network`. `start` is the model at
-/// `recipe.start`; its path is empty for a network that is trained from scratch.
+/// Build the trainable model of a recipe: `make_oasis` if `recipe.network` is not set, and
+/// `make_compact` (a per-frame network) if it is. `start` is the opened model at `recipe.start`.
+/// Its path is empty for a per-frame network that is trained from scratch.
 std::unique_ptr<TrainableOasis> make_oasis(const ModelRecipe& recipe,
                                            const model::ModelFolder& start, c10::Device device,
                                            LatentTarget target);

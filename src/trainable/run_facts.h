@@ -7,68 +7,86 @@
 #include <optional>
 #include <string>
 
-// What a run records about its validation and degradation. NaN means that a value is unknown.
+// The validation scores and the degradation that a training run records in its checkpoints. NaN
+// means that a value is unknown.
 namespace oasis::train {
 
-/// Identifies what a run validates on, by how bicubic upscaling scores there. That changes with the
-/// clips, their crops and their degradation, but not with their paths or the machine.
+/// Identifies a validation set by the scores that bicubic upscaling gets on it. Those scores change
+/// with the clips, their crops and their degradation, but not with the clips' paths or the machine.
 struct ValidationSet {
   double bicubic_psnr = NAN;
   double bicubic_sharpness = NAN;
-  /// For a test set of `evaluation`, a hash of its clips, frames and protocol; otherwise empty.
+  /// For a test set from the configuration's `evaluation` section, a hash of its clips, frames and
+  /// scoring protocol. Empty for the ordinary validation clips.
   std::string identity = {};
 
-  /// Allows for another CPU's rounding, and ignores unknown values.
+  /// Whether both are the same validation set. The bicubic scores may differ by 1e-4, to allow for
+  /// rounding on another CPU, and NaN scores are not compared.
   bool matches(const ValidationSet& other) const;
 };
 
-/// The validation of one model.
+/// The validation scores of the model at one training step.
 struct ModelScore {
   std::int64_t step = 0;
-  std::string metric = {};  ///< what selected `best/` at the time; see `selection_metric`
-  /// The scores by metric. Distances are negated, so that higher is always better.
+  /// The metric by which the run chose its best model (`best/`) at this step; see
+  /// `selection_metric`.
+  std::string metric = {};
+  /// The scores by metric name. Metrics for which lower is better, such as LPIPS, are negated, so
+  /// that higher is always better.
   std::map<std::string, double> merits = {};
-  double gain_db = NAN;  ///< PSNR-Y over bicubic
-  double weight = NAN;   ///< the sum of the clips' detail weights
+  double gain_db = NAN;  ///< the gain in PSNR-Y over bicubic upscaling, in dB
+  /// The total weight of the clips in the averages. Flat frames weigh less; see `detail_weights`.
+  double weight = NAN;
   ValidationSet set = {};
-  /// For a test set of `evaluation`, the scores as they are logged. Their names, like those of
-  /// `merits`, are "SET/METRIC".
+  /// The scores as they are logged, never negated. Set only for a test set from the configuration's
+  /// `evaluation` section. The keys here and in `merits` then have the form "SET/METRIC".
   std::map<std::string, double> values = {};
 
-  /// Returns the score as it is logged, which is not negated.
+  /// Returns the score of the metric `name` with its usual sign, as it is logged. (`merits` holds
+  /// distances such as LPIPS negated.)
   double value(const std::string& name) const;
 
-  /// Returns the lowest possible value if the score is missing or not a number.
+  /// Returns the score of the metric `name`, signed so that higher is better. Returns -infinity if
+  /// the score is missing or NaN.
   double merit(const std::string& name) const;
 };
 
-/// `row` has the values that validation logs, and `merit` is the score by `metric`.
+/// Builds a `ModelScore` from `row`, the "validation/..." values that were logged at `step`.
+/// `merit` is the score of `metric`, signed so that higher is better.
 ModelScore make_score(std::int64_t step, const std::string& metric, double merit,
                       const std::map<std::string, double>& row);
 
-/// Returns `best_metric`, or "lpips_vgg" if it is "lpips" and the configuration's loss uses VGG.
+/// Returns the name under which the metric that selects the best model is recorded. That is
+/// `best_metric`, except that "lpips" becomes "lpips_vgg" if the configuration's LPIPS loss uses
+/// the VGG backbone.
 std::string selection_metric(const std::string& best_metric, const std::string& config_text);
 
-/// The scores that a run remembers of one set of clips.
+/// A training run's scores on one set of clips: those of step 0, and the latest ones.
 struct ScoreHistory {
   std::optional<ModelScore> start = {};
   std::optional<ModelScore> latest = {};
-  std::int64_t same_set_since = 0;  ///< the first validation after the set last changed
+  /// The step of the first validation since the set of clips last changed, or 0 if it never has.
+  /// Earlier scores are not comparable with the latest ones.
+  std::int64_t same_set_since = 0;
 
   void add(const ModelScore& score);
 };
 
-/// The validations that a checkpoint remembers. `best/` holds its own score.
+/// The scores that a checkpoint stores: those on the validation clips (the base class), and those
+/// on each test set. The best model's score is not here, but in the run's `best/` folder.
 struct ValidationRecord : ScoreHistory {
-  std::map<std::string, ScoreHistory> test_sets = {};  ///< the sets of `evaluation`, by name
+  /// The scores on the test sets of the configuration's `evaluation` section, by set name.
+  std::map<std::string, ScoreHistory> test_sets = {};
 
-  /// Returns an empty history for a set that has no score.
+  /// Returns the scores on the test set `name`, or an empty history if it has not been scored.
   ScoreHistory of_set(const std::string& name) const;
 };
 
 struct DegradationRecord {
   std::string name;
-  std::uint32_t values_hash = 0;  ///< 0 for bicubic, and if it is unknown
+  /// A hash of the degradation's parameters. It is 0 for plain bicubic downscaling, and if the
+  /// parameters are unknown.
+  std::uint32_t values_hash = 0;
 };
 
 void to_json(nlohmann::ordered_json& json, const ModelScore& score);

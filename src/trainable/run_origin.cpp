@@ -18,13 +18,15 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// The small files come first, so that a comparison can fail before it hashes the large ones.
+/// The entries of a `ModelIdentity`. Small files come first, so that `has_identity` can find a
+/// difference before it hashes the large ones.
 constexpr std::array kIdentityKeys = {"architecture",          "weights",
                                       "projector.safetensors", "empty_prompt.safetensors",
                                       "network.safetensors",   "decoder.safetensors",
                                       "adapter.safetensors",   "dit.safetensors"};
 
-/// Returns an empty string if the model has no such entry.
+/// Returns the value of one entry of the model's `ModelIdentity`: a weight file's hash, or the
+/// description of the architecture. Returns an empty string if the model has no such entry.
 std::string identity_entry(const model::ModelFolder& model, const std::string& key) {
   if (fs::is_regular_file(model.path)) return key == "weights" ? file_hash(model.path) : "";
   if (key == "architecture" && model.card.family == "oasis") {

@@ -9,26 +9,29 @@
 
 namespace oasis::train {
 
-/// The hashes of a model's weight files by name, and its "architecture".
+/// Identifies a model by its contents. It maps the name of each weight file to the file's hash, and
+/// the key "architecture" to a text that describes the network.
 using ModelIdentity = std::map<std::string, std::string>;
 
-/// Returns the model's identity. Hashes listed in model.yaml are not recomputed. For a checkpoint,
-/// the hashes are those of the model files that would be exported from it.
+/// Returns the hashes of the model's weight files, and its architecture. Hashes that model.yaml
+/// lists are not recomputed. For a checkpoint, the hashes are those of the model files that would
+/// be exported from it.
 ModelIdentity identity_of(const model::ModelFolder& model);
 
-/// Whether the model has this identity. It stops at the first difference, so it is cheaper than
-/// `identity_of`.
+/// Whether `identity_of(model)` would equal `identity`. This is cheaper, because it stops hashing
+/// files at the first difference.
 bool has_identity(const model::ModelFolder& model, const ModelIdentity& identity);
 
-/// `kOwnStart` is the subfolder of a run that holds its copy of the start model, and `kStartSource`
-/// is a file in it. The file's first line names the original model. Its second line names the
-/// weight file, if the model is a single file. Releases up to 0.3.0 created the folder only for
-/// some models, and never the file.
+/// A training run keeps a copy of the model that it started from in the subfolder `kOwnStart`. The
+/// file `kStartSource` in that folder names the original model on its first line. If the model is a
+/// single weight file, the second line has that file's name. Releases up to 0.3.0 created the
+/// folder only for some models, and never the file.
 constexpr const char* kOwnStart = "start";
 constexpr const char* kStartSource = "source.txt";
 
-/// Returns where the run in `output` keeps its copy of the model folder, checkpoint or weight file
-/// `start`; without `start`, where it has kept its start model. The copy need not exist.
+/// Returns the path of the copy that the run in `output` keeps of its start model. `start` is the
+/// original: a model folder, a checkpoint or a weight file. If `start` is empty, the path is worked
+/// out from what the run's folder holds. The copy need not exist.
 std::filesystem::path own_start_path(const std::filesystem::path& output,
                                      const std::filesystem::path& start = {});
 
@@ -42,18 +45,25 @@ constexpr const char* kSavedHeadMap = "head_map.yaml";
 struct RunOrigin {
   std::string start;           ///< the absolute path of the start model
   std::string start_from_run;  ///< that path relative to the run's folder, in case both are moved
-  ModelIdentity identity;      ///< the start model's identity after its projector was fitted
-  std::string head_map;        ///< a word such as `all_global`, or `kSavedHeadMap`
-  std::string head_map_text;   ///< the content of `kSavedHeadMap`; only used when writing
+  ModelIdentity identity;      ///< the start model's hashes, after any fitting of its projector
+  /// The run's head map (each attention head's pattern): a keyword such as `all_global`, or
+  /// `kSavedHeadMap` if the map is a file in the checkpoint.
+  std::string head_map;
+  /// The text to write into the checkpoint's head_map.yaml. It stays empty when a checkpoint is
+  /// read.
+  std::string head_map_text;
 };
 
-/// Returns the origin of the run in `output`. Its start model and head map must have been prepared.
+/// Returns what the checkpoints of the run in `output` record about its start model and head map.
+/// Call it after the start model's projector has been fitted and the head map has been written.
 RunOrigin run_origin(const ModelRecipe& recipe, const std::filesystem::path& output);
 
-/// The `head_map` of a checkpoint, as a word or a file; empty if it records none.
+/// Returns a checkpoint's head map as a value for the `head_map` setting: a keyword, or the path of
+/// the file in the checkpoint. Returns an empty string if the checkpoint records no head map.
 std::string saved_head_map(const RunOrigin& origin, const std::filesystem::path& checkpoint);
 
-/// The provenance of a run's model. `teacher` may be empty.
+/// Returns the `provenance` sentence for the model.yaml of a trained model. `start` names the model
+/// that the run began from, and `teacher` its distillation teacher, if it had one.
 std::string run_provenance(std::int64_t step, int stage, const std::string& start,
                            const std::string& teacher);
 

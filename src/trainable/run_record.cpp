@@ -75,7 +75,8 @@ void update_run_record(const std::filesystem::path& output,
 
 std::optional<RunResult> read_legacy_result(const std::filesystem::path& output) try {
   const nlohmann::json report = read_json(output / "result.json");
-  if (report.contains("result")) return std::nullopt;  // A later release wrote it.
+  // Only the result.json of releases after 0.7.0 has this key.
+  if (report.contains("result")) return std::nullopt;
   RunResult result{.step = report.at("step"),
                    .comparison = comparison_from(report.at("comparison"))};
   const Verdict verdict = result.comparison ? result.comparison->verdict : Verdict::better;

@@ -10,52 +10,66 @@
 
 #include "trainable/run_origin.h"
 
-// A run's run.json, which outlives its checkpoints. No other code reads or writes that file.
+// Reads and writes run.json, the summary of a training run that remains after its checkpoints are
+// deleted. No other code accesses that file directly.
 namespace oasis::train {
 
 enum class Verdict : std::uint8_t { better, inconclusive, best_is_better, not_better };
 
-/// How `model/` compares with the start model.
+/// How a run's final model (`model/`) scores against the model that the run started from.
 struct StartComparison {
   Verdict verdict = Verdict::better;
-  std::string metric = {};  ///< its name in log.csv
+  std::string metric = {};  ///< the metric that was compared, by its name in log.csv
   double start = 0, last = 0;
   std::string recommended = {};  ///< the path or name of the model to use
   bool failed = false;           ///< training did not beat an untrained start model
 };
 
-/// The recommendation of a run that has finished at `step`.
+/// Says which model a run that has finished at `step` recommends: its final model, its best one, or
+/// the one that it started from.
 struct RunResult {
   std::int64_t step = 0;
-  std::string folder = "model";  ///< "model", "best" or `kOwnStart`
+  /// The subfolder of the run that holds the recommended model: "model", "best" or `kOwnStart`.
+  std::string folder = "model";
   bool below_bicubic = false;
   std::optional<StartComparison> comparison = {};
 };
 
 struct RunRecord {
-  std::optional<std::int64_t> ended_step;  ///< where the run last finished, or saved and stopped
-  /// The settings of the last checkpoint; before the first one, those that routed the heads.
+  /// The step at which the run last finished, or saved a checkpoint and stopped.
+  std::optional<std::int64_t> ended_step;
+  /// The run's configuration text at its last checkpoint. Before the first checkpoint, it is the
+  /// configuration with which the run computed its head map, if it did.
   std::optional<std::string> config;
   std::optional<ModelIdentity> start;
   std::optional<RunResult> result;
-  /// The hash of the model.yaml that the run last wrote into "model" and "best", by those names.
+  /// Maps "model" and "best" to the hash of the model.yaml that the run last wrote into that
+  /// folder. If the folder is a symlink, this tells whether its target is the run's own and may be
+  /// replaced.
   std::map<std::string, std::string> written;
-  /// The paper's values of the logged scores that are comparable with them, by the logged name.
+  /// The scores that the OASIS paper reports, keyed by the name of the logged score that is
+  /// comparable with each. report.html shows them with the run's curves.
   std::map<std::string, double> paper;
-  std::string damage;  ///< why the file or one of its fields could not be read; not stored
+  /// The error message if run.json, or a field of it, could not be read. It is not written to the
+  /// file.
+  std::string damage;
 };
 
-/// Leaves the fields empty that are missing or damaged.
+/// Reads the run.json of the run in `output`. Fields that are missing or unreadable stay empty, and
+/// a read error is reported in `RunRecord::damage` instead of being thrown.
 RunRecord read_run_record(const std::filesystem::path& output);
 
-/// Applies `change` to the stored record, and warns if that fails. Only rank 0 may call this.
+/// Reads the run.json in `output`, applies `change`, and writes the file back. A failure only logs
+/// a warning. In distributed training, only rank 0 may call this.
 void update_run_record(const std::filesystem::path& output,
                        const std::function<void(RunRecord&)>& change);
 
-/// Returns the result that scripts/reproduce of release 0.7.0 kept in result.json, if any.
+/// Returns a run's recommended model from result.json, where scripts/reproduce of release 0.7.0
+/// stored it. Returns nothing if the run has no such file.
 std::optional<RunResult> read_legacy_result(const std::filesystem::path& output);
 
-/// Returns the `result` of run.json and of the JSON reports, or null.
+/// Converts `result` to the JSON value of the key "result" in run.json and in the JSON reports.
+/// Returns null if `result` is empty.
 nlohmann::json result_json(const std::optional<RunResult>& result);
 
 /// Returns one line of JSON, in which U+FFFD replaces any bytes that are not UTF-8.

@@ -24,7 +24,8 @@ using Json = nlohmann::ordered_json;
 
 constexpr int kFormat = 1;
 constexpr int kMostShards = 1 << 16;
-constexpr std::int64_t kPart = std::int64_t{1} << 24;  // the number of elements processed at a time
+// Large tensors are checked in chunks of this many elements, to limit memory use.
+constexpr std::int64_t kPart = std::int64_t{1} << 24;
 constexpr const char* kSum = "sum.";  // the prefix of the checksum keys in a shard's metadata
 
 std::string shard_name(int rank, int world) {
@@ -87,7 +88,9 @@ checkpoint::StateDict read_shard(const fs::path& path) {
   return shard.tensors();
 }
 
-/// Releases up to 7251765f recorded only the configuration, whose default was bf16.
+/// Returns the precision that a checkpoint was trained in, from its state.json. Builds up to commit
+/// 7251765f did not store it, so it is then read from the stored configuration, where the default
+/// was bf16.
 std::string saved_precision(const Json& json) {
   if (json.contains("precision")) return json.at("precision");
   return config::small_letters(
@@ -174,7 +177,7 @@ TrainingState read_state(const fs::path& folder) {
                   fmt::format("{}: written by another version of OASIS ({})", path.string(),
                               json.at("program").get<std::string>()));
     }
-    // JSON has no infinity: null stands for it.
+    // JSON cannot represent infinity, so an infinite score was written as null.
     const auto number = [&json](const char* key, double otherwise) {
       return json.contains(key) && !json.at(key).is_null() ? json.at(key).get<double>() : otherwise;
     };

@@ -19,40 +19,52 @@ namespace oasis::train {
 /// The shard of rank 0 holds the model's buffers, under names with this prefix.
 inline constexpr const char* kBufferPrefix = "buffer.";
 
-/// What a run consists of, beyond what its configuration says.
+/// What a checkpoint records about its run that the configuration does not determine, since a
+/// program can add its own model or losses. A resumed run is compared with this record.
 struct RunComposition {
   /// The names and shapes of the trained parameters, in the order of the optimizer state.
   std::vector<std::pair<std::string, std::vector<std::int64_t>>> parameters;
-  std::set<std::string> extensions;  ///< the members of `Extensions` that were set
-  /// The names of the custom loss values in the latest "model_step" and "critic_step".
+  /// The names of the members of `Extensions` (custom model, losses and so on) that the program
+  /// set.
+  std::set<std::string> extensions;
+  /// The names of the values that custom losses returned in the latest step of each kind. The keys
+  /// are "model_step" and "critic_step" (a step that does not update the model).
   std::map<std::string, std::set<std::string>> loss_values;
-  std::string bases = {};  ///< of a custom model; see `model::record_bases`
+  /// The paths and hashes of the other models that a custom model loaded when it was built; see
+  /// `model::record_bases`.
+  std::string bases = {};
 };
 
 /// The state of a run: everything that is needed to resume it, except the frozen weights.
 struct TrainingState {
   std::int64_t step = 0;     ///< optimizer steps done or skipped
   std::int64_t skipped = 0;  ///< the steps that were skipped for a non-finite gradient
-  double best_score = -1e9;  ///< `ValidationResult::score` of the best model so far
-  double best_gain = -1e9;   ///< `RunHealth::best_gain`
-  double seconds = 0;        ///< the training time so far
-  std::string config;        ///< the configuration as text
+  double best_score = -1e9;  ///< the best validation score so far (`ValidationResult::score`)
+  /// The best median training PSNR gain over bicubic so far, in dB. `RunHealth` uses it to detect
+  /// divergence.
+  double best_gain = -1e9;
+  double seconds = 0;  ///< the training time so far
+  std::string config;  ///< the configuration as text
   /// The optimizer state, with one shard per rank of the run that saved it.
   std::vector<checkpoint::StateDict> shards;
   std::string precision = "bf16";  ///< the run's compute precision
-  std::string layout = "auto";     ///< the layout of the run's dataset
-  /// The version of the rules for reading the dataset, a `data::Reading`.
+  std::string layout = "auto";     ///< the folder layout of the run's dataset
+  /// The version of the rules by which the run reads its dataset, as the number of a
+  /// `data::Reading`.
   int reading = 1;
   std::string best_metric = "psnr";  ///< the metric that `best_score` measures
   RunOrigin origin = {};
-  /// False if a release up to 0.3.0 wrote the checkpoint. In resume journals and output metadata,
-  /// those releases identified a checkpoint's model by the hashes of the model files rebuilt from
-  /// it, and not by the checkpoint's checksums.
+  /// Whether outputs made with this checkpoint identify it by its stored checksums. False if a
+  /// release up to 0.3.0 wrote the checkpoint: those releases identified it, in resume journals and
+  /// output metadata, by the hashes of the model files rebuilt from it.
   bool known_by_checksums = true;
   DegradationRecord degradation = {};
-  std::optional<ValidationRecord> validation = {};  ///< none up to 0.6.0
-  std::optional<RunComposition> composition = {};   ///< none up to 0.8.0
-  std::string adapter = {};                         ///< `ModelRecipe::adapter`
+  /// The validation scores. Missing in checkpoints of releases up to 0.6.0.
+  std::optional<ValidationRecord> validation = {};
+  /// The trained parameters and custom extensions. Missing in checkpoints of releases up to 0.8.0.
+  std::optional<RunComposition> composition = {};
+  /// The name and settings of the model's adapter, if it has one; see `ModelRecipe::adapter`.
+  std::string adapter = {};
 };
 
 /// Thrown if a checkpoint, or a part of it, is corrupt.
@@ -63,37 +75,44 @@ struct Damaged : Error {
 /// Returns the name of a checkpoint's folder, such as "step-00001200".
 std::string checkpoint_name(std::int64_t step);
 
-/// The steps of the checkpoints in `folder` whose names have this `ending`, ascending.
+/// Returns the steps of the checkpoints in `folder`, in ascending order. With an `ending` such as
+/// ".diverged", it lists the folders named "step-N" + `ending` instead.
 std::vector<std::int64_t> checkpoint_steps(const std::filesystem::path& folder,
                                            const std::string& ending = "");
 
-/// Creates the checkpoint `folder` with all but the shards, which each rank writes for itself.
+/// Creates the checkpoint `folder`, and writes everything except the optimizer shards. Each of the
+/// `world` ranks writes its own shard with `write_shard`.
 void write_state(const std::filesystem::path& folder, const TrainingState& state, int world);
 void write_shard(const std::filesystem::path& folder, const checkpoint::StateDict& shard, int rank,
                  int world);
 
-/// Reads only state.json, and leaves each shard empty. `layout` is empty if the checkpoint predates
-/// that field. Throws `Damaged`, or `oasis::Error` for an unsupported format version.
+/// Reads a checkpoint's state.json, but not its weights: `shards` gets one empty entry per rank.
+/// `layout` is empty if the checkpoint predates that field. Throws `Damaged` if the file is
+/// corrupt, or `oasis::Error` for an unsupported format version.
 TrainingState read_state(const std::filesystem::path& folder);
 
 /// Like `read_state`, but also memory-maps and verifies the shards.
 TrainingState read_checkpoint(const std::filesystem::path& folder);
 
-/// Reads a checkpoint's "master" or "ema" weights, as `kind` selects, and never AdamW's moments.
-/// The shards stay readable if the run deletes the checkpoint. All functions throw `Damaged`.
+/// Reads the trained weights of a checkpoint without its AdamW moments. The weights form one flat
+/// vector, split into one shard per rank. `kind` selects the "master" (raw float32) or the "ema"
+/// weights. The shards are memory-mapped, so they stay readable if the run deletes the checkpoint.
+/// A corrupt checkpoint throws `Damaged`.
 class SavedWeights {
  public:
   /// Maps the `world` shards of the checkpoint `folder`, and reads only their headers.
   SavedWeights(const std::filesystem::path& folder, int world);
 
   bool has(const std::string& kind) const { return shards_.front().has(kind); }
-  /// Returns the number of values: the model's parameters, then those of the losses, then padding.
+  /// Returns the length of the flat weight vector over all shards. It holds the model's trained
+  /// parameters, then those of trainable losses such as a discriminator, then padding.
   std::int64_t count() const;
   /// Returns the stored checksums of the weights as one text.
   std::string checksums() const;
   /// Reads the weights, and checks that they are finite and match their checksums.
   void verify(const std::string& kind) const;
-  /// Returns the values from position `first` on, copied only if they span several shards.
+  /// Returns the tensor of this `shape` that starts at offset `first` of the flat weight vector. It
+  /// is a view of the mapped file, or a copy if it spans several shards.
   at::Tensor read(const std::string& kind, std::int64_t first, at::IntArrayRef shape) const;
   /// Verifies and returns the model's buffers.
   checkpoint::StateDict buffers() const;

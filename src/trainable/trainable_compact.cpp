@@ -64,7 +64,7 @@ void TrainableCompact::load(const model::ModelFolder& start, c10::Device device,
                     start.path.string(),
                     card_.network.empty() ? "of the family " + card_.family : card_.network));
   }
-  realesrgan::load_frame_network(start, {});  // validate the weights; throws if they are invalid
+  realesrgan::load_frame_network(start, {});  // only to throw if the weights are invalid
   add_layers(fs::is_regular_file(start.path) ? realesrgan::read_network(start.path)
                                              : read_weights(start, "network.safetensors"),
              device, precision);
@@ -97,8 +97,7 @@ TrainableModel::Output TrainableCompact::forward(const at::Tensor& lq, const at:
     x = at::conv2d(x, layer.weight, layer.bias, 1, 1);
     if (layer.slope.defined()) x = at::prelu(x, layer.slope);
   }
-  // With scale s, channel s * s * c + n holds pixel n of the s x s output block in colour channel
-  // c.
+  // For scale s, channel s * s * c + n is colour c of pixel n in the s x s output block.
   x = 2 * x.unflatten(1, {3, card_.scale * card_.scale}) + frames.unsqueeze(2);
   const at::Tensor video = at::pixel_shuffle(x.flatten(1, 2), card_.scale);
   return {{}, video.unflatten(0, {lq.size(0), lq.size(2)}).transpose(1, 2)};

@@ -20,7 +20,7 @@ class TrainableCompact final : public TrainableModel {
   TrainableCompact(const std::filesystem::path& start, const NetworkConfig& network,
                    std::uint64_t seed, c10::Device device, c10::ScalarType precision,
                    std::int64_t scale = 4);
-  /// Starts from a model that is open already, which may be a checkpoint.
+  /// Loads the weights of `start`, an opened model folder or checkpoint.
   TrainableCompact(const model::ModelFolder& start, c10::Device device, c10::ScalarType precision);
 
   /// `lq` is `[B, 3, F, h, w]` with any F. `condition` is ignored.
@@ -35,7 +35,8 @@ class TrainableCompact final : public TrainableModel {
   /// Returns the model card that `save` writes, without the hash of the weight file.
   model::ModelCard trained_card(const std::string& provenance) const;
 
-  /// Returns the network that inference runs. `weights` has the names of `trained()`.
+  /// Builds the inference version of this network from `weights`, whose keys are the parameter
+  /// names of `trained()`.
   std::unique_ptr<model::ClipModel> for_inference(const checkpoint::StateDict& weights,
                                                   const model::LoadOptions& options) const;
 

@@ -41,7 +41,7 @@ void require_fit(const model::DecoderConfig& decoder, TrainedParts parts, const 
       fmt::format("{}: the VAE decoder stays frozen; train.parts must be dit", folder.string()));
 }
 
-/// Downloads and casts each tensor only when it is read.
+/// Wraps `tensors` so that each one is copied to the CPU and cast to `dtype` only when it is read.
 checkpoint::LazyWeights on_cpu(const checkpoint::StateDict& tensors, at::ScalarType dtype) {
   checkpoint::StateDict layout;
   for (const auto& [name, tensor] : tensors) {
@@ -50,7 +50,8 @@ checkpoint::LazyWeights on_cpu(const checkpoint::StateDict& tensors, at::ScalarT
   return {layout, [=](const std::string& name) { return tensors.at(name).to(at::kCPU, dtype); }};
 }
 
-/// What does not fit is said before gigabytes are read.
+/// Loads the network. It first checks that the model's decoder allows training `parts`, so that a
+/// wrong setting fails before gigabytes of weights are read.
 model::Network load_network(const model::ModelFolder& folder, TrainedParts parts,
                             const model::LoadOptions& options, bool ema) {
   require_fit(*model::read_model_description(folder).decoder, parts, folder.path);
@@ -83,7 +84,8 @@ TrainableOasis::TrainableOasis(const model::ModelFolder& folder, TrainedParts pa
   if (!about().adapter.empty()) add_adapter(settings.seed, device);
 }
 
-// A stored adapter is built again too, since only a new one shows which parameters stay frozen.
+// The adapter is constructed from scratch even if the start model has one, whose weights are then
+// copied in. Only a new instance shows which parameters its code freezes (`requires_grad` false).
 void TrainableOasis::add_adapter(std::uint64_t seed, c10::Device device) {
   at::manual_seed(seed);
   const auto adapter = make_adapter(model::adapter_document({}), network_.about, device);
@@ -94,7 +96,8 @@ void TrainableOasis::add_adapter(std::uint64_t seed, c10::Device device) {
   for (const auto& item : adapter->named_parameters()) {
     const bool learns = latent_learns_ && item.value().requires_grad();
     append(learns ? trained_ : frozen_, "adapter.", {item.pair()}, learns);
-    // The start model may not have this value, so checkpoints must hold it.
+    // Save a frozen adapter parameter in checkpoints as a buffer. Unlike other frozen weights, it
+    // may not exist in the start model.
     if (!learns) buffers_.push_back(item.pair());
   }
 }
@@ -169,7 +172,8 @@ void TrainableOasis::apply_memory_savings(const MemorySavings& savings) {
 
 at::Tensor TrainableOasis::decode(const at::Tensor& z_h, const at::Tensor& lq,
                                   const at::Tensor& condition) const {
-  // Validation and `gain_db` need no gradients, and decode in parts to stay within the memory plan.
+  // Without gradients (in validation, and for the logged `gain_db`), decode the clip in chunks to
+  // stay within the planned memory.
   if (!at::GradMode::is_enabled() && !condition.defined()) {
     return network_.decoder->decode_streamed(z_h, lq);
   }
@@ -216,7 +220,8 @@ void TrainableOasis::round_as_stored(bool on) {
     const bool is_rounded = name.starts_with("dit.") || name.starts_with("decoder.");
     if (on && is_rounded) tensor.copy_(tensor.to(stored));
   }
-  // A converted model may have a decoder in fp32 beside a DiT in bf16.
+  // A frozen decoder may need rounding too, since a converted model can have an fp32 decoder beside
+  // a bf16 DiT. Its exact values are kept, and restored by the next call.
   for (const auto& [name, tensor] : frozen_) {
     if (const auto exact = exact_frozen_.extract(name)) tensor.copy_(exact.mapped());
     if (!on || !name.starts_with("decoder.") || tensor.scalar_type() == stored) continue;
@@ -230,7 +235,8 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
   fs::create_directories(folder);
   const auto precision = precision_from(about().precision, c10::Device(c10::kCPU));
   checkpoint::StateDict unchanged = as_stored(frozen_);
-  // LoRA is merged into the rounded weights that it was trained on.
+  // The LoRA must be merged into the DiT weights that it was trained against, which are the
+  // bf16-rounded ones in memory and not the start model's exact values.
   if (lora_) {
     std::erase_if(unchanged, [](const auto& item) { return item.first.starts_with("dit."); });
   }
@@ -248,7 +254,8 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
     }
     return on_cpu(tensors, dtype);
   };
-  // What a projector's values are worth depends on where they come from (`projector_is_fit`).
+  // The projector's `origin` metadata tells later runs whether it is already fitted or trained (see
+  // `projector_is_fit`). A frozen projector keeps the start model's metadata.
   const auto metadata_of = [&](const std::string& name) -> checkpoint::SafetensorsMetadata {
     if (name == "dit") return dit_metadata_;
     if (name != "projector") return {{"format", "pt"}};
@@ -287,7 +294,8 @@ void TrainableOasis::save(const fs::path& folder, const checkpoint::StateDict& m
   }
   model::copy_fixed_weights(folder_, folder);
   model::ModelDescription about = network_.about;
-  // A decoder that learnt alone does not make a trained model of the rest, where that matters.
+  // Training only the decoder leaves the DiT untrained. The model then counts as trained only if it
+  // already was, or if its decoder does not use the DiT's latent.
   about.trained = about.trained || latent_learns_ || !about.decoder->uses_latent();
   about.provenance = provenance;
   about.origin.emplace();

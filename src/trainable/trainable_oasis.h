@@ -13,51 +13,58 @@
 
 namespace oasis::train {
 
-/// OASIS as training sees it.
+/// An OASIS model (projector, DiT and decoder) behind the trainer's `TrainableModel` interface.
 class TrainableOasis final : public TrainableModel {
  public:
-  /// Loads a model folder. `with_encoder`: also `vae_encoder.safetensors`, the source of latent
-  /// targets. Weights of DiT and decoder take `precision`; the optimizer keeps their float32
-  /// masters. `settings` is passed to `apply_network_settings`. `oasis::Error` names what is
-  /// missing or does not fit.
+  /// Loads the model in `folder` to train its `parts`. With `with_encoder`, it also loads the VAE
+  /// encoder, which computes the targets of the latent loss. The DiT and the decoder are cast to
+  /// `precision`; the optimizer keeps float32 master weights. `settings` overrides the model's own
+  /// settings (see `apply_network_settings`). Throws `oasis::Error` if a file is missing or does
+  /// not fit.
   TrainableOasis(const model::ModelFolder& folder, TrainedParts parts, bool with_encoder,
                  c10::Device device, c10::ScalarType precision, const ModelRecipe& settings = {});
 
-  /// The kinds of the heads: "all_global", "all_intra", "all_window", "start" or a file.
-  /// `oasis::Error` if it does not fit.
+  /// Sets the attention pattern of each DiT head. `name` is "all_global", "all_intra",
+  /// "all_window", "start" (keep the loaded model's head map) or the path of a head map file.
+  /// Throws `oasis::Error` if the map does not fit the model.
   void use_head_map(const std::string& name);
 
-  /// lq `[B, 3, 4n+1, h, w]`.
+  /// Upscales the low-quality clip `lq`, `[B, 3, 4n+1, h, w]`.
   Output forward(const at::Tensor& lq, const at::Tensor& condition = {}) override;
   Prediction predict_for_loss(const at::Tensor& lq, const at::Tensor& hq,
                               const at::Tensor& condition, bool with_latent) override {
     return training_pass(lq, hq, condition, {true, with_latent}).first;
   }
-  /// The optional results of a pass. The others stay undefined.
+  /// Selects which optional outputs `training_pass` computes: the decoded video, and the target of
+  /// the latent loss. An output that is not selected is an undefined tensor.
   struct PassResults {
     bool video;
     bool target_latent;
   };
-  /// The forward pass of a training step. It also returns z_L.
+  /// Runs the forward pass of a training step. Returns the prediction, and the latent of the LQ
+  /// clip (the paper's z_L).
   std::pair<Prediction, at::Tensor> training_pass(const at::Tensor& lq, const at::Tensor& hq,
                                                   const at::Tensor& condition, PassResults with);
-  /// Its parts: z_L (eq. 3), z_H, and the frames of z_H; lq is what the conditional decoder also
-  /// sees.
+  /// Maps the LQ clip to its latent z_L (the paper's eq. 3), which is the DiT's input.
   at::Tensor project(const at::Tensor& lq) const { return network_.project(lq); }
+  /// Returns the restored latent z_H that the DiT predicts for the LQ clip.
   at::Tensor restore(const at::Tensor& lq) { return latents(lq).second; }
-  /// Returns z_L and z_H.
+  /// Returns the LQ clip's latent z_L, and the restored latent z_H that the DiT predicts from it.
   std::pair<at::Tensor, at::Tensor> latents(const at::Tensor& lq);
-  /// The model must have an adapter. `restore_with` runs another one in its place.
+  /// Returns the model's adapter (a user-defined module of the network). The model must have one.
   model::Adapter& adapter() const { return *network_.adapter; }
+  /// Like `restore`, but with `other` temporarily in place of the model's adapter.
   at::Tensor restore_with(const std::shared_ptr<model::Adapter>& other, const at::Tensor& lq);
-  /// Implements `LossInputs::velocity`.
+  /// Returns the DiT's flow-matching velocity for `latent`, with one timestep per sample. Custom
+  /// losses call this through `LossInputs::velocity`.
   at::Tensor velocity(const at::Tensor& latent, const at::Tensor& timesteps) const {
     return network_.dit->forward_per_sample(latent, timesteps, network_.prompt);
   }
-  /// The model's decoder must be of this kind.
+  /// Returns the decoder as a `FramewiseDecoder`. Throws `std::bad_cast` if it has another type.
   const model::FramewiseDecoder& framewise_decoder() const {
     return dynamic_cast<const model::FramewiseDecoder&>(*network_.decoder);
   }
+  /// Decodes the restored latent `z_h` to frames. A conditional decoder also sees the LQ clip `lq`.
   at::Tensor decode(const at::Tensor& z_h, const at::Tensor& lq,
                     const at::Tensor& condition = {}) const;
   at::Tensor decode_latent(const at::Tensor& latent, const at::Tensor& lq) const override {
@@ -67,23 +74,24 @@ class TrainableOasis final : public TrainableModel {
   void apply_memory_savings(const MemorySavings& savings) override;
   void set_training_mode(bool training) override;
 
-  /// What is computed again in the backward pass instead of being kept: `WanDit::set_recompute` and
-  /// `Decoder::set_recompute`.
+  /// Turns gradient checkpointing on or off for the DiT and for the decoder.
   void set_recompute(bool dit, bool decoder);
 
-  /// "projector", "dit" or "decoder" no longer learns. To be called before `trained()` is handed
-  /// on.
+  /// Freezes `part`: "projector", "dit" or "decoder". Call this before passing `trained()` to the
+  /// optimizer.
   void freeze(const std::string& part);
 
-  /// Freezes the transformer; low-rank factors beside its weights learn in their place, as
-  /// "lora.blocks.0...". To be called before `trained()` is handed on.
+  /// Freezes the DiT and adds a trainable LoRA to it, whose parameters are named "lora.blocks.0..."
+  /// and so on. Call this before passing `trained()` to the optimizer.
   void add_lora(const LoraOptions& options, std::uint64_t seed);
 
-  /// The latent of an HQ clip (eq. 8's target), without gradients: the encoder's normalised mean.
+  /// Encodes an HQ clip with the VAE encoder, without gradients. Returns the normalised mean of the
+  /// posterior, which is the target of the latent loss (the paper's eq. 8).
   at::Tensor encode(const at::Tensor& hq) const;
   /// Returns the target of the latent loss, from the encoder or the projector, without gradients.
   at::Tensor target_latent(const at::Tensor& hq) const;
-  /// From now on eq. 8's target is the projector's latent (`Projector::project_full_size`).
+  /// Makes `target_latent` encode the HQ clip with the projector (`Projector::project_full_size`)
+  /// instead of the VAE encoder.
   void use_projected_target() { projected_target_ = true; }
   bool has_encoder() const { return network_.encoder != nullptr; }
 
@@ -91,11 +99,13 @@ class TrainableOasis final : public TrainableModel {
   checkpoint::StateDict unrounded() const override { return as_stored(trained_); }
   std::string origin() const override { return about().name; }
 
-  /// Returns a copy of the present weights for inference, with any LoRA merged. The copy runs this
-  /// model's own adapter and encoder.
+  /// Returns an inference network with a copy of the current weights, and any LoRA merged into
+  /// them. The adapter and the VAE encoder are shared with this model instead of copied.
   model::Network copy_for_inference(const model::LoadOptions& options) const;
 
-  /// Implements `ModelInTraining::round_as_stored`.
+  /// With `on`, rounds the DiT and decoder weights in place to the precision in which the model is
+  /// saved, so that it computes what the saved model would. With `on` false, restores the frozen
+  /// weights; the optimizer must restore the trained ones from its master weights.
   void round_as_stored(bool on);
 
   void save(const std::filesystem::path& folder, const checkpoint::StateDict& master,
@@ -105,7 +115,8 @@ class TrainableOasis final : public TrainableModel {
   void add_adapter(std::uint64_t seed, c10::Device device);
   void save_adapter(const std::filesystem::path& file, const checkpoint::StateDict& trained) const;
 
-  /// The values in the start folder of those `parameters` that were rounded to bf16 on loading.
+  /// For those of `parameters` that were rounded to bf16 on loading, returns their unrounded values
+  /// from the start model's files.
   checkpoint::StateDict as_stored(const nn::NamedTensors& parameters) const;
 
   model::ModelFolder folder_;
@@ -113,8 +124,10 @@ class TrainableOasis final : public TrainableModel {
   bool latent_learns_;  ///< false if only the decoder is trained
   bool projected_target_ = false;
   std::unique_ptr<Lora> lora_;
-  checkpoint::StateDict exact_frozen_;  ///< on the CPU, while `round_as_stored` has changed them
-  checkpoint::SafetensorsMetadata dit_metadata_, lora_record_;  ///< see lora_record.h
+  /// CPU copies of the frozen weights that `round_as_stored` has rounded, kept to restore them.
+  checkpoint::StateDict exact_frozen_;
+  /// The metadata to write into the saved DiT and LoRA files; see lora_record.h.
+  checkpoint::SafetensorsMetadata dit_metadata_, lora_record_;
 };
 
 }  // namespace oasis::train
