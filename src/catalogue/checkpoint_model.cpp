@@ -86,7 +86,7 @@ class CheckpointModel final : public model::CheckpointFiles,
     } else {
       add_oasis(config.text("teacher", ""));
     }
-    require_count(config);
+    require_parameter_count(config);
     if (options.verify) verify_kind(kind_in_use());
   }
 
@@ -173,7 +173,7 @@ class CheckpointModel final : public model::CheckpointFiles,
 
   /// Adds `stem`.safetensors with the master weights, and `stem`_ema.safetensors if there is an
   /// EMA.
-  void add_both_kinds(const std::string& stem, FileSource file) {
+  void add_master_and_ema_files(const std::string& stem, FileSource file) {
     file.kind = "master";
     files_[stem + ".safetensors"] = file;
     file.kind = "ema";
@@ -185,7 +185,7 @@ class CheckpointModel final : public model::CheckpointFiles,
     if (learns) {
       file.prefix = part + ".";
       add_trained(file.prefix, file.layout);
-      add_both_kinds(part, file);
+      add_master_and_ema_files(part, file);
     } else {
       file.from_start = part + ".safetensors";
       files_[file.from_start] = file;
@@ -199,8 +199,8 @@ class CheckpointModel final : public model::CheckpointFiles,
     const auto base = start_.card.files.find("dit.safetensors");
     if (base != start_.card.files.end()) factors.metadata["base"] = base->second;
     add_trained(factors.prefix, factors.layout);
-    add_both_kinds("dit_lora", factors);
-    add_both_kinds("dit", {dit.layout, dit.dtype, "", factors.prefix, "dit.safetensors"});
+    add_master_and_ema_files("dit_lora", factors);
+    add_master_and_ema_files("dit", {dit.layout, dit.dtype, "", factors.prefix, "dit.safetensors"});
   }
 
   /// Adds the weight files of the adapter, a user-defined module of the network. The names and
@@ -272,7 +272,7 @@ class CheckpointModel final : public model::CheckpointFiles,
     files_["network.safetensors"] = file;
   }
 
-  void require_count(const config::ConfigNode& config) const {
+  void require_parameter_count(const config::ConfigNode& config) const {
     double adversarial = 0;
     if (config.has("loss")) config::read_or_off(config.child("loss"), "adversarial", adversarial);
     const bool may_have_more =

@@ -37,14 +37,14 @@ class Merger {
         about_(model::read_model_description(source_)),
         lora_(open_shared_lora(options.lora)),
         is_start_(source_is_start()) {
-    if (!is_start_) held_ = find_in_source();
+    if (!is_start_) merged_strength_ = find_in_source();
   }
 
   void run() {
     check_strength();
-    if (!is_start_ && held_ == 0) warn_of_other_start();
+    if (!is_start_ && merged_strength_ == 0) warn_of_other_start();
     StagedFolder folder(options_.out);
-    if (lora_.run && held_ == 0) {
+    if (lora_.run && merged_strength_ == 0) {
       rebuild(*lora_.run, folder.path());
     } else if (is_start_ && !lora_.raw.base.empty()) {
       merge_file_into_start(folder.path());
@@ -54,17 +54,17 @@ class Merger {
         write_dit(file, lora_for(file), folder.path() / file);
       }
     }
-    if (widens()) about_.precision = "fp32";
+    if (stores_in_fp32()) about_.precision = "fp32";
     about_.origin = model::ModelOrigin{train::origin_of(about_).step};
     const auto name = (options_.lora / "").parent_path().filename();
     about_.provenance += fmt::format("; LoRA {} merged", name.string());
     add_licence(lora_.run ? lora_.run->card.licence : recorded(train::kLoraLicence));
     model::write_model_description(folder.path(), about_);
     if (lora_.run) require_usable_encoder(folder.path());
-    if (held_ == 0) warn_of_missing_parts(folder.path());
+    if (merged_strength_ == 0) warn_of_missing_parts(folder.path());
     folder.finish();
     log::info("{}: {} with {} adapted layers, at strength {:.3g}", options_.out.string(),
-              about_.name, lora_.raw.factors.size() / 2, held_ + options_.strength);
+              about_.name, lora_.raw.factors.size() / 2, merged_strength_ + options_.strength);
   }
 
  private:
@@ -122,15 +122,16 @@ class Merger {
   }
 
   void check_strength() const {
-    if (held_ != 0 && options_.strength == 0) {
+    if (merged_strength_ != 0 && options_.strength == 0) {
       log::warn("--strength 0 leaves the LoRA in {} as it is; to remove it, pass --strength {}",
-                options_.model.string(), -held_);
+                options_.model.string(), -merged_strength_);
     }
-    if (held_ * options_.strength <= 0) return;
+    if (merged_strength_ * options_.strength <= 0) return;
     throw Error(ExitCode::usage,
                 fmt::format("{} already contains the LoRA {} at strength {}, which merging would "
                             "apply twice: use that model, or remove the LoRA with --strength {}",
-                            options_.model.string(), options_.lora.string(), held_, -held_));
+                            options_.model.string(), options_.lora.string(), merged_strength_,
+                            -merged_strength_));
   }
 
   void warn_of_other_start() const {
@@ -219,13 +220,13 @@ class Merger {
 
   /// Whether the result must be stored in fp32: the LoRA was trained on the source's DiT, and its
   /// run stored that DiT in fp32.
-  bool widens() const { return is_start_ && recorded(train::kLoraStoredIn) == "fp32"; }
+  bool stores_in_fp32() const { return is_start_ && recorded(train::kLoraStoredIn) == "fp32"; }
 
   /// Opens the source's DiT `file`. If the LoRA was trained on this DiT, the weights are rounded
   /// and cast as they were in that run, so that the merge reproduces the run's result.
   checkpoint::LazyWeights open_dit(const std::string& file) const {
     checkpoint::LazyWeights dit = open_weights(source_, file);
-    if (widens()) {
+    if (stores_in_fp32()) {
       for (auto& item : dit.layout) item.second = at::empty(item.second.sizes(), at::kMeta);
     }
     const bool rounds = is_start_ && recorded(train::kLoraTrainedIn) == "bf16";
@@ -262,7 +263,7 @@ class Merger {
   /// Whether the source model has the DiT that the LoRA was trained on.
   bool is_start_;
   /// The strength at which the LoRA is already merged into the source model, or 0.
-  double held_ = 0;
+  double merged_strength_ = 0;
 };
 
 }  // namespace
