@@ -87,7 +87,9 @@ checkpoint::StateDict load_custom_weights(const TrainableModel& custom,
   const char* file =
       has_file(folder, model::kCustomEmaWeights) ? model::kCustomEmaWeights : model::kCustomWeights;
   checkpoint::StateDict weights = read_weights(folder, file);
-  if (folder.card.files.empty()) {  // Checkpoints and older results also hold the critic.
+  // Checkpoints and older model folders list no files, and their weights include the parameters of
+  // the losses, such as a discriminator. Keep only the model's own.
+  if (folder.card.files.empty()) {
     checkpoint::StateDict rest = std::exchange(weights, {});
     for (const auto& parameter : trained) weights.insert(rest.extract(parameter.first));
     if (!rest.empty()) {
@@ -106,7 +108,8 @@ checkpoint::StateDict load_custom_weights(const TrainableModel& custom,
 LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& config,
                              c10::Device device) {
   if (!extensions.losses) return {};
-  at::manual_seed(config.seed + 1);  // use a different random sequence than the model
+  // So that the losses do not draw the same random numbers as the model.
+  at::manual_seed(config.seed + 1);
   LossTerms terms = extensions.losses(device);
   for (const auto& term : terms) {
     if (!term) throw Error(ExitCode::usage, "Extensions::losses returned a null term");

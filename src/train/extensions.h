@@ -17,8 +17,9 @@ Supplied supplied_by(const Extensions& extensions);
 std::unique_ptr<TrainableModel> make_custom_model(const Extensions& extensions, std::uint64_t seed,
                                                   c10::Device device, c10::ScalarType precision);
 
-/// Loads the buffers of a custom result or checkpoint, and its EMA weights if it has any, or else
-/// its raw ones. Returns those weights as they are stored.
+/// Loads the parameters and buffers of `custom` from a model folder or checkpoint. Uses the EMA
+/// weights if the folder has them, and the raw weights otherwise. Returns the loaded weights in
+/// their stored precision.
 checkpoint::StateDict load_custom_weights(const TrainableModel& custom,
                                           const model::ModelFolder& folder);
 
@@ -26,13 +27,13 @@ checkpoint::StateDict load_custom_weights(const TrainableModel& custom,
 LossTerms make_custom_losses(const Extensions& extensions, const TrainConfig& config,
                              c10::Device device);
 
-/// Wraps `source` so that each sample gets its `uid`, and a sample of the wrong shape or type
-/// throws. Throws `oasis::Error` (usage) if the source is empty.
+/// Returns a wrapper of `source` that sets each sample's `uid`, and throws if a sample has the
+/// wrong shape or dtype. Throws `oasis::Error` (usage) if the source is empty.
 std::shared_ptr<const data::SampleSource> checked_source(
     std::shared_ptr<const data::SampleSource> source, std::int64_t scale = 4);
 
-/// Returns `parameters`. Throws `oasis::Error` (usage) if one cannot be trained on `device`, or a
-/// name or tensor occurs twice.
+/// Checks `parameters` and returns them unchanged. Throws `oasis::Error` (usage) unless each is a
+/// leaf tensor on `device` that requires a gradient, or if a name or tensor occurs twice.
 nn::NamedTensors checked_parameters(nn::NamedTensors parameters, c10::Device device);
 
 }  // namespace oasis::train

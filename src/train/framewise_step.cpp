@@ -6,7 +6,7 @@
 namespace oasis::train {
 namespace {
 
-constexpr std::int64_t kTokenSide = 4;  // in LQ pixels
+constexpr std::int64_t kTokenSide = 4;  // the width and height of a DiT token, in LQ pixels
 
 /// Crops each sample to `kTokenSide` fewer pixels in height and width, at a random offset other
 /// than (0, 0).
@@ -35,7 +35,8 @@ at::Tensor choose_frames(const at::Tensor& video, std::int64_t count,
 
 at::Tensor equivariance_loss(const FrameRestorer& restore, const at::Tensor& lq,
                              const at::Tensor& restored, const std::vector<PhiloxCounter>& draws) {
-  // The crop's outermost pixels lack neighbours that the whole sample has, so they may differ.
+  // Leave the border out of the loss. The crop's outermost pixels lack neighbours that they have in
+  // the whole sample, so the two outputs may rightly differ there.
   constexpr std::int64_t border = 2;
   const at::Tensor difference = restore(shifted_crop(lq, draws)) - shifted_crop(restored, draws);
   return difference.slice(3, border, -border).slice(4, border, -border).abs().mean();

@@ -12,8 +12,9 @@
 // frames at the LQ size. `draws` holds the random numbers for each sample of the batch.
 namespace oasis::train {
 
-/// Returns `count` consecutive frames of each sample of `[B, 3, T, H, W]`, from a random first one.
-/// A count of 0, or of at least T, keeps all frames.
+/// Cuts `count` consecutive frames from each sample of `video`, `[B, 3, T, H, W]`. The first frame
+/// is chosen by the sample's random numbers in `draws`. A count of 0, or of at least T, keeps all
+/// frames.
 at::Tensor choose_frames(const at::Tensor& video, std::int64_t count,
                          const std::vector<PhiloxCounter>& draws);
 

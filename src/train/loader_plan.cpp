@@ -35,11 +35,13 @@ std::int64_t untimed_steps(const TrainConfig& config, int world) {
 std::int64_t loader_thread_bytes(const TrainConfig& config) {
   const DataConfig& data = config.data;
   if (data.packed || config.supplied.samples) return sample_bytes(data);
-  // Decoding and degrading the 27 frames of 960x480 of stage1.yaml take about 350 MB.
+  // The 28 bytes per pixel correspond to the 350 MB or so that it takes to decode and degrade one
+  // block of stage1.yaml, which has 27 frames of 960x480.
   constexpr std::int64_t degrading = 28, float_rgb = 12;  // bytes per pixel
   const std::int64_t cropped = (data.frames + data.extra_frames) * data.height * data.width;
   const std::int64_t block = std::llround(data.margin * data.margin * static_cast<double>(cropped));
-  // Before that, the block is cut from whole frames.
+  // The peak is either in degrading the block, or earlier, while the thread decodes the full-size
+  // frames from which it cuts the block.
   return std::max(degrading * block,
                   float_rgb * block + data::kDecodingBytesPerPixel * data.largest_frame);
 }
@@ -51,7 +53,8 @@ void size_loader(TrainConfig& config, std::int64_t cpus, std::int64_t ram, int w
     ram -= prefetch_bytes(config, 0, world);
     const std::int64_t sample = data.repeats * sample_bytes(data),
                        thread = loader_thread_bytes(config);
-    // Each thread works on one of the prefetched samples, so further threads would be idle.
+    // The number of threads that fit in RAM. A fixed `data.ahead` limits it too: each thread works
+    // on one of the prefetched samples, so further threads would be idle.
     const std::int64_t fit = data.automatic_ahead
                                  ? ram / (thread + ahead_per_thread * sample)
                                  : std::min(data.ahead, (ram - data.ahead * sample) / thread);
@@ -68,7 +71,8 @@ MachineShare share_of_machine(Comm& comm) {
   std::array<char, 256> host{};
   gethostname(host.data(), host.size() - 1);
   const std::int64_t ranks = ranks_with_same(host.data());
-  // Launchers that bind their ranks have already given each its own CPUs.
+  // Divide the CPUs only among ranks with the same CPU affinity. A launcher that pins its ranks has
+  // already given each its own CPUs.
   const std::string cpus = fmt::format("{} {}", host.data(), fmt::join(allowed_cpus(), ","));
   return {cpu_count() / ranks_with_same(cpus), static_cast<int>(ranks)};
 }
@@ -82,7 +86,8 @@ std::string LoaderWatch::add(double seconds, double waited, const DataConfig& da
   if (steps_ <= least_steps || seconds_ < least_seconds || waited_ < tolerated * seconds_)
     return {};
   warned_ = true;
-  // While training waits, all threads are busy. More of them would have to fit into the other time.
+  // Training waits, so all loader threads are busy. To do the same work in the time that training
+  // does not wait, the loader needs 1 / (1 - fraction) times as many threads.
   const std::int64_t busy = std::min(data.threads, data.ahead);
   const double fraction = std::min(waited_ / seconds_, 0.999);
   const double repeats =

@@ -14,41 +14,46 @@ inline std::int64_t sample_bytes(const DataConfig& data) {
   return 16 * data.frames * data.height * data.width;
 }
 
-/// The bytes of `blocks` prefetched blocks, and of the repeats that one of `world` ranks holds for
-/// its later steps.
+/// Returns the RAM in bytes for the loader's waiting samples on one of `world` ranks. A block is a
+/// degraded piece of video from which `data.repeats` samples are cut. The result covers `blocks`
+/// prefetched blocks, plus the samples of earlier blocks that are held for later steps.
 std::int64_t prefetch_bytes(const TrainConfig& config, std::int64_t blocks, int world);
 
-/// The number of first steps that say nothing about a run's speed: ten, which may decode extra
-/// frames, and then those that the prefetched samples serve.
+/// Returns how many steps at the start of a run are left out when its speed is measured: the first
+/// ten, which may decode extra frames, plus the steps that the prefetched samples can feed.
 std::int64_t untimed_steps(const TrainConfig& config, int world);
 
 /// Throws `oasis::Error` (usage) unless `world` ranks can share the batch equally.
 void require_divisible_batch(const TrainConfig& config, int world);
 
-/// An estimate of the bytes with which one loader thread works.
+/// Estimates the working memory of one loader thread, in bytes.
 std::int64_t loader_thread_bytes(const TrainConfig& config);
 
-/// Resolves `data.threads: auto` for a process with `cpus`, whose loader may take `ram` bytes, and
-/// then `data.ahead: auto`. There is always at least one thread.
+/// Replaces `auto` in `data.threads` and `data.ahead` with numbers, for a process that has `cpus`
+/// CPUs and may use `ram` bytes for its data loader. The loader always gets at least one thread.
 void size_loader(TrainConfig& config, std::int64_t cpus, std::int64_t ram, int world = 1);
 
-/// What one rank has of its machine.
+/// How one rank shares its machine with other ranks.
 struct MachineShare {
-  std::int64_t cpus = 1;  ///< its usable CPUs, divided among the ranks that have the same ones
-  int ranks = 1;          ///< the number of ranks on the machine
+  /// The CPUs that this rank may use, divided by the number of ranks with the same CPU affinity.
+  std::int64_t cpus = 1;
+  int ranks = 1;  ///< the number of ranks on the machine
 };
 
-/// All ranks must call this.
+/// Returns this rank's share of its machine. This is a collective operation: all ranks must call
+/// it.
 MachineShare share_of_machine(Comm& comm);
 
-/// Notices that training waits for its data loader.
+/// Detects that the data loader is too slow, so that training waits for samples.
 class LoaderWatch {
  public:
-  /// `can_repeat`: whether `data.repeats` could help.
+  /// If `can_repeat` is true, the sample source supports `data.repeats`, and the warning may
+  /// suggest raising it.
   explicit LoaderWatch(bool can_repeat = false) : can_repeat_(can_repeat) {}
 
-  /// Records a step that took `seconds`, of which it `waited` for samples. Returns a warning once,
-  /// and otherwise an empty string. The first step waits for the loader to start, and is ignored.
+  /// Records a step that took `seconds`, of which `waited` were spent waiting for samples. Returns
+  /// a warning the first time that the total wait is too long, and otherwise an empty string. The
+  /// first step is ignored, because it waits for the loader to start.
   std::string add(double seconds, double waited, const DataConfig& data);
 
  private:

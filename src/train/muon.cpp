@@ -9,7 +9,8 @@
 namespace oasis::train {
 namespace {
 
-/// Moves the singular values of a matrix with at most as many rows as columns towards 1.
+/// Approximately orthogonalises `matrix` by Newton-Schulz iterations, which move its singular
+/// values towards 1. The matrix must not have more rows than columns.
 at::Tensor orthogonalised(const at::Tensor& matrix, c10::ScalarType precision) {
   constexpr double a = 3.4445, b = -4.7750, c = 2.0315;
   constexpr int iterations = 5;
@@ -48,7 +49,8 @@ void muon_steps(const std::vector<MuonMatrix>& matrices) {
       step(matrix);
     }
   }
-  // Dealing the matrices out in order of size gives the threads similar amounts of work.
+  // Sort the matrices by size and assign them round-robin, so that the threads get similar amounts
+  // of work.
   std::ranges::sort(small, {}, [](const MuonMatrix& matrix) { return matrix.weight.numel(); });
   const auto threads = std::min<std::int64_t>(at::get_num_threads(), std::ssize(small));
   at::parallel_for(0, threads, 1, [&](std::int64_t begin, std::int64_t end) {

@@ -21,7 +21,8 @@ std::size_t group_index(const std::vector<GroupOptions>& groups, const std::stri
   return static_cast<std::size_t>(std::ranges::find_if(groups, matches) - groups.begin());
 }
 
-/// Returns the first, middle and last name of each part of the model, such as "dit", up to a dozen.
+/// Returns up to 12 parameter names to show in an error message: the first, middle and last name
+/// under each top-level prefix, such as "dit".
 std::vector<std::string> example_names(const AdamW::Parameters& parameters) {
   std::map<std::string, std::vector<std::string>> parts;
   for (const auto& [name, tensor] : parameters) {
@@ -46,7 +47,8 @@ void require_match(const AdamW::Parameters& parameters, const std::string& patte
                           pattern, fmt::join(example_names(parameters), ", ")));
 }
 
-/// The rule of a parameter that is in none of the user's groups.
+/// Returns a parameter's learning rate, weight decay and optimizer before `optimizer.groups` is
+/// applied.
 UpdateRule default_rule(const std::string& name, const at::Tensor& tensor, bool of_critic,
                         const AdamWOptions& options) {
   const auto has = [&name](const char* part) { return name.find(part) != std::string::npos; };
@@ -60,7 +62,7 @@ UpdateRule default_rule(const std::string& name, const at::Tensor& tensor, bool 
     rule.rate = options.adapter_rate.value_or(rule.rate);
   } else if (options.muon_rate > 0 && is_matrix &&
              (has(".self_attn.") || has(".ffn.") || name.starts_with("decoder.body."))) {
-    // "decoder.body." holds a rescaler's hidden convolutions.
+    // "decoder.body." names the hidden convolutions of a decoder of the kind `rescaler`.
     rule.muon = true;
     rule.rate = options.muon_rate;
   }

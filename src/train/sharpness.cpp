@@ -23,7 +23,7 @@ double relative_sharpness(const at::Tensor& video, const at::Tensor& truth) {
 }
 
 at::Tensor detail_weights(const at::Tensor& truth) {
-  constexpr double full_error = 4 * 3.1623e-4;  // 35 dB, for values from -1 to 1
+  constexpr double full_error = 4 * 3.1623e-4;  // the MSE at a PSNR of 35 dB, for values in [-1, 1]
   constexpr double least_weight = 1e-6;
   if (truth.size(2) < 4 || truth.size(3) < 4) {
     return at::ones({truth.size(1)}, truth.options().dtype(at::kDouble));

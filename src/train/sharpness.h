@@ -8,15 +8,16 @@ namespace oasis::train {
 /// Laplacians. 1 is as sharp as the truth; blur lowers it, and noise or ringing raises it.
 double relative_sharpness(const at::Tensor& video, const at::Tensor& truth);
 
-/// Below this detail weight, frames are too flat to tell two models apart.
+/// Frames whose `detail_weights` are below this value are too flat for their scores to tell two
+/// models apart.
 constexpr double kFlatWeight = 0.01;
 
-/// Returns how much each frame of a ground truth `[3, T, H, W]` in [-1, 1] counts in a score:
-/// `[T]`, float64, above 0 and at most 1.
+/// Returns the weight of each frame of the ground truth `truth`, `[3, T, H, W]` in [-1, 1], in an
+/// averaged score. The result is float64 `[T]`, in (0, 1].
 ///
-/// A frame counts fully if bicubic x4 down- and upscaling leaves a PSNR-Y of at most 35 dB. Above
-/// that, its weight is proportional to the squared error, because a flat frame's PSNR moves by many
-/// dB with a change that nobody could see. The weights do not depend on any model.
+/// A frame has weight 1 if bicubic x4 downscaling and upscaling gives a PSNR-Y of at most 35 dB. A
+/// flatter frame's weight is proportional to that round trip's squared error, because its PSNR can
+/// move by many dB with a change that nobody could see. The weights do not depend on any model.
 at::Tensor detail_weights(const at::Tensor& truth);
 
 }  // namespace oasis::train

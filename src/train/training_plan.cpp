@@ -21,13 +21,15 @@
 namespace oasis::train {
 namespace {
 
-// These assumed speeds are only used to rank the plans.
+// Assumed speeds of a GPU and of its bus to the host. They are used only to rank the memory plans
+// by the time that each adds to a step.
 constexpr double kGpuMacsPerSecond = 30e12;
 constexpr double kBusBytesPerSecond = 20e9;
 
 double in_gb(std::int64_t bytes) { return static_cast<double>(bytes) / 1e9; }
 
-/// Returns `TrainingPlan::loader`.
+/// Returns the bytes of RAM for the data loaders of all ranks on this machine: their working
+/// memory, plus the prefetched samples if `data.ahead` is `auto`.
 std::int64_t loader_need(const TrainConfig& config, const TrainingRoom& budget) {
   const DataConfig& data = config.data;
   return budget.local_ranks *
@@ -64,8 +66,8 @@ struct SettingChange {
   std::function<void(TrainConfig&)> apply;
 };
 
-/// Lists the ways to reduce memory use, the least harmful first. Each way is a list of increasingly
-/// strong changes to a setting.
+/// Lists the settings that can reduce memory use, the least harmful first. Each inner list has
+/// increasingly strong changes to one setting, such as ever fewer frames.
 std::vector<std::vector<SettingChange>> memory_savings(const TrainConfig& config) {
   std::vector<std::vector<SettingChange>> ways;
   const auto offer = [&ways](bool possible, const SettingChange& change) {
@@ -206,7 +208,8 @@ TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfi
 TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& config,
                           const TrainingRoom& budget) {
   const std::int64_t count = element_count(trained);
-  // The weights of custom losses are loaded already, and `trained` includes their parameters.
+  // A step needs fp32 gradients and the declared activations. Custom losses add nothing here: their
+  // weights are already loaded, and `trained` includes their parameters.
   const std::int64_t step = 4 * count + config.needs.activation_bytes;
   const std::int64_t state = optimizer_bytes(count, config, budget.world);
   const TrainingPlan resident{Recompute::off, false, step + state,
@@ -222,7 +225,8 @@ TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& c
 
 std::string settings_that_fit(const model::ModelDescription& about, const TrainConfig& config,
                               const TrainingRoom& budget) {
-  // Applies the mildest change in `way` with which the run fits, or else the strongest.
+  // Tries the changes in `way` from the mildest on, and stops at the first with which the run fits.
+  // Returns whether the run fits, and the text of the last change applied.
   const auto try_way = [&](const std::vector<SettingChange>& way, TrainConfig& changed) {
     for (const SettingChange& change : way) {
       change.apply(changed);
@@ -289,7 +293,9 @@ void plan_loader(TrainConfig& config, c10::Device device, Comm& comm) {
   if (!config.data.automatic_threads) return;
   const MachineShare share = share_of_machine(comm);
   const std::int64_t ram = available_memory();
-  std::int64_t others = ram / 2;  // the needs of a model other than OASIS are unknown
+  // The RAM for everything but the loader. Assume half of it, unless an OASIS model allows an
+  // estimate.
+  std::int64_t others = ram / 2;
   if (config.trains_oasis() && device.is_cpu()) {
     TrainConfig planned = config;
     planned.recompute = plan_for_cpu(config).recompute;

@@ -29,18 +29,23 @@ struct TrainingRoom {
   }
 };
 
-/// How a run saves VRAM. Every plan computes the same weights.
+/// Which VRAM-saving techniques a run uses, and the memory that it then needs. The choice does not
+/// affect the trained weights.
 struct TrainingPlan {
-  Recompute recompute = Recompute::off;  ///< never `automatic`
+  /// Which parts of the model use gradient checkpointing; never `automatic`.
+  Recompute recompute = Recompute::off;
   /// Whether the optimizer state is kept in host RAM (`StatePlacement::offload`).
   bool offload = false;
   std::int64_t vram = 0;  ///< bytes per GPU, including the allocator's cache
-  std::int64_t host = 0;  ///< bytes of RAM per machine, while a model is saved
-  /// The part of `host` that never refuses a run: the loader's working memory, which is a rough
-  /// estimate, and an automatic prefetch, which shrinks to fit.
+  std::int64_t host = 0;  ///< peak bytes of RAM per machine, reached while saving a model
+  /// The part of `host` that belongs to the data loader: its working memory, and the prefetched
+  /// samples if `data.ahead` is `auto`. A run is never refused because of this part, since the
+  /// first is only a rough estimate and the second shrinks to fit.
   std::int64_t loader = 0;
 
-  /// The bytes that count against `budget.vram`, and those that count against `budget.host`.
+  /// `of_vram` and `of_host` return the bytes that count against `budget.vram` and `budget.host`.
+  /// If the GPU shares its memory with the host, each includes the other, except that
+  /// `of_vram` leaves out `loader`.
   std::int64_t of_vram(const TrainingRoom& budget) const {
     return vram + (budget.shared ? host - loader : 0);
   }
@@ -48,52 +53,58 @@ struct TrainingPlan {
     return host + (budget.shared ? vram : 0);
   }
 
-  /// Separate host RAM is checked only for plans that offload. The other plans need it briefly, and
-  /// can swap.
+  /// Whether the plan fits in `budget`. Host RAM that is separate from the VRAM is checked only if
+  /// the plan offloads the optimizer state. Other plans need much RAM only briefly, and can swap.
   bool fits(const TrainingRoom& budget) const {
     return of_vram(budget) <= budget.vram &&
            (!offload || budget.host == 0 || host - loader <= budget.host);
   }
 };
 
-/// Returns the fastest plan for OASIS that `config` allows and that fits, or the plan with the
-/// least VRAM if none fits.
+/// Returns the fastest memory plan for an OASIS model that `config` allows and that fits in
+/// `budget`. If none fits, returns the plan that needs the least VRAM.
 TrainingPlan fastest_plan(const model::ModelDescription& about, const TrainConfig& config,
                           const TrainingRoom& budget);
 
-/// Returns the plan for a model other than OASIS, which is already on the GPU. The size of its
-/// activations is unknown, so the optimizer state is offloaded if it would take more than half of
-/// the VRAM that is left for them, unless that is the host's RAM.
+/// Returns the memory plan for a model that is not an OASIS model, and is already on the GPU. The
+/// size of its activations is unknown, so the optimizer state is offloaded if it would take more
+/// than half of the remaining VRAM. That rule is skipped if the GPU shares its memory with the
+/// host.
 TrainingPlan fastest_plan(const AdamW::Parameters& trained, const TrainConfig& config,
                           const TrainingRoom& budget);
 
-/// Returns alternative `--set` options with which an OASIS run would fit, or an empty string.
+/// Returns `--set` options with which training an OASIS model would fit in `budget`, as text for an
+/// error message. Returns an empty string if no settings help.
 std::string settings_that_fit(const model::ModelDescription& about, const TrainConfig& config,
                               const TrainingRoom& budget);
 
-/// Returns `fastest_plan` for the memory that is free now, before `config.start` is loaded. Rank 0
-/// logs the plan. On the CPU, `automatic` means off. Throws `oasis::Error` (out_of_memory) if the
-/// plan does not fit, unless the configuration fixes the whole plan. All ranks must call this.
+/// Chooses the memory plan for an OASIS model from the memory that is free now, and logs it on rank
+/// 0. All ranks must call this before loading the model. On the CPU, `auto` means off. Throws
+/// `oasis::Error` (out_of_memory) if no plan fits, unless the user has set both `train.recompute`
+/// and `train.offload`.
 TrainingPlan plan_training(const TrainConfig& config, c10::Device device, Comm& comm);
 
-/// Like the overload above, but for a model other than OASIS, after that model is loaded.
+/// Chooses the memory plan for a model that is not an OASIS model, whose parameters are `trained`.
+/// All ranks must call this after loading the model.
 TrainingPlan plan_training(const AdamW::Parameters& trained, const TrainConfig& config,
                            c10::Device device, Comm& comm);
 
-/// Resolves `data.threads: auto` with this rank's CPUs and the RAM that the rest of the run leaves.
-/// All ranks must call this, before `plan_training`.
+/// Replaces `data.threads: auto` with a number of loader threads that fits this rank's CPUs and the
+/// RAM that training leaves free. All ranks must call this before `plan_training`.
 void plan_loader(TrainConfig& config, c10::Device device, Comm& comm);
 
-/// Estimates the bytes that a run of OASIS will hold between its steps: on one device, and in the
-/// host's RAM for its ranks together. Call it before the model is loaded.
+/// Estimates the memory that training an OASIS model holds between steps. Returns the bytes on one
+/// GPU, and the bytes of host RAM for all ranks of the machine. Call it before the model is loaded.
 std::pair<std::int64_t, std::int64_t> held_between_steps(TrainConfig config, c10::Device device,
                                                          int world);
 
-/// Throws if `plan_training` would throw for OASIS, but does not involve the other ranks. Call it
-/// before slow preparations to fail early.
+/// Throws `oasis::Error` (out_of_memory) if training an OASIS model would not fit on `device`.
+/// Unlike `plan_training`, it does not communicate with other ranks. Call it before slow
+/// preparations, to fail early.
 void require_training_room(const TrainConfig& config, c10::Device device, int world);
 
-/// The same for a model other than OASIS, after that model is loaded.
+/// Throws `oasis::Error` (out_of_memory) if the gradients and optimizer state of `trained` would
+/// not fit on `device`. This overload is for models other than OASIS models, after they are loaded.
 void require_training_room(const AdamW::Parameters& trained, const TrainConfig& config,
                            c10::Device device, int world);
 

@@ -13,7 +13,8 @@
 namespace oasis::train {
 namespace {
 
-/// Refuses changed settings with which the adapter cannot take the start model's weights.
+/// Throws if the run changes the adapter's settings so that the adapter weights stored in the start
+/// model no longer fit its tensors.
 void require_fit_to_start(const TrainConfig& config) {
   const std::string changes = adapter_changes_since_start(config);
   if (changes.empty()) return;

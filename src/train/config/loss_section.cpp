@@ -11,8 +11,9 @@ namespace {
 using config::ConfigNode;
 namespace fs = std::filesystem;
 
-/// Returns the weight file under `key`, or else `name`. If it is needed and does not exist, looks
-/// for a file of the same name that oasis-models has downloaded.
+/// Returns the path of the weight file that `key` gives, or `name` if the key is not set. If the
+/// file is `needed` but does not exist, returns the file of that name that oasis-models has
+/// installed. If there is none either, adds the path to `missing` and returns an empty path.
 fs::path published_weights(const ConfigNode& node, const std::string& key, const char* name,
                            const char* use, bool needed, Missing& missing) {
   if (!node.has(key) && !needed) return {};
@@ -23,8 +24,9 @@ fs::path published_weights(const ConfigNode& node, const std::string& key, const
   return fetched;
 }
 
-/// DISTS uses the VGG-16 of `loss.lpips_trunk`, also if LPIPS is off. Its own weights are taken
-/// from the same folder, or else from the installed models.
+/// Finds the two weight files of the DISTS loss. The backbone is the VGG-16 of `loss.lpips_trunk`,
+/// even if LPIPS is off; if LPIPS uses AlexNet, it is the installed VGG-16. The DISTS weights are
+/// looked for beside the backbone, and then among the installed models.
 void find_dists_weights(const ConfigNode& node, LossConfig& loss, Missing& missing) {
   const auto installed = [&missing](const fs::path& name, const char* use) {
     fs::path file = catalogue::installed_file(name);

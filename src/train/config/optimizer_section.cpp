@@ -6,7 +6,8 @@
 namespace oasis::train {
 namespace {
 
-/// `rate.base` must be set already.
+/// Reads the learning rate schedule into `rate`. The caller must already have set `rate.base`,
+/// against which `min_lr` is checked.
 void read_schedule(const config::ConfigNode& node, RateSchedule& rate) {
   read(node, "warmup", rate.warmup_steps, 0);
   read(node, "schedule", rate.shape,

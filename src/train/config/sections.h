@@ -29,35 +29,40 @@ DataConfig read_data(const config::ConfigNode& node, bool has_samples, Missing& 
 
 std::string read_degradation(const config::ConfigNode& node, const std::filesystem::path& file);
 
-/// `has_latent` is true if the model is OASIS or a part of it.
+/// Reads the `loss:` section. `has_latent` is true if the trained model is an OASIS model or a part
+/// of one, so that the losses on latents are available.
 LossConfig read_loss(const config::ConfigNode& node, bool has_latent, const Supplied& supplied,
                      Missing& missing);
 
 AdamWOptions read_optimizer(const config::ConfigNode& node, std::int64_t steps);
 
-/// Returns nothing if the section is absent or off. The evaluator checks its names later.
+/// Reads the `evaluation:` section, or returns nothing if it is absent or off. The names of the
+/// metrics and of the protocol are not checked here, but by `evaluation_options`.
 std::optional<EvaluationConfig> read_evaluation(const config::ConfigNode& root, Missing& missing);
 
-/// Passes the `custom:` section to the program's extensions, and refuses keys that they leave
-/// unread.
+/// Calls the user's `Extensions::configure` with the `custom:` section, and returns the needs that
+/// it declares. Throws if the section has a key that the callback did not read.
 ExtensionNeeds configure_extensions(const config::ConfigNode& root, const Supplied& supplied);
 
-/// Passes the `custom:` section of a trained model to `configure`. Its keys may stay unread, since
-/// some are only for training.
+/// Calls `configure` with the `custom:` section that a trained model has stored. Keys that the
+/// callback does not read are allowed here, since some matter only for training.
 void configure_inference(const config::ConfigNode& root,
                          const std::function<ExtensionNeeds(const CustomSettings&)>& configure);
 
-/// Sets the run's adapter from the section `adapter:` and the start model, which must exist.
+/// Builds the run's adapter (a user's layers added to an OASIS model) from the `adapter:` section
+/// or from the start model's stored adapter, and records it in `config`. The start model must
+/// exist.
 void configure_adapter(const config::ConfigNode& root, TrainConfig& config);
-/// Returns "KEY: BEFORE -> NOW; ..." for the settings of the start model's adapter that the run
-/// changes, or an empty string.
+/// Lists the adapter settings that differ between the start model and this run, as "KEY: BEFORE ->
+/// NOW; ...". Returns an empty string if none differs.
 std::string adapter_changes_since_start(const TrainConfig& config);
 
 inline constexpr const char* kAdapterAdvice =
     "To add layers to OASIS and keep its keys, use an adapter (docs/library.md)";
 
-/// Refuses the keys that choose or change a built-in model, and names them all. Those that are set
-/// to off are removed from `root` instead, as is such a `start`.
+/// For a run with a custom model: throws an error that lists all keys in `root` that apply only to
+/// the built-in models. A key whose value is `off` is removed from `root` instead of being refused,
+/// and so is `start: off`.
 void refuse_keys_of_oasis(const config::ConfigNode& root);
 
 /// The names under which oasis-models installs the weights of LPIPS.
@@ -68,8 +73,9 @@ struct LpipsFiles {
 inline constexpr LpipsFiles kVggFiles{"vgg16-397923af.pth", "LPIPS_v0.1_vgg-a78928a0.pth"};
 inline constexpr LpipsFiles kAlexFiles{"alexnet-owt-7be5be79.pth", "LPIPS_v0.1_alex-df73285e.pth"};
 
-/// Throws `oasis::Error` with advice if the configuration has keys of other trainers. Call it only
-/// after reading has failed, because it marks all keys as known.
+/// Throws `oasis::Error` with advice if the configuration has keys of other training frameworks,
+/// such as BasicSR's `network_g`. Call it only after parsing has failed: it marks all keys as read,
+/// which disables the check for unknown keys.
 void explain_foreign_keys(const config::ConfigNode& root);
 
 }  // namespace oasis::train

@@ -23,7 +23,8 @@ optimizer: {warmup: 100, schedule: constant, eps: 1.0e-8, weight_decay: 0.01, cl
 
 std::map<std::string, std::string> stated_settings(const config::ConfigNode& root) {
   auto settings = root.flattened();
-  if (settings.contains("head_map")) {  // OASIS models require this key, and all others refuse it.
+  // Only configurations that train an OASIS model have the key `head_map`.
+  if (settings.contains("head_map")) {
     settings.merge(config::ConfigNode::parse(kFormerlyStatedDefaults, "the defaults").flattened());
   }
   return settings;

@@ -1,7 +1,8 @@
 #pragma once
 
-// Declares the Gloo types that LibTorch's ProcessGroupGloo.hpp refers to. The wheel has Gloo's code
-// but not its headers, and this project only passes pointers to these types.
+// Declares the Gloo types that LibTorch's ProcessGroupGloo.hpp refers to. PyTorch's wheel contains
+// the compiled Gloo library but not its headers. These declarations suffice, because this project
+// only passes pointers to the types.
 
 #include <chrono>
 #include <string>
@@ -20,7 +21,8 @@ class UnboundBuffer;
 }  // namespace transport
 
 namespace rendezvous {
-/// The base of a class that only LibTorch instantiates and calls.
+/// Gloo's key-value store interface. It is declared only because a class in LibTorch's header
+/// derives from it; this project never instantiates or calls it.
 class Store {
  public:
   virtual ~Store();

@@ -29,8 +29,9 @@ void await_rank(c10d::Store& store, const std::string& key, int rank, int awaite
   }
 }
 
-/// Runs on rank 0. A request in the store may come from a dead process, so a rank's requests are
-/// answered repeatedly until that rank has joined.
+/// Runs on rank 0: gives this launch a new name, sends the name to every other rank, and returns
+/// it. A request in the store may be left over from a dead process, so each rank's latest request
+/// is answered again and again until that rank has joined.
 std::string announce_attempt(c10d::Store& store, int world, std::chrono::milliseconds timeout) {
   std::string attempt = fmt::format("attempt_{}", store.add("attempts", 1));
   const auto deadline = std::chrono::steady_clock::now() + timeout;

@@ -6,14 +6,14 @@
 
 namespace oasis::train {
 
-/// Waits until all `world` ranks have called it, and returns a key prefix that they all get and no
-/// earlier attempt has used.
+/// Waits until all `world` ranks have called this function. Returns a prefix for keys in `store`
+/// that is the same on all ranks, and that no earlier launch of the job has used.
 ///
-/// torchrun keeps its store across restarts, and its restart count differs between machines. So
-/// rank 0 numbers the attempt, and every other rank asks for that number with a unique ticket. A
-/// key left by an earlier attempt therefore cannot be mistaken for the answer.
+/// torchrun keeps its store when it restarts the workers, and its restart count differs between
+/// machines. So rank 0 numbers the launch, and every other rank asks for that number under a unique
+/// ticket. A key left by an earlier launch therefore cannot be mistaken for the answer.
 ///
-/// Throws `oasis::Error` that names a rank that has not joined within `timeout`.
+/// If a rank has not joined within `timeout`, throws an `oasis::Error` that names that rank.
 std::string rendezvous(c10d::Store& store, int rank, int world, std::chrono::milliseconds timeout);
 
 }  // namespace oasis::train

@@ -5,19 +5,20 @@
 
 namespace oasis::train {
 
-/// A copy of a model's buffers, which must outlive it.
+/// Holds a copy of the values of a model's buffers, so that they can be restored later. The list
+/// `buffers` must outlive the snapshot.
 class BufferSnapshot {
  public:
   BufferSnapshot(const nn::NamedTensors& buffers, c10::Device device);
 
   /// Writes the copy back into the buffers.
   void restore() const;
-  /// A collective operation that gives the buffers of all ranks the copy of rank 0.
+  /// Overwrites the buffers on every rank with rank 0's snapshot. All ranks must call this.
   void broadcast(Comm& comm);
 
  private:
   const nn::NamedTensors& buffers_;
-  at::Tensor bytes_;  ///< all buffers in a row; undefined if there are none
+  at::Tensor bytes_;  ///< the bytes of all buffers, concatenated; undefined if there are none
 };
 
 }  // namespace oasis::train

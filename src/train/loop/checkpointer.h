@@ -10,34 +10,41 @@
 
 namespace oasis::train {
 
-/// Saves checkpoints, marks those that prove good, and ends a run that diverges. All ranks make the
-/// same calls.
+/// Saves a run's checkpoints, and ends the run if it diverges. A checkpoint that is followed by
+/// enough healthy steps is marked as "proved good", so that a diverged run can resume from it. All
+/// ranks must make the same calls.
 class Checkpointer {
  public:
   Checkpointer(const TrainConfig& config, Comm& comm, CompositionCheck& composition);
 
   /// Returns the state of the newest usable checkpoint, if there is one. Throws `oasis::Error` if
-  /// it holds other parameters than the run trains.
+  /// the checkpoint's trained parameters differ from the run's in name, shape or order.
   std::optional<TrainingState> load();
   void continue_from(const TrainingState& state);
 
-  /// Records the outcome of a step. Throws `oasis::Error` if the run has diverged. Further
-  /// calls for the same step record results of `TrainStep::has_finite_gradient`.
+  /// Records whether `step` had a finite gradient, and its PSNR gain over bicubic upscaling. Throws
+  /// `oasis::Error` if the run has diverged. A repeated call for the same step records a retry with
+  /// another batch (`TrainStep::has_finite_gradient`).
   void judge(std::int64_t step, bool finite, std::optional<double> gain_db);
-  /// Whether the last gradient was finite. Nothing may be saved otherwise.
+  /// Whether a checkpoint may be saved now, which requires that the last gradient was finite.
   bool may_save() const { return !health_.skipping(); }
-  /// Whether `step` must measure its gain, even if that needs an extra pass of the decoder.
+  /// Whether the divergence check needs the PSNR gain over bicubic upscaling at `step`, even if
+  /// measuring it costs an extra decoder pass.
   bool needs_gain(std::int64_t step) const;
 
-  /// Whether to save now. A scheduled or `requested` save waits until `may_save`.
+  /// Whether to save a checkpoint now. A scheduled or `requested` save is postponed until
+  /// `may_save` is true.
   bool is_due(std::int64_t step, bool requested);
-  /// A failed save gives a warning, and training continues.
+  /// Saves a checkpoint with this rank's optimizer `shard`. A failure logs a warning, and training
+  /// continues.
   void save(TrainingState state, checkpoint::StateDict shard);
-  /// For a run that a signal has stopped. Throws `oasis::Error` unless `step` was saved.
+  /// Call this when a run stops early at `step`, as after a signal. Logs how to resume, or throws
+  /// `oasis::Error` if that step could not be saved.
   void confirm_stop(std::int64_t step) const;
 
  private:
-  /// Notes a checkpoint that was saved or resumed from, and copies its settings to run.json.
+  /// Registers a checkpoint that the run has just saved or resumed from as not yet proved good, and
+  /// copies its configuration to run.json.
   void add_checkpoint(const TrainingState& state);
   [[noreturn]] void end_diverged() const;
 
@@ -47,7 +54,9 @@ class Checkpointer {
   CheckpointFolder folder_;
   RunHealth health_;
   std::int64_t resumed_at_ = 0;
-  std::deque<std::int64_t> unproved_;  ///< the checkpoints that can still prove good
+  /// The steps of the checkpoints that have not yet been followed by enough healthy steps to count
+  /// as good, oldest first.
+  std::deque<std::int64_t> unproved_;
   bool due_ = false;
   std::int64_t last_judged_ = 0;
   bool model_skipped_ = false;  ///< whether the model's last update was skipped

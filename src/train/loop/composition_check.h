@@ -9,20 +9,23 @@
 
 namespace oasis::train {
 
-/// Keeps the `RunComposition` of a run, and compares it with that of the checkpoint it resumes
-/// from.
+/// Records what a run consists of: its trained parameters, the user's extensions and the names of
+/// the custom losses. On a resume, checks that these are the same as in the checkpoint.
 class CompositionCheck {
  public:
-  /// `warns` is true on the rank that reports.
+  /// `warns` should be true on one rank only, so that each warning is logged once. `bases` lists
+  /// the models that a custom model has loaded (`model::record_bases`).
   CompositionCheck(const nn::NamedTensors& parameters, const Extensions& extensions, bool warns,
                    const std::string& bases = {});
 
-  /// Warns of other extensions or bases, and throws `oasis::Error` (unreadable_input) for other
-  /// parameters. `checkpoint` names the source of `saved` in these messages.
+  /// Compares this run with the composition `saved` in a checkpoint. Warns if the extensions or the
+  /// base models have changed, and throws `oasis::Error` (unreadable_input) if the trained
+  /// parameters have. `checkpoint` is the name to use in these messages.
   void resume_from(const RunComposition& saved, const std::string& checkpoint);
 
   /// Records the names of a step's custom loss values, which are known only once the losses have
-  /// run. The first step of each kind after a resume warns if they have changed.
+  /// run. After a resume, warns if they differ from the checkpoint's. Steps that update the model
+  /// and steps that train only the critic are compared separately, once each.
   void add_step(bool updates_model, const std::set<std::string>& loss_values);
 
   const RunComposition& current() const { return current_; }
@@ -34,7 +37,8 @@ class CompositionCheck {
   RunComposition current_;
   bool warns_;
   std::string checkpoint_, last_warning_;
-  /// The checkpoint's `loss_values`, until a step of their kind has been compared with them.
+  /// The names of the custom loss values in the resumed checkpoint, under "model_step" and
+  /// "critic_step". An entry is removed once a step of that kind has been compared with it.
   std::map<std::string, std::set<std::string>> expected_;
 };
 

@@ -9,14 +9,15 @@
 
 namespace oasis::train {
 
-/// While it exists, a run's model can be used without any effect on its training. Gradients are
-/// off, and the model's buffers and the default random generators are restored afterwards.
+/// A scope guard for running the model without affecting its training, as in an evaluation. It
+/// disables gradients, and on destruction restores the model's buffers and the states of the
+/// default random generators.
 class IsolatedPass {
  public:
   IsolatedPass(TrainableModel& model, c10::Device device)
       : buffers_(model.stored_buffers(), device),
         of_device_(at::globalContext().defaultGenerator(device)) {
-    // This lets the model drop values that it has cached from other weights.
+    // Switching the mode lets the model drop any values that it has cached from earlier weights.
     model.set_training_mode(true);
     model.set_training_mode(false);
   }

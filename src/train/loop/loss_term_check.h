@@ -10,26 +10,29 @@
 
 namespace oasis::train {
 
-/// Finds the values of custom loss terms that train nothing, and the tensors in them that nobody
-/// trains. It ignores values with a weight of 0.
+/// Detects two mistakes in a user's loss terms: a loss value whose gradient reaches no trained
+/// parameter, and a tensor that requires a gradient but is not given to the optimizer. Loss values
+/// with a weight of 0 are ignored.
 class LossTermCheck {
  public:
-  /// Inspects the `values` of one micro-batch.
+  /// Inspects the autograd graphs of the custom loss `values` of one micro-batch.
   void add(const std::vector<LossValue>& values, const TrainableModel::Output& output,
            const TrainableModel& model, const nn::NamedTensors& trained);
-  /// Call it when the step's graphs are gone. A leaf that has gone with them was no weight, but a
-  /// temporary, such as the input of a gradient penalty.
+  /// Logs a warning for each mistake found. Call it after the step's autograd graphs have been
+  /// freed: a leaf tensor that was freed with them is only a temporary, such as the input of a
+  /// gradient penalty, and is not reported.
   void warn() const;
 
  private:
   using WeakTensor = c10::weak_intrusive_ptr<c10::TensorImpl, c10::UndefinedTensorImpl>;
   struct Value {
-    bool is_fine = false;  ///< it is auxiliary, or has reached a trained parameter
+    /// Whether the value is an auxiliary loss, or its gradient reaches a trained parameter.
+    bool is_fine = false;
     std::vector<WeakTensor> untrained;
   };
 
   std::map<std::string, Value> values_;
-  std::set<const void*> seen_;  ///< the tensors that are in any `untrained`
+  std::set<const void*> seen_;  ///< the addresses of all tensors in the `untrained` lists
 };
 
 }  // namespace oasis::train

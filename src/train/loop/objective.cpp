@@ -16,7 +16,8 @@
 namespace oasis::train {
 namespace {
 
-/// The independent random streams of a sample. Changing a value changes every run's weights.
+/// The IDs of the independent random streams that are drawn for each sample. Changing an ID changes
+/// the random numbers, and so the weights that a given seed trains.
 enum DrawPurpose : std::uint32_t {
   kLpipsDraws = 0x6c706970U,
   kModelDraws = 0x6672616dU,
@@ -97,7 +98,8 @@ MicroBatch Objective::make_batch(const std::vector<data::TrainingSample>& sample
   batch.step = step;
   batch.updates_model = config_.optimizer.updates_model(step);
   batch.critic_only = !batch.updates_model && !has_callback_;
-  // Pretraining and a user's own code draw noise and dropout from the default generator.
+  // Pretraining and a user's own code draw noise and dropout from the default generator. Seed it
+  // from the sample's number, so that a resumed run draws the same values.
   if (config_.supplied.model || config_.supplied.losses || !config_.adapter.empty() ||
       config_.pretrain != Pretraining::off) {
     const PhiloxCounter seed = draw(config_, samples.front().uid, kSeedDraws);
@@ -122,7 +124,7 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
   const MicroBatch batch = make_batch(samples, step);
   const StepPrediction pass = predict(batch);
   std::vector<LossValue> custom;
-  const auto [total, terms] = loss_.forward(pass, batch, &custom);  // eq. 11
+  const auto [total, terms] = loss_.forward(pass, batch, &custom);  // the paper's eq. 11
   if (term_check_ && batch.updates_model) {
     term_check_->add(custom, pass.output, model(), parameters());
   }
@@ -135,7 +137,8 @@ void Objective::backward(const std::vector<data::TrainingSample>& samples, std::
 
   if (!batch.critic_only) add_value(values, "loss", fraction * total.detach());
   for (const auto& [name, value] : terms) add_value(values, "loss/" + name, fraction * value);
-  // The backward pass has freed the DiT's activations, which leaves their memory to the decoder.
+  // This may run the decoder. It comes after the backward pass, so that the decoder can reuse the
+  // memory of the DiT's activations.
   add_gains(values, trained_, pass, batch, /*may_decode=*/with_gain);
 }
 

@@ -15,11 +15,11 @@
 
 namespace oasis::train {
 
-/// The model and its losses: turns samples into gradients.
+/// Holds the model and its losses, and computes the gradients for a batch of samples.
 class Objective {
  public:
-  /// `plan` is given for OASIS, whose memory is planned before it is loaded. `warns` is true on the
-  /// rank that reports.
+  /// `plan` is the memory plan, which exists before loading only for an OASIS model. `warns` should
+  /// be true on one rank only, which then checks the user's code for common mistakes.
   Objective(const TrainConfig& config, c10::Device device, const Extensions& extensions,
             const std::optional<TrainingPlan>& plan, bool warns = false);
 
@@ -27,34 +27,45 @@ class Objective {
   const std::string& bases() const { return trained_.bases; }
   ResultCheck& result_check() { return result_check_; }
   const MakeUpscaler& make_upscaler() const { return trained_.make_upscaler; }
-  /// See `ModelInTraining::round_as_stored`.
+  /// With true, rounds the weights to the precision in which the model is saved. With false,
+  /// restores the frozen weights; the optimizer must restore the trained ones.
   void round_as_stored(bool on) const { trained_.round_as_stored(on); }
-  /// Returns the initial values of the optimizer's master weights. Call it once.
+  /// Returns the initial values of the optimizer's master weights, before they were rounded to the
+  /// training precision. Call it only once, since it may move them out of this object.
   checkpoint::StateDict take_unrounded() {
     return trained_.start.empty() ? model().unrounded() : std::move(trained_.start);
   }
   /// The trained parameters: the model's, then those of the losses.
   AdamW::Parameters parameters() const;
 
-  /// Runs the forward and backward pass of a micro-batch that is `fraction` of this rank's batch.
-  /// `with_gain` measures the gain even if the losses need no frames.
+  /// Runs the forward and backward pass of one micro-batch, which is `fraction` of this rank's
+  /// batch, and adds its losses to `values`. With `with_gain`, also measures the PSNR gain over
+  /// bicubic upscaling when no loss needs decoded frames.
   void backward(const std::vector<data::TrainingSample>& samples, std::int64_t step,
                 double fraction, bool with_gain, DeviceValues& values);
-  /// Returns the names of the values that custom losses have given since the last call.
+  /// Returns the names of the custom loss values that have been computed since the last call.
   std::set<std::string> take_custom_names() { return loss_.take_custom_names(); }
-  /// Call it after each step that updates the model. The first call warns of faulty custom losses.
+  /// Call this after each step that updates the model. The first call logs the warnings of
+  /// `LossTermCheck` about the user's loss terms.
   void end_model_step();
 
  private:
-  /// Also seeds the default generator, if the run draws from it.
+  /// Stacks `samples` into a micro-batch on the device. If pretraining or a user's code may draw
+  /// from the default random generator, also seeds that generator from the first sample.
   MicroBatch make_batch(const std::vector<data::TrainingSample>& samples, std::int64_t step) const;
   StepPrediction predict(const MicroBatch& batch);
 
   const TrainConfig& config_;
   c10::Device device_;
-  bool has_callback_;  ///< a callback gets all values, also in the steps of the critic alone
-  bool checks_graph_;  ///< until the first pass that updates the model
-  std::optional<LossTermCheck> term_check_;  ///< until the end of that pass's step
+  /// Whether `Extensions::on_step` is set. All loss values are then computed for it, even in steps
+  /// that train only the critic.
+  bool has_callback_;
+  /// Whether the model's output has yet to be checked for unregistered tensors. The first forward
+  /// pass that trains the model does this.
+  bool checks_graph_;
+  /// Checks the user's loss terms in the first step that updates the model, and is empty
+  /// afterwards.
+  std::optional<LossTermCheck> term_check_;
   TrainingLoss loss_;
   ResultCheck result_check_;
   ModelInTraining trained_;

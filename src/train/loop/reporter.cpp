@@ -86,7 +86,7 @@ void Reporter::add_validation(std::int64_t step, const LogRow& row, std::int64_t
         step);
   }
   if (warned_of_blur_ || config_.loss.warp == 0) return;
-  // Only the file has the steps before a resume.
+  // Read the curves from the log file, because only the file has the steps from before a resume.
   const auto warning = describe_blur(read_curves(config_.output), config_.loss, same_set_since);
   warned_of_blur_ = !warning.empty();
   if (warned_of_blur_) log::warn("step {}: {}", step, warning);

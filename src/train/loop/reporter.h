@@ -9,25 +9,28 @@
 
 namespace oasis::train {
 
-/// Sums over the steps of this process that follow its `untimed_steps`.
+/// The total duration of this process's training steps, and the part of it spent waiting for data.
+/// The first steps are left out, since their speed is not typical (`untimed_steps`).
 struct StepTimes {
   std::int64_t steps = 0;
   double seconds = 0, waited = 0;
   bool has_trained = false;  ///< whether this process took any step, timed or not
 };
 
-/// Writes the log, the progress line and the warnings about a run's course.
+/// Writes the training log and the progress line, and warns of problems such as a slow data loader
+/// or a model that starts to blur.
 class Reporter {
  public:
   Reporter(const TrainConfig& config, int world, bool can_repeat)
       : config_(config), loader_watch_(can_repeat), untimed_(untimed_steps(config, world)) {}
 
-  /// Opens the log for the steps after `step`. Only rank 0 calls this; the others report nothing.
+  /// Opens the log to record the steps after `step`. Only rank 0 calls this. On the other ranks the
+  /// log stays closed, and `add_step` does nothing.
   void begin(std::int64_t step);
   void add_step(std::int64_t step, const StepResult& result);
   void add_validation(std::int64_t step, const LogRow& row, std::int64_t same_set_since);
   void add_evaluation(std::int64_t step, const LogRow& row) { log_->add(step, row); }
-  /// See `Progress::set_paused`.
+  /// While paused, the progress line is not drawn, and the time does not count towards its speed.
   void set_paused(bool paused);
   void flush();
   void finish();

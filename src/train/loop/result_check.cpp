@@ -26,12 +26,13 @@
 namespace oasis::train {
 namespace {
 
-// The largest relative differences that a GPU's varying order of summation explains. In bf16 it
-// flips roundings, and a whole network amplifies these more than one hook does.
+// The largest relative differences between two runs of the same weights that a GPU's
+// nondeterministic order of summation can explain. In bf16 that order changes how values are
+// rounded, and a whole model amplifies these errors more than a single adapter hook does.
 constexpr double kFp32Tolerance = 1e-4, kBf16HookTolerance = 4e-3, kBf16ModelTolerance = 2e-2;
 
-/// Returns the norm of the difference over that of `own`. It is infinite if only `second` fails or
-/// is not finite.
+/// Returns the relative error |second() - own| / |own|. Returns infinity if `second` throws or
+/// gives non-finite values, but 0 if `own` itself is not finite.
 double relative_difference(const at::Tensor& own, const std::function<at::Tensor()>& second) try {
   const at::Tensor other = second().to(at::kFloat);
   if (other.eq(own).all().item<bool>()) return 0;
@@ -44,7 +45,8 @@ double relative_difference(const at::Tensor& own, const std::function<at::Tensor
   return HUGE_VAL;
 }
 
-/// Runs each hook of two adapters on the same arguments, so the DiT's rounding plays no part.
+/// An adapter that runs every hook of two adapters on the same arguments, and records their largest
+/// relative difference. Comparing hook by hook keeps the DiT's rounding errors out of the result.
 struct AdapterPair final : model::Adapter {
   AdapterPair(Adapter& own, Adapter& second) : own(own), second(second) {}
 
@@ -85,7 +87,8 @@ ResultCheck::ResultCheck(const TrainConfig& config, c10::Device device, Extensio
       extensions_(std::move(extensions)),
       is_active_(is_active && (extensions_.model || !config.adapter.empty())) {
   if (!is_active_ || extensions_.model) return;
-  failure_of([this] { second_adapter_ = make_second_adapter(); });  // `check` reports a failure
+  // Ignore a failure here: `check` tries again, and reports it.
+  failure_of([this] { second_adapter_ = make_second_adapter(); });
 }
 
 Extensions ResultCheck::observed_extensions() {
@@ -100,7 +103,8 @@ Extensions ResultCheck::observed_extensions() {
   return observed;
 }
 
-// Inference builds a custom model with the run's seed, but an adapter with any seed.
+// The second adapter gets another seed than the run, because inference may build an adapter with
+// any seed. (A custom model, in contrast, is always built with the run's seed.)
 std::shared_ptr<model::Adapter> ResultCheck::make_second_adapter() const {
   model::ModelDescription about = describe_start(config_, config_);
   at::manual_seed(~config_.seed);
@@ -132,10 +136,12 @@ double ResultCheck::compare_adapters(TrainableModel& model) {
 }
 
 double ResultCheck::compare_models(TrainableModel& model) {
-  // Unlike a lack of VRAM, a lack of RAM cannot be caught.
+  // Check the free RAM first: running out of it kills the process, whereas running out of VRAM
+  // throws an exception that can be caught.
   const std::int64_t free = available_memory();
   if (free > 0 && free < 2 * model_bytes_) throw Error("a second instance does not fit in memory");
-  // If the factory resets a network that both instances share, these copies restore it.
+  // Copy the state before building the second model. If the user's factory resets a network that
+  // both instances share, loading these copies restores it.
   const auto weights = copy_to_host(model.trained()),
              buffers = copy_to_host(model.stored_buffers());
   const model::NetworkLoads not_recorded_as_bases(/*inference=*/false);
@@ -163,7 +169,8 @@ void ResultCheck::check(TrainableModel& model) {
           : "the custom model";
   double difference = 0;
   const std::string problem = failure_of([&] {
-    // The second pass continues the random sequence of the first, so its draws differ.
+    // Both instances run without reseeding in between, so they draw different random numbers. This
+    // reveals dropout or noise that stays on in evaluation mode.
     const IsolatedPass isolated(model, device_);
     difference = is_adapter ? compare_adapters(model) : compare_models(model);
   });

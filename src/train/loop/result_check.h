@@ -8,31 +8,37 @@
 
 namespace oasis::train {
 
-/// Checks that a user's adapter or custom model is the same after storing and loading: it loads
-/// the stored state into a second instance, and compares both on one sample. A difference gives
-/// one warning. The check changes nothing of the run, and throws nothing.
+/// Checks that a user's adapter or custom model gives the same output after being saved and loaded.
+/// It loads the state that would be saved into a second instance, runs both instances on one
+/// sample, and warns once if they differ. The check does not affect training, and never throws.
 ///
-/// A custom model is checked only at the end, because its factory may reset something that both
-/// instances share. A user's losses and callback may refer to the adapter that its factory made
-/// last, so that must remain the run's own. Construct this object before the run's model.
+/// A custom model is checked only at the end of the run, because calling its factory again may
+/// reset state that both instances share.
+///
+/// Construct this object before the run's model. The constructor builds the second adapter, and a
+/// user's losses or callback may refer to the most recently built adapter, which must be the one
+/// that is trained.
 class ResultCheck {
  public:
-  /// Does nothing unless `is_active`, and the run has an adapter or a custom model.
+  /// The check is disabled unless `is_active` is true and the run has an adapter or a custom model.
   ResultCheck(const TrainConfig& config, c10::Device device, Extensions extensions, bool is_active);
 
-  /// Returns the extensions with which to build the run's model. They measure its memory.
+  /// Returns the extensions with which to build the run's model. Their model factory is wrapped to
+  /// measure the model's RAM, which tells later whether a second instance would fit.
   Extensions observed_extensions();
-  /// Keeps the first clip of a batch as the sample.
+  /// Keeps the first clip of the batch `lq` as the input on which the two instances are compared.
   void set_sample(const at::Tensor& lq);
 
-  /// Checks an adapter, at the first call only.
+  /// Call this after saving a checkpoint. The first call checks the run's adapter; later calls, and
+  /// calls for a custom model, do nothing.
   void after_save(TrainableModel& model);
   void at_end(TrainableModel& model);
 
  private:
   std::shared_ptr<model::Adapter> make_second_adapter() const;
   void check(TrainableModel& model);
-  /// These return the relative difference.
+  /// Both functions return the relative difference between the outputs of the trained instance and
+  /// of the reloaded one.
   double compare_adapters(TrainableModel& model);
   double compare_models(TrainableModel& model);
 
@@ -44,7 +50,9 @@ class ResultCheck {
   at::Tensor sample_;
   std::int64_t model_bytes_ = 0;  ///< the RAM of one instance of the custom model
   std::shared_ptr<model::Adapter> second_adapter_;
-  std::unique_ptr<TrainableModel> second_model_;  ///< kept, since the caller may refer to it
+  /// The reloaded custom model. It stays alive after the check, because the user's program may keep
+  /// a pointer to the model that its factory built last.
+  std::unique_ptr<TrainableModel> second_model_;
 };
 
 }  // namespace oasis::train

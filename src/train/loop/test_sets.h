@@ -12,24 +12,28 @@ namespace oasis::train {
 /// The scores of one model, by the name of the test set.
 using SetScores = std::map<std::string, ModelScore>;
 
-/// The test sets of the section `evaluation`, as the training loop uses them. Only rank 0 has them.
+/// The training loop's interface to the test sets of the configuration's `evaluation:` section.
+/// Only rank 0 has an instance.
 class TestSets {
  public:
   virtual ~TestSets() = default;
 
-  /// Chooses tiles and chunks for the memory that is free now, unless they are chosen already.
-  /// Returns the bytes of the upscaled clips. Throws `oasis::Error` if the evaluation cannot fit.
+  /// Chooses the tile and chunk sizes for evaluation from the memory that is free now; later calls
+  /// keep the first choice. Returns the disk space in bytes that the upscaled clips will take.
+  /// Throws `oasis::Error` if the evaluation does not fit in memory.
   virtual std::int64_t plan(const MakeUpscaler& make_model) = 0;
 
-  /// Whether `record` has all scores of `step`.
+  /// Whether `record` already has the score of every test set and metric for `step`.
   virtual bool are_scored(const ValidationRecord& record, std::int64_t step) const = 0;
 
-  /// Scores the sets whose scores of `step` are not in `record`. A failure gives a warning instead
-  /// of a score, and a signal ends the work early. Only a signal at step 0 throws.
+  /// Evaluates the model on each test set that has no scores for `step` in `record`. A set that
+  /// fails gets a warning and no score. SIGINT or SIGTERM ends the evaluation early; at step 0 it
+  /// also throws.
   virtual SetScores score(const MakeUpscaler& make_model, std::int64_t step,
                           const ValidationRecord& record) = 0;
 
-  /// The scores of a start folder, which is scored before the run builds its own model.
+  /// The scores of the start model, which is evaluated before the run builds the model that it
+  /// trains.
   SetScores of_start;
 };
 

@@ -112,7 +112,8 @@ void TrainStep::use_training_weights() {
 MakeUpscaler TrainStep::result_upscaler() {
   const auto* network = dynamic_cast<const TrainableCompact*>(&model());
   if (network == nullptr) return make_upscaler();
-  // Inference keeps the biases of a per-frame network in fp32, but its parameters may be in bf16.
+  // Build a per-frame network from the optimizer's fp32 weights. Inference keeps such a network's
+  // biases in fp32, whereas the model in training may hold them in bf16.
   return [this, network,
           weights = optimizer_.gather(config_.optimizer.ema_decay ? "ema" : "master")] {
     return network->for_inference(weights, {device_, precision_from(config_.precision, device_)});
@@ -137,7 +138,8 @@ TrainStep::Passes TrainStep::run_passes(std::int64_t steps_done, std::int64_t de
     objective_.backward(samples, steps_done, 1.0 / static_cast<double>(count), i < decoded, values);
   }
   model().set_training_mode(false);
-  // A rank without data still sends its gradients, since the others are waiting for them.
+  // A rank that failed to load a sample must still join the gradient all-reduce, since the other
+  // ranks are waiting for it.
   at::Tensor mean = gradients_.finish();
   const BufferSnapshot updated(changing_buffers_, device_);
   before.restore();
@@ -192,7 +194,8 @@ StepResult TrainStep::run(std::int64_t steps_done, std::int64_t decoded) {
   return result;
 }
 
-// All values share one collective operation and one transfer to the host.
+// All values are packed into one tensor, so that a step needs only one all-reduce and one copy to
+// the host for them.
 StepResult TrainStep::reduce_over_ranks(const DeviceValues& values, double waited) const {
   const std::vector<double> events = {waited, static_cast<double>(pending_signal() == SIGTERM),
                                       static_cast<double>(pending_signal() == SIGINT),

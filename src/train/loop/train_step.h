@@ -12,10 +12,12 @@ namespace oasis::train {
 /// The outcome of a step. All but `seconds` and `memory` are the same on every rank.
 struct StepResult {
   LogRow row;
-  std::optional<double> gain_db;  ///< none if it was not measured, or if all samples were flat
-  bool finite = true;             ///< false if the update was skipped
-  bool updates_model = true;      ///< false in a step of the critic alone
-  bool moved_model = false;       ///< whether the model was updated with a learning rate above 0
+  /// The PSNR gain over bicubic upscaling. Empty if it was not measured, or if the samples had too
+  /// little detail to judge it.
+  std::optional<double> gain_db;
+  bool finite = true;         ///< false if the update was skipped
+  bool updates_model = true;  ///< false if the step trained only the critic
+  bool moved_model = false;   ///< whether the model was updated with a learning rate above 0
   double seconds = 0;
   double waited = 0;        ///< the seconds spent waiting for data
   std::int64_t memory = 0;  ///< bytes of VRAM, or of RAM on the CPU
@@ -39,16 +41,19 @@ class TrainStep {
   /// The peak memory of the device so far, or on the CPU that of the process, in bytes.
   std::int64_t peak_memory() const;
 
-  /// This rank's part of a checkpoint: its optimizer state, and on rank 0 the model's buffers.
+  /// Returns this rank's part of a checkpoint: its shard of the optimizer state, and on rank 0 also
+  /// the model's buffers.
   checkpoint::StateDict shard() const;
   void restore(const TrainingState& saved);
 
-  /// Gives the model the weights that inference loads from a result of this step: the EMA if there
-  /// is one, rounded to the stored precision. All ranks must call both functions.
+  /// `use_result_weights` gives the model the weights that a model saved at this step would have:
+  /// the EMA if there is one, rounded to the stored precision. `use_training_weights` switches
+  /// back. All ranks must call both functions.
   void use_result_weights();
   void use_training_weights();
-  /// Returns a function with which rank 0 can run a result of this step, between those two calls.
-  /// All ranks must call this.
+  /// Returns a factory of upscalers that run the model as inference would after saving it at this
+  /// step. All ranks must call this. Rank 0 may use the factory after `use_result_weights`, until
+  /// `use_training_weights`.
   MakeUpscaler result_upscaler();
 
   /// Starts to prefetch the samples that follow `steps_done` steps.
@@ -56,8 +61,10 @@ class TrainStep {
   bool can_repeat() const { return source_->can_repeat(); }
   void stop_loader() { loader_.reset(); }
 
-  /// If the losses need no frames, the gain is measured on the first `decoded` micro-batches. If
-  /// any rank cannot load a sample, all throw `DataFailure` before the weights or optimizer change.
+  /// Runs the step that follows `steps_done` steps. If no loss needs decoded frames, only the first
+  /// `decoded` micro-batches are decoded, to measure their PSNR gain over bicubic upscaling. If any
+  /// rank cannot load a sample, all ranks throw `DataFailure` before the weights or the optimizer
+  /// change.
   StepResult run(std::int64_t steps_done, std::int64_t decoded);
   /// Whether the next batch has a finite gradient, for both the model and the critic. The weights
   /// do not change.
@@ -66,13 +73,15 @@ class TrainStep {
  private:
   struct Passes {
     at::Tensor gradient;     ///< the mean over all samples of all ranks
-    BufferSnapshot buffers;  ///< as the passes of this rank have updated them
+    BufferSnapshot buffers;  ///< the model's buffers after this rank's forward passes
   };
 
   AdamW make_optimizer();
-  /// The stored buffers without an adapter's frozen parameters, which no step changes.
+  /// Returns the model's buffers that a step can change. An adapter's frozen parameters are stored
+  /// as buffers too, but are left out here.
   nn::NamedTensors find_changing_buffers() const;
-  /// Runs the micro-batches in training mode, and leaves the model as it was.
+  /// Runs the forward and backward passes of all micro-batches in training mode. Afterwards the
+  /// model is back in evaluation mode, and its buffers have their earlier values.
   Passes run_passes(std::int64_t steps_done, std::int64_t decoded, DeviceValues& values);
   StepResult reduce_over_ranks(const DeviceValues& values, double waited) const;
 
@@ -80,7 +89,8 @@ class TrainStep {
   std::shared_ptr<const data::SampleSource> source_;
   c10::Device device_;
   std::shared_ptr<Comm> comm_;
-  std::optional<TrainingPlan> oasis_plan_;  ///< other models are planned after they are loaded
+  /// The memory plan of an OASIS model. Empty for other models, which are planned after loading.
+  std::optional<TrainingPlan> oasis_plan_;
   Objective objective_;
   AdamW::Parameters parameters_ = objective_.parameters();
   nn::NamedTensors changing_buffers_ = find_changing_buffers();

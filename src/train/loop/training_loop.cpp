@@ -49,7 +49,7 @@ TrainingResult Trainer::Loop::run() try {
     if (outcome.row.contains("loss")) last_loss = outcome.row.at("loss");
     if (!last_loss) last_loss = logged_loss(config_, step);
     result = {.step = step, .skipped = state_.skipped, .last_loss = *last_loss};
-    // The evaluation takes long, so a checkpoint that is due comes first.
+    // Evaluating the test sets takes long, so save any checkpoint that is due before it.
     bool saves = checkpointer_.is_due(step, last || outcome.save_requested || signal != 0);
     if (saves) save();
     if (signal == 0 && is_scored) signal = evaluate();
@@ -78,7 +78,8 @@ Trainer::Loop::Loop(TrainConfig config, std::shared_ptr<const data::SampleSource
       on_step_(extensions.on_step),
       training_(config_, std::move(source), device, comm_, extensions),
       validator_(config_, *comm_, std::move(validation), std::move(test_sets)) {
-  // Only a dry run, which saves nothing, starts from a checkpoint and not from a copy of it.
+  // Record which model the run starts from. Skip this if `start` is a checkpoint: a real run has
+  // copied it to a model folder by now, so this is a dry run, which saves nothing.
   if (!extensions.model && !config_.start.empty() &&
       !catalogue::model_at(config_.start).checkpoint) {
     state_.origin = run_origin(config_, config_.output);
@@ -97,7 +98,8 @@ bool Trainer::Loop::resume() {
   training_.restore(*saved);
   validator_.restore(*saved);
   checkpointer_.continue_from(*saved);
-  // A custom model's result stores its settings from this text.
+  // If no step is left, keep the checkpoint's configuration. A custom model is saved with the
+  // settings in this text, which must be those that it was trained with.
   if (saved->step >= config_.steps) config_.text = saved->config;
   state_.step = saved->step;
   state_.skipped = saved->skipped;
@@ -148,7 +150,8 @@ void Trainer::Loop::record_scores() {
 }
 
 StepResult Trainer::Loop::take_step() {
-  // A callback gets the gain of the whole batch in every step, unless it has declined the frames.
+  // Choose how many micro-batches to decode for the PSNR gain. A user's callback gets the gain of
+  // the whole batch in every step, unless `ExtensionNeeds::frames` is false.
   const bool reports_gain = on_step_ && config_.needs.frames;
   const bool needs_gain = checkpointer_.needs_gain(state_.step + 1);
   const std::int64_t decoded = reports_gain ? config_.global_batch : needs_gain ? 1 : 0;
@@ -210,7 +213,8 @@ void Trainer::Loop::save_after_data_failure() {
 
 DryRun Trainer::Loop::dry_run() try {
   training_.start_loader(0);
-  // With `updates` steps in a round, only the last step of each round updates the model.
+  // Steps come in rounds of `updates` (`optimizer.critic_updates`). Every step trains the critic,
+  // but only the last step of a round also updates the model.
   const std::int64_t first = config_.optimizer.next_model_step(0), updates = first + 1;
   bool finite = true;
   const auto seconds_of = [&](std::int64_t step, std::int64_t decoded) {
@@ -219,7 +223,8 @@ DryRun Trainer::Loop::dry_run() try {
     finite = finite && result.finite;
     return result.seconds;
   };
-  seconds_of(first, /*decoded=*/1);  // The first step is slower, and needs the most memory.
+  // A warm-up step that is not timed: the first step is slower, and needs the most memory.
+  seconds_of(first, /*decoded=*/1);
   constexpr int measured = 3;
   const std::int64_t model_steps = config_.steps / updates;
   double total = 0;

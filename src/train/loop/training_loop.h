@@ -6,16 +6,16 @@
 
 namespace oasis::train {
 
-/// What a run will need, from a few measured steps.
+/// The time and memory that a run will need, estimated from a few measured steps.
 struct DryRun {
   std::int64_t trained = 0, frozen = 0;  ///< numbers of parameters
   double step_seconds = 0, total_seconds = 0;
-  std::int64_t peak_bytes = 0;  ///< see `TrainStep::peak_memory`
+  std::int64_t peak_bytes = 0;  ///< the peak VRAM, or the peak RAM when training on the CPU
   bool finite = true;           ///< false if a loss or gradient was NaN or infinite
 };
 
-/// Directs a run: step, log, validate, save. Its parts own their state and their rules, and
-/// `Trainer` documents its functions.
+/// The implementation of `Trainer`, which documents the public functions. It decides when to step,
+/// log, validate and save, and leaves each of these tasks to one of its members.
 class Trainer::Loop {
  public:
   Loop(TrainConfig config, std::shared_ptr<const data::SampleSource> source, c10::Device device,
@@ -30,16 +30,19 @@ class Trainer::Loop {
 
  private:
   void begin();
-  /// Runs a validation or evaluation that is missing at the resumed step. Returns any signal.
+  /// After a resume, runs any validation or evaluation that was due at the resumed step but did not
+  /// finish. Returns the number of a signal that arrived meanwhile, or 0.
   int make_up_validation();
-  /// Scores the test sets that lack a score for this step, and returns as `Validator::evaluate`.
+  /// Evaluates the test sets that have no score for the current step. Returns the number of a
+  /// signal that arrived meanwhile, or 0.
   int evaluate();
   /// Adds the latest scores to this step's checkpoint, if it has one.
   void record_scores();
   StepResult take_step();
   /// Runs the user's callback, and returns whether it asked to stop on any rank.
   bool callback_stops(const LogRow& row);
-  /// Whether this call took no step, and the files of the result are already there.
+  /// Whether `model/` can stay as it is: no step was trained, and the folder already holds the
+  /// intact model of the current step.
   bool keeps_result();
   void end(bool was_stopped);
   void save();
@@ -55,7 +58,9 @@ class Trainer::Loop {
   Reporter reporter_{config_, comm_->world(), training_.can_repeat()};
   TrainingState state_;
   bool has_unsaved_steps_ = false;
-  bool has_stepped_ = false, has_moved_model_ = false;  ///< in this call
+  /// Whether this process has run a step, and whether it has updated the model with a learning rate
+  /// above 0. Steps from before a resume do not count.
+  bool has_stepped_ = false, has_moved_model_ = false;
 };
 
 }  // namespace oasis::train

@@ -7,7 +7,7 @@
 
 namespace oasis::train {
 
-/// Returns the leaves that a backward pass from `outputs` would reach.
+/// Returns the leaf tensors of the autograd graph that a backward pass from `outputs` would reach.
 std::vector<at::Tensor> graph_leaves(const std::vector<at::Tensor>& outputs);
 
 /// Returns a text such as "2 of shape [4], 1 of shape [4, 8]".

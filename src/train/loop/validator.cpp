@@ -29,7 +29,8 @@ Validator::Validator(const TrainConfig& config, Comm& comm, Validation validatio
 void Validator::restore(TrainingState& state) {
   if (!state.validation) {
     const auto best = derive_validation(state, read_curves(config_.output), step_of_model(best_));
-    // If this fails, best/ has no score, and is set aside instead of being replaced.
+    // Earlier releases stored no score in best/, so add it. If that fails, the next validation
+    // renames best/ instead of overwriting it.
     if (best && comm_.rank() == 0 && !read_score(best_)) {
       failure_of([&] { write_score(best_, *best); });
     }
@@ -52,7 +53,8 @@ bool Validator::is_due(std::int64_t step) const {
 }
 
 bool Validator::is_missing(std::int64_t step) const {
-  // A changed metric starts with the next validation, unless the run ends here.
+  // At the last step, the score must include the current `train.best_metric`. At an earlier step
+  // any score will do, because a changed metric takes effect at the next validation.
   const bool is_scored = step >= config_.steps && selecting_set_.empty()
                              ? scores(step).last.has_value()
                              : record_.latest && record_.latest->step == step;
@@ -74,7 +76,8 @@ void Validator::validate_start(TrainStep& training, Reporter& reporter) {
   if (config_.start.empty() && !config_.supplied.model) return;
   if (validation_ && comm_.rank() == 0) score(training.model(), reporter, 0);
   if (test_sets_) {
-    // A custom model has no start folder: it is scored as its factory built it.
+    // A built-in start model was already scored from its folder. A custom model is scored now, with
+    // its initial weights.
     record_test_sets(config_.supplied.model ? score_test_sets(training, training.make_upscaler(), 0)
                                             : test_sets_->of_start,
                      reporter);
@@ -122,7 +125,8 @@ SetScores Validator::score_test_sets(TrainStep& training, const MakeUpscaler& ma
 void Validator::record_test_sets(const SetScores& scores, Reporter& reporter) {
   for (const auto& [name, score] : scores) {
     ScoreHistory& history = record_.test_sets[name];
-    // A resume that adds a metric scores a step again, and must not log the others twice.
+    // A run that is resumed with an added metric evaluates the same step again. Log only the new
+    // metrics then, so that the others do not appear twice.
     const bool is_repeat = history.latest && history.latest->step == score.step &&
                            history.latest->set.matches(score.set);
     LogRow row;

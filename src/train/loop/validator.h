@@ -13,45 +13,53 @@
 namespace oasis::train {
 
 struct ValidationResult {
-  double score = 0;  ///< selects `best/`; higher is better
+  double score = 0;  ///< decides which model is kept in `best/`; higher is better
   LogRow row;
 };
 
-/// Scores `model`, which has the weights that a result would store. Rank 0 calls it, without
-/// gradients. At step 0 it returns the start model's result, or an empty row. At later steps it may
-/// give up by calling `throw_if_interrupted`.
+/// A function that validates `model`, whose weights are those that would be saved at `step`. Rank 0
+/// calls it with gradients disabled. At step 0 it returns the start model's scores, or an empty
+/// `row` if there are none. At later steps it may abort on a signal by calling
+/// `throw_if_interrupted`.
 using Validation = std::function<ValidationResult(TrainableModel& model, std::int64_t step)>;
 
 /// Validates the model, evaluates it on the test sets, and maintains `best/`. All ranks make the
 /// same calls, but only rank 0 knows the scores.
 class Validator {
  public:
-  /// `validation` may be empty. Only rank 0 has `test_sets`, and only with `evaluation`.
+  /// `validation` is empty if the run does not validate. `test_sets` is null except on rank 0 of a
+  /// run with an `evaluation:` section.
   Validator(const TrainConfig& config, Comm& comm, Validation validation,
             std::shared_ptr<TestSets> test_sets);
 
-  /// Continues from a checkpoint, and completes its state if an earlier release wrote it.
+  /// Restores the validation history from a checkpoint's `state`. A checkpoint of an earlier
+  /// release has no history, so it is rebuilt from the run's log and added to `state`.
   void restore(TrainingState& state);
-  /// Returns `state` with the validations so far.
+  /// Returns `state` with the validation history and the best score added, for saving in a
+  /// checkpoint.
   TrainingState recorded_in(TrainingState state) const;
   const ValidationRecord& record() const { return record_; }
 
-  /// Whether `step` is validated and evaluated, if the run does either.
+  /// Whether `step` is scheduled for validation and evaluation. This does not check that the run
+  /// has either.
   bool is_due(std::int64_t step) const;
   /// Whether a validation is due at `step`, but there is no score for it.
   bool is_missing(std::int64_t step) const;
 
-  /// The start model does not compete for `best/`.
+  /// Records the start model's scores as step 0. The start model is never saved as `best/`.
   void validate_start(TrainStep& training, Reporter& reporter);
-  /// Returns the signal that has reached any rank meanwhile, or 0. If that cut the validation
-  /// short, nothing is recorded.
+  /// Validates the model, and saves it as `best/` if it has the best score so far and `may_save` is
+  /// true. Returns the number of a signal that any rank received meanwhile, or 0. A validation that
+  /// a signal interrupts is not recorded.
   int validate(TrainStep& training, Reporter& reporter, std::int64_t step, bool may_save);
 
-  /// See `TestSets::plan`. Returns 0 without test sets.
+  /// Plans the evaluation's memory use (`TestSets::plan`), and returns the disk space in bytes for
+  /// the upscaled clips. Returns 0 if there are no test sets.
   std::int64_t plan_evaluation(TrainStep& training);
   /// Whether a test set has no score for `step`.
   bool lacks_evaluation(std::int64_t step) const;
-  /// Scores those sets. Returns the signal that has reached any rank meanwhile, or 0.
+  /// Evaluates the test sets that have no score for `step`. Returns the number of a signal that any
+  /// rank received meanwhile, or 0.
   int evaluate(TrainStep& training, Reporter& reporter, std::int64_t step, bool may_save);
 
   /// The scores of a run that has finished at `step`.
@@ -61,11 +69,14 @@ class Validator {
   void score(TrainableModel& model, Reporter& reporter, std::int64_t step);
   SetScores score_test_sets(TrainStep& training, const MakeUpscaler& make_model, std::int64_t step);
   void record_test_sets(const SetScores& scores, Reporter& reporter);
-  /// The scores of the clips that select `best/`.
+  /// Returns the score history that decides which model is kept in `best/`: that of the validation
+  /// clips, or of the test set that `train.best_metric` names.
   ScoreHistory selecting_history() const;
-  /// Writes `best/` if the latest selecting score wins. Only rank 0's `competes` counts.
+  /// Saves the model as `best/` if `competes` is true and its latest score is the best so far. All
+  /// ranks must call this, but only rank 0's value of `competes` is used.
   void update_best(TrainStep& training, std::int64_t step, bool competes);
-  /// Whether `candidate` becomes `best/`. Sets an incomparable `best/` aside.
+  /// Returns whether the model with the score `candidate` should become `best/`. If the existing
+  /// `best/` was scored with another metric or other clips, renames that folder to keep it.
   bool make_way_for(const ModelScore& candidate) const;
 
   const TrainConfig& config_;
@@ -73,7 +84,8 @@ class Validator {
   Validation validation_;
   std::shared_ptr<TestSets> test_sets_;
   std::string metric_;
-  /// The test set whose score selects `best/`; empty if the validation does.
+  /// The test set whose score decides which model is kept in `best/`. Empty if the validation score
+  /// decides.
   std::string selecting_set_ = config_.best.set_score.substr(0, config_.best.set_score.find('/'));
   std::filesystem::path best_ = config_.output / "best";
   ValidationRecord record_;

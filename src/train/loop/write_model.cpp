@@ -16,8 +16,9 @@
 namespace oasis::train {
 namespace {
 
-/// Returns the folder to replace. A link is followed if its target is empty, or holds the model
-/// that this run last wrote under the link's name. Any other target is left alone.
+/// Returns the path that saving a model to `folder` should replace. If `folder` is a symlink, this
+/// is its target only if the target is empty, or holds the model that this run last saved there.
+/// Otherwise it is the link itself, so that nobody else's model is overwritten.
 std::filesystem::path folder_to_replace(const std::filesystem::path& folder,
                                         const std::filesystem::path& output) {
   std::filesystem::path resolved = resolve_output_folder(folder);
@@ -27,7 +28,8 @@ std::filesystem::path folder_to_replace(const std::filesystem::path& folder,
   failure_of([&] {
     is_own = read_run_record(output).written[folder.filename()] == file_hash(target / "model.yaml");
   });
-  // An identical run has an identical model.
+  // A matching hash is not enough, since another run with the same settings writes the same model.
+  // A run.json beside the target shows that the target belongs to a run's folder.
   if (is_own && !exists(target.parent_path() / "run.json")) return resolve_output_folder(target);
   log::warn("{} links to {}, which is not this run's own folder: only the link is replaced",
             folder.string(), target.string());
@@ -55,7 +57,8 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
     const std::string provenance =
         run_provenance(step, config.stage, trained.origin(), config.teacher);
     trained.save(claim.part(), master, ema, provenance);
-    // An overridden `save` may have written a model folder that every program can run.
+    // Add model.yaml and the buffers for a custom model, unless its own `save` has already written
+    // a standard model folder.
     if (config.supplied.model && !exists(claim.part() / "model.yaml")) {
       if (const nn::NamedTensors& buffers = trained.stored_buffers(); !buffers.empty()) {
         checkpoint::write_safetensors(claim.part() / model::kCustomBuffers,
@@ -76,7 +79,8 @@ bool write_model(const std::filesystem::path& folder, TrainStep& training,
       try {
         checkpoint::write_safetensors(critic_file, of_losses, {{"format", "pt"}});
       } catch (const WorkKept& error) {
-        log::warn("{}", error.what());  // The model is complete, so it is not given up.
+        // The model itself is complete, so save it even though the critic's file is not in place.
+        log::warn("{}", error.what());
       }
     }
     const std::string card = file_hash(claim.part() / "model.yaml");

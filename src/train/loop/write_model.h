@@ -6,8 +6,9 @@
 namespace oasis::train {
 
 /// Gathers the weights from all ranks, and atomically replaces `folder` with the model of `step`.
-/// The user's own files in it stay. On failure it warns, and returns false on all ranks. If
-/// `critic_file` is given, it receives the parameters of the losses, if they have any.
+/// Files that the user has added to the folder are kept, except .safetensors and .yaml files. If
+/// `critic_file` is given, the parameters of the losses (such as a discriminator's) are saved
+/// there. On failure, logs a warning and returns false on all ranks.
 bool write_model(const std::filesystem::path& folder, TrainStep& training,
                  const TrainConfig& config, Comm& comm, std::int64_t step,
                  const std::optional<ModelScore>& score = {},

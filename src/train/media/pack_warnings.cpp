@@ -19,7 +19,9 @@
 namespace oasis::train {
 namespace {
 
-/// A pack records the label of a stage, "bicubic", or the text of a degradation file.
+/// Whether samples were packed with the degradation whose settings have this `hash`. `recorded` is
+/// what the pack stores about its degradation: the label of a built-in one (stage1, stage2 or
+/// bicubic), or the text of a degradation file.
 bool has_values(const std::string& recorded, std::uint32_t hash) {
   bool same = false;
   for (const char* name : {"stage1", "stage2", "bicubic"}) {
@@ -97,7 +99,9 @@ void warn_of_packed_samples(const TrainConfig& config, std::size_t count, const 
   for (const std::filesystem::path& shard : data::packed_shards(config.data.train)) {
     const std::filesystem::path folder = shard.parent_path();
     if (packs.try_emplace(folder).second) {
-      std::string recorded;  // A damaged record counts as none, since the samples are still usable.
+      // If the pack's recorded settings are damaged, treat them as unknown: its samples are still
+      // usable.
+      std::string recorded;
       failure_of([&] {
         recorded = data::recorded_setting(folder, "degradation").value_or("");
         packs[folder] = data::recorded_clips(folder);

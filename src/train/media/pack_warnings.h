@@ -8,11 +8,13 @@
 
 namespace oasis::train {
 
-/// `data.intervals` and `data.reverse` as a pack records them. Each is absent at its default.
+/// Returns `data.intervals` and `data.reverse` in the form in which a folder of packed samples
+/// records them. A setting that has its default value is omitted.
 data::PackSettings frame_order_settings(const DataConfig& data);
 
-/// Warns of the settings that the `count` packed samples of `data.train` override: the degradation,
-/// and the validation and excluded clips. Also warns if the run would repeat them too often.
+/// For a run whose `data.train` holds `count` packed (already degraded) samples. Warns of settings
+/// that cannot take effect after packing: another degradation or frame order, and validation or
+/// excluded clips that were packed too. Also warns if the run would see each sample too often.
 void warn_of_packed_samples(const TrainConfig& config, std::size_t count, const Warn& warn);
 
 }  // namespace oasis::train

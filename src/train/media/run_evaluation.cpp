@@ -29,7 +29,8 @@ namespace {
 
 using EvaluatedSet = eval::RepeatedEvaluation::Set;
 
-/// The evaluator's messages name the options of oasis-eval. This names the keys instead.
+/// Replaces the options of oasis-eval in an error message with the matching keys of a training
+/// configuration, such as `--metrics` with `evaluation.metrics`.
 std::string with_key_names(std::string message) {
   for (const auto& [option, key] : {std::pair{"--(metrics|protocol|frames)", "evaluation.$1"},
                                     {"--dataset", "evaluation.datasets"},
@@ -50,7 +51,8 @@ eval::RepeatedEvaluation make_evaluator(const TrainConfig& config) try {
   throw Error(error.code(), with_key_names(error.what()));
 }
 
-/// Returns "SET/METRIC", as in `train.best_metric` and after "evaluation/" in the log.
+/// Returns "SET/METRIC", the name of a score in `train.best_metric`. The log uses the same name
+/// with the prefix "evaluation/".
 std::string score_name(const EvaluatedSet& set, const std::string& key) {
   return utf8_name(set.name + "/" + key);
 }
@@ -200,7 +202,8 @@ SetScores RunEvaluation::score(const MakeUpscaler& make_model, std::int64_t step
     results = evaluator_.run(make_model, fmt::format("step {}", step), indices);
   });
   release_memory(loading_.device);
-  // There is nothing to save yet, and no resume could score the start after a first step.
+  // If a signal interrupted the start model's evaluation, exit now. There is nothing to save yet,
+  // and a run resumed from a later step would never evaluate the start model.
   if (step == 0) throw_if_interrupted();
   if (!problem.empty() && pending_signal() == 0) {
     log::warn("step {} is not evaluated, and training continues: {}", step, problem);

@@ -14,24 +14,25 @@
 
 namespace oasis::train {
 
-/// Translates the section `evaluation`. Throws `oasis::Error` (usage) for an unknown metric or
-/// protocol, or an invalid frame range.
+/// Converts the configuration's `evaluation:` section to the evaluator's options. Throws
+/// `oasis::Error` (usage) for an unknown metric or protocol, or an invalid frame range.
 eval::EvaluationOptions evaluation_options(const EvaluationConfig& config);
 
-/// Hands a run's models to the evaluator of `oasis-eval --dataset`.
+/// Evaluates the model on test sets during training, with the same code as `oasis-eval --dataset`.
 class RunEvaluation final : public TestSets {
  public:
-  /// Lists the clips. Throws `oasis::Error` if a set or a metric's weights are unusable, or if
-  /// `train.best_metric` names a score that would not be logged.
+  /// Finds the clips of all test sets. Throws `oasis::Error` if a test set or a metric's weights
+  /// are unusable, or if `train.best_metric` names a score that the evaluation does not compute.
   explicit RunEvaluation(const TrainConfig& config);
 
-  /// Sets the device. For OASIS it also plans, by the estimate of what the run will hold between
-  /// its steps. Call it before the run's model is loaded.
+  /// Sets the device for evaluation. For an OASIS model, also calls `plan`, with an estimate of the
+  /// memory that training will hold between its steps. Call this before the run's model is loaded.
   void prepare(const TrainConfig& config, c10::Device device, int world);
-  /// Sets `of_start` from the model folder or checkpoint `start`, as `oasis-eval` loads it.
+  /// Loads the model folder or checkpoint `start` as `oasis-eval` would, evaluates it, and stores
+  /// the scores in `of_start`.
   void score_start(const std::filesystem::path& start);
 
-  /// The result of `plan`.
+  /// The disk space that the upscaled clips will take, or 0 before `plan` has been called.
   std::int64_t disk_bytes() const { return disk_bytes_.value_or(0); }
 
   std::int64_t plan(const MakeUpscaler& make_model) override;
@@ -46,10 +47,12 @@ class RunEvaluation final : public TestSets {
   std::string best_metric_;
   eval::RepeatedEvaluation evaluator_;
   model::LoadOptions loading_;
-  /// Bytes that the run will hold between steps but has not allocated yet, on the device and host.
+  /// The bytes of VRAM and of host RAM that training will hold between its steps, but has not
+  /// allocated yet when the evaluation is planned.
   std::int64_t held_on_device_ = 0, held_on_host_ = 0;
-  std::int64_t second_instance_ = 0;        ///< bytes of the weights that an evaluation copies
-  std::optional<std::int64_t> disk_bytes_;  ///< set by `plan`
+  /// The bytes of the second copy of the model's weights that an evaluation makes.
+  std::int64_t second_instance_ = 0;
+  std::optional<std::int64_t> disk_bytes_;  ///< the result of `plan`, once it has been called
 };
 
 }  // namespace oasis::train

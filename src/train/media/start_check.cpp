@@ -23,15 +23,17 @@ constexpr double kCheckSigma = 0.8, kLowestPsnr = 20;
 
 double psnr_of_error(double mse) { return 10 * std::log10(4 / mse); }
 
-/// Intact models fail on other crops: a linear prediction is exact on flat ones, and no autoencoder
-/// can store noise.
+/// Whether a crop is neither flat nor like noise. Even an intact model would fail the check on
+/// other crops: the linear baseline is exact on flat ones, and no autoencoder can reconstruct
+/// noise.
 bool is_textured(const at::Tensor& hq) {
   const at::Tensor variance_in_blocks = hq.square().mean() - at::avg_pool2d(hq, 4).square().mean();
   return detail_weights(hq).mean().item<double>() >= 0.1 &&
          psnr_of_error(variance_in_blocks.item<double>()) >= kLowestPsnr;
 }
 
-/// If no crop is textured, returns another one, which can still reveal non-finite output.
+/// Draws training crops, and returns those that pass `is_textured`. If none does, returns the first
+/// crop anyway, since it can still reveal NaN or infinite output.
 std::vector<at::Tensor> textured_crops(TrainConfig config, const Extensions& extensions) {
   std::string index_folder = std::filesystem::temp_directory_path() / "oasis-index-XXXXXX";
   if (mkdtemp(index_folder.data()) == nullptr) throw Error("cannot create " + index_folder);
@@ -48,13 +50,15 @@ std::vector<at::Tensor> textured_crops(TrainConfig config, const Extensions& ext
   return crops.empty() ? std::vector{source->sample(0).hq} : crops;
 }
 
-/// Returns the mean squared error of the best line through each channel of `[C, N]`.
+/// Fits `target = a * input + b` to each channel by least squares, and returns the mean squared
+/// error of that fit. Both tensors are `[C, N]`.
 double linear_prediction_loss(const at::Tensor& input, const at::Tensor& target) {
   const at::Tensor x = input - input.mean(1, true), y = target - target.mean(1, true);
   return at::mse_loss(x * (x * y).sum(1, true) / x.square().sum(1, true), y).item<double>();
 }
 
-/// Returns the mean squared error of the round trip, and the DiT's relative flow-matching loss.
+/// Returns two errors on `crops`: the MSE of encoding and decoding them with the VAE, and the DiT's
+/// flow-matching loss divided by the loss of a linear prediction.
 std::pair<double, double> pretraining_losses(const model::Network& network,
                                              const std::vector<at::Tensor>& crops,
                                              std::uint64_t seed) {
@@ -98,7 +102,7 @@ nlohmann::json check_start(const TrainConfig& config, const Extensions& extensio
   const model::ModelFolder folder = catalogue::folder_at(config.start);
   const bool has_vae = describe_start(config).decoder->is_vae();
   auto network = model::Network::load(folder, options, model::WeightsChoice::raw, has_vae);
-  network.dit->set_token_hook({});  // The check is of the base model, without an adapter.
+  network.dit->set_token_hook({});  // Check the base model alone, without any adapter.
   network.encoder = model::load_encoder(folder, network.about, options);
   const auto [error, ratio] = pretraining_losses(network, crops, config.seed);
 

@@ -7,8 +7,9 @@
 
 namespace oasis::train {
 
-/// Scores the start model on the tasks of its pretraining, which need no reference output. Logs and
-/// returns the report of `--check-start` (docs/runs.md). Changes neither the model nor the run.
+/// Implements `--check-start` (docs/runs.md), which tests whether the start model's weights are
+/// intact. It measures the VAE's reconstruction PSNR and the DiT's flow-matching loss on training
+/// crops, and logs and returns the report. It changes neither the model nor the run's folder.
 nlohmann::json check_start(const TrainConfig& config, const Extensions& extensions,
                            c10::Device device);
 

@@ -35,7 +35,9 @@ nlohmann::json describe_used_data(TrainConfig config) {
       files.insert(utf8_name(fs::absolute(file).lexically_normal().lexically_relative(root)));
     }
   };
-  std::int64_t scale = 1;  // The LQ clips of pairs may be smaller than the crop.
+  // Becomes the model's scale for paired data, whose LQ clips need only be 1/scale of the crop
+  // size.
+  std::int64_t scale = 1;
   const auto add_clips = [&](const data::ClipIndex& index) {
     for (const data::Clip& clip : index.clips) {
       add(clip.path);

@@ -6,9 +6,10 @@
 
 namespace oasis::train {
 
-/// Indexes the training and validation data, without changing the output folder, and returns `data`
-/// of `--plan --list-data`. Its `files` are those that the run would use, relative to `data.train`.
-/// A training clip below the `width`, `height` or `frames` of its `minimum` would be skipped.
+/// Returns the JSON object `data` that `--plan --list-data` prints. Its entry `files` lists the
+/// training and validation files that the run would use, relative to `data.train`. Its entry
+/// `minimum` has the `width`, `height` and `frames` below which a training clip is skipped. The
+/// run's output folder is not changed.
 nlohmann::json describe_used_data(TrainConfig config);
 
 }  // namespace oasis::train

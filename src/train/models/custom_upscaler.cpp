@@ -21,7 +21,8 @@
 namespace oasis::train {
 namespace {
 
-/// The networks that a custom model has loaded, without weights. They give rules and estimates.
+/// Weightless copies of the OASIS networks that a custom model has loaded. Inference takes the
+/// allowed clip sizes and its memory estimates from them.
 using NetworkOutlines = std::vector<std::shared_ptr<const model::ClipModel>>;
 
 NetworkOutlines take_outlines(model::NetworkLoads& observed) {
@@ -53,11 +54,13 @@ class CustomUpscaler final : public model::ClipModel {
   }
 
   at::Tensor upscale(const at::Tensor& lq) override {
-    // A model in training may cache tensors, which its next backward pass must be able to use.
+    // Turn inference mode off. A model in training may cache tensors here, and its next backward
+    // pass could not use inference tensors.
     const c10::InferenceMode ordinary_tensors(false);
     const at::NoGradGuard no_grad;
     const model::NetworkLoads decodes_in_parts(/*inference=*/true);
-    // The model may change its input in place, and keep its output, which the caller overwrites.
+    // Copy both the input and the output. The user's model may change its input in place, and may
+    // keep a reference to its output, which our caller overwrites.
     const auto copy = [](const at::Tensor& clip, c10::Device device) {
       return clip.to(device, at::kFloat, /*non_blocking=*/false, /*copy=*/true);
     };
@@ -99,7 +102,8 @@ class CustomUpscaler final : public model::ClipModel {
   std::string name_;
 };
 
-/// A result of release 0.9.0 or earlier has its settings only in the run.json beside it.
+/// Returns the settings with which the custom model in `folder` was trained. Release 0.9.0 and
+/// earlier stored them only in the run.json beside the folder.
 std::shared_ptr<const config::ConfigNode> saved_settings(const model::ModelFolder& folder) {
   if (folder.yaml) return folder.yaml;
   const std::filesystem::path run = std::filesystem::canonical(folder.path).parent_path();
@@ -119,7 +123,8 @@ std::unique_ptr<model::ClipModel> open_custom_upscaler(const Extensions& extensi
                                                        const model::LoadOptions& options) {
   check_files(folder);
   const auto settings = saved_settings(folder);
-  settings->has("custom");  // The key is known even if the program does not read it.
+  // These calls mark both keys as known, even if the user's program never reads them.
+  settings->has("custom");
   settings->has("bases");
   configure_inference(*settings, extensions.configure);
   const auto seed = static_cast<std::uint64_t>(settings->integer("seed", 0));

@@ -10,14 +10,16 @@
 
 namespace oasis::train {
 
-/// Builds `extensions.model` with the seed and the `custom:` values of the run that wrote `folder`,
-/// and loads its EMA weights, if it has any. Throws `oasis::Error` if the weights do not fit.
+/// Loads a trained custom model for inference. Builds `extensions.model` with the seed and the
+/// `custom:` settings stored in `folder`, and loads the folder's weights, preferring the EMA.
+/// Throws `oasis::Error` if the weights do not fit the model.
 std::unique_ptr<model::ClipModel> open_custom_upscaler(const Extensions& extensions,
                                                        const model::ModelFolder& folder,
                                                        const model::LoadOptions& options);
 
-/// Returns a function that makes upscalers of a model in training, which must outlive them.
-/// `observed` has the networks that the model's factory loaded, and is left without them.
+/// Returns a factory of upscalers that run `model`, a custom model in training, without copying it.
+/// The model must outlive them. `observed` lists the OASIS networks that the model loaded when it
+/// was built; this call moves their descriptions out of it.
 MakeUpscaler borrow_as_upscaler(TrainableModel& model, model::NetworkLoads& observed,
                                 c10::Device device);
 

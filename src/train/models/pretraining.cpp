@@ -22,7 +22,8 @@ at::Tensor noise_like(const at::Tensor& latent) {
   return at::randn(latent.sizes()).to(latent.device(), /*non_blocking=*/true);
 }
 
-/// A base model of which some weight files are trained. Parameters are named "FILE.NAME".
+/// The common part of all pretraining tasks: a base model in which only some weight files are
+/// trained. A parameter's name starts with that of its file, as in "dit.NAME" or "decoder.NAME".
 class PretrainedBase : public TrainableModel {
  public:
   PretrainedBase(const model::ModelFolder& folder, const model::LoadOptions& options)
@@ -89,8 +90,9 @@ class PretrainedBase : public TrainableModel {
   std::vector<std::string> files_;
 };
 
-/// Reconstructs HQ clips. The latent loss keeps the latent near that of the untrained encoder, and
-/// noise keeps the decoder from relying on differences that a DiT could not reproduce.
+/// Trains the encoder and decoder to reconstruct HQ clips. The latent loss keeps the latent near
+/// that of the untrained encoder. Noise is added to the latent, so that the decoder does not rely
+/// on details too fine for a DiT to reproduce.
 class PretrainedAutoencoder final : public PretrainedBase {
  public:
   PretrainedAutoencoder(const model::ModelFolder& folder, const model::LoadOptions& options,
@@ -113,10 +115,10 @@ class PretrainedAutoencoder final : public PretrainedBase {
   double noise_;
 };
 
-/// Reconstructs HQ clips from the frozen encoder's latents plus noise. A decoder trained on exact
-/// latents sharpens a small DiT's errors at token borders into a visible grid. The noise level is
-/// fixed: otherwise the decoder learns to estimate it, and treats the DiT's smooth output as exact
-/// again.
+/// Trains the decoder to reconstruct HQ clips from the frozen encoder's latents plus noise. Without
+/// the noise, the decoder would sharpen a small DiT's errors at token borders into a visible grid.
+/// The noise level is fixed. If it varied, the decoder would learn to estimate it, and would take
+/// the DiT's smooth output for a noise-free latent.
 class PretrainedDecoder final : public PretrainedBase {
  public:
   PretrainedDecoder(const model::ModelFolder& folder, const model::LoadOptions& options,
@@ -136,8 +138,9 @@ class PretrainedDecoder final : public PretrainedBase {
   double noise_;
 };
 
-/// Flow matching, as Wan2.1 is trained: from (1 - sigma) z + sigma noise, with a logit-normal sigma
-/// for each sample, the DiT predicts the velocity, noise - z. All heads are global.
+/// Trains the DiT by flow matching, as Wan2.1 was trained. The input is (1 - sigma) * z + sigma *
+/// noise, with a logit-normal sigma for each sample, and the target is the velocity noise - z. All
+/// heads use global attention.
 class PretrainedDit final : public PretrainedBase {
  public:
   PretrainedDit(const model::ModelFolder& folder, const model::LoadOptions& options)

@@ -10,10 +10,11 @@
 
 namespace oasis::train {
 
-/// Returns one part of the base model in `folder`, for `Trainer` to pretrain on HQ clips alone. It
-/// draws its noise from LibTorch's default generator. The saved model is a copy of the folder with
-/// the part's new weights (their EMA, if one is kept), and is marked as untrained, since it cannot
-/// upscale yet. Throws `oasis::Error` (usage) if the folder has no such part.
+/// Returns a model that trains one `part` (the autoencoder, the decoder or the DiT) of the base
+/// model in `folder`, on HQ clips alone. Its noise comes from LibTorch's default generator. Saving
+/// it writes a copy of the folder with the part's new weights (their EMA, if one is kept). That
+/// copy is marked as untrained, since it cannot upscale yet. Throws `oasis::Error` (usage) if the
+/// base model's decoder is of a kind that `part` cannot pretrain.
 std::unique_ptr<TrainableModel> make_pretrained_part(Pretraining part,
                                                      const model::ModelFolder& folder,
                                                      const model::LoadOptions& options,

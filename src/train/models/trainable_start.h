@@ -4,9 +4,9 @@
 
 namespace oasis::train {
 
-/// Throws what building the OASIS model of `config` and its optimizer on `world` ranks would throw
-/// for its keys or its start model. It builds the model on the meta device, so it neither loads nor
-/// changes weights.
+/// Checks early that the start model of `config`, an OASIS model, can be trained with these
+/// settings on `world` ranks. Throws the errors that building the model and its optimizer would
+/// throw later. The check builds the model on the meta device, so it loads no weights.
 void require_trainable_start(TrainConfig config, int world);
 
 }  // namespace oasis::train

@@ -9,7 +9,8 @@ namespace {
 
 constexpr double kToleratedDecibels = 2;
 
-/// Whether `metric`, such as "psnr" or "UDM10/psnr_rgb", is a variant of `kind`.
+/// Whether the name `metric` contains `kind`, ignoring any test set before a slash. For example,
+/// "psnr" and "UDM10/psnr_rgb" are both of the kind "psnr".
 bool measures(const std::string& metric, const char* kind) {
   return metric.find(kind, metric.find('/') + 1) != std::string::npos;
 }

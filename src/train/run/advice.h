@@ -14,14 +14,20 @@ struct RunScores {
 };
 
 struct Advice {
-  std::optional<Verdict> verdict;  ///< none without comparable scores of the start and `model/`
-  std::string obstacle;            ///< why there is no verdict, if the user should be told
-  std::string folder = "model";    ///< the model to use: "model", "best", or empty for the start
-  bool below_bicubic = false;      ///< that model is over 2 dB below bicubic
-  bool as_default = true;          ///< whether to propose it as the default of `oasis-infer`
+  /// Whether training improved on the start model. Empty if the start model and `model/` have no
+  /// comparable scores.
+  std::optional<Verdict> verdict;
+  std::string obstacle;  ///< the reason for a missing verdict, if it should be shown to the user
+  /// The recommended model: "model", "best", or an empty string for the start model.
+  std::string folder = "model";
+  /// Whether the recommended model's PSNR is more than 2 dB below that of bicubic upscaling.
+  bool below_bicubic = false;
+  /// Whether to suggest making the recommended model the default of `oasis-infer`.
+  bool as_default = true;
 };
 
-/// Recommends one of the three models (docs/runs.md, "Did it help?").
+/// Decides from a finished run's scores whether to recommend its final model, its best model or its
+/// start model (docs/runs.md, "Did it help?").
 Advice advise(const RunScores& scores, bool has_lpips_loss);
 
 }  // namespace oasis::train

@@ -63,14 +63,15 @@ std::string describe_shortage(const fs::path& output, const DiskNeed& need, std:
 DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint) {
   RunHealth health(config.stop_after_skipped);
   if (config.is_latent_only()) health.expect_sparse_gains();
-  // The EMA is one of the four tensors per parameter in a checkpoint. A model folder may store it
-  // at a lower precision.
+  // With an EMA, a checkpoint has four equally large tensors per parameter: the weights, two Adam
+  // moments and the EMA. A model folder may store the EMA at a lower precision.
   const std::int64_t ema = config.optimizer.ema_decay ? checkpoint / 4 : 0;
   const std::int64_t start = bytes_without_ema(config.start);
   const std::int64_t weights = start > 0 ? start : (checkpoint - ema) / 3;
-  // The EMA of a LoRA is merged into a second DiT.
+  // A LoRA run saves its EMA merged into a second full copy of the DiT.
   const std::int64_t model = weights + (config.lora && ema > 0 ? weights : std::min(weights, ema));
-  // A model is written beside the one that it replaces.
+  // An existing model/ counts once more, because it is deleted only after its replacement has been
+  // written.
   const bool has_best = !config.data.validation.empty() || !config.best.set_score.empty();
   const int copies = (has_best ? 2 : 1) + (fs::exists(config.output / "model") ? 1 : 0);
   return {.checkpoint = checkpoint,

@@ -26,8 +26,9 @@ std::string describe_shortage(const std::filesystem::path& output, const DiskNee
 /// Estimates the disk space for a run whose checkpoints have `checkpoint` bytes each.
 DiskNeed disk_need(const TrainConfig& config, std::int64_t checkpoint);
 
-/// Logs the estimate of `disk_need`, and warns if the output's file system has too little space.
-/// Returns the bytes that the run has yet to write. `clips` is `DiskNeed::clips`.
+/// Logs the disk space that the run needs, and warns if the output's file system has too little.
+/// `checkpoint` is the size of one checkpoint, and `clips` that of the evaluation's upscaled clips,
+/// in bytes. Returns the bytes that the run has yet to write.
 std::int64_t report_disk_need(const TrainConfig& config, std::int64_t checkpoint,
                               std::int64_t clips = 0);
 

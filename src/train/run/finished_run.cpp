@@ -14,7 +14,8 @@
 namespace oasis::train {
 namespace {
 
-/// Returns the state.json of the newest checkpoint, if that leaves no step to train.
+/// Returns the state.json of the newest checkpoint if that checkpoint has reached `train.steps`,
+/// and nothing otherwise.
 std::optional<TrainingState> final_state(const TrainConfig& config) {
   const std::filesystem::path newest = CheckpointFolder(config.output).newest_readable();
   if (newest.empty()) return std::nullopt;
@@ -35,7 +36,7 @@ bool has_result(const std::filesystem::path& output, std::int64_t step) {
   if (finished_step(output) != step) return false;
   bool is_intact = false;
   failure_of([&] {
-    // The critic's file has no hash, but opening it checks its size.
+    // No hash is recorded for critic.safetensors, but opening the file detects a wrong size.
     if (exists(output / kCriticFile)) checkpoint::read_safetensors(output / kCriticFile);
     is_intact = std::ranges::all_of(model::verify_files(output / "model"), [](const auto& file) {
       return file.state == model::FileState::good || file.state == model::FileState::unlisted;
@@ -49,7 +50,8 @@ void keep_finished_settings(TrainConfig& config) {
   const std::optional<TrainingState> stated = final_state(config);
   if (!stated || (stated->config == config.text && stated->adapter == config.adapter)) return;
   TrainingState saved;
-  // After a damaged checkpoint the run trains again from an earlier one, with the new settings.
+  // If the last checkpoint is damaged, the run will resume from an earlier one and train again, so
+  // the new settings do apply.
   if (!failure_of([&] { saved = CheckpointFolder(config.output).load(stated->step); }).empty()) {
     return;
   }
@@ -58,10 +60,12 @@ void keep_finished_settings(TrainConfig& config) {
   config.precision = saved.precision;
   config.seed = static_cast<std::uint64_t>(root.integer("seed", 0));
   config.teacher = root.text("teacher", "");
-  // Without a step, only the presence of an EMA matters.
+  // No step will be trained, so the decay's value is irrelevant. It only matters whether the
+  // checkpoint has an EMA.
   config.optimizer.ema_decay =
       saved.shards.front().contains("ema") ? std::optional(0.0) : std::nullopt;
-  // The old values may name files that have moved, so they apply only if the model is needed.
+  // Restore a custom model's saved `custom:` settings only if the model must still be saved or
+  // scored, because they may name files that have moved since.
   if (config.supplied.model &&
       model::custom_settings(saved.config) != model::custom_settings(config.text) &&
       (!has_result(config.output, saved.step) || lacks_validation(config, saved))) {

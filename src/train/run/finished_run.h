@@ -6,19 +6,21 @@
 
 #include "train/train_config.h"
 
-// A call that resumes at or after its last step trains nothing, so its changed settings must not
-// reach the run's results.
+// A run that is resumed at or after `train.steps` trains nothing. These functions make sure that
+// settings changed for such a resume do not alter the model that the run has already trained.
 namespace oasis::train {
 
-/// Whether `output`/model is the result of `step`, and is intact. It reads all weights, and warns
-/// of damage.
+/// Whether `output`/model holds the model of `step`, undamaged. Reads all weight files to verify
+/// their hashes, and logs a warning if one is damaged.
 bool has_result(const std::filesystem::path& output, std::int64_t step);
 
-/// If no step is left, gives `config` those settings of the newest checkpoint that determine what
-/// its weights compute and how they are stored.
+/// If the newest checkpoint has already reached `train.steps`, resets those settings in `config`
+/// that affect the saved model, such as the precision and the adapter, to the checkpoint's values.
 void keep_finished_settings(TrainConfig& config);
 
-/// If no step is left, returns the `ignored_changes` of all settings, and otherwise nothing.
+/// If the newest checkpoint has already reached `train.steps`, lists the settings that have changed
+/// since and so have no effect, in the format of `ignored_changes`. Otherwise returns an empty
+/// string.
 std::string changes_after_the_end(const TrainConfig& config);
 
 }  // namespace oasis::train

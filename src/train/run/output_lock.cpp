@@ -63,7 +63,8 @@ void refuse_to_overwrite(const fs::path& output, const std::string& remedy) {
 }
 
 void refuse_foreign_folders(const TrainConfig& config) {
-  // Up to 0.9.0, a custom model's folder had no model.yaml: it is known by the log of its run.
+  // Up to release 0.9.0, a custom model's folder had no model.yaml. If the output has a training
+  // log, assume that the folders are the run's own.
   if (config.supplied.model && fs::exists(config.output / "log.csv")) return;
   for (const char* name : {"model", "best"}) {
     const auto folder = config.output / name;

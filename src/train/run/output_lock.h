@@ -28,8 +28,8 @@ void refuse_output_among_data(const TrainConfig& config);
 /// resume.
 void refuse_to_overwrite(const std::filesystem::path& output, const std::string& remedy);
 
-/// Throws `oasis::Error` (usage) if `model` or `best` in the output folder is not a model folder,
-/// because training would replace it.
+/// Throws `oasis::Error` (usage) if the output folder has a `model/` or `best/` that holds
+/// something other than a model, because training would overwrite it.
 void refuse_foreign_folders(const TrainConfig& config);
 
 }  // namespace oasis::train

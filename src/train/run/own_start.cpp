@@ -44,9 +44,11 @@ void link_or_copy(const fs::path& file, const fs::path& folder) {
 }
 
 /// Lists the start model's weight files that the run needs. Training starts from the non-EMA
-/// weights; the EMA is needed only to route the heads of a trained model.
+/// weights. The EMA weights are needed only if the run has to choose the attention pattern of each
+/// head for a trained model.
 std::vector<std::string> needed_files(const model::ModelFolder& start, const TrainConfig& config) {
-  // The result lists the LoRAs that it contains, of which "dit_lora" is one.
+  // "dit_lora" is needed because the trained model records which LoRAs were merged into it, and the
+  // start model's LoRA is one of them.
   std::vector<std::string> names = {"projector",   "dit",     "decoder", "empty_prompt",
                                     "vae_encoder", "network", "adapter", "dit_lora"};
   if (config.trains_oasis() && config.head_map == "start" && start.card.trained &&
@@ -79,7 +81,7 @@ fs::path copy_start(const TrainConfig& config, const fs::path& folder) {
       link_or_copy(file, folder);
     }
   }
-  // Users edit the YAML files in place, so these are never links.
+  // Write model.yaml instead of hard-linking it, because users edit the original in place.
   if (start.card.network.empty()) {
     model::write_model_description(folder, model::read_model_description(start));
   } else {
@@ -88,7 +90,8 @@ fs::path copy_start(const TrainConfig& config, const fs::path& folder) {
   return folder;
 }
 
-/// Returns a file of the copy that differs from its hash in model.yaml, or an empty path.
+/// Verifies `copy`, the run's copy of its start model. Returns the first file whose hash differs
+/// from the one in model.yaml, or an empty path if all match.
 fs::path changed_file(const fs::path& copy, const fs::path& output) {
   // A single weight file is identified by the hash of its content, so it needs no check here.
   if (fs::is_regular_file(copy)) return {};
@@ -103,8 +106,9 @@ fs::path changed_file(const fs::path& copy, const fs::path& output) {
   return {};
 }
 
-/// Whether `copy` is the run's start model. Without a saved identity, it is compared with
-/// `config.start`; the projector may differ if it is fitted only in the copy.
+/// Whether `copy` holds the model that the run starts from. It is compared with `saved`, the hashes
+/// that a checkpoint recorded, or with `config.start` if `saved` is empty. In the second case the
+/// projector is ignored if the run fits it only in the copy.
 bool is_copy_of_start(const fs::path& copy, const TrainConfig& config, const ModelIdentity& saved) {
   if (!saved.empty()) return has_identity(model::model_at(copy), saved);
   ModelIdentity ours = identity_of(model::model_at(copy));
@@ -129,7 +133,8 @@ fs::path find_own_start(const fs::path& name, const fs::path& output) {
   std::string source;
   std::ifstream file(source_file(output));
   if (std::getline(file, source) && source == source_name(name)) return copy;
-  // The run may have been moved, or begun by an earlier release.
+  // The recorded source path does not match, but the run may have been moved, or begun by an
+  // earlier release. Compare `name` with the `start` in its newest checkpoint instead.
   const fs::path newest = CheckpointFolder(output).newest_readable();
   if (newest.empty()) return {};
   const TrainingState saved = read_state(newest);
@@ -145,14 +150,16 @@ std::optional<bool> has_start_changed(const TrainConfig& config, ModelIdentity s
   failure_of([&] {
     const fs::path copy = own_start_path(config.output);
     if (saved.empty()) saved = identity_of(model::model_at(copy));
-    // `original_start` would log that the weights of a run or checkpoint are being used.
+    // For a run or checkpoint, avoid `original_start`: it would log that those weights are being
+    // used, although they are only compared here.
     fs::path path = stated_start(config);
     if (!catalogue::is_run_or_checkpoint(path)) path = original_start(config);
     const auto steps = catalogue::saved_steps(path, /*with_best=*/false);
     const auto original =
         catalogue::model_at(is_model(path) || steps.empty() ? path : steps.front().path);
     ModelIdentity now = identity_of(original);
-    for (auto& [name, hash] : now) {  // A file may have been replaced without its listed hash.
+    // Hash the files again, since a file may have been replaced without updating model.yaml.
+    for (auto& [name, hash] : now) {
       std::error_code absent;
       const fs::path file = original.path / name;
       if (fs::exists(file, absent) && !fs::equivalent(file, copy / name, absent))
@@ -163,7 +170,8 @@ std::optional<bool> has_start_changed(const TrainConfig& config, ModelIdentity s
                                     read_metadata(original, projector)["origin"] == "ridge")) {
       now[projector] = saved[projector];
     }
-    // The copy has all settings of model.yaml, and the identity only some.
+    // The "architecture" entry covers only some settings of model.yaml. If the run's copy has a
+    // model.yaml, ignore that entry and compare all settings with the copy instead.
     const bool has_settings = original.card.family == "oasis" && fs::exists(copy / "model.yaml");
     if (has_settings) now["architecture"] = saved["architecture"];
     const auto settings = [](const model::ModelFolder& folder) {

@@ -9,7 +9,8 @@
 // original.
 namespace oasis::train {
 
-/// Returns the value of the key `start`, which `config.start` is resolved from.
+/// Returns the value of the key `start` as written in the configuration. `config.start` is the path
+/// that this value was resolved to.
 std::filesystem::path stated_start(const TrainConfig& config);
 
 /// Returns the path of the copy of the start model `name` that the run in `output` keeps, or an
@@ -17,16 +18,17 @@ std::filesystem::path stated_start(const TrainConfig& config);
 std::filesystem::path find_own_start(const std::filesystem::path& name,
                                      const std::filesystem::path& output);
 
-/// Whether the model that the key `start` names has other weights or settings than the run began
-/// with, apart from a projector's fit. If `saved` is empty, the run's copy is compared. Returns
-/// nothing if either side is missing or unreadable.
+/// Whether the model that the key `start` names now has other weights or settings than when the run
+/// began. A projector that was merely fitted by regression does not count as a change. `saved` has
+/// the hashes that a checkpoint recorded; if it is empty, the run's own copy of the start model is
+/// used instead. Returns nothing if either model is missing or unreadable.
 std::optional<bool> has_start_changed(const TrainConfig& config, ModelIdentity saved);
 
-/// Makes sure that the run has an intact copy of `config.start`, at `own_start_path`. Weight files
-/// are hard links where the file system allows it. A run with checkpoints keeps its existing copy.
-/// Only the holder of the output's lock may call this, after `require_same_run`. Throws
-/// `oasis::Error` if a file has changed since the run began, or if the folder holds files that the
-/// run did not create.
+/// Makes sure that the run has an intact copy of the start model `config.start` in
+/// `<output>/start`. Weight files are hard-linked where the file system allows it, and a run with
+/// checkpoints keeps its existing copy. Call this only while holding the `OutputLock`, and after
+/// `require_same_run`. Throws `oasis::Error` if a weight file has changed since the run began, or
+/// if the folder holds files that the run did not create.
 void keep_start(const TrainConfig& config);
 
 }  // namespace oasis::train

@@ -63,7 +63,7 @@ KeyValues stated_keys(const std::string& text) {
   return keys;
 }
 
-/// The keys that a run cannot change, with their defaults filled in.
+/// Returns the settings that must not change when a run is resumed, with their defaults filled in.
 KeyValues fixed_keys(const ModelRecipe& recipe) {
   KeyValues keys = {
       {"stage", std::to_string(recipe.stage)},
@@ -93,15 +93,17 @@ KeyValues step_keys(const TrainConfig& config, const ModelRecipe& recipe) {
   return {{"timestep", fmt::to_string(about.timestep)}, {"sigma", fmt::to_string(about.sigma)}};
 }
 
-/// The keys of a configuration, with the values that its adapter has read, defaults included.
+/// Returns the keys and values of the configuration `text`, together with the adapter's settings,
+/// which include the defaults that `text` omits.
 KeyValues keys_with_adapter(const std::string& text, const std::string& adapter) {
   KeyValues keys = model::adapter_document(as_recorded(adapter), "state.json").flattened();
   keys.merge(stated_keys(text));
   return keys;
 }
 
-/// If the run's adapter has another name than the saved one, or trains parameters of other shapes,
-/// returns its changed settings. The buffers are checked when they are loaded.
+/// Returns the changed adapter settings if they prevent resuming from `saved`: the adapter has
+/// another name, or its trained parameters have other shapes. Otherwise returns an empty list. The
+/// adapter's buffers are checked later, when they are loaded.
 std::vector<std::string> adapter_conflicts(const TrainingState& saved, const TrainConfig& config) {
   KeyValues before = model::adapter_document(saved.adapter, "state.json").flattened();
   KeyValues now = model::adapter_document(as_recorded(config.adapter)).flattened();
@@ -124,14 +126,16 @@ bool is_saved_start(const TrainConfig& config, const RunOrigin& origin) {
   const model::ModelFolder start = catalogue::model_at(config.start);
   ModelIdentity saved = origin.identity;
   if (origin.start_from_run == kOwnStart && fits_projector_only_in_copy(config)) {
-    // The projector may have been fitted in the copy.
+    // The run may have fitted the projector in its own copy of the start model, so leave the
+    // projector out of the comparison.
     constexpr const char* projector = "projector.safetensors";
     if (saved.contains(projector)) saved[projector] = identity_of(start)[projector];
   }
   return has_identity(start, saved);
 }
 
-/// Whether the run would continue with other attention patterns than those of `saved`.
+/// Whether the resumed run would give its attention heads other patterns than the head map `saved`,
+/// which is a file or a name such as `all_global`.
 bool has_other_heads(const TrainConfig& config, const std::string& saved) {
   const model::ModelDescription about = describe_start(config);
   const auto map_of = [&](const std::string& name) {
@@ -150,15 +154,17 @@ bool has_other_heads(const TrainConfig& config, const std::string& saved) {
   const nn::HeadMap before = map_of(saved);
   if (config.rho && config.rho != before.rho) return true;
   const std::string name = resolve_head_map(config, about, config.output);
-  // The head map does not exist yet, so the run would route the heads again.
+  // The head map's file does not exist, so the run would compute it again. That is a change only if
+  // the checkpoint used a named map such as `all_global`.
   if (!is_there(name)) return is_named_head_map(saved);
   const nn::HeadMap now = map_of(name);
   return now.layers != before.layers || now.window != before.window;
 }
 
-/// Whether the data that `key` names has only moved. An old path that is gone is assumed to have.
-/// Null if it still exists, and the new one has the same place relative to `data.train`: that may
-/// be a copy, which only a comparison of the files can tell.
+/// Tells whether a change of the dataset path under `key` only means that the data has moved.
+/// Returns true if the old path no longer exists, or is the same folder as the new one. Returns
+/// null (unknown) if the old path still exists and both paths are the same relative to their
+/// `data.train`, since the new one may be a copy. Otherwise returns false.
 nlohmann::json has_data_moved(const std::string& key, const KeyValues& before,
                               const KeyValues& now) {
   if (!before.contains(key) || !now.contains(key)) return false;
@@ -196,8 +202,9 @@ void warn_of_lower_keep_last(const TrainConfig& config, std::int64_t before, std
 
 nlohmann::json changed_settings(const std::string& before, const std::string& now,
                                 const std::string& adapter_before, const std::string& adapter_now) {
-  // These keys change the weights of model/ by no more than rounding. The validation clips are
-  // not among them, since they are left out of training.
+  // Changing these keys affects the final model's weights by no more than rounding.
+  // `data.validation` is not among them, because the validation clips are left out of the training
+  // data.
   const std::regex neutral(
       R"(output|evaluation\..*|data\.(threads|ahead)|train\.(validat.*|best_metric|save_every|)"
       R"(keep_last|recompute|offload|stop_after_skipped|rank_timeout_seconds))");

@@ -6,16 +6,17 @@
 
 namespace oasis::train {
 
-/// Compares the texts of two configurations, and returns `changed_keys` of `--plan --json`. With
-/// the `ModelRecipe::adapter` of both, it also compares the adapter's defaults.
+/// Compares the texts of two configurations, and returns the differences as the array
+/// `changed_keys` that `--plan --json` prints. If the adapter settings of both runs
+/// (`ModelRecipe::adapter`) are given, changes in the adapter's default values are included.
 nlohmann::json changed_settings(const std::string& before, const std::string& now,
                                 const std::string& adapter_before = {},
                                 const std::string& adapter_now = {});
 
-/// Compares `config` with the newest checkpoint in its output folder, if there is one, and writes
-/// nothing. Throws `oasis::Error` (usage) if the stage, start model or architecture differs. With
-/// `reports`, logs every other changed key with its old and new value, and warns of a changed start
-/// model, and of checkpoints that a lower `train.keep_last` will delete.
+/// Checks that `config` can resume the newest checkpoint in its output folder, if there is one.
+/// Throws `oasis::Error` (usage) if the stage, start model or architecture differs. If `reports` is
+/// true, also logs every other changed key, and warns if the start model has been modified or a
+/// lower `train.keep_last` will delete checkpoints. Writes no files.
 void require_same_run(const TrainConfig& config, bool reports);
 
 }  // namespace oasis::train

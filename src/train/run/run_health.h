@@ -9,43 +9,46 @@
 namespace oasis::train {
 
 /// Monitors training steps to decide whether the current state may be saved, whether the run has
-/// diverged, and which of its checkpoints have proved good.
+/// diverged, and which checkpoints have "proved good" by being followed by enough healthy steps. A
+/// step is healthy if its gradient is finite and the PSNR gain over bicubic has not collapsed.
 class RunHealth {
  public:
   /// A run has diverged after `patience` consecutive steps without a finite gradient. A checkpoint
-  /// is proved good by `patience` consecutive healthy steps after it. `step` and `best_gain` are
-  /// the values from which a run resumes.
+  /// has proved good once `patience` consecutive healthy steps have followed it. A resumed run
+  /// passes the `step` and `best_gain` of its checkpoint.
   explicit RunHealth(std::int64_t patience, std::int64_t step = 0,
                      double best_gain = -std::numeric_limits<double>::infinity())
       : patience_(patience), last_finite_(step), best_gain_(best_gain) {}
 
-  /// The number of gains whose median is judged.
+  /// The number of recent PSNR gains whose median is compared with the best median so far.
   static constexpr std::int64_t kWindow = 10;
 
-  /// For a run that measures its gain only in some steps. A checkpoint then needs at least
-  /// `kWindow` healthy steps, so that no gain from before it counts towards its proof.
+  /// Call this if the run measures its PSNR gain only in some steps. A checkpoint then needs at
+  /// least `kWindow` healthy steps to count as good, so that the median contains no gain from
+  /// before the checkpoint.
   void expect_sparse_gains() { proof_steps_ = std::max(patience_, kWindow); }
   std::int64_t proof_steps() const { return proof_steps_; }
-  /// Whether there are enough gains to judge the run.
+  /// Whether `kWindow` PSNR gains have been recorded, which their median needs.
   bool has_median() const { return std::ssize(gains_) == kWindow; }
 
   /// Records a finished step. `gain` is the PSNR gain of its output over bicubic x4 in dB, if
   /// known.
   void add(std::int64_t step, bool finite, std::optional<double> gain);
 
-  /// Whether the last step had no finite gradient, in which case the state may be unrecoverable.
+  /// Whether the last step was skipped because its gradient was not finite. The weights may then be
+  /// beyond recovery, and should not be saved.
   bool skipping() const { return skipped_ > 0; }
   bool diverged() const { return skipped_ >= patience_; }
-  /// Whether the gain has fallen more than 10 dB below its best, both as medians over ten steps,
-  /// although the gradients are still finite. Such steps do not count as healthy.
+  /// Whether the median PSNR gain of the last ten measured steps is more than 10 dB below the best
+  /// median so far. Steps in this state do not count as healthy, even with finite gradients.
   bool astray() const { return astray_; }
 
   /// The last step with a finite gradient.
   std::int64_t last_finite() const { return last_finite_; }
-  /// Returns the step up to which checkpoints are proved good, judging only by the steps that this
-  /// process has run.
+  /// Returns the latest step that enough healthy steps have followed, or -1. Checkpoints up to this
+  /// step count as good. Steps from before a resume are not considered.
   std::int64_t proved_until() const { return proved_until_; }
-  /// The best median gain so far, in dB.
+  /// The best median so far of the PSNR gain over bicubic upscaling, in dB.
   double best_gain() const { return best_gain_; }
 
  private:
@@ -58,7 +61,7 @@ class RunHealth {
   std::int64_t last_finite_;
   std::int64_t proved_until_ = -1;
   double best_gain_;
-  std::deque<double> gains_;  ///< the gains of the last ten steps
+  std::deque<double> gains_;  ///< the last `kWindow` measured PSNR gains, in dB
   bool astray_ = false;
 };
 

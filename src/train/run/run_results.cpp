@@ -48,7 +48,8 @@ void refuse_finished_model(const fs::path& output) {
 void keep_finished_work(const fs::path& output, std::int64_t step) {
   fs::create_directories(output);
   empty_trash(output);
-  resolve_output_folder(output / "model");  // refuses now what would fail after the last step
+  // Fail now if model/ cannot be used as an output folder, rather than after the last step.
+  resolve_output_folder(output / "model");
   const ResultSteps results = read_result_steps(output);
   const SetAside aside = results_to_set_aside(results, step);
   std::vector<std::string> kept;

@@ -7,58 +7,71 @@
 
 #include "trainable/run_facts.h"
 
-// The rules for a run's checkpoints and models, as pure functions of recorded facts.
-// tests/train/histories checks them together, and docs/restarts.md states them for users.
+// The rules that decide which checkpoints and models a run keeps, and where it resumes. They are
+// pure functions that touch no files. tests/train/histories tests them together, and
+// docs/restarts.md states them for users.
 namespace oasis::train {
 
-/// Lists of these are in ascending order of step.
+/// What is recorded about one checkpoint. The functions below take lists of these in ascending
+/// order of step.
 struct CheckpointFacts {
   std::int64_t step = 0;
-  bool proved = false;   ///< enough healthy steps have followed it
-  bool doubted = false;  ///< a diverged run has already been sent back to it
+  /// Whether the checkpoint has "proved good": enough healthy training steps have followed it.
+  bool proved = false;
+  /// Whether the run has already been sent back to this checkpoint after diverging.
+  bool doubted = false;
 };
 
 struct Retention {
   std::int64_t keep_last = 1;
-  /// While no checkpoint has proved good, the first one from this step on is kept.
+  /// As long as no checkpoint has been followed by enough healthy steps to count as good, the first
+  /// checkpoint at or after this step is kept as a fallback.
   std::int64_t fallback_from = std::numeric_limits<std::int64_t>::max();
-  std::int64_t provable_from = 0;  ///< earlier checkpoints can no longer prove good
+  /// Checkpoints before this step can no longer be marked as good, so they are not kept as
+  /// candidates.
+  std::int64_t provable_from = 0;
 };
 
-/// Returns the steps to delete, both before and after a save: all but the newest `keep_last`, the
-/// newest that has proved good, and the next one that can.
+/// Returns the steps of the checkpoints to delete; it is called before and after each save. The run
+/// keeps the newest `keep_last` checkpoints, the newest one that has proved good (was followed by
+/// enough healthy steps), and the next one that may still prove good.
 std::vector<std::int64_t> surplus_checkpoints(const std::vector<CheckpointFacts>& all,
                                               const Retention& retention);
 
-/// Returns the maximum number of checkpoints on disk in an undisturbed run, counting the one being
-/// written. A checkpoint proves good `proof_steps` after it was saved.
+/// Returns the largest number of checkpoints that an uninterrupted, healthy run has on disk at
+/// once, including the one being written. `proof_steps` is the number of steps after which a
+/// checkpoint counts as good, so that the older fallback can be deleted.
 std::int64_t peak_checkpoints(std::int64_t steps, std::int64_t save_every, std::int64_t keep_last,
                               std::int64_t proof_steps);
 
-/// Returns where a diverged run resumes: the newest checkpoint that has proved good. Without one,
-/// that is the checkpoint it was `resumed_at`, and an earlier one after each further divergence.
-/// The step is 0 if no checkpoint precedes `last_finite`, the last step with a finite gradient.
+/// Returns the checkpoint from which a diverged run should resume: the newest one that has proved
+/// good. If none has, returns the checkpoint from which the run last resumed (`resumed_at`), and an
+/// earlier one after each further divergence, or else the oldest. The result's step is 0 if no
+/// checkpoint precedes `last_finite`, the last step with a finite gradient.
 CheckpointFacts restart_after_divergence(std::vector<CheckpointFacts> all, std::int64_t resumed_at,
                                          std::int64_t last_finite);
 
-/// The steps of a run's results; 0 if there is none.
+/// The steps at which a run's `model/` and `best/` were saved; 0 if the folder is missing or empty.
 struct ResultSteps {
   std::int64_t model = 0, best = 0;
-  std::int64_t ended = 0;  ///< where the run last finished, or saved and stopped
+  std::int64_t ended = 0;  ///< the step at which the run last finished, or saved and stopped
 };
 
 struct SetAside {
   bool model = false, best = false, log = false;
 };
 
-/// Returns the results that training from `step` must not overwrite. After a crash, `best/` may be
-/// ahead of the newest checkpoint. It then stays in place, and competes with the repeated steps.
+/// Decides which of `model/`, `best/` and the log must be kept under another name, because training
+/// from `step` would overwrite finished work. After a crash, `best/` may be newer than the last
+/// checkpoint. It then stays in place, and is replaced only if a repeated step scores better.
 SetAside results_to_set_aside(const ResultSteps& results, std::int64_t step);
 
 enum class BestAction : std::uint8_t {
   keep,
   replace,
-  restart  ///< the scores are not comparable, so any `best/` is set aside first
+  /// The scores are not comparable: rename any existing `best/`, and save the candidate as the new
+  /// one.
+  restart
 };
 
 BestAction best_action(const std::optional<ModelScore>& best, const ModelScore& candidate);

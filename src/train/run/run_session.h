@@ -9,7 +9,8 @@
 
 namespace oasis::train {
 
-/// The state that a `Trainer` opened by a user's program holds besides its training loop.
+/// The extra state of a `Trainer` that a user's program opens from a configuration file: the
+/// connection to the other ranks, and the lock on the output folder.
 struct RunSession {
   /// Connects to the other ranks, if a launcher has started any.
   explicit RunSession(const TrainConfig& config)
@@ -21,7 +22,9 @@ struct RunSession {
   Placement placement;
   RankGroup ranks;
   std::optional<OutputLock> lock;  ///< only rank 0 holds the lock
-  bool may_overwrite = false;      ///< `resume` has been called since the last `run`
+  /// Whether `resume` has been called since the last `run`. If not, `run` refuses an output folder
+  /// that has checkpoints.
+  bool may_overwrite = false;
 };
 
 }  // namespace oasis::train
