@@ -29,7 +29,7 @@ void CompositionCheck::resume_from(const RunComposition& saved, const std::strin
   checkpoint_ = checkpoint;
   warn_of_change("extensions", saved.extensions, current_.extensions);
   if (warns_) model::warn_of_changed_bases(saved.bases, current_.bases, checkpoint);
-  expected_ = current_.loss_values = saved.loss_values;
+  saved_loss_names_ = current_.loss_values = saved.loss_values;
   const auto &before = saved.parameters, &now = current_.parameters;
   if (before == now) return;
   const auto index = std::ranges::mismatch(before, now).in1 - before.begin();
@@ -46,7 +46,7 @@ void CompositionCheck::resume_from(const RunComposition& saved, const std::strin
 
 void CompositionCheck::add_step(bool updates_model, const std::set<std::string>& loss_values) {
   const std::string kind = updates_model ? "model_step" : "critic_step";
-  if (const auto before = expected_.extract(kind)) {
+  if (const auto before = saved_loss_names_.extract(kind)) {
     warn_of_change("custom loss values", before.mapped(), loss_values);
   }
   current_.loss_values[kind] = loss_values;

@@ -39,7 +39,7 @@ class CompositionCheck {
   std::string checkpoint_, last_warning_;
   /// The names of the custom loss values in the resumed checkpoint, under "model_step" and
   /// "critic_step". An entry is removed once a step of that kind has been compared with it.
-  std::map<std::string, std::set<std::string>> expected_;
+  std::map<std::string, std::set<std::string>> saved_loss_names_;
 };
 
 }  // namespace oasis::train

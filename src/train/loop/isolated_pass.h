@@ -16,15 +16,15 @@ class IsolatedPass {
  public:
   IsolatedPass(TrainableModel& model, c10::Device device)
       : buffers_(model.stored_buffers(), device),
-        of_device_(at::globalContext().defaultGenerator(device)) {
+        device_generator_(at::globalContext().defaultGenerator(device)) {
     // Switching the mode lets the model drop any values that it has cached from earlier weights.
     model.set_training_mode(true);
     model.set_training_mode(false);
   }
   ~IsolatedPass() {
     buffers_.restore();
-    of_cpu_.set_state(cpu_state_);
-    of_device_.set_state(device_state_);
+    cpu_generator_.set_state(cpu_state_);
+    device_generator_.set_state(device_state_);
   }
   IsolatedPass(const IsolatedPass&) = delete;
   IsolatedPass& operator=(const IsolatedPass&) = delete;
@@ -33,8 +33,8 @@ class IsolatedPass {
   UncountedWork not_training_;
   at::NoGradGuard no_grad_;
   BufferSnapshot buffers_;
-  at::Generator of_cpu_ = at::globalContext().defaultGenerator(at::kCPU), of_device_;
-  at::Tensor cpu_state_ = of_cpu_.get_state(), device_state_ = of_device_.get_state();
+  at::Generator cpu_generator_ = at::globalContext().defaultGenerator(at::kCPU), device_generator_;
+  at::Tensor cpu_state_ = cpu_generator_.get_state(), device_state_ = device_generator_.get_state();
 };
 
 }  // namespace oasis::train

@@ -62,7 +62,7 @@ void Reporter::begin(std::int64_t step) {
 
 void Reporter::add_step(std::int64_t step, const StepResult& result) {
   if (!log_) return;
-  if (untimed_-- <= 0) {
+  if (untimed_steps_left_-- <= 0) {
     times_ = {times_.steps + 1, times_.seconds + result.seconds, times_.waited + result.waited};
   }
   times_.has_trained = true;

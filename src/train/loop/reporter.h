@@ -22,7 +22,9 @@ struct StepTimes {
 class Reporter {
  public:
   Reporter(const TrainConfig& config, int world, bool can_repeat)
-      : config_(config), loader_watch_(can_repeat), untimed_(untimed_steps(config, world)) {}
+      : config_(config),
+        loader_watch_(can_repeat),
+        untimed_steps_left_(untimed_steps(config, world)) {}
 
   /// Opens the log to record the steps after `step`. Only rank 0 calls this. On the other ranks the
   /// log stays closed, and `add_step` does nothing.
@@ -41,7 +43,7 @@ class Reporter {
   std::optional<TrainingLog> log_;
   std::optional<Progress> progress_;
   LoaderWatch loader_watch_;
-  std::int64_t untimed_;
+  std::int64_t untimed_steps_left_;
   StepTimes times_;
   bool warned_of_blur_ = false;
 };

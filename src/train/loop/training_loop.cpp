@@ -29,7 +29,7 @@ double logged_loss(const TrainConfig& config, std::int64_t step) {
 
 TrainingResult Trainer::Loop::run() try {
   begin();
-  TrainingResult result{state_.step, state_.skipped, make_up_validation()};
+  TrainingResult result{state_.step, state_.skipped, run_missed_validation()};
   std::optional<double> last_loss;
   for (bool last = state_.step >= config_.steps; !last && result.signal == 0;) {
     const StepResult outcome = take_step();
@@ -123,7 +123,7 @@ void Trainer::Loop::begin() {
   reporter_.set_paused(false);
 }
 
-int Trainer::Loop::make_up_validation() {
+int Trainer::Loop::run_missed_validation() {
   if (state_.step == 0 || !validator_.is_due(state_.step)) return 0;
   if (!validator_.is_missing(state_.step)) return evaluate();
   const int signal = validator_.validate(training_, reporter_, state_.step, /*may_save=*/true);

@@ -32,7 +32,7 @@ class Trainer::Loop {
   void begin();
   /// After a resume, runs any validation or evaluation that was due at the resumed step but did not
   /// finish. Returns the number of a signal that arrived meanwhile, or 0.
-  int make_up_validation();
+  int run_missed_validation();
   /// Evaluates the test sets that have no score for the current step. Returns the number of a
   /// signal that arrived meanwhile, or 0.
   int evaluate();

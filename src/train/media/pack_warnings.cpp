@@ -22,7 +22,7 @@ namespace {
 /// Whether samples were packed with the degradation whose settings have this `hash`. `recorded` is
 /// what the pack stores about its degradation: the label of a built-in one (stage1, stage2 or
 /// bicubic), or the text of a degradation file.
-bool has_values(const std::string& recorded, std::uint32_t hash) {
+bool is_same_degradation(const std::string& recorded, std::uint32_t hash) {
   bool same = false;
   for (const char* name : {"stage1", "stage2", "bicubic"}) {
     same |= recorded == degradation_label({name, hash});
@@ -115,7 +115,7 @@ void warn_of_packed_samples(const TrainConfig& config, std::size_t count, const 
     }
   }
   if (degradations.size() == 1 && !degradations.contains("") &&
-      !has_values(*degradations.begin(), degrade::values_hash(config.degradation))) {
+      !is_same_degradation(*degradations.begin(), degrade::values_hash(config.degradation))) {
     warn(
         fmt::format("degradation {} has no effect, because {} was packed with another one: pack "
                     "again with this configuration, or train on the videos",

@@ -120,8 +120,8 @@ void RunEvaluation::prepare(const TrainConfig& config, c10::Device device, int w
   const model::ModelDescription about = describe_start(config, config);
   std::tie(held_on_device_, held_on_host_) = held_between_steps(config, device, world);
   const ParameterCounts counts = count_parameters(about, config.parts);
-  second_instance_ = (counts.trained + counts.frozen) *
-                     static_cast<std::int64_t>(c10::elementSize(loading_.precision));
+  weight_copy_bytes_ = (counts.trained + counts.frozen) *
+                       static_cast<std::int64_t>(c10::elementSize(loading_.precision));
   plan([&] {
     model::Network outline = model::Network::uninitialised(about, {at::kMeta});
     outline.adapter = std::const_pointer_cast<model::Adapter>(config.adapter_needs.instance);
@@ -143,8 +143,8 @@ std::int64_t RunEvaluation::plan(const MakeUpscaler& make_model) {
   }
   const std::int64_t free =
       budget.device - held_on_device_ - (!device.is_cuda() || budget.shared ? held_on_host_ : 0);
-  budget.weights = second_instance_;
-  budget.device = free - second_instance_;
+  budget.weights = weight_copy_bytes_;
+  budget.device = free - weight_copy_bytes_;
   try {
     return disk_bytes_.emplace(evaluator_.plan(make_model(), device, budget));
   } catch (const Error& error) {
@@ -158,9 +158,9 @@ std::int64_t RunEvaluation::plan(const MakeUpscaler& make_model) {
                   "evaluation=off, and score the checkpoints on another device with oasis-eval "
                   "--model {} --dataset SET --output FOLDER",
                   format_size(std::max<std::int64_t>(free, 0)),
-                  second_instance_ > 0
-                      ? fmt::format("a copy of the model ({}) and ", format_size(second_instance_))
-                      : "",
+                  weight_copy_bytes_ > 0 ? fmt::format("a copy of the model ({}) and ",
+                                                       format_size(weight_copy_bytes_))
+                                         : "",
                   output_.string()));
 }
 

@@ -41,12 +41,12 @@ void AppendFile::flush() {
   const int reason = errno;
   waiting_.erase(0, done);
   const bool refused = !waiting_.empty();
-  if (refused && !refused_) {
+  if (refused && !last_write_failed_) {
     log::warn(
         "{}: cannot be written: {}; the missing entries will be appended once writing succeeds",
         path_.string(), std::strerror(reason));
   }
-  refused_ = refused;
+  last_write_failed_ = refused;
 }
 
 }  // namespace oasis::train

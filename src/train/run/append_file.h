@@ -25,7 +25,7 @@ class AppendFile {
   std::filesystem::path path_;
   int file_ = -1;
   std::string waiting_;
-  bool refused_ = false;  ///< the last write failed, and a warning has been logged
+  bool last_write_failed_ = false;  ///< the last write failed, and a warning has been logged
 };
 
 }  // namespace oasis::train

@@ -10,8 +10,8 @@ void RunHealth::add(std::int64_t step, bool finite, std::optional<double> gain) 
   skipped_ = finite ? 0 : skipped_ + 1;
   if (finite) last_finite_ = step;
   if (finite && gain) judge(*gain);
-  sound_ = finite && !astray_ ? sound_ + 1 : 0;
-  if (sound_ >= proof_steps_) proved_until_ = step - proof_steps_;
+  healthy_steps_ = finite && !astray_ ? healthy_steps_ + 1 : 0;
+  if (healthy_steps_ >= proof_steps_) proved_until_ = step - proof_steps_;
 }
 
 void RunHealth::judge(double gain) {

@@ -56,8 +56,8 @@ class RunHealth {
 
   std::int64_t patience_;
   std::int64_t proof_steps_ = patience_;
-  std::int64_t skipped_ = 0;  ///< the number of consecutive steps without a finite gradient
-  std::int64_t sound_ = 0;    ///< the number of consecutive healthy steps
+  std::int64_t skipped_ = 0;        ///< the number of consecutive steps without a finite gradient
+  std::int64_t healthy_steps_ = 0;  ///< the number of consecutive healthy steps
   std::int64_t last_finite_;
   std::int64_t proved_until_ = -1;
   double best_gain_;
