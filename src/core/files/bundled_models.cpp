@@ -13,7 +13,7 @@
 namespace oasis {
 namespace {
 
-// The same as OASIS_BUNDLED_MODELS in cmake/OasisTargets.cmake.
+// Must list the same models as OASIS_BUNDLED_MODELS in cmake/OasisTargets.cmake.
 constexpr auto kBundledModels =
     std::to_array<std::string_view>({"oasis-small-v3", "oasis-small-v2", "oasis-small",
                                      "oasis-student", "oasis-tiny", "oasis-mini", "wan-mini"});
@@ -22,7 +22,7 @@ bool is_bundled_folder(const std::filesystem::path& folder) {
   const auto name = folder.filename(), models = folder.parent_path();
   if (std::ranges::find(kBundledModels, name.native()) == kBundledModels.end()) return false;
   std::error_code error;
-  // This installation's models/ may be a link to another disk.
+  // Compare inodes, because this installation's models/ may be a symbolic link to another disk.
   if (equivalent(shipped_path("models" / name), folder, error)) return true;
   return models.filename() == "models" && exists(models / "catalogue.yaml", error) &&
          exists(models.parent_path() / "configs/stage1.yaml", error);

@@ -18,7 +18,7 @@ constexpr const char* kTrashPrefix = "discarded-";
 bool clean_up(const fs::path& path) {
   empty_trash(path.parent_path());
   std::error_code error, stuck;
-  // Another process may be deleting the same files, or adding one.
+  // Retry, because `remove_all` fails if another process deletes or adds a file at the same time.
   for (int retries = 0; retries < 100; ++retries) {
     fs::remove_all(path, error);
     if (!error || (retries > 0 && error != std::errc::no_such_file_or_directory)) break;

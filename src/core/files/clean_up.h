@@ -5,17 +5,19 @@
 
 namespace oasis {
 
-/// Deletes a file or folder that is no longer needed, and returns whether its name is free now.
+/// Deletes a file or folder that is no longer needed. Returns true if nothing is left at `path`.
 ///
-/// A failure only gives a warning. NFS, for example, cannot delete a folder in which a file is
-/// open. What remains is moved into `.oasis-trash` beside it, if possible, for `empty_trash`.
+/// A failed deletion only gives a warning. NFS, for example, cannot delete a folder in which a file
+/// is open. If possible, the remains are then moved to the folder `.oasis-trash` beside `path`,
+/// where `empty_trash` deletes them later.
 bool clean_up(const std::filesystem::path& path);
 
-/// Tries again to delete what `clean_up` has left in `folder`. Each clean-up and each `OutputClaim`
-/// calls it.
+/// Tries again to delete what `clean_up` has moved to `folder`/.oasis-trash. Errors are ignored.
+/// `clean_up` and the constructor of `OutputClaim` call this function.
 void empty_trash(const std::filesystem::path& folder);
 
-/// Warns that `path` could not be deleted, but only once for each path.
+/// Warns that `path` could not be deleted, at most once for each path. `remains` is where its files
+/// are now: `path` itself, or the trash folder.
 void warn_not_deleted(const std::filesystem::path& path, const std::error_code& error,
                       const std::filesystem::path& remains);
 

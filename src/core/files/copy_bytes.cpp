@@ -46,7 +46,8 @@ void copy_bytes(const fs::path& from, const fs::path& to) {
   } else {
     throw failure("it is neither a file nor a folder");
   }
-  std::error_code refused;  // the copy then keeps the permissions that the file system gave it
+  // A failure to set the permissions is ignored: the copy keeps the file system's defaults.
+  std::error_code refused;
   fs::permissions(to, status.permissions(), refused);
 }
 

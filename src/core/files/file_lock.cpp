@@ -42,8 +42,8 @@ FileLock::Holder FileLock::take() {
     while (::flock(file_, LOCK_EX | LOCK_NB) != 0) {
       if (errno != EINTR) return errno == EWOULDBLOCK ? Holder::others : Holder::unknown;
     }
-    // The previous holder may have removed the file after it was opened here. On NFS such a file
-    // has a stale handle, or another name.
+    // Check that the locked file is still the one at `path_`, since the previous holder may have
+    // deleted it after we opened it. On NFS, a deleted file has a stale handle or another name.
     struct stat locked {};
     struct stat named {};
     if (::fstat(file_, &locked) == 0 && ::stat(path_.c_str(), &named) == 0 &&

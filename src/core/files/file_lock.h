@@ -5,8 +5,8 @@
 
 namespace oasis {
 
-/// An inter-process lock on a file. It is released when its process ends, even by a crash. The file
-/// remains, with the text that the last holder wrote.
+/// An inter-process lock on a file. The lock is released by the destructor or when the process
+/// ends, even by a crash. The file is not deleted, and keeps the text that the last holder wrote.
 class FileLock {
  public:
   /// Opens the file, creating it and its folder if necessary. On failure, throws `oasis::Error`
@@ -26,8 +26,8 @@ class FileLock {
   /// Replaces the contents of the lock file. Returns false and sets `errno` on failure.
   bool write(const std::string& text) const;
 
-  /// Whether this object created the file. Unlike the lock, creation is exclusive across machines
-  /// on every file system.
+  /// Whether this object created the lock file. Only one process can create a file, even on a
+  /// shared file system whose locks do not reach other machines.
   bool created() const { return created_; }
   int descriptor() const { return file_; }
 

@@ -11,7 +11,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// ".clip.mp4" -> "clip.mp4"
+// Removes the leading dots from the file name: ".clip.mp4" becomes "clip.mp4".
 fs::path unhidden(const fs::path& path) {
   const std::string name = path.filename().string();
   return path.parent_path() / name.substr(std::min(name.find_first_not_of('.'), name.size()));
@@ -26,8 +26,8 @@ FolderContent read_folder(const fs::path& folder) {
        entry.increment(error)) {
     const fs::path& path = entry->path();
     std::error_code unknown;
-    // The directory entry already has the type of ordinary files and folders, which saves a stat
-    // call.
+    // Ask the directory entry first: it caches the type of ordinary files and folders, which saves
+    // a stat call.
     const auto type = entry->is_regular_file(unknown) ? fs::file_type::regular
                       : entry->is_directory(unknown)  ? fs::file_type::directory
                                                       : fs::status(path, unknown).type();

@@ -19,23 +19,25 @@ FolderContent read_folder(const std::filesystem::path& folder);
 /// The files found below a folder, and the entries that were skipped.
 struct FoundFiles {
   std::vector<std::filesystem::path> files;  ///< ordered by path
-  /// Hidden folders, and hidden files that would be wanted.
+  /// Hidden folders, and hidden files that the search would accept without their leading dot.
   std::vector<std::filesystem::path> hidden;
-  std::vector<std::filesystem::path> unreadable;  ///< folders and wanted files that cannot be read
+  /// Folders that cannot be listed, and broken links whose names the search accepts.
+  std::vector<std::filesystem::path> unreadable;
 };
 
-/// Calls the visitor for `folder` and, recursively, for all subfolders that are not hidden.
-/// Symbolic links are followed. A folder with several paths is visited once, preferably by a path
-/// that is not a link.
+/// Calls `visit` for `folder` and, recursively, for all subfolders that are not hidden. Symbolic
+/// links are followed. A folder that can be reached by several paths is visited once, preferably by
+/// a path that is not a link.
 void walk_folders(
     const std::filesystem::path& folder,
     const std::function<void(const std::filesystem::path&, const FolderContent&)>& visit);
 
-/// Whether an entry of `FolderContent::hidden` is a folder, or would be `wanted` without its dot.
+/// Whether skipping the hidden entry `hidden` may lose a wanted file. This is so if the entry is a
+/// folder, or if `wanted` accepts its name without the leading dot.
 bool hides_wanted(const std::filesystem::path& hidden,
                   const std::function<bool(const std::filesystem::path&)>& wanted);
 
-/// Returns the files that `walk_folders` reaches and that `wanted` accepts.
+/// Searches `folder` recursively, as `walk_folders` does, for the files that `wanted` accepts.
 FoundFiles find_files(const std::filesystem::path& folder,
                       const std::function<bool(const std::filesystem::path&)>& wanted);
 

@@ -18,8 +18,9 @@ namespace {
 
 struct FileStamp {
   std::string inode;
-  std::string state;     ///< the size, mtime and ctime, as a string without spaces
-  std::int64_t changed;  ///< the ctime in nanoseconds, which no program can set back
+  std::string state;  ///< the size, mtime and ctime, as a string without spaces
+  /// The ctime in nanoseconds. Unlike the mtime, a program cannot set it to an earlier value.
+  std::int64_t changed;
 };
 
 std::optional<FileStamp> stamp_of(const std::filesystem::path& file) {
@@ -37,7 +38,8 @@ std::optional<FileStamp> stamp_of(const std::filesystem::path& file) {
 std::string HashCache::remembered(const std::filesystem::path& file) const {
   const auto stamp = stamp_of(file);
   if (!stamp) return {};
-  // Timestamps are coarse, so a write in the same tick as the record could go unnoticed.
+  // Trust a record only if it is strictly newer than the file. Timestamps are coarse, so a change
+  // to the file within the same clock tick would go unnoticed.
   const auto written = stamp_of(folder_ / stamp->inode);
   if (!written || written->changed <= stamp->changed) return {};
   constexpr std::size_t hash_length = 71;
@@ -57,7 +59,7 @@ std::string HashCache::peek(const std::filesystem::path& file) const {
 }
 
 std::string HashCache::refresh(const std::filesystem::path& file) const {
-  // Taken first, so that a write during hashing invalidates the record.
+  // Read the timestamps before hashing, so that a write during hashing invalidates the record.
   const auto stamp = stamp_of(file);
   std::string hash = file_hash(file);
   if (!stamp) return hash;

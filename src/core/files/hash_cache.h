@@ -6,22 +6,24 @@
 
 namespace oasis {
 
-/// Remembers the hashes of files in a folder of small records, so that a file is read again only
-/// after its inode, size or timestamps have changed. A record that cannot be written is no error.
-/// All functions return and throw as `file_hash` does.
+/// An on-disk cache of file hashes, with one small record per file in `folder`. A file is read
+/// again only after its inode, size or timestamps have changed. A failure to write a record is
+/// ignored. The functions return "sha256:<hex>", and throw `oasis::Error` if the file is
+/// unreadable.
 class HashCache {
  public:
   explicit HashCache(std::filesystem::path folder) : folder_(std::move(folder)) {}
 
-  /// Returns the remembered hash, or else reads the file and remembers its hash.
+  /// Returns the cached hash, or else reads the file and caches its hash.
   std::string hash(const std::filesystem::path& file) const;
-  /// Returns the remembered hash, or else reads the file. It writes nothing.
+  /// Returns the cached hash, or else reads the file. Unlike `hash`, it never writes to the cache.
   std::string peek(const std::filesystem::path& file) const;
-  /// Always reads the file, and remembers its hash. Unlike `hash`, this detects disk corruption.
+  /// Reads the file even if its hash is cached, and caches the result. Unlike `hash`, this notices
+  /// disk corruption, which changes no timestamp.
   std::string refresh(const std::filesystem::path& file) const;
 
  private:
-  /// Returns an empty string if no record is valid.
+  /// Returns the cached hash, or an empty string if there is none or the file has changed.
   std::string remembered(const std::filesystem::path& file) const;
 
   std::filesystem::path folder_;

@@ -6,7 +6,7 @@
 namespace oasis {
 
 /// Converts text to a path, expanding a leading `~` or `~/` to the home folder. Throws
-/// `oasis::Error` (usage) if that is needed and HOME is not set.
+/// `oasis::Error` (usage) if there is a `~` to expand and HOME is not set.
 std::filesystem::path path_from(const std::string& text);
 
 /// Returns the path as it would be typed in a shell: quoted if it contains special characters.

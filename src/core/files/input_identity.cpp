@@ -44,8 +44,10 @@ std::string folder_hash(const fs::path& folder, InputIdentity::Filter filter,
   return hash.finish();
 }
 
-/// Returns the key of an input's hash in the clip cache. It includes the latest ctime, which no
-/// program can set back. It is empty if a write in the present clock tick would leave it as it is.
+/// Returns the key under which the content hash of `path` is cached. The key includes the latest
+/// ctime of the file or of the folder's entries, since a program cannot set a ctime back. Returns
+/// an empty string (do not cache) if that ctime is in the current clock tick, because another write
+/// in this tick would not change the key.
 std::string content_key(const fs::path& path) {
   using Time = std::pair<std::time_t, long>;
   const auto changed = [](const fs::path& file) {
@@ -69,7 +71,8 @@ std::string content_hash(const fs::path& path, InputIdentity::Filter filter) try
   if (is_playlist(path)) return {};
   constexpr std::size_t kMegabyte = 1'000'000;
   const auto megabytes = static_cast<std::int64_t>(total_bytes(path) / kMegabyte);
-  const std::string key = megabytes > 0 ? content_key(path) : "";  // Less is read as fast.
+  // An input below 1 MB is not cached, because hashing it is as fast as a cache lookup.
+  const std::string key = megabytes > 0 ? content_key(path) : "";
   if (auto known = key.empty() ? std::nullopt : find_shared_reading(key)) return std::move(*known);
   Progress progress("hashing", "MB", megabytes);
   progress.note(path.filename().string());
@@ -86,7 +89,8 @@ std::string content_hash(const fs::path& path, InputIdentity::Filter filter) try
   return hash;
 } catch (const std::exception& error) {
   throw_if_interrupted();
-  log::debug("{}", error.what());  // The decoder reports an unreadable input.
+  // The video decoder reports an unreadable input to the user later, so only log it here.
+  log::debug("{}", error.what());
   return {};
 }
 
@@ -140,7 +144,8 @@ const std::string& InputIdentity::stamp() const {
 }
 
 const std::string& InputIdentity::content() const {
-  stamp();  // Taken first, so that a write during hashing invalidates the stamp.
+  // Read the stamp before hashing, so that a write during hashing makes the stamp outdated.
+  stamp();
   std::optional<std::string>& content = known_->content;
   return content ? *content : content.emplace(content_hash(path_, filter_));
 }
@@ -160,7 +165,8 @@ bool InputIdentity::has_stamp(const std::string& stored, const std::string& name
 bool InputIdentity::matches(const std::string& stored, const std::string& name) const {
   const std::string hash = stored.substr(stored.find('/') + 1);
   if (!has_stamp(stored, name)) return !hash.empty() && hash == content();
-  // Release 0.8.0 stored hashes of playlists too.
+  // Adopt the stored hash, except for a playlist. Release 0.8.0 stored hashes of playlists, but
+  // such a hash does not cover the video files that the playlist names.
   if (!known_->content && !hash.empty() && !is_playlist(path_)) known_->content = hash;
   return true;
 }

@@ -8,21 +8,25 @@
 
 #include "core/files/file_hash.h"
 
-// How stored work identifies the files and folders that it was made from. A stamp reads no content,
-// and suffices where a false "changed" only repeats cheap work. Elsewhere, use `InputIdentity`.
-// All of these strings are stored on disk, so their formats must not change.
+// Detects whether an input file or folder has changed since a result was computed from it. A
+// "stamp" consists of sizes and modification times, so it needs no reading, but it changes when a
+// file is merely copied or touched. Where that would repeat expensive work, use `InputIdentity`,
+// which also compares the content. All of these strings are stored on disk, so their formats must
+// not change.
 namespace oasis {
 
-/// Returns a file's size and modification time. For a folder, `hash` condenses the names, sizes and
-/// times of its entries.
+/// Returns the stamp of a file: its size and modification time. The stamp of a folder is the number
+/// of its entries and a `hash` of their names, sizes and modification times.
 std::string file_stamp(const std::filesystem::path& path,
                        std::size_t (*hash)(const std::string&) = hash_text);
 
-/// Returns the path with its stamp, as a cache key; only the path if it has no stamp.
+/// Returns a cache key made of the path and its size and modification time (for a folder, its
+/// `file_stamp`). If the path is neither a file nor a folder, the key is the path alone.
 std::string file_key(const std::filesystem::path& path);
 
-/// Like `file_key` for a folder of `files` files, but from the folder's own time. This saves a
-/// system call per file, and misses a file that is rewritten in place.
+/// Returns a cache key for a folder from its path, its number of `files` and the folder's own
+/// modification time. Unlike `file_key`, this needs no system call per file, but the key does not
+/// change when a file is rewritten in place.
 std::string shallow_folder_key(const std::filesystem::path& folder, std::int64_t files);
 
 /// Returns the size of a file, or of the files in a folder.
@@ -31,31 +35,39 @@ std::uintmax_t total_bytes(const std::filesystem::path& path);
 /// Returns the first 16 hexadecimal digits of a text's SHA-256.
 std::string short_hash(const std::string& text);
 
-/// Recognises an input by its stamp or, if that differs, by its whole content. Each is computed on
-/// first use, and shared with all copies of this object. It is not thread-safe.
+/// Tells whether an input file or folder is the one from which a stored result was computed. It
+/// compares the stamp (size and modification time) first, and a hash of the content only if the
+/// stamp differs. Both are computed on first use, and shared by all copies of this object. The
+/// class is not thread-safe.
 class InputIdentity {
  public:
-  /// Selects the files of a folder that are its content.
+  /// If the input is a folder, only the files that the filter accepts are hashed.
   using Filter = bool (*)(const std::filesystem::path&);
 
   InputIdentity() = default;
-  /// Without `hashes`, the content is never read, and only the stamp counts.
+  /// If `hashes` is false, the content is never read, and only the size and modification time
+  /// identify the input.
   InputIdentity(std::filesystem::path path, Filter filter, bool hashes = true);
 
   const std::filesystem::path& path() const { return path_; }
   const std::string& stamp() const;
-  /// Returns "sha256:<hex>", or an empty string if the content cannot or may not be read, or is
-  /// in other files (`is_playlist`). Throws `oasis::Error` only if the program is interrupted.
+  /// Returns the hash of the input's content as "sha256:<hex>". Returns an empty string if the
+  /// input is unreadable, if the constructor's `hashes` was false, or if the input is a playlist,
+  /// whose video is in other files. Throws `oasis::Error` only if the program is interrupted.
   const std::string& content() const;
 
-  /// Returns the text to store with work on this input. `name` counts as a part of the stamp.
+  /// Returns "<stamp hash>/<content hash>". Store it with a result, and pass it to `matches` later
+  /// to check that the input is unchanged. `name`, such as the input's path, is hashed with the
+  /// stamp.
   std::string record(const std::string& name = "") const;
-  /// Returns a `record` without the content.
+  /// Like `record`, but leaves out the content hash, so the input is not read.
   std::string stamp_record(const std::string& name) const;
-  /// Whether `stored` is a `record` with this stamp.
+  /// Whether `stored`, an earlier result of `record`, has the same `name` and the input's present
+  /// stamp (size and modification time). The content is not compared.
   bool has_stamp(const std::string& stored, const std::string& name = "") const;
-  /// Whether `stored` is a `record` with this stamp or this content. An equal stamp supplies
-  /// `content` from the record.
+  /// Whether `stored`, an earlier result of `record`, describes this input: either the stamps or
+  /// the content hashes are equal. If the stamps are equal, `content()` adopts the stored hash, so
+  /// the input need not be read.
   bool matches(const std::string& stored, const std::string& name = "") const;
 
  private:

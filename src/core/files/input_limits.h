@@ -7,9 +7,10 @@ namespace oasis::limits {
 
 constexpr std::size_t kMiB = std::size_t{1} << 20;
 
-/// Applies to a file, and to its text with aliases expanded.
+/// The maximum size of a YAML file, both on disk and after its aliases are expanded.
 constexpr std::size_t kYamlBytes = kMiB;
-constexpr std::size_t kYamlValues = 200'000;  ///< keys included, with aliases expanded
+/// The maximum number of keys and values in a YAML file, after its aliases are expanded.
+constexpr std::size_t kYamlValues = 200'000;
 constexpr std::size_t kYamlDepth = 64;
 constexpr std::size_t kYamlBases = 8;  ///< files in a chain of `base:` keys
 
@@ -18,7 +19,8 @@ constexpr std::size_t kYamlBases = 8;  ///< files in a chain of `base:` keys
 constexpr std::size_t kNameBytes = 8192;
 
 constexpr std::size_t kJsonDepth = 32;
-/// The limits for JSON that OASIS writes, which grows with the number of frames or clips.
+/// The limits for JSON files that OASIS itself writes. They are high because these files grow with
+/// the number of frames or clips.
 constexpr std::size_t kJsonBytes = 1024 * kMiB;
 constexpr std::size_t kJsonValues = 50'000'000;
 /// The limits for JSON that comes with a model. The byte limit is that of the safetensors library.
@@ -27,9 +29,10 @@ constexpr std::size_t kModelJsonValues = 4'000'000;
 
 constexpr std::size_t kTensorRank = 64;
 constexpr std::size_t kPickleInstructions = 4'000'000;
-constexpr std::size_t kPickleWrappers = 16;  ///< nested calls that wrap one tensor
+/// The maximum number of nested calls that may wrap one tensor in a `torch.save` pickle.
+constexpr std::size_t kPickleWrappers = 16;
 constexpr std::size_t kZipMembers = 500'000;
-/// The unpacked size of one compressed member.
+/// The maximum unpacked size of one compressed member of a ZIP archive.
 constexpr std::size_t kZipUnpackedBytes = 2048 * kMiB;
 constexpr std::size_t kNcnnParamBytes = 16 * kMiB;
 constexpr std::size_t kNcnnBinBytes = 2048 * kMiB;

@@ -9,7 +9,8 @@ namespace oasis {
 /// has loaded its library. Otherwise returns an empty path.
 std::filesystem::path python_package();
 
-/// Returns the Python that pip installed this program for, or else "python3", to find on the PATH.
+/// Returns the Python interpreter of the pip installation that started this program. If there is
+/// none, returns "python3", which is looked up on the PATH.
 std::string python_program();
 
 }  // namespace oasis

@@ -21,7 +21,8 @@ void require_json_limits(std::string_view text, const std::string& where, const 
   };
   if (text.size() > most.bytes) refuse(beyond_size_limit(most.bytes, "JSON"));
   std::size_t depth = 0;
-  std::size_t values = 1;  // an empty array or object counts as two
+  // Counts commas and opening brackets, so an empty array or object counts as two values.
+  std::size_t values = 1;
   bool in_string = false;
   const char* const bytes = text.data();
   for (std::size_t at = 0, size = text.size(); at < size; ++at) {
@@ -46,8 +47,9 @@ void require_json_limits(std::string_view text, const std::string& where, const 
   }
 }
 
-/// Builds a value from the parser's events. The library's own builders take quadratic time: the one
-/// with a callback for each object in a container, and `ordered_json` for each key.
+/// Builds a JSON value from the SAX parser's events in linear time. nlohmann's own builders can
+/// take quadratic time: its callback parser in the number of objects in a container, and
+/// `ordered_json` in the number of keys.
 template <typename Json>
 class JsonBuilder final : public nlohmann::json_sax<Json> {
  public:
@@ -61,7 +63,8 @@ class JsonBuilder final : public nlohmann::json_sax<Json> {
   bool number_unsigned(std::uint64_t value) override { return add(value); }
   bool number_float(double value, const std::string& /*text*/) override { return add(value); }
   bool string(std::string& value) override { return add(std::move(value)); }
-  bool binary(typename Json::binary_t& /*value*/) override { return false; }  // not in JSON text
+  // The parser never calls this, because JSON text has no binary values.
+  bool binary(typename Json::binary_t& /*value*/) override { return false; }
 
   bool start_array(std::size_t /*size*/) override { return start(); }
   bool end_array() override { return add(finish().values); }

@@ -9,8 +9,9 @@
 #include "core/files/input_limits.h"
 #include "oasis/core/error.h"
 
-/// The one JSON reader. `Json` is `nlohmann::json`, or `nlohmann::ordered_json` to keep the order
-/// of keys. Time and memory are linear in the length of the text.
+/// All JSON input is parsed by these functions. Their parameter `Json` is `nlohmann::json`, or
+/// `nlohmann::ordered_json` to keep the order of keys. Time and memory are linear in the length of
+/// the text.
 namespace oasis {
 
 struct JsonLimits {
@@ -18,7 +19,8 @@ struct JsonLimits {
   std::size_t values = limits::kJsonValues;
 };
 
-/// The text is malformed or truncated, as opposed to missing or beyond a limit.
+/// Thrown for malformed or truncated JSON. A missing file or an exceeded limit throws a plain
+/// `Error` instead, so that callers can tell the cases apart.
 class InvalidJson : public Error {
  public:
   explicit InvalidJson(const std::string& message) : Error(ExitCode::unreadable_input, message) {}

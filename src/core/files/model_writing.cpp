@@ -14,7 +14,8 @@ constexpr std::uintmax_t kProgressMegabyte = 1'000'000;
 
 thread_local ModelWriting* current_writing = nullptr;
 
-/// Identifies the content of a file across renames. It is empty if there is no such file.
+/// Returns a key that changes when the file is modified, but not when it is renamed. Returns an
+/// empty string if the file does not exist.
 std::string inode_stamp(const std::filesystem::path& file) {
   struct stat status {};
   if (::stat(file.c_str(), &status) != 0) return {};

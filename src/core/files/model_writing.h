@@ -12,14 +12,16 @@
 
 namespace oasis {
 
-/// Marks the time in which this thread writes a model, whose files can take minutes. Meanwhile,
-/// `WholeFile` and `file_hash` show their progress, and `file_hash` does not read a file that one
-/// of them has already seen.
+/// A scope guard for writing a model, whose large files can take minutes. While it exists,
+/// `WholeFile` and `file_hash` show their progress on this thread. They also remember each file's
+/// hash, so that `file_hash` need not read a file that was just written or hashed.
 class ModelWriting {
  public:
   struct Options {
-    bool interruptible = false;  ///< whether they call `throw_if_interrupted`
-    bool hashes_writes = true;   ///< false saves time where the hashes are not needed
+    bool interruptible = false;  ///< if true, SIGINT or SIGTERM aborts a write or a hash
+    /// Whether files are hashed while they are written. Turn it off to save time if their hashes
+    /// are not needed.
+    bool hashes_writes = true;
   };
 
   explicit ModelWriting(Options options);
@@ -27,10 +29,13 @@ class ModelWriting {
   ModelWriting(const ModelWriting&) = delete;
   ModelWriting& operator=(const ModelWriting&) = delete;
 
-  /// Returns the hash of a file that was seen and has not changed since, or an empty string.
+  /// Returns the hash of a file that was written or hashed during this thread's current
+  /// `ModelWriting`. Returns an empty string if there is no such hash, or the file has changed
+  /// since.
   static std::string known_hash(const std::filesystem::path& file);
 
-  /// One pass over the bytes of a file. Outside a `ModelWriting`, it only hashes what is read.
+  /// Follows the reading or writing of one file: it hashes the bytes and shows the progress. If the
+  /// thread has no `ModelWriting`, no progress is shown, and only reads are hashed.
   class Pass {
    public:
     enum class Kind : std::uint8_t { read, write };
@@ -39,7 +44,8 @@ class ModelWriting {
     Pass(Kind kind, std::filesystem::path file, std::uintmax_t bytes);
 
     void add(const void* bytes, std::size_t count);
-    /// Call it when the file is complete. Returns its hash, which a `write` may leave empty.
+    /// Call it after the file's last byte. Returns the file's hash, or an empty string for a write
+    /// that was not hashed.
     std::string finish();
 
    private:
@@ -53,7 +59,8 @@ class ModelWriting {
  private:
   Options options_;
   ModelWriting* outer_;
-  std::map<std::string, std::string> hashes_;  ///< by the inode, size and time of each file
+  /// The hashes of the files written or read so far, keyed by inode, size and modification time.
+  std::map<std::string, std::string> hashes_;
 };
 
 }  // namespace oasis

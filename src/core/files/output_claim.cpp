@@ -33,7 +33,8 @@ fs::path lock_path_for(const fs::path& target) {
   return name_beside(target, ".oasis-lock");
 }
 
-/// Returns the first part number whose path does not exist yet.
+/// Returns the lowest N for which the temporary path `target`.partN does not exist yet. N = 1
+/// stands for plain ".part".
 int free_part(const fs::path& target) {
   std::error_code error;
   int number = 1;
@@ -45,16 +46,19 @@ int free_part(const fs::path& target) {
   return number;
 }
 
-/// The contents of a lock file, with one field per line. Older versions wrote only the first field.
+/// The contents of a lock file, with one field per line. Older releases wrote only `disposable`.
 struct ClaimRecord {
-  int disposable = 0;  ///< the number of the part to remove if the run is killed; 0: none
-  int number = 0;      ///< the number of the part in use
+  /// The N of the temporary output NAME.partN that the next run deletes if this run is killed. 0
+  /// means that the output must be kept.
+  int disposable = 0;
+  int number = 0;  ///< the N of the NAME.partN that the run writes; 1 for plain ".part"
   std::string host, boot;
   std::string handle;  ///< the /proc/PID/fd/N path of the run's open lock file
 
   std::string owner() const { return fmt::format("{}\n{}\n{}\n", host, boot, handle); }
   bool is_on_machine_of(const ClaimRecord& other) const {
-    // Containers differ in their host names, but share the kernel and its locks.
+    // Also compare the boot IDs: containers on one machine have different host names, but share the
+    // kernel and its locks.
     return host == other.host || (!boot.empty() && boot == other.boot);
   }
 };
@@ -81,7 +85,8 @@ ClaimRecord own_claim(const FileLock& lock) {
   return record;
 }
 
-/// Returns a random part number, so that simultaneous runs on different machines do not collide.
+/// Returns a random N for the temporary path NAME.partN, so that simultaneous runs on different
+/// machines do not choose the same path.
 int random_part() {
   std::random_device source;
   return std::uniform_int_distribution<int>(100'000'000, 999'999'999)(source);
@@ -103,7 +108,7 @@ OutputClaim::OutputClaim(const fs::path& target, Part kind)
         fmt::format("another run is writing {}: wait for it to finish, or choose another output",
                     target.string()));
   }
-  static std::atomic<bool> warned{false};  // once, not for each file of a batch
+  static std::atomic<bool> warned{false};  // warn once per process, not for each file of a batch
   if (holder == FileLock::Holder::unknown && !warned.exchange(true)) {
     log::warn(
         "{}: this file system does not support locks: do not start a second run with this output",
@@ -119,8 +124,8 @@ OutputClaim::OutputClaim(const fs::path& target, Part kind)
     clean_up(part_path(target, before.disposable));
   }
   empty_trash(lock_path_.parent_path());
-  // If another run has created the lock file but not yet written it, that run may be about to
-  // choose its part number.
+  // An empty lock file that we did not create may belong to a run that is just starting. That run
+  // could choose the same free temporary path, so take a random one.
   const bool contested = elsewhere || (!lock_.created() && lock_.text().empty());
   if (!kept_) number_ = contested ? random_part() : free_part(target);
   part_ = part_path(target, number_);
@@ -136,7 +141,8 @@ OutputClaim::OutputClaim(const fs::path& target, Part kind)
 
 OutputClaim::~OutputClaim() {
   remove_when_ended({}, {});
-  // If the part cannot be removed, the lock file tells the next claim to try again.
+  // If the temporary output cannot be deleted, leave the lock file, which tells the next run to
+  // delete that output.
   if (!kept_ && holds_part() && !clean_up(part_)) return;
   std::error_code error;
   if (holds_lock_text()) fs::remove(lock_path_, error);
@@ -152,7 +158,9 @@ void OutputClaim::keep() {
   kept_ = true;
   const bool ours = holds_lock_text();
   remove_when_ended({}, ours ? lock_path_ : fs::path());
-  if (ours) write_lock();  // if a full disk leaves the lock file empty, the part is still kept
+  // A failure is harmless: a full disk leaves the lock file empty, and an empty lock file does not
+  // ask the next run to delete anything.
+  if (ours) write_lock();
 }
 
 bool OutputClaim::write_lock() const {

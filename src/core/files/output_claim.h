@@ -7,20 +7,22 @@
 
 namespace oasis {
 
-/// Gives one process at a time the right to write a file or folder, and a unique temporary path for
-/// the incomplete output (the "part"): `target` + ".part", or ".part2" and so on if that exists.
+/// Gives one process at a time the right to write the file or folder `target`. It also provides a
+/// temporary path for the incomplete output, called the "part": `target` + ".part", or ".part2" and
+/// so on if that name is taken.
 ///
-/// A small file, `target` + ".oasis-lock", is locked meanwhile and records which part is in use.
-/// The lock is released when its process ends, and the next run removes the part of a killed one.
+/// The claim locks a small file, `target` + ".oasis-lock", which records the part in use. If the
+/// process is killed, its lock is released, and the next run deletes the part that it left.
 ///
 /// Some cluster file systems grant a lock to one process on each machine, or have no locks. The
-/// file therefore records the machine too, and the part of another machine is never removed or
+/// lock file therefore records the machine too, and the part of another machine is never deleted or
 /// reused.
 class OutputClaim {
  public:
+  /// What happens to the temporary output when the claim ends.
   enum class Part {
     own,     ///< removed by the destructor, unless it was renamed or `keep` was called
-    lasting  ///< always ".part"; reused from an earlier process and kept for a later one
+    lasting  ///< always named ".part" and never deleted, so that a later run can resume it
   };
 
   /// Throws `oasis::Error`: `usage` if another process is writing `target`, and `failed` if files
@@ -32,9 +34,9 @@ class OutputClaim {
 
   const std::filesystem::path& part() const { return part_; }
 
-  /// Keeps the part from now on, even if this process fails. Call it before renaming the part: it
-  /// throws `oasis::Error` (failed) if another run, which the lock did not stop, has taken over the
-  /// part's path.
+  /// Prevents the temporary output `part()` from being deleted, even if this process fails. Call it
+  /// before renaming the output to its final name. Throws `oasis::Error` (failed) if a run on
+  /// another machine, which the lock did not stop, has taken over the same temporary path.
   void keep();
 
  private:
@@ -44,7 +46,7 @@ class OutputClaim {
 
   std::filesystem::path lock_path_, part_;
   FileLock lock_;
-  std::string owner_;  ///< the lines that identify this claim in the lock file
+  std::string owner_;  ///< this process's host, boot ID and handle, as in the lock file
   int number_ = 1;     ///< the part number: 1 for ".part", 2 for ".part2"
   bool kept_ = false;
 };

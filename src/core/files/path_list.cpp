@@ -40,7 +40,8 @@ std::string text_of(const fs::path& list) {
   return text.starts_with("\xef\xbb\xbf") ? text.substr(3) : text;
 }
 
-// Returns the quoted text at the start of a line, provided that at most a comment follows it.
+// If the line is one quoted string, optionally followed by a '#' comment, returns the text between
+// the quotes.
 std::optional<std::string> unquoted(const std::string& line) {
   if (line.front() != '"' && line.front() != '\'') return std::nullopt;
   const auto end = line.find(line.front(), 1);
@@ -50,8 +51,8 @@ std::optional<std::string> unquoted(const std::string& line) {
   return line.substr(1, end - 1);
 }
 
-// Strips a '#' comment. File names may contain '#', so this keeps the longest prefix that is an
-// existing path.
+// Strips a '#' comment from a line. File names may contain '#', so this returns the longest prefix
+// that is an existing path. If no prefix exists, the line is kept whole, unless it begins with '#'.
 std::string without_comment(const std::string& line, const fs::path& folder) {
   if (line.find('#') == std::string::npos) return line;
   std::error_code error;

@@ -7,7 +7,7 @@
 
 namespace oasis {
 
-/// A line of a list of files.
+/// One entry of a text file that lists paths.
 struct ListedPath {
   std::string name;            ///< the path as written in the list
   std::filesystem::path path;  ///< the path resolved against the list's folder

@@ -10,7 +10,8 @@ namespace oasis {
 bool is_playlist(const std::filesystem::path& path) {
   if (std::error_code error; !std::filesystem::is_regular_file(path, error)) return false;
   static const std::regex script(R"(\.(avs|vpy))", std::regex::icase);
-  // HLS, FFmpeg's concat, SDP, and the XML of DASH and IMF, after an optional byte order mark.
+  // Matches the first bytes of an HLS playlist, an FFmpeg concat list, an SDP file, or XML (DASH
+  // and IMF), after an optional byte order mark.
   static const std::regex signature("^(\xEF\xBB\xBF)?\\s*(#EXTM3U|ffconcat |v=0\\s|<[-?!:\\w]{3})");
   std::string head(256, '\0');
   std::ifstream(path, std::ios::binary).read(head.data(), std::ssize(head));

@@ -9,8 +9,9 @@
 
 namespace oasis {
 
-/// The contents of a file or pipe. Throws an `Error` with `code` if it cannot be read or holds more
-/// than `max_bytes`; the message then names the limit and the `format` ("YAML").
+/// Returns the contents of a file or pipe. Throws an `Error` with `code` if it cannot be read or is
+/// larger than `max_bytes`. `format` names the file type in the message about the size, as in
+/// "YAML".
 std::string read_bounded_file(const std::filesystem::path& path, std::size_t max_bytes,
                               std::string_view format, ExitCode code = ExitCode::unreadable_input);
 

@@ -56,7 +56,8 @@ bool is_mount_point(const fs::path& path) {
       ((about.stx_attributes | about.stx_attributes_mask) & mount_root) != 0) {
     return (about.stx_attributes & mount_root) != 0;
   }
-  // Before Linux 5.8, only a folder on another device can be recognised.
+  // Before Linux 5.8, statx does not report mount points. Compare the device with the parent
+  // folder's instead, which misses bind mounts within one file system.
   struct stat own {};
   struct stat parent {};
   return ::stat(path.c_str(), &own) == 0 && ::stat((path / "..").c_str(), &parent) == 0 &&

@@ -8,34 +8,40 @@
 
 namespace oasis {
 
-/// Renames a file or folder, and returns the error if that fails. A refusal that may pass, as while
-/// a virus scanner has a new file open on Windows, is retried for five seconds.
+/// Renames a file or folder, and returns the error if that fails. Errors that may be temporary are
+/// retried for five seconds. They occur, for example, while a Windows virus scanner has a new file
+/// open.
 std::error_code try_rename(const std::filesystem::path& from, const std::filesystem::path& to);
 
-/// The same, but throws `oasis::Error` (failed).
+/// Renames a file or folder with the retries of `try_rename`. Throws `oasis::Error` (failed) if the
+/// rename fails.
 void rename_path(const std::filesystem::path& from, const std::filesystem::path& to);
 
-/// Finished work could not be renamed from `part` to `target`, and must not be deleted.
+/// Thrown when a finished output cannot be renamed from its temporary path `part` to `target`. The
+/// message tells the user where the output is, so a handler must not delete it.
 class WorkKept : public Error {
  public:
   WorkKept(const std::string& reason, const std::filesystem::path& part,
            const std::filesystem::path& target);
 
-  std::filesystem::path kept;  ///< `part`
+  std::filesystem::path kept;  ///< the temporary path that still holds the finished output
 };
 
-/// The same as `try_rename` for the last rename of finished work. Throws `WorkKept`.
+/// Renames a finished output from its temporary path `part` to `target`, with the retries of
+/// `try_rename`. If that fails, it throws `WorkKept`, or a plain `Error` if `part` no longer
+/// exists.
 void rename_finished(const std::filesystem::path& part, const std::filesystem::path& target);
 
-/// Whether something is mounted at `path`, so that no rename can replace it.
+/// Whether `path` is a mount point. A rename cannot replace a mount point.
 bool is_mount_point(const std::filesystem::path& path);
 
-/// Returns the path to which a finished folder must be renamed to appear as `output`: the target of
-/// a link to an empty folder, or else `output`. Throws `oasis::Error` (usage) if no rename can
-/// work.
+/// Returns the path to which a finished folder must be renamed so that it appears at `output`. If
+/// `output` is a symbolic link to an empty folder, this is the link's target; otherwise it is
+/// `output` itself. Throws `oasis::Error` (usage) for a broken link, a mount point or ".", which a
+/// rename cannot use.
 std::filesystem::path resolve_output_folder(const std::filesystem::path& output);
 
-/// Returns 16 random hex digits, for a name that no process on any machine shares.
+/// Returns 16 random hex digits, for a file name that is unique across processes and machines.
 std::string random_name();
 
 }  // namespace oasis

@@ -20,7 +20,8 @@ std::filesystem::path file_of_reading(const std::string& key) {
   return folder.empty() ? folder : folder / fmt::format("{:016x}", hash_text(key));
 }
 
-/// Another version of OASIS may read clips differently, so its entries do not match.
+/// The checksum of a cache entry. It covers the OASIS version, so that entries of another version,
+/// which may read clips differently, are cache misses.
 std::string reading_checksum(const std::string& key, const std::string& bytes) {
   return fmt::format("{:016x}", hash_text(version() + key + bytes));
 }

@@ -4,8 +4,9 @@
 
 namespace oasis {
 
-/// Returns a text with file names in a form that JSON can store. Valid UTF-8 is unchanged. In other
-/// text, each byte above 127 becomes `%XX`, so that different names stay different.
+/// Makes a file name, or a text that contains one, safe to store in JSON, which requires UTF-8.
+/// Valid UTF-8 is returned unchanged. Otherwise each byte above 127 becomes `%XX`, so that
+/// different names stay different.
 std::string utf8_name(const std::string& name);
 
 }  // namespace oasis
