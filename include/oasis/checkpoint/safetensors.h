@@ -14,8 +14,8 @@ namespace oasis::checkpoint {
 /// The `__metadata__` entry of a safetensors header.
 using SafetensorsMetadata = std::map<std::string, std::string>;
 
-/// Options of `write_safetensors`. It converts and writes one tensor at a time, so it never holds a
-/// second copy of a model.
+/// Options of `write_safetensors`. That function converts and writes one tensor at a time, so it
+/// never holds a second copy of a model.
 struct WriteOptions {
   /// Floating-point tensors are cast to this dtype. If unset, every tensor keeps its dtype.
   std::optional<at::ScalarType> dtype;
@@ -25,9 +25,11 @@ struct WriteOptions {
 
 /// Writes CPU copies of `tensors` to `path` atomically: the data goes to `path` + ".part", which is
 /// flushed to disk and renamed. Readers thus never see a partial file, and tensors mapped from the
-/// old file stay intact. Empty `metadata` omits `__metadata__`; Python loaders look for "format":
-/// "pt". Throws `oasis::Error` if the file cannot be written, a dtype has no safetensors name, or a
-/// finite value is out of range for the requested dtype.
+/// old file stay intact.
+///
+/// Empty `metadata` omits the header's `__metadata__`. The default has the entry that Python
+/// loaders look for. Throws `oasis::Error` if the file cannot be written, safetensors does not
+/// support a dtype, or a finite value is out of range for the requested dtype.
 void write_safetensors(const std::filesystem::path& path, const StateDict& tensors,
                        const SafetensorsMetadata& metadata = {{"format", "pt"}},
                        const WriteOptions& options = {});

@@ -21,8 +21,8 @@ enum class SourcePages {
 };
 
 /// Copies `source` into the tensors of `targets`, converting dtype and device, without recording
-/// gradients. Throws `oasis::Error` (unreadable_input), with `what` as the message prefix, unless
-/// both have exactly the same names and shapes.
+/// gradients. Like `load_state_dict(strict=True)`, it requires exactly the same names and shapes in
+/// both. Otherwise it throws `oasis::Error` (unreadable_input), whose message begins with `what`.
 void load_strictly(const std::vector<std::pair<std::string, at::Tensor>>& targets,
                    const StateDict& source, const std::string& what,
                    SourcePages pages = SourcePages::keep);

@@ -2,12 +2,12 @@
 
 namespace oasis::cli {
 
-/// Runs the command line of `oasis-eval` in this process, with the attention patterns that it has
-/// registered.
+/// Runs the command line of `oasis-eval` in this process, so that it can use the attention patterns
+/// and adapters that your program has registered.
 ///
-/// `argv[0]` is ignored. Errors are printed, not thrown; the result is the exit code. Return it
-/// from `main`: the call installs signal handlers, and the process then exits without destroying
-/// static objects.
+/// `argv[0]` is ignored. Errors are printed, not thrown, and the result is the exit code. Return
+/// that code from `main` at once, because the call installs signal handlers and makes the process
+/// exit without destroying static objects.
 int eval_main(int argc, char** argv);
 
 }  // namespace oasis::cli

@@ -4,12 +4,13 @@
 
 namespace oasis::cli {
 
-/// Runs the command line of `oasis-route` in this process; `--patterns` accepts the attention
-/// patterns that it has registered. A `policy` replaces `--rho` and `--budget`.
+/// Runs the command line of `oasis-route` in this process, so that `--patterns` accepts the
+/// attention patterns that your program has registered. If `policy` is given, it assigns the
+/// patterns to the heads, in place of `--rho` or `--budget`.
 ///
-/// `argv[0]` is ignored. Errors are printed, not thrown; the result is the exit code. Return it
-/// from `main`: the call installs signal handlers, and the process then exits without destroying
-/// static objects.
+/// `argv[0]` is ignored. Errors are printed, not thrown, and the result is the exit code. Return
+/// that code from `main` at once, because the call installs signal handlers and makes the process
+/// exit without destroying static objects.
 int route_main(int argc, char** argv, const routing::AssignmentPolicy& policy = {});
 
 }  // namespace oasis::cli

@@ -21,14 +21,16 @@ struct PackedOptions {
   /// Mirror half of the samples vertically and, if the crop is square, transpose half of them.
   bool turn = false;
   std::uint64_t seed = 0;
-  /// The model that produced the samples' targets; empty if the targets are real HQ frames.
+  /// The name of the teacher model whose upscaled frames were packed as the samples' HQ targets. It
+  /// is empty if the targets are real HQ frames.
   std::string teacher = {};
   std::int64_t scale = 4;  ///< ratio of HQ size to LQ size
 };
 
-/// Reads samples from the shards that `oasis-data pack` wrote to a folder and its subfolders,
-/// shuffled for each epoch. A crop's first frame, position (aligned to LQ pixels) and orientation
-/// depend only on (seed, uid). A stored sample that has the crop's size is not cropped.
+/// Reads training samples from the shards that `oasis-data pack` wrote to a folder and its
+/// subfolders, in a new random order for each epoch. Each sample is cropped to the size in
+/// `PackedOptions`. The crop's first frame, position (aligned to LQ pixels) and orientation depend
+/// only on the seed and the sample's `uid`.
 class PackedSource : public SampleSource {
  public:
   /// Throws `oasis::Error` (unreadable_input) if there is no shard, a shard is unreadable or empty,

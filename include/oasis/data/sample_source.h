@@ -23,16 +23,18 @@ struct CropOptions {
   std::int64_t frames = 17;   ///< frames per sample
   std::int64_t width = 640;   ///< HQ pixels, a multiple of 4 (16 for Wan-size models)
   std::int64_t height = 320;  ///< HQ pixels
-  /// A block this many times as wide and high as the crop is degraded and then cropped, which hides
-  /// border effects.
+  /// Degradations are applied to a region `margin` times as wide and high as the sample. The sample
+  /// is then cropped from that region, so that it shows no border effects.
   double margin = 1.5;
-  /// Frames that are degraded in addition to the sample's, to hide a video codec's first keyframe.
+  /// The number of extra frames that are degraded with the sample and then dropped, so that the
+  /// sample need not begin with the video codec's first keyframe.
   std::int64_t extra_frames = 10;
   bool flip = true;   ///< mirror half of the samples horizontally
   bool turn = false;  ///< mirror half of the samples vertically; if square, transpose half
   double shrink = 0;  ///< fraction of video samples taken at half resolution, for finer texture
-  /// A sample takes every k-th frame of one scene, with k drawn from the values that fit a scene of
-  /// its clip. If none fits, or the list is empty, k is 1. Values are from 1 to 10000.
+  /// The frame strides to draw from, each from 1 to 10000. With stride k, a sample takes every k-th
+  /// frame of one scene. Only strides for which the clip has a long enough scene are drawn. If
+  /// there is none, or the list is empty, the stride is 1.
   std::vector<std::int64_t> intervals = {};
   bool reverse = false;  ///< play half of the video samples backwards, before they are degraded
 };
@@ -53,9 +55,11 @@ class SampleSource {
 
   // Internal: for `data.repeats`; may change.
 
-  /// Whether several samples can share the work of one block, and still differ.
+  /// Whether `samples_of_block` can save work by cropping several different samples from one
+  /// degraded region of a clip.
   virtual bool can_repeat() const { return false; }
-  /// Cuts a sample for each of `uids` from the degraded block that `sample(block)` is cut from.
+  /// Returns one sample for each of `uids`, all cropped from the degraded region (the "block") that
+  /// sample number `block` comes from. The default shares no work, and calls `sample` for each uid.
   virtual std::vector<TrainingSample> samples_of_block(
       std::uint64_t /*block*/, const std::vector<std::uint64_t>& uids) const {
     std::vector<TrainingSample> samples(uids.size());

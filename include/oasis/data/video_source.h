@@ -24,18 +24,22 @@ class VideoSource : public SampleSource {
     int stage = 1;  ///< training stage, 1 or 2; each stage draws different random numbers
     bool still_motion = true;  ///< turn photos into clips with simulated camera motion and zoom
     std::int64_t scale = 4;    ///< ratio of HQ size to LQ size
-    /// Compare thumbnails to verify LQ/HQ pairs and detect duplicates, as `data.check_content`
-    /// does.
+    /// Whether indexing compares thumbnails, to verify that LQ/HQ pairs match and to find duplicate
+    /// clips. This is the configuration key `data.check_content`.
     bool check_content = true;
   };
 
-  /// Indexes `videos`: a folder, a list or one file, in any layout of docs/datasets.md. Indexing
-  /// decodes the frames once, so the result is cached in the JSON file `index_cache`. Files that
-  /// are damaged, HDR or smaller than the crop are skipped with a warning. LQ/HQ pairs are not
-  /// degraded. Without a pipeline, the LQ of other clips is an antialiased bicubic downscale,
-  /// rounded to 8 bits. Throws `oasis::Error` if the crop is invalid, the pipeline has a different
-  /// scale, a pair does not match in size or length, most pairs clearly differ, or no file is
-  /// usable.
+  /// Indexes `videos`: a folder, a text file of paths or one video, in any layout of
+  /// docs/datasets.md. Indexing decodes the frames once, so the result is cached in the JSON file
+  /// `index_cache`. Files that are damaged, HDR or smaller than the crop are skipped with a
+  /// warning.
+  ///
+  /// Clips that come as LQ/HQ pairs are not degraded. Other clips are degraded by `pipeline`; if it
+  /// is null, their LQ is an antialiased bicubic downscale, rounded to 8 bits.
+  ///
+  /// Throws `oasis::Error` if the crop is invalid, the pipeline has a different scale, the clips of
+  /// a pair do not match in size or length, most pairs show different content in LQ and HQ, or no
+  /// file is usable.
   VideoSource(const std::filesystem::path& videos, const std::filesystem::path& index_cache,
               const Options& options, std::shared_ptr<const degrade::Pipeline> pipeline);
 

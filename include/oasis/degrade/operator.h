@@ -13,43 +13,50 @@
 
 namespace oasis::degrade {
 
-/// A random number, written `{range: [low, high], step: s}` in YAML. The first frame draws it
-/// uniformly from the range. Later frames follow the pipeline's `temporal` rules: the number is
-/// constant in stage 1, and drifts within the range in stage 2.
+/// The range of a random parameter, written `{range: [low, high], step: s}` in YAML. The value for
+/// a clip's first frame is drawn uniformly from the range. In later frames, the pipeline's
+/// `temporal` settings decide: the value is constant in training stage 1, and drifts within the
+/// range in stage 2.
 struct Range {
   double low = 0;
   double high = 0;
-  double step = 0;  ///< the largest change per frame, unless `temporal.reach` is set
+  double step = 0;  ///< the largest change between frames; `temporal.reach` overrides it
 };
 
-/// Names and their weights, written `{nearest: 1, linear: 3}` in YAML.
+/// The options of a random choice with their relative probabilities, written
+/// `{nearest: 1, linear: 3}` in YAML.
 using WeightedNames = std::vector<std::pair<std::string, double>>;
 
-/// An operator's entry of `pipeline`. Fixed settings are read as from any `SettingsReader`, and
-/// random parameters are declared here, so that the pipeline can draw them and show them in a
-/// preview. The pipeline reads `op` and `prob` itself. A key that nothing reads is an error.
+/// The settings of one degradation operator: its entry in the YAML list `pipeline`. Read fixed
+/// settings with the functions of `SettingsReader`. Declare random parameters with `add_range` and
+/// `add_choice`, so that the pipeline can draw their values and show them in a preview. The
+/// pipeline reads the keys `op` and `prob` itself. A key that nothing reads is an error.
 class OperatorSettings : public SettingsReader {
  public:
-  /// Declares a random number, and returns its range: the entry's `key`, or else `fallback`.
+  /// Declares a random numeric parameter named `key`. Returns the range that the YAML entry gives
+  /// for it, or `fallback` if the key is absent. `Draws::number` supplies the drawn values.
   virtual Range add_range(const std::string& key, const Range& fallback) = 0;
-  /// Declares a random choice among the names of `fallback`, whose weights the entry's `key`
-  /// replaces. Each later frame draws it again with the probability `temporal.p_type`.
+  /// Declares a parameter `key` that is a random choice among the names in `fallback`. The YAML
+  /// entry may give other weights under `key`. The choice is drawn for the clip's first frame, and
+  /// drawn again in each later frame with probability `temporal.p_type`.
   virtual void add_choice(const std::string& key, const WeightedNames& fallback) = 0;
 };
 
-/// The random values of one operator for one clip. They depend only on the sample's key and the
-/// operator's place in the pipeline. An undeclared key or a frame beyond the clip throws
-/// `oasis::Error`.
+/// The random values that the pipeline drew for one operator and one clip. They depend only on the
+/// `SampleKey` and the operator's position in the pipeline. Asking for an undeclared parameter, or
+/// for a frame beyond the clip, throws `oasis::Error`.
 class Draws {
  public:
   virtual ~Draws() = default;
 
-  /// The value that a parameter of `add_range` has in a frame, counted from 0.
+  /// Returns the value in `frame` (counted from 0) of a parameter declared with `add_range`.
   virtual double number(const std::string& key, std::size_t frame) const = 0;
-  /// The same for a parameter of `add_choice`.
+  /// Returns the name chosen in `frame` (counted from 0) for a parameter declared with
+  /// `add_choice`.
   virtual std::string choice(const std::string& key, std::size_t frame) const = 0;
-  /// The clip's generator for all other random numbers, as in `at::randn(shape, generator())`.
-  /// LibTorch's default generator would make samples depend on the loader's threads.
+  /// Use this generator for all other random numbers, as in `at::randn(shape, generator())`. With
+  /// LibTorch's default generator, a sample would depend on the timing of the data loader's
+  /// threads, and would not be reproducible.
   virtual at::Generator generator() const = 0;
 };
 
@@ -61,13 +68,13 @@ class Draws {
 /// `resize_to_target`. It runs without gradients, and on several threads at once.
 using Operator = std::function<std::vector<at::Tensor>(std::vector<at::Tensor>, const Draws&)>;
 
-/// Builds an operator from its entry of `pipeline`. It may be called several times, and its
-/// argument is valid only during the call.
+/// Builds an operator from its entry in the YAML list `pipeline`. A factory may be called several
+/// times, and must not keep a reference to the settings after it returns.
 using OperatorFactory = std::function<Operator(OperatorSettings&)>;
 
-/// Makes `op: NAME` known to this process (docs/changing-the-recipe.md). As for the built-in
-/// operators, the case of the name is ignored. Throws `oasis::Error` (usage) if the name is empty
-/// or taken, or if the function is empty.
+/// Registers a degradation operator in this process, so that a pipeline can use it as `op: NAME`
+/// (docs/changing-the-recipe.md). Names are case-insensitive. Throws `oasis::Error` (usage) if the
+/// name is empty or taken, or if `factory` is empty.
 void register_operator(const std::string& name, OperatorFactory factory);
 
 }  // namespace oasis::degrade

@@ -20,7 +20,8 @@ struct Plan;
 
 /// An HQ clip and its degraded version: float32 in [-1, 1], on the CPU.
 struct ClipPair {
-  at::Tensor hq;  ///< `[3, T, H, W]`: the input, sharpened if the pipeline has `usm`
+  /// `[3, T, H, W]`: the input, sharpened if the pipeline has unsharp masking (`usm`).
+  at::Tensor hq;
   at::Tensor lq;  ///< `[3, T, H/scale, W/scale]`, quantised to 8 bits; `scale` defaults to 4
 };
 
@@ -36,8 +37,9 @@ class Pipeline {
   /// Returns the pipeline of training stage 1 or 2. Throws `oasis::Error` (usage) for any other
   /// stage, or if FFmpeg lacks an encoder that the pipeline may choose.
   static Pipeline for_stage(int stage);
-  /// Reads the `degradation` block of a YAML file. Throws as `for_stage` does, and with file and
-  /// line if the block is invalid.
+  /// Reads a pipeline from the `degradation` section of a YAML file. Throws `oasis::Error` (usage)
+  /// with the file and line if the section is invalid, and also if FFmpeg lacks an encoder that the
+  /// pipeline may choose.
   static Pipeline from_file(const std::filesystem::path& file);
 
   /// Degrades hq `[3, T, H, W]`, floating point in [-1, 1], with H and W multiples of the scale.

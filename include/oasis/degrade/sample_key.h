@@ -4,8 +4,8 @@
 
 namespace oasis::degrade {
 
-/// The key that fully determines a sample's random numbers. They do not depend on the worker, the
-/// rank, the order of requests or earlier draws.
+/// Identifies a training sample, and seeds all of its random numbers. These numbers therefore do
+/// not depend on the worker thread, the rank, the order of requests or earlier samples.
 struct SampleKey {
   std::uint64_t seed = 0;   ///< the seed of the whole run
   std::uint32_t stage = 1;  ///< training stage, 1 or 2; any other value gives its own random stream

@@ -22,25 +22,27 @@ enum class PadMode {
   kitti,   ///< horizontally like `sintel`, vertically only at the bottom
 };
 
-/// How a `Raft` runs.
 struct RaftOptions {
   /// Refinement iterations. Video super-resolution repositories use 20, the Sintel evaluation 32.
   std::int64_t iterations = 20;
   PadMode pad = PadMode::sintel;  ///< pads to multiples of 8; the flow is cropped back
-  /// A larger correlation volume is not stored. Each iteration then computes only the correlations
-  /// that it looks up, in time and memory that are linear in the number of pixels.
+  /// The size limit of the all-pairs correlation volume. If the volume would be larger, each
+  /// iteration computes only the correlations that it looks up, in time and memory that are linear
+  /// in the number of pixels.
   std::int64_t most_corr_bytes = 1 << 30;
   /// The maximum number of flows per batch, counted over all clips and both directions. Batches are
   /// smaller if their correlation volumes would exceed `most_corr_bytes`.
   std::int64_t flows_at_once = 64;
-  /// Whether to throw `oasis::Error` before the next encoder pass or iteration once OASIS's signal
-  /// handlers have received SIGINT or SIGTERM. Leave it off where a training step must finish.
+  /// If true, RAFT throws `oasis::Error` before its next encoder pass or iteration once OASIS's
+  /// signal handlers have received SIGINT or SIGTERM. Leave it false inside a training step, which
+  /// must finish.
   bool interruptible = false;
 };
 
-/// RAFT (Teed and Deng, ECCV 2020), large or small, frozen and in float32: princeton-vl/RAFT
-/// `core/raft.py`, torchvision `raft.py`. Frames must be on its device and, after padding, at least
-/// 64x64 pixels; smaller ones throw `oasis::Error` (usage).
+/// The optical flow network RAFT (Teed and Deng, ECCV 2020), large or small, frozen and in float32.
+/// It follows `core/raft.py` of princeton-vl/RAFT and `raft.py` of torchvision. Frames must be on
+/// the network's device and, after padding, at least 64x64 pixels; smaller ones throw
+/// `oasis::Error` (usage).
 class Raft : public FlowEstimator {
  public:
   /// A flow at full and at 1/8 resolution.
@@ -60,24 +62,26 @@ class Raft : public FlowEstimator {
   /// padded, and `full` is cropped back; `low` covers the padded size.
   Flow flow(const at::Tensor& image1, const at::Tensor& image2) const;
 
-  /// Encodes each frame once and reuses its features in the four flows that involve it.
+  /// Returns the forward and backward flows between neighbouring frames. This is faster than
+  /// calling `flow` for each pair, because each frame is encoded only once.
   ClipFlows estimate(const at::Tensor& clip) override;
 
   // Internal: for the library itself; may change.
 
   struct Features;
   explicit Raft(const RaftConfig& config, const c10::TensorOptions& options = {});
-  /// Loads strictly, from Princeton's or torchvision's parameter names. Throws `oasis::Error` with
-  /// `what` as the message prefix.
+  /// Loads a state dict with the parameter names of princeton-vl/RAFT or of torchvision. If a name
+  /// or shape does not match, it throws `oasis::Error`, whose message begins with `what`.
   void load(const checkpoint::StateDict& weights, const std::string& what);
   const RaftConfig& config() const;
-  /// The parameters under Princeton's names, with `downsample.1` for the shortcut's norm.
+  /// The parameters, named as in princeton-vl/RAFT. The normalisation layer in a residual block's
+  /// shortcut is named `downsample.1`.
   const nn::NamedTensors& parameters() const;
   /// Computes the features of `frames`, `[N, 3, H, W]` in [-1, 1]. H and W must be multiples of 8
   /// and at least `config().least_side()`.
   Features encode(const at::Tensor& frames) const;
-  /// The flow from the frames of `first` to those of `second`, not padded or cropped. The context
-  /// of `second` is not used.
+  /// Returns the flow from the frames of `first` to those of `second`, both results of `encode`.
+  /// Nothing is padded or cropped. Only the context features of `first` are used.
   Flow flow(const Features& first, const Features& second) const;
 
  private:

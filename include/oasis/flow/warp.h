@@ -6,8 +6,8 @@ namespace oasis::flow {
 
 /// The value that is sampled at positions outside the frame.
 enum class WarpPadding {
-  border,  ///< the nearest pixel (Resample2d of the E_warp scripts)
-  zeros,   ///< 0
+  border,  ///< the nearest border pixel, like Resample2d in the E_warp metric's scripts
+  zeros,
 };
 
 /// The interpolation between pixels.
@@ -16,10 +16,10 @@ enum class WarpFilter {
   bicubic,   ///< a = -0.75, as in PyTorch; preserves more fine detail
 };
 
-/// Backward warping: `result(x, y) = source(x + dx, y + dy)`, `align_corners` true.
-/// source `[N, C, H, W]`, flow `[N, 2, H, W]` with channels (dx, dy) in pixels on the grid of the
-/// result, pointing into the source: to warp S towards T, give the flow from T to S. Differentiable
-/// with respect to both. Throws `oasis::Error` where the shapes disagree.
+/// Backward warping: `result(x, y) = source(x + dx, y + dy)`, as `grid_sample` with
+/// `align_corners=True`. `source` is `[N, C, H, W]`. `flow` is `[N, 2, H, W]`, with channels (dx,
+/// dy) in pixels. To align frame A with frame B, pass A as `source` and the flow from B to A.
+/// Differentiable with respect to both tensors. Throws `oasis::Error` if their shapes do not match.
 at::Tensor warp(const at::Tensor& source, const at::Tensor& flow, WarpPadding padding,
                 WarpFilter filter = WarpFilter::bilinear);
 

@@ -10,7 +10,9 @@ namespace oasis {
 
 /// Options of `oasis-infer`, under the same names and with the same defaults.
 struct UpscaleOptions {
-  std::string model = {};            ///< as for `--model`; empty: your default, or else an OASIS
+  /// The model, as for `--model`. If empty, the default that was set with `oasis-models default` is
+  /// used, or else an OASIS model.
+  std::string model = {};
   std::string device = {};           ///< "cpu" or "cuda:N"; empty: a GPU if there is one
   std::string precision = {};        ///< "fp32", "bf16" or "fp16"; empty: the device's fastest
   std::optional<double> scale = {};  ///< scale factor of the output; unset: the model's own
@@ -19,9 +21,10 @@ struct UpscaleOptions {
   bool resume = false;
 };
 
-/// Upscales a video, a photo or a folder as `oasis-infer` does, with audio, subtitles and metadata.
-/// Downloads the model if necessary, and sets LibTorch's thread count. Throws `oasis::Error` with
-/// the program's exit code. It also throws for a damaged input, after writing the decodable part.
+/// Upscales a video, a photo or a folder as `oasis-infer` does, keeping audio, subtitles and
+/// metadata. Downloads the model if necessary, and sets LibTorch's thread count. On failure it
+/// throws `oasis::Error`, whose `code()` is the exit code that `oasis-infer` would return. A
+/// damaged input also throws, but only after its decodable part has been written.
 infer::UpscaleReport upscale(const std::filesystem::path& input,
                              const std::filesystem::path& output,
                              const UpscaleOptions& options = {});

@@ -6,19 +6,23 @@
 
 namespace oasis::losses {
 
-/// The mean over all elements of (a - b)^2: eq. 8 on latents, the pixel term of eq. 9 on videos.
+/// The mean of (a - b)^2 over all elements. The OASIS paper applies it to latents (eq. 8) and to
+/// videos (the pixel term of eq. 9).
 at::Tensor mean_squared_error(const at::Tensor& a, const at::Tensor& b);
 
 /// The mean of sqrt((a - b)^2 + epsilon^2) (Charbonnier et al., ICIP 1994), the training loss of
 /// small models. `epsilon` has the same units as the values.
 at::Tensor charbonnier(const at::Tensor& a, const at::Tensor& b, double epsilon = 1e-3);
 
-/// The batch mean of ln(m + epsilon), where m is the mean squared error of one clip; inputs are
-/// `[B, ...]` in [-1, 1]. As in NAFNet (Chen et al., "Simple Baselines for Image Restoration", ECCV
-/// 2022), minimising it maximises PSNR, here that of a whole clip. PSNR is 6.02 dB - 4.343 ln(m),
-/// so a loss lower by 0.23 is a gain of 1 dB. The loss is negative for good clips. `epsilon` bounds
-/// the gradient; 1e-6 corresponds to 66 dB. With `luma` > 0, inputs are `[B, 3, ...]` and m is (1 -
-/// luma) m_RGB + luma m_Y, where m_Y is the error of the BT.601 luma.
+/// A loss whose minimisation maximises the PSNR of each whole clip, as in NAFNet (Chen et al.,
+/// "Simple Baselines for Image Restoration", ECCV 2022). It is the batch mean of ln(m + epsilon),
+/// where m is the mean squared error of one clip. Inputs are `[B, ...]` in [-1, 1].
+///
+/// PSNR is 6.02 dB - 4.343 ln(m), so the loss is negative for good clips, and falls by 0.23 for
+/// each dB gained. `epsilon` bounds the gradient; 1e-6 corresponds to 66 dB.
+///
+/// With `luma` > 0, inputs are `[B, 3, ...]` and `m = (1 - luma) m_RGB + luma m_Y`, where m_Y is
+/// the mean squared error of the BT.601 luma.
 at::Tensor psnr_loss(const at::Tensor& pred, const at::Tensor& reference, double epsilon = 1e-6,
                      double luma = 0);
 

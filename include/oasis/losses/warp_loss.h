@@ -8,8 +8,8 @@ namespace oasis::losses {
 
 /// How the losses of the frame pairs are reduced to one value.
 enum class PairReduction {
-  sum_pairs,   ///< eq. 10: the sum over pairs of the mean over pixels
-  mean_pairs,  ///< the same sum divided by 2 (T - 1)
+  sum_pairs,   ///< the sum over frame pairs of the mean over pixels (the paper's eq. 10)
+  mean_pairs,  ///< the mean over all 2 (T - 1) frame pairs, counting both directions
 };
 
 /// Which pixels contribute to the loss.

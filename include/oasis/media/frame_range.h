@@ -35,8 +35,8 @@ FrameRange parse_time_range(const std::string& text);
 
 /// Reads only those frames of a `VideoReader` that lie in a `FrameRange`.
 ///
-/// A frame is on screen until the next one begins. A time range starts with the frame that is on
-/// screen at the start time, whose timestamp is moved to that time, and its last frame lasts until
+/// A time range starts with the frame that is being displayed at the start time, and that frame's
+/// timestamp is moved to the start time. Likewise, the last frame's duration is adjusted to end at
 /// the end time. Adjustments below 1/20 s are not made, so that a constant frame rate stays
 /// constant.
 class RangedReader {
@@ -60,15 +60,17 @@ class RangedReader {
 
   // Internal: for the library itself; may change.
 
-  /// The frame with which a time range starts. Releases up to 309a23f0 used `next_frame`, so jobs
-  /// that they began must resume with it.
+  /// Selects the first frame of a time range whose start lies between two frames: the frame being
+  /// displayed at that time, or the next one. Releases up to 309a23f0 (version 0.1.0) used
+  /// `next_frame`, so jobs that they began must resume with it.
   enum class Start { frame_on_screen, next_frame };
   RangedReader(VideoReader& reader, const FrameRange& range, Start start);
 
-  /// Whether `Start::next_frame` has left out a frame.
+  /// Whether the range starts one frame later than it would with `Start::frame_on_screen`.
   bool starts_late() const { return starts_late_; }
 
-  /// `StreamReader::last_yuv` for the frame that `next` returned last; null if there is none.
+  /// The frame that `next` returned last, as the decoder's YUV planes before conversion to RGB.
+  /// Null if the reader does not provide them (see `StreamReader::last_yuv`).
   const YuvImage* last_yuv() const { return yuv_.get(); }
 
  private:
@@ -81,7 +83,8 @@ class RangedReader {
   bool in_range(std::int64_t frame, double seconds) const;
   double seconds_of(std::int64_t pts) const;
   bool decode(Decoded& decoded);
-  /// Appends the next frame to `ahead_` if it is in the range, and otherwise ends the range.
+  /// Appends `decoded` to `ahead_` if it is in the range, and otherwise ends the range. `exists` is
+  /// false at the end of the video, where there is no frame to append.
   void accept(Decoded&& decoded, bool exists);
   /// Returns the timestamp at which the video's last frame stops being displayed.
   std::int64_t end_of_video(const Frame& last) const;
@@ -91,8 +94,8 @@ class RangedReader {
   std::deque<Decoded> ahead_;  ///< frames that are decoded but not yet returned
   Frame spare_;                ///< a buffer that is reused for the next frame
   std::shared_ptr<const YuvImage> yuv_;
-  /// Tolerance in seconds, so that rounding cannot move a frame that lies exactly on a bound to
-  /// before it.
+  /// Seconds that are added to each frame's time. Without them, a rounding error could make a frame
+  /// that lies exactly on the range's start or end count as earlier.
   double rounding_;
   bool starts_late_ = false;
   bool over_ = false;

@@ -23,13 +23,14 @@ class Dists {
   /// Allocates the parameters uninitialised. Call `load` before `forward`.
   explicit Dists(c10::Device device);
 
-  /// `trunk`: torchvision's or timm's VGG-16. `head`: the authors' `alpha` and `beta`. Throws as
-  /// `checkpoint::load_strictly`.
+  /// Loads the weights. `trunk` is the state dict of torchvision's or timm's VGG-16, and `head`
+  /// holds the DISTS authors' `alpha` and `beta`. If a name or shape does not match, it throws
+  /// `oasis::Error`, whose message includes `what`.
   void load(const checkpoint::StateDict& trunk, const checkpoint::StateDict& head,
             const std::string& what);
 
-  /// Images `[N, 3, H, W]` in [-1, 1] -> distances `[N]`. Throws `oasis::Error` if the shapes
-  /// differ or are not of this form.
+  /// Returns the distances `[N]` between two batches of images `[N, 3, H, W]` in [-1, 1]. Throws
+  /// `oasis::Error` if the shapes differ or are not of this form.
   at::Tensor forward(const at::Tensor& output, const at::Tensor& reference) const;
 
  private:

@@ -14,51 +14,65 @@
 
 namespace oasis::model {
 
-/// Layers that are added to OASIS, and are trained, stored and run as a part of its `Network`:
+/// Your own layers, added to an OASIS model. They are trained, saved and run as a part of its
+/// `Network`, which calls the three `after_` functions below (the hooks) at these points:
 ///
 ///   lq -> projector -> [hook] -> block -> [hook] -> ... -> eq. 4 -> [hook] -> decoder
 ///
-/// In every precision, all arguments of the hooks are float32 tensors on the network's device.
-/// A hook returns a tensor with the shape of its first argument, in any floating-point dtype. It
-/// may keep its arguments and its result, and an in-place change of an argument has no effect
-/// outside the adapter unless it is returned. Gradient checkpointing does not repeat the hooks.
+/// "Eq. 4" is the paper's one diffusion step, which turns the LQ latent z_L into the restored
+/// latent z_H.
 ///
-/// Only registered parameters and buffers are stored. Parameters are float32, and those that the
-/// factory leaves without `requires_grad` stay frozen. Buffers keep their dtype and shape, and are
-/// updated in place. State that a hook updates, such as an EMA codebook, must be a buffer, since
-/// ranks do not share changes of frozen parameters. The adapter is in training mode only during the
-/// passes that train it. Each device has its own instance, which serves one thread at a time.
+/// Whatever the model's precision, the hooks receive float32 tensors on the network's device. A
+/// hook returns a tensor with the shape of its first argument, in any floating-point dtype. It may
+/// keep references to its arguments and its result. Changing an argument in place affects the
+/// network only if the hook returns that argument. Gradient checkpointing does not run the hooks a
+/// second time.
+///
+/// Only registered parameters and buffers are saved. Parameters are float32, and those that the
+/// factory creates without `requires_grad` stay frozen. Buffers must keep their dtype and shape, so
+/// update them in place. State that a hook updates, such as an EMA codebook, must be a buffer,
+/// because frozen parameters are not synchronised between ranks.
+///
+/// The adapter is in training mode only during the passes that train it. Each device has its own
+/// instance, which is used by one thread at a time.
 class Adapter : public torch::nn::Module {
  public:
-  /// z_L `[B, C, n+1, h/2, w/2]`, and the clip `[B, 3, 4n+1, h, w]` in [-1, 1] that it came from.
+  /// Returns the latent that the DiT receives. `z_l` is the projector's output
+  /// `[B, C, n+1, h/2, w/2]`, and `lq` is the input clip `[B, 3, 4n+1, h, w]` in [-1, 1]. To
+  /// replace the projector, compute the result from `lq` alone.
   virtual at::Tensor after_projector(const at::Tensor& z_l, const at::Tensor& /*lq*/) {
     return z_l;
   }
 
-  /// The tokens `[B, grid.count(), dim]` after a block, counted from 0. This hook also runs
-  /// without the other two where the DiT is called directly, as by `LossInputs::velocity`.
+  /// Called after each DiT block with its output `tokens`, `[B, grid.count(), dim]`, and returns
+  /// the tokens with which the DiT continues. `block` counts from 0. When the DiT is called
+  /// directly, as by `LossInputs::velocity`, this is the only hook that runs.
   virtual at::Tensor after_block(const at::Tensor& tokens, std::int64_t /*block*/,
                                  const TokenGrid& /*grid*/) {
     return tokens;
   }
 
-  /// z_H of eq. 4, and the z_L that the DiT received.
+  /// Returns the latent that the decoder receives. `z_h` is the restored latent after the diffusion
+  /// step, and `z_l` is the latent that the DiT received.
   virtual at::Tensor after_step(const at::Tensor& z_h, const at::Tensor& /*z_l*/) { return z_h; }
 
-  /// The peak memory of all hooks for one clip, which the memory plans add. With gradients, it
-  /// includes what they keep for the backward pass. A token covers 4x4 pixels of four LQ frames.
+  /// Returns the peak memory that all hooks need for one clip, which OASIS adds to its memory
+  /// estimates. If `with_gradients` is true, include the tensors saved for the backward pass. One
+  /// token of `grid` covers 4x4 pixels of four LQ frames.
   virtual std::int64_t activation_bytes(const TokenGrid& /*grid*/, bool /*with_gradients*/) const {
     return 0;
   }
 };
 
-/// Builds an adapter on the CPU from the section `adapter:`, in which a key that it does not read
-/// is an error. It may be called several times, and its arguments are valid only during the call.
+/// Builds an adapter on the CPU from the configuration's section `adapter:`. A key of that section
+/// that the factory does not read is an error. A factory may be called several times, and must not
+/// keep references to its arguments.
 using AdapterFactory =
     std::function<std::shared_ptr<Adapter>(const SettingsReader&, const WanDitConfig&)>;
 
-/// Makes `adapter.name: NAME` known to this process. Throws `oasis::Error` (usage) if the name is
-/// empty or taken, or if the function is empty.
+/// Registers an adapter in this process, so that a configuration can select it with
+/// `adapter.name: NAME`. Throws `oasis::Error` (usage) if the name is empty or taken, or if
+/// `factory` is empty.
 void register_adapter(const std::string& name, AdapterFactory factory);
 
 }  // namespace oasis::model

@@ -21,28 +21,31 @@ struct ModelDescription;
 struct ModelFolder;
 enum class WeightsChoice : std::uint8_t;
 
-/// The OASIS network of a model folder: projector, DiT, decoder and an optional adapter, with the
-/// folder's timestep and prompt. It runs whole clips on its device, without tiles or chunks, and is
+/// The network of an OASIS model folder: projector, DiT, decoder and an optional adapter, with the
+/// folder's timestep and prompt. It runs whole clips on its device, without tiles or chunks. It is
 /// differentiable with respect to its input and to parameters on which `requires_grad_()` was
-/// called. One object serves one thread at a time.
+/// called. Only one thread at a time may use an object.
 struct Network {
-  /// Loads the weights that inference uses (the EMA, if the folder has one) and applies the head
-  /// map. Only the device and precision of `options` are used. Throws `oasis::Error` that names
-  /// what is missing or mismatched, such as an unregistered attention pattern or adapter.
+  /// Loads the weights that inference uses (the EMA, if the folder has one), and gives each
+  /// attention head the pattern that the folder's head map assigns to it. Only the device and
+  /// precision of `options` are used. Throws `oasis::Error` that names what is missing or
+  /// mismatched, such as an unregistered attention pattern or adapter.
   static Network load(const std::filesystem::path& folder, const LoadOptions& options = {});
 
   Network(Network&& other) noexcept;
   ~Network();
 
-  /// lq `[B, 3, 4n+1, h, w]` in [-1, 1], h and w multiples of 4 -> `[B, 3, 4n+1, 4h, 4w]`, not
-  /// clamped: `decode(restore(project(lq)), lq)`. Throws `oasis::Error` for other shapes.
+  /// Upscales a clip by computing `decode(restore(project(lq)), lq)`. `lq` is `[B, 3, 4n+1, h, w]`
+  /// in [-1, 1], with h and w multiples of 4. The result is `[B, 3, 4n+1, 4h, 4w]`, not clamped.
+  /// Throws `oasis::Error` for other shapes.
   at::Tensor forward(const at::Tensor& lq) const;
 
-  /// Eq. 3: the latent z_L `[B, C, n+1, h/2, w/2]` of lq, in float32. Not differentiable in models
-  /// that use the VAE's encoder instead of the projector (`encodes_lq`).
+  /// Maps the clip `lq` to its float32 latent z_L, `[B, C, n+1, h/2, w/2]` (the paper's eq. 3). Not
+  /// differentiable in models that use the VAE's encoder instead of the projector (`encodes_lq`).
   at::Tensor project(const at::Tensor& lq) const;
-  /// Eq. 4, one diffusion step: z_H = z_L - sigma * dit(z_L). Training, routing and inference all
-  /// call this function; LibTorch's profiler shows it as "oasis::restore".
+  /// Restores the LQ latent in one diffusion step: z_H = z_L - sigma * dit(z_L) (the paper's
+  /// eq. 4). Training, routing and inference all call this function; LibTorch's profiler shows it
+  /// as "oasis::restore".
   at::Tensor restore(const at::Tensor& z_l) const;
   /// Decodes the latent z_H to frames. A conditional decoder also reads `lq`.
   at::Tensor decode(const at::Tensor& z_h, const at::Tensor& lq) const;
@@ -53,15 +56,17 @@ struct Network {
 
   std::shared_ptr<Projector> projector;  ///< in float32, unless the precision is float64
   std::shared_ptr<WanDit> dit;
-  /// The folder's added layers (oasis/model/adapter.h), or null. `project`, `restore` and the DiT
-  /// call their hooks. They are in evaluation mode until you call `adapter->train()`.
+  /// The model's adapter (user-defined layers, see oasis/model/adapter.h), or null. `project`,
+  /// `restore` and the DiT call its hooks. It is in evaluation mode until you call
+  /// `adapter->train()`.
   std::shared_ptr<Adapter> adapter;
   at::Tensor prompt;  ///< the prompt embedding [n, text_dim], in the projector's dtype
 
   // Internal: for the library itself; may change.
 
-  /// Loads without applying the head map, so all heads stay global. Every file is loaded strictly,
-  /// with memory for only one copy of the weights.
+  /// Loads the network but ignores the folder's head map, so all heads use global attention. Every
+  /// file must have exactly the expected tensors. Loading needs memory for only one copy of the
+  /// weights.
   static Network load(const ModelFolder& model, const LoadOptions& options, WeightsChoice choice,
                       bool with_decoder = true);
 
@@ -70,15 +75,17 @@ struct Network {
 
   /// Sets `adapter`, and connects it to the DiT.
   void set_adapter(const std::shared_ptr<Adapter>& added);
-  /// The last part of `project`, for a caller that has made the latent in another way.
+  /// Applies the adapter's hook `after_projector` to `z_l`, if there is an adapter. `project`
+  /// already does this, so call it only for a latent that was computed in another way.
   at::Tensor after_projector(const at::Tensor& z_l, const at::Tensor& lq) const;
 
-  /// Precomputes all that depends only on timestep and prompt. `restore` is then faster, but no
-  /// longer differentiable, and the weights must not change.
+  /// Precomputes the DiT's values that depend only on the timestep and the prompt. Afterwards
+  /// `restore` is faster but no longer differentiable, and the weights must not change.
   void fold_conditioning();
 
   std::unique_ptr<Decoder> decoder;  ///< null if loaded with `with_decoder` false
-  /// The VAE encoder. Null unless the model `encodes_lq` or a caller has loaded one.
+  /// The VAE encoder. Null unless the model uses it in place of the projector (`encodes_lq`), or a
+  /// caller has loaded one.
   std::shared_ptr<Encoder> encoder;
   ModelDescription& about;
 
@@ -87,7 +94,9 @@ struct Network {
 
   std::unique_ptr<ModelDescription> description_;  ///< owns `about`
   bool folded_ = false;
-  bool streams_ = false;  ///< see `NetworkLoads`
+  /// If true, `decode` processes a clip piece by piece when gradients are off, to save memory. It
+  /// is set for networks that a custom model loads for inference (see `NetworkLoads`).
+  bool streams_ = false;
 };
 
 }  // namespace oasis::model

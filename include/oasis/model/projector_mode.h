@@ -2,10 +2,10 @@
 
 namespace oasis::model {
 
-/// Selects the frames that the projector receives.
+/// Selects the input of the projector, which maps LQ frames to the DiT's latent.
 enum class ProjectorMode {
-  native_2x,     ///< the LQ frames at their own size, unshuffled by 2: 48 inputs
-  upsampled_8x,  ///< the frames after bicubic x4, unshuffled by 8: 768 inputs
+  native_2x,     ///< the LQ frames, pixel-unshuffled by 2: 48 channels per four frames
+  upsampled_8x,  ///< the frames after bicubic x4, pixel-unshuffled by 8: 768 channels
 };
 
 }  // namespace oasis::model

@@ -14,12 +14,12 @@
 namespace oasis::model {
 
 struct TileSettings {
-  Size tile;                       ///< in source pixels; 0 in both: chosen automatically
-  std::int64_t overlap = 16;       ///< between tiles, in source pixels
-  std::int64_t memory_budget = 0;  ///< bytes for the automatic choice; 0: no limit
+  Size tile;  ///< in LQ pixels; 0x0 chooses the size automatically
+  std::int64_t overlap = 16;  ///< between tiles, in LQ pixels
+  std::int64_t memory_budget = 0;  ///< bytes that an automatic tile size must fit; 0: no limit
 };
 
-/// Statistics of a model's work since its construction.
+/// Counts and timings of what a model has processed since its construction.
 struct ModelWork {
   std::int64_t clips = 0;  ///< number of clips passed to the network
   std::int64_t tiles = 0;  ///< tiles per frame in the most recent clip
@@ -29,11 +29,14 @@ struct ModelWork {
 /// The position of a scene in its video.
 struct Scene {
   std::int64_t first = 0;  ///< number of its first frame, counted from 0
-  std::int64_t done = 0;   ///< number of leading frames of the scene whose results are not needed
+  /// The number of frames at the scene's start whose results are not needed, for example because a
+  /// resumed run has already written them.
+  std::int64_t done = 0;
 };
 
-/// The interface through which `upscale_frames` runs a video upscaler. The frames of a scene are
-/// pushed one by one, and all are returned, in order, as soon as the model has finished them.
+/// The interface through which `upscale_frames` runs a video upscaler. The caller pushes the frames
+/// of a scene one by one. The model returns every upscaled frame, in order, as soon as that frame
+/// is finished.
 class SceneModel {
  public:
   virtual ~SceneModel() = default;
@@ -41,21 +44,23 @@ class SceneModel {
   /// The device of input and output frames.
   virtual c10::Device device() const { return c10::kCPU; }
 
-  /// The scale factor, as `ClipRules::scale`.
+  /// The ratio of the output's width and height to the input's.
   virtual std::int64_t scale() const { return kScale; }
 
-  /// The colour correction that was requested (`SceneSettings::color_fix`) and that the model
-  /// leaves to its caller: "wavelet", "adain", or empty for none. `upscale_frames` applies it.
+  /// The colour correction that the caller must apply to the model's output: "wavelet", "adain", or
+  /// empty for none. A model returns the requested `SceneSettings::color_fix` here if it does not
+  /// apply that correction itself. `upscale_frames` then applies it.
   virtual std::string color_fix() const { return {}; }
 
   /// Starts a new scene. No state of the previous scene is used.
   virtual void begin(const Scene& scene) = 0;
 
   /// Takes the scene's next frame (`[3, h, w]`, float32, black 0 and white 1) and does not modify
-  /// it. Returns the frames that are now finished, except the scene's first `done` frames. Each is
-  /// `[3, s h, s w]` with s = `scale()`, float32 and not clamped, and must not be modified. On a
-  /// GPU their computation may still be pending on return. A frame that repeats the previous one
-  /// may be the same tensor.
+  /// it. A frame that repeats the previous one may be the same tensor.
+  ///
+  /// Returns the upscaled frames that are now finished, leaving out the scene's first `Scene::done`
+  /// frames. Each is `[3, s h, s w]` with s = `scale()`, float32 and not clamped, and must not be
+  /// modified. On a GPU, their computation may still be pending on return.
   virtual std::vector<at::Tensor> push(const at::Tensor& frame) = 0;
 
   /// Ends the scene and returns its remaining frames.
@@ -71,34 +76,38 @@ class SceneModel {
   /// A callback that receives one finished frame, in the format that `push` returns.
   using Receiver = std::function<void(const at::Tensor&)>;
 
-  /// Lets the model pass finished frames to `receiver` one by one, so that a chunk's frames need
-  /// not be in VRAM together. They precede any frames that the same call returns. If `receiver`
-  /// runs out of memory, it may be given that frame again. With an empty `receiver`, all frames are
-  /// returned.
+  /// Lets the model pass finished frames to `receiver` one by one instead of returning them, so
+  /// that a chunk's frames need not be in VRAM together. If a call both delivers and returns
+  /// frames, the delivered ones come first in the video. If `receiver` runs out of memory, it may
+  /// be given the same frame again. With an empty `receiver`, all frames are returned.
   virtual void deliver_to(const Receiver& /*receiver*/) {}
 };
 
 struct SceneSettings {
-  std::int64_t chunk = 33;   ///< frames that the model sees at once; `frame_step * n + 1`
+  /// The number of frames that the model processes at once: `ClipRules::frame_step * n + 1`.
+  std::int64_t chunk = 33;
   std::int64_t overlap = 8;  ///< frames that neighbouring chunks share; at most half a chunk
   TileSettings tiles;
   bool stabilise = true;          ///< reduce the flicker of per-frame models
   std::filesystem::path parts;    ///< folder for the state of a resumable run; empty: not resumable
-  std::int64_t part_frames = 64;  ///< frames per part of a resumable run
-  /// The option "repeat-frames" of `LoadOptions::options`, for models that support it. 1 keeps the
-  /// value that the model was loaded with.
+  std::int64_t part_frames = 64;  ///< frames in each separately saved segment of a resumable run
+  /// How many times each frame is fed to the model, as with `--repeat-frames`, for models that
+  /// support it. With 1, the model keeps the value that it was loaded with
+  /// (`LoadOptions::options`).
   std::int64_t repeats = 1;
   /// Colour correction against the input, for any model: "none", "wavelet" or "adain"; empty: as
   /// the model recommends.
   std::string color_fix;
-  /// Reuse earlier results. A model that runs in chunks repeats its previous output for a repeated
-  /// frame (the same tensor). On the CPU, a per-frame model recomputes only the changed areas.
+  /// Whether to skip work on unchanged content. If a frame is pushed twice as the same tensor, a
+  /// model that runs in chunks repeats its previous output. On the CPU, a per-frame model
+  /// recomputes only the areas that changed.
   bool reuse = true;
-  /// On the CPU, a per-frame model upscales the next frames while the caller handles the previous
-  /// one. `SceneModel::push` then returns a frame up to two calls later, as with several devices.
+  /// If true, a per-frame model on the CPU upscales the next frames in the background while the
+  /// caller handles the previous one. `SceneModel::push` then returns a frame's result up to two
+  /// calls later.
   bool ahead = false;
-  /// Goes into the names of the model's state files in `parts`, so that two models can share the
-  /// folder.
+  /// A text that is added to the names of the model's state files, so that two models can share the
+  /// folder `parts`.
   std::string state_tag = {};
 };
 

@@ -17,17 +17,19 @@
 
 namespace oasis::nn {
 
-/// Positions of tokens in a `TokenGrid`, counted from 0: int64 tensors on the CPU. The six tensors
-/// of the queries and the keys broadcast against each other; their shapes are otherwise
-/// unspecified, so combine them with elementwise operators only.
+/// The positions of tokens in a `TokenGrid`, counted from 0, as int64 tensors on the CPU. A mask
+/// function receives one `TokenCoordinates` for the queries and one for the keys. All six tensors
+/// broadcast against each other, but their shapes are otherwise unspecified, so combine them with
+/// elementwise operators only.
 struct TokenCoordinates {
   at::Tensor frame;
   at::Tensor row;
   at::Tensor col;
 };
 
-/// An attention pattern. Only `mask` is required: the forward and backward pass, the routing score
-/// and the FLOP count follow from it. All methods may be called from several threads at once.
+/// Decides which keys each query of a self-attention head attends to. A subclass only has to
+/// implement `mask`: the forward and backward pass, the routing score and the FLOP count are
+/// derived from it. All methods may be called from several threads at once.
 class AttentionPattern {
  public:
   AttentionPattern();
@@ -45,21 +47,23 @@ class AttentionPattern {
   /// `[batch, tokens, heads, D]` of one floating-point type on one device, with `grid.count()`
   /// tokens in (frame, row, column) order; the inputs need not be contiguous.
   ///
-  /// The default computes blocks of queries with the keys that each block attends to, on a GPU by
-  /// a fused kernel, and never forms a tokens x tokens matrix. It is differentiable once; the
-  /// pattern must outlive the backward pass, as registered patterns do. Throws `oasis::Error` if
-  /// the shapes do not fit or the mask is invalid.
+  /// The default implementation processes the queries in blocks, each with only the keys that it
+  /// attends to, and never forms a tokens x tokens matrix. On a GPU it uses a fused kernel. It
+  /// supports first derivatives only. The pattern must outlive the backward pass, as registered
+  /// patterns do. Throws `oasis::Error` if the shapes do not fit or the mask is invalid.
   ///
   /// Override it to add a fast path, which must give the same result and support autograd if the
   /// pattern is trained. It may call `AttentionPattern::attend` for inputs it does not handle.
   ///
-  /// To choose keys by content, override this and `pairs`, and allow every candidate in `mask`.
-  /// Only `routing::Score::output` can judge such a pattern.
+  /// For a pattern that chooses its keys from the values of q and k, such as top-k attention,
+  /// override this function and `pairs`, and let `mask` allow every key that may be chosen. Route
+  /// such a pattern with `routing::Score::output`, because the other scores look only at the mask.
   virtual at::Tensor attend(const at::Tensor& q, const at::Tensor& k, const at::Tensor& v,
                             const TokenGrid& grid) const;
 
   /// The number of (query, key) pairs that `mask` selects; a head costs 4 * D FLOPs per pair. The
-  /// default counts them. Override it if there is a closed form, or if `attend` uses fewer.
+  /// default evaluates the mask and counts them. Override it if there is a closed form, or if your
+  /// `attend` computes fewer pairs than the mask allows.
   virtual double pairs(const TokenGrid& grid) const;
 
   /// The name, with parameters, under which `find_pattern` created this pattern; otherwise
@@ -73,12 +77,13 @@ class AttentionPattern {
   std::unique_ptr<State> state_;
 };
 
-/// `AttentionPattern::mask` as a function.
+/// A function that returns whether each query attends to each key, under the rules of
+/// `AttentionPattern::mask`.
 using MaskFunction = std::function<at::Tensor(const TokenCoordinates& query,
                                               const TokenCoordinates& key, const TokenGrid& grid)>;
 
 /// Creates a pattern from the parameters in its name: {3, 7, 7} for "window:3x7x7", none for
-/// "window". It throws `oasis::Error` for parameters that it does not accept.
+/// "window". A factory should throw `oasis::Error` for parameters that it does not accept.
 using PatternFactory =
     std::function<std::unique_ptr<AttentionPattern>(const std::vector<std::int64_t>& parameters)>;
 
@@ -87,19 +92,23 @@ using PatternFactory =
 /// `oasis::Error` (usage) if the name is invalid or taken, or the function is empty. Thread-safe.
 void register_pattern(const std::string& name, PatternFactory factory);
 
-/// Registers a pattern that is only a mask and has no parameters, under the same rules.
+/// Registers a pattern that has no parameters and is defined by its mask alone. The rules for
+/// `name` and the errors are those of the overload above.
 void register_pattern(const std::string& name, MaskFunction mask);
 
-/// The pattern called `NAME` or `NAME:AxBx...`, where the parameters are non-negative integers, or
-/// the one defined as `NAME=EXPRESSION`, such as "temporal=dy == 0 and dx == 0". A definition needs
-/// no registration and does not reserve its name. The pattern is created on first use and lives
-/// until the process ends. Throws `oasis::Error` (usage) for an unknown name, invalid parameters or
-/// an invalid expression. Thread-safe.
+/// Returns the pattern for `name`, which has one of three forms. `NAME` is a registered pattern.
+/// `NAME:AxBx...` is a registered pattern with non-negative integer parameters. `NAME=EXPRESSION`,
+/// such as "temporal=dy == 0 and dx == 0", defines a pattern on the spot, without registering or
+/// reserving NAME.
+///
+/// The pattern is created on first use and lives until the process ends. Throws `oasis::Error`
+/// (usage) for an unknown name, invalid parameters or an invalid expression. Thread-safe.
 ///
 /// "global", "intra" and "window" (3x5x5, or "window:FRAMESxROWSxCOLS") are always registered.
 const AttentionPattern& find_pattern(std::string_view name);
 
-/// `NAME` of a definition `NAME=EXPRESSION`; any other argument of `find_pattern` unchanged.
+/// Returns `NAME` if `entry` is a pattern definition `NAME=EXPRESSION`, and otherwise `entry`
+/// unchanged.
 std::string pattern_name(std::string_view entry);
 
 /// The registered names, sorted.

@@ -22,23 +22,27 @@ struct AttentionWindow {
 };
 
 /// The name of every head's attention pattern, indexed `[layer][head]`: "global", "window:3x7x7",
-/// or anything else that `find_pattern` accepts (oasis/nn/attention_pattern.h). A pattern that the
-/// file defines under `patterns:` stands here as `NAME=EXPRESSION`.
+/// or anything else that `find_pattern` accepts (oasis/nn/attention_pattern.h). A pattern that
+/// `head_map.yaml` defines under `patterns:` appears here as its whole definition,
+/// `NAME=EXPRESSION`.
 using HeadPatterns = std::vector<std::vector<std::string>>;
 
-/// The contents of a model's `head_map.yaml`. Only `window` and `layers` affect what the model
-/// computes; the other fields record how the map was found and may be empty.
+/// A head map assigns an attention pattern to each head of the DiT. It is stored in a model's
+/// `head_map.yaml`. Only `window` and `layers` affect what the model computes; the other fields
+/// record how routing chose the patterns, and may be empty.
 struct HeadMap {
   AttentionWindow window;  ///< the extent for heads named "window" without parameters
   HeadPatterns layers;
 
-  std::optional<double> rho;     ///< fraction of heads kept global, 0 to 1
-  std::optional<double> budget;  ///< limit as a fraction of the all-global attention FLOPs, 0 to 1
-  std::string score;             ///< the divergence measure, for example "forward_floor"
-  std::int64_t videos = 0;       ///< number of videos scored
-  std::string videos_hash;       ///< hash of the names and sizes of the scored videos
-  std::string model;             ///< "sha256:..." of the routed weights
-  std::string note;              ///< one line of free text
+  std::optional<double> rho;  ///< fraction of heads kept global, 0 to 1
+  /// The FLOP limit given to routing, as a fraction (0 to 1) of the attention FLOPs with all heads
+  /// global.
+  std::optional<double> budget;
+  std::string score;        ///< the divergence measure, for example "forward_floor"
+  std::int64_t videos = 0;  ///< number of videos scored
+  std::string videos_hash;  ///< hash of the names and sizes of the scored videos
+  std::string model;        ///< "sha256:..." of the weights that were scored
+  std::string note;         ///< one line of free text
 };
 
 /// Reads a map for a transformer with `layers` layers of `heads` heads. Throws `oasis::Error`
@@ -46,22 +50,24 @@ struct HeadMap {
 /// is not registered.
 HeadMap read_head_map(const std::filesystem::path& path, std::int64_t layers, std::int64_t heads);
 
-/// Writes the file atomically. Throws `oasis::Error` if it cannot be written, or (usage) if the
-/// window is invalid, a pattern is not registered, or a name has two meanings. The file has format
-/// 2 if a head's pattern is an expression, and format 1 otherwise.
+/// Writes a head map atomically. Throws `oasis::Error` if the file cannot be written. Throws it
+/// with the code `usage` if the window is invalid, a pattern is not registered, or one name stands
+/// for two different patterns. The file's format version is 2 if a pattern is defined by an
+/// expression, and 1 otherwise.
 void write_head_map(const std::filesystem::path& path, const HeadMap& map);
 
 /// The map of an unrouted transformer: every head is "global".
 HeadMap all_global(std::int64_t layers, std::int64_t heads);
 
-/// The number of heads whose entry, or the name that it defines, is exactly `pattern`.
+/// The number of heads whose pattern is exactly `pattern`. A head with a definition
+/// `NAME=EXPRESSION` also counts if `pattern` is its `NAME`.
 std::int64_t count_heads(const HeadMap& map, const std::string& pattern);
 
-/// The distinct entries of the form `NAME=EXPRESSION`, sorted.
+/// Returns the map's pattern definitions (`NAME=EXPRESSION`), sorted and without duplicates.
 std::vector<std::string> defined_patterns(const HeadMap& map);
 
-/// The pattern that an entry of a map with this `window` stands for: `find_pattern(name)`, except
-/// that "window" without parameters has the extent `window`.
+/// Returns the pattern for a head map's entry `name`. This is `find_pattern(name)`, except that a
+/// plain "window" gets its extent from `window`, which should be the map's `HeadMap::window`.
 const AttentionPattern& resolve_pattern(std::string_view name, AttentionWindow window);
 
 }  // namespace oasis::nn

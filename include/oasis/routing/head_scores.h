@@ -10,11 +10,13 @@ namespace oasis::routing {
 /// The measure of how much a head's attention changes when it is restricted to fewer keys; lower
 /// means less change. Below, p is a query's attention distribution and m its mass on the kept keys.
 enum class Score {
-  forward_floor,  ///< KL(p || p restricted), with eps instead of 0 on the keys left out
-  reverse,        ///< KL(p restricted || p) = -ln m
-  leaked_mass,    ///< 1 - m
-  /// The mean square of the change that the head adds to a token of the residual stream, over that
-  /// token's variance (docs/routing.md). Unlike the others, it depends on the head's values.
+  /// KL(p || p restricted), with `ScoreOptions::eps` in place of 0 on the dropped keys.
+  forward_floor,
+  reverse,      ///< KL(p restricted || p) = -ln m
+  leaked_mass,  ///< 1 - m
+  /// Measures how much the pattern changes the head's contribution to the residual stream: the mean
+  /// square of that change in a token, divided by the token's variance (docs/routing.md). Unlike
+  /// the other scores, it also depends on the attention values V.
   output,
 };
 
@@ -24,7 +26,8 @@ std::vector<std::string> default_patterns();
 /// Parameters of the head scores.
 struct ScoreOptions {
   nn::AttentionWindow window;  ///< the extent of the pattern "window" without parameters
-  /// The floor of `Score::forward_floor`. It must be in (0, 1), and far below 1 / number of tokens.
+  /// The probability that `Score::forward_floor` gives to the keys that a pattern drops, which
+  /// keeps the KL divergence finite. It must be in (0, 1), and far below 1 / number of tokens.
   double eps = 1e-8;
   /// The patterns to score, without "global".
   std::vector<std::string> patterns = default_patterns();

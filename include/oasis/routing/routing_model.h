@@ -19,46 +19,52 @@ namespace oasis::routing {
 struct RoutingModelOptions {
   c10::Device device = c10::Device(c10::kCPU);
   c10::ScalarType precision = c10::kFloat;  ///< dtype of the transformer's weights and matmuls
-  /// Route base weights that were never trained with the projector. Latents then come from the VAE
-  /// encoder if the folder has one, otherwise from a projector initialised by ridge regression.
+  /// Set it to score a base model, such as Wan2.1, that was never trained with the projector. The
+  /// latents then come from the VAE encoder if the folder has one, and otherwise from the
+  /// projector, which must have been initialised by ridge regression.
   bool on_base = false;
   ScoreOptions scores = {};
-  std::optional<double> timestep = {};  ///< if set, it replaces the model's
+  std::optional<double> timestep = {};  ///< if set, it replaces the model's diffusion timestep
 };
 
-/// A model folder's transformer with all heads global, and the projector or encoder that feeds it.
-/// One object serves one thread at a time.
+/// Measures how much each attention head would change under each candidate pattern. It holds a
+/// model folder's transformer with all heads global, and the projector or encoder that makes the
+/// transformer's input. Only one thread at a time may use an object.
 class RoutingModel {
  public:
   /// Throws `oasis::Error` if the model does not load, a pattern is not registered, or `on_base`
   /// finds neither an encoder nor an initialised projector.
   RoutingModel(const std::filesystem::path& folder, const RoutingModelOptions& options);
 
-  /// Scores every head on `clips`, each `[1, 3, 4n+1, h, w]` in [-1, 1] with h and w multiples of
-  /// 4: the mean divergence of each pattern and its cost on these clips, as `assign` takes them.
-  /// Runs the transformer once per clip. Throws `oasis::Error` if there is no clip, one has another
-  /// shape, or a score is not finite.
+  /// Scores every head on `clips`, and returns the input for `assign`: each pattern's divergence
+  /// and cost, averaged over the clips. Each clip is `[1, 3, 4n+1, h, w]` in [-1, 1], with h and w
+  /// multiples of 4. Runs the transformer once per clip. Throws `oasis::Error` if there is no clip,
+  /// a clip has another shape, or a score is not finite.
   AssignmentProblem problem(const std::vector<at::Tensor>& clips,
                             Score divergence = Score::forward_floor) const;
 
   // Internal: for the library itself; may change.
 
-  /// The scores of one clip, averaged over its queries: `[layers, heads, scores, patterns]`. lq
-  /// `[1, 3, 4n+1, h, w]` in [-1, 1], h and w multiples of 4. Runs the transformer once; throws
-  /// `oasis::Error` if a score is not finite. `Score::output` comes alone, the others together.
+  /// Returns the scores of one clip, averaged over its queries:
+  /// `[layers, heads, scores, patterns]`. If `wanted` is `Score::output`, the axis `scores` holds
+  /// only that score; otherwise it holds the three other kinds. `lq` is `[1, 3, 4n+1, h, w]` in
+  /// [-1, 1], with h and w multiples of 4. Runs the transformer once. Throws `oasis::Error` if a
+  /// score is not finite.
   at::Tensor score(const at::Tensor& lq, Score wanted = Score::forward_floor) const;
 
-  /// Returns the squared norm of the all-global velocity, followed by that of its change under each
-  /// map: `[1 + maps]`, float64 on the CPU. `lq` is as for `score`.
+  /// Measures how much each of `maps` changes the transformer's output (the velocity) on the clip
+  /// `lq`. Returns `[1 + maps]` values, float64 on the CPU: the squared norm of the velocity with
+  /// all heads global, and then, for each map, the squared norm of the difference from that
+  /// velocity. `lq` is shaped as for `score`.
   at::Tensor velocity_changes(const at::Tensor& lq,
                               const std::vector<nn::HeadPatterns>& maps) const;
 
-  /// Returns the pooled attention map (`pooled_attention`) of every head,
-  /// `[layers, heads, side, side]` on the CPU. `lq` is as for `score`.
+  /// Returns every head's attention matrix on the clip `lq`, pooled to `side` x `side` cells for
+  /// display: `[layers, heads, side, side]` on the CPU. `lq` is shaped as for `score`.
   at::Tensor attention_maps(const at::Tensor& lq, std::int64_t side) const;
 
-  /// Returns the attention of the query at the clip's centre over all tokens,
-  /// `[layers, heads, n+1, rows, cols]` on the CPU. `lq` is as for `score`.
+  /// Returns, for every head, the attention weights from the token at the clip's centre to all
+  /// tokens: `[layers, heads, n+1, rows, cols]` on the CPU. `lq` is shaped as for `score`.
   at::Tensor query_attention(const at::Tensor& lq) const;
 
  private:

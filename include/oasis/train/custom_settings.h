@@ -6,24 +6,28 @@
 
 namespace oasis::train {
 
-/// The `custom:` section of a training configuration, after `base:` and `--set`.
+/// The `custom:` section of a training configuration, which holds your program's own settings. It
+/// includes the values inherited through `base:` and the overrides of `--set`.
 class CustomSettings : public SettingsReader {};
 
-/// What custom losses need. Memory and disk space are planned before the losses exist, so the plans
-/// rely on these figures. Sizes are per rank, and none may be negative.
+/// The inputs and the memory that your custom losses need. The trainer estimates memory and disk
+/// space before it creates the losses, so it relies on these figures. Sizes are per rank, and none
+/// may be negative.
 struct ExtensionNeeds {
-  /// Whether a loss reads `LossInputs::video`. If no loss does, a step does not run the decoder,
-  /// and `Extensions::on_step` may get no "gain_db".
+  /// Whether a custom loss reads the decoded frames, `LossInputs::video`. If neither a custom nor a
+  /// built-in loss needs them, a step skips the decoder. `Extensions::on_step` may then get no
+  /// "gain_db" (the training PSNR over bicubic).
   bool frames = true;
-  /// The elements of all `LossTerm::trained` tensors. The plans add their float32 values, their
-  /// gradients and their optimizer state.
+  /// The total number of elements in the losses' own trained parameters (`LossTerm::trained`). The
+  /// estimates add their float32 values, gradients and optimizer state.
   std::int64_t trained_parameters = 0;
   std::int64_t frozen_bytes = 0;      ///< other weights on the device, such as a teacher's
   std::int64_t activation_bytes = 0;  ///< the losses' peak memory for one micro-batch
-  /// The calls of `LossInputs::velocity` with gradients in one micro-batch. The plan adds their
-  /// activations, so `activation_bytes` leaves them out.
+  /// How many times the losses call `LossInputs::velocity` with gradients in one micro-batch. The
+  /// memory estimate adds the activations of these calls, so leave them out of `activation_bytes`.
   std::int64_t velocity_calls = 0;
-  /// Whether a loss reads `LossInputs::target_latent` even if `loss.latent` is off.
+  /// Set it if a custom loss reads `LossInputs::target_latent`. The trainer then computes that
+  /// latent even if the built-in `loss.latent` is off.
   bool target_latent = false;
 };
 

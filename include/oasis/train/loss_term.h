@@ -13,41 +13,49 @@
 
 namespace oasis::train {
 
-/// A (down, right) offset in pixels for each sample, from 0 to `loss.shift`. Empty means no shift.
+/// For each sample, a random (down, right) offset from 0 to `loss.shift` HQ pixels. Prediction and
+/// target are cropped at this offset before a perceptual or adversarial loss, which prevents grid
+/// artefacts. An empty vector means no shift.
 using Shifts = std::vector<std::array<std::int64_t, 2>>;
 
-/// Maps a latent `[B, C, n+1, H, W]` with even H and W, and timesteps `[B]` from 0 to 1000, to the
-/// DiT's float32 velocity (noise - clean latent). Throws `oasis::Error` for other shapes.
+/// Runs the DiT on a latent `[B, C, n+1, H, W]` with even H and W, at timesteps `[B]` from 0 to
+/// 1000. Returns the predicted velocity (noise minus clean latent) in float32. Throws
+/// `oasis::Error` for other shapes.
 using Velocity = std::function<at::Tensor(const at::Tensor& latent, const at::Tensor& timesteps)>;
 
-/// One micro-batch, on the training device. Each term gets its own copies of the tensors, so an
-/// in-place change affects only that term. For autograd, the copies are the originals: a term can
-/// differentiate `video` with respect to `latent`, and a hook sees the gradient of the whole loss.
+/// The inputs of a loss term for one micro-batch, on the training device. Each term gets its own
+/// copies of the tensors, so an in-place change affects only that term. Autograd treats the copies
+/// as the original tensors: a term can differentiate `video` with respect to `latent`, and a
+/// gradient hook on a copy sees the gradient of the whole loss.
 struct LossInputs {
-  /// The prediction `[B, 3, T, H, W]`, float32, not clamped; undefined if the model has none, or
-  /// if no loss needs frames (`ExtensionNeeds::frames`).
+  /// The predicted frames `[B, 3, T, H, W]`, float32, not clamped. Undefined if the model outputs
+  /// no frames, or if no loss needs them (`ExtensionNeeds::frames`).
   at::Tensor video;
-  at::Tensor hq;             ///< the target of `video`, in [-1, 1]
-  at::Tensor lq;             ///< the model's input `[B, 3, T, H/4, W/4]`, in [-1, 1]
-  at::Tensor latent;         ///< the predicted latent; undefined if the model has none
-  at::Tensor target_latent;  ///< of hq; needs `loss.latent` or `ExtensionNeeds::target_latent`
-  Shifts shifts = {};        ///< random crop offsets, as LPIPS and the discriminator use them
-  std::int64_t step = 0;     ///< optimizer steps before this one
-  /// z_L (eq. 3), from which `latent` was predicted. Defined when OASIS is trained without
-  /// `distil`.
+  at::Tensor hq;      ///< the target of `video`, in [-1, 1]
+  at::Tensor lq;      ///< the model's input `[B, 3, T, H/4, W/4]`, in [-1, 1]
+  at::Tensor latent;  ///< the predicted latent; undefined if the model has none
+  /// The latent of `hq`. Defined if `loss.latent` is on or `ExtensionNeeds::target_latent` is set.
+  at::Tensor target_latent;
+  Shifts shifts = {};     ///< random crop offsets, as LPIPS and the discriminator use them
+  std::int64_t step = 0;  ///< optimizer steps before this one
+  /// The LQ latent z_L (the paper's eq. 3), from which the DiT predicted `latent`. Defined when an
+  /// OASIS model is trained, except in decoder distillation (the section `distil`).
   at::Tensor lq_latent = {};
-  /// Runs the trained DiT again, differentiably, with the run's head map, LoRA, precision and
-  /// gradient checkpointing. Throws `oasis::Error` with `pretrain`, `network` or a custom model.
+  /// Runs the DiT that is being trained on a latent of your choice, differentiably, with the run's
+  /// attention patterns, LoRA, precision and gradient checkpointing. Calling it throws
+  /// `oasis::Error` if the run trains a custom model, or its configuration has `pretrain` or
+  /// `network`.
   Velocity velocity = {};
-  /// False in a step that updates only the losses' parameters (`optimizer.critic_updates`). The
-  /// model's outputs then need not have gradients, and a term may omit the values that train it.
+  /// False in a step that updates only the losses' own parameters, such as a discriminator's (see
+  /// `optimizer.critic_updates`). The model's outputs may then have no gradients, and a term may
+  /// omit the loss values that train the model.
   bool updates_model = true;
 };
 
 /// One summand of the loss.
 struct LossValue {
-  /// Letters, digits and underscores; unique among all terms. The unweighted value is logged as
-  /// `loss/NAME`.
+  /// The name under which the unweighted value is logged, as `loss/NAME`. It consists of letters,
+  /// digits and underscores, and must be unique among all terms.
   std::string name;
   at::Tensor value;  ///< 0-dimensional: a mean over the micro-batch
   double weight = 1;
@@ -61,21 +69,26 @@ class LossTerm {
  public:
   virtual ~LossTerm() = default;
 
-  /// Must return the same names on every rank for a given step. To resume exactly, the values may
-  /// depend only on `inputs`, `trained()` and LibTorch's default random generator.
+  /// Computes the term's loss values for one micro-batch. In a given step, it must return the same
+  /// names on every rank. For a resumed run to be exact, the values may depend only on `inputs`,
+  /// `trained()` and LibTorch's default random generator.
   virtual std::vector<LossValue> forward(const LossInputs& inputs) const = 0;
 
-  /// Parameters that are trained along with the model, like `TrainableModel::trained`. They are
-  /// averaged over ranks, and saved in checkpoints and in `<output>/critic.safetensors`, but not in
-  /// the final model. The gradient of all terms' parameters is clipped separately, before the
-  /// global gradient clipping. With `optimizer.critic_lr` or `optimizer.critic_updates`, there is
-  /// no clipping of both together.
+  /// The term's own parameters, such as a discriminator's, which are trained along with the model.
+  /// They follow the rules of `TrainableModel::trained`, and their gradients are averaged over
+  /// ranks. They are saved in checkpoints and in `<output>/critic.safetensors`, but not in the
+  /// final model.
+  ///
+  /// The gradients of all terms' parameters are first clipped as one group, and then clipped again
+  /// together with the model's. With `optimizer.critic_lr` or `optimizer.critic_updates`, the
+  /// model's gradients are clipped on their own instead.
   virtual nn::NamedTensors trained() const { return {}; }
 };
 
 using LossTerms = std::vector<std::shared_ptr<const LossTerm>>;
 
-/// A term without parameters: `weight * loss(inputs)`, logged as `loss/NAME`.
+/// Returns a term without parameters that adds `weight * loss(inputs)` to the total. The unweighted
+/// value is logged as `loss/NAME`.
 std::shared_ptr<const LossTerm> make_loss_term(std::string name, double weight,
                                                std::function<at::Tensor(const LossInputs&)> loss);
 

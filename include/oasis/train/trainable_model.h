@@ -13,67 +13,76 @@
 
 namespace oasis::train {
 
-/// A model as `Trainer`, `cli::infer_main` and `cli::eval_main` see it. A subclass implements
-/// `forward` and lists its parameters in `trained_` when it is constructed.
+/// The interface through which `Trainer` trains a model, and `cli::infer_main` and `cli::eval_main`
+/// run it. A subclass implements `forward`, and its constructor lists the parameters to train in
+/// `trained_`.
 ///
-/// State that changes without the optimizer, such as the running statistics of batch
-/// normalisation, must be listed in `buffers_`, or it is lost.
+/// State that changes without the optimizer, such as the running statistics of batch normalisation,
+/// must be listed in `buffers_`, or it is not saved.
 class TrainableModel {
  public:
   struct Output {
-    at::Tensor latent;  ///< z_H [B, C, n+1, h/2, w/2]; undefined if there is none
+    at::Tensor latent;  ///< the restored latent [B, C, n+1, h/2, w/2]; undefined if there is none
     at::Tensor video;   ///< [B, 3, F, 4h, 4w], nominally in [-1, 1], not clamped
   };
 
   virtual ~TrainableModel() = default;
 
-  /// lq `[B, 3, F, h, w]`, float32 in [-1, 1] on the model's device. Differentiable with respect to
-  /// the trained parameters; validation and inference call it with gradients disabled.
-  /// `condition` is defined only for OASIS with `train.condition_dropout`: `[B]`, 0 where a
-  /// sample's decoder must not see its LQ frames.
+  /// Upscales `lq`, which is `[B, 3, F, h, w]`, float32 in [-1, 1], on the model's device. The
+  /// result must be differentiable with respect to the trained parameters; validation and inference
+  /// disable gradients.
+  ///
+  /// A custom model can ignore `condition`. It is defined only for an OASIS model with
+  /// `train.condition_dropout`, as a tensor `[B]` that is 0 for the samples whose LQ frames the
+  /// decoder must not see.
   virtual Output forward(const at::Tensor& lq, const at::Tensor& condition = {}) = 0;
 
-  /// The tensors that the losses of a training step compare. Without `output.video`, only the
-  /// latent loss and custom terms apply.
+  /// The tensors that the losses of a training step compare. If `output.video` is undefined, only
+  /// the latent loss and custom loss terms can be used.
   struct Prediction {
     Output output;
     at::Tensor target_latent;  ///< the target of `output.latent`; defined if `with_latent` was set
   };
 
-  /// The forward pass of a training step, for models that also need the HQ clip
-  /// `[B, 3, F, 4h, 4w]`. `with_latent` is true if a loss of this step needs the target latent.
-  /// By default it calls `forward(lq, condition)`.
+  /// The forward pass of a training step. Override it if the model also needs the HQ clip
+  /// `[B, 3, F, 4h, 4w]`, for example to encode it as the target latent. `with_latent` is true if a
+  /// loss of this step needs that latent. The default calls `forward(lq, condition)`.
   virtual Prediction predict_for_loss(const at::Tensor& lq, const at::Tensor& hq,
                                       const at::Tensor& condition, bool with_latent);
 
-  /// Called with true before the passes of a training step, and with false before any other use.
-  /// A model with dropout or batch normalisation passes it on to `torch::nn::Module::train`.
+  /// Called with true before the passes of a training step, and with false before any other use. A
+  /// model with dropout or batch normalisation should pass the flag on to
+  /// `torch::nn::Module::train`.
   virtual void set_training_mode(bool /*training*/) {}
 
-  /// Internal: decodes a latent to frames for `distil`, which only built-in models support.
+  /// Internal: decodes a latent to frames for decoder distillation (the section `distil`), which
+  /// only built-in models support.
   virtual at::Tensor decode_latent(const at::Tensor& latent, const at::Tensor& lq) const;
 
-  /// The memory savings that the trainer's plan requests from a model.
+  /// The ways of saving memory that the trainer asks a model to use.
   struct MemorySavings {
     bool checkpoint_dit = false;      ///< gradient checkpointing in the DiT
     bool checkpoint_decoder = false;  ///< gradient checkpointing in the decoder
     bool offload = false;             ///< offload to host RAM the tensors that a step does not need
   };
 
-  /// Called once before the first step. A custom model gets checkpointing only from
-  /// `train.recompute: dit` or `all`. By default it warns that such a request is ignored.
+  /// Called once before the first step. A custom model is asked for gradient checkpointing only if
+  /// `train.recompute` is `dit` or `all`. The default implementation warns that it ignores such a
+  /// request.
   virtual void apply_memory_savings(const MemorySavings& savings);
 
-  /// How inference cuts a video into clips for `forward`: their frames, sizes and overlaps.
-  /// `defaults` are the rules of the first `model::Network` that the factory loaded, or else clips
-  /// of 4n+1 frames whose sides are multiples of 4. The scale must stay 4.
+  /// Returns the rules by which inference cuts a video into clips for `forward`: the allowed frame
+  /// counts, sizes and overlaps. If your model's factory loaded a `model::Network`, `defaults`
+  /// holds the rules of the first one. Otherwise it allows clips of 4n+1 frames whose sides are
+  /// multiples of 4. The scale must stay 4.
   virtual model::ClipRules inference_rules(const model::ClipRules& defaults) const {
     return defaults;
   }
 
-  /// The peak memory of `forward` without gradients, in bytes, as `model::ClipModel::peak_bytes`.
-  /// Inference chooses tiles and chunks by it. The default is 1.5 times the need of the networks
-  /// that the factory loaded, or else 1 KiB for each output pixel of the clip.
+  /// Returns the peak memory of `forward` without gradients, in bytes, for an LQ clip of this size.
+  /// Inference uses it to choose the size of tiles and chunks. If no value is returned, the
+  /// estimate is 1.5 times that of the largest `model::Network` that your model's factory loaded.
+  /// Without such a network, it is 1 KiB for each output pixel of the clip.
   virtual std::optional<std::int64_t> inference_bytes(std::int64_t /*frames*/,
                                                       std::int64_t /*height*/,
                                                       std::int64_t /*width*/) const {
@@ -81,26 +90,31 @@ class TrainableModel {
   }
 
   /// The trained parameters: leaf tensors on the model's device that require gradients, with unique
-  /// names. The log has one gradient norm for each name prefix up to the first dot.
+  /// names. The log groups them by the part of the name before the first dot, and shows one
+  /// gradient norm for each group.
   const nn::NamedTensors& trained() const { return trained_; }
   /// The frozen parameters. The trainer only counts them.
   const nn::NamedTensors& frozen() const { return frozen_; }
-  /// Tensors of fixed shape, with unique names, that training passes update in place. After each
-  /// step all ranks get those of rank 0, and a skipped step leaves them unchanged. Checkpoints and
-  /// results store them in their own dtype.
+  /// The buffers: tensors of fixed shape, with unique names, that training passes update in place,
+  /// such as batch-norm statistics. After each step, rank 0's buffers are copied to all ranks. A
+  /// skipped step leaves them unchanged. Checkpoints and saved models store them in their own
+  /// dtype.
   const nn::NamedTensors& stored_buffers() const { return buffers_; }
 
-  /// The full-precision initial values of trained parameters that were rounded on loading, keyed by
-  /// the names in `trained()`. The optimizer's float32 master weights start from these values, or
-  /// from the parameter itself if it has no entry.
+  /// Returns the full-precision initial values of trained parameters that were rounded on loading,
+  /// for example to bf16. The keys are names from `trained()`. The optimizer's float32 master
+  /// weights start from these values; for a parameter without an entry, they start from the
+  /// parameter itself.
   virtual checkpoint::StateDict unrounded() const { return {}; }
 
-  /// The name of the model that training began from, for `provenance`.
+  /// The name of the model that training began from. It becomes a part of the `provenance` text
+  /// that `save` receives.
   virtual std::string origin() const { return "a custom model"; }
 
-  /// Creates `folder` and writes the model into it; called on rank 0. `master` and `ema` are
-  /// float32 CPU tensors by the names of `trained()`; `ema` is empty if none is kept. By default
-  /// they become `weights.safetensors` and `weights_ema.safetensors`, which inference loads.
+  /// Creates `folder` and writes the model into it; called on rank 0. `master` holds the trained
+  /// weights and `ema` their EMA, as float32 CPU tensors under the names of `trained()`. `ema` is
+  /// empty if the run keeps no EMA. The default writes them to `weights.safetensors` and
+  /// `weights_ema.safetensors`, which inference loads.
   virtual void save(const std::filesystem::path& folder, const checkpoint::StateDict& master,
                     const checkpoint::StateDict& ema, const std::string& provenance) const;
 

@@ -11,32 +11,36 @@
 
 namespace oasis::train {
 
-/// A `model::Network` with what a training loop of your own needs; see examples/paper. All
-/// functions throw `oasis::Error` for invalid arguments. The loaded folder is never changed.
+/// A `model::Network` with the extra functions that your own training loop needs: target latents,
+/// the projector's initial fit, and saving (see examples/paper). All functions throw `oasis::Error`
+/// for invalid arguments. The folder that the network was loaded from is never changed.
 class TrainingNetwork : public model::Network {
  public:
   /// Loads a model folder as `Network::load` does, but takes the raw weights instead of the EMA.
   explicit TrainingNetwork(const std::filesystem::path& folder,
                            const model::LoadOptions& options = {});
 
-  /// The target of eq. 8, without gradients: hq `[B, 3, 4n+1, H, W]` in [-1, 1], H and W multiples
-  /// of 16 -> the normalised latent `[B, C, n+1, H/8, W/8]`. The first call loads the VAE encoder,
-  /// and throws if the folder has none.
+  /// Encodes an HQ clip with the VAE, without gradients, to give the target of the latent loss (the
+  /// paper's eq. 8). `hq` is `[B, 3, 4n+1, H, W]` in [-1, 1], with H and W multiples of 16. The
+  /// result is the normalised latent `[B, C, n+1, H/8, W/8]`. The first call loads the VAE encoder,
+  /// and throws if the model folder has none.
   at::Tensor encode(const at::Tensor& hq);
 
-  /// Fits the projector by ridge regression to the encoder's latents of the upscaled `lq_clips`,
-  /// each shaped as for `project`, and returns the fit's R^2. A model that encodes its LQ frames
-  /// uses the projector from then on.
+  /// Initialises the projector by ridge regression, so that it approximates the VAE encoder's
+  /// latents of the upscaled `lq_clips`. Each clip is shaped as for `project`. Returns the fit's
+  /// R^2. If the model used the VAE encoder for its LQ frames, it uses the projector from now on.
   double fit_projector(const std::vector<at::Tensor>& lq_clips);
 
-  /// Sets the heads' attention patterns. Unlike `dit->set_head_patterns`, this is also saved.
+  /// Sets the heads' attention patterns, and records the map so that `save` writes it. Patterns
+  /// that are set with `dit->set_head_patterns` are not saved.
   void set_head_map(const nn::HeadMap& map);
 
-  /// Sets the timestep (0 to 1000) and sigma (0 to 1) of eq. 4, for `restore` and for saving.
+  /// Sets the timestep (0 to 1000) and sigma (0 to 1) of the diffusion step z_H = z_L - sigma *
+  /// dit(z_L). `restore` uses both values, and `save` writes them.
   void set_timestep(double timestep, double sigma);
 
-  /// Atomically writes the folder `out` as a trained model, which all programs read. Throws, and
-  /// changes nothing, if `out` exists and is not an empty folder.
+  /// Atomically writes the network as a model folder `out`, which all OASIS programs can load.
+  /// Throws, and changes nothing, if `out` exists and is not an empty folder.
   void save(const std::filesystem::path& out) const;
 
  private:
