@@ -143,20 +143,20 @@ OutputClaim::~OutputClaim() {
   remove_when_ended({}, {});
   // If the temporary output cannot be deleted, leave the lock file, which tells the next run to
   // delete that output.
-  if (!kept_ && holds_part() && !clean_up(part_)) return;
+  if (!kept_ && still_owns_part() && !clean_up(part_)) return;
   std::error_code error;
-  if (holds_lock_text()) fs::remove(lock_path_, error);
+  if (lock_is_ours_or_empty()) fs::remove(lock_path_, error);
 }
 
 void OutputClaim::keep() {
-  if (!holds_part()) {
+  if (!still_owns_part()) {
     throw Error(fmt::format(
         "another run has taken over {}, because this file system's locks do not reach other "
         "machines: let that run finish, and give each machine its own output or --shard",
         part_.string()));
   }
   kept_ = true;
-  const bool ours = holds_lock_text();
+  const bool ours = lock_is_ours_or_empty();
   remove_when_ended({}, ours ? lock_path_ : fs::path());
   // A failure is harmless: a full disk leaves the lock file empty, and an empty lock file does not
   // ask the next run to delete anything.
@@ -167,13 +167,13 @@ bool OutputClaim::write_lock() const {
   return lock_.write(fmt::format("{}\n{}\n{}", kept_ ? 0 : number_, number_, owner_));
 }
 
-bool OutputClaim::holds_lock_text() const {
+bool OutputClaim::lock_is_ours_or_empty() const {
   const std::string text = lock_.text();
   return text.empty() || text.ends_with(owner_);
 }
 
-bool OutputClaim::holds_part() const {
-  return holds_lock_text() || read_claim(lock_).number != number_;
+bool OutputClaim::still_owns_part() const {
+  return lock_is_ours_or_empty() || read_claim(lock_).number != number_;
 }
 
 }  // namespace oasis

@@ -41,8 +41,8 @@ class OutputClaim {
 
  private:
   bool write_lock() const;
-  bool holds_lock_text() const;
-  bool holds_part() const;
+  bool lock_is_ours_or_empty() const;
+  bool still_owns_part() const;
 
   std::filesystem::path lock_path_, part_;
   FileLock lock_;
